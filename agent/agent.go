@@ -120,7 +120,7 @@ func (a *Agent) open() (err error) {
 	if err := a.remember(); err != nil {
 		return err
 	}
-	a.space = &spaceWatch{dir: c.Dir, root: a.engineRoot, filled: make(chan struct{}, 1), told: c.Measured}
+	a.space = &spaceWatch{dir: c.Dir, root: a.engineRoot, filled: make(chan struct{}, 1), told: c.OnDiskUsage}
 	if a.mirror != nil {
 		a.openRetention()
 	}
@@ -159,8 +159,8 @@ func (a *Agent) listenForCalls() {
 		if role == identity.RoleServer {
 			a.hosts.meetStranger(id, address)
 		}
-		if a.config.Met != nil {
-			a.config.Met(id, address)
+		if a.config.OnPeerAddress != nil {
+			a.config.OnPeerAddress(id, address)
 		}
 	}, a.log)
 	if err != nil {

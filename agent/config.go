@@ -35,13 +35,13 @@ type Config struct {
 	// CallAddress is the UDP address for rediscovery: the node listens there for hosts that have lost the cluster, and
 	// calls from there when it has lost the cluster itself. "" disables both.
 	CallAddress string
-	// Met is called with the address at which another host was found. It may be nil.
-	Met func(id cluster.NodeID, address string)
-	// Measured is called every two seconds with the usage of the host's file systems. It may be nil.
-	Measured func([]cluster.Space)
-	// Output receives the logs of replicas (CBOR of []cluster.OutputStream) if a server runs on this host. If it is
+	// OnPeerAddress is called with the address at which another host was found. It may be nil.
+	OnPeerAddress func(id cluster.NodeID, address string)
+	// OnDiskUsage is called every two seconds with the usage of the host's file systems. It may be nil.
+	OnDiskUsage func([]cluster.Space)
+	// SendLogs receives the logs of replicas (CBOR of []cluster.LogStream) if a server runs on this host. If it is
 	// nil, the agent sends them to the nearest server.
-	Output func(ctx context.Context, lines []byte) error
+	SendLogs func(ctx context.Context, lines []byte) error
 	// Removed is called each time a server reports that this node was removed from the cluster. Set it if a server runs
 	// on this host: that server decides, and the agent keeps running until Fence. If it is nil, one server's report
 	// suffices.

@@ -70,7 +70,7 @@ func Join(ctx context.Context, dir string, j identity.JoinString, in api.JoinReq
 		return nil, err
 	}
 	in.Role = identity.RoleAgent
-	n, joined, err := api.Enter(ctx, nil, j, key, in)
+	n, joined, err := api.JoinCluster(ctx, nil, j, key, in)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func (a *Agent) newGateway() *gateway.Gateway {
 		Container:   func(id cluster.AllocationID) string { seen, _ := a.board.Get(id); return seen.Observation.ContainerID },
 		Assignments: func() []mesh.Assignment { return a.reconciler.Assignments() },
 		Resolvers:   gateway.HostResolvers, Carry: a.carrier.Carry, Cut: a.carrier.Cut,
-		Most: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
+		MaxConnsPerApp: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
 	})
 }
 

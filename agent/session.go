@@ -160,7 +160,7 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 
 // heartbeat is what this node says of itself every second.
 func (a *Agent) heartbeat() mesh.Heartbeat {
-	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.TakeFetching(), Usage: a.meter.TakeUsage(), Readings: a.meter.TakeReadings(),
+	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.TakeFetching(), Usage: a.meter.TakeUsage(), Readings: a.meter.TakeSamples(),
 		Volumes: a.inventory.Take()}
 }
 
@@ -206,7 +206,7 @@ func (a *Agent) welcome(w mesh.Welcome) {
 	if a.router != nil {
 		a.router.SetACME(certs.ACMEConfig{Directory: w.ACME.Directory, Email: w.ACME.Email, CA: w.ACME.CA,
 			KeyID: w.ACME.KeyID, MACKey: w.ACME.MACKey.Reveal(), Resolver: w.ACME.Resolver, Cluster: w.Cluster, Profile: w.ACME.Profile,
-			Second: certs.SecondAuthority{Directory: w.ACME.Second.Directory, KeyID: w.ACME.Second.KeyID, MACKey: w.ACME.Second.MACKey.Reveal()}})
+			Second: certs.FallbackCA{Directory: w.ACME.Second.Directory, KeyID: w.ACME.Second.KeyID, MACKey: w.ACME.Second.MACKey.Reveal()}})
 	}
 	a.connected.Do(func() { close(a.met) })
 }

@@ -27,24 +27,24 @@ func (a *Agent) openLogs() (err error) {
 		return nil
 	}
 	client := &http.Client{Transport: a.dialer.Transport(mesh.ALPNPeer, serverDialTime)}
-	c := logs.Config{Dir: a.config.Dir, Source: a.runtime.Logs, Send: a.sendOutput(client), Logger: a.log}
+	c := logs.Config{Dir: a.config.Dir, Source: a.runtime.Logs, Send: a.sendLogs(client), Logger: a.log}
 	if a.config.Router != nil {
-		c.Requests = func() []cluster.OutputStream { return a.router.Requests() }
+		c.Requests = func() []cluster.LogStream { return a.router.Requests() }
 	}
 	a.logs, err = logs.New(c)
 	return err
 }
 
-// sendOutput returns the function that delivers logs: to this host's server, or else to the nearest server that accepts
+// sendLogs returns the function that delivers logs: to this host's server, or else to the nearest server that accepts
 // them.
-func (a *Agent) sendOutput(client *http.Client) func(context.Context, []byte) error {
-	if a.config.Output != nil {
-		return a.config.Output
+func (a *Agent) sendLogs(client *http.Client) func(context.Context, []byte) error {
+	if a.config.SendLogs != nil {
+		return a.config.SendLogs
 	}
 	return func(ctx context.Context, lines []byte) error {
 		err := errors.New("no server is known")
 		for _, m := range a.hosts.nearest(a.config.Zone) {
-			if err = postOutput(ctx, client, m.ID, lines); err == nil || ctx.Err() != nil {
+			if err = postLogs(ctx, client, m.ID, lines); err == nil || ctx.Err() != nil {
 				return err
 			}
 		}
@@ -52,7 +52,7 @@ func (a *Agent) sendOutput(client *http.Client) func(context.Context, []byte) er
 	}
 }
 
-func postOutput(ctx context.Context, client *http.Client, server cluster.NodeID, lines []byte) error {
+func postLogs(ctx context.Context, client *http.Client, server cluster.NodeID, lines []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTime)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+string(server)+"/output", bytes.NewReader(lines))
@@ -79,9 +79,9 @@ func postOutput(ctx context.Context, client *http.Client, server cluster.NodeID,
 func (a *Agent) newMeter() *metrics.Meter {
 	c := metrics.Config{Assignment: a.reconciler.Assignment, Observed: a.board.Snapshot, Spaces: a.space.last}
 	if a.gateway != nil {
-		c.Sources = append(c.Sources, a.gateway.Readings)
+		c.Sources = append(c.Sources, a.gateway.Samples)
 	}
-	c.Sources = append(c.Sources, a.disks.Readings)
+	c.Sources = append(c.Sources, a.disks.Samples)
 	if a.router != nil {
 		c.Traffic, c.Canaries = a.router.Traffic, a.router.Canaries
 		c.Sources = append(c.Sources, a.router.Readings)

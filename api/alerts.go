@@ -55,8 +55,8 @@ type AlertCheck struct {
 	// Total is the number of series in the query's result. Found holds the first of them.
 	Total int          `json:"total"`
 	Found []FoundAlert `json:"found"`
-	// Unmeasured lists the metrics in the query that have never had data.
-	Unmeasured []cluster.UnknownMetric `json:"unmeasured,omitempty"`
+	// UnknownMetrics lists the metrics in the query that have never had data.
+	UnknownMetrics []cluster.UnknownMetric `json:"unmeasured,omitempty"`
 	// Problem is the error that prevented the evaluation, if any.
 	Problem string `json:"problem,omitempty"`
 }
@@ -200,9 +200,9 @@ type TargetAnswer struct {
 	Target cluster.TargetName `json:"target"`
 	Kind   cluster.TargetKind `json:"kind"`
 	OK     bool               `json:"ok"`
-	// Answer is the target's response, or the error if there was none.
-	Answer string        `json:"answer"`
-	Took   time.Duration `json:"took_ns"`
+	// Response is the target's response, or the error if there was none.
+	Response string        `json:"answer"`
+	Took     time.Duration `json:"took_ns"`
 }
 
 type alertTargetInput struct {

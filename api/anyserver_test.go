@@ -20,7 +20,7 @@ func TestAnyServerIsDialed(t *testing.T) {
 	}{
 		"the first":               {[]string{"good", "other"}, "good", 0},
 		"a refusal costs nothing": {[]string{"refuses", "refuses", "good"}, "good", 0},
-		"silence costs a moment":  {[]string{"silent", "good"}, "good", otherAfter},
+		"silence costs a moment":  {[]string{"silent", "good"}, "good", dialFallbackDelay},
 		"nobody":                  {[]string{"refuses", "silent"}, "", time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -32,8 +32,8 @@ type Actor struct {
 	Invited bool `json:"invited,omitempty"`
 }
 
-// Held returns a's effective rights.
-func (a Actor) Held() cluster.Rights {
+// EffectiveRights returns a's effective rights.
+func (a Actor) EffectiveRights() cluster.Rights {
 	switch {
 	case a.Once:
 		return cluster.Rights{}
@@ -46,7 +46,9 @@ func (a Actor) Held() cluster.Rights {
 }
 
 // May reports whether a has a role in app; app "" means the whole cluster.
-func (a Actor) May(role cluster.Role, app cluster.AppName) bool { return a.Held().In(app) >= role }
+func (a Actor) May(role cluster.Role, app cluster.AppName) bool {
+	return a.EffectiveRights().In(app) >= role
+}
 
 type actorKey struct{}
 
@@ -72,7 +74,7 @@ func (r *Route) Allow(a Actor, app cluster.AppName) error {
 		return once.Because("only a one-time token can be exchanged")
 	case r.Once, r.Own && a.Personal:
 		return nil
-	case r.Filtered && a.Held().Highest() >= r.Role:
+	case r.Filtered && a.EffectiveRights().Highest() >= r.Role:
 		return nil
 	case r.Filtered || !r.App:
 		app = ""
@@ -86,14 +88,14 @@ func (a Actor) Need(role cluster.Role, app cluster.AppName) error {
 	case a.May(role, app):
 		return nil
 	case a.User != "":
-		return a.personNeeds(role, app)
+		return a.requireUserRole(role, app)
 	}
-	return a.tokenNeeds(role, app)
+	return a.requireTokenScope(role, app)
 }
 
-func (a Actor) personNeeds(role cluster.Role, app cluster.AppName) error {
+func (a Actor) requireUserRole(role cluster.Role, app cluster.AppName) error {
 	e := cluster.Errorf(cluster.KindForbidden, "role", "you may not do this")
-	held := a.Held()
+	held := a.EffectiveRights()
 	if app == "" {
 		return e.Because("this needs the role %s in the whole cluster, yours is %s", role, held).
 			WithHint(fmt.Sprintf("ask an owner for it: paas users set %s --role %s", a.User, role))
@@ -102,8 +104,8 @@ func (a Actor) personNeeds(role cluster.Role, app cluster.AppName) error {
 		WithHint(fmt.Sprintf("ask an owner for it: paas access add %s --role %s -a %s", a.User, role, app))
 }
 
-// tokenNeeds is Need for a token without a user. Its errors name scopes instead of roles.
-func (a Actor) tokenNeeds(role cluster.Role, app cluster.AppName) error {
+// requireTokenScope is Need for a token without a user. Its errors name scopes instead of roles.
+func (a Actor) requireTokenScope(role cluster.Role, app cluster.AppName) error {
 	deny := func(code, format string, args ...any) *cluster.Error {
 		return cluster.Errorf(cluster.KindForbidden, code, "the token may not do this").Because(format, args...)
 	}
@@ -145,7 +147,7 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 			}
 			actor, err := g.authenticate(ctx, bearer)
 			if err == nil {
-				err = e.stillAllow(began, actor, g.judged(e, actor, app))
+				err = e.reauthorize(began, actor, g.judged(e, actor, app))
 			}
 			switch cluster.KindOf(err) {
 			case cluster.KindForbidden:
@@ -164,10 +166,10 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 	}
 }
 
-// stillAllow checks the rule again. A filtered route chose its content when the request began, so it fails if the
+// reauthorize checks the rule again. A filtered route chose its content when the request began, so it fails if the
 // caller has lost any right since.
-func (e *entry) stillAllow(began, now Actor, app cluster.AppName) error {
-	if err := e.Allow(now, app); err != nil || !e.Filtered || now.Held().Covers(began.Held()) {
+func (e *entry) reauthorize(began, now Actor, app cluster.AppName) error {
+	if err := e.Allow(now, app); err != nil || !e.Filtered || now.EffectiveRights().Covers(began.EffectiveRights()) {
 		return err
 	}
 	return cluster.Errorf(cluster.KindForbidden, "role", "the answer ends here").

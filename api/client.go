@@ -49,7 +49,7 @@ type ClientConfig struct {
 type Client struct {
 	base    *url.URL
 	config  ClientConfig
-	way     *way
+	way     *serverOrder
 	agent   string
 	source  string  // see As
 	outage  *outage // of one visit, see As; nil: every question waits for a leader
@@ -100,7 +100,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 			WithHint("use https://" + u.Host)
 	}
 	u.Path, u.RawQuery, u.Fragment = strings.TrimSuffix(u.Path, "/"), "", ""
-	w := &way{}
+	w := &serverOrder{}
 	transport := func(protocols ...string) *http.Transport {
 		t := &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
@@ -168,13 +168,13 @@ func call[T any](ctx context.Context, c *Client, q request) (T, error) {
 	var out T
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	res, err := c.answer(ctx, q)
+	res, err := c.doWithFailover(ctx, q)
 	if err != nil {
 		return out, err
 	}
 	defer res.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(res.Body, maxAnswer)).Decode(&out); err != nil {
-		return out, c.broken(ctx, fmt.Errorf("read the answer: %w", err))
+		return out, c.interruptedError(ctx, fmt.Errorf("read the answer: %w", err))
 	}
 	return out, nil
 }
@@ -204,7 +204,7 @@ func (c *Client) copyTo(ctx context.Context, q request, w io.Writer) error {
 		if tee.err != nil {
 			return fmt.Errorf("write the answer: %w", tee.err)
 		}
-		return c.broken(ctx, err)
+		return c.interruptedError(ctx, err)
 	}
 	return nil
 }
@@ -226,10 +226,10 @@ func (t *writeError) Write(p []byte) (int, error) {
 // is read.
 func (c *Client) open(ctx context.Context, q request) (*http.Response, error) {
 	res, err := c.openOnce(ctx, q)
-	if again(q, err) {
+	if shouldRetry(q, err) {
 		res, err = c.openOnce(ctx, q)
 	}
-	if err != nil && q.upload == nil && c.ledElsewhere(ctx, err) { // an upload is gone
+	if err != nil && q.upload == nil && c.switchServer(ctx, err) { // an upload is gone
 		return c.openOnce(ctx, q)
 	}
 	return res, err
@@ -256,11 +256,11 @@ func (c *Client) openOnce(ctx context.Context, q request) (*http.Response, error
 		if context.Cause(ctx) == errNoAnswer {
 			err = errNoAnswer
 		}
-		err = c.unreachable(ctx, err)
+		err = c.unreachableError(ctx, err)
 		cancel(nil)
 		return nil, err
 	}
-	c.learn(res.Header)
+	c.recordServers(res.Header)
 	if res.StatusCode >= 300 || res.StatusCode < 200 {
 		defer cancel(nil)
 		return nil, c.refused(res)
@@ -354,7 +354,7 @@ func (c *Client) build(ctx context.Context, q request) (*http.Request, error) {
 		req.Header[k] = v
 	}
 	if q.brief {
-		req.Header.Set(HeaderPatience, briefly.String())
+		req.Header.Set(HeaderLeaderWait, defaultLeaderWait.String())
 	}
 	if c.config.TLS != nil { // which says who answers
 		req.Host = pinnedHost

@@ -16,24 +16,24 @@ import (
 // headerServers lists the host:port of each server of a multi-server cluster. Every server accepts every request.
 const headerServers = "Paas-Servers"
 
-// otherAfter is the delay before the next server is dialed in parallel. A host that is down does not refuse
+// dialFallbackDelay is the delay before the next server is dialed in parallel. A host that is down does not refuse
 // connections.
-const otherAfter = 300 * time.Millisecond
+const dialFallbackDelay = 300 * time.Millisecond
 
-// dialed is the result of dialing one address.
-type dialed struct {
+// dialResult is the result of dialing one address.
+type dialResult struct {
 	conn net.Conn
 	at   string
 	err  error
 }
 
-// dialAny returns the first connection to succeed, and its address. It starts the dials in order, otherAfter apart, or
+// dialAny returns the first connection to succeed, and its address. It starts the dials in order, dialFallbackDelay apart, or
 // immediately after a failure. If all fail, it returns the first error.
 func dialAny(ctx context.Context, dial func(ctx context.Context, address string) (net.Conn, error),
 	addresses []string) (conn net.Conn, at string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results := make(chan dialed, len(addresses)) // each address sends one
+	results := make(chan dialResult, len(addresses)) // each address sends one
 	next := time.NewTimer(0)
 	defer next.Stop()
 	var refused error
@@ -47,13 +47,13 @@ func dialAny(ctx context.Context, dial func(ctx context.Context, address string)
 			addresses, open = addresses[1:], open+1
 			go func() {
 				conn, err := dial(ctx, address)
-				results <- dialed{conn, address, err}
+				results <- dialResult{conn, address, err}
 			}()
-			next.Reset(otherAfter)
+			next.Reset(dialFallbackDelay)
 		case r := <-results:
 			open--
 			if r.err == nil {
-				go closeLate(results, open)
+				go closeLateConns(results, open)
 				return r.conn, r.at, nil
 			}
 			if refused == nil {
@@ -65,8 +65,8 @@ func dialAny(ctx context.Context, dial func(ctx context.Context, address string)
 	return nil, "", refused
 }
 
-// closeLate closes the connections of the n dials that are still pending.
-func closeLate(results <-chan dialed, n int) {
+// closeLateConns closes the connections of the n dials that are still pending.
+func closeLateConns(results <-chan dialResult, n int) {
 	for range n {
 		if r := <-results; r.conn != nil {
 			_ = r.conn.Close() // it was never used
@@ -74,65 +74,65 @@ func closeLate(results <-chan dialed, n int) {
 	}
 }
 
-// way tracks the server that a client tries before its configured one.
-type way struct {
-	mu    sync.Mutex
-	first string // host:port; "" if there is none
-	used  string // host:port that was connected to last
+// serverOrder tracks the server that a client tries before its configured one.
+type serverOrder struct {
+	mu        sync.Mutex
+	preferred string // host:port; "" if there is none
+	used      string // host:port that was connected to last
 }
 
-func (w *way) use(address string) {
+func (w *serverOrder) setLastUsed(address string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.used = address
 }
 
-func (w *way) last() string {
+func (w *serverOrder) last() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.used
 }
 
-func (w *way) lead(to string) {
+func (w *serverOrder) prefer(to string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.first = to
+	w.preferred = to
 }
 
-// through returns the addresses in dial order.
-func (w *way) through(base string, others []string) []string {
+// ordered returns the addresses in dial order.
+func (w *serverOrder) ordered(base string, others []string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	all := []string{base}
-	if w.first != "" && w.first != base {
-		all = []string{w.first, base}
+	if w.preferred != "" && w.preferred != base {
+		all = []string{w.preferred, base}
 	}
 	return append(all, slices.DeleteFunc(slices.Clone(others), func(o string) bool { return slices.Contains(all, o) })...)
 }
 
 // dialer connects to the server that the client was made for, or to another one.
-func (cfg ClientConfig) dialer(base string, w *way) func(ctx context.Context, network, address string) (net.Conn, error) {
+func (cfg ClientConfig) dialer(base string, w *serverOrder) func(ctx context.Context, network, address string) (net.Conn, error) {
 	d := &net.Dialer{Timeout: dialTimeout, KeepAlive: 15 * time.Second}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if cfg.Dial != nil {
 			return cfg.Dial(ctx)
 		}
 		if address != base || len(cfg.Others) == 0 {
-			w.use(base)
+			w.setLastUsed(base)
 			return d.DialContext(ctx, network, address) // of a proxy, or there is no other
 		}
 		conn, at, err := dialAny(ctx, func(ctx context.Context, address string) (net.Conn, error) {
 			return d.DialContext(ctx, network, address)
-		}, w.through(base, cfg.Others))
+		}, w.ordered(base, cfg.Others))
 		if err == nil {
-			w.use(at)
+			w.setLastUsed(at)
 		}
 		return conn, err
 	}
 }
 
-// learn passes the server list in a response to the client's owner.
-func (c *Client) learn(h http.Header) {
+// recordServers passes the server list in a response to the client's owner.
+func (c *Client) recordServers(h http.Header) {
 	text := h.Get(headerServers)
 	if text == "" || c.config.Learned == nil {
 		return
@@ -151,8 +151,8 @@ func (c *Client) learn(h http.Header) {
 // maxServers bounds how many servers a client remembers.
 const maxServers = 32
 
-// tellServers sends the list of servers to authenticated clients only.
-func (g *gate) tellServers(h http.Header) {
+// advertiseServers sends the list of servers to authenticated clients only.
+func (g *gate) advertiseServers(h http.Header) {
 	if g.servers == nil {
 		return
 	}
@@ -164,19 +164,19 @@ func (g *gate) tellServers(h http.Header) {
 // CodeNoLeader is the error code of a server that knows no leader. It has not processed the request.
 const CodeNoLeader = "no_leader"
 
-// findTime bounds the search for a server that knows a leader.
-const findTime = 2 * time.Second
+// leaderSearchTimeout bounds the search for a server that knows a leader.
+const leaderSearchTimeout = 2 * time.Second
 
-// HeaderPatience limits how long a read waits for a leader, as a duration like "3s". After that the caller uses stale
+// HeaderLeaderWait limits how long a read waits for a leader, as a duration like "3s". After that the caller uses stale
 // data or gives up.
-const HeaderPatience = "Paas-Patience"
+const HeaderLeaderWait = "Paas-Patience"
 
-// briefly is the client's value for HeaderPatience. An election takes less than a second.
-const briefly = 3 * time.Second
+// defaultLeaderWait is the client's value for HeaderLeaderWait. An election takes less than a second.
+const defaultLeaderWait = 3 * time.Second
 
-// Patience returns how long r may wait for a leader, capped at most.
-func Patience(r *http.Request, most time.Duration) time.Duration {
-	d, err := time.ParseDuration(r.Header.Get(HeaderPatience))
+// LeaderWait returns how long r may wait for a leader, capped at most.
+func LeaderWait(r *http.Request, most time.Duration) time.Duration {
+	d, err := time.ParseDuration(r.Header.Get(HeaderLeaderWait))
 	if err != nil || d < 0 || d > most || !safeMethod(r.Method) {
 		return most
 	}
@@ -186,32 +186,32 @@ func Patience(r *http.Request, most time.Duration) time.Duration {
 // codeNotLeader is the error code of a server that lost leadership during a request and changed nothing.
 const codeNotLeader = "not_leader"
 
-// again reports whether the read q is retried after err. The server then waits for the next leader.
-func again(q request, err error) bool {
+// shouldRetry reports whether the read q is retried after err. The server then waits for the next leader.
+func shouldRetry(q request, err error) bool {
 	var e *cluster.Error
-	return !q.changes() && errors.As(err, &e) && e.Code == codeNotLeader
+	return !q.mutates() && errors.As(err, &e) && e.Code == codeNotLeader
 }
 
-// changes reports whether q is a write.
-func (q request) changes() bool { return q.method != "" && q.method != http.MethodGet }
+// mutates reports whether q is a write.
+func (q request) mutates() bool { return q.method != "" && q.method != http.MethodGet }
 
-func leaderless(err error) bool {
+func isNoLeader(err error) bool {
 	var e *cluster.Error
 	return errors.As(err, &e) && e.Code == CodeNoLeader
 }
 
-// ledElsewhere reports whether err means that the server knows no leader while another server does, as after a
+// switchServer reports whether err means that the server knows no leader while another server does, as after a
 // partition or removal. Later requests try that other server first.
-func (c *Client) ledElsewhere(ctx context.Context, err error) bool {
-	if !leaderless(err) || len(c.config.Others) == 0 {
+func (c *Client) switchServer(ctx context.Context, err error) bool {
+	if !isNoLeader(err) || len(c.config.Others) == 0 {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, findTime)
+	ctx, cancel := context.WithTimeout(ctx, leaderSearchTimeout)
 	defer cancel()
 	found := make(chan string, len(c.config.Others)) // each sends one
 	for _, address := range c.config.Others {
 		go func() {
-			if !c.led(ctx, address) {
+			if !c.knowsLeader(ctx, address) {
 				address = ""
 			}
 			found <- address
@@ -219,7 +219,7 @@ func (c *Client) ledElsewhere(ctx context.Context, err error) bool {
 	}
 	for range c.config.Others {
 		if address := <-found; address != "" {
-			c.way.lead(address)
+			c.way.prefer(address)
 			c.Close() // idle connections go to the previous server
 			return true
 		}
@@ -227,8 +227,8 @@ func (c *Client) ledElsewhere(ctx context.Context, err error) bool {
 	return false
 }
 
-// led reports whether the server at address knows a leader.
-func (c *Client) led(ctx context.Context, address string) bool {
+// knowsLeader reports whether the server at address knows a leader.
+func (c *Client) knowsLeader(ctx context.Context, address string) bool {
 	st, err := c.StatusOf(ctx, address)
 	return err == nil && st.Leader != ""
 }
@@ -248,7 +248,7 @@ func (c *Client) StatusOf(ctx context.Context, address string) (*ClusterStatus, 
 // outage records that a dashboard request has already found no leader.
 type outage struct {
 	mu  sync.Mutex
-	why error // guarded by mu
+	err error // guarded by mu
 }
 
 // reason returns why there is no leader, or nil if there may be one.
@@ -258,46 +258,46 @@ func (o *outage) reason() error {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.why
+	return o.err
 }
 
-func (o *outage) note(err error) {
-	if o == nil || !leaderless(err) {
+func (o *outage) record(err error) {
+	if o == nil || !isNoLeader(err) {
 		return
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.why = err
+	o.err = err
 }
 
-// answer sends a request. Without a leader, a read falls back to one server's stale state.
-func (c *Client) answer(ctx context.Context, q request) (*http.Response, error) {
-	if why := c.outage.reason(); why != nil && !q.changes() {
-		return c.lastKnown(ctx, q, why)
+// doWithFailover sends a request. Without a leader, a read falls back to one server's stale state.
+func (c *Client) doWithFailover(ctx context.Context, q request) (*http.Response, error) {
+	if why := c.outage.reason(); why != nil && !q.mutates() {
+		return c.readStale(ctx, q, why)
 	}
-	q.brief = c.config.LastKnown != nil && !q.changes()
+	q.brief = c.config.LastKnown != nil && !q.mutates()
 	res, err := c.open(ctx, q)
 	if err == nil {
 		return res, nil
 	}
-	c.outage.note(err)
-	return c.lastKnown(ctx, q, err)
+	c.outage.record(err)
+	return c.readStale(ctx, q, err)
 }
 
 // stream makes a request for a stream, which only a leader grants.
 func (c *Client) stream(ctx context.Context, q request) (*http.Response, error) {
-	if why := c.outage.reason(); why != nil && !q.changes() {
+	if why := c.outage.reason(); why != nil && !q.mutates() {
 		return nil, why
 	}
-	q.brief = c.outage != nil && !q.changes()
+	q.brief = c.outage != nil && !q.mutates()
 	res, err := c.open(ctx, q)
-	c.outage.note(err)
+	c.outage.record(err)
 	return res, err
 }
 
-// lastKnown repeats a request that failed with err as a stale read, if the caller accepts stale data.
-func (c *Client) lastKnown(ctx context.Context, q request, err error) (*http.Response, error) {
-	if c.config.LastKnown == nil || !leaderless(err) || q.changes() {
+// readStale repeats a request that failed with err as a stale read, if the caller accepts stale data.
+func (c *Client) readStale(ctx context.Context, q request, err error) (*http.Response, error) {
+	if c.config.LastKnown == nil || !isNoLeader(err) || q.mutates() {
 		return nil, err
 	}
 	q.stale = true

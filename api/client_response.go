@@ -19,19 +19,19 @@ import (
 	"paas/wait"
 )
 
-// errSilent ends a stream whose heartbeats have stopped.
-var errSilent = errors.New("no heartbeat")
+// errNoHeartbeat ends a stream whose heartbeats have stopped.
+var errNoHeartbeat = errors.New("no heartbeat")
 
 // maxLine bounds one line of a stream: a log line is at most 16 KiB of text.
 const maxLine = 1 << 20
 
-// alive wraps a stream's body, and cancels its context when no data arrives.
-type alive struct {
+// idleTimeoutReader wraps a stream's body, and cancels its context when no data arrives.
+type idleTimeoutReader struct {
 	r     io.Reader
 	timer *time.Timer
 }
 
-func (a *alive) Read(p []byte) (int, error) {
+func (a *idleTimeoutReader) Read(p []byte) (int, error) {
 	n, err := a.r.Read(p)
 	a.timer.Reset(streamSilence)
 	return n, err
@@ -49,10 +49,10 @@ func (c *Client) lines(ctx context.Context, q request, each func([]byte) error) 
 	if q.opened != nil {
 		q.opened()
 	}
-	timer := time.AfterFunc(streamSilence, func() { cancel(errSilent) })
+	timer := time.AfterFunc(streamSilence, func() { cancel(errNoHeartbeat) })
 	defer timer.Stop()
 
-	s := bufio.NewScanner(&alive{r: res.Body, timer: timer})
+	s := bufio.NewScanner(&idleTimeoutReader{r: res.Body, timer: timer})
 	s.Buffer(make([]byte, 0, 4096), maxLine)
 	for s.Scan() {
 		if err := each(s.Bytes()); err != nil {
@@ -60,11 +60,11 @@ func (c *Client) lines(ctx context.Context, q request, each func([]byte) error) 
 		}
 	}
 	err = s.Err()
-	if context.Cause(ctx) == errSilent {
-		err = errSilent
+	if context.Cause(ctx) == errNoHeartbeat {
+		err = errNoHeartbeat
 	}
 	if err != nil {
-		return c.broken(ctx, err)
+		return c.interruptedError(ctx, err)
 	}
 	return nil
 }
@@ -78,21 +78,21 @@ func ndjson[T any](ctx context.Context, c *Client, q request, each func(T) error
 		}
 		var failed failedLine
 		if err := json.Unmarshal(line, &failed); err != nil {
-			return c.broken(ctx, fmt.Errorf("read a line: %w", err))
+			return c.interruptedError(ctx, fmt.Errorf("read a line: %w", err))
 		}
 		if failed.Kind == ProgressFailed && failed.Error != nil {
 			return failed.Error
 		}
 		var v T
 		if err := json.Unmarshal(line, &v); err != nil {
-			return c.broken(ctx, fmt.Errorf("read a line: %w", err))
+			return c.interruptedError(ctx, fmt.Errorf("read a line: %w", err))
 		}
 		return each(v)
 	})
 }
 
-// watchAgain limits how long watch reconnects without receiving an event.
-const watchAgain = 15 * time.Second
+// watchRetryTimeout limits how long watch reconnects without receiving an event.
+const watchRetryTimeout = 15 * time.Second
 
 // watch is like progress for work that continues without the client. It reconnects if the stream breaks, as after a
 // leader election.
@@ -106,11 +106,11 @@ func (c *Client) watch(ctx context.Context, q request, report func(Progress)) er
 				report(p)
 			}
 		})
-		silent := time.Since(heard) > watchAgain // also true if no event ever arrived
+		silent := time.Since(heard) > watchRetryTimeout // also true if no event ever arrived
 		if failed || silent || cluster.KindOf(err) != cluster.KindUnavailable || ctx.Err() != nil {
 			return err
 		}
-		_ = wait.Sleep(ctx, watchAgain/50) // the loop checks ctx
+		_ = wait.Sleep(ctx, watchRetryTimeout/50) // the loop checks ctx
 	}
 }
 
@@ -123,7 +123,7 @@ func (c *Client) progress(ctx context.Context, q request, report func(Progress))
 		}
 		var p Progress
 		if err := json.Unmarshal(line, &p); err != nil {
-			return c.broken(ctx, fmt.Errorf("read a line: %w", err))
+			return c.interruptedError(ctx, fmt.Errorf("read a line: %w", err))
 		}
 		if p.Kind == ProgressDone || p.Kind == ProgressFailed {
 			last = &p
@@ -137,7 +137,7 @@ func (c *Client) progress(ctx context.Context, q request, report func(Progress))
 	case err != nil:
 		return nil, err
 	case last == nil:
-		return nil, c.broken(ctx, io.ErrUnexpectedEOF)
+		return nil, c.interruptedError(ctx, io.ErrUnexpectedEOF)
 	case last.Kind == ProgressFailed && last.Error != nil:
 		return last.Result, last.Error
 	case last.Kind == ProgressFailed:
@@ -146,12 +146,12 @@ func (c *Client) progress(ctx context.Context, q request, report func(Progress))
 	return last.Result, nil
 }
 
-// unreachable converts a transport error into an error for users. It leaves the error of a cancelled ctx unchanged.
-func (c *Client) unreachable(ctx context.Context, err error) error {
+// unreachableError converts a transport error into an error for users. It leaves the error of a cancelled ctx unchanged.
+func (c *Client) unreachableError(ctx context.Context, err error) error {
 	if e := (*cluster.Error)(nil); errors.As(err, &e) {
 		return err
 	}
-	if cause := ctx.Err(); cause != nil && !errors.Is(err, errNoAnswer) && !errors.Is(err, errSilent) {
+	if cause := ctx.Err(); cause != nil && !errors.Is(err, errNoAnswer) && !errors.Is(err, errNoHeartbeat) {
 		return cause
 	}
 	var verify *tls.CertificateVerificationError
@@ -162,7 +162,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	unavailable := func(code, format string, args ...any) *cluster.Error {
 		return cluster.Errorf(cluster.KindUnavailable, code, format, args...).Wrap(err)
 	}
-	if notTheAPI(err) {
+	if isWrongProtocol(err) {
 		return unavailable("no_server", "what answers at %s is no server", c.base.Host).
 			Because("it knows nothing of the API; the port of an agent is such a one").
 			WithHint("give the address of a server; clients that are logged in list them all with: paas cluster status")
@@ -171,12 +171,12 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	case errors.Is(err, errNoAnswer):
 		return unavailable("no_answer", "no answer from the server at %s", c.base.Host).Because("it took too long").
 			WithHint("try again")
-	case errors.Is(err, errSilent):
+	case errors.Is(err, errNoHeartbeat):
 		return unavailable("silent", "the server at %s went silent", c.base.Host).WithHint("try again")
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired: // or not good yet
 		return unavailable("tls_expired", "the certificate of the server at %s is not good now", c.base.Host).
-			Because("it is good from %s to %s, and this clock says %s", minute(invalid.Cert.NotBefore),
-				minute(invalid.Cert.NotAfter), minute(time.Now())).
+			Because("it is good from %s to %s, and this clock says %s", formatMinute(invalid.Cert.NotBefore),
+				formatMinute(invalid.Cert.NotAfter), formatMinute(time.Now())).
 			WithHint("see which of them is wrong: paas doctor")
 	case errors.As(err, &verify), errors.As(err, &authority), errors.As(err, &hostname):
 		return unavailable("tls_pin", "the server at %s is not the one that you logged in to", c.base.Host).
@@ -189,8 +189,8 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		WithHint(c.startHint())
 }
 
-// notTheAPI reports whether the peer speaks TLS but does not offer the API's protocols.
-func notTheAPI(err error) bool {
+// isWrongProtocol reports whether the peer speaks TLS but does not offer the API's protocols.
+func isWrongProtocol(err error) bool {
 	var verify *tls.CertificateVerificationError
 	if errors.As(err, &verify) && len(verify.UnverifiedCertificates) > 0 &&
 		identity.RoleIn(verify.UnverifiedCertificates[0]) == identity.RoleAgent {
@@ -208,11 +208,11 @@ func (c *Client) startHint() string {
 	return "see whether it runs, and whether this host may connect to that port: a firewall may be between them"
 }
 
-func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 
-// broken is like unreachable for a response that has begun.
-func (c *Client) broken(ctx context.Context, err error) error {
-	err = c.unreachable(ctx, err)
+// interruptedError is like unreachable for a response that has begun.
+func (c *Client) interruptedError(ctx context.Context, err error) error {
+	err = c.unreachableError(ctx, err)
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Code == "unreachable" {
 		return cluster.Errorf(cluster.KindUnavailable, "broken", "the connection to the server at %s broke", c.base.Host).
 			Because("%s", RootCause(e.Err)).WithHint("see what became of it with: paas status").Wrap(e.Err)

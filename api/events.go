@@ -160,13 +160,13 @@ func (f *follower) once(ctx context.Context) error {
 			if failed {
 				e := &cluster.Error{}
 				if json.Unmarshal(value, e) != nil {
-					return f.client.broken(ctx, io.ErrUnexpectedEOF)
+					return f.client.interruptedError(ctx, io.ErrUnexpectedEOF)
 				}
 				return e
 			}
 			var e cluster.Event
 			if err := json.Unmarshal(value, &e); err != nil {
-				return f.client.broken(ctx, err)
+				return f.client.interruptedError(ctx, err)
 			}
 			if e.Index == f.last && skip > 0 {
 				skip--
@@ -237,12 +237,12 @@ func (c *Client) FollowChanges(ctx context.Context, since uint64, send func(clus
 				Kind string `json:"kind"` // of an error
 			}
 			if err := json.Unmarshal(data, &e); err != nil {
-				return c.broken(ctx, err)
+				return c.interruptedError(ctx, err)
 			}
 			if e.Kind != "" {
 				failure := &cluster.Error{}
 				if err := json.Unmarshal(data, failure); err != nil {
-					return c.broken(ctx, err)
+					return c.interruptedError(ctx, err)
 				}
 				return failure
 			}

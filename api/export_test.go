@@ -29,7 +29,7 @@ const (
 var (
 	CompareGolden = compareGolden
 	IndentJSON    = indentJSON
-	Minute        = minute
+	Minute        = formatMinute
 )
 
 func (c *Client) SetStale(stale bool) { c.config.Stale = stale }

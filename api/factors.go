@@ -177,16 +177,16 @@ type PasskeyQuestion struct {
 	Ticket cluster.Redacted `json:"ticket"`
 }
 
-// PasskeyAnswer is a browser's response to a PasskeyQuestion.
-type PasskeyAnswer struct {
+// PasskeyResponse is a browser's response to a PasskeyQuestion.
+type PasskeyResponse struct {
 	Ticket cluster.Redacted `json:"ticket"`
-	// Answer is the JSON of WebAuthn's PublicKeyCredential.
-	Answer cluster.Redacted `json:"answer"`
+	// Credential is the JSON of WebAuthn's PublicKeyCredential.
+	Credential cluster.Redacted `json:"answer"`
 }
 
 // UsePasskey is a login with a passkey.
 type UsePasskey struct {
-	PasskeyAnswer
+	PasskeyResponse
 	// User restricts the login to this user's passkeys; "" accepts any user.
 	User cluster.UserName `json:"user,omitempty"`
 	// Name labels the session in lists, such as the browser's name.
@@ -195,7 +195,7 @@ type UsePasskey struct {
 
 // AddPasskey is a new passkey.
 type AddPasskey struct {
-	PasskeyAnswer
+	PasskeyResponse
 	// Name labels the passkey in lists, such as the device's name.
 	Name string `json:"name"`
 	// Password is the caller's password. It is ignored if the caller has none yet or used an invitation.

@@ -18,11 +18,11 @@ func TestClientReachesTheSecondFactor(t *testing.T) {
 		"TurnOffCodes 123456":       func() error { return c.TurnOffCodes(ctx, Code{Code: "123456"}) },
 		"AskPasskey https://a":      func() error { return second(s.client(t, "").AskPasskey(ctx, PasskeyOrigin{Origin: "https://a"})) },
 		"UsePasskey t": func() error {
-			return second(s.client(t, "").UsePasskey(ctx, UsePasskey{PasskeyAnswer: PasskeyAnswer{Ticket: "t"}}))
+			return second(s.client(t, "").UsePasskey(ctx, UsePasskey{PasskeyResponse: PasskeyResponse{Ticket: "t"}}))
 		},
 		"StartPasskey https://a": func() error { return second(c.StartPasskey(ctx, PasskeyOrigin{Origin: "https://a"})) },
 		"AddPasskey laptop {}": func() error {
-			return c.AddPasskey(ctx, AddPasskey{Name: "laptop", PasskeyAnswer: PasskeyAnswer{Answer: "{}"}})
+			return c.AddPasskey(ctx, AddPasskey{Name: "laptop", PasskeyResponse: PasskeyResponse{Credential: "{}"}})
 		},
 		"RemovePasskey a-_b": func() error { return c.RemovePasskey(ctx, "a-_b") },
 		"FinishSession maria 123456": func() error {

@@ -172,7 +172,7 @@ func (g *gate) admit(c echo.Context) (*entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.tellServers(c.Response().Header())
+	g.advertiseServers(c.Response().Header())
 	ctx := WithActor(r.Context(), actor)
 	if e == nil {
 		c.SetRequest(r.WithContext(ctx))

@@ -177,7 +177,7 @@ func aliasEnums(r huma.Registry) {
 	aliasEnum[cluster.CheckKind](r)
 	aliasEnum[cluster.Protocol](r)
 	aliasEnum[identity.Role](r)
-	aliasEnum[cluster.AlertNews](r)
+	aliasEnum[cluster.NotificationKind](r)
 	r.RegisterTypeAlias(reflect.TypeFor[cluster.Rate](), reflect.TypeFor[rateSchema]())
 }
 

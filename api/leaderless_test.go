@@ -61,7 +61,7 @@ func TestServerWithoutLeaderIsLeft(t *testing.T) {
 	for range 2 {
 		if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); err == nil {
 			t.Fatal("this server answers with a list")
-		} else if leaderless(err) {
+		} else if isNoLeader(err) {
 			t.Fatal(err)
 		}
 	}
@@ -97,8 +97,8 @@ func TestPatienceIsAQuestions(t *testing.T) {
 		want         time.Duration
 	}{{"GET", "3s", 3 * time.Second}, {"HEAD", "0s", 0}, {"GET", "", most}, {"GET", "1h", most}, {"GET", "-1s", most}, {"GET", "soon", most}, {"POST", "3s", most}} {
 		r := httptest.NewRequest(c.method, "/v1/apps", nil)
-		r.Header.Set(HeaderPatience, c.says)
-		if got := Patience(r, most); got != c.want {
+		r.Header.Set(HeaderLeaderWait, c.says)
+		if got := LeaderWait(r, most); got != c.want {
 			t.Errorf("%s %q: %s, want %s", c.method, c.says, got, c.want)
 		}
 	}
@@ -119,7 +119,7 @@ func TestAVisitWaitsOnceForALeader(t *testing.T) {
 		t.Errorf("told of old answers %d times; the server got %v", told, *asked)
 	}
 	before := len(*asked)
-	if err := c.Logs(t.Context(), mesh.LogsRequest{App: "blog"}, nil); !leaderless(err) || len(*asked) != before {
+	if err := c.Logs(t.Context(), mesh.LogsRequest{App: "blog"}, nil); !isNoLeader(err) || len(*asked) != before {
 		t.Errorf("logs without a leader: %v; the server got %v", err, *asked)
 	}
 }
@@ -129,17 +129,17 @@ func TestAVisitWaitsOnceForALeader(t *testing.T) {
 func TestLastKnownIsToldAsSuch(t *testing.T) {
 	alone, _ := newMember(t, "")
 	other, _ := newMember(t, "")
-	if _, err := askingAll(t, nil, alone, other).Status(t.Context()); !leaderless(err) {
+	if _, err := askingAll(t, nil, alone, other).Status(t.Context()); !isNoLeader(err) {
 		t.Errorf("nobody asked for old news: %v", err)
 	}
 	var told error
 	c := askingAll(t, &told, alone, other)
 	st, err := c.Status(t.Context())
-	if err != nil || st.Servers != 3 || !leaderless(told) {
+	if err != nil || st.Servers != 3 || !isNoLeader(told) {
 		t.Errorf("%+v, %v, told %v", st, err, told)
 	}
 	told = nil
-	if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); !leaderless(err) || told != nil {
+	if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); !isNoLeader(err) || told != nil {
 		t.Errorf("a change without a leader: %v, told %v", err, told)
 	}
 }

@@ -60,34 +60,34 @@ func (c *Client) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.L
 type OutputService interface {
 	// SearchOutput sends the matching lines, oldest first. It covers the apps that the caller may see. A query with a
 	// pipe ("* | stats count()") sends rows that have only Fields.
-	SearchOutput(ctx context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error
+	SearchOutput(ctx context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error
 }
 
 type outputInput struct {
-	App      []cluster.AppName      `query:"app,explode" doc:"These apps only"`
-	Source   []cluster.OutputSource `query:"source,explode" enum:"app,router,build,platform,audit" doc:"These sources only"`
-	Type     cluster.ProcessType    `query:"type" doc:"One process type only"`
-	Instance string                 `query:"instance" doc:"One replica only: web.3"`
-	Release  int                    `query:"release" minimum:"0" doc:"One release only"`
-	Level    string                 `query:"level" enum:"debug,info,warn,error" doc:"This level and worse ones"`
-	Since    time.Time              `query:"since" doc:"From this time on"`
-	Until    time.Time              `query:"until" doc:"Before this time"`
-	Grep     string                 `query:"grep" maxLength:"1000" doc:"A regular expression"`
-	Query    string                 `query:"query" maxLength:"10000" doc:"In LogsQL"`
-	Last     int                    `query:"last" minimum:"0" maximum:"10000" doc:"The newest lines only; 0 means all"`
+	App      []cluster.AppName   `query:"app,explode" doc:"These apps only"`
+	Source   []cluster.LogSource `query:"source,explode" enum:"app,router,build,platform,audit" doc:"These sources only"`
+	Type     cluster.ProcessType `query:"type" doc:"One process type only"`
+	Instance string              `query:"instance" doc:"One replica only: web.3"`
+	Release  int                 `query:"release" minimum:"0" doc:"One release only"`
+	Level    string              `query:"level" enum:"debug,info,warn,error" doc:"This level and worse ones"`
+	Since    time.Time           `query:"since" doc:"From this time on"`
+	Until    time.Time           `query:"until" doc:"Before this time"`
+	Grep     string              `query:"grep" maxLength:"1000" doc:"A regular expression"`
+	Query    string              `query:"query" maxLength:"10000" doc:"In LogsQL"`
+	Last     int                 `query:"last" minimum:"0" maximum:"10000" doc:"The newest lines only; 0 means all"`
 }
 
 func addOutputRoutes(t *table, s OutputService) {
 	stream(t, spec{method: http.MethodGet, path: "/v1/logs", name: "search-logs",
 		summary: "Search what is kept of the output of apps, routers, builds and the platform",
 		rule:    filtered(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *outputInput, w *streamWriter) error {
-		return s.SearchOutput(ctx, cluster.OutputSearch{Apps: in.App, Sources: in.Source, Process: in.Type,
+		return s.SearchOutput(ctx, cluster.LogSearch{Apps: in.App, Sources: in.Source, Process: in.Type,
 			Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
 			Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last}, func(l mesh.LogLine) error { return w.encode(l) })
 	})
 }
 
-func (c *Client) SearchOutput(ctx context.Context, in cluster.OutputSearch, send func(mesh.LogLine) error) error {
+func (c *Client) SearchOutput(ctx context.Context, in cluster.LogSearch, send func(mesh.LogLine) error) error {
 	q := url.Values{}
 	for _, app := range in.Apps {
 		q.Add("app", string(app))
@@ -178,9 +178,9 @@ type AddDrain struct {
 	// Name "" lets the server choose one.
 	Name cluster.DrainName `json:"name,omitempty"`
 	// App "" means the whole cluster.
-	App     cluster.AppName        `json:"app,omitempty"`
-	Sources []cluster.OutputSource `json:"sources,omitempty"` // none means all
-	URL     cluster.Redacted       `json:"url"`
+	App     cluster.AppName     `json:"app,omitempty"`
+	Sources []cluster.LogSource `json:"sources,omitempty"` // none means all
+	URL     cluster.Redacted    `json:"url"`
 	// Headers are sent with every request.
 	Headers map[string]cluster.Redacted `json:"headers,omitempty"`
 	// CA is the PEM text of the only CAs to trust; "" means the host's.

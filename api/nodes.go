@@ -242,15 +242,15 @@ func (c *Client) Join(ctx context.Context, in JoinRequest) (*Joined, error) {
 }
 
 const (
-	// enterRounds is the number of attempts with all servers of a join token. A server that is starting or has no
+	// joinRounds is the number of attempts with all servers of a join token. A server that is starting or has no
 	// leader may respond a second later.
-	enterRounds = 3
-	enterPause  = time.Second
+	joinRounds     = 3
+	joinRetryDelay = time.Second
 )
 
-// Enter joins the host with key to the cluster through the servers in j, in order, and returns its identity. It is
+// JoinCluster joins the host with key to the cluster through the servers in j, in order, and returns its identity. It is
 // idempotent for the same key. Errors are *cluster.Error. dial opens the connections; nil means TCP.
-func Enter(
+func JoinCluster(
 	ctx context.Context, dial mesh.DialFunc, j identity.JoinString, key *identity.Key, in JoinRequest,
 ) (*identity.Node, *Joined, error) {
 	csr, err := key.Request()
@@ -259,42 +259,42 @@ func Enter(
 	}
 	in.ID, in.Secret, in.CSR = j.ID, j.Secret, csr
 	for round := 1; ; round++ {
-		joined, err := enterAny(ctx, dial, j, in)
+		joined, err := joinAny(ctx, dial, j, in)
 		if err == nil {
-			n, err := entered(j, key, in, joined)
+			n, err := verifyJoined(j, key, in, joined)
 			return n, joined, err
 		}
-		if cluster.KindOf(err) != cluster.KindUnavailable || round == enterRounds {
+		if cluster.KindOf(err) != cluster.KindUnavailable || round == joinRounds {
 			return nil, nil, err
 		}
-		if wait.Sleep(ctx, enterPause) != nil {
+		if wait.Sleep(ctx, joinRetryDelay) != nil {
 			return nil, nil, err
 		}
 	}
 }
 
-// enterAny returns the first response from a server of the cluster.
-func enterAny(ctx context.Context, dial mesh.DialFunc, j identity.JoinString, in JoinRequest) (*Joined, error) {
+// joinAny returns the first response from a server of the cluster.
+func joinAny(ctx context.Context, dial mesh.DialFunc, j identity.JoinString, in JoinRequest) (*Joined, error) {
 	var last error
 	for _, address := range j.Addresses {
-		joined, err := enterAt(ctx, dial, address, j, in)
+		joined, err := joinAt(ctx, dial, address, j, in)
 		if err == nil {
 			return joined, nil
 		}
-		if last = err; !elsewhere(err) {
+		if last = err; !tryNextServer(err) {
 			return nil, err
 		}
 	}
 	return nil, last
 }
 
-// elsewhere reports whether another server may give a different result.
-func elsewhere(err error) bool {
+// tryNextServer reports whether another server may give a different result.
+func tryNextServer(err error) bool {
 	var e *cluster.Error
 	return errors.As(err, &e) && (e.Kind == cluster.KindUnavailable || e.Code == identity.CodeStranger)
 }
 
-func enterAt(ctx context.Context, dial mesh.DialFunc, address string, j identity.JoinString, in JoinRequest) (*Joined, error) {
+func joinAt(ctx context.Context, dial mesh.DialFunc, address string, j identity.JoinString, in JoinRequest) (*Joined, error) {
 	config := ClientConfig{URL: "https://" + address, TLS: j.ClientConfig()}
 	if dial != nil {
 		config.Dial = func(ctx context.Context) (net.Conn, error) { return dial(ctx, "tcp", address) }
@@ -327,9 +327,9 @@ func enterAt(ctx context.Context, dial mesh.DialFunc, address string, j identity
 	return nil, e
 }
 
-// entered verifies the response against the request. The connection was authenticated, so a mismatch is a bug in the
+// verifyJoined verifies the response against the request. The connection was authenticated, so a mismatch is a bug in the
 // server and is not retried.
-func entered(j identity.JoinString, key *identity.Key, in JoinRequest, joined *Joined) (*identity.Node, error) {
+func verifyJoined(j identity.JoinString, key *identity.Key, in JoinRequest, joined *Joined) (*identity.Node, error) {
 	n, err := key.Node([]byte(joined.Chain))
 	if err != nil {
 		return nil, err
@@ -340,7 +340,7 @@ func entered(j identity.JoinString, key *identity.Key, in JoinRequest, joined *J
 	}
 	if now := time.Now(); now.After(n.NotAfter()) {
 		return nil, cluster.Errorf(cluster.KindUnavailable, "clock", "the certificate of this host is not good now").
-			Because("it ends at %s, and the clock of this host says %s", minute(n.NotAfter()), minute(now)).
+			Because("it ends at %s, and the clock of this host says %s", formatMinute(n.NotAfter()), formatMinute(now)).
 			WithHint("set this host's clock: sudo timedatectl set-ntp true")
 	}
 	return n, joined.Cluster.Validate()

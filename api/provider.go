@@ -78,16 +78,16 @@ type BeginSignIn struct {
 type BegunSignIn struct {
 	// URL is the provider's page to redirect the browser to.
 	URL string `json:"url"`
-	// Question is the encrypted state of the request, to be passed to FinishSignIn. Only the servers can read it.
-	Question  cluster.Redacted `json:"question"`
+	// Ticket is the encrypted state of the request, to be passed to FinishSignIn. Only the servers can read it.
+	Ticket    cluster.Redacted `json:"question"`
 	ExpiresAt time.Time        `json:"expires_at"`
 }
 
 // FinishSignIn holds the provider's callback parameters and the state of the request.
 type FinishSignIn struct {
-	Question cluster.Redacted `json:"question"`
-	Code     cluster.Redacted `json:"code"`
-	State    string           `json:"state"`
+	Ticket cluster.Redacted `json:"question"`
+	Code   cluster.Redacted `json:"code"`
+	State  string           `json:"state"`
 	// Name labels the session in lists, such as the browser's name.
 	Name string `json:"name"`
 }

@@ -70,7 +70,7 @@ func TestFilteredAnswersEndWithTheRightsTheyShow(t *testing.T) {
 		"another app":           {person(cluster.RoleNone, in("blog", cluster.RoleViewer)), person(cluster.RoleNone, in("shop", cluster.RoleViewer)), true},
 		"nothing any more":      {person(cluster.RoleViewer, nil), person(cluster.RoleNone, nil), true},
 	} {
-		if err := e.stillAllow(c.began, c.now, ""); (cluster.KindOf(err) == cluster.KindForbidden) != c.ends {
+		if err := e.reauthorize(c.began, c.now, ""); (cluster.KindOf(err) == cluster.KindForbidden) != c.ends {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

@@ -62,10 +62,10 @@ func Stale(ctx context.Context) bool {
 // other senders.
 const HeaderSource = "Paas-Source"
 
-// Beside routes the API's paths to the API, and all others to the dashboard.
-func Beside(pages, paths http.Handler) http.Handler {
+// WithDashboard routes the API's paths to the API, and all others to the dashboard.
+func WithDashboard(pages, paths http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if isPath(r.URL.Path) {
+		if isAPIPath(r.URL.Path) {
 			paths.ServeHTTP(w, r)
 			return
 		}
@@ -73,8 +73,8 @@ func Beside(pages, paths http.Handler) http.Handler {
 	})
 }
 
-// isPath reports whether a path belongs to the API.
-func isPath(path string) bool {
+// isAPIPath reports whether a path belongs to the API.
+func isAPIPath(path string) bool {
 	for _, root := range []string{"/v1", "/git", prometheusRoot, "/metrics", "/healthz"} {
 		if rest, ok := strings.CutPrefix(path, root); ok && (rest == "" || rest[0] == '/') {
 			return true

@@ -50,7 +50,7 @@ type Services struct {
 }
 
 // As returns a client that uses another token and shares c's connections. source is the address of the user it acts
-// for; only a server in the same process trusts it. lastKnown replaces ClientConfig.LastKnown. The client is meant for
+// for; only a server in the same process trusts it. readStale replaces ClientConfig.LastKnown. The client is meant for
 // one page view: once a request has found no leader, later requests do not wait for one.
 func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why error)) *Client {
 	other := *c

@@ -156,7 +156,7 @@ func (c *Client) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Ter
 // attach is attachOnce, at another server if the first one knows no leader.
 func (c *Client) attach(ctx context.Context, path string, in any, t mesh.Terminal) (int, error) {
 	code, err := c.attachOnce(ctx, path, in, t)
-	if err != nil && c.ledElsewhere(ctx, err) {
+	if err != nil && c.switchServer(ctx, err) {
 		return c.attachOnce(ctx, path, in, t)
 	}
 	return code, err
@@ -181,17 +181,17 @@ func (c *Client) attachOnce(ctx context.Context, path string, in any, t mesh.Ter
 		if context.Cause(dialing) == errNoAnswer {
 			err = errNoAnswer
 		}
-		return 0, c.unreachable(ctx, err)
+		return 0, c.unreachableError(ctx, err)
 	}
 	defer func() { _ = conn.CloseNow() }()
 	conn.SetReadLimit(maxFrame)
 	socket := &socketWire{conn: conn}
 	if err := socket.WriteMessage(ctx, in); err != nil {
-		return 0, c.broken(ctx, err)
+		return 0, c.interruptedError(ctx, err)
 	}
 	code, err := mesh.RelayTerminal(ctx, socket, t)
 	if errors.Is(err, mesh.ErrGone) {
-		return 0, c.broken(ctx, err)
+		return 0, c.interruptedError(ctx, err)
 	}
 	_ = conn.Close(websocket.StatusNormalClosure, "") // the command's end is known: nothing depends on the farewell
 	return code, err

@@ -314,7 +314,7 @@ func badLines(v *command.Verb, base []string) []*badLine {
 		}
 	}
 	for i, word := range base {
-		if v.Takes.Max == 0 || strings.HasPrefix(word, "-") || i > 0 && base[i-1] == "--" && v.Belongs != command.NoHandover {
+		if v.Takes.Max == 0 || strings.HasPrefix(word, "-") || i > 0 && base[i-1] == "--" && v.PassThrough != command.NoPassThrough {
 			continue
 		}
 		for _, put := range shapes(v.Path()) {

@@ -54,7 +54,7 @@ func completionVerb() *command.Verb {
 
 func completeVerb() *command.Verb {
 	return &command.Verb{Name: "__complete", Hidden: true, Summary: "words that may come next", Args: "-- WORD...",
-		Takes: command.ZeroOrMore, Belongs: command.AfterNone,
+		Takes: command.ZeroOrMore, PassThrough: command.FromFirstArg,
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.CompletionTimeout, completionTime))
 			defer cancel()

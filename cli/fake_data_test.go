@@ -49,8 +49,8 @@ func fakeData() *apitest.Data {
 		AlertTargets: []api.AlertTargetInfo{{AlertTarget: cluster.AlertTarget{Name: "ops", Kind: cluster.TargetWebhook,
 			Shown: "https://alerts.example.com", CreatedAt: born}}},
 		TargetTests: []api.TargetAnswer{
-			{Target: "ops", Kind: cluster.TargetWebhook, OK: true, Answer: "200 OK", Took: 12 * time.Millisecond},
-			{Target: "mail", Kind: cluster.TargetEmail, Answer: "log in to the mail server: 535 no", Took: time.Second}},
+			{Target: "ops", Kind: cluster.TargetWebhook, OK: true, Response: "200 OK", Took: 12 * time.Millisecond},
+			{Target: "mail", Kind: cluster.TargetEmail, Response: "log in to the mail server: 535 no", Took: time.Second}},
 		DrainKey:   strings.Repeat("0f", 32),
 		DrainState: api.DrainState{Sent: 12, Waiting: 3, Failing: true, Error: "HTTP 502 Bad Gateway", ErrorAt: born},
 

@@ -220,7 +220,7 @@ func (f *fake) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.Log
 }
 
 // SearchOutput returns one line of web.1, unless the search is for another process type.
-func (f *fake) SearchOutput(_ context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
+func (f *fake) SearchOutput(_ context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {
 	if q.Process != "" && q.Process != "web" {
 		return nil
 	}
@@ -333,7 +333,7 @@ func (f *fake) CheckAlertRule(_ context.Context, name cluster.AlertName, in api.
 		Found: []api.FoundAlert{{Labels: map[string]string{"app": "blog"},
 			Summary: r.Fill(map[string]string{"app": "blog"}, "120")}}}
 	if strings.Contains(in.Query, "relase") {
-		out = &api.AlertCheck{Unmeasured: []cluster.UnknownMetric{{Name: "paas_app_relase",
+		out = &api.AlertCheck{UnknownMetrics: []cluster.UnknownMetric{{Name: "paas_app_relase",
 			Near: []string{cluster.MetricAppRelease}}}}
 	}
 	return out, r.Validate()

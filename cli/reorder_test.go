@@ -150,7 +150,7 @@ func FuzzArrange(f *testing.F) {
 			}
 			return
 		}
-		if i := slices.Index(words, "--"); i >= 0 && a.Verb.Belongs == command.NoHandover {
+		if i := slices.Index(words, "--"); i >= 0 && a.Verb.PassThrough == command.NoPassThrough {
 			tail := words[i+1:]
 			if n := len(a.Args) - len(tail); len(tail) > 0 && a.Path != nil && (n < 0 || !slices.Equal(a.Args[n:], tail)) && !slices.ContainsFunc(a.Flags, func(f string) bool { return strings.HasSuffix(f, "=--") }) {
 				t.Fatalf("%q: what follows -- became %q", words, a.Args)

@@ -150,7 +150,7 @@ func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
 				t.Errorf("paas %s --%s '': %v", v.Path(), f.Names()[0], e)
 			}
 		}
-		if v.Takes.Max == 0 || v.Belongs != command.NoHandover && v.Takes.Min == 0 {
+		if v.Takes.Max == 0 || v.PassThrough != command.NoPassThrough && v.Takes.Min == 0 {
 			return
 		}
 		if e := usageError(t, append(path, slices.Concat([]string{""}, needed[min(1, len(needed)):])...)); e.Reason != why {

@@ -59,26 +59,26 @@ type Alert struct {
 	Summary  string            `json:"summary"`
 	Since    time.Time         `json:"since"`
 	Ended    time.Time         `json:"ended,omitzero"` // zero while the condition lasts
-	// Told records the last notification that each target received.
-	Told map[TargetName]AlertNews `json:"told,omitempty"`
+	// Notified records the last notification that each target received.
+	Notified map[TargetName]NotificationKind `json:"told,omitempty"`
 }
 
-// AlertNews is the kind of a notification about an alert.
-type AlertNews uint8
+// PendingNotifications is the kind of a notification about an alert.
+type NotificationKind uint8
 
 // The kinds of notifications. The zero value means none.
 const (
-	NewsNone  AlertNews = iota
-	NewsBegun           // the alert fires
-	NewsEnded           // the alert is resolved
+	NotifyNone     NotificationKind = iota
+	NotifyFiring                    // the alert fires
+	NotifyResolved                  // the alert is resolved
 )
 
-var alertNewsNames = []string{"nothing", "begun", "ended"}
+var notificationKindNames = []string{"nothing", "begun", "ended"}
 
-func (n AlertNews) String() string               { return enumName(alertNewsNames, n) }
-func (n AlertNews) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
-func (n *AlertNews) UnmarshalText(b []byte) error {
-	return enumParse("alert news", alertNewsNames, n, b)
+func (n NotificationKind) String() string               { return enumName(notificationKindNames, n) }
+func (n NotificationKind) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
+func (n *NotificationKind) UnmarshalText(b []byte) error {
+	return enumParse("alert news", notificationKindNames, n, b)
 }
 
 // AlertTarget is a notification channel for alerts.
@@ -234,8 +234,8 @@ func (s *State) AlertTargets() iter.Seq[*AlertTarget] { return s.alertTargets.al
 // Silences yields all silences, sorted by rule. Expired silences remain until the next PutSilence.
 func (s *State) Silences() iter.Seq[*Silence] { return s.silences.all() }
 
-// Silenced reports whether a silence matches a at the given time.
-func (s *State) Silenced(a *Alert, now time.Time) bool {
+// silenced reports whether a silence matches a at the given time.
+func (s *State) silenced(a *Alert, now time.Time) bool {
 	for x := range s.silences.all() {
 		if x.covers(a, now) {
 			return true
@@ -244,20 +244,20 @@ func (s *State) Silenced(a *Alert, now time.Time) bool {
 	return false
 }
 
-// Owes returns the notification about a that is pending for t, or NewsNone. A target that was notified of the start is
+// PendingNotification returns the notification about a that is pending for t, or NotifyNone. A target that was notified of the start is
 // always notified of the end, even during a silence. If the alert was resolved before the first notification, the
-// target gets only NewsEnded.
-func (s *State) Owes(a *Alert, t *AlertTarget, now time.Time) AlertNews {
-	told := a.Told[t.Name]
+// target gets only NotifyResolved.
+func (s *State) PendingNotification(a *Alert, t *AlertTarget, now time.Time) NotificationKind {
+	told := a.Notified[t.Name]
 	switch {
-	case a.Firing() && told == NewsNone && !s.Silenced(a, now):
-		return NewsBegun
-	case a.Firing() || told == NewsEnded:
-		return NewsNone
-	case told == NewsBegun, t.CreatedAt.Before(a.Ended) && !s.Silenced(a, now):
-		return NewsEnded
+	case a.Firing() && told == NotifyNone && !s.silenced(a, now):
+		return NotifyFiring
+	case a.Firing() || told == NotifyResolved:
+		return NotifyNone
+	case told == NotifyFiring, t.CreatedAt.Before(a.Ended) && !s.silenced(a, now):
+		return NotifyResolved
 	}
-	return NewsNone
+	return NotifyNone
 }
 
 // PutAlert stores a, new or changed.
@@ -269,7 +269,7 @@ func (d *Draft) ForgetAlerts(now time.Time) {
 	for a := range s.alerts.all() {
 		owed := a.Firing()
 		for t := range s.alertTargets.all() {
-			owed = owed || s.Owes(a, t, now) != NewsNone
+			owed = owed || s.PendingNotification(a, t, now) != NotifyNone
 		}
 		if !owed {
 			d.s.alerts = d.s.alerts.del(a.ID)
@@ -284,10 +284,10 @@ func (d *Draft) PutAlertTarget(t AlertTarget) { d.s.alertTargets = d.s.alertTarg
 func (d *Draft) RemoveAlertTarget(name TargetName) {
 	d.s.alertTargets = d.s.alertTargets.del(name)
 	for a := range d.State().alerts.all() {
-		if a.Told[name] != NewsNone {
+		if a.Notified[name] != NotifyNone {
 			changed := *a
-			changed.Told = CloneConfig(a.Told)
-			delete(changed.Told, name)
+			changed.Notified = CloneConfig(a.Notified)
+			delete(changed.Notified, name)
 			d.PutAlert(changed)
 		}
 	}

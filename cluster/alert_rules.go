@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// AlertUnmeasured fires when no metrics are collected. No query can detect that, so the leader checks it directly.
-const AlertUnmeasured AlertName = "not-measured"
+// AlertNoMetrics fires when no metrics are collected. No query can detect that, so the leader checks it directly.
+const AlertNoMetrics AlertName = "not-measured"
 
 // DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
 // of the same name.
@@ -83,7 +83,7 @@ var defaultAlertRules = []AlertRule{
 	{Name: "database-full", Severity: SeverityWarning, For: 2 * time.Minute,
 		Query:   `100 * paas_service_size_bytes / paas_service_size_limit_bytes > 85`,
 		Summary: "{{app}} is {{value}} % full"},
-	{Name: AlertUnmeasured, Severity: SeverityCritical, For: 5 * time.Minute, Query: `absent(paas_servers)`,
+	{Name: AlertNoMetrics, Severity: SeverityCritical, For: 5 * time.Minute, Query: `absent(paas_servers)`,
 		Summary: "nothing is measured, so no other alert can be found"},
 }
 

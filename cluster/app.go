@@ -352,7 +352,7 @@ func (s *State) BornOf(name AppName) int64 {
 // Reporter returns the current name of the app that a node reports with name and born. It returns "" if that app is
 // gone and another app has its name. Older nodes send a born of 0; then only the name is used.
 func (s *State) Reporter(name AppName, born int64) AppName {
-	now := s.Called(name)
+	now := s.CurrentName(name)
 	if born == 0 || s.BornOf(now) == born {
 		return now
 	}

@@ -37,8 +37,8 @@ type Archive struct {
 	EndedAt time.Time `json:"ended_at,omitzero"`
 	// Rehearsal is the latest restore test, or nil before the first.
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
-	// Proven is the time of the newest full backup that passed a restore test. Only older backups expire.
-	Proven time.Time `json:"proven,omitzero"`
+	// VerifiedAt is the time of the newest full backup that passed a restore test. Only older backups expire.
+	VerifiedAt time.Time `json:"proven,omitzero"`
 	// Inherited is nil unless the archive came with a restore from the bucket. Only that restore writes it.
 	Inherited *Inheritance `json:"-" cbor:"inherited,omitempty"`
 }

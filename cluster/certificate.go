@@ -118,9 +118,9 @@ func (s *State) Certificate(id CertificateID) (*Certificate, error) {
 // Certificates yields the uploaded certificates by ID.
 func (s *State) Certificates() iter.Seq[*Certificate] { return s.certificates.all() }
 
-// CertificateReading returns the expiry metrics of the certificate that serves host.
-func CertificateReading(host Hostname, notBefore, notAfter time.Time) Reading {
-	r := Reading{Labels: []string{"host", string(host)}}
+// CertificateSamples returns the expiry metrics of the certificate that serves host.
+func CertificateSamples(host Hostname, notBefore, notAfter time.Time) SampleSet {
+	r := SampleSet{Labels: []string{"host", string(host)}}
 	r.Add(MetricCertificateExpiry, float64(notAfter.Unix()))
 	r.Add(MetricCertificateLife, notAfter.Sub(notBefore).Seconds())
 	return r

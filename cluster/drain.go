@@ -37,8 +37,8 @@ func (n DrainName) Validate() error {
 type Drain struct {
 	Name DrainName `json:"name"`
 	// App is the app whose logs are sent. If empty, the logs of the whole cluster are sent.
-	App     AppName        `json:"app,omitempty"`
-	Sources []OutputSource `json:"sources,omitempty"` // none means all
+	App     AppName     `json:"app,omitempty"`
+	Sources []LogSource `json:"sources,omitempty"` // none means all
 	// Address is the target's URL without the parts that may be secret; see DrainTarget.Address.
 	Address string `json:"address"`
 	Target  Secret `json:"target,omitzero"` // a DrainTarget as JSON once decrypted
@@ -66,9 +66,9 @@ func (d *Drain) Validate() error {
 }
 
 // ValidateSources checks that every log source is known and listed once.
-func ValidateSources(all []OutputSource) error {
+func ValidateSources(all []LogSource) error {
 	for i, s := range all {
-		if !slices.Contains(OutputSources(), s) {
+		if !slices.Contains(LogSources(), s) {
 			return Invalid("source", "source %s is not known", quote(string(s))).
 				WithHint("use: app, router, build, platform or audit")
 		}
@@ -89,11 +89,13 @@ func ParseHeader(text string) (name, value string, err error) {
 	return strings.TrimSpace(name), strings.TrimSpace(value), nil
 }
 
-// Measures reports whether d receives metrics instead of logs.
-func (d *Drain) Measures() bool { return strings.HasPrefix(d.Address, string(DrainPrometheus)+"+") }
+// ReceivesMetrics reports whether d receives metrics instead of logs.
+func (d *Drain) ReceivesMetrics() bool {
+	return strings.HasPrefix(d.Address, string(DrainPrometheus)+"+")
+}
 
-// Takes reports whether d receives the logs of app from source. An empty app means logs that belong to no app.
-func (d *Drain) Takes(app AppName, source OutputSource) bool {
+// ReceivesLogs reports whether d receives the logs of app from source. An empty app means logs that belong to no app.
+func (d *Drain) ReceivesLogs(app AppName, source LogSource) bool {
 	return (d.App == "" || d.App == app) && (len(d.Sources) == 0 || slices.Contains(d.Sources, source))
 }
 

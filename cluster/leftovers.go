@@ -175,7 +175,7 @@ func (s *State) RightsAtSignIn(p *Provider, had Rights, groups []string, email s
 func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
 	since, recorded := map[AppName]time.Time{}, map[AppName]time.Time{}
 	for _, name := range names {
-		if a, ok := s.apps.get(s.Called(name)); ok {
+		if a, ok := s.apps.get(s.CurrentName(name)); ok {
 			since[name] = a.CreatedAt
 			if at, ok := a.NamedAt[name]; ok {
 				recorded[name] = at

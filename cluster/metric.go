@@ -204,12 +204,12 @@ func metricWords(name string) []string {
 	return slices.DeleteFunc(strings.Split(name, "_"), func(w string) bool { return w == "" || w == "paas" || w == "total" })
 }
 
-// ReadingInterval is the time between two readings of a source.
-const ReadingInterval = 5 * time.Second
+// SampleInterval is the time between two readings of a source.
+const SampleInterval = 5 * time.Second
 
-// Reading holds the metric samples of one source at one moment. A source is a replica, a host, or a router's traffic to
+// SampleSet holds the metric samples of one source at one moment. A source is a replica, a host, or a router's traffic to
 // one app.
-type Reading struct {
+type SampleSet struct {
 	// Labels name the source: name, value, name, value…
 	Labels []string `json:"l"`
 	// Names are the metric names. A name may have labels of its own: `name{le="0.1"}`.
@@ -220,7 +220,7 @@ type Reading struct {
 }
 
 // Add appends one value.
-func (r *Reading) Add(name string, value float64) {
+func (r *SampleSet) Add(name string, value float64) {
 	r.Names = append(r.Names, name)
 	r.Values = append(r.Values, value)
 }

@@ -109,7 +109,7 @@ func (p *Pair) Recorded(next Pair) *Pair {
 
 // IsSeeded reports whether the standby has had a copy of the data. Records from before LevelRecovery lack Seeded.
 func (p *Pair) IsSeeded() bool {
-	return p.Seeded || p.Phase == PairJoining || p.Phase == PairInStep || p.Phase.ChangesPrimary()
+	return p.Seeded || p.Phase == PairJoining || p.Phase == PairInSync || p.Phase.ChangesPrimary()
 }
 
 // PairPhase is the replication state of a primary and its standby.
@@ -119,7 +119,7 @@ type PairPhase string
 const (
 	PairAlone     PairPhase = "alone"     // the standby is missing or behind, and cannot take over
 	PairJoining   PairPhase = "joining"   // the primary begins to need a lease
-	PairInStep    PairPhase = "in-step"   // the standby can take over
+	PairInSync    PairPhase = "in-step"   // the standby can take over
 	PairSwitching PairPhase = "switching" // the primary stops, and sends the rest to the standby
 	PairFencing   PairPhase = "fencing"   // the primary's lease is expiring
 	PairPromoting PairPhase = "promoting" // the roles are swapped, and the new primary opens
@@ -137,8 +137,8 @@ const PairLease = 4 * time.Second
 // fencing, or swaps the roles back when the new primary is lost before it opens.
 var pairTransitions = map[PairPhase][]PairPhase{
 	PairAlone:     {PairAlone, PairJoining, PairFencing, PairEnding},
-	PairJoining:   {PairAlone, PairInStep, PairFencing, PairEnding},
-	PairInStep:    {PairAlone, PairSwitching, PairFencing, PairEnding},
+	PairJoining:   {PairAlone, PairInSync, PairFencing, PairEnding},
+	PairInSync:    {PairAlone, PairSwitching, PairFencing, PairEnding},
 	PairSwitching: {PairAlone, PairFencing, PairPromoting},
 	PairFencing:   {PairAlone, PairPromoting},
 	PairPromoting: {PairAlone, PairPromoting},
@@ -147,8 +147,10 @@ var pairTransitions = map[PairPhase][]PairPhase{
 	PairUnconfirmed: {PairAlone, PairPromoting, PairEnding},
 }
 
-// LeadsTo reports whether next may follow p.
-func (p PairPhase) LeadsTo(next PairPhase) bool { return slices.Contains(pairTransitions[p], next) }
+// CanTransitionTo reports whether next may follow p.
+func (p PairPhase) CanTransitionTo(next PairPhase) bool {
+	return slices.Contains(pairTransitions[p], next)
+}
 
 // ChangesPrimary reports whether a failover is in progress.
 func (p PairPhase) ChangesPrimary() bool {
@@ -158,9 +160,9 @@ func (p PairPhase) ChangesPrimary() bool {
 // String describes the standby's status.
 func (p *Pair) String() string {
 	switch {
-	case p.Phase == PairInStep && p.Sync:
+	case p.Phase == PairInSync && p.Sync:
 		return "in step, synchronous"
-	case p.Phase == PairInStep:
+	case p.Phase == PairInSync:
 		return "in step, asynchronous"
 	case p.Phase == PairUnconfirmed:
 		return "unknown since the cluster's restore, until both databases answer"

@@ -42,9 +42,9 @@ func (s *State) KeyOf(name AppName) AppKey {
 	return AppKey(name)
 }
 
-// Called resolves a former name to the app's current name. It returns name unchanged if an app has that name now, or if
+// CurrentName resolves a former name to the app's current name. It returns name unchanged if an app has that name now, or if
 // no app ever had it.
-func (s *State) Called(name AppName) AppName {
+func (s *State) CurrentName(name AppName) AppName {
 	if _, ok := s.apps.get(name); ok {
 		return name
 	}
@@ -278,8 +278,8 @@ func renameInQuery(query string, from, to AppName) string {
 	return appMatcher(from, "!?=").ReplaceAllString(query, `app$1"`+string(to)+`"`)
 }
 
-// Past rewrites a PromQL query so that it also matches samples recorded under the app's former names.
-func (a *App) Past(query string) string {
+// QueryWithFormerNames rewrites a PromQL query so that it also matches samples recorded under the app's former names.
+func (a *App) QueryWithFormerNames(query string) string {
 	if len(a.FormerNames) == 0 {
 		return query
 	}

@@ -11,8 +11,8 @@ func TestQueriesMatchFormerNames(t *testing.T) {
 	d.PutApp(App{Name: "blog"})
 	d.PutApp(App{Name: "shop"})
 	blog, _ := d.State().App("blog")
-	if query := `up{app="blog"}`; blog.Past(query) != query {
-		t.Errorf("an app that kept its name asks for %s", blog.Past(query))
+	if query := `up{app="blog"}`; blog.QueryWithFormerNames(query) != query {
+		t.Errorf("an app that kept its name asks for %s", blog.QueryWithFormerNames(query))
 	}
 	d.RenameApp(*blog, "journal", time.Time{})
 	journal, _ := d.State().App("journal")
@@ -26,7 +26,7 @@ func TestQueriesMatchFormerNames(t *testing.T) {
 		`sum(up{app="weblog",code="5xx"}) / sum(up{app = 'weblog'})`: `sum(up{app=~"weblog|blog|journal",code="5xx"}) / sum(up{app=~"weblog|blog|journal"})`,
 		`up{app!="weblog"} or up{my_app="weblog"} or up{app="shop"}`: `up{app!="weblog"} or up{my_app="weblog"} or up{app="shop"}`,
 	} {
-		if got := weblog.Past(query); got != want {
+		if got := weblog.QueryWithFormerNames(query); got != want {
 			t.Errorf("%s became %s", query, got)
 		}
 	}
@@ -35,7 +35,7 @@ func TestQueriesMatchFormerNames(t *testing.T) {
 	}
 	for name, want := range map[AppName]AppName{"blog": "weblog", "journal": "weblog", "weblog": "weblog", "shop": "shop",
 		"none": "none", "": ""} {
-		if got := s.Called(name); got != want {
+		if got := s.CurrentName(name); got != want {
 			t.Errorf("%q is called %q", name, got)
 		}
 	}

@@ -12,8 +12,8 @@ const (
 	// DefaultCanaryTime is the default length of a canary. It is long enough for faults that show only under load, such
 	// as an exhausted connection pool.
 	DefaultCanaryTime = 5 * time.Minute
-	// MostCanaryTime is the maximum length of a canary. The app's next deployment waits for it.
-	MostCanaryTime = 24 * time.Hour
+	// MaxCanaryTime is the maximum length of a canary. The app's next deployment waits for it.
+	MaxCanaryTime = 24 * time.Hour
 	// LevelCanaries is the feature level that introduced canaries.
 	LevelCanaries = 3
 	// CodeCanaryErrors and CodeCanarySlow are the failure codes of a deployment whose canary did worse than the current
@@ -60,7 +60,7 @@ func (c *Canary) Replicas(wanted int) int { return (c.Percent*wanted + 99) / 100
 
 // Validate checks a request for a canary.
 func (c *Canary) Validate() error {
-	if c.Release != 0 || !c.Since.IsZero() || c.Percent < 0 || c.Percent > 99 || c.Time < 0 || c.Time > MostCanaryTime {
+	if c.Release != 0 || !c.Since.IsZero() || c.Percent < 0 || c.Percent > 99 || c.Time < 0 || c.Time > MaxCanaryTime {
 		return Invalid("canary", "the canary is not valid").Because("it gets 1 to 99 percent of the requests, for a day at most")
 	}
 	return nil
@@ -124,8 +124,8 @@ func (s *State) canaryOf(a *App, upstreams []Upstream) *RouteCanary {
 	return c
 }
 
-// Answers holds the response statistics of a release.
-type Answers struct {
+// ResponseStats holds the response statistics of a release.
+type ResponseStats struct {
 	Requests uint64 `json:"requests"`
 	// Failed counts 5xx responses and requests without a response.
 	Failed uint64 `json:"failed"`
@@ -134,7 +134,7 @@ type Answers struct {
 }
 
 // Add adds o's counts to a.
-func (a *Answers) Add(o *Answers) {
+func (a *ResponseStats) Add(o *ResponseStats) {
 	a.Requests += o.Requests
 	a.Failed += o.Failed
 	a.Latencies.Add(&o.Latencies)
@@ -145,8 +145,8 @@ func (a *Answers) Add(o *Answers) {
 type Comparison struct {
 	App     AppName        `json:"app"`
 	Release ReleaseVersion `json:"release"` // of the canary
-	New     Answers        `json:"new"`
-	Old     Answers        `json:"old"`
+	New     ResponseStats  `json:"new"`
+	Old     ResponseStats  `json:"old"`
 }
 
 const (
@@ -186,15 +186,15 @@ func (s *State) OnTrial(app *App, now time.Time) *Deployment {
 	return x
 }
 
-// Judged reports whether the replicas of type t decide the outcome of a trial. Only web replicas do, unless the release
+// DecidesTrial reports whether the replicas of type t decide the outcome of a trial. Only web replicas do, unless the release
 // has no web process.
-func (r *Release) Judged(t ProcessType) bool {
+func (r *Release) DecidesTrial(t ProcessType) bool {
 	_, web := r.Processes[ProcessWeb]
 	return t == ProcessWeb || !web
 }
 
-// Fate describes the outcome of an unsuccessful deployment's release, such as "did not start".
-func (x *Deployment) Fate() string {
+// FailureText describes the outcome of an unsuccessful deployment's release, such as "did not start".
+func (x *Deployment) FailureText() string {
 	switch {
 	case x.State == DeploymentCancelled:
 		return "was cancelled"

@@ -65,8 +65,8 @@ func (a *App) IsService() error {
 	return Conflict("service", "%s is an app, not a service", a.Name).WithHint("list the services: paas services")
 }
 
-// Holds reports whether new connections to the service must wait because its primary is changing.
-func (a *App) Holds() bool {
+// HoldsConnections reports whether new connections to the service must wait because its primary is changing.
+func (a *App) HoldsConnections() bool {
 	return a.Pair != nil && a.Pair.Phase.ChangesPrimary() || a.Upgrade != nil && a.Upgrade.Phase == UpgradeSwitching
 }
 
@@ -110,9 +110,9 @@ const (
 	UpgradeEnded     UpgradePhase = "ended"     // the record is removed
 )
 
-// WayBack is the time after a switch during which the other service keeps replicating, so that the switch can be
+// UpgradeRollbackWindow is the time after a switch during which the other service keeps replicating, so that the switch can be
 // undone.
-const WayBack = 24 * time.Hour
+const UpgradeRollbackWindow = 24 * time.Hour
 
 // NoUpgrade returns an error if the service is part of an upgrade. refusal is the error's message.
 func (a *App) NoUpgrade(refusal string) error {

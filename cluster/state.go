@@ -65,7 +65,7 @@ func (s *State) App(name AppName) (*App, error) {
 		return a, nil
 	}
 	e := NotFound("app", "no app %s", quote(string(name)))
-	if now := s.Called(name); now != name {
+	if now := s.CurrentName(name); now != name {
 		return nil, e.Because("it was renamed to %s", now).WithHint("name it: -a " + string(now))
 	}
 	var names []string

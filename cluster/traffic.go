@@ -34,8 +34,8 @@ type TrafficRules struct {
 	Cached bool `json:"cached,omitempty"`
 }
 
-// MaxPrefixes limits each address list, because routers scan it for every request.
-const MaxPrefixes = 500
+// maxPrefixes limits each address list, because routers scan it for every request.
+const maxPrefixes = 500
 
 // Equal reports whether t and u are the same rules.
 func (t TrafficRules) Equal(u TrafficRules) bool {
@@ -141,9 +141,9 @@ func (t *TrafficRules) Validate() error {
 		name string
 		of   []string
 	}{{"allow", t.Allow}, {"deny", t.Deny}} {
-		if len(list.of) > MaxPrefixes {
+		if len(list.of) > maxPrefixes {
 			return Invalid(list.name, "the list of addresses was not taken").
-				Because("it has %d, the limit is %d", len(list.of), MaxPrefixes).
+				Because("it has %d, the limit is %d", len(list.of), maxPrefixes).
 				WithHint("put neighbours together: 192.0.2.0/24 stands for 256 addresses")
 		}
 		for _, word := range list.of {
@@ -270,16 +270,16 @@ type CacheUse struct {
 	// Kept counts responses from replicas that were cacheable, and Passed the responses that were not.
 	Kept   uint64 `json:"kept"`
 	Passed uint64 `json:"passed"`
-	// Forgot counts the responses that a purge removed from memory, and ForgotCopies those removed from disk. Routers
+	// Purged counts the responses that a purge removed from memory, and PurgedFromDisk those removed from disk. Routers
 	// set them only in their reply to a purge.
-	Forgot       int `json:"-" cbor:"forgot,omitempty"`
-	ForgotCopies int `json:"-" cbor:"forgot_copies,omitempty"`
+	Purged         int `json:"-" cbor:"forgot,omitempty"`
+	PurgedFromDisk int `json:"-" cbor:"forgot_copies,omitempty"`
 }
 
 // Add adds another router's statistics for the same app.
 func (c *CacheUse) Add(o *CacheUse) {
 	c.Entries, c.Bytes = c.Entries+o.Entries, c.Bytes+o.Bytes
-	c.Forgot, c.ForgotCopies = c.Forgot+o.Forgot, c.ForgotCopies+o.ForgotCopies
+	c.Purged, c.PurgedFromDisk = c.Purged+o.Purged, c.PurgedFromDisk+o.PurgedFromDisk
 	c.Hits, c.Stale, c.Kept, c.Passed = c.Hits+o.Hits, c.Stale+o.Stale, c.Kept+o.Kept, c.Passed+o.Passed
 }
 
@@ -292,14 +292,14 @@ func (c *CacheUse) HitPercent() float64 {
 	return 100 * float64(c.Hits) / float64(all)
 }
 
-// MaxCachePaths bounds the paths of one purge.
-const MaxCachePaths = 100
+// maxCachePaths bounds the paths of one purge.
+const maxCachePaths = 100
 
 // ValidateCachePaths checks the paths of a purge. They are URL paths without host or query; a trailing * matches any
 // suffix.
 func ValidateCachePaths(paths []string) error {
-	if len(paths) > MaxCachePaths {
-		return Invalid("path", "nothing was purged").Because("%d paths are more than %d", len(paths), MaxCachePaths).
+	if len(paths) > maxCachePaths {
+		return Invalid("path", "nothing was purged").Because("%d paths are more than %d", len(paths), maxCachePaths).
 			WithHint("name what they have in common: /blog/*")
 	}
 	for _, p := range paths {

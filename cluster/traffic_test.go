@@ -60,7 +60,7 @@ func TestValidateCachePaths(t *testing.T) {
 			t.Errorf("%.20q: %v", path, err)
 		}
 	}
-	if ValidateCachePaths(slices.Repeat([]string{"/"}, MaxCachePaths+1)) == nil {
+	if ValidateCachePaths(slices.Repeat([]string{"/"}, maxCachePaths+1)) == nil {
 		t.Error("a purge may name any number of paths")
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// LevelPeople is the feature level that introduced users, their tokens, and the detail fields of events.
-const LevelPeople = 3
+// LevelUsers is the feature level that introduced users, their tokens, and the detail fields of events.
+const LevelUsers = 3
 
 // UserName is a user's unique name: an email address or a short name.
 type UserName string
@@ -20,9 +20,9 @@ const (
 	// MaxUsers limits the users of a cluster, because every server keeps them in memory.
 	MaxUsers    = 1000
 	maxUserName = 120
-	// MinPassword and MaxPassword limit the length of a password, in characters. The minimum makes it hard to guess;
+	// minPasswordLength and MaxPassword limit the length of a password, in characters. The minimum makes it hard to guess;
 	// the maximum limits the hashing time.
-	MinPassword, MaxPassword = 12, 200
+	minPasswordLength, MaxPassword = 12, 200
 	// minDistinctChars is the minimum number of distinct characters in a password.
 	minDistinctChars = 5
 )
@@ -56,8 +56,8 @@ type User struct {
 	Rights
 	// Password is a hash from package identity, or "" until the user sets a password.
 	Password string `json:"-" cbor:"password,omitempty"`
-	// Codes is the second factor that is required with the password, or nil.
-	Codes *Codes `json:"-" cbor:"codes,omitempty"`
+	// TOTP is the second factor that is required with the password, or nil.
+	TOTP *TOTP `json:"-" cbor:"codes,omitempty"`
 	// Passkeys are in the order in which they were added.
 	Passkeys  []Passkey `json:"-" cbor:"passkeys,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
@@ -85,8 +85,8 @@ func ValidatePassword(name UserName, password Redacted) error {
 	e := Invalid("password", "the password is not taken")
 	n := utf8.RuneCountInString(text)
 	switch {
-	case n < MinPassword || n > MaxPassword:
-		return e.Because("it has %d characters; %d to %d are possible", n, MinPassword, MaxPassword).
+	case n < minPasswordLength || n > MaxPassword:
+		return e.Because("it has %d characters; %d to %d are possible", n, minPasswordLength, MaxPassword).
 			WithHint("put four or five words together")
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
 		return e.Because("it holds what no keyboard types")
@@ -195,8 +195,8 @@ func (d *Draft) removeRoles(app AppName) {
 	}
 }
 
-// Codes is a user's second factor: a TOTP authenticator with a 30-second period, and recovery codes.
-type Codes struct {
+// TOTP is a user's second factor: a TOTP authenticator with a 30-second period, and recovery codes.
+type TOTP struct {
 	// Secret is the TOTP key.
 	Secret Secret    `json:"secret"`
 	Since  time.Time `json:"since"`
@@ -252,11 +252,11 @@ func (u User) Spend(p Proof) (User, error) {
 	if len(p.Passkey) > 0 {
 		return u.spendPasskey(p)
 	}
-	if u.Codes == nil {
+	if u.TOTP == nil {
 		return u, Conflict("no_second_factor", "%s has no second factor", u.Name)
 	}
-	codes := *u.Codes
-	u.Codes = &codes
+	codes := *u.TOTP
+	u.TOTP = &codes
 	i := slices.IndexFunc(codes.Recovery, func(hash []byte) bool { return bytes.Equal(hash, p.Recovery) })
 	switch {
 	case p.Step > codes.Step:

@@ -12,7 +12,7 @@ func TestHostAddressIsTheGateway(t *testing.T) {
 	if got := HostAddress(&bridge); got != "172.17.0.1" {
 		t.Errorf("got %s", got)
 	}
-	if got := HostAddress(&network.Inspect{}); got != HostGateway {
+	if got := HostAddress(&network.Inspect{}); got != hostGateway {
 		t.Errorf("without a gateway: %s", got)
 	}
 }

@@ -26,25 +26,25 @@ const (
 	recoveryCodes, recoveryBytes = 10, 10
 )
 
-// CodeKey is the TOTP secret from which an authenticator app generates codes.
-type CodeKey []byte
+// TOTPKey is the TOTP secret from which an authenticator app generates codes.
+type TOTPKey []byte
 
-// NewCodeKey returns a random key.
-func NewCodeKey() CodeKey {
-	key := make(CodeKey, codeKeyBytes)
+// NewTOTPKey returns a random key.
+func NewTOTPKey() TOTPKey {
+	key := make(TOTPKey, codeKeyBytes)
 	_, _ = rand.Read(key) // never fails: crypto/rand aborts the process instead
 	return key
 }
 
 // Text returns the key in base32, for manual entry into an authenticator app.
-func (k CodeKey) Text() string { return encodeBase32(k) }
+func (k TOTPKey) Text() string { return encodeBase32(k) }
 
 func encodeBase32(raw []byte) string {
 	return base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(raw)
 }
 
 // URL returns the otpauth URL for a QR code. Authenticator apps list the key under issuer and name.
-func (k CodeKey) URL(issuer, name string) string {
+func (k TOTPKey) URL(issuer, name string) string {
 	u := url.URL{Scheme: "otpauth", Host: "totp", Path: "/" + issuer + ":" + name}
 	// Some apps do not decode + in a query.
 	u.RawQuery = strings.ReplaceAll(url.Values{"secret": {k.Text()}, "issuer": {issuer}}.Encode(), "+", "%20")
@@ -53,7 +53,7 @@ func (k CodeKey) URL(issuer, name string) string {
 
 // Step returns the period in which code is valid, or 0 if it is not valid at the given time. The previous and the next
 // period are also accepted, to allow for clock skew.
-func (k CodeKey) Step(code string, at time.Time) int64 {
+func (k TOTPKey) Step(code string, at time.Time) int64 {
 	now, found := at.Unix()/int64(codePeriod/time.Second), int64(0)
 	for step := now - 1; step <= now+1; step++ {
 		if subtle.ConstantTimeCompare([]byte(k.Code(step)), []byte(code)) == 1 {
@@ -64,7 +64,7 @@ func (k CodeKey) Step(code string, at time.Time) int64 {
 }
 
 // Code returns the code for a period. A period's number is the Unix time divided by 30 seconds.
-func (k CodeKey) Code(step int64) string {
+func (k TOTPKey) Code(step int64) string {
 	mac := hmac.New(sha1.New, k)
 	_ = binary.Write(mac, binary.BigEndian, step) // writing to a hash never fails
 	sum := mac.Sum(nil)

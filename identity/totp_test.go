@@ -10,7 +10,7 @@ import (
 
 // The test vectors are from RFC 6238, appendix B. Authenticator apps show their last six digits.
 func TestCodesMatchRFC6238(t *testing.T) {
-	key := CodeKey("12345678901234567890")
+	key := TOTPKey("12345678901234567890")
 	for at, code := range map[int64]string{59: "287082", 1111111109: "081804", 1111111111: "050471", 1234567890: "005924",
 		2000000000: "279037", 20000000000: "353130"} {
 		for off, good := range map[time.Duration]bool{0: true, -codePeriod: true, codePeriod: true, -2 * codePeriod: false,
@@ -32,7 +32,7 @@ func TestCodesMatchRFC6238(t *testing.T) {
 }
 
 func TestCodeKeyFormats(t *testing.T) {
-	key := NewCodeKey()
+	key := NewTOTPKey()
 	u, err := url.Parse(key.URL("paas apps.example.com", "maria+work@example.com"))
 	if err != nil || u.Scheme != "otpauth" || u.Host != "totp" || u.Path != "/paas apps.example.com:maria+work@example.com" {
 		t.Fatalf("%v %v", u, err)
@@ -40,7 +40,7 @@ func TestCodeKeyFormats(t *testing.T) {
 	if q := u.Query(); q.Get("secret") != key.Text() || q.Get("issuer") != "paas apps.example.com" || strings.Contains(u.RawQuery, "+") {
 		t.Errorf("query is %s", u.RawQuery)
 	}
-	if len(key.Text()) != 32 || bytes.Equal(key, NewCodeKey()) {
+	if len(key.Text()) != 32 || bytes.Equal(key, NewTOTPKey()) {
 		t.Errorf("key is %s", key.Text())
 	}
 }

@@ -20,9 +20,9 @@ type Upload struct {
 	cluster.Certificate // without Key
 	// KeyPEM is the private key (PKCS#8).
 	KeyPEM []byte
-	// Alone is set if the certificate came without intermediates and is not self-signed. Some clients will be unable to
+	// MissingChain is set if the certificate came without intermediates and is not self-signed. Some clients will be unable to
 	// verify it.
-	Alone bool
+	MissingChain bool
 }
 
 // ParseUpload reads a certificate, its chain and its key from PEM files, in any order and any distribution over the
@@ -156,7 +156,7 @@ func buildUpload(leaf *x509.Certificate, key crypto.Signer, certs []*x509.Certif
 			chain = append(chain, last)
 		}
 	}
-	out := &Upload{Alone: len(chain) == 1 && len(certs) == 1 && !selfSigned(leaf)}
+	out := &Upload{MissingChain: len(chain) == 1 && len(certs) == 1 && !selfSigned(leaf)}
 	var text bytes.Buffer
 	hash := sha256.New()
 	for _, c := range chain {

@@ -105,7 +105,7 @@ func TestParseUpload(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if want := string(leaf.pem()) + string(middle.pem()); up.Chain != want || up.Alone {
+		if want := string(leaf.pem()) + string(middle.pem()); up.Chain != want || up.MissingChain {
 			t.Errorf("%s: the chain is not the leaf and its issuer", name)
 		}
 		if !slices.Equal(up.Names, []cluster.Hostname{"*.shop.example.com", "shop.example.com"}) || up.Issuer != "Middle" {
@@ -118,7 +118,7 @@ func TestParseUpload(t *testing.T) {
 	}
 	alone := sign(t, middle, rsaKey, forHosts("a.example.com"))
 	up, err := ParseUpload(time.Now(), alone.pem(), block(t, "RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(rsaKey), nil))
-	if err != nil || !up.Alone {
+	if err != nil || !up.MissingChain {
 		t.Errorf("RSA without its chain: %+v, %v", up, err)
 	}
 }

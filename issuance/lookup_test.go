@@ -48,7 +48,7 @@ func resolver(t *testing.T, records ...string) string {
 }
 
 func TestNamesAreLookedUpAtTheResolver(t *testing.T) {
-	a := Asker{Cluster: ours, Resolver: resolver(t, "shop.example.com. 60 IN A 203.0.113.3", "shop.example.com. 60 IN AAAA 2001:db8::3",
+	a := Prober{Cluster: ours, Resolver: resolver(t, "shop.example.com. 60 IN A 203.0.113.3", "shop.example.com. 60 IN AAAA 2001:db8::3",
 		"www.example.com. 60 IN CNAME host.example.net.", "host.example.net. 60 IN A 203.0.113.4")}
 	for host, want := range map[string][]string{"shop.example.com": {"203.0.113.3", "2001:db8::3"},
 		"www.example.com": {"203.0.113.4"}, "none.example.com": nil} {
@@ -69,7 +69,7 @@ func TestNamesAreLookedUpAtTheResolver(t *testing.T) {
 		return nil, errors.New("connection refused")
 	}
 	for host, want := range map[string]Verdict{"none.example.com": Unresolved, "broken.example.com": Unclear, "www.example.com": Unclear} {
-		if got := a.Ask(t.Context(), host); got.Verdict != want {
+		if got := a.Probe(t.Context(), host); got.Verdict != want {
 			t.Errorf("%s: %+v, want verdict %d", host, got, want)
 		}
 	}

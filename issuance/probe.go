@@ -53,8 +53,8 @@ const (
 	probeTimeout = 5 * time.Second
 )
 
-// Asker probes where host names point. Nil functions default to the real network.
-type Asker struct {
+// Prober probes where host names point. Nil functions default to the real network.
+type Prober struct {
 	Cluster cluster.ClusterID
 	// Resolver is the DNS server to use, as IP:port. If empty, the system's resolver is used.
 	Resolver string
@@ -68,8 +68,8 @@ func probeResponse(id cluster.ClusterID, host, nonce string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// ServeQuestion responds to an Asker's probe for host, and reports whether req was a probe.
-func ServeQuestion(w http.ResponseWriter, req *http.Request, id cluster.ClusterID, host string) bool {
+// ServeProbe responds to an Asker's probe for host, and reports whether req was a probe.
+func ServeProbe(w http.ResponseWriter, req *http.Request, id cluster.ClusterID, host string) bool {
 	nonce, ok := strings.CutPrefix(req.URL.Path, probePath)
 	if !ok || len(nonce) != nonceLen || id == "" {
 		return false
@@ -80,8 +80,8 @@ func ServeQuestion(w http.ResponseWriter, req *http.Request, id cluster.ClusterI
 	return true
 }
 
-// Ask resolves host and probes each of its addresses for this cluster.
-func (a Asker) Ask(ctx context.Context, host string) Finding {
+// Probe resolves host and probes each of its addresses for this cluster.
+func (a Prober) Probe(ctx context.Context, host string) Finding {
 	ctx, cancel := context.WithTimeout(ctx, 3*probeTimeout)
 	defer cancel()
 	lookup := a.Lookup
@@ -105,7 +105,7 @@ func (a Asker) Ask(ctx context.Context, host string) Finding {
 }
 
 // probeAll probes all addresses concurrently.
-func (a Asker) probeAll(ctx context.Context, host string, addresses []netip.Addr) []Finding {
+func (a Prober) probeAll(ctx context.Context, host string, addresses []netip.Addr) []Finding {
 	found := make([]Finding, len(addresses))
 	done := make(chan struct{})
 	for i, ip := range addresses {
@@ -148,7 +148,7 @@ func combineFindings(found []Finding) Finding {
 }
 
 // probeAddress probes one address over HTTP, which CAs try first, and then over HTTPS.
-func (a Asker) probeAddress(ctx context.Context, host string, ip netip.Addr) Finding {
+func (a Prober) probeAddress(ctx context.Context, host string, ip netip.Addr) Finding {
 	if ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() || cluster.ServesMetadata(ip) {
 		return Finding{Verdict: Elsewhere, Address: ip} // no router has such an address
 	}
@@ -173,7 +173,7 @@ func isLocal(ip netip.Addr) bool {
 }
 
 // probeScheme probes ip with one scheme. It follows no redirects to other names.
-func (a Asker) probeScheme(ctx context.Context, scheme, host string, ip netip.Addr) Verdict {
+func (a Prober) probeScheme(ctx context.Context, scheme, host string, ip netip.Addr) Verdict {
 	dial := a.Dial
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext

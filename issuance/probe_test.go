@@ -21,8 +21,8 @@ type world struct {
 	servers map[string]*httptest.Server // by "address:port"
 }
 
-func (w world) asker() Asker {
-	return Asker{Cluster: ours,
+func (w world) asker() Prober {
+	return Prober{Cluster: ours,
 		Lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
 			if ips, ok := w.names[host]; ok {
 				return ips, nil
@@ -43,11 +43,11 @@ func (w world) asker() Asker {
 
 func TestProbeVerdicts(t *testing.T) {
 	router := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !ServeQuestion(w, r, ours, r.Host) {
+		if !ServeProbe(w, r, ours, r.Host) {
 			t.Errorf("not answered: %s", r.URL)
 		}
 	})
-	another := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { ServeQuestion(w, r, "fedcba9876543210", r.Host) })
+	another := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { ServeProbe(w, r, "fedcba9876543210", r.Host) })
 	toHTTPS := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "https://"+r.Host+r.URL.Path, http.StatusMovedPermanently)
 	})
@@ -103,7 +103,7 @@ func TestProbeVerdicts(t *testing.T) {
 		for _, ip := range strings.Fields(c.addresses) {
 			w.names[host] = append(w.names[host], netip.MustParseAddr(ip))
 		}
-		got := w.asker().Ask(t.Context(), host)
+		got := w.asker().Probe(t.Context(), host)
 		if got.Verdict != c.want || got.HTTPS != c.https {
 			t.Errorf("%s: %+v, want verdict %d", name, got, c.want)
 		}
@@ -112,7 +112,7 @@ func TestProbeVerdicts(t *testing.T) {
 			t.Errorf("%s: says %q, want %q", name, says, c.says)
 		}
 	}
-	if got := w.asker().Ask(t.Context(), "broken.example.com"); got.Verdict != Unclear {
+	if got := w.asker().Probe(t.Context(), "broken.example.com"); got.Verdict != Unclear {
 		t.Errorf("a resolver that fails: %+v, want unclear", got)
 	}
 }

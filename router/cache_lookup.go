@@ -128,7 +128,7 @@ func (v *cacheLookup) handleResponse(a reply, old *cache.Entry) reply {
 	if h.Status == http.StatusNotModified && old != nil {
 		return v.renew(a, old, now)
 	}
-	terms, ok := cache.Judge(h, &v.req, v.scope.Policy, now)
+	terms, ok := cache.Cacheability(h, &v.req, v.scope.Policy, now)
 	if !ok || string(v.q.method) != http.MethodGet {
 		v.flight.pass(now)
 		v.recordUse(h, cachePass, statusPassed)

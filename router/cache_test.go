@@ -582,7 +582,7 @@ func BenchmarkCached(b *testing.B) {
 			asked := cache.ReadRequest([]byte(head))
 			e := cache.NewEntry(&wire.Head{Status: 200, Line: []byte("200 OK"),
 				Fields: []wire.Field{{Name: []byte("Cache-Control"), Value: []byte("s-maxage=3600")}}},
-				&asked, cache.Terms{Born: time.Now(), Fresh: time.Hour}, "Fri, 02 Jan 2026 03:04:05 GMT")
+				&asked, cache.Freshness{Born: time.Now(), Fresh: time.Hour}, "Fri, 02 Jan 2026 03:04:05 GMT")
 			e.Complete(make([]byte, 1000))
 			r.cache.store.Put(cache.Scope{App: "app", Edition: 1, Policy: cache.Shared}, "https://a.localhost/", e)
 			r.loads["app"].cached.shares.Store(true)

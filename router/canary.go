@@ -128,7 +128,7 @@ func (r *Router) Canaries() []cluster.Comparison {
 	var all []cluster.Comparison
 	for app, l := range r.loads {
 		if s := l.canaryStats; s != nil && !s.begun.IsZero() {
-			all = append(all, cluster.Comparison{App: app, Release: s.release, New: s.new.Answers(), Old: s.old.Answers()})
+			all = append(all, cluster.Comparison{App: app, Release: s.release, New: s.new.Snapshot(), Old: s.old.Snapshot()})
 		}
 	}
 	return all

@@ -112,7 +112,7 @@ func TestFirstResponsesOfACanaryAreNotTimed(t *testing.T) {
 		for range 25 {
 			took()
 		}
-		a := c.stats.new.Answers()
+		a := c.stats.new.Snapshot()
 		if timed := a.Latencies[cluster.LatencyBucket(time.Second)]; a.Requests != 25 || timed != 5 {
 			t.Errorf("%d of %d answers were timed, want 5 of 25", timed, a.Requests)
 		}

@@ -221,17 +221,17 @@ func TestRoutersKnowEachOther(t *testing.T) {
 		return []netip.Addr{netip.MustParseAddr("203.0.113.1")}, nil
 	}
 	for _, closed := range []string{"", "80"} {
-		asker := issuance.Asker{Cluster: "0123456789abcdef", Lookup: public, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+		asker := issuance.Prober{Cluster: "0123456789abcdef", Lookup: public, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if _, port, _ := net.SplitHostPort(address); port == closed {
 				return certstest.DialRefused(ctx, network, address)
 			}
 			return r.dialer()(ctx, network, address)
 		}}
-		if got := asker.Ask(t.Context(), "shop.example.com"); got.Verdict != issuance.Here || got.HTTPS != (closed == "80") {
+		if got := asker.Probe(t.Context(), "shop.example.com"); got.Verdict != issuance.Here || got.HTTPS != (closed == "80") {
 			t.Errorf("without port %q: %+v, want here", closed, got)
 		}
 		asker.Cluster = "fedcba9876543210"
-		if got := asker.Ask(t.Context(), "shop.example.com"); got.Verdict != issuance.Elsewhere {
+		if got := asker.Probe(t.Context(), "shop.example.com"); got.Verdict != issuance.Elsewhere {
 			t.Errorf("another cluster asks: %+v, want elsewhere", got)
 		}
 	}

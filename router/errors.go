@@ -174,7 +174,7 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 		return failure{}, false
 	case endedSlowBody:
 		return failSlowClient, true
-	case endedUnclear:
+	case endedBadFraming:
 		return failBadRequest, true
 	case endedIdle:
 		return failTimeout.because("Neither the client nor the replica sent anything for %g s.", r.limits.Idle.Seconds()), true

@@ -20,13 +20,13 @@ import (
 
 // h2cReply is a response from a replica that speaks HTTP/2, such as a gRPC server. net/http implements the protocol.
 type h2cReply struct {
-	resp   *http.Response
-	cancel context.CancelFunc
-	head   wire.Head
-	buf    []byte
-	lend   *wire.Lender
-	late   *lazyBody // nil without a streamed request body
-	ended  bool
+	resp    *http.Response
+	cancel  context.CancelFunc
+	head    wire.Head
+	buf     []byte
+	buffers *wire.BufferPool
+	late    *lazyBody // nil without a streamed request body
+	ended   bool
 }
 
 // sendH2C sends a request over HTTP/2. Like sendTo, it retries once if a reused connection ends without a response.
@@ -56,7 +56,7 @@ func diedWithRequest(q *request, err error) bool {
 // sendStream sends a request on a new stream. reused reports whether the connection had served other requests.
 func (r *Router) sendStream(ex *exchange, up *upstream.Replica, q *request) (a reply, reused bool, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	f := &h2cReply{cancel: cancel, lend: &r.lend}
+	f := &h2cReply{cancel: cancel, buffers: &r.lend}
 	early := interimRelay{forward: q.client.sendInterim}
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused },
@@ -141,7 +141,7 @@ func (f *h2cReply) Part(wait bool) (data []byte, done bool, err error) {
 		return nil, f.ended, nil
 	}
 	if f.buf == nil {
-		f.buf = f.lend.Big()
+		f.buf = f.buffers.Big()
 	}
 	n, err := f.resp.Body.Read(f.buf)
 	f.ended = err == io.EOF
@@ -163,7 +163,7 @@ func (f *h2cReply) Trailers() (lines []byte) {
 func (f *h2cReply) Done(bool) {
 	_ = f.resp.Body.Close()
 	f.cancel()
-	f.lend.Put(f.buf)
+	f.buffers.Put(f.buf)
 	f.buf = nil
 }
 

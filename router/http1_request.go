@@ -232,7 +232,7 @@ func (s *http1Conn) forwardBody(to body, p []byte, left *int64, chunks *wire.Chu
 		data, n, last, err := chunks.Next(p[used:])
 		if err != nil {
 			s.r.counters.ambiguous.Add(1)
-			s.progress.end(endedUnclear)
+			s.progress.end(endedBadFraming)
 			return used, false, err
 		}
 		used += n

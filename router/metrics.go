@@ -44,16 +44,16 @@ func (r *Router) Metrics() Metrics {
 
 // Readings returns what apps were sent since they came into the table, and when the public
 // certificates of their hosts end.
-func (r *Router) Readings() []cluster.Reading {
+func (r *Router) Readings() []cluster.SampleSet {
 	r.mu.Lock()
-	all := make([]cluster.Reading, 0, len(r.loads)+1)
+	all := make([]cluster.SampleSet, 0, len(r.loads)+1)
 	for app, l := range r.loads {
-		reading := cluster.Reading{Labels: []string{"app", string(app)}, Born: l.born}
+		reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
 		l.read(&reading)
 		all = append(all, reading)
 	}
 	r.mu.Unlock()
-	return append(all, r.certs.Readings()...)
+	return append(all, r.certs.Samples()...)
 }
 
 // reportedCounters remembers which counts of an app readings have named. Each count begins with a zero there,
@@ -76,7 +76,7 @@ func begun(told *bool, n uint64) float64 {
 // read adds the app's counts to r. With many hosts and apps most answers never occur: a count is
 // left out until it is needed, but for those of good answers and of the server's errors, whose
 // share would be unknown otherwise. The caller holds the router's mu.
-func (l *appLoad) read(r *cluster.Reading) {
+func (l *appLoad) read(r *cluster.SampleSet) {
 	r.Add(cluster.MetricRouterActive, float64(l.n.Load()))
 	known := l.told.bytes
 	r.Add(cluster.MetricRouterReceived, begun(&l.told.bytes, l.received.Load()))
@@ -106,7 +106,7 @@ func (l *appLoad) read(r *cluster.Reading) {
 
 // addDurations adds a histogram in the form of Prometheus: each bucket holds those before it.
 // Every other bound is enough for people.
-func addDurations(r *cluster.Reading, l *cluster.Latencies) {
+func addDurations(r *cluster.SampleSet, l *cluster.Latencies) {
 	count, sum, lower := uint64(0), 0.0, 0.0
 	for i, n := range l {
 		upper := cluster.LatencyBound(i).Seconds()

@@ -78,7 +78,7 @@ func TestNextAppOfANameGetsNoRequestsOfTheFirst(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	var streams []cluster.OutputStream
+	var streams []cluster.LogStream
 	await.True(t, "the request's line", func() bool {
 		streams = append(streams, r.Requests()...)
 		return len(streams) > 0 && len(r.displaced) == 0

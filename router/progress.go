@@ -15,10 +15,10 @@ const (
 	notEnded  cause = iota
 	endedIdle       // neither side sent a byte for Limits.Idle
 	endedSlowBody
-	endedSlowRead // the client read nothing of the response for Limits.Idle
-	endedLate     // the response did not begin within Limits.FirstByte
-	endedGone     // the client left
-	endedUnclear  // the framing of the request body was ambiguous
+	endedSlowRead   // the client read nothing of the response for Limits.Idle
+	endedLate       // the response did not begin within Limits.FirstByte
+	endedGone       // the client left
+	endedBadFraming // the framing of the request body was ambiguous
 )
 
 // interrupter is anything that an exchange can block on and the sweeper can interrupt.

@@ -20,7 +20,7 @@ const (
 // requestLog buffers one line per request until it is taken.
 type requestLog struct {
 	mu    sync.Mutex
-	lines []cluster.OutputLine
+	lines []cluster.LogEntry
 	begun time.Time // start of the second to which count refers
 	count int
 	left  int // requests dropped since the last notice
@@ -40,14 +40,14 @@ func (l *requestLog) add(ex *exchange, method, path []byte) {
 	}
 	if l.left > 0 {
 		text := "… " + strconv.Itoa(l.left) + " requests left out: more than " + strconv.Itoa(maxRequestLines) + " in a second"
-		l.lines = append(l.lines, cluster.OutputLine{At: now.UnixNano(), Text: text,
+		l.lines = append(l.lines, cluster.LogEntry{At: now.UnixNano(), Text: text,
 			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
 		l.left = 0
 	}
 	l.lines = append(l.lines, lineOf(ex, string(method), path, now))
 }
 
-func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) cluster.OutputLine {
+func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) cluster.LogEntry {
 	path, status, level := encodePath(rawPath[:min(len(rawPath), maxPath)]), strconv.Itoa(ex.status), "info"
 	switch {
 	case ex.closed:
@@ -74,7 +74,7 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) cluster.
 		text += " " + ex.client
 		f = append(f, "client", ex.client)
 	}
-	return cluster.OutputLine{At: now.UnixNano(), Text: text, Fields: f}
+	return cluster.LogEntry{At: now.UnixNano(), Text: text, Fields: f}
 }
 
 // milliseconds formats d with one decimal place.
@@ -82,7 +82,7 @@ func milliseconds(d time.Duration) string {
 	return strconv.FormatFloat(float64(d)/float64(time.Millisecond), 'f', 1, 64)
 }
 
-func (l *requestLog) take() []cluster.OutputLine {
+func (l *requestLog) take() []cluster.LogEntry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	out := l.lines
@@ -91,14 +91,14 @@ func (l *requestLog) take() []cluster.OutputLine {
 }
 
 // Requests returns the request logs of all apps since the previous call.
-func (r *Router) Requests() []cluster.OutputStream {
+func (r *Router) Requests() []cluster.LogStream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var all []cluster.OutputStream
+	var all []cluster.LogStream
 	take := func(app cluster.AppName, l *appLoad) {
 		if lines := l.log.take(); len(lines) > 0 {
-			labels := []string{"app", string(app), "source", string(cluster.OutputRouter)}
-			all = append(all, cluster.OutputStream{Labels: labels, Lines: lines, Born: l.born})
+			labels := []string{"app", string(app), "source", string(cluster.LogSourceRouter)}
+			all = append(all, cluster.LogStream{Labels: labels, Lines: lines, Born: l.born})
 		}
 	}
 	for app, l := range r.loads {

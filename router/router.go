@@ -78,7 +78,7 @@ type Router struct {
 	active        sync.WaitGroup // connections of clients
 	replicas      *upstream.Set
 	clock         *socket.Sweeper
-	lend          wire.Lender
+	lend          wire.BufferPool
 	compressors   compressors
 	passwords     *identity.Passwords
 	cache         *responseCache
@@ -148,7 +148,7 @@ func newRouter(c Config) *Router {
 	})
 	r.table.Store(&table{source: &cluster.RouteTable{}, replaced: make(chan struct{})})
 	r.certs = certs.New(certs.Config{
-		Node: c.Node, Dir: r.dir, Remote: c.Certificates, ACME: c.ACME, Lookup: c.Lookup, Visit: c.Visit, Logger: r.log,
+		Node: c.Node, Dir: r.dir, Remote: c.Certificates, ACME: c.ACME, Lookup: c.Lookup, Dial: c.Visit, Logger: r.log,
 		Table: func() certs.Table { return r.table.Load() },
 		Addrs: func() (net.Addr, net.Addr) { return r.HTTPAddr(), r.HTTPSAddr() },
 	})

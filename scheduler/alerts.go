@@ -153,23 +153,23 @@ func formatValue(v float64) string {
 	return strconv.FormatFloat(v, 'g', 2, 64)
 }
 
-// News holds the pending notifications of one target, which are sent in one message.
-type News struct {
+// Notification holds the pending notifications of one target, which are sent in one message.
+type Notification struct {
 	Target *cluster.AlertTarget
 	Begun  []*cluster.Alert // most urgent first
 	Ended  []*cluster.Alert
 }
 
-// AlertNews returns the pending notifications of all targets.
-func AlertNews(st *cluster.State, now time.Time) []News {
-	var all []News
+// PendingNotifications returns the pending notifications of all targets.
+func PendingNotifications(st *cluster.State, now time.Time) []Notification {
+	var all []Notification
 	for t := range st.AlertTargets() {
-		n := News{Target: t}
+		n := Notification{Target: t}
 		for a := range st.Alerts() {
-			switch st.Owes(a, t, now) {
-			case cluster.NewsBegun:
+			switch st.PendingNotification(a, t, now) {
+			case cluster.NotifyFiring:
 				n.Begun = append(n.Begun, a)
-			case cluster.NewsEnded:
+			case cluster.NotifyResolved:
 				n.Ended = append(n.Ended, a)
 			}
 		}

@@ -81,7 +81,7 @@ func (p *pass) evaluateCanary(v *appView) (ended bool) {
 	if seen.Release != c.Release {
 		seen = cluster.Comparison{}
 	}
-	if code, why := Worse(&seen.New, &seen.Old, v.app.Current); code != "" {
+	if code, why := regression(&seen.New, &seen.Old, v.app.Current); code != "" {
 		f := &cluster.Failure{Code: code, Message: why}
 		for i := range v.replicas { // name a replica whose logs may explain the failure
 			if r := &v.replicas[i]; r.running() {
@@ -97,7 +97,7 @@ func (p *pass) evaluateCanary(v *appView) (ended bool) {
 		end = later(end, p.leading.Add(routerPatience))
 	}
 	if !end.After(p.now) {
-		p.stepCanary(v, cluster.CanaryEnds, Compared(&seen.New, &seen.Old, v.app.Current))
+		p.stepCanary(v, cluster.CanaryEnds, SummarizeComparison(&seen.New, &seen.Old, v.app.Current))
 		return true
 	}
 	p.wake(Earlier(end, p.now.Add(canaryInterval)))

@@ -61,7 +61,7 @@ func (s *sim) canary(how fate, percent int, types ...cluster.ProcessType) cluste
 }
 
 // count sets the routers' statistics for blog's canary.
-func (s *sim) count(fresh, old cluster.Answers) {
+func (s *sim) count(fresh, old cluster.ResponseStats) {
 	app, err := s.state.App("blog")
 	if err != nil {
 		s.t.Fatal(err)

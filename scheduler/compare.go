@@ -21,9 +21,9 @@ const (
 	minLatencyIncrease = 10 * time.Millisecond
 )
 
-// Worse compares a new release with the serving release over the same period, and returns why it is worse. The results
+// regression compares a new release with the serving release over the same period, and returns why it is worse. The results
 // are "" if it is not, or if the difference is not significant yet.
-func Worse(fresh, old *cluster.Answers, serves cluster.ReleaseVersion) (code, why string) {
+func regression(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion) (code, why string) {
 	a, b := share(fresh.Failed, fresh.Requests), share(old.Failed, old.Requests)
 	if a >= b*minErrorRatio+minErrorIncrease &&
 		fisherTest(fresh.Failed, fresh.Requests, old.Failed, old.Requests) < significance {
@@ -43,8 +43,8 @@ func Worse(fresh, old *cluster.Answers, serves cluster.ReleaseVersion) (code, wh
 	return "", ""
 }
 
-// Compared summarizes the results of a release that is not worse.
-func Compared(fresh, old *cluster.Answers, serves cluster.ReleaseVersion) string {
+// SummarizeComparison summarizes the results of a release that is not worse.
+func SummarizeComparison(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion) string {
 	switch {
 	case fresh.Requests+old.Requests == 0:
 		return "no request came that it could be judged by"

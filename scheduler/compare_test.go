@@ -11,8 +11,8 @@ import (
 )
 
 // responses returns the statistics of n responses, with the given failures and latency.
-func responses(n, failed uint64, took time.Duration) cluster.Answers {
-	a := cluster.Answers{Requests: n, Failed: failed}
+func responses(n, failed uint64, took time.Duration) cluster.ResponseStats {
+	a := cluster.ResponseStats{Requests: n, Failed: failed}
 	a.Latencies[cluster.LatencyBucket(took)] = n
 	return a
 }
@@ -21,12 +21,12 @@ func TestWorse(t *testing.T) {
 	quick := 40 * time.Millisecond
 	for _, c := range []struct {
 		name       string
-		fresh, old cluster.Answers
+		fresh, old cluster.ResponseStats
 		code, why  string
 	}{
-		{"nothing was asked", cluster.Answers{}, cluster.Answers{}, "", ""},
-		{"only the old one was asked", cluster.Answers{}, responses(1000, 500, quick), "", ""},
-		{"only the new one was asked", responses(1000, 500, quick), cluster.Answers{}, "", ""},
+		{"nothing was asked", cluster.ResponseStats{}, cluster.ResponseStats{}, "", ""},
+		{"only the old one was asked", cluster.ResponseStats{}, responses(1000, 500, quick), "", ""},
+		{"only the new one was asked", responses(1000, 500, quick), cluster.ResponseStats{}, "", ""},
 		{"the first request failed", responses(1, 1, quick), responses(9, 0, quick), "", ""},
 		{"one of a hundred failed", responses(100, 1, quick), responses(900, 0, quick), "", ""},
 		{"all of six failed", responses(6, 6, quick), responses(54, 0, quick), cluster.CodeCanaryErrors,
@@ -43,7 +43,7 @@ func TestWorse(t *testing.T) {
 		{"three milliseconds are nothing", responses(2000, 0, 4*time.Millisecond), responses(18000, 0, time.Millisecond), "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if code, why := Worse(&c.fresh, &c.old, 11); code != c.code || why != c.why {
+			if code, why := regression(&c.fresh, &c.old, 11); code != c.code || why != c.why {
 				t.Errorf("got %q, %q; want %q, %q", code, why, c.code, c.why)
 			}
 		})
@@ -53,7 +53,7 @@ func TestWorse(t *testing.T) {
 // traffic draws requests as a canary of some percent of them sees it, and returns after how
 // many of them it was called worse; 0 if never.
 func canaryTraffic(r *rand.Rand, percent, requests int, fails, failsNew float64, takes, takesNew func() time.Duration) int {
-	var fresh, old cluster.Answers
+	var fresh, old cluster.ResponseStats
 	for i := 1; i <= requests; i++ {
 		to, bad, took := &old, fails, takes
 		if r.IntN(100) < percent {
@@ -65,7 +65,7 @@ func canaryTraffic(r *rand.Rand, percent, requests int, fails, failsNew float64,
 		}
 		to.Latencies[cluster.LatencyBucket(took())]++
 		if i%20 == 0 { // as often as a leader looks at an app with 20 requests a second
-			if code, _ := Worse(&fresh, &old, 1); code != "" {
+			if code, _ := regression(&fresh, &old, 1); code != "" {
 				return i
 			}
 		}
@@ -123,21 +123,21 @@ func TestAWorseReleaseIsFoundSoon(t *testing.T) {
 // or fewer of the other one's.
 func TestMoreFailuresAreNotBetter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		draw := func(name string) cluster.Answers {
+		draw := func(name string) cluster.ResponseStats {
 			n := rapid.Uint64Range(0, 5000).Draw(t, name)
 			return responses(n, rapid.Uint64Range(0, n).Draw(t, name+" failed"), time.Millisecond)
 		}
 		fresh, old := draw("new"), draw("old")
-		code, _ := Worse(&fresh, &old, 1)
+		code, _ := regression(&fresh, &old, 1)
 		if code == "" {
 			return
 		}
-		if back, _ := Worse(&old, &fresh, 1); back != "" {
+		if back, _ := regression(&old, &fresh, 1); back != "" {
 			t.Fatalf("each is worse than the other: %+v %+v", fresh.Failed, old.Failed)
 		}
 		fresh.Failed = min(fresh.Requests, fresh.Failed+1)
 		old.Failed = max(old.Failed, 1) - 1
-		if again, _ := Worse(&fresh, &old, 1); again != code {
+		if again, _ := regression(&fresh, &old, 1); again != code {
 			t.Fatalf("%s, and then %q", code, again)
 		}
 	})

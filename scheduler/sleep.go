@@ -7,17 +7,17 @@ import (
 	"paas/cluster"
 )
 
-// Calls describes the recent requests to an app.
-type Calls struct {
+// RequestActivity describes the recent requests to an app.
+type RequestActivity struct {
 	// Waiting is set if a router is holding requests until there is a replica.
 	Waiting bool
 	// Last is the latest time at which a request may have been in flight.
 	Last time.Time
 }
 
-// Rest decides whether a web process that may scale to zero has 0 replicas or 1. decides is false if the process is
+// DecideSleep decides whether a web process that may scale to zero has 0 replicas or 1. decides is false if the process is
 // awake, so that load decides, with a minimum of one replica.
-func Rest(policy cluster.Autoscale, current int, calls Calls, now time.Time) (want int, why string, decides bool) {
+func DecideSleep(policy cluster.Autoscale, current int, calls RequestActivity, now time.Time) (want int, why string, decides bool) {
 	switch {
 	case policy.Min > 0:
 		return current, "", false

@@ -30,7 +30,7 @@ func (p *pass) rollBackCrashed(v *appView) bool {
 // previous release shares.
 func (v *appView) unstableReplica() *replica {
 	for _, g := range v.groups {
-		if !v.target.Judged(g.typ) {
+		if !v.target.DecidesTrial(g.typ) {
 			continue
 		}
 		serves := slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.running() && r.healthy() && !r.lost() })

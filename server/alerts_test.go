@@ -85,7 +85,7 @@ func (h *host) evaluate(a *alerts.Alerter, now time.Time) {
 // awaitDelivery waits until all notifications are delivered.
 func (h *host) awaitDelivery(now time.Time) {
 	h.t.Helper()
-	h.await("targets were told", func() bool { return len(scheduler.AlertNews(h.server.Store.State(), now)) == 0 })
+	h.await("targets were told", func() bool { return len(scheduler.PendingNotifications(h.server.Store.State(), now)) == 0 })
 }
 
 func wantNotification(t *testing.T, heard <-chan string, want string) {
@@ -152,7 +152,7 @@ func TestNewLeaderLearnsOfDeliveredNotifications(t *testing.T) {
 		t.Fatal(err)
 	}
 	follower := g[others[0]]
-	follower.await("the alert is known here", func() bool { return len(scheduler.AlertNews(follower.server.Store.State(), now)) == 1 })
+	follower.await("the alert is known here", func() bool { return len(scheduler.PendingNotifications(follower.server.Store.State(), now)) == 1 })
 	follower.newAlerter(m).Notify(t.Context(), now)
 	wantNotification(t, heard, "node-down firing")
 	g[at].awaitDelivery(now)
@@ -173,8 +173,8 @@ func TestAlertTargetsCanBeTested(t *testing.T) {
 		}
 	}
 	got, err := h.client.TestAlertTargets(t.Context(), "")
-	if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK ||
-		!strings.HasPrefix(got[1].Answer, "200") {
+	if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Response, "refused") || !got[1].OK ||
+		!strings.HasPrefix(got[1].Response, "200") {
 		t.Errorf("%+v, %v", got, err)
 	}
 	wantNotification(t, heard, "test")
@@ -223,7 +223,7 @@ func TestARuleCanBeCheckedBeforeItIsSaved(t *testing.T) {
 			t.Errorf("%+v, %v", got, err)
 		}
 		in.Query = "paas_app_relase > 1"
-		if got, err := a.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Total != 0 || len(got.Unmeasured) != 1 {
+		if got, err := a.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Total != 0 || len(got.UnknownMetrics) != 1 {
 			t.Errorf("%+v, %v, want the name that nothing is measured under", got, err)
 		}
 		in.Query = "nonsense("

@@ -140,12 +140,12 @@ func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Serv
 	s.front = &front{
 		Plane: s.Plane, book: s.book, listener: s.listener, web: web, node: s.node.Load,
 		sessions: sessions, dialer: s.dialer, peers: s.peers, raft: s.raft, log: s.Log,
-		handler: api.Beside(pages, observe.ResolveSelf(s.Self, newForwarder(s.Plane, s.book, handler, s.dialer, s.Log))),
+		handler: api.WithDashboard(pages, observe.ResolveSelf(s.Self, newForwarder(s.Plane, s.book, handler, s.dialer, s.Log))),
 	}
 	return nil
 }
 
-// TakeOutput stores a batch of log lines from this server's own agent.
-func (s *Server) TakeOutput(ctx context.Context, lines []byte) error {
+// AddLogs stores a batch of log lines from this server's own agent.
+func (s *Server) AddLogs(ctx context.Context, lines []byte) error {
 	return s.observer.AddLogs(ctx, lines)
 }

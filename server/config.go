@@ -65,7 +65,7 @@ type Config struct {
 	listen func(network, address string) (net.Listener, error)
 	dial   mesh.DialFunc
 	// asker replaces the system's resolver and the network in tests.
-	asker issuance.Asker
+	asker issuance.Prober
 	// raftTimeout replaces Raft's timeouts and its lease in tests; 0 keeps the store's.
 	raftTimeout time.Duration
 	// images replaces builder.New in tests.

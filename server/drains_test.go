@@ -65,7 +65,7 @@ func TestDrainsFilterLogs(t *testing.T) {
 		t.Fatalf("got %+v, %v", made, err)
 	}
 	for _, in := range []api.AddDrain{{URL: cluster.Redacted(requests.URL),
-		Sources: []cluster.OutputSource{cluster.OutputRouter}}, {Name: "all", URL: cluster.Redacted(all.URL)}} {
+		Sources: []cluster.LogSource{cluster.LogSourceRouter}}, {Name: "all", URL: cluster.Redacted(all.URL)}} {
 		if _, err := h.client.AddDrain(t.Context(), in); err != nil {
 			t.Fatal(err)
 		}
@@ -82,14 +82,14 @@ func TestDrainsFilterLogs(t *testing.T) {
 		return m
 	}
 	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 3 })
-	text, err := cbor.Marshal([]cluster.OutputStream{
-		{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.OutputLine{{At: 1, Text: "a"}}},
-		{Labels: []string{"app", "shop", "source", "router"}, Lines: []cluster.OutputLine{{At: 2, Text: "b"}}},
+	text, err := cbor.Marshal([]cluster.LogStream{
+		{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.LogEntry{{At: 1, Text: "a"}}},
+		{Labels: []string{"app", "shop", "source", "router"}, Lines: []cluster.LogEntry{{At: 2, Text: "b"}}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := h.server.TakeOutput(t.Context(), text); err != nil {
+	if err := h.server.AddLogs(t.Context(), text); err != nil {
 		t.Fatal(err)
 	}
 	h.await("all drains have their lines", func() bool {
@@ -127,7 +127,7 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 	}
 	c := h.as(token.Text)
 	if _, err := h.client.AddDrain(t.Context(), api.AddDrain{Name: "all", URL: cluster.Redacted(target.URL),
-		Sources: []cluster.OutputSource{cluster.OutputApp}}); err != nil {
+		Sources: []cluster.LogSource{cluster.LogSourceApp}}); err != nil {
 		t.Fatal(err)
 	}
 	for _, app := range []cluster.AppName{"", "shop"} {
@@ -164,7 +164,7 @@ func TestDrainCountersIncludeAllServers(t *testing.T) {
 	target := newDrainTarget(t)
 	g[0].createApp("blog")
 	if _, err := g[0].client.AddDrain(t.Context(),
-		api.AddDrain{App: "blog", Name: "logs", Sources: []cluster.OutputSource{cluster.OutputApp},
+		api.AddDrain{App: "blog", Name: "logs", Sources: []cluster.LogSource{cluster.LogSourceApp},
 			URL: cluster.Redacted(target.URL)}); err != nil {
 		t.Fatal(err)
 	}
@@ -172,12 +172,12 @@ func TestDrainCountersIncludeAllServers(t *testing.T) {
 		return len(g[0].server.observer.DrainStates()) == 1 && len(g[1].server.observer.DrainStates()) == 1
 	})
 	for i, h := range g {
-		text, err := cbor.Marshal([]cluster.OutputStream{{Labels: []string{"app", "blog", "source", "app"},
-			Lines: []cluster.OutputLine{{At: 1, Text: h.name}}}})
+		text, err := cbor.Marshal([]cluster.LogStream{{Labels: []string{"app", "blog", "source", "app"},
+			Lines: []cluster.LogEntry{{At: 1, Text: h.name}}}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := h.server.TakeOutput(t.Context(), text); err != nil {
+		if err := h.server.AddLogs(t.Context(), text); err != nil {
 			t.Fatal(err)
 		}
 		g.await("the line of "+h.name, func() bool { return target.has("app blog " + h.name) })

@@ -18,9 +18,9 @@ func TestExpositionOfOneHost(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		agent := h.member(identity.RoleAgent)
-		reading := cluster.Reading{}
+		reading := cluster.SampleSet{}
 		reading.Add(cluster.MetricNodeCPUs, 7)
-		h.server.observer.AddSamples(agent.ID, []cluster.Reading{reading}, time.Now())
+		h.server.observer.AddSamples(agent.ID, []cluster.SampleSet{reading}, time.Now())
 		ask := func(query string) (int, string) {
 			req := h.get("/metrics" + query)
 			req.Header.Set("Authorization", "Bearer "+h.token)

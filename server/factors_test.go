@@ -16,7 +16,7 @@ const goodPassword cluster.Redacted = "correct horse battery"
 
 // authenticator is an authenticator app. It returns each period's TOTP code once.
 type authenticator struct {
-	key  identity.CodeKey
+	key  identity.TOTPKey
 	next int64
 }
 

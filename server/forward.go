@@ -91,7 +91,7 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.local.ServeHTTP(w, r)
 		return
 	}
-	at, err := f.AwaitLeader(r.Context(), api.Patience(r, holdTime))
+	at, err := f.AwaitLeader(r.Context(), api.LeaderWait(r, holdTime))
 	switch {
 	case err != nil:
 		refuse(w, r, err)
@@ -172,7 +172,7 @@ func (t *toLeader) RoundTrip(req *http.Request) (*http.Response, error) {
 	hold, cancel := context.WithTimeout(req.Context(), holdTime)
 	defer cancel()
 	for {
-		at, err := t.AwaitLeader(hold, api.Patience(req, holdTime))
+		at, err := t.AwaitLeader(hold, api.LeaderWait(req, holdTime))
 		if err != nil {
 			return nil, err
 		}

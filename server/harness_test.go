@@ -67,7 +67,7 @@ type host struct {
 	agent  *stubAgent
 	log    *syncBuffer
 	acme   mesh.ACMESettings // from the next start on
-	asker  issuance.Asker
+	asker  issuance.Prober
 	domain cluster.Hostname
 	// raftTimeout counts from the next start on; 0 is the product's.
 	raftTimeout time.Duration
@@ -123,7 +123,7 @@ func newOpenHost(t testing.TB, images func(*stubImages, builder.Config) (deploy.
 func makeHost(t testing.TB, images func(*stubImages, builder.Config) (deploy.Images, error)) *host {
 	t.Helper()
 	h := &host{t: t, name: "node-1", listen: heldport.Address(t), dir: filepath.Join(t.TempDir(), "data"), images: &stubImages{real: images}, agent: newStubAgent(t), log: &syncBuffer{},
-		asker: issuance.Asker{
+		asker: issuance.Prober{
 			Lookup: func(context.Context, string) ([]netip.Addr, error) {
 				return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
 			},
@@ -738,7 +738,7 @@ func (a *stubAgent) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.Ca
 	defer a.mu.Unlock()
 	if in.Purge != "" {
 		a.purged = append(a.purged, fmt.Sprint(in.Purge, " ", in.Paths))
-		return []cluster.CacheUse{{App: in.Purge, Forgot: 3, ForgotCopies: 5}}, nil
+		return []cluster.CacheUse{{App: in.Purge, Purged: 3, PurgedFromDisk: 5}}, nil
 	}
 	return []cluster.CacheUse{{App: "blog", Entries: 3, Hits: 2}, {App: "other", Hits: 1}}, nil
 }

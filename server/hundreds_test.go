@@ -70,7 +70,7 @@ func (h *host) populate(n int) {
 	h.t.Cleanup(func() { cancel(); work.Wait() })
 	for i := range n {
 		zone := string("abc"[i%3])
-		node, _, err := api.Enter(h.t.Context(), dial, h.joinString(identity.RoleAgent), newKey(h.t), api.JoinRequest{Role: identity.RoleAgent, Name: fmt.Sprintf("agent-%d", i), Zone: zone, Address: "10.9.8.7:7443", Apps: true,
+		node, _, err := api.JoinCluster(h.t.Context(), dial, h.joinString(identity.RoleAgent), newKey(h.t), api.JoinRequest{Role: identity.RoleAgent, Name: fmt.Sprintf("agent-%d", i), Zone: zone, Address: "10.9.8.7:7443", Apps: true,
 			IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}})
 		if err != nil {
 			h.t.Fatal(err)

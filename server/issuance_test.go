@@ -25,7 +25,7 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 		h.createApp("blog")
 		const directory = "https://acme-v02.api.letsencrypt.org/directory"
 		h.acme = mesh.ACMESettings{Directory: directory, Email: "ops@example.com"}
-		h.asker = issuance.Asker{
+		h.asker = issuance.Prober{
 			Lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
 				if host == "new.example.com" {
 					return nil, &net.DNSError{Err: "no such host", IsNotFound: true}

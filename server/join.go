@@ -65,7 +65,7 @@ func Join(ctx context.Context, c Config, j identity.JoinString) (*cluster.Roster
 			in.IPs = append(in.IPs, a.Unmap())
 		}
 	}
-	n, joined, err := api.Enter(ctx, c.dial, j, key, in)
+	n, joined, err := api.JoinCluster(ctx, c.dial, j, key, in)
 	if err != nil {
 		return nil, err
 	}

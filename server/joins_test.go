@@ -43,7 +43,7 @@ func newKey(t testing.TB) *identity.Key {
 
 // enter asks to be let in as a host in zone b, at a port that refuses the leader's calls.
 func enter(t testing.TB, j identity.JoinString, key *identity.Key, role identity.Role) (*identity.Node, error) {
-	n, _, err := api.Enter(t.Context(), dial, j, key, api.JoinRequest{Role: role, Name: "new", Zone: "b", Address: heldport.Address(t), Apps: true,
+	n, _, err := api.JoinCluster(t.Context(), dial, j, key, api.JoinRequest{Role: role, Name: "new", Zone: "b", Address: heldport.Address(t), Apps: true,
 		IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}, Labels: map[string]string{"disk": "ssd"}})
 	return n, err
 }
@@ -86,7 +86,7 @@ func TestNobodyJoinsAtALiveNodesAddress(t *testing.T) {
 		h := newHost(t)
 		j, key := h.joinString(identity.RoleAgent), newKey(t)
 		ask := func(address string) error {
-			_, _, err := api.Enter(t.Context(), dial, j, key, api.JoinRequest{Role: identity.RoleAgent, Name: "new", Zone: "b", Address: address})
+			_, _, err := api.JoinCluster(t.Context(), dial, j, key, api.JoinRequest{Role: identity.RoleAgent, Name: "new", Zone: "b", Address: address})
 			return err
 		}
 		taken, free := h.nodes()[0].Address, heldport.Address(t)

@@ -32,14 +32,14 @@ func TestDrainFollowsARename(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.createApp("blog") // of another team
-	text, err := cbor.Marshal([]cluster.OutputStream{
-		{Labels: []string{"app", "weblog", "source", "app"}, Lines: []cluster.OutputLine{{At: 1, Text: "mine"}}},
-		{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.OutputLine{{At: 2, Text: "theirs"}}},
+	text, err := cbor.Marshal([]cluster.LogStream{
+		{Labels: []string{"app", "weblog", "source", "app"}, Lines: []cluster.LogEntry{{At: 1, Text: "mine"}}},
+		{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.LogEntry{{At: 2, Text: "theirs"}}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := h.server.TakeOutput(t.Context(), text); err != nil {
+	if err := h.server.AddLogs(t.Context(), text); err != nil {
 		t.Fatal(err)
 	}
 	h.await("both drains have sent", func() bool {

@@ -26,12 +26,12 @@ func TestInvalidPasskeysAreRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		use := func(q *api.PasskeyQuestion) error {
-			_, err := h.as("").UsePasskey(ctx, api.UsePasskey{PasskeyAnswer: api.PasskeyAnswer{Ticket: q.Ticket, Answer: "{}"}, Name: "Safari"})
+			_, err := h.as("").UsePasskey(ctx, api.UsePasskey{PasskeyResponse: api.PasskeyResponse{Ticket: q.Ticket, Credential: "{}"}, Name: "Safari"})
 			return err
 		}
 		wantKind(t, use(login), cluster.KindUnauthenticated, api.CodeWrongPasskey)
 		wantKind(t, use(first), cluster.KindUnauthenticated, api.CodeTicket) // the ticket is for another operation
-		add := api.AddPasskey{PasskeyAnswer: api.PasskeyAnswer{Ticket: first.Ticket, Answer: "{}"}, Name: "laptop"}
+		add := api.AddPasskey{PasskeyResponse: api.PasskeyResponse{Ticket: first.Ticket, Credential: "{}"}, Name: "laptop"}
 		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindForbidden, api.CodeWrongPassword)
 		add.Password = goodPassword
 		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindInvalid, "passkey")

@@ -107,9 +107,9 @@ func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.S
 	}
 	want := map[cluster.AppName]string{"kv": "a-value-in-valkey", "shop": "a-line-on-the-volume"}
 	for a := range st.Archives() {
-		shelf, err := archive.NewShelf(archive.Config{ID: a.ID, Key: cluster.Redacted(key),
+		shelf, err := archive.NewReplicator(archive.Config{ID: a.ID, Key: cluster.Redacted(key),
 			Folder: archive.Folder{Dir: l.backups(), Temp: l.tmp()},
-			Name:   "one", Others: func() map[string]archive.Place { return nil }})
+			Name:   "one", Others: func() map[string]archive.Location { return nil }})
 		if err == nil {
 			err = shelf.Refresh(t.Context())
 		}

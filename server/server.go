@@ -108,7 +108,7 @@ func (s *Server) open(c Config, now time.Time) error {
 	if s.book, err = control.OpenAddressBook(l.roster(), self, log); err != nil {
 		return err
 	}
-	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.Meet, Connect: c.dial}
+	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.RecordAddress, Connect: c.dial}
 	if !c.Alone {
 		s.raft = store.NewTransport(self, raftPeers{s.dialer})
 	}
@@ -167,7 +167,7 @@ func (p raftPeers) Dial(ctx context.Context, id cluster.NodeID) (net.Conn, error
 }
 
 // Meet notes that another host answers at an address.
-func (s *Server) Meet(id cluster.NodeID, address string) { s.book.Meet(id, address) }
+func (s *Server) Meet(id cluster.NodeID, address string) { s.book.RecordAddress(id, address) }
 
 // Measured takes how full this host's file systems are, whenever they were measured.
 func (s *Server) Measured(all []cluster.Space) { s.fleet.Spaces().Record(s.Self, all) }

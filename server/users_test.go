@@ -48,7 +48,7 @@ func TestPasswordLogin(t *testing.T) {
 		maria := h.invite(api.CreateUser{Name: "maria@example.com", Role: cluster.RoleDeveloper})
 		who, err := maria.Whoami(ctx)
 		if err != nil || who.Name != "maria@example.com" || !who.Invited || !who.Personal ||
-			who.Scope != cluster.ScopeDeploy || who.Held().Role != cluster.RoleDeveloper {
+			who.Scope != cluster.ScopeDeploy || who.EffectiveRights().Role != cluster.RoleDeveloper {
 			t.Fatalf("whoami: %+v %v", who, err)
 		}
 		const first, second cluster.Redacted = "correct horse battery", "another good password"
@@ -166,7 +166,7 @@ func TestUsersManageTheirOwnTokens(t *testing.T) {
 		}
 		_, err = ci.App(ctx, "blog")
 		wantKind(t, err, cluster.KindForbidden, "role")
-		if who, err := maria.Whoami(ctx); err != nil || who.Held().Highest() != cluster.RoleNone {
+		if who, err := maria.Whoami(ctx); err != nil || who.EffectiveRights().Highest() != cluster.RoleNone {
 			t.Errorf("a person without any role: %+v %v", who, err)
 		}
 		if err := maria.RevokeToken(ctx, made.ID); err != nil {

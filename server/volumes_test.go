@@ -196,9 +196,9 @@ func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
 
 		h.agent.disk.with(func() { h.agent.disk.held[0].Content = cluster.ContentLost })
 		h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
-		want := cluster.Reading{Labels: []string{"app", "blog", "volume", "data"}}
+		want := cluster.SampleSet{Labels: []string{"app", "blog", "volume", "data"}}
 		want.Add(cluster.MetricVolumeMissing, 1)
-		if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
+		if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []cluster.SampleSet{want}) {
 			t.Errorf("readings: %+v", got)
 		}
 		id := cluster.VolumeName(lost.ID)
@@ -223,7 +223,7 @@ func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, 
 		}
 	}
 	h.mustDeploy("blog", procfile(process))
-	node, _, err := api.Enter(t.Context(), dial, h.joinString(identity.RoleAgent), newKey(t),
+	node, _, err := api.JoinCluster(t.Context(), dial, h.joinString(identity.RoleAgent), newKey(t),
 		api.JoinRequest{Role: identity.RoleAgent, Name: "other", Zone: "a",
 			Address: "10.9.8.7:7443", Apps: true, IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}})
 	if err != nil {

@@ -144,8 +144,8 @@ func (p *Process) runOnce(ctx context.Context) error {
 // PID returns the process ID, or 0 if the process is not running.
 func (p *Process) PID() int { return int(p.pid.Load()) }
 
-// Question is a request to the stores.
-type Question struct {
+// Request is a request to the stores.
+type Request struct {
 	Method, Path string
 	Query        url.Values
 	// OnlyApps restricts the response to metrics and logs of these apps. Nil means all apps.
@@ -153,9 +153,9 @@ type Question struct {
 	Body     io.Reader
 }
 
-// Ask sends a request. A JSON response is returned whatever its status; any other response without a 2xx status is an
+// Do sends a request. A JSON response is returned whatever its status; any other response without a 2xx status is an
 // error. The caller closes the body.
-func (p *Process) Ask(ctx context.Context, q Question) (*http.Response, error) {
+func (p *Process) Do(ctx context.Context, q Request) (*http.Response, error) {
 	u := url.URL{Scheme: "http", Host: "telemetry", Path: q.Path, RawQuery: q.Query.Encode()}
 	req, err := http.NewRequestWithContext(ctx, q.Method, u.String(), q.Body)
 	if err != nil {
@@ -181,16 +181,16 @@ func (p *Process) Ask(ctx context.Context, q Question) (*http.Response, error) {
 
 // Write stores an encoded Batch.
 func (p *Process) Write(ctx context.Context, batch io.Reader) error {
-	resp, err := p.Ask(ctx, Question{Method: http.MethodPost, Path: "/samples", Body: batch})
+	resp, err := p.Do(ctx, Request{Method: http.MethodPost, Path: "/samples", Body: batch})
 	if err != nil {
 		return err
 	}
 	return resp.Body.Close()
 }
 
-// WriteLines stores log lines, given as CBOR of []cluster.OutputStream.
+// WriteLines stores log lines, given as CBOR of []cluster.LogStream.
 func (p *Process) WriteLines(ctx context.Context, lines io.Reader) error {
-	resp, err := p.Ask(ctx, Question{Method: http.MethodPost, Path: "/lines", Body: lines})
+	resp, err := p.Do(ctx, Request{Method: http.MethodPost, Path: "/lines", Body: lines})
 	if err != nil {
 		return err
 	}
@@ -199,27 +199,27 @@ func (p *Process) WriteLines(ctx context.Context, lines io.Reader) error {
 
 // Newest returns the time of the newest stored batch in Unix ms, or 0 if there is none.
 func (p *Process) Newest(ctx context.Context) (int64, error) {
-	return p.number(ctx, Question{Method: http.MethodGet, Path: "/newest"})
+	return p.number(ctx, Request{Method: http.MethodGet, Path: "/newest"})
 }
 
 // Fill adds samples that another server's stores exported, and returns how many were missing here.
 func (p *Process) Fill(ctx context.Context, from io.Reader) (int64, error) {
-	return p.number(ctx, Question{Method: http.MethodPost, Path: "/copy", Body: from})
+	return p.number(ctx, Request{Method: http.MethodPost, Path: "/copy", Body: from})
 }
 
 // FillBlock adds a block of older metrics from another server's stores, and returns its start in Unix ms. It returns 0
 // if there was no older block, or no room for it.
 func (p *Process) FillBlock(ctx context.Context, from io.Reader) (int64, error) {
-	return p.number(ctx, Question{Method: http.MethodPost, Path: "/block", Body: from})
+	return p.number(ctx, Request{Method: http.MethodPost, Path: "/block", Body: from})
 }
 
 // FillLines adds lines that a search of another server's stores returned.
 func (p *Process) FillLines(ctx context.Context, from io.Reader) (int64, error) {
-	return p.number(ctx, Question{Method: http.MethodPost, Path: "/found", Body: from})
+	return p.number(ctx, Request{Method: http.MethodPost, Path: "/found", Body: from})
 }
 
-func (p *Process) number(ctx context.Context, q Question) (int64, error) {
-	resp, err := p.Ask(ctx, q)
+func (p *Process) number(ctx context.Context, q Request) (int64, error) {
+	resp, err := p.Do(ctx, q)
 	if err != nil {
 		return 0, err
 	}

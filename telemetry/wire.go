@@ -10,8 +10,8 @@ import (
 
 // Moment holds the readings of one point in time.
 type Moment struct {
-	At       int64             `json:"t"` // Unix time in ms
-	Readings []cluster.Reading `json:"r"`
+	At       int64               `json:"t"` // Unix time in ms
+	Readings []cluster.SampleSet `json:"r"`
 }
 
 // Batch holds the readings since the previous batch.

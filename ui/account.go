@@ -17,13 +17,13 @@ type accountPage struct {
 	Me      *api.Actor
 	May     string
 	Factors *api.Factors // nil for a token without a user
-	// Named is an address of the dashboard at which passkeys work; "" if they work at the current one.
-	Named string
+	// PasskeyURL is an address of the dashboard at which passkeys work; "" if they work at the current one.
+	PasskeyURL string
 }
 
 // showAccount shows the signed-in user's own settings.
 func showAccount(ctx context.Context, v *visit) (*view, error) {
-	held := v.actor.Held()
+	held := v.actor.EffectiveRights()
 	p := &accountPage{Me: v.actor, May: held.String()}
 	if v.actor.Personal {
 		f, err := v.api.Factors(ctx)
@@ -32,7 +32,7 @@ func showAccount(ctx context.Context, v *visit) (*view, error) {
 		}
 		p.Factors = f
 		if !hasHostName(v.request) {
-			p.Named = namedAddress(v.request, v.status.Domain)
+			p.PasskeyURL = namedAddress(v.request, v.status.Domain)
 		}
 	}
 	page := v.clusterView("account", "Your account", "/account")
@@ -49,7 +49,7 @@ func changePassword(ctx context.Context, v *visit) (string, error) {
 // codesPage is a step of the TOTP setup: the key for an authenticator app, or the recovery codes.
 type codesPage struct {
 	Problem          string
-	Picture          *qrCode
+	QRCode           *qrCode
 	Key, URL, Ticket string
 	Recovery         []string
 }
@@ -65,7 +65,7 @@ func startCodes(ctx context.Context, v *visit) (*view, error) {
 
 func (v *visit) keyView(p *codesPage) (*view, error) {
 	var err error
-	if p.Picture, err = qrCodeOf(p.URL); err != nil {
+	if p.QRCode, err = qrCodeOf(p.URL); err != nil {
 		return nil, cluster.Invalid("key", "there is no key to show").
 			WithHint("begin again on the page of your account").Wrap(err)
 	}
@@ -169,9 +169,9 @@ func originOf(r *http.Request) api.PasskeyOrigin {
 }
 
 // passkeyResponse reads the browser's response to a WebAuthn challenge from the form.
-func passkeyResponse(r *http.Request) api.PasskeyAnswer {
-	return api.PasskeyAnswer{Ticket: cluster.Redacted(r.PostFormValue("ticket")),
-		Answer: cluster.Redacted(r.PostFormValue("answer"))}
+func passkeyResponse(r *http.Request) api.PasskeyResponse {
+	return api.PasskeyResponse{Ticket: cluster.Redacted(r.PostFormValue("ticket")),
+		Credential: cluster.Redacted(r.PostFormValue("answer"))}
 }
 
 // askPasskey sends a WebAuthn login challenge to the script of the login page.
@@ -204,7 +204,7 @@ func (d *Dashboard) sendChallenge(w http.ResponseWriter, q *api.PasskeyQuestion,
 
 // signInWithPasskey signs in the owner of the passkey. After a password, only that user's passkeys are accepted.
 func (d *Dashboard) signInWithPasskey(w http.ResponseWriter, r *http.Request) {
-	made, err := d.config.API.As("", r.RemoteAddr, nil).UsePasskey(r.Context(), api.UsePasskey{PasskeyAnswer: passkeyResponse(r),
+	made, err := d.config.API.As("", r.RemoteAddr, nil).UsePasskey(r.Context(), api.UsePasskey{PasskeyResponse: passkeyResponse(r),
 		User: cluster.UserName(r.PostFormValue("user")), Name: browserName(r.UserAgent())})
 	if err != nil {
 		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)),
@@ -217,7 +217,7 @@ func (d *Dashboard) signInWithPasskey(w http.ResponseWriter, r *http.Request) {
 func addPasskey(ctx context.Context, v *visit) (string, error) {
 	name := cmp.Or(v.request.PostFormValue("name"), browserName(v.request.UserAgent()))
 	return "/account", v.api.AddPasskey(ctx,
-		api.AddPasskey{PasskeyAnswer: passkeyResponse(v.request), Name: name,
+		api.AddPasskey{PasskeyResponse: passkeyResponse(v.request), Name: name,
 			Password: cluster.Redacted(v.request.PostFormValue("password"))})
 }
 

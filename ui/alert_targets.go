@@ -15,7 +15,7 @@ type outcome struct {
 	Heading, Line string
 	Key           string // verifies signatures; may be empty
 	Password      string // just generated; may be empty
-	Answers       []testResult
+	Results       []testResult
 	// Test is the address of a form that sends a test; "" offers none.
 	Test string
 	Name string // the target to test
@@ -88,7 +88,7 @@ func testTargets(ctx context.Context, v *visit) (*view, error) {
 		if !a.OK {
 			failed++
 		}
-		o.Answers = append(o.Answers, testResult{string(a.Target), a.Answer, a.OK, delay(a.Took)})
+		o.Results = append(o.Results, testResult{string(a.Target), a.Response, a.OK, delay(a.Took)})
 	}
 	if failed > 0 {
 		o.Heading, o.Line = capital(count(failed, "target", "targets"))+" did not take the test",

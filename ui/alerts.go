@@ -25,14 +25,14 @@ type alertsPage struct {
 	Silences      []silence
 	Rules         []api.AlertRuleInfo
 	Targets       []api.AlertTargetInfo
-	Lately        []cluster.Event // the newest first
+	Recent        []cluster.Event // the newest first
 }
 
 // firingAlert is an alert with the names of the targets that were notified.
 type firingAlert struct {
 	cluster.Alert
-	Told   string
-	Labels string // in the format of a silence
+	Notified string
+	Labels   string // in the format of a silence
 }
 
 // silence is a cluster.Silence with its labels as a list, for the form that ends it.
@@ -65,8 +65,8 @@ func showAlerts(ctx context.Context, v *visit) (*view, error) {
 			firingAlert{all.Alerts[i], notifiedTargets(&all.Alerts[i], p.Targets), cluster.LabelText(all.Alerts[i].Labels)})
 	}
 	for _, e := range slices.Backward(events) {
-		if strings.HasPrefix(e.Action, "alert.") && len(p.Lately) < alertEventsShown {
-			p.Lately = append(p.Lately, e)
+		if strings.HasPrefix(e.Action, "alert.") && len(p.Recent) < alertEventsShown {
+			p.Recent = append(p.Recent, e)
 		}
 	}
 	page := v.clusterView("alerts", "Alerts", "/alerts")
@@ -78,7 +78,7 @@ func showAlerts(ctx context.Context, v *visit) (*view, error) {
 func notifiedTargets(a *cluster.Alert, targets []api.AlertTargetInfo) string {
 	var names []string
 	for _, t := range targets {
-		if a.Told[t.Name] != cluster.NewsNone {
+		if a.Notified[t.Name] != cluster.NotifyNone {
 			names = append(names, string(t.Name))
 		}
 	}
@@ -133,7 +133,7 @@ func showRule(ctx context.Context, v *visit) (*view, error) {
 	}
 	r := all.Rules[i]
 	p := &rulePage{Heading: string(name), Rule: r, For: format.Duration(r.For), Severities: cluster.Severities(),
-		Fixed: name == cluster.AlertUnmeasured, Silences: silencesOf(all.Silences, name),
+		Fixed: name == cluster.AlertNoMetrics, Silences: silencesOf(all.Silences, name),
 		Labels: v.request.URL.Query().Get("labels")}
 	if !p.Fixed {
 		p.Found, err = v.findings(ctx, name,
@@ -197,7 +197,7 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 	c := &confirmation{Question: "Save the rule " + string(name) + "?", Action: "/alerts/rules", Button: "Save",
 		Keep: "Save nothing", Back: "/alerts", Again: "/alerts/new",
 		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": format.Duration(r.For),
-			"severity": string(r.Severity), "summary": r.Summary}, Warning: unmeasuredText(found.Unmeasured)}
+			"severity": string(r.Severity), "summary": r.Summary}, Warning: unknownMetricsText(found.UnknownMetrics)}
 	switch {
 	case found.Problem != "":
 		c.Text = []string{"What it finds now is not known: " + found.Problem + "."}
@@ -226,8 +226,8 @@ func afterText(d time.Duration) string {
 	return "if that lasts for " + span(d)
 }
 
-// unmeasuredText warns of metrics that have no data; "" if all have.
-func unmeasuredText(all []cluster.UnknownMetric) string {
+// unknownMetricsText warns of metrics that have no data; "" if all have.
+func unknownMetricsText(all []cluster.UnknownMetric) string {
 	var lines []string
 	for _, m := range all {
 		text := "No data yet: nothing was ever measured as " + m.Name + "."

@@ -63,7 +63,7 @@ func TestRuleFormsAreRead(t *testing.T) {
 }
 
 func TestPagesShowNotifiedTargets(t *testing.T) {
-	a := &cluster.Alert{Told: map[cluster.TargetName]cluster.AlertNews{"ops": cluster.NewsBegun}}
+	a := &cluster.Alert{Notified: map[cluster.TargetName]cluster.NotificationKind{"ops": cluster.NotifyFiring}}
 	ops, mail := api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "ops"}},
 		api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "mail"}}
 	for want, targets := range map[string][]api.AlertTargetInfo{"": nil, "Told: ops.": {mail, ops},

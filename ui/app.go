@@ -56,7 +56,7 @@ func showApp(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	if last := f.app.Last; newestFailed(f.app) {
-		q := cluster.OutputSearch{Apps: []cluster.AppName{name}, Sources: []cluster.OutputSource{cluster.OutputApp},
+		q := cluster.LogSearch{Apps: []cluster.AppName{name}, Sources: []cluster.LogSource{cluster.LogSourceApp},
 			Release: last.Release, Last: lastLines}
 		_ = ignoreMetricsError(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
 			f.last = append(f.last, rowOfLine(l, ""))
@@ -164,8 +164,8 @@ type releaseRow struct {
 	Text, By  string
 	Commit    string
 	At        time.Time
-	// Returnable is set if the app can be rolled back to this release.
-	Returnable bool
+	// CanRollBack is set if the app can be rolled back to this release.
+	CanRollBack bool
 }
 
 func appPageOf(f *appFacts, now time.Time) *appPage {
@@ -197,7 +197,7 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 		p.Heading, p.Line = string(a.Name)+" is in maintenance",
 			fmt.Sprintf("%s It began %s ago, by %s.", j.Sentence, ago(a.Maintenance.Since, now), a.Maintenance.By)
 	case p.Why != nil && a.Current != 0:
-		p.Heading += fmt.Sprintf(". %s %s", a.Last.Release, a.Last.Fate())
+		p.Heading += fmt.Sprintf(". %s %s", a.Last.Release, a.Last.FailureText())
 	case p.Why != nil:
 		p.Heading = fmt.Sprintf("%s did not start", a.Name)
 	case p.Stopped:
@@ -301,7 +301,7 @@ func releaseRows(a *api.AppInfo, all []cluster.Release) []releaseRow {
 	var rows []releaseRow
 	for _, r := range all {
 		row := releaseRow{Release: r.Version, Text: r.Description, By: r.CreatedBy, Commit: r.Commit, At: r.CreatedAt,
-			Returnable: r.State == cluster.ReleaseSucceeded && r.Version != a.Current}
+			CanRollBack: r.State == cluster.ReleaseSucceeded && r.Version != a.Current}
 		if strings.Contains(r.Description, shortCommit(r.Commit)) {
 			row.Commit = "" // the text names it
 		}

@@ -301,7 +301,7 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 	case broken:
 		p.Heading, p.Line = "The build failed", "What ran before goes on serving."
 		if d.Rollout != nil {
-			p.Heading = name + " " + d.Rollout.Fate()
+			p.Heading = name + " " + d.Rollout.FailureText()
 		}
 	case changing:
 		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, replicas(a.Wanted)),

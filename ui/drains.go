@@ -14,7 +14,7 @@ type drainsPage struct {
 	Heading, Line string
 	App           cluster.AppName // "" is the cluster
 	Drains        []drainRow
-	Sources       []cluster.OutputSource
+	Sources       []cluster.LogSource
 }
 
 // drainRow is a drain with a description of its scope.
@@ -52,7 +52,7 @@ func (v *visit) drains(ctx context.Context, app cluster.AppName) (*drainsPage, e
 	if err != nil {
 		return nil, err
 	}
-	p := &drainsPage{App: app, Sources: cluster.OutputSources()}
+	p := &drainsPage{App: app, Sources: cluster.LogSources()}
 	failing, others := 0, 0
 	for _, d := range all {
 		if app != "" && d.App != app {
@@ -128,7 +128,7 @@ func addDrain(ctx context.Context, v *visit) (*view, error) {
 		App: cluster.AppName(form.Get("app")), URL: cluster.Redacted(strings.TrimSpace(form.Get("url"))),
 		Headers: map[string]cluster.Redacted{}, CA: strings.ReplaceAll(form.Get("ca"), "\r\n", "\n")}
 	for _, s := range form["source"] {
-		in.Sources = append(in.Sources, cluster.OutputSource(s))
+		in.Sources = append(in.Sources, cluster.LogSource(s))
 	}
 	for line := range strings.Lines(form.Get("headers")) {
 		if strings.TrimSpace(line) == "" {
@@ -164,7 +164,7 @@ func testDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: "The line arrived", Answers: []testResult{{string(name), t.Answer, true, delay(t.Took)}},
+	o := &outcome{Heading: "The line arrived", Results: []testResult{{string(name), t.Answer, true, delay(t.Took)}},
 		Test: "/drains/" + string(name) + "/test", Back: back}
 	return outcomeView(page, o, "paas drains test "+string(name)), nil
 }

@@ -77,7 +77,7 @@ func healthOf(a *api.AppInfo, t traffic) health {
 		return health{changing, fmt.Sprintf("%s rolling out", a.Deployment.Release),
 			fmt.Sprintf("%s is rolling out.", a.Deployment.Release), a.Deployment.CreatedAt}
 	case newestFailed(a):
-		return health{degraded, fmt.Sprintf("%s %s", a.Last.Release, a.Last.Fate()), failure(a), a.Last.FinishedAt}
+		return health{degraded, fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText()), failure(a), a.Last.FinishedAt}
 	case a.Current == 0:
 		return health{off, "no release yet", "", time.Time{}}
 	case isStarting(a):
@@ -112,7 +112,7 @@ func newestFailed(a *api.AppInfo) bool {
 
 // failure explains why the newest release does not serve.
 func failure(a *api.AppInfo) string {
-	text := fmt.Sprintf("%s %s", a.Last.Release, a.Last.Fate())
+	text := fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText())
 	if f := a.Last.Failure; f != nil && f.Message != "" {
 		text += ": " + api.PlainText(f.Message)
 	}

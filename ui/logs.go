@@ -56,8 +56,8 @@ func spanOf(value string) time.Duration {
 }
 
 // search converts s to an API request.
-func (s logSearch) search(app cluster.AppName, now time.Time, last int) cluster.OutputSearch {
-	q := cluster.OutputSearch{Apps: []cluster.AppName{app}, Sources: []cluster.OutputSource{cluster.OutputApp},
+func (s logSearch) search(app cluster.AppName, now time.Time, last int) cluster.LogSearch {
+	q := cluster.LogSearch{Apps: []cluster.AppName{app}, Sources: []cluster.LogSource{cluster.LogSourceApp},
 		Level: s.Level, Query: s.Words, Since: now.Add(-spanOf(s.Since)), Last: last}
 	if process, _, one := strings.Cut(s.Process, "."); one {
 		q.Instance = s.Process
@@ -256,7 +256,7 @@ func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 }
 
 // followSearch polls for lines after the last one, and sends each line once.
-func (v *visit) followSearch(ctx context.Context, q cluster.OutputSearch, since time.Time, send func(mesh.LogLine) error) error {
+func (v *visit) followSearch(ctx context.Context, q cluster.LogSearch, since time.Time, send func(mesh.LogLine) error) error {
 	if since.IsZero() {
 		since = v.now
 	}

@@ -56,7 +56,7 @@ func overview(ctx context.Context, v *visit) (*view, error) {
 	g.Go(func() (err error) { f.nodes, err = v.api.Nodes(ctx); return ignoreForbidden(err) })
 	g.Go(func() (err error) { f.events, err = v.api.Events(ctx, "", eventsShown); return err })
 	g.Go(func() (err error) { f.usage, err = v.api.Usage(ctx, ""); return ignoreMetricsError(err) })
-	latest := v.now.Truncate(cluster.ReadingInterval)
+	latest := v.now.Truncate(cluster.SampleInterval)
 	for _, q := range []struct {
 		past, now *[]api.Series
 		query     string
@@ -118,7 +118,7 @@ func (v *visit) rail() []link {
 // overviewPage is the first page of the dashboard.
 type overviewPage struct {
 	Heading, Line string
-	Needs         []attentionItem
+	Attention     []attentionItem
 	Zones         []zone
 	Apps          []appRow
 	Events        []cluster.Event
@@ -142,16 +142,16 @@ type zone struct {
 
 // appRow is an app in the list.
 type appRow struct {
-	Name                   cluster.AppName
-	Condition              condition
-	Word, Note             string
-	Cells                  cells
-	Rate, P95, Errors      string
-	Rates, Delays, Mishaps spark
-	Lossy                  bool
-	Release                cluster.ReleaseVersion
-	At                     time.Time
-	By                     string
+	Name                         cluster.AppName
+	Condition                    condition
+	Word, Note                   string
+	Cells                        cells
+	Rate, P95, Errors            string
+	Rates, Latencies, ErrorRates spark
+	HighErrorRate                bool
+	Release                      cluster.ReleaseVersion
+	At                           time.Time
+	By                           string
 }
 
 func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
@@ -165,16 +165,16 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 		j := healthOf(a, t)
 		row := appRow{Name: a.Name, Condition: j.Condition, Word: j.Condition.word(), Note: j.Note,
 			Cells: cellsOf(a.Healthy, a.Wanted, j.Condition),
-			Rate:  "–", P95: "–", Errors: "–", Release: a.Current, Lossy: t.errorShare() >= lossShare}
+			Rate:  "–", P95: "–", Errors: "–", Release: a.Current, HighErrorRate: t.errorShare() >= lossShare}
 		if values := rates[a.Name]; values != nil {
 			row.Rate, row.Rates = rate(t.Rate), sparkOf(values, 0)
 			row.Errors = percent(t.errorShare())
 			if t.P95 > 0 {
 				row.P95 = delay(t.P95)
 			}
-			row.Delays = sparkOf(delays[a.Name], 0)
+			row.Latencies = sparkOf(delays[a.Name], 0)
 			if slices.ContainsFunc(mishaps[a.Name], func(v float64) bool { return v > 0 }) {
-				row.Mishaps = sparkOf(mishaps[a.Name], 0)
+				row.ErrorRates = sparkOf(mishaps[a.Name], 0)
 			}
 		}
 		if a.Release != nil {
@@ -188,18 +188,18 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 			if a.Maintenance != nil {
 				n.Action = "Open app"
 			}
-			p.Needs = append(p.Needs, n)
+			p.Attention = append(p.Attention, n)
 		}
 	}
 	for i := range f.nodes {
 		if n := &f.nodes[i]; n.State == cluster.NodeDown {
-			p.Needs = append(p.Needs,
+			p.Attention = append(p.Attention,
 				attentionItem{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "Open node",
 					Since: n.StateAt,
 					Text:  "Node down. What ran there is started elsewhere."})
 		}
 	}
-	slices.SortStableFunc(p.Needs, func(a, b attentionItem) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
+	slices.SortStableFunc(p.Attention, func(a, b attentionItem) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
 	slices.SortStableFunc(p.Apps, func(a, b appRow) int {
 		return cmp.Or(cmp.Compare(min(2, a.Condition.urgency()), min(2, b.Condition.urgency())),
 			cluster.CompareNames(string(a.Name), string(b.Name)))
@@ -216,7 +216,7 @@ func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 			idle++
 		}
 	}
-	for _, n := range p.Needs {
+	for _, n := range p.Attention {
 		switch {
 		case n.Condition == changing:
 		case len(n.Address) > 6 && n.Address[:6] == "/apps/":

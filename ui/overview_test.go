@@ -19,7 +19,7 @@ func TestOldFailuresAreOnlyInCharts(t *testing.T) {
 	f := clusterFacts{apps: []api.AppInfo{{App: cluster.App{Name: "blog", Current: 1}, Healthy: 1, Wanted: 1}}, start: start,
 		past: trafficSeries{at(blog, 5*time.Minute, 0.003), at(blog, 5*time.Minute, 0.003), nil},
 		now:  trafficSeries{at(blog, 0, 0), at(blog, 0, 0), nil}}
-	if row := overviewOf(&f, now).Apps[0]; row.Errors != "0" || row.Lossy || row.Mishaps.Line == "" {
+	if row := overviewOf(&f, now).Apps[0]; row.Errors != "0" || row.HighErrorRate || row.ErrorRates.Line == "" {
 		t.Errorf("the list says %+v", row)
 	}
 	times := timeAxisOf(now, hour)

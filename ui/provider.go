@@ -65,7 +65,7 @@ func (d *Dashboard) toProvider(w http.ResponseWriter, r *http.Request) {
 		d.signInFailed(w, r, err, to)
 		return
 	}
-	http.SetCookie(w, d.signInCookie(r, begun.Question.Reveal()+"."+base64.RawURLEncoding.EncodeToString([]byte(to)),
+	http.SetCookie(w, d.signInCookie(r, begun.Ticket.Reveal()+"."+base64.RawURLEncoding.EncodeToString([]byte(to)),
 		begun.ExpiresAt))
 	http.Redirect(w, r, begun.URL, http.StatusSeeOther)
 }
@@ -86,7 +86,7 @@ func (d *Dashboard) fromProvider(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	made, err := d.config.API.As("", r.RemoteAddr, nil).FinishSignIn(r.Context(),
-		api.FinishSignIn{Question: cluster.Redacted(question),
+		api.FinishSignIn{Ticket: cluster.Redacted(question),
 			Code: cluster.Redacted(answer.Get("code")), State: answer.Get("state"), Name: browserName(r.UserAgent())})
 	if err != nil {
 		d.signInFailed(w, r, err, to)

@@ -72,7 +72,7 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 				since = r.Began
 			}
 		}
-		q := cluster.OutputSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.OutputSource{cluster.OutputApp},
+		q := cluster.LogSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.LogSource{cluster.LogSourceApp},
 			Process: oneOffs, Since: since, Last: runLines}
 		_ = ignoreMetricsError(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
 			l.App = a.Name
@@ -128,7 +128,7 @@ func endedRun(began, end cluster.Event) runRow {
 	return r
 }
 
-// addOutput appends a line to the command that printed it. Lines arrive in order, and each command keeps the last few.
+// addLogs appends a line to the command that printed it. Lines arrive in order, and each command keeps the last few.
 func addOutput(rows []runRow, l mesh.LogLine) {
 	const late = time.Minute // clocks of hosts differ
 	for i := range rows {

@@ -25,7 +25,7 @@ type scaledProcess struct {
 	Quantity int
 	Size     string
 	Room     string // "" if the visitor may not see the nodes
-	Most     int    // of the slider
+	Max      int    // of the slider
 	Fits     string // per cent of the slider
 	Now      string
 	Auto     *api.AutoscaleInfo // nil if scaled manually
@@ -77,15 +77,15 @@ func scaledOf(t cluster.ProcessType, info api.ProcessInfo, auto []api.AutoscaleI
 		}
 	}
 	room := roomFor(&info.Process, nodes)
-	s.Most = min(cluster.MaxReplicas, max(10, 2*info.Quantity, min(info.Quantity+room, 50)))
+	s.Max = min(cluster.MaxReplicas, max(10, 2*info.Quantity, min(info.Quantity+room, 50)))
 	if len(nodes) > 0 {
 		s.Room = fmt.Sprintf("There is room for %d more.", room)
 		if room == 0 {
 			s.Room = "There is no room for another one: every node is full."
 		}
-		s.Fits = coordinate(min(100, float64(info.Quantity+room)/float64(s.Most)*100)) + "%"
+		s.Fits = coordinate(min(100, float64(info.Quantity+room)/float64(s.Max)*100)) + "%"
 	}
-	s.Now = coordinate(float64(info.Quantity)/float64(s.Most)*100) + "%"
+	s.Now = coordinate(float64(info.Quantity)/float64(s.Max)*100) + "%"
 	return s
 }
 

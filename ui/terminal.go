@@ -133,7 +133,7 @@ func (s *shell) touch() {
 	wait.Notify(s.changed)
 }
 
-func (s *shell) give(ctx context.Context, f mesh.Frame) error {
+func (s *shell) sendInput(ctx context.Context, f mesh.Frame) error {
 	select {
 	case s.frames <- f:
 		return nil
@@ -172,7 +172,7 @@ func (s *shell) forward(ctx context.Context) error {
 		s.typed = nil
 		s.inputs.Unlock()
 		for part := range slices.Chunk(data, maxFrame) {
-			if err := s.give(ctx, mesh.Frame{Kind: mesh.FrameStdin, Data: part}); err != nil {
+			if err := s.sendInput(ctx, mesh.Frame{Kind: mesh.FrameStdin, Data: part}); err != nil {
 				return err
 			}
 		}
@@ -213,7 +213,7 @@ func (s *shell) listen(ctx context.Context) error {
 			s.mu.Lock()
 			s.screen.Resize(cols, rows)
 			s.mu.Unlock()
-			if err := s.give(ctx, mesh.Frame{Kind: mesh.FrameResize, Cols: uint16(cols), Rows: uint16(rows)}); err != nil {
+			if err := s.sendInput(ctx, mesh.Frame{Kind: mesh.FrameResize, Cols: uint16(cols), Rows: uint16(rows)}); err != nil {
 				return err
 			}
 			s.touch()

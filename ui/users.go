@@ -18,7 +18,7 @@ func roles() []cluster.Role {
 
 type usersPage struct {
 	Heading, Line string
-	People        []userRow
+	Users         []userRow
 	Tokens        []tokenRow
 	Roles         []cluster.Role
 	Apps          []cluster.AppName
@@ -86,7 +86,7 @@ func (v *visit) usersPage(ctx context.Context) (*usersPage, error) {
 		if x.Title == "" {
 			x.Title = string(u.Name)
 		}
-		p.People = append(p.People, x)
+		p.Users = append(p.Users, x)
 	}
 	tokens, err := v.api.Tokens(ctx)
 	if err != nil {
@@ -102,7 +102,7 @@ func (v *visit) usersPage(ctx context.Context) (*usersPage, error) {
 	for i := range apps {
 		p.Apps = append(p.Apps, apps[i].Name)
 	}
-	if n := len(p.People); n > 0 {
+	if n := len(p.Users); n > 0 {
 		p.Heading = capital(count(n, "person", "people")) + ", " + count(len(p.Tokens), "token", "tokens")
 		p.Line = "A changed role counts at once, also for people who are logged in."
 	}

@@ -41,15 +41,15 @@ type link struct{ Address, Name, Note string }
 // frame is the data of every page's template.
 type frame struct {
 	*view
-	visit *visit
-	Me    *api.Actor
-	Theme string
-	Key   string // of forms, see formKey
-	Lost  string // why the page may be stale; "" when it is not
+	visit       *visit
+	Me          *api.Actor
+	Theme       string
+	Key         string // of forms, see formKey
+	StaleReason string // why the page may be stale; "" when it is not
 	// Index is the Raft index that the page shows at least.
 	Index uint64
-	// Answer is set if the page is the response to a form, so that its URL alone does not reproduce it.
-	Answer bool
+	// FormResponse is set if the page is the response to a form, so that its URL alone does not reproduce it.
+	FormResponse bool
 }
 
 // Topic names the app whose changes make the browser fetch the page again; "*" is any change.
@@ -102,13 +102,13 @@ func loadPages(files *assets) (*pages, error) {
 
 // render sends a page. It buffers the page, so that a template error sends nothing partial.
 func (d *Dashboard) render(w http.ResponseWriter, r *http.Request, v *visit, page *view, status int) {
-	f := frame{view: page, visit: v, Me: v.actor, Theme: themeOf(r), Key: formKey(v.session), Answer: r.Method != http.MethodGet}
+	f := frame{view: page, visit: v, Me: v.actor, Theme: themeOf(r), Key: formKey(v.session), FormResponse: r.Method != http.MethodGet}
 	if v.status != nil {
 		f.Index = v.status.Index
 	}
 	v.mu.Lock()
 	if v.lost != nil {
-		f.Lost = sentence(v.lost)
+		f.StaleReason = sentence(v.lost)
 	}
 	v.mu.Unlock()
 	d.send(w, r, page.page, "frame", f, status)
@@ -208,8 +208,8 @@ func (f frame) MayIn(route string, app cluster.AppName) bool { return f.visit.ma
 // MayDrain reports whether the user may handle drains of an app; "" means the whole cluster.
 func (f frame) MayDrain(app cluster.AppName) bool { return f.Me.NeedDrain(app) == nil }
 
-// Who returns the lowest role that may call a route, in the plural.
-func (f frame) Who(route string) string { return f.visit.requiredRole(route) }
+// RequiredRole returns the lowest role that may call a route, in the plural.
+func (f frame) RequiredRole(route string) string { return f.visit.requiredRole(route) }
 
-// WhoDrains returns the lowest role that may manage the drains of an app, in the plural.
-func (f frame) WhoDrains(app cluster.AppName) string { return rolePlural(api.DrainRole(app)) }
+// DrainRole returns the lowest role that may manage the drains of an app, in the plural.
+func (f frame) DrainRole(app cluster.AppName) string { return rolePlural(api.DrainRole(app)) }

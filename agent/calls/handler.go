@@ -60,7 +60,7 @@ func (c *Handler) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.Cach
 		return r.Cache(), nil
 	}
 	answers, copies := r.Purge(in.Purge, in.Paths)
-	return []cluster.CacheUse{{App: in.Purge, Forgot: answers, ForgotCopies: copies}}, nil
+	return []cluster.CacheUse{{App: in.Purge, Purged: answers, PurgedFromDisk: copies}}, nil
 }
 
 func notRunning(app cluster.AppName, instance string) error {

@@ -82,22 +82,22 @@ func isReset(t *testing.T, c *net.TCPConn) {
 
 func TestConnectionsOutliveTheAgent(t *testing.T) {
 	c := newClient(t)
-	app, db := carried(t, c, Order{Most: 1})
+	app, db := carried(t, c, Order{MaxConns: 1})
 	c.Close()
 	large := make([]byte, 8<<20)
 	_, _ = rand.Read(large)
 	sends(t, app, db, large)
 	sends(t, db, app, []byte("an answer after the question's end"))
-	app, db = carried(t, c, Order{Most: 1})
+	app, db = carried(t, c, Order{MaxConns: 1})
 	sends(t, app, db, []byte("through the next carrier"))
 }
 
 func TestAnAppUsesUpOnlyItsOwnConnections(t *testing.T) {
 	c := newClient(t)
-	first, db := carried(t, c, Order{App: "blog", Most: 1})
-	second, _ := carried(t, c, Order{App: "blog", Most: 1})
+	first, db := carried(t, c, Order{App: "blog", MaxConns: 1})
+	second, _ := carried(t, c, Order{App: "blog", MaxConns: 1})
 	isReset(t, second)
-	shop, other := carried(t, c, Order{App: "shop", Most: 1})
+	shop, other := carried(t, c, Order{App: "shop", MaxConns: 1})
 	sends(t, shop, other, []byte("hello"))
 	reset(db)
 	isReset(t, first)
@@ -106,8 +106,8 @@ func TestAnAppUsesUpOnlyItsOwnConnections(t *testing.T) {
 func TestBytesBetweenHostsAreSecret(t *testing.T) {
 	secret, password := bytes.Repeat([]byte{1}, SecretBytes), []byte("the password")
 	between := func(far []byte) (app, db *net.TCPConn, seen <-chan []byte) {
-		app, out := carried(t, newClient(t), Order{Most: 1, Secret: secret})
-		db, in := carried(t, newClient(t), Order{Most: 1, Secret: far, Answers: true})
+		app, out := carried(t, newClient(t), Order{MaxConns: 1, Secret: secret})
+		db, in := carried(t, newClient(t), Order{MaxConns: 1, Secret: far, Inbound: true})
 		wire := make(chan []byte, 1)
 		go func() { _, _ = io.Copy(out, in) }()
 		go func() {
@@ -130,8 +130,8 @@ func TestBytesBetweenHostsAreSecret(t *testing.T) {
 
 func TestCutEndsOnlyItsRoute(t *testing.T) {
 	c := newClient(t)
-	former, _ := carried(t, c, Order{Most: 2, Route: "db@1"})
-	app, db := carried(t, c, Order{Most: 2, Route: "db@2"})
+	former, _ := carried(t, c, Order{MaxConns: 2, Route: "db@1"})
+	app, db := carried(t, c, Order{MaxConns: 2, Route: "db@2"})
 	c.Cut("db@1")
 	isReset(t, former)
 	sends(t, app, db, []byte("hello"))

@@ -17,15 +17,16 @@ import (
 // SecretBytes is the length of Order.Secret.
 const SecretBytes = 32
 
-// Order describes how to relay a pair of sockets.
+// Order describes how to relay a pair of sockets. Its JSON names are fixed, because agent and carrier can have
+// different versions during an upgrade.
 type Order struct {
-	// App opened the connection. The connection is reset if App already has Most connections open.
-	App  string
-	Most int
+	// App opened the connection. The connection is reset if App already has MaxConns connections open.
+	App      string
+	MaxConns int `json:"Most"`
 	// Secret encrypts the second socket; nil if both connect to containers on this host.
 	Secret []byte
-	// Answers is set on the host that accepted the call.
-	Answers bool
+	// Inbound is set on the host that accepted the call.
+	Inbound bool `json:"Answers"`
 	// Fenced is set if the connection leads to a database on this host that has a standby. After a pause of the host,
 	// its responses are held until it proves to be the primary still.
 	Fenced bool

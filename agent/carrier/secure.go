@@ -39,7 +39,7 @@ func secure(conn net.Conn, o Order) (*tls.Conn, error) {
 		},
 	}
 	secured := tls.Client(conn, config)
-	if o.Answers {
+	if o.Inbound {
 		secured = tls.Server(conn, config)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTime)

@@ -55,7 +55,7 @@ func Serve(agent *os.File) error {
 				}
 			}
 		}
-		if len(pair) != 2 || err != nil || !open.Enter(o.App, o.Most) {
+		if len(pair) != 2 || err != nil || !open.Enter(o.App, o.MaxConns) {
 			reset(pair...)
 			continue
 		}
@@ -114,7 +114,7 @@ func carry(o Order, container, other *net.TCPConn, pauses *pauseDetector) {
 		go watchAcks(ctx, other, func() { reset(container, other) })
 	}
 	switch {
-	case o.Fenced && o.Answers:
+	case o.Fenced && o.Inbound:
 		near = newFencedReader(container, pauses, func() error { return probeDatabase(container) })
 	case o.Fenced:
 		far = newFencedReader(other, pauses, func() error { return probeDatabase(other) })

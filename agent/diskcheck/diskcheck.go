@@ -167,8 +167,8 @@ func (w *write) current() bool {
 	}
 }
 
-// Readings returns the results for the volumes that could be tested. It never waits for a disk.
-func (c *Checker) Readings() (all []cluster.Reading) {
+// Samples returns the results for the volumes that could be tested. It never waits for a disk.
+func (c *Checker) Samples() (all []cluster.SampleSet) {
 	refs := c.config.Volumes()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,7 +183,7 @@ func (c *Checker) Readings() (all []cluster.Reading) {
 		} else if !v.tested {
 			continue
 		}
-		r := cluster.Reading{Labels: []string{"app", string(ref.App), "volume", string(ref.Name)}}
+		r := cluster.SampleSet{Labels: []string{"app", string(ref.App), "volume", string(ref.Name)}}
 		for _, f := range []fault{hung, full, failing} {
 			value := 0.0
 			if f == found {

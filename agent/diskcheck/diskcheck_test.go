@@ -73,7 +73,7 @@ func (n *node) expect(t *testing.T, after time.Duration, want string) {
 	time.Sleep(after)
 	synctest.Wait()
 	var got []string
-	for _, r := range n.Readings() {
+	for _, r := range n.Samples() {
 		state := "ok"
 		for i, value := range r.Values {
 			if value == 1 {

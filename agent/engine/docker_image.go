@@ -27,9 +27,9 @@ func (d *Docker) Has(ctx context.Context, ref ImageRef) (bool, error) {
 	return err == nil, d.engineError(err)
 }
 
-// FetchSilence limits how long a pull may make no progress. Docker retries a layer for 30 seconds, and a slow disk may
+// pullStallTimeout limits how long a pull may make no progress. Docker retries a layer for 30 seconds, and a slow disk may
 // take longer to unpack a large one.
-const FetchSilence = 5 * time.Minute
+const pullStallTimeout = 5 * time.Minute
 
 func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) {
 	if err := d.negotiate(ctx); err != nil {
@@ -67,7 +67,7 @@ func (d *Docker) Fetch(ctx context.Context, ref ImageRef, progress func()) error
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(FetchSilence, func() { cancel(errNoProgress) })
+	silence := time.AfterFunc(pullStallTimeout, func() { cancel(errNoProgress) })
 	defer silence.Stop()
 	body, err := d.client().ImagePull(ctx, ref.String(), image.PullOptions{RegistryAuth: auth})
 	if err != nil {
@@ -75,7 +75,7 @@ func (d *Docker) Fetch(ctx context.Context, ref ImageRef, progress func()) error
 	}
 	defer func() { _ = body.Close() }() // nothing more is read
 	return stallOr(ctx, followPull(body, func() {
-		silence.Reset(FetchSilence)
+		silence.Reset(pullStallTimeout)
 		progress()
 	}))
 }

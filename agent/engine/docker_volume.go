@@ -106,7 +106,7 @@ func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) 
 }
 
 func (d *Docker) content(ctx context.Context, v *volume.Volume) (cluster.VolumeContent, error) {
-	return volumemark.Look(v.Mountpoint, func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) })
+	return volumemark.Inspect(v.Mountpoint, func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) })
 }
 
 // markVolumes updates marks before a container is removed, because only that shows whether it emptied a volume.

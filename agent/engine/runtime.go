@@ -50,7 +50,7 @@ type Images interface {
 	Config(ctx context.Context, ref ImageRef) (ImageConfig, error)
 	// Fetch gets the image from its registry; ErrNoImage when that says it has none. It
 	// calls progress whenever more of the image has arrived, and gives up when nothing
-	// has for FetchSilence.
+	// has for pullStallTimeout.
 	Fetch(ctx context.Context, ref ImageRef, progress func()) error
 	// Names are all names by digest that images with the cluster's label have.
 	Names(ctx context.Context) ([]string, error)

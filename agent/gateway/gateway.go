@@ -43,9 +43,9 @@ type Config struct {
 	Carry func(o carrier.Order, container, other *net.TCPConn) error
 	// Cut resets the carried connections of a route.
 	Cut func(route string)
-	// Most limits the open connections of one app on this host.
-	Most   int
-	Logger *slog.Logger
+	// MaxConnsPerApp limits the open connections of one app on this host.
+	MaxConnsPerApp int
+	Logger         *slog.Logger
 }
 
 // Network describes the network of the cluster's containers.

@@ -123,13 +123,13 @@ func TestOutageOfALinkLastsUntilAConnectionSucceeds(t *testing.T) {
 		}
 		expect := func(when string, seconds ...float64) {
 			t.Helper()
-			var want []cluster.Reading
+			var want []cluster.SampleSet
 			for _, s := range seconds {
-				r := cluster.Reading{Labels: []string{"app", "blog", "target", "db"}}
+				r := cluster.SampleSet{Labels: []string{"app", "blog", "target", "db"}}
 				r.Add(cluster.MetricLinkOutage, s)
 				want = append(want, r)
 			}
-			if got := g.Readings(); !reflect.DeepEqual(got, want) {
+			if got := g.Samples(); !reflect.DeepEqual(got, want) {
 				t.Errorf("%s: got %v, want %v", when, got, want)
 			}
 		}

@@ -58,7 +58,7 @@ func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.
 
 // Accept hands the tunnel of a call and the replica's connection to the carrier. It closes the tunnel.
 func (g *Gateway) Accept(tunnel *tls.Conn, call Call, replica *net.TCPConn) error {
-	order := carrier.Order{App: string(call.From), Most: g.config.Most, Answers: true, Fenced: g.isFenced(call)}
+	order := carrier.Order{App: string(call.From), MaxConns: g.config.MaxConnsPerApp, Inbound: true, Fenced: g.isFenced(call)}
 	return g.carryOver(tunnel, order, replica)
 }
 

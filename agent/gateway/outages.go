@@ -46,12 +46,12 @@ func (o *outages) succeeded(link linkKey) {
 	delete(o.byLink, link)
 }
 
-// Readings returns the length of the outage of each link of this host that has one.
-func (g *Gateway) Readings() []cluster.Reading {
+// Samples returns the length of the outage of each link of this host that has one.
+func (g *Gateway) Samples() []cluster.SampleSet {
 	assignments, o := g.config.Assignments(), &g.outages
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var all []cluster.Reading
+	var all []cluster.SampleSet
 	for link, current := range o.byLink {
 		exists := slices.ContainsFunc(assignments, func(a mesh.Assignment) bool {
 			return a.App == link.from && slices.ContainsFunc(a.Links, func(l mesh.Link) bool { return l.To == link.to })
@@ -60,7 +60,7 @@ func (g *Gateway) Readings() []cluster.Reading {
 			delete(o.byLink, link)
 			continue
 		}
-		r := cluster.Reading{Labels: []string{"app", string(link.from), "target", string(link.to)}}
+		r := cluster.SampleSet{Labels: []string{"app", string(link.from), "target", string(link.to)}}
 		r.Add(cluster.MetricLinkOutage, current.last.Sub(current.first).Seconds())
 		all = append(all, r)
 	}

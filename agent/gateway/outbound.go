@@ -78,7 +78,7 @@ func (g *Gateway) nearestFirst(hosts []mesh.LinkHost) []mesh.LinkHost {
 func (g *Gateway) join(ctx context.Context, conn *net.TCPConn, host mesh.LinkHost, call Call) error {
 	ctx, cancel := context.WithTimeout(ctx, hostTime)
 	defer cancel()
-	order := carrier.Order{App: string(call.From), Most: g.config.Most, Route: route(call.To, host.Node)}
+	order := carrier.Order{App: string(call.From), MaxConns: g.config.MaxConnsPerApp, Route: route(call.To, host.Node)}
 	if host.Node == g.config.Node {
 		replica, err := g.Connect(ctx, call)
 		if err != nil {

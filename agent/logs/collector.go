@@ -45,7 +45,7 @@ type Collector struct {
 	spool *spool
 	log   *slog.Logger
 	// requests is Config.Requests.
-	requests func() []cluster.OutputStream
+	requests func() []cluster.LogStream
 
 	since time.Time     // when this run of the agent began
 	begin chan struct{} // capacity 1; signaled when pending grows
@@ -56,7 +56,7 @@ type Collector struct {
 	readers map[string]*containerReader // by container; guarded by mu, as are taken and the fields below
 	pending []*containerReader          // readers that Run has yet to start
 	read    map[string]int64            // by container: time of the last spooled line, in Unix nanoseconds
-	batch   map[string]*cluster.OutputStream
+	batch   map[string]*cluster.LogStream
 	size    int // of the batch, in bytes
 }
 
@@ -75,11 +75,11 @@ const (
 type Config struct {
 	Dir    string // the spool is its subdirectory "output"
 	Source engine.LogSource
-	// Send delivers the CBOR encoding of []cluster.OutputStream to a server. After an error of KindInvalid the batch is
+	// Send delivers the CBOR encoding of []cluster.LogStream to a server. After an error of KindInvalid the batch is
 	// dropped; after any other it is sent again.
 	Send func(ctx context.Context, lines []byte) error
 	// Requests returns the router's request logs since the previous call. It is nil without a router.
-	Requests func() []cluster.OutputStream
+	Requests func() []cluster.LogStream
 	Logger   *slog.Logger
 }
 
@@ -87,7 +87,7 @@ type Config struct {
 func New(c Config) (*Collector, error) {
 	o := &Collector{
 		logs: c.Source, send: c.Send, requests: c.Requests, log: c.Logger, since: time.Now(),
-		readers: map[string]*containerReader{}, read: map[string]int64{}, batch: map[string]*cluster.OutputStream{},
+		readers: map[string]*containerReader{}, read: map[string]int64{}, batch: map[string]*cluster.LogStream{},
 		full: make(chan struct{}, 1), begin: make(chan struct{}, 1), taken: make(chan struct{}),
 	}
 	var err error
@@ -115,7 +115,7 @@ func (o *Collector) restore(record []byte) {
 		return
 	}
 	var mark spoolMark
-	var streams []cluster.OutputStream
+	var streams []cluster.LogStream
 	switch record[0] {
 	case recordMark:
 		if cbor.Unmarshal(record[1:], &mark) == nil && mark.Read != nil {
@@ -167,14 +167,14 @@ func (o *Collector) Follow(a mesh.Assignment, container string) {
 func (o *Collector) open(a mesh.Assignment, container string) *containerReader {
 	r := &containerReader{container: container, quota: logQuota{most: keptRate()}, done: make(chan struct{}),
 		last:   timeOf(o.read[container]),
-		labels: outputLabels(&a, container), born: a.Born}
+		labels: logLabels(&a, container), born: a.Born}
 	o.readers[container] = r
 	o.start(r)
 	return r
 }
 
-func outputLabels(a *mesh.Assignment, container string) []string {
-	return append(metrics.ReplicaLabels(a), "source", string(cluster.OutputApp), "container", container)
+func logLabels(a *mesh.Assignment, container string) []string {
+	return append(metrics.ReplicaLabels(a), "source", string(cluster.LogSourceApp), "container", container)
 }
 
 // Relabel updates the labels of a container after its app was renamed.
@@ -188,7 +188,7 @@ func (o *Collector) Relabel(a mesh.Assignment, container string) {
 	if r == nil {
 		return
 	}
-	r.labels, r.born = outputLabels(&a, container), a.Born
+	r.labels, r.born = logLabels(&a, container), a.Born
 	if s := o.batch[container]; s != nil {
 		s.Labels, s.Born = r.labels, r.born
 	}
@@ -286,7 +286,7 @@ func timeOf(ns int64) time.Time {
 // for all replicas if all is set.
 func (o *Collector) flush(all bool) {
 	o.mu.Lock()
-	var streams []cluster.OutputStream
+	var streams []cluster.LogStream
 	for container, s := range o.batch {
 		if r := o.readers[container]; r != nil && r.quota.left > 0 && (all || time.Since(r.quota.leftLast) > time.Second) {
 			left, at := r.quota.told()

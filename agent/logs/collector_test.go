@@ -92,7 +92,7 @@ func (k *fakeServer) take(_ context.Context, lines []byte) error {
 		k.bad--
 		return cluster.Invalid("output", "the output cannot be read")
 	}
-	var streams []cluster.OutputStream
+	var streams []cluster.LogStream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
 		return err
 	}

@@ -23,11 +23,11 @@ type Capture struct {
 
 // Capture wraps the terminal of a command's caller.
 func (o *Collector) Capture(t mesh.Terminal, a *mesh.Assignment, command []string) *Capture {
-	labels := []string{"app", string(a.App), "process", "run", "release", a.Release.String(), "source", string(cluster.OutputApp)}
+	labels := []string{"app", string(a.App), "process", "run", "release", a.Release.String(), "source", string(cluster.LogSourceApp)}
 	take := func(more ...string) func(string) {
 		return func(text string) {
 			if o != nil {
-				o.addDirect(labels, a.Born, cluster.OutputLine{At: time.Now().UnixNano(), Text: text,
+				o.addDirect(labels, a.Born, cluster.LogEntry{At: time.Now().UnixNano(), Text: text,
 					Fields: append([]string{"level", levelOf(text), "instance", a.Instance(),
 						"command", strings.Join(command, " ")}, more...)})
 			}
@@ -57,13 +57,13 @@ func (r *Capture) Flush() {
 }
 
 // addDirect adds a line that is in no container's log.
-func (o *Collector) addDirect(labels []string, born int64, l cluster.OutputLine) {
+func (o *Collector) addDirect(labels []string, born int64, l cluster.LogEntry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	key := fmt.Sprint(labels, born)
 	s := o.batch[key]
 	if s == nil {
-		s = &cluster.OutputStream{Labels: labels, Born: born}
+		s = &cluster.LogStream{Labels: labels, Born: born}
 		o.batch[key] = s
 	}
 	s.Lines = append(s.Lines, l)

@@ -53,7 +53,7 @@ func (o *Collector) addLine(r *containerReader, e engine.LogEntry) {
 	defer o.mu.Unlock()
 	s := o.batch[r.container]
 	if s == nil {
-		s = &cluster.OutputStream{Labels: r.labels, Born: r.born}
+		s = &cluster.LogStream{Labels: r.labels, Born: r.born}
 		o.batch[r.container] = s
 	}
 	if !r.quota.take(e.At, e.At, len(e.Text)) { // by the line's own time, so that a backlog is not dropped
@@ -62,7 +62,7 @@ func (o *Collector) addLine(r *containerReader, e engine.LogEntry) {
 	if left, at := r.quota.told(); left > 0 {
 		s.Lines = append(s.Lines, droppedNotice(left, at, r.quota.most))
 	}
-	l := cluster.OutputLine{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", levelOf(e.Text)}}
+	l := cluster.LogEntry{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", levelOf(e.Text)}}
 	if e.Stderr {
 		l.Fields = append(l.Fields, "stream", "stderr")
 	}
@@ -87,8 +87,8 @@ func (o *Collector) awaitRoom(ctx context.Context) error {
 }
 
 // droppedNotice returns the line that reports n dropped lines.
-func droppedNotice(n int, at time.Time, most lineRate) cluster.OutputLine {
-	return cluster.OutputLine{At: at.UnixNano(), Fields: []string{"level", "warn", "left_out", strconv.Itoa(n)},
+func droppedNotice(n int, at time.Time, most lineRate) cluster.LogEntry {
+	return cluster.LogEntry{At: at.UnixNano(), Fields: []string{"level", "warn", "left_out", strconv.Itoa(n)},
 		Text: fmt.Sprintf("… %s lines left out: more than %s lines or %d MiB in a second", thousands(n),
 			thousands(int(most.lines)), int(most.bytes)>>20)}
 }

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// sendAgain is the delay after a failed send, and readAgain the delay after a spool file could not be opened.
-	sendAgain, readAgain = time.Second, 10 * time.Second
+	// sendRetryDelay is the delay after a failed send, and readRetryDelay the delay after a spool file could not be opened.
+	sendRetryDelay, readRetryDelay = time.Second, 10 * time.Second
 )
 
 // sendSpool sends the spooled records to the servers, oldest first.
@@ -29,7 +29,7 @@ func (o *Collector) sendSpool(ctx context.Context) error {
 			continue
 		case err != nil:
 			o.log.Warn("the output that waits cannot be read now", "err", err)
-			_ = wait.Sleep(ctx, readAgain)
+			_ = wait.Sleep(ctx, readRetryDelay)
 			continue
 		case record == nil:
 			select {
@@ -50,7 +50,7 @@ func (o *Collector) sendSpool(ctx context.Context) error {
 				o.log.Warn("no server takes output of replicas; it waits on the disk", "err", err)
 				told = true
 			}
-			_ = wait.Sleep(ctx, sendAgain)
+			_ = wait.Sleep(ctx, sendRetryDelay)
 			continue
 		default:
 			told = false

@@ -19,8 +19,8 @@ import (
 const (
 	// responseTimeout limits a response to Prometheus, whose own default timeout is 10 seconds.
 	responseTimeout = 9 * time.Second
-	// leaderPatience limits how long a server waits for a leader.
-	leaderPatience = "3s"
+	// leaderWait limits how long a server waits for a leader.
+	leaderWait = "3s"
 )
 
 // Endpoint serves /metrics on a host without a server. It stores no metrics and checks no tokens: it forwards the
@@ -104,7 +104,7 @@ func (e *Endpoint) serverRequest(ctx context.Context, r *http.Request, server cl
 	from, _, _ := net.SplitHostPort(r.RemoteAddr) // net/http always sets host:port
 	q := (&http.Request{Method: r.Method, Host: r.Host, URL: &url.URL{Scheme: "https", Host: string(server), Path: "/metrics",
 		RawQuery: url.Values{"node": {string(e.self)}}.Encode()},
-		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, api.HeaderPatience: {leaderPatience}}}).
+		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, api.HeaderLeaderWait: {leaderWait}}}).
 		WithContext(ctx)
 	for _, name := range []string{"Authorization", "Origin", "Sec-Fetch-Site", "User-Agent"} {
 		if values := r.Header[name]; values != nil {

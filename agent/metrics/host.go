@@ -20,8 +20,8 @@ const (
 )
 
 // read samples the metrics of the host, its replicas and the other sources. The server adds the node label.
-func (m *Meter) read() []cluster.Reading {
-	all := []cluster.Reading{m.hostReading("/proc")}
+func (m *Meter) read() []cluster.SampleSet {
+	all := []cluster.SampleSet{m.hostReading("/proc")}
 	all = append(all, m.diskReadings()...)
 	for id, g := range m.gauges {
 		if r, ok := m.replicaReading(id, g); ok {
@@ -35,8 +35,8 @@ func (m *Meter) read() []cluster.Reading {
 }
 
 // hostReading reads the kernel's counters of the whole machine.
-func (m *Meter) hostReading(proc string) cluster.Reading {
-	var r cluster.Reading
+func (m *Meter) hostReading(proc string) cluster.SampleSet {
+	var r cluster.SampleSet
 	r.Add(cluster.MetricNodeCPU, float64(m.host.busy)/userHz)
 	r.Add(cluster.MetricNodeCPUs, float64(goruntime.NumCPU()))
 	if free, all := memoryOf(proc + "/meminfo"); all > 0 {
@@ -73,13 +73,13 @@ func isExternal(name string) bool {
 }
 
 // diskReadings returns the usage of the file systems that the node depends on.
-func (m *Meter) diskReadings() []cluster.Reading {
+func (m *Meter) diskReadings() []cluster.SampleSet {
 	if m.config.Spaces == nil {
 		return nil
 	}
-	var all []cluster.Reading
+	var all []cluster.SampleSet
 	for _, s := range m.config.Spaces() {
-		r := cluster.Reading{Labels: []string{"path", s.Path}}
+		r := cluster.SampleSet{Labels: []string{"path", s.Path}}
 		r.Add(cluster.MetricNodeDiskFree, float64(s.FreeBytes))
 		r.Add(cluster.MetricNodeDiskSize, float64(s.TotalBytes))
 		all = append(all, r)
@@ -88,15 +88,15 @@ func (m *Meter) diskReadings() []cluster.Reading {
 }
 
 // replicaReading returns the metrics of a replica, or false if it is no longer assigned to this node.
-func (m *Meter) replicaReading(id cluster.AllocationID, g *trackedGauge) (cluster.Reading, bool) {
+func (m *Meter) replicaReading(id cluster.AllocationID, g *trackedGauge) (cluster.SampleSet, bool) {
 	if m.config.Assignment == nil {
-		return cluster.Reading{}, false
+		return cluster.SampleSet{}, false
 	}
 	a, ok := m.config.Assignment(id)
 	if !ok {
-		return cluster.Reading{}, false
+		return cluster.SampleSet{}, false
 	}
-	r := cluster.Reading{Labels: ReplicaLabels(&a), Born: a.Born}
+	r := cluster.SampleSet{Labels: ReplicaLabels(&a), Born: a.Born}
 	r.Add(cluster.MetricInstanceCPU, g.last.CPU.Seconds())
 	r.Add(cluster.MetricInstanceMemory, float64(g.last.MemoryBytes))
 	d := g.Details()

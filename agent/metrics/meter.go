@@ -20,10 +20,10 @@ const meterEvery = time.Second
 // Config names the sources of a Meter. Each may be nil, but Canaries is required with Traffic, and Assignment with
 // Observed.
 type Config struct {
-	Traffic    func() []cluster.Traffic    // the router's counters since it started
-	Canaries   func() []cluster.Comparison // the counters of each canary since it started
-	Sources    []func() []cluster.Reading  // further metrics, such as the router's
-	Spaces     func() []cluster.Space      // the file systems that the node depends on
+	Traffic    func() []cluster.Traffic     // the router's counters since it started
+	Canaries   func() []cluster.Comparison  // the counters of each canary since it started
+	Sources    []func() []cluster.SampleSet // further metrics, such as the router's
+	Spaces     func() []cluster.Space       // the file systems that the node depends on
 	Assignment func(cluster.AllocationID) (mesh.Assignment, bool)
 	// Observed returns the latest observation of each allocation, to find the replicas to scrape.
 	Observed func() map[cluster.AllocationID]cluster.Observation
@@ -37,8 +37,8 @@ type Meter struct {
 	mu       sync.Mutex
 	running  map[cluster.AllocationID]int // main process IDs
 	newest   *cluster.Usage               // nil once taken
-	readings []cluster.Reading            // likewise
-	scraped  []cluster.Reading            // the apps' own metrics, added to every sample until the next scrape
+	readings []cluster.SampleSet          // likewise
+	scraped  []cluster.SampleSet          // the apps' own metrics, added to every sample until the next scrape
 
 	// Used only by Run's goroutine.
 	at       time.Time
@@ -92,8 +92,8 @@ func (m *Meter) TakeUsage() *cluster.Usage {
 	return u
 }
 
-// TakeReadings returns the newest readings once, then nil until there are others.
-func (m *Meter) TakeReadings() []cluster.Reading {
+// TakeSamples returns the newest readings once, then nil until there are others.
+func (m *Meter) TakeSamples() []cluster.SampleSet {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	news := m.readings
@@ -110,8 +110,8 @@ func (m *Meter) sample(now time.Time) {
 	if waits {
 		return
 	}
-	u, news := m.measure(now), []cluster.Reading(nil)
-	if now.Sub(m.readAt) > cluster.ReadingInterval-meterEvery/2 {
+	u, news := m.measure(now), []cluster.SampleSet(nil)
+	if now.Sub(m.readAt) > cluster.SampleInterval-meterEvery/2 {
 		m.readAt, news = now, m.read()
 	}
 	m.mu.Lock()
@@ -123,7 +123,7 @@ func (m *Meter) sample(now time.Time) {
 }
 
 // setScraped stores the result of a scrape.
-func (m *Meter) setScraped(all []cluster.Reading) {
+func (m *Meter) setScraped(all []cluster.SampleSet) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.scraped = all

@@ -37,7 +37,7 @@ const (
 // scraper scrapes the metrics endpoints that apps declare in paas.toml.
 type scraper struct {
 	running func() []scrapeTarget
-	store   func([]cluster.Reading)
+	store   func([]cluster.SampleSet)
 	client  *http.Client
 }
 
@@ -49,7 +49,7 @@ type scrapeTarget struct {
 	metrics string // "/metrics" or ":9100/metrics"
 }
 
-func newScraper(running func() []scrapeTarget, took func([]cluster.Reading)) *scraper {
+func newScraper(running func() []scrapeTarget, took func([]cluster.SampleSet)) *scraper {
 	return &scraper{running: running, store: took, client: &http.Client{Timeout: scrapeTime,
 		Transport:     &http.Transport{DisableKeepAlives: true}, // no proxy: the host's proxy cannot reach containers
 		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") }}}
@@ -66,7 +66,7 @@ func (s *scraper) run(ctx context.Context) {
 			return
 		}
 		targets := s.running()
-		all := make([]cluster.Reading, len(targets))
+		all := make([]cluster.SampleSet, len(targets))
 		var g errgroup.Group
 		g.SetLimit(maxParallelScrapes)
 		for i, t := range targets {
@@ -81,7 +81,7 @@ func (s *scraper) run(ctx context.Context) {
 }
 
 // bounded drops the samples of replicas that do not fit in most bytes.
-func bounded(all []cluster.Reading, most int) []cluster.Reading {
+func bounded(all []cluster.SampleSet, most int) []cluster.SampleSet {
 	size := 0
 	for i := range all {
 		n := 0
@@ -101,8 +101,8 @@ func bounded(all []cluster.Reading, most int) []cluster.Reading {
 }
 
 // read scrapes one replica. The result includes whether the scrape succeeded.
-func (s *scraper) read(ctx context.Context, t scrapeTarget) cluster.Reading {
-	r := cluster.Reading{Labels: t.labels, Born: t.born}
+func (s *scraper) read(ctx context.Context, t scrapeTarget) cluster.SampleSet {
+	r := cluster.SampleSet{Labels: t.labels, Born: t.born}
 	left, err := s.fetch(ctx, t, &r)
 	up := 1.0
 	if err != nil {
@@ -113,7 +113,7 @@ func (s *scraper) read(ctx context.Context, t scrapeTarget) cluster.Reading {
 	return r
 }
 
-func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *cluster.Reading) (left int, err error) {
+func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *cluster.SampleSet) (left int, err error) {
 	host, port, err := net.SplitHostPort(t.address)
 	if err != nil {
 		return 0, err
@@ -140,7 +140,7 @@ func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *cluster.Reading)
 
 // parseExposition parses the Prometheus text format and adds up to most samples to r. It returns the number of dropped
 // samples, including malformed lines.
-func parseExposition(from io.Reader, r *cluster.Reading, most int) (left int, err error) {
+func parseExposition(from io.Reader, r *cluster.SampleSet, most int) (left int, err error) {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, 64<<10)
 	for lines.Scan() {

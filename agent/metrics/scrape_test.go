@@ -73,7 +73,7 @@ func FuzzParseExposition(f *testing.F) {
 	f.Add("a 1\nb{c=\"d\",e=\"\\\\\"} NaN 3\n")
 	f.Add("a{b=\"\\")
 	f.Fuzz(func(t *testing.T, text string) {
-		var r cluster.Reading
+		var r cluster.SampleSet
 		if _, err := parseExposition(strings.NewReader(text), &r, 5); len(r.Names) > 5 || len(r.Names) != len(r.Values) {
 			t.Errorf("%d names, %d values, %v", len(r.Names), len(r.Values), err)
 		}

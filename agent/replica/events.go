@@ -32,10 +32,10 @@ func (m *Reconciler) Watch(ctx context.Context) error {
 		}
 		lost = false
 		m.shared.watched.begin()
-		m.lookAll()
+		m.inspectAll()
 	}
 	for {
-		err := m.shared.runtime.Engine.Watch(ctx, connected, m.look)
+		err := m.shared.runtime.Engine.Watch(ctx, connected, m.inspect)
 		m.shared.watched.end()
 		if ctx.Err() != nil {
 			return nil

@@ -23,7 +23,7 @@ import (
 // TestAgentForgetsOldNames renames one app and destroys another while no server takes their logs.
 func TestAgentForgetsOldNames(t *testing.T) {
 	inBubble(t, func(n *node) {
-		var sent []cluster.OutputStream
+		var sent []cluster.LogStream
 		reachable := make(chan struct{})
 		out, err := logs.New(logs.Config{Dir: n.t.TempDir(), Source: n.fake, Logger: slog.New(slog.DiscardHandler),
 			Send: func(ctx context.Context, lines []byte) error {
@@ -32,7 +32,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 				case <-ctx.Done():
 					return ctx.Err()
 				}
-				var streams []cluster.OutputStream
+				var streams []cluster.LogStream
 				err := cbor.Unmarshal(lines, &streams)
 				sent = append(sent, streams...)
 				return err
@@ -46,7 +46,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		n.begin(nil)
 		synctest.Wait()
 		disks := n.m.NewDiskCheck()
-		meter := metrics.New(metrics.Config{Assignment: n.m.Assignment, Sources: []func() []cluster.Reading{disks.Readings}})
+		meter := metrics.New(metrics.Config{Assignment: n.m.Assignment, Sources: []func() []cluster.SampleSet{disks.Samples}})
 		n.m.shared.logs, n.m.shared.trackProcess = out, meter.Track
 		ctx, cancel := context.WithCancel(n.t.Context())
 		var loops sync.WaitGroup

@@ -70,8 +70,8 @@ func checkHTTP(ctx context.Context, p cluster.Process, address string) error {
 
 // Frames of HTTP/2 (RFC 9113, 3.4 and 4.1) that carry no request.
 const (
-	h2Greeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"      // the preface and an empty SETTINGS
-	h2Farewell = "\x00\x00\x08\x07\x00\x00\x00\x00\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00" // GOAWAY: no stream, no error
+	h2Preface  = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"      // the preface and an empty SETTINGS
+	h2GoAway   = "\x00\x00\x08\x07\x00\x00\x00\x00\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00" // GOAWAY: no stream, no error
 	h2Settings = 4                                                                                // the type of SETTINGS
 )
 
@@ -86,7 +86,7 @@ func checkH2C(ctx context.Context, address string) error {
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // in the past, which interrupts the read
 	defer stop()
 	var head [9]byte
-	_, err = io.WriteString(conn, h2Greeting)
+	_, err = io.WriteString(conn, h2Preface)
 	if err == nil {
 		_, err = io.ReadFull(conn, head[:])
 	}
@@ -97,7 +97,7 @@ func checkH2C(ctx context.Context, address string) error {
 		_, port, _ := net.SplitHostPort(address)
 		return fmt.Errorf(`port %s does not speak HTTP/2 without TLS: serve h2c there, or remove protocol = "h2c" from paas.toml`, port)
 	}
-	_, _ = io.WriteString(conn, h2Farewell) // the check has already succeeded
+	_, _ = io.WriteString(conn, h2GoAway) // the check has already succeeded
 	return nil
 }
 

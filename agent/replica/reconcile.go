@@ -270,8 +270,8 @@ func (m *Reconciler) sweep(ctx context.Context, id string) {
 	})
 }
 
-// look makes the replica of an event inspect its container.
-func (m *Reconciler) look(e engine.Event) {
+// inspect makes the replica of an event inspect its container.
+func (m *Reconciler) inspect(e engine.Event) {
 	m.mu.Lock()
 	r := m.replicas[e.Allocation]
 	m.mu.Unlock()
@@ -287,8 +287,8 @@ func (m *Reconciler) look(e engine.Event) {
 	wait.Notify(r.poke)
 }
 
-// lookAll makes all replicas inspect their containers, after events may have been missed.
-func (m *Reconciler) lookAll() {
+// inspectAll makes all replicas inspect their containers, after events may have been missed.
+func (m *Reconciler) inspectAll() {
 	m.mu.Lock()
 	for _, r := range m.replicas {
 		wait.Notify(r.poke)

@@ -48,10 +48,10 @@ func Begin(dir string) error {
 	return write(dir, mark{now.directory, cluster.ContentUnused})
 }
 
-// Look returns the content of the volume in dir, and updates its mark. usedUntil returns the last moment at which a
+// Inspect returns the content of the volume in dir, and updates its mark. usedUntil returns the last moment at which a
 // container is known to have run with the volume; if the directory was emptied before that, the app did it. The content
 // is valid even if the mark could not be written. Look is safe for concurrent use.
-func Look(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error) {
+func Inspect(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error) {
 	if _, err := os.Stat(filepath.Dir(dir)); err != nil || !filepath.IsAbs(dir) {
 		return cluster.ContentUnknown, nil // paas is not root, or the engine runs in a virtual machine
 	}
@@ -63,7 +63,7 @@ func Look(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error)
 		return cluster.ContentLost, nil
 	}
 	last := read(dir)
-	next := mark{now.directory, judge(last, now, usedUntil)}
+	next := mark{now.directory, classify(last, now, usedUntil)}
 	beginning := last == mark{} && now.empty && time.Since(now.changed) < time.Minute // Begin may be running
 	if next == last || next.Content == cluster.ContentLost || beginning {
 		return next.Content, nil
@@ -71,8 +71,8 @@ func Look(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error)
 	return next.Content, write(dir, next)
 }
 
-// judge compares a directory with its mark, which is zero for a volume of an older version.
-func judge(last mark, now dirState, usedUntil func() time.Time) cluster.VolumeContent {
+// classify compares a directory with its mark, which is zero for a volume of an older version.
+func classify(last mark, now dirState, usedUntil func() time.Time) cluster.VolumeContent {
 	switch {
 	case !now.empty:
 		return cluster.ContentData // also in another directory: an operator may have copied it to a new disk

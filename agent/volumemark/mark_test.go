@@ -50,7 +50,7 @@ func TestLook(t *testing.T) {
 		var got cluster.VolumeContent
 		for _, step := range c.steps {
 			if err = errors.Join(err, steps[step]()); err == nil {
-				got, err = Look(dir, usedUntil)
+				got, err = Inspect(dir, usedUntil)
 			}
 		}
 		if got != c.want || err != nil {
@@ -61,7 +61,7 @@ func TestLook(t *testing.T) {
 
 func TestAVolumeOutOfSightIsUnknown(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "of-another-machine", "_data")
-	if got, err := Look(dir, time.Now); got != cluster.ContentUnknown || errors.Join(err, Begin(dir)) != nil {
+	if got, err := Inspect(dir, time.Now); got != cluster.ContentUnknown || errors.Join(err, Begin(dir)) != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

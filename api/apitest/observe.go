@@ -16,7 +16,7 @@ func (f *Fake) Logs(ctx context.Context, in mesh.LogsRequest, _ func(mesh.LogLin
 	return f.record(ctx, "Logs", in.App)
 }
 
-func (f *Fake) SearchOutput(ctx context.Context, q cluster.OutputSearch, _ func(mesh.LogLine) error) error {
+func (f *Fake) SearchOutput(ctx context.Context, q cluster.LogSearch, _ func(mesh.LogLine) error) error {
 	return f.record(ctx, "SearchOutput", q.Apps, q.Grep)
 }
 

@@ -95,7 +95,7 @@ func (f *Fake) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*api.Pas
 }
 
 func (f *Fake) AddPasskey(ctx context.Context, in api.AddPasskey) error {
-	return f.record(ctx, "AddPasskey", in.Name, in.Answer.Reveal())
+	return f.record(ctx, "AddPasskey", in.Name, in.Credential.Reveal())
 }
 
 func (f *Fake) RemovePasskey(ctx context.Context, id string) error {

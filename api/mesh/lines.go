@@ -17,7 +17,7 @@ func (l *Lines) Write(p []byte) (int, error) {
 	n := len(p)
 	for {
 		line, rest, whole := bytes.Cut(p, []byte("\n"))
-		l.part = append(l.part, line[:min(len(line), cluster.MaxOutputText-len(l.part))]...)
+		l.part = append(l.part, line[:min(len(line), cluster.MaxLogText-len(l.part))]...)
 		if !whole {
 			return n, nil
 		}

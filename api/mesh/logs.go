@@ -21,7 +21,7 @@ type LogsRequest struct {
 type LogLine struct {
 	At       time.Time `json:"at"`
 	Instance string    `json:"instance"` // "web.3"
-	// Source is "app" or "paas", or for stored lines any cluster.OutputSource.
+	// Source is "app" or "paas", or for stored lines any cluster.LogSource.
 	Source string `json:"source"`
 	Stderr bool   `json:"stderr,omitempty"`
 	Text   string `json:"text"`

@@ -49,8 +49,8 @@ type Heartbeat struct {
 	Fetching []cluster.AllocationID
 	// Usage is what the host measured; nil if there is nothing new.
 	Usage *cluster.Usage
-	// Readings are what is kept of the host and its apps, every cluster.ReadingInterval.
-	Readings []cluster.Reading
+	// Readings are what is kept of the host and its apps, every cluster.SampleInterval.
+	Readings []cluster.SampleSet
 	// Volumes is set once in each session, and when it has changed. Older agents never send it.
 	Volumes *VolumeReport
 }

@@ -48,7 +48,7 @@ type message struct {
 	// These are of a heartbeat.
 	Fetching []cluster.AllocationID `cbor:"12,keyasint,omitempty"`
 	Usage    *cluster.Usage         `cbor:"13,keyasint,omitempty"`
-	Readings []cluster.Reading      `cbor:"14,keyasint,omitempty"`
+	Readings []cluster.SampleSet    `cbor:"14,keyasint,omitempty"`
 	Volumes  *VolumeReport          `cbor:"15,keyasint,omitempty"`
 }
 

@@ -203,7 +203,7 @@ func (n *nodeCalls) Connect(ctx context.Context, _ ConnectRequest, t Terminal) (
 }
 
 func (n *nodeCalls) Cache(_ context.Context, in CacheRequest) ([]cluster.CacheUse, error) {
-	return []cluster.CacheUse{{App: in.Purge, Entries: len(in.Paths), Hits: 7, Forgot: 2, ForgotCopies: 1}}, nil
+	return []cluster.CacheUse{{App: in.Purge, Entries: len(in.Paths), Hits: 7, Purged: 2, PurgedFromDisk: 1}}, nil
 }
 
 func (n *nodeCalls) Exec(ctx context.Context, _ ExecRequest, _ Terminal) (int, error) {
@@ -365,7 +365,7 @@ func checkNodeCalls(t *testing.T, node NodeCalls, calls *nodeCalls) {
 		t.Errorf("run: got %v, want the node's own words", err)
 	}
 	if use, err := node.Cache(ctx, CacheRequest{Purge: "blog", Paths: []string{"/a", "/b"}}); err != nil ||
-		len(use) != 1 || use[0] != (cluster.CacheUse{App: "blog", Entries: 2, Hits: 7, Forgot: 2, ForgotCopies: 1}) {
+		len(use) != 1 || use[0] != (cluster.CacheUse{App: "blog", Entries: 2, Hits: 7, Purged: 2, PurgedFromDisk: 1}) {
 		t.Errorf("cache: got %v, %v", use, err)
 	}
 	term = &console{in: make(chan Frame)}

@@ -28,7 +28,7 @@ func readAutoscale(process tomlTable, of cluster.ProcessType) *cluster.Autoscale
 		a.Idle = cluster.DefaultIdle
 	}
 	if a.Max == 0 {
-		a.Max = max(a.Min, cluster.DefaultMostReplicas)
+		a.Max = max(a.Min, cluster.DefaultMaxReplicas)
 	}
 	if !a.Targets() {
 		a.CPUPercent = cluster.DefaultCPUPercent

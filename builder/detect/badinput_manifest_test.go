@@ -26,7 +26,7 @@ func buildOf(m any) BuildSettings { return m.(*Manifest).Build }
 
 func isConfig(s string) bool { return cluster.ValidateConfigValue("A", s) == nil }
 
-// isPath: what stays in the tree, by whatever name.
+// isAPIPath: what stays in the tree, by whatever name.
 func isPath(s string) bool {
 	return s != "" && !strings.ContainsAny(s, "\\\x00") && !path.IsAbs(s) && path.Clean(s) != ".." && !strings.HasPrefix(path.Clean(s), "../")
 }

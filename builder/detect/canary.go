@@ -16,7 +16,7 @@ func (m *Manifest) Canary() *cluster.Canary {
 
 // readCanary reads the canary settings of the [deploy] table.
 func readCanary(t tomlTable, m *Manifest) {
-	m.CanaryTime = t.duration("canary_time", cluster.MostCanaryTime)
+	m.CanaryTime = t.duration("canary_time", cluster.MaxCanaryTime)
 	switch v := t.values["canary"].(type) {
 	case nil:
 		if m.CanaryTime > 0 {

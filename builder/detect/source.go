@@ -113,7 +113,7 @@ func notText(name string, err error) error {
 	if !errors.As(err, &e) {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
-	return FailedAt(name, e.Line, "%s", e.Why).WithHint(e.Do)
+	return FailedAt(name, e.Line, "%s", e.Reason).WithHint(e.Hint)
 }
 
 // ReadRaw reads a regular file of limited size without decoding it. It suits source files, which may declare their own

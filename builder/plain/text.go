@@ -13,17 +13,17 @@ import (
 
 // NotText is the error for a file that cannot be decoded. Why is the reason, and Do the remedy.
 type NotText struct {
-	Line int // 0 for the file as a whole
-	Why  string
-	Do   string
+	Line   int // 0 for the file as a whole
+	Reason string
+	Hint   string
 }
 
 // Error names the line and the reason. It never includes the content, which may be a secret.
 func (e *NotText) Error() string {
 	if e.Line == 0 {
-		return e.Why
+		return e.Reason
 	}
-	return fmt.Sprintf("line %d: %s", e.Line, e.Why)
+	return fmt.Sprintf("line %d: %s", e.Line, e.Reason)
 }
 
 // SaveAsUTF8 is the remedy for every encoding that cannot be detected with certainty.

@@ -62,7 +62,7 @@ func TestTextRejectsAmbiguousEncodings(t *testing.T) {
 	} {
 		got, err := Text([]byte(c.file))
 		var e *NotText
-		if !errors.As(err, &e) || e.Line != c.line || !strings.Contains(e.Why, c.why) || e.Do == "" {
+		if !errors.As(err, &e) || e.Line != c.line || !strings.Contains(e.Reason, c.why) || e.Hint == "" {
 			t.Errorf("%s: %q, %v", form, got, err)
 		}
 	}

@@ -139,7 +139,7 @@ func dockerIgnore(fsys fs.FS, spec Spec) (m *patternmatcher.PatternMatcher, file
 		return nil, file, detect.FailedAt(file, 0, "%s", err)
 	}
 	if spec.Dir != "." {
-		patterns = slices.DeleteFunc(patterns, func(p string) bool { return leavesOut(p, spec.Dir) })
+		patterns = slices.DeleteFunc(patterns, func(p string) bool { return excludesDir(p, spec.Dir) })
 	}
 	for _, k := range spec.Keep {
 		if len(patterns) > 0 {
@@ -152,8 +152,8 @@ func dockerIgnore(fsys fs.FS, spec Spec) (m *patternmatcher.PatternMatcher, file
 	return m, file, nil
 }
 
-// leavesOut reports whether a pattern excludes all of dir.
-func leavesOut(pattern, dir string) bool {
+// excludesDir reports whether a pattern excludes all of dir.
+func excludesDir(pattern, dir string) bool {
 	m, err := patternmatcher.New([]string{pattern})
 	if err != nil {
 		return false // the caller rejects the whole list

@@ -168,7 +168,7 @@ func createApp(ctx context.Context, in *command.Invocation) error {
 	}
 	in.Header()
 	if name == "" {
-		in.Out.Notef("%s\n", whyNot(dir, root))
+		in.Out.Notef("%s\n", generatedNameReason(dir, root))
 	}
 	app, err := in.Client.CreateApp(ctx, api.CreateApp{Name: name, DeployBranch: in.String("deploy-branch")})
 	if root == "" && name != "" && cluster.KindOf(err) == cluster.KindConflict && in.Arg(0)+in.String("app") == "" {
@@ -207,8 +207,8 @@ func withLink(err error, name cluster.AppName, root string) error {
 		"\nelse choose another name: paas apps create NAME")
 }
 
-// whyNot explains why the app is not named after the directory.
-func whyNot(dir, root string) string {
+// generatedNameReason explains why the app is not named after the directory.
+func generatedNameReason(dir, root string) string {
 	folder := deploy.FolderName(dir, root)
 	name := command.Sanitised(folder)
 	e := display.AsError(name.Validate())

@@ -29,7 +29,7 @@ func AutoscaleVerb() *command.Verb {
 					&cli.IntFlag{Name: "min", Usage: "at least `N` replicas; with 0 web sleeps without requests",
 						DefaultText: "1"},
 					&cli.IntFlag{Name: "max", Usage: "at most `N` replicas",
-						DefaultText: strconv.Itoa(cluster.DefaultMostReplicas)},
+						DefaultText: strconv.Itoa(cluster.DefaultMaxReplicas)},
 					&cli.IntFlag{Name: "cpu", Usage: "`PERCENT` of the processors that a replica reserves, or of one",
 						DefaultText: "70, without any other target"},
 					&cli.IntFlag{Name: "memory", Usage: "`PERCENT` of a replica's memory limit"},
@@ -111,7 +111,7 @@ func setAutoscale(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	policy := cluster.Autoscale{Min: 1, Max: cluster.DefaultMostReplicas}
+	policy := cluster.Autoscale{Min: 1, Max: cluster.DefaultMaxReplicas}
 	if i := slices.IndexFunc(list, func(a api.AutoscaleInfo) bool { return a.Type == t }); i >= 0 {
 		policy = list[i].Autoscale
 	} else if n := in.Int("min"); n > policy.Max {

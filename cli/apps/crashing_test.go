@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-func TestCrashLoopsAreTold(t *testing.T) {
+func TestCrashLoopsAreReported(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for _, c := range []struct {
 		name    string
@@ -38,7 +38,7 @@ func TestCrashLoopsAreTold(t *testing.T) {
 	}
 }
 
-func TestTheLastEndIsToldForAnHour(t *testing.T) {
+func TestLastCrashIsShownForAnHour(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for want, o := range map[string]cluster.Observation{
 		"exited with code 3, started again 12m ago": {State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3,
@@ -47,11 +47,11 @@ func TestTheLastEndIsToldForAnHour(t *testing.T) {
 			OOM: true, StartedAt: now.Add(-59 * time.Minute)},
 		"": {State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3, StartedAt: now.Add(-time.Hour)},
 	} {
-		if got := LastEnd(&o, now); got != want {
+		if got := LastCrash(&o, now); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	if got := LastEnd(&cluster.Observation{State: cluster.AllocationHealthy, StartedAt: now}, now); got != "" {
+	if got := LastCrash(&cluster.Observation{State: cluster.AllocationHealthy, StartedAt: now}, now); got != "" {
 		t.Errorf("one that never ended: %q", got)
 	}
 }

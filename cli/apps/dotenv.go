@@ -65,9 +65,9 @@ func notText(code string, err error) error {
 		return err
 	}
 	if e.Line == 0 {
-		return cluster.Invalid(code, "it cannot be read").Because("%s", e.Why).WithHint(e.Do)
+		return cluster.Invalid(code, "it cannot be read").Because("%s", e.Reason).WithHint(e.Hint)
 	}
-	return cluster.Invalid(code, "line %d cannot be read", e.Line).Because("%s", e.Why).WithHint(e.Do)
+	return cluster.Invalid(code, "line %d cannot be read", e.Line).Because("%s", e.Reason).WithHint(e.Hint)
 }
 
 // notSet adds the file's name to an error, and notes that none of its values was set.

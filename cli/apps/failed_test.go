@@ -29,7 +29,7 @@ func TestStatusExplainsAFailedRelease(t *testing.T) {
 	} {
 		var said bytes.Buffer
 		in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: &said, Err: &said}}}
-		tellFailed(in, &c.app)
+		printFailure(in, &c.app)
 		for _, want := range c.want {
 			if !strings.Contains(said.String(), want) {
 				t.Errorf("%s: %q is missing in %q", name, want, said.String())

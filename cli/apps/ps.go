@@ -76,7 +76,7 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 		if !PrintOperations(o, awaited...) {
 			printStopped(in, list)
 		}
-		tellAsleep(in, list)
+		printAsleep(in, list)
 		tellUnplaced(ctx, in, list)
 		tellCrashing(ctx, in, list)
 		tellSilent(in, list)
@@ -97,7 +97,7 @@ func mainType(list *api.ProcessList) cluster.ProcessType {
 
 const webSleeps = "web sleeps until the next request."
 
-func tellAsleep(in *command.Invocation, list *api.ProcessList) {
+func printAsleep(in *command.Invocation, list *api.ProcessList) {
 	if list.Processes[cluster.ProcessWeb].Asleep {
 		in.Out.Notef("%s\n", webSleeps)
 	}
@@ -114,17 +114,17 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 		}
 		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
 			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts),
-			api.OneLine(cmp.Or(a.Observed.Reason, LastEnd(&a.Observed, now)))})
+			api.OneLine(cmp.Or(a.Observed.Reason, LastCrash(&a.Observed, now)))})
 	}
 	return rows
 }
 
-// crashTold is how long a crash is shown after the replica has recovered.
-const crashTold = time.Hour
+// crashShownFor is how long a crash is shown after the replica has recovered.
+const crashShownFor = time.Hour
 
-// LastEnd describes the last crash of a running replica, if it was recent.
-func LastEnd(o *cluster.Observation, now time.Time) string {
-	if o.Restarts == 0 || o.State.Terminal() || o.StartedAt.IsZero() || now.Sub(o.StartedAt) >= crashTold {
+// LastCrash describes the last crash of a running replica, if it was recent.
+func LastCrash(o *cluster.Observation, now time.Time) string {
+	if o.Restarts == 0 || o.State.Terminal() || o.StartedAt.IsZero() || now.Sub(o.StartedAt) >= crashShownFor {
 		return ""
 	}
 	how := fmt.Sprintf("exited with code %d", o.ExitCode)

@@ -88,18 +88,18 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	}
 	routing.WarnMaintenance(in, list)
 	printStopped(in, list)
-	tellAsleep(in, list)
-	tellLoad(ctx, in)
-	tellDeployment(in, app, list)
-	tellFailed(in, app)
+	printAsleep(in, list)
+	printLoad(ctx, in)
+	printDeployment(in, app, list)
+	printFailure(in, app)
 	tellUnplaced(ctx, in, list)
 	tellCrashing(ctx, in, list)
 	tellSilent(in, list)
 	return nil
 }
 
-// tellLoad prints the app's current load, if it is known.
-func tellLoad(ctx context.Context, in *command.Invocation) {
+// printLoad prints the app's current load, if it is known.
+func printLoad(ctx context.Context, in *command.Invocation) {
 	u, err := in.Client.Usage(ctx, in.App)
 	if err != nil || len(u.Apps) == 0 {
 		return // an older server, or nothing runs
@@ -109,8 +109,8 @@ func tellLoad(ctx context.Context, in *command.Invocation) {
 		a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
-// tellDeployment prints the active deployment's age, its blocker, and the commands to watch or cancel it.
-func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessList) {
+// printDeployment prints the active deployment's age, its blocker, and the commands to watch or cancel it.
+func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessList) {
 	x := app.Deployment
 	if x == nil {
 		return
@@ -134,8 +134,8 @@ func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessL
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 }
 
-// tellFailed prints why the newest release does not serve, and how to retry it.
-func tellFailed(in *command.Invocation, app *api.AppInfo) {
+// printFailure prints why the newest release does not serve, and how to retry it.
+func printFailure(in *command.Invocation, app *api.AppInfo) {
 	x := app.Last
 	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current {
 		return
@@ -144,7 +144,7 @@ func tellFailed(in *command.Invocation, app *api.AppInfo) {
 	if x.Failure != nil {
 		why = ": " + api.OneLine(x.Failure.Message)
 	}
-	in.Out.Warnf("%s %s%s (%s)", x.Release, x.Fate(), why, display.Ago(x.FinishedAt))
+	in.Out.Warnf("%s %s%s (%s)", x.Release, x.FailureText(), why, display.Ago(x.FinishedAt))
 	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name),
 		fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
 }

@@ -38,23 +38,23 @@ func lostVolumes(all []api.VolumeInfo) (commands []string) {
 	return commands
 }
 
-// JudgeVolumes returns findings for volumes that are unreachable or have lost their data.
-func JudgeVolumes(all []api.VolumeInfo) (out []display.Finding) {
+// CheckVolumes returns findings for volumes that are unreachable or have lost their data.
+func CheckVolumes(all []api.VolumeInfo) (out []display.Finding) {
 	for _, v := range all {
 		if v.Restoring && (v.NodeGone || v.Missing) {
 			out = append(out, display.Finding{Check: "volumes", State: "broken",
-				Do:   "wait for that; to watch it: paas events -f -a " + string(v.App),
+				Hint: "wait for that; to watch it: paas events -f -a " + string(v.App),
 				Text: fmt.Sprintf("app %s: %s", v.App, VolumeOperation(&v))})
 			continue
 		}
 		if v.NodeGone && v.Attached() {
 			out = append(out, display.Finding{Check: "volumes", State: "broken",
-				Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
+				Hint: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
 				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more",
 					v.Process, v.App, v.Name, v.NodeName)})
 		}
 		if v.Missing {
-			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: RecoveryOptions(&v),
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Hint: RecoveryOptions(&v),
 				Text: fmt.Sprintf("volume %s of app %s is missing or empty on %s", v.Name, v.App, v.NodeName)})
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-func TestVolumesThatStayBehindAreNamedWithWhatHelps(t *testing.T) {
+func TestStrandedVolumesAreListedWithHints(t *testing.T) {
 	v := api.VolumeInfo{Volume: cluster.Volume{App: "own", Name: "data", Node: "n", Process: "web", Path: "/data"},
 		NodeGone: true}
 	free := v
@@ -19,9 +19,9 @@ func TestVolumesThatStayBehindAreNamedWithWhatHelps(t *testing.T) {
 	if got, want := lostVolumes([]api.VolumeInfo{there, v, free}), []string{"paas volumes detach data -a own"}; !slices.Equal(got, want) {
 		t.Errorf("next is %q, want %q", got, want)
 	}
-	found := JudgeVolumes([]api.VolumeInfo{there, v, free})
+	found := CheckVolumes([]api.VolumeInfo{there, v, free})
 	if len(found) != 1 || found[0].State != "broken" || !strings.Contains(found[0].Text, "app own") ||
-		!strings.Contains(found[0].Do, "paas volumes detach data -a own") {
+		!strings.Contains(found[0].Hint, "paas volumes detach data -a own") {
 		t.Errorf("the doctor found %+v", found)
 	}
 	text := LeftBehind(&v, "h3")
@@ -43,8 +43,8 @@ func TestAdviceForTheVolumeOfAService(t *testing.T) {
 		t.Errorf("next is %q, but a service refuses detach", got)
 	}
 	v.NodeGone, v.Missing = false, true
-	if found := JudgeVolumes([]api.VolumeInfo{v}); len(found) != 1 ||
-		!strings.Contains(found[0].Do, "paas volumes accept-loss postgres-17 -a db") {
+	if found := CheckVolumes([]api.VolumeInfo{v}); len(found) != 1 ||
+		!strings.Contains(found[0].Hint, "paas volumes accept-loss postgres-17 -a db") {
 		t.Errorf("the doctor found %+v", found)
 	}
 }
@@ -55,8 +55,8 @@ func TestAVolumeThatAwaitsItsRestoreIsNotGivenUp(t *testing.T) {
 	if got := lostVolumes([]api.VolumeInfo{v}); got != nil {
 		t.Errorf("the advice is %q", got)
 	}
-	if found := JudgeVolumes([]api.VolumeInfo{v}); len(found) != 1 ||
-		found[0].Do != "wait for that; to watch it: paas events -f -a blog" {
+	if found := CheckVolumes([]api.VolumeInfo{v}); len(found) != 1 ||
+		found[0].Hint != "wait for that; to watch it: paas events -f -a blog" {
 		t.Errorf("the doctor found %+v", found)
 	}
 }

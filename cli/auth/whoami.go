@@ -30,7 +30,7 @@ func whoami(ctx context.Context, in *command.Invocation) error {
 		Role    string `json:"role"`
 		Context string `json:"context,omitempty"`
 		Server  string `json:"server"`
-	}{who, roleText(who.Held()), in.Target.Name, in.Target.Server}
+	}{who, roleText(who.EffectiveRights()), in.Target.Name, in.Target.Server}
 	return in.Print(found, func(o *display.Output) {
 		o.Fields([][2]string{{"User", cmp.Or(string(who.User), who.Name)}, {"Role", found.Role},
 			{"Context", cmp.Or(found.Context, "none (PAAS_SERVER)")}, {"Server", found.Server}})

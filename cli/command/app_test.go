@@ -134,7 +134,7 @@ func TestManifestIsFoundAsTheBuilderFindsIt(t *testing.T) {
 
 // A paas.toml that cannot be read keeps nobody from looking at an app that the work
 // tree's remote names.
-func TestABrokenManifestStopsNobodyWhomARemoteLeads(t *testing.T) {
+func TestBrokenManifestIsIgnoredIfARemoteNamesTheApp(t *testing.T) {
 	repo := t.TempDir()
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
 	run(t, repo, "git", "init", "-q", "--template=")

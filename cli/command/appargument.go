@@ -87,7 +87,7 @@ func onlyApp(a ParsedLine) (ParsedLine, error) {
 // appLine returns the corrected command line for args whose first element is meant as the app.
 func appLine(v *Verb, args []string) string {
 	line := "paas " + v.Path() + " -a " + args[0]
-	if v.Belongs != NoHandover && len(args) > 1 {
+	if v.PassThrough != NoPassThrough && len(args) > 1 {
 		line += " --"
 	}
 	for _, word := range args[1:] {

@@ -156,7 +156,7 @@ func TestBoardPaintsAtMostTenTimesASecond(t *testing.T) {
 
 func TestPlainNewsLeavesTheLastWord(t *testing.T) {
 	var out bytes.Buffer
-	p := plainNews{api.NewPlainNews(&out)}
+	p := plainRenderer{api.NewPlainNews(&out)}
 	p.show(api.Progress{Kind: api.ProgressStep, Text: "Building"})
 	p.show(api.Progress{Kind: api.ProgressDone})
 	p.close(display.Good)

@@ -82,7 +82,7 @@ func TestGitTrust(t *testing.T) {
 			}
 			return ""
 		}}}
-		if f := in.CheckGitTrust(c.target); f.Do != c.do || (f.State == "ok") != (c.do == "") {
+		if f := in.CheckGitTrust(c.target); f.Hint != c.do || (f.State == "ok") != (c.do == "") {
 			t.Errorf("%+v with %q: got %+v", c.target, c.env, f)
 		}
 	}

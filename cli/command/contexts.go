@@ -61,7 +61,7 @@ type Target struct {
 	former []string // URLs that server was before
 	// learned keeps what others are now; nil keeps nothing.
 	learned func(servers []string, from string)
-	// lastKnown is told that an answer is what one server knew last, as no server leads;
+	// readStale is told that an answer is what one server knew last, as no server leads;
 	// nil takes no such answer.
 	lastKnown func(why error)
 	Token     cluster.Redacted

@@ -28,11 +28,11 @@ func (in *Invocation) DataDir() (string, error) {
 		}
 		return filepath.Abs(dir)
 	}
-	return in.usualData()
+	return in.defaultDataDir()
 }
 
-// usualData returns the default data directory.
-func (in *Invocation) usualData() (string, error) {
+// defaultDataDir returns the default data directory.
+func (in *Invocation) defaultDataDir() (string, error) {
 	base := in.Env("XDG_DATA_HOME")
 	if !filepath.IsAbs(base) {
 		if in.Env("HOME") == "" {
@@ -45,7 +45,7 @@ func (in *Invocation) usualData() (string, error) {
 
 // DataFlag returns the flag that names dir to other commands; "" for the usual one.
 func DataFlag(in *Invocation, dir string) string {
-	if usual, err := in.usualData(); err == nil && usual == dir {
+	if usual, err := in.defaultDataDir(); err == nil && usual == dir {
 		return ""
 	}
 	return " --data " + display.ShellWord(dir)

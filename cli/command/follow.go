@@ -102,17 +102,17 @@ func (in *Invocation) renderer() renderer {
 	case "tty":
 		return newBoard(o.Err, o.ErrStyle, display.TerminalSize(o.Err))
 	case "plain":
-		return plainNews{api.NewPlainNews(o.Err)}
+		return plainRenderer{api.NewPlainNews(o.Err)}
 	case "json":
-		return jsonNews{o}
+		return jsonRenderer{o}
 	}
 	if o.Quiet {
-		return silent{}
+		return silentRenderer{}
 	}
 	if o.ErrTTY && in.Env("CI") == "" && in.Env("TERM") != "dumb" {
 		return newBoard(o.Err, o.ErrStyle, display.TerminalSize(o.Err))
 	}
-	return plainNews{api.NewPlainNews(o.Err)}
+	return plainRenderer{api.NewPlainNews(o.Err)}
 }
 
 // JSONStream reports whether stdout carries progress events, so that no result object may follow.
@@ -120,31 +120,31 @@ func (in *Invocation) JSONStream() bool {
 	return in.String("progress") == "json" || in.String("progress") == "auto" && in.Env("PAAS_PROGRESS") == "json"
 }
 
-type silent struct{}
+type silentRenderer struct{}
 
-func (silent) show(api.Progress)   {}
-func (silent) close(display.Glyph) {}
+func (silentRenderer) show(api.Progress)   {}
+func (silentRenderer) close(display.Glyph) {}
 
-// jsonNews prints events as NDJSON on stdout, including the final one.
-type jsonNews struct{ out *display.Output }
+// jsonRenderer prints events as NDJSON on stdout, including the final one.
+type jsonRenderer struct{ out *display.Output }
 
-func (j jsonNews) show(p api.Progress) {
+func (j jsonRenderer) show(p api.Progress) {
 	_ = j.out.Line(p) // a closed pipe ends us by signal
-	j.out.Told = j.out.Told || p.Kind == api.ProgressFailed
+	j.out.ErrorPrinted = j.out.ErrorPrinted || p.Kind == api.ProgressFailed
 }
 
-func (jsonNews) close(display.Glyph) {}
+func (jsonRenderer) close(display.Glyph) {}
 
-// plainNews appends one line per change.
-type plainNews struct{ *api.PlainNews }
+// plainRenderer appends one line per change.
+type plainRenderer struct{ *api.PlainNews }
 
-func (p plainNews) show(n api.Progress) {
+func (p plainRenderer) show(n api.Progress) {
 	if n.Kind != api.ProgressDone && n.Kind != api.ProgressFailed {
 		p.Show(n)
 	}
 }
 
-func (p plainNews) close(display.Glyph) { p.Close() }
+func (p plainRenderer) close(display.Glyph) { p.Close() }
 
 // Watch follows a deployment to its end and prints the result.
 func (in *Invocation) Watch(ctx context.Context, res *api.DeployResult) error {

@@ -25,12 +25,12 @@ type Invocation struct {
 	line ParsedLine // as it was typed
 	Args []string
 
-	Target *Target     // set when the verb needs a server
-	Client *api.Client // likewise
-	App    cluster.AppName
-	Others []cluster.AppName // further apps, if the verb takes several
-	Source string            // where App comes from: "--app", "git remote \"paas\""
-	Old    error             // why the result is stale; nil if it is current
+	Target      *Target     // set when the verb needs a server
+	Client      *api.Client // likewise
+	App         cluster.AppName
+	Others      []cluster.AppName // further apps, if the verb takes several
+	Source      string            // where App comes from: "--app", "git remote \"paas\""
+	StaleReason error             // why the result is stale; nil if it is current
 }
 
 // Arg returns an argument, "" if it was not given.
@@ -51,7 +51,7 @@ func (in *Invocation) prepare(ctx context.Context) error {
 		return err
 	}
 	if !in.Verb.Changes && !in.Out.JSON { // scripts and writes need current data
-		in.Target.lastKnown = func(why error) { in.Old = why }
+		in.Target.lastKnown = func(why error) { in.StaleReason = why }
 	}
 	if in.Client, err = in.Target.Client(in.Version); err != nil {
 		return err
@@ -125,12 +125,12 @@ func (t *Target) Client(version string) (*api.Client, error) {
 		TLS:   identity.PinnedConfig(t.CA), Version: version})
 }
 
-// aged returns the error of a command that printed stale data.
-func (in *Invocation) aged() error {
-	if in.Old == nil {
+// staleError returns the error of a command that printed stale data.
+func (in *Invocation) staleError() error {
+	if in.StaleReason == nil {
 		return nil
 	}
-	return display.AsError(in.Old).Because("what is shown is what one server knew last; a majority of the servers has to be up")
+	return display.AsError(in.StaleReason).Because("what is shown is what one server knew last; a majority of the servers has to be up")
 }
 
 // Explain adds hints that only the client can give: how to start an unreachable server that "paas up" ran on this host,

@@ -49,7 +49,7 @@ func (in *Invocation) checkHandover(ctx context.Context) error {
 	if !in.line.bare || in.Verb.Needs < NeedsApp {
 		return nil
 	}
-	before := int(in.Verb.Belongs - AfterNone)
+	before := int(in.Verb.PassThrough - FromFirstArg)
 	command := in.Args[before:]
 	m, found := findMisplaced(command[1:], func(flag, value string) bool { return in.couldChoose(ctx, command[0], flag, value) })
 	if !found {

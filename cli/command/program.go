@@ -91,7 +91,7 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 	o := *p.Out
 	o.JSON = o.JSON || c.Bool("json")
 	o.Quiet = c.Bool("quiet")
-	o.Paint(p.Env, c.String("color"))
+	o.ConfigureColor(p.Env, c.String("color"))
 	p.Out = &o // errors use the same output settings
 	if !v.OwnSignals {
 		var stop func()
@@ -107,19 +107,19 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 	}
 	err := v.Run(ctx, in)
 	if err == nil {
-		err = in.aged()
+		err = in.staleError()
 	}
 	err = in.Explain(in.Target, in.hintApp(ctx, err))
 	var told *display.CodedError
 	var quiet display.ExitStatus
 	if IsDone(ctx, err) && err != nil && !errors.As(err, &told) && !errors.As(err, &quiet) {
-		return in.unanswered()
+		return in.interruptedError()
 	}
 	return err
 }
 
-// unanswered returns the error for Ctrl-C while the outcome of a request is unknown.
-func (in *Invocation) unanswered() error {
+// interruptedError returns the error for Ctrl-C while the outcome of a request is unknown.
+func (in *Invocation) interruptedError() error {
 	hint := ""
 	if in.App != "" {
 		hint = "see what became of it: paas status -a " + string(in.App)
@@ -136,7 +136,7 @@ func CheckArity(a ParsedLine) error {
 		such = "\nsuch as: " + a.Verb.Examples[0]
 	}
 	own := a.Args
-	if a.Verb.Belongs != NoHandover { // another program may want empty ones
+	if a.Verb.PassThrough != NoPassThrough { // another program may want empty ones
 		own = a.Args[:min(n, takes.Min)]
 	}
 	empty := slices.Index(own, "")

@@ -44,7 +44,7 @@ func Arrange(root *Verb, words []string) (ParsedLine, error) {
 		case word == "--":
 			a.Args = append(a.Args, rest[1:]...)
 			return onlyApp(a)
-		case v.Belongs.begins(len(a.Args)) && !IsFlag(word):
+		case v.PassThrough.begins(len(a.Args)) && !IsFlag(word):
 			a.Args, a.bare = append(a.Args, rest...), true
 			return onlyApp(a)
 		case !IsFlag(word):

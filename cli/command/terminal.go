@@ -25,16 +25,16 @@ type Terminal struct {
 	TTY        bool
 	Rows, Cols uint16
 
-	frames  chan mesh.Frame // sent by read, which closes it after the last
-	signals chan os.Signal  // sent by package signal
-	passed  chan os.Signal  // sent by heed: those for the command
-	over    chan struct{}   // closed by Close
-	restore func()
-	fd      int         // of the terminal, when tty
-	heard   bool        // the command has printed something
-	begun   []byte      // output held back because it may be an error of the container's init
-	Missing string      // why the command could not be started: "No such file or directory"
-	joined  atomic.Bool // input, including Ctrl-C, goes to the command
+	frames     chan mesh.Frame // sent by read, which closes it after the last
+	signals    chan os.Signal  // sent by package signal
+	forwarded  chan os.Signal  // sent by heed: those for the command
+	done       chan struct{}   // closed by Close
+	restore    func()
+	fd         int         // of the terminal, when tty
+	gotOutput  bool        // the command has printed something
+	heldOutput []byte      // output held back because it may be an error of the container's init
+	Missing    string      // why the command could not be started: "No such file or directory"
+	attached   atomic.Bool // input, including Ctrl-C, goes to the command
 	// interrupt ends the wait for a command that has not begun.
 	interrupt func()
 	note      func(format string, args ...any)
@@ -44,7 +44,7 @@ type Terminal struct {
 // Until the command starts, Ctrl-C calls interrupt.
 func OpenTerminal(in *Invocation, interrupt func()) (*Terminal, error) {
 	t := &Terminal{out: in.Out.Out, err: in.Out.Err, frames: make(chan mesh.Frame), signals: make(chan os.Signal, 8),
-		passed: make(chan os.Signal, 8), over: make(chan struct{}), restore: func() {}, interrupt: interrupt, note: in.Out.Notef}
+		forwarded: make(chan os.Signal, 8), done: make(chan struct{}), restore: func() {}, interrupt: interrupt, note: in.Out.Notef}
 	t.TTY = display.IsTerminal(in.Stdin) && in.Out.OutTTY && !in.Bool("no-tty")
 	if t.TTY {
 		t.fd = int(in.Stdin.(*os.File).Fd())
@@ -57,35 +57,35 @@ func OpenTerminal(in *Invocation, interrupt func()) (*Terminal, error) {
 	}
 	signal.Notify(t.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGWINCH)
 	go t.read(in.Stdin)
-	go t.heed()
+	go t.forwardSignals()
 	return t, nil
 }
 
 func (t *Terminal) Close() {
-	if len(t.begun) > 0 {
-		_, _ = t.err.Write(t.begun) // the command ended with it, so it was its own
+	if len(t.heldOutput) > 0 {
+		_, _ = t.err.Write(t.heldOutput) // the command ended with it, so it was its own
 	}
 	signal.Stop(t.signals)
-	close(t.over)
+	close(t.done)
 	t.restore()
 }
 
-// heed forwards signals to the command. It stops waiting on SIGINT or SIGTERM before the command has started, and on a
+// forwardSignals forwards signals to the command. It stops waiting on SIGINT or SIGTERM before the command has started, and on a
 // second SIGINT, because the command may ignore it or the server may be gone. Keys in raw mode are not signals.
-func (t *Terminal) heed() {
+func (t *Terminal) forwardSignals() {
 	asked := false
 	for {
 		var s os.Signal
 		select {
 		case s = <-t.signals:
-		case <-t.over:
+		case <-t.done:
 			return
 		}
 		switch {
 		case s == syscall.SIGINT && asked:
 			t.restore()
 			os.Exit(display.ExitInterrupted)
-		case (s == syscall.SIGINT || s == syscall.SIGTERM) && !t.joined.Load():
+		case (s == syscall.SIGINT || s == syscall.SIGTERM) && !t.attached.Load():
 			asked = true
 			t.interrupt()
 			continue
@@ -94,7 +94,7 @@ func (t *Terminal) heed() {
 			t.note("Ctrl-C was passed on to the command; once more ends the wait for it.\n")
 		}
 		select {
-		case t.passed <- s:
+		case t.forwarded <- s:
 		default: // the queue is full
 		}
 	}
@@ -117,7 +117,7 @@ func (t *Terminal) read(stdin io.Reader) {
 	for {
 		buf := make([]byte, 32<<10)
 		n, err := stdin.Read(buf)
-		if t.TTY && !t.joined.Load() && bytes.IndexByte(buf[:n], keyCtrlC) >= 0 {
+		if t.TTY && !t.attached.Load() && bytes.IndexByte(buf[:n], keyCtrlC) >= 0 {
 			t.interrupt()
 		}
 		if n > 0 {
@@ -136,7 +136,7 @@ var signalNames = map[os.Signal]string{syscall.SIGINT: "INT", syscall.SIGTERM: "
 
 // Recv returns the next input, resize or signal frame.
 func (t *Terminal) Recv(ctx context.Context) (mesh.Frame, error) {
-	t.joined.Store(true)
+	t.attached.Store(true)
 	frames := t.frames
 	for {
 		select {
@@ -145,7 +145,7 @@ func (t *Terminal) Recv(ctx context.Context) (mesh.Frame, error) {
 				return f, nil
 			}
 			t.frames, frames = nil, nil // input ended; size and signals still come
-		case s := <-t.passed:
+		case s := <-t.forwarded:
 			if name := signalNames[s]; name != "" {
 				return mesh.Frame{Kind: mesh.FrameSignal, Data: []byte(name)}, nil
 			}
@@ -165,8 +165,8 @@ var initRE = cluster.Pattern(`^\[FATAL tini \(\d+\)\] exec .* failed: ([A-Z][A-Z
 // refusedRE matches the agent's message about a command that a running replica does not have.
 var refusedRE = cluster.Pattern(`^paas: .*: command (not found in the image|not executable)\r?\n$`)
 
-// initHead begins the init's own message about it. The rest may come later.
-const initHead = "[FATAL tini ("
+// initErrorPrefix begins the init's own message about it. The rest may come later.
+const initErrorPrefix = "[FATAL tini ("
 
 // Send prints the command's output.
 func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
@@ -179,13 +179,13 @@ func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
 		return nil
 	}
 	text := f.Data
-	if !t.heard {
-		t.begun = append(t.begun, text...)
-		if bytes.HasPrefix(t.begun, []byte(initHead)) && !bytes.HasSuffix(t.begun, []byte("\n")) && len(t.begun) < mostBegun {
+	if !t.gotOutput {
+		t.heldOutput = append(t.heldOutput, text...)
+		if bytes.HasPrefix(t.heldOutput, []byte(initErrorPrefix)) && !bytes.HasSuffix(t.heldOutput, []byte("\n")) && len(t.heldOutput) < maxHeldOutput {
 			return nil
 		}
-		t.heard, text, t.begun = true, t.begun, nil
-		if t.Missing = whyMissing(text); t.Missing != "" {
+		t.gotOutput, text, t.heldOutput = true, t.heldOutput, nil
+		if t.Missing = parseStartError(text); t.Missing != "" {
 			return nil
 		}
 	}
@@ -195,11 +195,11 @@ func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
 	return nil
 }
 
-// mostBegun limits the held-back output, in bytes. The init's error repeats the command.
-const mostBegun = 4096
+// maxHeldOutput limits the held-back output, in bytes. The init's error repeats the command.
+const maxHeldOutput = 4096
 
-// whyMissing extracts why a command could not start. It returns "" if said is the command's own output.
-func whyMissing(said []byte) string {
+// parseStartError extracts why a command could not start. It returns "" if said is the command's own output.
+func parseStartError(said []byte) string {
 	if m := initRE().FindSubmatch(said); m != nil {
 		return string(m[1])
 	}

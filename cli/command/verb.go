@@ -23,9 +23,9 @@ type Verb struct {
 	Flags    []cli.Flag
 	Takes    Arity
 	Needs    needs
-	// Belongs is the position from which the arguments are another program's command line.
-	Belongs handover
-	Hidden  bool
+	// PassThrough is the position from which the arguments are another program's command line.
+	PassThrough passThrough
+	Hidden      bool
 	// SeveralApps lets --app name more than one: blog,shop.
 	SeveralApps bool
 	// AllApps lets --all stand for every app and the cluster.
@@ -51,18 +51,18 @@ var (
 	ZeroOrMore = Arity{Min: 0, Max: -1}
 )
 
-// handover is the position at which another program's command line begins.
-type handover uint8
+// passThrough is the position at which another program's command line begins.
+type passThrough uint8
 
 const (
-	NoHandover handover = iota
-	AfterNone           // with the first positional argument
-	AfterFirst          // with the second
+	NoPassThrough passThrough = iota
+	FromFirstArg              // with the first positional argument
+	FromSecondArg             // with the second
 )
 
 // begins reports whether the next positional argument, after n others, is the
 // other program's.
-func (h handover) begins(n int) bool { return h != NoHandover && n >= int(h-AfterNone) }
+func (h passThrough) begins(n int) bool { return h != NoPassThrough && n >= int(h-FromFirstArg) }
 
 // needs lists the prerequisites of a verb.
 type needs uint8

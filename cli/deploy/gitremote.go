@@ -95,7 +95,7 @@ func LinkRemote(ctx context.Context, in *command.Invocation, root, remote string
 	}
 	if f := in.CheckGitTrust(in.Target); f.State != "ok" {
 		in.Out.Warnf("%s", f.Text)
-		in.Out.Next(f.Do)
+		in.Out.Next(f.Hint)
 	}
 	if !in.Out.JSON {
 		in.Out.Done("git remote %q → %s", remote, app.GitURL)

@@ -116,7 +116,7 @@ func (o *Output) Show(err error) {
 		return
 	}
 	e := shortened(AsError(err))
-	if o.JSON && !o.Told {
+	if o.JSON && !o.ErrorPrinted {
 		_ = o.Object(Problem(e)) // the exit code also reports the failure
 	}
 	var b strings.Builder

@@ -7,7 +7,7 @@ type Finding struct {
 	Check string `json:"check"`
 	State string `json:"state"` // "ok", "warning", "broken"
 	Text  string `json:"text"`
-	Do    string `json:"do,omitempty"`
+	Hint  string `json:"do,omitempty"`
 }
 
 // Fine returns the finding of a check that passed.
@@ -17,7 +17,7 @@ func Fine(check, format string, args ...any) Finding {
 
 // Warning returns a finding that deserves attention; do is the advice.
 func Warning(check, do, format string, args ...any) Finding {
-	return Finding{Check: check, State: "warning", Text: fmt.Sprintf(format, args...), Do: do}
+	return Finding{Check: check, State: "warning", Text: fmt.Sprintf(format, args...), Hint: do}
 }
 
 // Broken returns the finding of a check that failed with err.
@@ -27,5 +27,5 @@ func Broken(check string, err error) Finding {
 	if e.Reason != "" {
 		text += ": " + e.Reason
 	}
-	return Finding{Check: check, State: "broken", Text: text, Do: e.Hint}
+	return Finding{Check: check, State: "broken", Text: text, Hint: e.Hint}
 }

@@ -19,19 +19,19 @@ type Output struct {
 	OutTTY, ErrTTY     bool
 	OutStyle, ErrStyle Style
 	JSON, Quiet        bool
-	Told               bool // the error was already printed in a JSON stream on stdout
+	ErrorPrinted       bool // the error was already printed in a JSON stream on stdout
 }
 
 // NewOutput returns an Output whose colours follow the terminals and the environment.
 func NewOutput(out, err io.Writer, env func(string) string) *Output {
 	o := &Output{Out: out, Err: err, OutTTY: IsTerminal(out), ErrTTY: IsTerminal(err)}
-	o.Paint(env, "auto")
+	o.ConfigureColor(env, "auto")
 	return o
 }
 
-// Paint decides on colours: the flag, NO_COLOR, FORCE_COLOR, and then whether a
+// ConfigureColor decides on colours: the flag, NO_COLOR, FORCE_COLOR, and then whether a
 // terminal shows it.
-func (o *Output) Paint(env func(string) string, when string) {
+func (o *Output) ConfigureColor(env func(string) string, when string) {
 	color := func(tty bool) bool {
 		switch {
 		case when == "always":

@@ -47,7 +47,7 @@ func TestColourIsDecidedInOrder(t *testing.T) {
 		{"auto", map[string]string{"TERM": "dumb"}, true, false},
 	} {
 		o := &Output{OutTTY: c.tty}
-		o.Paint(func(k string) string { return c.env[k] }, c.when)
+		o.ConfigureColor(func(k string) string { return c.env[k] }, c.when)
 		if o.OutStyle.Color != c.want {
 			t.Errorf("%+v: %v", c, o.OutStyle.Color)
 		}

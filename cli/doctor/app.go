@@ -42,20 +42,20 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	if err != nil {
 		return append(out, display.Broken("replicas", err))
 	}
-	return append(out, judgeReplicas(list, time.Now())...)
+	return append(out, checkReplicas(list, time.Now())...)
 }
 
-// judgeReplicas reports replicas that crash.
-func judgeReplicas(list *api.ProcessList, now time.Time) (out []display.Finding) {
+// checkReplicas reports replicas that crash.
+func checkReplicas(list *api.ProcessList, now time.Time) (out []display.Finding) {
 	do := "see what it printed: paas logs -a " + string(list.App)
 	for _, text := range apps.Crashing(list, now) {
-		out = append(out, display.Finding{Check: "replicas", State: "broken", Text: string(list.App) + ": " + text, Do: do})
+		out = append(out, display.Finding{Check: "replicas", State: "broken", Text: string(list.App) + ": " + text, Hint: do})
 	}
 	if len(out) > 0 {
 		return out
 	}
 	for _, a := range list.Allocations {
-		if how := apps.LastEnd(&a.Observed, now); how != "" && a.Desired == cluster.DesiredRun {
+		if how := apps.LastCrash(&a.Observed, now); how != "" && a.Desired == cluster.DesiredRun {
 			out = append(out, display.Warning("replicas", do, "%s: %s %s", list.App, a.Instance, how))
 		}
 	}

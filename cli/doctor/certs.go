@@ -34,7 +34,7 @@ func judgeCertificates(all []routing.CertFacts, now time.Time) []display.Finding
 	var out []display.Finding
 	var first time.Time
 	for _, c := range all {
-		if f := routing.JudgeCertificate(c, now); f.State != "ok" {
+		if f := routing.CheckCertificate(c, now); f.State != "ok" {
 			out = append(out, f)
 		}
 		if first.IsZero() || c.NotAfter.Before(first) {

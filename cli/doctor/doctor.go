@@ -52,8 +52,8 @@ func doctor(ctx context.Context, in *command.Invocation) error {
 				mark = o.OutStyle.Yellow(string(g))
 			}
 			o.Printf("  %s %s\n", mark, api.OneLine(f.Text))
-			if f.Do != "" {
-				o.Printf("      %s\n", strings.ReplaceAll(f.Do, "\n", "\n      "))
+			if f.Hint != "" {
+				o.Printf("      %s\n", strings.ReplaceAll(f.Hint, "\n", "\n      "))
 			}
 		}
 	})
@@ -183,7 +183,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 			format.Count(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
 	}
 	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
-		out = append(out, apps.JudgeVolumes(all)...)
+		out = append(out, apps.CheckVolumes(all)...)
 	}
 	for _, low := range s.LowSpace {
 		out = append(out, checkLowSpace(low))

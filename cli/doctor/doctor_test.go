@@ -22,7 +22,7 @@ import (
 	"paas/cluster"
 )
 
-func TestDoctorNamesWhatTheKernelLacks(t *testing.T) {
+func TestDoctorNamesMissingKernelFeatures(t *testing.T) {
 	all := kernelFacts{Overlay: true, CgroupMemory: true, CgroupPIDs: true, Nftables: true, Bridge: true, Seccomp: true}
 	for says, lacks := range map[string]func(*kernelFacts){
 		"has what containers need": func(*kernelFacts) {},
@@ -36,7 +36,7 @@ func TestDoctorNamesWhatTheKernelLacks(t *testing.T) {
 		f := all
 		lacks(&f)
 		got := judgeKernel(f)
-		if len(got) != 1 || !strings.Contains(got[0].Text+got[0].Do, says) || (f == all) != (got[0].State == "ok") {
+		if len(got) != 1 || !strings.Contains(got[0].Text+got[0].Hint, says) || (f == all) != (got[0].State == "ok") {
 			t.Errorf("%+v: %+v, want %q", f, got, says)
 		}
 	}
@@ -88,8 +88,8 @@ func TestDoctorNamesWhoHasAPort(t *testing.T) {
 	if got := host.PortOwner("/", l.Addr().(*net.TCPAddr).Port); !strings.Contains(got, "(pid ") {
 		t.Errorf("our own port: %q", got)
 	}
-	if f := judgePort(portFacts{Flag: "http", Addr: "127.0.0.1:8080", Owner: "nginx (pid 812)"}); f.State != "warning" ||
-		!strings.Contains(f.Text+f.Do, "by nginx (pid 812)") {
+	if f := portFinding(portFacts{Flag: "http", Addr: "127.0.0.1:8080", Owner: "nginx (pid 812)"}); f.State != "warning" ||
+		!strings.Contains(f.Text+f.Hint, "by nginx (pid 812)") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -109,13 +109,13 @@ func TestDoctorComparesNamesWithRouters(t *testing.T) {
 		{nil, &net.DNSError{Err: "no such host", Name: "a"}, "broken", "for 192.0.2.10"},
 		{nil, errors.New("timeout"), "broken", "timeout"},
 	} {
-		f := judgeDomain("shop.example.com", "shop.example.com", c.found, c.err, []netip.Addr{router}, []netip.Addr{router})
-		if f.State != c.state || !strings.Contains(f.Text+" "+f.Do, c.says) {
+		f := checkDomain("shop.example.com", "shop.example.com", c.found, c.err, []netip.Addr{router}, []netip.Addr{router})
+		if f.State != c.state || !strings.Contains(f.Text+" "+f.Hint, c.says) {
 			t.Errorf("%v %v: %+v, want %s, %q", c.found, c.err, f, c.state, c.says)
 		}
 	}
-	if f := judgeDomain("blog.apps.example.com", "*.apps.example.com", nil, nil, nil,
-		[]netip.Addr{router}); !strings.Contains(f.Do, "record of *.apps.example.com for 192.0.2.10") {
+	if f := checkDomain("blog.apps.example.com", "*.apps.example.com", nil, nil, nil,
+		[]netip.Addr{router}); !strings.Contains(f.Hint, "record of *.apps.example.com for 192.0.2.10") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -171,7 +171,7 @@ func TestLowDisksAreShown(t *testing.T) {
 	full := cluster.Space{Path: "/var/lib/docker", TotalBytes: 100 * gb, FreeBytes: 5 * gb, Level: cluster.SpaceFull}
 	if f := checkLowSpace(api.NodeSpace{Node: "one", Space: full}); f.State != "broken" ||
 		!strings.Contains(f.Text, "node one at /var/lib/docker is 95% full (5.0 of 100.0 GB free)") ||
-		!strings.Contains(f.Do, "docker builder prune") {
+		!strings.Contains(f.Hint, "docker builder prune") {
 		t.Errorf("full: got %+v", f)
 	}
 	tight := full
@@ -182,7 +182,7 @@ func TestLowDisksAreShown(t *testing.T) {
 	}
 }
 
-func TestDoctorTellsOfCrashes(t *testing.T) {
+func TestDoctorReportsCrashes(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for _, c := range []struct {
 		name, state, text string
@@ -201,9 +201,9 @@ func TestDoctorTellsOfCrashes(t *testing.T) {
 		var want []display.Finding
 		if c.state != "" {
 			want = []display.Finding{{Check: "replicas", State: c.state, Text: c.text,
-				Do: "see what it printed: paas logs -a blog"}}
+				Hint: "see what it printed: paas logs -a blog"}}
 		}
-		if d := cmp.Diff(want, judgeReplicas(list, now)); d != "" {
+		if d := cmp.Diff(want, checkReplicas(list, now)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, d)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 const (
 	lookupTimeout = 3 * time.Second
-	lookedUp      = 20 // domains at most: each may take the timeout
+	maxLookups    = 20 // domains at most: each may take the timeout
 )
 
 // servedHost is a host name that routers should have a certificate for.
@@ -50,7 +50,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus,
 	entries := entriesOf(routers, reachedAt(ctx, server))
 	judge := func(host cluster.Hostname, record string) {
 		found, err := lookUp(ctx, string(host))
-		out = append(out, judgeDomain(host, record, found, err, routers, entries))
+		out = append(out, checkDomain(host, record, found, err, routers, entries))
 	}
 	wild := apps.LocalName(string(s.Domain))
 	for _, a := range infos {
@@ -59,7 +59,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus,
 			return hosts, append(out, display.Broken("domains", err))
 		}
 		for _, d := range list {
-			if len(hosts) == lookedUp {
+			if len(hosts) == maxLookups {
 				return hosts, out
 			}
 			hosts = append(hosts, servedHost{d.Host, d.TLS, routers})
@@ -117,9 +117,9 @@ func lookUp(ctx context.Context, host string) ([]netip.Addr, error) {
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host+".")
 }
 
-// judgeDomain compares a domain's addresses with the routers'. A mismatch is not an error, because routers may be
+// checkDomain compares a domain's addresses with the routers'. A mismatch is not an error, because routers may be
 // behind a load balancer or NAT. record is the DNS name that should point to entries.
-func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err error, routers,
+func checkDomain(host cluster.Hostname, record string, found []netip.Addr, err error, routers,
 	entries []netip.Addr) display.Finding {
 	at, it := "the address of this cluster's router", "it"
 	if record != string(host) {

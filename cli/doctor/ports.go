@@ -38,7 +38,7 @@ func checkPorts(dir string) []display.Finding {
 		_, port, _ := net.SplitHostPort(addr)
 		n, _ := strconv.Atoi(port) // port 0 has no owner
 		if err := host.CheckFree(p[0], addr); errors.Is(err, syscall.EADDRINUSE) {
-			out = append(out, judgePort(portFacts{p[0], addr, host.PortOwner("/", n), r.Context == ""}))
+			out = append(out, portFinding(portFacts{p[0], addr, host.PortOwner("/", n), r.Context == ""}))
 		} else if err != nil && !errors.Is(err, os.ErrPermission) { // the server may run as another user
 			out = append(out, display.Broken("ports", err))
 		}
@@ -50,8 +50,8 @@ func checkPorts(dir string) []display.Finding {
 	return out
 }
 
-// judgePort returns the finding for a port in use, with its owner and a hint.
-func judgePort(f portFacts) display.Finding {
+// portFinding returns the finding for a port in use, with its owner and a hint.
+func portFinding(f portFacts) display.Finding {
 	do := "paas up takes the next free one; or choose: paas up --" + f.Flag + " ADDRESS"
 	if f.Fixed {
 		do = "choose another one: paas server --" + f.Flag + " ADDRESS"

@@ -157,21 +157,21 @@ func readAgentSettings(in *command.Invocation) (agentSettings, error) {
 
 // agentPorts reads where the agent listens, and sees whether it can.
 func agentPorts(in *command.Invocation, s *agentSettings) error {
-	s.listen = everywhere(in.String("listen"))
+	s.listen = withWildcardHost(in.String("listen"))
 	trusted, err := trustedProxies(in)
 	if err != nil {
 		return err
 	}
 	var routed []string
 	if in.Bool("router") {
-		routed = []string{everywhere(in.String("http")), everywhere(in.String("https"))}
+		routed = []string{withWildcardHost(in.String("http")), withWildcardHost(in.String("https"))}
 	}
 	kept := inheritPorts(in.Env, routed...)
 	if routed != nil {
 		s.router = &agent.RouterConfig{HTTP: routed[0], HTTPS: routed[1], Trusted: trusted, Listen: kept.listen}
 	}
 	for _, flag := range []string{"listen", "http", "https"} {
-		addr := everywhere(in.String(flag))
+		addr := withWildcardHost(in.String(flag))
 		if _, err := cluster.ParseAddress(flag, addr); err != nil {
 			return err
 		}

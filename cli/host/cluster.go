@@ -47,7 +47,7 @@ func clusterStatus(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.Old != nil {
+	if in.StaleReason != nil {
 		askEach(ctx, in, st.Members)
 	}
 	return in.Print(st, func(o *display.Output) {

@@ -124,8 +124,8 @@ func commandLine(pid int) []string {
 	return strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
 }
 
-// again returns the command that restarts a background host with the flags in running. data names its directory.
-func again(data string, running []string) string {
+// restartCommand returns the command that restarts a background host with the flags in running. data names its directory.
+func restartCommand(data string, running []string) string {
 	out := "paas up --detach" + data
 	rest := running[slices.Index(running, "up")+1:]
 	if !slices.Contains(running, "up") {
@@ -149,9 +149,9 @@ func again(data string, running []string) string {
 }
 
 // awaitChild reads the background process's status line.
-func awaitChild(ctx context.Context, r *os.File, logFile string) (*upNews, error) {
+func awaitChild(ctx context.Context, r *os.File, logFile string) (*startResult, error) {
 	type answer struct {
-		news upNews
+		news startResult
 		err  error
 	}
 	got := make(chan answer, 1) // sent once; the read ends with r
@@ -165,7 +165,7 @@ func awaitChild(ctx context.Context, r *os.File, logFile string) (*upNews, error
 	select {
 	case a := <-got:
 		if a.err != nil {
-			return &upNews{}, nil // it ended without a word: its log knows
+			return &startResult{}, nil // it ended without a word: its log knows
 		}
 		return &a.news, nil
 	case <-timeout.C:
@@ -179,9 +179,9 @@ func notReady(logFile string) error {
 	return cluster.Errorf(cluster.KindUnavailable, "up", "paas is not ready after %s", upTime).WithHint("see why: " + logFile)
 }
 
-// tellParent writes the status line and closes the descriptor.
-func tellParent(fd int, r *command.UpRecord, err error) {
-	news := upNews{Ready: r}
+// notifyParent writes the status line and closes the descriptor.
+func notifyParent(fd int, r *command.UpRecord, err error) {
+	news := startResult{Ready: r}
 	if err != nil {
 		news.Error = display.Problem(display.AsError(err))
 	}
@@ -225,7 +225,7 @@ func alreadyUp(ctx context.Context, in *command.Invocation, dir string, r *comma
 	}
 	if !sameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
 		in.Out.Notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",
-			r.Version, in.Version, command.DataFlag(in, dir), again(command.DataFlag(in, dir), running))
+			r.Version, in.Version, command.DataFlag(in, dir), restartCommand(command.DataFlag(in, dir), running))
 	}
 	upScreen(in, r, "paas down"+command.DataFlag(in, dir))
 	return nil

@@ -30,7 +30,7 @@ func TestRestartCommandKeepsFlags(t *testing.T) {
 		"in the foreground": {[]string{"/bin/paas", "up", "--data", "/d", "--fresh", "--http", "127.0.0.1:80", "-d"},
 			"paas up --detach --data /d --http 127.0.0.1:80"},
 	} {
-		if got := again(" --data /d", c.running); got != c.want {
+		if got := restartCommand(" --data /d", c.running); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}

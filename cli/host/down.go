@@ -61,7 +61,7 @@ func down(ctx context.Context, in *command.Invocation) error {
 		tellRunning(in)
 	}
 	if r.Context != "" {
-		in.Out.Next(again(command.DataFlag(in, dir), running))
+		in.Out.Next(restartCommand(command.DataFlag(in, dir), running))
 	}
 	return nil
 }

@@ -58,8 +58,8 @@ func buildFlags() []cli.Flag {
 
 // Bounds of what an operator may choose.
 const (
-	leastBuildMemory = 64 << 20
-	mostBuildTime    = 24 * time.Hour
+	minBuildMemory = 64 << 20
+	maxBuildTime   = 24 * time.Hour
 )
 
 // buildLimits parses the per-build limits from buildFlags.
@@ -71,14 +71,14 @@ func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	l := shareOfBuilds(s)
 	if text := in.String("build-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
-		if !ok || n < leastBuildMemory {
+		if !ok || n < minBuildMemory {
 			return l, cluster.Invalid("build-memory", "--build-memory %s is no amount of memory from 64M",
 				api.OneLine(text)).WithHint("write it as 2G or 512M")
 		}
 		l.MemoryBytes = n
 	}
 	l.Time = in.Duration("build-time")
-	if in.IsSet("build-time") && (l.Time < time.Second || l.Time > mostBuildTime) {
+	if in.IsSet("build-time") && (l.Time < time.Second || l.Time > maxBuildTime) {
 		return l, cluster.Invalid("build-time", "--build-time %s is not between 1s and 24h", l.Time)
 	}
 	return l, nil

@@ -43,7 +43,7 @@ func ServeStaticVerb() *command.Verb {
 				return cluster.Invalid("folder", "there is no folder %q to serve", api.OneLine(dir))
 			}
 			if at := in.String("listen"); at != "" {
-				if _, err := cluster.ParseAddress("listen", everywhere(at)); err != nil {
+				if _, err := cluster.ParseAddress("listen", withWildcardHost(at)); err != nil {
 					return err
 				}
 			}

@@ -42,8 +42,8 @@ func newHost(s server.Config, router *agent.RouterConfig, apps placing, offered 
 		Name: s.Name, Zone: zoneOf(s),
 		Version: s.Version, Address: srv.Address(), Apps: apps == withApps, Builds: true, Share: share,
 		Servers: []string{dialable(srv.Addr())}, Router: router, Offer: offered, Carrier: carrierCommand(),
-		Registry: srv.Registry, CallAddress: callAddress(s), Met: srv.Meet, Removed: srv.Dismiss, Measured: srv.Measured,
-		Output: srv.TakeOutput, Logger: s.Logger})
+		Registry: srv.Registry, CallAddress: callAddress(s), OnPeerAddress: srv.Meet, Removed: srv.Dismiss, OnDiskUsage: srv.Measured,
+		SendLogs: srv.AddLogs, Logger: s.Logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.Dir, err), srv.Close())
 	}

@@ -28,7 +28,7 @@ import (
 
 // A host that ends hours after it was ready must not tell its parent again: the
 // number of that descriptor is by then a database's or a connection's.
-func TestTheParentIsToldOnce(t *testing.T) {
+func TestParentIsNotifiedOnce(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -43,8 +43,8 @@ func TestTheParentIsToldOnce(t *testing.T) {
 	}
 	set := flag.NewFlagSet("up", flag.ContinueOnError)
 	set.Int("ready-fd", fd, "")
-	news := &teller{Invocation: &command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}}
-	news.tell(&command.UpRecord{PID: 7}, nil)
+	news := &readyNotifier{Invocation: &command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}}
+	news.notify(&command.UpRecord{PID: 7}, nil)
 	if got, err := awaitChild(t.Context(), r, "up.log"); err != nil || got.Ready == nil || got.Ready.PID != 7 {
 		t.Fatalf("the parent heard %+v, %v", got, err)
 	}
@@ -57,7 +57,7 @@ func TestTheParentIsToldOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer syscall.Close(fd)
-	news.tell(nil, errors.New("the end"))
+	news.notify(nil, errors.New("the end"))
 	if info, err := other.Stat(); err != nil || info.Size() != 0 {
 		t.Errorf("the file that has the number now got %d bytes, %v", info.Size(), err)
 	}

@@ -138,7 +138,7 @@ func TestAServerOnLoopbackIsAlone(t *testing.T) {
 		{several, "0.0.0.0:7443", "127.0.0.1", true, display.ExitUsage},
 		{several, "127.0.0.1:7443", "", true, display.ExitUsage},
 	} {
-		got, err := alone(server.Config{Dir: c.dir, Listen: c.listen, Advertise: c.advertise})
+		got, err := isLoopbackOnly(server.Config{Dir: c.dir, Listen: c.listen, Advertise: c.advertise})
 		if err != nil && display.ExitCode(err) != c.code || err == nil && (c.code != display.ExitOK || got != c.alone) {
 			t.Errorf("%+v: alone %t, %v", c, got, err)
 		}

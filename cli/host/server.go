@@ -111,7 +111,7 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 	if err := joinServer(ctx, in, cfg, join); err != nil {
 		return err
 	}
-	if cfg.Alone, err = alone(cfg); err != nil {
+	if cfg.Alone, err = isLoopbackOnly(cfg); err != nil {
 		return err
 	}
 	h, err := newHost(cfg, router, readPlacing(in), offered, share)
@@ -125,7 +125,7 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 		return errors.Join(err, h.server.Close())
 	}
 	err = h.run(ctx, func(ctx context.Context) error {
-		if err := welcome(ctx, in, h); err != nil {
+		if err := printFirstLogin(ctx, in, h); err != nil {
 			return err
 		}
 		return notify(in.Env, "READY=1")
@@ -171,9 +171,9 @@ func checkAdvertised(text string, j *identity.JoinString) error {
 	return checkReachable(ip)
 }
 
-// alone reports whether the server advertises an address that no other host can reach. That is an error if the cluster
+// isLoopbackOnly reports whether the server advertises an address that no other host can reach. That is an error if the cluster
 // has other hosts.
-func alone(cfg server.Config) (bool, error) {
+func isLoopbackOnly(cfg server.Config) (bool, error) {
 	listen, err := cluster.ParseAddress("listen", cfg.Listen)
 	if err != nil {
 		return false, err
@@ -226,11 +226,11 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 	if err != nil {
 		return fail(err)
 	}
-	kept := inheritPorts(in.Env, everywhere(in.String("http")), everywhere(in.String("https")))
+	kept := inheritPorts(in.Env, withWildcardHost(in.String("http")), withWildcardHost(in.String("https")))
 	addrs := map[string]string{}
 	ports := map[string]int{}
 	for _, flag := range []string{"listen", "http", "https"} {
-		addrs[flag] = everywhere(in.String(flag))
+		addrs[flag] = withWildcardHost(in.String(flag))
 		ap, err := cluster.ParseAddress(flag, addrs[flag])
 		if err != nil {
 			return fail(err)
@@ -249,7 +249,7 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 		return fail(err)
 	}
 	cfg := server.Config{Dir: dir, Listen: addrs["listen"], Advertise: in.String("advertise"),
-		Names: lowered(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
+		Names: lowerAll(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
 		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
 		Binary: exe, Version: in.Version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
 	addTelemetry(in, &cfg)
@@ -257,17 +257,17 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 		Listen: kept.listen}, nil
 }
 
-// lowered returns names in lower case, as in certificates.
-func lowered(names []string) (out []string) {
+// lowerAll returns names in lower case, as in certificates.
+func lowerAll(names []string) (out []string) {
 	for _, n := range names {
 		out = append(out, strings.ToLower(n))
 	}
 	return out
 }
 
-// everywhere completes ":443" with every IPv4 address of the host; others write
+// withWildcardHost completes ":443" with every IPv4 address of the host; others write
 // "[::]:443".
-func everywhere(addr string) string {
+func withWildcardHost(addr string) string {
 	if strings.HasPrefix(addr, ":") {
 		return "0.0.0.0" + addr
 	}
@@ -321,8 +321,8 @@ func boundAccount(in *command.Invocation, name, variable string) (id string, key
 	return id, cluster.Redacted(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(strings.TrimSpace(key.Reveal()))), nil
 }
 
-// welcome shows the first admin's login on the console, until there is an admin.
-func welcome(ctx context.Context, in *command.Invocation, h *host) error {
+// printFirstLogin shows the first admin's login on the console, until there is an admin.
+func printFirstLogin(ctx context.Context, in *command.Invocation, h *host) error {
 	token, err := h.server.OneTimeToken(ctx)
 	if err != nil || token == "" {
 		return err

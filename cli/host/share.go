@@ -88,7 +88,7 @@ func checkShare(s agent.Share, memory int64, cpus int) error {
 // the builder's own defaults.
 func shareOfBuilds(s agent.Share) (l builder.Limits) {
 	if s.MemoryBytes > 0 {
-		l.MemoryBytes = max(cgroup.DefaultMemory(s.MemoryBytes), leastBuildMemory)
+		l.MemoryBytes = max(cgroup.DefaultMemory(s.MemoryBytes), minBuildMemory)
 	}
 	l.CPUMilli = s.CPUMilli * 3 / 4
 	return l

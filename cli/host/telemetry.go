@@ -76,8 +76,8 @@ func TelemetryStoresVerb() *command.Verb {
 			disk := int64(fs.Blocks) * fs.Bsize
 			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),
 				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax),
-				ReserveBytes: max(disk/reservePart, reserveMin), Keep: telemetryRetention,
-				OutputBytes: min(max(disk/10, logsDiskMin), logsDiskMax), KeepAudit: auditRetention,
+				ReserveBytes: max(disk/reservePart, reserveMin), Retention: telemetryRetention,
+				LogsBytes: min(max(disk/10, logsDiskMin), logsDiskMax), AuditRetention: auditRetention,
 				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))},
 				telemetry.Socket, in.Stdin)
 		}}

@@ -60,9 +60,9 @@ func up(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("detach") {
 		return upDetached(ctx, in, dir)
 	}
-	news := &teller{Invocation: in}
+	news := &readyNotifier{Invocation: in}
 	err = upHere(ctx, in, dir, news)
-	news.tell(nil, err)
+	news.notify(nil, err)
 	return err
 }
 
@@ -94,7 +94,7 @@ func checkUp(in *command.Invocation, dir string) error {
 }
 
 // upHere runs everything in this process until ctx ends.
-func upHere(ctx context.Context, in *command.Invocation, dir string, news *teller) error {
+func upHere(ctx context.Context, in *command.Invocation, dir string, news *readyNotifier) error {
 	began := time.Now()
 	files, err := command.OpenSettings(in.Env)
 	if err != nil {
@@ -138,7 +138,7 @@ func upHere(ctx context.Context, in *command.Invocation, dir string, news *telle
 		if err := r.Write(dir); err != nil {
 			return err
 		}
-		news.tell(r, nil)
+		news.notify(r, nil)
 		return nil
 	})
 	if ctx.Err() == nil {
@@ -224,23 +224,23 @@ func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *s
 	return cfg, nil
 }
 
-// upNews is the status that a background process reports to its parent.
-type upNews struct {
+// startResult is the status that a background process reports to its parent.
+type startResult struct {
 	Ready *command.UpRecord `json:"ready,omitempty"`
 	Error *api.Problem      `json:"error,omitempty"`
 }
 
-// teller reports the status only once, because that closes the parent's descriptor, whose number may then be reused.
-type teller struct {
+// readyNotifier reports the status only once, because that closes the parent's descriptor, whose number may then be reused.
+type readyNotifier struct {
 	*command.Invocation
 	once sync.Once
 }
 
-// tell reports readiness or the failure to the user, or to the parent of a background process.
-func (t *teller) tell(r *command.UpRecord, err error) {
+// notify reports readiness or the failure to the user, or to the parent of a background process.
+func (t *readyNotifier) notify(r *command.UpRecord, err error) {
 	t.once.Do(func() {
 		if fd := t.Int("ready-fd"); fd > 2 {
-			tellParent(fd, r, err)
+			notifyParent(fd, r, err)
 		} else if r != nil {
 			upScreen(t.Invocation, r, "Ctrl-C")
 		}

@@ -44,7 +44,7 @@ func TestEveryDataDirectoryHasItsOwnContext(t *testing.T) {
 	}
 }
 
-func TestAContextOfAPersonsOwnIsNotTaken(t *testing.T) {
+func TestUpKeepsAUsersOwnContext(t *testing.T) {
 	top := t.TempDir()
 	files := command.Settings{Dir: filepath.Join(top, "home")}
 	dir := clitest.DataDir(t, filepath.Join(top, "data"))
@@ -64,7 +64,7 @@ func TestAContextOfAPersonsOwnIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
+func TestUpOnARunningClusterRewritesItsContext(t *testing.T) {
 	top := t.TempDir()
 	dir := filepath.Join(top, "data")
 	s := startServer(t, dir)

@@ -144,7 +144,7 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 				g, word = display.Bad, "not taken"
 			}
 			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word),
-				a.Took.Round(time.Millisecond).String(), api.OneLine(a.Answer)})
+				a.Took.Round(time.Millisecond).String(), api.OneLine(a.Response)})
 		}
 		o.Table([]string{"TARGET", "KIND", "TEST", "TOOK", "ANSWER"}, rows)
 	}); err != nil {

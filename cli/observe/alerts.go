@@ -147,7 +147,7 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 	return in.Print(r, func(o *display.Output) {
 		o.Done("%s fires when this has an answer: %s", r.Name, api.OneLine(r.Query))
 		if found != nil { // nil from servers that cannot check rules
-			warnUnknownMetrics(o, found.Unmeasured)
+			warnUnknownMetrics(o, found.UnknownMetrics)
 		}
 	})
 }
@@ -169,7 +169,7 @@ func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 			o.Notef("and %d more\n", more)
 		}
 	}
-	warnUnknownMetrics(o, c.Unmeasured)
+	warnUnknownMetrics(o, c.UnknownMetrics)
 }
 
 // warnUnknownMetrics warns of metrics without data, which may be new or misspelt.

@@ -127,7 +127,7 @@ func newDrain(in *command.Invocation) (*api.AddDrain, error) {
 	body := &api.AddDrain{Name: cluster.DrainName(in.String("name")), URL: cluster.Redacted(in.Arg(0)),
 		Headers: map[string]cluster.Redacted{}}
 	for _, s := range in.StringSlice("source") {
-		body.Sources = append(body.Sources, cluster.OutputSource(s))
+		body.Sources = append(body.Sources, cluster.LogSource(s))
 	}
 	if err := cluster.ValidateSources(body.Sources); err != nil {
 		return nil, err

@@ -84,7 +84,7 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 	}
 	err = in.Client.Logs(ctx, req, show)
 	if err == nil && lines == 0 {
-		q := cluster.OutputSearch{Apps: []cluster.AppName{in.App}, Sources: []cluster.OutputSource{cluster.OutputApp},
+		q := cluster.LogSearch{Apps: []cluster.AppName{in.App}, Sources: []cluster.LogSource{cluster.LogSourceApp},
 			Process: process, Instance: instance, Last: req.Lines}
 		if in.Client.SearchOutput(ctx, q, show) != nil {
 			lines = 0 // nothing is kept, or an older server does not know how to search
@@ -212,7 +212,7 @@ func colorInstance(s display.Style, name string) string {
 // liveLogs prints the latest lines of several apps' replicas in time order, and with --follow streams new ones.
 func liveLogs(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string,
 	show func(mesh.LogLine) error) error {
-	q := cluster.OutputSearch{Apps: append([]cluster.AppName{in.App}, in.Others...), Process: process, Instance: instance}
+	q := cluster.LogSearch{Apps: append([]cluster.AppName{in.App}, in.Others...), Process: process, Instance: instance}
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	if n := in.Int("lines"); n > 0 {
 		var all []mesh.LogLine

@@ -50,18 +50,18 @@ func isSearch(in *command.Invocation) bool {
 }
 
 // parseSearch builds a log search from the flags.
-func parseSearch(in *command.Invocation, process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
-	q := cluster.OutputSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"),
+func parseSearch(in *command.Invocation, process cluster.ProcessType, instance string) (cluster.LogSearch, error) {
+	q := cluster.LogSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"),
 		Query: in.String("query")}
 	if in.App != "" {
 		q.Apps = append([]cluster.AppName{in.App}, in.Others...)
 	}
 	for _, s := range in.StringSlice("source") {
-		if !slices.Contains(cluster.OutputSources(), cluster.OutputSource(s)) {
+		if !slices.Contains(cluster.LogSources(), cluster.LogSource(s)) {
 			return q, cluster.Invalid("source", "--source %q is not known", api.OneLine(s)).
 				WithHint("use: app, router, build, platform or audit")
 		}
-		q.Sources = append(q.Sources, cluster.OutputSource(s))
+		q.Sources = append(q.Sources, cluster.LogSource(s))
 	}
 	var err error
 	now := time.Now()
@@ -159,7 +159,7 @@ func (f *follower) line(l mesh.LogLine) error {
 }
 
 // searchLogs prints the stored lines that match q, and with --follow streams new ones.
-func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSearch, show func(mesh.LogLine) error) error {
+func searchLogs(ctx context.Context, in *command.Invocation, q cluster.LogSearch, show func(mesh.LogLine) error) error {
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	follow := in.Bool("follow")
 	if !follow {
@@ -175,7 +175,7 @@ func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSea
 		f.newest = time.Now().Add(-searchDelay)
 	}
 	q.Last, q.Until = 0, time.Time{}
-	replicas := len(q.Sources) == 0 || slices.Equal(q.Sources, []cluster.OutputSource{cluster.OutputApp})
+	replicas := len(q.Sources) == 0 || slices.Equal(q.Sources, []cluster.LogSource{cluster.LogSourceApp})
 	if replicas && len(q.Apps) > 0 && q.Query == "" && q.Level == "" && q.Release == 0 {
 		return followReplicas(ctx, in, q, f)
 	}
@@ -195,7 +195,7 @@ func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSea
 }
 
 // followReplicas streams the logs of the replicas of several apps.
-func followReplicas(ctx context.Context, in *command.Invocation, q cluster.OutputSearch, f *follower) error {
+func followReplicas(ctx context.Context, in *command.Invocation, q cluster.LogSearch, f *follower) error {
 	matches, err := regexp.Compile(q.Grep)
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ const (
 	// chartWidth is the number of values in a chart.
 	chartWidth = 60
 	// minRateWindow is the shortest window of a rate. It holds four samples.
-	minRateWindow = 4 * cluster.ReadingInterval
+	minRateWindow = 4 * cluster.SampleInterval
 	// maxSince is the longest time that a chart shows.
 	maxSince = 366 * 24 * time.Hour
 )
@@ -90,7 +90,7 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 		return cluster.Invalid("since", "--since %s is out of range", api.OneLine(in.String("since"))).
 			Because("it is 1m to %dd", int(maxSince.Hours()/24))
 	}
-	step := max(cluster.ReadingInterval, (since / chartWidth).Round(time.Second))
+	step := max(cluster.SampleInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}
 	if !in.Bool("all") {
 		found, err := in.InferApp(ctx)

@@ -26,7 +26,7 @@ func TestErrorsNeedRequests(t *testing.T) {
 	served := make(chan error, 1)
 	go func() {
 		served <- stores.Serve(stores.Config{Dir: t.TempDir(), MemoryBytes: 100 << 20, MetricsBytes: 100 << 20,
-			Keep: 24 * time.Hour, KeepAudit: 24 * time.Hour,
+			Retention: 24 * time.Hour, AuditRetention: 24 * time.Hour,
 			Logger: slog.New(slog.DiscardHandler)}, socket, life)
 	}()
 	defer func() {
@@ -58,12 +58,12 @@ func TestErrorsNeedRequests(t *testing.T) {
 	})
 	start := time.Now().Add(-5 * time.Minute).Truncate(time.Second)
 	for i := range 48 { // the one request comes after a minute
-		at := start.Add(time.Duration(i) * cluster.ReadingInterval).UnixMilli()
-		r := cluster.Reading{Labels: []string{"app", "blog", "node", "one"}}
+		at := start.Add(time.Duration(i) * cluster.SampleInterval).UnixMilli()
+		r := cluster.SampleSet{Labels: []string{"app", "blog", "node", "one"}}
 		r.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, float64(min(1, i/12)))
 		var text bytes.Buffer
 		if err := (&telemetry.Batch{At: at,
-			Moments: []telemetry.Moment{{At: at, Readings: []cluster.Reading{r}}}}).Encode(&text); err != nil {
+			Moments: []telemetry.Moment{{At: at, Readings: []cluster.SampleSet{r}}}}).Encode(&text); err != nil {
 			t.Fatal(err)
 		}
 		if said, err := send("/samples", "application/cbor", &text); err != nil || !strings.HasPrefix(said, "204") {

@@ -18,7 +18,7 @@ import (
 func RunVerb() *command.Verb {
 	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "one-off command in a new container",
 		Args: "[--] COMMAND [ARG]...", Takes: command.OneOrMore,
-		Needs: command.NeedsApp, Belongs: command.AfterNone, OwnSignals: true, Changes: true, Run: runCommand,
+		Needs: command.NeedsApp, PassThrough: command.FromFirstArg, OwnSignals: true, Changes: true, Run: runCommand,
 		About: "The container has the current release's image and config, and goes when the command ends.\n" +
 			"Our flags stand before COMMAND; everything from there on is COMMAND's. An -a APP after COMMAND is\n" +
 			"refused, unless a -- before COMMAND says whose it is. The exit code is COMMAND's own. A terminal, its\n" +
@@ -71,7 +71,7 @@ func parseEnv(text string) (assignment, error) {
 func ExecVerb() *command.Verb {
 	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "command inside a running replica",
 		Args: "INSTANCE [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
-		Needs: command.NeedsApp, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: execCommand,
+		Needs: command.NeedsApp, PassThrough: command.FromSecondArg, OwnSignals: true, Changes: true, Run: execCommand,
 		About: "INSTANCE is a name that paas ps shows: web.1; web is enough while there is one replica of it.\n" +
 			"Everything from COMMAND on is COMMAND's.",
 		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the command a terminal"}},

@@ -47,7 +47,7 @@ func listCerts(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"ID", "HOSTS", "ISSUER", "EXPIRES"}, rows)
 		for _, c := range list {
-			if f := JudgeCertificate(UploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
+			if f := CheckCertificate(UploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
 				o.Warnf("certificate %s expires at %s: upload the next one: paas certs add cert.pem key.pem", c.ID,
 					c.NotAfter.Local().Format(time.DateTime))
 			}
@@ -63,7 +63,7 @@ func coveredNames(c cluster.Certificate) string {
 	return strings.Join(names, " ")
 }
 
-// UploadedFacts converts an uploaded certificate for JudgeCertificate.
+// UploadedFacts converts an uploaded certificate for CheckCertificate.
 func UploadedFacts(c cluster.Certificate) CertFacts {
 	return CertFacts{Of: coveredNames(c), NotBefore: c.NotBefore, NotAfter: c.NotAfter, Do: RenewsUploaded}
 }
@@ -134,9 +134,9 @@ type CertFacts struct {
 // RenewsUploaded is the advice for an uploaded certificate that expires.
 const RenewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
 
-// JudgeCertificate warns when half of the renewal window has passed. Certificates are renewed after 2/3 of their
+// CheckCertificate warns when half of the renewal window has passed. Certificates are renewed after 2/3 of their
 // lifetime.
-func JudgeCertificate(c CertFacts, now time.Time) display.Finding {
+func CheckCertificate(c CertFacts, now time.Time) display.Finding {
 	bad := func(why, do string, args ...any) display.Finding {
 		return display.Broken("certificates",
 			cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not good", c.Of).

@@ -25,7 +25,7 @@ import (
 func consoleVerb() *command.Verb {
 	return &command.Verb{Name: "console", Aliases: []string{"psql", "connect"}, Summary: "open the database's own client",
 		Args: "NAME [--] [ARG]...", Takes: command.OneOrMore,
-		Needs: command.NeedsServer, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: onService(openConsole),
+		Needs: command.NeedsServer, PassThrough: command.FromSecondArg, OwnSignals: true, Changes: true, Run: onService(openConsole),
 		About:    "It runs psql, valkey-cli or mariadb in the service's container, as the user that apps have.",
 		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the client a terminal"}},
 		Examples: []string{"paas services console db", "paas services psql db -- -c 'select now()'"}}

@@ -13,7 +13,7 @@ import (
 
 // Entry is a stored response. It is immutable after Complete.
 type Entry struct {
-	Terms
+	Freshness
 	Status int
 	Line   []byte // "200 OK"
 	Form
@@ -38,8 +38,8 @@ type Form struct {
 type criterion struct{ Name, Value string }
 
 // NewEntry copies the head of a response; Complete adds the body. date is used if the response has no Date header.
-func NewEntry(h *wire.Head, r *Request, t Terms, date string) *Entry {
-	e := &Entry{Terms: t, Status: h.Status, Line: bytes.Clone(h.Line)}
+func NewEntry(h *wire.Head, r *Request, t Freshness, date string) *Entry {
+	e := &Entry{Freshness: t, Status: h.Status, Line: bytes.Clone(h.Line)}
 	e.copyFields(h, date)
 	for _, name := range varyNames(h) {
 		e.vary = append(e.vary, criterion{name, r.value(name)})
@@ -135,7 +135,7 @@ func (e *Entry) Renewed(h *wire.Head, r *Request, p Policy, now time.Time, date 
 		}
 	}
 	merged.Fields = append(merged.Fields, updates...)
-	t, ok := Judge(&merged, r, p, now)
+	t, ok := Cacheability(&merged, r, p, now)
 	n = NewEntry(&merged, r, t, date)
 	n.Complete(e.Body)
 	return n, ok

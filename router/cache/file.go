@@ -22,7 +22,7 @@ type description struct {
 	App     cluster.AppName `cbor:"1,keyasint"`
 	Edition int64           `cbor:"2,keyasint"`
 	Key     string          `cbor:"3,keyasint"`
-	Terms   Terms           `cbor:"4,keyasint"`
+	Terms   Freshness       `cbor:"4,keyasint"`
 	Status  int             `cbor:"5,keyasint"`
 	Line    []byte          `cbor:"6,keyasint"`
 	Fields  [][2][]byte     `cbor:"7,keyasint"`
@@ -33,7 +33,7 @@ type description struct {
 func encode(c keyedEntry) ([]byte, error) {
 	e := c.entry
 	d := description{App: c.scope.App, Edition: c.scope.Edition, Policy: c.scope.Policy,
-		Key: c.key, Terms: e.Terms, Status: e.Status, Line: e.Line, Vary: e.vary}
+		Key: c.key, Terms: e.Freshness, Status: e.Status, Line: e.Line, Vary: e.vary}
 	for _, f := range e.Fields {
 		d.Fields = append(d.Fields, [2][]byte{f.Name, f.Value})
 	}
@@ -69,7 +69,7 @@ func decode(b []byte) (keyedEntry, error) {
 	if err := cbor.Unmarshal(b[bodyOffset:bodyOffset+size], &d); err != nil {
 		return keyedEntry{}, errors.Join(errDamaged, err)
 	}
-	e := &Entry{Terms: d.Terms, Status: d.Status, Line: d.Line, Form: Form{Body: b[bodyOffset+size:]}, vary: d.Vary}
+	e := &Entry{Freshness: d.Terms, Status: d.Status, Line: d.Line, Form: Form{Body: b[bodyOffset+size:]}, vary: d.Vary}
 	for _, f := range d.Fields {
 		e.Fields = append(e.Fields, wire.Field{Name: f[0], Value: f[1], Kind: wire.KindOf(f[0])})
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 func entryOf(t testing.TB, body string, fields ...string) *Entry {
-	e := NewEntry(responseHead(t, "200 OK", fields...), request(), Terms{Born: time.Now(), Fresh: time.Hour}, "now")
+	e := NewEntry(responseHead(t, "200 OK", fields...), request(), Freshness{Born: time.Now(), Fresh: time.Hour}, "now")
 	e.Complete([]byte(body))
 	return e
 }

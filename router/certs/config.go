@@ -24,7 +24,7 @@ type Config struct {
 	// Lookup resolves public host names and Visit connects to them, to check a name before its certificate is
 	// ordered. They default to the system resolver and TCP.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
-	Visit  func(ctx context.Context, network, address string) (net.Conn, error)
+	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
 	Logger *slog.Logger
 }
 
@@ -50,7 +50,7 @@ type ACMEConfig struct {
 	// Profile is the ACME profile to order. "" is the CA's default.
 	Profile string
 	// Second is used while the first CA refuses orders.
-	Second SecondAuthority
+	Second FallbackCA
 	// Resolver is the DNS server (IP:port) at which names are looked up before certificates
 	// are ordered; "" means the host's own.
 	Resolver string
@@ -58,14 +58,14 @@ type ACMEConfig struct {
 	Cluster cluster.ClusterID
 }
 
-// SecondAuthority is a fallback CA. It shares the e-mail address, root and resolver of its ACMEConfig. Directory is ""
+// FallbackCA is a fallback CA. It shares the e-mail address, root and resolver of its ACMEConfig. Directory is ""
 // if there is none.
-type SecondAuthority struct{ Directory, KeyID, MACKey string }
+type FallbackCA struct{ Directory, KeyID, MACKey string }
 
 // second returns the configuration of the second authority.
 func (c ACMEConfig) second() ACMEConfig {
 	c.Directory, c.KeyID, c.MACKey = c.Second.Directory, c.Second.KeyID, c.Second.MACKey
-	c.Profile, c.Second = "", SecondAuthority{}
+	c.Profile, c.Second = "", FallbackCA{}
 	return c
 }
 

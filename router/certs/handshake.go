@@ -67,23 +67,23 @@ func (c *Manager) ServeChallenge(w http.ResponseWriter, req *http.Request, host 
 	if !certmagic.LooksLikeHTTPChallenge(req) {
 		return false
 	}
-	if issuance.ServeQuestion(w, req, c.ACME().Cluster, host) {
+	if issuance.ServeProbe(w, req, c.ACME().Cluster, host) {
 		return true
 	}
 	s := c.signers.Load()
 	return !rt.Internal && s.public != nil && s.issuer.HandleHTTPChallenge(w, req)
 }
 
-// Readings returns the validity periods of the public certificates, as metrics.
-func (c *Manager) Readings() []cluster.Reading {
+// Samples returns the validity periods of the public certificates, as metrics.
+func (c *Manager) Samples() []cluster.SampleSet {
 	c.mu.Lock()
 	hosts := slices.Sorted(maps.Keys(c.hosts))
 	c.mu.Unlock()
-	var all []cluster.Reading
+	var all []cluster.SampleSet
 	for _, host := range hosts {
 		cert := c.find(host, kindACME)
 		if cert != nil && cert.Leaf != nil {
-			all = append(all, cluster.CertificateReading(cluster.Hostname(host), cert.Leaf.NotBefore, cert.Leaf.NotAfter))
+			all = append(all, cluster.CertificateSamples(cluster.Hostname(host), cert.Leaf.NotBefore, cert.Leaf.NotAfter))
 		}
 	}
 	return all

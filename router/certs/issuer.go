@@ -135,7 +135,7 @@ func (c *Manager) newACMEIssuer(cfg *certmagic.Config, s *storage, a ACMEConfig,
 	template.ListenHost, template.AltHTTPPort = listenHostPort(plain)
 	_, template.AltTLSALPNPort = listenHostPort(secure)
 	orders := &orders{storage: s, authority: issuance.Authority(a.Directory), limits: issuance.LimitsOf(a.Directory),
-		asker: issuance.Asker{Cluster: a.Cluster, Resolver: a.Resolver, Lookup: c.config.Lookup, Dial: c.config.Visit}}
+		asker: issuance.Prober{Cluster: a.Cluster, Resolver: a.Resolver, Lookup: c.config.Lookup, Dial: c.config.Dial}}
 	return acmeIssuer{ACMEIssuer: certmagic.NewACMEIssuer(cfg, template), orders: orders}, nil
 }
 

@@ -43,7 +43,7 @@ type orders struct {
 	storage   *storage
 	authority string // issuance.Authority
 	limits    issuance.Limits
-	asker     issuance.Asker
+	asker     issuance.Prober
 }
 
 // readyUnlocked is like ready, for a router that has not locked the host. If another router is ordering, the
@@ -89,7 +89,7 @@ func (o *orders) ready(ctx context.Context, host string) (*order, error) {
 			return nil, &waitError{next, d.Explain(o.limits, out.domain, now), true}
 		}
 	}
-	out.dnsCheck = o.asker.Ask(ctx, host)
+	out.dnsCheck = o.asker.Probe(ctx, host)
 	if why := out.dnsCheck.Explain(host, nil); why != "" {
 		return nil, &waitError{now.Add(recheckInterval), why, false}
 	}

@@ -38,7 +38,7 @@ func threeRouters(t *testing.T) []*orders {
 	for _, node := range []cluster.NodeID{"n1", "n2", "n3"} {
 		out = append(out, &orders{storage: newTestStorage(t, s, node), authority: issuance.Authority(letsEncrypt),
 			limits: issuance.LimitsOf(letsEncrypt),
-			asker:  issuance.Asker{Cluster: "0123456789abcdef", Lookup: certstest.LookupLoopback, Dial: certstest.DialRefused}})
+			asker:  issuance.Prober{Cluster: "0123456789abcdef", Lookup: certstest.LookupLoopback, Dial: certstest.DialRefused}})
 	}
 	return out
 }

@@ -21,7 +21,7 @@ type Conn struct {
 	raw      syscall.RawConn
 	in, out  transfer
 	sent     bool                  // a request was sent, at least in part; guarded by in.mu
-	buffers  *wire.Lender          // lends the response buffer; guarded by in.mu
+	buffers  *wire.BufferPool      // lends the response buffer; guarded by in.mu
 	incoming func(fd uintptr) bool // receive, bound once to avoid an allocation
 	outgoing func(fd uintptr) bool // transmit, likewise
 	asking   func(fd uintptr) bool // exchange, likewise
@@ -96,7 +96,7 @@ var ErrNotIdle = errors.New("the idle connection was not silent")
 // RoundTrip sends all of request and reads the start of the response. It borrows the buffer from lend only when the
 // response has arrived, so that the buffer is still in the CPU cache. It returns ErrNotIdle, without sending, if the
 // connection was not idle. It skips the read directly after the write, which almost never finds data.
-func (s *Conn) RoundTrip(request []byte, lend *wire.Lender) (p []byte, n int, err error) {
+func (s *Conn) RoundTrip(request []byte, lend *wire.BufferPool) (p []byte, n int, err error) {
 	in, out := &s.in, &s.out
 	in.mu.Lock()
 	defer in.mu.Unlock()

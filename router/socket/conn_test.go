@@ -45,7 +45,7 @@ func TestRoundTripReadsTheResponse(t *testing.T) {
 				_, _ = far.Write([]byte("wrong"))
 			}
 		}()
-		p, n, err := near.RoundTrip(request, new(wire.Lender))
+		p, n, err := near.RoundTrip(request, new(wire.BufferPool))
 		if string(p[:n]) != "answer" || err != nil {
 			t.Fatalf("%d bytes: got %q, %v", size, p[:n], err)
 		}
@@ -64,7 +64,7 @@ func TestRoundTripSendsOnlyWhenIdle(t *testing.T) {
 		}
 		for IsIdle(uintptr(FD(near))) { // until the byte has arrived
 		}
-		if _, n, err := near.RoundTrip([]byte("request"), new(wire.Lender)); n != 0 || !errors.Is(err, ErrNotIdle) {
+		if _, n, err := near.RoundTrip([]byte("request"), new(wire.BufferPool)); n != 0 || !errors.Is(err, ErrNotIdle) {
 			t.Errorf("%s: got %d bytes, %v", name, n, err)
 		}
 		_ = near.Close()
@@ -78,7 +78,7 @@ func TestRoundTripEndsOnDeadlineAndClose(t *testing.T) {
 	near, far := connPair(t)
 	var p [16]byte
 	_ = near.SetDeadline(time.Now().Add(time.Millisecond))
-	if _, _, err := near.RoundTrip([]byte("request"), new(wire.Lender)); !errors.Is(err, os.ErrDeadlineExceeded) {
+	if _, _, err := near.RoundTrip([]byte("request"), new(wire.BufferPool)); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("after the deadline: %v", err)
 	}
 	_ = near.SetDeadline(time.Time{})
@@ -87,7 +87,7 @@ func TestRoundTripEndsOnDeadlineAndClose(t *testing.T) {
 		t.Error("a read from a closed connection succeeded")
 	}
 	_ = near.Close()
-	if _, _, err := near.RoundTrip([]byte("request"), new(wire.Lender)); !errors.Is(err, net.ErrClosed) {
+	if _, _, err := near.RoundTrip([]byte("request"), new(wire.BufferPool)); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("after Close: %v", err)
 	}
 }

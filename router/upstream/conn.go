@@ -18,7 +18,7 @@ import (
 type connPool struct {
 	dial        func(context.Context) (net.Conn, error)
 	clock       *socket.Sweeper
-	buffers     *wire.Lender
+	buffers     *wire.BufferPool
 	idleTimeout time.Duration
 
 	mu   sync.Mutex

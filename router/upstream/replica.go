@@ -86,8 +86,8 @@ func (u *Replica) closeIdle() {
 // revive lets a replica that came back into the table be held again.
 func (u *Replica) revive() { u.held.And(^retiredBit) }
 
-// heard records a sign of life; see silence.
-func (u *Replica) heard() {
+// markAlive records a sign of life; see silence.
+func (u *Replica) markAlive() {
 	if u.silence.heard() {
 		u.changed()
 	}
@@ -99,8 +99,8 @@ func (u *Replica) Unavailable(now time.Time) bool {
 	return u.mute.Load() || u.ejected(now) || u.host != nil && u.host.out.Load()
 }
 
-// asked records a request to u.
-func (u *Replica) asked() {
+// markRequestSent records a request to u.
+func (u *Replica) markRequestSent() {
 	u.silence.asked()
 	if u.host != nil {
 		u.host.ask(time.Now())
@@ -181,14 +181,14 @@ func dialTCP(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 // Begin records that a request is sent to u. Pass the result to Responded.
 func (u *Replica) Begin() Ticket {
 	t := u.backlog.enter()
-	u.asked()
+	u.markRequestSent()
 	return t
 }
 
 // Succeeded records that u sent a response, which ends its ejection.
 func (u *Replica) Succeeded() {
 	u.forgive()
-	u.heard()
+	u.markAlive()
 }
 
 // Responded records how long the response to a request took to begin.

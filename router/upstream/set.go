@@ -33,7 +33,7 @@ type Config struct {
 	IdleTimeout          time.Duration // for unused connections
 
 	Clock   *socket.Sweeper
-	Buffers *wire.Lender
+	Buffers *wire.BufferPool
 	// Changed is called when a replica falls silent or recovers, or a retired one finishes a request. It must not block.
 	Changed func()
 	Logger  *slog.Logger
@@ -163,7 +163,7 @@ func (s *Set) Failed(up *Replica, err error) {
 	var dial *DialError
 	var timeout net.Error
 	if !errors.Is(err, context.Canceled) && !(errors.As(err, &timeout) && timeout.Timeout()) {
-		up.heard()
+		up.markAlive()
 	}
 	if !errors.As(err, &dial) || errors.Is(err, context.Canceled) {
 		return

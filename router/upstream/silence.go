@@ -103,7 +103,7 @@ func (s *Set) ping(ctx context.Context, u *Replica) {
 	switch {
 	case ctx.Err() != nil:
 	case err == nil || once.Err() == nil: // refused or broken is an answer: it counts elsewhere
-		u.heard()
+		u.markAlive()
 	case u.host != nil && u.host.out.Load(): // the host was lost during the ping, which says nothing about the replica
 	case !u.mute.Swap(true):
 		u.changed()

@@ -32,9 +32,9 @@ func (s *Stats) Observe(start time.Time, latency time.Duration) {
 	}
 }
 
-// Answers returns the current counts.
-func (s *Stats) Answers() cluster.Answers {
-	a := cluster.Answers{Failed: s.failed.Load(), Requests: s.requests.Load()} // never more failed ones than requests
+// Snapshot returns the current counts.
+func (s *Stats) Snapshot() cluster.ResponseStats {
+	a := cluster.ResponseStats{Failed: s.failed.Load(), Requests: s.requests.Load()} // never more failed ones than requests
 	for i := range s.latencies {
 		a.Latencies[i] = s.latencies[i].Load()
 	}

@@ -26,7 +26,7 @@ func (m *fakeCluster) addAlerts() {
 		}
 		a := cluster.Alert{ID: "0000000000000001", Rule: "node-down", Severity: cluster.SeverityCritical,
 			Summary: "host " + n.Name + " is not heard", Labels: map[string]string{"node": n.Name}, Since: n.StateAt,
-			Told: map[cluster.TargetName]cluster.AlertNews{"ops": cluster.NewsBegun}}
+			Notified: map[cluster.TargetName]cluster.NotificationKind{"ops": cluster.NotifyFiring}}
 		d.Alerts.Alerts = append(d.Alerts.Alerts, a)
 		d.Events = append(d.Events, cluster.Event{Index: uint64(len(d.Events) + 1), At: m.now, Actor: "alerts",
 			Action: "alert.fires", Target: string(a.Rule), Text: a.Summary})
@@ -43,8 +43,8 @@ func (m *fakeCluster) addTargetsAndDrains() {
 			Shown: "operations.of.the.whole.company@partner.example.com", CreatedAt: m.now.Add(-5 * time.Hour),
 			CreatedBy: "ci"}, Problem: problem}}
 	m.Data.TargetTests = []api.TargetAnswer{
-		{Target: "ops", Kind: cluster.TargetWebhook, OK: true, Answer: "200 OK", Took: 12 * time.Millisecond},
-		{Target: "mail", Kind: cluster.TargetEmail, Answer: problem, Took: time.Second}}
+		{Target: "ops", Kind: cluster.TargetWebhook, OK: true, Response: "200 OK", Took: 12 * time.Millisecond},
+		{Target: "mail", Kind: cluster.TargetEmail, Response: problem, Took: time.Second}}
 	drain := func(name cluster.DrainName, app cluster.AppName, address string) cluster.Drain {
 		return cluster.Drain{Name: name, App: app, Address: address, CreatedAt: m.now, CreatedBy: "ci"}
 	}
@@ -67,7 +67,7 @@ func (m *fakeCluster) CheckAlertRule(_ context.Context, name cluster.AlertName,
 		return &api.AlertCheck{Total: 1,
 			Found: []api.FoundAlert{{Labels: map[string]string{"node": "ams-1"}, Summary: "host ams-1 is not heard"}}}, nil
 	case "queue-of-a-partner-is-longer-than-agreed":
-		return &api.AlertCheck{Unmeasured: []cluster.UnknownMetric{{Name: "orders_waiting",
+		return &api.AlertCheck{UnknownMetrics: []cluster.UnknownMetric{{Name: "orders_waiting",
 			Near: []string{"orders_wait_seconds"}}}}, nil
 	}
 	return &api.AlertCheck{}, nil

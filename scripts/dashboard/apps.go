@@ -134,7 +134,7 @@ func (m *fakeCluster) addHistory(a *apitest.App) {
 // makeService turns an app into a database with a standby, and links the first app to it.
 func (m *fakeCluster) makeService(a *apitest.App) {
 	a.Info.Service = &cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
-	a.Info.Pair = &cluster.Pair{Phase: cluster.PairInStep, Sync: true}
+	a.Info.Pair = &cluster.Pair{Phase: cluster.PairInSync, Sync: true}
 	host := a.Info.Name.PrivateHost()
 	a.Info.URL = string(host) + ":5432"
 	a.Allocations = a.Allocations[:min(2, len(a.Allocations))]

@@ -124,5 +124,5 @@ func (m *fakeCluster) server(address string) (*http.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &http.Server{Handler: api.Beside(pages, paths)}, nil
+	return &http.Server{Handler: api.WithDashboard(pages, paths)}, nil
 }

@@ -47,7 +47,7 @@ func (m *fakeCluster) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	return all, nil
 }
 
-func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
+func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {
 	if q.Process == "run" {
 		for i, text := range []string{"12 migrations to do", "0012_taxes: done in 4.1 s", "PAYMENTS_URL is not set"} {
 			for _, name := range []string{"run.2000", "run.2002", "run.1204"}[i/2:] {

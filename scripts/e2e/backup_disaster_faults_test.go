@@ -81,7 +81,7 @@ func TestFaultAllHostsLost(t *testing.T) {
 	f.mariaSQL("legacy", "create table people (name text); insert into people values ('dumped')")
 	f.must(f.home, "services", "backup", "legacy")
 	f.must(f.home, "services", "backup", "db")
-	f.inStep("db")
+	f.awaitInSync("db")
 	f.must(f.home, "services", "fail-over", "db") // the roles are swapped, and the log has a second timeline
 	f.stateBackedUp(bucket)
 	f.sql("db", "create table orders as select generate_series(1, 1000) n")

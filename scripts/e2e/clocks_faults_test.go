@@ -140,7 +140,7 @@ func (b *clockBed) failsOverBackwards(name string, skew time.Duration, fault fun
 		b.restoresToAMoment(name+"-ahead", skew)
 		b.stays()
 		fault()
-		b.inStep("db")
+		b.awaitInSync("db")
 		b.lostNothing()
 
 		saved := len(b.files(b.third, "db", "log"))
@@ -186,7 +186,7 @@ func (b *clockBed) jumps(t *testing.T) {
 	b.primary.powerOff()
 	b.failsOver()
 	b.primary.powerOn()
-	b.inStep("db")
+	b.awaitInSync("db")
 	b.lostNothing()
 }
 
@@ -244,7 +244,7 @@ func (b *clockBed) month(t *testing.T) {
 	router := b.through(b.agents()[0])
 	router.client.Transport.(*http.Transport).TLSClientConfig.Time = b.now
 	b.await("the app serves", time.Minute, func() string { return ask(router.client, "https://shop.localhost/", "version=") })
-	b.inStep("db")
+	b.awaitInSync("db")
 	b.lostNothing()
 }
 

@@ -50,13 +50,13 @@ func TestFaultPITRAcrossFailovers(t *testing.T) {
 		if name == "b" {
 			moments["a b"] = nextSecond()
 		}
-		f.inStep("db")
+		f.awaitInSync("db")
 		f.must(f.home, "services", "standby", "db", "off")
 		f.prints("destroyed", "volumes", "destroy", "postgres-17-standby", "-a", "db", "--confirm", "postgres-17-standby")
 	}
 
 	f.must(f.home, "services", "standby", "db", "on")
-	primary := f.inStep("db")
+	primary := f.awaitInSync("db")
 	shell(`kill -STOP $(psql -U postgres -Atc "select pid from pg_stat_replication where application_name = 'standby'")`)
 	shell(`psql -U postgres -c "create table filler ()" -c "select pg_switch_wal()"`) // the archive gets a segment that the standby never sees
 	mark("lost")

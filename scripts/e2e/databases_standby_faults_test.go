@@ -73,8 +73,8 @@ func (w writer) lostNothing(service string) {
 	}
 }
 
-// inStep waits until a service's standby can take over, and returns the primary's host.
-func (f *fleet) inStep(service string) *member {
+// awaitInSync waits until a service's standby can take over, and returns the primary's host.
+func (f *fleet) awaitInSync(service string) *member {
 	f.t.Helper()
 	f.prints(`"in-step"`, "services", "info", service, "--json")
 	return f.member(regexp.MustCompile(`on node (h\d)`).FindStringSubmatch(f.told("services", "info", service))[1])
@@ -98,18 +98,18 @@ func TestFaultPostgresFailover(t *testing.T) {
 	f.must(f.home, "services", "standby", "db", "on", "--sync", "--node", "h2")
 	w := f.newWriter("[process.worker]\nconstraints = [\"name=h3\"]\n")
 	for _, command := range [][]string{{"services", "fail-over", "db"}, {"services", "scale", "db", "--plan", "tiny"}} {
-		f.inStep("db")
+		f.awaitInSync("db")
 		within(t, command[1], w.pause("db", func() { f.must(f.home, command...) }), 5*time.Second)
 	}
 	rounds, _ := strconv.Atoi(cmp.Or(os.Getenv("PAAS_DRILL_ROUNDS"), "20"))
 	for range rounds {
-		m := f.inStep("db")
+		m := f.awaitInSync("db")
 		within(t, fmt.Sprintf("%s lost, leader %s", m.name, f.leader().name), w.pause("db", func() { m.powerOff() }), 10*time.Second)
 		m.powerOn()
 	}
 	w.lostNothing("db")
 
-	m := f.inStep("db") // neither paas nor the network is left to end this primary
+	m := f.awaitInSync("db") // neither paas nor the network is left to end this primary
 	blackhole := func(verb string) {
 		for _, other := range slices.DeleteFunc(slices.Clone(f.members), func(o *member) bool { return o == m }) {
 			f.bed.must(t, "exec", m.index, "ip", "route", verb, "blackhole", other.addr)
@@ -120,7 +120,7 @@ func TestFaultPostgresFailover(t *testing.T) {
 		"docker exec $(docker ps -q --filter label=paas.app=db) pg_isready; true"), "no response")
 	blackhole("del")
 	m.signal(syscall.SIGCONT)
-	f.inStep("db")
+	f.awaitInSync("db")
 	w.lostNothing("db")
 
 	upTo := "select count(*), sum(id) from acks where at < '" + nextSecond() + "'"
@@ -135,7 +135,7 @@ func TestFaultPostgresFailover(t *testing.T) {
 	}
 	w.writes("db")
 	t.Logf("writes are back %v after the power", time.Since(began).Round(time.Second))
-	f.inStep("db")
+	f.awaitInSync("db")
 	f.loadImage("postgres:17-trixie")
 	f.must(f.home, "services", "clone", "db", "copy")
 	if got, copied := f.sql("db", upTo), f.sql("copy", upTo); got != want || copied != want {
@@ -157,13 +157,13 @@ func TestFaultPostgresStandby(t *testing.T) {
 		"docker run --name newer postgres:17-trixie touch /newer && docker commit newer postgres:17-trixie")
 	within(t, "a minor upgrade", w.pause("db", func() { f.must(f.home, "services", "upgrade", "db") }), 5*time.Second)
 	f.must(f.home, "exec", "-a", "db", "postgres-b", "--", "ls", "/newer")
-	server, standby, primary := f.members[0], f.members[1], f.inStep("db")
+	server, standby, primary := f.members[0], f.members[1], f.awaitInSync("db")
 	within(t, "no server for 10 s", w.pause("db", func() {
 		server.end(syscall.SIGKILL)
 		<-time.After(10 * time.Second)
 		server.start()
 	}), 2*time.Second)
-	f.inStep("db")
+	f.awaitInSync("db")
 	within(t, "the standby is lost", w.pause("db", func() { standby.powerOff() }), 10*time.Second)
 	w.lostNothing("db")
 	primary.powerOff()
@@ -175,7 +175,7 @@ func TestFaultPostgresStandby(t *testing.T) {
 	w.writes("db")
 	t.Logf("a forced failover took %v", time.Since(began).Round(time.Second))
 	primary.powerOn()
-	if f.inStep("db") != standby {
+	if f.awaitInSync("db") != standby {
 		t.Error("the former primary took its role back")
 	}
 	t.Logf("in step again after %v", time.Since(began).Round(time.Second))
@@ -190,7 +190,7 @@ func TestFaultPairAfterARestore(t *testing.T) {
 	f.must(f.home, "services", "create", "postgres", "db", "--node", "h2", "--sync")
 	f.write(f.home, "pass", "correct horse battery\n")
 	f.must(f.home, "backup", "create", "state.backup", "--with-images", "--passphrase-file", "pass")
-	server, former := f.members[0], f.inStep("db")
+	server, former := f.members[0], f.awaitInSync("db")
 	former.powerOff()
 	f.prints("SELECT 1", "services", "psql", "db", "--", "-c", "create table later as select 7 as n")
 	server.end(syscall.SIGKILL)
@@ -201,11 +201,11 @@ func TestFaultPairAfterARestore(t *testing.T) {
 	f.prints("may have the newest data", "services", "standby", "db", "off")
 	former.powerOn()
 	f.prints("so it stays the primary", "events", "-a", "db")
-	if f.inStep("db") == former {
+	if f.awaitInSync("db") == former {
 		t.Error("the former primary took its role back")
 	}
 	f.must(f.home, "services", "fail-over", "db")
-	f.inStep("db")
+	f.awaitInSync("db")
 	f.must(f.home, "services", "standby", "db", "on")
 	contains(t, "a repeated command", f.told("services", "info", "db"), "in step, synchronous")
 	f.must(f.home, "services", "standby", "db", "off")
@@ -228,7 +228,7 @@ func TestFaultValkeyFailover(t *testing.T) {
 	f.fails("WRONGPASS", as(old, "get", "n")...)
 	incr := as(f.password("kv"), "incr", "n")
 	contains(t, "after the failover", f.told(incr...), "42")
-	lost, _ := f.inStep("kv").powerOff()
+	lost, _ := f.awaitInSync("kv").powerOff()
 	f.prints("43\n", incr...)
 	within(t, "the primary's host is lost", time.Since(lost), 10*time.Second)
 	f.must(f.home, "services", "clone", "kv", "copy")

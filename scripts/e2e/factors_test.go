@@ -110,10 +110,10 @@ func TestSecondFactorAndPasskeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := time.Now().Unix() / 30
-	b.fill("code", identity.CodeKey(key).Code(now-9))
+	b.fill("code", identity.TOTPKey(key).Code(now-9))
 	b.choose("Turn on")
 	b.shows("the code is wrong", 10*time.Second)
-	b.fill("code", identity.CodeKey(key).Code(now))
+	b.fill("code", identity.TOTPKey(key).Code(now))
 	b.choose("Turn on")
 	b.shows("Keep these recovery codes", 10*time.Second)
 	recovery := strings.Fields(b.read("#codes"))
@@ -121,7 +121,7 @@ func TestSecondFactorAndPasskeys(t *testing.T) {
 	b.shows("10 recovery codes are left", 10*time.Second)
 
 	b.again()
-	b.fill("code", identity.CodeKey(key).Code(now+1)) // each works once
+	b.fill("code", identity.TOTPKey(key).Code(now+1)) // each works once
 	b.choose("Sign in")
 	b.shows(signedIn, 10*time.Second)
 	b.do(20*time.Second, chromedp.Navigate(origin+"/account"))

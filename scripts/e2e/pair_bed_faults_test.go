@@ -74,7 +74,7 @@ func (b *pairBed) scenario(t *testing.T, name string, sync bool, run func(*testi
 // findRoles waits until the standby is in step, and makes the CLI talk to a server that has no database if there is one.
 func (b *pairBed) findRoles() {
 	b.t.Helper()
-	b.primary, b.third = b.inStep("db"), b.members[0]
+	b.primary, b.third = b.awaitInSync("db"), b.members[0]
 	if b.standby = b.members[1]; b.standby == b.primary {
 		b.standby = b.members[2]
 	}
@@ -197,7 +197,7 @@ func (b *pairBed) acknowledgedNothingLate() {
 // stays requires that no failover has happened.
 func (b *pairBed) stays() {
 	b.t.Helper()
-	if now := b.inStep("db"); now != b.primary || b.acks(nil, b.since)[0].timeline != b.newestAck().timeline {
+	if now := b.awaitInSync("db"); now != b.primary || b.acks(nil, b.since)[0].timeline != b.newestAck().timeline {
 		b.t.Errorf("the primary has changed; it is on %s, and was on %s", now.name, b.primary.name)
 	}
 }

@@ -36,7 +36,7 @@ func TestFaultPairOfAReleasedVersion(t *testing.T) {
 		b.primary.powerOff()
 		b.failsOver()
 		b.primary.powerOn()
-		b.inStep("db")
+		b.awaitInSync("db")
 		b.lostNothing()
 	})
 	b.scenario(t, "the scripts are renewed", synchronous, func(t *testing.T) {
@@ -46,7 +46,7 @@ func TestFaultPairOfAReleasedVersion(t *testing.T) {
 		if info := b.told("services", "info", "db"); strings.Contains(info, "Scripts") {
 			t.Errorf("after the upgrade:\n%s", info)
 		}
-		b.inStep("db")
+		b.awaitInSync("db")
 		b.lostNothing()
 	})
 }
@@ -129,7 +129,7 @@ func TestFaultValkeyPair(t *testing.T) {
 	f.prints("is on h2 now", "services", "fail-over", "kv", "--accept-loss")
 	f.prints("kept", kv("get", "key")...)
 	second.powerOn()
-	f.inStep("kv")
+	f.awaitInSync("kv")
 	f.bed.must(t, "exec", second.index, "sh", "-c", `grep -rq later "$0"/diverged-*`, second.volumeDir("kv"))
 
 	t.Log("the primary returns without its disk")
@@ -142,7 +142,7 @@ func TestFaultValkeyPair(t *testing.T) {
 	second.powerOn()
 	f.prints("kept", kv("get", "key")...)
 	f.must(f.home, "volumes", "accept-loss", "valkey-8-standby", "--confirm", "valkey-8-standby", "-a", "kv")
-	if f.inStep("kv") != second {
+	if f.awaitInSync("kv") != second {
 		t.Error("the empty volume has the primary")
 	}
 	f.must(f.home, "services", "fail-over", "kv")

@@ -26,7 +26,7 @@ func TestFaultPairDisks(t *testing.T) {
 				defer hang(b.primary)()
 				b.failsOver()
 			}()
-			b.inStep("db")
+			b.awaitInSync("db")
 			b.lostNothing()
 			contains(b.t, "the events", b.told("events", "-a", "db"), "the primary's disk hangs")
 		})
@@ -47,7 +47,7 @@ func TestFaultPairDisks(t *testing.T) {
 		b.failsOver()
 		within(t, "the failover", time.Since(began), 90*time.Second)
 		b.bed.must(t, "exec", b.primary.index, "rm", filler)
-		b.inStep("db")
+		b.awaitInSync("db")
 		b.lostNothing()
 	})
 	for service, image := range map[string]string{"valkey": "valkey/valkey:8", "mariadb": "mariadb:11.8"} {

@@ -40,7 +40,7 @@ func (b *pairBed) isolated(check func()) func(*testing.T) {
 		b.bed.must(t, "cut", b.primary.index)
 		b.failsOver()
 		b.bed.must(t, "heal")
-		b.inStep("db")
+		b.awaitInSync("db")
 		check()
 		b.prints("db failed over to its standby", "alerts")
 	}
@@ -52,7 +52,7 @@ func (b *pairBed) paused(check func()) func(*testing.T) {
 			defer b.primary.freeze()()
 			b.failsOver()
 		}()
-		b.inStep("db")
+		b.awaitInSync("db")
 		check()
 	}
 }
@@ -85,7 +85,7 @@ func (b *pairBed) cutFromThird(t *testing.T) {
 		b.linkIsDown(b.third)
 	}
 	b.bed.must(t, "heal")
-	b.inStep("db")
+	b.awaitInSync("db")
 	b.lostNothing()
 }
 
@@ -106,7 +106,7 @@ func (b *pairBed) paasStopped(*testing.T) {
 	b.primary.end(syscall.SIGTERM)
 	b.failsOver()
 	b.primary.start()
-	b.inStep("db")
+	b.awaitInSync("db")
 	b.lostNothing()
 }
 
@@ -135,7 +135,7 @@ func (b *pairBed) secondLoss(t *testing.T) {
 	contains(t, "the forced failover", b.told("services", "fail-over", "db", "--accept-loss"), "may be lost")
 	b.commits(b.third)
 	b.standby.powerOn()
-	b.inStep("db")
+	b.awaitInSync("db")
 	b.reportsLoss()
 	b.bed.must(t, "exec", b.standby.index, "sh", "-c", `grep -rqF "$1" "$0"/17/diverged-*`, b.standby.volumeDir("db"), between)
 	b.must(b.home, "services", "backup", "db", "--verify")
@@ -159,7 +159,7 @@ func (b *pairBed) partedThenLost(t *testing.T) {
 	b.must(b.home, "services", "fail-over", "db", "--accept-loss")
 	contains(t, "the standby's data", b.sql("db", "select id from acks"), before)
 	b.primary.powerOn()
-	b.inStep("db")
+	b.awaitInSync("db")
 	b.reportsLoss()
 }
 
@@ -177,7 +177,7 @@ func (b *pairBed) emptyVolume(t *testing.T) {
 	b.lostNothing()
 	b.prints("of db is missing or empty", "alerts")
 	b.bed.must(t, "exec", b.primary.index, "sh", "-c", `rmdir "$0" && mv "$0.unmounted" "$0"`, dir)
-	b.inStep("db")
+	b.awaitInSync("db")
 }
 
 // starved lets the primary's host run for 1 s of every 4 s.

@@ -84,10 +84,10 @@ func TestFaultRestoreKeepsData(t *testing.T) {
 	f.must(f.home, "services", "standby", "db", "on", "--sync", "--node", "h2")
 	f.deployWorker("blog")
 	f.attachData("blog", "h3")
-	f.inStep("db")
+	f.awaitInSync("db")
 	f.backUpState()
 	f.must(f.home, "services", "fail-over", "db")
-	f.inStep("db")
+	f.awaitInSync("db")
 	f.sql("db", "create table later as select generate_series(1, 1000) as n")
 	f.workerPrints("blog", "echo written later | tee /data/file", "written later")
 
@@ -101,7 +101,7 @@ func TestFaultRestoreKeepsData(t *testing.T) {
 	f.workerPrints("blog", "cat /data/file", "written later")
 	f.prints("UPDATE 1000", "services", "psql", "db", "--", "-c", "update later set n = n + 1")
 	t.Logf("both serve their data %v after the restore", time.Since(began).Round(time.Second))
-	if primary := f.inStep("db"); primary.name != "h2" {
+	if primary := f.awaitInSync("db"); primary.name != "h2" {
 		t.Errorf("the primary is on %s", primary.name)
 	}
 	contains(t, "the orphans", f.told("volumes", "orphans"), "No orphaned volumes")
@@ -204,7 +204,7 @@ func TestFaultLostVolumeOfAPairIsRefilled(t *testing.T) {
 	f.loadImage("postgres:17-trixie")
 	defer f.logsIfFailed("db")
 	f.must(f.home, "services", "create", "postgres", "db", "--node", "h2", "--sync")
-	first := f.inStep("db")
+	first := f.awaitInSync("db")
 	f.sql("db", "create table kept as select generate_series(1, 1000) as n")
 	f.fails("paas services fail-over db", "volumes", "accept-loss", "postgres-17", "--confirm", "postgres-17", "-a", "db")
 	first.shell(`mv "$1" "$1.disk"; mkdir "$1"; docker kill $(docker ps -q --filter label=paas.app=db)`, first.volumeDir("db"))
@@ -212,9 +212,9 @@ func TestFaultLostVolumeOfAPairIsRefilled(t *testing.T) {
 	f.prints("UPDATE 1000", update...)
 	f.prints("volume postgres-17-standby of app db is missing", "volumes", "-a", "db")
 	f.told("volumes", "accept-loss", "postgres-17-standby", "--confirm", "postgres-17-standby", "-a", "db")
-	f.inStep("db")
+	f.awaitInSync("db")
 	f.must(f.home, "services", "fail-over", "db")
-	if f.inStep("db") != first {
+	if f.awaitInSync("db") != first {
 		t.Error("the refilled standby did not take over")
 	}
 	f.prints("UPDATE 1000", update...)

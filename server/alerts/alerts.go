@@ -91,7 +91,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 			}
 			measured[back] = series[0].Held
 		}
-		if r.Name == cluster.AlertUnmeasured { // it needs only the query above
+		if r.Name == cluster.AlertNoMetrics { // it needs only the query above
 			continue
 		}
 		series, err := a.conditions(ctx, r.Query, now, back, step)
@@ -116,7 +116,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 // missingMetricsFinding returns the finding of the rule that fires when no metrics arrive. No query can detect that, so
 // the condition holds from the time this server first noticed it.
 func (a *Alerter) missingMetricsFinding(rules []cluster.AlertRule, measured bool, now time.Time) []scheduler.Finding {
-	i := slices.IndexFunc(rules, func(r cluster.AlertRule) bool { return r.Name == cluster.AlertUnmeasured })
+	i := slices.IndexFunc(rules, func(r cluster.AlertRule) bool { return r.Name == cluster.AlertNoMetrics })
 	if measured {
 		a.missingSince = time.Time{}
 	} else if a.missingSince.IsZero() {
@@ -197,7 +197,7 @@ func Firing(st *cluster.State) []cluster.Alert {
 func New(p *control.Plane, m Querier, peers *control.Peering) *Alerter {
 	return &Alerter{Plane: p, metrics: m, problems: map[cluster.AlertName]string{}, notifier: &notifier{
 		Plane: p, peers: peers, sender: notify.NewSender(nil, p.Guard(true)),
-		queue: make(chan scheduler.News), retries: map[cluster.TargetName]*retryState{},
+		queue: make(chan scheduler.Notification), retries: map[cluster.TargetName]*retryState{},
 	}}
 }
 
@@ -213,5 +213,5 @@ func (a *Alerter) Part() control.Part {
 
 // Notify sends the notifications that are due.
 func (a *Alerter) Notify(ctx context.Context, now time.Time) {
-	a.notifier.enqueue(ctx, scheduler.AlertNews(a.Store.State(), now), now)
+	a.notifier.enqueue(ctx, scheduler.PendingNotifications(a.Store.State(), now), now)
 }

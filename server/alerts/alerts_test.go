@@ -69,7 +69,7 @@ func TestHealthyClusterHasNoAlerts(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p := controltest.New(t)
 				for _, r := range cluster.DefaultAlertRules() {
-					if off && r.Name != cluster.AlertUnmeasured {
+					if off && r.Name != cluster.AlertNoMetrics {
 						controltest.Propose(t, p, command.SwitchAlertRule{By: control.Platform(), Name: r.Name, Off: true})
 					}
 				}
@@ -88,7 +88,7 @@ func TestMissingMetricsAreAnAlertAndEndNoOther(t *testing.T) {
 		wantFiring(t, p, alertsEvery, "node-down")
 		m.unavailable.Store(true)
 		wantFiring(t, p, 5*time.Minute, "node-down")
-		wantFiring(t, p, alertsEvery, "node-down", cluster.AlertUnmeasured)
+		wantFiring(t, p, alertsEvery, "node-down", cluster.AlertNoMetrics)
 		m.unavailable.Store(false)
 		wantFiring(t, p, alertsEvery, "node-down")
 	})
@@ -141,7 +141,7 @@ func TestFailedTargetIsRetried(t *testing.T) {
 		t.Error("the target is retried immediately")
 	}
 	notify(webhook.URL)
-	await.True(t, "the notification is recorded", func() bool { return len(scheduler.AlertNews(p.Store.State(), now)) == 0 })
+	await.True(t, "the notification is recorded", func() bool { return len(scheduler.PendingNotifications(p.Store.State(), now)) == 0 })
 	if n := received.Load(); n != 1 {
 		t.Errorf("the webhook got %d requests, want 1", n)
 	}

@@ -31,7 +31,7 @@ type notifier struct {
 	*control.Plane
 	peers  *control.Peering
 	sender *notify.Sender
-	queue  chan scheduler.News
+	queue  chan scheduler.Notification
 
 	mu      sync.Mutex
 	retries map[cluster.TargetName]*retryState // guarded by mu
@@ -46,7 +46,7 @@ type retryState struct {
 }
 
 // enqueue passes pending notifications to Run, skipping targets that are busy or in backoff.
-func (n *notifier) enqueue(ctx context.Context, all []scheduler.News, now time.Time) {
+func (n *notifier) enqueue(ctx context.Context, all []scheduler.Notification, now time.Time) {
 	for _, news := range all {
 		if !n.begin(news.Target.Name, now) {
 			continue
@@ -112,13 +112,13 @@ func (n *notifier) Run(ctx context.Context) error {
 }
 
 // deliver sends one notification and records its delivery.
-func (n *notifier) deliver(ctx context.Context, news scheduler.News) {
+func (n *notifier) deliver(ctx context.Context, news scheduler.Notification) {
 	st := n.Store.State()
 	_, err := n.send(ctx, news.Target, n.notification(st, news.Begun, news.Ended))
 	if err != nil {
 		n.Log.Warn("a target was not told of alerts and is told again later", "target", string(news.Target.Name), "err", err)
 	} else {
-		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
+		note := command.RecordNotifications{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
 		for _, a := range news.Begun {
 			note.Begun = append(note.Begun, a.ID)
 		}
@@ -156,7 +156,7 @@ func TargetPurpose(name cluster.TargetName) string { return "alert-target/" + st
 
 // recordDelivery records a delivery through the current leader. It retries until it succeeds, or until shortly after
 // ctx is done.
-func (n *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTold) {
+func (n *notifier) recordDelivery(ctx context.Context, told command.RecordNotifications) {
 	for failures := 1; ; failures++ {
 		err := n.proposeDelivery(ctx, told)
 		if err == nil {
@@ -171,7 +171,7 @@ func (n *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTo
 	}
 }
 
-func (n *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsTold) error {
+func (n *notifier) proposeDelivery(ctx context.Context, told command.RecordNotifications) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	leader, ok := n.Store.Leader()
@@ -192,7 +192,7 @@ func (n *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsT
 
 // serveDelivery records a delivery that the previous leader reports.
 func (n *notifier) serveDelivery(w http.ResponseWriter, r *http.Request) {
-	var told command.NoteAlertsTold
+	var told command.RecordNotifications
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&told)
 	if err == nil {
 		_, err = n.Store.Propose(r.Context(), told)

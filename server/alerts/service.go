@@ -53,7 +53,7 @@ func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	found, err := a.conditions(ctx, r.Query, time.Now().UTC(), 0, alertsEvery)
 	if err == nil {
 		var unnamed error
-		if out.Unmeasured, unnamed = a.metrics.UnknownMetrics(ctx, r.Query); unnamed != nil { // older servers do not support this query
+		if out.UnknownMetrics, unnamed = a.metrics.UnknownMetrics(ctx, r.Query); unnamed != nil { // older servers do not support this query
 			a.Log.Debug("metrics without data are not named", "err", unnamed)
 		}
 	}
@@ -215,7 +215,7 @@ func (s alertTargets) TestAlertTargets(ctx context.Context, name cluster.TargetN
 			} else {
 				s.resetBackoff(t.Name)
 			}
-			out[i] = api.TargetAnswer{Target: t.Name, Kind: t.Kind, OK: err == nil, Answer: answer, Took: time.Since(began)}
+			out[i] = api.TargetAnswer{Target: t.Name, Kind: t.Kind, OK: err == nil, Response: answer, Took: time.Since(began)}
 		})
 	}
 	sending.Wait()

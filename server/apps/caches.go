@@ -29,7 +29,7 @@ func (s *cacheService) Caches(ctx context.Context) (*api.CacheReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	said, silent := s.ask(ctx, st, mesh.CacheRequest{})
+	said, silent := s.broadcast(ctx, st, mesh.CacheRequest{})
 	sums := map[cluster.AppName]*cluster.CacheUse{}
 	for _, all := range said {
 		for _, use := range all {
@@ -57,18 +57,18 @@ func (s *cacheService) PurgeCache(ctx context.Context, app cluster.AppName, in a
 	if err != nil {
 		return nil, err
 	}
-	said, silent := s.ask(ctx, st, mesh.CacheRequest{Purge: app, Paths: in.Paths})
+	said, silent := s.broadcast(ctx, st, mesh.CacheRequest{Purge: app, Paths: in.Paths})
 	done := &api.CachePurge{App: app, Routers: len(said), Silent: silent}
 	for _, all := range said {
 		for _, use := range all {
-			done.Answers, done.Copies = done.Answers+use.Forgot, done.Copies+use.ForgotCopies
+			done.Answers, done.Copies = done.Answers+use.Purged, done.Copies+use.PurgedFromDisk
 		}
 	}
 	return done, nil
 }
 
-// ask sends a request to all routers. It returns their responses, and the names of the nodes that did not respond.
-func (s *cacheService) ask(ctx context.Context, st *cluster.State, in mesh.CacheRequest) (said [][]cluster.CacheUse, silent []string) {
+// broadcast sends a request to all routers. It returns their responses, and the names of the nodes that did not respond.
+func (s *cacheService) broadcast(ctx context.Context, st *cluster.State, in mesh.CacheRequest) (said [][]cluster.CacheUse, silent []string) {
 	ctx, cancel := context.WithTimeout(ctx, cacheTime)
 	defer cancel()
 	var mu sync.Mutex

@@ -72,7 +72,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			return nil, err
 		}
 	}
-	if _, err := s.Store.Propose(ctx, command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Instead: &was}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Expected: &was}); err != nil {
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)

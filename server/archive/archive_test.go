@@ -74,7 +74,7 @@ func TestTheBaseOfABranchDoesNotExpire(t *testing.T) {
 func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 	own, other := Folder{t.TempDir(), t.TempDir()}, Folder{t.TempDir(), t.TempDir()}
 	key, _ := NewKey()
-	s, err := NewShelf(Config{ID: "a", Key: key, Folder: own, Name: "own", Others: func() map[string]Place { return map[string]Place{"other": other} }})
+	s, err := NewReplicator(Config{ID: "a", Key: key, Folder: own, Name: "own", Others: func() map[string]Location { return map[string]Location{"other": other} }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 			return Piece{Kind: Full, Until: until}, failure
 		})
 	}
-	if err := errors.Join(add(1, nil), s.Spread(t.Context(), Full)); err != nil || add(2, io.ErrUnexpectedEOF) == nil || len(s.Pieces()) != 1 {
+	if err := errors.Join(add(1, nil), s.Replicate(t.Context(), Full)); err != nil || add(2, io.ErrUnexpectedEOF) == nil || len(s.Pieces()) != 1 {
 		t.Fatal(err, s.Pieces())
 	}
 	file := own.path("a", s.Pieces()[0])
@@ -95,7 +95,7 @@ func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 		t.Errorf("verify: %v", err)
 	}
 	var got strings.Builder
-	if err := errors.Join(s.Spread(t.Context(), Full), os.RemoveAll(other.Dir),
+	if err := errors.Join(s.Replicate(t.Context(), Full), os.RemoveAll(other.Dir),
 		s.Read(t.Context(), s.Pieces(), &got)); err != nil || got.String() != "secret rows" {
 		t.Errorf("read %q, %v", &got, err)
 	}

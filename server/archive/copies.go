@@ -15,7 +15,7 @@ import (
 )
 
 // check reads a copy to its end, and returns its size.
-func check(ctx context.Context, place Place, id cluster.ArchiveID, p Piece) (int64, error) {
+func check(ctx context.Context, place Location, id cluster.ArchiveID, p Piece) (int64, error) {
 	file, err := place.Open(ctx, id, p)
 	if err != nil {
 		return 0, err
@@ -35,19 +35,19 @@ func (c *counter) Write(p []byte) (int, error) {
 }
 
 // has returns the listed size of a piece; false if it is not at the place.
-func (s *Shelf) has(place string, p Piece) (size int64, ok bool) {
+func (s *Replicator) has(place string, p Piece) (size int64, ok bool) {
 	s.at(place, func(k *placeState) { size, ok = s.index.has(k.bit, p) })
 	return size, ok
 }
 
-// forSize limits a transfer to a minute, and a second for each 100 KB.
-func forSize(ctx context.Context, size int64) (context.Context, context.CancelFunc) {
+// withTransferTimeout limits a transfer to a minute, and a second for each 100 KB.
+func withTransferTimeout(ctx context.Context, size int64) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, time.Minute+time.Duration(size/100_000)*time.Second)
 }
 
 // verify checks a copy and returns its size. A damaged or deleted copy is treated as missing, so Spread replaces it.
-func (s *Shelf) verify(ctx context.Context, name string, place Place, p Piece, size int64) (int64, error) {
-	ctx, cancel := forSize(ctx, size)
+func (s *Replicator) verify(ctx context.Context, name string, place Location, p Piece, size int64) (int64, error) {
+	ctx, cancel := withTransferTimeout(ctx, size)
 	defer cancel()
 	size, err := check(ctx, place, s.config.ID, p)
 	switch {
@@ -62,7 +62,7 @@ func (s *Shelf) verify(ctx context.Context, name string, place Place, p Piece, s
 }
 
 // open returns an intact copy, preferably this server's.
-func (s *Shelf) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error) {
+func (s *Replicator) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error) {
 	places := s.places()
 	failure := fmt.Errorf("no place has %s", p.Name())
 	for _, name := range append([]string{s.config.Name}, slices.Sorted(maps.Keys(places))...) {
@@ -79,8 +79,8 @@ func (s *Shelf) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error)
 }
 
 // Verify reads every copy of pieces, and reports the first fault of each place.
-func (s *Shelf) Verify(ctx context.Context, pieces Pieces) error {
-	return s.everywhere(func(name string, place Place) (first error) {
+func (s *Replicator) Verify(ctx context.Context, pieces Pieces) error {
+	return s.everywhere(func(name string, place Location) (first error) {
 		for _, p := range pieces {
 			if size, ok := s.has(name, p); ok {
 				_, err := s.verify(ctx, name, place, p, size)
@@ -93,15 +93,15 @@ func (s *Shelf) Verify(ctx context.Context, pieces Pieces) error {
 	})
 }
 
-// spreadTime is the time after which Spread starts no more copies, so that a lagging place does not delay the others.
-const spreadTime = 10 * time.Second
+// replicateTime is the time after which Spread starts no more copies, so that a lagging place does not delay the others.
+const replicateTime = 10 * time.Second
 
 // spreadPieces is the most that one Spread copies to a place.
 const spreadPieces = 5000
 
-// Spread copies pieces of a kind to the places that lack them, the newest first.
-func (s *Shelf) Spread(ctx context.Context, kind Kind) error {
-	return s.everywhere(func(name string, place Place) error {
+// Replicate copies pieces of a kind to the places that lack them, the newest first.
+func (s *Replicator) Replicate(ctx context.Context, kind Kind) error {
+	return s.everywhere(func(name string, place Location) error {
 		err := s.list(ctx, name, place)
 		var missing Pieces
 		if err == nil {
@@ -109,7 +109,7 @@ func (s *Shelf) Spread(ctx context.Context, kind Kind) error {
 		}
 		began := time.Now()
 		for _, p := range missing {
-			if err != nil || time.Since(began) > spreadTime {
+			if err != nil || time.Since(began) > replicateTime {
 				break
 			}
 			if _, ok := s.has(name, p); !ok {
@@ -121,13 +121,13 @@ func (s *Shelf) Spread(ctx context.Context, kind Kind) error {
 	})
 }
 
-func (s *Shelf) copyTo(ctx context.Context, name string, place Place, p Piece) error {
+func (s *Replicator) copyTo(ctx context.Context, name string, place Location, p Piece) error {
 	file, size, err := s.open(ctx, p)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	ctx, cancel := forSize(ctx, size)
+	ctx, cancel := withTransferTimeout(ctx, size)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { _ = file.Close() })() // the source may hang, too
 	if err := place.Put(ctx, s.config.ID, p, file, size); err != nil {
@@ -138,13 +138,13 @@ func (s *Shelf) copyTo(ctx context.Context, name string, place Place, p Piece) e
 }
 
 // Remove deletes pieces from all places.
-func (s *Shelf) Remove(ctx context.Context, pieces Pieces) error {
-	return s.everywhere(func(name string, place Place) error {
+func (s *Replicator) Remove(ctx context.Context, pieces Pieces) error {
+	return s.everywhere(func(name string, place Location) error {
 		for _, p := range pieces {
 			if _, ok := s.has(name, p); !ok {
 				continue
 			}
-			limited, cancel := forSize(ctx, 0)
+			limited, cancel := withTransferTimeout(ctx, 0)
 			err := place.Remove(limited, s.config.ID, p)
 			cancel()
 			if err != nil {
@@ -165,7 +165,7 @@ type Copy struct {
 }
 
 // Copies describes all places, ordered by name.
-func (s *Shelf) Copies() []Copy {
+func (s *Replicator) Copies() []Copy {
 	var copies []Copy
 	for _, name := range slices.Sorted(maps.Keys(s.places())) {
 		s.at(name, func(k *placeState) {

@@ -58,7 +58,7 @@ func TestTheIndexAgreesWithOneSetForEachPlace(t *testing.T) {
 const weekPieces = 7 * 24 * 360
 
 // weekOfLog lists the pieces of a database that changed all the time for a week.
-type weekOfLog struct{ Place }
+type weekOfLog struct{ Location }
 
 func weekPiece(n int64) Piece {
 	at := 1e12 + n*10_000
@@ -78,10 +78,10 @@ func (weekOfLog) List(context.Context, cluster.ArchiveID) (map[string]int64, err
 }
 
 // weekShelf has a week of log on three servers and in a bucket.
-func weekShelf(t testing.TB) *Shelf {
+func weekShelf(t testing.TB) *Replicator {
 	key, _ := NewKey()
-	s, err := NewShelf(Config{ID: "a", Key: key, Name: "a", Others: func() map[string]Place {
-		return map[string]Place{"a": weekOfLog{}, "b": weekOfLog{}, "c": weekOfLog{}, "bucket": weekOfLog{}}
+	s, err := NewReplicator(Config{ID: "a", Key: key, Name: "a", Others: func() map[string]Location {
+		return map[string]Location{"a": weekOfLog{}, "b": weekOfLog{}, "c": weekOfLog{}, "bucket": weekOfLog{}}
 	}})
 	if err == nil {
 		err = s.Refresh(t.Context())
@@ -93,9 +93,9 @@ func weekShelf(t testing.TB) *Shelf {
 }
 
 // tenSeconds asks a shelf all that the leader asks it in 10 s.
-func tenSeconds(ctx context.Context, s *Shelf) {
+func tenSeconds(ctx context.Context, s *Replicator) {
 	for _, kind := range []Kind{Log, Log, Log, Log, Log, Full} {
-		_ = s.Spread(ctx, kind) // no piece is missing
+		_ = s.Replicate(ctx, kind) // no piece is missing
 	}
 	for range 2 {
 		s.Pieces()

@@ -16,7 +16,7 @@ import (
 // Vault stores the pieces of one directory in a single Place, compressed and encrypted as in a Shelf. It is safe for
 // concurrent use.
 type Vault struct {
-	place Place
+	place Location
 	id    cluster.ArchiveID
 	key   *age.X25519Identity
 }
@@ -24,7 +24,7 @@ type Vault struct {
 var errKey = errors.New("the key for backups is not valid")
 
 // NewVault returns a Vault. It sends no request.
-func NewVault(place Place, id cluster.ArchiveID, key cluster.Redacted) (*Vault, error) {
+func NewVault(place Location, id cluster.ArchiveID, key cluster.Redacted) (*Vault, error) {
 	identity, err := age.ParseX25519Identity(key.Reveal())
 	if err != nil {
 		return nil, errKey
@@ -56,7 +56,7 @@ func (v *Vault) Put(ctx context.Context, p Piece, temp string, fill func(io.Writ
 		return p, err
 	}
 	p.Sum = sumOf(sum)
-	ctx, cancel := forSize(ctx, 2*staged.written) // it is read back
+	ctx, cancel := withTransferTimeout(ctx, 2*staged.written) // it is read back
 	defer cancel()
 	return p, v.place.Put(ctx, v.id, p, io.NewSectionReader(file, 0, staged.written), staged.written)
 }
@@ -76,7 +76,7 @@ func (v *Vault) Read(ctx context.Context, p Piece, to io.Writer) error {
 
 // Remove deletes a piece.
 func (v *Vault) Remove(ctx context.Context, p Piece) error {
-	ctx, cancel := forSize(ctx, 0)
+	ctx, cancel := withTransferTimeout(ctx, 0)
 	defer cancel()
 	return v.place.Remove(ctx, v.id, p)
 }

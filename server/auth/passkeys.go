@@ -110,7 +110,7 @@ func (s *userService) issueChallenge(purpose, origin string, options any, sessio
 }
 
 // redeemChallenge returns the challenge in the ticket of a browser's response.
-func (s *userService) redeemChallenge(purpose string, in api.PasskeyAnswer) (*redeemedChallenge, error) {
+func (s *userService) redeemChallenge(purpose string, in api.PasskeyResponse) (*redeemedChallenge, error) {
 	var q challenge
 	if err := s.redeem(purpose, in.Ticket, &q); err != nil {
 		return nil, err
@@ -141,14 +141,14 @@ func (s *userService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.N
 	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, err
 	}
-	q, err := s.redeemChallenge(ticketLogin, in.PasskeyAnswer)
+	q, err := s.redeemChallenge(ticketLogin, in.PasskeyResponse)
 	if err != nil {
 		return nil, err
 	}
 	wrong := cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPasskey, "you are not logged in").
 		Because("the cluster does not know this passkey").
 		WithHint("log in with your password, and add the passkey on the page of your account")
-	answer, err := fido.ParseCredentialRequestResponseBytes([]byte(in.Answer.Reveal()))
+	answer, err := fido.ParseCredentialRequestResponseBytes([]byte(in.Credential.Reveal()))
 	if err != nil {
 		return nil, wrong.Wrap(err)
 	}
@@ -217,13 +217,13 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 			return err
 		}
 	}
-	q, err := s.redeemChallenge(ticketPasskey, in.PasskeyAnswer)
+	q, err := s.redeemChallenge(ticketPasskey, in.PasskeyResponse)
 	if err != nil {
 		return asConflict(err)
 	}
 	refused := cluster.Invalid("passkey", "the passkey is not added").
 		Because("the browser's answer does not fit the question").WithHint("try again")
-	answer, err := fido.ParseCredentialCreationResponseBytes([]byte(in.Answer.Reveal()))
+	answer, err := fido.ParseCredentialCreationResponseBytes([]byte(in.Credential.Reveal()))
 	if err != nil {
 		return refused.Wrap(err)
 	}

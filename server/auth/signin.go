@@ -52,7 +52,7 @@ func (s *userService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*api
 	if err != nil {
 		return nil, err
 	}
-	return &api.BegunSignIn{URL: address, Question: ticket, ExpiresAt: until}, nil
+	return &api.BegunSignIn{URL: address, Ticket: ticket, ExpiresAt: until}, nil
 }
 
 func (s *userService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*api.NewToken, error) {
@@ -60,7 +60,7 @@ func (s *userService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*a
 		return nil, err
 	}
 	var q signin.Attempt
-	if err := s.redeem(ticketProvider, in.Question, &q); err != nil {
+	if err := s.redeem(ticketProvider, in.Ticket, &q); err != nil {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").
 			Because("this login was not begun here, or took longer than %d minutes; begin again", signin.AttemptLifetime/time.Minute).Wrap(err)
 	}

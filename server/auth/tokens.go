@@ -56,7 +56,7 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 		}
 	}
 	actor := api.ActorFrom(ctx)
-	if !actor.Held().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
+	if !actor.EffectiveRights().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
 		return nil, cluster.Errorf(cluster.KindForbidden, "scope", "no token is made").
 			Because("it would have more rights than you").
 			WithHint("ask for less: paas token create NAME --scope SCOPE --app APP")
@@ -211,7 +211,7 @@ func (s *tokenService) purgeExpired(ctx context.Context) error {
 	for {
 		st := s.Store.State()
 		ids := expiredTokens(st, time.Now().Add(-expiredRetention))
-		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelPeople {
+		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelUsers {
 			if _, err := s.Store.Propose(ctx, command.ForgetTokens{By: control.Platform(), IDs: ids}); err != nil && ctx.Err() == nil {
 				s.Log.Warn("expired tokens stay for another hour", "err", err)
 			}

@@ -129,7 +129,7 @@ func (a *Autoscaler) desiredCount(
 			calls.Last = w.lastRequest
 		}
 		w.lastRequest = calls.Last
-		if want, why, decides := scheduler.Rest(policy, w.count, calls, now); decides {
+		if want, why, decides := scheduler.DecideSleep(policy, w.count, calls, now); decides {
 			return want, why
 		}
 		policy.Min = max(policy.Min, 1)

@@ -49,7 +49,7 @@ func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCerti
 	if err != nil {
 		return nil, err
 	}
-	return &api.AddedCertificate{Certificate: withoutKey(kept), Alone: up.Alone}, nil
+	return &api.AddedCertificate{Certificate: withoutKey(kept), Alone: up.MissingChain}, nil
 }
 
 func (s *certificateService) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {

@@ -26,7 +26,7 @@ type expiry struct {
 
 // samples returns the expiry metrics of the current domains. It skips certificates of removed domains, which stay in
 // storage but are not renewed.
-func (c *expiryCache) samples(st *cluster.State) []cluster.Reading {
+func (c *expiryCache) samples(st *cluster.State) []cluster.SampleSet {
 	uploaded, last := st.Coverage(), map[cluster.Hostname]expiry{}
 	for f := range st.Files("certificates/") {
 		name, ok := strings.CutSuffix(path.Base(f.Key), ".crt")
@@ -42,10 +42,10 @@ func (c *expiryCache) samples(st *cluster.State) []cluster.Reading {
 		_, there := st.File(key)
 		return !there
 	})
-	var all []cluster.Reading
+	var all []cluster.SampleSet
 	for d := range st.Domains() {
 		if x := last[d.Host]; !x.until.IsZero() {
-			all = append(all, cluster.CertificateReading(d.Host, x.since, x.until))
+			all = append(all, cluster.CertificateSamples(d.Host, x.since, x.until))
 		}
 	}
 	return all

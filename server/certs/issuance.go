@@ -49,7 +49,7 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 			wait = patient
 		}
 		wg.Go(func() {
-			found := asker.Ask(wait, string(d.Host))
+			found := asker.Probe(wait, string(d.Host))
 			d.DNS, d.Address = dnsVerdict(found)
 			if d.DNS != api.DNSHere && (d.DNS != api.DNSUnclear || d.Address == "") {
 				d.Record = issuance.Records(routers)

@@ -14,7 +14,7 @@ type Config struct {
 	// ACME names the public certificate authorities; its zero value means that there is none.
 	ACME mesh.ACMESettings
 	// Asker checks where a domain points. Its zero value uses the system's resolver and network.
-	Asker issuance.Asker
+	Asker issuance.Prober
 	// HTTPSPort is the routers' port.
 	HTTPSPort int
 	// Edge signs the certificates of private host names.

@@ -25,14 +25,14 @@ type AddressBook struct {
 
 	unsaved bool // the file is older than the roster; used only by Update
 
-	mu      sync.Mutex
-	current *cluster.Roster           // guarded by mu, as is the rest
-	met     map[cluster.NodeID]string // addresses at which nodes responded, if they differ from the roster
+	mu       sync.Mutex
+	current  *cluster.Roster           // guarded by mu, as is the rest
+	observed map[cluster.NodeID]string // addresses at which nodes responded, if they differ from the roster
 }
 
 // OpenAddressBook loads the address book at path. A missing file yields an empty book.
 func OpenAddressBook(path string, self cluster.NodeID, log *slog.Logger) (*AddressBook, error) {
-	b := &AddressBook{path: path, self: self, log: log, current: &cluster.Roster{}, met: map[cluster.NodeID]string{}}
+	b := &AddressBook{path: path, self: self, log: log, current: &cluster.Roster{}, observed: map[cluster.NodeID]string{}}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return b, nil
@@ -49,7 +49,7 @@ func OpenAddressBook(path string, self cluster.NodeID, log *slog.Logger) (*Addre
 // Update applies a roster and saves it if it is new or not saved yet. saved reports that nothing is left to write.
 // Calls must not overlap. The write does not block lookups, which every new connection needs.
 func (b *AddressBook) Update(r *cluster.Roster) (saved bool) {
-	if !b.take(r) && !b.unsaved {
+	if !b.accept(r) && !b.unsaved {
 		return true
 	}
 	data, err := json.Marshal(r)
@@ -63,18 +63,18 @@ func (b *AddressBook) Update(r *cluster.Roster) (saved bool) {
 	return !b.unsaved
 }
 
-// take adopts r and reports true if it is newer than the current roster. Until a leader is elected, a restarted server
+// accept adopts r and reports true if it is newer than the current roster. Until a leader is elected, a restarted server
 // has only its last snapshot, which may lack newer nodes. Adopting that older roster would prevent the election.
-func (b *AddressBook) take(r *cluster.Roster) bool {
+func (b *AddressBook) accept(r *cluster.Roster) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(r.Members) == 0 || r.Index < b.current.Index || b.current.Same(r) {
 		return false
 	}
-	for id := range b.met {
+	for id := range b.observed {
 		old, _ := b.current.Member(id)
 		if m, ok := r.Member(id); !ok || old.Address != m.Address {
-			delete(b.met, id) // the node was removed, or has registered a newer address
+			delete(b.observed, id) // the node was removed, or has registered a newer address
 		}
 	}
 	b.current = r
@@ -86,7 +86,7 @@ func (b *AddressBook) Addresses(id cluster.NodeID) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var all []string
-	if at := b.met[id]; at != "" {
+	if at := b.observed[id]; at != "" {
 		all = append(all, at)
 	}
 	if m, ok := b.current.Member(id); ok && m.Address != "" && !slices.Contains(all, m.Address) {
@@ -95,8 +95,8 @@ func (b *AddressBook) Addresses(id cluster.NodeID) []string {
 	return all
 }
 
-// Meet records that a node responded at an address.
-func (b *AddressBook) Meet(id cluster.NodeID, address string) {
+// RecordAddress records that a node responded at an address.
+func (b *AddressBook) RecordAddress(id cluster.NodeID, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	m, known := b.current.Member(id)
@@ -104,10 +104,10 @@ func (b *AddressBook) Meet(id cluster.NodeID, address string) {
 		return
 	}
 	if m.Address == address {
-		delete(b.met, id)
+		delete(b.observed, id)
 		return
 	}
-	b.met[id] = address
+	b.observed[id] = address
 }
 
 // NoteCaller records the IP address from which a node connected. It probably listens there on its previous port.
@@ -120,7 +120,7 @@ func (b *AddressBook) NoteCaller(id cluster.NodeID, from net.Addr) {
 	m, known := b.current.Member(id)
 	b.mu.Unlock()
 	if _, port, err := net.SplitHostPort(m.Address); known && err == nil {
-		b.Meet(id, net.JoinHostPort(host, port))
+		b.RecordAddress(id, net.JoinHostPort(host, port))
 	}
 }
 

@@ -72,7 +72,7 @@ func TestAddressBookDropsStaleAddresses(t *testing.T) {
 	members := []cluster.Member{{ID: "1", Address: "10.0.0.1:7443", Server: true}, {ID: "2", Address: "10.0.0.2:7443", Server: true}, {ID: "3", Address: "10.0.0.3:7443", Server: true}}
 	b.Update(&cluster.Roster{Members: members})
 	for _, id := range []cluster.NodeID{"2", "3"} {
-		b.Meet(id, "10.0.9."+string(id)+":7443")
+		b.RecordAddress(id, "10.0.9."+string(id)+":7443")
 		if got := b.Addresses(id); len(got) != 2 {
 			t.Fatalf("%s is at %v", id, got)
 		}

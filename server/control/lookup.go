@@ -101,7 +101,7 @@ func (p *Plane) NodeState(n *cluster.Node) cluster.NodeState {
 
 // CurrentName returns the current name of an app that may have been renamed.
 func (p *Plane) CurrentName(name cluster.AppName) cluster.AppName {
-	return p.Store.State().Called(name)
+	return p.Store.State().CurrentName(name)
 }
 
 // AddTypeHint is the hint after the name of a process type that resembles none of the app's.

@@ -88,7 +88,7 @@ func (p *Plane) By(ctx context.Context) command.By {
 	if b.Actor == "" {
 		b.Actor = "paas"
 	}
-	if p.Store.State().Settings().FeatureLevel >= cluster.LevelPeople { // older servers reject these fields
+	if p.Store.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers reject these fields
 		b.Source, b.Request = api.Address(ctx), api.RequestID(ctx)
 	}
 	return b

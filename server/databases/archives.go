@@ -66,7 +66,7 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 	if err != nil {
 		return nil, err
 	}
-	shelf, err := archive.NewShelf(archive.Config{ID: id, Key: key, Folder: a.local, Name: "server " + a.serverName, Others: a.others})
+	shelf, err := archive.NewReplicator(archive.Config{ID: id, Key: key, Folder: a.local, Name: "server " + a.serverName, Others: a.others})
 	if err != nil {
 		return nil, err
 	}
@@ -99,8 +99,8 @@ func (a *Backups) Key(ctx context.Context) (cluster.Redacted, error) {
 }
 
 // others returns the other servers that are up, and the bucket.
-func (a *Backups) others() map[string]archive.Place {
-	st, places := a.Store.State(), map[string]archive.Place{}
+func (a *Backups) others() map[string]archive.Location {
+	st, places := a.Store.State(), map[string]archive.Location{}
 	for n := range st.Nodes() {
 		if !n.Server || n.ID == a.Self || n.State != cluster.NodeUp {
 			continue
@@ -143,9 +143,9 @@ func (a *Backups) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archi
 }
 
 // readings returns the metrics of all archives.
-func (a *Backups) readings() (all []cluster.Reading) {
+func (a *Backups) readings() (all []cluster.SampleSet) {
 	if state := a.state.Load(); state != nil {
-		all = append(all, cluster.Reading{})
+		all = append(all, cluster.SampleSet{})
 		all[0].Add(cluster.MetricBackupFailed, cluster.BoolValue(state.Failure != ""))
 	}
 	a.mu.Lock()

@@ -45,7 +45,7 @@ func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool 
 		return true
 	}
 	own := st.ArchiveOf(x.App, x.Volume)
-	return own != nil && !own.Proven.IsZero()
+	return own != nil && !own.VerifiedAt.IsZero()
 }
 
 // WithInheritedArchives makes all archives read-only, marks their volumes to be refilled, and lets caches start empty.

@@ -42,9 +42,9 @@ const (
 type archiveKeeper struct {
 	scripts
 	id      cluster.ArchiveID
-	shelf   *archive.Shelf
+	shelf   *archive.Replicator
 	listed  sync.Once
-	reading atomic.Pointer[cluster.Reading]
+	reading atomic.Pointer[cluster.SampleSet]
 	gap     chan struct{} // capacity 1: the log has a new gap
 
 	saving, logging sync.Mutex   // held while a full backup or a log piece is made
@@ -68,11 +68,11 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	}
 	jobs.Go(func() { k.followLog(ctx) })
 	jobs.Go(func() { k.saveWhenDue(ctx) })
-	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Log) })
-	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Full) })
+	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.shelf.Replicate(ctx, archive.Log) })
+	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.shelf.Replicate(ctx, archive.Full) })
 	loop(time.Minute, "a backup failed its rehearsal", k.testRestoreIfDue)
 	loop(time.Minute, "old backups were not removed", k.expire)
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, cluster.ReadingInterval) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, cluster.SampleInterval) {
 		k.reading.Store(k.measure(time.Now()))
 	}
 }
@@ -225,7 +225,7 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 	defer k.inUse.Unlock()
 	x, horizon := k.record(), time.Now().Add(-cluster.BackupsKept)
 	if x.EndedAt.IsZero() || x.EndedAt.After(horizon) {
-		return k.shelf.Remove(ctx, k.shelf.Pieces().Expired(horizon, x.Proven))
+		return k.shelf.Remove(ctx, k.shelf.Pieces().Expired(horizon, x.VerifiedAt))
 	}
 	if err := k.shelf.Refresh(ctx); err != nil {
 		return err
@@ -241,12 +241,12 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 }
 
 // measure returns the values that alerts watch; nil for an archive that ended.
-func (k *archiveKeeper) measure(now time.Time) *cluster.Reading {
+func (k *archiveKeeper) measure(now time.Time) *cluster.SampleSet {
 	x := k.record()
 	if !x.EndedAt.IsZero() {
 		return nil
 	}
-	r := &cluster.Reading{Labels: []string{"app", string(x.App), "volume", string(x.Volume)}}
+	r := &cluster.SampleSet{Labels: []string{"app", string(x.App), "volume", string(x.Volume)}}
 	if due, has := x.CreatedAt, k.shelf.Summary(); x.Scheduled {
 		every, logs := k.schedule()
 		if spans := has.Spans; len(spans) > 0 {

@@ -29,7 +29,7 @@ const (
 // pairView holds the facts about a pair whose change makes the log due.
 type pairView struct {
 	version int64
-	inStep  bool
+	inSync  bool
 	standby cluster.AllocationID
 	state   cluster.AllocationState
 	active  bool
@@ -40,7 +40,7 @@ func (k *archiveKeeper) viewPair() (view pairView) {
 	if err != nil || app.Pair == nil {
 		return view
 	}
-	view = pairView{version: app.Pair.Version, inStep: app.Pair.Phase == cluster.PairInStep, active: k.active()}
+	view = pairView{version: app.Pair.Version, inSync: app.Pair.Phase == cluster.PairInSync, active: k.active()}
 	if standby := k.standby(); standby != nil {
 		view.standby, view.state = standby.ID, standby.Observed.State
 	}
@@ -84,7 +84,7 @@ func (k *archiveKeeper) followLog(ctx context.Context) {
 			failed, retained = err != nil, k.retain(ctx, retained)
 		}
 		wait := logEvery
-		if seen.standby != "" && !seen.inStep && time.Since(changed) < copyWatch {
+		if seen.standby != "" && !seen.inSync && time.Since(changed) < copyWatch {
 			wait = copyLogEvery
 		}
 		waiting, cancel := context.WithTimeout(ctx, wait)

@@ -79,24 +79,24 @@ func (a *Backups) refill(ctx context.Context) error {
 	return nil
 }
 
-// fate is the known state of the data of a volume.
-type fate int
+// dataState is the known state of the data of a volume.
+type dataState int
 
 const (
-	fateOpen     fate = iota // a connected node has not reported yet, or has the volume and is about to get it back
-	fateSurvives             // its node has it, or the standby's node has a copy
-	fateLost                 // no connected node has it
+	dataUnknown dataState = iota // a connected node has not reported yet, or has the volume and is about to get it back
+	dataIntact                   // its node has it, or the standby's node has a copy
+	dataLost                     // no connected node has it
 )
 
-// fateOf judges a volume by the reports of the nodes that are connected.
-func fateOf(st *cluster.State, v *cluster.Volume, held scheduler.Holdings, connected func(cluster.NodeID) bool) fate {
+// dataStateOf judges a volume by the reports of the nodes that are connected.
+func dataStateOf(st *cluster.State, v *cluster.Volume, held scheduler.Holdings, connected func(cluster.NodeID) bool) dataState {
 	copies := []*cluster.Volume{v}
 	if app, err := st.App(v.App); err == nil && app.Pair != nil {
 		if standby, err := st.Volume(v.App, app.Service.StandbyVolume()); err == nil {
 			copies = append(copies, standby)
 		}
 	}
-	found, anyNode := fateLost, false
+	found, anyNode := dataLost, false
 	for n := range st.Nodes() {
 		if !n.Apps || !connected(n.ID) {
 			continue
@@ -109,14 +109,14 @@ func fateOf(st *cluster.State, v *cluster.Volume, held scheduler.Holdings, conne
 			has := i >= 0 && !held[n.ID][i].Content.Lacks(ref.Mount)
 			switch {
 			case c.Node == n.ID && (has || n.FeatureLevel < cluster.LevelRecovery): // an older agent reports nothing
-				return fateSurvives
+				return dataIntact
 			case has || !reported && n.FeatureLevel >= cluster.LevelRecovery:
-				found = fateOpen
+				found = dataUnknown
 			}
 		}
 	}
 	if !anyNode {
-		return fateOpen
+		return dataUnknown
 	}
 	return found
 }
@@ -126,14 +126,14 @@ func (a *Backups) connected(node cluster.NodeID) bool {
 	return err == nil
 }
 
-// fate judges the volume that has a name now. A node whose engine does not respond has not reported.
-func (a *Backups) fate(app cluster.AppName, name cluster.VolumeName) fate {
+// dataState judges the volume that has a name now. A node whose engine does not respond has not reported.
+func (a *Backups) dataState(app cluster.AppName, name cluster.VolumeName) dataState {
 	st := a.Store.State()
 	v, err := st.Volume(app, name)
 	if err != nil {
-		return fateOpen
+		return dataUnknown
 	}
-	return fateOf(st, v, a.volumes.KnownHoldings(st), a.connected)
+	return dataStateOf(st, v, a.volumes.KnownHoldings(st), a.connected)
 }
 
 // settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at began.
@@ -144,15 +144,15 @@ func (a *Backups) settle(ctx context.Context, app cluster.AppName, name cluster.
 		return err
 	}
 	x := pendingArchive(st, v)
-	switch fate := a.fate(app, name); {
+	switch fate := a.dataState(app, name); {
 	case x == nil:
 		return nil
 	case v.ID != x.Inherited.Volume: // it was refilled already, or a user has replaced it
-	case fate == fateSurvives:
+	case fate == dataIntact:
 		a.Audit(ctx, "restore.kept", app, name, "volume %s keeps the data that a host still has", name)
-	case fate == fateOpen && time.Since(began) > x.Inherited.Wait+time.Minute:
+	case fate == dataUnknown && time.Since(began) > x.Inherited.Wait+time.Minute:
 		return errors.New("a node has not reported its volumes, or has a copy that is not attached; see: paas nodes, paas volumes orphans")
-	case fate == fateOpen || time.Since(began) < x.Inherited.Wait:
+	case fate == dataUnknown || time.Since(began) < x.Inherited.Wait:
 		return nil
 	default:
 		backup, err := a.newestBackup(ctx, v)
@@ -208,7 +208,7 @@ func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 	if err := a.fillReplacement(ctx, app, lost, name, backup); err != nil {
 		return err
 	}
-	if a.fate(app.Name, lost.Name) != fateLost { // its host came back meanwhile
+	if a.dataState(app.Name, lost.Name) != dataLost { // its host came back meanwhile
 		return nil
 	}
 	if err := a.giveUp(ctx, lost); err != nil {

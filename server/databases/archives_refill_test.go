@@ -35,7 +35,7 @@ func TestAVolumeIsPendingUntilItHasAnArchiveOfItsOwn(t *testing.T) {
 	if all := InheritedBy(again, pendingVolumes(again)[0]); len(all) != 2 || all[0].ID != "second" || all[1].ID != "first" {
 		t.Errorf("a third restore would use %+v", all)
 	}
-	own.Proven = late
+	own.VerifiedAt = late
 	if d.PutArchive(own); !inheritanceOver(d.State(), st.Archive("first"), late) {
 		t.Error("the inherited archive stays after the new one was verified")
 	}
@@ -58,18 +58,18 @@ func TestOnlyDataThatNoConnectedHostHasIsRefilled(t *testing.T) {
 	for name, c := range map[string]struct {
 		connected string
 		held      scheduler.Holdings
-		want      fate
+		want      dataState
 	}{
-		"no node is connected":          {"", nil, fateOpen},
-		"the new host has not reported": {"c", nil, fateOpen},
-		"the new host is empty":         {"co", scheduler.Holdings{"c": nil}, fateLost},
-		"the new host has it":           {"c", scheduler.Holdings{"c": has("vol-1", cluster.ContentData)}, fateOpen},
-		"its host has it":               {"ac", scheduler.Holdings{"a": has("vol-1", cluster.ContentData)}, fateSurvives},
-		"its host has lost it":          {"a", scheduler.Holdings{"a": has("vol-1", cluster.ContentLost)}, fateLost},
-		"the standby survives":          {"b", scheduler.Holdings{"b": has("vol-2", cluster.ContentData)}, fateSurvives},
+		"no node is connected":          {"", nil, dataUnknown},
+		"the new host has not reported": {"c", nil, dataUnknown},
+		"the new host is empty":         {"co", scheduler.Holdings{"c": nil}, dataLost},
+		"the new host has it":           {"c", scheduler.Holdings{"c": has("vol-1", cluster.ContentData)}, dataUnknown},
+		"its host has it":               {"ac", scheduler.Holdings{"a": has("vol-1", cluster.ContentData)}, dataIntact},
+		"its host has lost it":          {"a", scheduler.Holdings{"a": has("vol-1", cluster.ContentLost)}, dataLost},
+		"the standby survives":          {"b", scheduler.Holdings{"b": has("vol-2", cluster.ContentData)}, dataIntact},
 	} {
 		connected := func(id cluster.NodeID) bool { return strings.Contains(c.connected, string(id)) }
-		if got := fateOf(d.State(), &primary, c.held, connected); got != c.want {
+		if got := dataStateOf(d.State(), &primary, c.held, connected); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}

@@ -164,7 +164,7 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 	a.Process, a.Env = restoreProcess(), map[string]cluster.Redacted{services.PeerPassword: identity.NewSecret()}
 	a.Process.Command = recipe.Command(service, services.Restore, strconv.FormatInt(r.moment.UnixMilli(), 10), end, purpose)
 	err = Piped(ctx, r.write, func(in io.Reader) (err error) {
-		result, err = script{in: in}.over(func(t mesh.Terminal) (int, error) {
+		result, err = script{in: in}.run(func(t mesh.Terminal) (int, error) {
 			return calls.Run(ctx, mesh.RunRequest{App: a.App, Command: a.Process.Command, Assignment: &a}, t)
 		})
 		return err

@@ -81,7 +81,7 @@ func (a *Backups) BackUp(
 		for _, c := range k.shelf.Copies() {
 			places = append(places, c.Place)
 		}
-		err = cmp.Or(k.shelf.Spread(ctx, archive.Full), k.shelf.Spread(ctx, archive.Log))
+		err = cmp.Or(k.shelf.Replicate(ctx, archive.Full), k.shelf.Replicate(ctx, archive.Log))
 		return "the backup is on " + strings.Join(places, ", "), control.Explain(err, "the backup was made, but not copied to every place", app)
 	})
 }

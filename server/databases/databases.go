@@ -23,7 +23,7 @@ type Manager struct {
 	scripts     scripts
 	archives    *Backups
 	writeChecks writecheck.Results // while this server leads
-	memories    sync.Map           // *serviceMemory by the service's name
+	states      sync.Map           // *serviceState by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
 	creations *deploy.Queue
 	watchers  sync.Map // *pairs.Watcher by the service's name
@@ -167,7 +167,7 @@ func createCommand(
 		}
 	}
 	if standbyOf(in) != "" {
-		if err = standbyKnown(recipe, standbyOf(in)); err == nil && c.Node != "" {
+		if err = checkStandbyMode(recipe, standbyOf(in)); err == nil && c.Node != "" {
 			_, err = nodeForStandby(st, c.Node, plan, "")
 		}
 	}

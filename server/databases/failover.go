@@ -16,8 +16,8 @@ import (
 	"paas/store/command"
 )
 
-// takeOverPatience limits a request's wait for a failover on hosts of normal speed. The failover continues after it.
-const takeOverPatience = failover.StopTime + time.Minute
+// failoverTimeout limits a request's wait for a failover on hosts of normal speed. The failover continues after it.
+const failoverTimeout = failover.StopTime + time.Minute
 
 // watchPairs runs a pairs.Watcher for each service with a standby.
 func (s *Manager) watchPairs(ctx context.Context) error {
@@ -78,7 +78,7 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 	if err := s.beginFailover(ctx, r, app, in.AcceptLoss); err != nil {
 		return "", err
 	}
-	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, takeOverPatience))
+	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, failoverTimeout))
 	defer cancel()
 	now, err := awaitApp(patient, s.Deployer.Plane, app.Name, func(a *cluster.App) bool { return a.Pair == nil || !a.Pair.Phase.ChangesPrimary() })
 	switch {

@@ -16,7 +16,7 @@ func (s *Manager) checkWrites(ctx context.Context, name cluster.AppName, jobs *s
 		return // it was destroyed meanwhile
 	}
 	run := func(ctx context.Context, member *cluster.Allocation, command []string) (int, string, error) {
-		_, err := script{}.over(func(t mesh.Terminal) (int, error) { return s.scripts.exec(ctx, member, command, t) })
+		_, err := script{}.run(func(t mesh.Terminal) (int, error) { return s.scripts.exec(ctx, member, command, t) })
 		if failed, ok := errors.AsType[*scriptError](err); ok {
 			return failed.code, failed.Error(), nil
 		}
@@ -40,18 +40,18 @@ func (s *Manager) WriteError(st *cluster.State, app *cluster.App) string {
 	return s.writeChecks.Of(primary).Error
 }
 
-// healthReadings returns the metrics of test writes and failovers.
-func (s *Manager) healthReadings(st *cluster.State) (all []cluster.Reading) {
+// healthSamples returns the metrics of test writes and failovers.
+func (s *Manager) healthSamples(st *cluster.State) (all []cluster.SampleSet) {
 	for app := range st.Apps() {
 		if app.Service == nil || app.Current == 0 || app.Quantity(app.Service.Process()) == 0 {
 			continue
 		}
-		r := cluster.Reading{Labels: []string{"app", string(app.Name)}}
+		r := cluster.SampleSet{Labels: []string{"app", string(app.Name)}}
 		primary := st.Member(app.Name, app.Service.Process())
 		runs := primary != nil && primary.Observed.State == cluster.AllocationHealthy
 		r.Add(cluster.MetricServiceWritable, cluster.BoolValue(runs && s.WriteError(st, app) == ""))
 		if p := app.Pair; p != nil {
-			r.Add(cluster.MetricServiceStandby, cluster.BoolValue(p.Phase == cluster.PairInStep))
+			r.Add(cluster.MetricServiceStandby, cluster.BoolValue(p.Phase == cluster.PairInSync))
 			r.Add(cluster.MetricServicePaused, cluster.BoolValue(p.Paused))
 			if p.Failover != nil {
 				r.Add(cluster.MetricServiceFailover, float64(p.Failover.At.Unix()))

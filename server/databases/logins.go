@@ -46,7 +46,7 @@ func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.Se
 
 // applyLogins sets the logins of the state in those containers of a service that may have outdated ones.
 func (s *Manager) applyLogins(ctx context.Context, name cluster.AppName) error {
-	care := s.careOf(name)
+	care := s.stateOf(name)
 	care.mu.Lock()
 	defer care.mu.Unlock()
 	st := s.Store.State()

@@ -19,24 +19,24 @@ import (
 // measureEvery is the interval at which a database's metrics are read.
 const measureEvery = 15 * time.Second
 
-// serviceMemory is the leader's memory of one service.
-type serviceMemory struct {
-	measured  atomic.Pointer[cluster.Reading]
+// serviceState is the leader's memory of one service.
+type serviceState struct {
+	measured  atomic.Pointer[cluster.SampleSet]
 	upgrading sync.Mutex // held while a request or the loop works on the upgrade of a service that serves
 
 	mu       sync.Mutex
 	admitted map[cluster.ProcessType][sha256.Size]byte // sums of container and logins; guarded by mu
 }
 
-func (s *Manager) careOf(name cluster.AppName) *serviceMemory {
-	care, _ := s.memories.LoadOrStore(name, &serviceMemory{admitted: map[cluster.ProcessType][sha256.Size]byte{}})
-	return care.(*serviceMemory)
+func (s *Manager) stateOf(name cluster.AppName) *serviceState {
+	care, _ := s.states.LoadOrStore(name, &serviceState{admitted: map[cluster.ProcessType][sha256.Size]byte{}})
+	return care.(*serviceState)
 }
 
 // Run keeps the logins, metrics and upgrades of all services up to date until ctx ends.
 func (s *Manager) Run(ctx context.Context) error {
 	return control.ForEach(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }), func(ctx context.Context, name cluster.AppName) {
-		defer s.memories.Delete(name)
+		defer s.states.Delete(name)
 		var jobs sync.WaitGroup
 		defer jobs.Wait()
 		jobs.Go(func() {
@@ -60,7 +60,7 @@ func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	defer cancel()
 	var out tailBuffer
 	_, err := s.scripts.inPrimary(ctx, name, script{name: services.Measure, out: &out})
-	r := &cluster.Reading{Labels: []string{"app", string(name)}}
+	r := &cluster.SampleSet{Labels: []string{"app", string(name)}}
 	for line := range strings.Lines(string(out)) {
 		var metric string
 		var value float64
@@ -68,15 +68,15 @@ func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 			r.Add(metric, value)
 		}
 	}
-	s.careOf(name).measured.Store(r)
+	s.stateOf(name).measured.Store(r)
 	return err
 }
 
 // readings returns the newest metrics of all services and backups.
-func (s *Manager) readings() []cluster.Reading {
-	all := append(s.archives.readings(), s.healthReadings(s.Store.State())...)
-	for _, care := range s.memories.Range {
-		if r := care.(*serviceMemory).measured.Load(); r != nil {
+func (s *Manager) readings() []cluster.SampleSet {
+	all := append(s.archives.readings(), s.healthSamples(s.Store.State())...)
+	for _, care := range s.states.Range {
+		if r := care.(*serviceState).measured.Load(); r != nil {
 			all = append(all, *r)
 		}
 	}

@@ -49,7 +49,7 @@ func (s *Manager) Part() control.Part {
 			all.Databases, all.Backups, all.Links = s, a, linkService{s.Deployer}
 			all.Volumes = &volumeService{s.Plane, a.volumes}
 		},
-		Metrics: func(*cluster.State) []cluster.Reading { return s.readings() },
+		Metrics: func(*cluster.State) []cluster.SampleSet { return s.readings() },
 	}
 }
 

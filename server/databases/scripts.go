@@ -36,12 +36,12 @@ var errServiceDown = errors.New("the database does not run")
 
 // scriptError holds the exit code of a script and the end of its error output.
 type scriptError struct {
-	code int
-	said string
+	code   int
+	stderr string
 }
 
 func (e *scriptError) Error() string {
-	return cmp.Or(e.said, fmt.Sprintf("a script ended with code %d", e.code))
+	return cmp.Or(e.stderr, fmt.Sprintf("a script ended with code %d", e.code))
 }
 
 // call runs a script with arguments in a service's primary.
@@ -70,7 +70,7 @@ func (s scripts) inMember(ctx context.Context, a *cluster.Allocation, run script
 	if err != nil || !recipe.Has(run.name) {
 		return "", err
 	}
-	return run.over(func(t mesh.Terminal) (int, error) {
+	return run.run(func(t mesh.Terminal) (int, error) {
 		return s.exec(ctx, a, recipe.Command(*app.Service, run.name, run.args...), t)
 	})
 }
@@ -83,15 +83,15 @@ func (s scripts) exec(ctx context.Context, a *cluster.Allocation, command []stri
 	return node.Exec(ctx, mesh.ExecRequest{App: a.App, Instance: a.Instance(), Allocation: a.ID, Command: command}, t)
 }
 
-// over connects the script's streams to a call, and returns the script's result.
-func (run script) over(call func(mesh.Terminal) (int, error)) (string, error) {
+// run connects the script's streams to a call, and returns the script's result.
+func (run script) run(call func(mesh.Terminal) (int, error)) (string, error) {
 	var said tailBuffer
 	code, err := call(&mesh.Bytes{In: cmp.Or[io.Reader](run.in, strings.NewReader("")), Out: cmp.Or(run.out, io.Discard), Err: &said})
 	if err != nil {
 		return "", err
 	}
 	if code != 0 {
-		return "", &scriptError{code, api.Excerpt(strings.Join(strings.Fields(string(said)), " "), maxLastWords)}
+		return "", &scriptError{code, api.Excerpt(strings.Join(strings.Fields(string(said)), " "), maxTailBytes)}
 	}
 	_, result, _ := strings.Cut("\n"+string(said), "\n"+services.ResultMark)
 	result, _, _ = strings.Cut(result, "\n")
@@ -101,11 +101,11 @@ func (run script) over(call func(mesh.Terminal) (int, error)) (string, error) {
 // tailBuffer keeps the last bytes that are written to it.
 type tailBuffer []byte
 
-const maxLastWords = 400
+const maxTailBytes = 400
 
 func (w *tailBuffer) Write(p []byte) (int, error) {
 	all := append(*w, p...)
-	*w = all[max(0, len(all)-maxLastWords):]
+	*w = all[max(0, len(all)-maxTailBytes):]
 	return len(p), nil
 }
 

@@ -83,8 +83,8 @@ func awaitApp(ctx context.Context, c *control.Plane, name cluster.AppName, done 
 	return app, err
 }
 
-// standbyKnown refuses a kind of standby that a recipe lacks.
-func standbyKnown(recipe *services.Recipe, action string) error {
+// checkStandbyMode refuses a kind of standby that a recipe lacks.
+func checkStandbyMode(recipe *services.Recipe, action string) error {
 	switch {
 	case !recipe.Has(services.Follow):
 		return cluster.Invalid("standby", "paas runs no standby of %s", recipe.Kind).
@@ -99,7 +99,7 @@ func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluste
 	st := s.Store.State()
 	app, recipe, err := serviceIn(st, name)
 	if err == nil {
-		err = standbyKnown(recipe, in.Action)
+		err = checkStandbyMode(recipe, in.Action)
 	}
 	if err != nil {
 		return err
@@ -116,13 +116,13 @@ func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluste
 		r.Warn("with fewer than three servers, the database stops when a server is lost that runs its primary or its standby")
 	}
 	r.Step("Waiting for the standby on %s to catch up", control.NodeName(st, node))
-	return s.awaitInStep(ctx, name)
+	return s.awaitInSync(ctx, name)
 }
 
 var errNoPair = errors.New("the service has no standby")
 
-// awaitInStep waits until a standby can take over, or until that has become impossible.
-func (s *Manager) awaitInStep(ctx context.Context, name cluster.AppName) error {
+// awaitInSync waits until a standby can take over, or until that has become impossible.
+func (s *Manager) awaitInSync(ctx context.Context, name cluster.AppName) error {
 	for {
 		st := s.Store.State()
 		app, err := st.App(name)
@@ -131,7 +131,7 @@ func (s *Manager) awaitInStep(ctx context.Context, name cluster.AppName) error {
 			return err
 		case app.Pair == nil:
 			return errNoPair
-		case app.Pair.Phase == cluster.PairInStep:
+		case app.Pair.Phase == cluster.PairInSync:
 			return nil
 		case v.Pair != nil && v.Is(v.Standby, failover.Standby) && v.Mismatched():
 			return cluster.Conflict("standby", "the standby of %s does not follow the primary", name).

@@ -104,7 +104,7 @@ func (s *Manager) beginUpgrade(
 	if err != nil {
 		return "", err
 	}
-	old, next, care := app.Name, wish.Name, s.careOf(app.Name)
+	old, next, care := app.Name, wish.Name, s.stateOf(app.Name)
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
 	wish.Plan = planNameOf(s.Store.State(), old)
@@ -133,7 +133,7 @@ func (s *Manager) beginUpgrade(
 const switchTime = 15 * time.Second
 
 func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to cluster.AppName) (string, error) {
-	care := s.careOf(from)
+	care := s.stateOf(from)
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
 	r.Step("Waiting for %s to catch up", to)
@@ -158,7 +158,7 @@ func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to
 
 // settleUpgrade undoes a step that no request works on any more, and ends an upgrade that has expired.
 func (s *Manager) settleUpgrade(ctx context.Context, name cluster.AppName) error {
-	care := s.careOf(name)
+	care := s.stateOf(name)
 	if !care.upgrading.TryLock() {
 		return nil
 	}
@@ -173,7 +173,7 @@ func (s *Manager) settleUpgrade(ctx context.Context, name cluster.AppName) error
 	switch {
 	case u.Phase == cluster.UpgradeEnding:
 		next, err = cluster.UpgradeEnded, s.take(ctx, []upgradeStep{{name, services.Unpublish, ""}, {name, services.Open, ""}})
-	case !u.Serves, u.Phase == cluster.UpgradeFollowing && time.Since(u.Since) < cluster.WayBack:
+	case !u.Serves, u.Phase == cluster.UpgradeFollowing && time.Since(u.Since) < cluster.UpgradeRollbackWindow:
 		return nil
 	case u.Phase == cluster.UpgradeSwitching:
 		next, err = cluster.UpgradeFollowing, s.scripts.call(ctx, name, services.Open)

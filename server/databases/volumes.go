@@ -74,7 +74,7 @@ func (s *volumeService) Volume(ctx context.Context, app cluster.AppName, name cl
 		return nil, noVolume(st, app, err)
 	}
 	// The route that copies a volume relies on this check.
-	if err := mayUseVolume(ctx, st, min(api.ActorFrom(ctx).Held().In(app), cluster.RoleDeveloper), app, name); err != nil {
+	if err := mayUseVolume(ctx, st, min(api.ActorFrom(ctx).EffectiveRights().In(app), cluster.RoleDeveloper), app, name); err != nil {
 		return nil, err
 	}
 	return s.info(st, v), nil

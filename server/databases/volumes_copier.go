@@ -20,8 +20,8 @@ import (
 // A move, a clone or a restore is a cluster.VolumeCopy in the state. The request only records and follows it
 // (volumes_follow.go). The leader's loop in this file does the work, both the first time and after an interruption.
 
-// copyPatience is how long a copy waits for a node or a backup, which is enough for the reboot of a host.
-const copyPatience = 2 * time.Minute
+// copyWaitTimeout is how long a copy waits for a node or a backup, which is enough for the reboot of a host.
+const copyWaitTimeout = 2 * time.Minute
 
 // runCopies drives every copy in the state to its end, until ctx ends.
 func (s *Manager) runCopies(ctx context.Context) error {
@@ -212,13 +212,13 @@ func (a *Backups) awaitCopyable(ctx context.Context, r *control.Report, v *clust
 			return backup, nil
 		}
 		why := copyFailure(err)
-		if time.Since(began) > copyPatience {
-			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).Because("%s, after a wait of %s", why, copyPatience).
+		if time.Since(began) > copyWaitTimeout {
+			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).Because("%s, after a wait of %s", why, copyWaitTimeout).
 				WithHint("start the nodes that are down, and run the command again; see: paas nodes")
 		}
 		if why != reported {
 			reported = why
-			r.Step("Waiting up to %s: %s", copyPatience, why)
+			r.Step("Waiting up to %s: %s", copyWaitTimeout, why)
 		}
 		if err := wait.Sleep(ctx, delay); err != nil {
 			return nil, err

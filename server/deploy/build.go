@@ -89,14 +89,14 @@ func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, j Job, ap
 		Warn: func(text string) { say(" !    ", text); r.Warn(text) },
 	})
 	if err != nil {
-		err = whyEnded(ctx, id, err)
+		err = buildError(ctx, id, err)
 		say(" !    ", control.ErrorLine(err))
 	}
 	return result, err
 }
 
-// whyEnded returns the error of a build for the user. If the context has ended, its cause replaces the builder's error.
-func whyEnded(ctx context.Context, id cluster.BuildID, err error) error {
+// buildError returns the error of a build for the user. If the context has ended, its cause replaces the builder's error.
+func buildError(ctx context.Context, id cluster.BuildID, err error) error {
 	cause := context.Cause(ctx)
 	var known *cluster.Error
 	switch {

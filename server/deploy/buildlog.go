@@ -91,7 +91,7 @@ func (b *buildLogs) create(name string, labels ...string) (*logWriter, error) {
 	}
 	notes := &mesh.Lines{Take: func(string) {}}
 	if b.keep != nil {
-		notes = b.keep(append(labels, "source", string(cluster.OutputBuild)))
+		notes = b.keep(append(labels, "source", string(cluster.LogSourceBuild)))
 	}
 	return &logWriter{logs: b, name: name, file: f, live: b.hold(name), notes: notes}, nil
 }

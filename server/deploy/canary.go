@@ -59,9 +59,9 @@ func CanaryRequest(asked string, written *cluster.Canary) (*cluster.Canary, erro
 // canaryReportInterval is the interval between progress messages about a canary.
 const canaryReportInterval = 2 * time.Second
 
-// tellCanary reports the progress of x as a canary, and returns whether it gets requests as one. It sets w.again to the
+// reportCanary reports the progress of x as a canary, and returns whether it gets requests as one. It sets w.again to the
 // time of the next report, or to nil if only a change of the state needs one.
-func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves bool) {
+func (w *watcher) reportCanary(st *cluster.State, x *cluster.Deployment) (serves bool) {
 	w.again = nil
 	c := canaryOf(st, x)
 	if x.State != cluster.DeploymentRolling {
@@ -90,7 +90,7 @@ func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves b
 	}
 	seen := w.canaries.Totals(st)[x.App]
 	w.r.Send(api.Progress{Kind: api.ProgressWaiting,
-		Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
+		Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.SummarizeComparison(&seen.New, &seen.Old, x.From))})
 	w.again = time.After(canaryReportInterval)
 	return true
 }

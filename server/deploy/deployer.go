@@ -34,7 +34,7 @@ func New(p *control.Plane, c Config) *Deployer {
 		Plane: p, images: c.Images, logs: logs, tmp: c.TempDir, queue: NewQueue(),
 		copies:    &imageCopies{Plane: p, images: c.Images, peers: c.Peers},
 		logCopies: &logCopier{Plane: p, logs: logs, peers: c.Peers, tmp: c.TempDir},
-		spaces:    f.Spaces(), evidence: f.CrashLogs(), canaries: f.Canaries(), misfits: f.Unplaced(), routers: f.RouterStatuses,
+		spaces:    f.Spaces(), crashLogs: f.CrashLogs(), canaries: f.Canaries(), unplaced: f.Unplaced(), routers: f.RouterStatuses,
 		running: map[cluster.BuildID]context.CancelCauseFunc{},
 		sources: map[string]bool{},
 	}

@@ -31,9 +31,9 @@ type Deployer struct {
 	queue     *Queue
 	logs      *buildLogs
 	spaces    *fleet.Spaces
-	evidence  *fleet.CrashLogs
+	crashLogs *fleet.CrashLogs
 	canaries  *fleet.Canaries
-	misfits   *fleet.Unplaced
+	unplaced  *fleet.Unplaced
 	routers   func() map[cluster.NodeID]cluster.RouterStatus
 	tmp       string // holds the sources of running builds
 	releaser  *releaser

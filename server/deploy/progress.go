@@ -28,7 +28,7 @@ type watcher struct {
 	since time.Time                    // of state
 	waits string                       // told last: what keeps replicas from serving
 
-	// How the deployment does as a canary, see tellCanary.
+	// How the deployment does as a canary, see reportCanary.
 	tries, serves, judged bool
 	again                 <-chan time.Time
 
@@ -136,7 +136,7 @@ func (w *watcher) tell(st *cluster.State, x *cluster.Deployment) error {
 			w.r.Send(api.Progress{Kind: api.ProgressInstance, Instance: &news, Text: control.ReplicaText(news)})
 		}
 	}
-	if !w.tellCanary(st, x) {
+	if !w.reportCanary(st, x) {
 		w.tellWaits(st, x)
 	}
 	return nil
@@ -147,7 +147,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 	if x.State == cluster.DeploymentReleasing || x.State.Ended() && x.ID != "" {
 		return // its output says more; its end says all
 	}
-	unplaced, _ := w.misfits.Of(w.app)
+	unplaced, _ := w.unplaced.Of(w.app)
 	now := strings.Join(cluster.Waits(instances(st, w.app), x.Release, unplaced), "\n")
 	if now == "" && w.waits != "" {
 		now = "its replicas are healthy; routers learn of them, and old ones end"
@@ -162,8 +162,8 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 // the deployment waits for room until its deadline. While something of the app ends it
 // may be what makes room. It returns when to look again.
 func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan struct{} {
-	list, changed := w.misfits.Of(w.app)
-	if x.State != cluster.DeploymentRolling || w.misfits.Index() < x.Index {
+	list, changed := w.unplaced.Of(w.app)
+	if x.State != cluster.DeploymentRolling || w.unplaced.Index() < x.Index {
 		return changed
 	}
 	for a := range st.AllocationsOf(w.app) {
@@ -287,7 +287,7 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 		kind = cluster.KindUnplaceable
 	}
 	e := cluster.Errorf(kind, f.Code, "%s", headline(st, x)).Because("%s", f.Message).WithHint(hint(w.app, f))
-	log := w.evidence.Of(ctx, f.Node, f.Allocation)
+	log := w.crashLogs.Of(ctx, f.Node, f.Allocation)
 	if f.Code == codeReleaseFailed {
 		log = w.logs.lastLines(releaseLogName(x.ID))
 	}
@@ -315,9 +315,9 @@ func (w *watcher) tellStopped(st *cluster.State, x *cluster.Deployment) {
 
 func headline(st *cluster.State, x *cluster.Deployment) string {
 	if app, err := st.App(x.App); err == nil && app.Current > 0 {
-		return fmt.Sprintf("%s %s; %s still serves", x.Release, x.Fate(), app.Current)
+		return fmt.Sprintf("%s %s; %s still serves", x.Release, x.FailureText(), app.Current)
 	}
-	return fmt.Sprintf("%s %s", x.Release, x.Fate())
+	return fmt.Sprintf("%s %s", x.Release, x.FailureText())
 }
 
 func hint(app cluster.AppName, f *cluster.Failure) string {

@@ -131,7 +131,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 	if f != nil {
 		e := cluster.Errorf(cluster.KindRolloutFailed, f.Code, "%s of app %s does not start", f.Instance, w.app).Because("%s", f.Message).
 			WithHint(hint(w.app, f))
-		return &loggedError{err: e, log: w.evidence.Of(ctx, f.Node, f.Allocation)}
+		return &loggedError{err: e, log: w.crashLogs.Of(ctx, f.Node, f.Allocation)}
 	}
 	if w.onTheWay(st) {
 		return nil

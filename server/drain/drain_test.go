@@ -36,7 +36,7 @@ func lines(from, to int) []Line {
 	var out []Line
 	for i := from; i < to; i++ {
 		out = append(out, Line{Labels: []string{"app", "blog", "process", "web", "instance", "web.1", "source", "app"},
-			OutputLine: cluster.OutputLine{At: int64(i) * 1e9, Text: "line " + strconv.Itoa(i), Fields: []string{"level", "info"}}})
+			LogEntry: cluster.LogEntry{At: int64(i) * 1e9, Text: "line " + strconv.Itoa(i), Fields: []string{"level", "info"}}})
 	}
 	return out
 }

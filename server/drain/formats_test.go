@@ -17,11 +17,11 @@ func samples() []Line {
 	return []Line{
 		{Labels: []string{"app", "blog", "process", "web", "instance", "web.1", "release", "v7", "source", "app", "container",
 			"4f2c9e1", "node", "h1"},
-			OutputLine: cluster.OutputLine{At: at, Text: "no \"luck\"\nat all", Fields: []string{"level", "error", "stream", "stderr"}}},
+			LogEntry: cluster.LogEntry{At: at, Text: "no \"luck\"\nat all", Fields: []string{"level", "error", "stream", "stderr"}}},
 		{Labels: []string{"app", "blog", "source", "router", "node", "h1"},
-			OutputLine: cluster.OutputLine{At: at + 1000, Text: "GET / 200 1.2 ms",
+			LogEntry: cluster.LogEntry{At: at + 1000, Text: "GET / 200 1.2 ms",
 				Fields: []string{"level", "info", "path", `/"]\`, "status", "200"}}},
-		{Labels: []string{"source", "platform"}, OutputLine: cluster.OutputLine{At: at + 2000, Text: "drained"}},
+		{Labels: []string{"source", "platform"}, LogEntry: cluster.LogEntry{At: at + 2000, Text: "drained"}},
 	}
 }
 

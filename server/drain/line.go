@@ -10,7 +10,7 @@ import (
 // Line is a log line with the labels of its source.
 type Line struct {
 	Labels []string // name, value, name, value…
-	cluster.OutputLine
+	cluster.LogEntry
 }
 
 // bytes estimates the memory that l uses.

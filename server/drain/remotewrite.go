@@ -27,8 +27,8 @@ const (
 )
 
 // MetricLine converts a sample to a Line whose fields are the metric names and values.
-func MetricLine(r *cluster.Reading, at time.Time) Line {
-	l := Line{Labels: r.Labels, OutputLine: cluster.OutputLine{At: at.UnixNano(), Fields: make([]string, 0, 2*len(r.Names))}}
+func MetricLine(r *cluster.SampleSet, at time.Time) Line {
+	l := Line{Labels: r.Labels, LogEntry: cluster.LogEntry{At: at.UnixNano(), Fields: make([]string, 0, 2*len(r.Names))}}
 	for i, name := range r.Names {
 		l.Fields = append(l.Fields, name, strconv.FormatFloat(r.Values[i], 'g', -1, 64))
 	}

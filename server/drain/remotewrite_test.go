@@ -36,7 +36,7 @@ func TestRemoteWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer target.Close()
-	r := cluster.Reading{Labels: []string{"zone", "a", "app", "blog"}}
+	r := cluster.SampleSet{Labels: []string{"zone", "a", "app", "blog"}}
 	r.Add(`requests{code="2xx"}`, 12.5)
 	r.Add("up", 1)
 	at := time.UnixMilli(1767323045123)

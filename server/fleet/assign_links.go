@@ -53,7 +53,7 @@ func (a *Assigner) refreshLinks() {
 // without a server.
 func (a *Assigner) linkHosts(from, to *cluster.App) []mesh.LinkHost {
 	s := a.shares[to.Name]
-	if s == nil || to.Holds() && from.Service == nil {
+	if s == nil || to.HoldsConnections() && from.Service == nil {
 		return nil
 	}
 	answers := func(x *cluster.Allocation) bool {

@@ -12,8 +12,8 @@ func TestCanariesSumAllRouters(t *testing.T) {
 	st := d.State()
 	c := newCanaries()
 	says := func(node cluster.NodeID, v cluster.ReleaseVersion, fresh, failed, old uint64) {
-		c.record(node, []cluster.Comparison{{App: "blog", Release: v, New: cluster.Answers{Requests: fresh, Failed: failed},
-			Old: cluster.Answers{Requests: old}}})
+		c.record(node, []cluster.Comparison{{App: "blog", Release: v, New: cluster.ResponseStats{Requests: fresh, Failed: failed},
+			Old: cluster.ResponseStats{Requests: old}}})
 	}
 	want := func(what string, fresh, failed, old uint64) {
 		t.Helper()

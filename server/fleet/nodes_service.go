@@ -107,7 +107,7 @@ func (s *nodeService) stays(st *cluster.State, a *cluster.Allocation) []string {
 		return nil
 	case len(a.Mounts) > 0:
 		if app, err := st.App(a.App); err == nil && app.Pair != nil &&
-			(app.Pair.Phase.ChangesPrimary() || app.Pair.Phase == cluster.PairInStep && st.PrimaryDrains(a)) {
+			(app.Pair.Phase.ChangesPrimary() || app.Pair.Phase == cluster.PairInSync && st.PrimaryDrains(a)) {
 			return nil // the roles are being swapped
 		}
 		return []string{"its data is on this node: volume " + string(st.MountedVolume(a).Name)}

@@ -103,10 +103,10 @@ func (vr *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
 	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
 }
 
-func (vr *VolumeReports) samples(st *cluster.State) (all []cluster.Reading) {
+func (vr *VolumeReports) samples(st *cluster.State) (all []cluster.SampleSet) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
-			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
+			r := cluster.SampleSet{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
 			r.Add(cluster.MetricVolumeMissing, cluster.BoolValue(vr.Missing(st, v)))
 			all = append(all, r)
 		}

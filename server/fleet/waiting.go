@@ -29,7 +29,7 @@ func (l *Loads) RecordWaiting(router cluster.NodeID, apps []cluster.AppName, now
 
 // Calls returns whether a router holds requests for an app, and the time of its last request. It ignores requests held
 // by nodes that have stopped reporting.
-func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.Calls) {
+func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.RequestActivity) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for router, w := range l.waiting {

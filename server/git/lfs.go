@@ -40,8 +40,8 @@ var lfsIDRE = cluster.Pattern(`^[0-9a-f]{64}$`)
 // Valid reports whether p has a well-formed ID and size.
 func (p Pointer) Valid() bool { return lfsIDRE().MatchString(p.ID) && p.Bytes >= 0 }
 
-// ParsePointer parses an LFS pointer file.
-func ParsePointer(text []byte) (p Pointer, ok bool) {
+// parsePointer parses an LFS pointer file.
+func parsePointer(text []byte) (p Pointer, ok bool) {
 	if len(text) > maxPointerBytes || !bytes.HasPrefix(text, []byte(pointerVersion+"\n")) {
 		return Pointer{}, false
 	}
@@ -230,7 +230,7 @@ func pointersIn(ctx context.Context, dir string) (found []pointerAt, err error) 
 			return nil, err
 		}
 		var ok bool
-		if at.Pointer, ok = ParsePointer(text); ok {
+		if at.Pointer, ok = parsePointer(text); ok {
 			found = append(found, at)
 		}
 	}

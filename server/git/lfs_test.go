@@ -80,7 +80,7 @@ func FuzzParsePointer(f *testing.F) {
 	f.Add([]byte(pointer))
 	f.Add([]byte(pointerVersion + "\noid sha256:\nsize -1\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		p, ok := ParsePointer(text)
+		p, ok := parsePointer(text)
 		if ok && (len(p.ID) != 64 || p.Bytes < 0 || !bytes.Contains(text, []byte(p.ID))) {
 			t.Errorf("%q is %+v", text, p)
 		}

@@ -86,7 +86,7 @@ func (g *Host) open(ctx context.Context, name cluster.AppName) (string, *cluster
 	if cluster.KindOf(err) == cluster.KindNotFound {
 		var e *cluster.Error
 		errors.As(err, &e)
-		if now := g.Store.State().Called(name); now != name {
+		if now := g.Store.State().CurrentName(name); now != name {
 			return "", nil, e.WithHint("lead the remote there: paas git remote -a " + string(now))
 		}
 		return "", nil, e.WithHint("make it with: paas apps create " + string(name))

@@ -185,7 +185,7 @@ func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(ap
 	if err != nil {
 		return refuse(g.deployer.Classify(ctx, p.app, err))
 	}
-	v := judge(app, g.Store.State().Repository(p.app), in.Updates, in.Options)
+	v := decidePush(app, g.Store.State().Repository(p.app), in.Updates, in.Options)
 	if v.refusal != nil {
 		return refuse(v.refusal)
 	}

@@ -38,7 +38,7 @@ func TestJudge(t *testing.T) {
 		{"delete of another", usual, []refUpdate{del("refs/heads/x")}, "", "", 0},
 		{"an option for a hash", usual, []refUpdate{{Old: a, New: "--output=/etc/passwd", Name: "refs/heads/main"}}, "", "push", 0},
 	} {
-		v := judge(c.app, record, c.updates, nil)
+		v := decidePush(c.app, record, c.updates, nil)
 		got, refused := "", ""
 		if v.deploy != nil {
 			got = v.deploy.Name
@@ -62,7 +62,7 @@ func TestWhatIsStoredComesWithTheCommandThatDeploysIt(t *testing.T) {
 		"refs/tags/v1.0":       `git push paas "v1.0^{}:refs/heads/live"`,
 		"refs/tags/a'b":        `git push paas "bbbbbbbbbbbb^{}:refs/heads/live"`,
 	} {
-		v := judge(app, nil, []refUpdate{{Old: strings.Repeat("0", 40), New: hash, Name: ref}}, nil)
+		v := decidePush(app, nil, []refUpdate{{Old: strings.Repeat("0", 40), New: hash, Name: ref}}, nil)
 		if len(v.notes) != 2 || v.notes[1] != "hint: deploy it with: "+want {
 			t.Errorf("%s: %q, want %s", ref, v.notes, want)
 		}
@@ -112,7 +112,7 @@ func FuzzReadUpdates(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in []byte) {
 		updates, err := readUpdates(bytes.NewReader(in))
 		if err == nil {
-			judge(&cluster.App{Name: "blog"}, nil, updates, nil) // must not panic
+			decidePush(&cluster.App{Name: "blog"}, nil, updates, nil) // must not panic
 		}
 	})
 }

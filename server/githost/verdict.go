@@ -40,9 +40,9 @@ type verdict struct {
 	notes   []string // for the pusher
 }
 
-// judge decides about a push to app, whose refs are in record. It deploys at most one update, and stores the others
+// decidePush decides about a push to app, whose refs are in record. It deploys at most one update, and stores the others
 // with a note. If nothing is deployed, the last note is the command that deploys the pushed commit.
-func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, options []string) verdict {
+func decidePush(app *cluster.App, record *cluster.Repository, updates []refUpdate, options []string) verdict {
 	wish, refusal := parsePushOptions(app.Name, options)
 	if refusal != nil {
 		return verdict{refusal: refusal}

@@ -22,13 +22,13 @@ const (
 )
 
 // addOwnLine buffers a log line of a build or of the platform.
-func (c *collector) addOwnLine(labels []string, line cluster.OutputLine) {
+func (c *collector) addOwnLine(labels []string, line cluster.LogEntry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.ownLines) >= maxOwnLines {
 		c.ownLines = c.ownLines[1:]
 	}
-	c.ownLines = append(c.ownLines, cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}})
+	c.ownLines = append(c.ownLines, cluster.LogStream{Labels: labels, Lines: []cluster.LogEntry{line}})
 }
 
 // flushOwnLines writes the server's own lines to the stores until ctx is done.
@@ -53,14 +53,14 @@ func (c *collector) flushOwnLines(ctx context.Context) error {
 }
 
 // mergeStreams joins adjacent streams that have the same labels.
-func mergeStreams(all []cluster.OutputStream) []cluster.OutputStream {
-	var out []cluster.OutputStream
+func mergeStreams(all []cluster.LogStream) []cluster.LogStream {
+	var out []cluster.LogStream
 	for _, s := range all {
 		if n := len(out); n > 0 && strings.Join(out[n-1].Labels, "\x00") == strings.Join(s.Labels, "\x00") {
 			out[n-1].Lines = append(out[n-1].Lines, s.Lines...)
 			continue
 		}
-		s.Lines = append([]cluster.OutputLine(nil), s.Lines...)
+		s.Lines = append([]cluster.LogEntry(nil), s.Lines...)
 		out = append(out, s)
 	}
 	return out
@@ -86,8 +86,8 @@ func (c *collector) writeAuditTrail(ctx context.Context) error {
 
 // lastEvent returns the index of the newest event in the stores, or 0.
 func (c *collector) lastEvent(ctx context.Context) (index uint64, err error) {
-	for _, source := range []cluster.OutputSource{cluster.OutputPlatform, cluster.OutputAudit} { // their retention periods differ
-		err = c.search(ctx, cluster.OutputSearch{Sources: []cluster.OutputSource{source}, Last: 1}, func(f map[string]string) error {
+	for _, source := range []cluster.LogSource{cluster.LogSourcePlatform, cluster.LogSourceAudit} { // their retention periods differ
+		err = c.search(ctx, cluster.LogSearch{Sources: []cluster.LogSource{source}, Last: 1}, func(f map[string]string) error {
 			n, err := strconv.ParseUint(f["index"], 10, 64)
 			index = max(index, n)
 			return err
@@ -105,7 +105,7 @@ func (c *collector) lastEvent(ctx context.Context) (index uint64, err error) {
 func (c *collector) writeEventsAfter(ctx context.Context, last uint64) error {
 	for {
 		st := c.Store.State()
-		var lines []cluster.OutputStream
+		var lines []cluster.LogStream
 		var events []*cluster.Event
 		for e := range st.EventsSince(last) {
 			if len(lines) >= auditBatch && e.Index != eventIndex(lines[len(lines)-1]) {
@@ -147,10 +147,10 @@ func (c *collector) countEvents(events []*cluster.Event) {
 }
 
 // eventSamples returns the event counters as metrics. The caller holds mu.
-func (c *collector) eventSamples() []cluster.Reading {
-	var all []cluster.Reading
+func (c *collector) eventSamples() []cluster.SampleSet {
+	var all []cluster.SampleSet
 	for app, actions := range c.eventCounts {
-		var r cluster.Reading
+		var r cluster.SampleSet
 		if app != "" {
 			r.Labels = []string{"app", string(app)}
 		}
@@ -163,7 +163,7 @@ func (c *collector) eventSamples() []cluster.Reading {
 }
 
 // eventLines turns an event into lines for the log.
-func eventLines(e *cluster.Event) []cluster.OutputStream {
+func eventLines(e *cluster.Event) []cluster.LogStream {
 	fields := []string{"actor", e.Actor, "action", e.Action, "target", e.Target, "level", "info"}
 	for _, f := range [][2]string{{"before", e.Before}, {"after", e.After}, {"request", e.Request}} {
 		if f[1] != "" {
@@ -171,44 +171,44 @@ func eventLines(e *cluster.Event) []cluster.OutputStream {
 		}
 	}
 	fields = append(fields, "index", strconv.FormatUint(e.Index, 10)) // eventIndex expects the index last
-	line := cluster.OutputLine{At: e.At.UnixNano(), Text: e.Text, Fields: fields}
-	of := func(s cluster.OutputSource) cluster.OutputStream {
+	line := cluster.LogEntry{At: e.At.UnixNano(), Text: e.Text, Fields: fields}
+	of := func(s cluster.LogSource) cluster.LogStream {
 		labels := []string{"source", string(s)}
 		if e.App != "" {
 			labels = append(labels, "app", string(e.App))
 		}
-		return cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}}
+		return cluster.LogStream{Labels: labels, Lines: []cluster.LogEntry{line}}
 	}
-	all := []cluster.OutputStream{of(cluster.OutputPlatform)}
+	all := []cluster.LogStream{of(cluster.LogSourcePlatform)}
 	if changedByUser(e) {
 		line.Text = e.Actor + ": " + e.Text
-		all = append(all, of(cluster.OutputAudit))
+		all = append(all, of(cluster.LogSourceAudit))
 	}
 	return all
 }
 
 // changedByUser reports whether an event belongs in the audit trail. Internal components make no requests, so any event
 // with a request ID does. A token may be named like a component, so the actor's name decides only for events without a
-// request ID, such as all events before cluster.LevelPeople.
+// request ID, such as all events before cluster.LevelUsers.
 func changedByUser(e *cluster.Event) bool {
 	return e.Request != "" || e.Actor != "paas" && e.Actor != "scheduler" && !strings.HasPrefix(e.Actor, "agent ")
 }
 
-func eventIndex(s cluster.OutputStream) uint64 {
+func eventIndex(s cluster.LogStream) uint64 {
 	f := s.Lines[len(s.Lines)-1].Fields
 	n, _ := strconv.ParseUint(f[len(f)-1], 10, 64) // eventLines wrote a valid number
 	return n
 }
 
 // newLogWriter returns a writer that passes each line to keep. It is not safe for concurrent use.
-func newLogWriter(keep func(labels []string, line cluster.OutputLine), labels []string) *mesh.Lines {
+func newLogWriter(keep func(labels []string, line cluster.LogEntry), labels []string) *mesh.Lines {
 	return &mesh.Lines{Take: func(text string) {
 		level := "info"
 		if strings.HasPrefix(text, " !") {
 			level = "error"
 		}
 		if keep != nil {
-			keep(labels, cluster.OutputLine{At: time.Now().UnixNano(), Text: text, Fields: []string{"level", level}})
+			keep(labels, cluster.LogEntry{At: time.Now().UnixNano(), Text: text, Fields: []string{"level", level}})
 		}
 	}}
 }

@@ -21,14 +21,14 @@ func TestAuditTrailHasAllRequests(t *testing.T) {
 		"an agent":                        {cluster.Event{Actor: "agent host-1"}, false},
 	} {
 		lines := eventLines(&c.event)
-		audited := isIn(lines, cluster.OutputAudit)
-		if audited != c.want || !isIn(lines, cluster.OutputPlatform) {
+		audited := isIn(lines, cluster.LogSourceAudit)
+		if audited != c.want || !isIn(lines, cluster.LogSourcePlatform) {
 			t.Errorf("%s: in the audit trail %v, want %v, in %+v", name, audited, c.want, lines)
 		}
 	}
 }
 
-func isIn(lines []cluster.OutputStream, source cluster.OutputSource) bool {
+func isIn(lines []cluster.LogStream, source cluster.LogSource) bool {
 	for _, s := range lines {
 		for i := 0; i+1 < len(s.Labels); i += 2 {
 			if s.Labels[i] == "source" && s.Labels[i+1] == string(source) {

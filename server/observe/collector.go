@@ -28,8 +28,8 @@ const (
 	maxQueuedBatches = 30
 	// replicateTimeout limits sending a batch to one server.
 	replicateTimeout = 5 * time.Second
-	// maxSpareBytes limits the logs that are buffered while the stores are unavailable.
-	maxSpareBytes = 32 << 20
+	// maxBufferedBytes limits the logs that are buffered while the stores are unavailable.
+	maxBufferedBytes = 32 << 20
 	// gapTime is the time without a batch that counts as a gap.
 	gapTime = 5 * batchEvery
 )
@@ -39,11 +39,11 @@ const (
 type collector struct {
 	*control.Plane
 	peers     *control.Peering
-	stores    *telemetry.Process                       // nil if this server stores nothing
-	onLogs    func([]cluster.OutputStream)             // receives lines after they were stored
-	onMetrics func([]telemetry.Moment)                 // receives metrics on the leader
-	sources   []func(*cluster.State) []cluster.Reading // the features' metrics; read-only after startup
-	dir       string                                   // directory of the stores
+	stores    *telemetry.Process                         // nil if this server stores nothing
+	onLogs    func([]cluster.LogStream)                  // receives lines after they were stored
+	onMetrics func([]telemetry.Moment)                   // receives metrics on the leader
+	sources   []func(*cluster.State) []cluster.SampleSet // the features' metrics; read-only after startup
+	dir       string                                     // directory of the stores
 
 	fresh  chan struct{} // capacity 1; signals a new batch in waiting
 	missed chan struct{} // capacity 1; signals a new gap
@@ -52,26 +52,26 @@ type collector struct {
 	oldest int64
 
 	mu            sync.Mutex
-	moments       []telemetry.Moment                   // received since the last batch
-	newest        map[cluster.NodeID][]cluster.Reading // latest samples of this term; "" is the cluster itself
-	last          int64                                // time of the newest batch in Unix ms, or 0
-	waiting       []queuedBatch                        // not yet written to the stores
-	spare         [][]byte                             // lines that only another server has stored so far
-	spareSize     int                                  // in bytes
-	droppingSince int64                                // since when lines are dropped, in Unix ms, or 0
-	gaps          []gap                                // oldest first
-	ownLines      []cluster.OutputStream               // buffered build and platform lines
-	eventCounts   map[cluster.AppName]map[string]int   // event counts by action in this term
+	moments       []telemetry.Moment                     // received since the last batch
+	newest        map[cluster.NodeID][]cluster.SampleSet // latest samples of this term; "" is the cluster itself
+	last          int64                                  // time of the newest batch in Unix ms, or 0
+	waiting       []queuedBatch                          // not yet written to the stores
+	buffered      [][]byte                               // lines that only another server has stored so far
+	spareSize     int                                    // in bytes
+	droppingSince int64                                  // since when lines are dropped, in Unix ms, or 0
+	gaps          []gap                                  // oldest first
+	ownLines      []cluster.LogStream                    // buffered build and platform lines
+	eventCounts   map[cluster.AppName]map[string]int     // event counts by action in this term
 }
 
 // addSamples labels a node's samples and adds them to the next batch.
-func (c *collector) addSamples(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
+func (c *collector) addSamples(node cluster.NodeID, readings []cluster.SampleSet, now time.Time) {
 	st := c.Store.State()
 	n, err := st.Node(node)
 	if err != nil {
 		return // the node was removed
 	}
-	readings = slices.DeleteFunc(readings, func(r cluster.Reading) bool { // samples of an earlier app with the same name
+	readings = slices.DeleteFunc(readings, func(r cluster.SampleSet) bool { // samples of an earlier app with the same name
 		born := st.BornOf(cluster.AppName(labelOf(r.Labels, "app")))
 		return r.Born != 0 && born != 0 && r.Born != born
 	})
@@ -95,7 +95,7 @@ func (c *collector) collect(ctx context.Context) error {
 	var own time.Time // when the state was last sampled
 	for wait.Sleep(ctx, batchEvery) == nil {
 		now := time.Now()
-		if now.Sub(own) >= cluster.ReadingInterval-batchEvery/2 {
+		if now.Sub(own) >= cluster.SampleInterval-batchEvery/2 {
 			own = now
 			c.sampleState(c.Store.State(), now)
 		}
@@ -215,7 +215,7 @@ func (c *collector) runWriter(ctx context.Context) error {
 func (c *collector) flush(ctx context.Context) error {
 	for {
 		c.mu.Lock()
-		waiting, spare := c.waiting, c.spare
+		waiting, spare := c.waiting, c.buffered
 		c.mu.Unlock()
 		switch {
 		case len(waiting) > 0:
@@ -232,7 +232,7 @@ func (c *collector) flush(ctx context.Context) error {
 				return err
 			}
 			c.mu.Lock()
-			c.spare, c.spareSize = c.spare[1:], c.spareSize-len(spare[0])
+			c.buffered, c.spareSize = c.buffered[1:], c.spareSize-len(spare[0])
 			c.mu.Unlock()
 		default:
 			c.recordDropped()
@@ -264,13 +264,13 @@ func (c *collector) serveCopy(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	c.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/copy",
+	c.proxy(w, r, telemetry.Request{Method: http.MethodGet, Path: "/copy",
 		Query: url.Values{"from": {strconv.FormatInt(from, 10)}, "to": {strconv.FormatInt(to, 10)}}})
 }
 
 // serveBlock sends another server a block of older metrics.
 func (c *collector) serveBlock(w http.ResponseWriter, r *http.Request) {
-	c.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/block",
+	c.proxy(w, r, telemetry.Request{Method: http.MethodGet, Path: "/block",
 		Query: url.Values{"before": {r.FormValue("before")}}})
 }
 
@@ -282,13 +282,13 @@ func (c *collector) serveQuery(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	only := q[onlyParameter]
 	q.Del(onlyParameter)
-	c.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: strings.TrimPrefix(r.URL.Path, "/measurements/ask"),
+	c.proxy(w, r, telemetry.Request{Method: http.MethodGet, Path: strings.TrimPrefix(r.URL.Path, "/measurements/ask"),
 		Query: q, OnlyApps: only})
 }
 
 // proxy sends q to the local stores and copies their response to w.
-func (c *collector) proxy(w http.ResponseWriter, r *http.Request, q telemetry.Question) {
-	resp, err := c.stores.Ask(r.Context(), q)
+func (c *collector) proxy(w http.ResponseWriter, r *http.Request, q telemetry.Request) {
+	resp, err := c.stores.Do(r.Context(), q)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -303,7 +303,7 @@ func (c *collector) proxy(w http.ResponseWriter, r *http.Request, q telemetry.Qu
 
 // serveSearch runs another server's log search on the local stores.
 func (c *collector) serveSearch(w http.ResponseWriter, r *http.Request) {
-	c.proxy(w, r, telemetry.Question{Method: http.MethodPost, Path: "/search", Body: http.MaxBytesReader(w, r.Body, maxSearch)})
+	c.proxy(w, r, telemetry.Request{Method: http.MethodPost, Path: "/search", Body: http.MaxBytesReader(w, r.Body, maxSearch)})
 }
 
 func serveNoStores(w http.ResponseWriter, _ *http.Request) {

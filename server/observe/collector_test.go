@@ -25,14 +25,14 @@ func TestLinesWithoutRoomAreCopiedLater(t *testing.T) {
 		kept <- n
 		w.WriteHeader(http.StatusNoContent)
 	})
-	m.bufferLines(make([]byte, maxSpareBytes))
+	m.bufferLines(make([]byte, maxBufferedBytes))
 	m.bufferLines([]byte("no room"))
 	for range 2 {
 		if err := m.flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if n := <-kept; n != maxSpareBytes || len(kept) != 0 {
+	if n := <-kept; n != maxBufferedBytes || len(kept) != 0 {
 		t.Errorf("the stores got %d bytes, and %d more requests", n, len(kept))
 	}
 	if len(m.gaps) != 1 || !m.gaps[0].lines || m.gaps[0].from >= m.gaps[0].to {
@@ -68,8 +68,8 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 		t.Fatalf("nothing is missing, but gaps are %+v", m.gaps)
 	}
 	full.Store(true)
-	if code := give(); code != http.StatusServiceUnavailable || len(m.spare) != 0 {
-		t.Errorf("without room: status %d, and %d parcels wait in memory", code, len(m.spare))
+	if code := give(); code != http.StatusServiceUnavailable || len(m.buffered) != 0 {
+		t.Errorf("without room: status %d, and %d parcels wait in memory", code, len(m.buffered))
 	}
 	full.Store(false)
 	if hand(); len(m.gaps) != 1 || !m.gaps[0].lines || m.gaps[0].from >= m.gaps[0].to {

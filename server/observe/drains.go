@@ -119,13 +119,13 @@ func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
 }
 
 // queueLogs queues log lines on each drain whose filter matches. It never waits for a target.
-func (s *drainService) queueLogs(streams []cluster.OutputStream) {
+func (s *drainService) queueLogs(streams []cluster.LogStream) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	st := s.Store.State()
 	for _, r := range s.pumps { // map order does not matter
 		d := r.current(st)
-		if d == nil || d.Measures() {
+		if d == nil || d.ReceivesMetrics() {
 			continue
 		}
 		var lines []drain.Line
@@ -139,11 +139,11 @@ func (s *drainService) queueLogs(streams []cluster.OutputStream) {
 					source = stream.Labels[i+1]
 				}
 			}
-			if !d.Takes(cluster.AppName(app), cluster.OutputSource(source)) {
+			if !d.ReceivesLogs(cluster.AppName(app), cluster.LogSource(source)) {
 				continue
 			}
 			for _, l := range stream.Lines {
-				lines = append(lines, drain.Line{Labels: stream.Labels, OutputLine: l})
+				lines = append(lines, drain.Line{Labels: stream.Labels, LogEntry: l})
 			}
 		}
 		if len(lines) > 0 {
@@ -159,7 +159,7 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 	st := s.Store.State()
 	for _, r := range s.pumps { // map order does not matter
 		d := r.current(st)
-		if d == nil || !d.Measures() {
+		if d == nil || !d.ReceivesMetrics() {
 			continue
 		}
 		var lines []drain.Line
@@ -323,13 +323,13 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	ctx, cancel := context.WithTimeout(ctx, drainTestTimeout)
 	defer cancel()
 	now := time.Now()
-	line := drain.Line{Labels: []string{"source", string(cluster.OutputPlatform)},
-		OutputLine: cluster.OutputLine{At: now.UnixNano(),
+	line := drain.Line{Labels: []string{"source", string(cluster.LogSourcePlatform)},
+		LogEntry: cluster.LogEntry{At: now.UnixNano(),
 			Text: "drain " + string(name) + " was tested by " + s.By(ctx).Actor, Fields: []string{"level", "info"}}}
 	if d.App != "" {
 		line.Labels = append(line.Labels, "app", string(d.App))
 	}
-	if d.Measures() {
+	if d.ReceivesMetrics() {
 		line.Fields = []string{"paas_drain_test", "1"}
 	}
 	answer, err := t.Send(ctx, t.Pack([]drain.Line{line}))

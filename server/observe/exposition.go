@@ -23,8 +23,8 @@ func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, err, api.RequestID(r.Context()))
 		return
 	}
-	seen := api.ActorFrom(r.Context()).Held()
-	all = slices.DeleteFunc(all, func(r cluster.Reading) bool {
+	seen := api.ActorFrom(r.Context()).EffectiveRights()
+	all = slices.DeleteFunc(all, func(r cluster.SampleSet) bool {
 		return seen.In(cluster.AppName(labelOf(r.Labels, "app"))) < cluster.RoleViewer
 	})
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
@@ -52,7 +52,7 @@ func ResolveSelf(self cluster.NodeID, next http.Handler) http.Handler {
 }
 
 // samples returns the latest samples of a node, or all samples if ref is "".
-func (e *exposition) samples(ref string) (all []cluster.Reading, err error) {
+func (e *exposition) samples(ref string) (all []cluster.SampleSet, err error) {
 	var n *cluster.Node
 	if ref != "" {
 		if n, err = e.Store.State().FindNode(ref); err != nil { // err would name other nodes
@@ -73,7 +73,7 @@ func (e *exposition) samples(ref string) (all []cluster.Reading, err error) {
 
 // samplesOfNode selects the cluster-level samples that belong to n. Samples without a node belong to the leader, so
 // that a Prometheus that scrapes every node gets each sample exactly once.
-func samplesOfNode(whole []cluster.Reading, n *cluster.Node, leader cluster.NodeID) (own []cluster.Reading) {
+func samplesOfNode(whole []cluster.SampleSet, n *cluster.Node, leader cluster.NodeID) (own []cluster.SampleSet) {
 	for _, r := range whole {
 		if name := labelOf(r.Labels, "node"); name == n.Name || name == "" && n.ID == leader {
 			own = append(own, r)
@@ -93,7 +93,7 @@ func labelOf(labels []string, name string) string {
 }
 
 // writeExposition writes samples in Prometheus' text format, grouped by metric family.
-func writeExposition(out io.Writer, all []cluster.Reading) error {
+func writeExposition(out io.Writer, all []cluster.SampleSet) error {
 	samples := map[string][]string{}
 	for _, r := range all {
 		common := labelText(r.Labels)

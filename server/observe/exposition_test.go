@@ -8,16 +8,16 @@ import (
 )
 
 func TestExposition(t *testing.T) {
-	host := cluster.Reading{Labels: []string{"node", `a "b"`, "zone", "z"}}
+	host := cluster.SampleSet{Labels: []string{"node", `a "b"`, "zone", "z"}}
 	host.Add(cluster.MetricNodeUp, 1)
-	var whole cluster.Reading
+	var whole cluster.SampleSet
 	whole.Add(cluster.MetricServers, 3)
-	app := cluster.Reading{Labels: []string{"app", "blog"}}
+	app := cluster.SampleSet{Labels: []string{"app", "blog"}}
 	app.Add(cluster.MetricRouterDurations+`_bucket{le="0.1"}`, 2)
 	app.Add(cluster.MetricRouterDurations+"_count", 2.5)
 	app.Add(`jobs{queue="mail"}`, 7)
 	var text strings.Builder
-	if err := writeExposition(&text, []cluster.Reading{host, whole, app}); err != nil {
+	if err := writeExposition(&text, []cluster.SampleSet{host, whole, app}); err != nil {
 		t.Fatal(err)
 	}
 	want := `jobs{app="blog",queue="mail"} 7

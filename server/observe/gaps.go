@@ -145,8 +145,8 @@ func (c *collector) copySamples(ctx context.Context, id cluster.NodeID, g gap) (
 }
 
 func (c *collector) copyLines(ctx context.Context, id cluster.NodeID, g gap) (all int64, err error) {
-	for _, sources := range [][]cluster.OutputSource{nil, {cluster.OutputAudit}} {
-		text, err := json.Marshal(cluster.OutputSearch{Sources: sources, Since: time.UnixMilli(g.from),
+	for _, sources := range [][]cluster.LogSource{nil, {cluster.LogSourceAudit}} {
+		text, err := json.Marshal(cluster.LogSearch{Sources: sources, Since: time.UnixMilli(g.from),
 			Until: time.UnixMilli(g.to)})
 		if err != nil {
 			return all, err

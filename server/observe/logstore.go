@@ -25,9 +25,9 @@ import (
 )
 
 const (
-	// maxOutput limits a node's batch of logs. maxCopy limits a batch between servers, which is larger because lines
+	// maxIngestBytes limits a node's batch of logs. maxCopy limits a batch between servers, which is larger because lines
 	// gain node names and a metrics batch covers all nodes.
-	maxOutput, maxCopy = 16 << 20, 64 << 20
+	maxIngestBytes, maxCopy = 16 << 20, 64 << 20
 	// maxSearch limits the size of a search request.
 	maxSearch = 1 << 20
 )
@@ -35,7 +35,7 @@ const (
 // serveLogs receives the logs of another node's replicas.
 func (c *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
 	peer := control.CallerOf(r)
-	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxOutput))
+	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxIngestBytes))
 	if err == nil {
 		err = c.ingestLogs(r.Context(), peer.ID, lines)
 	}
@@ -52,7 +52,7 @@ func (c *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
 // ingestLogs sends a node's lines to every server. It succeeds if at least one server stores them, after which the node
 // may discard them. An error of KindInvalid means that a retry cannot succeed.
 func (c *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines []byte) error {
-	var streams []cluster.OutputStream
+	var streams []cluster.LogStream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
 		return cluster.Invalid("output", "the output cannot be read").Wrap(err)
 	}
@@ -68,7 +68,7 @@ func (c *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines [
 
 // relabelApp labels a stream with the current name of its app, which may have been renamed while the node buffered the
 // lines. Lines of a destroyed app whose name was reused get no app label.
-func relabelApp(st *cluster.State, s *cluster.OutputStream) {
+func relabelApp(st *cluster.State, s *cluster.LogStream) {
 	born := s.Born
 	s.Born = 0
 	for i := 0; i+1 < len(s.Labels); i += 2 {
@@ -85,7 +85,7 @@ func relabelApp(st *cluster.State, s *cluster.OutputStream) {
 }
 
 // followContainer corrects the app label of a container whose app was renamed, if another app took the old name before
-// the node learned of the rename. It is for older nodes, which do not send OutputStream.Born.
+// the node learned of the rename. It is for older nodes, which do not send LogStream.Born.
 func followContainer(st *cluster.State, labels []string) {
 	container, at := labelOf(labels, "container"), slices.Index(labels, "app")+1
 	if container == "" || at%2 == 0 || at == len(labels) {
@@ -103,7 +103,7 @@ func followContainer(st *cluster.State, labels []string) {
 
 // storeLogs sends lines to every server and, only on success, to the drains. Nodes resend after a failure, so this
 // order gives drains each line once.
-func (c *collector) storeLogs(ctx context.Context, streams []cluster.OutputStream) error {
+func (c *collector) storeLogs(ctx context.Context, streams []cluster.LogStream) error {
 	err := c.replicateLogs(ctx, streams)
 	if err == nil {
 		c.onLogs(streams)
@@ -112,7 +112,7 @@ func (c *collector) storeLogs(ctx context.Context, streams []cluster.OutputStrea
 }
 
 // replicateLogs sends lines to every server.
-func (c *collector) replicateLogs(ctx context.Context, streams []cluster.OutputStream) error {
+func (c *collector) replicateLogs(ctx context.Context, streams []cluster.LogStream) error {
 	text, err := cbor.Marshal(streams)
 	if err != nil {
 		return err
@@ -178,12 +178,12 @@ func (c *collector) serveLines(w http.ResponseWriter, r *http.Request) {
 }
 
 // search calls send for each stored line that matches q, oldest first.
-func (c *collector) search(ctx context.Context, q cluster.OutputSearch, send func(map[string]string) error) error {
+func (c *collector) search(ctx context.Context, q cluster.LogSearch, send func(map[string]string) error) error {
 	text, err := json.Marshal(q)
 	if err != nil {
 		return err
 	}
-	resp, err := c.queryAny(ctx, telemetry.Question{Method: http.MethodPost, Path: "/search"}, "/measurements/search", text)
+	resp, err := c.queryAny(ctx, telemetry.Request{Method: http.MethodPost, Path: "/search"}, "/measurements/search", text)
 	if err != nil {
 		return err
 	}
@@ -216,13 +216,13 @@ func (c *collector) search(ctx context.Context, q cluster.OutputSearch, send fun
 const statusHeader = "Stores-Status"
 
 // queryAny sends q and body to the local stores. If they fail, it sends the request to path on the other servers.
-func (c *collector) queryAny(ctx context.Context, q telemetry.Question, path string, body []byte) (*http.Response, error) {
+func (c *collector) queryAny(ctx context.Context, q telemetry.Request, path string, body []byte) (*http.Response, error) {
 	errs := []error{errNoStores}
 	if c.stores != nil {
 		if body != nil {
 			q.Body = bytes.NewReader(body)
 		}
-		resp, err := c.stores.Ask(ctx, q)
+		resp, err := c.stores.Do(ctx, q)
 		if err == nil {
 			return resp, nil
 		}
@@ -266,10 +266,10 @@ func storesUnavailable(errs []error) error {
 		WithHint("try again in a few seconds").Wrap(err)
 }
 
-// outputService searches the stored logs.
-type outputService struct{ *collector }
+// logSearchService searches the stored logs.
+type logSearchService struct{ *collector }
 
-func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
+func (s *logSearchService) SearchOutput(ctx context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {
 	if err := q.Validate(); err != nil {
 		return err
 	}
@@ -283,14 +283,14 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 			return err
 		}
 	}
-	if only, everywhere := actor.Held().Where(cluster.RoleDeveloper); !everywhere && len(q.Apps) == 0 {
+	if only, everywhere := actor.EffectiveRights().Where(cluster.RoleDeveloper); !everywhere && len(q.Apps) == 0 {
 		if len(only) == 0 { // an empty list would select all apps
 			return actor.Need(cluster.RoleDeveloper, "")
 		}
 		q.Apps = only // lines without an app require cluster-wide rights
 	}
 	for _, app := range q.Apps {
-		if _, err := st.App(app); err != nil && (st.Called(app) != app || !s.hasLogs(ctx, app)) {
+		if _, err := st.App(app); err != nil && (st.CurrentName(app) != app || !s.hasLogs(ctx, app)) {
 			return err
 		}
 	}
@@ -301,15 +301,15 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 	}
 	return s.search(ctx, q, func(f map[string]string) error {
 		l := lineOf(f)
-		l.App = st.Called(l.App)
+		l.App = st.CurrentName(l.App)
 		return send(l)
 	})
 }
 
 // hasLogs reports whether any lines of a destroyed app are still stored.
-func (s *outputService) hasLogs(ctx context.Context, app cluster.AppName) bool {
+func (s *logSearchService) hasLogs(ctx context.Context, app cluster.AppName) bool {
 	any := false
-	err := s.search(ctx, cluster.OutputSearch{Apps: []cluster.AppName{app}, Last: 1}, func(map[string]string) error {
+	err := s.search(ctx, cluster.LogSearch{Apps: []cluster.AppName{app}, Last: 1}, func(map[string]string) error {
 		any = true
 		return nil
 	})

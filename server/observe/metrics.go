@@ -39,7 +39,7 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 		if err != nil {
 			return nil, err
 		}
-		only, q.Query = nil, app.Past(q.Query)
+		only, q.Query = nil, app.QueryWithFormerNames(q.Query)
 		for _, name := range st.WithFormer([]cluster.AppName{q.App}) {
 			only = append(only, string(name))
 		}
@@ -142,7 +142,7 @@ func (s *Metrics) query(ctx context.Context, only, since []string, question stri
 	own[telemetry.AppsSince] = since // also overrides a value from the caller
 	passed := maps.Clone(own)
 	passed[onlyParameter] = only
-	return s.queryAny(ctx, telemetry.Question{Method: http.MethodGet, Path: "/api/v1/" + question, Query: own, OnlyApps: only},
+	return s.queryAny(ctx, telemetry.Request{Method: http.MethodGet, Path: "/api/v1/" + question, Query: own, OnlyApps: only},
 		"/measurements/ask/api/v1/"+question+"?"+passed.Encode(), nil)
 }
 
@@ -179,7 +179,7 @@ var errNoStores = errors.New("no server keeps any telemetry")
 
 // visibleApps returns the apps whose metrics the caller may see, or nil for all.
 func (s *Metrics) visibleApps(ctx context.Context) []string {
-	apps, everywhere := api.ActorFrom(ctx).Held().Where(cluster.RoleViewer)
+	apps, everywhere := api.ActorFrom(ctx).EffectiveRights().Where(cluster.RoleViewer)
 	if everywhere {
 		return nil
 	}

@@ -37,7 +37,7 @@ func New(p *control.Plane, c Config) (*Observer, error) {
 	m := &collector{
 		Plane: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, onLogs: drains.queueLogs, onMetrics: drains.queueMetrics,
 		oldest:      time.Now().Add(-fillLimit).UnixMilli(),
-		newest:      map[cluster.NodeID][]cluster.Reading{},
+		newest:      map[cluster.NodeID][]cluster.SampleSet{},
 		eventCounts: map[cluster.AppName]map[string]int{},
 		fresh:       make(chan struct{}, 1),
 		missed:      make(chan struct{}, 1),
@@ -58,7 +58,7 @@ func (o *Observer) Part() control.Part {
 		Always:  []control.Loop{{Name: "drains", Run: o.drains.Run}},
 		Routes:  []control.PeerRoute{control.ServerRoute("GET /drains", o.drains.serveStates), control.NodeRoute("POST /output", m.serveLogs)},
 		API: func(s *api.Services) {
-			s.Metrics, s.Output, s.Drains = o.Metrics(), &outputService{m}, o.drains
+			s.Metrics, s.Output, s.Drains = o.Metrics(), &logSearchService{m}, o.drains
 			s.Logs, s.Events, s.Changes = &logService{m.Plane, o.node}, &eventService{m.Plane}, &changeService{m.Plane}
 		},
 	}
@@ -84,12 +84,12 @@ func (o *Observer) Part() control.Part {
 }
 
 // AddSource adds a function whose samples the leader records regularly. It must be called before the loops run.
-func (o *Observer) AddSource(source func(*cluster.State) []cluster.Reading) {
+func (o *Observer) AddSource(source func(*cluster.State) []cluster.SampleSet) {
 	o.collector.sources = append(o.collector.sources, source)
 }
 
 // AddSamples records the metrics that a node has reported.
-func (o *Observer) AddSamples(node cluster.NodeID, samples []cluster.Reading, now time.Time) {
+func (o *Observer) AddSamples(node cluster.NodeID, samples []cluster.SampleSet, now time.Time) {
 	o.collector.addSamples(node, samples, now)
 }
 

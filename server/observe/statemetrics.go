@@ -7,12 +7,12 @@ import (
 )
 
 // stateSamples derives the metrics of nodes, servers, certificates and replicas from the cluster state.
-func stateSamples(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
-	var all []cluster.Reading
-	var whole cluster.Reading
+func stateSamples(st *cluster.State, leader cluster.NodeID) []cluster.SampleSet {
+	var all []cluster.SampleSet
+	var whole cluster.SampleSet
 	servers, up := 0, 0
 	for n := range st.Nodes() {
-		r := cluster.Reading{Labels: []string{"node", n.Name, "zone", string(n.Zone)}}
+		r := cluster.SampleSet{Labels: []string{"node", n.Name, "zone", string(n.Zone)}}
 		r.Add(cluster.MetricNodeUp, cluster.BoolValue(n.State == cluster.NodeUp))
 		if n.Server {
 			r.Add(cluster.MetricRaftLeader, cluster.BoolValue(n.ID == leader))
@@ -28,7 +28,7 @@ func stateSamples(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
 	all = append(all, whole)
 	for c := range st.Certificates() {
 		for _, name := range c.Names {
-			all = append(all, cluster.CertificateReading(name, c.NotBefore, c.NotAfter))
+			all = append(all, cluster.CertificateSamples(name, c.NotBefore, c.NotAfter))
 		}
 	}
 	for app := range st.Apps() {
@@ -47,7 +47,7 @@ func backupTime(s *cluster.Settings) time.Time {
 
 // addTimes adds the durations of an app's newest build and deployment, and the time of that deployment's automatic
 // rollback, if any.
-func addTimes(r *cluster.Reading, st *cluster.State, app cluster.AppName) {
+func addTimes(r *cluster.SampleSet, st *cluster.State, app cluster.AppName) {
 	var build, deployment time.Duration
 	var built, deployed, relapsed, worse time.Time
 	for b := range st.Builds(app) {
@@ -83,14 +83,14 @@ func addTimes(r *cluster.Reading, st *cluster.State, app cluster.AppName) {
 }
 
 // appSamples returns an app's metrics, including its replica counts by process type.
-func appSamples(st *cluster.State, app *cluster.App) []cluster.Reading {
+func appSamples(st *cluster.State, app *cluster.App) []cluster.SampleSet {
 	release, err := st.Release(app.Name, app.Current)
 	if err != nil {
 		return nil // nothing was deployed yet
 	}
 	counts := map[cluster.ProcessType]map[cluster.AllocationState]int{}
 	ends := map[string]*cluster.Allocation{}
-	all := []cluster.Reading{{Labels: []string{"app", string(app.Name)}}}
+	all := []cluster.SampleSet{{Labels: []string{"app", string(app.Name)}}}
 	all[0].Add(cluster.MetricAppRelease, float64(app.Current))
 	addTimes(&all[0], st, app.Name)
 	for a := range st.AllocationsOf(app.Name) {
@@ -103,7 +103,7 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.Reading {
 		}
 	}
 	for _, a := range ends { // map order does not matter
-		r := cluster.Reading{Labels: []string{"app", string(app.Name), "process", string(a.Type),
+		r := cluster.SampleSet{Labels: []string{"app", string(app.Name), "process", string(a.Type),
 			"instance", a.Instance(), "release", a.Release.String()}}
 		r.Add(cluster.MetricInstanceRestarts, float64(a.Observed.Restarts))
 		r.Add(cluster.MetricInstanceOutOfMemory, cluster.BoolValue(a.Observed.OOM))
@@ -113,7 +113,7 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.Reading {
 		if t == cluster.ProcessRelease {
 			continue
 		}
-		r := cluster.Reading{Labels: []string{"app", string(app.Name), "process", string(t)}}
+		r := cluster.SampleSet{Labels: []string{"app", string(app.Name), "process", string(t)}}
 		r.Add(cluster.MetricAppInstancesWanted, float64(app.Quantity(t)))
 		for state := cluster.AllocationPending; state <= cluster.AllocationBackoff; state++ {
 			r.Add(cluster.MetricAppInstances+`{state="`+state.String()+`"}`, float64(counts[t][state]))

@@ -33,7 +33,7 @@ type shell struct {
 	start     func()
 }
 
-func (s *shell) ask(p *cluster.Pair, line string) (string, error) {
+func (s *shell) roundTrip(p *cluster.Pair, line string) (string, error) {
 	s.start()
 	_ = s.conn.SetDeadline(time.Now().Add(failover.Scale(p, shellTime))) // a closed pipe fails the write, too
 	if _, err := fmt.Fprintln(s.conn, line); err != nil {
@@ -83,14 +83,14 @@ func (w *Watcher) giveOrders(ctx context.Context, s *shell) {
 				return
 			}
 		}
-		response, err := s.ask(app.Pair, order.String())
+		response, err := s.roundTrip(app.Pair, order.String())
 		if err != nil {
 			return
 		}
 		confirmed = order.Version
 		w.cfg.Log.Debug("database responded", "app", string(w.name), "process", string(s.member), "order", order.String(), "response", response)
 		w.note(s.member, func(m failover.Member) failover.Member {
-			return m.Hear(failover.ReadStatus(response), order.Version, time.Now())
+			return m.Observe(failover.ReadStatus(response), order.Version, time.Now())
 		})
 		wait := orderEvery
 		if app.Pair.Phase.ChangesPrimary() {
@@ -116,7 +116,7 @@ func (w *Watcher) renewLease(ctx context.Context, s *shell) {
 		if failover.Grants(app.Pair.Phase) {
 			err = w.grant(ctx, s, app)
 		} else {
-			_, err = s.ask(app.Pair, failover.AskClock)
+			_, err = s.roundTrip(app.Pair, failover.AskClock)
 		}
 		if errors.Is(err, errChanged) {
 			continue
@@ -135,7 +135,7 @@ func (w *Watcher) renewLease(ctx context.Context, s *shell) {
 // grant renews the lease once. The order of its steps makes that safe: the lease starts at a reading of the member's
 // clock, the grant is noted after that, and then a majority confirms this leader and the record.
 func (w *Watcher) grant(ctx context.Context, s *shell, app *cluster.App) error {
-	response, err := s.ask(app.Pair, failover.AskClock)
+	response, err := s.roundTrip(app.Pair, failover.AskClock)
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (w *Watcher) grant(ctx context.Context, s *shell, app *cluster.App) error {
 	if now := w.paired(st); now == nil || now.Pair.Version != app.Pair.Version {
 		return errChanged
 	}
-	_, err = s.ask(app.Pair, failover.Grant(clock))
+	_, err = s.roundTrip(app.Pair, failover.Grant(clock))
 	return err
 }
 

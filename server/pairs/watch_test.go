@@ -34,7 +34,7 @@ type bench struct {
 func watch(t *testing.T) *bench {
 	service := cluster.Service{Kind: "postgres", Version: "17"}
 	d := (&cluster.State{}).Draft(1)
-	d.PutApp(cluster.App{Name: "db", Service: &service, Pair: &cluster.Pair{Phase: cluster.PairInStep, Version: 1}})
+	d.PutApp(cluster.App{Name: "db", Service: &service, Pair: &cluster.Pair{Phase: cluster.PairInSync, Version: 1}})
 	d.PutAllocation(cluster.Allocation{ID: "a-1", App: "db", Type: service.Process(), Desired: cluster.DesiredRun})
 	d.PutAllocation(cluster.Allocation{ID: "a-2", App: "db", Type: service.Standby(), Desired: cluster.DesiredRun})
 	b := &bench{state: d.State(), changed: make(chan struct{})}

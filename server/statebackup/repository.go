@@ -21,7 +21,7 @@ import (
 
 // Storage is a bucket.
 type Storage interface {
-	archive.Place
+	archive.Location
 	// Folders returns the names of the folders that begin with prefix.
 	Folders(ctx context.Context, prefix string) ([]string, error)
 }

@@ -91,7 +91,7 @@ func test(ctx context.Context, st *cluster.State, name cluster.AppName, t cluste
 		limit = failover.Scale(app.Pair, limit)
 	}
 	command := recipe.ProbeDisk(*app.Service, limit)
-	if t == app.Service.Process() && !app.Holds() {
+	if t == app.Service.Process() && !app.HoldsConnections() {
 		command = recipe.ProbeCommit(*app.Service, limit)
 	}
 	return member.Observed.ContainerID, check(ctx, member, command, limit, run)

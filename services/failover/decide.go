@@ -65,8 +65,8 @@ func (v View) Next() Step {
 		return v.alone()
 	case cluster.PairJoining:
 		return v.joining()
-	case cluster.PairInStep:
-		return v.inStep()
+	case cluster.PairInSync:
+		return v.inSync()
 	case cluster.PairSwitching:
 		return v.switching()
 	case cluster.PairFencing:
@@ -87,7 +87,7 @@ func (v View) Next() Step {
 
 // Is reports whether a member has recently responded to the current order with a state.
 func (v View) Is(m Member, s State) bool {
-	return m.Version == v.Pair.Version && m.Status.State == s && !v.past(v.scale(silenceTime), m.Heard)
+	return m.Version == v.Pair.Version && m.Status.State == s && !v.past(v.scale(silenceTime), m.LastResponse)
 }
 
 // Mismatched reports whether the members hold different databases. Nothing is copied then.
@@ -130,7 +130,7 @@ func (v View) alone() Step {
 
 func (v View) joining() Step {
 	if v.replicating() && v.Primary.Status.Followed && v.Standby.Position >= v.Primary.Entry {
-		return Step{Phase: cluster.PairInStep, Why: "the standby is in step, and can take over"}
+		return Step{Phase: cluster.PairInSync, Why: "the standby is in step, and can take over"}
 	}
 	if v.standbyLost() || v.past(v.scale(joinTime), v.Began) {
 		return Step{Phase: cluster.PairAlone}
@@ -146,23 +146,27 @@ func (v View) standbyLost() bool {
 		behind = silenceTime
 	}
 	return (v.Is(p, Primary) || v.Is(p, Busy) || v.Is(p, Stalled)) &&
-		(p.Heard.Sub(v.Standby.Heard) >= v.scale(silenceTime) || p.Heard.Sub(p.Followed) >= behind)
+		(p.LastResponse.Sub(v.Standby.LastResponse) >= v.scale(silenceTime) || p.LastResponse.Sub(p.Followed) >= behind)
 }
 
 // primarySilent reports whether the standby has responded d after the primary last did. A leader that is cut off
 // or paused hears neither.
-func (v View) primarySilent(d time.Duration) bool { return v.Standby.Heard.Sub(v.Primary.Alive) >= d }
+func (v View) primarySilent(d time.Duration) bool {
+	return v.Standby.LastResponse.Sub(v.Primary.Alive) >= d
+}
 
-// logStill reports whether the standby has received nothing for a whole lease. Until then the primary may be
+// replicationIdle reports whether the standby has received nothing for a whole lease. Until then the primary may be
 // committing, and detaching the standby would lose those commits.
-func (v View) logStill() bool { return v.Standby.Heard.Sub(v.Standby.Moved) >= v.Pair.FenceTime() }
+func (v View) replicationIdle() bool {
+	return v.Standby.LastResponse.Sub(v.Standby.Moved) >= v.Pair.FenceTime()
+}
 
 // diskFails reports whether the primary's disk has been in a state for d, and the standby's disk works.
 func (v View) diskFails(state Disk, d time.Duration) bool {
 	return v.Primary.Disk == state && v.past(d, v.Primary.DiskSince) && v.Standby.Disk == DiskOK
 }
 
-func (v View) inStep() Step {
+func (v View) inSync() Step {
 	p := v.Primary
 	ready := v.Is(p, Primary) && p.Status.Followed
 	switch {
@@ -184,7 +188,7 @@ func (v View) inStep() Step {
 
 // primaryFault starts a failover if the primary needs one.
 func (v View) primaryFault() Step {
-	p, still := v.Primary, v.logStill()
+	p, still := v.Primary, v.replicationIdle()
 	step := func(phase cluster.PairPhase, fault string) Step {
 		return Step{Phase: phase, Why: fault + "; the standby takes over"}
 	}
@@ -203,7 +207,7 @@ func (v View) primaryFault() Step {
 		return step(cluster.PairFencing, "the primary's disk hangs")
 	case v.diskFails(DiskHung, v.scale(stuckTime)):
 		return step(cluster.PairSwitching, "the primary's disk hangs")
-	case still && (v.Is(p, Down) && v.past(v.scale(downTime), p.Up) || v.Standby.Heard.Sub(p.Up) >= v.scale(stuckTime)):
+	case still && (v.Is(p, Down) && v.past(v.scale(downTime), p.Up) || v.Standby.LastResponse.Sub(p.Up) >= v.scale(stuckTime)):
 		return step(cluster.PairFencing, "the primary is down")
 	}
 	return Step{}
@@ -224,11 +228,11 @@ func (v View) switching() Step {
 		return unclean
 	case stopped && v.past(v.scale(downTime), v.Began, s.Moved):
 		return restart
-	case ready && v.logStill() && (v.primarySilent(v.scale(silenceTime)) || badDisk && v.past(v.scale(downTime), v.Began)):
+	case ready && v.replicationIdle() && (v.primarySilent(v.scale(silenceTime)) || badDisk && v.past(v.scale(downTime), v.Began)):
 		return unclean
 	case !v.past(StopTime+v.Pair.FenceTime(), v.Began):
 		return Step{}
-	case ready && (v.logStill() || v.Pair.Sync):
+	case ready && (v.replicationIdle() || v.Pair.Sync):
 		return unclean
 	}
 	return restart

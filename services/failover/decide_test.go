@@ -20,15 +20,15 @@ func TestPairsMove(t *testing.T) {
 		to               cluster.PairPhase
 		second           int
 	}{
-		"all is well":                        {cluster.PairInStep, answers{leads}, answers{follows}, "", never},
-		"a primary hangs":                    {cluster.PairInStep, answers{"124 "}, answers{follows}, cluster.PairFencing, 60},
-		"both fall silent":                   {cluster.PairInStep, answers{leads, leads, ""}, answers{follows, ""}, "", never},
-		"the standby is lost":                {cluster.PairInStep, answers{leads}, answers{follows, ""}, cluster.PairAlone, 3},
-		"the two are parted":                 {cluster.PairInStep, answers{leads, "0 primary 10 no"}, answers{follows}, cluster.PairAlone, 3},
-		"the primary is lost":                {cluster.PairInStep, answers{leads, ""}, answers{follows}, cluster.PairFencing, 4},
-		"the primary does not start":         {cluster.PairInStep, answers{"2 no socket"}, answers{follows}, cluster.PairFencing, 10},
+		"all is well":                        {cluster.PairInSync, answers{leads}, answers{follows}, "", never},
+		"a primary hangs":                    {cluster.PairInSync, answers{"124 "}, answers{follows}, cluster.PairFencing, 60},
+		"both fall silent":                   {cluster.PairInSync, answers{leads, leads, ""}, answers{follows, ""}, "", never},
+		"the standby is lost":                {cluster.PairInSync, answers{leads}, answers{follows, ""}, cluster.PairAlone, 3},
+		"the two are parted":                 {cluster.PairInSync, answers{leads, "0 primary 10 no"}, answers{follows}, cluster.PairAlone, 3},
+		"the primary is lost":                {cluster.PairInSync, answers{leads, ""}, answers{follows}, cluster.PairFencing, 4},
+		"the primary does not start":         {cluster.PairInSync, answers{"2 no socket"}, answers{follows}, cluster.PairFencing, 10},
 		"a standby that is behind stays one": {cluster.PairAlone, answers{""}, answers{follows}, "", never},
-		"joining needs the earlier commits":  {cluster.PairJoining, answers{leads}, answers{"0 standby 9 no", follows}, cluster.PairInStep, 1},
+		"joining needs the earlier commits":  {cluster.PairJoining, answers{leads}, answers{"0 standby 9 no", follows}, cluster.PairInSync, 1},
 		"the leader's lease runs out":        {cluster.PairFencing, answers{""}, answers{follows}, cluster.PairPromoting, 5},
 		"the standby's lease runs out": {cluster.PairFencing, answers{""},
 			answers{follows, follows, "0 standby 11 no"}, cluster.PairPromoting, 7},
@@ -47,8 +47,8 @@ func TestPairsMove(t *testing.T) {
 		"restored: a handover broke off": {cluster.PairUnconfirmed, answers{"0 recalled 7 detach"},
 			answers{"0 recalled 7 stop"}, cluster.PairPromoting, 0},
 		"restored: the last primary is empty": {cluster.PairUnconfirmed, answers{"0 recalled 7 follow"}, answers{"0 recalled 0 stop"}, "", never},
-		"the primary is empty":                {cluster.PairInStep, answers{"0 empty -1 no"}, answers{follows}, cluster.PairFencing, 0},
-		"commits wait for the standby":        {cluster.PairInStep, answers{leads, "0 stalled 0 no"}, answers{follows}, cluster.PairAlone, 3},
+		"the primary is empty":                {cluster.PairInSync, answers{"0 empty -1 no"}, answers{follows}, cluster.PairFencing, 0},
+		"commits wait for the standby":        {cluster.PairInSync, answers{leads, "0 stalled 0 no"}, answers{follows}, cluster.PairAlone, 3},
 		"a standby that is stuck copies": {cluster.PairAlone, answers{"0 primary 10 no system=1"},
 			answers{follows + " system=1"}, cluster.PairAlone, 60},
 		"another database is not copied": {cluster.PairAlone, answers{"0 primary 10 no system=2"},
@@ -64,14 +64,14 @@ func TestPairsMove(t *testing.T) {
 			v.Now = began.Add(time.Duration(second) * time.Second)
 			for m, all := range map[*Member]answers{&v.Primary: c.primary, &v.Standby: c.standby} {
 				if answer := all[min(second, len(all)-1)]; answer != "" {
-					*m = m.Hear(ReadStatus(answer), 1, v.Now)
+					*m = m.Observe(ReadStatus(answer), 1, v.Now)
 				}
 			}
 			if to = v.Next().Phase; to != "" {
 				break
 			}
 		}
-		if to != c.to || second != c.second || to != "" && !c.from.LeadsTo(to) {
+		if to != c.to || second != c.second || to != "" && !c.from.CanTransitionTo(to) {
 			t.Errorf("%s: %q after %d s, want %q after %d s", name, to, second, c.to, c.second)
 		}
 	}
@@ -80,9 +80,9 @@ func TestPairsMove(t *testing.T) {
 // settled returns the view of a pair in sync whose members have just responded, and whose log has been idle.
 func settled(change func(*View)) View {
 	began := time.Unix(1e9, 0)
-	v := View{Pair: &cluster.Pair{Phase: cluster.PairInStep, Version: 1, Seeded: true}, Began: began, Now: began.Add(time.Hour)}
+	v := View{Pair: &cluster.Pair{Phase: cluster.PairInSync, Version: 1, Seeded: true}, Began: began, Now: began.Add(time.Hour)}
 	hear := func(response string) Member {
-		return NewMember(began).Probed(DiskOK, began).Hear(ReadStatus(response), 1, began).Hear(ReadStatus(response), 1, v.Now)
+		return NewMember(began).Probed(DiskOK, began).Observe(ReadStatus(response), 1, began).Observe(ReadStatus(response), 1, v.Now)
 	}
 	v.Primary, v.Standby = hear("0 primary 30 yes"), hear("0 standby 10 no commit=1000000000")
 	change(&v)
@@ -90,7 +90,7 @@ func settled(change func(*View)) View {
 }
 
 func TestFaultsOfThePrimary(t *testing.T) {
-	agentStopped := func(v *View) { v.Primary.Alive, v.Primary.Heard, v.Standby.Moved = v.Began, v.Began, v.Now }
+	agentStopped := func(v *View) { v.Primary.Alive, v.Primary.LastResponse, v.Standby.Moved = v.Began, v.Began, v.Now }
 	for name, c := range map[string]struct {
 		change func(*View)
 		want   cluster.PairPhase
@@ -162,7 +162,7 @@ func TestEveryPhaseHasAWayOut(t *testing.T) {
 				t.Errorf("%s: the refusal is %#v", phase, err)
 			}
 		}
-		if next, err := TakeOver("db", p, true); err != nil || !phase.LeadsTo(next) && phase != next {
+		if next, err := TakeOver("db", p, true); err != nil || !phase.CanTransitionTo(next) && phase != next {
 			t.Errorf("%s: --accept-loss leads to %q, %v", phase, next, err)
 		}
 	}

@@ -22,7 +22,7 @@ const (
 func (v View) NextLease() (lease, fence time.Duration, changed bool) {
 	now := v.Pair.LeaseTime()
 	lease, fence = now, v.Pair.FenceTime()
-	if phase := v.Pair.Phase; phase != cluster.PairAlone && phase != cluster.PairJoining && phase != cluster.PairInStep {
+	if phase := v.Pair.Phase; phase != cluster.PairAlone && phase != cluster.PairJoining && phase != cluster.PairInSync {
 		return lease, fence, false
 	}
 	if lease = v.wantedLease(); lease == now && v.Is(v.Primary, Primary) {

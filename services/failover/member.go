@@ -22,13 +22,13 @@ type Member struct {
 	// Position is the last one reported, and Entry the first one at which it was followed under Version.
 	Position, Entry int64
 
-	Heard      time.Time // it responded to an order
-	Alive      time.Time // it responded to anything
-	Up         time.Time // its database responded
-	Followed   time.Time // its standby kept up
-	Unfollowed time.Time // its standby did not
-	Moved      time.Time // its position changed
-	Granted    time.Time // it may have received a lease
+	LastResponse time.Time // it responded to an order
+	Alive        time.Time // it responded to anything
+	Up           time.Time // its database responded
+	Followed     time.Time // its standby kept up
+	Unfollowed   time.Time // its standby did not
+	Moved        time.Time // its position changed
+	Granted      time.Time // it may have received a lease
 
 	Disk      Disk
 	DiskSince time.Time
@@ -39,11 +39,11 @@ type Member struct {
 
 // NewMember assumes that everything happened just now, because another leader may have seen it.
 func NewMember(now time.Time) Member {
-	return Member{Heard: now, Alive: now, Up: now, Followed: now, Unfollowed: now, Moved: now, Granted: now}
+	return Member{LastResponse: now, Alive: now, Up: now, Followed: now, Unfollowed: now, Moved: now, Granted: now}
 }
 
-// Hear returns m after a response to the order of a version.
-func (m Member) Hear(s Status, version int64, now time.Time) Member {
+// Observe returns m after a response to the order of a version.
+func (m Member) Observe(s Status, version int64, now time.Time) Member {
 	if m.Version != version {
 		m.Entry = 0
 	}
@@ -62,7 +62,7 @@ func (m Member) Hear(s Status, version int64, now time.Time) Member {
 	if s.hasPosition() && (s.Position != m.Position || m.Version == 0) {
 		m.Position, m.Moved = s.Position, now
 	}
-	m.Status, m.Version, m.Heard, m.Alive = s, version, now, now
+	m.Status, m.Version, m.LastResponse, m.Alive = s, version, now, now
 	return m
 }
 

@@ -10,7 +10,7 @@ import (
 // the caller takes that step and asks again.
 func TakeOver(name cluster.AppName, p *cluster.Pair, acceptLoss bool) (cluster.PairPhase, error) {
 	switch {
-	case p.Phase == cluster.PairInStep:
+	case p.Phase == cluster.PairInSync:
 		return cluster.PairSwitching, nil
 	case !acceptLoss:
 		return "", cluster.Conflict("standby", "the standby of %s did not take over", name).

@@ -68,7 +68,7 @@ func Grant(clock int64) string {
 
 // Grants reports whether the leader renews the primary's lease in a phase.
 func Grants(phase cluster.PairPhase) bool {
-	return phase == cluster.PairJoining || phase == cluster.PairInStep || phase == cluster.PairSwitching
+	return phase == cluster.PairJoining || phase == cluster.PairInSync || phase == cluster.PairSwitching
 }
 
 // PrimaryOrder returns the order for the primary of a pair.
@@ -77,7 +77,7 @@ func PrimaryOrder(p *cluster.Pair) Order {
 	switch p.Phase {
 	case cluster.PairUnconfirmed:
 		o.Role = Recall
-	case cluster.PairJoining, cluster.PairInStep:
+	case cluster.PairJoining, cluster.PairInSync:
 		if o.Role = Leased; p.Sync {
 			o.Mode = Sync
 		}

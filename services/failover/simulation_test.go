@@ -284,7 +284,7 @@ func (w *world) lastingFault() {
 	if w.pair.Phase == cluster.PairUnconfirmed || s.system == "" || s.order.Version == 0 || old.system != s.system {
 		return
 	}
-	automatic := w.pair.Phase == cluster.PairInStep && w.streams(old) && w.view(w.leader).replicating()
+	automatic := w.pair.Phase == cluster.PairInSync && w.streams(old) && w.view(w.leader).replicating()
 	end := []fault{(*world).powerOff, (*world).breakDisk, (*world).stopAgent}[w.rand.IntN(3)](w, old)
 	resumed := func() bool { return w.acker == s && w.lastAckAt.Equal(w.now) }
 	began := w.now
@@ -301,7 +301,7 @@ func (w *world) lastingFault() {
 // recovers requires the pair to be in sync and to commit. A user intervenes only if a volume has lost its data.
 func (w *world) recovers() {
 	healthy := func() bool {
-		return w.pair.Phase == cluster.PairInStep && w.lastAckAt.Equal(w.now) && w.streams(w.primary())
+		return w.pair.Phase == cluster.PairInSync && w.lastAckAt.Equal(w.now) && w.streams(w.primary())
 	}
 	stranded := func() bool {
 		v := w.view(w.leader)

@@ -250,7 +250,7 @@ func (w *world) hear(l *leader, i int, o Order, status Status) {
 	if w.reverted == noDataGuards {
 		status.System = ""
 	}
-	l.members[i], l.confirmed[i], l.orderAt[i] = l.members[i].Hear(status, o.Version, w.now), o.Version, w.now
+	l.members[i], l.confirmed[i], l.orderAt[i] = l.members[i].Observe(status, o.Version, w.now), o.Version, w.now
 	if !w.pair.Phase.ChangesPrimary() && o.Version == w.pair.Version {
 		l.orderAt[i] = w.now.Add(time.Second)
 	}
@@ -303,7 +303,7 @@ func (w *world) decide(l *leader) {
 // move follows store.MovePair.
 func (w *world) move(step Step) {
 	w.logf("%s: %s", step.Phase, step.Why)
-	if !w.pair.Phase.LeadsTo(step.Phase) {
+	if !w.pair.Phase.CanTransitionTo(step.Phase) {
 		w.violate(fmt.Sprintf("%s cannot follow %s", step.Phase, w.pair.Phase))
 	}
 	if f := step.Failover; f != nil && !f.Lossless && !w.lossless && (!w.pair.Sync || w.pair.Forced) {

@@ -24,7 +24,7 @@ func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.Rule.Validate(); err != nil {
 		return Outcome{}, err
 	}
-	if c.Rule.Name == cluster.AlertUnmeasured {
+	if c.Rule.Name == cluster.AlertNoMetrics {
 		return Outcome{}, cluster.Conflict("alert", "%s was not replaced", c.Rule.Name).
 			Because("it says that queries have no answer, so it is not found by one").
 			WithHint("choose another name, or turn it off: paas alerts off " + string(c.Rule.Name))
@@ -197,7 +197,7 @@ func (c ChangeAlerts) apply(d *cluster.Draft) (Outcome, error) {
 		if alertExists(d.State(), &a) {
 			continue
 		}
-		a.Ended, a.Told, changed = time.Time{}, nil, true
+		a.Ended, a.Notified, changed = time.Time{}, nil, true
 		d.PutAlert(a)
 		c.event(d, cluster.Event{Action: "alert.fires", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule),
 			Text: a.Summary})
@@ -220,31 +220,31 @@ func alertExists(s *cluster.State, a *cluster.Alert) bool {
 	return false
 }
 
-// NoteAlertsTold records the notifications that a target received, so that no server sends them again.
-type NoteAlertsTold struct {
+// RecordNotifications records the notifications that a target received, so that no server sends them again.
+type RecordNotifications struct {
 	By
 	Target cluster.TargetName
 	Begun  []cluster.AlertID `cbor:",omitempty"`
 	Ended  []cluster.AlertID `cbor:",omitempty"`
 }
 
-func (c NoteAlertsTold) apply(d *cluster.Draft) (Outcome, error) {
+func (c RecordNotifications) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := d.State().AlertTarget(c.Target); err != nil {
 		return Outcome{}, errUnchanged // it was removed meanwhile
 	}
 	changed := false
 	for _, id := range slices.Concat(c.Begun, c.Ended) {
-		news := cluster.NewsBegun
+		news := cluster.NotifyFiring
 		if slices.Contains(c.Ended, id) {
-			news = cluster.NewsEnded
+			news = cluster.NotifyResolved
 		}
 		a, ok := d.State().Alert(id)
-		if !ok || a.Told[c.Target] >= news {
+		if !ok || a.Notified[c.Target] >= news {
 			continue
 		}
 		told := *a
-		told.Told = cluster.CloneConfig(a.Told)
-		told.Told[c.Target], changed = news, true
+		told.Notified = cluster.CloneConfig(a.Notified)
+		told.Notified[c.Target], changed = news, true
 		d.PutAlert(told)
 	}
 	if !changed {

@@ -42,7 +42,7 @@ func (g *commands) drawAlert() Command {
 	case 6:
 		return NoteBackup{By: g.by()}
 	case 7:
-		return NoteAlertsTold{By: g.by(), Target: target, Begun: []cluster.AlertID{id},
+		return RecordNotifications{By: g.by(), Target: target, Begun: []cluster.AlertID{id},
 			Ended: []cluster.AlertID{pick[cluster.AlertID](g.t, "ended", "1", "2", "3")}}
 	}
 	return ChangeAlerts{By: g.by(), Begun: []cluster.Alert{alert(id, rule, "h1")},
@@ -82,7 +82,7 @@ func TestAlertRules(t *testing.T) {
 			t.Errorf("%s: %v, want it refused", name, err)
 		}
 	}
-	r.refuse(SetAlertRule{By: by(1), Rule: alertRule(cluster.AlertUnmeasured)}, cluster.KindConflict, "alert")
+	r.refuse(SetAlertRule{By: by(1), Rule: alertRule(cluster.AlertNoMetrics)}, cluster.KindConflict, "alert")
 	r.refuse(SwitchAlertRule{By: by(1), Name: "busy", Off: true}, cluster.KindNotFound, "alert")
 	r.refuse(RemoveAlertRule{By: by(1), Name: "node-down"}, cluster.KindConflict, "alert")
 
@@ -113,15 +113,15 @@ func TestAlertsAreKeptUntilAllTargetsAreNotified(t *testing.T) {
 	r.must(bootstrapCommand(), SetAlertTarget{By: by(1), Target: alertTarget("chat")}, SetAlertTarget{By: by(1), Target: alertTarget("mail")})
 	r.must(ChangeAlerts{By: by(2), Begun: []cluster.Alert{alert("1", "node-down", "h1")}})
 	r.same(ChangeAlerts{By: by(3), Begun: []cluster.Alert{alert("2", "node-down", "h1")}}) // it fires already
-	r.must(NoteAlertsTold{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
-	r.same(NoteAlertsTold{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
+	r.must(RecordNotifications{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
+	r.same(RecordNotifications{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
 	r.must(ChangeAlerts{By: by(4), Ended: []cluster.AlertID{"1"}})
 	r.same(ChangeAlerts{By: by(4), Ended: []cluster.AlertID{"1"}})
 	r.must(ChangeAlerts{By: by(5), Begun: []cluster.Alert{alert("2", "node-down", "h1")}})
 	if firing, ended := count(r.state); firing != 1 || ended != 1 {
 		t.Fatalf("%d fire, %d ended, want the old one to wait beside the new one", firing, ended)
 	}
-	r.must(NoteAlertsTold{By: by(6), Target: "chat", Ended: []cluster.AlertID{"1"}})
+	r.must(RecordNotifications{By: by(6), Target: "chat", Ended: []cluster.AlertID{"1"}})
 	if _, ended := count(r.state); ended != 1 {
 		t.Error("mail will never know that it was")
 	}
@@ -129,7 +129,7 @@ func TestAlertsAreKeptUntilAllTargetsAreNotified(t *testing.T) {
 	if firing, ended := count(r.state); firing != 1 || ended != 0 {
 		t.Errorf("%d fire, %d ended, want the one that all know to be gone", firing, ended)
 	}
-	r.same(NoteAlertsTold{By: by(8), Target: "mail", Begun: []cluster.AlertID{"2"}})
+	r.same(RecordNotifications{By: by(8), Target: "mail", Begun: []cluster.AlertID{"2"}})
 }
 
 func TestSilences(t *testing.T) {
@@ -144,15 +144,17 @@ func TestSilences(t *testing.T) {
 	r.must(silence(1, 60, map[string]string{"node": "h1"}))
 	one, other := alert("1", "node-down", "h1"), alert("2", "node-down", "h2")
 	r.must(ChangeAlerts{By: by(2), Begun: []cluster.Alert{one, other}})
-	owes := func(a *cluster.Alert, second int) cluster.AlertNews { return r.state.Owes(a, &target, by(second).At) }
-	if owes(&one, 3) != cluster.NewsNone || owes(&other, 3) != cluster.NewsBegun || owes(&one, 61) != cluster.NewsBegun {
+	owes := func(a *cluster.Alert, second int) cluster.NotificationKind {
+		return r.state.PendingNotification(a, &target, by(second).At)
+	}
+	if owes(&one, 3) != cluster.NotifyNone || owes(&other, 3) != cluster.NotifyFiring || owes(&one, 61) != cluster.NotifyFiring {
 		t.Error("the silence is not about h1 for a minute")
 	}
 	r.must(ChangeAlerts{By: by(4), Ended: []cluster.AlertID{"1", "2"}})
 	if _, ok := r.state.Alert("1"); ok {
 		t.Error("what began and ended in silence is kept")
 	}
-	if a, ok := r.state.Alert("2"); !ok || owes(a, 5) != cluster.NewsEnded {
+	if a, ok := r.state.Alert("2"); !ok || owes(a, 5) != cluster.NotifyResolved {
 		t.Error("what ended before it could be told is lost")
 	}
 	r.must(silence(5, 5, map[string]string{"node": "h1"}))

@@ -18,7 +18,7 @@ type watchers struct {
 	history map[string][]bool // newest first, by node: whether it is down
 	begun   map[cluster.AlertID]int
 	ended   map[cluster.AlertID]int
-	told    map[cluster.TargetName]map[cluster.AlertID][]cluster.AlertNews
+	told    map[cluster.TargetName]map[cluster.AlertID][]cluster.NotificationKind
 }
 
 func (w *watchers) apply(c Command) {
@@ -57,24 +57,24 @@ func (w *watchers) look(answers func(cluster.TargetName) bool) {
 		w.ended[id]++
 	}
 	w.apply(ChangeAlerts{By: By{Actor: "alerts", At: w.now}, Begun: begun, Ended: ended})
-	for _, n := range scheduler.AlertNews(w.state, w.now) {
+	for _, n := range scheduler.PendingNotifications(w.state, w.now) {
 		if !answers(n.Target.Name) {
 			continue
 		}
-		note := NoteAlertsTold{By: By{Actor: "alerts", At: w.now}, Target: n.Target.Name}
+		note := RecordNotifications{By: By{Actor: "alerts", At: w.now}, Target: n.Target.Name}
 		for _, a := range n.Begun {
 			note.Begun = append(note.Begun, a.ID)
-			w.hear(n.Target.Name, a.ID, cluster.NewsBegun)
+			w.hear(n.Target.Name, a.ID, cluster.NotifyFiring)
 		}
 		for _, a := range n.Ended {
 			note.Ended = append(note.Ended, a.ID)
-			w.hear(n.Target.Name, a.ID, cluster.NewsEnded)
+			w.hear(n.Target.Name, a.ID, cluster.NotifyResolved)
 		}
 		w.apply(note)
 	}
 }
 
-func (w *watchers) hear(target cluster.TargetName, id cluster.AlertID, news cluster.AlertNews) {
+func (w *watchers) hear(target cluster.TargetName, id cluster.AlertID, news cluster.NotificationKind) {
 	w.told[target][id] = append(w.told[target][id], news)
 }
 
@@ -84,7 +84,7 @@ func (w *watchers) hear(target cluster.TargetName, id cluster.AlertID, news clus
 func TestEachAlertIsSentOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &watchers{t: t, state: &cluster.State{}, now: epoch, history: map[string][]bool{"h1": make([]bool, 12), "h2": make([]bool, 12)},
-			begun: map[cluster.AlertID]int{}, ended: map[cluster.AlertID]int{}, told: map[cluster.TargetName]map[cluster.AlertID][]cluster.AlertNews{"chat": {}, "mail": {}}}
+			begun: map[cluster.AlertID]int{}, ended: map[cluster.AlertID]int{}, told: map[cluster.TargetName]map[cluster.AlertID][]cluster.NotificationKind{"chat": {}, "mail": {}}}
 		w.apply(bootstrapCommand())
 		for name := range w.told {
 			w.apply(SetAlertTarget{By: by(0), Target: alertTarget(name)})
@@ -119,8 +119,8 @@ func TestEachAlertIsSentOnce(t *testing.T) {
 			}
 			for target, heard := range w.told {
 				news := heard[id]
-				once := len(news) == 1 && news[0] == cluster.NewsEnded
-				both := len(news) == 2 && news[0] == cluster.NewsBegun && news[1] == cluster.NewsEnded
+				once := len(news) == 1 && news[0] == cluster.NotifyResolved
+				both := len(news) == 2 && news[0] == cluster.NotifyFiring && news[1] == cluster.NotifyResolved
 				if !once && !both {
 					t.Errorf("%s heard of alert %s: %v", target, id, news)
 				}

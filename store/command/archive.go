@@ -107,7 +107,7 @@ func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
 		action, text = "backup.rehearsed", "the backup of %s passed its rehearsal: %s"
 	}
 	if !c.Backup.IsZero() {
-		a.Proven = c.Backup
+		a.VerifiedAt = c.Backup
 	}
 	d.PutArchive(a)
 	c.event(d, cluster.Event{Action: action, App: a.App, Target: string(a.Volume),

@@ -34,7 +34,7 @@ type Outcome struct {
 type By struct {
 	Actor string    `json:"actor"`
 	At    time.Time `json:"at"`
-	// Source and Request are copied to cluster.Event. They are set from the feature level cluster.LevelPeople on.
+	// Source and Request are copied to cluster.Event. They are set from the feature level cluster.LevelUsers on.
 	Source  string `json:"source,omitempty"`
 	Request string `json:"request,omitempty"`
 }
@@ -75,13 +75,13 @@ func admit(s *cluster.State, c Command) error {
 
 func (b By) by() By { return b }
 
-// event adds e to the audit log, with b as its actor. Below cluster.LevelPeople it omits the newer fields, because
+// event adds e to the audit log, with b as its actor. Below cluster.LevelUsers it omits the newer fields, because
 // servers of the first version stop at unknown fields.
 func (b By) event(d *cluster.Draft, e cluster.Event) {
 	e.Actor = b.Actor
 	e.Text = oneLine(e.Text)
 	e.Before, e.After, e.Source, e.Request = oneLine(e.Before), oneLine(e.After), oneLine(b.Source), oneLine(b.Request)
-	if d.State().Settings().FeatureLevel < cluster.LevelPeople {
+	if d.State().Settings().FeatureLevel < cluster.LevelUsers {
 		e.Before, e.After, e.Source, e.Request = "", "", "", ""
 	}
 	d.Event(b.At, e)

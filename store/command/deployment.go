@@ -276,7 +276,7 @@ func canServeAgain(s *cluster.State, app *cluster.App, at time.Time) bool {
 	}
 	troubled := false
 	for a := range s.AllocationsOf(app.Name) {
-		if a.Release != r.Version || !r.Judged(a.Type) || a.Desired != cluster.DesiredRun {
+		if a.Release != r.Version || !r.DecidesTrial(a.Type) || a.Desired != cluster.DesiredRun {
 			continue
 		}
 		o := &a.Observed
@@ -325,6 +325,6 @@ func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	}
 	d.PutApp(app)
 	b.event(d, cluster.Event{Action: "deployment.failed", App: x.App, Target: x.Release.String(),
-		Text: fmt.Sprintf("%s %s: %s; %s serves again", x.Release, x.Fate(), x.Failure.Message, x.From)})
+		Text: fmt.Sprintf("%s %s: %s; %s serves again", x.Release, x.FailureText(), x.Failure.Message, x.From)})
 	return true
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func drain(name cluster.DrainName, app cluster.AppName) cluster.Drain {
-	return cluster.Drain{Name: name, App: app, Sources: []cluster.OutputSource{cluster.OutputApp},
+	return cluster.Drain{Name: name, App: app, Sources: []cluster.LogSource{cluster.LogSourceApp},
 		Address: "https://logs.example.com", Target: sealed("target")}
 }
 

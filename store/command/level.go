@@ -34,7 +34,7 @@ func levelNeeded(c Command) int {
 		level = max(level, cluster.LevelRecovery)
 	}
 	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without these fields it would be an admin token
-		level = max(level, cluster.LevelPeople)
+		level = max(level, cluster.LevelUsers)
 	}
 	return level
 }

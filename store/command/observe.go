@@ -111,9 +111,9 @@ func canGoBack(st *cluster.State, a *cluster.Allocation) bool {
 const everyCrash = 4
 
 // crashes counts how often a replica has ended by itself, for events. Servers of before
-// cluster.LevelPeople count one more during its backoff, and all have to write the same.
+// cluster.LevelUsers count one more during its backoff, and all have to write the same.
 func crashes(s *cluster.State, o *cluster.Observation) int {
-	if o.State == cluster.AllocationBackoff && s.Settings().FeatureLevel < cluster.LevelPeople {
+	if o.State == cluster.AllocationBackoff && s.Settings().FeatureLevel < cluster.LevelUsers {
 		return o.Restarts + 1
 	}
 	return o.Restarts

@@ -97,7 +97,7 @@ func (c MovePair) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	was, s := app.Pair, *app.Service
-	if was == nil || was.Version != c.Version || !was.Phase.LeadsTo(c.Phase) {
+	if was == nil || was.Version != c.Version || !was.Phase.CanTransitionTo(c.Phase) {
 		return Outcome{}, pairBusyError(&app)
 	}
 	app.Pair = was.Moved(c.Phase, c.At, c.After)
@@ -161,7 +161,7 @@ func (c PauseFailover) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	// A new version refuses a failover that was decided before the pause.
-	if app.Pair.Phase == cluster.PairInStep {
+	if app.Pair.Phase == cluster.PairInSync {
 		app.Pair = app.Pair.Renewed(c.At)
 	}
 	app.Pair.Paused = c.Paused

@@ -31,7 +31,7 @@ func (r *replica) move(phase cluster.PairPhase) MovePair {
 func TestAFailoverSwapsRolesOnlyAfterAFence(t *testing.T) {
 	r := withPair(t)
 	late := r.move(cluster.PairAlone)
-	for _, phase := range []cluster.PairPhase{cluster.PairJoining, cluster.PairInStep, cluster.PairFencing} {
+	for _, phase := range []cluster.PairPhase{cluster.PairJoining, cluster.PairInSync, cluster.PairFencing} {
 		r.refuse(r.move(cluster.PairPromoting), cluster.KindConflict, "standby")
 		r.must(r.move(phase))
 	}
@@ -71,7 +71,7 @@ func (r *replica) moveThrough(phases ...cluster.PairPhase) {
 func TestAPauseRefusesAFailoverThatWasDecidedBefore(t *testing.T) {
 	r := withPair(t)
 	r.refuse(PauseFailover{By: by(4), App: "blog", Paused: true}, cluster.KindConflict, "service")
-	r.moveThrough(cluster.PairJoining, cluster.PairInStep)
+	r.moveThrough(cluster.PairJoining, cluster.PairInSync)
 	decided := r.move(cluster.PairFencing)
 	r.must(PauseFailover{By: by(4), App: "db", Paused: true})
 	r.same(PauseFailover{By: by(4), App: "db", Paused: true})
@@ -120,7 +120,7 @@ func TestALossIsCountedOnceForItsOwnFailover(t *testing.T) {
 		t.Errorf("the report is %q", got)
 	}
 	count = failOver()
-	r.moveThrough(cluster.PairJoining, cluster.PairInStep, cluster.PairSwitching, cluster.PairPromoting)
+	r.moveThrough(cluster.PairJoining, cluster.PairInSync, cluster.PairSwitching, cluster.PairPromoting)
 	r.same(count)
 }
 
@@ -158,7 +158,7 @@ func TestRemovalOfANodeNamesTheRoleOfItsDatabase(t *testing.T) {
 
 func TestAPairThatLostBothVolumesCanStartEmpty(t *testing.T) {
 	r := withPair(t)
-	r.moveThrough(cluster.PairJoining, cluster.PairInStep)
+	r.moveThrough(cluster.PairJoining, cluster.PairInSync)
 	primary, _ := r.state.Volume("db", postgres.Volume())
 	accept := AcceptVolumeLoss{By: by(6), App: "db", ID: primary.ID}
 	if e := r.refuse(accept, cluster.KindConflict, "standby"); !strings.Contains(e.Hint, "standby db off --accept-loss") {

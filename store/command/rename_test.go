@@ -155,13 +155,13 @@ func must[T any](v T, err error) T {
 func TestOldNameIsFreeAgain(t *testing.T) {
 	r := withApp(t)
 	r.must(RenameApp{By: by(2), Name: "blog", To: "weblog"})
-	if got := r.state.Called("blog"); got != "weblog" {
+	if got := r.state.CurrentName("blog"); got != "weblog" {
 		t.Errorf("blog is called %s", got)
 	}
 	r.must(CreateApp{By: by(3), Name: "blog"})
 	blog, weblog := r.app("blog"), r.app("weblog")
 	if weblog.Key() != "blog" || blog.Key() == "blog" || blog.Key().Validate() != nil || len(weblog.FormerNames) > 0 ||
-		r.state.Called("blog") != "blog" {
+		r.state.CurrentName("blog") != "blog" {
 		t.Errorf("the apps are %+v and %+v", blog, weblog)
 	}
 	r.must(RenameApp{By: by(4), Name: "blog", To: "journal"}, RenameApp{By: by(5), Name: "weblog", To: "blog"})

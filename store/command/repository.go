@@ -52,7 +52,7 @@ func (c MoveRefs) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutRepository(r)
-	if len(moved) > 0 && d.State().Settings().FeatureLevel >= cluster.LevelPeople { // older servers write no event
+	if len(moved) > 0 && d.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers write no event
 		text := list(moved[:min(maxMovesTold, len(moved))])
 		if more := len(moved) - maxMovesTold; more > 0 {
 			text += fmt.Sprintf(", and %d more", more)

@@ -19,7 +19,7 @@ func TestAnArchiveFollowsItsServiceAndOutlivesIt(t *testing.T) {
 	r.must(NoteRehearsal{By: by(3), ID: archiveID, Backup: by(2).At},
 		NoteRehearsal{By: by(4), ID: archiveID, Rehearsal: cluster.Rehearsal{Failed: true}},
 		RenameApp{By: by(5), Name: "db", To: "main"}, DestroyApp{By: by(6), Name: "main"})
-	if a := r.state.Archive(archiveID); a.App != "main" || !a.Proven.Equal(by(2).At) || !a.EndedAt.Equal(by(6).At) || a.Scheduled {
+	if a := r.state.Archive(archiveID); a.App != "main" || !a.VerifiedAt.Equal(by(2).At) || !a.EndedAt.Equal(by(6).At) || a.Scheduled {
 		t.Errorf("got %+v", a)
 	}
 }

@@ -12,9 +12,9 @@ type SetTraffic struct {
 	By
 	App   cluster.AppName
 	Rules *cluster.TrafficRules `cbor:",omitempty"`
-	// Instead holds the rules that the proposer read. If the app's rules have changed since, the command is refused, so
+	// Expected holds the rules that the proposer read. If the app's rules have changed since, the command is refused, so
 	// that the other change is not lost. If nil, any rules are replaced.
-	Instead *cluster.TrafficRules `cbor:",omitempty"`
+	Expected *cluster.TrafficRules `cbor:"Instead,omitempty"`
 }
 
 func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
@@ -29,7 +29,7 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Rules != nil {
 		now = *c.Rules
 	}
-	if c.Instead != nil && !was.Equal(*c.Instead) {
+	if c.Expected != nil && !was.Equal(*c.Expected) {
 		return Outcome{}, cluster.Conflict("traffic_changed", "the rules were not changed").
 			Because("another change came first").WithHint("try again")
 	}

@@ -49,7 +49,7 @@ func TestTrafficRules(t *testing.T) {
 	}
 
 	r.refuse(SetTraffic{By: by(9), App: "blog", Rules: &cluster.TrafficRules{Sticky: true},
-		Instead: &cluster.TrafficRules{}}, cluster.KindConflict, "traffic_changed")
+		Expected: &cluster.TrafficRules{}}, cluster.KindConflict, "traffic_changed")
 
 	r.must(SetTraffic{By: by(9), App: "blog"})
 	if !rules().Empty() {

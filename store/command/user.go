@@ -161,10 +161,10 @@ func (c RemoveUser) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, c.checkOwnerRemains(s, d)
 }
 
-// checkOwnerRemains returns an error if a change removes the cluster's last owner. It applies only from cluster.LevelPeople
+// checkOwnerRemains returns an error if a change removes the cluster's last owner. It applies only from cluster.LevelUsers
 // on, because all servers must get the same result.
 func (b By) checkOwnerRemains(before *cluster.State, d *cluster.Draft) error {
-	if before.Settings().FeatureLevel < cluster.LevelPeople || !before.Owned(b.At) || d.State().Owned(b.At) {
+	if before.Settings().FeatureLevel < cluster.LevelUsers || !before.Owned(b.At) || d.State().Owned(b.At) {
 		return nil
 	}
 	return cluster.Conflict("last_owner", "nothing is changed").Because("the cluster would have no owner any more").

@@ -60,7 +60,7 @@ func TestUsers(t *testing.T) {
 }
 
 func TestEventsRecordTheirRequest(t *testing.T) {
-	for level, want := range map[int]string{cluster.LevelPeople - 1: "", cluster.LevelPeople: "192.0.2.7"} {
+	for level, want := range map[int]string{cluster.LevelUsers - 1: "", cluster.LevelUsers: "192.0.2.7"} {
 		r := newReplica(t)
 		first := bootstrapCommand()
 		first.Settings.FeatureLevel = level

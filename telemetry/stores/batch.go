@@ -68,7 +68,7 @@ func (b *batch) clear() {
 }
 
 // source decodes the labels and the metric names. The result has no values.
-func (r *reading) source() (out cluster.Reading, err error) {
+func (r *reading) source() (out cluster.SampleSet, err error) {
 	if err = cbor.Unmarshal(r.Labels, &out.Labels); err == nil {
 		err = cbor.Unmarshal(r.Names, &out.Names)
 	}

@@ -23,8 +23,8 @@ func cpuTime(b *testing.B) time.Duration {
 
 func openFor(b *testing.B) *Stores {
 	b.Helper()
-	s, err := Open(Config{Dir: b.TempDir(), MemoryBytes: 150 << 20, MetricsBytes: 10 << 30, OutputBytes: 10 << 30, Keep: 30 * 24 * time.Hour,
-		KeepAudit: 24 * time.Hour, Logger: quiet()})
+	s, err := Open(Config{Dir: b.TempDir(), MemoryBytes: 150 << 20, MetricsBytes: 10 << 30, LogsBytes: 10 << 30, Retention: 30 * 24 * time.Hour,
+		AuditRetention: 24 * time.Hour, Logger: quiet()})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -38,11 +38,11 @@ func BenchmarkHundredNodes(b *testing.B) {
 	s := openFor(b)
 	at, began := time.Now().Add(-11*time.Hour), cpuTime(b)
 	for i := 0; b.Loop(); i++ {
-		at = at.Add(cluster.ReadingInterval)
+		at = at.Add(cluster.SampleInterval)
 		batch := telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli()}}}
 		for node := range 100 {
 			for slot := range 20 {
-				r := cluster.Reading{Labels: []string{"app", fmt.Sprint("app-", slot), "process", "web", "instance",
+				r := cluster.SampleSet{Labels: []string{"app", fmt.Sprint("app-", slot), "process", "web", "instance",
 					fmt.Sprint("web.", node), "release", "v1", "node", fmt.Sprint("n", node), "zone", "a"}}
 				for v := range 15 {
 					r.Add(fmt.Sprint("paas_instance_value_", v), float64(i*v)+rand.Float64())
@@ -54,7 +54,7 @@ func BenchmarkHundredNodes(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	b.ReportMetric(100*(cpuTime(b)-began).Seconds()/(float64(b.N)*cluster.ReadingInterval.Seconds()), "%core")
+	b.ReportMetric(100*(cpuTime(b)-began).Seconds()/(float64(b.N)*cluster.SampleInterval.Seconds()), "%core")
 }
 
 // million stores a million lines of 50 replicas.
@@ -62,9 +62,9 @@ func million(b *testing.B, s *Stores) {
 	b.Helper()
 	start := time.Now().Add(-time.Hour)
 	for part := range 100 {
-		var streams []cluster.OutputStream
+		var streams []cluster.LogStream
 		for replica := range 50 {
-			st := cluster.OutputStream{Labels: []string{"app", fmt.Sprint("app-", replica%10), "process", "web", "instance",
+			st := cluster.LogStream{Labels: []string{"app", fmt.Sprint("app-", replica%10), "process", "web", "instance",
 				fmt.Sprint("web.", replica), "source", "app", "release", "v1"}}
 			for i := range 200 {
 				n := part*200 + i
@@ -72,16 +72,16 @@ func million(b *testing.B, s *Stores) {
 				if n%5_000 == 0 {
 					text = "needle in the haystack"
 				}
-				st.Lines = append(st.Lines, cluster.OutputLine{At: start.Add(time.Duration(n) * 150 * time.Millisecond).UnixNano(),
+				st.Lines = append(st.Lines, cluster.LogEntry{At: start.Add(time.Duration(n) * 150 * time.Millisecond).UnixNano(),
 					Text: text, Fields: []string{"level", "info"}})
 			}
 			streams = append(streams, st)
 		}
-		if err := s.output.add(streams); err != nil {
+		if err := s.logs.add(streams); err != nil {
 			b.Fatal(err)
 		}
 	}
-	s.output.storage.DebugFlush()
+	s.logs.storage.DebugFlush()
 }
 
 // BenchmarkMillionLines stores a million lines. "lines/cpu-s" is the rate for one core.
@@ -97,7 +97,7 @@ func BenchmarkMillionLines(b *testing.B) {
 func BenchmarkSearch(b *testing.B) {
 	s := openFor(b)
 	million(b, s)
-	for name, q := range map[string]cluster.OutputSearch{
+	for name, q := range map[string]cluster.LogSearch{
 		"word":       {Query: "haystack"},
 		"expression": {Grep: `need\w+ in`},
 		"newest":     {Apps: []cluster.AppName{"app-3"}, Last: 100},

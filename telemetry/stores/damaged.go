@@ -48,7 +48,7 @@ func setDamagedAside(dir string, log *slog.Logger) error {
 // subtracted from that quota until the next start.
 func (s *Stores) tidy(now time.Time) {
 	for dir, space := range map[string]*int64{filepath.Join(s.cfg.Dir, "metrics"): &s.cfg.MetricsBytes,
-		s.cfg.Dir: &s.cfg.OutputBytes} { // independent: order does not matter
+		s.cfg.Dir: &s.cfg.LogsBytes} { // independent: order does not matter
 		if left := s.dropDamaged(dir, *space/2, now); *space > 0 {
 			*space -= left
 		}

@@ -50,7 +50,7 @@ func openLines(dir string, keep time.Duration, bytes, reserve int64) *lines {
 }
 
 // add stores log lines. They are searchable a second later.
-func (l *lines) add(streams []cluster.OutputStream) error {
+func (l *lines) add(streams []cluster.LogStream) error {
 	if l.storage.IsReadOnly() {
 		return telemetry.ErrFull
 	}
@@ -66,7 +66,7 @@ func (l *lines) add(streams []cluster.OutputStream) error {
 			for i := 0; i+1 < len(line.Fields); i += 2 {
 				f = append(f, logstorage.Field{Name: line.Fields[i], Value: line.Fields[i+1]})
 			}
-			f = append(f, logstorage.Field{Name: "_msg", Value: line.Text[:min(len(line.Text), cluster.MaxOutputText)]})
+			f = append(f, logstorage.Field{Name: "_msg", Value: line.Text[:min(len(line.Text), cluster.MaxLogText)]})
 			l.rows.MustAdd(logstorage.TenantID{}, line.At, f, inStream)
 			if l.rows.NeedFlush() {
 				l.storage.MustAddRows(l.rows)
@@ -96,15 +96,15 @@ func fieldsOf(labels []string) (fields []logstorage.Field, inStream int) {
 // close must come after the last search.
 func (l *lines) close() { l.storage.MustClose() }
 
-// openOutput opens the apps' logs, and the audit log, which is kept longer.
-func (s *Stores) openOutput() {
-	s.output = openLines(filepath.Join(s.cfg.Dir, "logs"), s.cfg.Keep, s.cfg.OutputBytes, s.cfg.ReserveBytes)
-	s.audit = openLines(filepath.Join(s.cfg.Dir, "audit"), s.cfg.KeepAudit, 0, s.cfg.ReserveBytes)
+// openLogs opens the apps' logs, and the audit log, which is kept longer.
+func (s *Stores) openLogs() {
+	s.logs = openLines(filepath.Join(s.cfg.Dir, "logs"), s.cfg.Retention, s.cfg.LogsBytes, s.cfg.ReserveBytes)
+	s.audit = openLines(filepath.Join(s.cfg.Dir, "audit"), s.cfg.AuditRetention, 0, s.cfg.ReserveBytes)
 }
 
-// addOutput decodes log streams from CBOR and stores them.
-func (s *Stores) addOutput(from io.Reader) error {
-	var streams []cluster.OutputStream
+// addLogs decodes log streams from CBOR and stores them.
+func (s *Stores) addLogs(from io.Reader) error {
+	var streams []cluster.LogStream
 	if err := cbor.NewDecoder(from).Decode(&streams); err != nil {
 		return fmt.Errorf("read lines: %w", err)
 	}
@@ -112,8 +112,8 @@ func (s *Stores) addOutput(from io.Reader) error {
 }
 
 // store puts each stream into the audit database or the apps' log database.
-func (s *Stores) store(streams []cluster.OutputStream) error {
-	var output, audit []cluster.OutputStream
+func (s *Stores) store(streams []cluster.LogStream) error {
+	var output, audit []cluster.LogStream
 	for _, st := range streams {
 		if isAudit(st.Labels) {
 			audit = append(audit, st)
@@ -121,12 +121,12 @@ func (s *Stores) store(streams []cluster.OutputStream) error {
 			output = append(output, st)
 		}
 	}
-	return errors.Join(s.output.add(output), s.audit.add(audit))
+	return errors.Join(s.logs.add(output), s.audit.add(audit))
 }
 
 // addFound stores lines from the search result of another server.
 func (s *Stores) addFound(from io.Reader) (added int, err error) {
-	dec, batch := json.NewDecoder(from), []cluster.OutputStream(nil)
+	dec, batch := json.NewDecoder(from), []cluster.LogStream(nil)
 	for {
 		var f logRow
 		if err := dec.Decode(&f); errors.Is(err, io.EOF) {
@@ -144,8 +144,8 @@ func (s *Stores) addFound(from io.Reader) (added int, err error) {
 }
 
 // stream converts a found line back to the form in which it was written.
-func (f logRow) stream() cluster.OutputStream {
-	s := cluster.OutputStream{Lines: []cluster.OutputLine{{At: f.at().UnixNano(), Text: f["_msg"]}}}
+func (f logRow) stream() cluster.LogStream {
+	s := cluster.LogStream{Lines: []cluster.LogEntry{{At: f.at().UnixNano(), Text: f["_msg"]}}}
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		switch {
 		case strings.HasPrefix(name, "_"):
@@ -161,7 +161,7 @@ func (f logRow) stream() cluster.OutputStream {
 func isAudit(labels []string) bool {
 	for i := 0; i+1 < len(labels); i += 2 {
 		if labels[i] == "source" {
-			return labels[i+1] == string(cluster.OutputAudit)
+			return labels[i+1] == string(cluster.LogSourceAudit)
 		}
 	}
 	return false

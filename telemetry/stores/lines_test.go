@@ -16,21 +16,21 @@ import (
 )
 
 // wrote stores lines and waits until they can be found.
-func wrote(t *testing.T, s *Stores, streams ...cluster.OutputStream) {
+func wrote(t *testing.T, s *Stores, streams ...cluster.LogStream) {
 	t.Helper()
 	text, err := cbor.Marshal(streams)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.addOutput(bytes.NewReader(text)); err != nil {
+	if err := s.addLogs(bytes.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
-	s.output.storage.DebugFlush()
+	s.logs.storage.DebugFlush()
 	s.audit.storage.DebugFlush()
 }
 
 // texts searches as the server does, and returns the lines as "instance: text".
-func texts(t *testing.T, s *Stores, q cluster.OutputSearch) []string {
+func texts(t *testing.T, s *Stores, q cluster.LogSearch) []string {
 	t.Helper()
 	body, err := json.Marshal(q)
 	if err != nil {
@@ -56,9 +56,9 @@ func texts(t *testing.T, s *Stores, q cluster.OutputSearch) []string {
 	return all
 }
 
-func stream(app, instance string, lines ...cluster.OutputLine) cluster.OutputStream {
+func stream(app, instance string, lines ...cluster.LogEntry) cluster.LogStream {
 	process, _, _ := strings.Cut(instance, ".")
-	return cluster.OutputStream{Labels: []string{"app", app, "process", process, "instance", instance, "release", "v3",
+	return cluster.LogStream{Labels: []string{"app", app, "process", process, "instance", instance, "release", "v3",
 		"source", "app"}, Lines: lines}
 }
 
@@ -68,44 +68,44 @@ func TestSearchFindsLines(t *testing.T) {
 	start := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
 	at := func(i int) time.Time { return start.Add(time.Duration(i) * time.Second) }
 	wrote(t, s,
-		stream("blog", "web.1", cluster.OutputLine{At: at(0).UnixNano(), Text: "begun"},
-			cluster.OutputLine{At: at(2).UnixNano(), Text: `GET "/" 200`},
-			cluster.OutputLine{At: at(4).UnixNano(), Text: "it broke: é", Fields: []string{"level", "error"}}),
-		stream("blog", "worker.1", cluster.OutputLine{At: at(1).UnixNano(), Text: "job 17",
-			Fields: []string{"level", "info"}}, cluster.OutputLine{At: at(3).UnixNano(), Text: "job 18"}),
-		stream("shop", "web.1", cluster.OutputLine{At: at(2).UnixNano(), Text: "a sale"}),
-		cluster.OutputStream{Labels: []string{"source", "audit"}, Lines: []cluster.OutputLine{{At: at(2).UnixNano(), Text: "ann scaled blog"}}})
-	wrote(t, s, stream("blog", "worker.1", cluster.OutputLine{At: at(3).UnixNano(), Text: "job 18"})) // sent again
+		stream("blog", "web.1", cluster.LogEntry{At: at(0).UnixNano(), Text: "begun"},
+			cluster.LogEntry{At: at(2).UnixNano(), Text: `GET "/" 200`},
+			cluster.LogEntry{At: at(4).UnixNano(), Text: "it broke: é", Fields: []string{"level", "error"}}),
+		stream("blog", "worker.1", cluster.LogEntry{At: at(1).UnixNano(), Text: "job 17",
+			Fields: []string{"level", "info"}}, cluster.LogEntry{At: at(3).UnixNano(), Text: "job 18"}),
+		stream("shop", "web.1", cluster.LogEntry{At: at(2).UnixNano(), Text: "a sale"}),
+		cluster.LogStream{Labels: []string{"source", "audit"}, Lines: []cluster.LogEntry{{At: at(2).UnixNano(), Text: "ann scaled blog"}}})
+	wrote(t, s, stream("blog", "worker.1", cluster.LogEntry{At: at(3).UnixNano(), Text: "job 18"})) // sent again
 	blog := []cluster.AppName{"blog"}
 	for name, c := range map[string]struct {
-		q    cluster.OutputSearch
+		q    cluster.LogSearch
 		want []string
 	}{
-		"an app, in order": {cluster.OutputSearch{Apps: blog},
+		"an app, in order": {cluster.LogSearch{Apps: blog},
 			[]string{"web.1: begun", "worker.1: job 17", `web.1: GET "/" 200`, "worker.1: job 18", "web.1: it broke: é"}},
-		"the newest": {cluster.OutputSearch{Apps: blog, Last: 2}, []string{"worker.1: job 18", "web.1: it broke: é"}},
-		"a time": {cluster.OutputSearch{Apps: blog, Since: at(1), Until: at(3)},
+		"the newest": {cluster.LogSearch{Apps: blog, Last: 2}, []string{"worker.1: job 18", "web.1: it broke: é"}},
+		"a time": {cluster.LogSearch{Apps: blog, Since: at(1), Until: at(3)},
 			[]string{"worker.1: job 17", `web.1: GET "/" 200`}},
-		"several apps": {cluster.OutputSearch{Apps: []cluster.AppName{"blog", "shop"}, Since: at(2), Until: at(3)},
+		"several apps": {cluster.LogSearch{Apps: []cluster.AppName{"blog", "shop"}, Since: at(2), Until: at(3)},
 			[]string{`web.1: GET "/" 200`, "web.1: a sale"}},
-		"a process type":       {cluster.OutputSearch{Process: "worker"}, []string{"worker.1: job 17", "worker.1: job 18"}},
-		"a regular expression": {cluster.OutputSearch{Grep: `^job \d+$`}, []string{"worker.1: job 17", "worker.1: job 18"}},
-		"quotes":               {cluster.OutputSearch{Grep: `"/" 2`}, []string{`web.1: GET "/" 200`}},
-		"a level":              {cluster.OutputSearch{Level: "warn"}, []string{"web.1: it broke: é"}},
-		"a release":            {cluster.OutputSearch{Apps: blog, Release: 3, Last: 1}, []string{"web.1: it broke: é"}},
-		"another release":      {cluster.OutputSearch{Release: 4}, []string{}},
-		"the audit trail":      {cluster.OutputSearch{Sources: []cluster.OutputSource{cluster.OutputAudit}}, []string{": ann scaled blog"}},
-		"a query":              {cluster.OutputSearch{Query: `sale or 17`}, []string{"worker.1: job 17", "web.1: a sale"}},
-		"a query of one app":   {cluster.OutputSearch{Apps: blog, Query: `sale or 17`}, []string{"worker.1: job 17"}},
-		"a count of one app":   {cluster.OutputSearch{Apps: []cluster.AppName{"shop"}, Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
-		"an app that took a name": {cluster.OutputSearch{Apps: []cluster.AppName{"blog", "shop"},
+		"a process type":       {cluster.LogSearch{Process: "worker"}, []string{"worker.1: job 17", "worker.1: job 18"}},
+		"a regular expression": {cluster.LogSearch{Grep: `^job \d+$`}, []string{"worker.1: job 17", "worker.1: job 18"}},
+		"quotes":               {cluster.LogSearch{Grep: `"/" 2`}, []string{`web.1: GET "/" 200`}},
+		"a level":              {cluster.LogSearch{Level: "warn"}, []string{"web.1: it broke: é"}},
+		"a release":            {cluster.LogSearch{Apps: blog, Release: 3, Last: 1}, []string{"web.1: it broke: é"}},
+		"another release":      {cluster.LogSearch{Release: 4}, []string{}},
+		"the audit trail":      {cluster.LogSearch{Sources: []cluster.LogSource{cluster.LogSourceAudit}}, []string{": ann scaled blog"}},
+		"a query":              {cluster.LogSearch{Query: `sale or 17`}, []string{"worker.1: job 17", "web.1: a sale"}},
+		"a query of one app":   {cluster.LogSearch{Apps: blog, Query: `sale or 17`}, []string{"worker.1: job 17"}},
+		"a count of one app":   {cluster.LogSearch{Apps: []cluster.AppName{"shop"}, Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
+		"an app that took a name": {cluster.LogSearch{Apps: []cluster.AppName{"blog", "shop"},
 			AppsSince: map[cluster.AppName]time.Time{"blog": at(3)}},
 			[]string{"web.1: a sale", "worker.1: job 18", "web.1: it broke: é"}},
-		"a count of such an app": {cluster.OutputSearch{Apps: blog, AppsSince: map[cluster.AppName]time.Time{"blog": at(4)},
+		"a count of such an app": {cluster.LogSearch{Apps: blog, AppsSince: map[cluster.AppName]time.Time{"blog": at(4)},
 			Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
-		"a bad query":           {cluster.OutputSearch{Query: `sale |`}, nil},
-		"a bad expression":      {cluster.OutputSearch{Grep: `(`}, nil},
-		"an app with a pattern": {cluster.OutputSearch{Apps: []cluster.AppName{".*"}}, []string{}},
+		"a bad query":           {cluster.LogSearch{Query: `sale |`}, nil},
+		"a bad expression":      {cluster.LogSearch{Grep: `(`}, nil},
+		"an app with a pattern": {cluster.LogSearch{Apps: []cluster.AppName{".*"}}, []string{}},
 	} {
 		got := texts(t, s, c.q)
 		if c.want == nil {
@@ -126,13 +126,13 @@ func TestSearchReadsPages(t *testing.T) {
 	defer s.Close()
 	const all = 2*maxLast + 500
 	start := time.Now().Add(-time.Hour)
-	var lines []cluster.OutputLine
+	var lines []cluster.LogEntry
 	for i := range all {
-		lines = append(lines, cluster.OutputLine{At: start.Add(time.Duration(i/3) * time.Millisecond).UnixNano(),
+		lines = append(lines, cluster.LogEntry{At: start.Add(time.Duration(i/3) * time.Millisecond).UnixNano(),
 			Text: fmt.Sprintf("line %06d", i)})
 	}
 	wrote(t, s, stream("blog", "web.1", lines...))
-	got := texts(t, s, cluster.OutputSearch{Apps: []cluster.AppName{"blog"}})
+	got := texts(t, s, cluster.LogSearch{Apps: []cluster.AppName{"blog"}})
 	if len(got) != all {
 		t.Fatalf("%d lines of %d: %.300q", len(got), all, got[0])
 	}
@@ -149,22 +149,22 @@ func TestLinesAreCopied(t *testing.T) {
 	defer one.Close()
 	defer other.Close()
 	at := time.Now().Add(-time.Minute).UnixNano()
-	wrote(t, one, stream("blog", "web.1", cluster.OutputLine{At: at, Text: "a <line> & é", Fields: []string{"level", "error"}}),
-		cluster.OutputStream{Labels: []string{"source", "audit"}, Lines: []cluster.OutputLine{{At: at, Text: "ann scaled blog"}}})
-	for _, sources := range [][]cluster.OutputSource{nil, {cluster.OutputAudit}} {
+	wrote(t, one, stream("blog", "web.1", cluster.LogEntry{At: at, Text: "a <line> & é", Fields: []string{"level", "error"}}),
+		cluster.LogStream{Labels: []string{"source", "audit"}, Lines: []cluster.LogEntry{{At: at, Text: "ann scaled blog"}}})
+	for _, sources := range [][]cluster.LogSource{nil, {cluster.LogSourceAudit}} {
 		var text bytes.Buffer
-		if err := one.search(t.Context(), cluster.OutputSearch{Sources: sources}, &text); err != nil {
+		if err := one.search(t.Context(), cluster.LogSearch{Sources: sources}, &text); err != nil {
 			t.Fatal(err)
 		}
 		if n, err := other.addFound(&text); n != 1 || err != nil {
 			t.Fatalf("%d lines copied, %v", n, err)
 		}
 	}
-	other.output.storage.DebugFlush()
+	other.logs.storage.DebugFlush()
 	other.audit.storage.DebugFlush()
-	for want, q := range map[string]cluster.OutputSearch{
+	for want, q := range map[string]cluster.LogSearch{
 		"[web.1: a <line> & é]": {Level: "error", Process: "web",
-			Release: 3}, "[: ann scaled blog]": {Sources: []cluster.OutputSource{cluster.OutputAudit}},
+			Release: 3}, "[: ann scaled blog]": {Sources: []cluster.LogSource{cluster.LogSourceAudit}},
 	} {
 		if got := fmt.Sprint(texts(t, other, q)); got != want {
 			t.Errorf("found %s, want %s", got, want)

@@ -12,9 +12,9 @@ import (
 	"paas/cluster"
 )
 
-// unmeasured lists the metrics in a query that have never had a sample. The platform's own metrics are never listed,
+// unknownMetrics lists the metrics in a query that have never had a sample. The platform's own metrics are never listed,
 // because some of them start only with the first event.
-func (s *Stores) unmeasured(ctx context.Context, form url.Values, sc scope) (any, error) {
+func (s *Stores) unknownMetrics(ctx context.Context, form url.Values, sc scope) (any, error) {
 	expr, err := s.parser.ParseExpr(form.Get("query"))
 	if err != nil {
 		return nil, badQuery{err}

@@ -48,7 +48,7 @@ func (s *Stores) registerQueryAPI(m *http.ServeMux) {
 		"/api/v1/series":      s.series,
 		"/api/v1/labels":      s.labelNames,
 		"/api/v1/metadata":    metadata,
-		"/api/v1/unmeasured":  s.unmeasured,
+		"/api/v1/unmeasured":  s.unknownMetrics,
 	} {
 		m.HandleFunc(pattern, serveEndpoint(q))
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 // routed returns a reading of a router for an app that has requests.
-func routed(node, app int) cluster.Reading {
-	r := cluster.Reading{Labels: []string{"app", fmt.Sprint("app-", app), "node", fmt.Sprint("host-", node), "zone", "a"}}
+func routed(node, app int) cluster.SampleSet {
+	r := cluster.SampleSet{Labels: []string{"app", fmt.Sprint("app-", app), "node", fmt.Sprint("host-", node), "zone", "a"}}
 	r.Add(cluster.MetricRouterActive, 3)
 	r.Add(cluster.MetricRouterReceived, 1000)
 	r.Add(cluster.MetricRouterSent, 1000)
@@ -35,14 +35,14 @@ func routed(node, app int) cluster.Reading {
 // process.
 func BenchmarkHundredRouters(b *testing.B) {
 	s := openFor(b)
-	var all []cluster.Reading
+	var all []cluster.SampleSet
 	for i := range 10_000 {
 		all = append(all, routed(i/100, i%100))
 	}
 	var text bytes.Buffer
 	at, spent := time.Now().Add(-11*time.Hour), time.Duration(0)
 	for b.Loop() {
-		at = at.Add(cluster.ReadingInterval)
+		at = at.Add(cluster.SampleInterval)
 		for _, r := range all {
 			for i := range r.Values {
 				if r.Values[i] > 1 {
@@ -61,5 +61,5 @@ func BenchmarkHundredRouters(b *testing.B) {
 		}
 		spent += cpuTime(b) - began
 	}
-	b.ReportMetric(100*spent.Seconds()/(float64(b.N)*cluster.ReadingInterval.Seconds()), "%core")
+	b.ReportMetric(100*spent.Seconds()/(float64(b.N)*cluster.SampleInterval.Seconds()), "%core")
 }

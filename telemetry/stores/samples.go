@@ -23,7 +23,7 @@ import (
 
 // staleAfter is the time after its last reading at which a source counts as gone. Its series are then marked stale, so
 // that sums drop a stopped replica.
-const staleAfter = 3 * cluster.ReadingInterval
+const staleAfter = 3 * cluster.SampleInterval
 
 // maxClockSkew is the largest tolerated clock skew. Batches from further in the future are dropped.
 const maxClockSkew = 10 * time.Minute
@@ -113,7 +113,7 @@ func (s *sources) append(app storage.Appender, at int64, r *reading) error {
 	if len(src.series) != len(r.Values) {
 		return fmt.Errorf("a reading has %d values, and had %d", len(r.Values), len(src.series))
 	}
-	var from *cluster.Reading // decoded only if a series is new
+	var from *cluster.SampleSet // decoded only if a series is new
 	for i, v := range r.Values {
 		there, err := src.append(app, at, i, v)
 		if err != nil {
@@ -154,7 +154,7 @@ func (src *source) append(app storage.Appender, at int64, i int, v float64) (the
 }
 
 // appendNewSeries adds value i of r to a series that is new or not in memory. It returns 0 if the labels are invalid.
-func appendNewSeries(app storage.Appender, at int64, r *cluster.Reading, i int, v float64) (storage.SeriesRef, error) {
+func appendNewSeries(app storage.Appender, at int64, r *cluster.SampleSet, i int, v float64) (storage.SeriesRef, error) {
 	l, err := labelsOf(r.Names[i], r.Labels)
 	if err != nil || l.IsEmpty() {
 		return 0, err

@@ -29,10 +29,10 @@ const (
 )
 
 // search writes the lines that match q, oldest first, as one JSON object per row.
-func (s *Stores) search(ctx context.Context, q cluster.OutputSearch, w io.Writer) error {
-	from, kept := s.output, s.cfg.Keep
-	if slices.Equal(q.Sources, []cluster.OutputSource{cluster.OutputAudit}) {
-		from, kept = s.audit, s.cfg.KeepAudit
+func (s *Stores) search(ctx context.Context, q cluster.LogSearch, w io.Writer) error {
+	from, kept := s.logs, s.cfg.Retention
+	if slices.Equal(q.Sources, []cluster.LogSource{cluster.LogSourceAudit}) {
+		from, kept = s.audit, s.cfg.AuditRetention
 	}
 	if oldest := time.Now().Add(-kept - 24*time.Hour); q.Since.Before(oldest) { // retention deletes whole days
 		q.Since = oldest
@@ -60,7 +60,7 @@ func hasPipes(query string) bool {
 }
 
 // newest finds the last lines by going back in time.
-func (l *lines) newest(ctx context.Context, q cluster.OutputSearch, emit func(logRow) error) error {
+func (l *lines) newest(ctx context.Context, q cluster.LogSearch, emit func(logRow) error) error {
 	var all []logRow
 	limit := min(q.Last, maxLast)
 	until := q.Until
@@ -89,7 +89,7 @@ func (l *lines) newest(ctx context.Context, q cluster.OutputSearch, emit func(lo
 }
 
 // all finds every line, one time range after another. A range with too many lines is cut short.
-func (l *lines) all(ctx context.Context, q cluster.OutputSearch, emit func(logRow) error) error {
+func (l *lines) all(ctx context.Context, q cluster.LogSearch, emit func(logRow) error) error {
 	for span, since := firstSpan, q.Since; since.Before(q.Until); {
 		part := q
 		part.Since, part.Until = since, since.Add(span)
@@ -141,7 +141,7 @@ func sendAll(all []logRow, emit func(logRow) error) error {
 }
 
 // first returns at most limit of the newest or the oldest lines, sorted by time.
-func (l *lines) first(ctx context.Context, q cluster.OutputSearch, newest bool, limit int) ([]logRow, error) {
+func (l *lines) first(ctx context.Context, q cluster.LogSearch, newest bool, limit int) ([]logRow, error) {
 	query, err := parseSearch(q)
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (l *lines) first(ctx context.Context, q cluster.OutputSearch, newest bool, 
 }
 
 // table runs a query that computes something, such as a count.
-func (l *lines) table(ctx context.Context, q cluster.OutputSearch, emit func(logRow) error) error {
+func (l *lines) table(ctx context.Context, q cluster.LogSearch, emit func(logRow) error) error {
 	query, err := parseSearch(q)
 	if err != nil {
 		return err
@@ -196,7 +196,7 @@ func (l *lines) blocks(ctx context.Context, q *logstorage.Query, take func(*logs
 
 // parseSearch converts q to a LogsQL query. Its other filters apply to all parts of Query, so that a search never finds
 // lines of other apps.
-func parseSearch(q cluster.OutputSearch) (*logstorage.Query, error) {
+func parseSearch(q cluster.LogSearch) (*logstorage.Query, error) {
 	text := strings.TrimSpace(q.Query)
 	if text == "" {
 		text = "*"
@@ -221,7 +221,7 @@ func parseSearch(q cluster.OutputSearch) (*logstorage.Query, error) {
 }
 
 // conditionsOf returns the LogsQL filters for everything but the time range and Query.
-func conditionsOf(q cluster.OutputSearch) ([]string, error) {
+func conditionsOf(q cluster.LogSearch) ([]string, error) {
 	var labels, all []string
 	one := func(name, value string) {
 		if value != "" {
@@ -252,7 +252,7 @@ func conditionsOf(q cluster.OutputSearch) ([]string, error) {
 		all = append(all, "release:="+strconv.Quote(q.Release.String()))
 	}
 	if q.Level != "" {
-		levels := cluster.OutputLevels()
+		levels := cluster.LogLevels()
 		i := slices.Index(levels, q.Level)
 		if i < 0 {
 			return nil, bad("level %q is not known: it is one of %s", q.Level, strings.Join(levels, ", "))
@@ -278,7 +278,7 @@ func words[T ~string](all []T) []string {
 
 // serveSearch responds with the matching lines. An error after the first line aborts the response.
 func (s *Stores) serveSearch(w http.ResponseWriter, r *http.Request) {
-	var q cluster.OutputSearch
+	var q cluster.LogSearch
 	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

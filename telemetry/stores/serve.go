@@ -66,7 +66,7 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 
 // sweepLoop periodically ends the series of silent sources, until ctx ends.
 func (s *Stores) sweepLoop(ctx context.Context) error {
-	tick := time.NewTicker(cluster.ReadingInterval)
+	tick := time.NewTicker(cluster.SampleInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -88,7 +88,7 @@ func (s *Stores) handler() http.Handler {
 		_, _ = io.WriteString(w, strconv.FormatInt(s.newest(), 10))
 	})
 	m.HandleFunc("POST /samples", func(w http.ResponseWriter, r *http.Request) { respond(w, s.Write(r.Context(), r.Body)) })
-	m.HandleFunc("POST /lines", func(w http.ResponseWriter, r *http.Request) { respond(w, s.addOutput(r.Body)) })
+	m.HandleFunc("POST /lines", func(w http.ResponseWriter, r *http.Request) { respond(w, s.addLogs(r.Body)) })
 	m.HandleFunc("POST /search", s.serveSearch)
 	m.HandleFunc("POST /found", func(w http.ResponseWriter, r *http.Request) { respondCount(w, s.addFound, r) })
 	m.HandleFunc("GET /copy", func(w http.ResponseWriter, r *http.Request) {

@@ -28,11 +28,11 @@ type Config struct {
 	MetricsBytes int64
 	// ReserveBytes of the disk stay free. With less, nothing is written.
 	ReserveBytes int64
-	// OutputBytes is the disk quota of logs. The last two days are kept regardless.
-	OutputBytes int64
-	// Metrics and logs are deleted after Keep, and the audit log after KeepAudit.
-	Keep, KeepAudit time.Duration
-	Logger          *slog.Logger
+	// LogsBytes is the disk quota of logs. The last two days are kept regardless.
+	LogsBytes int64
+	// Metrics and logs are deleted after Keep, and the audit log after AuditRetention.
+	Retention, AuditRetention time.Duration
+	Logger                    *slog.Logger
 }
 
 const (
@@ -41,7 +41,7 @@ const (
 	// Samples that fill a gap are refused if they are older than lateTime.
 	lateTime = 12 * time.Hour
 	// A query uses a sample for lookback after its time.
-	lookback = 4 * cluster.ReadingInterval
+	lookback = 4 * cluster.SampleInterval
 	// queryTime bounds one query.
 	queryTime = 20 * time.Second
 	// sampleBytes is the memory that the query engine needs for one sample.
@@ -57,7 +57,7 @@ type Stores struct {
 	parser  parser.Parser
 	decoder batchDecoder
 	sources *sources
-	output  *lines
+	logs    *lines
 	audit   *lines
 }
 
@@ -86,7 +86,7 @@ func Open(cfg Config) (*Stores, error) {
 		EnableNegativeOffset: true,
 		Parser:               s.parser,
 	})
-	s.openOutput()
+	s.openLogs()
 	return s, nil
 }
 
@@ -106,7 +106,7 @@ func setFlags(cfg Config) error {
 // metricsOptions returns options for a small database. The defaults are meant for millions of series.
 func metricsOptions(cfg Config) *tsdb.Options {
 	o := tsdb.DefaultOptions()
-	o.RetentionDuration = cfg.Keep.Milliseconds()
+	o.RetentionDuration = cfg.Retention.Milliseconds()
 	o.MaxBytes = cfg.MetricsBytes
 	o.MinBlockDuration = blockTime.Milliseconds()
 	o.MaxBlockDuration = 27 * o.MinBlockDuration // three times three times three blocks
@@ -121,7 +121,7 @@ func metricsOptions(cfg Config) *tsdb.Options {
 
 // Close closes the databases. No query may run any more.
 func (s *Stores) Close() error {
-	s.output.close()
+	s.logs.close()
 	s.audit.close()
 	return s.metrics.Close()
 }

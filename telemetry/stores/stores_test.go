@@ -25,8 +25,8 @@ func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 func open(t *testing.T, dir string) *Stores {
 	t.Helper()
-	s, err := Open(Config{Dir: dir, MemoryBytes: 100 << 20, MetricsBytes: 100 << 20, Keep: 24 * time.Hour,
-		KeepAudit: 365 * 24 * time.Hour, Logger: quiet()})
+	s, err := Open(Config{Dir: dir, MemoryBytes: 100 << 20, MetricsBytes: 100 << 20, Retention: 24 * time.Hour,
+		AuditRetention: 365 * 24 * time.Hour, Logger: quiet()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ type world struct {
 }
 
 func (w world) at(step int) time.Time {
-	return w.start.Add(time.Duration(step) * cluster.ReadingInterval)
+	return w.start.Add(time.Duration(step) * cluster.SampleInterval)
 }
 
 // fill writes the steps from one to another, the last one not included.
@@ -57,11 +57,11 @@ func (w world) fill(t *testing.T, s *Stores, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
 		at := w.at(i).UnixMilli()
-		host := cluster.Reading{Labels: []string{"node", "one", "zone", "a"}}
+		host := cluster.SampleSet{Labels: []string{"node", "one", "zone", "a"}}
 		host.Add(cluster.MetricNodeCPUs, 2)
-		b := telemetry.Batch{At: at, Moments: []telemetry.Moment{{At: at, Readings: []cluster.Reading{host}}}}
+		b := telemetry.Batch{At: at, Moments: []telemetry.Moment{{At: at, Readings: []cluster.SampleSet{host}}}}
 		for n, app := range []string{"blog", "shop"} {
-			r := cluster.Reading{Labels: []string{"app", app, "node", "one"}}
+			r := cluster.SampleSet{Labels: []string{"app", app, "node", "one"}}
 			r.Add(cluster.MetricRouterRequests+`{code_class="2xx"}`, float64(i*50*(n+1)))
 			r.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, float64(i*5))
 			b.Moments[0].Readings = append(b.Moments[0].Readings, r)
@@ -169,12 +169,12 @@ func TestBadQueriesAreRefused(t *testing.T) {
 // measure writes a host's readings for one moment, and marks silent sources as stale.
 func measure(t *testing.T, s *Stores, at time.Time, names ...string) {
 	t.Helper()
-	r := cluster.Reading{Labels: []string{"node", "two"}}
+	r := cluster.SampleSet{Labels: []string{"node", "two"}}
 	for _, n := range names {
 		r.Add(n, 1)
 	}
 	if err := write(t, s, &telemetry.Batch{At: at.UnixMilli(),
-		Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: []cluster.Reading{r}}}}); err != nil {
+		Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: []cluster.SampleSet{r}}}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.sweep(t.Context()); err != nil {
@@ -368,7 +368,7 @@ func TestLabelsOfMetrics(t *testing.T) {
 // Damaged data is deleted when it is old, and oldest first when there is too much.
 func TestDamagedDataIsDeleted(t *testing.T) {
 	dir, now := t.TempDir(), time.Now()
-	s := &Stores{cfg: Config{Dir: dir, MetricsBytes: 1000, OutputBytes: 1000}, log: quiet()}
+	s := &Stores{cfg: Config{Dir: dir, MetricsBytes: 1000, LogsBytes: 1000}, log: quiet()}
 	for name, f := range map[string]struct {
 		size int
 		age  time.Duration
@@ -401,7 +401,7 @@ func TestDamagedDataIsDeleted(t *testing.T) {
 	if want := []string{"damaged-audit-2026", "damaged-logs-20260102", "01SOUND", "damaged-new"}; !slices.Equal(left, want) {
 		t.Errorf("left: %v, want %v", left, want)
 	}
-	if s.cfg.MetricsBytes != 900 || s.cfg.OutputBytes != 500 {
-		t.Errorf("the stores may use %d and %d bytes, want 900 and 500", s.cfg.MetricsBytes, s.cfg.OutputBytes)
+	if s.cfg.MetricsBytes != 900 || s.cfg.LogsBytes != 500 {
+		t.Errorf("the stores may use %d and %d bytes, want 900 and 500", s.cfg.MetricsBytes, s.cfg.LogsBytes)
 	}
 }

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// turnFirst is the delay before a queued change reports its blocker, and turnAgain the interval of later checks.
-	turnFirst = 500 * time.Millisecond
-	turnAgain = 2 * time.Second
+	// queueNoticeDelay is the delay before a queued change reports its blocker, and queuePollInterval the interval of later checks.
+	queueNoticeDelay  = 500 * time.Millisecond
+	queuePollInterval = 2 * time.Second
 )
 
 // InTurn runs a change of an app's releases. The server serializes such changes and responds only when this one has its
@@ -24,7 +24,7 @@ func (in *Invocation) InTurn(ctx context.Context,
 	defer cancel(nil)
 	asking, answered := context.WithCancel(waiting)
 	var telling sync.WaitGroup
-	telling.Go(func() { in.tellTurn(asking, func() { cancel(ErrWaited) }) })
+	telling.Go(func() { in.reportQueue(asking, func() { cancel(ErrWaited) }) })
 	res, err := change(waiting)
 	answered()
 	telling.Wait()
@@ -35,13 +35,13 @@ func (in *Invocation) InTurn(ctx context.Context,
 	return res, err
 }
 
-// tellTurn prints the work ahead of a change until ctx ends. It calls giveUp if --timeout expires first.
-func (in *Invocation) tellTurn(ctx context.Context, giveUp func()) {
+// reportQueue prints the work ahead of a change until ctx ends. It calls giveUp if --timeout expires first.
+func (in *Invocation) reportQueue(ctx context.Context, giveUp func()) {
 	limit := time.NewTimer(in.Duration("timeout"))
 	defer limit.Stop()
 	var over <-chan time.Time // the timeout; set once other work is known to be ahead
 	told := ""
-	for pause := turnFirst; ; pause = turnAgain {
+	for pause := queueNoticeDelay; ; pause = queuePollInterval {
 		select {
 		case <-ctx.Done():
 			return

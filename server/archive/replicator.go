@@ -16,8 +16,8 @@ import (
 	"paas/cluster"
 )
 
-// Place keeps copies of pieces.
-type Place interface {
+// Location keeps copies of pieces.
+type Location interface {
 	// List returns the sizes of an archive's files by their names.
 	List(ctx context.Context, id cluster.ArchiveID) (map[string]int64, error)
 	Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.ReadCloser, error)
@@ -35,11 +35,11 @@ type Config struct {
 	Folder Folder
 	Name   string
 	// Others returns the other places that should have all pieces now, by their names in messages.
-	Others func() map[string]Place
+	Others func() map[string]Location
 }
 
-// Shelf tracks which place has which piece of one archive. It is safe for concurrent use.
-type Shelf struct {
+// Replicator tracks which place has which piece of one archive. It is safe for concurrent use.
+type Replicator struct {
 	config Config
 	key    *age.X25519Identity
 
@@ -57,18 +57,18 @@ type placeState struct {
 	failures map[Kind]error // of the last attempts to list it, or to copy pieces of a kind there
 }
 
-// NewShelf makes a Shelf. It knows no piece before Refresh.
-func NewShelf(c Config) (*Shelf, error) {
+// NewReplicator makes a Shelf. It knows no piece before Refresh.
+func NewReplicator(c Config) (*Replicator, error) {
 	key, err := age.ParseX25519Identity(c.Key.Reveal())
 	if err != nil {
 		return nil, errKey
 	}
-	return &Shelf{config: c, key: key, states: map[string]*placeState{}}, nil
+	return &Replicator{config: c, key: key, states: map[string]*placeState{}}, nil
 }
 
 // places returns all places, and forgets the state of those that are gone.
-func (s *Shelf) places() map[string]Place {
-	places := map[string]Place{s.config.Name: s.config.Folder}
+func (s *Replicator) places() map[string]Location {
+	places := map[string]Location{s.config.Name: s.config.Folder}
 	maps.Copy(places, s.config.Others())
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,7 +82,7 @@ func (s *Shelf) places() map[string]Place {
 }
 
 // at reads or changes the state of a place.
-func (s *Shelf) at(place string, use func(*placeState)) {
+func (s *Replicator) at(place string, use func(*placeState)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.states[place] == nil {
@@ -96,7 +96,7 @@ func (s *Shelf) at(place string, use func(*placeState)) {
 }
 
 // stored records that a place has a piece.
-func (s *Shelf) stored(place string, p Piece, size int64) {
+func (s *Replicator) stored(place string, p Piece, size int64) {
 	s.at(place, func(k *placeState) {
 		s.index.add(k.bit, p, size)
 		if k.added != nil {
@@ -106,7 +106,7 @@ func (s *Shelf) stored(place string, p Piece, size int64) {
 }
 
 // everywhere calls work for all places concurrently.
-func (s *Shelf) everywhere(work func(name string, place Place) error) error {
+func (s *Replicator) everywhere(work func(name string, place Location) error) error {
 	places := s.places()
 	failures := make([]error, len(places))
 	var all sync.WaitGroup
@@ -128,11 +128,11 @@ const (
 )
 
 // Refresh lists the places that were not listed recently.
-func (s *Shelf) Refresh(ctx context.Context) error {
-	return s.everywhere(func(name string, place Place) error { return s.list(ctx, name, place) })
+func (s *Replicator) Refresh(ctx context.Context) error {
+	return s.everywhere(func(name string, place Location) error { return s.list(ctx, name, place) })
 }
 
-func (s *Shelf) list(ctx context.Context, name string, place Place) error {
+func (s *Replicator) list(ctx context.Context, name string, place Location) error {
 	var own *placeState
 	s.at(name, func(k *placeState) { own = k })
 	own.listing.Lock()
@@ -172,21 +172,21 @@ func (s *Shelf) list(ctx context.Context, name string, place Place) error {
 }
 
 // Pieces lists the pieces that any place has. Callers must not change the list.
-func (s *Shelf) Pieces() Pieces {
+func (s *Replicator) Pieces() Pieces {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.index.all()
 }
 
 // Summary describes Pieces. It is computed once for each change.
-func (s *Shelf) Summary() Summary {
+func (s *Replicator) Summary() Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.index.summarize()
 }
 
 // Add stores the output of fill as the piece that fill returns. Only this server has it until Spread.
-func (s *Shelf) Add(fill func(io.Writer) (Piece, error)) error {
+func (s *Replicator) Add(fill func(io.Writer) (Piece, error)) error {
 	var p Piece
 	size, err := s.config.Folder.write(s.config.ID, &p, func(file io.Writer) error {
 		sum := sha256.New()
@@ -204,7 +204,7 @@ func (s *Shelf) Add(fill func(io.Writer) (Piece, error)) error {
 }
 
 // Read writes the content of pieces in order, from any intact copy.
-func (s *Shelf) Read(ctx context.Context, pieces Pieces, to io.Writer) error {
+func (s *Replicator) Read(ctx context.Context, pieces Pieces, to io.Writer) error {
 	for _, p := range pieces {
 		file, _, err := s.open(ctx, p)
 		if err != nil {

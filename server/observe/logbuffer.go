@@ -24,11 +24,11 @@ func (c *collector) handleWriteError(lines []byte, err error) {
 func (c *collector) bufferLines(lines []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.spareSize+len(lines) > maxSpareBytes {
+	if c.spareSize+len(lines) > maxBufferedBytes {
 		c.markDropping()
 		return
 	}
-	c.spare, c.spareSize = append(c.spare, lines), c.spareSize+len(lines)
+	c.buffered, c.spareSize = append(c.buffered, lines), c.spareSize+len(lines)
 }
 
 // markDropping records that lines are being dropped from now on. The caller holds mu.

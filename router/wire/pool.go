@@ -11,9 +11,9 @@ const (
 	Big   = 36 << 10 // a head of 32 KiB, plus the slack that net/http allows
 )
 
-// Lender lends buffers. Slices of a buffer must not be used after it was put back. The zero
+// BufferPool lends buffers. Slices of a buffer must not be used after it was put back. The zero
 // value is ready; it is safe for concurrent use.
-type Lender struct {
+type BufferPool struct {
 	// Poison fills returned buffers with garbage, so that tests detect a use after Put or a double Put. It must be set
 	// before the first use.
 	Poison     bool
@@ -21,7 +21,7 @@ type Lender struct {
 }
 
 // Small lends a buffer of Small bytes.
-func (l *Lender) Small() []byte {
+func (l *BufferPool) Small() []byte {
 	if p, ok := l.small.Get().(*[Small]byte); ok {
 		return l.fresh(p[:])
 	}
@@ -29,7 +29,7 @@ func (l *Lender) Small() []byte {
 }
 
 // Big lends a buffer of Big bytes.
-func (l *Lender) Big() []byte {
+func (l *BufferPool) Big() []byte {
 	if p, ok := l.big.Get().(*[Big]byte); ok {
 		return l.fresh(p[:])
 	}
@@ -37,7 +37,7 @@ func (l *Lender) Big() []byte {
 }
 
 // Put returns a buffer to the pool, whatever its length. It ignores buffers of other capacities.
-func (l *Lender) Put(p []byte) {
+func (l *BufferPool) Put(p []byte) {
 	if c := cap(p); l.Poison && (c == Small || c == Big) {
 		poison(p[:c])
 	}
@@ -52,7 +52,7 @@ func (l *Lender) Put(p []byte) {
 const garbage = 0xdb
 
 // fresh marks a buffer as lent again.
-func (l *Lender) fresh(p []byte) []byte {
+func (l *BufferPool) fresh(p []byte) []byte {
 	if l.Poison {
 		p[0] = 0
 	}

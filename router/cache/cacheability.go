@@ -12,8 +12,8 @@ import (
 // and Expires apply only to other caches (RFC 9213).
 const Targeted = "paas-cache-control"
 
-// Terms describe how long a response may be served from the cache.
-type Terms struct {
+// Freshness describe how long a response may be served from the cache.
+type Freshness struct {
 	// Born is the time at which the app generated the response, according to its headers.
 	Born time.Time
 	// Fresh is the freshness lifetime. Stale is how much longer the response may be served during revalidation, and
@@ -32,10 +32,10 @@ const (
 	Shared
 )
 
-// Judge reads the terms of a response that arrived at now; ok is false if it must not be stored. The app has to mark
+// Cacheability reads the terms of a response that arrived at now; ok is false if it must not be stored. The app has to mark
 // it for shared caches: by s-maxage, by public with a lifetime, or by the targeted header. The response to a request
 // with Cookie or Authorization has to say public.
-func Judge(h *wire.Head, r *Request, p Policy, now time.Time) (t Terms, ok bool) {
+func Cacheability(h *wire.Head, r *Request, p Policy, now time.Time) (t Freshness, ok bool) {
 	if r.Bypass || !cacheableStatus(h.Status) {
 		return t, false
 	}

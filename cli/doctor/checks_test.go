@@ -33,8 +33,8 @@ import (
 // say and advise.
 func expect(t *testing.T, name string, got display.Finding, state, says, do string) {
 	t.Helper()
-	if got.State != state || !strings.Contains(got.Text, says) || !strings.Contains(got.Do, do) ||
-		(state != "ok") != (got.Do != "") {
+	if got.State != state || !strings.Contains(got.Text, says) || !strings.Contains(got.Hint, do) ||
+		(state != "ok") != (got.Hint != "") {
 		t.Errorf("%s: got %+v, want %s, %q, %q", name, got, state, says, do)
 	}
 }
@@ -162,7 +162,7 @@ func TestDoctorFindsCertificatesThatEnd(t *testing.T) {
 			"begins at 2026-03-02 12:00 UTC, and this clock says 2026-03-01", "set-ntp"},
 		"authority": {of(-3600*day, 50*day, renewsNode), "ok", "", ""},
 	} {
-		expect(t, name, routing.JudgeCertificate(c.f, now), c.state, c.says, c.do)
+		expect(t, name, routing.CheckCertificate(c.f, now), c.state, c.says, c.do)
 	}
 	both := judgeCertificates([]routing.CertFacts{of(-day, 20*day, renewsNode), of(-day, 10*day, renewsNode)}, now)
 	if len(both) != 1 || !strings.Contains(both[0].Text, "2026-03-11") {
@@ -237,7 +237,7 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	if len(got) != 1 {
 		t.Fatalf("got %+v", got)
 	}
-	expect(t, "damaged", routing.JudgeCertificate(got[0], time.Now()), "broken", "it is no certificate",
+	expect(t, "damaged", routing.CheckCertificate(got[0], time.Now()), "broken", "it is no certificate",
 		"paas backup restore --help")
 }
 

@@ -8,47 +8,47 @@ import (
 	"unicode/utf8"
 )
 
-// OutputSource is the origin of a log line.
-type OutputSource string
+// LogSource is the origin of a log line.
+type LogSource string
 
 // The sources of logs.
 const (
-	OutputApp      OutputSource = "app"      // a replica
-	OutputRouter   OutputSource = "router"   // one line for each request
-	OutputBuild    OutputSource = "build"    // a build or a release command
-	OutputPlatform OutputSource = "platform" // actions of the cluster
-	OutputAudit    OutputSource = "audit"    // the audit log
+	LogSourceApp      LogSource = "app"      // a replica
+	LogSourceRouter   LogSource = "router"   // one line for each request
+	LogSourceBuild    LogSource = "build"    // a build or a release command
+	LogSourcePlatform LogSource = "platform" // actions of the cluster
+	LogSourceAudit    LogSource = "audit"    // the audit log
 )
 
-// OutputSources returns all log sources.
-func OutputSources() []OutputSource {
-	return []OutputSource{OutputApp, OutputRouter, OutputBuild, OutputPlatform, OutputAudit}
+// LogSources returns all log sources.
+func LogSources() []LogSource {
+	return []LogSource{LogSourceApp, LogSourceRouter, LogSourceBuild, LogSourcePlatform, LogSourceAudit}
 }
 
-// MaxOutputText bounds a line's text, in bytes.
-const MaxOutputText = 16 << 10
+// MaxLogText bounds a line's text, in bytes.
+const MaxLogText = 16 << 10
 
-// OutputStream holds log lines from one source.
-type OutputStream struct {
+// LogStream holds log lines from one source.
+type LogStream struct {
 	// Labels name the source: name, value, name, value…
-	Labels []string     `json:"l"`
-	Lines  []OutputLine `json:"m"`
+	Labels []string   `json:"l"`
+	Lines  []LogEntry `json:"m"`
 	// Born is App.Born of the app in Labels; 0 if the node does not know it. It is not stored.
 	Born int64 `json:"b,omitempty"`
 }
 
-// OutputLine is one log line.
-type OutputLine struct {
+// LogEntry is one log line.
+type LogEntry struct {
 	At   int64  `json:"t"` // Unix time in ns
 	Text string `json:"x"`
 	// Fields describe the line further: name, value, name, value…
 	Fields []string `json:"f,omitempty"`
 }
 
-// OutputSearch filters stored log lines. A zero field does not filter, so the zero value matches everything.
-type OutputSearch struct {
+// LogSearch filters stored log lines. A zero field does not filter, so the zero value matches everything.
+type LogSearch struct {
 	Apps     []AppName      `json:"apps,omitempty"`
-	Sources  []OutputSource `json:"sources,omitempty"`
+	Sources  []LogSource    `json:"sources,omitempty"`
 	Process  ProcessType    `json:"process,omitempty"`
 	Instance string         `json:"instance,omitempty"` // "web.3"
 	Release  ReleaseVersion `json:"release,omitempty"`
@@ -65,7 +65,7 @@ type OutputSearch struct {
 }
 
 // Validate checks the filters. The syntax of Query is left to the log database.
-func (q *OutputSearch) Validate() error {
+func (q *LogSearch) Validate() error {
 	if q.Process != "" {
 		if err := q.Process.Validate(); err != nil {
 			return err
@@ -94,5 +94,5 @@ func ValidateQuery(text string) error {
 	return nil
 }
 
-// OutputLevels returns the log levels, lowest first.
-func OutputLevels() []string { return []string{"debug", "info", "warn", "error"} }
+// LogLevels returns the log levels, lowest first.
+func LogLevels() []string { return []string{"debug", "info", "warn", "error"} }

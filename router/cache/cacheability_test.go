@@ -69,7 +69,7 @@ func TestJudgeReadsTimes(t *testing.T) {
 		{"Cache-Control: s-maxage=60\nTrailer: Digest", 0, 0, 0, false},
 		{"Cache-Control: s-maxage=60\nContent-Range: bytes 0-1/2", 0, 0, 0, false},
 	} {
-		terms, ok := Judge(responseHead(t, "200 OK", strings.Split(tt.fields, "\n")...), request(), Shared, now)
+		terms, ok := Cacheability(responseHead(t, "200 OK", strings.Split(tt.fields, "\n")...), request(), Shared, now)
 		left := max(0, terms.Fresh-now.Sub(terms.Born))
 		if ok != tt.ok || ok && (left != tt.left || terms.Stale != tt.stale || terms.IfError != tt.error) {
 			t.Errorf("%q: %v, fresh for %s, stale for %s, %s after errors", tt.fields, ok, left, terms.Stale, terms.IfError)
@@ -77,7 +77,7 @@ func TestJudgeReadsTimes(t *testing.T) {
 	}
 	for _, status := range []string{"206 Partial Content", "304 Not Modified", "500 Internal Server Error",
 		"503 Service Unavailable", "201 Created"} {
-		if _, ok := Judge(responseHead(t, status, "Cache-Control: s-maxage=60"), request(), Shared, now); ok {
+		if _, ok := Cacheability(responseHead(t, status, "Cache-Control: s-maxage=60"), request(), Shared, now); ok {
 			t.Errorf("%s is kept", status)
 		}
 	}
@@ -105,10 +105,10 @@ func TestJudgeRequiresOptIn(t *testing.T) {
 		}
 		want := (has["s-maxage=60"] || has["public"] && (has["max-age=60"] || has["stale-while-revalidate=9"] && !has["must-revalidate"])) &&
 			!has["private"] && !has["no-store"] && !has["no-cache"] && !cookie && (!authorized || has["public"])
-		if _, ok := Judge(h, r, ImmutableOnly, now); ok != (want && has["public"] && has["immutable"]) {
+		if _, ok := Cacheability(h, r, ImmutableOnly, now); ok != (want && has["public"] && has["immutable"]) {
 			t.Fatalf("%v, cookie %v, authorized %v: kept by default %v", said, cookie, authorized, ok)
 		}
-		if _, ok := Judge(h, r, Shared, now); ok != want {
+		if _, ok := Cacheability(h, r, Shared, now); ok != want {
 			t.Fatalf("%v, cookie %v, authorized %v: kept %v", said, cookie, authorized, ok)
 		}
 		if want && !MayShare(h) {
@@ -120,7 +120,7 @@ func TestJudgeRequiresOptIn(t *testing.T) {
 func TestRenewalKeepsTheHeadersOfTheBody(t *testing.T) {
 	now := time.Now()
 	old := NewEntry(responseHead(t, "200 OK", "Cache-Control: public, max-age=2", "Content-Type: text/css",
-		"Content-Encoding: gzip", "X-Hop: stored"), request(), Terms{}, "")
+		"Content-Encoding: gzip", "X-Hop: stored"), request(), Freshness{}, "")
 	old.Complete([]byte("body"))
 	update := responseHead(t, "304 Not Modified", "cache-control: public, max-age=9", "Content-Type: text/html",
 		"Content-Encoding: gzip", "Content-Length: 0",
@@ -140,7 +140,7 @@ func TestRenewalKeepsTheHeadersOfTheBody(t *testing.T) {
 
 func TestEntryAt(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
-	e := &Entry{Terms: Terms{Born: now, Fresh: 10 * time.Second, Stale: 10 * time.Second, IfError: time.Minute}}
+	e := &Entry{Freshness: Freshness{Born: now, Fresh: 10 * time.Second, Stale: 10 * time.Second, IfError: time.Minute}}
 	for _, tt := range []struct {
 		age   time.Duration
 		field string
@@ -161,7 +161,7 @@ func TestEntryAt(t *testing.T) {
 
 func TestVariantsFitRequests(t *testing.T) {
 	kept := func(vary string, fields ...string) *Entry {
-		return NewEntry(responseHead(t, "200 OK", "Vary: "+vary), request(fields...), Terms{}, "")
+		return NewEntry(responseHead(t, "200 OK", "Vary: "+vary), request(fields...), Freshness{}, "")
 	}
 	for _, tt := range []struct {
 		vary, first, second string
@@ -184,7 +184,7 @@ func TestVariantsFitRequests(t *testing.T) {
 
 func TestRevalidatingRequestsTheWholeResponse(t *testing.T) {
 	own := "HEAD /a?b HTTP/1.1\r\nHost: a\r\nRange: bytes=1-2\r\nIf-None-Match: \"x\"\r\nAccept: */*\r\nIf-Range: \"x\"\r\nif-modified-since: y\r\n\r\n"
-	e := NewEntry(responseHead(t, "200 OK", `ETag: "mine"`, "Last-Modified: then"), request(), Terms{}, "")
+	e := NewEntry(responseHead(t, "200 OK", `ETag: "mine"`, "Last-Modified: then"), request(), Freshness{}, "")
 	for want, entry := range map[string]*Entry{"": nil, "If-None-Match: \"mine\"\r\n": e} {
 		if got, want := string(Revalidating([]byte(own), entry)), "GET /a?b HTTP/1.1\r\nHost: a\r\nAccept: */*\r\n"+want+"\r\n"; got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -3,7 +3,7 @@ package wire
 import "testing"
 
 func TestLentBuffersComeBackOnce(t *testing.T) {
-	l := Lender{Poison: true}
+	l := BufferPool{Poison: true}
 	for _, lend := range []func() []byte{l.Small, l.Big} {
 		p := lend()
 		p[1] = 'x'
