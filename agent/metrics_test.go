@@ -79,7 +79,8 @@ func TestAgentServesMetrics(t *testing.T) {
 	}
 	self := issue(agentID, identity.RoleAgent)
 	servers := []cluster.Member{{ID: leaderless}, {ID: leading}}
-	d := &mesh.Dialer{Node: func() *identity.Node { return self }, Addresses: func(id cluster.NodeID) []string { return []string{addresses[id]} }}
+	d := &mesh.Dialer{Node: func() *identity.Node { return self },
+		Addresses: func(id cluster.NodeID) []string { return []string{addresses[id]} }}
 	toServers := &http.Client{Transport: d.Transport(mesh.ALPNWeb, patience)}
 	e := metrics.NewEndpoint(agentID, func() []cluster.Member { return servers }, toServers, slog.New(slog.DiscardHandler))
 	a := &Agent{}

@@ -115,7 +115,9 @@ func addAlertRoutes(t *table, s AlertService) {
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/rules/{name}", name: "remove-alert-rule",
 		summary: "Remove an alert rule of your own",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertRuleInput) error { return s.RemoveAlertRule(ctx, in.Name) })
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertRuleInput) error {
+		return s.RemoveAlertRule(ctx, in.Name)
+	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/silence", name: "silence-alerts",
 		summary: "Keep new alerts of a rule from targets for a while",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *silenceAlertsInput) (*cluster.Silence, error) {
@@ -223,7 +225,9 @@ type testAlertTargetsInput struct {
 func addAlertTargetRoutes(t *table, s AlertTargetService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/alerts/targets", name: "list-alert-targets",
 		summary: "List who is told of alerts",
-		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) { return list(s.AlertTargets(ctx)) })
+		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) {
+		return list(s.AlertTargets(ctx))
+	})
 	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/targets/{name}", name: "set-alert-target",
 		summary: "Add or replace a target of alerts",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertTargetInput) (*SavedAlertTarget, error) {
@@ -231,7 +235,9 @@ func addAlertTargetRoutes(t *table, s AlertTargetService) {
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/targets/{name}", name: "remove-alert-target",
 		summary: "Tell a target of alerts no more",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertTargetInput) error { return s.RemoveAlertTarget(ctx, in.Name) })
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertTargetInput) error {
+		return s.RemoveAlertTarget(ctx, in.Name)
+	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/test", name: "test-alert-targets",
 		summary: "Send a test message, and say what targets answered",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {

@@ -148,7 +148,9 @@ func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/backup-storage", name: "remove-backup-storage",
 		summary: "Stop copying backups to the bucket",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) error { return s.SetBackupStorage(ctx, BackupStorage{}) })
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) error {
+		return s.SetBackupStorage(ctx, BackupStorage{})
+	})
 	perform(t, spec{method: http.MethodPut, path: "/v1/backup-storage", name: "set-backup-storage",
 		summary: "Set the bucket for backups",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *storageInput) error {

@@ -27,8 +27,8 @@ type dialResult struct {
 	err  error
 }
 
-// dialAny returns the first connection to succeed, and its address. It starts the dials in order, dialFallbackDelay apart, or
-// immediately after a failure. If all fail, it returns the first error.
+// dialAny returns the first connection to succeed, and its address. It starts the dials in order, dialFallbackDelay
+// apart, or immediately after a failure. If all fail, it returns the first error.
 func dialAny(ctx context.Context, dial func(ctx context.Context, address string) (net.Conn, error),
 	addresses []string) (conn net.Conn, at string, err error) {
 	ctx, cancel := context.WithCancel(ctx)

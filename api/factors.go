@@ -104,12 +104,15 @@ func addFactorRoutes(t *table, s FactorService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/factors/recovery-codes", name: "renew-recovery-codes",
 		summary: "Replace the person's recovery codes; they are shown once", rule: self},
 		func(ctx context.Context, in *codeInput) (*RecoveryCodes, error) {
-			return guessCode(ctx, t.throttle, ActorFrom(ctx).User, func() (*RecoveryCodes, error) { return s.RenewRecoveryCodes(ctx, in.Body) })
+			return guessCode(ctx, t.throttle, ActorFrom(ctx).User, func() (*RecoveryCodes, error) {
+				return s.RenewRecoveryCodes(ctx, in.Body)
+			})
 		})
 	perform(t, spec{method: http.MethodPost, path: "/v1/factors/codes/off", name: "turn-off-codes",
 		summary: "Ask the person for no codes any more", rule: self},
 		func(ctx context.Context, in *codeInput) error {
-			_, err := guessCode(ctx, t.throttle, ActorFrom(ctx).User, func() (struct{}, error) { return struct{}{}, s.TurnOffCodes(ctx, in.Body) })
+			_, err := guessCode(ctx, t.throttle, ActorFrom(ctx).User,
+				func() (struct{}, error) { return struct{}{}, s.TurnOffCodes(ctx, in.Body) })
 			return err
 		})
 	handle(t, spec{method: http.MethodPost, path: "/v1/sessions/second-factor", name: "finish-session",

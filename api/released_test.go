@@ -244,7 +244,8 @@ func TestIncompatibleChangesAreDetected(t *testing.T) {
 			t.Fatal(err)
 		}
 		var found []string
-		c := &contract{old: old, now: now, compared: map[comparison]bool{}, broken: func(f string, a ...any) { found = append(found, fmt.Sprintf(f, a...)) }}
+		c := &contract{old: old, now: now, compared: map[comparison]bool{},
+			broken: func(f string, a ...any) { found = append(found, fmt.Sprintf(f, a...)) }}
 		c.routes()
 		if (len(found) > 0) != (name != "nothing") {
 			t.Errorf("%s: found %q", name, found)

@@ -103,7 +103,9 @@ func addSessionRoutes(t *table, s SessionService) {
 		rule:    once()}, func(ctx context.Context, in *loginInput) (*NewToken, error) { return s.Login(ctx, in.Body) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/login-links", name: "create-login-link",
 		summary: "Make an address that opens the dashboard once, with the token's own rights",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) { return s.CreateLoginLink(ctx) })
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) {
+		return s.CreateLoginLink(ctx)
+	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/whoami", name: "whoami", summary: "Show whom the token stands for",
 		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *noInput) (*Actor, error) { return s.Whoami(ctx) })
 	perform(t, spec{method: http.MethodPost, path: "/v1/logout", name: "logout", summary: "Revoke the token that asks",
@@ -226,10 +228,14 @@ func addDeviceRoutes(t *table, s DeviceService) {
 	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/devices/{code}", name: "show-device",
 		summary: "Show which command line wants to log in",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *deviceInput) (*Device, error) { return s.Device(ctx, in.Code) })
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *deviceInput) (*Device, error) {
+		return s.Device(ctx, in.Code)
+	})
 	perform(t, spec{method: http.MethodPost, path: "/v1/devices/{code}", name: "allow-device",
 		summary: "Let a command line act for the caller",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error { return s.AllowDevice(ctx, in.Code) })
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error {
+		return s.AllowDevice(ctx, in.Code)
+	})
 }
 
 func (c *Client) StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error) {

@@ -103,7 +103,9 @@ func addUserRoutes(t *table, s UserService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/users", name: "list-users", summary: "List the people of the cluster",
 		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) ([]UserInfo, error) { return list(s.Users(ctx)) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/users", name: "create-user", summary: "Let a person in",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) { return s.CreateUser(ctx, in.Body) })
+		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) {
+		return s.CreateUser(ctx, in.Body)
+	})
 	handle(t, spec{method: http.MethodPatch, path: "/v1/users/{user}", name: "update-user",
 		summary: "Change what a person may do",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *updateUserInput) (*UserInfo, error) {
@@ -114,10 +116,14 @@ func addUserRoutes(t *table, s UserService) {
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *userInput) error { return s.RemoveUser(ctx, in.User) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/invitation", name: "invite-user",
 		summary: "Make an address that logs a person in once",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) { return s.InviteUser(ctx, in.User) })
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
+		return s.InviteUser(ctx, in.User)
+	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/reset", name: "reset-login",
 		summary: "Void all that a person logs in with, and invite them again",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) { return s.ResetLogin(ctx, in.User) })
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
+		return s.ResetLogin(ctx, in.User)
+	})
 }
 
 func userPath(name cluster.UserName, rest ...string) string {
@@ -195,7 +201,9 @@ func addAccessRoutes(t *table, s AccessService) {
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/access/{user}", name: "remove-access",
 		summary: "Take a person's role in an app away",
-		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error { return s.RemoveAccess(ctx, in.App, in.User) })
+		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error {
+		return s.RemoveAccess(ctx, in.App, in.User)
+	})
 }
 
 func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
@@ -245,7 +253,9 @@ type tokenInput struct {
 func addTokenRoutes(t *table, s TokenService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens",
 		summary: "List tokens, without their text: all, or for people who are no owners their own",
-		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, _ *noInput) ([]cluster.Token, error) { return list(s.Tokens(ctx)) })
+		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, _ *noInput) ([]cluster.Token, error) {
+		return list(s.Tokens(ctx))
+	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token",
 		summary: "Create a token; its text is shown once",
 		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {

@@ -21,12 +21,16 @@ func TestClientReachesUserServices(t *testing.T) {
 				CreateUser{Name: "maria", Role: cluster.RoleViewer,
 					Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}}))
 		},
-		"UpdateUser maria+1@example.com":  func() error { return second(c.UpdateUser(ctx, "maria+1@example.com", UpdateUser{Role: &operator})) },
-		"RemoveUser maria":                func() error { return c.RemoveUser(ctx, "maria") },
-		"InviteUser maria@example.com":    func() error { return second(c.InviteUser(ctx, "maria@example.com")) },
-		"ResetLogin maria":                func() error { return second(c.ResetLogin(ctx, "maria")) },
-		"Access blog":                     func() error { return second(c.Access(ctx, "blog")) },
-		"SetAccess blog maria developer":  func() error { return second(c.SetAccess(ctx, "blog", "maria", SetAccess{Role: cluster.RoleDeveloper})) },
+		"UpdateUser maria+1@example.com": func() error {
+			return second(c.UpdateUser(ctx, "maria+1@example.com", UpdateUser{Role: &operator}))
+		},
+		"RemoveUser maria":             func() error { return c.RemoveUser(ctx, "maria") },
+		"InviteUser maria@example.com": func() error { return second(c.InviteUser(ctx, "maria@example.com")) },
+		"ResetLogin maria":             func() error { return second(c.ResetLogin(ctx, "maria")) },
+		"Access blog":                  func() error { return second(c.Access(ctx, "blog")) },
+		"SetAccess blog maria developer": func() error {
+			return second(c.SetAccess(ctx, "blog", "maria", SetAccess{Role: cluster.RoleDeveloper}))
+		},
 		"RemoveAccess blog maria":         func() error { return c.RemoveAccess(ctx, "blog", "maria") },
 		"Logout":                          func() error { return c.Logout(ctx) },
 		"CreateLoginLink":                 func() error { return second(c.CreateLoginLink(ctx)) },

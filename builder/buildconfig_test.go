@@ -35,7 +35,8 @@ func TestDockerfilesGetTheArgumentsThatTheyDeclare(t *testing.T) {
 func TestBuildLogsHideSecrets(t *testing.T) {
 	var log strings.Builder
 	out := newOutput(&log, 1<<20, buildConfig{
-		"DATABASE_URL": "postgres://u:geheim@db/x", "KEY": "-----BEGIN-----\nMIIEvQIBADANBg\n", "ENVIRONMENT": "production", "VITE_API": "https://api.example.com",
+		"DATABASE_URL": "postgres://u:geheim@db/x", "KEY": "-----BEGIN-----\nMIIEvQIBADANBg\n",
+		"ENVIRONMENT": "production", "VITE_API": "https://api.example.com",
 	}.masker())
 	out.line("url=postgres://u:geheim@db/x in production, MIIEvQIBADANBg, https://api.example.com")
 	if want := "url=•••••• in production, ••••••, https://api.example.com\n"; log.String() != want {

@@ -137,7 +137,8 @@ func TestEveryEngineStoresPrebuiltImages(t *testing.T) {
 			t.Errorf("Docker %s: the registry does not have %s", engineVersions[i].version, res.Image.Digest)
 		}
 		stored := cluster.Image{Repository: "apps/blog", Digest: res.Image.Digest}
-		kept := ownedImage{ID: configID, Refs: []string{b.Endpoint().Address + "/apps/blog:" + strings.TrimPrefix(configID, "sha256:")[:12]}}
+		kept := ownedImage{ID: configID,
+			Refs: []string{b.Endpoint().Address + "/apps/blog:" + strings.TrimPrefix(configID, "sha256:")[:12]}}
 		if !b.keeps(t.Context(), kept, map[registry.Key]bool{registry.KeyOf(stored): true}) {
 			t.Errorf("Docker %s: the engine's image of a release would be removed", engineVersions[i].version)
 		}

@@ -54,8 +54,8 @@ func (e *engine) pulled(ctx context.Context, ref string) (bool, error) {
 	return o.matches(ref, told), nil
 }
 
-// matches reports whether the image came from the repository of ref. In containerd's store even a local name has a digest,
-// so digests are used there only if the engine is too old to report the origin.
+// matches reports whether the image came from the repository of ref. In containerd's store even a local name has a
+// digest, so digests are used there only if the engine is too old to report the origin.
 func (o origin) matches(ref string, told bool) bool {
 	from := o.RepoDigests
 	if o.Descriptor != nil && told {

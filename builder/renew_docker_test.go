@@ -19,7 +19,8 @@ func TestDockerRenewedBaseReachesTheImage(t *testing.T) {
 			base := "paas-test-base:" + identity.NewID()
 			defer dockerCommand(t, "rmi", "-f", base)
 			renewBase := func(fix string) {
-				dockerCommand(t, "build", "-q", "-t", base, writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY fix /fix\n", "fix": fix}))
+				dockerCommand(t, "build", "-q", "-t", base,
+					writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY fix /fix\n", "fix": fix}))
 			}
 			renewBase("first")
 			dir := writeTree(t, map[string]string{"Dockerfile": "FROM " + base +

@@ -16,7 +16,8 @@ func TestDockerIgnoredDockerfileStaysOut(t *testing.T) {
 			h := newHarness(t, func(c *Config) { c.Engine = engine })
 			dir := writeTree(t, map[string]string{
 				"Dockerfile":    "FROM busybox\nCOPY . /src\nCMD [\"httpd\", \"-f\", \"-p\", \"8080\", \"-h\", \"/src\"]\n",
-				".dockerignore": "Dockerfile\n.dockerignore\nlog/*\n!log/keep\nsecret\n", "secret": "x", "log/x": "", "log/keep": "kept", "index.html": "home", "z.txt": "",
+				".dockerignore": "Dockerfile\n.dockerignore\nlog/*\n!log/keep\nsecret\n", "secret": "x", "log/x": "",
+				"log/keep": "kept", "index.html": "home", "z.txt": "",
 			})
 			for name, to := range map[string]string{"absolute": "/etc/localtime", "above": "../../../etc/passwd"} {
 				if err := os.Symlink(to, filepath.Join(dir, name)); err != nil {
@@ -34,7 +35,8 @@ func TestDockerIgnoredDockerfileStaysOut(t *testing.T) {
 			if got != want {
 				t.Errorf("the image holds\n%s\nwant\n%s", got, want)
 			}
-			if again, log, err := h.buildDir(t, dir); err != nil || again.Image != res.Image || !strings.Contains(strings.ToLower(log), "cache") {
+			if again, log, err := h.buildDir(t, dir); err != nil || again.Image != res.Image ||
+				!strings.Contains(strings.ToLower(log), "cache") {
 				t.Errorf("unchanged source made %v, then %v: %v", res.Image, again, err)
 			}
 		})

@@ -28,7 +28,8 @@ import (
 //go:embed testdata/released.commands
 var released string
 
-// corrected are spellings that led to a wrong command. With a build as argument, "releases output" prints its log as before.
+// corrected are spellings that led to a wrong command. With a build as argument, "releases output" prints its log as
+// before.
 var corrected = map[string]string{"releases:output": "releases output"}
 
 // TestReleasedCommandsAreAccepted reads every command with every flag, as the program

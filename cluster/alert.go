@@ -244,9 +244,9 @@ func (s *State) silenced(a *Alert, now time.Time) bool {
 	return false
 }
 
-// PendingNotification returns the notification about a that is pending for t, or NotifyNone. A target that was notified of the start is
-// always notified of the end, even during a silence. If the alert was resolved before the first notification, the
-// target gets only NotifyResolved.
+// PendingNotification returns the notification about a that is pending for t, or NotifyNone. A target that was notified
+// of the start is always notified of the end, even during a silence. If the alert was resolved before the first
+// notification, the target gets only NotifyResolved.
 func (s *State) PendingNotification(a *Alert, t *AlertTarget, now time.Time) NotificationKind {
 	told := a.Notified[t.Name]
 	switch {

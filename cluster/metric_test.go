@@ -6,7 +6,8 @@ import (
 )
 
 func TestNearestMetricsShareLettersOrWords(t *testing.T) {
-	names := []string{MetricNodeUp, MetricNodeMemoryUsed, MetricNodeMemorySize, MetricInstanceMemory, MetricAppRelease, MetricRouterRequests}
+	names := []string{MetricNodeUp, MetricNodeMemoryUsed, MetricNodeMemorySize, MetricInstanceMemory, MetricAppRelease,
+		MetricRouterRequests}
 	for name, want := range map[string][]string{
 		"paas_app_relase":       {MetricAppRelease},
 		"paas_memory_used":      {MetricNodeMemoryUsed, MetricNodeMemorySize, MetricInstanceMemory},

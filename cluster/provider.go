@@ -116,7 +116,8 @@ func (p *Provider) Validate() error {
 	if err := ValidateLine("name", p.Name); err != nil {
 		return err
 	}
-	if p.ClientID == "" || len(p.ClientID) > maxProviderText || strings.ContainsFunc(p.ClientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	if p.ClientID == "" || len(p.ClientID) > maxProviderText ||
+		strings.ContainsFunc(p.ClientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Invalid("client_id", "the client ID %s is not valid", quote(p.ClientID)).
 			Because("it is 1 to %d printable ASCII characters without spaces", maxProviderText).
 			WithHint("make a client for paas at the provider, which shows its ID: --client-id ID")

@@ -35,7 +35,8 @@ func TestGroupsGiveRoles(t *testing.T) {
 			nil, Rights{Role: RoleViewer}},
 		"given by hand in an app": {Provider{Groups: []GroupRole{ops, blog}}, inApp(RoleNone, "shop", RoleOwner),
 			[]string{"ops"}, inApp(RoleOperator, "shop", RoleOwner)},
-		"given by hand, no group decides":   {Provider{Default: RoleViewer}, Rights{Role: RoleOwner}, []string{"ops"}, Rights{Role: RoleOwner}},
+		"given by hand, no group decides": {Provider{Default: RoleViewer}, Rights{Role: RoleOwner}, []string{"ops"},
+			Rights{Role: RoleOwner}},
 		"the default is for another domain": {Provider{Default: RoleViewer, Domains: []string{"example.org"}}, Rights{}, nil, Rights{}},
 		"the default is for the email domain": {Provider{Default: RoleViewer,
 			Domains: []string{"example.org", "Example.com"}}, Rights{}, nil, Rights{Role: RoleViewer}},
@@ -51,10 +52,11 @@ func TestGroupsDecideWhereTheyHaveRoles(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		role := rapid.Custom(func(t *rapid.T) Role { return Role(rapid.IntRange(1, int(RoleOwner)).Draw(t, "role")) })
 		group := rapid.SampledFrom([]string{"a", "b", "c"})
-		p := Provider{Default: Role(rapid.IntRange(0, 2).Draw(rt, "default")), Groups: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) GroupRole {
-			return GroupRole{Group: group.Draw(t, "group"), Role: role.Draw(t, "given"),
-				App: rapid.SampledFrom([]AppName{"", "blog", "shop"}).Draw(t, "app")}
-		}), 0, 5).Draw(rt, "groups")}
+		p := Provider{Default: Role(rapid.IntRange(0, 2).Draw(rt, "default")),
+			Groups: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) GroupRole {
+				return GroupRole{Group: group.Draw(t, "group"), Role: role.Draw(t, "given"),
+					App: rapid.SampledFrom([]AppName{"", "blog", "shop"}).Draw(t, "app")}
+			}), 0, 5).Draw(rt, "groups")}
 		had, in := drawRights(rt, "had"), rapid.SliceOfN(group, 0, 3).Draw(rt, "in")
 		got := p.RightsOf(had, in, "maria@example.com")
 		for _, app := range []AppName{"", "blog", "shop"} {

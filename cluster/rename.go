@@ -42,8 +42,8 @@ func (s *State) KeyOf(name AppName) AppKey {
 	return AppKey(name)
 }
 
-// CurrentName resolves a former name to the app's current name. It returns name unchanged if an app has that name now, or if
-// no app ever had it.
+// CurrentName resolves a former name to the app's current name. It returns name unchanged if an app has that name now,
+// or if no app ever had it.
 func (s *State) CurrentName(name AppName) AppName {
 	if _, ok := s.apps.get(name); ok {
 		return name

@@ -39,7 +39,8 @@ func TestRights(t *testing.T) {
 	}{
 		{Rights{}, "none", RoleNone, RoleNone, RoleNone, nil, false, ScopeNone, nil},
 		{Rights{Role: RoleOperator}, "operator", RoleOperator, RoleOperator, RoleOperator, nil, true, ScopeDeploy, nil},
-		{mixed, "viewer; owner in blog; developer in shop", RoleOwner, RoleViewer, RoleOwner, []AppName{"blog", "shop"}, false, ScopeRead, nil},
+		{mixed, "viewer; owner in blog; developer in shop", RoleOwner, RoleViewer, RoleOwner, []AppName{"blog", "shop"},
+			false, ScopeRead, nil},
 		{apps, "operator in blog; viewer in shop", RoleOperator, RoleNone, RoleOperator, []AppName{"blog"}, false, ScopeRead,
 			[]AppName{"blog", "shop"}},
 		{ScopeRights(ScopeDeploy, []AppName{"blog"}), "developer in blog", RoleDeveloper, RoleNone, RoleDeveloper,

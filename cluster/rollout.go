@@ -186,8 +186,8 @@ func (s *State) OnTrial(app *App, now time.Time) *Deployment {
 	return x
 }
 
-// DecidesTrial reports whether the replicas of type t decide the outcome of a trial. Only web replicas do, unless the release
-// has no web process.
+// DecidesTrial reports whether the replicas of type t decide the outcome of a trial. Only web replicas do, unless the
+// release has no web process.
 func (r *Release) DecidesTrial(t ProcessType) bool {
 	_, web := r.Processes[ProcessWeb]
 	return t == ProcessWeb || !web

@@ -37,7 +37,8 @@ func TestFailingChecksLeaveHalfInService(t *testing.T) {
 			a := Allocation{ID: AllocationID(fmt.Sprintf("a-%d", i+1)), App: "blog", Type: ProcessWeb, Slot: i + 1, Desired: DesiredRun}
 			a.Observed = map[rune]Observation{'h': {State: AllocationHealthy, Address: "10.0.0.1:80"},
 				'u': {State: AllocationUnhealthy, Address: "10.0.0.1:80"},
-				'n': {State: AllocationUnhealthy}, 'b': {State: AllocationBackoff}, 'l': {State: AllocationUnhealthy, Address: "10.0.0.1:80"}}[r]
+				'n': {State: AllocationUnhealthy}, 'b': {State: AllocationBackoff},
+				'l': {State: AllocationUnhealthy, Address: "10.0.0.1:80"}}[r]
 			if r == 'l' {
 				a.Desired = DesiredDrain
 			}
@@ -163,7 +164,8 @@ func TestRoutesThatHoldRequests(t *testing.T) {
 		wakes[r.App] = r.Wakes
 	}
 	if diff := cmp.Diff(map[AppName]bool{"asleep": true, "by-hand": false, "crashes": false, "new": false, "starts": true,
-		"returns": true, "returns-soon": true, "returns-crashing": false, "returns-in-part": false, "serves": false, "tries-another": false}, wakes); diff != "" {
+		"returns": true, "returns-soon": true, "returns-crashing": false, "returns-in-part": false, "serves": false,
+		"tries-another": false}, wakes); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -110,8 +110,8 @@ const (
 	UpgradeEnded     UpgradePhase = "ended"     // the record is removed
 )
 
-// UpgradeRollbackWindow is the time after a switch during which the other service keeps replicating, so that the switch can be
-// undone.
+// UpgradeRollbackWindow is the time after a switch during which the other service keeps replicating, so that the switch
+// can be undone.
 const UpgradeRollbackWindow = 24 * time.Hour
 
 // NoUpgrade returns an error if the service is part of an upgrade. refusal is the error's message.

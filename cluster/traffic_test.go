@@ -16,7 +16,8 @@ func TestPrefixesAreCanonical(t *testing.T) {
 		t.Errorf("%v, %s", err, diff)
 	}
 	for _, bad := range []string{"", "example.com", "192.0.2", "192.0.2.0/33", "fe80::1%eth0", "::ffff:192.0.2.1", "192.0.2.0/24 "} {
-		if _, err := ParsePrefixes("deny", []string{"192.0.2.7", bad}); KindOf(err) != KindInvalid || !strings.Contains(err.Error(), quote(bad)) {
+		if _, err := ParsePrefixes("deny", []string{"192.0.2.7", bad}); KindOf(err) != KindInvalid ||
+			!strings.Contains(err.Error(), quote(bad)) {
 			t.Errorf("%q: %v, want it named", bad, err)
 		}
 	}
@@ -55,7 +56,8 @@ func FuzzRules(f *testing.F) {
 
 func TestValidateCachePaths(t *testing.T) {
 	for path, ok := range map[string]bool{"/": true, "/a/b": true, "/a/*": true, "/*": true, "/caf%C3%A9": true,
-		"": false, "a": false, "https://a/b": false, "/a?b": false, "/a#b": false, "/a b": false, "/a\n": false, "/café": false, "/*/a": false, "/" + strings.Repeat("a", 3000): false} {
+		"": false, "a": false, "https://a/b": false, "/a?b": false, "/a#b": false, "/a b": false, "/a\n": false,
+		"/café": false, "/*/a": false, "/" + strings.Repeat("a", 3000): false} {
 		if err := ValidateCachePaths([]string{path}); (err == nil) != ok {
 			t.Errorf("%.20q: %v", path, err)
 		}

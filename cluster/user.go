@@ -20,8 +20,8 @@ const (
 	// MaxUsers limits the users of a cluster, because every server keeps them in memory.
 	MaxUsers    = 1000
 	maxUserName = 120
-	// minPasswordLength and MaxPassword limit the length of a password, in characters. The minimum makes it hard to guess;
-	// the maximum limits the hashing time.
+	// minPasswordLength and MaxPassword limit the length of a password, in characters. The minimum makes it hard to
+	// guess; the maximum limits the hashing time.
 	minPasswordLength, MaxPassword = 12, 200
 	// minDistinctChars is the minimum number of distinct characters in a password.
 	minDistinctChars = 5

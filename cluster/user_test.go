@@ -8,7 +8,8 @@ import (
 )
 
 func TestUserNames(t *testing.T) {
-	for _, good := range []UserName{"a", "maria", "maria@example.com", "maria+paas@mail.example.com", "m.r-2_x", "root@localhost", "paas2"} {
+	for _, good := range []UserName{"a", "maria", "maria@example.com", "maria+paas@mail.example.com", "m.r-2_x",
+		"root@localhost", "paas2"} {
 		if err := good.Validate(); err != nil {
 			t.Errorf("%s: %v", good, err)
 		}

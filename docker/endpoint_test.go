@@ -88,7 +88,8 @@ func TestUnusableContextIsNamed(t *testing.T) {
 		"broken": "not valid", "gone": "no context of that name"} {
 		settings(t, `{"currentContext":"`+name+`"}`, contexts)
 		_, err := Connect()
-		if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), `"`+name+`"`) || !strings.Contains(err.Error(), why) {
+		if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), `"`+name+`"`) ||
+			!strings.Contains(err.Error(), why) {
 			t.Errorf("%s: %v, want its name and %q", name, err, why)
 		}
 	}

@@ -51,7 +51,8 @@ func TestRecoveryCodesAreNormalized(t *testing.T) {
 		t.Fatalf("codes: %v", codes)
 	}
 	for i, code := range codes {
-		for _, typed := range []string{code, strings.ToUpper(code), strings.ReplaceAll(code, "-", ""), " " + strings.ReplaceAll(code, "-", " ")} {
+		for _, typed := range []string{code, strings.ToUpper(code), strings.ReplaceAll(code, "-", ""),
+			" " + strings.ReplaceAll(code, "-", " ")} {
 			if !bytes.Equal(HashRecoveryCode(typed), hashes[i]) {
 				t.Errorf("%q is not %q", typed, code)
 			}

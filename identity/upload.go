@@ -20,8 +20,8 @@ type Upload struct {
 	cluster.Certificate // without Key
 	// KeyPEM is the private key (PKCS#8).
 	KeyPEM []byte
-	// MissingChain is set if the certificate came without intermediates and is not self-signed. Some clients will be unable to
-	// verify it.
+	// MissingChain is set if the certificate came without intermediates and is not self-signed. Some clients will be
+	// unable to verify it.
 	MissingChain bool
 }
 
@@ -147,7 +147,9 @@ func checkLeaf(leaf *x509.Certificate, now time.Time) error {
 func buildUpload(leaf *x509.Certificate, key crypto.Signer, certs []*x509.Certificate) (*Upload, error) {
 	chain := []*x509.Certificate{leaf}
 	for last := leaf; !selfSigned(last); {
-		i := slices.IndexFunc(certs, func(c *x509.Certificate) bool { return !slices.Contains(chain, c) && last.CheckSignatureFrom(c) == nil })
+		i := slices.IndexFunc(certs, func(c *x509.Certificate) bool {
+			return !slices.Contains(chain, c) && last.CheckSignatureFrom(c) == nil
+		})
 		if i < 0 {
 			break
 		}

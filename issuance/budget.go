@@ -91,8 +91,8 @@ func Registered(host string) string {
 const (
 	// maxPause is the longest regular pause between failed orders.
 	maxPause = time.Hour
-	// triesBeforeLongPause is the number of failed orders after which the pause becomes longPause. Let's Encrypt blocks hosts that
-	// fail more than a thousand times.
+	// triesBeforeLongPause is the number of failed orders after which the pause becomes longPause. Let's Encrypt blocks
+	// hosts that fail more than a thousand times.
 	triesBeforeLongPause = 48
 	longPause            = 6 * time.Hour
 	// refusedPause is the longest pause after an order that never reached validation.

@@ -62,7 +62,8 @@ type Prober struct {
 	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// probeResponse returns the response that proves that a router belongs to the cluster, without revealing the cluster's ID.
+// probeResponse returns the response that proves that a router belongs to the cluster, without revealing the cluster's
+// ID.
 func probeResponse(id cluster.ClusterID, host, nonce string) string {
 	sum := sha256.Sum256([]byte("paas leads here\n" + string(id) + "\n" + host + "\n" + nonce))
 	return hex.EncodeToString(sum[:])
@@ -120,8 +121,8 @@ func (a Prober) probeAll(ctx context.Context, host string, addresses []netip.Add
 	return found
 }
 
-// combineFindings combines the findings for the addresses of one name. With one right and one wrong address the CA may try
-// either, so an order can succeed.
+// combineFindings combines the findings for the addresses of one name. With one right and one wrong address the CA may
+// try either, so an order can succeed.
 func combineFindings(found []Finding) Finding {
 	var out Finding
 	here, elsewhere := 0, 0

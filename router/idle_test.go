@@ -271,7 +271,8 @@ func TestClosingConnectionsAnnounceIt(t *testing.T) {
 	inBubble(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(time.Hour) }), func(t *testing.T, b *bubble) {
 		c := b.connect()
 		go io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\n\r\n")
-		if took, answer := ended(c); took > 32*time.Second || !strings.Contains(answer, "504") || !strings.Contains(answer, "Connection: close") {
+		if took, answer := ended(c); took > 32*time.Second || !strings.Contains(answer, "504") ||
+			!strings.Contains(answer, "Connection: close") {
 			t.Errorf("after %v: %q", took, answer)
 		}
 	})

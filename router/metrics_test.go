@@ -34,7 +34,8 @@ func TestCountsBeginAtZero(t *testing.T) {
 			return l.requests.Load() == l.classes[2].Load()+l.classes[4].Load()
 		})
 	}
-	good, bad, all := cluster.MetricRouterRequests+`{code_class="2xx"}`, cluster.MetricRouterRequests+`{code_class="4xx"}`, cluster.MetricRouterDurations+"_count"
+	good, bad, all := cluster.MetricRouterRequests+`{code_class="2xx"}`,
+		cluster.MetricRouterRequests+`{code_class="4xx"}`, cluster.MetricRouterDurations+"_count"
 	reading := func(when string, want map[string]float64) {
 		t.Helper()
 		got := map[string]float64{}

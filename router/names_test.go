@@ -16,7 +16,9 @@ import (
 func TestRouterForgetsOldNames(t *testing.T) {
 	dir := t.TempDir()
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Dir, c.CacheDiskBytes = dir, 1<<20 })
-	up := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Cache-Control", "s-maxage=600") }))
+	up := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Cache-Control", "s-maxage=600")
+	}))
 	up.Edition = 1
 	route := func(host string, app cluster.AppName) cluster.Route {
 		rt := cachedRoute(host, up)
@@ -43,7 +45,8 @@ func TestRouterForgetsOldNames(t *testing.T) {
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
-	if fields := namesearch.InMemory(r.Router, "gazette"); !slices.Contains(fields, "Router.loads") || !slices.Contains(fields, "Route.App") {
+	if fields := namesearch.InMemory(r.Router, "gazette"); !slices.Contains(fields, "Router.loads") ||
+		!slices.Contains(fields, "Route.App") {
 		t.Errorf("the search finds the current name only in %v", fields)
 	}
 	for _, old := range []string{"journal", "bakery"} {
@@ -56,7 +59,10 @@ func TestRouterForgetsOldNames(t *testing.T) {
 func TestNextAppOfANameGetsNoRequestsOfTheFirst(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	arrived, release := make(chan struct{}), make(chan struct{})
-	rt := routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { close(arrived); <-release })))
+	rt := routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		close(arrived)
+		<-release
+	})))
 	rt.Born = 1
 	r.SetTable(tableOf(1, rt))
 	done, client := make(chan error, 1), r.client(t)

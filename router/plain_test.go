@@ -51,7 +51,8 @@ func TestPrivateNamesAreServedPlainOnLoopback(t *testing.T) {
 		if err := json.Unmarshal([]byte(body), &got); err != nil {
 			t.Fatal(err)
 		}
-		if got.Get("X-Forwarded-Proto") != "http" || got.Get("X-Forwarded-Port") != "80" || got.Get("X-Forwarded-Host") != "blog.localhost" {
+		if got.Get("X-Forwarded-Proto") != "http" || got.Get("X-Forwarded-Port") != "80" ||
+			got.Get("X-Forwarded-Host") != "blog.localhost" {
 			t.Errorf("%s: the app is told %v", tt.name, got)
 		}
 		if c := resp.Header.Get("Set-Cookie"); !strings.HasPrefix(c, stickyCookie) || strings.Contains(c, "Secure") {

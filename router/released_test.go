@@ -38,7 +38,8 @@ func checkReleasedRouterFilesOpen(t *testing.T, format int, dir string) {
 		t.Errorf("certificates: %v, %v", certificates, err)
 	}
 	i := slices.IndexFunc(table.Routes, func(r cluster.Route) bool { return r.Host == "shop.example.test" })
-	if format > 1 && (i < 0 || table.Routes[i].PasswordHash == "" || table.Routes[i].Certificate == "" || !table.Routes[i].Traffic.Uncached) {
+	if format > 1 && (i < 0 || table.Routes[i].PasswordHash == "" || table.Routes[i].Certificate == "" ||
+		!table.Routes[i].Traffic.Uncached) {
 		t.Errorf("the rules of shop are not in %+v", table.Routes)
 	}
 }

@@ -181,7 +181,8 @@ func TestAddressesAndRates(t *testing.T) {
 			}
 			_ = readAll(t, resp)
 			if resp.StatusCode != tt.status || resp.Header.Get("X-Router-Error") != tt.code {
-				t.Errorf("%s from %q: %d %s, want %d %s", name, tt.from, resp.StatusCode, resp.Header.Get("X-Router-Error"), tt.status, tt.code)
+				t.Errorf("%s from %q: %d %s, want %d %s", name, tt.from, resp.StatusCode,
+					resp.Header.Get("X-Router-Error"), tt.status, tt.code)
 			}
 			if wait, _ := strconv.Atoi(resp.Header.Get("Retry-After")); (wait > 1700 && wait <= 1800) != (tt.status == 429) {
 				t.Errorf("%s from %q: Retry-After is %q", name, tt.from, resp.Header.Get("Retry-After"))

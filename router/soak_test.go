@@ -159,7 +159,8 @@ func (s *soak) abandon(ctx context.Context, c *http.Client) error {
 
 // talk sends a message over a WebSocket, on a new HTTP/1 connection.
 func (s *soak) talk(ctx context.Context, _ *http.Client) error {
-	c, resp, err := websocket.Dial(ctx, soakURL, &websocket.DialOptions{HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: s.tls("a.localhost"), DialContext: s.dialer(), DisableKeepAlives: true}}})
+	c, resp, err := websocket.Dial(ctx, soakURL,
+		&websocket.DialOptions{HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: s.tls("a.localhost"), DialContext: s.dialer(), DisableKeepAlives: true}}})
 	if err != nil {
 		return fmt.Errorf("WebSocket: %v: %w", resp, err)
 	}

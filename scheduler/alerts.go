@@ -14,8 +14,8 @@ import (
 const (
 	// AlertStep is the shortest interval between two evaluated points of a condition.
 	AlertStep = 15 * time.Second
-	// alertResolveDelay is the time that a condition must be absent before its alert resolves, so that a flapping condition is
-	// one alert.
+	// alertResolveDelay is the time that a condition must be absent before its alert resolves, so that a flapping
+	// condition is one alert.
 	alertResolveDelay = time.Minute
 	// maxAlertSteps limits the points, and so the cost, of one evaluation.
 	maxAlertSteps = 240

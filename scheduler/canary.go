@@ -109,8 +109,8 @@ func (p *pass) stepCanary(v *appView, to cluster.CanaryStep, verdict string) {
 	p.plan.Deployments = append(p.plan.Deployments, cluster.DeploymentUpdate{ID: v.rolling.ID, Canary: to, Verdict: verdict})
 }
 
-// deferCanarySlots defers canary placements in slots that get a replica of the current release in this pass. Both replicas
-// would get the same attempt number.
+// deferCanarySlots defers canary placements in slots that get a replica of the current release in this pass. Both
+// replicas would get the same attempt number.
 func (p *pass) deferCanarySlots(app *cluster.App) {
 	if app.Canary == nil {
 		return

@@ -81,7 +81,8 @@ func TestCanaryRunsAlongsideFullFormation(t *testing.T) {
 	s.until("the canary serves", s.onCanary)
 	wantRuns(t, s, "web.1 v1", "web.1 v2", "web.2 v1", "web.2 v2", "web.3 v1", "worker.1 v1")
 	rt := s.state.Routes().Routes
-	if len(rt) != 1 || rt[0].Canary == nil || rt[0].Canary.Percent != 50 || len(rt[0].Canary.Allocations) != 2 || len(rt[0].Upstreams) != 5 {
+	if len(rt) != 1 || rt[0].Canary == nil || rt[0].Canary.Percent != 50 || len(rt[0].Canary.Allocations) != 2 ||
+		len(rt[0].Upstreams) != 5 {
 		t.Errorf("routers are told %+v", rt)
 	}
 	s.scale("blog", "web", 5) // the new release gets its part of it
@@ -100,7 +101,8 @@ func TestCanaryOutcomes(t *testing.T) {
 		verdict string // or the failure's message
 		within  time.Duration
 	}{
-		{"it does as well", fine, func(s *sim) { s.count(good, most) }, "v2", "0.25 % of 400 requests failed, 0.11 % with v1", 6 * time.Minute},
+		{"it does as well", fine, func(s *sim) { s.count(good, most) }, "v2",
+			"0.25 % of 400 requests failed, 0.11 % with v1", 6 * time.Minute},
 		{"no request comes", fine, func(*sim) {}, "v2", "no request came", 6 * time.Minute},
 		{"it does worse", fine, func(s *sim) { s.count(bad, most) }, "v1", "10 % of 400 requests failed, 0.11 % with v1", 2 * time.Second},
 		{"it does worse under a new leader", fine, func(s *sim) { s.lead(); s.count(bad, most) }, "v1", "10 % of 400", 2 * time.Second},
@@ -113,7 +115,8 @@ func TestCanaryOutcomes(t *testing.T) {
 		{"it crashes", diesSoon, func(*sim) {}, "v1", "exited with code 3", 5 * time.Second},
 		{"it never starts", crashes, nil, "v1", "exited with code 1", 5 * time.Second},
 		{"the app is scaled to zero", fine, func(s *sim) { s.scale("blog", "web", 0) }, "v2", "no web replica is wanted", 5 * time.Second},
-		{"its host dies", fine, func(s *sim) { s.count(good, most); s.set(s.find("blog", "web.1").Node, down) }, "v2", "0.25 %", 7 * time.Minute},
+		{"its host dies", fine, func(s *sim) { s.count(good, most); s.set(s.find("blog", "web.1").Node, down) }, "v2",
+			"0.25 %", 7 * time.Minute},
 		{"the app restarts", fine, func(s *sim) { s.count(good, most); s.restart("blog", "web") }, "v2", "0.25 %", 7 * time.Minute},
 		{"it is promoted by hand", fine, func(s *sim) {
 			s.change(func(d *cluster.Draft) {
@@ -200,7 +203,8 @@ func TestCanariesEnd(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"deploy": func(t *rapid.T) {
 				if s.state.ActiveDeployment("blog") == nil {
-					s.canary(rapid.SampledFrom([]fate{fine, fine, crashes, diesSoon}).Draw(t, "fate"), rapid.IntRange(1, 99).Draw(t, "percent"), "web")
+					s.canary(rapid.SampledFrom([]fate{fine, fine, crashes, diesSoon}).Draw(t, "fate"),
+						rapid.IntRange(1, 99).Draw(t, "percent"), "web")
 				}
 			},
 			"seconds": func(t *rapid.T) {

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// significance is the significance level: the highest probability of calling one of two equally good releases worse. It
-	// is low because a canary is tested hundreds of times, and each test can be wrong.
+	// significance is the significance level: the highest probability of calling one of two equally good releases
+	// worse. It is low because a canary is tested hundreds of times, and each test can be wrong.
 	significance = 1e-5
-	// minErrorIncrease and minErrorRatio are the minimum absolute and relative increase of the error rate. With millions of
-	// requests a smaller increase would be significant, but no reason for a rollback.
+	// minErrorIncrease and minErrorRatio are the minimum absolute and relative increase of the error rate. With
+	// millions of requests a smaller increase would be significant, but no reason for a rollback.
 	minErrorIncrease, minErrorRatio = 0.001, 1.1
 	// minLatencySamples is the minimum number of responses for a meaningful p95.
 	minLatencySamples = 50
@@ -21,8 +21,8 @@ const (
 	minLatencyIncrease = 10 * time.Millisecond
 )
 
-// regression compares a new release with the serving release over the same period, and returns why it is worse. The results
-// are "" if it is not, or if the difference is not significant yet.
+// regression compares a new release with the serving release over the same period, and returns why it is worse. The
+// results are "" if it is not, or if the difference is not significant yet.
 func regression(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion) (code, why string) {
 	a, b := share(fresh.Failed, fresh.Requests), share(old.Failed, old.Requests)
 	if a >= b*minErrorRatio+minErrorIncrease &&

@@ -35,7 +35,8 @@ func TestHoldings(t *testing.T) {
 		{"placed since the backup", "", false, Holdings{"a": nil, "b": data}, "to b written; copy on b"},
 		{"written since the backup", "a", false, Holdings{"a": data}, "to a written"},
 		{"created and never used", "a", false, Holdings{"a": with(cluster.ContentUnused)}, ""},
-		{"another volume with its ID", "gone", true, Holdings{"a": {{ID: "vol-1", App: "blog", Name: "data", Born: 5}}, "b": nil}, "orphan on a"},
+		{"another volume with its ID", "gone", true,
+			Holdings{"a": {{ID: "vol-1", App: "blog", Name: "data", Born: 5}}, "b": nil}, "orphan on a"},
 		{"another app's, of an older version", "a", false, Holdings{"a": older("payroll")}, "orphan on a"},
 		{"its own next to that", "a", true, Holdings{"a": append(older("payroll"), data...)}, "orphan on a"},
 		{"renamed, of an older version", "gone", true, Holdings{"a": older("weblog"), "b": nil}, "to a written; copy on a"},
@@ -46,7 +47,8 @@ func TestHoldings(t *testing.T) {
 	} {
 		d := new(cluster.Snapshot).State().Draft(1)
 		for id, host := range map[cluster.NodeID]string{"a": "h1", "b": "h2", "down": "h1"} {
-			n := cluster.Node{ID: id, Name: host, Address: host + ":1", Apps: true, State: cluster.NodeUp, FeatureLevel: cluster.LevelRecovery}
+			n := cluster.Node{ID: id, Name: host, Address: host + ":1", Apps: true, State: cluster.NodeUp,
+				FeatureLevel: cluster.LevelRecovery}
 			if id == "down" {
 				n.State = cluster.NodeDown
 			}

@@ -151,8 +151,8 @@ func ceil(replicas float64) int {
 	return int(max(0, min(math.Ceil(replicas-1e-9), cluster.MaxReplicas)))
 }
 
-// replicasForHostCPU returns the number of replicas for a host CPU target in percent, and the reason. More replicas relieve
-// a host only of the app's own load, so it wants no more than would each use minOwnCPU.
+// replicasForHostCPU returns the number of replicas for a host CPU target in percent, and the reason. More replicas
+// relieve a host only of the app's own load, so it wants no more than would each use minOwnCPU.
 func replicasForHostCPU(target int, load Load, current int, starting bool) (int, string) {
 	want := proportion(load.HostCPU*float64(current), float64(target), current)
 	why := fmt.Sprintf("host CPU %.0f %%, target %d", load.HostCPU, target)
@@ -166,9 +166,9 @@ func replicasForHostCPU(target int, load Load, current int, starting bool) (int,
 	return want, why
 }
 
-// replicasForLatency returns the number of replicas that a latency calls for. It at most doubles the number, and not while
-// replicas start, because their effect is not known yet. With low latency it removes one replica, and also all idle
-// replicas: any beyond two per request in flight.
+// replicasForLatency returns the number of replicas that a latency calls for. It at most doubles the number, and not
+// while replicas start, because their effect is not known yet. With low latency it removes one replica, and also all
+// idle replicas: any beyond two per request in flight.
 func replicasForLatency(target time.Duration, load Load, current int, starting bool) int {
 	ratio := float64(load.P95) / float64(target)
 	switch {

@@ -120,7 +120,8 @@ func policies() *rapid.Generator[cluster.Autoscale] {
 	return rapid.Custom(func(t *rapid.T) cluster.Autoscale {
 		least := rapid.IntRange(1, 20).Draw(t, "min")
 		return cluster.Autoscale{Min: least, Max: least + rapid.IntRange(0, 100).Draw(t, "more"),
-			Requests: rapid.IntRange(1, 500).Draw(t, "rps"), DownWindow: time.Duration(rapid.IntRange(5, 60).Draw(t, "window")) * time.Second}
+			Requests:   rapid.IntRange(1, 500).Draw(t, "rps"),
+			DownWindow: time.Duration(rapid.IntRange(5, 60).Draw(t, "window")) * time.Second}
 	})
 }
 

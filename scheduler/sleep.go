@@ -15,8 +15,8 @@ type RequestActivity struct {
 	Last time.Time
 }
 
-// DecideSleep decides whether a web process that may scale to zero has 0 replicas or 1. decides is false if the process is
-// awake, so that load decides, with a minimum of one replica.
+// DecideSleep decides whether a web process that may scale to zero has 0 replicas or 1. decides is false if the process
+// is awake, so that load decides, with a minimum of one replica.
 func DecideSleep(policy cluster.Autoscale, current int, calls RequestActivity, now time.Time) (want int, why string, decides bool) {
 	switch {
 	case policy.Min > 0:

@@ -25,7 +25,8 @@ func TestRest(t *testing.T) {
 		"one at least, quiet":              {1, 1, quiet, 1, false},
 		"one at least, scaled to 0 before": {1, 0, quiet, 0, false},
 	} {
-		want, why, decides := DecideSleep(cluster.Autoscale{Min: c.least, Max: 9, CPUPercent: 70, Idle: time.Minute}, c.current, c.calls, now)
+		want, why, decides := DecideSleep(cluster.Autoscale{Min: c.least, Max: 9, CPUPercent: 70, Idle: time.Minute},
+			c.current, c.calls, now)
 		if want != c.want || decides != c.decides || decides == (why == "") {
 			t.Errorf("%s: %d, %v because of %q; want %d, %v", name, want, decides, why, c.want, c.decides)
 		}

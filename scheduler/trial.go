@@ -6,8 +6,8 @@ import (
 	"paas/cluster"
 )
 
-// rollBackCrashed rolls back a release that crashes during its trial, and reports whether it did. As after convict, the next
-// pass has another target release.
+// rollBackCrashed rolls back a release that crashes during its trial, and reports whether it did. As after convict, the
+// next pass has another target release.
 func (p *pass) rollBackCrashed(v *appView) bool {
 	if v.rolling != nil || v.target == nil {
 		return false // a deployment that is rolling replaces it anyway
@@ -25,8 +25,8 @@ func (p *pass) rollBackCrashed(v *appView) bool {
 	return true
 }
 
-// unstableReplica returns a replica that shows that the target release is unstable: it crashed twice, or once while no other
-// replica of its type serves. Failing health checks do not count, because they may fail on a dependency that the
+// unstableReplica returns a replica that shows that the target release is unstable: it crashed twice, or once while no
+// other replica of its type serves. Failing health checks do not count, because they may fail on a dependency that the
 // previous release shares.
 func (v *appView) unstableReplica() *replica {
 	for _, g := range v.groups {

@@ -73,7 +73,8 @@ func TestCrashingReleaseIsRolledBack(t *testing.T) {
 		{"one of three ends twice", web, formation{"web": 3}, func(s *sim) { s.end("web.2"); s.end("web.2") }, true},
 		{"all of three end", web, formation{"web": 3}, func(s *sim) { s.end("web.1"); s.end("web.2"); s.end("web.3") }, true},
 		{"a worker ends twice", both, formation{"web": 1, "worker": 1}, func(s *sim) { s.end("worker.1"); s.end("worker.1") }, false},
-		{"the worker of an app without web ends", []cluster.ProcessType{"worker"}, formation{"worker": 1}, func(s *sim) { s.end("worker.1") }, true},
+		{"the worker of an app without web ends", []cluster.ProcessType{"worker"}, formation{"worker": 1},
+			func(s *sim) { s.end("worker.1") }, true},
 		{"its check fails", web, formation{"web": 1}, func(s *sim) {
 			a := s.find("blog", "web.1")
 			o := a.Observed
@@ -107,7 +108,8 @@ func TestCrashingReleaseIsRolledBack(t *testing.T) {
 			if got := len(p.Relapses) == 1; got != c.back {
 				t.Fatalf("taken back: %t, want %t\n%s", got, c.back, s.dump())
 			}
-			if c.back && (p.Relapses[0].ID != id || p.Relapses[0].Failure.Code != cluster.CodeRelapsed || p.Relapses[0].Failure.ExitCode != 3) {
+			if c.back && (p.Relapses[0].ID != id || p.Relapses[0].Failure.Code != cluster.CodeRelapsed ||
+				p.Relapses[0].Failure.ExitCode != 3) {
 				t.Errorf("taken back for %+v", p.Relapses[0])
 			}
 		})

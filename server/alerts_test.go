@@ -152,7 +152,9 @@ func TestNewLeaderLearnsOfDeliveredNotifications(t *testing.T) {
 		t.Fatal(err)
 	}
 	follower := g[others[0]]
-	follower.await("the alert is known here", func() bool { return len(scheduler.PendingNotifications(follower.server.Store.State(), now)) == 1 })
+	follower.await("the alert is known here", func() bool {
+		return len(scheduler.PendingNotifications(follower.server.Store.State(), now)) == 1
+	})
 	follower.newAlerter(m).Notify(t.Context(), now)
 	wantNotification(t, heard, "node-down firing")
 	g[at].awaitDelivery(now)

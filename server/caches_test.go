@@ -13,7 +13,8 @@ func TestCachesOfAllRouters(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		report, err := h.client.Caches(t.Context())
-		if err != nil || report.Routers != 1 || len(report.Apps) != 2 || report.Apps[0] != (cluster.CacheUse{App: "blog", Entries: 3, Hits: 2}) {
+		if err != nil || report.Routers != 1 || len(report.Apps) != 2 ||
+			report.Apps[0] != (cluster.CacheUse{App: "blog", Entries: 3, Hits: 2}) {
 			t.Errorf("got %+v, %v", report, err)
 		}
 		done, err := h.client.PurgeCache(t.Context(), "blog", api.PurgeCache{Paths: []string{"/a"}})

@@ -48,7 +48,8 @@ func TestUploadedCertificates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d, err := h.client.AddDomain(t.Context(), "blog", wild); err != nil || d.Host != "*.xn--bcher-kva.example.com" || d.TLS != "uploaded" {
+		if d, err := h.client.AddDomain(t.Context(), "blog", wild); err != nil ||
+			d.Host != "*.xn--bcher-kva.example.com" || d.TLS != "uploaded" {
 			t.Errorf("AddDomain = %+v, %v", d, err)
 		}
 		h.restart()

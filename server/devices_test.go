@@ -44,7 +44,8 @@ func TestACommandLineLogsInWithABrowser(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if who, err := stranger.As(cluster.Redacted(made.Text), "", nil).Whoami(t.Context()); err != nil || who.Scope != cluster.ScopeAdmin {
+		if who, err := stranger.As(cluster.Redacted(made.Text), "", nil).Whoami(t.Context()); err != nil ||
+			who.Scope != cluster.ScopeAdmin {
 			t.Errorf("logged in as %+v, %v", who, err)
 		}
 	})

@@ -121,7 +121,8 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 	h.createApp("blog")
 	h.createApp("shop")
 	target := newDrainTarget(t)
-	token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
+	token, err := h.client.CreateToken(t.Context(),
+		api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,8 @@ func TestExpositionOfOneHost(t *testing.T) {
 		has := func(text string) (agents, clusters bool) {
 			return strings.Contains(text, "\npaas_node_cpus{"), strings.Contains(text, "\npaas_servers ")
 		}
-		for query, want := range map[string][2]bool{"": {true, true}, "?node=self": {false, true}, "?node=" + string(agent.ID): {true, false}} {
+		for query, want := range map[string][2]bool{"": {true, true}, "?node=self": {false, true},
+			"?node=" + string(agent.ID): {true, false}} {
 			status, text := ask(query)
 			if agents, clusters := has(text); status != http.StatusOK || agents != want[0] || clusters != want[1] {
 				t.Errorf("%q: %d, an agent's %v, the cluster's %v, want %v\n%s", query, status, agents, clusters, want, text)

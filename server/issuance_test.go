@@ -48,7 +48,8 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 			}
 			return list[1]
 		}
-		if d := domain(); !d.Pending || !strings.Contains(d.Missing, "new.example.com does not resolve yet: set an A") || !d.NextTry.IsZero() {
+		if d := domain(); !d.Pending ||
+			!strings.Contains(d.Missing, "new.example.com does not resolve yet: set an A") || !d.NextTry.IsZero() {
 			t.Errorf("without a record: %+v", d)
 		}
 		s := h.session()
@@ -67,7 +68,8 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 			week = week.Begin(issuance.LimitsOf(directory), now)
 		}
 		keep(issuance.DomainKey(authority, "example.com"), week)
-		if d := domain(); !strings.Contains(d.Missing, "50 new names of example.com in 7 days") || !d.NextTry.Equal(now.Add(7*24*time.Hour)) {
+		if d := domain(); !strings.Contains(d.Missing, "50 new names of example.com in 7 days") ||
+			!d.NextTry.Equal(now.Add(7*24*time.Hour)) {
 			t.Errorf("without room in the week: %+v", d)
 		}
 		keep(issuance.HostKey(authority, "new.example.com"),
@@ -80,14 +82,16 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := domain()
-		if d.Pending || d.Missing != "" || d.TLS != "acme" || d.Issuer == "" || d.LastError != "the certificate authority says: CAA forbids it" {
+		if d.Pending || d.Missing != "" || d.TLS != "acme" || d.Issuer == "" ||
+			d.LastError != "the certificate authority says: CAA forbids it" {
 			t.Errorf("with a certificate: %+v", d)
 		}
 		if left := d.Expires.Sub(now); left < time.Hour || d.NextTry.Before(now.Add(left/2)) {
 			t.Errorf("it ends at %v, and is renewed at %v", d.Expires, d.NextTry)
 		}
 		selected := now.Add(30 * 24 * time.Hour)
-		keep(strings.TrimSuffix(key, ".crt")+".json", map[string]any{"issuer_data": map[string]any{"renewal_info": map[string]any{"_selectedTime": selected}}})
+		keep(strings.TrimSuffix(key, ".crt")+".json",
+			map[string]any{"issuer_data": map[string]any{"renewal_info": map[string]any{"_selectedTime": selected}}})
 		if d := domain(); !d.NextTry.Equal(selected) {
 			t.Errorf("renewed at %v, want the time of the authority's window: %v", d.NextTry, selected)
 		}

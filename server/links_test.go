@@ -13,7 +13,8 @@ func TestALinkTakesTheRoleOnBothApps(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.createApp("shop")
-		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
+		token, err := h.client.CreateToken(t.Context(),
+			api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -104,7 +104,8 @@ func TestNextAppOfANameSeesNoEarlierEvents(t *testing.T) {
 		h.createApp("blog")
 		maria := h.invite(api.CreateUser{Name: "maria", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleDeveloper}})
 		events, err := maria.Events(t.Context(), "blog", 0)
-		if err != nil || len(events) == 0 || slices.ContainsFunc(events, func(e cluster.Event) bool { return strings.HasPrefix(e.Action, "app.destroy") }) {
+		if err != nil || len(events) == 0 ||
+			slices.ContainsFunc(events, func(e cluster.Event) bool { return strings.HasPrefix(e.Action, "app.destroy") }) {
 			t.Errorf("she sees %+v, %v", events, err)
 		}
 	})

@@ -21,7 +21,8 @@ func TestARenameTakesNoDataOfOthers(t *testing.T) {
 		if err := h.client.DestroyApp(t.Context(), "shop", "shop"); err != nil {
 			t.Fatal(err)
 		}
-		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"blog"}})
+		token, err := h.client.CreateToken(t.Context(),
+			api.CreateToken{Name: "ci", Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"blog"}})
 		if err != nil {
 			t.Fatal(err)
 		}

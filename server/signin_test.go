@@ -137,7 +137,8 @@ func (h *host) visit(b *http.Client, path string) (at *url.URL, status int, text
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return resp.Request.URL, resp.StatusCode, regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(body), " "), " ")
+	return resp.Request.URL, resp.StatusCode,
+		regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(body), " "), " ")
 }
 
 // useProvider configures p as h's SSO provider.
@@ -187,11 +188,13 @@ func TestUsersSignInThroughTheProvider(t *testing.T) {
 	}
 
 	people, err := h.client.Users(t.Context())
-	if err != nil || len(people) != 1 || people[0].Provider != "Example ID" || people[0].FullName != "Maria Silva" || people[0].HasPassword {
+	if err != nil || len(people) != 1 || people[0].Provider != "Example ID" || people[0].FullName != "Maria Silva" ||
+		people[0].HasPassword {
 		t.Errorf("people: %+v, %v", people, err)
 	}
 	tokens, err := h.client.Tokens(t.Context())
-	if i := slices.IndexFunc(tokens, func(x cluster.Token) bool { return x.User != "" }); err != nil || i < 0 || time.Until(tokens[i].ExpiresAt) > 24*time.Hour {
+	if i := slices.IndexFunc(tokens, func(x cluster.Token) bool { return x.User != "" }); err != nil || i < 0 ||
+		time.Until(tokens[i].ExpiresAt) > 24*time.Hour {
 		t.Errorf("tokens: %+v, %v", tokens, err)
 	}
 
@@ -219,12 +222,14 @@ func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 		says map[string]any
 		want string
 	}{
-		"another nonce":        {map[string]any{"nonce": "x"}, "answered another login"},
-		"another audience":     {map[string]any{"aud": "x"}, "cannot be checked"},
-		"another issuer":       {map[string]any{"iss": "https://id.example.com"}, "cannot be checked"},
-		"an expired token":     {map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "cannot be checked"},
-		"an unverified email":  {map[string]any{"email_verified": false}, "does not say that the email address maria@example.com is verified"},
-		"nothing about it":     {map[string]any{"email_verified": nil}, "does not say that the email address maria@example.com is verified"},
+		"another nonce":    {map[string]any{"nonce": "x"}, "answered another login"},
+		"another audience": {map[string]any{"aud": "x"}, "cannot be checked"},
+		"another issuer":   {map[string]any{"iss": "https://id.example.com"}, "cannot be checked"},
+		"an expired token": {map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "cannot be checked"},
+		"an unverified email": {map[string]any{"email_verified": false},
+			"does not say that the email address maria@example.com is verified"},
+		"nothing about it": {map[string]any{"email_verified": nil},
+			"does not say that the email address maria@example.com is verified"},
 		"no email at all":      {map[string]any{"email": nil}, "does not say your email address"},
 		"a name that is taken": {map[string]any{"email": "scheduler"}, "not valid"},
 		"nobody":               {map[string]any{"sub": ""}, "does not say who you are"},

@@ -13,7 +13,8 @@ func TestUsageHidesOtherApps(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.createApp("shop")
-		made, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog"}})
+		made, err := h.client.CreateToken(t.Context(),
+			api.CreateToken{Name: "ci", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog"}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -248,7 +248,9 @@ func TestAMoveRestartsTheAppOnTheOtherNode(t *testing.T) {
 		if _, err := h.client.CopyVolume(t.Context(), "blog", "data", wish, func(api.Progress) {}); err != nil {
 			t.Fatal(err)
 		}
-		h.awaitVolume("data", "is used on the other node", func(v *api.VolumeInfo) bool { return inUse(v) && v.Node == other.agent.node.ID })
+		h.awaitVolume("data", "is used on the other node", func(v *api.VolumeInfo) bool {
+			return inUse(v) && v.Node == other.agent.node.ID
+		})
 		h.awaitVolume("data-old", "stays", func(v *api.VolumeInfo) bool { return v.ID == before.ID })
 	})
 }
@@ -258,7 +260,8 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 	for phase, process := range map[string]string{"stopping": "web: linger gate\n", "copying": "web: ok\n", "cloning": "web: ok\n"} {
 		runInBubble(t, phase, func(t *testing.T) {
 			h, before, other := withTwoNodes(t, process)
-			var begin command.Command = command.BeginMove{By: control.Platform(), App: "blog", Name: "data", To: "copy", Node: other.agent.node.ID}
+			var begin command.Command = command.BeginMove{By: control.Platform(), App: "blog", Name: "data", To: "copy",
+				Node: other.agent.node.ID}
 			if phase == "cloning" {
 				begin = command.BeginVolume{By: control.Platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
 			}

@@ -42,7 +42,8 @@ func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]})
 	settings, _ := json.Marshal(map[string]any{"pebble": map[string]any{"listenAddress": address, "managementListenAddress": "",
 		"certificate": filepath.Join(dir, "cert.pem"), "privateKey": filepath.Join(dir, "key.pem"), "httpPort": 1, "tlsPort": 1,
-		"retryAfter": map[string]int{"authz": 1, "order": 1}, "profiles": map[string]any{"default": map[string]any{"description": "default", "validityPeriod": 7776000}}}})
+		"retryAfter": map[string]int{"authz": 1, "order": 1},
+		"profiles":   map[string]any{"default": map[string]any{"description": "default", "validityPeriod": 7776000}}}})
 	for name, text := range map[string][]byte{"cert.pem": ca,
 		"key.pem": pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), "config.json": settings} {
 		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// adaptInterval is the interval at which a server with extended timeouts checks whether it still needs them. A server with the
-// base timeouts does not check, because that would wake idle hosts.
+// adaptInterval is the interval at which a server with extended timeouts checks whether it still needs them. A server
+// with the base timeouts does not check, because that would wake idle hosts.
 const adaptInterval = 100 * time.Millisecond
 
 // adapt adjusts Raft's timeouts to the hosts until ctx ends. Each server decides independently; see DESIGN.md.

@@ -14,13 +14,13 @@ const (
 	decayAfter = 5 * time.Minute
 )
 
-// timeoutFactors returns the factors of Raft's timeouts, which give 300 ms, 900 ms and 3 s. Consul uses 1 s on production hosts
-// and 5 s on small hosts.
+// timeoutFactors returns the factors of Raft's timeouts, which give 300 ms, 900 ms and 3 s. Consul uses 1 s on
+// production hosts and 5 s on small hosts.
 func timeoutFactors() []time.Duration { return []time.Duration{1, 3, 10} }
 
-// timeoutPolicy chooses how long a server waits for a silent leader, and as a leader for its followers. It is driven by the
-// server's own false alarms: it suspected a leader that was alive, or lost leadership while it was running. A crashed
-// leader causes no false alarm, because only a running process can notice one.
+// timeoutPolicy chooses how long a server waits for a silent leader, and as a leader for its followers. It is driven by
+// the server's own false alarms: it suspected a leader that was alive, or lost leadership while it was running. A
+// crashed leader causes no false alarm, because only a running process can notice one.
 //
 // The zero value selects the base timeouts. Methods return the next value and change nothing.
 type timeoutPolicy struct {

@@ -28,7 +28,8 @@ func TestTimeoutsGrowWithFalseAlarmsAndDecay(t *testing.T) {
 		"calm again": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
 			{at: decayAfter, want: 3 * base}, {at: decayAfter + time.Second, want: base}},
 		"pauses go on": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
-			{at: decayAfter, silence: base, want: 3 * base}, {at: 2*decayAfter - time.Second, want: 3 * base}, {at: 2 * decayAfter, want: base}},
+			{at: decayAfter, silence: base, want: 3 * base}, {at: 2*decayAfter - time.Second, want: 3 * base},
+			{at: 2 * decayAfter, want: base}},
 		"short pauses go on": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
 			{at: decayAfter, silence: base / 2, want: 3 * base}, {at: decayAfter + time.Second, want: base}},
 	} {

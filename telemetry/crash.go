@@ -74,7 +74,8 @@ func SetAside(from, to string) error {
 // there.
 var damagedDay = regexp.MustCompile(`(logs|audit)/partitions/(\d{8})\b`)
 
-// quarantineLogs sets aside the day of logs that crashes the process at every start. It reports whether it found such a day.
+// quarantineLogs sets aside the day of logs that crashes the process at every start. It reports whether it found such a
+// day.
 func (p *Process) quarantineLogs() bool {
 	m := damagedDay.FindSubmatch(p.stderr.all())
 	if m == nil {

@@ -102,7 +102,8 @@ func TestPreviewsShowNoValue(t *testing.T) {
 	if want := "[{+ NEW is new, with a value of eight characters} {+ OFF is new, with an empty value} {~ OLD gets a value of seven characters} {− GONE goes away}]"; lines != want {
 		t.Errorf("got %s, want %s", lines, want)
 	}
-	if got, want := configCommand("blog", in), "paas config set NEW=VALUE OFF=VALUE OLD=VALUE -a blog && paas config unset GONE -a blog"; got != want {
+	if got, want := configCommand("blog", in),
+		"paas config set NEW=VALUE OFF=VALUE OLD=VALUE -a blog && paas config unset GONE -a blog"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -117,7 +118,8 @@ func TestRoomCountsWhereReplicasMayRun(t *testing.T) {
 	}
 	p := &cluster.Process{MemoryBytes: 250}
 	for want, nodes := range map[int][]api.NodeInfo{
-		0: {node(func(n *api.NodeInfo) { n.State = cluster.NodeDown }), node(func(n *api.NodeInfo) { n.Cordoned = true }), node(func(n *api.NodeInfo) { n.ReservedBytes = 900 })},
+		0: {node(func(n *api.NodeInfo) { n.State = cluster.NodeDown }),
+			node(func(n *api.NodeInfo) { n.Cordoned = true }), node(func(n *api.NodeInfo) { n.ReservedBytes = 900 })},
 		2: {node(nil)},
 		4: {node(nil), node(nil)},
 	} {

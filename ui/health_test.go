@@ -35,10 +35,11 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 		want condition
 		note string
 	}{
-		"well":                           {app(nil), traffic{Rate: 10}, healthy, ""},
-		"no replica":                     {app(func(a *api.AppInfo) { a.Healthy = 0 }), traffic{}, broken, "does not answer"},
-		"replicas that start":            {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), traffic{}, changing, "is starting"},
-		"one that starts, two that ail":  {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 1 }), traffic{}, broken, "does not answer"},
+		"well":                {app(nil), traffic{Rate: 10}, healthy, ""},
+		"no replica":          {app(func(a *api.AppInfo) { a.Healthy = 0 }), traffic{}, broken, "does not answer"},
+		"replicas that start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), traffic{}, changing, "is starting"},
+		"one that starts, two that ail": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 1 }), traffic{},
+			broken, "does not answer"},
 		"some replicas":                  {app(func(a *api.AppInfo) { a.Healthy = 2 }), traffic{}, degraded, "2 of 3"},
 		"lost requests":                  {app(nil), traffic{Rate: 100, Errors: 2}, broken, "loses requests"},
 		"one lost request":               {app(nil), traffic{Rate: 0.02, Errors: 0.01}, healthy, ""},
@@ -53,7 +54,8 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 		"maintenance":                    {app(func(a *api.AppInfo) { a.Maintenance = &cluster.Maintenance{} }), traffic{}, degraded, "maintenance"},
 		"stopped":                        {app(func(a *api.AppInfo) { a.Healthy, a.Wanted, a.Stopped = 0, 0, []cluster.ProcessType{"web"} }), traffic{}, off, "stopped"},
 		"scaled to none":                 {app(func(a *api.AppInfo) { a.Healthy, a.Wanted = 0, 0 }), traffic{}, off, "scaled to 0"},
-		"being destroyed with failures":  {app(func(a *api.AppInfo) { a.Destroying, a.Healthy = true, 0 }), traffic{}, changing, "destroyed"},
+		"being destroyed with failures": {app(func(a *api.AppInfo) { a.Destroying, a.Healthy = true, 0 }), traffic{},
+			changing, "destroyed"},
 	} {
 		if got := healthOf(c.app, c.seen); got.Condition != c.want || !strings.Contains(got.Note, c.note) {
 			t.Errorf("%s: %s, %q; want %s, %q", name, got.Condition, got.Note, c.want, c.note)

@@ -156,7 +156,9 @@ type ruleCheck struct {
 
 // findings evaluates a rule. Callers must not modify the result, because other pages share it.
 func (v *visit) findings(ctx context.Context, name cluster.AlertName, r api.SetAlertRule) (*api.AlertCheck, error) {
-	return cached(ctx, v, ruleCheck{name, r}, func(ctx context.Context) (*api.AlertCheck, error) { return v.api.CheckAlertRule(ctx, name, r) })
+	return cached(ctx, v, ruleCheck{name, r}, func(ctx context.Context) (*api.AlertCheck, error) {
+		return v.api.CheckAlertRule(ctx, name, r)
+	})
 }
 
 // cached returns the session's recent result for the same query, or runs the query.

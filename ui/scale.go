@@ -109,7 +109,8 @@ func scale(ctx context.Context, v *visit) (string, error) {
 	if err != nil {
 		return "", cluster.Invalid("quantity", "nothing was changed").Because("the number of replicas is no number")
 	}
-	_, err = v.api.Scale(ctx, app, api.Scale{Changes: []api.ScaleChange{{Type: cluster.ProcessType(v.request.PostFormValue("type")), Quantity: n}}})
+	_, err = v.api.Scale(ctx, app,
+		api.Scale{Changes: []api.ScaleChange{{Type: cluster.ProcessType(v.request.PostFormValue("type")), Quantity: n}}})
 	return fmt.Sprintf("/apps/%s/scale", app), err
 }
 

@@ -11,7 +11,9 @@ import (
 // changeTraffic sets all rules but the password, which has forms of its own.
 func changeTraffic(ctx context.Context, v *visit) (string, error) {
 	words := func(name string) *[]string {
-		list := strings.FieldsFunc(v.request.PostFormValue(name), func(r rune) bool { return r == ',' || r == ' ' || r == '\n' || r == '\r' })
+		list := strings.FieldsFunc(v.request.PostFormValue(name), func(r rune) bool {
+			return r == ',' || r == ' ' || r == '\n' || r == '\r'
+		})
 		return &list
 	}
 	rate, sticky := strings.TrimSpace(v.request.PostFormValue("rate")), v.request.PostFormValue("sticky") != ""

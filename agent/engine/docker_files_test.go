@@ -12,7 +12,8 @@ func TestCopiesGetTheNameTheyAreGiven(t *testing.T) {
 	archive := func() io.Reader {
 		var b bytes.Buffer
 		w := tar.NewWriter(&b)
-		for _, h := range []tar.Header{{Name: "site/", Typeflag: tar.TypeDir, Mode: 0o755}, {Name: "site/a.txt", Typeflag: tar.TypeReg, Size: 2},
+		for _, h := range []tar.Header{{Name: "site/", Typeflag: tar.TypeDir, Mode: 0o755},
+			{Name: "site/a.txt", Typeflag: tar.TypeReg, Size: 2},
 			{Name: "site/null", Typeflag: tar.TypeChar}, {Name: "site/b/link", Typeflag: tar.TypeSymlink, Linkname: "../a.txt"}} {
 			if err := w.WriteHeader(&h); err != nil {
 				t.Fatal(err)
@@ -26,7 +27,8 @@ func TestCopiesGetTheNameTheyAreGiven(t *testing.T) {
 		}
 		return &b
 	}
-	for name, want := range map[string][]string{"": {"site/", "site/a.txt hi", "site/b/link"}, "www": {"www/", "www/a.txt hi", "www/b/link"}} {
+	for name, want := range map[string][]string{"": {"site/", "site/a.txt hi", "site/b/link"},
+		"www": {"www/", "www/a.txt hi", "www/b/link"}} {
 		var out bytes.Buffer
 		if err := copyRenamed(&out, archive(), name); err != nil {
 			t.Fatal(err)

@@ -27,8 +27,8 @@ func (d *Docker) Has(ctx context.Context, ref ImageRef) (bool, error) {
 	return err == nil, d.engineError(err)
 }
 
-// pullStallTimeout limits how long a pull may make no progress. Docker retries a layer for 30 seconds, and a slow disk may
-// take longer to unpack a large one.
+// pullStallTimeout limits how long a pull may make no progress. Docker retries a layer for 30 seconds, and a slow disk
+// may take longer to unpack a large one.
 const pullStallTimeout = 5 * time.Minute
 
 func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) {

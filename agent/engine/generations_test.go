@@ -83,7 +83,8 @@ func (s *socket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // Docker is upgraded or downgraded while the agent runs.
 func TestAnExchangedEngineIsUnderstood(t *testing.T) {
-	for _, c := range []struct{ from, to generation }{{docker20, docker29}, {docker29, docker27}, {docker29, docker20}, {docker20, docker27}} {
+	for _, c := range []struct{ from, to generation }{{docker20, docker29}, {docker29, docker27}, {docker29, docker20},
+		{docker20, docker27}} {
 		t.Run(c.from.engine+" to "+c.to.engine, func(t *testing.T) {
 			s := newSocket(t, c.from)
 			d, err := NewDocker("c0ffee")

@@ -201,7 +201,8 @@ func TestAShortcutDoesNotPassToTheNextContainer(t *testing.T) {
 		Assignments: func() []mesh.Assignment {
 			return []mesh.Assignment{{ID: "db", App: "db", Desired: cluster.DesiredRun, Callers: []cluster.AppName{"blog"}},
 				{ID: "shop", App: "shop"},
-				{ID: "blog", App: "blog", Links: []mesh.Link{{Link: cluster.Link{To: "db"}, Service: true, Hosts: []mesh.LinkHost{{Node: "n"}}}}}}
+				{ID: "blog", App: "blog",
+					Links: []mesh.Link{{Link: cluster.Link{To: "db"}, Service: true, Hosts: []mesh.LinkHost{{Node: "n"}}}}}}
 		}})
 	for _, container := range []string{"blog", "shop"} {
 		if err := g.Watch(containers).Start(t.Context(), container); err != nil || len(set) > 0 {

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// sendRetryDelay is the delay after a failed send, and readRetryDelay the delay after a spool file could not be opened.
+	// sendRetryDelay is the delay after a failed send, and readRetryDelay the delay after a spool file could not be
+	// opened.
 	sendRetryDelay, readRetryDelay = time.Second, 10 * time.Second
 )
 

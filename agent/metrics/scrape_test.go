@@ -61,7 +61,8 @@ func TestOnlyRunningReplicasWithMetricsAreScraped(t *testing.T) {
 			return mesh.Assignment{ID: id, App: "blog", Type: "web", Process: cluster.Process{Metrics: paths[id]}}, true
 		},
 		Observed: func() map[cluster.AllocationID]cluster.Observation {
-			return map[cluster.AllocationID]cluster.Observation{"a-1": {Address: "172.18.0.2:80"}, "a-2": {Address: "172.18.0.3:80"}, "a-3": {}}
+			return map[cluster.AllocationID]cluster.Observation{"a-1": {Address: "172.18.0.2:80"},
+				"a-2": {Address: "172.18.0.3:80"}, "a-3": {}}
 		},
 	})
 	if all := m.scrapeTargets(); len(all) != 1 || all[0].address != "172.18.0.2:80" {
@@ -78,7 +79,8 @@ func FuzzParseExposition(f *testing.F) {
 			t.Errorf("%d names, %d values, %v", len(r.Names), len(r.Values), err)
 		}
 		for _, name := range r.Names {
-			if _, labels, has := strings.Cut(name, "{"); has && (!strings.HasSuffix(labels, `"}`) || strings.ContainsAny(labels, "\x00\n\\")) {
+			if _, labels, has := strings.Cut(name, "{"); has &&
+				(!strings.HasSuffix(labels, `"}`) || strings.ContainsAny(labels, "\x00\n\\")) {
 				t.Errorf("%q", name)
 			}
 		}

@@ -40,7 +40,8 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		if err != nil {
 			n.t.Fatal(err)
 		}
-		renamed, destroyed := enginetest.Assignment("a-1", enginetest.IgnoreTERM()...), enginetest.Assignment("a-2", enginetest.IgnoreTERM()...)
+		renamed, destroyed := enginetest.Assignment("a-1", enginetest.IgnoreTERM()...),
+			enginetest.Assignment("a-2", enginetest.IgnoreTERM()...)
 		renamed.App, renamed.Born, destroyed.App, destroyed.Born = "journal", 1, "bakery", 2
 		renamed.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}}
 		n.begin(nil)

@@ -19,10 +19,12 @@ func TestOnlyConfirmedReplicasAreDialed(t *testing.T) {
 		err     error
 		refused bool
 	}{
-		"there":                  {board: "c1", engine: there},
-		"ended":                  {board: "c1", engine: engine.Container{ID: "c1", Allocation: "a-1", IP: "172.18.0.2"}, refused: true},
-		"elsewhere":              {board: "c1", engine: engine.Container{ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.3"}, refused: true},
-		"another's":              {board: "c1", engine: engine.Container{ID: "c1", Allocation: "a-2", Running: true, IP: "172.18.0.2"}, refused: true},
+		"there": {board: "c1", engine: there},
+		"ended": {board: "c1", engine: engine.Container{ID: "c1", Allocation: "a-1", IP: "172.18.0.2"}, refused: true},
+		"elsewhere": {board: "c1",
+			engine: engine.Container{ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.3"}, refused: true},
+		"another's": {board: "c1",
+			engine: engine.Container{ID: "c1", Allocation: "a-2", Running: true, IP: "172.18.0.2"}, refused: true},
 		"removed":                {board: "c1", err: engine.ErrNoContainer, refused: true},
 		"never had a container":  {refused: true},
 		"engine does not answer": {board: "c1", err: errors.New("no answer")},
@@ -32,7 +34,8 @@ func TestOnlyConfirmedReplicasAreDialed(t *testing.T) {
 			b := observations{"a-1": {ID: "a-1", Observation: cluster.Observation{ContainerID: c.board, Address: up.Address}}}
 			o := NewVerifier(b.get, func(context.Context, string) (engine.Container, error) { asked++; return c.engine, c.err })
 			for range 3 {
-				if err := o.Confirm(t.Context(), up); (err != nil) != c.refused || err != nil && cluster.KindOf(err) != cluster.KindUnavailable {
+				if err := o.Confirm(t.Context(), up); (err != nil) != c.refused ||
+					err != nil && cluster.KindOf(err) != cluster.KindUnavailable {
 					t.Errorf("got %v", err)
 				}
 			}

@@ -36,8 +36,8 @@ func (b *composeBuild) UnmarshalYAML(n *yaml.Node) error {
 	return n.Decode((*table)(b))
 }
 
-// composeError returns an error that explains how to deploy the services of a Docker Compose project. It returns nil if the
-// tree has no Compose file.
+// composeError returns an error that explains how to deploy the services of a Docker Compose project. It returns nil if
+// the tree has no Compose file.
 func composeError(fsys fs.FS) error {
 	i := slices.IndexFunc(composeFiles, func(name string) bool { return Exists(fsys, name) })
 	if i < 0 {

@@ -28,11 +28,13 @@ func TestSettingsEncodings(t *testing.T) {
 		text string
 		says func(Settings) bool
 	}{
-		ManifestFile: {"app = \"blog\"\n[process.web]\nport = 3000\n", func(s Settings) bool { return s.Manifest.App == "blog" && s.Manifest.Processes["web"].Port == 3000 }},
+		ManifestFile: {"app = \"blog\"\n[process.web]\nport = 3000\n",
+			func(s Settings) bool { return s.Manifest.App == "blog" && s.Manifest.Processes["web"].Port == 3000 }},
 		ProcFile: {"web: ./server --port $PORT\nworker: ./work\n", func(s Settings) bool {
 			return s.procfile["web"] == "./server --port $PORT" && s.procfile["worker"] == "./work"
 		}},
-		AppJSONFile: {"{\n\"env\": {\n\"A\": \"1\"\n}\n}\n", func(s Settings) bool { return s.AppJSON.Env["A"].Value == cluster.Redacted("1") }},
+		AppJSONFile: {"{\n\"env\": {\n\"A\": \"1\"\n}\n}\n",
+			func(s Settings) bool { return s.AppJSON.Env["A"].Value == cluster.Redacted("1") }},
 	} {
 		for form, file := range encodings(c.text) {
 			s, err := Read(fstest.MapFS{name: {Data: []byte(file)}})

@@ -108,8 +108,8 @@ func appFolders(fsys fs.FS) []appFolder {
 	return found
 }
 
-// isPlainName reports whether a folder's name can be used in a suggested command. It excludes hidden folders, which hold no
-// apps.
+// isPlainName reports whether a folder's name can be used in a suggested command. It excludes hidden folders, which
+// hold no apps.
 func isPlainName(name string) bool {
 	return !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "-") && !strings.ContainsAny(name, `'"\`) &&
 		!strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })

@@ -49,7 +49,8 @@ func TestFolder(t *testing.T) {
 		"a file": {tree, "README", []string{"README is a file"}},
 		"absent by paas.toml": {in("[build]\nfolder = \"api\"\n"), "",
 			[]string{"no folder api", "paas.toml asks", `[build] folder = "apps/api"`}},
-		"no app anywhere": {map[string]string{"a/b": ""}, "x", []string{"no other folder looks like an app", `paas apps update --folder ""`}},
+		"no app anywhere": {map[string]string{"a/b": ""}, "x",
+			[]string{"no other folder looks like an app", `paas apps update --folder ""`}},
 		"leaves the tree": {in("[build]\nfolder = \"../x\"\n"), "", []string{"paas.toml line 2", "leads out"}},
 		"absolute":        {in("[build]\nfolder = \"/srv\"\n"), "", []string{"paas.toml line 2", "absolute"}},
 		"more beside it": {in("[build]\nfolder = \"apps/api\"\n[env]\nA = \"b\"\n"), "",
@@ -72,7 +73,8 @@ func TestAFolderWithinTheAppsFolderIsRefused(t *testing.T) {
 // A root that is not an app is usually a repository with several apps.
 func TestMonorepoErrorListsApps(t *testing.T) {
 	_, err := Detect(mapFS(map[string]string{
-		"README.md": "", "apps/api/Dockerfile": "", "apps/api/web/package.json": "", "apps/my site/index.html": "", "node_modules/x/package.json": "", ".hidden/go.mod": "", "docs/a.md": "",
+		"README.md": "", "apps/api/Dockerfile": "", "apps/api/web/package.json": "", "apps/my site/index.html": "",
+		"node_modules/x/package.json": "", ".hidden/go.mod": "", "docs/a.md": "",
 	}))
 	refusal(t, err, "its root has no Dockerfile", "look like apps: apps/api (Dockerfile), apps/my site (index.html)",
 		"paas apps update --folder apps/api\n", `[build] folder = "apps/api"`, "paas deploy apps/api")

@@ -25,7 +25,8 @@ func TestManifestExample(t *testing.T) {
 	}
 	want := &Manifest{
 		App: "blog", DeployBranch: "live",
-		Build:         BuildSettings{Method: MethodDockerfile, Dockerfile: "docker/Dockerfile", Target: "production", Args: map[string]string{"VERSION": "2"}},
+		Build: BuildSettings{Method: MethodDockerfile, Dockerfile: "docker/Dockerfile", Target: "production",
+			Args: map[string]string{"VERSION": "2"}},
 		Rollout:       cluster.Rollout{Surge: 2, MinHealthy: time.Second, Deadline: 3 * time.Minute, Drain: 30 * time.Second},
 		CanaryPercent: 10, CanaryTime: 5 * time.Minute,
 		Env: map[string]string{"LOG_LEVEL": "info"},
@@ -33,8 +34,10 @@ func TestManifestExample(t *testing.T) {
 			"release": {Command: "bin/migrate"},
 			"worker":  {Command: "bin/worker --queue default"},
 			"web": {
-				Command: "bin/serve --port $PORT", Entrypoint: EntrypointKeep, Port: 3000, MemoryBytes: 512 << 20, CPUMilli: 500, StopGrace: 30 * time.Second,
-				Check:       &cluster.Check{Kind: cluster.CheckHTTP, Path: "/healthz", Boot: time.Minute, Interval: 5 * time.Second, Timeout: 5 * time.Second, Failures: 3},
+				Command: "bin/serve --port $PORT", Entrypoint: EntrypointKeep, Port: 3000, MemoryBytes: 512 << 20,
+				CPUMilli: 500, StopGrace: 30 * time.Second,
+				Check: &cluster.Check{Kind: cluster.CheckHTTP, Path: "/healthz", Boot: time.Minute,
+					Interval: 5 * time.Second, Timeout: 5 * time.Second, Failures: 3},
 				Constraints: []cluster.Constraint{{Key: "disk", Value: "ssd"}, {Key: "zone", Not: true, Value: "c"}},
 			},
 		},
@@ -82,7 +85,8 @@ func TestManifestRefuses(t *testing.T) {
 		text string
 		want []string
 	}{
-		"unknown key":           {"app = \"blog\"\n\n[build]\nmethd = \"go\"\n", []string{"line 4", `"methd"`, "[build]", "did you mean method?"}},
+		"unknown key": {"app = \"blog\"\n\n[build]\nmethd = \"go\"\n",
+			[]string{"line 4", `"methd"`, "[build]", "did you mean method?"}},
 		"unknown table":         {"\n[buid]\nmethod = \"go\"\n", []string{"line 2", `"buid"`, "did you mean build?"}},
 		"unknown process key":   {"[process.web]\nmemry = \"1G\"\n", []string{"line 2", "memory"}},
 		"unknown check key":     {"[process.web]\ncheck = { pth = \"/\" }\n", []string{"line 2", "did you mean path?"}},
@@ -117,18 +121,20 @@ func TestManifestRefuses(t *testing.T) {
 		"constraint as text":    {"[process.web]\nconstraints = \"disk=ssd\"\n", []string{"line 2", "list of"}},
 		"autoscale upside down": {"[process.web]\nautoscale = { min = 3, max = 2 }\n", []string{"line 2", "between 3 and 2"}},
 		"autoscale a worker":    {"[process.worker]\ncommand = \"x\"\nautoscale = { rps = 5 }\n", []string{"line 3", "web only"}},
-		"password in git":       {"[process.web.traffic]\nsticky = true\nbasic_auth = \"a:b\"\n", []string{"line 3", "paas traffic set --basic-auth"}},
-		"bad address":           {"[process.web]\ntraffic = { deny = [\"192.0.2.1\", \"192.0.2\"] }\n", []string{"line 2", "\"192.0.2\""}},
-		"traffic of a worker":   {"[process.worker]\ncommand = \"x\"\ntraffic = { sticky = true }\n", []string{"line 3", "web only"}},
-		"bad cpu":               {"[process.web]\ncpu = \"half\"\n", []string{"line 2", "500m"}},
-		"bad check path":        {"[process.web]\ncheck = { path = \"healthz\" }\n", []string{"line 2", "/healthz"}},
-		"path of tcp check":     {"[process.web]\ncheck = { kind = \"tcp\", path = \"/\" }\n", []string{"line 2", "no path"}},
-		"bad kind":              {"[process.web]\ncheck = { kind = \"grpc\" }\n", []string{"line 2", "grpc"}},
-		"bad protocol":          {"[process.web]\nprotocol = \"http2\"\n", []string{"line 2", "http2", `"http1"`, `"h2c"`}},
-		"bad entrypoint":        {"[process.web]\nentrypoint = \"yes\"\n", []string{"line 2", "replace"}},
-		"frontend by argument":  {"[build]\nmethod = \"go\"\nargs = { buildkit_SYNTAX = \"evil.example/frontend\" }\n", []string{"line 3", "buildkit_SYNTAX", "not an app's"}},
-		"array for table":       {"build = [1]\n", []string{"line 1", "[build]"}},
-		"empty command":         {"[processes]\nweb = \"\"\n", []string{"line 2", "empty"}},
+		"password in git": {"[process.web.traffic]\nsticky = true\nbasic_auth = \"a:b\"\n",
+			[]string{"line 3", "paas traffic set --basic-auth"}},
+		"bad address":         {"[process.web]\ntraffic = { deny = [\"192.0.2.1\", \"192.0.2\"] }\n", []string{"line 2", "\"192.0.2\""}},
+		"traffic of a worker": {"[process.worker]\ncommand = \"x\"\ntraffic = { sticky = true }\n", []string{"line 3", "web only"}},
+		"bad cpu":             {"[process.web]\ncpu = \"half\"\n", []string{"line 2", "500m"}},
+		"bad check path":      {"[process.web]\ncheck = { path = \"healthz\" }\n", []string{"line 2", "/healthz"}},
+		"path of tcp check":   {"[process.web]\ncheck = { kind = \"tcp\", path = \"/\" }\n", []string{"line 2", "no path"}},
+		"bad kind":            {"[process.web]\ncheck = { kind = \"grpc\" }\n", []string{"line 2", "grpc"}},
+		"bad protocol":        {"[process.web]\nprotocol = \"http2\"\n", []string{"line 2", "http2", `"http1"`, `"h2c"`}},
+		"bad entrypoint":      {"[process.web]\nentrypoint = \"yes\"\n", []string{"line 2", "replace"}},
+		"frontend by argument": {"[build]\nmethod = \"go\"\nargs = { buildkit_SYNTAX = \"evil.example/frontend\" }\n",
+			[]string{"line 3", "buildkit_SYNTAX", "not an app's"}},
+		"array for table": {"build = [1]\n", []string{"line 1", "[build]"}},
+		"empty command":   {"[processes]\nweb = \"\"\n", []string{"line 2", "empty"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, err := ParseManifest([]byte(c.text))
@@ -141,7 +147,8 @@ func TestManifestRefuses(t *testing.T) {
 }
 
 func TestManifestAppIsReadFromInvalidManifest(t *testing.T) {
-	for text, want := range map[string]cluster.AppName{"": "", "app = \"blog\"\n[buid]\nx = 1\n": "blog", "[process.web]\nport = -1\n": ""} {
+	for text, want := range map[string]cluster.AppName{"": "", "app = \"blog\"\n[buid]\nx = 1\n": "blog",
+		"[process.web]\nport = -1\n": ""} {
 		if got, err := ManifestApp([]byte(text)); got != want || err != nil {
 			t.Errorf("%q: got %q, %v, want %q", text, got, err, want)
 		}
@@ -171,7 +178,8 @@ func FuzzParseManifest(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(example)
-	for _, s := range []string{"", strings.Repeat("a.", 40) + "b = 1", "[build]\nmethd=1", "a.b.c = 1", "[process.\"we b\"]\n", "[[process]]", "x = \"\"\"\n[build]\n\"\"\""} {
+	for _, s := range []string{"", strings.Repeat("a.", 40) + "b = 1", "[build]\nmethd=1", "a.b.c = 1",
+		"[process.\"we b\"]\n", "[[process]]", "x = \"\"\"\n[build]\n\"\"\""} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -198,9 +206,11 @@ func localOrEmpty(name string) bool { return name == "" || filepath.IsLocal(name
 // No key of any table is an option of the container runtime.
 func TestManifestAsksForNoPrivileges(t *testing.T) {
 	for _, wish := range []string{"privileged = true", `cap_add = ["SYS_ADMIN"]`, `devices = ["/dev/sda"]`, `volumes = ["/:/host"]`,
-		`binds = ["/:/host"]`, `mounts = ["/:/host"]`, `network = "host"`, `network_mode = "host"`, `pid = "host"`, `ipc = "host"`, `userns = "host"`,
+		`binds = ["/:/host"]`, `mounts = ["/:/host"]`, `network = "host"`, `network_mode = "host"`, `pid = "host"`,
+		`ipc = "host"`, `userns = "host"`,
 		`uts = "host"`, `security_opt = ["seccomp=unconfined"]`, `sysctls = ["kernel.core_pattern=x"]`, `runtime = "x"`,
-		`cgroup_parent = "/"`, `ports = ["80:80"]`, `publish = "80:80"`, `tmpfs = "/x"`, `group_add = ["docker"]`, `ulimits = "x"`, `restart = "always"`} {
+		`cgroup_parent = "/"`, `ports = ["80:80"]`, `publish = "80:80"`, `tmpfs = "/x"`, `group_add = ["docker"]`,
+		`ulimits = "x"`, `restart = "always"`} {
 		for _, table := range []string{"", "[build]\n", "[deploy]\n", "[processes]\n", "[process.web]\n", "[process.web.check]\n"} {
 			key, _, _ := strings.Cut(wish, " ")
 			if table == "[processes]\n" && strings.Contains(wish, `= "`) {
@@ -215,7 +225,8 @@ func TestManifestAsksForNoPrivileges(t *testing.T) {
 
 func TestManifestTraffic(t *testing.T) {
 	m, err := ParseManifest([]byte("[process.web.traffic]\nallow = [\"192.0.2.9/24\"]\nrate = \"20/s\"\nsticky = true\ncache = false\n"))
-	want := cluster.TrafficRules{Allow: []string{"192.0.2.0/24"}, Rate: cluster.Rate{Requests: 20, Per: time.Second}, Sticky: true, Uncached: true}
+	want := cluster.TrafficRules{Allow: []string{"192.0.2.0/24"}, Rate: cluster.Rate{Requests: 20, Per: time.Second},
+		Sticky: true, Uncached: true}
 	if err != nil || !m.Processes["web"].Traffic.Equal(want) {
 		t.Errorf("got %+v, %v, want %+v", m, err, want)
 	}

@@ -15,7 +15,8 @@ func TestDuration(t *testing.T) {
 }
 
 func TestParseAmounts(t *testing.T) {
-	for text, want := range map[string]int64{"256M": 256 << 20, "256MiB": 256 << 20, "1G": 1 << 30, "1.5g": 3 << 29, "64mb": 64 << 20, "1024K": 1 << 20} {
+	for text, want := range map[string]int64{"256M": 256 << 20, "256MiB": 256 << 20, "1G": 1 << 30, "1.5g": 3 << 29,
+		"64mb": 64 << 20, "1024K": 1 << 20} {
 		if got, ok := ParseBytes(text); !ok || got != want {
 			t.Errorf("%s: %d %v, want %d", text, got, ok, want)
 		}

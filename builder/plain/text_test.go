@@ -79,7 +79,8 @@ func TestCommentsMayBeOfAnyCodePage(t *testing.T) {
 }
 
 func FuzzText(f *testing.F) {
-	for _, seed := range []string{"a\r\nb", "\xff\xfea\x00", "\xfe\xff\x00a", "a\x00b\x00\n\x00", "\xe9", "\ufeff\n\ufeff", "# \xe9\r\x00"} {
+	for _, seed := range []string{"a\r\nb", "\xff\xfea\x00", "\xfe\xff\x00a", "a\x00b\x00\n\x00", "\xe9",
+		"\ufeff\n\ufeff", "# \xe9\r\x00"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -12,7 +12,9 @@ const (
 func TestDotnetDockerfiles(t *testing.T) {
 	dockerfiles(t, map[string]map[string]string{
 		"dotnet": {"Shop.csproj": webProject, "Program.cs": ""},
-		"dotnet-solution": {"Shop.sln": "", "src/Shop.Web/Shop.Web.csproj": "<Project Sdk=\"Microsoft.NET.Sdk.Web\"></Project>", "src/Shop.Core/Shop.Core.csproj": libProject, "test/Shop.Tests/Shop.Tests.csproj": testProject,
+		"dotnet-solution": {"Shop.sln": "",
+			"src/Shop.Web/Shop.Web.csproj":   "<Project Sdk=\"Microsoft.NET.Sdk.Web\"></Project>",
+			"src/Shop.Core/Shop.Core.csproj": libProject, "test/Shop.Tests/Shop.Tests.csproj": testProject,
 			"Directory.Build.props": "<Project><PropertyGroup><TargetFrameworks>net8.0;net10.0</TargetFrameworks></PropertyGroup></Project>", "global.json": `{"sdk": {"version": "10.0.100"}}`},
 		"dotnet-blanks": {"My Shop/My Shop.csproj": "<Project Sdk=\"Microsoft.NET.Sdk.Web\"><TargetFramework>net10.0</TargetFramework><AssemblyName>Shop</AssemblyName></Project>", "My Shop.sln": ""},
 		"dotnet-blazor": {"Site.csproj": siteProject},

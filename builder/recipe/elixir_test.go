@@ -27,9 +27,10 @@ func TestElixirDockerfiles(t *testing.T) {
 	dockerfiles(t, map[string]map[string]string{
 		"elixir": {"mix.exs": "[\n  app: :hello,\n  deps: [\n    # {:dep_from_hexpm, \"~> 0.3.0\"}\n  ]\n]\n",
 			".tool-versions": "erlang 27.2\nelixir 1.18.1-otp-27\n"},
-		"elixir-phoenix": {"mix.exs": phoenixMix + "# \"assets.deploy\"\n", "mix.lock": "%{}", "config/config.exs": "", "config/prod.exs": ""},
-		"elixir-mix":     {"mix.exs": phoenixMix, "mix.lock": "%{}", "Procfile": "web: mix phx.server\n"},
-		"elixir-assets":  {"mix.exs": phoenixMix, "assets/package.json": `{"dependencies": {"x": "1"}}`, "assets/package-lock.json": "{}"},
+		"elixir-phoenix": {"mix.exs": phoenixMix + "# \"assets.deploy\"\n", "mix.lock": "%{}", "config/config.exs": "",
+			"config/prod.exs": ""},
+		"elixir-mix":    {"mix.exs": phoenixMix, "mix.lock": "%{}", "Procfile": "web: mix phx.server\n"},
+		"elixir-assets": {"mix.exs": phoenixMix, "assets/package.json": `{"dependencies": {"x": "1"}}`, "assets/package-lock.json": "{}"},
 	})
 }
 

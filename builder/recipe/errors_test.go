@@ -25,7 +25,8 @@ func TestTwoKindsOfAppBuildWithAWarning(t *testing.T) {
 		"ruby with a page":        {tree{"Gemfile": "", "config.ru": "", "public/index.html": ""}, detect.MethodRuby, ""},
 		"node with gems as tools": {tree{"Gemfile": "", "package.json": starts}, detect.MethodNode, "package.json and Gemfile"},
 		"node in the Procfile":    {tree{"Gemfile": "", "package.json": "{}", "Procfile": "web: node a.js"}, detect.MethodNode, "Gemfile"},
-		"go in the Procfile":      {tree{"Gemfile": "", "go.mod": "module a", "a.go": program, "Procfile": "web: a"}, detect.MethodGo, "Gemfile"},
+		"go in the Procfile": {tree{"Gemfile": "", "go.mod": "module a", "a.go": program, "Procfile": "web: a"},
+			detect.MethodGo, "Gemfile"},
 		"python with a crate":     {tree{"Cargo.toml": "", "requirements.txt": "", "app.py": ""}, detect.MethodPython, "Cargo.toml"},
 		"site with gems as tools": {tree{"Gemfile": "", "index.html": ""}, detect.MethodStatic, "Gemfile"},
 	} {

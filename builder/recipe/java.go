@@ -41,7 +41,8 @@ var javaPackagings = []javaPackaging{
 	{"Ktor", cluster.Pattern(`io\.ktor\.plugin|libs\.plugins\.ktor`), "buildFatJar", "", "java -jar app.jar -port=$PORT"},
 	{"shadow", cluster.Pattern(`com\.gradleup\.shadow|johnrengelman\.shadow|libs\.plugins\.shadow`), "shadowJar", "",
 		"java -jar app.jar"},
-	{"a jar with its main class", cluster.Pattern(`maven-shade-plugin|maven-assembly-plugin|<mainClass>|micronaut-maven-plugin`), "", "", "java -jar app.jar"},
+	{"a jar with its main class",
+		cluster.Pattern(`maven-shade-plugin|maven-assembly-plugin|<mainClass>|micronaut-maven-plugin`), "", "", "java -jar app.jar"},
 	{"application", cluster.Pattern(`(?m)["']application["']|^\s*application\s*$|io\.micronaut\.application`),
 		"installDist", "install", "bin/start"},
 }

@@ -49,8 +49,8 @@ func (p packageJSON) has(name string) bool {
 	return p.Dependencies[name] != nil || p.DevDependencies[name] != nil
 }
 
-// resolveScript returns the command that a script finally runs. It strips leading variable assignments, and resolves calls
-// such as "npm run dev".
+// resolveScript returns the command that a script finally runs. It strips leading variable assignments, and resolves
+// calls such as "npm run dev".
 func (p packageJSON) resolveScript(script string) string {
 	for range 3 { // scripts may call each other in a cycle
 		script = assignedRE().ReplaceAllString(script, "")

@@ -71,7 +71,9 @@ func newYarn(version string, pnp bool) nodeTool {
 	t := nodeTool{name: "yarn", lock: "yarn.lock", setup: "npm install -g --force @yarnpkg/cli-dist@" + version,
 		env:   "YARN_NODE_LINKER=node-modules",
 		files: []string{".yarnrc.ym[l]", ".npmr[c]"}, cache: "/root/.yarn/berry/cache", run: "yarn run ", add: "yarn add --dev ",
-		install: "yarn install --immutable", installProd: "yarn install --immutable && yarn workspaces focus --all --production", prune: "yarn workspaces focus --all --production"}
+		install:     "yarn install --immutable",
+		installProd: "yarn install --immutable && yarn workspaces focus --all --production",
+		prune:       "yarn workspaces focus --all --production"}
 	if major, _, _ := strings.Cut(version, "."); major == "2" || major == "3" { // focus is a plugin there
 		t.installProd, t.prune = t.install, ""
 	}

@@ -82,8 +82,8 @@ var (
 	}}
 )
 
-// constraint is a language version that a source file requires: a version or a range in the syntax of npm, Bundler, Composer,
-// Mix or Python's tools. Composer's ~ is written ~> here.
+// constraint is a language version that a source file requires: a version or a range in the syntax of npm, Bundler,
+// Composer, Mix or Python's tools. Composer's ~ is written ~> here.
 type constraint struct {
 	text string // "" allows any version
 	file string

@@ -87,7 +87,8 @@ func TestReleasesEndAfterTheirLastMonth(t *testing.T) {
 	}
 	for _, r := range []releases{nodeReleases, pythonReleases, rubyReleases, phpReleases, javaReleases, dotnetReleases} {
 		for i, l := range r.lines {
-			if _, err := time.Parse(monthForm, l.ends); err != nil || r.release(i).Ended(time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC)) != "" {
+			if _, err := time.Parse(monthForm, l.ends); err != nil ||
+				r.release(i).Ended(time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC)) != "" {
 				t.Errorf("%s %s ends %q", r.language, l.version, l.ends)
 			}
 		}

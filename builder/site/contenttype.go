@@ -32,8 +32,8 @@ func cacheControl(name string) string {
 const (
 	digits    = "0123456789"
 	immutable = "public, max-age=31536000, immutable"
-	// routerCacheControl lets the platform's routers cache a file. It cannot change during its release, and routers evict it
-	// when the release ends.
+	// routerCacheControl lets the platform's routers cache a file. It cannot change during its release, and routers
+	// evict it when the release ends.
 	routerCacheControl = "public, max-age=31536000"
 )
 

@@ -28,7 +28,8 @@ func TestFinishCompressesFiles(t *testing.T) {
 		return b.String()
 	}()
 	root := folder(t, map[string]string{
-		"index.html": long, "a/app.js": long, "own.css": long, "own.css.gz": "own", "small.html": "<p>", "photo.jpg": long, "app.js.map": long, "noise.txt": random,
+		"index.html": long, "a/app.js": long, "own.css": long, "own.css.gz": "own", "small.html": "<p>",
+		"photo.jpg": long, "app.js.map": long, "noise.txt": random,
 		"paas.toml": long, ".env": long, "_redirects": "/a /b 410\n", "lib.wasm": long,
 	})
 	when := time.Unix(1_700_000_000, 0)
@@ -49,7 +50,8 @@ func TestFinishCompressesFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"a/app.js.br", "a/app.js.gz", "index.html.br", "index.html.gz", "lib.wasm.br", "lib.wasm.gz", "own.css.br", "own.css.gz"}
+	want := []string{"a/app.js.br", "a/app.js.gz", "index.html.br", "index.html.gz", "lib.wasm.br", "lib.wasm.gz",
+		"own.css.br", "own.css.gz"}
 	if diff := cmp.Diff(want, forms); diff != "" {
 		t.Error(diff)
 	}
@@ -60,7 +62,8 @@ func TestFinishCompressesFiles(t *testing.T) {
 	h := newStaticHandler(root.FS(), slog.New(slog.DiscardHandler))
 	tags := map[string]bool{}
 	for accept, read := range map[string]func(io.Reader) (io.Reader, error){
-		"br": func(r io.Reader) (io.Reader, error) { return brotli.NewReader(r), nil }, "gzip": func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) },
+		"br":       func(r io.Reader) (io.Reader, error) { return brotli.NewReader(r), nil },
+		"gzip":     func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) },
 		"identity": func(r io.Reader) (io.Reader, error) { return r, nil },
 	} {
 		resp := get(h, "/index.html", "Accept-Encoding", accept)

@@ -13,13 +13,17 @@ import (
 
 func TestAddressesWithoutHTML(t *testing.T) {
 	h := newStaticHandler(folder(t, map[string]string{
-		"index.html": "home", "about.html": "about", "blog.html": "blog", "blog/first.html": "first", "shop/index.html": "shop", "shop.html": "never",
+		"index.html": "home", "about.html": "about", "blog.html": "blog", "blog/first.html": "first",
+		"shop/index.html": "shop", "shop.html": "never",
 		"a b.html": "space", "raw": "file", "raw.html": "page", "zipped.html.gz": "x", "old.htm": "old", "config.php.html": "x",
 	}).FS(), slog.New(slog.DiscardHandler))
 	for target, want := range map[string]string{
-		"/about": "200 about", "/about.html": "200 about", "/about/": "301 ../about", "/about/?a=1": "301 ../about?a=1", "/blog": "200 blog", "/blog/": "301 ../blog",
-		"/blog/first": "200 first", "/shop": "301 ./shop/", "/shop/": "200 shop", "/a%20b": "200 space", "/a%20b/": "301 ../a%20b", "/raw": "200 file",
-		"/index": "200 home", "/old": "404 404 page not found", "/config.php": "404 404 page not found", "/about.html/": "404 404 page not found",
+		"/about": "200 about", "/about.html": "200 about", "/about/": "301 ../about", "/about/?a=1": "301 ../about?a=1",
+		"/blog": "200 blog", "/blog/": "301 ../blog",
+		"/blog/first": "200 first", "/shop": "301 ./shop/", "/shop/": "200 shop", "/a%20b": "200 space",
+		"/a%20b/": "301 ../a%20b", "/raw": "200 file",
+		"/index": "200 home", "/old": "404 404 page not found", "/config.php": "404 404 page not found",
+		"/about.html/": "404 404 page not found",
 	} {
 		if got := shown(request(h, http.MethodGet, target)); got != want {
 			t.Errorf("%s: %s, want %s", target, got, want)
@@ -32,7 +36,8 @@ func TestNearest404PageIsServed(t *testing.T) {
 		"index.html": "home", "404.html": "root", "shop/404.html": "shop", "shop/a/b/x": "", "shop/a/b/404.html": "b", "news/x": "",
 	}).FS(), slog.New(slog.DiscardHandler))
 	for target, want := range map[string]string{
-		"/x": "404 root", "/news/y": "404 root", "/shop/x": "404 shop", "/shop": "404 shop", "/shop/": "404 shop", "/shop/a/x": "404 shop", "/shop/a/b/x/y": "404 b", "/shop/../x": "404 root", "/.git/x": "404 root",
+		"/x": "404 root", "/news/y": "404 root", "/shop/x": "404 shop", "/shop": "404 shop", "/shop/": "404 shop",
+		"/shop/a/x": "404 shop", "/shop/a/b/x/y": "404 b", "/shop/../x": "404 root", "/.git/x": "404 root",
 	} {
 		if got := shown(request(h, http.MethodGet, target)); got != want {
 			t.Errorf("%s: %s, want %s", target, got, want)
@@ -46,7 +51,8 @@ func TestSinglePageApps(t *testing.T) {
 	h.fallback = "index.html"
 	const missing = "404 404 page not found"
 	for target, want := range map[string]string{
-		"/": "200 app", "/users/1": "200 app", "/users/1/": "200 app", "/about": "200 about", "/assets/x.js": "200 js", "/assets/gone.js": missing, "/users/jane.doe": missing,
+		"/": "200 app", "/users/1": "200 app", "/users/1/": "200 app", "/about": "200 about", "/assets/x.js": "200 js",
+		"/assets/gone.js": missing, "/users/jane.doe": missing,
 		"/.git/HEAD": missing, "/Procfile": missing, "/.well-known/assetlinks": missing, "/docs/x": "404 docs", "/assets/": "200 app",
 	} {
 		if got := shown(request(h, http.MethodGet, target)); got != want {

@@ -12,7 +12,8 @@ type ruleMatch struct {
 	to string // a URL for Location, or the path of a file; "" for the request's own path
 }
 
-// matchRedirect returns the first rule that matches r. ok is false if none does, or if file is set and the rule is not forced.
+// matchRedirect returns the first rule that matches r. ok is false if none does, or if file is set and the rule is not
+// forced.
 func (rs *rules) matchRedirect(r *http.Request, file bool) (a ruleMatch, ok bool) {
 	if len(rs.redirects) == 0 {
 		return a, false

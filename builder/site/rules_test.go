@@ -23,7 +23,8 @@ const exampleRedirects = `
 `
 
 var exampleSite = map[string]string{
-	"index.html": "home", "about.html": "about", "app.js": "js", "old.html": "old", "news/index.html": "news", "404.html": "none", "shop/404.html": "no such thing",
+	"index.html": "home", "about.html": "about", "app.js": "js", "old.html": "old", "news/index.html": "news",
+	"404.html": "none", "shop/404.html": "no such thing",
 }
 
 func TestRedirects(t *testing.T) {
@@ -33,23 +34,29 @@ func TestRedirects(t *testing.T) {
 	}{
 		{exampleRedirects, map[string]string{
 			"/home/?a=1": "301 /?a=1", "/blog/2026/12/hi": "302 /news/hi-2026", "/store?id=7": "301 /shop/7", "/store": "200 home",
-			"/docs": "308 https://docs.example/", "/docs/a/b/?q=1": "308 https://docs.example/a/b/?q=1", "/old": "301 /about", "/app.js": "200 js",
-			"/go//evil.example": "302 /evil.example", "/go/%2Fevil.example": "302 /evil.example", "/go/%5Cevil.example": "302 /%5Cevil.example",
-			"/shop/x": "404 no such thing", "/users/1": "200 home", "/about": "200 about", "/news/": "200 news", "/_redirects": "200 home",
+			"/docs": "308 https://docs.example/", "/docs/a/b/?q=1": "308 https://docs.example/a/b/?q=1",
+			"/old": "301 /about", "/app.js": "200 js",
+			"/go//evil.example": "302 /evil.example", "/go/%2Fevil.example": "302 /evil.example",
+			"/go/%5Cevil.example": "302 /%5Cevil.example",
+			"/shop/x":             "404 no such thing", "/users/1": "200 home", "/about": "200 about",
+			"/news/": "200 news", "/_redirects": "200 home",
 		}},
 		{"/a /b#part\n/b /c?x=1#y 302\n/c/:id /:idx/:id 302\n/d/:x/* /search?q=:x&rest=:splat 302", map[string]string{
-			"/a": "301 /b#part", "/a?q=1": "301 /b?q=1#part", "/b?q=1": "302 /c?x=1#y", "/c/1": "302 /:idx/1", "/d/a%26b/c/d": "302 /search?q=a%26b&rest=c%2Fd",
+			"/a": "301 /b#part", "/a?q=1": "301 /b?q=1#part", "/b?q=1": "302 /c?x=1#y", "/c/1": "302 /:idx/1",
+			"/d/a%26b/c/d": "302 /search?q=a%26b&rest=c%2Fd",
 		}},
 		{"/store id=:id kind=new /new/:id\n/search q=:q /search?query=:q 301!", map[string]string{
-			"/store?kind=new&id=a%2Fb": "301 /new/a/b", "/store?kind=old&id=1": "404 none", "/store?id=1": "404 none", "/store?kind=new&id=1&x=2": "404 none",
-			"/search?q=a+b": "301 /search?query=a+b", "/search?query=x": "404 none",
+			"/store?kind=new&id=a%2Fb": "301 /new/a/b", "/store?kind=old&id=1": "404 none", "/store?id=1": "404 none",
+			"/store?kind=new&id=1&x=2": "404 none",
+			"/search?q=a+b":            "301 /search?query=a+b", "/search?query=x": "404 none",
 		}},
 		{"/* https://www.example.com/:splat 301!", map[string]string{
 			"http://example.com/about?x=1": "301 https://www.example.com/about?x=1", "http://www.example.com/about?x=1": "200 about",
 			"http://example.com/": "301 https://www.example.com/", "http://www.example.com/": "200 home",
 		}},
 		{"/about /about/ 301!\n/caf%C3%A9 /th\u00e9\n/api/* 200\n/secret/* 404!\n/me /about 200\n/* /index.html 200", map[string]string{
-			"/about": "301 /about/", "/about/": "301 ../about", "/caf%c3%a9": "301 /th%C3%A9", "/api/x": "404 none", "/secret/x": "404 none", "/me": "200 about", "/x/y.js": "200 home",
+			"/about": "301 /about/", "/about/": "301 ../about", "/caf%c3%a9": "301 /th%C3%A9", "/api/x": "404 none",
+			"/secret/x": "404 none", "/me": "200 about", "/x/y.js": "200 home",
 		}},
 		{"/a /b 200\n/c /.env 200\n/d /paas.toml 200\n/e /news 200\n/f /nothing 404", map[string]string{
 			"/a": "404 none", "/c": "404 none", "/d": "404 none", "/e": "200 news", "/f": "404 none",
@@ -103,7 +110,8 @@ Cache-Control: max-age=31536000
 		{"/assets/x.js", "Cache-Control", []string{"max-age=31536000"}}, {"/assets/x.js", "X-A", nil}, {"/assets/x.js",
 			"Vary", []string{"Accept-Encoding", "Accept-Language"}},
 		{"/assets/gone.js", "Cache-Control", []string{"no-cache"}}, {"/gone", "X-A", []string{"1"}}, {"/_headers", "X-A", []string{"1"}},
-		{"/de/x", "Content-Language", []string{"de"}}, {"/de/x", "Content-Security-Policy", []string{"default-src 'self'; img-src https: data:"}},
+		{"/de/x", "Content-Language", []string{"de"}},
+		{"/de/x", "Content-Security-Policy", []string{"default-src 'self'; img-src https: data:"}},
 	} {
 		if diff := cmp.Diff(c.want, request(h, http.MethodGet, c.path).Header[c.name]); diff != "" {
 			t.Errorf("%s of %s: %s", c.name, c.path, diff)

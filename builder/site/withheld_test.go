@@ -9,14 +9,19 @@ import (
 
 func TestVisitorsNeverGetProgramsAndSettings(t *testing.T) {
 	content := []string{
-		"app.js", "data.json", "README.md", "install.sh", "main.go", "Example.java", "site.css", "feed.xml", "robots.txt", "ads.txt", "app.json",
-		"_downloads/3f2a/plot.py", "assets/main.py", "downloads/fizz.rb", "node_modules/x/dist/x.js", ".well-known/security.txt", ".well-known/acme-challenge/token",
+		"app.js", "data.json", "README.md", "install.sh", "main.go", "Example.java", "site.css", "feed.xml",
+		"robots.txt", "ads.txt", "app.json",
+		"_downloads/3f2a/plot.py", "assets/main.py", "downloads/fizz.rb", "node_modules/x/dist/x.js",
+		".well-known/security.txt", ".well-known/acme-challenge/token",
 		"dockerfile/index.html", "docs/procfile/a.html", "include.html", "archive.tar.gz", "notes.bak", "form.php.txt",
 	}
 	secret := []string{
-		"index.php", "wp-config.php", "wp-config.PHP", "wp-config.php.bak", "wp-config.php~", "old/config.php.old.gz", "lib/db.inc", "default.aspx", "form.cgi",
-		"app.py", "src/settings.py", "config/database.rb", "paas.toml", "Procfile", "procfile", "Dockerfile", "Procfile.txt", "docker-compose.yml", "package.json", "requirements.txt",
-		"web.config", ".env", ".ENV", ".git/config", ".htpasswd", "docs/.env.production", ".well-known/.env", ".dockerignore", "assets/mail.php",
+		"index.php", "wp-config.php", "wp-config.PHP", "wp-config.php.bak", "wp-config.php~", "old/config.php.old.gz",
+		"lib/db.inc", "default.aspx", "form.cgi",
+		"app.py", "src/settings.py", "config/database.rb", "paas.toml", "Procfile", "procfile", "Dockerfile",
+		"Procfile.txt", "docker-compose.yml", "package.json", "requirements.txt",
+		"web.config", ".env", ".ENV", ".git/config", ".htpasswd", "docs/.env.production", ".well-known/.env",
+		".dockerignore", "assets/mail.php",
 	}
 	files := map[string]string{"index.html": "home"}
 	for _, name := range append(content, secret...) {
@@ -45,7 +50,8 @@ func TestIndexInEverySpelling(t *testing.T) {
 	h := newStaticHandler(folder(t, map[string]string{"Index.HTML": "x", "old/INDEX.HTM": "x", "both/index.html": "x",
 		"both/index.htm": "y", "none/a.html": "x"}).FS(), slog.New(slog.DiscardHandler))
 	for path, want := range map[string]int{"/": 200, "/old/": 200, "/both/": 200, "/none/": 404} {
-		if resp := get(h, path); resp.StatusCode != want || want == 200 && !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html") {
+		if resp := get(h, path); resp.StatusCode != want ||
+			want == 200 && !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html") {
 			t.Errorf("%s: %s, %s", path, resp.Status, resp.Header.Get("Content-Type"))
 		}
 	}

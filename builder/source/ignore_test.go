@@ -20,7 +20,8 @@ func ignoreForms() map[string]string {
 	}
 	return map[string]string{"LF": "secret.txt\n", "CRLF": text, "CR": "# why\rsecret.txt\r", "mark": "\ufeff" + text,
 		"UTF-16": "\xff\xfe" + wide.String(), "UTF-16 without mark": wide.String(),
-		"no final newline": "secret.txt", "blanks": "\n  \nsecret.txt  \n", "comment of a legacy code page": "# d\xe9j\xe0\n" + text, "NUL at the end": "secret.txt\x00"}
+		"no final newline": "secret.txt", "blanks": "\n  \nsecret.txt  \n",
+		"comment of a legacy code page": "# d\xe9j\xe0\n" + text, "NUL at the end": "secret.txt\x00"}
 }
 
 func TestIgnoreFileEncodings(t *testing.T) {

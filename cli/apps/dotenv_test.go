@@ -35,7 +35,8 @@ func TestDotenvInEveryFormThatEditorsSave(t *testing.T) {
 		"as it is": text, "mark": "\ufeff" + text, "CRLF": windows, "CR": strings.ReplaceAll(text, "\n", "\r"),
 		"UTF-16": "\xff\xfe" + utf16le(windows), "UTF-16 without mark": utf16le(windows),
 		"no final newline": strings.TrimSpace(text), "NUL at the end": text + "\x00", "Ctrl-Z at the end": windows + "\x1a",
-		"blanks": "\n\n  A = 1  \n\t\nB=caf\u00e9 \t\n\n", "export": "export A=1\nexport B='caf\u00e9'\n", "quotes": "A=\"1\"\nB='caf\u00e9'\n",
+		"blanks": "\n\n  A = 1  \n\t\nB=caf\u00e9 \t\n\n", "export": "export A=1\nexport B='caf\u00e9'\n",
+		"quotes":   "A=\"1\"\nB='caf\u00e9'\n",
 		"comments": "# one\nA=1 # two\n#\nB=caf\u00e9 # three", "comment of a legacy code page": "# d\xe9j\xe0\n" + text,
 		"joined files": "A=1\n\ufeffB=caf\u00e9\n",
 	} {

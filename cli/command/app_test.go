@@ -18,7 +18,8 @@ import (
 func inferIn(t *testing.T, dir string, flags []string, env map[string]string) (inferred, error) {
 	t.Helper()
 	t.Chdir(dir)
-	p := &Program{Root: testVerbs(), Env: func(k string) string { return env[k] }, Out: display.NewOutput(io.Discard, io.Discard, func(string) string { return "" })}
+	p := &Program{Root: testVerbs(), Env: func(k string) string { return env[k] },
+		Out: display.NewOutput(io.Discard, io.Discard, func(string) string { return "" })}
 	in, err := psInvocation(p, flags)
 	if err != nil {
 		t.Fatal(err)
@@ -48,8 +49,10 @@ func TestAppIsFoundInOrder(t *testing.T) {
 		source string
 	}{
 		{name: "git remote", env: none, want: "from-remote", source: `git remote "paas"`},
-		{name: "paas.toml of the root", do: func() { clitest.WriteFile(t, repo, "paas.toml", "app = \"from-toml\"\n") }, env: none, want: "from-toml", source: "paas.toml"},
-		{name: "paas.toml nearer by without a name", do: func() { clitest.WriteFile(t, sub, "paas.toml", "") }, env: none, want: "from-toml", source: "paas.toml"},
+		{name: "paas.toml of the root", do: func() { clitest.WriteFile(t, repo, "paas.toml", "app = \"from-toml\"\n") },
+			env: none, want: "from-toml", source: "paas.toml"},
+		{name: "paas.toml nearer by without a name", do: func() { clitest.WriteFile(t, sub, "paas.toml", "") },
+			env: none, want: "from-toml", source: "paas.toml"},
 		{name: "PAAS_APP", env: map[string]string{"PAAS_APP": "from-env"}, want: "from-env", source: "PAAS_APP"},
 		{name: "--remote", flags: []string{"-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"},
 			want: "from-remote", source: `git remote "paas"`},

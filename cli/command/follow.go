@@ -148,9 +148,10 @@ func (p plainRenderer) close(display.Glyph) { p.Close() }
 
 // Watch follows a deployment to its end and prints the result.
 func (in *Invocation) Watch(ctx context.Context, res *api.DeployResult) error {
-	return in.Follow(ctx, func() DetachNotice { return in.LeaveDeployment(res) }, func(ctx context.Context, report func(api.Progress)) error {
-		return in.Client.WatchDeployment(ctx, in.App, res.Deployment, report)
-	})
+	return in.Follow(ctx, func() DetachNotice { return in.LeaveDeployment(res) },
+		func(ctx context.Context, report func(api.Progress)) error {
+			return in.Client.WatchDeployment(ctx, in.App, res.Deployment, report)
+		})
 }
 
 // LeaveDeployment returns the notice for a deployment that continues in the background.

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// queueNoticeDelay is the delay before a queued change reports its blocker, and queuePollInterval the interval of later checks.
+	// queueNoticeDelay is the delay before a queued change reports its blocker, and queuePollInterval the interval of
+	// later checks.
 	queueNoticeDelay  = 500 * time.Millisecond
 	queuePollInterval = 2 * time.Second
 )

@@ -70,8 +70,9 @@ func (t *Terminal) Close() {
 	t.restore()
 }
 
-// forwardSignals forwards signals to the command. It stops waiting on SIGINT or SIGTERM before the command has started, and on a
-// second SIGINT, because the command may ignore it or the server may be gone. Keys in raw mode are not signals.
+// forwardSignals forwards signals to the command. It stops waiting on SIGINT or SIGTERM before the command has started,
+// and on a second SIGINT, because the command may ignore it or the server may be gone. Keys in raw mode are not
+// signals.
 func (t *Terminal) forwardSignals() {
 	asked := false
 	for {
@@ -181,7 +182,8 @@ func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
 	text := f.Data
 	if !t.gotOutput {
 		t.heldOutput = append(t.heldOutput, text...)
-		if bytes.HasPrefix(t.heldOutput, []byte(initErrorPrefix)) && !bytes.HasSuffix(t.heldOutput, []byte("\n")) && len(t.heldOutput) < maxHeldOutput {
+		if bytes.HasPrefix(t.heldOutput, []byte(initErrorPrefix)) && !bytes.HasSuffix(t.heldOutput, []byte("\n")) &&
+			len(t.heldOutput) < maxHeldOutput {
 			return nil
 		}
 		t.gotOutput, text, t.heldOutput = true, t.heldOutput, nil

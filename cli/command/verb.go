@@ -210,7 +210,8 @@ func AppFlags() []cli.Flag {
 func WaitFlags(own ...cli.Flag) []cli.Flag {
 	return append(own,
 		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "do not wait for the end"},
-		&cli.DurationFlag{Name: "timeout", Usage: "stop waiting after this long (exit 8); a rollout continues, a copy of data is rolled back"},
+		&cli.DurationFlag{Name: "timeout",
+			Usage: "stop waiting after this long (exit 8); a rollout continues, a copy of data is rolled back"},
 		&cli.StringFlag{Name: "progress", Usage: "`FORM`: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"},
 	)
 }

@@ -244,7 +244,9 @@ func cordonNode(ctx context.Context, in *command.Invocation) error {
 }
 
 func uncordonNode(ctx context.Context, in *command.Invocation) error {
-	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *display.Output, n *api.NodeDetail) { o.Done("%s takes new replicas", n.Name) })
+	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *display.Output, n *api.NodeDetail) {
+		o.Done("%s takes new replicas", n.Name)
+	})
 }
 
 func replicaCount(n int) string { return format.Count(n, "replica") }

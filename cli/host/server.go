@@ -171,8 +171,8 @@ func checkAdvertised(text string, j *identity.JoinString) error {
 	return checkReachable(ip)
 }
 
-// isLoopbackOnly reports whether the server advertises an address that no other host can reach. That is an error if the cluster
-// has other hosts.
+// isLoopbackOnly reports whether the server advertises an address that no other host can reach. That is an error if the
+// cluster has other hosts.
 func isLoopbackOnly(cfg server.Config) (bool, error) {
 	listen, err := cluster.ParseAddress("listen", cfg.Listen)
 	if err != nil {

@@ -230,7 +230,8 @@ type startResult struct {
 	Error *api.Problem      `json:"error,omitempty"`
 }
 
-// readyNotifier reports the status only once, because that closes the parent's descriptor, whose number may then be reused.
+// readyNotifier reports the status only once, because that closes the parent's descriptor, whose number may then be
+// reused.
 type readyNotifier struct {
 	*command.Invocation
 	once sync.Once

@@ -99,7 +99,9 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 	if err != nil {
 		return unsaved.Because("%v", api.RootCause(err))
 	}
-	return in.Print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) { o.Done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size)) })
+	return in.Print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) {
+		o.Done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size))
+	})
 }
 
 func importService(ctx context.Context, in *command.Invocation, s service) error {

@@ -101,7 +101,8 @@ func TestMillionAddressesTakeLittleMemory(t *testing.T) {
 }
 
 func TestCustomersOfIPv6AreOneClient(t *testing.T) {
-	a, b, other := netip.MustParseAddr("2001:db8:1:2::1"), netip.MustParseAddr("2001:db8:1:2:ffff::9"), netip.MustParseAddr("2001:db8:1:3::1")
+	a, b, other := netip.MustParseAddr("2001:db8:1:2::1"), netip.MustParseAddr("2001:db8:1:2:ffff::9"),
+		netip.MustParseAddr("2001:db8:1:3::1")
 	if clientKey(a) != clientKey(b) || clientKey(a) == clientKey(other) || clientKey(addr(1)) == clientKey(addr(2)) {
 		t.Error("a client is a /64 of IPv6, or an address of IPv4")
 	}

@@ -24,7 +24,8 @@ func TestParseProxies(t *testing.T) {
 		{nil, true, ""},
 	} {
 		p, err := ParseProxies(tt.words)
-		if (err == nil) != tt.good || tt.has != "" && !p.Trusts(netip.MustParseAddr(tt.has)) || p.Trusts(netip.MustParseAddr("203.0.113.1")) {
+		if (err == nil) != tt.good || tt.has != "" && !p.Trusts(netip.MustParseAddr(tt.has)) ||
+			p.Trusts(netip.MustParseAddr("203.0.113.1")) {
 			t.Errorf("%q: %v, %v", tt.words, p, err)
 		}
 	}

@@ -32,9 +32,9 @@ const (
 	Shared
 )
 
-// Cacheability reads the terms of a response that arrived at now; ok is false if it must not be stored. The app has to mark
-// it for shared caches: by s-maxage, by public with a lifetime, or by the targeted header. The response to a request
-// with Cookie or Authorization has to say public.
+// Cacheability reads the terms of a response that arrived at now; ok is false if it must not be stored. The app has to
+// mark it for shared caches: by s-maxage, by public with a lifetime, or by the targeted header. The response to a
+// request with Cookie or Authorization has to say public.
 func Cacheability(h *wire.Head, r *Request, p Policy, now time.Time) (t Freshness, ok bool) {
 	if r.Bypass || !cacheableStatus(h.Status) {
 		return t, false

@@ -103,7 +103,8 @@ func TestJudgeRequiresOptIn(t *testing.T) {
 		for _, w := range said {
 			has[w] = true
 		}
-		want := (has["s-maxage=60"] || has["public"] && (has["max-age=60"] || has["stale-while-revalidate=9"] && !has["must-revalidate"])) &&
+		want := (has["s-maxage=60"] ||
+			has["public"] && (has["max-age=60"] || has["stale-while-revalidate=9"] && !has["must-revalidate"])) &&
 			!has["private"] && !has["no-store"] && !has["no-cache"] && !cookie && (!authorized || has["public"])
 		if _, ok := Cacheability(h, r, ImmutableOnly, now); ok != (want && has["public"] && has["immutable"]) {
 			t.Fatalf("%v, cookie %v, authorized %v: kept by default %v", said, cookie, authorized, ok)
@@ -186,7 +187,8 @@ func TestRevalidatingRequestsTheWholeResponse(t *testing.T) {
 	own := "HEAD /a?b HTTP/1.1\r\nHost: a\r\nRange: bytes=1-2\r\nIf-None-Match: \"x\"\r\nAccept: */*\r\nIf-Range: \"x\"\r\nif-modified-since: y\r\n\r\n"
 	e := NewEntry(responseHead(t, "200 OK", `ETag: "mine"`, "Last-Modified: then"), request(), Freshness{}, "")
 	for want, entry := range map[string]*Entry{"": nil, "If-None-Match: \"mine\"\r\n": e} {
-		if got, want := string(Revalidating([]byte(own), entry)), "GET /a?b HTTP/1.1\r\nHost: a\r\nAccept: */*\r\n"+want+"\r\n"; got != want {
+		if got, want := string(Revalidating([]byte(own), entry)),
+			"GET /a?b HTTP/1.1\r\nHost: a\r\nAccept: */*\r\n"+want+"\r\n"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

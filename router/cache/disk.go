@@ -59,7 +59,8 @@ const minDiskLifetime = time.Minute
 // NewDisk returns a Disk that stores up to limit bytes in dir and queues up to ahead bytes in memory. It is empty until
 // Run has scanned dir.
 func NewDisk(dir string, limit, ahead int64, log *slog.Logger) *Disk {
-	return &Disk{dir: dir, limit: limit, maxQueued: ahead, log: log, scopes: map[Scope]map[string]*file{}, serves: func(Scope) bool { return false }, wake: make(chan struct{}, 1)}
+	return &Disk{dir: dir, limit: limit, maxQueued: ahead, log: log, scopes: map[Scope]map[string]*file{},
+		serves: func(Scope) bool { return false }, wake: make(chan struct{}, 1)}
 }
 
 // Run scans the directory, passes the apps with stored responses to found, and then writes and removes files until ctx

@@ -46,7 +46,8 @@ func startManager(t *testing.T, s *certstest.Store, acme ACMEConfig) (m *Manager
 	var table atomic.Pointer[hostList]
 	table.Store(&hostList{})
 	m = New(Config{
-		Node: "n1", Dir: statedir.New(certstest.TempDir(t)), Remote: s, ACME: acme, Lookup: certstest.LookupLoopback, Dial: certstest.DialRefused,
+		Node: "n1", Dir: statedir.New(certstest.TempDir(t)), Remote: s, ACME: acme, Lookup: certstest.LookupLoopback,
+		Dial:   certstest.DialRefused,
 		Table:  func() Table { return table.Load() },
 		Addrs:  func() (net.Addr, net.Addr) { return l.Addr(), l.Addr() },
 		Logger: slog.New(slog.DiscardHandler),

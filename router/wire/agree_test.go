@@ -16,13 +16,17 @@ import (
 var (
 	firstLines = []string{"GET / HTTP/1.1\r\n", "GET / HTTP/1.1\r\n", "POST /a%2Fb?x=|{ HTTP/1.1\r\n",
 		"POST /p HTTP/1.1\r\n", "PUT /p HTTP/1.1\r\n", "GET http://a.example/x HTTP/1.1\r\n",
-		"GET https://a.example?q HTTP/1.1\r\n", "OPTIONS * HTTP/1.1\r\n", "GET /\xc3\xa4 HTTP/1.1\r\n", "GET  / HTTP/1.1\r\n", "GET / HTTP/1.2\r\n", "GET / HTTP/1.0\r\n", "GET / http/1.1\r\n",
+		"GET https://a.example?q HTTP/1.1\r\n", "OPTIONS * HTTP/1.1\r\n", "GET /\xc3\xa4 HTTP/1.1\r\n",
+		"GET  / HTTP/1.1\r\n", "GET / HTTP/1.2\r\n", "GET / HTTP/1.0\r\n", "GET / http/1.1\r\n",
 		"G@T / HTTP/1.1\r\n", "GET /\t HTTP/1.1\r\n", "GET /%zz HTTP/1.1\r\n", "GET / HTTP/1.1\n"}
 	fieldLines = []string{"Host: a.example\r\n", "Host: a.example\r\n", "Host: a.example\r\n", "host:b.example:8443\r\n",
 		"Content-Length: 5\r\n", "Content-Length: +5\r\n", "Content-Length: 5, 5\r\n", "Content-Length: 05\r\n",
-		"Transfer-Encoding: chunked\r\n", "Transfer-Encoding: chunked\r\n", "Transfer-Encoding: xchunked\r\n", "Transfer-Encoding: gzip, chunked\r\n", "Transfer-Encoding:\tCHUNKED \r\n", "Transfer-Encoding : chunked\r\n",
-		"Connection: close\r\n", "Connection: keep-alive, X-Secret\r\n", "Connection: Content-Length\r\n", "X-Secret: 1\r\n", "X-Forwarded-For: 1.2.3.4\r\n", "X_Forwarded_For: 1.2.3.4\r\n", "Accept: */*\r\n", "Cookie: a=b; c=d\r\n",
-		" folded\r\n", "\tfolded: x\r\n", "NoColon\r\n", ": no name\r\n", "X: a\x00b\r\n", "X: a\rb\r\n", "X: a\n", "X: \xc3\xa4\r\n", "X:\r\n", "Trailer: X-T\r\n", "TE: trailers\r\n", "Expect: 100-continue\r\n"}
+		"Transfer-Encoding: chunked\r\n", "Transfer-Encoding: chunked\r\n", "Transfer-Encoding: xchunked\r\n",
+		"Transfer-Encoding: gzip, chunked\r\n", "Transfer-Encoding:\tCHUNKED \r\n", "Transfer-Encoding : chunked\r\n",
+		"Connection: close\r\n", "Connection: keep-alive, X-Secret\r\n", "Connection: Content-Length\r\n",
+		"X-Secret: 1\r\n", "X-Forwarded-For: 1.2.3.4\r\n", "X_Forwarded_For: 1.2.3.4\r\n", "Accept: */*\r\n", "Cookie: a=b; c=d\r\n",
+		" folded\r\n", "\tfolded: x\r\n", "NoColon\r\n", ": no name\r\n", "X: a\x00b\r\n", "X: a\rb\r\n", "X: a\n",
+		"X: \xc3\xa4\r\n", "X:\r\n", "Trailer: X-T\r\n", "TE: trailers\r\n", "Expect: 100-continue\r\n"}
 	bodies = []string{"", "hello", "5\r\nhello\r\n0\r\n\r\n", "5;x=y\r\nhello\r\n0\r\nX-T: 1\r\n\r\n",
 		"05 \r\nhello\r\n0\r\n\r\n", "+5\r\nhello\r\n0\r\n\r\n", "5\nhello\r\n0\r\n\r\n", "5\r\nhelloX\r\n0\r\n\r\n",
 		"0x5\r\nhello\r\n0\r\n\r\n", "5\r\nhello\r\n0\r\nHost: x\r\n\r\n"}

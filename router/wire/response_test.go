@@ -17,7 +17,8 @@ var (
 	answerLines = []string{"Content-Length: 5\r\n", "Content-Length: 5\r\n", "Content-Length: 6\r\n",
 		"Transfer-Encoding: chunked\r\n", "Transfer-Encoding: identity\r\n", "Content-Type: text/plain\n",
 		"Set-Cookie: a=b\r\n", "Set-Cookie: a=\r\n b\r\n",
-		"Server : x\r\n", "X: a\x01b\r\n", "NoColon\r\n", "Connection: close\r\n", "Connection: X\r\n", "X: y\r\n", "Date: Thu, 01 Jan 1970 00:00:00 GMT\r\n"}
+		"Server : x\r\n", "X: a\x01b\r\n", "NoColon\r\n", "Connection: close\r\n", "Connection: X\r\n", "X: y\r\n",
+		"Date: Thu, 01 Jan 1970 00:00:00 GMT\r\n"}
 )
 
 // An accepted response has the same status, fields and body for net/http, even if it is sloppy.

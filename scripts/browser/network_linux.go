@@ -12,13 +12,15 @@ import (
 
 const launchFlag = "-launch-browser"
 
-// throughLaunch lets a copy of this program start the browser, because chromedp starts it on a thread that we cannot prepare.
+// throughLaunch lets a copy of this program start the browser, because chromedp starts it on a thread that we cannot
+// prepare.
 func throughLaunch(cmd *exec.Cmd) {
 	cmd.Args = append([]string{os.Args[0], launchFlag, cmd.Path}, cmd.Args[1:]...)
 	cmd.Path = "/proc/self/exe"
 }
 
-// Launch turns this process into the browser if Start made it for that, and returns otherwise. main or TestMain calls it first.
+// Launch turns this process into the browser if Start made it for that, and returns otherwise. main or TestMain calls
+// it first.
 func Launch() {
 	if len(os.Args) < 3 || os.Args[1] != launchFlag {
 		return

@@ -159,7 +159,8 @@ func TestTheBrowserWatchesNoInterfaces(t *testing.T) {
 func TestMarkupStaysText(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	for path, text := range map[string]string{"/apps/shop": "<b>Show taxes</b>",
-		"/apps/shop/logs": "<script>alert(1)</script>", "/apps/shop/releases": "<b>Show taxes</b>", "/apps/shop/deploys/d-5": "<script>alert(1)</script>"} {
+		"/apps/shop/logs": "<script>alert(1)</script>", "/apps/shop/releases": "<b>Show taxes</b>",
+		"/apps/shop/deploys/d-5": "<script>alert(1)</script>"} {
 		s.open(path, "light", 1280)
 		if !evaluate[bool](s, `!document.querySelector("main script, main td b, main .log b") && !document.querySelector("main").textContent.includes("\x1b")`) {
 			t.Errorf("%s: text became something else", path)

@@ -66,7 +66,9 @@ func TestLinks(t *testing.T) {
 	far.end(syscall.SIGKILL)
 	far.start()
 	near.start()
-	f.await("new connections", 30*time.Second, func() string { return ask(h.client, "https://front.localhost/dial?to=back.internal:80", "200 OK") })
+	f.await("new connections", 30*time.Second, func() string {
+		return ask(h.client, "https://front.localhost/dial?to=back.internal:80", "200 OK")
+	})
 	held()
 
 	f.allUp(30 * time.Second)

@@ -26,7 +26,9 @@ func TestFaultClusterTelemetry(t *testing.T) {
 	f.settled("shop", 4, time.Minute)
 	traffic := entry.load("https://shop.localhost/", "version=", 100)
 	f.await("the load is on", 20*time.Second, func() string { return traffic.atLeast(0, 400) })
-	f.await("every server has measurements", time.Minute, func() string { return f.missingIn(f.servers(), time.Now().Add(-10*time.Second)) })
+	f.await("every server has measurements", time.Minute, func() string {
+		return f.missingIn(f.servers(), time.Now().Add(-10*time.Second))
+	})
 
 	for range drillRounds(3) {
 		for _, m := range f.servers() {
@@ -48,7 +50,8 @@ func TestFaultClusterTelemetry(t *testing.T) {
 	f.bed.must(t, "exec", m.index, "sh", "-c", `dd if=/dev/zero of="$HOST_DATA/filler" bs=64k 2>/dev/null; true`)
 	f.via(f.followers()[0]).must(dir, "restart", "web", "-a", "shop")
 	f.bed.must(t, "exec", m.index, "sh", "-c", `rm -f "$HOST_DATA/filler"`)
-	f.await("the server whose disk was full has measurements again", time.Minute, func() string { return f.missingIn([]*member{m}, time.Now().Add(-10*time.Second)) })
+	f.await("the server whose disk was full has measurements again", time.Minute,
+		func() string { return f.missingIn([]*member{m}, time.Now().Add(-10*time.Second)) })
 
 	lost := f.followers()[0]
 	gone := time.Now()

@@ -54,7 +54,8 @@ func startS3(t *testing.T) (url, folder string) {
 	return "http://" + address + "/backups", folder
 }
 
-// TestFaultRestoreFromS3 restores a second between two runs of pgbench, when only the bucket and an old backup of the state are left.
+// TestFaultRestoreFromS3 restores a second between two runs of pgbench, when only the bucket and an old backup of the
+// state are left.
 func TestFaultRestoreFromS3(t *testing.T) {
 	url, bucket := startS3(t)
 	h := newServiceHost(t)

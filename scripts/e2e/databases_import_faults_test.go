@@ -153,7 +153,9 @@ select routine_definition from information_schema.routines where routine_schema 
 	h.fails("read-only", asApp...)
 	h.fails("another import", "services", "import", "db", h.dumpFile("do 1;\n"))
 	root("kill query " + sleeper)
-	h.await("the import is undone", time.Minute, func() string { return root("select 'read-only' from dual where @@read_only; show tables from app") })
+	h.await("the import is undone", time.Minute, func() string {
+		return root("select 'read-only' from dual where @@read_only; show tables from app")
+	})
 	h.must(h.home, asApp...)
 }
 

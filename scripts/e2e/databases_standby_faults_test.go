@@ -182,7 +182,8 @@ func TestFaultPostgresStandby(t *testing.T) {
 	f.must(f.home, "services", "backup", "db", "--verify")
 }
 
-// TestFaultPairAfterARestore restores a state from before a failover. The former primary lacks a row, and must not lead again.
+// TestFaultPairAfterARestore restores a state from before a failover. The former primary lacks a row, and must not lead
+// again.
 func TestFaultPairAfterARestore(t *testing.T) {
 	f := newFleet(t, plan{kind: "restored", servers: 1, agents: 2})
 	f.loadImage("postgres:17-trixie")

@@ -115,15 +115,17 @@ func TestDockerJava(t *testing.T) {
 			}},
 		"gradle wrapper, spring boot": {want: "hello from Java 17",
 			limit: "without Spring: only the task, the jar and the port; a script in the wrapper's place calls Debian's Gradle", files: map[string]string{
-				"src/main/java/shop/Main.java": strings.Replace(javaServer, "PORT", "SERVER_PORT", 1),
-				"system.properties":            "java.runtime.version=17\n",
-				"gradlew":                      "exec gradle --offline -b offline.gradle \"$@\"\n", "gradle/wrapper/gradle-wrapper.properties": "",
-				"build.gradle":   "plugins {\n    id 'java'\n    id 'org.springframework.boot' version '3.2.0'\n}\n",
-				"offline.gradle": "apply plugin: 'java'\njar.manifest.attributes('Main-Class': 'shop.Main')\ntask bootJar(dependsOn: jar)\n",
+				"src/main/java/shop/Main.java":             strings.Replace(javaServer, "PORT", "SERVER_PORT", 1),
+				"system.properties":                        "java.runtime.version=17\n",
+				"gradlew":                                  "exec gradle --offline -b offline.gradle \"$@\"\n",
+				"gradle/wrapper/gradle-wrapper.properties": "",
+				"build.gradle":                             "plugins {\n    id 'java'\n    id 'org.springframework.boot' version '3.2.0'\n}\n",
+				"offline.gradle":                           "apply plugin: 'java'\njar.manifest.attributes('Main-Class': 'shop.Main')\ntask bootJar(dependsOn: jar)\n",
 			}},
 		"gradle": {want: "hello from Java 17", files: map[string]string{
-			"src/main/java/shop/Main.java": javaServer, "settings.gradle": "rootProject.name = 'shop'\n", "system.properties": "java.runtime.version=17\n",
-			"build.gradle": "plugins {\n    id 'java'\n    id 'application'\n}\n\nmainClassName = 'shop.Main'\n",
+			"src/main/java/shop/Main.java": javaServer, "settings.gradle": "rootProject.name = 'shop'\n",
+			"system.properties": "java.runtime.version=17\n",
+			"build.gradle":      "plugins {\n    id 'java'\n    id 'application'\n}\n\nmainClassName = 'shop.Main'\n",
 		}},
 	})
 }

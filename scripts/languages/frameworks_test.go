@@ -84,7 +84,8 @@ func TestDockerFrontEnds26(t *testing.T) {
 		"docusaurus": {prepare: "npx --yes create-docusaurus@3 site classic --javascript --skip-install" + fromSite,
 			path: "/docs/intro", want: "Tutorial Intro", script: true},
 		"named folder, no build script": {path: "/users/1", want: "/assets/index-", script: true, files: map[string]string{
-			"package.json": `{"type": "module", "devDependencies": {"vite": "7"}}`, "paas.toml": "[build]\nstatic_dir = \"web/dist\"\n", "vite.config.js": "export default {root: 'web'}\n",
+			"package.json": `{"type": "module", "devDependencies": {"vite": "7"}}`,
+			"paas.toml":    "[build]\nstatic_dir = \"web/dist\"\n", "vite.config.js": "export default {root: 'web'}\n",
 			"web/index.html": `<script type="module" src="/main.js"></script>`, "web/main.js": "document.title = 'hello'\n"}},
 	}))
 }

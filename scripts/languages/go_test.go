@@ -44,7 +44,8 @@ func TestDockerGo(t *testing.T) {
 			files: map[string]string{"go.mod": "module example.com/x\n\ngo 1.24\n",
 				"cmd/web/page.txt": "from a file ",
 				"cmd/web/main.go":  "package main\n\nimport _ \"embed\"\n\n//go:embed page.txt\nvar page string\n",
-				"cmd/web/serve.go": goServer("\t\"time\"\n", "page, func() *time.Location { l, _ := time.LoadLocation(\"Europe/Berlin\"); return l }()")}},
+				"cmd/web/serve.go": goServer("\t\"time\"\n",
+					"page, func() *time.Location { l, _ := time.LoadLocation(\"Europe/Berlin\"); return l }()")}},
 	})
 }
 
@@ -55,9 +56,11 @@ func privateModule(t *testing.T) app {
 	const at, mod = "/" + proxyToken + "/example.com/lib/@v/v1.0.0", "module example.com/lib\n"
 	proxy := serve(t, map[string]string{at + ".info": `{"Version": "v1.0.0"}`, at + ".mod": mod,
 		at + ".zip": zipped(t, map[string]string{
-			"example.com/lib@v1.0.0/go.mod": mod, "example.com/lib@v1.0.0/lib.go": "package lib\n\nconst Name = \"from a private module\"\n"})}) + "/" + proxyToken
+			"example.com/lib@v1.0.0/go.mod": mod,
+			"example.com/lib@v1.0.0/lib.go": "package lib\n\nconst Name = \"from a private module\"\n"})}) + "/" + proxyToken
 	return app{image: "golang:1-bookworm", online: true, prepare: "GONOSUMDB=example.com GOPROXY=" + proxy + " go mod tidy",
-		config: map[string]string{"GOPROXY": proxy, "GONOSUMDB": "example.com"}, want: "hello from a private module", files: map[string]string{
+		config: map[string]string{"GOPROXY": proxy, "GONOSUMDB": "example.com"}, want: "hello from a private module",
+		files: map[string]string{
 			"go.mod":  "module example.com/x\n\ngo 1.24\n\nrequire example.com/lib v1.0.0\n",
 			"main.go": goServer("\n\t\"example.com/lib\"\n", "lib.Name")}}
 }

@@ -48,7 +48,8 @@ func TestDockerNode(t *testing.T) {
 			"pnpm-workspace.yaml":   "packages: ['apps/*', 'lib']\n",
 			"apps/api/package.json": `{"name": "api", "version": "1.0.0", "dependencies": {"lib": "workspace:*"}}`,
 			"apps/api/index.js":     hello("require('lib')"),
-			"lib/package.json":      `{"name": "lib", "version": "1.0.0", "dependencies": {"ms": "2.1.3"}}`, "lib/index.js": "module.exports = " + ms}},
+			"lib/package.json":      `{"name": "lib", "version": "1.0.0", "dependencies": {"ms": "2.1.3"}}`,
+			"lib/index.js":          "module.exports = " + ms}},
 		"yarn 1": {image: node, prepare: "npx --yes yarn@1 install && rm -rf node_modules", online: true,
 			want: "hello 172800000", files: map[string]string{
 				"package.json": `{"scripts": {"start": "node index.js"}, "dependencies": {"ms": "2.1.3"}}`, "index.js": hello(ms)}},

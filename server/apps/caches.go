@@ -68,7 +68,9 @@ func (s *cacheService) PurgeCache(ctx context.Context, app cluster.AppName, in a
 }
 
 // broadcast sends a request to all routers. It returns their responses, and the names of the nodes that did not respond.
-func (s *cacheService) broadcast(ctx context.Context, st *cluster.State, in mesh.CacheRequest) (said [][]cluster.CacheUse, silent []string) {
+func (s *cacheService) broadcast(
+	ctx context.Context, st *cluster.State, in mesh.CacheRequest,
+) (said [][]cluster.CacheUse, silent []string) {
 	ctx, cancel := context.WithTimeout(ctx, cacheTime)
 	defer cancel()
 	var mu sync.Mutex

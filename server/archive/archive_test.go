@@ -84,7 +84,8 @@ func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 			return Piece{Kind: Full, Until: until}, failure
 		})
 	}
-	if err := errors.Join(add(1, nil), s.Replicate(t.Context(), Full)); err != nil || add(2, io.ErrUnexpectedEOF) == nil || len(s.Pieces()) != 1 {
+	if err := errors.Join(add(1, nil), s.Replicate(t.Context(), Full)); err != nil ||
+		add(2, io.ErrUnexpectedEOF) == nil || len(s.Pieces()) != 1 {
 		t.Fatal(err, s.Pieces())
 	}
 	file := own.path("a", s.Pieces()[0])

@@ -36,7 +36,8 @@ func NewBucket(b *cluster.Bucket, secret cluster.Redacted, guard outgoing.Guard)
 	secure := &tls.Config{}
 	if b.CA != "" {
 		if secure.RootCAs = x509.NewCertPool(); !secure.RootCAs.AppendCertsFromPEM([]byte(b.CA)) {
-			return nil, cluster.Invalid("ca", "the bucket's certificate authority cannot be read").Because("it is no PEM text with a certificate")
+			return nil, cluster.Invalid("ca", "the bucket's certificate authority cannot be read").
+				Because("it is no PEM text with a certificate")
 		}
 	}
 	web := guard.Transport(&http.Transport{TLSClientConfig: secure, TLSHandshakeTimeout: 10 * time.Second, ResponseHeaderTimeout: time.Minute,

@@ -44,7 +44,8 @@ func TestTheIndexAgreesWithOneSetForEachPlace(t *testing.T) {
 			for _, has := range model {
 				maps.Copy(union, has)
 			}
-			want, lacks := Pieces(slices.SortedFunc(maps.Keys(union), comparePieces)), len(x.missing(place, Log, 99))+len(x.missing(place, Full, 99))
+			want, lacks := Pieces(slices.SortedFunc(maps.Keys(union), comparePieces)),
+				len(x.missing(place, Log, 99))+len(x.missing(place, Full, 99))
 			if !slices.Equal(x.all(), want) || x.bytes(place) != int64(len(model[place])) || lacks != len(want)-len(model[place]) {
 				t.Fatalf("the index has %v, want %v", x, model)
 			}

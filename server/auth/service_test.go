@@ -88,9 +88,11 @@ func TestWaitingLoginsAreBounded(t *testing.T) {
 
 func TestPasskeysNeedAName(t *testing.T) {
 	for origin, want := range map[string]string{
-		"https://apps.example.com": "apps.example.com", "https://Apps.Example.com:7443": "apps.example.com", "http://localhost:8080": "localhost", "http://paas.localhost": "paas.localhost",
+		"https://apps.example.com": "apps.example.com", "https://Apps.Example.com:7443": "apps.example.com",
+		"http://localhost:8080": "localhost", "http://paas.localhost": "paas.localhost",
 		"https://192.0.2.10:7443": "", "https://[2001:db8::1]": "", "http://apps.example.com": "", "http://127.0.0.1:8080": "",
-		"": "", "null": "", "apps.example.com": "", "https://apps.example.com/": "", "https://a@apps.example.com": "", "ftp://localhost": "", "https://": "",
+		"": "", "null": "", "apps.example.com": "", "https://apps.example.com/": "", "https://a@apps.example.com": "",
+		"ftp://localhost": "", "https://": "",
 	} {
 		party, host, err := relyingParty(origin)
 		if host != want || (err == nil) != (want != "") {

@@ -62,7 +62,8 @@ func (s *userService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*a
 	var q signin.Attempt
 	if err := s.redeem(ticketProvider, in.Ticket, &q); err != nil {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").
-			Because("this login was not begun here, or took longer than %d minutes; begin again", signin.AttemptLifetime/time.Minute).Wrap(err)
+			Because("this login was not begun here, or took longer than %d minutes; begin again",
+				signin.AttemptLifetime/time.Minute).Wrap(err)
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {

@@ -97,7 +97,8 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	}
 	if err := s.testAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
 		return nil, no.Because("%v", err).
-			WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) + ", then set it again")
+			WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) +
+				", then set it again")
 	}
 	if _, err := s.Store.Propose(ctx, command.SetDNSAccount{By: s.By(ctx), Account: a}); err != nil {
 		return nil, err

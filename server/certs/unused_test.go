@@ -20,7 +20,8 @@ func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	}
 	for _, key := range []string{"certificates/ca/shop.example.com/shop.example.com.crt",
 		"certificates/ca/gone.example.com/gone.example.com.crt", "certificates/ca/gone.example.com/gone.example.com.key",
-		"certificates/ca/brief.example.com/brief.example.com.crt", "orders/ca/hosts/gone.example.com", "orders/ca/domains/example.com", "acme/ca/users/ops@example.com/ops.key"} {
+		"certificates/ca/brief.example.com/brief.example.com.crt", "orders/ca/hosts/gone.example.com",
+		"orders/ca/domains/example.com", "acme/ca/users/ops@example.com/ops.key"} {
 		d.PutFile(cluster.File{Key: key})
 	}
 	with := d.State()

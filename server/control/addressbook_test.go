@@ -15,7 +15,8 @@ import (
 // A starting server has only the state of its last snapshot, which may be older than the saved roster.
 func TestAddressBookIgnoresOlderRoster(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "roster.json")
-	one, two := cluster.Member{ID: "1", Address: "10.0.0.1:7443", Server: true}, cluster.Member{ID: "2", Address: "10.0.0.2:7443", Server: true}
+	one, two := cluster.Member{ID: "1", Address: "10.0.0.1:7443", Server: true},
+		cluster.Member{ID: "2", Address: "10.0.0.2:7443", Server: true}
 	b, err := OpenAddressBook(path, "1", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +70,8 @@ func TestAddressBookDropsStaleAddresses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	members := []cluster.Member{{ID: "1", Address: "10.0.0.1:7443", Server: true}, {ID: "2", Address: "10.0.0.2:7443", Server: true}, {ID: "3", Address: "10.0.0.3:7443", Server: true}}
+	members := []cluster.Member{{ID: "1", Address: "10.0.0.1:7443", Server: true},
+		{ID: "2", Address: "10.0.0.2:7443", Server: true}, {ID: "3", Address: "10.0.0.3:7443", Server: true}}
 	b.Update(&cluster.Roster{Members: members})
 	for _, id := range []cluster.NodeID{"2", "3"} {
 		b.RecordAddress(id, "10.0.9."+string(id)+":7443")

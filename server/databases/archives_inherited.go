@@ -29,13 +29,15 @@ func (k *archiveKeeper) keepInherited(ctx context.Context) {
 		if !inheritanceOver(k.Store.State(), x, time.Now()) {
 			return k.shelf.Refresh(ctx)
 		}
-		k.Audit(ctx, "backup.released", "", x.Volume, "this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
+		k.Audit(ctx, "backup.released", "", x.Volume,
+			"this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
 		_, err := k.Store.Propose(ctx, command.RemoveArchive{By: control.Platform(), ID: k.id})
 		return err
 	})
 }
 
-// inheritanceOver reports whether an inherited archive is old, and its volume is gone or has a verified backup of its own.
+// inheritanceOver reports whether an inherited archive is old, and its volume is gone or has a verified backup of its
+// own.
 func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool {
 	if x.Inherited == nil || now.Sub(x.EndedAt) < cluster.BackupsKept {
 		return false

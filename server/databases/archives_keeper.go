@@ -260,6 +260,8 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.SampleSet {
 		}
 	}
 	r.Add(cluster.MetricArchiveUnreadable, cluster.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
-	r.Add(cluster.MetricArchiveUncopied, cluster.BoolValue(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool { return c.Failure != nil })))
+	r.Add(cluster.MetricArchiveUncopied, cluster.BoolValue(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool {
+		return c.Failure != nil
+	})))
 	return r
 }

@@ -18,7 +18,8 @@ import (
 
 const (
 	// A standby's copy holds no log from before its start. So that the archive's cursor is past that point before the
-	// standby can take over, the log is saved every copyLogEvery for copyWatch after each change of a pair that is not in sync.
+	// standby can take over, the log is saved every copyLogEvery for copyWatch after each change of a pair that is not
+	// in sync.
 	copyLogEvery = 500 * time.Millisecond
 	copyWatch    = 30 * time.Second
 	// maxForkSteps bounds the search for the last piece that a new primary continues: an hour of a busy database.

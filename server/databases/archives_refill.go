@@ -136,7 +136,8 @@ func (a *Backups) dataState(app cluster.AppName, name cluster.VolumeName) dataSt
 	return dataStateOf(st, v, a.volumes.KnownHoldings(st), a.connected)
 }
 
-// settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at began.
+// settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at
+// began.
 func (a *Backups) settle(ctx context.Context, app cluster.AppName, name cluster.VolumeName, began time.Time) error {
 	st := a.Store.State()
 	v, err := st.Volume(app, name)
@@ -220,7 +221,8 @@ func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 	}
 	a.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
 	a.Audit(ctx, "restore.refilled", app.Name, lost.Name,
-		"volume %s was restored as of %s; if its former host returns, that host's data is volume %s", lost.Name, FormatUTC(backup.moment), name)
+		"volume %s was restored as of %s; if its former host returns, that host's data is volume %s", lost.Name,
+		FormatUTC(backup.moment), name)
 	return nil
 }
 
@@ -302,7 +304,8 @@ func (a *Backups) giveUp(ctx context.Context, lost *cluster.Volume) error {
 		return fmt.Errorf("server %s has it and is down; start it, or remove it: paas nodes remove %[1]s --force", n.Name)
 	}
 	by := control.Platform()
-	_, err := a.Store.Propose(ctx, command.RemoveNode{By: by, ID: holder.Node, Until: by.At.Add(identity.NodeLife + time.Hour), Force: true})
+	_, err := a.Store.Propose(ctx,
+		command.RemoveNode{By: by, ID: holder.Node, Until: by.At.Add(identity.NodeLife + time.Hour), Force: true})
 	return err
 }
 

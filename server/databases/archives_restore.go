@@ -33,7 +33,8 @@ func (a *Backups) archiveAt(ctx context.Context, app cluster.AppName, volume clu
 	})
 	all = slices.DeleteFunc(all, func(x *cluster.Archive) bool { return hiddenArchive(ctx, a.Store.State(), cluster.RoleDeveloper, x) })
 	if len(all) == 0 {
-		return nil, cluster.NotFound("data_backup", "nothing was restored").Because("%.60q has no backups", cmp.Or(string(volume), string(app))).
+		return nil, cluster.NotFound("data_backup", "nothing was restored").
+			Because("%.60q has no backups", cmp.Or(string(volume), string(app))).
 			WithHint("make one: paas services backup NAME, or paas volumes backup NAME")
 	}
 	for _, x := range all { // after a rename, the archive in use may be older than one that ended
@@ -65,7 +66,8 @@ func (a *Backups) warnOfLoss(ctx context.Context, r *control.Report, k *archiveK
 		}
 		if last, err := before.choose(time.Time{}); err == nil {
 			r.Warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only what was written since; "+
-				"for the last backup from before, restore with --to %s", x.Volume, FormatUTC(x.EndedAt), last.moment.UTC().Format(time.RFC3339Nano)))
+				"for the last backup from before, restore with --to %s", x.Volume, FormatUTC(x.EndedAt),
+				last.moment.UTC().Format(time.RFC3339Nano)))
 			return
 		}
 	}

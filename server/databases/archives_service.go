@@ -82,7 +82,8 @@ func (a *Backups) BackUp(
 			places = append(places, c.Place)
 		}
 		err = cmp.Or(k.shelf.Replicate(ctx, archive.Full), k.shelf.Replicate(ctx, archive.Log))
-		return "the backup is on " + strings.Join(places, ", "), control.Explain(err, "the backup was made, but not copied to every place", app)
+		return "the backup is on " + strings.Join(places, ", "),
+			control.Explain(err, "the backup was made, but not copied to every place", app)
 	})
 }
 

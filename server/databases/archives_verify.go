@@ -57,7 +57,8 @@ func (k *archiveKeeper) testRestore(ctx context.Context) (result string, err err
 	}
 	by := k.By(ctx)
 	_, unrecorded := k.Store.Propose(ctx, command.NoteRehearsal{By: by, ID: k.id, Backup: proven,
-		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil, Result: cmp.Or(control.FailureText(err), result)}})
+		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil,
+			Result: cmp.Or(control.FailureText(err), result)}})
 	return result, cmp.Or(err, unrecorded)
 }
 

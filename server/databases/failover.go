@@ -80,7 +80,9 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 	}
 	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, failoverTimeout))
 	defer cancel()
-	now, err := awaitApp(patient, s.Deployer.Plane, app.Name, func(a *cluster.App) bool { return a.Pair == nil || !a.Pair.Phase.ChangesPrimary() })
+	now, err := awaitApp(patient, s.Deployer.Plane, app.Name, func(a *cluster.App) bool {
+		return a.Pair == nil || !a.Pair.Phase.ChangesPrimary()
+	})
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
 		v := s.watcherOf(app.Name).View()

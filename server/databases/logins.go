@@ -87,7 +87,8 @@ func (s *Manager) applyLogins(ctx context.Context, name cluster.AppName) error {
 // applyLoginsWhenUp is applyLogins for a database that may still be starting.
 func (s *Manager) applyLoginsWhenUp(ctx context.Context, name cluster.AppName) error {
 	for began := time.Now(); ; {
-		if err := s.applyLogins(ctx, name); err == nil || time.Since(began) > 30*time.Second || wait.Sleep(ctx, 300*time.Millisecond) != nil {
+		if err := s.applyLogins(ctx, name); err == nil || time.Since(began) > 30*time.Second ||
+			wait.Sleep(ctx, 300*time.Millisecond) != nil {
 			return control.Explain(err, "apps cannot log in with the new password yet", name)
 		}
 	}

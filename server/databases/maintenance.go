@@ -35,24 +35,27 @@ func (s *Manager) stateOf(name cluster.AppName) *serviceState {
 
 // Run keeps the logins, metrics and upgrades of all services up to date until ctx ends.
 func (s *Manager) Run(ctx context.Context) error {
-	return control.ForEach(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }), func(ctx context.Context, name cluster.AppName) {
-		defer s.states.Delete(name)
-		var jobs sync.WaitGroup
-		defer jobs.Wait()
-		jobs.Go(func() {
-			s.Repeat(ctx, time.Second, name, "a service's logins were not set", func(ctx context.Context) error {
-				if err := s.applyLogins(ctx, name); !errors.Is(err, errServiceDown) {
-					return err
-				}
-				return nil
+	return control.ForEach(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }),
+		func(ctx context.Context, name cluster.AppName) {
+			defer s.states.Delete(name)
+			var jobs sync.WaitGroup
+			defer jobs.Wait()
+			jobs.Go(func() {
+				s.Repeat(ctx, time.Second, name, "a service's logins were not set", func(ctx context.Context) error {
+					if err := s.applyLogins(ctx, name); !errors.Is(err, errServiceDown) {
+						return err
+					}
+					return nil
+				})
 			})
+			jobs.Go(func() {
+				s.Repeat(ctx, time.Second, name, "an upgrade did not go on", func(ctx context.Context) error {
+					return s.settleUpgrade(ctx, name)
+				})
+			})
+			s.checkWrites(ctx, name, &jobs)
+			s.Repeat(ctx, measureEvery, name, "a service was not measured", func(ctx context.Context) error { return s.measure(ctx, name) })
 		})
-		jobs.Go(func() {
-			s.Repeat(ctx, time.Second, name, "an upgrade did not go on", func(ctx context.Context) error { return s.settleUpgrade(ctx, name) })
-		})
-		s.checkWrites(ctx, name, &jobs)
-		s.Repeat(ctx, measureEvery, name, "a service was not measured", func(ctx context.Context) error { return s.measure(ctx, name) })
-	})
 }
 
 func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
@@ -64,7 +67,8 @@ func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	for line := range strings.Lines(string(out)) {
 		var metric string
 		var value float64
-		if _, err := fmt.Sscan("paas_service_"+line, &metric, &value); err == nil && slices.ContainsFunc(cluster.Metrics(), func(m cluster.Metric) bool { return m.Name == metric }) {
+		if _, err := fmt.Sscan("paas_service_"+line, &metric, &value); err == nil &&
+			slices.ContainsFunc(cluster.Metrics(), func(m cluster.Metric) bool { return m.Name == metric }) {
 			r.Add(metric, value)
 		}
 	}

@@ -96,7 +96,8 @@ func (s *Manager) beginRestore(
 	return res, e
 }
 
-// restoreService makes one attempt to fill the volume v of a new service and to start that, from where the last one ended.
+// restoreService makes one attempt to fill the volume v of a new service and to start that, from where the last one
+// ended.
 func (s *Manager) restoreService(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
 	st := s.Store.State()
 	app, recipe, err := serviceIn(st, v.App)

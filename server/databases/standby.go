@@ -37,7 +37,8 @@ func (s *Manager) ChangeStandby(
 		case in.Action == api.StandbyAsync || in.Action == api.StandbySync:
 			return fmt.Sprintf("the standby of %s is in step", name), s.addStandby(ctx, r, name, in)
 		case app.Pair == nil:
-			return "", cluster.Conflict("standby", "%s has no standby", name).WithHint(fmt.Sprintf("add one: paas services standby %s on", name))
+			return "", cluster.Conflict("standby", "%s has no standby", name).
+				WithHint(fmt.Sprintf("add one: paas services standby %s on", name))
 		case in.Action == api.StandbyFailOver:
 			return s.failOver(ctx, r, app, in)
 		}

@@ -18,36 +18,37 @@ import (
 func (s *Manager) UpgradeService(
 	ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress),
 ) (*api.DeployResult, error) {
-	return s.RunTask(ctx, name, send, "the upgrade did not go on; the same service serves as before", func(r *control.Report) (string, error) {
-		app, recipe, err := serviceIn(s.Store.State(), name)
-		switch {
-		case err != nil:
-			return "", err
-		case in.Action == api.UpgradeBegin:
-			return s.beginUpgrade(ctx, r, app, recipe, in)
-		case app.Upgrade == nil:
-			return "", cluster.Conflict("service", "%s takes part in no upgrade", name).
-				WithHint(fmt.Sprintf("begin one: paas services upgrade %s --version VERSION", name))
-		}
-		serving, following := name, app.Upgrade.Other
-		if err := mayDevelop(ctx, "the upgrade did not go on", following); err != nil {
-			return "", err
-		}
-		if !app.Upgrade.Serves {
-			serving, following = following, serving
-		}
-		if in.Action == api.UpgradeSwitch {
-			return s.switchUpgrade(ctx, r, serving, following)
-		}
-		r.Step("Ending the replication between %s and %s", serving, following)
-		if app.Upgrade.Phase != cluster.UpgradeEnding {
-			if err := s.moveUpgrade(ctx, serving, cluster.UpgradeFollowing, cluster.UpgradeEnding); err != nil {
+	return s.RunTask(ctx, name, send, "the upgrade did not go on; the same service serves as before",
+		func(r *control.Report) (string, error) {
+			app, recipe, err := serviceIn(s.Store.State(), name)
+			switch {
+			case err != nil:
+				return "", err
+			case in.Action == api.UpgradeBegin:
+				return s.beginUpgrade(ctx, r, app, recipe, in)
+			case app.Upgrade == nil:
+				return "", cluster.Conflict("service", "%s takes part in no upgrade", name).
+					WithHint(fmt.Sprintf("begin one: paas services upgrade %s --version VERSION", name))
+			}
+			serving, following := name, app.Upgrade.Other
+			if err := mayDevelop(ctx, "the upgrade did not go on", following); err != nil {
 				return "", err
 			}
-		}
-		_, err = awaitApp(ctx, s.Deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
-		return fmt.Sprintf("%s serves alone; to remove the other one: paas services destroy %s", serving, following), err
-	})
+			if !app.Upgrade.Serves {
+				serving, following = following, serving
+			}
+			if in.Action == api.UpgradeSwitch {
+				return s.switchUpgrade(ctx, r, serving, following)
+			}
+			r.Step("Ending the replication between %s and %s", serving, following)
+			if app.Upgrade.Phase != cluster.UpgradeEnding {
+				if err := s.moveUpgrade(ctx, serving, cluster.UpgradeFollowing, cluster.UpgradeEnding); err != nil {
+					return "", err
+				}
+			}
+			_, err = awaitApp(ctx, s.Deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
+			return fmt.Sprintf("%s serves alone; to remove the other one: paas services destroy %s", serving, following), err
+		})
 }
 
 func (s *Manager) moveUpgrade(ctx context.Context, name cluster.AppName, from, to cluster.UpgradePhase) error {

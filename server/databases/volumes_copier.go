@@ -213,7 +213,8 @@ func (a *Backups) awaitCopyable(ctx context.Context, r *control.Report, v *clust
 		}
 		why := copyFailure(err)
 		if time.Since(began) > copyWaitTimeout {
-			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).Because("%s, after a wait of %s", why, copyWaitTimeout).
+			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).
+				Because("%s, after a wait of %s", why, copyWaitTimeout).
 				WithHint("start the nodes that are down, and run the command again; see: paas nodes")
 		}
 		if why != reported {

@@ -30,7 +30,9 @@ func (a *Backups) CopyVolume(
 	if st.Settings().FeatureLevel >= cluster.LevelRecovery || in.Action == api.CopyMove {
 		return a.followCopy(ctx, r, begin, func() {})
 	}
-	return a.RunTask(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) { return a.CopyInRequest(ctx, r, begin, backup) })
+	return a.RunTask(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) {
+		return a.CopyInRequest(ctx, r, begin, backup)
+	})
 }
 
 // planCopy checks a copy, and returns the command that begins it. backup is nil unless it is a restore.

@@ -38,7 +38,8 @@ func (c *Backups) keepVolumes(ctx context.Context) error {
 
 func reattach(ctx context.Context, c *control.Plane, r scheduler.Reattachment) error {
 	v := r.Volume
-	_, err := c.Store.Propose(ctx, command.ReattachVolume{By: c.By(ctx), App: v.App, ID: v.ID, From: v.Node, To: r.Node, Written: r.Written})
+	_, err := c.Store.Propose(ctx,
+		command.ReattachVolume{By: c.By(ctx), App: v.App, ID: v.ID, From: v.Node, To: r.Node, Written: r.Written})
 	if err == nil {
 		c.Log.Info("volume reattached", "app", string(v.App), "volume", string(v.ID), "node", string(r.Node))
 	}
@@ -72,7 +73,9 @@ func (s *volumeService) orphan(st *cluster.State, id cluster.VolumeID, node stri
 	if err != nil {
 		return scheduler.Orphan{}, err
 	}
-	found := slices.DeleteFunc(s.volumes.Holdings(st).Orphans(st), func(o scheduler.Orphan) bool { return o.ID != id || on != "" && o.Node != on })
+	found := slices.DeleteFunc(s.volumes.Holdings(st).Orphans(st), func(o scheduler.Orphan) bool {
+		return o.ID != id || on != "" && o.Node != on
+	})
 	if len(found) == 0 {
 		return scheduler.Orphan{}, cluster.NotFound("volume", "no orphaned volume %s", id).WithHint("list them with: paas volumes orphans")
 	}

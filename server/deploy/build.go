@@ -20,7 +20,9 @@ var HashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 var errBuildCancelled = cluster.Errorf(cluster.KindBuildFailed, "build.cancelled", "the build was cancelled")
 
 // build makes the job's image. It always records the end of the build.
-func (d *Deployer) build(ctx context.Context, r *control.Report, j Job, app *cluster.App, dir string) (cluster.BuildID, *builder.Result, error) {
+func (d *Deployer) build(
+	ctx context.Context, r *control.Report, j Job, app *cluster.App, dir string,
+) (cluster.BuildID, *builder.Result, error) {
 	out, err := d.startBuild(ctx, j)
 	if err != nil {
 		return "", nil, err
@@ -58,7 +60,9 @@ func recordPhases(r *control.Report, result *builder.Result, total time.Duration
 }
 
 // buildLogged runs the builder, and sends its output to the build log and to the client.
-func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, j Job, app *cluster.App, id cluster.BuildID, dir string) (*builder.Result, error) {
+func (d *Deployer) buildLogged(
+	ctx context.Context, r *control.Report, j Job, app *cluster.App, id cluster.BuildID, dir string,
+) (*builder.Result, error) {
 	log, err := d.logs.create(BuildLogName(id), "app", string(app.Name), "build", string(id))
 	if err != nil {
 		return nil, err
@@ -83,11 +87,13 @@ func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, j Job, ap
 		say("----->", had.Reason)
 		return had, nil
 	}
-	result, err := d.images.Build(ctx, builder.Request{App: j.App, Key: app.Key(), Dir: dir, Folder: folder, Image: j.Image, Keys: keys, Config: config, Renew: j.renew, Before: j.serves,
-		Log:  io.MultiWriter(log, lines),
-		Step: func(text string) { say("----->", text); r.Step("%s", text) },
-		Warn: func(text string) { say(" !    ", text); r.Warn(text) },
-	})
+	result, err := d.images.Build(ctx,
+		builder.Request{App: j.App, Key: app.Key(), Dir: dir, Folder: folder, Image: j.Image, Keys: keys,
+			Config: config, Renew: j.renew, Before: j.serves,
+			Log:  io.MultiWriter(log, lines),
+			Step: func(text string) { say("----->", text); r.Step("%s", text) },
+			Warn: func(text string) { say(" !    ", text); r.Warn(text) },
+		})
 	if err != nil {
 		err = buildError(ctx, id, err)
 		say(" !    ", control.ErrorLine(err))

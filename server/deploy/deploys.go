@@ -82,7 +82,9 @@ type Job struct {
 	Failed func()
 }
 
-func (d *Deployer) DeploySource(ctx context.Context, app cluster.AppName, in api.DeploySource, send func(api.Progress)) (*api.DeployResult, error) {
+func (d *Deployer) DeploySource(
+	ctx context.Context, app cluster.AppName, in api.DeploySource, send func(api.Progress),
+) (*api.DeployResult, error) {
 	if in.Archive == nil {
 		return nil, cluster.Invalid("archive", "the deploy has no source").WithHint("try: paas deploy DIR")
 	}
@@ -95,10 +97,12 @@ func (d *Deployer) DeploySource(ctx context.Context, app cluster.AppName, in api
 	if _, err := CanaryRequest(in.Canary, nil); err != nil {
 		return nil, err
 	}
-	return d.Deploy(ctx, control.NewReport(send), Job{App: app, Commit: in.Commit, Description: control.PlainLine(in.Description), Canary: in.Canary, appFolder: in.AppFolder, renew: renewal(in.Fresh),
-		Unpack: func(ctx context.Context, dir string) error {
-			return source.Unpack(ctx, in.Archive, dir, source.Limits{})
-		}})
+	return d.Deploy(ctx, control.NewReport(send),
+		Job{App: app, Commit: in.Commit, Description: control.PlainLine(in.Description), Canary: in.Canary,
+			appFolder: in.AppFolder, renew: renewal(in.Fresh),
+			Unpack: func(ctx context.Context, dir string) error {
+				return source.Unpack(ctx, in.Archive, dir, source.Limits{})
+			}})
 }
 
 // CheckDescription refuses a release description that is too long.
@@ -109,14 +113,17 @@ func CheckDescription(text string) error {
 	return nil
 }
 
-func (d *Deployer) DeployImage(ctx context.Context, app cluster.AppName, in api.DeployImage, send func(api.Progress)) (*api.DeployResult, error) {
+func (d *Deployer) DeployImage(
+	ctx context.Context, app cluster.AppName, in api.DeployImage, send func(api.Progress),
+) (*api.DeployResult, error) {
 	if err := cluster.ValidateImageRef(in.Image); err != nil {
 		return nil, err
 	}
 	if _, err := CanaryRequest(in.Canary, nil); err != nil {
 		return nil, err
 	}
-	return d.Deploy(ctx, control.NewReport(send), Job{App: app, Image: in.Image, Description: "Deploy " + in.Image, Canary: in.Canary, renew: renewal(in.Fresh)})
+	return d.Deploy(ctx, control.NewReport(send),
+		Job{App: app, Image: in.Image, Description: "Deploy " + in.Image, Canary: in.Canary, renew: renewal(in.Fresh)})
 }
 
 // renewal returns the time since which the base images of a deploy must have been renewed.
@@ -284,7 +291,9 @@ func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, ap
 }
 
 // release proposes the release. The proposal outlives ctx, like the deployment that it starts.
-func (d *Deployer) release(ctx context.Context, j Job, app *cluster.App, id cluster.BuildID, made *builder.Result) (command.Outcome, error) {
+func (d *Deployer) release(
+	ctx context.Context, j Job, app *cluster.App, id cluster.BuildID, made *builder.Result,
+) (command.Outcome, error) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if b := made.DeployBranch; b != "" && b != app.DeployBranch {

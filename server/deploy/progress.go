@@ -78,7 +78,8 @@ func (d *Deployer) Watch(ctx context.Context, r *control.Report, app cluster.App
 		st := d.Store.State()
 		x, err := deploymentOf(st, app, id)
 		if err != nil {
-			return cluster.Errorf(cluster.KindRolloutFailed, "cancelled", "the deployment ended with its app").Because("app %s was destroyed", app)
+			return cluster.Errorf(cluster.KindRolloutFailed, "cancelled", "the deployment ended with its app").
+				Because("app %s was destroyed", app)
 		}
 		if err := w.tell(st, x); err != nil {
 			return err
@@ -173,7 +174,8 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 	}
 	wait := "" // said once
 	if rel, err := st.Release(w.app, x.Release); err == nil && len(w.stuck) == 0 {
-		wait = fmt.Sprintf("; the rollout waits for room for %s, and gives up then", people.Duration(rel.Rollout.Patience().Round(time.Second)))
+		wait = fmt.Sprintf("; the rollout waits for room for %s, and gives up then",
+			people.Duration(rel.Rollout.Patience().Round(time.Second)))
 	}
 	for _, u := range list {
 		if w.stuck[u.Type] {
@@ -215,7 +217,8 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 // cedes reports whether x ends a, which did well, and has no replica in its slot yet. What
 // has a volume always ends first.
 func cedes(st *cluster.State, x *cluster.Deployment, a *cluster.Allocation) bool {
-	if a.Release == x.Release || a.Desired == cluster.DesiredRun || a.DesiredAt.Before(x.CreatedAt) || len(a.Mounts) > 0 || fleet.HasSuccessor(st, a) {
+	if a.Release == x.Release || a.Desired == cluster.DesiredRun || a.DesiredAt.Before(x.CreatedAt) ||
+		len(a.Mounts) > 0 || fleet.HasSuccessor(st, a) {
 		return false
 	}
 	r, err := st.Release(x.App, x.Release)

@@ -98,7 +98,8 @@ func commandOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion)
 	}
 	others := "list releases with: paas releases -a " + string(app)
 	if _, ok := r.Processes[cluster.ProcessRelease]; !ok {
-		return nil, cluster.NotFound("release_output", "%s of app %s has no output", v, app).Because("it has no release command").WithHint(others)
+		return nil, cluster.NotFound("release_output", "%s of app %s has no output", v, app).
+			Because("it has no release command").WithHint(others)
 	}
 	for x := range st.Deployments(app) {
 		if x.Release == v && (x.State == cluster.DeploymentReleasing || !x.CommandAt.IsZero()) {

@@ -140,7 +140,8 @@ func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (*mesh
 				return nil, err
 			}
 			one.ID, one.Desired, one.Mounts = x.ID, x.Desired, a.mounts(x)
-			if s := a.shares[app]; s != nil && s.app.Service != nil && len(x.Mounts) > 0 && x.Mounts[0].Name == s.app.Service.StandbyVolume() {
+			if s := a.shares[app]; s != nil && s.app.Service != nil && len(x.Mounts) > 0 &&
+				x.Mounts[0].Name == s.app.Service.StandbyVolume() {
 				one.Env[services.StandbyVariable] = "yes"
 			}
 			if x.StartedAs != "" { // a changed environment would replace the container

@@ -75,7 +75,8 @@ func TestLoadsOfSlowHosts(t *testing.T) {
 		at = at.Add(10 * time.Second)
 		l.Record("h2", controltest.Usage("a-2", 0, 0), at)
 		stall(l, at)
-		if got := l.ProcessLoad(st, "blog", "web", &cluster.Process{}, at); got.Requests > 21 || got.Requests < 10 || math.Abs(got.CPU-40) > 1 {
+		if got := l.ProcessLoad(st, "blog", "web", &cluster.Process{}, at); got.Requests > 21 || got.Requests < 10 ||
+			math.Abs(got.CPU-40) > 1 {
 			t.Errorf("%s: %+v, want 20 requests/s at most and 40 %% of a processor", name, got)
 		}
 	}

@@ -164,8 +164,8 @@ func MoveLFS(from, to string) error {
 	return os.Rename(filepath.Join(from, lfsDir), filepath.Join(to, lfsDir))
 }
 
-// ResolvePointers replaces the LFS pointers in a tree by their objects. A pointer stays if open returns fs.ErrNotExist. Only
-// trees whose .gitattributes use LFS are searched.
+// ResolvePointers replaces the LFS pointers in a tree by their objects. A pointer stays if open returns fs.ErrNotExist.
+// Only trees whose .gitattributes use LFS are searched.
 func ResolvePointers(ctx context.Context, dir string, open func(Pointer) (io.ReadCloser, error)) error {
 	pointers, err := pointersIn(ctx, dir)
 	if err != nil {

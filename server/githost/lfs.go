@@ -178,8 +178,8 @@ func (g *Host) downloadLFS(w http.ResponseWriter, r *http.Request, app *cluster.
 	return nil
 }
 
-// resolvePointers replaces LFS pointers by their objects. The pointer of an object that no server has stays, and the builder
-// reports it.
+// resolvePointers replaces LFS pointers by their objects. The pointer of an object that no server has stays, and the
+// builder reports it.
 func (g *Host) resolvePointers(ctx context.Context, app *cluster.App, repo, dir string) error {
 	return git.ResolvePointers(ctx, dir, func(p git.Pointer) (io.ReadCloser, error) { return g.openLFS(ctx, app, repo, p.ID) })
 }

@@ -29,7 +29,8 @@ func TestJudge(t *testing.T) {
 		{"another branch", usual, []refUpdate{up("refs/heads/feature/x")}, "", "", 2},
 		{"a tag called main beside the branch", usual, []refUpdate{up("refs/tags/main")}, "", "", 2},
 		{"a new tag that git calls main", usual, []refUpdate{{Old: zero, New: b, Name: "refs/tags/master"}}, "", "tag_for_branch", 0},
-		{"a new tag called main with the branch", usual, []refUpdate{{Old: zero, New: b, Name: "refs/tags/master"}, up("refs/heads/main")}, "refs/heads/main", "", 1},
+		{"a new tag called main with the branch", usual,
+			[]refUpdate{{Old: zero, New: b, Name: "refs/tags/master"}, up("refs/heads/main")}, "refs/heads/main", "", 1},
 		{"a nested main", usual, []refUpdate{up("refs/heads/x/main")}, "", "", 2},
 		{"both", usual, []refUpdate{up("refs/heads/master"), up("refs/heads/main")}, "refs/heads/master", "", 1},
 		{"its own branch", own, []refUpdate{up("refs/heads/main"), up("refs/heads/production")}, "refs/heads/production", "", 1},
@@ -98,7 +99,8 @@ func TestQuarantineStaysInTheRepository(t *testing.T) {
 	if env, err := quarantine("/data/git/blog.git", good); err != nil || len(env) != 3 {
 		t.Errorf("%v %v", env, err)
 	}
-	for _, bad := range []hookRequest{{Objects: "/etc"}, {Objects: "../other.git/objects"}, {Alternates: "/data/git/blog.git/objects:/data/git/shop.git/objects"}} {
+	for _, bad := range []hookRequest{{Objects: "/etc"}, {Objects: "../other.git/objects"},
+		{Alternates: "/data/git/blog.git/objects:/data/git/shop.git/objects"}} {
 		if env, err := quarantine("/data/git/blog.git", bad); err == nil {
 			t.Errorf("%+v passes: %v", bad, env)
 		}

@@ -14,8 +14,8 @@ import (
 // namedModules limits the submodules that an error names.
 const namedModules = 3
 
-// refuseSubmodules refuses a commit with submodules. A push does not include their files, so the build would fail late, or
-// succeed without them.
+// refuseSubmodules refuses a commit with submodules. A push does not include their files, so the build would fail late,
+// or succeed without them.
 func (g *Host) refuseSubmodules(ctx context.Context, app *cluster.App, repo, commit string, env []string) error {
 	modules, err := g.repos.Modules(ctx, repo, commit, env)
 	if err != nil {

@@ -18,8 +18,9 @@ func TestChangesListOnlyVisibleApps(t *testing.T) {
 	}{
 		"an admin":               {api.Actor{Scope: cluster.ScopeAdmin}, all, true},
 		"a reader of everything": {api.Actor{Scope: cluster.ScopeRead}, all, true},
-		"a token for one app":    {api.Actor{Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}}, []cluster.AppName{"shop"}, false},
-		"a token for another":    {api.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"docs"}}, nil, false},
+		"a token for one app": {api.Actor{Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}},
+			[]cluster.AppName{"shop"}, false},
+		"a token for another": {api.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"docs"}}, nil, false},
 	} {
 		got := visibleChanges(cluster.Changes{Index: 7, Cluster: true, Apps: slices.Clone(all)}, c.actor)
 		if got.Index != 7 || got.Cluster != c.cluster || !slices.Equal(got.Apps, c.apps) {

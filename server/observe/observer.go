@@ -56,7 +56,8 @@ func (o *Observer) Part() control.Part {
 	p := control.Part{
 		Leading: []control.Loop{{Name: "measurements", Run: m.collect}, {Name: "audit trail", Run: m.writeAuditTrail}},
 		Always:  []control.Loop{{Name: "drains", Run: o.drains.Run}},
-		Routes:  []control.PeerRoute{control.ServerRoute("GET /drains", o.drains.serveStates), control.NodeRoute("POST /output", m.serveLogs)},
+		Routes: []control.PeerRoute{control.ServerRoute("GET /drains", o.drains.serveStates),
+			control.NodeRoute("POST /output", m.serveLogs)},
 		API: func(s *api.Services) {
 			s.Metrics, s.Output, s.Drains = o.Metrics(), &logSearchService{m}, o.drains
 			s.Logs, s.Events, s.Changes = &logService{m.Plane, o.node}, &eventService{m.Plane}, &changeService{m.Plane}

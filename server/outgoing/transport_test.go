@@ -51,7 +51,9 @@ func TestAllowedRequestsUseTheProxy(t *testing.T) {
 
 // The test's proxy forwards each connection to a local test server.
 func TestProxyCarriesTLS(t *testing.T) {
-	target := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Proto+" "+r.Host) }))
+	target := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.WriteString(w, r.Proto+" "+r.Host)
+	}))
 	target.EnableHTTP2 = true
 	target.StartTLS()
 	defer target.Close()

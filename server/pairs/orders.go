@@ -88,7 +88,8 @@ func (w *Watcher) giveOrders(ctx context.Context, s *shell) {
 			return
 		}
 		confirmed = order.Version
-		w.cfg.Log.Debug("database responded", "app", string(w.name), "process", string(s.member), "order", order.String(), "response", response)
+		w.cfg.Log.Debug("database responded", "app", string(w.name), "process", string(s.member), "order",
+			order.String(), "response", response)
 		w.note(s.member, func(m failover.Member) failover.Member {
 			return m.Observe(failover.ReadStatus(response), order.Version, time.Now())
 		})

@@ -44,8 +44,9 @@ func TestProvidersTakeRecords(t *testing.T) {
 		wrote   []string // requests that change something, or parts of them
 	}{
 		cluster.DNSCloudflare: {map[string]string{
-			"GET /zones?name=apps.example.com": `{"result":[]}`, "GET /zones?name=example.org": `{"result":[]}`, "GET /zones?name=example.com": `{"result":[{"id":"z1"}]}`,
-			"POST /zones/z1/dns_records": `{}`,
+			"GET /zones?name=apps.example.com": `{"result":[]}`, "GET /zones?name=example.org": `{"result":[]}`,
+			"GET /zones?name=example.com": `{"result":[{"id":"z1"}]}`,
+			"POST /zones/z1/dns_records":  `{}`,
 			"GET /zones/z1/dns_records?type=TXT&name=" + name + "&content=%22proof%22": `{"result":[{"id":"r1"}]}`,
 			"DELETE /zones/z1/dns_records/r1":                                          `{}`,
 		}, []string{`POST /zones/z1/dns_records {"content":"\"proof\"","name":"_acme-challenge.apps.example.com","ttl":60,"type":"TXT"}`, "DELETE /zones/z1/dns_records/r1"}},
@@ -59,7 +60,8 @@ func TestProvidersTakeRecords(t *testing.T) {
 			"GET /zones/example.com": `{}`,
 			"POST /zones/example.com/rrsets/_acme-challenge.apps/TXT/actions/add_records":    `{}`,
 			"POST /zones/example.com/rrsets/_acme-challenge.apps/TXT/actions/remove_records": `{}`,
-		}, []string{`TXT/actions/add_records {"records":[{"value":"\"proof\""}],"ttl":60}`, `TXT/actions/remove_records {"records":[{"value":"\"proof\""}]}`}},
+		}, []string{`TXT/actions/add_records {"records":[{"value":"\"proof\""}],"ttl":60}`,
+			`TXT/actions/remove_records {"records":[{"value":"\"proof\""}]}`}},
 		cluster.DNSRoute53: {map[string]string{
 			"GET /hostedzonesbyname?dnsname=apps.example.com&maxitems=10": fmt.Sprintf(zoneXML, true),
 			"GET /hostedzonesbyname?dnsname=example.com&maxitems=10":      fmt.Sprintf(zoneXML, false),
@@ -87,7 +89,8 @@ func TestProvidersTakeRecords(t *testing.T) {
 			if err != nil || zone != "example.com" {
 				t.Fatalf("Zone = %q, %v", zone, err)
 			}
-			for i, do := range []func() error{func() error { return a.Add(t.Context(), zone, r) }, func() error { return a.Remove(t.Context(), zone, r) }} {
+			for i, do := range []func() error{func() error { return a.Add(t.Context(), zone, r) },
+				func() error { return a.Remove(t.Context(), zone, r) }} {
 				if err := do(); err != nil {
 					t.Fatal(err)
 				}

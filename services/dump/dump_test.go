@@ -241,7 +241,8 @@ func FuzzCopy(f *testing.F) {
 func BenchmarkCopy(b *testing.B) {
 	for kind, text := range map[string]string{
 		"postgres": "COPY t FROM stdin;\n" + strings.Repeat("12345\tsome text of a row\t2026-01-02 03:04:05\n", 1e5) + "\\.\n",
-		"mariadb":  strings.Repeat("INSERT INTO t VALUES "+strings.Repeat("(12345,'some text of a row','2026-01-02 03:04:05'),", 1e3)+"(1);\n", 100),
+		"mariadb": strings.Repeat("INSERT INTO t VALUES "+
+			strings.Repeat("(12345,'some text of a row','2026-01-02 03:04:05'),", 1e3)+"(1);\n", 100),
 	} {
 		b.Run(kind, func(b *testing.B) {
 			b.SetBytes(int64(len(text)))

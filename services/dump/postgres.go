@@ -218,8 +218,8 @@ func (p *postgres) setting(st *statement) string {
 	return ""
 }
 
-// objectPosition returns the position of the object's name if st creates, alters, drops or comments on an object of the given
-// type. Otherwise it returns -1.
+// objectPosition returns the position of the object's name if st creates, alters, drops or comments on an object of the
+// given type. Otherwise it returns -1.
 func objectPosition(st *statement, objectType ...string) int {
 	at := 1
 	if st.starts("COMMENT", "ON") {

@@ -20,16 +20,18 @@ func TestPairsMove(t *testing.T) {
 		to               cluster.PairPhase
 		second           int
 	}{
-		"all is well":                        {cluster.PairInSync, answers{leads}, answers{follows}, "", never},
-		"a primary hangs":                    {cluster.PairInSync, answers{"124 "}, answers{follows}, cluster.PairFencing, 60},
-		"both fall silent":                   {cluster.PairInSync, answers{leads, leads, ""}, answers{follows, ""}, "", never},
-		"the standby is lost":                {cluster.PairInSync, answers{leads}, answers{follows, ""}, cluster.PairAlone, 3},
-		"the two are parted":                 {cluster.PairInSync, answers{leads, "0 primary 10 no"}, answers{follows}, cluster.PairAlone, 3},
+		"all is well":         {cluster.PairInSync, answers{leads}, answers{follows}, "", never},
+		"a primary hangs":     {cluster.PairInSync, answers{"124 "}, answers{follows}, cluster.PairFencing, 60},
+		"both fall silent":    {cluster.PairInSync, answers{leads, leads, ""}, answers{follows, ""}, "", never},
+		"the standby is lost": {cluster.PairInSync, answers{leads}, answers{follows, ""}, cluster.PairAlone, 3},
+		"the two are parted": {cluster.PairInSync, answers{leads, "0 primary 10 no"}, answers{follows},
+			cluster.PairAlone, 3},
 		"the primary is lost":                {cluster.PairInSync, answers{leads, ""}, answers{follows}, cluster.PairFencing, 4},
 		"the primary does not start":         {cluster.PairInSync, answers{"2 no socket"}, answers{follows}, cluster.PairFencing, 10},
 		"a standby that is behind stays one": {cluster.PairAlone, answers{""}, answers{follows}, "", never},
-		"joining needs the earlier commits":  {cluster.PairJoining, answers{leads}, answers{"0 standby 9 no", follows}, cluster.PairInSync, 1},
-		"the leader's lease runs out":        {cluster.PairFencing, answers{""}, answers{follows}, cluster.PairPromoting, 5},
+		"joining needs the earlier commits": {cluster.PairJoining, answers{leads}, answers{"0 standby 9 no", follows},
+			cluster.PairInSync, 1},
+		"the leader's lease runs out": {cluster.PairFencing, answers{""}, answers{follows}, cluster.PairPromoting, 5},
 		"the standby's lease runs out": {cluster.PairFencing, answers{""},
 			answers{follows, follows, "0 standby 11 no"}, cluster.PairPromoting, 7},
 		"the standby does not detach": {cluster.PairFencing, answers{""}, answers{"1 it still follows"}, "", never},
@@ -46,9 +48,11 @@ func TestPairsMove(t *testing.T) {
 			answers{"0 recalled 7 leased"}, cluster.PairAlone, 0},
 		"restored: a handover broke off": {cluster.PairUnconfirmed, answers{"0 recalled 7 detach"},
 			answers{"0 recalled 7 stop"}, cluster.PairPromoting, 0},
-		"restored: the last primary is empty": {cluster.PairUnconfirmed, answers{"0 recalled 7 follow"}, answers{"0 recalled 0 stop"}, "", never},
-		"the primary is empty":                {cluster.PairInSync, answers{"0 empty -1 no"}, answers{follows}, cluster.PairFencing, 0},
-		"commits wait for the standby":        {cluster.PairInSync, answers{leads, "0 stalled 0 no"}, answers{follows}, cluster.PairAlone, 3},
+		"restored: the last primary is empty": {cluster.PairUnconfirmed, answers{"0 recalled 7 follow"},
+			answers{"0 recalled 0 stop"}, "", never},
+		"the primary is empty": {cluster.PairInSync, answers{"0 empty -1 no"}, answers{follows}, cluster.PairFencing, 0},
+		"commits wait for the standby": {cluster.PairInSync, answers{leads, "0 stalled 0 no"}, answers{follows},
+			cluster.PairAlone, 3},
 		"a standby that is stuck copies": {cluster.PairAlone, answers{"0 primary 10 no system=1"},
 			answers{follows + " system=1"}, cluster.PairAlone, 60},
 		"another database is not copied": {cluster.PairAlone, answers{"0 primary 10 no system=2"},
@@ -115,8 +119,10 @@ func TestFaultsOfThePrimary(t *testing.T) {
 
 func TestAPromotionReportsItsLoss(t *testing.T) {
 	for want, change := range map[string]func(*cluster.Pair){
-		"the standby had every confirmed commit":                                       func(p *cluster.Pair) { p.Sync = true },
-		"commits after 2001-09-09 01:46:40 UTC may be lost":                            func(p *cluster.Pair) { p.Sync, p.Forced = true, true },
+		"the standby had every confirmed commit": func(p *cluster.Pair) { p.Sync = true },
+		"commits after 2001-09-09 01:46:40 UTC may be lost": func(p *cluster.Pair) {
+			p.Sync, p.Forced = true, true
+		},
 		"commits after 2001-09-09 01:46:40 UTC may be lost (at least 20 bytes of log)": func(*cluster.Pair) {},
 	} {
 		step := settled(func(v *View) { v.Pair.Phase = cluster.PairFencing; change(v.Pair) }).Next()

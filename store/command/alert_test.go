@@ -38,7 +38,8 @@ func (g *commands) drawAlert() Command {
 	case 4:
 		return RemoveAlertTarget{By: g.by(), Name: target}
 	case 5:
-		return SilenceAlerts{By: g.by(), Silence: cluster.Silence{Rule: rule, Until: by(g.now + rapid.IntRange(-1, 30).Draw(g.t, "until")).At}}
+		return SilenceAlerts{By: g.by(),
+			Silence: cluster.Silence{Rule: rule, Until: by(g.now + rapid.IntRange(-1, 30).Draw(g.t, "until")).At}}
 	case 6:
 		return NoteBackup{By: g.by()}
 	case 7:
@@ -110,7 +111,8 @@ func TestAlertRules(t *testing.T) {
 // TestAlertsAreKeptUntilAllTargetsAreNotified follows one alert with two targets.
 func TestAlertsAreKeptUntilAllTargetsAreNotified(t *testing.T) {
 	r := newReplica(t)
-	r.must(bootstrapCommand(), SetAlertTarget{By: by(1), Target: alertTarget("chat")}, SetAlertTarget{By: by(1), Target: alertTarget("mail")})
+	r.must(bootstrapCommand(), SetAlertTarget{By: by(1), Target: alertTarget("chat")},
+		SetAlertTarget{By: by(1), Target: alertTarget("mail")})
 	r.must(ChangeAlerts{By: by(2), Begun: []cluster.Alert{alert("1", "node-down", "h1")}})
 	r.same(ChangeAlerts{By: by(3), Begun: []cluster.Alert{alert("2", "node-down", "h1")}}) // it fires already
 	r.must(RecordNotifications{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})

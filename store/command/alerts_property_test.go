@@ -83,8 +83,10 @@ func (w *watchers) hear(target cluster.TargetName, id cluster.AlertID, news clus
 // began.
 func TestEachAlertIsSentOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := &watchers{t: t, state: &cluster.State{}, now: epoch, history: map[string][]bool{"h1": make([]bool, 12), "h2": make([]bool, 12)},
-			begun: map[cluster.AlertID]int{}, ended: map[cluster.AlertID]int{}, told: map[cluster.TargetName]map[cluster.AlertID][]cluster.NotificationKind{"chat": {}, "mail": {}}}
+		w := &watchers{t: t, state: &cluster.State{}, now: epoch,
+			history: map[string][]bool{"h1": make([]bool, 12), "h2": make([]bool, 12)},
+			begun:   map[cluster.AlertID]int{}, ended: map[cluster.AlertID]int{},
+			told: map[cluster.TargetName]map[cluster.AlertID][]cluster.NotificationKind{"chat": {}, "mail": {}}}
 		w.apply(bootstrapCommand())
 		for name := range w.told {
 			w.apply(SetAlertTarget{By: by(0), Target: alertTarget(name)})

@@ -128,7 +128,8 @@ func (c PutFile) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if len(c.Value.Box) == 0 || len(c.Value.Box) > maxFileBytes {
-		return Outcome{}, cluster.Invalid("file", "file %s cannot have %d bytes", c.Key, len(c.Value.Box)).Because("the limit is %d", maxFileBytes)
+		return Outcome{}, cluster.Invalid("file", "file %s cannot have %d bytes", c.Key, len(c.Value.Box)).
+			Because("the limit is %d", maxFileBytes)
 	}
 	d.PutFile(cluster.File{Key: c.Key, Value: c.Value, ModifiedAt: c.At})
 	return Outcome{}, nil
@@ -180,7 +181,8 @@ func (c AcquireLock) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	s := d.State()
 	if l, ok := s.Lock(c.Name); ok && l.Holder != c.Holder && l.ExpiresAt.After(c.At) {
-		return Outcome{}, cluster.Conflict("lock_held", "lock %s is held", c.Name).Because("%s holds it until %s", l.Holder, l.ExpiresAt.Format(time.RFC3339))
+		return Outcome{}, cluster.Conflict("lock_held", "lock %s is held", c.Name).
+			Because("%s holds it until %s", l.Holder, l.ExpiresAt.Format(time.RFC3339))
 	}
 	for l := range s.Locks() { // nothing else removes the leases of dead holders
 		if !l.ExpiresAt.After(c.At) {

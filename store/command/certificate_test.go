@@ -46,7 +46,8 @@ func TestUploadedCertificatesAndWildcards(t *testing.T) {
 	if _, err := r.state.Certificate("00000000000c"); cluster.KindOf(err) != cluster.KindNotFound {
 		t.Errorf("a certificate that is served for no host stayed: %v", err)
 	}
-	r.must(PutCertificate{By: by(6), Certificate: uploaded("00000000000e", "a.example.org")}, RemoveCertificate{By: by(6), ID: "00000000000d"},
+	r.must(PutCertificate{By: by(6), Certificate: uploaded("00000000000e", "a.example.org")},
+		RemoveCertificate{By: by(6), ID: "00000000000d"},
 		RemoveCertificate{By: by(6), ID: "00000000000e"}) // one for a part of the names replaces nothing
 	r.must(RemoveDomain{By: by(7), App: "blog", Host: "*.example.org"}, RemoveCertificate{By: by(7), ID: "00000000000b"})
 }

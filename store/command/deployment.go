@@ -104,7 +104,8 @@ func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.
 	d.PutDeployment(x)
 	b.endCanary(d, &x)
 	b.settleRelease(d, &x)
-	e := cluster.Event{Action: "deployment." + state.String(), App: x.App, Target: x.Release.String(), Text: fmt.Sprintf("%s serves", x.Release)}
+	e := cluster.Event{Action: "deployment." + state.String(), App: x.App, Target: x.Release.String(),
+		Text: fmt.Sprintf("%s serves", x.Release)}
 	if x.Failure != nil {
 		e.Text = fmt.Sprintf("%s %s: %s", x.Release, state, x.Failure.Message)
 	}
@@ -267,8 +268,8 @@ func (c CreateRelease) checkCanary() error {
 	return c.Canary.Validate()
 }
 
-// canServeAgain reports whether app's current release is healthy enough to serve again if the next release fails its trial.
-// It is not if its replicas crash: the next release may then be part of a fix, and is kept.
+// canServeAgain reports whether app's current release is healthy enough to serve again if the next release fails its
+// trial. It is not if its replicas crash: the next release may then be part of a fix, and is kept.
 func canServeAgain(s *cluster.State, app *cluster.App, at time.Time) bool {
 	r, err := s.Release(app.Name, app.Current)
 	if err != nil || s.Settings().FeatureLevel < cluster.LevelTrials {

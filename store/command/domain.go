@@ -72,11 +72,13 @@ func (c AddDomain) checkRedirect(s *cluster.State) error {
 	return nil
 }
 
-// checkFree returns an error if the host name belongs to a domain, to an app as its default host name, or to the platform.
+// checkFree returns an error if the host name belongs to a domain, to an app as its default host name, or to the
+// platform.
 func (c AddDomain) checkFree(s *cluster.State) error {
 	taken := cluster.Conflict("domain_taken", "domain %s cannot be added", c.Host)
 	if x, err := s.Domain(c.Host); err == nil {
-		return taken.Because("app %s has it already", x.App).WithHint(fmt.Sprintf("remove it there first: paas domains remove %s -a %s", c.Host, x.App))
+		return taken.Because("app %s has it already", x.App).
+			WithHint(fmt.Sprintf("remove it there first: paas domains remove %s -a %s", c.Host, x.App))
 	}
 	domain := s.Settings().Domain
 	if c.Host == domain {

@@ -14,7 +14,8 @@ func TestTheLevelRisesWhenAllServersHaveIt(t *testing.T) {
 	first.Settings.FeatureLevel = 1
 	r.must(first)
 	server := func(id cluster.NodeID, level int) RegisterNode {
-		return RegisterNode{By: by(1), Node: cluster.Node{ID: id, Name: "host-" + string(id[:1]), Zone: "a", Server: true, FeatureLevel: level}}
+		return RegisterNode{By: by(1),
+			Node: cluster.Node{ID: id, Name: "host-" + string(id[:1]), Zone: "a", Server: true, FeatureLevel: level}}
 	}
 	r.must(server(nodeA, 2), server(nodeB, 1))
 	r.refuse(RaiseFeatureLevel{By: by(2), Level: 2}, cluster.KindConflict, "upgrade")

@@ -17,7 +17,8 @@ func (g *commands) drawLink() Command {
 	case 4:
 		return pick[Command](g.t, "data", SetBackupKey{By: g.by(), Key: sealed("key")},
 			KeepArchive{By: g.by(), ID: archiveID, App: g.app(), Volume: postgres.Volume(), Scheduled: true},
-			NoteRehearsal{By: g.by(), ID: archiveID}, RemoveArchive{By: g.by(), ID: archiveID}, BeginUpgrade{By: g.by(), App: g.app(), New: g.app()},
+			NoteRehearsal{By: g.by(), ID: archiveID}, RemoveArchive{By: g.by(), ID: archiveID},
+			BeginUpgrade{By: g.by(), App: g.app(), New: g.app()},
 			PauseFailover{By: g.by(), App: g.app(), Paused: true}, SetLease{By: g.by(), App: g.app()}, CountLoss{By: g.by(), App: g.app()})
 	case 0:
 		return UnlinkApp{By: g.by(), App: g.app(), To: g.app()}

@@ -53,7 +53,8 @@ func TestSecondFactor(t *testing.T) {
 }
 
 func passkey(name string) cluster.Passkey {
-	return cluster.Passkey{ID: []byte(name), Name: name, CreatedAt: by(1).At, Host: "paas.example.com", PublicKey: []byte("key"), Synced: true}
+	return cluster.Passkey{ID: []byte(name), Name: name, CreatedAt: by(1).At, Host: "paas.example.com",
+		PublicKey: []byte("key"), Synced: true}
 }
 
 func TestPasskeys(t *testing.T) {

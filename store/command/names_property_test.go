@@ -94,8 +94,9 @@ func unexpected(fields []string, lists ...map[string]string) []string {
 func withEveryRecord(t *testing.T) *replica {
 	r := withAllOf(t)
 	r.withNode(nodeB)
-	alert := cluster.Alert{ID: "0123456789abcdef", Rule: "jobs", Labels: map[string]string{"app": "blog"}, Severity: cluster.SeverityWarning,
-		Summary: "blog has jobs", Since: by(9).At}
+	alert := cluster.Alert{ID: "0123456789abcdef", Rule: "jobs", Labels: map[string]string{"app": "blog"},
+		Severity: cluster.SeverityWarning,
+		Summary:  "blog has jobs", Since: by(9).At}
 	rule := alertRule("jobs")
 	rule.Query = `jobs{app="blog"} > 5`
 	r.must(SetAlertRule{By: by(9), Rule: rule}, CreateApp{By: by(9), Name: "shop"},

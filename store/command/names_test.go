@@ -161,7 +161,8 @@ func TestNamesKeepTheirTimes(t *testing.T) {
 	r.destroyFully(by(4), "blog")
 	r.must(CreateApp{By: by(5), Name: "blog"})
 	r.destroyFully(by(6), "blog")
-	if got := r.state.LastNamedAt([]cluster.AppName{"blog", "none"}, by(7).At); !got["blog"].Equal(by(5).At) || !got["none"].Equal(by(7).At) {
+	if got := r.state.LastNamedAt([]cluster.AppName{"blog", "none"}, by(7).At); !got["blog"].Equal(by(5).At) ||
+		!got["none"].Equal(by(7).At) {
 		t.Errorf("destroyed apps begin at %v", got)
 	}
 }

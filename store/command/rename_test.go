@@ -21,7 +21,8 @@ func withAllOf(t *testing.T) *replica {
 		CreateUser{By: by(8), User: cluster.User{Name: "maria",
 			Rights: cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOperator}}}},
 		provider(cluster.GroupRole{Group: "team", Role: cluster.RoleDeveloper, App: "blog"}),
-		SetAutoscale{By: by(9), App: "blog", Of: "worker", Policy: &cluster.Autoscale{Min: 1, Max: 2, Query: `sum(jobs{app="blog"})`, Target: 5}},
+		SetAutoscale{By: by(9), App: "blog", Of: "worker",
+			Policy: &cluster.Autoscale{Min: 1, Max: 2, Query: `sum(jobs{app="blog"})`, Target: 5}},
 		SilenceAlerts{By: by(9), Silence: cluster.Silence{Rule: "error-rate", Labels: map[string]string{"app": "blog"}, Until: by(100).At}})
 	tok := token("000000000001", cluster.ScopeDeploy)
 	tok.Apps = []cluster.AppName{"blog"}

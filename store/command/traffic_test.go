@@ -11,7 +11,8 @@ import (
 )
 
 func trafficRules() *cluster.TrafficRules {
-	return &cluster.TrafficRules{User: "staging", PasswordHash: "$argon2id$x", Allow: []string{"192.0.2.0/24"}, Deny: []string{"192.0.2.7/32"},
+	return &cluster.TrafficRules{User: "staging", PasswordHash: "$argon2id$x", Allow: []string{"192.0.2.0/24"},
+		Deny: []string{"192.0.2.7/32"},
 		Rate: cluster.Rate{Requests: 20, Per: time.Second}, Sticky: true}
 }
 

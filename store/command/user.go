@@ -119,8 +119,8 @@ func (c UpdateUser) checkAppRole(d *cluster.Draft, u *cluster.User, app cluster.
 	return nil
 }
 
-// recordRoleChanges records an event for each changed role. Each app gets its own event, so that it appears in that app's events.
-// why is appended to each text.
+// recordRoleChanges records an event for each changed role. Each app gets its own event, so that it appears in that
+// app's events. why is appended to each text.
 func (b By) recordRoleChanges(d *cluster.Draft, old, now *cluster.User, why string) {
 	name := string(now.Name)
 	tell := func(app cluster.AppName, before, after cluster.Role) {
@@ -161,8 +161,8 @@ func (c RemoveUser) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, c.checkOwnerRemains(s, d)
 }
 
-// checkOwnerRemains returns an error if a change removes the cluster's last owner. It applies only from cluster.LevelUsers
-// on, because all servers must get the same result.
+// checkOwnerRemains returns an error if a change removes the cluster's last owner. It applies only from
+// cluster.LevelUsers on, because all servers must get the same result.
 func (b By) checkOwnerRemains(before *cluster.State, d *cluster.Draft) error {
 	if before.Settings().FeatureLevel < cluster.LevelUsers || !before.Owned(b.At) || d.State().Owned(b.At) {
 		return nil

@@ -77,7 +77,8 @@ func TestTokensEndWithTheirUser(t *testing.T) {
 	r := withApp(t)
 	r.must(with("ann", cluster.RoleOwner), with("maria", cluster.RoleDeveloper))
 	r.refuse(CreateToken{By: by(2), Token: of("sam", "000000000001")}, cluster.KindNotFound, "user")
-	r.must(CreateToken{By: by(2), Token: of("maria", "000000000001")}, CreateToken{By: by(2), Token: token("000000000002", cluster.ScopeRead)})
+	r.must(CreateToken{By: by(2), Token: of("maria", "000000000001")},
+		CreateToken{By: by(2), Token: token("000000000002", cluster.ScopeRead)})
 	rights := func(id cluster.TokenID) string {
 		tok, err := r.state.Token(id)
 		if err != nil {
@@ -198,7 +199,8 @@ func (g *commands) drawUser() Command {
 		return g.drawFactor(name)
 	}
 	tok := of(name, pick[cluster.TokenID](g.t, "token", "000000000001", "000000000002", "000000000003"))
-	tok.Once, tok.Invited, tok.Session = rapid.Bool().Draw(g.t, "once"), rapid.Bool().Draw(g.t, "invited"), rapid.Bool().Draw(g.t, "session")
+	tok.Once, tok.Invited, tok.Session = rapid.Bool().Draw(g.t, "once"), rapid.Bool().Draw(g.t, "invited"),
+		rapid.Bool().Draw(g.t, "session")
 	if rapid.Bool().Draw(g.t, "machine") {
 		tok.User, tok.Invited = "", false
 	}

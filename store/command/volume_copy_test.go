@@ -25,7 +25,8 @@ func TestEachAttemptOfACopyHasAnEmptyTarget(t *testing.T) {
 		cluster.KindConflict, "volume_used")
 	r.must(AttemptCopy{By: by(10), ID: "c"}, AttemptCopy{By: by(11), ID: "c"})
 	second := r.volume("data-old").ID
-	if partial := r.state.VolumeByID("blog", first); second == first || !partial.Destroyed || partial.Written || !r.app("blog").Stops("web") {
+	if partial := r.state.VolumeByID("blog", first); second == first || !partial.Destroyed || partial.Written ||
+		!r.app("blog").Stops("web") {
 		t.Fatalf("the target is %s, the partial copy %+v, stopped: %v", second, partial, r.app("blog").Stopped)
 	}
 	r.refuse(FinishCopy{By: by(12), ID: "c", Volume: first}, cluster.KindConflict, "volume_used")

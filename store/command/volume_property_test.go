@@ -16,13 +16,15 @@ func (g *commands) drawVolume() Command {
 	case 0:
 		return CreateVolume{By: g.by(), App: app, Name: name, Node: pick(g.t, "pin", "", nodeA, nodeB)}
 	case 1, 2, 3:
-		return AttachVolume{By: g.by(), App: app, Name: name, Process: g.typ(), Path: pick(g.t, "path", "/data", "/data/more", "/logs", "/etc", "x")}
+		return AttachVolume{By: g.by(), App: app, Name: name, Process: g.typ(),
+			Path: pick(g.t, "path", "/data", "/data/more", "/logs", "/etc", "x")}
 	case 4:
 		return DetachVolume{By: g.by(), App: app, Name: name}
 	case 5:
 		return DestroyVolume{By: g.by(), App: app, Name: name}
 	case 6:
-		return ForgetVolumes{By: g.by(), Node: g.node(), Volumes: []cluster.VolumeID{cluster.VolumeID(g.id("vol")), cluster.VolumeID(g.id("vol"))}}
+		return ForgetVolumes{By: g.by(), Node: g.node(),
+			Volumes: []cluster.VolumeID{cluster.VolumeID(g.id("vol")), cluster.VolumeID(g.id("vol"))}}
 	case 7, 8, 9:
 		return g.drawVolumeRecovery(app, name)
 	case 12, 13:

@@ -11,8 +11,8 @@ import (
 	"paas/cluster"
 )
 
-// batchDecoder decodes each batch into the memory of the previous batch. A hundred hosts send megabytes every two seconds, and
-// collecting that as garbage costs more than storing it.
+// batchDecoder decodes each batch into the memory of the previous batch. A hundred hosts send megabytes every two
+// seconds, and collecting that as garbage costs more than storing it.
 type batchDecoder struct {
 	mu    sync.Mutex // held until the batch is written
 	text  bytes.Buffer

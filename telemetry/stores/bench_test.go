@@ -68,7 +68,8 @@ func million(b *testing.B, s *Stores) {
 				fmt.Sprint("web.", replica), "source", "app", "release", "v1"}}
 			for i := range 200 {
 				n := part*200 + i
-				text := fmt.Sprintf("GET /articles/%d 200 in %d ms for customer %d", rand.IntN(10_000), rand.IntN(300), rand.IntN(1_000_000))
+				text := fmt.Sprintf("GET /articles/%d 200 in %d ms for customer %d", rand.IntN(10_000), rand.IntN(300),
+					rand.IntN(1_000_000))
 				if n%5_000 == 0 {
 					text = "needle in the haystack"
 				}

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// partialBlockSuffix is the suffix of a block's folder while it is being copied. The database removes such folders when it
-	// opens.
+	// partialBlockSuffix is the suffix of a block's folder while it is being copied. The database removes such folders
+	// when it opens.
 	partialBlockSuffix = ".tmp-for-creation"
 	// maxBlockFile limits a file of a block. The database starts a new file at 512 MiB.
 	maxBlockFile = 1 << 30

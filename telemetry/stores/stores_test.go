@@ -151,14 +151,15 @@ func TestBadQueriesAreRefused(t *testing.T) {
 		form url.Values
 		want string
 	}{
-		"nothing":         {"query", nil, "the query is empty"},
-		"half a query":    {"query", url.Values{"query": {"sum("}}, "unclosed left parenthesis"},
-		"no time":         {"query", url.Values{"query": {"1"}, "time": {"soon"}}, `time "soon" is no time`},
-		"no step":         {"query_range", url.Values{"query": {"1"}, "start": {"1"}, "end": {"2"}}, `step "" is no duration`},
-		"too many points": {"query_range", url.Values{"query": {"1"}, "start": {"1"}, "end": {"20000"}, "step": {"1"}}, "more than 11000 points"},
-		"backwards":       {"query_range", url.Values{"query": {"1"}, "start": {"3"}, "end": {"2"}, "step": {"1"}}, "before the start"},
-		"no selector":     {"series", nil, "match[] is missing"},
-		"half a rule":     {"unmeasured", url.Values{"query": {"sum("}}, "unclosed left parenthesis"},
+		"nothing":      {"query", nil, "the query is empty"},
+		"half a query": {"query", url.Values{"query": {"sum("}}, "unclosed left parenthesis"},
+		"no time":      {"query", url.Values{"query": {"1"}, "time": {"soon"}}, `time "soon" is no time`},
+		"no step":      {"query_range", url.Values{"query": {"1"}, "start": {"1"}, "end": {"2"}}, `step "" is no duration`},
+		"too many points": {"query_range", url.Values{"query": {"1"}, "start": {"1"}, "end": {"20000"}, "step": {"1"}},
+			"more than 11000 points"},
+		"backwards":   {"query_range", url.Values{"query": {"1"}, "start": {"3"}, "end": {"2"}, "step": {"1"}}, "before the start"},
+		"no selector": {"series", nil, "match[] is missing"},
+		"half a rule": {"unmeasured", url.Values{"query": {"sum("}}, "unclosed left parenthesis"},
 	} {
 		if status, got := answer(t, s, c.path, c.form); status != http.StatusBadRequest || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %d %s, want 400 and %q", name, status, got, c.want)
