@@ -56,8 +56,8 @@ type User struct {
 	Rights
 	// Password is a hash from package identity, or "" until the user sets a password.
 	Password string `json:"-" cbor:"password,omitempty"`
-	// TOTP is the second factor that is required with the password, or nil.
-	TOTP *TOTP `json:"-" cbor:"codes,omitempty"`
+	// Codes is the second factor that is required with the password, or nil.
+	Codes *Codes `json:"-" cbor:"codes,omitempty"`
 	// Passkeys are in the order in which they were added.
 	Passkeys  []Passkey `json:"-" cbor:"passkeys,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
@@ -195,8 +195,8 @@ func (d *Draft) removeRoles(app AppName) {
 	}
 }
 
-// TOTP is a user's second factor: a TOTP authenticator with a 30-second period, and recovery codes.
-type TOTP struct {
+// Codes is a user's second factor: a TOTP authenticator with a 30-second period, and recovery codes.
+type Codes struct {
 	// Secret is the TOTP key.
 	Secret Secret    `json:"secret"`
 	Since  time.Time `json:"since"`
@@ -252,11 +252,11 @@ func (u User) Spend(p Proof) (User, error) {
 	if len(p.Passkey) > 0 {
 		return u.spendPasskey(p)
 	}
-	if u.TOTP == nil {
+	if u.Codes == nil {
 		return u, Conflict("no_second_factor", "%s has no second factor", u.Name)
 	}
-	codes := *u.TOTP
-	u.TOTP = &codes
+	codes := *u.Codes
+	u.Codes = &codes
 	i := slices.IndexFunc(codes.Recovery, func(hash []byte) bool { return bytes.Equal(hash, p.Recovery) })
 	switch {
 	case p.Step > codes.Step:

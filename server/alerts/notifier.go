@@ -118,7 +118,7 @@ func (n *notifier) deliver(ctx context.Context, news scheduler.Notification) {
 	if err != nil {
 		n.Log.Warn("a target was not told of alerts and is told again later", "target", string(news.Target.Name), "err", err)
 	} else {
-		note := command.RecordNotifications{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
+		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
 		for _, a := range news.Begun {
 			note.Begun = append(note.Begun, a.ID)
 		}
@@ -156,7 +156,7 @@ func TargetPurpose(name cluster.TargetName) string { return "alert-target/" + st
 
 // recordDelivery records a delivery through the current leader. It retries until it succeeds, or until shortly after
 // ctx is done.
-func (n *notifier) recordDelivery(ctx context.Context, told command.RecordNotifications) {
+func (n *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTold) {
 	for failures := 1; ; failures++ {
 		err := n.proposeDelivery(ctx, told)
 		if err == nil {
@@ -171,7 +171,7 @@ func (n *notifier) recordDelivery(ctx context.Context, told command.RecordNotifi
 	}
 }
 
-func (n *notifier) proposeDelivery(ctx context.Context, told command.RecordNotifications) error {
+func (n *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsTold) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	leader, ok := n.Store.Leader()
@@ -192,7 +192,7 @@ func (n *notifier) proposeDelivery(ctx context.Context, told command.RecordNotif
 
 // serveDelivery records a delivery that the previous leader reports.
 func (n *notifier) serveDelivery(w http.ResponseWriter, r *http.Request) {
-	var told command.RecordNotifications
+	var told command.NoteAlertsTold
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&told)
 	if err == nil {
 		_, err = n.Store.Propose(r.Context(), told)

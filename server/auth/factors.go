@@ -61,8 +61,8 @@ func (s *userService) Factors(ctx context.Context) (*api.Factors, error) {
 		return nil, err
 	}
 	f := &api.Factors{Password: u.Password != "", ProviderOnly: providerOnly(u, api.ActorFrom(ctx))}
-	if u.TOTP != nil {
-		f.CodesSince, f.RecoveryCodes = u.TOTP.Since, len(u.TOTP.Recovery)
+	if u.Codes != nil {
+		f.CodesSince, f.RecoveryCodes = u.Codes.Since, len(u.Codes.Recovery)
 	}
 	for _, k := range u.Passkeys {
 		f.Passkeys = append(f.Passkeys, api.PasskeyInfo{ID: passkeyText(k.ID), Name: k.Name, Host: k.Host,
@@ -76,7 +76,7 @@ func (s *userService) StartCodes(ctx context.Context) (*api.StartedCodes, error)
 	if err != nil {
 		return nil, err
 	}
-	if u.TOTP != nil {
+	if u.Codes != nil {
 		return nil, cluster.Conflict("second_factor", "no key is made").Because("you have a second factor already").
 			WithHint("turn it off first")
 	}
@@ -95,7 +95,7 @@ func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api
 	if err != nil {
 		return nil, err
 	}
-	if u.TOTP != nil { // the form was submitted twice
+	if u.Codes != nil { // the form was submitted twice
 		return nil, cluster.Conflict("second_factor", "nothing is changed").Because("codes are turned on already").
 			WithHint("make new recovery codes if you did not see the first ones")
 	}
@@ -113,7 +113,7 @@ func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api
 	if err != nil {
 		return nil, err
 	}
-	return s.setCodes(ctx, u, cluster.Proof{}, &cluster.TOTP{Secret: sealed, Since: now, Step: step})
+	return s.setCodes(ctx, u, cluster.Proof{}, &cluster.Codes{Secret: sealed, Since: now, Step: step})
 }
 
 // asConflict turns an authentication error into a conflict, so that a logged-in user stays logged in.
@@ -129,7 +129,7 @@ func wrongCode(kind cluster.Kind, message string) *cluster.Error {
 }
 
 // setCodes gives u a second factor with new recovery codes, and returns them.
-func (s *userService) setCodes(ctx context.Context, u *cluster.User, p cluster.Proof, c *cluster.TOTP) (*api.RecoveryCodes, error) {
+func (s *userService) setCodes(ctx context.Context, u *cluster.User, p cluster.Proof, c *cluster.Codes) (*api.RecoveryCodes, error) {
 	codes, hashes := identity.NewRecoveryCodes()
 	c.Recovery = hashes
 	if _, err := s.Store.Propose(ctx, command.SetCodes{By: s.By(ctx), Name: u.Name, Proof: p, Codes: c}); err != nil {
@@ -147,7 +147,7 @@ func (s *userService) RenewRecoveryCodes(ctx context.Context, in api.Code) (*api
 	if err != nil {
 		return nil, err
 	}
-	codes := *u.TOTP
+	codes := *u.Codes
 	codes.Step = max(codes.Step, p.Step)
 	return s.setCodes(ctx, u, p, &codes)
 }
@@ -167,7 +167,7 @@ func (s *userService) verifyCaller(ctx context.Context, code cluster.Redacted) (
 	if err != nil {
 		return nil, cluster.Proof{}, err
 	}
-	if u.TOTP == nil {
+	if u.Codes == nil {
 		return nil, cluster.Proof{}, cluster.Conflict("no_second_factor", "nothing is changed").
 			Because("you have no second factor")
 	}
@@ -183,7 +183,7 @@ func (s *userService) verifyCaller(ctx context.Context, code cluster.Redacted) (
 
 // checkCode returns the proof for a TOTP or recovery code of u, or nil if the code is wrong.
 func (s *userService) checkCode(u *cluster.User, typed cluster.Redacted) (*cluster.Proof, error) {
-	key, err := s.Sealer.Open(u.TOTP.Secret, codesPurpose(u.Name))
+	key, err := s.Sealer.Open(u.Codes.Secret, codesPurpose(u.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -191,7 +191,7 @@ func (s *userService) checkCode(u *cluster.User, typed cluster.Redacted) (*clust
 		return &cluster.Proof{Step: step}, nil
 	}
 	typedHash := identity.HashRecoveryCode(typed.Reveal())
-	for _, hash := range u.TOTP.Recovery {
+	for _, hash := range u.Codes.Recovery {
 		if subtle.ConstantTimeCompare(hash, typedHash) == 1 {
 			return &cluster.Proof{Recovery: hash}, nil
 		}
@@ -221,7 +221,7 @@ func (s *userService) FinishSession(ctx context.Context, in api.FinishSession) (
 		return nil, err
 	}
 	u, err := s.Store.State().User(shown.User)
-	if err != nil || u.TOTP == nil || shown.User != in.User || subtle.ConstantTimeCompare(shown.Hash, passwordMark(u)) != 1 {
+	if err != nil || u.Codes == nil || shown.User != in.User || subtle.ConstantTimeCompare(shown.Hash, passwordMark(u)) != 1 {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "you are not logged in").
 			Because("the login was changed in the meantime").
 			WithHint("begin again with the password")

@@ -37,7 +37,7 @@ func (s *userService) Users(ctx context.Context) ([]api.UserInfo, error) {
 
 // userInfo returns a user with a summary of their credentials and sessions.
 func userInfo(st *cluster.State, u *cluster.User, now time.Time) *api.UserInfo {
-	in := &api.UserInfo{User: *u, HasPassword: u.Password != "", SecondFactor: u.TOTP != nil, Passkeys: len(u.Passkeys)}
+	in := &api.UserInfo{User: *u, HasPassword: u.Password != "", SecondFactor: u.Codes != nil, Passkeys: len(u.Passkeys)}
 	if p := st.Provider(); p != nil && u.Account != nil && u.Account.Issuer == p.Issuer {
 		in.Provider = p.Name
 	}
@@ -125,7 +125,7 @@ func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (
 	if err != nil {
 		return nil, err
 	}
-	if u.TOTP != nil {
+	if u.Codes != nil {
 		return s.requireSecondFactor(u)
 	}
 	made, err := s.startSession(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command {

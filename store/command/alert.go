@@ -220,15 +220,15 @@ func alertExists(s *cluster.State, a *cluster.Alert) bool {
 	return false
 }
 
-// RecordNotifications records the notifications that a target received, so that no server sends them again.
-type RecordNotifications struct {
+// NoteAlertsTold records the notifications that a target received, so that no server sends them again.
+type NoteAlertsTold struct {
 	By
 	Target cluster.TargetName
 	Begun  []cluster.AlertID `cbor:",omitempty"`
 	Ended  []cluster.AlertID `cbor:",omitempty"`
 }
 
-func (c RecordNotifications) apply(d *cluster.Draft) (Outcome, error) {
+func (c NoteAlertsTold) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := d.State().AlertTarget(c.Target); err != nil {
 		return Outcome{}, errUnchanged // it was removed meanwhile
 	}

@@ -43,7 +43,7 @@ func (g *commands) drawAlert() Command {
 	case 6:
 		return NoteBackup{By: g.by()}
 	case 7:
-		return RecordNotifications{By: g.by(), Target: target, Begun: []cluster.AlertID{id},
+		return NoteAlertsTold{By: g.by(), Target: target, Begun: []cluster.AlertID{id},
 			Ended: []cluster.AlertID{pick[cluster.AlertID](g.t, "ended", "1", "2", "3")}}
 	}
 	return ChangeAlerts{By: g.by(), Begun: []cluster.Alert{alert(id, rule, "h1")},
@@ -115,15 +115,15 @@ func TestAlertsAreKeptUntilAllTargetsAreNotified(t *testing.T) {
 		SetAlertTarget{By: by(1), Target: alertTarget("mail")})
 	r.must(ChangeAlerts{By: by(2), Begun: []cluster.Alert{alert("1", "node-down", "h1")}})
 	r.same(ChangeAlerts{By: by(3), Begun: []cluster.Alert{alert("2", "node-down", "h1")}}) // it fires already
-	r.must(RecordNotifications{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
-	r.same(RecordNotifications{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
+	r.must(NoteAlertsTold{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
+	r.same(NoteAlertsTold{By: by(3), Target: "chat", Begun: []cluster.AlertID{"1"}})
 	r.must(ChangeAlerts{By: by(4), Ended: []cluster.AlertID{"1"}})
 	r.same(ChangeAlerts{By: by(4), Ended: []cluster.AlertID{"1"}})
 	r.must(ChangeAlerts{By: by(5), Begun: []cluster.Alert{alert("2", "node-down", "h1")}})
 	if firing, ended := count(r.state); firing != 1 || ended != 1 {
 		t.Fatalf("%d fire, %d ended, want the old one to wait beside the new one", firing, ended)
 	}
-	r.must(RecordNotifications{By: by(6), Target: "chat", Ended: []cluster.AlertID{"1"}})
+	r.must(NoteAlertsTold{By: by(6), Target: "chat", Ended: []cluster.AlertID{"1"}})
 	if _, ended := count(r.state); ended != 1 {
 		t.Error("mail will never know that it was")
 	}
@@ -131,7 +131,7 @@ func TestAlertsAreKeptUntilAllTargetsAreNotified(t *testing.T) {
 	if firing, ended := count(r.state); firing != 1 || ended != 0 {
 		t.Errorf("%d fire, %d ended, want the one that all know to be gone", firing, ended)
 	}
-	r.same(RecordNotifications{By: by(8), Target: "mail", Begun: []cluster.AlertID{"2"}})
+	r.same(NoteAlertsTold{By: by(8), Target: "mail", Begun: []cluster.AlertID{"2"}})
 }
 
 func TestSilences(t *testing.T) {

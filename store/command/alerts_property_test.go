@@ -61,7 +61,7 @@ func (w *watchers) look(answers func(cluster.TargetName) bool) {
 		if !answers(n.Target.Name) {
 			continue
 		}
-		note := RecordNotifications{By: By{Actor: "alerts", At: w.now}, Target: n.Target.Name}
+		note := NoteAlertsTold{By: By{Actor: "alerts", At: w.now}, Target: n.Target.Name}
 		for _, a := range n.Begun {
 			note.Begun = append(note.Begun, a.ID)
 			w.hear(n.Target.Name, a.ID, cluster.NotifyFiring)

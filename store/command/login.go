@@ -15,7 +15,7 @@ type SetCodes struct {
 	By
 	Name  cluster.UserName
 	Proof cluster.Proof
-	Codes *cluster.TOTP
+	Codes *cluster.Codes
 }
 
 func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
@@ -25,7 +25,7 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	u, text := *old, "has a second factor: codes of an app"
 	switch {
-	case old.TOTP != nil:
+	case old.Codes != nil:
 		if u, err = u.Spend(c.Proof); err != nil {
 			return Outcome{}, err
 		}
@@ -39,11 +39,11 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 			Because("there is no password that it could be asked for with").
 			WithHint("choose a password first")
 	}
-	u.TOTP = c.Codes
-	if u.TOTP != nil && old.TOTP != nil { // a login in the meantime used up a later code
-		kept := *u.TOTP
-		kept.Step = max(kept.Step, old.TOTP.Step)
-		u.TOTP = &kept
+	u.Codes = c.Codes
+	if u.Codes != nil && old.Codes != nil { // a login in the meantime used up a later code
+		kept := *u.Codes
+		kept.Step = max(kept.Step, old.Codes.Step)
+		u.Codes = &kept
 	}
 	d.PutUser(u)
 	c.event(d, cluster.Event{Action: "user.second_factor", Target: string(c.Name), Text: string(c.Name) + " " + text})
@@ -92,7 +92,7 @@ func (c ResetLogin) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	u := *old
-	u.Password, u.TOTP, u.Passkeys = "", nil, nil
+	u.Password, u.Codes, u.Passkeys = "", nil, nil
 	d.PutUser(u)
 	for t := range d.State().Tokens() {
 		if t.User == c.Name && t.ID != c.Keep && (t.Session || t.Once) {

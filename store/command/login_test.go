@@ -11,8 +11,8 @@ import (
 )
 
 // codes returns a second factor whose last code was used in the given period.
-func codes(step int64, recovery ...string) *cluster.TOTP {
-	c := &cluster.TOTP{Secret: cluster.Secret{Key: "k", Box: []byte("sealed")}, Since: by(1).At, Step: step}
+func codes(step int64, recovery ...string) *cluster.Codes {
+	c := &cluster.Codes{Secret: cluster.Secret{Key: "k", Box: []byte("sealed")}, Since: by(1).At, Step: step}
 	for _, hash := range recovery {
 		c.Recovery = append(c.Recovery, []byte(hash))
 	}
@@ -47,7 +47,7 @@ func TestSecondFactor(t *testing.T) {
 
 	r.refuse(SetCodes{By: by(4), Name: "ann"}, cluster.KindConflict, "code_used")
 	r.must(SetCodes{By: by(4), Name: "ann", Proof: cluster.Proof{Recovery: []byte("one")}})
-	if u, err := r.state.User("ann"); err != nil || u.TOTP != nil {
+	if u, err := r.state.User("ann"); err != nil || u.Codes != nil {
 		t.Errorf("ann is %+v %v", u, err)
 	}
 }
@@ -92,7 +92,7 @@ func TestResetLogin(t *testing.T) {
 			cluster.Proof{Step: 3}), CreateToken{By: by(3), Token: of("ann", "000000000003")},
 		ResetLogin{By: by(4), Name: "ann", Keep: "000000000002"})
 	left := slices.Collect(r.state.Tokens())
-	if u, err := r.state.User("ann"); err != nil || u.Password != "" || u.TOTP != nil || len(left) != 2 || left[0].ID != "000000000002" {
+	if u, err := r.state.User("ann"); err != nil || u.Password != "" || u.Codes != nil || len(left) != 2 || left[0].ID != "000000000002" {
 		t.Errorf("ann is %+v %v, with %d tokens", u, err, len(left))
 	}
 	r.refuse(ResetLogin{By: by(4), Name: "sam"}, cluster.KindNotFound, "user")
