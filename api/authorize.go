@@ -22,7 +22,7 @@ type Actor struct {
 	// Once marks a one-time token, which can only log in.
 	Once bool `json:"once,omitempty"`
 
-	// User owns the token, and Rights are its current rights; "" and nil for tokens without a user. See Held.
+	// User owns the token, and Rights are its current rights; "" and nil for tokens without a user. See EffectiveRights.
 	User   cluster.UserName `json:"user,omitempty"`
 	Rights *cluster.Rights  `json:"rights,omitempty"`
 	// Personal marks a user's own login. It has all of the user's rights, and may manage their account and other

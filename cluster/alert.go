@@ -63,7 +63,7 @@ type Alert struct {
 	Notified map[TargetName]NotificationKind `json:"told,omitempty"`
 }
 
-// PendingNotifications is the kind of a notification about an alert.
+// NotificationKind is the kind of a notification about an alert.
 type NotificationKind uint8
 
 // The kinds of notifications. The zero value means none.

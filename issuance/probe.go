@@ -69,7 +69,7 @@ func probeResponse(id cluster.ClusterID, host, nonce string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// ServeProbe responds to an Asker's probe for host, and reports whether req was a probe.
+// ServeProbe responds to a Prober's probe for host, and reports whether req was a probe.
 func ServeProbe(w http.ResponseWriter, req *http.Request, id cluster.ClusterID, host string) bool {
 	nonce, ok := strings.CutPrefix(req.URL.Path, probePath)
 	if !ok || len(nonce) != nonceLen || id == "" {

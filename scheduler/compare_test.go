@@ -50,7 +50,7 @@ func TestWorse(t *testing.T) {
 	}
 }
 
-// traffic draws requests as a canary of some percent of them sees it, and returns after how
+// canaryTraffic draws requests as a canary of some percent of them sees it, and returns after how
 // many of them it was called worse; 0 if never.
 func canaryTraffic(r *rand.Rand, percent, requests int, fails, failsNew float64, takes, takesNew func() time.Duration) int {
 	var fresh, old cluster.ResponseStats

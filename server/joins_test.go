@@ -43,8 +43,9 @@ func newKey(t testing.TB) *identity.Key {
 
 // enter asks to be let in as a host in zone b, at a port that refuses the leader's calls.
 func enter(t testing.TB, j identity.JoinString, key *identity.Key, role identity.Role) (*identity.Node, error) {
-	n, _, err := api.JoinCluster(t.Context(), dial, j, key, api.JoinRequest{Role: role, Name: "new", Zone: "b", Address: heldport.Address(t), Apps: true,
-		IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}, Labels: map[string]string{"disk": "ssd"}})
+	n, _, err := api.JoinCluster(t.Context(), dial, j, key,
+		api.JoinRequest{Role: role, Name: "new", Zone: "b", Address: heldport.Address(t), Apps: true,
+			IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}, Labels: map[string]string{"disk": "ssd"}})
 	return n, err
 }
 
@@ -61,7 +62,8 @@ func TestHostJoinsOnceAndGetsALostAnswerAgain(t *testing.T) {
 				t.Errorf("joined as %s of another authority", n)
 			}
 			rec, err := h.server.Store.State().Node(n.ID)
-			if err != nil || rec.Name != "new" || rec.Zone != "b" || rec.Server != (role == identity.RoleServer) || rec.Labels["disk"] != "ssd" || rec.State != cluster.NodeUnknown {
+			if err != nil || rec.Name != "new" || rec.Zone != "b" || rec.Server != (role == identity.RoleServer) ||
+				rec.Labels["disk"] != "ssd" || rec.State != cluster.NodeUnknown {
 				t.Errorf("its record is %+v, %v", rec, err)
 			}
 			again, err := enter(t, j, key, role)
@@ -86,7 +88,8 @@ func TestNobodyJoinsAtALiveNodesAddress(t *testing.T) {
 		h := newHost(t)
 		j, key := h.joinString(identity.RoleAgent), newKey(t)
 		ask := func(address string) error {
-			_, _, err := api.JoinCluster(t.Context(), dial, j, key, api.JoinRequest{Role: identity.RoleAgent, Name: "new", Zone: "b", Address: address})
+			_, _, err := api.JoinCluster(t.Context(), dial, j, key,
+				api.JoinRequest{Role: identity.RoleAgent, Name: "new", Zone: "b", Address: address})
 			return err
 		}
 		taken, free := h.nodes()[0].Address, heldport.Address(t)
@@ -161,7 +164,7 @@ func TestNoBadJoinStringLetsAnybodyIn(t *testing.T) {
 	})
 }
 
-// askerToJoin returns a function that asks once, without the patience of Enter.
+// askerToJoin returns a function that sends one join request, without the retries of JoinCluster.
 func (h *host) askerToJoin(j identity.JoinString, key *identity.Key, role identity.Role) func() (*api.Joined, error) {
 	h.t.Helper()
 	c := h.newClient(api.ClientConfig{TLS: j.ClientConfig()})
@@ -201,7 +204,8 @@ func (h *host) nodes() []api.NodeInfo {
 func TestJoinStringsAreMadeWithinLimits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		for _, in := range []api.CreateJoin{{}, {Role: identity.RoleNone}, {Role: identity.RoleAgent, TTL: time.Second}, {Role: identity.RoleAgent, TTL: maxJoinLife + time.Second}} {
+		for _, in := range []api.CreateJoin{{}, {Role: identity.RoleNone}, {Role: identity.RoleAgent, TTL: time.Second},
+			{Role: identity.RoleAgent, TTL: maxJoinLife + time.Second}} {
 			_, err := h.client.CreateJoin(t.Context(), in)
 			wantKind(t, err, cluster.KindInvalid, "")
 		}

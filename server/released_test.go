@@ -107,18 +107,18 @@ func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.S
 	}
 	want := map[cluster.AppName]string{"kv": "a-value-in-valkey", "shop": "a-line-on-the-volume"}
 	for a := range st.Archives() {
-		shelf, err := archive.NewReplicator(archive.Config{ID: a.ID, Key: cluster.Redacted(key),
+		replicator, err := archive.NewReplicator(archive.Config{ID: a.ID, Key: cluster.Redacted(key),
 			Folder: archive.Folder{Dir: l.backups(), Temp: l.tmp()},
 			Name:   "one", Others: func() map[string]archive.Location { return nil }})
 		if err == nil {
-			err = shelf.Refresh(t.Context())
+			err = replicator.Refresh(t.Context())
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		var data strings.Builder
-		pieces := shelf.Pieces()
-		if err := errors.Join(shelf.Verify(t.Context(), pieces), shelf.Read(t.Context(), pieces, &data)); err != nil ||
+		pieces := replicator.Pieces()
+		if err := errors.Join(replicator.Verify(t.Context(), pieces), replicator.Read(t.Context(), pieces, &data)); err != nil ||
 			!strings.Contains(data.String(), want[a.App]) {
 			t.Errorf("the backups of %s hold %.200q, %v", a.App, data.String(), err)
 		}

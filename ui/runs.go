@@ -128,7 +128,7 @@ func endedRun(began, end cluster.Event) runRow {
 	return r
 }
 
-// addLogs appends a line to the command that printed it. Lines arrive in order, and each command keeps the last few.
+// addOutput appends a line to the command that printed it. Lines arrive in order, and each command keeps the last few.
 func addOutput(rows []runRow, l mesh.LogLine) {
 	const late = time.Minute // clocks of hosts differ
 	for i := range rows {

@@ -13,7 +13,8 @@ import (
 )
 
 // wrongTOML are values of all types.
-var wrongTOML = []string{"true", "0", "-1", "1.5", "-0.0", "inf", "nan", "-9223372036854775808", "9223372036854775807", "99999999999999999999",
+var wrongTOML = []string{"true", "0", "-1", "1.5", "-0.0", "inf", "nan", "-9223372036854775808", "9223372036854775807",
+	"99999999999999999999",
 	"[]", "{}", "[[]]", "{ a = 1 }", `["a", 1]`, "1979-05-27", "07:32:00", "nul", `"open`, "", `"\ud800"`, "'''a", "[{}]",
 	strings.Repeat("[", 9_000) + strings.Repeat("]", 9_000), strings.Repeat("{a = ", 9_000) + "1" + strings.Repeat("}", 9_000)}
 
@@ -26,9 +27,10 @@ func buildOf(m any) BuildSettings { return m.(*Manifest).Build }
 
 func isConfig(s string) bool { return cluster.ValidateConfigValue("A", s) == nil }
 
-// isAPIPath: what stays in the tree, by whatever name.
+// isPath reports whether s stays inside the source tree.
 func isPath(s string) bool {
-	return s != "" && !strings.ContainsAny(s, "\\\x00") && !path.IsAbs(s) && path.Clean(s) != ".." && !strings.HasPrefix(path.Clean(s), "../")
+	return s != "" && !strings.ContainsAny(s, "\\\x00") && !path.IsAbs(s) && path.Clean(s) != ".." &&
+		!strings.HasPrefix(path.Clean(s), "../")
 }
 
 func isFolder(s string) bool {
@@ -41,7 +43,8 @@ func text(file string, may func(string) bool, read func(any) any, raw ...string)
 }
 
 var manifestColumns = map[string]column{
-	"App":          text("app = %s\n", valid(func(s string) error { return cluster.AppName(s).Validate() }), func(m any) any { return m.(*Manifest).App }),
+	"App":          text("app = %s\n", valid(func(s string) error { return cluster.AppName(s).Validate() }),
+		func(m any) any { return m.(*Manifest).App }),
 	"DeployBranch": text("deploy_branch = %s\n", valid(cluster.ValidateBranch), func(m any) any { return m.(*Manifest).DeployBranch }),
 
 	"Build.Folder":     text("[build]\nfolder = %s\n", isFolder, nil),
@@ -62,7 +65,8 @@ var manifestColumns = map[string]column{
 	"Rollout.Deadline":   text("[deploy]\ndeadline = %s\n", never, nil),
 	"Rollout.Drain":      text("[deploy]\ndrain = %s\n", never, nil),
 
-	"CanaryPercent": text("[deploy]\ncanary = %s\n", valid(func(s string) error { _, err := cluster.ParsePercent(s); return err }), nil, "0"),
+	"CanaryPercent": text("[deploy]\ncanary = %s\n",
+		valid(func(s string) error { _, err := cluster.ParsePercent(s); return err }), nil, "0"),
 	"CanaryTime":    text("[deploy]\ncanary = 5\ncanary_time = %s\n", never, nil),
 
 	"Env key": text("[env]\n%s = \"x\"\n", valid(cluster.ValidateConfigKey), nil),
@@ -76,13 +80,18 @@ var manifestColumns = map[string]column{
 	"Processes.CPUMilli":        text("[process.web]\ncpu = %s\n", never, nil, "1.5"),
 	"Processes.StopGrace":       text("[process.web]\nstop_grace = %s\n", never, nil),
 	"Processes.Protocol":        text("[process.web]\nprotocol = %s\n", oneOf("http1", "h2c"), nil),
-	"Processes.Metrics":         text("[process.web]\nmetrics = %s\n", valid(cluster.ValidateMetrics), func(m any) any { return processOf(m).Metrics }),
+	"Processes.Metrics":         text("[process.web]\nmetrics = %s\n", valid(cluster.ValidateMetrics), func(m any) any {
+		return processOf(m).Metrics
+	}),
 	"Processes.Constraints.Key": text("[process.web]\nconstraints = %s\n", never, nil, "[]"),
 	"Processes.Constraints.Not": text("[process.web]\nconstraints = [%s]\n", never, nil, ""),
-	"Processes.Constraints.Value": {file: "[process.web]\nconstraints = [%s]\n", quote: func(s string) string { return jsonText("disk=" + s) }, raw: []string{""},
+	"Processes.Constraints.Value": {file: "[process.web]\nconstraints = [%s]\n",
+		quote: func(s string) string { return jsonText("disk=" + s) }, raw: []string{""},
 		may: func(s string) bool { return cluster.ValidateLabel("value", strings.TrimSpace(s)) == nil }},
 	"Processes.Check.Kind":     text("[process.web.check]\nkind = %s\n", oneOf("http", "tcp", "none"), nil),
-	"Processes.Check.Path":     text("[process.web.check]\npath = %s\n", valid(cluster.ValidateCheckPath), func(m any) any { return processOf(m).Check.Path }),
+	"Processes.Check.Path":     text("[process.web.check]\npath = %s\n", valid(cluster.ValidateCheckPath), func(m any) any {
+		return processOf(m).Check.Path
+	}),
 	"Processes.Check.Boot":     text("[process.web.check]\nboot = %s\n", never, nil),
 	"Processes.Check.Interval": text("[process.web.check]\ninterval = %s\n", never, nil),
 	"Processes.Check.Timeout":  text("[process.web.check]\ntimeout = %s\n", never, nil),
@@ -99,7 +108,9 @@ var manifestColumns = map[string]column{
 	"Processes.Autoscale.DownWindow":     text("[process.web.autoscale]\ndown_window = %s\n", never, nil),
 	"Processes.Autoscale.Schedule":       text("[process.web.autoscale]\nschedule = [%s]\n", never, nil, ""),
 	"Processes.Autoscale.Query": text("[process.web.autoscale]\ntarget = 1\nquery = %s\n", func(s string) bool {
-		return s != "" && len(s) <= 2000 && utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
+		return s != "" && len(s) <= 2000 && utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool {
+			return !unicode.IsPrint(r)
+		})
 	}, nil),
 	"Processes.Autoscale.Target":      text("[process.web.autoscale]\nquery = \"jobs\"\ntarget = %s\n", never, nil, "1.5"),
 	"Processes.Traffic.User":          text("[process.web.traffic]\nbasic_auth = %s\n", never, nil),
@@ -140,7 +151,8 @@ func TestManifestRefusesEveryUnknownKey(t *testing.T) {
 			}
 		}
 	}
-	for _, text := range []string{"\xff\xfea\x00=\x001\x00", "app = \"\xff\"\n", "\x00", "app = \"bl\x00og\"", "[build]\n[build]\n", "[[build]]\n", "[process]\nweb = 3\n", "= 1\n", "build.method.x = 1\n"} {
+	for _, text := range []string{"\xff\xfea\x00=\x001\x00", "app = \"\xff\"\n", "\x00", "app = \"bl\x00og\"",
+		"[build]\n[build]\n", "[[build]]\n", "[process]\nweb = 3\n", "= 1\n", "build.method.x = 1\n"} {
 		_, err := ParseManifest([]byte(text))
 		if err == nil {
 			t.Errorf("%q was taken", text)

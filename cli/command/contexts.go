@@ -61,8 +61,8 @@ type Target struct {
 	former []string // URLs that server was before
 	// learned keeps what others are now; nil keeps nothing.
 	learned func(servers []string, from string)
-	// readStale is told that an answer is what one server knew last, as no server leads;
-	// nil takes no such answer.
+	// lastKnown is called with the reason when a response is stale because the cluster has no leader. If it is nil,
+	// such reads fail.
 	lastKnown func(why error)
 	Token     cluster.Redacted
 	Data      string // of the context; "" if "paas up" did not make it

@@ -12,7 +12,7 @@ import (
 // and Expires apply only to other caches (RFC 9213).
 const Targeted = "paas-cache-control"
 
-// Freshness describe how long a response may be served from the cache.
+// Freshness describes how long a response may be served from the cache.
 type Freshness struct {
 	// Born is the time at which the app generated the response, according to its headers.
 	Born time.Time
@@ -100,7 +100,7 @@ func cacheableStatus(status int) bool {
 	return false
 }
 
-// MayShare reports whether Judge might accept a response. It is a fast check for apps without cacheable responses.
+// MayShare reports whether Cacheability might accept a response. It is a fast check for apps without cacheable responses.
 func MayShare(h *wire.Head) bool {
 	for _, f := range h.Fields {
 		if f.Kind != wire.Plain || !f.Is("cache-control") {

@@ -97,24 +97,24 @@ func (d *Disk) open() (*os.Root, error) {
 	if err != nil {
 		return nil, err
 	}
-	shelves, err := fs.ReadDir(root.FS(), ".")
+	dirs, err := fs.ReadDir(root.FS(), ".")
 	if err != nil {
 		return nil, errors.Join(err, root.Close())
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, shelf := range shelves {
-		scope, ok := scopeOf(shelf.Name())
-		files, err := fs.ReadDir(root.FS(), shelf.Name())
+	for _, dir := range dirs {
+		scope, ok := scopeOf(dir.Name())
+		files, err := fs.ReadDir(root.FS(), dir.Name())
 		if !ok || err != nil {
-			d.toRemove = append(d.toRemove, shelf.Name())
+			d.toRemove = append(d.toRemove, dir.Name())
 			continue
 		}
 		for _, f := range files {
 			if info, err := f.Info(); err == nil && !strings.HasSuffix(f.Name(), ".new") {
 				d.addLocked(scope, f.Name(), &file{info.Size(), info.ModTime()})
 			} else {
-				d.toRemove = append(d.toRemove, shelf.Name()+"/"+f.Name())
+				d.toRemove = append(d.toRemove, dir.Name()+"/"+f.Name())
 			}
 		}
 	}
@@ -177,11 +177,11 @@ func (d *Disk) write(root *os.Root, c keyedEntry, removed uint64) error {
 	if err != nil {
 		return err
 	}
-	shelf, name := scopeDir(c.scope), fileName(c.key, c.entry.codings())
-	if err := root.MkdirAll(shelf, 0o700); err != nil {
+	dir, name := scopeDir(c.scope), fileName(c.key, c.entry.codings())
+	if err := root.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	path := shelf + "/" + name
+	path := dir + "/" + name
 	if err := root.WriteFile(path+".new", b, 0o600); err != nil {
 		return errors.Join(err, root.Remove(path+".new"))
 	}
@@ -209,8 +209,8 @@ func (d *Disk) evict() {
 		used  time.Time
 	}
 	var all []known
-	for scope, shelf := range d.scopes {
-		for name, f := range shelf {
+	for scope, files := range d.scopes {
+		for name, f := range files {
 			all = append(all, known{scope, name, f.used})
 		}
 	}
@@ -348,14 +348,14 @@ func (d *Disk) retain(keep func(Scope) bool) (n int) {
 		}
 		return gone
 	})
-	for scope, shelf := range d.scopes {
+	for scope, files := range d.scopes {
 		if keep(scope) {
 			continue
 		}
-		for _, f := range shelf {
+		for _, f := range files {
 			d.used -= f.bytes
 		}
-		n += len(shelf)
+		n += len(files)
 		delete(d.scopes, scope)
 		d.toRemove = append(d.toRemove, scopeDir(scope))
 		wait.Notify(d.wake)
@@ -367,8 +367,8 @@ func (d *Disk) retain(keep func(Scope) bool) (n int) {
 func (d *Disk) Files() (n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, shelf := range d.scopes {
-		n += len(shelf)
+	for _, files := range d.scopes {
+		n += len(files)
 	}
 	return n
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // policyNames end the names of directories. A directory without one was written by a version that also stored
-// responses to logged-in users, and is removed. Change these names when the rules of Judge get stricter.
+// responses to logged-in users, and is removed. Change these names when the rules of Cacheability get stricter.
 var policyNames = [...]string{ImmutableOnly: "immutable", Shared: "shared"}
 
 // scopeDir returns the directory of a scope: APP.EDITION.POLICY.

@@ -102,31 +102,31 @@ func (s *Store) Put(scope Scope, key string, e *Entry) {
 // insert adds an entry to memory. The caller holds mu.
 func (s *Store) insert(scope Scope, key string, e *Entry) {
 	size := e.size() + int64(len(key))
-	shelf := s.scopes[scope]
-	if shelf == nil {
-		shelf = map[string][]*Entry{}
-		s.scopes[scope] = shelf
+	entries := s.scopes[scope]
+	if entries == nil {
+		entries = map[string][]*Entry{}
+		s.scopes[scope] = entries
 	}
-	for _, old := range shelf[key] {
+	for _, old := range entries[key] {
 		if same(old.vary, e.vary) {
 			s.remove(old)
 			break
 		}
 	}
-	if all := shelf[key]; len(all) >= maxVariants {
+	if all := entries[key]; len(all) >= maxVariants {
 		s.remove(all[0])
 	}
 	if !s.makeRoom(size) {
-		if len(shelf) == 0 {
+		if len(entries) == 0 {
 			delete(s.scopes, scope)
 		}
 		return
 	}
 	if s.scopes[scope] == nil { // eviction emptied it
-		s.scopes[scope] = shelf
+		s.scopes[scope] = entries
 	}
 	e.node = lruNode{scope: scope, key: key, bytes: size}
-	shelf[key] = append(shelf[key], e)
+	entries[key] = append(entries[key], e)
 	s.link(e)
 	s.count(scope.App, 1, size)
 }
@@ -207,18 +207,18 @@ func (s *Store) remove(e *Entry) {
 	s.unlink(e)
 	s.count(p.scope.App, -1, -p.bytes)
 	e.node = lruNode{}
-	shelf := s.scopes[p.scope]
-	all := shelf[p.key]
+	entries := s.scopes[p.scope]
+	all := entries[p.key]
 	for i := range all {
 		if all[i] == e {
 			all = append(all[:i:i], all[i+1:]...)
 			break
 		}
 	}
-	if shelf[p.key] = all; len(all) == 0 {
-		delete(shelf, p.key)
+	if entries[p.key] = all; len(all) == 0 {
+		delete(entries, p.key)
 	}
-	if len(shelf) == 0 {
+	if len(entries) == 0 {
 		delete(s.scopes, p.scope)
 	}
 }
@@ -242,11 +242,11 @@ func (s *Store) Retain(serves func(Scope) bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for scope, shelf := range s.scopes {
+	for scope, entries := range s.scopes {
 		if serves(scope) {
 			continue
 		}
-		for _, all := range shelf {
+		for _, all := range entries {
 			for _, e := range all {
 				s.remove(e)
 			}
@@ -263,8 +263,8 @@ func (s *Store) Purge(app cluster.AppName, paths []string) (n, copies int) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for scope, shelf := range s.scopes {
-		for key, all := range shelf {
+	for scope, entries := range s.scopes {
+		for key, all := range entries {
 			if scope.App != app || len(paths) > 0 && !matchesPath(paths, key) {
 				continue
 			}

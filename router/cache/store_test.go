@@ -65,11 +65,11 @@ func check(t *rapid.T, s *Store, reserved []int64) {
 	for _, r := range reserved {
 		sum += r
 	}
-	for _, shelf := range s.scopes {
-		if len(shelf) == 0 {
-			t.Fatal("an empty shelf stays")
+	for _, entries := range s.scopes {
+		if len(entries) == 0 {
+			t.Fatal("an empty scope stays")
 		}
-		for _, all := range shelf {
+		for _, all := range entries {
 			for _, e := range all {
 				sum, n = sum+e.node.bytes, n+1
 			}

@@ -21,7 +21,7 @@ type Config struct {
 	Table func() Table
 	// Addrs returns the addresses of the listeners that serve ACME challenges. It is not called before Open.
 	Addrs func() (http, https net.Addr)
-	// Lookup resolves public host names and Visit connects to them, to check a name before its certificate is
+	// Lookup resolves public host names and Dial connects to them, to check a name before its certificate is
 	// ordered. They default to the system resolver and TCP.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)

@@ -20,7 +20,7 @@ import (
 	"paas/server/outgoing"
 )
 
-// Bucket is the Place in S3-compatible storage.
+// Bucket is the Location in S3-compatible storage.
 type Bucket struct {
 	client       *minio.Client
 	web          *outgoing.Transport

@@ -45,7 +45,7 @@ func withTransferTimeout(ctx context.Context, size int64) (context.Context, cont
 	return context.WithTimeout(ctx, time.Minute+time.Duration(size/100_000)*time.Second)
 }
 
-// verify checks a copy and returns its size. A damaged or deleted copy is treated as missing, so Spread replaces it.
+// verify checks a copy and returns its size. A damaged or deleted copy is treated as missing, so Replicate replaces it.
 func (s *Replicator) verify(ctx context.Context, name string, place Location, p Piece, size int64) (int64, error) {
 	ctx, cancel := withTransferTimeout(ctx, size)
 	defer cancel()
@@ -93,11 +93,12 @@ func (s *Replicator) Verify(ctx context.Context, pieces Pieces) error {
 	})
 }
 
-// replicateTime is the time after which Spread starts no more copies, so that a lagging place does not delay the others.
+// replicateTime is the time after which Replicate starts no more copies, so that a lagging place does not delay the
+// others.
 const replicateTime = 10 * time.Second
 
-// spreadPieces is the most that one Spread copies to a place.
-const spreadPieces = 5000
+// replicatePieces is the most that one Replicate copies to a place.
+const replicatePieces = 5000
 
 // Replicate copies pieces of a kind to the places that lack them, the newest first.
 func (s *Replicator) Replicate(ctx context.Context, kind Kind) error {
@@ -105,7 +106,7 @@ func (s *Replicator) Replicate(ctx context.Context, kind Kind) error {
 		err := s.list(ctx, name, place)
 		var missing Pieces
 		if err == nil {
-			s.at(name, func(k *placeState) { missing = s.index.missing(k.bit, kind, spreadPieces) })
+			s.at(name, func(k *placeState) { missing = s.index.missing(k.bit, kind, replicatePieces) })
 		}
 		began := time.Now()
 		for _, p := range missing {

@@ -14,7 +14,7 @@ import (
 	"paas/identity"
 )
 
-// Folder is the Place on this server's disk.
+// Folder is the Location on this server's disk.
 type Folder struct {
 	Dir string
 	// Temp holds files while they are written. It is on the file system of Dir.

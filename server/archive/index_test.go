@@ -78,8 +78,8 @@ func (weekOfLog) List(context.Context, cluster.ArchiveID) (map[string]int64, err
 	return sizes, nil
 }
 
-// weekShelf has a week of log on three servers and in a bucket.
-func weekShelf(t testing.TB) *Replicator {
+// weekReplicator has a week of log on three servers and in a bucket.
+func weekReplicator(t testing.TB) *Replicator {
 	key, _ := NewKey()
 	s, err := NewReplicator(Config{ID: "a", Key: key, Name: "a", Others: func() map[string]Location {
 		return map[string]Location{"a": weekOfLog{}, "b": weekOfLog{}, "c": weekOfLog{}, "bucket": weekOfLog{}}
@@ -93,7 +93,7 @@ func weekShelf(t testing.TB) *Replicator {
 	return s
 }
 
-// tenSeconds asks a shelf all that the leader asks it in 10 s.
+// tenSeconds makes the calls that the leader makes in 10 s.
 func tenSeconds(ctx context.Context, s *Replicator) {
 	for _, kind := range []Kind{Log, Log, Log, Log, Log, Full} {
 		_ = s.Replicate(ctx, kind) // no piece is missing
@@ -106,10 +106,10 @@ func tenSeconds(ctx context.Context, s *Replicator) {
 	}
 }
 
-func TestAnIdleShelfCopiesNoListOfItsPieces(t *testing.T) {
-	s := weekShelf(t)
+func TestAnIdleReplicatorCopiesNoListOfItsPieces(t *testing.T) {
+	s := weekReplicator(t)
 	if has := s.Summary(); len(has.Spans) != 1 || has.Log != weekPiece(weekPieces-1) {
-		t.Fatalf("the shelf has %+v", has)
+		t.Fatalf("the replicator has %+v", has)
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -122,7 +122,7 @@ func TestAnIdleShelfCopiesNoListOfItsPieces(t *testing.T) {
 
 // BenchmarkWeekOfLog measures 10 s of the leader's work on an archive, so 100 ms/op would be 1 % of a core.
 func BenchmarkWeekOfLog(b *testing.B) {
-	s, next := weekShelf(b), int64(weekPieces)
+	s, next := weekReplicator(b), int64(weekPieces)
 	b.Run("idle", func(b *testing.B) {
 		for b.Loop() {
 			tenSeconds(b.Context(), s)
@@ -142,7 +142,7 @@ func BenchmarkWeekOfLog(b *testing.B) {
 	})
 	b.Run("hourly listing", func(b *testing.B) {
 		for b.Loop() {
-			weekShelf(b)
+			weekReplicator(b)
 		}
 	})
 }

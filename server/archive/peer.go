@@ -37,7 +37,7 @@ func (f Folder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Peer is the Place on another server. The function sends a request there, and fails for any status but 2xx.
+// Peer is the Location on another server. The function sends a request there, and fails for any status but 2xx.
 type Peer func(ctx context.Context, method, path string, body io.Reader) (*http.Response, error)
 
 func peerPath(id cluster.ArchiveID, name string) string { return "/backups/" + string(id) + "/" + name }

@@ -27,7 +27,7 @@ type Location interface {
 	Remove(ctx context.Context, id cluster.ArchiveID, p Piece) error
 }
 
-// Config configures a Shelf.
+// Config configures a Replicator.
 type Config struct {
 	ID  cluster.ArchiveID
 	Key cluster.Redacted
@@ -57,7 +57,7 @@ type placeState struct {
 	failures map[Kind]error // of the last attempts to list it, or to copy pieces of a kind there
 }
 
-// NewReplicator makes a Shelf. It knows no piece before Refresh.
+// NewReplicator returns a Replicator. Its index is empty until Refresh.
 func NewReplicator(c Config) (*Replicator, error) {
 	key, err := age.ParseX25519Identity(c.Key.Reveal())
 	if err != nil {
@@ -185,7 +185,7 @@ func (s *Replicator) Summary() Summary {
 	return s.index.summarize()
 }
 
-// Add stores the output of fill as the piece that fill returns. Only this server has it until Spread.
+// Add stores the output of fill as the piece that fill returns. Only this server has it until Replicate.
 func (s *Replicator) Add(fill func(io.Writer) (Piece, error)) error {
 	var p Piece
 	size, err := s.config.Folder.write(s.config.ID, &p, func(file io.Writer) error {

@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 )
 
-// Vault stores the pieces of one directory in a single Place, compressed and encrypted as in a Shelf. It is safe for
-// concurrent use.
+// Vault stores the pieces of one directory in a single Location, compressed and encrypted as in a Replicator. It is
+// safe for concurrent use.
 type Vault struct {
 	place Location
 	id    cluster.ArchiveID

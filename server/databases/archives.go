@@ -66,16 +66,16 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 	if err != nil {
 		return nil, err
 	}
-	shelf, err := archive.NewReplicator(archive.Config{ID: id, Key: key, Folder: a.local, Name: "server " + a.serverName, Others: a.others})
+	replicator, err := archive.NewReplicator(archive.Config{ID: id, Key: key, Folder: a.local, Name: "server " + a.serverName, Others: a.others})
 	if err != nil {
 		return nil, err
 	}
 	a.mu.Lock()
-	k := cmp.Or(a.keepers[id], &archiveKeeper{scripts: a.scripts, id: id, shelf: shelf, failures: map[archive.Kind]error{},
+	k := cmp.Or(a.keepers[id], &archiveKeeper{scripts: a.scripts, id: id, replicator: replicator, failures: map[archive.Kind]error{},
 		gap: make(chan struct{}, 1)})
 	a.keepers[id] = k
 	a.mu.Unlock()
-	k.listed.Do(func() { _ = k.shelf.Refresh(ctx) }) // the shelf keeps the failures, and lists again
+	k.listed.Do(func() { _ = k.replicator.Refresh(ctx) }) // the replicator keeps the failures, and lists again
 	return k, nil
 }
 

@@ -27,7 +27,7 @@ func (k *archiveKeeper) keepInherited(ctx context.Context) {
 	k.Repeat(ctx, time.Minute, k.record().App, "inherited backups were not listed", func(ctx context.Context) error {
 		x := k.record()
 		if !inheritanceOver(k.Store.State(), x, time.Now()) {
-			return k.shelf.Refresh(ctx)
+			return k.replicator.Refresh(ctx)
 		}
 		k.Audit(ctx, "backup.released", "", x.Volume,
 			"this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)

@@ -41,11 +41,11 @@ const (
 // archiveKeeper maintains one archive.
 type archiveKeeper struct {
 	scripts
-	id      cluster.ArchiveID
-	shelf   *archive.Replicator
-	listed  sync.Once
-	reading atomic.Pointer[cluster.SampleSet]
-	gap     chan struct{} // capacity 1: the log has a new gap
+	id         cluster.ArchiveID
+	replicator *archive.Replicator
+	listed     sync.Once
+	reading    atomic.Pointer[cluster.SampleSet]
+	gap        chan struct{} // capacity 1: the log has a new gap
 
 	saving, logging sync.Mutex   // held while a full backup or a log piece is made
 	savedAt         time.Time    // of this keeper's last full backup; guarded by saving
@@ -68,8 +68,8 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	}
 	jobs.Go(func() { k.followLog(ctx) })
 	jobs.Go(func() { k.saveWhenDue(ctx) })
-	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.shelf.Replicate(ctx, archive.Log) })
-	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.shelf.Replicate(ctx, archive.Full) })
+	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Log) })
+	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Full) })
 	loop(time.Minute, "a backup failed its rehearsal", k.testRestoreIfDue)
 	loop(time.Minute, "old backups were not removed", k.expire)
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, cluster.SampleInterval) {
@@ -117,7 +117,7 @@ func (k *archiveKeeper) note(kind archive.Kind, err error) error {
 // fullDue reports whether the newest full backup is old, or the log does not continue it.
 func (k *archiveKeeper) fullDue() bool {
 	every, logs := k.schedule()
-	has := k.shelf.Summary()
+	has := k.replicator.Summary()
 	return backupAge(has.Full.Time(), k.savedAt, logs) >= every || has.Broken
 }
 
@@ -140,7 +140,7 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 		} else if failures++; failures == 1 && ctx.Err() == nil {
 			k.Log.Warn("a backup was not made", "app", string(k.record().App), "err", err)
 		}
-		switch has := k.shelf.Summary(); {
+		switch has := k.replicator.Summary(); {
 		case has.Broken && !has.GapEnd.IsZero():
 			wait = min(gapRetry<<min(failures, 10), BackupRetry)
 		case err != nil && time.Since(began) > logEvery: // back off after an expensive attempt
@@ -167,10 +167,10 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 	if err := k.saveLog(ctx, 0); err != nil {
 		return err
 	}
-	err := k.shelf.Add(func(w io.Writer) (archive.Piece, error) {
-		after := k.shelf.Summary().Log.Until
+	err := k.replicator.Add(func(w io.Writer) (archive.Piece, error) {
+		after := k.replicator.Summary().Log.Until
 		until, err := k.writeFull(ctx, w)
-		return archive.Piece{Kind: archive.Full, After: after, Until: max(until, earliestFull(k.shelf.Summary()))}, err
+		return archive.Piece{Kind: archive.Full, After: after, Until: max(until, earliestFull(k.replicator.Summary()))}, err
 	})
 	if k.note(archive.Full, err) != nil {
 		return err
@@ -225,14 +225,14 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 	defer k.inUse.Unlock()
 	x, horizon := k.record(), time.Now().Add(-cluster.BackupsKept)
 	if x.EndedAt.IsZero() || x.EndedAt.After(horizon) {
-		return k.shelf.Remove(ctx, k.shelf.Pieces().Expired(horizon, x.VerifiedAt))
+		return k.replicator.Remove(ctx, k.replicator.Pieces().Expired(horizon, x.VerifiedAt))
 	}
-	if err := k.shelf.Refresh(ctx); err != nil {
+	if err := k.replicator.Refresh(ctx); err != nil {
 		return err
 	}
 	// Pieces from well after the end are another cluster's: this one was restored from a file, and its original runs.
-	if all := k.shelf.Pieces(); len(all) == 0 || all[len(all)-1].Time().Before(x.EndedAt.Add(BackupTimeLimit)) {
-		if err := k.shelf.Remove(ctx, all); err != nil {
+	if all := k.replicator.Pieces(); len(all) == 0 || all[len(all)-1].Time().Before(x.EndedAt.Add(BackupTimeLimit)) {
+		if err := k.replicator.Remove(ctx, all); err != nil {
 			return err
 		}
 	}
@@ -247,7 +247,7 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.SampleSet {
 		return nil
 	}
 	r := &cluster.SampleSet{Labels: []string{"app", string(x.App), "volume", string(x.Volume)}}
-	if due, has := x.CreatedAt, k.shelf.Summary(); x.Scheduled {
+	if due, has := x.CreatedAt, k.replicator.Summary(); x.Scheduled {
 		every, logs := k.schedule()
 		if spans := has.Spans; len(spans) > 0 {
 			if due = has.Full.Time().Add(every); logs {
@@ -260,7 +260,7 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.SampleSet {
 		}
 	}
 	r.Add(cluster.MetricArchiveUnreadable, cluster.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
-	r.Add(cluster.MetricArchiveUncopied, cluster.BoolValue(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool {
+	r.Add(cluster.MetricArchiveUncopied, cluster.BoolValue(slices.ContainsFunc(k.replicator.Copies(), func(c archive.Copy) bool {
 		return c.Failure != nil
 	})))
 	return r

@@ -96,7 +96,7 @@ func (k *archiveKeeper) followLog(ctx context.Context) {
 
 // retain passes the archive's cursor on to the standby, unless it got that one last. It returns the standby's cursor.
 func (k *archiveKeeper) retain(ctx context.Context, last string) string {
-	cursor, standby := k.shelf.Summary().Log.Cursor, k.standby()
+	cursor, standby := k.replicator.Summary().Log.Cursor, k.standby()
 	if cursor == last || standby == nil || standby.Observed.State != cluster.AllocationHealthy {
 		return last
 	}
@@ -120,20 +120,20 @@ func (k *archiveKeeper) saveLog(ctx context.Context, age time.Duration) error {
 	defer k.logging.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, time.Hour)
 	defer cancel()
-	last, when := k.shelf.Summary().Log, "changed"
+	last, when := k.replicator.Summary().Log, "changed"
 	if age == 0 || time.Since(last.Time()) >= age {
 		when = "now"
 	}
 	// The order of the pieces must hold when the database's clock is set back, or a host with another one takes over.
-	earliest := max(last.Until, k.shelf.Summary().Full.Until) + 1
-	gap, err := continueLog(k.shelf.Pieces(), func(after archive.Piece) error {
+	earliest := max(last.Until, k.replicator.Summary().Full.Until) + 1
+	gap, err := continueLog(k.replicator.Pieces(), func(after archive.Piece) error {
 		args := []string{after.Cursor, when, "closed", strconv.FormatInt(earliest, 10)}
 		if after != last {
 			args[1] = "now"
-		} else if k.shelf.Summary().Full.Until > last.Until {
+		} else if k.replicator.Summary().Full.Until > last.Until {
 			args[2] = "open"
 		}
-		return k.shelf.Add(func(w io.Writer) (archive.Piece, error) {
+		return k.replicator.Add(func(w io.Writer) (archive.Piece, error) {
 			p := archive.Piece{Kind: archive.Log, After: after.Until}
 			result, err := k.inPrimary(ctx, k.record().App, script{name: services.Log, args: args, out: w})
 			if err != nil || result == "" {

@@ -179,12 +179,12 @@ func (a *Backups) newestBackup(ctx context.Context, v *cluster.Volume) (*restora
 	for _, x := range InheritedBy(a.Store.State(), v) {
 		k, err := a.keeper(ctx, x.ID)
 		if err == nil {
-			err = k.shelf.Refresh(ctx) // a place that cannot be listed may have newer data
+			err = k.replicator.Refresh(ctx) // a place that cannot be listed may have newer data
 		}
 		if err != nil {
 			return nil, err
 		}
-		if len(k.shelf.Summary().Spans) > 0 {
+		if len(k.replicator.Summary().Spans) > 0 {
 			return k.choose(time.Time{})
 		}
 	}

@@ -82,12 +82,12 @@ func ArchivesOf(st *cluster.State, app cluster.AppName) []*cluster.Archive {
 
 // catchUp saves the last changes of a service that runs, if a restore to a moment needs them.
 func (k *archiveKeeper) catchUp(ctx context.Context, moment time.Time) error {
-	if !k.reachable() || !moment.IsZero() && k.shelf.Pieces().For(moment) != nil {
+	if !k.reachable() || !moment.IsZero() && k.replicator.Pieces().For(moment) != nil {
 		return nil
 	}
 	_, logs := k.schedule()
 	defer k.releaseLog(ctx)
-	if err := k.saveLog(ctx, 0); err != nil || logs && !k.shelf.Summary().Broken && len(k.shelf.Summary().Spans) > 0 {
+	if err := k.saveLog(ctx, 0); err != nil || logs && !k.replicator.Summary().Broken && len(k.replicator.Summary().Spans) > 0 {
 		return err // without waiting for a running full backup
 	}
 	return k.saveFull(ctx, moment.IsZero)
@@ -110,7 +110,7 @@ func (a *Backups) SaveLast(ctx context.Context, name cluster.AppName) {
 
 // choose finds the pieces for a moment; zero means the newest.
 func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
-	all := k.shelf.Pieces()
+	all := k.replicator.Pieces()
 	spans, refused := all.Summary().Spans, cluster.NotFound("data_backup", "nothing was restored")
 	if len(spans) == 0 {
 		return nil, refused.Because("no backup of %s is complete", k.record().App).
@@ -136,7 +136,7 @@ func FormatUTC(t time.Time) string { return t.UTC().Format(time.DateTime) + " UT
 func (r *restoration) write(ctx context.Context, to io.Writer) error {
 	r.inUse.RLock()
 	defer r.inUse.RUnlock()
-	return r.shelf.Read(ctx, r.pieces, to)
+	return r.replicator.Read(ctx, r.pieces, to)
 }
 
 // restoreProcess is the size of the container that restores a database.

@@ -41,10 +41,10 @@ func (a *Backups) Archives(ctx context.Context, app cluster.AppName) (all []api.
 }
 
 func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
-	for _, s := range k.shelf.Summary().Spans {
+	for _, s := range k.replicator.Summary().Spans {
 		info.Spans = append(info.Spans, api.BackupSpan(s))
 	}
-	for _, c := range k.shelf.Copies() {
+	for _, c := range k.replicator.Copies() {
 		info.Copies = append(info.Copies, api.BackupCopy{Place: c.Place, Bytes: c.Bytes, Failure: control.FailureText(c.Failure)})
 	}
 	v, err := k.Store.State().Volume(info.App, info.Volume)
@@ -78,10 +78,10 @@ func (a *Backups) BackUp(
 			return "", err
 		}
 		var places []string
-		for _, c := range k.shelf.Copies() {
+		for _, c := range k.replicator.Copies() {
 			places = append(places, c.Place)
 		}
-		err = cmp.Or(k.shelf.Replicate(ctx, archive.Full), k.shelf.Replicate(ctx, archive.Log))
+		err = cmp.Or(k.replicator.Replicate(ctx, archive.Full), k.replicator.Replicate(ctx, archive.Log))
 		return "the backup is on " + strings.Join(places, ", "),
 			control.Explain(err, "the backup was made, but not copied to every place", app)
 	})

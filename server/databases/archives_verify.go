@@ -27,7 +27,7 @@ func restoreTestDue(x *cluster.Archive, now time.Time) bool {
 }
 
 func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
-	if !restoreTestDue(k.record(), time.Now()) || len(k.shelf.Summary().Spans) == 0 {
+	if !restoreTestDue(k.record(), time.Now()) || len(k.replicator.Summary().Spans) == 0 {
 		return nil
 	}
 	_, err := k.testRestore(ctx)
@@ -47,7 +47,7 @@ func (k *archiveKeeper) testRestore(ctx context.Context) (result string, err err
 		check = r.checkDatabase
 	}
 	var proven time.Time
-	damaged := k.shelf.Verify(limited, r.pieces)
+	damaged := k.replicator.Verify(limited, r.pieces)
 	if result, err = check(limited); err == nil { // with any intact copy
 		proven = r.pieces[0].Time()
 	}

@@ -254,7 +254,7 @@ func (a *Backups) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restorat
 	if c.Latest {
 		wanted = time.Time{}
 	}
-	_ = k.shelf.Refresh(ctx) // the result of both shows in choose
+	_ = k.replicator.Refresh(ctx) // the result of both shows in choose
 	if c.Kind == cluster.CopyService {
 		_ = k.catchUp(ctx, wanted)
 	}

@@ -54,7 +54,7 @@ func (u *Unplaced) Index() uint64 {
 	return u.index
 }
 
-// generatedNameReason returns why no node takes a replica in the place of a: the reasons of its own
+// whyNot returns why no node takes a replica in the place of a: the reasons of its own
 // slot, else those of any other of its type, which waits for the same.
 func (u *Unplaced) whyNot(a *cluster.Allocation) []string {
 	list, _ := u.Of(a.App)

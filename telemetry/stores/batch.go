@@ -30,7 +30,7 @@ type instant struct {
 	Readings []reading `json:"r"`
 }
 
-// reading is a cluster.Reading whose labels and names stay encoded. They are the same each time, so they are decoded
+// reading is a cluster.SampleSet whose labels and names stay encoded. They are the same each time, so they are decoded
 // once per source.
 type reading struct {
 	Labels cbor.RawMessage `json:"l"`
