@@ -43,7 +43,7 @@ func text(file string, may func(string) bool, read func(any) any, raw ...string)
 }
 
 var manifestColumns = map[string]column{
-	"App":          text("app = %s\n", valid(func(s string) error { return cluster.AppName(s).Validate() }),
+	"App": text("app = %s\n", valid(func(s string) error { return cluster.AppName(s).Validate() }),
 		func(m any) any { return m.(*Manifest).App }),
 	"DeployBranch": text("deploy_branch = %s\n", valid(cluster.ValidateBranch), func(m any) any { return m.(*Manifest).DeployBranch }),
 
@@ -67,20 +67,20 @@ var manifestColumns = map[string]column{
 
 	"CanaryPercent": text("[deploy]\ncanary = %s\n",
 		valid(func(s string) error { _, err := cluster.ParsePercent(s); return err }), nil, "0"),
-	"CanaryTime":    text("[deploy]\ncanary = 5\ncanary_time = %s\n", never, nil),
+	"CanaryTime": text("[deploy]\ncanary = 5\ncanary_time = %s\n", never, nil),
 
 	"Env key": text("[env]\n%s = \"x\"\n", valid(cluster.ValidateConfigKey), nil),
 	"Env":     text("[env]\nA = %s\n", isConfig, func(m any) any { return m.(*Manifest).Env["A"] }, scalars...),
 
-	"Processes key":             text("[processes]\n%s = \"x\"\n", isType, nil),
-	"Processes.Command":         text("[process.web]\ncommand = %s\n", isCommand, func(m any) any { return processOf(m).Command }),
-	"Processes.Entrypoint":      text("[process.web]\nentrypoint = %s\n", oneOf("keep", "replace"), nil),
-	"Processes.Port":            text("[process.web]\nport = %s\n", never, nil),
-	"Processes.MemoryBytes":     text("[process.web]\nmemory = %s\n", never, nil),
-	"Processes.CPUMilli":        text("[process.web]\ncpu = %s\n", never, nil, "1.5"),
-	"Processes.StopGrace":       text("[process.web]\nstop_grace = %s\n", never, nil),
-	"Processes.Protocol":        text("[process.web]\nprotocol = %s\n", oneOf("http1", "h2c"), nil),
-	"Processes.Metrics":         text("[process.web]\nmetrics = %s\n", valid(cluster.ValidateMetrics), func(m any) any {
+	"Processes key":         text("[processes]\n%s = \"x\"\n", isType, nil),
+	"Processes.Command":     text("[process.web]\ncommand = %s\n", isCommand, func(m any) any { return processOf(m).Command }),
+	"Processes.Entrypoint":  text("[process.web]\nentrypoint = %s\n", oneOf("keep", "replace"), nil),
+	"Processes.Port":        text("[process.web]\nport = %s\n", never, nil),
+	"Processes.MemoryBytes": text("[process.web]\nmemory = %s\n", never, nil),
+	"Processes.CPUMilli":    text("[process.web]\ncpu = %s\n", never, nil, "1.5"),
+	"Processes.StopGrace":   text("[process.web]\nstop_grace = %s\n", never, nil),
+	"Processes.Protocol":    text("[process.web]\nprotocol = %s\n", oneOf("http1", "h2c"), nil),
+	"Processes.Metrics": text("[process.web]\nmetrics = %s\n", valid(cluster.ValidateMetrics), func(m any) any {
 		return processOf(m).Metrics
 	}),
 	"Processes.Constraints.Key": text("[process.web]\nconstraints = %s\n", never, nil, "[]"),
@@ -88,8 +88,8 @@ var manifestColumns = map[string]column{
 	"Processes.Constraints.Value": {file: "[process.web]\nconstraints = [%s]\n",
 		quote: func(s string) string { return jsonText("disk=" + s) }, raw: []string{""},
 		may: func(s string) bool { return cluster.ValidateLabel("value", strings.TrimSpace(s)) == nil }},
-	"Processes.Check.Kind":     text("[process.web.check]\nkind = %s\n", oneOf("http", "tcp", "none"), nil),
-	"Processes.Check.Path":     text("[process.web.check]\npath = %s\n", valid(cluster.ValidateCheckPath), func(m any) any {
+	"Processes.Check.Kind": text("[process.web.check]\nkind = %s\n", oneOf("http", "tcp", "none"), nil),
+	"Processes.Check.Path": text("[process.web.check]\npath = %s\n", valid(cluster.ValidateCheckPath), func(m any) any {
 		return processOf(m).Check.Path
 	}),
 	"Processes.Check.Boot":     text("[process.web.check]\nboot = %s\n", never, nil),

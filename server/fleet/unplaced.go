@@ -54,8 +54,8 @@ func (u *Unplaced) Index() uint64 {
 	return u.index
 }
 
-// whyNot returns why no node takes a replica in the place of a: the reasons of its own
-// slot, else those of any other of its type, which waits for the same.
+// whyNot returns why no node accepts a replacement for a: the reasons recorded for its slot, or else for another
+// slot of the same process type.
 func (u *Unplaced) whyNot(a *cluster.Allocation) []string {
 	list, _ := u.Of(a.App)
 	var reasons []string
