@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -98,8 +97,8 @@ func FlagHelp(f cli.Flag) string {
 	return fmt.Sprintf("%-28s %s", names, usage)
 }
 
-// FlagParts returns a flag's names with its value, and its usage; both are "" if it is hidden. The word in back quotes
-// of the usage names the value.
+// FlagParts returns a flag's names with its placeholder, and its description; both are "" if it is hidden. The usage of
+// a flag that takes a value has the form "`PLACEHOLDER`: description".
 func FlagParts(f cli.Flag) (names, usage string) {
 	d, ok := f.(cli.DocGenerationFlag)
 	if v, visible := f.(cli.VisibleFlag); !ok || visible && !v.IsVisible() {
@@ -117,17 +116,11 @@ func FlagParts(f cli.Flag) (names, usage string) {
 		names = "    "
 	}
 	usage = d.GetUsage()
-	value := ""
-	if before, rest, ok := strings.Cut(usage, "`"); ok {
-		value, rest, _ = strings.Cut(rest, "`")
-		usage = before + value + rest
+	value := "VALUE"
+	if name, rest, ok := strings.Cut(usage, "`: "); ok && strings.HasPrefix(name, "`") {
+		value, usage = name[1:], rest
 	}
 	if d.TakesValue() {
-		if _, isTime := f.(*cli.DurationFlag); isTime && d.GetDefaultText() == "0s" {
-			usage += "; TIME: 5m or 300s"
-			value = cmp.Or(value, "TIME")
-		}
-		value = cmp.Or(value, "VALUE")
 		long += " " + value
 	}
 	if def := d.GetDefaultText(); d.TakesValue() && def != "" && def != `""` && def != "0s" && def != "0" {
