@@ -179,13 +179,13 @@ what hosts wait for
   A service is postgres, valkey (for Redis) or mariadb (for MySQL). A link sets the app's
   DATABASE_URL or REDIS_URL:
 
-    paas services create postgres db
+    paas databases create postgres db
     paas link blog db
 
   Backups are made by themselves, and a standby takes over when a host is lost:
 
-    paas services restore db before --to 2h
-    paas services standby db on --sync
+    paas databases restore db before --to 2h
+    paas databases standby db on --sync
 
   Apps find a database on another machine or at a provider in a config variable:
 

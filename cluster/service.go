@@ -54,7 +54,7 @@ func (a *App) NoService(refusal string) error {
 		return nil
 	}
 	return Conflict("service", "%s", refusal).Because("%s is a %s service, which paas sets up by itself", a.Name, a.Service.Kind).
-		WithHint("see what can be changed: paas services --help")
+		WithHint("see what can be changed: paas databases --help")
 }
 
 // IsService returns an error unless the app is a service.
@@ -62,7 +62,7 @@ func (a *App) IsService() error {
 	if a.Service != nil {
 		return nil
 	}
-	return Conflict("service", "%s is an app, not a service", a.Name).WithHint("list the services: paas services")
+	return Conflict("service", "%s is an app, not a service", a.Name).WithHint("list the services: paas databases")
 }
 
 // HoldsConnections reports whether new connections to the service must wait because its primary is changing.
@@ -120,7 +120,7 @@ func (a *App) NoUpgrade(refusal string) error {
 		return nil
 	}
 	return Conflict("service", "%s", refusal).Because("an upgrade joins %s and %s", a.Name, a.Upgrade.Other).
-		WithHint("end it first: paas services upgrade " + string(a.Name) + " --finish")
+		WithHint("end it first: paas databases upgrade " + string(a.Name) + " --finish")
 }
 
 // The links that paas gives to services.

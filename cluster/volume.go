@@ -222,17 +222,17 @@ func (s *State) EvacuationAdvice(v *Volume) string {
 	case err != nil || app.Service == nil:
 		return move + " (or without the data: " + DetachAdvice(v.App, v.Name) + ")"
 	case app.Pair == nil && down:
-		return fmt.Sprintf("paas services restore %s NEW", v.App)
+		return fmt.Sprintf("paas databases restore %s NEW", v.App)
 	case app.Pair == nil:
 		return move
 	case v.Process == app.Service.Process():
-		return fmt.Sprintf("paas services fail-over %s (the primary is here)", v.App)
+		return fmt.Sprintf("paas databases fail-over %s (the primary is here)", v.App)
 	}
 	on := "on"
 	if app.Pair.Sync {
 		on += " --sync"
 	}
-	return fmt.Sprintf("paas services standby %s off; paas volumes destroy %s -a %[1]s; paas services standby %[1]s %[3]s",
+	return fmt.Sprintf("paas databases standby %s off; paas volumes destroy %s -a %[1]s; paas databases standby %[1]s %[3]s",
 		v.App, v.Name, on)
 }
 
@@ -343,6 +343,6 @@ func (a *App) NoStandbyHas(v *Volume) error {
 	}
 	return Conflict("standby", "volume %s was not replaced", v.Name).
 		Because("it is the primary's, and the standby may have the data").
-		WithHint(fmt.Sprintf("let the standby take over: paas services fail-over %s\nif both are lost: paas services restore %[1]s NEW\n"+
-			"or give the standby up first: paas services standby %[1]s off --accept-loss", a.Name))
+		WithHint(fmt.Sprintf("let the standby take over: paas databases fail-over %s\nif both are lost: paas databases restore %[1]s NEW\n"+
+			"or give the standby up first: paas databases standby %[1]s off --accept-loss", a.Name))
 }

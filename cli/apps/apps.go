@@ -77,7 +77,7 @@ func listApps(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	apps = slices.DeleteFunc(apps, func(a api.AppInfo) bool { return a.Service != nil }) // paas services lists them
+	apps = slices.DeleteFunc(apps, func(a api.AppInfo) bool { return a.Service != nil }) // paas databases lists them
 	return in.Print(apps, func(o *display.Output) {
 		if len(apps) == 0 {
 			o.Notef("No apps yet.\n")
@@ -323,7 +323,7 @@ func keptDataAdvice(app *api.AppInfo, volumes []api.VolumeInfo, backups []api.Ar
 		if slices.ContainsFunc(backups, func(b api.ArchiveInfo) bool { return b.Volume == v.Name }) {
 			restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, app.Name)
 			if app.Service != nil {
-				restore = fmt.Sprintf("paas services restore %s NEW", app.Name)
+				restore = fmt.Sprintf("paas databases restore %s NEW", app.Name)
 			}
 			lines = append(lines, "  To restore a backup, within 7 days: "+restore)
 		}

@@ -41,7 +41,7 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 	}
 	if app.Service != nil {
 		return cluster.Conflict("service", "%s has no page", app.Name).Because("it is a %s service", app.Service.Kind).
-			WithHint("open its client: paas services console " + string(app.Name))
+			WithHint("open its client: paas databases console " + string(app.Name))
 	}
 	if in.Out.JSON {
 		return in.Out.Object(app)

@@ -93,7 +93,7 @@ var OtherFlags = map[string]map[string]string{
 // TopicNames maps the names of features that have no command to the help topic that covers them.
 var TopicNames = map[string]string{
 	"cron": "cron", "schedule": "cron", "scheduler": "cron", "jobs": "cron",
-	"addons": "databases", "database": "databases", "databases": "databases", "db": "databases", "valkey": "databases",
+	"addons": "databases", "db": "databases", "valkey": "databases",
 	"postgres": "databases", "postgresql": "databases", "pg": "databases", "mysql": "databases", "mariadb": "databases",
 	"redis": "databases", "mongo": "databases",
 	"buildpacks": "paas.toml", "buildpack": "paas.toml", "storage": "volumes",

@@ -116,7 +116,7 @@ func printNotInBackup(in *command.Invocation, v *server.Verified, ask api.MakeBa
 		o.Notef("  Not in it: data of volumes, metrics, logs\n")
 	}
 	if len(v.Services) > 0 {
-		o.Warnf("the data of these services is not in it: %s; see where their own backups are: paas services info NAME",
+		o.Warnf("the data of these services is not in it: %s; see where their own backups are: paas databases info NAME",
 			display.Join(v.Services))
 	}
 	if len(v.NeedPush) == 0 {

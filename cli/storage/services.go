@@ -20,16 +20,16 @@ import (
 	"paas/services"
 )
 
-// ServicesVerb returns the command "paas services".
+// ServicesVerb returns the command "paas databases".
 func ServicesVerb() *command.Verb {
-	return &command.Verb{Name: "services", Aliases: []string{"service"}, Group: command.GroupChange,
+	return &command.Verb{Name: "databases", Aliases: []string{"services", "service", "database"}, Group: command.GroupChange,
 		Summary: "databases: " + strings.Join(services.Kinds(), ", "),
 		About: "A service keeps its data in a volume, and is backed up. Only linked apps reach it. Commands for apps\n" +
 			"work on it, too: paas ps db, paas metrics -a db, paas restart -a db, paas proxy db 5432.",
-		Examples: []string{"paas services create postgres db && paas link blog db", "paas services"},
+		Examples: []string{"paas databases create postgres db && paas link blog db", "paas databases"},
 		Verbs: append([]*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list the services that you may see",
-				Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas services list"}},
+				Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas databases list"}},
 			{Name: "create", Aliases: []string{"new"}, Summary: "create a database and start it", Args: "KIND NAME",
 				Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: createService,
 				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". Without --plan it is " +
@@ -39,25 +39,25 @@ func ServicesVerb() *command.Verb {
 						Usage: "a copy in another zone, which takes over when the host is lost"}, syncFlag(), dataNodeFlag(),
 					&cli.BoolFlag{Name: "cache", Usage: "let Valkey forget old keys when it is full, and make no backups"},
 					&cli.BoolFlag{Name: "reuse", Usage: "go on with the data that a destroyed service of this name left"}),
-				Examples: []string{"paas services create postgres db --version 17 --plan small",
-					"paas services create valkey cache"}},
+				Examples: []string{"paas databases create postgres db --version 17 --plan small",
+					"paas databases create valkey cache"}},
 			{Name: "info", Aliases: []string{"show"}, Summary: "show a service", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: onService(showService),
 				Flags:    []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the URL, with the password"}},
-				Examples: []string{"paas services info db"}},
+				Examples: []string{"paas databases info db"}},
 			consoleVerb(),
 			{Name: "logs", Summary: "output of a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
 				Run:   onService(serviceLogs),
-				Flags: observe.LogsVerb().Flags[:2], Examples: []string{"paas services logs db -f"}},
+				Flags: observe.LogsVerb().Flags[:2], Examples: []string{"paas databases logs db -f"}},
 			{Name: "scale", Summary: "restart a service with another plan", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: onService(scaleService),
-				Flags: command.WaitFlags(planFlag()), Examples: []string{"paas services scale db --plan medium"}},
+				Flags: command.WaitFlags(planFlag()), Examples: []string{"paas databases scale db --plan medium"}},
 			exportServiceVerb(), importServiceVerb(),
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a service; its volume stays", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
 				About:    "It is refused while apps are linked to it. The name has to be typed again, or given with --confirm.",
 				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the service's `NAME` again"}},
-				Examples: []string{"paas services destroy db --confirm db"}},
+				Examples: []string{"paas databases destroy db --confirm db"}},
 		}, serviceAdminVerbs()...)}
 }
 
@@ -76,7 +76,7 @@ func onService(run func(context.Context, *command.Invocation, service) error) fu
 		}
 		app, err := in.Client.App(ctx, in.App)
 		if cluster.KindOf(err) == cluster.KindNotFound {
-			return cluster.NotFound("service", "there is no service %s", in.App).WithHint("list them: paas services")
+			return cluster.NotFound("service", "there is no service %s", in.App).WithHint("list them: paas databases")
 		}
 		if err == nil {
 			err = app.IsService()
@@ -120,10 +120,10 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 			return d.Leave()
 		case wish.From != "":
 			return command.DetachNotice{Message: "the restore was rolled back",
-				Hint: fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
+				Hint: fmt.Sprintf("start it again: paas databases restore %s %s", wish.From, wish.Name)}
 		}
 		return command.DetachNotice{Message: "the service was not created",
-			Hint: fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
+			Hint: fmt.Sprintf("try again: paas databases create %s %s", wish.Kind, wish.Name)}
 	}
 	err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.Run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
@@ -153,7 +153,7 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No services yet.\n")
-			o.Next("paas services create postgres db")
+			o.Next("paas databases create postgres db")
 			return
 		}
 		var rows [][]string
@@ -225,12 +225,12 @@ func (s service) healthFields() (fields [][2]string) {
 	if s.WriteError != "" {
 		fields = append(fields, [2]string{"Writes", "fail: " + api.OneLine(s.WriteError)})
 		if strings.Contains(s.WriteError, "maxmemory") {
-			fields = append(fields, [2]string{"Next", fmt.Sprintf("delete keys, or: paas services scale %s --plan PLAN", s.Name)})
+			fields = append(fields, [2]string{"Next", fmt.Sprintf("delete keys, or: paas databases scale %s --plan PLAN", s.Name)})
 		}
 	}
 	if s.Release != nil && s.recipe.Outdated(*s.Service, s.Release) {
 		fields = append(fields, [2]string{"Scripts",
-			"from another version of paas; to renew them: paas services upgrade " + string(s.Name)})
+			"from another version of paas; to renew them: paas databases upgrade " + string(s.Name)})
 	}
 	p := s.Pair
 	if p == nil {
@@ -238,7 +238,7 @@ func (s service) healthFields() (fields [][2]string) {
 	}
 	if p.Paused {
 		fields = append(fields, [2]string{"Failover",
-			fmt.Sprintf("paused; to resume it: paas services fail-over %s --resume", s.Name)})
+			fmt.Sprintf("paused; to resume it: paas databases fail-over %s --resume", s.Name)})
 	}
 	if p.LeaseTime() > cluster.PairLease {
 		fields = append(fields, [2]string{"Lease", p.LeaseTime().String() + ", because the hosts are slow"})
@@ -276,7 +276,7 @@ func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo
 			return append(fields, archiveFields(a)...)
 		}
 	}
-	return append(fields, [2]string{"Backups", fmt.Sprintf("none; to have them: paas services backup %s --schedule on", s.Name)})
+	return append(fields, [2]string{"Backups", fmt.Sprintf("none; to have them: paas databases backup %s --schedule on", s.Name)})
 }
 
 func serviceLogs(ctx context.Context, in *command.Invocation, _ service) error {
@@ -317,7 +317,7 @@ func destroyService(ctx context.Context, in *command.Invocation, s service) erro
 
 // createLine returns the command that creates a service like s, without its standby.
 func (s service) createLine() string {
-	line := fmt.Sprintf("paas services create %s %s --version %s", s.Service.Kind, s.Name, s.Service.Version)
+	line := fmt.Sprintf("paas databases create %s %s --version %s", s.Service.Kind, s.Name, s.Service.Version)
 	if s.Release != nil {
 		line += " --plan " + services.PlanOf(*s.Service, s.Release).Name
 	}

@@ -30,31 +30,31 @@ func serviceAdminVerbs() []*command.Verb {
 			Run: onService(func(ctx context.Context, in *command.Invocation, s service) error {
 				return backUp(ctx, in, s.Service.Volume())
 			}),
-			About:    "Backups are made by themselves, too. paas services info shows them.",
-			Examples: []string{"paas services backup db", "paas services backup db --verify"}},
+			About:    "Backups are made by themselves, too. paas databases info shows them.",
+			Examples: []string{"paas databases backup db", "paas databases backup db --verify"}},
 		{Name: "backups", Summary: "show what can be restored, also of a service that is gone", Args: "NAME",
 			Takes: command.One, Needs: command.NeedsServer, Run: listServiceBackups,
-			Examples: []string{"paas services backups db"}},
+			Examples: []string{"paas databases backups db"}},
 		{Name: "restore", Aliases: []string{"clone"},
 			Summary: "create a new service with the data of now, or of an earlier time", Args: "NAME NEW",
 			Takes: command.Arity{Min: 2, Max: 2},
 			Needs: command.NeedsServer, Changes: true, Run: restoreService,
 			Flags:    command.TaskFlags(momentFlag(), planFlag(), dataNodeFlag()),
 			About:    "It works from backups, also if NAME is down or was destroyed. NAME stays as it is.",
-			Examples: []string{"paas services restore db db2 --to '2026-12-01 14:30'", "paas services clone db staging-db"}},
+			Examples: []string{"paas databases restore db db2 --to '2026-12-01 14:30'", "paas databases clone db staging-db"}},
 		{Name: "standby", Summary: "add or remove the copy that takes over when a host is lost", Args: "NAME on|off",
 			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true,
 			Run: onService(changeStandby),
 			Flags: command.TaskFlags(syncFlag(), dataNodeFlag(),
 				&cli.BoolFlag{Name: "accept-loss", Usage: "remove it also if it may have the newest data"}),
 			About:    "A synchronous standby stays one until --sync=false.",
-			Examples: []string{"paas services standby db on --sync"}},
+			Examples: []string{"paas databases standby db on --sync"}},
 		{Name: "fail-over", Aliases: []string{"failover"}, Summary: "let the standby take over", Args: "NAME",
 			Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(changeStandby),
 			Flags: command.TaskFlags(&cli.BoolFlag{Name: "accept-loss", Usage: "also if the standby is not in step"},
 				&cli.BoolFlag{Name: api.StandbyPause, Usage: "turn automatic failover off instead, for maintenance"},
 				&cli.BoolFlag{Name: api.StandbyResume, Usage: "turn automatic failover on again"}),
-			Examples: []string{"paas services fail-over db", "paas services fail-over db --pause"}},
+			Examples: []string{"paas databases fail-over db", "paas databases fail-over db --pause"}},
 		{Name: "upgrade", Summary: "move to the newest image, or to another major version", Args: "NAME",
 			Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(upgradeService),
 			About: "Without flags the service restarts on the newest image of its major version, the standby first.\nA major upgrade has three steps: --version, --switch, --finish.",
@@ -63,13 +63,13 @@ func serviceAdminVerbs() []*command.Verb {
 				&cli.StringFlag{Name: "as", Usage: "`NAME` of the new service, instead of NAME-VERSION"},
 				&cli.BoolFlag{Name: api.UpgradeSwitch, Usage: "let the service that follows serve the apps; once more goes back"},
 				&cli.BoolFlag{Name: api.UpgradeFinish, Usage: "end the replication between both"}),
-			Examples: []string{"paas services upgrade db", "paas services upgrade db --version 18",
-				"paas services upgrade db --switch"}},
+			Examples: []string{"paas databases upgrade db", "paas databases upgrade db --version 18",
+				"paas databases upgrade db --switch"}},
 		{Name: "rotate", Summary: "give a service and its linked apps a new password", Args: "NAME", Takes: command.One,
 			Needs: command.NeedsServer, Changes: true, Run: onService(rotatePassword),
-			Flags: command.TaskFlags(), Examples: []string{"paas services rotate db"}},
+			Flags: command.TaskFlags(), Examples: []string{"paas databases rotate db"}},
 		{Name: "queries", Summary: "show the slowest queries", Args: "NAME", Takes: command.One,
-			Needs: command.NeedsServer, Run: onService(showQueries), Examples: []string{"paas services queries db"}},
+			Needs: command.NeedsServer, Run: onService(showQueries), Examples: []string{"paas databases queries db"}},
 	}
 }
 
@@ -107,7 +107,7 @@ func changeStandby(ctx context.Context, in *command.Invocation, s service) error
 		wish.Action = api.StandbyOff
 	case in.Arg(1) != "on":
 		return cluster.Invalid("standby", "the standby was not changed").
-			WithHint(fmt.Sprintf("write on or off: paas services standby %s on", s.Name))
+			WithHint(fmt.Sprintf("write on or off: paas databases standby %s on", s.Name))
 	case in.Bool("sync"), !in.IsSet("sync") && s.Pair != nil && s.Pair.Sync:
 		wish.Action = api.StandbySync
 	default:

@@ -28,21 +28,21 @@ func consoleVerb() *command.Verb {
 		Needs: command.NeedsServer, PassThrough: command.FromSecondArg, OwnSignals: true, Changes: true, Run: onService(openConsole),
 		About:    "It runs psql, valkey-cli or mariadb in the service's container, as the user that apps have.",
 		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the client a terminal"}},
-		Examples: []string{"paas services console db", "paas services psql db -- -c 'select now()'"}}
+		Examples: []string{"paas databases console db", "paas databases psql db -- -c 'select now()'"}}
 }
 
 func exportServiceVerb() *command.Verb {
 	return &command.Verb{Name: "export", Summary: "save a dump of a service in a new file", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: onService(exportService),
 		About:    "The dump shows one moment, while the database goes on. FILE appears only when it is complete.",
-		Examples: []string{"paas services export db db.dump"}}
+		Examples: []string{"paas databases export db db.dump"}}
 }
 
 func importServiceVerb() *command.Verb {
 	return &command.Verb{Name: "import", Summary: "load a dump into a service that has no tables", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(importService),
 		About:    "FILE holds SQL, or a dump in pg_dump's custom or tar format. It may be compressed with gzip;\n- is the standard input. An import that fails leaves the database empty.",
-		Examples: []string{"paas services import db latest.dump"}}
+		Examples: []string{"paas databases import db latest.dump"}}
 }
 
 // exec returns the request that runs one of the recipe's scripts in the service's container.
@@ -106,10 +106,10 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 
 func importService(ctx context.Context, in *command.Invocation, s service) error {
 	refused := cluster.Invalid("file", "%s was not imported", api.OneLine(in.Arg(1))).
-		WithHint("name a dump, such as that of paas services export")
+		WithHint("name a dump, such as that of paas databases export")
 	if !s.recipe.Has(services.Load) {
 		return refused.Because("a running %s cannot load a dump", s.Service.Kind).
-			WithHint("send it commands instead: paas services console " + string(s.Name) + " <FILE")
+			WithHint("send it commands instead: paas databases console " + string(s.Name) + " <FILE")
 	}
 	source := in.Stdin
 	if in.Arg(1) != "-" {

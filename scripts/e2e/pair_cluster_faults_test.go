@@ -40,7 +40,7 @@ func TestFaultPairOfAReleasedVersion(t *testing.T) {
 		b.lostNothing()
 	})
 	b.scenario(t, "the scripts are renewed", synchronous, func(t *testing.T) {
-		contains(t, "the service", b.told("services", "info", "db"), "paas services upgrade db")
+		contains(t, "the service", b.told("services", "info", "db"), "paas databases upgrade db")
 		b.loadImage("postgres:17-trixie")
 		b.must(b.home, "services", "upgrade", "db")
 		if info := b.told("services", "info", "db"); strings.Contains(info, "Scripts") {

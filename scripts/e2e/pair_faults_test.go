@@ -95,8 +95,8 @@ func (b *pairBed) linkIsDown(m *member) {
 }
 
 func (b *pairBed) drained(t *testing.T) {
-	b.fails("paas services fail-over db", "nodes", "remove", b.primary.name, "--yes")
-	b.fails("paas services standby db off; paas volumes destroy postgres-17-standby", "nodes", "drain", b.primary.name, "--watch")
+	b.fails("paas databases fail-over db", "nodes", "remove", b.primary.name, "--yes")
+	b.fails("paas databases standby db off; paas volumes destroy postgres-17-standby", "nodes", "drain", b.primary.name, "--watch")
 	b.failsOver()
 	b.must(b.home, "nodes", "uncordon", b.primary.name)
 	b.lostNothing()
@@ -131,7 +131,7 @@ func (b *pairBed) secondLoss(t *testing.T) {
 	b.primary.powerOn()
 	b.allUp(time.Minute)
 	b.prints("--accept-loss", "services", "fail-over", "db")
-	b.fails("paas services fail-over db --accept-loss", "services", "standby", "db", "off")
+	b.fails("paas databases fail-over db --accept-loss", "services", "standby", "db", "off")
 	contains(t, "the forced failover", b.told("services", "fail-over", "db", "--accept-loss"), "may be lost")
 	b.commits(b.third)
 	b.standby.powerOn()

@@ -206,7 +206,7 @@ func TestFaultLostVolumeOfAPairIsRefilled(t *testing.T) {
 	f.must(f.home, "services", "create", "postgres", "db", "--node", "h2", "--sync")
 	first := f.awaitInSync("db")
 	f.sql("db", "create table kept as select generate_series(1, 1000) as n")
-	f.fails("paas services fail-over db", "volumes", "accept-loss", "postgres-17", "--confirm", "postgres-17", "-a", "db")
+	f.fails("paas databases fail-over db", "volumes", "accept-loss", "postgres-17", "--confirm", "postgres-17", "-a", "db")
 	first.shell(`mv "$1" "$1.disk"; mkdir "$1"; docker kill $(docker ps -q --filter label=paas.app=db)`, first.volumeDir("db"))
 	update := []string{"services", "psql", "db", "--", "-c", "update kept set n = n + 1"}
 	f.prints("UPDATE 1000", update...)

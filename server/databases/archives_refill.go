@@ -236,7 +236,7 @@ func (a *Backups) fillReplacement(
 	}
 	release, err := st.Release(app.Name, version)
 	if err != nil && app.Service != nil {
-		return fmt.Errorf("%s has no release; restore it under another name: paas services restore %[1]s NEW", app.Name)
+		return fmt.Errorf("%s has no release; restore it under another name: paas databases restore %[1]s NEW", app.Name)
 	}
 	node, err := a.nodeForRefill(st, lost, cmp.Or(release, &cluster.Release{}))
 	if err != nil {

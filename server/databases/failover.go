@@ -65,7 +65,7 @@ func (s *Manager) pauseFailover(ctx context.Context, name cluster.AppName, actio
 	if _, err := s.Store.Propose(ctx, command.PauseFailover{By: s.By(ctx), App: name, Paused: paused}); err != nil || !paused {
 		return fmt.Sprintf("%s fails over automatically", name), err
 	}
-	return fmt.Sprintf("automatic failover of %s is paused; to resume it: paas services fail-over %[1]s --resume", name), nil
+	return fmt.Sprintf("automatic failover of %s is paused; to resume it: paas databases fail-over %[1]s --resume", name), nil
 }
 
 func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.App, in api.ChangeStandby) (string, error) {
@@ -73,7 +73,7 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 	standby := s.Store.State().Member(app.Name, app.Service.Standby())
 	if !s.reachable(app, app.Service.Standby()) {
 		return "", refused.Because("it does not run").
-			WithHint(fmt.Sprintf("see why: paas ps -a %s\nor continue from a backup: paas services restore %[1]s NEW", app.Name))
+			WithHint(fmt.Sprintf("see why: paas ps -a %s\nor continue from a backup: paas databases restore %[1]s NEW", app.Name))
 	}
 	if err := s.beginFailover(ctx, r, app, in.AcceptLoss); err != nil {
 		return "", err
@@ -87,12 +87,12 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
 		v := s.watcherOf(app.Name).View()
 		return "", refused.Because("it is not ready yet: %s", cmp.Or(v.Standby.Status.Reason, "no response")).
-			WithHint(fmt.Sprintf("the failover continues; follow it: paas services logs %s\n"+
-				"or start the primary's host, or continue from a backup: paas services restore %[1]s NEW", app.Name))
+			WithHint(fmt.Sprintf("the failover continues; follow it: paas databases logs %s\n"+
+				"or start the primary's host, or continue from a backup: paas databases restore %[1]s NEW", app.Name))
 	case err != nil:
 		return "", err
 	case now.Service.Swapped == app.Service.Swapped:
-		return "", refused.Because("it did not get all of the primary's log").WithHint("see why: paas services logs " + string(app.Name))
+		return "", refused.Because("it did not get all of the primary's log").WithHint("see why: paas databases logs " + string(app.Name))
 	}
 	if now.Pair != nil && now.Pair.Failover != nil && now.Pair.Failover.Version > app.Pair.Version {
 		r.Warn("the primary did not stop cleanly: " + now.Pair.Failover.String())

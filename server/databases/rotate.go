@@ -78,7 +78,7 @@ func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name clus
 		config, err := s.Unseal(app.Key(), app.Config)
 		for key, value := range config {
 			if change.misses(value) {
-				return nil, fmt.Errorf("%s of %s holds it outside a URL; take user and password from paas services info --url", key, name)
+				return nil, fmt.Errorf("%s of %s holds it outside a URL; take user and password from paas databases info --url", key, name)
 			}
 		}
 		changed := change.in(config)

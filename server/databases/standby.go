@@ -31,14 +31,14 @@ func (s *Manager) ChangeStandby(
 		case app.Pair != nil && app.Pair.Phase == cluster.PairUnconfirmed && !in.AcceptLoss:
 			return "", cluster.Conflict("standby", "the standby of %s was not changed", name).
 				Because("the cluster was restored, and a database that has not responded may have the newest data").
-				WithHint(fmt.Sprintf("start both hosts; see which: paas services info %s\n"+
-					"or give up the standby's data: paas services standby %[1]s off --accept-loss\n"+
-					"or the primary's: paas services fail-over %[1]s --accept-loss", name))
+				WithHint(fmt.Sprintf("start both hosts; see which: paas databases info %s\n"+
+					"or give up the standby's data: paas databases standby %[1]s off --accept-loss\n"+
+					"or the primary's: paas databases fail-over %[1]s --accept-loss", name))
 		case in.Action == api.StandbyAsync || in.Action == api.StandbySync:
 			return fmt.Sprintf("the standby of %s is in step", name), s.addStandby(ctx, r, name, in)
 		case app.Pair == nil:
 			return "", cluster.Conflict("standby", "%s has no standby", name).
-				WithHint(fmt.Sprintf("add one: paas services standby %s on", name))
+				WithHint(fmt.Sprintf("add one: paas databases standby %s on", name))
 		case in.Action == api.StandbyFailOver:
 			return s.failOver(ctx, r, app, in)
 		}
@@ -69,7 +69,7 @@ func (s *Manager) removeStandby(ctx context.Context, r *control.Report, app *clu
 		return "", err
 	case err != nil || now.Pair != nil:
 		return fmt.Sprintf("the standby of %s is stopped, and is removed when the primary is back; "+
-			"to serve from it instead: paas services fail-over %[1]s --accept-loss", app.Name), nil
+			"to serve from it instead: paas databases fail-over %[1]s --accept-loss", app.Name), nil
 	}
 	return fmt.Sprintf("%s has no standby any more; to destroy its data: paas volumes destroy %s -a %[1]s",
 		app.Name, app.Service.StandbyVolume()), nil
@@ -89,7 +89,7 @@ func checkStandbyMode(recipe *services.Recipe, action string) error {
 	switch {
 	case !recipe.Has(services.Follow):
 		return cluster.Invalid("standby", "paas runs no standby of %s", recipe.Kind).
-			WithHint("after the loss of its host: paas services restore NAME NEW")
+			WithHint("after the loss of its host: paas databases restore NAME NEW")
 	case action == api.StandbySync && !recipe.Sync:
 		return cluster.Invalid("standby", "%s cannot wait for a standby", recipe.Kind).WithHint("leave out --sync")
 	}
@@ -137,8 +137,8 @@ func (s *Manager) awaitInSync(ctx context.Context, name cluster.AppName) error {
 		case v.Pair != nil && v.Is(v.Standby, failover.Standby) && v.Mismatched():
 			return cluster.Conflict("standby", "the standby of %s does not follow the primary", name).
 				Because("its volume holds another database, which paas does not overwrite").
-				WithHint(fmt.Sprintf("serve that data: paas services fail-over %s --accept-loss\n"+
-					"or give it up: paas services standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
+				WithHint(fmt.Sprintf("serve that data: paas databases fail-over %s --accept-loss\n"+
+					"or give it up: paas databases standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
 		}
 		if err := s.AwaitChange(ctx, st, time.Second); err != nil {
 			return err
@@ -159,7 +159,7 @@ func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node clus
 		if n, err := st.Node(left.Node); err != nil || n.State != cluster.NodeUp || node != "" && node != n.ID {
 			return "", cluster.Conflict("standby", "the standby was not changed").
 				Because("its data is on %s, which is down or not the node that you named", control.NodeName(st, left.Node)).
-				WithHint(fmt.Sprintf("give that up first: paas services standby %s off; paas volumes destroy %s -a %[1]s", app.Name, left.Name))
+				WithHint(fmt.Sprintf("give that up first: paas databases standby %s off; paas volumes destroy %s -a %[1]s", app.Name, left.Name))
 		}
 		node = left.Node
 	}

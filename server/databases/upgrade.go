@@ -28,7 +28,7 @@ func (s *Manager) UpgradeService(
 				return s.beginUpgrade(ctx, r, app, recipe, in)
 			case app.Upgrade == nil:
 				return "", cluster.Conflict("service", "%s takes part in no upgrade", name).
-					WithHint(fmt.Sprintf("begin one: paas services upgrade %s --version VERSION", name))
+					WithHint(fmt.Sprintf("begin one: paas databases upgrade %s --version VERSION", name))
 			}
 			serving, following := name, app.Upgrade.Other
 			if err := mayDevelop(ctx, "the upgrade did not go on", following); err != nil {
@@ -47,7 +47,7 @@ func (s *Manager) UpgradeService(
 				}
 			}
 			_, err = awaitApp(ctx, s.Deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
-			return fmt.Sprintf("%s serves alone; to remove the other one: paas services destroy %s", serving, following), err
+			return fmt.Sprintf("%s serves alone; to remove the other one: paas databases destroy %s", serving, following), err
 		})
 }
 
@@ -84,13 +84,13 @@ func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe,
 	case !recipe.Has(services.Publish):
 		return wish, cluster.Invalid("service_version", refusal).
 			Because("paas cannot replicate %s to another major version", recipe.Kind).
-			WithHint("create a new service, and move the data yourself: paas services export")
+			WithHint("create a new service, and move the data yourself: paas databases export")
 	case slices.Index(recipe.Versions, in.Version) <= slices.Index(recipe.Versions, app.Service.Version):
 		return wish, cluster.Invalid("service_version", refusal).Because("%s runs %s", app.Name, app.Service).
 			WithHint("choose a later version of these: " + strings.Join(recipe.Versions, ", "))
 	case len(app.Logins) > 1:
 		return wish, cluster.Conflict("service", refusal).Because("%s has two passwords", app.Name).
-			WithHint("finish that first: paas services rotate " + string(app.Name))
+			WithHint("finish that first: paas databases rotate " + string(app.Name))
 	}
 	return wish, app.NoUpgrade(refusal)
 }
@@ -123,10 +123,10 @@ func (s *Manager) beginUpgrade(
 	r.Step("Copying %s to %s", old, next)
 	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""},
 		{next, services.Subscribe, "copy"}, {old, services.Subscribe, "follow"}}); err != nil {
-		r.Warn(fmt.Sprintf("%s stays with its log; before the next attempt: paas services destroy %[1]s", next))
+		r.Warn(fmt.Sprintf("%s stays with its log; before the next attempt: paas databases destroy %[1]s", next))
 		return "", err
 	}
-	return fmt.Sprintf("%s follows %s; to let it serve the apps: paas services upgrade %[2]s --switch", next, old),
+	return fmt.Sprintf("%s follows %s; to let it serve the apps: paas databases upgrade %[2]s --switch", next, old),
 		s.moveUpgrade(ctx, old, cluster.UpgradeCopying, cluster.UpgradeFollowing)
 }
 

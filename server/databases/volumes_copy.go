@@ -97,7 +97,7 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 	}
 	if app.Service != nil && (action != api.CopyMove || app.Pair != nil) {
 		return nil, cluster.Conflict("service", "nothing was copied").Because("%s is a service", name).
-			WithHint(fmt.Sprintf("copy it: paas services restore %s NEW\nor swap it with its standby: paas services fail-over %[1]s", name))
+			WithHint(fmt.Sprintf("copy it: paas databases restore %s NEW\nor swap it with its standby: paas databases fail-over %[1]s", name))
 	}
 	v, err := st.Volume(name, volume)
 	switch {

@@ -91,7 +91,7 @@ var otherFormats = [...]struct{ magic, what, hint string }{
 // identify sets the format from the first bytes.
 func (d *Dump) identify(start []byte) error {
 	if len(start) == 0 {
-		return &Error{"it is empty", "name a dump, such as that of paas services export"}
+		return &Error{"it is empty", "name a dump, such as that of paas databases export"}
 	}
 	for _, f := range otherFormats {
 		if bytes.HasPrefix(start, []byte(f.magic)) {
@@ -115,7 +115,7 @@ func (d *Dump) identify(start []byte) error {
 
 func wrongKind(product, kind string) *Error {
 	return &Error{"it is a dump of " + product,
-		fmt.Sprintf("import it into a service of that kind: paas services create %s NAME", kind)}
+		fmt.Sprintf("import it into a service of that kind: paas databases create %s NAME", kind)}
 }
 
 // Copy writes the dump to w, and returns the kinds of statements that it left out. After an error, the output must not

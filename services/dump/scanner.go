@@ -73,7 +73,7 @@ func (s *scanner) run() error {
 		}
 	}
 	if s.statements == 0 {
-		s.fail(&Error{"it has no SQL statements", "name a dump, such as that of paas services export"})
+		s.fail(&Error{"it has no SQL statements", "name a dump, such as that of paas databases export"})
 	}
 	if s.err != nil {
 		return s.err

@@ -164,7 +164,7 @@ func TestEveryPhaseHasAWayOut(t *testing.T) {
 		p := &cluster.Pair{Phase: phase}
 		_, refusal := TakeOver("db", p, false)
 		for _, err := range []error{refusal, MayRemove("db", p, false, false)} {
-			if e, ok := errors.AsType[*cluster.Error](err); !ok || !strings.Contains(e.Hint, "paas services fail-over db --accept-loss") {
+			if e, ok := errors.AsType[*cluster.Error](err); !ok || !strings.Contains(e.Hint, "paas databases fail-over db --accept-loss") {
 				t.Errorf("%s: the refusal is %#v", phase, err)
 			}
 		}

@@ -73,7 +73,7 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 
 func pairBusyError(app *cluster.App) error {
 	return cluster.Conflict("standby", "the standby of %s was not changed", app.Name).Because("its state is changing").
-		WithHint("try again; see the state with: paas services info " + string(app.Name))
+		WithHint("try again; see the state with: paas databases info " + string(app.Name))
 }
 
 // MovePair takes a pair to its next phase. It is refused unless the pair still has Version.
@@ -139,7 +139,7 @@ func pairedService(d *cluster.Draft, name cluster.AppName) (cluster.App, error) 
 	}
 	if app.Pair == nil {
 		return app, cluster.Conflict("standby", "%s has no standby", name).
-			WithHint(fmt.Sprintf("add one: paas services standby %s on", name))
+			WithHint(fmt.Sprintf("add one: paas databases standby %s on", name))
 	}
 	app.Pair = new(*app.Pair)
 	return app, nil

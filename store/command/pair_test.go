@@ -145,7 +145,7 @@ func TestRemovalOfANodeNamesTheRoleOfItsDatabase(t *testing.T) {
 	r := withPair(t)
 	r.moveThrough(cluster.PairFencing, cluster.PairPromoting, cluster.PairAlone)
 	for name, want := range map[cluster.VolumeName]string{
-		postgres.Volume():        "paas services fail-over db",
+		postgres.Volume():        "paas databases fail-over db",
 		postgres.StandbyVolume(): "paas volumes destroy postgres-17-standby -a db",
 	} {
 		v, _ := r.state.Volume("db", name)

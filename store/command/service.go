@@ -52,7 +52,7 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 		if user, err := d.State().App(v.App); err == nil && bytes.Equal(user.Config[v.Key].Box, v.Old.Box) {
 			return Outcome{}, cluster.Conflict("service", "the old password is still valid").
 				Because("%s has it in %s again", v.App, v.Key).
-				WithHint("try again: paas services rotate " + string(c.App))
+				WithHint("try again: paas databases rotate " + string(c.App))
 		}
 		v.replace(d)
 	}
@@ -186,7 +186,7 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 		(c.To == cluster.UpgradeEnded) != (c.From == cluster.UpgradeEnding) {
 		return Outcome{}, cluster.Conflict("service", "the upgrade of %s was not changed", c.App).
 			Because("its state is %q", cmp.Or(was, &cluster.Upgrade{Phase: cluster.UpgradeEnded}).Phase).
-			WithHint("see: paas services info " + string(c.App))
+			WithHint("see: paas databases info " + string(c.App))
 	}
 	if c.To == cluster.UpgradeEnded {
 		app.Upgrade = nil

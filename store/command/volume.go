@@ -164,7 +164,7 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if app.Service != nil {
 		return Outcome{}, cluster.Conflict("service", "volume %s was not detached", c.Name).Because("service %s would start as an empty database", c.App).
-			WithHint(fmt.Sprintf("move its data to a new service: paas services restore %s NEW, paas link APP NEW --replace\nthen give it up: paas services destroy %[1]s", c.App))
+			WithHint(fmt.Sprintf("move its data to a new service: paas databases restore %s NEW, paas link APP NEW --replace\nthen give it up: paas databases destroy %[1]s", c.App))
 	}
 	if d.State().HolderOf(found) != nil { // an older server may have placed that replica, and recorded no handover
 		d.HandOver(found)
@@ -322,7 +322,7 @@ func detachAll(d *cluster.Draft, app cluster.AppName) {
 func singleUser(s *cluster.State, app cluster.AppName, t cluster.ProcessType, n int) error {
 	volumes := s.AttachedTo(app, t)
 	if a, err := s.App(app); err == nil && a.Service != nil && n > len(volumes) {
-		return cluster.Conflict("service", "%s was not scaled", t).Because("a service has one primary, and at most one standby").WithHint(fmt.Sprintf("add that: paas services standby %s on", app))
+		return cluster.Conflict("service", "%s was not scaled", t).Because("a service has one primary, and at most one standby").WithHint(fmt.Sprintf("add that: paas databases standby %s on", app))
 	}
 	if n <= 1 || len(volumes) == 0 {
 		return nil

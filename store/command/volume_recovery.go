@@ -235,7 +235,7 @@ func checkReplaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) e
 		return pairBusyError(app)
 	case node == nil:
 		return cluster.Conflict("standby", "volume %s was not replaced", v.Name).Because("its node was removed").
-			WithHint(fmt.Sprintf("remove the standby, then add one: paas services standby %s off", app.Name))
+			WithHint(fmt.Sprintf("remove the standby, then add one: paas databases standby %s off", app.Name))
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ func TestThePrimaryOfAPairIsNeverEmptied(t *testing.T) {
 	primary, _ := r.state.Volume("db", postgres.Volume())
 	standby, _ := r.state.Volume("db", postgres.StandbyVolume())
 	if e := r.refuse(AcceptVolumeLoss{By: by(6), App: "db", ID: primary.ID}, cluster.KindConflict,
-		"standby"); !strings.Contains(e.Hint, "paas services fail-over db") {
+		"standby"); !strings.Contains(e.Hint, "paas databases fail-over db") {
 		t.Errorf("hint: %s", e.Hint)
 	}
 	r.must(AcceptVolumeLoss{By: by(6), App: "db", ID: standby.ID})
