@@ -44,10 +44,10 @@ type AlertRuleInfo struct {
 
 // SetAlertRule is a rule without its name; see cluster.AlertRule.
 type SetAlertRule struct {
-	Query    string           `json:"query" doc:"In PromQL: each series of its answer is one alert"`
-	For      time.Duration    `json:"for_ns,omitempty" doc:"How long the condition has to last"`
+	Query    string           `json:"query" doc:"PromQL expression; each series in the result is one alert"`
+	For      time.Duration    `json:"for_ns,omitempty" doc:"How long the condition must hold before the alert fires"`
 	Severity cluster.Severity `json:"severity,omitempty" doc:"critical, warning (the default) or info"`
-	Summary  string           `json:"summary" doc:"One line for people; {{label}} and {{value}} are filled in"`
+	Summary  string           `json:"summary" doc:"One-line summary; {{label}} and {{value}} are substituted"`
 }
 
 // AlertCheck is the result of evaluating a rule once.
@@ -76,8 +76,8 @@ type SwitchAlertRule struct {
 type SilenceAlerts struct {
 	// For limits the silence; 0 ends it.
 	For    time.Duration     `json:"for_ns"`
-	Labels map[string]string `json:"labels,omitempty" doc:"What alerts have to have; none: all of the rule"`
-	Reason string            `json:"reason,omitempty" doc:"One line for people"`
+	Labels map[string]string `json:"labels,omitempty" doc:"Labels to match; by default all alerts of the rule"`
+	Reason string            `json:"reason,omitempty" doc:"One-line reason"`
 }
 
 type alertRuleInput struct {
@@ -101,7 +101,7 @@ type silenceAlertsInput struct {
 
 func addAlertRoutes(t *table, s AlertService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/alerts", name: "list-alerts",
-		summary: "List the alerts that fire, and all rules",
+		summary: "List firing alerts and all alert rules",
 		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*AlertList, error) { return s.Alerts(ctx) })
 	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/rules/{name}", name: "set-alert-rule",
 		summary: "Add or replace an alert rule",
@@ -109,22 +109,22 @@ func addAlertRoutes(t *table, s AlertService) {
 		return s.SetAlertRule(ctx, in.Name, in.Body)
 	})
 	handle(t, spec{method: http.MethodPatch, path: "/v1/alerts/rules/{name}", name: "switch-alert-rule",
-		summary: "Turn an alert rule on or off",
+		summary: "Enable or disable an alert rule",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *switchAlertRuleInput) (*cluster.AlertRule, error) {
 		return s.SwitchAlertRule(ctx, in.Name, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/rules/{name}", name: "remove-alert-rule",
-		summary: "Remove an alert rule of your own",
+		summary: "Remove a custom alert rule",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertRuleInput) error {
 		return s.RemoveAlertRule(ctx, in.Name)
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/silence", name: "silence-alerts",
-		summary: "Keep new alerts of a rule from targets for a while",
+		summary: "Silence an alert rule temporarily",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *silenceAlertsInput) (*cluster.Silence, error) {
 		return s.SilenceAlerts(ctx, in.Name, in.Body)
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/check", name: "check-alert-rule",
-		summary: "Say what a rule would find now, and change nothing",
+		summary: "Evaluate an alert rule without saving it",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertRuleInput) (*AlertCheck, error) {
 		return s.CheckAlertRule(ctx, in.Name, in.Body)
 	})
@@ -179,11 +179,11 @@ type AlertTargetInfo struct {
 // SetAlertTarget configures a target. Email uses To and the fields after it; other kinds use URL.
 type SetAlertTarget struct {
 	Kind cluster.TargetKind `json:"kind" doc:"webhook, slack, alertmanager or email"`
-	URL  cluster.Redacted   `json:"url,omitempty" doc:"http or https"`
-	To   string             `json:"to,omitempty" doc:"The mailbox"`
-	From string             `json:"from,omitempty" doc:"The sender; without one the mailbox itself"`
-	SMTP string             `json:"smtp,omitempty" doc:"HOST:PORT that takes the mail"`
-	User string             `json:"user,omitempty" doc:"Who logs in there"`
+	URL  cluster.Redacted   `json:"url,omitempty" doc:"An http or https URL"`
+	To   string             `json:"to,omitempty" doc:"Recipient address"`
+	From string             `json:"from,omitempty" doc:"Sender address; defaults to the recipient"`
+	SMTP string             `json:"smtp,omitempty" doc:"SMTP server as HOST:PORT"`
+	User string             `json:"user,omitempty" doc:"SMTP user name"`
 	// Password is encrypted at rest, as is the URL.
 	Password cluster.Redacted `json:"password,omitempty"`
 }
@@ -208,38 +208,38 @@ type TargetAnswer struct {
 }
 
 type alertTargetInput struct {
-	Name cluster.TargetName `path:"name" doc:"The target's name"`
+	Name cluster.TargetName `path:"name" doc:"The notification channel's name"`
 }
 
 type setAlertTargetInput struct {
-	Name cluster.TargetName `path:"name" doc:"The target's name"`
+	Name cluster.TargetName `path:"name" doc:"The notification channel's name"`
 	Body SetAlertTarget
 }
 
 type testAlertTargetsInput struct {
 	Body struct {
-		Target cluster.TargetName `json:"target,omitempty" doc:"One target; without it all of them"`
+		Target cluster.TargetName `json:"target,omitempty" doc:"Notification channel to test; by default all"`
 	}
 }
 
 func addAlertTargetRoutes(t *table, s AlertTargetService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/alerts/targets", name: "list-alert-targets",
-		summary: "List who is told of alerts",
+		summary: "List notification channels",
 		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) {
 		return list(s.AlertTargets(ctx))
 	})
 	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/targets/{name}", name: "set-alert-target",
-		summary: "Add or replace a target of alerts",
+		summary: "Add or replace a notification channel",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertTargetInput) (*SavedAlertTarget, error) {
 		return s.SetAlertTarget(ctx, in.Name, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/targets/{name}", name: "remove-alert-target",
-		summary: "Tell a target of alerts no more",
+		summary: "Remove a notification channel",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertTargetInput) error {
 		return s.RemoveAlertTarget(ctx, in.Name)
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/test", name: "test-alert-targets",
-		summary: "Send a test message, and say what targets answered",
+		summary: "Send a test notification and return the results",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {
 		return list(s.TestAlertTargets(ctx, in.Body.Target))
 	})

@@ -72,11 +72,11 @@ type renameAppInput struct {
 
 type destroyAppInput struct {
 	App     cluster.AppName `path:"app" doc:"The app's name"`
-	Confirm cluster.AppName `query:"confirm" required:"true" doc:"The app's name again"`
+	Confirm cluster.AppName `query:"confirm" required:"true" doc:"The app's name, as confirmation"`
 }
 
 func addAppRoutes(t *table, s AppService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps", name: "list-apps", summary: "List the apps that the token may see",
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps", name: "list-apps", summary: "List the apps visible to the token",
 		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AppInfo, error) { return list(s.Apps(ctx)) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps", name: "create-app", summary: "Create an app",
 		rule: onCluster(cluster.RoleDeveloper)}, func(ctx context.Context, in *createAppInput) (*AppInfo, error) { return s.CreateApp(ctx, in.Body) })
@@ -86,11 +86,11 @@ func addAppRoutes(t *table, s AppService) {
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *updateAppInput) (*AppInfo, error) {
 		return s.UpdateApp(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rename", name: "rename-app", summary: "Give an app another name",
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rename", name: "rename-app", summary: "Rename an app",
 		rule: onApp(cluster.RoleOperator)}, func(ctx context.Context, in *renameAppInput) (*AppInfo, error) {
 		return s.RenameApp(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}", name: "destroy-app", summary: "Destroy an app and everything of it",
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}", name: "destroy-app", summary: "Destroy an app and all its resources",
 		rule: onApp(cluster.RoleOperator)}, func(ctx context.Context, in *destroyAppInput) error {
 		return s.DestroyApp(ctx, in.App, in.Confirm)
 	})
@@ -175,17 +175,17 @@ type changeConfigInput struct {
 }
 
 func addConfigRoutes(t *table, s ConfigService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/config", name: "list-config", summary: "List config variables, without values",
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/config", name: "list-config", summary: "List environment variables, without values",
 		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*ConfigList, error) { return s.Config(ctx, in.App) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/config/{key}", name: "reveal-config", summary: "Reveal one value; it makes an audit event",
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/config/{key}", name: "reveal-config", summary: "Reveal an environment variable (audited)",
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *configKeyInput) (*ConfigValue, error) {
 		return s.ConfigValue(ctx, in.App, in.Key)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/environment", name: "export-config", summary: "Reveal all values; it makes an audit event",
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/environment", name: "export-config", summary: "Reveal all environment variables (audited)",
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *inApp) (map[string]string, error) {
 		return s.ConfigValues(ctx, in.App)
 	})
-	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/config", name: "change-config", summary: "Set and unset config variables in one release",
+	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/config", name: "change-config", summary: "Set and unset environment variables in one release",
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *changeConfigInput) (*DeployResult, error) {
 		return s.ChangeConfig(ctx, in.App, in.Body)
 	})

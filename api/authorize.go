@@ -66,10 +66,10 @@ func ActorFrom(ctx context.Context) Actor {
 // Allow returns an error that names the required right if a may not call the route. app is the app in the route's path;
 // cluster-wide routes ignore it.
 func (r *Route) Allow(a Actor, app cluster.AppName) error {
-	once := cluster.Errorf(cluster.KindForbidden, "one_time_token", "the token may not do this")
+	once := cluster.Errorf(cluster.KindForbidden, "one_time_token", "permission denied for this token")
 	switch {
 	case a.Once && !r.Once:
-		return once.Because("a one-time token is for logging in").WithHint("exchange it with: paas login")
+		return once.Because("a one-time token can only be used to log in").WithHint("exchange it with: paas login")
 	case r.Once && !a.Once:
 		return once.Because("only a one-time token can be exchanged")
 	case r.Once, r.Own && a.Personal:
@@ -94,32 +94,32 @@ func (a Actor) Need(role cluster.Role, app cluster.AppName) error {
 }
 
 func (a Actor) requireUserRole(role cluster.Role, app cluster.AppName) error {
-	e := cluster.Errorf(cluster.KindForbidden, "role", "you may not do this")
+	e := cluster.Errorf(cluster.KindForbidden, "role", "permission denied")
 	held := a.EffectiveRights()
 	if app == "" {
-		return e.Because("this needs the role %s in the whole cluster, yours is %s", role, held).
-			WithHint(fmt.Sprintf("ask an owner for it: paas users set %s --role %s", a.User, role))
+		return e.Because("this requires the cluster-wide role %s; your role is %s", role, held).
+			WithHint(fmt.Sprintf("ask an owner to run: paas users set %s --role %s", a.User, role))
 	}
-	return e.Because("this needs the role %s in app %s, yours is %s", role, app, held.In(app)).
-		WithHint(fmt.Sprintf("ask an owner for it: paas access add %s --role %s -a %s", a.User, role, app))
+	return e.Because("this requires the role %s in app %s; your role is %s", role, app, held.In(app)).
+		WithHint(fmt.Sprintf("ask an owner to run: paas access add %s --role %s -a %s", a.User, role, app))
 }
 
 // requireTokenScope is Need for a token without a user. Its errors name scopes instead of roles.
 func (a Actor) requireTokenScope(role cluster.Role, app cluster.AppName) error {
 	deny := func(code, format string, args ...any) *cluster.Error {
-		return cluster.Errorf(cluster.KindForbidden, code, "the token may not do this").Because(format, args...)
+		return cluster.Errorf(cluster.KindForbidden, code, "permission denied for this token").Because(format, args...)
 	}
 	scope := leastScope(role)
 	switch {
 	case a.Scope < scope:
-		return deny("scope", "its scope is %s, this needs %s", a.Scope, scope).
-			WithHint("ask an admin for another: paas token create NAME --scope " + scope.String())
+		return deny("scope", "its scope is %s, but this requires %s", a.Scope, scope).
+			WithHint("ask an owner for another token: paas token create NAME --scope " + scope.String())
 	case app == "":
-		return deny("app", "it is for single apps, this is about the whole cluster").
-			WithHint("ask an admin for one of all apps: paas token create NAME --scope " + scope.String())
+		return deny("app", "it is limited to specific apps, but this requires cluster-wide access").
+			WithHint("ask an owner for a cluster-wide token: paas token create NAME --scope " + scope.String())
 	}
-	return deny("app", "it is for other apps").
-		WithHint("ask an admin for one of this app: paas token create NAME --app " + string(app))
+	return deny("app", "it is limited to other apps").
+		WithHint("ask an owner for a token for this app: paas token create NAME --app " + string(app))
 }
 
 // recheckEvery is the interval at which the token of a request in flight is verified again.
@@ -154,7 +154,7 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 				cancel(err)
 				return
 			case cluster.KindUnauthenticated:
-				cancel(cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not good any more").
+				cancel(cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is no longer valid").
 					Because("it was revoked or has expired").WithHint("log in with: paas login"))
 				return
 			}
@@ -172,6 +172,6 @@ func (e *entry) reauthorize(began, now Actor, app cluster.AppName) error {
 	if err := e.Allow(now, app); err != nil || !e.Filtered || now.EffectiveRights().Covers(began.EffectiveRights()) {
 		return err
 	}
-	return cluster.Errorf(cluster.KindForbidden, "role", "the answer ends here").
-		Because("you may see less than when it began").WithHint("ask again")
+	return cluster.Errorf(cluster.KindForbidden, "role", "the stream was closed").
+		Because("your permissions were reduced after it started").WithHint("try again")
 }

@@ -71,8 +71,8 @@ type BackUp struct {
 type CopyVolume struct {
 	Action string             `json:"action" enum:"restore,clone,move"`
 	Name   cluster.VolumeName `json:"name"`
-	Node   string             `json:"node,omitempty" doc:"Name or ID of the host for the copy"`
-	To     time.Time          `json:"to,omitzero" required:"false" doc:"Restore the last backup before this moment; without it the newest"`
+	Node   string             `json:"node,omitempty" doc:"Name or ID of the node for the copy"`
+	To     time.Time          `json:"to,omitzero" required:"false" doc:"Restore the last backup before this time; by default the latest"`
 }
 
 // BackupStorage names the bucket that gets copies of all backups; nil means none.
@@ -105,25 +105,25 @@ type BackupKey struct {
 type storageInput struct{ Body BackupStorage }
 
 type backUpInput struct {
-	App  cluster.AppName    `path:"app" doc:"The name of the app or service"`
+	App  cluster.AppName    `path:"app" doc:"The name of the app or database"`
 	Name cluster.VolumeName `path:"volume" doc:"The volume's name"`
 	Body BackUp
 }
 
 type copyVolumeInput struct {
-	App  cluster.AppName    `path:"app" doc:"The name of the app or service"`
+	App  cluster.AppName    `path:"app" doc:"The name of the app or database"`
 	Name cluster.VolumeName `path:"volume" doc:"The volume's name"`
 	Body CopyVolume
 }
 
 func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/backups", name: "list-backups",
-		summary: "Describe the backups of an app's volumes",
+		summary: "List the backups of an app's volumes",
 		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]ArchiveInfo, error) {
 		return list(s.Archives(ctx, in.App))
 	})
 	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/backups", name: "back-up-volume",
-		summary: "Make, verify or schedule backups",
+		summary: "Create, verify or schedule backups",
 		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *backUpInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.BackUp(ctx, in.App, in.Name, in.Body, report)
@@ -142,7 +142,7 @@ func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
 		})
 	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/backup-storage", name: "get-backup-storage",
-		summary: "Show the bucket for backups",
+		summary: "Show the backup bucket",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupStorageInfo, error) {
 		return s.BackupStorage(ctx)
 	})
@@ -152,12 +152,12 @@ func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
 		return s.SetBackupStorage(ctx, BackupStorage{})
 	})
 	perform(t, spec{method: http.MethodPut, path: "/v1/backup-storage", name: "set-backup-storage",
-		summary: "Set the bucket for backups",
+		summary: "Set the backup bucket",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *storageInput) error {
 		in.Body.Bucket = cmp.Or(in.Body.Bucket, &cluster.Bucket{}) // a body without one is not valid, and removes nothing
 		return s.SetBackupStorage(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/backup-key", name: "reveal-backup-key", summary: "Show the key of backups",
+	handle(t, spec{method: http.MethodGet, path: "/v1/backup-key", name: "reveal-backup-key", summary: "Show the backup encryption key",
 		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupKey, error) {
 		return s.BackupKey(ctx)
 	})

@@ -51,15 +51,15 @@ func addBuildRoutes(t *table, s BuildService) {
 	})
 	// Whatever a build prints may hold secrets, so reading is not enough.
 	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/builds/{id}/log", name: "read-build-log",
-		summary: "Read a build's log, following it while the build runs",
+		summary: "Stream a build's log",
 		rule:    onApp(cluster.RoleDeveloper)}, textForm, func(ctx context.Context, in *buildInput, w *streamWriter) error {
 		return s.BuildLog(ctx, in.App, in.ID, w)
 	})
 	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/builds/{id}/cancel", name: "cancel-build",
-		summary: "Stop a build",
+		summary: "Cancel a build",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *buildInput) error { return s.CancelBuild(ctx, in.App, in.ID) })
 	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rebuild", name: "rebuild",
-		summary: "Build the source of the current release again, on renewed base images, and roll it out",
+		summary: "Rebuild the current release on updated base images and deploy it",
 		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *rebuildInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.Rebuild(ctx, in.App, in.Body, report)
@@ -133,10 +133,10 @@ type purgeCacheInput struct {
 
 func addCacheRoutes(t *table, s CacheService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/cache", name: "show-cache",
-		summary: "Show what routers keep of apps' answers, and how often it is used",
+		summary: "Show response cache usage and hit rates",
 		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*CacheReport, error) { return s.Caches(ctx) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/cache/purge", name: "purge-cache",
-		summary: "Make all routers forget answers of an app",
+		summary: "Purge an app's cached responses on all routers",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *purgeCacheInput) (*CachePurge, error) {
 		return s.PurgeCache(ctx, in.App, in.Body)
 	})

@@ -93,10 +93,10 @@ const (
 func NewClient(cfg ClientConfig) (*Client, error) {
 	u, err := url.Parse(cfg.URL)
 	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil {
-		return nil, cluster.Invalid("url", "the server's address is not valid").WithHint("an address looks like https://paas.example.com:7443")
+		return nil, cluster.Invalid("url", "invalid server address").WithHint("use an address such as https://paas.example.com:7443")
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
-		return nil, cluster.Invalid("url", "the server's address is not secure").Because("the token would be sent in the clear").
+		return nil, cluster.Invalid("url", "insecure server address").Because("the token would be sent unencrypted").
 			WithHint("use https://" + u.Host)
 	}
 	u.Path, u.RawQuery, u.Fragment = strings.TrimSuffix(u.Path, "/"), "", ""
@@ -174,7 +174,7 @@ func call[T any](ctx context.Context, c *Client, q request) (T, error) {
 	}
 	defer res.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(res.Body, maxAnswer)).Decode(&out); err != nil {
-		return out, c.interruptedError(ctx, fmt.Errorf("read the answer: %w", err))
+		return out, c.interruptedError(ctx, fmt.Errorf("read response: %w", err))
 	}
 	return out, nil
 }
@@ -202,7 +202,7 @@ func (c *Client) copyTo(ctx context.Context, q request, w io.Writer) error {
 	tee := &writeError{w: w}
 	if _, err := io.Copy(tee, res.Body); err != nil {
 		if tee.err != nil {
-			return fmt.Errorf("write the answer: %w", tee.err)
+			return fmt.Errorf("write response: %w", tee.err)
 		}
 		return c.interruptedError(ctx, err)
 	}
@@ -291,7 +291,7 @@ func (a *answerClock) stop() {
 	a.timer.Stop()
 }
 
-var errNoAnswer = errors.New("no answer in time")
+var errNoAnswer = errors.New("timed out waiting for a response")
 
 // cancelBody frees its request's context when it is closed.
 type cancelBody struct {
@@ -348,7 +348,7 @@ func (c *Client) build(ctx context.Context, q request) (*http.Request, error) {
 	}
 	req, err := http.NewRequestWithContext(ctx, method, target, body)
 	if err != nil {
-		return nil, cluster.Invalid("request", "the request cannot be made").Wrap(err)
+		return nil, cluster.Invalid("request", "cannot create the request").Wrap(err)
 	}
 	for k, v := range q.header {
 		req.Header[k] = v

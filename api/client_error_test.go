@@ -26,7 +26,7 @@ func TestWhoDoesNotAnswerIsNamed(t *testing.T) {
 		"https://127.0.0.1:1": {"unreachable", "paas up", "firewall"},
 		"https://localhost:1": {"unreachable", "paas up", "firewall"},
 		"https://0.0.0.0:1":   {"unreachable", "firewall", "paas up"},
-		agent.URL:             {"no_server", "address of a server", "paas up"},
+		agent.URL:             {"no_server", "use a server's address", "paas up"},
 	} {
 		c, err := NewClient(ClientConfig{URL: url, TLS: &tls.Config{InsecureSkipVerify: true}})
 		if err != nil {

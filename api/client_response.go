@@ -163,27 +163,27 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 		return cluster.Errorf(cluster.KindUnavailable, code, format, args...).Wrap(err)
 	}
 	if isWrongProtocol(err) {
-		return unavailable("no_server", "what answers at %s is no server", c.base.Host).
-			Because("it knows nothing of the API; the port of an agent is such a one").
-			WithHint("give the address of a server; clients that are logged in list them all with: paas cluster status")
+		return unavailable("no_server", "%s is not a paas server", c.base.Host).
+			Because("it does not serve the API; it may be an agent's port").
+			WithHint("use a server's address; to list the servers from a CLI that is logged in: paas cluster status")
 	}
 	switch {
 	case errors.Is(err, errNoAnswer):
-		return unavailable("no_answer", "no answer from the server at %s", c.base.Host).Because("it took too long").
+		return unavailable("no_answer", "no response from the server at %s", c.base.Host).Because("the request timed out").
 			WithHint("try again")
 	case errors.Is(err, errNoHeartbeat):
-		return unavailable("silent", "the server at %s went silent", c.base.Host).WithHint("try again")
+		return unavailable("silent", "the server at %s stopped responding", c.base.Host).WithHint("try again")
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired: // or not good yet
-		return unavailable("tls_expired", "the certificate of the server at %s is not good now", c.base.Host).
-			Because("it is good from %s to %s, and this clock says %s", formatMinute(invalid.Cert.NotBefore),
+		return unavailable("tls_expired", "the certificate of the server at %s has expired or is not yet valid", c.base.Host).
+			Because("it is valid from %s to %s, and the local time is %s", formatMinute(invalid.Cert.NotBefore),
 				formatMinute(invalid.Cert.NotAfter), formatMinute(time.Now())).
-			WithHint("see which of them is wrong: paas doctor")
+			WithHint("check the clock and the certificate: paas doctor")
 	case errors.As(err, &verify), errors.As(err, &authority), errors.As(err, &hostname):
-		return unavailable("tls_pin", "the server at %s is not the one that you logged in to", c.base.Host).
-			Because("its certificate was not signed by the cluster's own authority").
-			WithHint("if it was set up anew, log in again: paas login")
+		return unavailable("tls_pin", "the server at %s is not the one you logged in to", c.base.Host).
+			Because("its certificate was not signed by the cluster's internal CA").
+			WithHint("if the cluster was reinstalled, log in again: paas login")
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
-		return unavailable("tls", "the server at %s does not speak TLS", c.base.Host).WithHint("check the address and its port")
+		return unavailable("tls", "the server at %s does not use TLS", c.base.Host).WithHint("check the address and port")
 	}
 	return unavailable("unreachable", "cannot reach the server at %s", c.base.Host).Because("%s", RootCause(err)).
 		WithHint(c.startHint())
@@ -205,7 +205,7 @@ func (c *Client) startHint() string {
 	if ip, err := netip.ParseAddr(c.base.Hostname()); c.base.Hostname() == "localhost" || err == nil && ip.Unmap().IsLoopback() {
 		return "is the server running? start it with: paas up"
 	}
-	return "see whether it runs, and whether this host may connect to that port: a firewall may be between them"
+	return "check that the server is running and that no firewall blocks the port"
 }
 
 func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
@@ -214,8 +214,8 @@ func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 
 func (c *Client) interruptedError(ctx context.Context, err error) error {
 	err = c.unreachableError(ctx, err)
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Code == "unreachable" {
-		return cluster.Errorf(cluster.KindUnavailable, "broken", "the connection to the server at %s broke", c.base.Host).
-			Because("%s", RootCause(e.Err)).WithHint("see what became of it with: paas status").Wrap(e.Err)
+		return cluster.Errorf(cluster.KindUnavailable, "broken", "lost the connection to the server at %s", c.base.Host).
+			Because("%s", RootCause(e.Err)).WithHint("check the result with: paas status").Wrap(e.Err)
 	}
 	return err
 }

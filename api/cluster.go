@@ -70,17 +70,17 @@ type backupInput struct{ Body MakeBackup }
 
 // MakeBackup says what goes into a backup.
 type MakeBackup struct {
-	Passphrase cluster.Redacted `json:"passphrase" minLength:"1" doc:"Whoever restores the backup needs it"`
+	Passphrase cluster.Redacted `json:"passphrase" minLength:"1" doc:"Required to restore the backup"`
 	// Images adds git repositories and the images of current releases.
-	Images bool `json:"images,omitempty" required:"false" doc:"Git repositories and the images of current releases, too"`
+	Images bool `json:"images,omitempty" required:"false" doc:"Include Git repositories and the images of current releases"`
 }
 
 func addClusterRoutes(t *table, s ClusterService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/status", name: "status", summary: "Show the cluster as a whole",
+	handle(t, spec{method: http.MethodGet, path: "/v1/status", name: "status", summary: "Show the cluster status",
 		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*ClusterStatus, error) { return s.Status(ctx) })
-	stream(t, spec{method: http.MethodGet, path: "/v1/export", name: "export", summary: "Export the whole state in its canonical form",
+	stream(t, spec{method: http.MethodGet, path: "/v1/export", name: "export", summary: "Export the cluster state in canonical form",
 		rule: onCluster(cluster.RoleOwner)}, jsonForm, func(ctx context.Context, _ *noInput, w *streamWriter) error { return s.Export(ctx, w) })
-	stream(t, spec{method: http.MethodPost, path: "/v1/backup", name: "backup", summary: "Make an encrypted backup of the state",
+	stream(t, spec{method: http.MethodPost, path: "/v1/backup", name: "backup", summary: "Create an encrypted backup of the cluster state",
 		rule: onCluster(cluster.RoleOwner)}, binaryForm, func(ctx context.Context, in *backupInput, w *streamWriter) error {
 		return s.Backup(ctx, in.Body, w)
 	})

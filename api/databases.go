@@ -34,12 +34,12 @@ type CreateService struct {
 	Version string          `json:"version,omitempty"`
 	Plan    string          `json:"plan,omitempty"`
 	Reuse   bool            `json:"reuse,omitempty"`
-	Node    string          `json:"node,omitempty" doc:"Name or ID of the host for its data"`
-	Cache   bool            `json:"cache,omitempty" doc:"Forget old data when it is full, and make no backups"`
+	Node    string          `json:"node,omitempty" doc:"Name or ID of the node that stores the data"`
+	Cache   bool            `json:"cache,omitempty" doc:"Evict old data when full, and disable backups"`
 	Standby bool            `json:"standby,omitempty"`
-	Sync    bool            `json:"sync,omitempty" doc:"A standby for which commits wait"`
-	From    cluster.AppName `json:"from,omitempty" doc:"The service whose backups fill it; it decides kind and version"`
-	To      time.Time       `json:"to,omitzero" required:"false" doc:"The moment to restore; without it the newest"`
+	Sync    bool            `json:"sync,omitempty" doc:"Add a synchronous standby"`
+	From    cluster.AppName `json:"from,omitempty" doc:"Database whose backups to restore; determines the kind and version"`
+	To      time.Time       `json:"to,omitzero" required:"false" doc:"Point in time to restore; by default the latest"`
 }
 
 // ServiceURL holds a password.
@@ -63,15 +63,15 @@ const (
 // ChangeStandby adds, changes or removes a standby, lets it take over, or pauses automatic failover.
 type ChangeStandby struct {
 	Action     string `json:"action" enum:"async,sync,off,fail-over,pause,resume"`
-	Node       string `json:"node,omitempty" doc:"Name or ID of the host for a new standby"`
-	AcceptLoss bool   `json:"accept_loss,omitempty" doc:"Fail over to a standby that is not in step, or remove one that may have the newest data"`
+	Node       string `json:"node,omitempty" doc:"Name or ID of the node for a new standby"`
+	AcceptLoss bool   `json:"accept_loss,omitempty" doc:"Fail over to a standby that is not in sync, or remove one that may have the latest data"`
 }
 
 // UpgradeService copies a service to a new one that replicates it, switches which of the two serves, or separates them.
 type UpgradeService struct {
 	Action  string          `json:"action" enum:"begin,switch,finish"`
 	Version string          `json:"version,omitempty"`
-	Name    cluster.AppName `json:"name,omitempty" doc:"Of the new service; without it NAME-VERSION"`
+	Name    cluster.AppName `json:"name,omitempty" doc:"Name of the new database; defaults to NAME-VERSION"`
 }
 
 // ScaleService names a plan.
@@ -82,7 +82,7 @@ type ScaleService struct {
 type createServiceInput struct{ Body CreateService }
 
 type scaleServiceInput struct {
-	App  cluster.AppName `path:"app" doc:"The service's name"`
+	App  cluster.AppName `path:"app" doc:"The database's name"`
 	Body ScaleService
 }
 
@@ -90,28 +90,28 @@ type scaleServiceInput struct {
 type RotatePassword struct{}
 
 type rotateInput struct {
-	App  cluster.AppName `path:"app" doc:"The service's name"`
+	App  cluster.AppName `path:"app" doc:"The database's name"`
 	Body RotatePassword
 }
 
 type standbyInput struct {
-	App  cluster.AppName `path:"app" doc:"The name of the app or service"`
+	App  cluster.AppName `path:"app" doc:"The name of the app or database"`
 	Body ChangeStandby
 }
 
 type upgradeInput struct {
-	App  cluster.AppName `path:"app" doc:"The name of the app or service"`
+	App  cluster.AppName `path:"app" doc:"The name of the app or database"`
 	Body UpgradeService
 }
 
 func addDatabaseRoutes(t *table, s DatabaseService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/service-url", name: "reveal-service-url",
-		summary: "Show a service's URL with its password",
+		summary: "Show a database's URL, including the password",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *inApp) (*ServiceURL, error) {
 		return s.ServiceURL(ctx, in.App)
 	})
 	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/password", name: "rotate-password",
-		summary: "Give a service and its apps a new password",
+		summary: "Rotate a database's password and update linked apps",
 		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *rotateInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.RotatePassword(ctx, in.App, report) })
 	})
@@ -123,20 +123,20 @@ func addDatabaseRoutes(t *table, s DatabaseService) {
 		})
 	})
 	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/upgrade", name: "upgrade-service",
-		summary: "Take a step of a major upgrade",
+		summary: "Run one step of a major version upgrade",
 		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *upgradeInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.UpgradeService(ctx, in.App, in.Body, report)
 		})
 	})
 	stream(t, spec{method: http.MethodPost, path: "/v1/services", name: "create-service",
-		summary: "Create a database and start it",
+		summary: "Create and start a database",
 		rule:    onCluster(cluster.RoleDeveloper)}, ndjsonForm,
 		func(ctx context.Context, in *createServiceInput, w *streamWriter) error {
 			return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.CreateService(ctx, in.Body, report) })
 		})
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/plan", name: "scale-service",
-		summary: "Give a service another plan",
+		summary: "Change a database's plan",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleServiceInput) (*DeployResult, error) {
 		return s.ScaleService(ctx, in.App, in.Body)
 	})
@@ -193,16 +193,16 @@ type createLinkInput struct {
 
 type removeLinkInput struct {
 	App cluster.AppName `path:"app" doc:"The app's name"`
-	To  cluster.AppName `path:"to" doc:"The name of the linked app or service"`
+	To  cluster.AppName `path:"to" doc:"The name of the linked app or database"`
 }
 
 func addLinkRoutes(t *table, s LinkService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/links", name: "link",
-		summary: "Let an app connect to another app or a service",
+		summary: "Link an app to another app or a database",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *createLinkInput) (*DeployResult, error) {
 		return s.Link(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/links/{to}", name: "unlink", summary: "Take a link away",
+	handle(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/links/{to}", name: "unlink", summary: "Remove a link",
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *removeLinkInput) (*DeployResult, error) {
 		return s.Unlink(ctx, in.App, in.To)
 	})

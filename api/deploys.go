@@ -139,17 +139,17 @@ func addDeployRoutes(t *table, s DeployService) {
 		return list(s.Deployments(ctx, in.App))
 	})
 	// Progress quotes the output of replicas that failed, so reading is not enough.
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/deployments/{id}/watch", name: "watch-deployment", summary: "Follow a deployment to its end",
+	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/deployments/{id}/watch", name: "watch-deployment", summary: "Follow a deployment until it finishes",
 		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *deploymentInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return nil, s.WatchDeployment(ctx, in.App, in.ID, report)
 		})
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deployments/{id}/cancel", name: "cancel-deployment", summary: "Cancel a deployment: everything goes back",
+	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deployments/{id}/cancel", name: "cancel-deployment", summary: "Cancel a deployment and roll it back",
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *deploymentInput) error {
 		return s.CancelDeployment(ctx, in.App, in.ID)
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deployments/{id}/promote", name: "promote-deployment", summary: "End a canary: its release replaces the current one",
+	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deployments/{id}/promote", name: "promote-deployment", summary: "Promote a canary to the current release",
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *deploymentInput) error {
 		return s.PromoteDeployment(ctx, in.App, in.ID)
 	})
@@ -169,11 +169,12 @@ const (
 func describeDeploy(op *huma.Operation, registry huma.Registry) {
 	text := &huma.Schema{Type: huma.TypeString}
 	op.Parameters = append(op.Parameters,
-		&huma.Param{Name: commitHeader, In: "header", Description: "The commit that the tree is of, if it is of one", Schema: text},
-		&huma.Param{Name: descriptionHeader, In: "header", Description: "What the release is about, URL-encoded", Schema: text},
-		&huma.Param{Name: canaryHeader, In: "header", Description: "The share of the requests that the release gets at first: 10%", Schema: text},
-		&huma.Param{Name: appFolderHeader, In: "header", Description: "true: the tree is the app's folder itself, and the app's setting of one does not count", Schema: text},
-		&huma.Param{Name: freshHeader, In: "header", Description: "true: base images are asked for anew, and no step comes from a cache", Schema: text})
+		&huma.Param{Name: commitHeader, In: "header", Description: "The commit of the source tree, if any", Schema: text},
+		&huma.Param{Name: descriptionHeader, In: "header", Description: "The release description, URL-encoded", Schema: text},
+		&huma.Param{Name: canaryHeader, In: "header", Description: "The initial share of requests for a canary, such as 10%", Schema: text},
+		&huma.Param{Name: appFolderHeader, In: "header", Description: "If true, the source tree is the app " +
+			"directory, and the app's folder setting is ignored", Schema: text},
+		&huma.Param{Name: freshHeader, In: "header", Description: "If true, pull base images again and build without the cache", Schema: text})
 	op.RequestBody.Content[jsonType].Schema = registry.Schema(reflect.TypeFor[DeployImage](), true, "DeployImage")
 }
 
@@ -203,7 +204,7 @@ func serveDeploy(c echo.Context, s DeployService) error {
 	}
 	description, err := url.QueryUnescape(r.Header.Get(descriptionHeader))
 	if err != nil {
-		return cluster.Invalid("description", "the description is not valid").Because("it must be URL-encoded")
+		return cluster.Invalid("description", "invalid description").Because("it must be URL-encoded")
 	}
 	if r.ProtoMajor == 1 {
 		// What a refusal leaves unread of the archive would be taken for the next request.
@@ -229,7 +230,7 @@ func truth(h http.Header, name, code string) (bool, error) {
 	case "true":
 		return true, nil
 	}
-	return false, cluster.Invalid(code, "the header %s is not valid", name).Because("it is true, or left out")
+	return false, cluster.Invalid(code, "invalid %s header", name).Because("it must be true or omitted")
 }
 
 // imageOf reads the body of a deploy of an image: one JSON value and no more.
@@ -248,7 +249,7 @@ func imageOf(body io.Reader) (DeployImage, error) {
 	case errors.As(err, &big):
 		return in, err
 	case err != nil, in.Image == "":
-		return in, cluster.Invalid("image", "the request is not valid").Because(`the body has the form {"image": "REFERENCE"}`).Wrap(err)
+		return in, cluster.Invalid("image", "invalid request").Because("the body must have the form {\"image\": \"REFERENCE\"}").Wrap(err)
 	}
 	return in, nil
 }

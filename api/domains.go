@@ -21,7 +21,7 @@ type DomainService interface {
 type AddDomain struct {
 	Host cluster.Hostname `json:"host"`
 	// Redirect is another host name of the app, which visitors are sent to.
-	Redirect cluster.Hostname `json:"redirect,omitempty" doc:"Another host name of the app that visitors are sent to, with the same path and query"`
+	Redirect cluster.Hostname `json:"redirect,omitempty" doc:"Another domain of the app to redirect to, keeping the path and query"`
 }
 
 // DomainInfo is a routed host name.
@@ -92,15 +92,15 @@ func (d DomainInfo) Astray() string {
 	}
 	record := d.Record
 	if _, parent, ok := strings.Cut(string(d.Host), "."); ok && d.Default {
-		record = "for *." + parent + " " + record // one for all apps
+		record += " for *." + parent // one for all apps
 	}
 	switch d.DNS {
 	case DNSNowhere:
-		return "does not lead here, as DNS has no address for it: set " + record
+		return "has no DNS record: create " + record
 	case DNSElsewhere:
-		return "does not lead here but to " + d.Address + ": set " + record
+		return "does not point to this cluster but to " + d.Address + ": create " + record
 	}
-	return "may not lead here, as DNS does not answer: it needs " + record
+	return "may not point to this cluster, because the DNS lookup failed: it needs " + record
 }
 
 type addDomainInput struct {
@@ -110,20 +110,20 @@ type addDomainInput struct {
 
 type domainInput struct {
 	App  cluster.AppName  `path:"app" doc:"The app's name"`
-	Host cluster.Hostname `path:"host" doc:"The host name"`
+	Host cluster.Hostname `path:"host" doc:"The domain"`
 }
 
 func addDomainRoutes(t *table, s DomainService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/domains", name: "list-domains",
-		summary: "List an app's host names",
+		summary: "List an app's domains",
 		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]DomainInfo, error) { return list(s.Domains(ctx, in.App)) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/domains", name: "add-domain",
-		summary: "Route a host name to an app",
+		summary: "Add a domain to an app",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDomainInput) (*DomainInfo, error) {
 		return s.AddDomain(ctx, in.App, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/domains/{host}", name: "remove-domain",
-		summary: "End a route",
+		summary: "Remove a domain",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *domainInput) error { return s.RemoveDomain(ctx, in.App, in.Host) })
 }
 
@@ -204,10 +204,10 @@ type certificateInput struct {
 
 func addCertificateRoutes(t *table, s CertificateService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/certificates", name: "list-certificates",
-		summary: "List uploaded certificates, without their keys",
+		summary: "List uploaded certificates, without private keys",
 		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]cluster.Certificate, error) { return list(s.Certificates(ctx)) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/certificates", name: "add-certificate",
-		summary: "Upload a certificate for the hosts it covers",
+		summary: "Upload a certificate for the domains it covers",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *addCertificateInput) (*AddedCertificate, error) {
 		return s.AddCertificate(ctx, in.Body)
 	})
@@ -215,15 +215,15 @@ func addCertificateRoutes(t *table, s CertificateService) {
 		summary: "Remove an uploaded certificate",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *certificateInput) error { return s.RemoveCertificate(ctx, in.ID) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/dns-account", name: "show-dns-account",
-		summary: "Show the account at a DNS provider that proves whose the apps' domain is",
+		summary: "Show the DNS provider account used for DNS-01 challenges",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) (*DNSAccountInfo, error) { return s.DNSAccount(ctx) })
 	handle(t, spec{method: http.MethodPut, path: "/v1/dns-account", name: "set-dns-account",
-		summary: "Order one certificate for all names under the apps' domain",
+		summary: "Set a DNS provider and order a wildcard certificate for the apps domain",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setDNSAccountInput) (*DNSAccountInfo, error) {
 		return s.SetDNSAccount(ctx, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/dns-account", name: "remove-dns-account",
-		summary: "Forget the account at the DNS provider",
+		summary: "Remove the DNS provider account",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) error { return s.RemoveDNSAccount(ctx) })
 }
 

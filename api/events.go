@@ -25,19 +25,19 @@ type EventService interface {
 }
 
 type eventsInput struct {
-	App   cluster.AppName `query:"app" doc:"Events of one app only"`
-	Limit int             `query:"limit" minimum:"0" maximum:"1000" doc:"How many at most; 0 means 50"`
+	App   cluster.AppName `query:"app" doc:"Filter by app"`
+	Limit int             `query:"limit" minimum:"0" maximum:"1000" doc:"Maximum number of events; 0 means 50"`
 }
 
 type followEventsInput struct {
-	App   cluster.AppName `query:"app" doc:"Events of one app only"`
-	Since uint64          `query:"since" doc:"The Raft index after which to begin"`
-	Last  uint64          `header:"Last-Event-ID" doc:"Resume: takes precedence over since"`
+	App   cluster.AppName `query:"app" doc:"Filter by app"`
+	Since uint64          `query:"since" doc:"Start after this Raft index"`
+	Last  uint64          `header:"Last-Event-ID" doc:"Resume after this event; overrides since"`
 }
 
 func addEventRoutes(t *table, s EventService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/events", name: "list-events",
-		summary: "List the newest events that the token may see",
+		summary: "List recent events visible to the token",
 		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *eventsInput) ([]cluster.Event, error) {
 		if err := mayFilter(ctx, in.App); err != nil {
 			return nil, err
@@ -45,7 +45,7 @@ func addEventRoutes(t *table, s EventService) {
 		return list(s.Events(ctx, in.App, in.Limit))
 	})
 	stream(t, spec{method: http.MethodGet, path: "/v1/events/stream", name: "follow-events",
-		summary: "Follow the events that the token may see",
+		summary: "Stream events visible to the token",
 		rule:    filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followEventsInput, w *streamWriter) error {
 		if err := mayFilter(ctx, in.App); err != nil {
 			return err
@@ -203,13 +203,13 @@ type ChangeService interface {
 }
 
 type followChangesInput struct {
-	Since uint64 `query:"since" doc:"The Raft index after which to begin"`
-	Last  uint64 `header:"Last-Event-ID" doc:"Resume: takes precedence over since"`
+	Since uint64 `query:"since" doc:"Start after this Raft index"`
+	Last  uint64 `header:"Last-Event-ID" doc:"Resume after this event; overrides since"`
 }
 
 func addChangeRoutes(t *table, s ChangeService) {
 	stream(t, spec{method: http.MethodGet, path: "/v1/changes", name: "follow-changes",
-		summary: "Tell which apps changed, each time that one does: a reason to read them again",
+		summary: "Stream the names of apps as they change",
 		rule:    filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followChangesInput, w *streamWriter) error {
 		w.begin()
 		return s.FollowChanges(ctx, max(in.Since, in.Last), func(c cluster.Changes) error {

@@ -91,33 +91,33 @@ type finishSessionInput struct{ Body FinishSession }
 func addFactorRoutes(t *table, s FactorService) {
 	self := own(filtered(cluster.RoleViewer))
 	handle(t, spec{method: http.MethodGet, path: "/v1/factors", name: "list-factors",
-		summary: "Show what the person who asks logs in with", rule: self},
+		summary: "Show the current user's sign-in methods", rule: self},
 		func(ctx context.Context, _ *noInput) (*Factors, error) { return s.Factors(ctx) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/factors/codes", name: "start-codes",
-		summary: "Draw a key for an app that shows codes", rule: self},
+		summary: "Generate a secret for an authenticator app", rule: self},
 		func(ctx context.Context, _ *emptyInput) (*StartedCodes, error) { return s.StartCodes(ctx) })
 	handle(t, spec{method: http.MethodPut, path: "/v1/factors/codes", name: "turn-on-codes",
-		summary: "Ask the person for codes of their app from now on; the recovery codes are shown once", rule: self},
+		summary: "Enable two-factor authentication; recovery codes are shown once", rule: self},
 		func(ctx context.Context, in *turnOnCodesInput) (*RecoveryCodes, error) {
 			return guessCode(ctx, t.throttle, ActorFrom(ctx).User, func() (*RecoveryCodes, error) { return s.TurnOnCodes(ctx, in.Body) })
 		})
 	handle(t, spec{method: http.MethodPost, path: "/v1/factors/recovery-codes", name: "renew-recovery-codes",
-		summary: "Replace the person's recovery codes; they are shown once", rule: self},
+		summary: "Regenerate recovery codes; they are shown once", rule: self},
 		func(ctx context.Context, in *codeInput) (*RecoveryCodes, error) {
 			return guessCode(ctx, t.throttle, ActorFrom(ctx).User, func() (*RecoveryCodes, error) {
 				return s.RenewRecoveryCodes(ctx, in.Body)
 			})
 		})
 	perform(t, spec{method: http.MethodPost, path: "/v1/factors/codes/off", name: "turn-off-codes",
-		summary: "Ask the person for no codes any more", rule: self},
+		summary: "Disable two-factor authentication", rule: self},
 		func(ctx context.Context, in *codeInput) error {
 			_, err := guessCode(ctx, t.throttle, ActorFrom(ctx).User,
 				func() (struct{}, error) { return struct{}{}, s.TurnOffCodes(ctx, in.Body) })
 			return err
 		})
 	handle(t, spec{method: http.MethodPost, path: "/v1/sessions/second-factor", name: "finish-session",
-		summary: "Log in with a second factor, after the password",
-		rule:    public("people who log in have no token yet: the ticket in the body proves their password")},
+		summary: "Complete a password sign-in with a second factor",
+		rule:    public("the user has no token yet; the ticket in the body proves the password was correct")},
 		func(ctx context.Context, in *finishSessionInput) (*NewToken, error) {
 			return guessCode(ctx, t.throttle, in.Body.User, func() (*NewToken, error) { return s.FinishSession(ctx, in.Body) })
 		})
@@ -227,30 +227,30 @@ type passkeyInput struct {
 
 func addPasskeyRoutes(t *table, s PasskeyService) {
 	self, strangers := own(filtered(cluster.RoleViewer)),
-		public("people who log in have no token yet: their passkey proves who they are")
+		public("the user has no token yet and authenticates with a passkey")
 	handle(t, spec{method: http.MethodPost, path: "/v1/passkey-questions", name: "ask-passkey",
-		summary: "Ask a browser for a passkey", rule: strangers},
+		summary: "Start a passkey sign-in", rule: strangers},
 		func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
 			return s.AskPasskey(ctx, in.Body)
 		})
 	handle(t, spec{method: http.MethodPost, path: "/v1/sessions/passkey", name: "use-passkey",
-		summary: "Log in with a passkey", rule: strangers},
+		summary: "Sign in with a passkey", rule: strangers},
 		func(ctx context.Context, in *usePasskeyInput) (*NewToken, error) {
 			made, err := s.UsePasskey(ctx, in.Body)
 			return made, t.throttle.guessed(ctx, err)
 		})
 	handle(t, spec{method: http.MethodPost, path: "/v1/factors/passkeys/start", name: "start-passkey",
-		summary: "Ask a browser for a new passkey of the person", rule: self},
+		summary: "Start registering a passkey for the current user", rule: self},
 		func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
 			return s.StartPasskey(ctx, in.Body)
 		})
 	perform(t, spec{method: http.MethodPost, path: "/v1/factors/passkeys", name: "add-passkey",
-		summary: "Keep a new passkey of the person", rule: self},
+		summary: "Register a passkey for the current user", rule: self},
 		func(ctx context.Context, in *addPasskeyInput) error {
 			return t.throttle.guess(ctx, ActorFrom(ctx).User, func() error { return s.AddPasskey(ctx, in.Body) })
 		})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/factors/passkeys/{id}", name: "remove-passkey",
-		summary: "Forget a passkey of the person", rule: self},
+		summary: "Remove a passkey of the current user", rule: self},
 		func(ctx context.Context, in *passkeyInput) error { return s.RemovePasskey(ctx, in.ID) })
 }
 

@@ -154,7 +154,7 @@ func logProblem(ctx context.Context, log *slog.Logger, path string, err error) {
 	if errors.As(err, &e) && e.Err != nil {
 		err = fmt.Errorf("%w: %w", err, e.Err)
 	}
-	log.ErrorContext(ctx, "request met an internal error", "request", RequestID(ctx), "path", path, "err", err)
+	log.ErrorContext(ctx, "request failed with an internal error", "request", RequestID(ctx), "path", path, "err", err)
 }
 
 // admit decides whether the request may go on, and prepares it.
@@ -208,10 +208,10 @@ func (g *gate) find(c echo.Context) *entry {
 func (g *gate) unlisted(c echo.Context) error {
 	allowed := g.methods[c.Path()]
 	if len(allowed) == 0 || slices.Contains(allowed, c.Request().Method) {
-		return cluster.NotFound("route", "no such route").WithHint("see the routes at /v1/openapi.json")
+		return cluster.NotFound("route", "route not found").WithHint("see the routes at /v1/openapi.json")
 	}
-	r := refuse(http.StatusMethodNotAllowed, cluster.NotFound("method", "this route has no such method").
-		Because("it has %s", strings.Join(allowed, ", ")))
+	r := refuse(http.StatusMethodNotAllowed, cluster.NotFound("method", "method not allowed for this route").
+		Because("allowed methods: %s", strings.Join(allowed, ", ")))
 	r.header.Set("Allow", strings.Join(allowed, ", "))
 	return r
 }
@@ -222,7 +222,7 @@ func (g *gate) unlisted(c echo.Context) error {
 func (g *gate) identify(r *http.Request) (Actor, error) {
 	challenge := func(reason string) error {
 		err := refuse(http.StatusUnauthorized, cluster.Errorf(cluster.KindUnauthenticated, "token",
-			"a valid token is needed").Because("%s", reason).WithHint("log in with: paas login"))
+			"a valid token is required").Because("%s", reason).WithHint("log in with: paas login"))
 		scheme := `Bearer realm="paas"`
 		if strings.HasPrefix(r.URL.Path, "/git/") {
 			scheme = `Basic realm="paas"` // the only one that git knows
@@ -232,7 +232,7 @@ func (g *gate) identify(r *http.Request) (Actor, error) {
 	}
 	bearer := credential(r)
 	if bearer == "" {
-		return Actor{}, challenge("the request has none")
+		return Actor{}, challenge("the request has no token")
 	}
 	actor, err := g.authenticate(r.Context(), bearer)
 	if cluster.KindOf(err) != cluster.KindUnauthenticated {
@@ -262,9 +262,9 @@ func credential(r *http.Request) string {
 func (g *gate) checkOrigin(r *http.Request) error {
 	if !ownHost(hostOnly(r.Host)) && credential(r) == "" && !strings.HasPrefix(r.URL.Path, "/git/") {
 		return refuse(http.StatusMisdirectedRequest, cluster.Errorf(cluster.KindForbidden, "host",
-			"this server does not answer to that host name").WithHint("use the address that the server was started with"))
+			"this server does not accept that host name").WithHint("use the address that the server was started with"))
 	}
-	foreign := cluster.Errorf(cluster.KindForbidden, "origin", "requests made by other sites' pages are refused")
+	foreign := cluster.Errorf(cluster.KindForbidden, "origin", "cross-origin requests are not allowed")
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "same-origin" && site != "none" {
 		return foreign
 	}
@@ -316,8 +316,8 @@ func (e *entry) accept(r *http.Request) error {
 	if err == nil && slices.Contains(e.accepts, mediaType) {
 		return nil
 	}
-	return refuse(http.StatusUnsupportedMediaType, cluster.Invalid("content_type", "the body's media type is not accepted").
-		Because("this route takes %s", strings.Join(e.accepts, " or ")))
+	return refuse(http.StatusUnsupportedMediaType, cluster.Invalid("content_type", "unsupported media type").
+		Because("this route accepts %s", strings.Join(e.accepts, " or ")))
 }
 
 // unescapeParams makes path parameters mean the same to every reader. echo

@@ -86,7 +86,7 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 		addPrometheusRoutes(t, cfg.Prometheus)
 	}
 	if cfg.Exposition != nil {
-		foreign(t, spec{method: http.MethodGet, path: "/metrics", name: "metrics", summary: "The newest measurements of all hosts, for Prometheus to scrape",
+		foreign(t, spec{method: http.MethodGet, path: "/metrics", name: "metrics", summary: "Get the latest metrics of all nodes in Prometheus format",
 			rule: filtered(cluster.RoleViewer)}, func(c echo.Context) error {
 			cfg.Exposition.ServeHTTP(c.Response(), c.Request())
 			return nil
@@ -118,8 +118,8 @@ func addAuthRoutes(t *table, s *Services) {
 // off, because only the table's routes exist.
 func humaConfig(cfg HandlerConfig) huma.Config {
 	c := huma.DefaultConfig("paas", cfg.Version)
-	c.Info.Description = "One binary turns Linux hosts into a Heroku of your own. " +
-		"Authenticate with `Authorization: Bearer TOKEN`. Errors are RFC 9457 problems."
+	c.Info.Description = "The API of paas, a self-hosted platform as a service. Authenticate with `Authorization: " +
+		"Bearer TOKEN`. Errors are RFC 9457 problem details."
 	c.OpenAPIPath, c.DocsPath, c.SchemasPath = "", "", ""
 	c.CreateHooks = nil // it would put links made of the Host header into answers
 	c.RejectUnknownQueryParameters = true
@@ -135,7 +135,7 @@ func humaConfig(cfg HandlerConfig) huma.Config {
 	problem := registry.Schema(reflect.TypeFor[Problem](), true, "Problem")
 	c.OnAddOperation = append(c.OnAddOperation, func(_ *huma.OpenAPI, op *huma.Operation) {
 		// huma documents its own error model, which never leaves this server.
-		op.Responses["default"] = &huma.Response{Description: "A problem",
+		op.Responses["default"] = &huma.Response{Description: "An error (RFC 9457 problem details)",
 			Content: map[string]*huma.MediaType{problemType: {Schema: problem}}}
 		delete(registry.Map(), "ErrorModel")
 		delete(registry.Map(), "ErrorDetail")
@@ -210,11 +210,11 @@ type noInput struct{}
 
 // addMetaRoutes adds what describes the API itself.
 func addMetaRoutes(t *table) {
-	ok := map[string]*huma.Response{"200": {Description: "The process serves."}}
-	raw(t, spec{method: http.MethodGet, path: "/healthz", name: "healthz", summary: "Tell that the process serves",
-		rule: public("load balancers and service managers ask it; it says nothing but ok")}, ok,
+	ok := map[string]*huma.Response{"200": {Description: "The server is running."}}
+	raw(t, spec{method: http.MethodGet, path: "/healthz", name: "healthz", summary: "Check that the server is running",
+		rule: public("load balancers and service managers call it; it only returns ok")}, ok,
 		func(c echo.Context) error { return c.String(http.StatusOK, "ok\n") })
-	raw(t, spec{method: http.MethodGet, path: "/v1/openapi.json", name: "get-openapi", summary: "Describe this API (OpenAPI 3.1)",
+	raw(t, spec{method: http.MethodGet, path: "/v1/openapi.json", name: "get-openapi", summary: "Get the OpenAPI 3.1 description of this API",
 		rule: filtered(cluster.RoleViewer)}, map[string]*huma.Response{"200": {Description: "OpenAPI 3.1"}},
 		func(c echo.Context) error {
 			body, err := json.Marshal(t.huma.OpenAPI())
@@ -223,7 +223,7 @@ func addMetaRoutes(t *table) {
 			}
 			return c.Blob(http.StatusOK, "application/openapi+json", body)
 		})
-	handle(t, spec{method: http.MethodGet, path: "/v1/routes", name: "list-routes", summary: "List all routes with the right that each demands",
+	handle(t, spec{method: http.MethodGet, path: "/v1/routes", name: "list-routes", summary: "List all routes and their required permissions",
 		rule: filtered(cluster.RoleViewer)}, func(context.Context, *noInput) ([]Route, error) { return t.routes(), nil })
 }
 
@@ -240,13 +240,13 @@ func addGitRoutes(t *table, git http.Handler) {
 		name: "git-receive-pack-refs", summary: "List refs to push", rule: onApp(cluster.RoleDeveloper)}, serve)
 	foreign(t, spec{method: http.MethodPost, path: "/git/{app}.git/git-upload-pack", name: "git-upload-pack", summary: "Fetch",
 		accepts: []string{"application/x-git-upload-pack-request"}, unlimited: true, rule: onApp(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodPost, path: "/git/{app}.git/git-receive-pack", name: "git-receive-pack", summary: "Push: build and deploy",
+	foreign(t, spec{method: http.MethodPost, path: "/git/{app}.git/git-receive-pack", name: "git-receive-pack", summary: "Push, build and deploy",
 		accepts: []string{"application/x-git-receive-pack-request"}, unlimited: true, rule: onApp(cluster.RoleDeveloper)}, serve)
 	const files = "/git/{app}.git/info/lfs/objects/"
-	foreign(t, spec{method: http.MethodPost, path: files + "batch", name: "git-lfs-batch", summary: "Ask where files of Git LFS are, or go",
+	foreign(t, spec{method: http.MethodPost, path: files + "batch", name: "git-lfs-batch", summary: "Request Git LFS transfers (batch API)",
 		accepts: []string{"application/vnd.git-lfs+json", jsonType}, rule: onApp(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodGet, path: files + "{id}", name: "git-lfs-download", summary: "Get a file of Git LFS", rule: onApp(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodPut, path: files + "{id}", name: "git-lfs-upload", summary: "Push a file of Git LFS",
+	foreign(t, spec{method: http.MethodGet, path: files + "{id}", name: "git-lfs-download", summary: "Download a Git LFS object", rule: onApp(cluster.RoleViewer)}, serve)
+	foreign(t, spec{method: http.MethodPut, path: files + "{id}", name: "git-lfs-upload", summary: "Upload a Git LFS object",
 		accepts: []string{"application/octet-stream"}, unlimited: true, rule: onApp(cluster.RoleDeveloper)}, serve)
 }
 

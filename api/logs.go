@@ -22,15 +22,15 @@ type LogService interface {
 
 type logsInput struct {
 	App      cluster.AppName     `path:"app" doc:"The app's name"`
-	Type     cluster.ProcessType `query:"type" doc:"One process type only"`
-	Instance string              `query:"instance" doc:"One replica only: web.3"`
-	Lines    int                 `query:"lines" minimum:"-1" maximum:"10000" doc:"The last lines of each replica; 0 means 100, -1 none"`
-	Follow   bool                `query:"follow" doc:"Go on until the caller leaves"`
+	Type     cluster.ProcessType `query:"type" doc:"Filter by process type"`
+	Instance string              `query:"instance" doc:"Filter by replica, such as web.3"`
+	Lines    int                 `query:"lines" minimum:"-1" maximum:"10000" doc:"Number of recent lines per replica; 0 means 100, -1 none"`
+	Follow   bool                `query:"follow" doc:"Stream new lines until the client disconnects"`
 }
 
 func addLogRoutes(t *table, s LogService) {
 	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/logs", name: "read-logs",
-		summary: "Read the output of an app's replicas",
+		summary: "Read the logs of an app's replicas",
 		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *logsInput, w *streamWriter) error {
 		return s.Logs(ctx, mesh.LogsRequest{App: in.App, Type: in.Type, Instance: in.Instance, Lines: in.Lines,
 			Follow: in.Follow},
@@ -64,22 +64,22 @@ type OutputService interface {
 }
 
 type outputInput struct {
-	App      []cluster.AppName   `query:"app,explode" doc:"These apps only"`
-	Source   []cluster.LogSource `query:"source,explode" enum:"app,router,build,platform,audit" doc:"These sources only"`
-	Type     cluster.ProcessType `query:"type" doc:"One process type only"`
-	Instance string              `query:"instance" doc:"One replica only: web.3"`
-	Release  int                 `query:"release" minimum:"0" doc:"One release only"`
-	Level    string              `query:"level" enum:"debug,info,warn,error" doc:"This level and worse ones"`
-	Since    time.Time           `query:"since" doc:"From this time on"`
-	Until    time.Time           `query:"until" doc:"Before this time"`
+	App      []cluster.AppName   `query:"app,explode" doc:"Filter by apps"`
+	Source   []cluster.LogSource `query:"source,explode" enum:"app,router,build,platform,audit" doc:"Filter by sources"`
+	Type     cluster.ProcessType `query:"type" doc:"Filter by process type"`
+	Instance string              `query:"instance" doc:"Filter by replica, such as web.3"`
+	Release  int                 `query:"release" minimum:"0" doc:"Filter by release"`
+	Level    string              `query:"level" enum:"debug,info,warn,error" doc:"Minimum log level"`
+	Since    time.Time           `query:"since" doc:"Start time, inclusive"`
+	Until    time.Time           `query:"until" doc:"End time, exclusive"`
 	Grep     string              `query:"grep" maxLength:"1000" doc:"A regular expression"`
-	Query    string              `query:"query" maxLength:"10000" doc:"In LogsQL"`
-	Last     int                 `query:"last" minimum:"0" maximum:"10000" doc:"The newest lines only; 0 means all"`
+	Query    string              `query:"query" maxLength:"10000" doc:"LogsQL query"`
+	Last     int                 `query:"last" minimum:"0" maximum:"10000" doc:"Number of most recent lines; 0 means all"`
 }
 
 func addOutputRoutes(t *table, s OutputService) {
 	stream(t, spec{method: http.MethodGet, path: "/v1/logs", name: "search-logs",
-		summary: "Search what is kept of the output of apps, routers, builds and the platform",
+		summary: "Search stored app, router, build and platform logs",
 		rule:    filtered(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *outputInput, w *streamWriter) error {
 		return s.SearchOutput(ctx, cluster.LogSearch{Apps: in.App, Sources: in.Source, Process: in.Type,
 			Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
@@ -139,9 +139,9 @@ func (a Actor) NeedDrain(app cluster.AppName) error {
 	case app != "":
 		return a.Need(role, app)
 	case !a.May(role, ""):
-		return cluster.Errorf(cluster.KindForbidden, "scope", "the token may not do this").
-			Because("a drain of the whole cluster is for operators and admins").
-			WithHint("make one for an app: paas drains add URL -a APP")
+		return cluster.Errorf(cluster.KindForbidden, "scope", "permission denied for this token").
+			Because("a cluster-wide log drain requires the operator or admin scope").
+			WithHint("add a log drain for one app: paas drains add URL -a APP")
 	}
 	return nil
 }
@@ -204,19 +204,19 @@ type DrainTest struct {
 type addDrainInput struct{ Body AddDrain }
 
 type drainInput struct {
-	Name cluster.DrainName `path:"name" doc:"The drain's name"`
+	Name cluster.DrainName `path:"name" doc:"The log drain's name"`
 }
 
 func addDrainRoutes(t *table, s DrainService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/drains", name: "list-drains", summary: "List drains, without their secrets",
+	handle(t, spec{method: http.MethodGet, path: "/v1/drains", name: "list-drains", summary: "List log drains, without secrets",
 		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]DrainInfo, error) { return list(s.Drains(ctx)) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/drains", name: "add-drain",
-		summary: "Send lines of output to another server",
+		summary: "Add a log drain",
 		rule:    filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDrainInput) (*NewDrain, error) { return s.AddDrain(ctx, in.Body) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/drains/{name}/test", name: "test-drain",
-		summary: "Send one line, and say what the target answers",
+		summary: "Send a test line to a log drain and return the result",
 		rule:    filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) (*DrainTest, error) { return s.TestDrain(ctx, in.Name) })
-	perform(t, spec{method: http.MethodDelete, path: "/v1/drains/{name}", name: "remove-drain", summary: "Send no more lines",
+	perform(t, spec{method: http.MethodDelete, path: "/v1/drains/{name}", name: "remove-drain", summary: "Remove a log drain",
 		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) error { return s.RemoveDrain(ctx, in.Name) })
 }
 

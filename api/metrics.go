@@ -40,16 +40,16 @@ type Point struct {
 }
 
 type metricsInput struct {
-	Query string          `query:"query" required:"true" minLength:"1" maxLength:"10000" doc:"In PromQL"`
-	App   cluster.AppName `query:"app" doc:"One app only"`
+	Query string          `query:"query" required:"true" minLength:"1" maxLength:"10000" doc:"PromQL expression"`
+	App   cluster.AppName `query:"app" doc:"Filter by app"`
 	Start time.Time       `query:"start" required:"true" doc:"Time of the first value"`
 	End   time.Time       `query:"end" required:"true" doc:"Time of the last value"`
-	Step  int             `query:"step" required:"true" minimum:"1" maximum:"31536000" doc:"Seconds from one value to the next"`
+	Step  int             `query:"step" required:"true" minimum:"1" maximum:"31536000" doc:"Seconds between values"`
 }
 
 func addMetricsRoutes(t *table, s MetricsService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/metrics", name: "get-metrics",
-		summary: "Evaluate a query of what was measured over a time",
+		summary: "Query metrics over a time range",
 		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *metricsInput) ([]Series, error) {
 		return list(s.Metrics(ctx, MetricsQuery{Query: in.Query, App: in.App, Start: in.Start, End: in.End,
 			Step: time.Duration(in.Step) * time.Second}))
@@ -77,8 +77,8 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 		return nil
 	}
 	for _, r := range []struct{ path, name, summary string }{
-		{"query", "prometheus-query", "Evaluate PromQL at one time"},
-		{"query_range", "prometheus-query-range", "Evaluate PromQL over a time"},
+		{"query", "prometheus-query", "Evaluate a PromQL instant query"},
+		{"query_range", "prometheus-query-range", "Evaluate a PromQL range query"},
 		{"series", "prometheus-series", "Find series"},
 		{"labels", "prometheus-labels", "List labels"},
 	} {
@@ -95,7 +95,7 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 		name: "prometheus-label-values", summary: "List a label's values",
 		rule: filtered(cluster.RoleViewer)}, serve)
 	foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/metadata", name: "prometheus-metadata",
-		summary: "Describe metrics",
+		summary: "List metric metadata",
 		rule:    filtered(cluster.RoleViewer)}, serve)
 }
 
@@ -144,12 +144,12 @@ type ReplicaUsageNow struct {
 }
 
 type usageInput struct {
-	App cluster.AppName `query:"app" doc:"One app only"`
+	App cluster.AppName `query:"app" doc:"Filter by app"`
 }
 
 func addUsageRoutes(t *table, s UsageService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/usage", name: "get-usage",
-		summary: "Show what hosts, apps and replicas do at the moment",
+		summary: "Show current resource usage of nodes, apps and replicas",
 		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) { return s.Usage(ctx, in.App) })
 }
 

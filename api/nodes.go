@@ -66,7 +66,7 @@ type NodeReplica struct {
 
 // UpdateNode changes what operators say of a node; zero fields stay.
 type UpdateNode struct {
-	Schedule    cluster.NodeSchedule `json:"schedule,omitempty" enum:"open,cordoned,draining" doc:"What may run there"`
+	Schedule    cluster.NodeSchedule `json:"schedule,omitempty" enum:"open,cordoned,draining" doc:"Scheduling state"`
 	SetLabels   map[string]string    `json:"set_labels,omitempty"`
 	UnsetLabels []string             `json:"unset_labels,omitempty"`
 }
@@ -78,33 +78,33 @@ type RemoveNode struct {
 }
 
 type nodeInput struct {
-	Node string `path:"node" maxLength:"200" doc:"The node's name, its ID, or the beginning of its ID"`
+	Node string `path:"node" maxLength:"200" doc:"The node's name, ID or ID prefix"`
 }
 
 type updateNodeInput struct {
-	Node string `path:"node" maxLength:"200" doc:"The node's name, its ID, or the beginning of its ID"`
+	Node string `path:"node" maxLength:"200" doc:"The node's name, ID or ID prefix"`
 	Body UpdateNode
 }
 
 type removeNodeInput struct {
-	Node  string `path:"node" maxLength:"200" doc:"The node's name, its ID, or the beginning of its ID"`
-	Force bool   `query:"force" doc:"Although it runs replicas"`
+	Node  string `path:"node" maxLength:"200" doc:"The node's name, ID or ID prefix"`
+	Force bool   `query:"force" doc:"Remove the node even if it runs replicas"`
 }
 
 func addNodeRoutes(t *table, s NodeService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/nodes", name: "list-nodes", summary: "List hosts",
+	handle(t, spec{method: http.MethodGet, path: "/v1/nodes", name: "list-nodes", summary: "List nodes",
 		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]NodeInfo, error) { return list(s.Nodes(ctx)) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/nodes/{node}", name: "show-node", summary: "Show a host and what is on it",
+	handle(t, spec{method: http.MethodGet, path: "/v1/nodes/{node}", name: "show-node", summary: "Show a node and its replicas",
 		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, in *nodeInput) (*NodeDetail, error) { return s.Node(ctx, in.Node) })
-	handle(t, spec{method: http.MethodPatch, path: "/v1/nodes/{node}", name: "update-node", summary: "Cordon, drain or label a host",
+	handle(t, spec{method: http.MethodPatch, path: "/v1/nodes/{node}", name: "update-node", summary: "Cordon, drain or label a node",
 		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *updateNodeInput) (*NodeDetail, error) {
 		return s.UpdateNode(ctx, in.Node, in.Body)
 	})
-	handle(t, spec{method: http.MethodDelete, path: "/v1/nodes/{node}", name: "remove-node", summary: "Remove a host from the cluster",
+	handle(t, spec{method: http.MethodDelete, path: "/v1/nodes/{node}", name: "remove-node", summary: "Remove a node from the cluster",
 		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *removeNodeInput) (*NodeInfo, error) {
 		return s.RemoveNode(ctx, in.Node, RemoveNode{Force: in.Force})
 	})
-	stream(t, spec{method: http.MethodGet, path: "/v1/nodes/{node}/drain", name: "watch-drain", summary: "Follow a draining host until it is empty",
+	stream(t, spec{method: http.MethodGet, path: "/v1/nodes/{node}/drain", name: "watch-drain", summary: "Follow a draining node until it is empty",
 		rule: onCluster(cluster.RoleViewer)}, ndjsonForm, func(ctx context.Context, in *nodeInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return nil, s.WatchDrain(ctx, in.Node, report) })
 	})
@@ -200,20 +200,20 @@ type createJoinInput struct{ Body CreateJoin }
 type joinInput struct{ Body JoinRequest }
 
 type joinIDInput struct {
-	ID cluster.TokenID `path:"id" doc:"The join string's public half"`
+	ID cluster.TokenID `path:"id" doc:"The join token's ID"`
 }
 
 func addJoinRoutes(t *table, s JoinService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/joins", name: "list-joins", summary: "List join strings, without their text",
+	handle(t, spec{method: http.MethodGet, path: "/v1/joins", name: "list-joins", summary: "List join tokens, without secrets",
 		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) ([]cluster.Join, error) { return list(s.Joins(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/joins", name: "create-join", summary: "Create a join string; its text is shown once",
+	handle(t, spec{method: http.MethodPost, path: "/v1/joins", name: "create-join", summary: "Create a join token; it is shown once",
 		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *createJoinInput) (*NewJoin, error) {
 		return s.CreateJoin(ctx, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/joins/{id}", name: "revoke-join", summary: "Revoke a join string",
+	perform(t, spec{method: http.MethodDelete, path: "/v1/joins/{id}", name: "revoke-join", summary: "Revoke a join token",
 		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *joinIDInput) error { return s.RevokeJoin(ctx, in.ID) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/join", name: "join", summary: "Join as a host",
-		rule: public("a host that joins has no token yet: the secret of its join string, good once, is in the body")},
+	handle(t, spec{method: http.MethodPost, path: "/v1/join", name: "join", summary: "Join the cluster as a node",
+		rule: public("a joining host has no API token yet; the body contains the secret of its single-use join token")},
 		func(ctx context.Context, in *joinInput) (*Joined, error) {
 			joined, err := s.Join(ctx, in.Body)
 			return joined, t.throttle.guessed(ctx, err)
@@ -316,11 +316,12 @@ func joinAt(ctx context.Context, dial mesh.DialFunc, address string, j identity.
 	switch e.Code {
 	case "unreachable", "no_answer":
 		return nil, cluster.Errorf(e.Kind, e.Code, "cannot reach the server at %s", address).Because("%s", e.Reason).Wrap(e.Err).
-			WithHint("see whether it runs, and whether this host may connect to that port: a firewall may be between them\nif its address has changed, make another string on it: paas join create")
+			WithHint("check that the server is running and that no firewall blocks the port\n" +
+				"if its address has changed, create a new join token on it: paas join create")
 	case "tls":
-		return nil, cluster.Errorf(e.Kind, e.Code, "no server of the cluster answers at %s", address).
-			Because("what answers there is something else").Wrap(e.Err).
-			WithHint("the address in the join string leads to something else than paas; make another string on a server: paas join create")
+		return nil, cluster.Errorf(e.Kind, e.Code, "no server of this cluster found at %s", address).
+			Because("something else is listening there").Wrap(e.Err).
+			WithHint("the join token has the wrong address; create a new one on a server: paas join create")
 	case identity.CodeStranger:
 		return nil, e.Because("at %s: %s", address, e.Reason)
 	}
@@ -335,12 +336,12 @@ func verifyJoined(j identity.JoinString, key *identity.Key, in JoinRequest, join
 		return nil, err
 	}
 	if n.ID != joined.Node || n.Role != in.Role || n.AuthorityFingerprint() != j.Fingerprint {
-		return nil, fmt.Errorf("join the cluster: asked to be a node of role %s, and became %s of authority %s", in.Role,
+		return nil, fmt.Errorf("join the cluster: requested role %s, but got %s from CA %s", in.Role,
 			n, n.AuthorityFingerprint())
 	}
 	if now := time.Now(); now.After(n.NotAfter()) {
-		return nil, cluster.Errorf(cluster.KindUnavailable, "clock", "the certificate of this host is not good now").
-			Because("it ends at %s, and the clock of this host says %s", formatMinute(n.NotAfter()), formatMinute(now)).
+		return nil, cluster.Errorf(cluster.KindUnavailable, "clock", "this host's certificate has expired or is not yet valid").
+			Because("it expires at %s, and this host's time is %s", formatMinute(n.NotAfter()), formatMinute(now)).
 			WithHint("set this host's clock: sudo timedatectl set-ntp true")
 	}
 	return n, joined.Cluster.Validate()

@@ -65,7 +65,7 @@ func TestClientDistinguishesExpiredAndForeignCertificates(t *testing.T) {
 	defer c.Close()
 	_, err = c.Status(context.Background())
 	var e *cluster.Error
-	if !errors.As(err, &e) || e.Code != "tls_expired" || e.Hint != "see which of them is wrong: paas doctor" ||
+	if !errors.As(err, &e) || e.Code != "tls_expired" || e.Hint != "check the clock and the certificate: paas doctor" ||
 		!strings.Contains(e.Reason, "to "+Minute(node.NotAfter())) {
 		t.Errorf("got %#v", err)
 	}

@@ -78,10 +78,10 @@ func publicError(err error, requestID string) *cluster.Error {
 	case errors.Is(err, context.Canceled):
 		return cluster.Errorf(cluster.KindUnavailable, "cancelled", "the request was cancelled")
 	case errors.Is(err, context.DeadlineExceeded):
-		return cluster.Errorf(cluster.KindUnavailable, "timeout", "the request took too long").WithHint("try again")
+		return cluster.Errorf(cluster.KindUnavailable, "timeout", "the request timed out").WithHint("try again")
 	}
 	return cluster.Errorf(cluster.KindInternal, "internal", "internal error (request %s)", requestID).
-		WithHint("the server's log says more: look for the request there")
+		WithHint("search the server's log for the request ID")
 }
 
 // problemOf turns err into what the caller sees.
@@ -136,15 +136,15 @@ func WriteProblem(w http.ResponseWriter, err error, requestID string) {
 func decodeProblem(status int, body []byte) *cluster.Error {
 	var p Problem
 	if err := json.Unmarshal(body, &p); err != nil || p.Message == "" {
-		return cluster.Errorf(kindOf(status), "http", "the server answered %d %s", status, http.StatusText(status)).
-			WithHint("check that the address is a paas server's")
+		return cluster.Errorf(kindOf(status), "http", "the server returned %d %s", status, http.StatusText(status)).
+			WithHint("check that the address belongs to a paas server")
 	}
 	e := &cluster.Error{Code: p.Code, Message: p.Message, Reason: p.Reason, Hint: p.Hint}
 	if e.Kind.UnmarshalText([]byte(p.Kind)) != nil {
 		e.Kind = kindOf(status)
 	}
 	if p.Code == "route" && p.Reason == "" { // a Client asks only for the routes of its own version
-		e.Reason, e.Hint = "a server may be older than this program", "see which servers to upgrade: paas nodes"
+		e.Reason, e.Hint = "a server may be older than this CLI", "see which servers to upgrade: paas nodes"
 	}
 	if p.RequestID != "" {
 		e.Err = fmt.Errorf("request %s", p.RequestID)
@@ -205,7 +205,7 @@ const maxComplaints = 5
 // invalidRequest turns huma's validation error into a Problem. huma's own one
 // holds the sent values; here only locations and rules get through.
 func invalidRequest(registry huma.Registry, hc huma.Context, m *huma.ErrorModel) *Problem {
-	e := cluster.Invalid("request", "the request is not valid")
+	e := cluster.Invalid("request", "invalid request")
 	var complaints []string
 	for i, d := range m.Errors {
 		if d == nil {
@@ -224,7 +224,7 @@ func invalidRequest(registry huma.Registry, hc huma.Context, m *huma.ErrorModel)
 	case len(complaints) > 0:
 		e.Reason = strings.Join(complaints, "; ")
 	case m.Status == http.StatusBadRequest:
-		e.Code, e.Reason = "body", "the body is missing or broke off"
+		e.Code, e.Reason = "body", "the body is missing or truncated"
 	}
 	return problemOf(refuse(m.Status, e), RequestID(hc.Context()))
 }

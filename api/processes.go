@@ -90,7 +90,7 @@ type Restart struct {
 // Stop stops process types, or starts them; no types means all.
 type Stop struct {
 	Types []cluster.ProcessType `json:"types,omitempty"`
-	Start bool                  `json:"start,omitempty" doc:"Start them again, with the number of replicas that they had"`
+	Start bool                  `json:"start,omitempty" doc:"Start the process types with their previous replica counts"`
 }
 
 type stopInput struct {
@@ -110,27 +110,27 @@ type restartInput struct {
 
 type settleInput struct {
 	App   cluster.AppName       `path:"app" doc:"The app's name"`
-	Types []cluster.ProcessType `query:"type,explode" maxItems:"100" doc:"Process types to wait for; all if none is given"`
+	Types []cluster.ProcessType `query:"type,explode" maxItems:"100" doc:"Process types to wait for; by default all"`
 }
 
 func addProcessRoutes(t *table, s ProcessService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/processes", name: "list-processes",
-		summary: "Show what runs and what should",
+		summary: "Show running and desired replicas",
 		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*ProcessList, error) { return s.Processes(ctx, in.App) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/scale", name: "scale",
-		summary: "Change the quantities of process types",
+		summary: "Scale process types",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleInput) (*ProcessList, error) {
 		return s.Scale(ctx, in.App, in.Body)
 	})
 	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/restart", name: "restart",
-		summary: "Replace replicas, one surge at a time",
+		summary: "Restart replicas with a rolling replacement",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *restartInput) error { return s.Restart(ctx, in.App, in.Body) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/stop", name: "stop",
-		summary: "Stop process types, or start them again",
+		summary: "Stop or start process types",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *stopInput) (*ProcessList, error) { return s.Stop(ctx, in.App, in.Body) })
 	// Progress quotes the output of replicas that failed, so reading is not enough.
 	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/settle", name: "settle",
-		summary: "Follow until what runs is what is wanted",
+		summary: "Follow replicas until they match the desired state",
 		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *settleInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return nil, s.Settle(ctx, in.App, in.Types, report)
@@ -201,15 +201,15 @@ type setAutoscaleInput struct {
 
 func addAutoscaleRoutes(t *table, s AutoscaleService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/autoscale", name: "list-autoscale",
-		summary: "Show what is scaled by its load, and why it has so many replicas",
+		summary: "Show autoscaling settings and the reason for each replica count",
 		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]AutoscaleInfo, error) { return list(s.Autoscales(ctx, in.App)) })
 	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/autoscale/{type}", name: "set-autoscale",
-		summary: "Let load decide how many replicas a process type has",
+		summary: "Enable autoscaling for a process type",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setAutoscaleInput) (*AutoscaleInfo, error) {
 		return s.SetAutoscale(ctx, in.App, in.Type, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/autoscale/{type}", name: "end-autoscale",
-		summary: "Scale a process type by hand again",
+		summary: "Disable autoscaling for a process type",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *autoscaleInput) error { return s.EndAutoscale(ctx, in.App, in.Type) })
 }
 

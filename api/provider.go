@@ -100,30 +100,30 @@ type finishSignInInput struct{ Body FinishSignIn }
 
 func addProviderRoutes(t *table, s ProviderService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/provider", name: "show-provider",
-		summary: "Show the identity provider through which people sign in",
+		summary: "Show the SSO identity provider",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*ProviderInfo, error) { return s.Provider(ctx) })
 	handle(t, spec{method: http.MethodPut, path: "/v1/provider", name: "set-provider",
-		summary: "Let people sign in through an identity provider",
+		summary: "Set the SSO identity provider",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *setProviderInput) (*ProviderInfo, error) {
 		return s.SetProvider(ctx, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/provider", name: "remove-provider",
-		summary: "Remove the identity provider: people no longer sign in through it",
+		summary: "Remove the identity provider and disable SSO",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) error { return s.RemoveProvider(ctx) })
 }
 
 func addSignInRoutes(t *table, s SignInService) {
-	strangers := public("people who sign in have no token yet")
+	strangers := public("the user has no token yet")
 	handle(t, spec{method: http.MethodGet, path: "/v1/sign-in", name: "list-sign-in-ways",
-		summary: "Say how people can sign in beside a password",
+		summary: "List the sign-in methods other than passwords",
 		rule:    strangers}, func(ctx context.Context, _ *noInput) (*SignInWays, error) { return s.SignInWays(ctx) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/sign-in", name: "begin-sign-in",
-		summary: "Begin to sign in through the identity provider",
+		summary: "Start an SSO sign-in",
 		rule:    strangers}, func(ctx context.Context, in *beginSignInInput) (*BegunSignIn, error) {
 		return s.BeginSignIn(ctx, in.Body)
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/sign-in/answer", name: "finish-sign-in",
-		summary: "Log in with the identity provider's answer",
+		summary: "Complete an SSO sign-in with the identity provider's response",
 		rule:    strangers}, func(ctx context.Context, in *finishSignInInput) (*NewToken, error) {
 		made, err := s.FinishSignIn(ctx, in.Body)
 		return made, t.throttle.guessed(ctx, err)

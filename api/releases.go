@@ -31,7 +31,7 @@ type Rollback struct {
 
 type releasesInput struct {
 	App   cluster.AppName `path:"app" doc:"The app's name"`
-	Limit int             `query:"limit" minimum:"0" maximum:"1000" doc:"How many at most; 0 means 15"`
+	Limit int             `query:"limit" minimum:"0" maximum:"1000" doc:"Maximum number of releases; 0 means 15"`
 }
 
 type releaseInput struct {
@@ -54,11 +54,11 @@ func addReleaseRoutes(t *table, s ReleaseService) {
 		return s.Release(ctx, in.App, in.Version)
 	})
 	// A command may print secrets, so reading is not enough.
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/releases/{version}/output", name: "read-release-output", summary: "Read what a release command printed, following it while it runs",
+	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/releases/{version}/output", name: "read-release-output", summary: "Stream the output of a release command",
 		rule: onApp(cluster.RoleDeveloper)}, textForm, func(ctx context.Context, in *releaseInput, w *streamWriter) error {
 		return s.ReleaseOutput(ctx, in.App, in.Version, w)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rollback", name: "rollback", summary: "Go back to an earlier release",
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rollback", name: "rollback", summary: "Roll back to an earlier release",
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *rollbackInput) (*DeployResult, error) {
 		return s.Rollback(ctx, in.App, in.Body)
 	})

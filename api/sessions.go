@@ -99,19 +99,19 @@ type changePasswordInput struct{ Body ChangePassword }
 
 func addSessionRoutes(t *table, s SessionService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/login", name: "login",
-		summary: "Exchange a one-time token for a lasting one",
+		summary: "Exchange a one-time token for a long-lived token",
 		rule:    once()}, func(ctx context.Context, in *loginInput) (*NewToken, error) { return s.Login(ctx, in.Body) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/login-links", name: "create-login-link",
-		summary: "Make an address that opens the dashboard once, with the token's own rights",
+		summary: "Create a single-use dashboard link with the token's permissions",
 		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) {
 		return s.CreateLoginLink(ctx)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/whoami", name: "whoami", summary: "Show whom the token stands for",
+	handle(t, spec{method: http.MethodGet, path: "/v1/whoami", name: "whoami", summary: "Show the identity of the current token",
 		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *noInput) (*Actor, error) { return s.Whoami(ctx) })
-	perform(t, spec{method: http.MethodPost, path: "/v1/logout", name: "logout", summary: "Revoke the token that asks",
+	perform(t, spec{method: http.MethodPost, path: "/v1/logout", name: "logout", summary: "Revoke the current token",
 		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) error { return s.Logout(ctx) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/sessions", name: "create-session", summary: "Log in with a password",
-		rule: public("people who log in have no token yet: their password is in the body")},
+	handle(t, spec{method: http.MethodPost, path: "/v1/sessions", name: "create-session", summary: "Sign in with a password",
+		rule: public("the user has no token yet; the body contains the password")},
 		func(ctx context.Context, in *createSessionInput) (*NewSession, error) {
 			in.Body.User = cluster.UserName(strings.ToLower(string(in.Body.User)))
 			var made *NewSession
@@ -122,7 +122,7 @@ func addSessionRoutes(t *table, s SessionService) {
 			return made, err
 		})
 	perform(t, spec{method: http.MethodPut, path: "/v1/password", name: "change-password",
-		summary: "Change the password of the person who asks",
+		summary: "Change the current user's password",
 		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *changePasswordInput) error {
 		return t.throttle.guess(ctx, ActorFrom(ctx).User, func() error { return s.ChangePassword(ctx, in.Body) })
 	})
@@ -206,33 +206,33 @@ type startDeviceInput struct{ Body StartDevice }
 type deviceSecretInput struct{ Body DeviceSecret }
 
 type deviceInput struct {
-	Code string `path:"code" maxLength:"20" doc:"The code that the command line shows"`
+	Code string `path:"code" maxLength:"20" doc:"The code shown by the CLI"`
 }
 
 type allowDeviceInput struct {
-	Code string `path:"code" maxLength:"20" doc:"The code that the command line shows"`
+	Code string `path:"code" maxLength:"20" doc:"The code shown by the CLI"`
 	Body struct{}
 }
 
 func addDeviceRoutes(t *table, s DeviceService) {
-	strangers := public("a command line that logs in has no token yet")
+	strangers := public("the CLI has no token yet")
 	handle(t, spec{method: http.MethodPost, path: "/v1/devices", name: "start-device",
-		summary: "Begin a login that a person agrees to in a browser",
+		summary: "Start a CLI login to be approved in a browser",
 		rule:    strangers}, func(ctx context.Context, in *startDeviceInput) (*StartedDevice, error) {
 		return s.StartDevice(ctx, in.Body)
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/device-token", name: "get-device-token",
-		summary: "Take the one-time token of a login that a person agreed to",
+		summary: "Get the one-time token of an approved CLI login",
 		rule:    strangers}, func(ctx context.Context, in *deviceSecretInput) (*DeviceToken, error) {
 		return s.DeviceToken(ctx, in.Body)
 	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/devices/{code}", name: "show-device",
-		summary: "Show which command line wants to log in",
+		summary: "Show a pending CLI login",
 		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *deviceInput) (*Device, error) {
 		return s.Device(ctx, in.Code)
 	})
 	perform(t, spec{method: http.MethodPost, path: "/v1/devices/{code}", name: "allow-device",
-		summary: "Let a command line act for the caller",
+		summary: "Approve a CLI login as the current user",
 		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error {
 		return s.AllowDevice(ctx, in.Code)
 	})

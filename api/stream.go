@@ -35,7 +35,8 @@ type form struct {
 
 var (
 	ndjsonForm = form{mediaType: "application/x-ndjson", heartbeat: []byte("\n"), fail: failNDJSON,
-		describe: `One JSON object per line. A line of kind "failed" is the last and carries the error; empty lines are heartbeats.`}
+		describe: "One JSON object per line. A line of kind \"failed\" contains the error and is the last; empty " +
+			"lines are heartbeats."}
 	eventForm = form{mediaType: "text/event-stream", heartbeat: []byte(": heartbeat\n\n"), fail: failEvents,
 		describe: `Server-sent events; each id is a Raft index. Resume with Last-Event-ID.`}
 	textForm   = form{mediaType: "text/plain; charset=utf-8", describe: "Plain text."}

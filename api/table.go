@@ -275,7 +275,7 @@ func raw(t *table, s spec, responses map[string]*huma.Response, fn func(echo.Con
 	t.add(s)
 	t.echo.Add(s.method, echoPath(s.path), func(c echo.Context) error {
 		if c.Request().URL.RawQuery != "" {
-			return cluster.Invalid("query", "the request is not valid").Because("this route has no query parameters")
+			return cluster.Invalid("query", "invalid request").Because("this route has no query parameters")
 		}
 		return fn(c)
 	})

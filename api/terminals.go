@@ -37,7 +37,8 @@ const (
 )
 
 func addTerminalRoutes(t *table, s TerminalService) {
-	upgraded := map[string]*huma.Response{"101": {Description: "A WebSocket of binary messages, CBOR each: first the request, then frames"}}
+	upgraded := map[string]*huma.Response{"101": {Description: "A WebSocket of binary CBOR messages: the request, " +
+		"followed by frames"}}
 	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/run", name: "run",
 		summary: "Run a command in a new container (WebSocket)",
 		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
@@ -47,7 +48,7 @@ func addTerminalRoutes(t *table, s TerminalService) {
 		})
 	})
 	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/exec", name: "exec",
-		summary: "Run a command inside a live replica (WebSocket)",
+		summary: "Run a command in a running replica (WebSocket)",
 		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
 		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
@@ -55,7 +56,7 @@ func addTerminalRoutes(t *table, s TerminalService) {
 		})
 	})
 	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/copy", name: "copy",
-		summary: "Copy files into a live replica or out of it, as tar (WebSocket)",
+		summary: "Copy files to or from a running replica as tar (WebSocket)",
 		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
 		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
@@ -63,7 +64,7 @@ func addTerminalRoutes(t *table, s TerminalService) {
 		})
 	})
 	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/connect", name: "connect",
-		summary: "Connect to a port of a live replica (WebSocket)",
+		summary: "Connect to a port of a running replica (WebSocket)",
 		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
 		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.ConnectRequest,
 			t mesh.Terminal) (int, error) {
@@ -78,14 +79,14 @@ func addTerminalRoutes(t *table, s TerminalService) {
 func serveSocket[T any](c echo.Context, run func(context.Context, cluster.AppName, T, mesh.Terminal) (int, error)) error {
 	r := c.Request()
 	if !c.IsWebSocket() {
-		return refuse(http.StatusUpgradeRequired, cluster.Invalid("upgrade", "this route is a WebSocket").
+		return refuse(http.StatusUpgradeRequired, cluster.Invalid("upgrade", "this route requires a WebSocket").
 			WithHint("use: paas run, exec, cp or proxy"))
 	}
 	app := appOf(c)
 	// The gate has already refused foreign origins.
 	conn, err := websocket.Accept(c.Response(), r, &websocket.AcceptOptions{InsecureSkipVerify: true})
 	if err != nil {
-		return &toldError{cluster.Invalid("upgrade", "the WebSocket was not opened").Wrap(err)}
+		return &toldError{cluster.Invalid("upgrade", "cannot open the WebSocket").Wrap(err)}
 	}
 	defer func() { _ = conn.CloseNow() }()
 	c.Response().Committed = true // nothing but frames can be said from here on
@@ -118,7 +119,7 @@ func (s *socketWire) ReadMessage(ctx context.Context, v any) error {
 		return err
 	}
 	if kind != websocket.MessageBinary {
-		return errors.New("a text message where a frame belongs")
+		return errors.New("expected a binary frame, got a text message")
 	}
 	return mesh.Unmarshal(body, v)
 }
@@ -233,20 +234,20 @@ type startRunInput struct {
 
 type runInput struct {
 	App      cluster.AppName `path:"app" doc:"The app's name"`
-	Instance string          `path:"instance" doc:"The command's name, such as run.4711"`
+	Instance string          `path:"instance" doc:"The job's name, such as run.4711"`
 }
 
 func addRunRoutes(t *table, s RunService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/runs", name: "start-run",
-		summary: "Start a command in a new container, without waiting for its end",
+		summary: "Start a detached one-off job",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *startRunInput) (*OneOffRun, error) {
 		return s.StartRun(ctx, in.App, in.Body)
 	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/runs", name: "list-runs",
-		summary: "List the one-off commands that run",
+		summary: "List running one-off jobs",
 		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]OneOffRun, error) { return list(s.Runs(ctx, in.App)) })
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/runs/{instance}", name: "stop-run",
-		summary: "Stop a one-off command",
+		summary: "Stop a one-off job",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *runInput) error { return s.StopRun(ctx, in.App, in.Instance) })
 }
 

@@ -46,7 +46,7 @@ func (t *throttle) count(source string, now time.Time) error {
 		return nil
 	}
 	err := refuse(http.StatusTooManyRequests, cluster.Errorf(cluster.KindUnavailable, "throttled",
-		"too many wrong tokens from your address").Because("the next try is possible in %s", wait).
+		"too many invalid tokens from your IP address").Because("try again in %s", wait).
 		WithHint("wait, then use a valid token"))
 	err.header.Set("Retry-After", strconv.Itoa(int(wait/time.Second)))
 	return err
@@ -167,8 +167,8 @@ func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, t
 func (t *throttle) limit(costs map[string]rate, try func() error) error {
 	if wait := t.takeAll(costs, time.Now()); wait > 0 {
 		err := refuse(http.StatusTooManyRequests,
-			cluster.Errorf(cluster.KindUnavailable, "throttled", "too many wrong passwords or codes").
-				Because("the next try is possible in %s", wait).
+			cluster.Errorf(cluster.KindUnavailable, "throttled", "too many incorrect passwords or codes").
+				Because("try again in %s", wait).
 				WithHint("wait, or ask an owner for an invitation: paas users invite NAME"))
 		err.header.Set("Retry-After", strconv.Itoa(int(wait/time.Second)))
 		return err

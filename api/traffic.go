@@ -22,7 +22,7 @@ type TrafficService interface {
 // SetMaintenance begins, changes or ends an app's maintenance.
 type SetMaintenance struct {
 	On   bool   `json:"on"`
-	Page string `json:"page,omitempty" doc:"The app's own page, in HTML, of 64 KiB at most; without one visitors get the router's"`
+	Page string `json:"page,omitempty" doc:"Custom HTML maintenance page of at most 64 KiB; defaults to the router's page"`
 }
 
 type setMaintenanceInput struct {
@@ -41,13 +41,13 @@ type TrafficInfo struct {
 
 // ChangeTraffic holds the rules to change. A nil field keeps a rule, and a pointer to the zero value removes it.
 type ChangeTraffic struct {
-	User *string `json:"user,omitempty" doc:"Who may see the app, with a password"`
+	User *string `json:"user,omitempty" doc:"Basic auth user name"`
 	// Password belongs to User. If it is empty, the server generates one.
-	Password cluster.Redacted `json:"password,omitempty" doc:"8 to 200 characters; without one the server makes one"`
-	Allow    *[]string        `json:"allow,omitempty" doc:"The only addresses that may ask, such as 192.0.2.0/24"`
-	Deny     *[]string        `json:"deny,omitempty" doc:"Addresses that may not ask"`
-	Rate     *string          `json:"rate,omitempty" doc:"Requests of one address, such as 20/s, 100/m or 1000/h"`
-	Sticky   *bool            `json:"sticky,omitempty" doc:"Whether a browser stays with the replica that answered it"`
+	Password cluster.Redacted `json:"password,omitempty" doc:"Basic auth password of 8 to 200 characters; generated if omitted"`
+	Allow    *[]string        `json:"allow,omitempty" doc:"IP allowlist, such as 192.0.2.0/24"`
+	Deny     *[]string        `json:"deny,omitempty" doc:"IP denylist"`
+	Rate     *string          `json:"rate,omitempty" doc:"Rate limit per IP, such as 20/s, 100/m or 1000/h"`
+	Sticky   *bool            `json:"sticky,omitempty" doc:"Enable sticky sessions"`
 	Cache    *bool            `json:"cache,omitempty" doc:"false turns the response cache off, true restores the default"`
 	// CacheAll is a field of its own because released clients send Cache to restore the default.
 	CacheAll *bool `json:"cache_all,omitempty" doc:"With cache true: cache all responses that are marked for shared caches"`
@@ -60,15 +60,15 @@ type changeTrafficInput struct {
 
 func addTrafficRoutes(t *table, s TrafficService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/traffic", name: "show-traffic",
-		summary: "Show which requests reach an app",
+		summary: "Show an app's traffic settings",
 		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*TrafficInfo, error) { return s.Traffic(ctx, in.App) })
 	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/traffic", name: "change-traffic",
-		summary: "Say which requests reach an app",
+		summary: "Change an app's traffic settings",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *changeTrafficInput) (*TrafficInfo, error) {
 		return s.ChangeTraffic(ctx, in.App, in.Body)
 	})
 	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/maintenance", name: "set-maintenance",
-		summary: "Show visitors a page in place of an app, or let them in again",
+		summary: "Turn maintenance mode on or off",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setMaintenanceInput) (*AppInfo, error) {
 		return s.SetMaintenance(ctx, in.App, in.Body)
 	})

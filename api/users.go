@@ -84,43 +84,43 @@ func (u *UserInfo) LogsInWith() string {
 }
 
 type userInput struct {
-	User cluster.UserName `path:"user" doc:"The person's name"`
+	User cluster.UserName `path:"user" doc:"The user's name"`
 }
 
 type inviteUserInput struct {
-	User cluster.UserName `path:"user" doc:"The person's name"`
+	User cluster.UserName `path:"user" doc:"The user's name"`
 	Body struct{}
 }
 
 type createUserInput struct{ Body CreateUser }
 
 type updateUserInput struct {
-	User cluster.UserName `path:"user" doc:"The person's name"`
+	User cluster.UserName `path:"user" doc:"The user's name"`
 	Body UpdateUser
 }
 
 func addUserRoutes(t *table, s UserService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/users", name: "list-users", summary: "List the people of the cluster",
+	handle(t, spec{method: http.MethodGet, path: "/v1/users", name: "list-users", summary: "List users",
 		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) ([]UserInfo, error) { return list(s.Users(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/users", name: "create-user", summary: "Let a person in",
+	handle(t, spec{method: http.MethodPost, path: "/v1/users", name: "create-user", summary: "Create a user",
 		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) {
 		return s.CreateUser(ctx, in.Body)
 	})
 	handle(t, spec{method: http.MethodPatch, path: "/v1/users/{user}", name: "update-user",
-		summary: "Change what a person may do",
+		summary: "Change a user's name or roles",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *updateUserInput) (*UserInfo, error) {
 		return s.UpdateUser(ctx, in.User, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/users/{user}", name: "remove-user",
-		summary: "Remove a person, with all of their tokens",
+		summary: "Remove a user and revoke their tokens",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *userInput) error { return s.RemoveUser(ctx, in.User) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/invitation", name: "invite-user",
-		summary: "Make an address that logs a person in once",
+		summary: "Create a single-use invitation link for a user",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
 		return s.InviteUser(ctx, in.User)
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/reset", name: "reset-login",
-		summary: "Void all that a person logs in with, and invite them again",
+		summary: "Reset a user's credentials and invite them again",
 		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
 		return s.ResetLogin(ctx, in.User)
 	})
@@ -181,26 +181,26 @@ type SetAccess struct {
 
 type accessInput struct {
 	App  cluster.AppName  `path:"app" doc:"The app's name"`
-	User cluster.UserName `path:"user" doc:"The person's name"`
+	User cluster.UserName `path:"user" doc:"The user's name"`
 }
 
 type setAccessInput struct {
 	App  cluster.AppName  `path:"app" doc:"The app's name"`
-	User cluster.UserName `path:"user" doc:"The person's name"`
+	User cluster.UserName `path:"user" doc:"The user's name"`
 	Body SetAccess
 }
 
 func addAccessRoutes(t *table, s AccessService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/access", name: "list-access",
-		summary: "List who may do what in an app",
+		summary: "List users and their roles in an app",
 		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]Access, error) { return list(s.Access(ctx, in.App)) })
 	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/access/{user}", name: "set-access",
-		summary: "Give a person a role in an app",
+		summary: "Grant a user a role in an app",
 		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *setAccessInput) (*Access, error) {
 		return s.SetAccess(ctx, in.App, in.User, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/access/{user}", name: "remove-access",
-		summary: "Take a person's role in an app away",
+		summary: "Revoke a user's role in an app",
 		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error {
 		return s.RemoveAccess(ctx, in.App, in.User)
 	})
@@ -247,17 +247,17 @@ type NewToken struct {
 type createTokenInput struct{ Body CreateToken }
 
 type tokenInput struct {
-	ID cluster.TokenID `path:"id" doc:"The token's public half"`
+	ID cluster.TokenID `path:"id" doc:"The token's ID"`
 }
 
 func addTokenRoutes(t *table, s TokenService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens",
-		summary: "List tokens, without their text: all, or for people who are no owners their own",
+		summary: "List tokens, without secrets; only owners see other users' tokens",
 		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, _ *noInput) ([]cluster.Token, error) {
 		return list(s.Tokens(ctx))
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token",
-		summary: "Create a token; its text is shown once",
+		summary: "Create a token; it is shown once",
 		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
 		return s.CreateToken(ctx, in.Body)
 	})

@@ -70,13 +70,13 @@ type attachVolumeInput struct {
 type destroyVolumeInput struct {
 	App     cluster.AppName    `path:"app" doc:"The app's name"`
 	Name    cluster.VolumeName `path:"volume" doc:"The volume's name"`
-	Confirm cluster.VolumeName `query:"confirm" required:"true" doc:"The volume's name again"`
+	Confirm cluster.VolumeName `query:"confirm" required:"true" doc:"The volume's name, as confirmation"`
 }
 
 func addVolumeRoutes(t *table, s VolumeServices) {
 	addVolumeRecoveryRoutes(t, s)
 	handle(t, spec{method: http.MethodGet, path: "/v1/volumes", name: "list-all-volumes",
-		summary: "List the volumes that the caller may see",
+		summary: "List the volumes visible to the token",
 		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]VolumeInfo, error) { return list(s.Volumes(ctx, "")) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes", name: "list-volumes", summary: "List an app's volumes",
 		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]VolumeInfo, error) { return list(s.Volumes(ctx, in.App)) })
@@ -89,12 +89,12 @@ func addVolumeRoutes(t *table, s VolumeServices) {
 		return s.CreateVolume(ctx, in.App, in.Body)
 	})
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "attach-volume",
-		summary: "Give a volume to a process type",
+		summary: "Attach a volume to a process type",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *attachVolumeInput) (*VolumeInfo, error) {
 		return s.AttachVolume(ctx, in.App, in.Name, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "detach-volume",
-		summary: "Take a volume from its process type",
+		summary: "Detach a volume from its process type",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *volumeInput) error {
 		return s.DetachVolume(ctx, in.App, in.Name)
 	})
@@ -190,7 +190,7 @@ type adoptVolumeInput struct {
 type destroyOrphanInput struct {
 	ID      cluster.VolumeID `path:"id" doc:"The volume's ID"`
 	Node    string           `query:"node" doc:"The node's name or ID, if several nodes have the volume"`
-	Confirm cluster.VolumeID `query:"confirm" required:"true" doc:"The volume's ID again"`
+	Confirm cluster.VolumeID `query:"confirm" required:"true" doc:"The volume's ID, as confirmation"`
 }
 
 type acceptVolumeLossInput struct {
@@ -204,10 +204,10 @@ const orphansPath = "/v1/orphaned-volumes"
 func addVolumeRecoveryRoutes(t *table, s VolumeRecoveryService) {
 	owner := onCluster(cluster.RoleOwner) // an orphan may hold the data of any app
 	handle(t, spec{method: http.MethodGet, path: orphansPath, name: "list-orphaned-volumes",
-		summary: "List the volumes that nodes have and no app does",
+		summary: "List orphaned volumes, which belong to no app",
 		rule:    owner}, func(ctx context.Context, _ *noInput) ([]OrphanedVolume, error) { return list(s.OrphanedVolumes(ctx)) })
 	handle(t, spec{method: http.MethodPost, path: orphansPath + "/{id}/adoption", name: "adopt-volume",
-		summary: "Give an orphaned volume to an app",
+		summary: "Adopt an orphaned volume into an app",
 		rule:    owner}, func(ctx context.Context, in *adoptVolumeInput) (*VolumeInfo, error) {
 		return s.AdoptVolume(ctx, in.ID, in.Body)
 	})

@@ -60,8 +60,8 @@ type Dialer struct {
 // Dial connects to a node, and to no other, and does the handshake.
 func (d *Dialer) Dial(ctx context.Context, id cluster.NodeID, alpn string) (*tls.Conn, error) {
 	addresses := d.Addresses(id)
-	err := error(cluster.Errorf(cluster.KindUnavailable, "address", "node %s cannot be reached", id).
-		Because("nobody knows its address"))
+	err := error(cluster.Errorf(cluster.KindUnavailable, "address", "cannot reach node %s", id).
+		Because("its address is unknown"))
 	for i, address := range addresses {
 		try, cancel := ctx, context.CancelFunc(func() {})
 		if i < len(addresses)-1 { // leave time for the next one

@@ -64,9 +64,9 @@ func sendFrame(ctx context.Context, w FrameWire, f Frame) error {
 }
 
 // ErrGone says that the other side left before it said how the command ended.
-var ErrGone = errors.New("the other side is gone")
+var ErrGone = errors.New("the peer disconnected")
 
-var errEnded = errors.New("the command ended")
+var errEnded = errors.New("the command exited")
 
 // RelayTerminal is the caller's side: frames of t go to w and back, until the
 // other side says how the command ended; ErrGone if it never did.
@@ -94,7 +94,7 @@ func RelayTerminal(ctx context.Context, w FrameWire, t Terminal) (int, error) {
 				return errEnded
 			case FrameError:
 				if f.Error == nil {
-					return cluster.Errorf(cluster.KindInternal, "terminal", "the command broke off")
+					return cluster.Errorf(cluster.KindInternal, "terminal", "the command was interrupted")
 				}
 				return f.Error
 			}

@@ -130,7 +130,7 @@ func (f *fetch) next() error {
 	if len(f.reasons) == 0 {
 		return cluster.NotFound("image_content", "no server has %s", f.content)
 	}
-	return cluster.Errorf(cluster.KindUnavailable, "image_content", "%s cannot be fetched from any server", f.content).
+	return cluster.Errorf(cluster.KindUnavailable, "image_content", "cannot fetch %s from any server", f.content).
 		Because("%v", errors.Join(f.reasons...))
 }
 
@@ -170,16 +170,16 @@ func (f *fetch) judge(resp *http.Response) (size int64, err error) {
 	case resp.StatusCode == http.StatusNotFound:
 		return -1, nil
 	case f.at > 0 && resp.StatusCode == http.StatusOK:
-		return 0, errors.New("it cannot go on in the middle")
+		return 0, errors.New("cannot resume the download")
 	case f.at > 0 && resp.StatusCode == http.StatusPartialContent:
 		size = f.at + resp.ContentLength
 	case resp.StatusCode != http.StatusOK:
-		return 0, fmt.Errorf("it answers %s", resp.Status)
+		return 0, fmt.Errorf("unexpected status %s", resp.Status)
 	default:
 		size = resp.ContentLength
 	}
 	if resp.ContentLength < 0 || f.size >= 0 && size != f.size {
-		return 0, errors.New("it says another size: " + strconv.FormatInt(size, 10))
+		return 0, errors.New("unexpected size: " + strconv.FormatInt(size, 10))
 	}
 	return size, nil
 }
@@ -192,7 +192,7 @@ func (f *fetch) Read(p []byte) (int, error) {
 		stalled.Stop()
 		f.at += int64(n)
 		if err != nil && f.at < f.size {
-			f.suspect(fmt.Errorf("it broke off after %d of %d bytes: %w", f.at, f.size, err), f.gave[len(f.gave)-1])
+			f.suspect(fmt.Errorf("interrupted after %d of %d bytes: %w", f.at, f.size, err), f.gave[len(f.gave)-1])
 			f.broken = f.next()
 		}
 		if n > 0 {

@@ -249,7 +249,7 @@ func (p *Port) admit(cs tls.ConnectionState, roles []identity.Role) (Peer, error
 	case p.refuses(id):
 		return peer, errRemoved
 	case len(roles) > 0 && !slices.Contains(roles, role):
-		return peer, cluster.Errorf(cluster.KindForbidden, "role", "a node of role %s may not speak this protocol", role)
+		return peer, cluster.Errorf(cluster.KindForbidden, "role", "a node with role %s may not use this protocol", role)
 	}
 	return peer, nil
 }

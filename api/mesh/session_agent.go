@@ -84,7 +84,7 @@ func (s *AgentSession) greet(ctx context.Context, h Hello) error {
 	ctx, cancel := context.WithTimeout(ctx, sessionOpening)
 	defer cancel()
 	if err := s.control.WriteMessage(ctx, message{Hello: &h}); err != nil {
-		return fmt.Errorf("say hello: %w", err)
+		return fmt.Errorf("send hello: %w", err)
 	}
 	var m message
 	if err := s.control.ReadMessage(ctx, &m); err != nil {
@@ -94,7 +94,7 @@ func (s *AgentSession) greet(ctx context.Context, h Hello) error {
 	case m.Refused != nil:
 		return m.Refused
 	case m.Welcome == nil:
-		return errors.New("the server answered hello with something else")
+		return errors.New("unexpected response to hello")
 	}
 	s.welcome = *m.Welcome
 	return nil
@@ -127,7 +127,7 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-s.mux.CloseChan():
-			return errors.New("the connection to the server ended")
+			return errors.New("the connection to the server was closed")
 		}
 	})
 	g.Go(func() error { return s.talk(ctx) })
@@ -177,7 +177,7 @@ func (s *AgentSession) talk(ctx context.Context) error {
 			err = s.flush(ctx)
 		}
 		if err != nil {
-			return fmt.Errorf("talk to the server: %w", err)
+			return fmt.Errorf("write to the server: %w", err)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (s *AgentSession) listen(ctx context.Context, in *inbox) error {
 	for {
 		var m message
 		if err := s.control.ReadMessage(ctx, &m); err != nil {
-			return fmt.Errorf("listen to the server: %w", err)
+			return fmt.Errorf("read from the server: %w", err)
 		}
 		in.put(Desired{Assignments: m.Assignments, Routes: m.Routes, Roster: m.Roster})
 	}

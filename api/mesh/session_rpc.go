@@ -57,7 +57,7 @@ func (w *wireError) err() error {
 	case w == nil:
 		return nil
 	case w.Error == nil:
-		return cluster.Errorf(cluster.KindInternal, "session", "the other side answered with an empty error")
+		return cluster.Errorf(cluster.KindInternal, "session", "the peer returned an empty error")
 	case w.NotExist:
 		return w.Error.Wrap(fs.ErrNotExist)
 	}
@@ -103,8 +103,8 @@ func (p *peer) lost(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return cluster.Errorf(cluster.KindUnavailable, "session", "%s cannot be reached", p.name).
-		Because("the session with it ended").WithHint("try again").Wrap(err)
+	return cluster.Errorf(cluster.KindUnavailable, "session", "cannot reach %s", p.name).
+		Because("its session was closed").WithHint("try again").Wrap(err)
 }
 
 // callPeer makes a call with one answer.
@@ -273,7 +273,7 @@ func serveCall(ctx context.Context, w *streamWire, methods map[string]method) er
 			}
 			return r
 		}, r.Method)
-		return w.WriteMessage(ctx, callReply{Error: toWire(cluster.NotFound("method", "no call named %.40s", known))})
+		return w.WriteMessage(ctx, callReply{Error: toWire(cluster.NotFound("method", "unknown method %.40s", known))})
 	}
 	return serve(ctx, w, r.Body)
 }

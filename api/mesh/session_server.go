@@ -119,7 +119,7 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 }
 
 // errReplaced ends a session whose node has a newer one.
-var errReplaced = errors.New("the node connected anew")
+var errReplaced = errors.New("the node reconnected")
 
 // greet waits for the agent's first stream and its Hello.
 func (s *SessionServer) greet(ctx context.Context, mux *yamux.Session, node cluster.NodeID) (*streamWire, Hello, error) {
@@ -137,10 +137,10 @@ func (s *SessionServer) greet(ctx context.Context, mux *yamux.Session, node clus
 	var bad *cluster.Error
 	switch {
 	case m.Hello == nil:
-		bad = cluster.Invalid("hello", "the agent did not say hello")
+		bad = cluster.Invalid("hello", "the agent did not send hello")
 	case m.Hello.Node.ID != node:
-		bad = cluster.Errorf(cluster.KindForbidden, "node", "the agent is not who it says").
-			Because("its certificate is of another node")
+		bad = cluster.Errorf(cluster.KindForbidden, "node", "the agent's identity does not match").
+			Because("its certificate belongs to another node")
 	default:
 		return control, *m.Hello, nil
 	}
@@ -208,7 +208,7 @@ func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *st
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-mux.CloseChan():
-			return errors.New("the connection to the node ended")
+			return errors.New("the connection to the node was closed")
 		}
 	})
 	g.Go(func() error { return s.listen(ctx, control, node, in, wake) })
@@ -226,9 +226,9 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 		var m message
 		if err := control.ReadMessage(ctx, &m); err != nil {
 			if errors.Is(err, yamux.ErrTimeout) {
-				return fmt.Errorf("the node was silent for %s", NodeLease)
+				return fmt.Errorf("no message from the node for %s", NodeLease)
 			}
-			return fmt.Errorf("listen to the node: %w", err)
+			return fmt.Errorf("read from the node: %w", err)
 		}
 		s.events.NodeAlive(node, Heartbeat{Space: m.Space, Fetching: m.Fetching, Usage: m.Usage, Readings: m.Readings,
 			Volumes: m.Volumes})
@@ -259,12 +259,12 @@ func (s *SessionServer) tell(ctx context.Context, node cluster.NodeID, in *outbo
 		news, router := in.take()
 		if len(news.Observed)+len(news.Gone) > 0 {
 			if err := s.events.NodeObserved(ctx, node, news); err != nil {
-				return fmt.Errorf("take observations: %w", err)
+				return fmt.Errorf("record observations: %w", err)
 			}
 		}
 		if router != nil {
 			if err := s.events.NodeRouter(ctx, *router); err != nil {
-				return fmt.Errorf("take router status: %w", err)
+				return fmt.Errorf("record router status: %w", err)
 			}
 		}
 	}
@@ -276,7 +276,7 @@ func (s *SessionServer) push(ctx context.Context, control *streamWire, node clus
 	for {
 		d, err := s.events.NodeDesired(ctx, node, has)
 		if err != nil {
-			return fmt.Errorf("learn what the node should have: %w", err)
+			return fmt.Errorf("get the node's desired state: %w", err)
 		}
 		var news []message
 		if d.Roster != nil { // first: the others may name hosts that it introduces
@@ -293,7 +293,7 @@ func (s *SessionServer) push(ctx context.Context, control *streamWire, node clus
 		}
 		for _, m := range news {
 			if err := control.WriteMessage(ctx, m); err != nil {
-				return fmt.Errorf("send what the node should have: %w", err)
+				return fmt.Errorf("send the node's desired state: %w", err)
 			}
 		}
 		if ctx.Err() != nil {
