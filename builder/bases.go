@@ -128,7 +128,7 @@ func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, err
 	if err != nil {
 		return facts, err
 	}
-	now, old := time.Now(), fmt.Sprintf("%s cannot be pulled anew; using the one that is here", ref)
+	now, old := time.Now(), fmt.Sprintf("cannot pull %s; using the local image", ref)
 	if due := j.b.due(ref, now, j.req.Renew); ok {
 		if !due {
 			if !j.req.Renew.IsZero() && j.b.missed(ref, now, j.req.Renew) {

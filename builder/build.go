@@ -52,7 +52,7 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 		return nil, fmt.Errorf("build %s: %w", req.App, ctx.Err())
 	}
 	if limited.Err() != nil {
-		return nil, detect.Failed("build_time", "the build took longer than %s", plain.Duration(b.config.Limits.Time)).Wrap(err)
+		return nil, detect.Failed("build_time", "the build timed out after %s", plain.Duration(b.config.Limits.Time)).Wrap(err)
 	}
 	var ended *engineError
 	if errors.As(err, &ended) {
@@ -85,7 +85,7 @@ func (j *job) slot(ctx context.Context) (release func(), err error) {
 		return release, nil
 	default:
 	}
-	j.step("Waiting for another build to end")
+	j.step("Waiting for another build to finish")
 	select {
 	case j.b.slots <- struct{}{}:
 		return release, nil
@@ -118,7 +118,8 @@ func (j *job) buildFailed(e *engineError) error {
 	}
 	reason := plain.Line(strings.ReplaceAll(plainBuildError(e.text), "\n", "; "))
 	j.out.lineOnce(" !     ", reason)
-	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint("the lines above say why; repair it, commit and push again").Wrap(e)
+	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint("see the build output above; " +
+		"fix the error, commit and push again").Wrap(e)
 }
 
 func (j *job) run(ctx context.Context) (*Result, error) {
@@ -199,7 +200,7 @@ func (j *job) noImage(ctx context.Context, ref string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	e := detect.Failed("image", "image %s is neither here nor can it be pulled", ref).WithHint("check its name, or load it on the host: docker load")
+	e := detect.Failed("image", "image %s was not found locally and cannot be pulled", ref).WithHint("check its name, or load it on the node: docker load")
 	if err != nil {
 		return e.Because("%s", plain.Line(err.Error())).Wrap(err)
 	}
@@ -263,7 +264,7 @@ func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) 
 		return nil, err
 	}
 	if !ok {
-		return nil, fmt.Errorf("image %s is gone right after its build", id)
+		return nil, fmt.Errorf("image %s disappeared immediately after the build", id)
 	}
 	return j.finish(ctx, facts)
 }
@@ -274,7 +275,7 @@ func (j *job) untag(ctx context.Context, ref string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if _, err := j.b.engine.remove(ctx, ref); err != nil {
-		j.b.logger.Warn("image of a build not removed", "image", ref, "err", err)
+		j.b.logger.Warn("build image not removed", "image", ref, "err", err)
 	}
 }
 

@@ -365,7 +365,7 @@ func running(t *testing.T, seconds string) bool {
 func TestDockerTimeLimit(t *testing.T) {
 	h := newHarness(t, func(c *Config) { c.Limits.Time = 2 * time.Second })
 	_, _, err := h.build(t, map[string]string{"Dockerfile": "FROM busybox\nRUN echo " + identity.NewID() + " && sleep 60\n"})
-	if cluster.KindOf(err) != cluster.KindBuildFailed || !strings.Contains(err.Error(), "longer than 2s") {
+	if cluster.KindOf(err) != cluster.KindBuildFailed || !strings.Contains(err.Error(), "timed out after 2s") {
 		t.Errorf("error %v", err)
 	}
 }

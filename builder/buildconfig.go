@@ -116,7 +116,8 @@ func (j *job) warnAboutArgs(use detect.DockerfileUse) {
 	for _, name := range slices.Sorted(maps.Keys(use.Args)) {
 		value, ok := j.req.Config[name]
 		if ok && use.Args[name] && len(value.Reveal()) >= minMaskedLength && !Public(name) {
-			j.warn(name + " is an ARG of the last stage, so its value can be read in the image: mount it instead, RUN --mount=type=secret,id=" + name)
+			j.warn(name + " is an ARG of the last stage, so its value is visible in the image; mount it instead: RUN " +
+				"--mount=type=secret,id=" + name)
 		}
 	}
 }

@@ -38,7 +38,8 @@ func (j *job) buildpacks(ctx context.Context, root *os.Root) (*Result, error) {
 		return nil, err
 	}
 	if detect.Exists(root.FS(), "project.toml") {
-		j.warn("project.toml chooses neither buildpacks nor variables here: the builder's own order counts, and [build] args in paas.toml sets variables")
+		j.warn("buildpacks and variables in project.toml are ignored: the builder's default order applies; set " +
+			"variables with [build] args in paas.toml")
 	}
 	began := time.Now()
 	t, err := source.List(ctx, root, source.Spec{
@@ -54,8 +55,9 @@ func (j *job) buildpacks(ctx context.Context, root *os.Root) (*Result, error) {
 	}
 	result, err := j.buildAndFinish(ctx, began, buildSpec{context: t, dockerfile: generatedName, args: settings.Args, text: text})
 	if ended, ok := errors.AsType[*engineError](err); ok && undetectedRE().MatchString(ended.text) {
-		return nil, detect.Failed("buildpacks", "no buildpack of %s recognises this app", settings.Builder).
-			WithHint("the lines above say what they look for; or remove builder from paas.toml, and paas detects the app itself")
+		return nil, detect.Failed("buildpacks", "no buildpack in %s detected this app", settings.Builder).
+			WithHint("see the output above for the files they expect, or remove builder from paas.toml to use the " +
+				"built-in detection")
 	}
 	return result, err
 }

@@ -36,7 +36,7 @@ func unreachable(what string, err error) error {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	if client.IsErrConnectionFailed(err) {
-		return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot %s", what).Because("the Docker Engine does not answer").
+		return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot %s", what).Because("Docker is not responding").
 			WithHint("check it with: docker info").Wrap(err)
 	}
 	return fmt.Errorf("%s: %w", what, err)
@@ -101,7 +101,7 @@ func (e *engine) modern() bool {
 func (e *engine) controlGroups(ctx context.Context) (cgroup.Engine, error) {
 	info, err := e.client().Info(ctx)
 	if err != nil {
-		return cgroup.Engine{}, unreachable("ask the engine for its control groups", err)
+		return cgroup.Engine{}, unreachable("get Docker's cgroup configuration", err)
 	}
 	return cgroup.Engine{Driver: info.CgroupDriver, Beside: cgroup.Beside("/run/docker.pid"), Version: info.CgroupVersion, MemoryBytes: info.MemTotal, Processors: info.NCPU,
 		Rootless: slices.Contains(info.SecurityOptions, "name=rootless"), Local: strings.HasPrefix(e.client().DaemonHost(), "unix://")}, nil
@@ -176,8 +176,8 @@ func (e *engine) push(ctx context.Context, ref string, to cluster.RegistryEndpoi
 	err = readMessages(body, func(message) error { return nil })
 	var ended *engineError
 	if errors.As(err, &ended) { // a full disk, most likely: nothing that the source could mend
-		return cluster.Errorf(cluster.KindUnavailable, "store", "the image was built and cannot be stored").Because("%s", plain.Line(ended.text)).
-			WithHint("look at the server's disk and its log, then deploy again")
+		return cluster.Errorf(cluster.KindUnavailable, "store", "the image was built but cannot be stored").Because("%s", plain.Line(ended.text)).
+			WithHint("check the server's disk space and log, then deploy again")
 	}
 	if err != nil {
 		return fmt.Errorf("push image %s: %w", ref, err)
@@ -213,7 +213,7 @@ func readMessages(r io.Reader, each func(message) error) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("read the engine's answer: %w", err)
+			return fmt.Errorf("read Docker response: %w", err)
 		}
 		if m.Error != "" || m.ErrorDetail.Message != "" {
 			text := m.ErrorDetail.Message
@@ -281,11 +281,11 @@ func (e *engine) remove(ctx context.Context, ref string) (bool, error) {
 func decodeAux(aux json.RawMessage) ([]byte, error) {
 	var text string
 	if err := json.Unmarshal(aux, &text); err != nil {
-		return nil, fmt.Errorf("read the engine's answer: %w", err)
+		return nil, fmt.Errorf("read Docker response: %w", err)
 	}
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, fmt.Errorf("read the engine's answer: %w", err)
+		return nil, fmt.Errorf("read Docker response: %w", err)
 	}
 	return b, nil
 }

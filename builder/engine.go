@@ -41,7 +41,7 @@ func (e *engine) negotiate(ctx context.Context) (*negotiatedClient, error) {
 	before := e.negotiated.Load()
 	ping, err := before.client.Ping(ctx)
 	if err != nil {
-		return nil, unreachable("ask the engine for its version", err)
+		return nil, unreachable("get the Docker version", err)
 	}
 	if ping.APIVersion == before.api && before.api != "" {
 		return before, nil

@@ -170,7 +170,7 @@ func TestStaticSiteBuildsAfterEngineChange(t *testing.T) {
 		fake.now.Store(&engineVersions[i])
 		// This engine refuses sessions, which are opened after all other requests succeeded.
 		_, err := b.Build(t.Context(), Request{App: "blog", Dir: dir})
-		if err == nil || !strings.Contains(err.Error(), "no build session") {
+		if err == nil || !strings.Contains(err.Error(), "rejected the build session") {
 			t.Errorf("Docker %s: %v", engineVersions[i].version, err)
 		}
 	}

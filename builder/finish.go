@@ -41,7 +41,7 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 		res.Processes[cluster.ProcessWeb] = web
 	}
 	if s.Manifest.Build.SPA != nil && runs != detect.MethodStatic {
-		j.warn("paas.toml: spa has no effect, because the app is no static site")
+		j.warn("paas.toml: spa has no effect because the app is not a static site")
 	}
 	if hint := s.HealthHint(facts); hint != "" && res.Processes[cluster.ProcessWeb].Port != 0 {
 		j.warn(hint)
@@ -94,7 +94,7 @@ func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image
 			return image, err
 		}
 		if image.Digest == "" {
-			return image, fmt.Errorf("push image %s:%s: the registry has no such tag afterwards", image.Repository, tag)
+			return image, fmt.Errorf("push image %s:%s: tag not found in the registry after the push", image.Repository, tag)
 		}
 	}
 	b.registry.Touch(image)
@@ -113,7 +113,7 @@ func (j *job) reuseEquivalentImage(ctx context.Context, image cluster.Image) clu
 		same, err = j.b.registry.Equivalent(ctx, before, image)
 	}
 	if err != nil && ctx.Err() == nil {
-		j.b.logger.Warn("an image cannot be compared with the one before, it counts as another", "app",
+		j.b.logger.Warn("cannot compare the image with the previous one, treating it as changed", "app",
 			string(j.req.App), "err", err)
 	}
 	if same {

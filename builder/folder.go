@@ -22,7 +22,7 @@ func (j *job) openFolder(ctx context.Context) (*os.Root, error) {
 		return nil, err
 	}
 	if dir != "." {
-		j.step("The app lies in folder %s", dir)
+		j.step("Using app directory %s", dir)
 	}
 	missing, err := source.Unfetched(ctx, tree.FS(), dir)
 	if err != nil {
@@ -33,7 +33,7 @@ func (j *job) openFolder(ctx context.Context) (*os.Root, error) {
 	}
 	root, err := tree.OpenRoot(dir)
 	if err != nil {
-		return nil, fmt.Errorf("open the app's folder: %w", err)
+		return nil, fmt.Errorf("open app directory: %w", err)
 	}
 	return root, nil
 }

@@ -85,7 +85,7 @@ func (j *job) baseOf(ctx context.Context, r *recipe.Recipe) (recipe.Base, error)
 	if ok, err := j.present(ctx, base.Name()); err != nil || ok {
 		return base, err
 	}
-	return base, unknown.Because("the image %s is neither here nor can it be pulled", base.Name())
+	return base, unknown.Because("image %s was not found locally and cannot be pulled", base.Name())
 }
 
 // showDockerfile logs the generated Dockerfile, unless the app's last build on this server logged the same text.
@@ -95,10 +95,10 @@ func (j *job) showDockerfile(text string) {
 	j.b.shown[j.req.App] = text
 	j.b.mu.Unlock()
 	if same {
-		j.step("Dockerfile as in the last build (see it: paas build --explain)")
+		j.step("Dockerfile unchanged since the last build (to view it: paas build --explain)")
 		return
 	}
-	j.step("Dockerfile written for it (to change it: paas build --write)")
+	j.step("Generated a Dockerfile (to customize it: paas build --write)")
 	j.out.indented(text)
 }
 
@@ -115,7 +115,7 @@ func (j *job) base(ctx context.Context, candidates []recipe.Base) (recipe.Base, 
 			return c, err
 		}
 		if ok {
-			j.warn(fmt.Sprintf("base image %s is neither here nor can it be pulled; using %s", best.Name(), c.Name()))
+			j.warn(fmt.Sprintf("base image %s was not found locally and cannot be pulled; using %s", best.Name(), c.Name()))
 			return j.withCompilers(ctx, c, nil)
 		}
 	}
@@ -149,7 +149,7 @@ func (j *job) withCompilers(ctx context.Context, c recipe.Base, err error) (reci
 	}
 	ok, err := j.available(ctx, c.Build)
 	if err == nil && !ok {
-		j.out.indented(fmt.Sprintf("%s is neither here nor can it be pulled: the build has no compilers", c.Build))
+		j.out.indented(fmt.Sprintf("%s was not found locally and cannot be pulled; building without compilers", c.Build))
 		c.Build = c.Run
 	}
 	return c, err

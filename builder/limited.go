@@ -37,7 +37,7 @@ func (b *Builder) limitSteps(ctx context.Context) (group *cgroup.Group, memory i
 }
 
 func (b *Builder) warnUnlimited(err error) {
-	b.logger.Warn("build steps under BuildKit have no limits of memory, processes and CPU", "err", err)
+	b.logger.Warn("BuildKit build steps have no memory, process or CPU limits", "err", err)
 }
 
 // CheckLimits says why build steps on this host's engine cannot be limited; nil
@@ -57,7 +57,7 @@ func CheckLimits(ctx context.Context) error {
 		err = g.Usable(os.Geteuid())
 	}
 	if err != nil {
-		return cluster.Errorf(cluster.KindUnavailable, "build limits", "build steps run without limits of memory, processes and CPU").Because("%v", err).Wrap(err)
+		return cluster.Errorf(cluster.KindUnavailable, "build limits", "build steps run without memory, process or CPU limits").Because("%v", err).Wrap(err)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (j *job) buildLimited(ctx context.Context, kind Engine, s buildSpec) (strin
 		}
 		defer catcher.Close() // a descriptor of ours: nothing is lost
 		if watch, err = group.WatchMemory(); err != nil {
-			j.b.logger.Warn("a build that runs out of memory will not be told so", "err", err)
+			j.b.logger.Warn("cannot detect when a build runs out of memory", "err", err)
 		}
 		defer watch.Close() // a descriptor of ours: nothing is lost
 	}
@@ -109,7 +109,7 @@ var stepEndedRE = cluster.Pattern(`code: [0-9]+\s*$`)
 func outOfMemory(text string, memory int64) string {
 	text = plainBuildError(text)
 	if killedRE().MatchString(text) {
-		return fmt.Sprintf("the build ran out of memory: %s are for all builds of this host; %s", plain.Bytes(memory), text)
+		return fmt.Sprintf("the build ran out of memory (%s shared by all builds on this node); %s", plain.Bytes(memory), text)
 	}
-	return fmt.Sprintf("%s (memory ran out during the build: %s are for all builds of this host)", text, plain.Bytes(memory))
+	return fmt.Sprintf("%s (out of memory during the build: %s is shared by all builds on this node)", text, plain.Bytes(memory))
 }

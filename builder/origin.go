@@ -40,7 +40,7 @@ func (e *engine) pulled(ctx context.Context, ref string) (bool, error) {
 	told := api != "" && !versions.LessThan(api, originAPI)
 	if told { // originAPI is newer than the client library, which would never negotiate it
 		if err := client.WithVersion(originAPI)(c); err != nil {
-			return false, fmt.Errorf("ask for the origin of image %s: %w", ref, err)
+			return false, fmt.Errorf("get the origin of image %s: %w", ref, err)
 		}
 	}
 	var response bytes.Buffer

@@ -48,7 +48,7 @@ func (o *output) lineLocked(text string) {
 		return
 	}
 	if o.left -= int64(len(text)) + 1; o.left < 0 {
-		text, o.full = " !     the log is full; what follows is left out, the build goes on", true
+		text, o.full = " !     log limit reached; the build continues without further output", true
 	}
 	o.last = text
 	o.lines++

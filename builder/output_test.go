@@ -31,7 +31,7 @@ func TestOutputIsCleanAndBounded(t *testing.T) {
 	for range 10 {
 		o.line("0123456789")
 	}
-	if n := strings.Count(b.String(), "log is full"); n != 1 || strings.Count(b.String(), "0123456789") > 2 {
+	if n := strings.Count(b.String(), "log limit reached"); n != 1 || strings.Count(b.String(), "0123456789") > 2 {
 		t.Errorf("%q", b.String())
 	}
 }

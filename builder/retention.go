@@ -164,7 +164,7 @@ func (e *engine) removeAll(ctx context.Context, i ownedImage, names []string) (b
 // a name somebody else gave keep that name.
 func Purge(ctx context.Context, id cluster.ClusterID, address string) error {
 	if id == "" {
-		return cluster.Invalid("cluster", "cannot purge images without a cluster's ID")
+		return cluster.Invalid("cluster", "cannot purge images without a cluster ID")
 	}
 	e, err := newEngine()
 	if err != nil {

@@ -46,6 +46,6 @@ func (a *negotiatedClient) noSession(ctx context.Context, err error) error {
 		name = v.Version + " " + name
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot build with Docker Engine %s", name).
-		Because("it takes no build session: %v", err).
-		WithHint("install Docker Engine 29 on this host, or a newer paas").Wrap(err)
+		Because("it rejected the build session: %v", err).
+		WithHint("install Docker Engine 29 on this node, or upgrade paas").Wrap(err)
 }

@@ -64,7 +64,7 @@ func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
 		return nil, err
 	}
 	if t.Len() == 0 {
-		return nil, detect.Failed("static", "there is no file to serve").Because("folder %s is empty", dir)
+		return nil, detect.Failed("static", "no files to serve").Because("directory %s is empty", dir)
 	}
 	toFinish := func(name string, size int64) bool {
 		return site.Finishes(strings.TrimPrefix(name, siteFolder+"/"), size)
@@ -100,11 +100,11 @@ func (j *job) ensureBase(ctx context.Context) (string, error) {
 	b := j.b
 	binary, err := b.sitePath()
 	if err != nil {
-		return "", fmt.Errorf("find the file server of static sites: %w", err)
+		return "", fmt.Errorf("find static file server: %w", err)
 	}
 	sum, err := b.binary.of(binary)
 	if err != nil {
-		return "", fmt.Errorf("read the file server of static sites: %w", err)
+		return "", fmt.Errorf("read static file server: %w", err)
 	}
 	base := b.staticName(sum)
 	b.binary.building.Lock()
@@ -112,19 +112,19 @@ func (j *job) ensureBase(ctx context.Context) (string, error) {
 	if _, ok, err := b.engine.facts(ctx, base); err != nil || ok {
 		return base, err
 	}
-	j.step("Making the base image of static sites (once)")
+	j.step("Building the static site base image (first time only)")
 	return base, j.buildBase(ctx, binary, base)
 }
 
 func (j *job) buildBase(ctx context.Context, binary, tag string) error {
 	root, err := os.OpenRoot(filepath.Dir(binary))
 	if err != nil {
-		return fmt.Errorf("read the file server of static sites: %w", err)
+		return fmt.Errorf("read static file server: %w", err)
 	}
 	defer root.Close()
 	t, err := source.SingleFile(root, filepath.Base(binary), "paas")
 	if err != nil {
-		return fmt.Errorf("read the file server of static sites: %w", err)
+		return fmt.Errorf("read static file server: %w", err)
 	}
 	t.Add("Dockerfile", []byte(staticBaseText))
 	phases := j.phases

@@ -20,7 +20,7 @@ func TestDockerSitesAreFinished(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, want := range []string{"_redirects, line 2 has no effect: status 410", "KiB of text compressed to 1 KiB for browsers"} {
+			for _, want := range []string{"_redirects, line 2 is ignored: status 410", "KiB of text to 1 KiB"} {
 				if !strings.Contains(log, want) {
 					t.Errorf("the output lacks %q", want)
 				}

@@ -152,7 +152,7 @@ func (c *Catcher) move(dir string) (moved bool, err error) {
 			moved = true
 		}
 	}
-	return moved, errors.New("its processes do not come along")
+	return moved, errors.New("cannot move its processes")
 }
 
 func (c *Catcher) thaw(dir string) {
@@ -164,7 +164,7 @@ func (c *Catcher) thaw(dir string) {
 // failed tells of an error, unless it only says that the step is over.
 func (c *Catcher) failed(dir string, err error) {
 	if err != nil && !isGone(err) {
-		c.logger.Warn("a build step has no limits of memory, processes and CPU", "group", filepath.Base(dir), "err", err)
+		c.logger.Warn("a build step has no memory, process or CPU limits", "group", filepath.Base(dir), "err", err)
 	}
 }
 

@@ -64,7 +64,7 @@ func (g *Group) limitSlice(ctx context.Context, l Limits) error {
 // Usable says why a process of that user cannot limit the group; nil when it can.
 func (g *Group) Usable(uid int) error {
 	if uid != 0 {
-		return fmt.Errorf("%w: only root may write control groups", errNoStepGroup)
+		return fmt.Errorf("%w: only root can write cgroups", errNoStepGroup)
 	}
 	if g.born == "" {
 		return nil

@@ -57,7 +57,7 @@ type Group struct {
 }
 
 // errNoStepGroup means that the engine keeps steps where no parent can be limited.
-var errNoStepGroup = errors.New("no control group for build steps")
+var errNoStepGroup = errors.New("no cgroup for build steps")
 
 // Engine is what an engine says about its control groups.
 type Engine struct {
@@ -72,15 +72,15 @@ type Engine struct {
 func GroupOf(f Engine, root string) (*Group, error) {
 	switch {
 	case !f.Local:
-		return nil, fmt.Errorf("%w: the engine is on another host", errNoStepGroup)
+		return nil, fmt.Errorf("%w: Docker runs on another host", errNoStepGroup)
 	case f.Rootless:
-		return nil, fmt.Errorf("%w: the engine is rootless", errNoStepGroup)
+		return nil, fmt.Errorf("%w: Docker is rootless", errNoStepGroup)
 	case f.Driver == "cgroupfs":
 		return &Group{root: root, name: stepParent, unified: f.Version == "2"}, nil
 	case f.Driver == "systemd" && f.Version == "2":
 		return &Group{root: root, name: stepSlice, unified: true, born: f.Beside}, nil
 	}
-	return nil, fmt.Errorf("%w: the engine has the %s driver with version %s of control groups", errNoStepGroup, f.Driver, f.Version)
+	return nil, fmt.Errorf("%w: Docker uses the %s driver with cgroup version %s", errNoStepGroup, f.Driver, f.Version)
 }
 
 // Parent is the group as the engine's API takes it.

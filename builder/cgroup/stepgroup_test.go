@@ -19,10 +19,10 @@ func TestStepGroupNeedsAKnownLayout(t *testing.T) {
 		t.Fatalf("%+v, %v", g, err)
 	}
 	for says, change := range map[string]func(*Engine){
-		"another host":             func(f *Engine) { f.Local = false },
-		"rootless":                 func(f *Engine) { f.Rootless = true },
-		"systemd driver":           func(f *Engine) { f.Driver, f.Version = "systemd", "1" },
-		"none driver with version": func(f *Engine) { f.Driver = "none" },
+		"another host":            func(f *Engine) { f.Local = false },
+		"rootless":                func(f *Engine) { f.Rootless = true },
+		"systemd driver":          func(f *Engine) { f.Driver, f.Version = "systemd", "1" },
+		"none driver with cgroup": func(f *Engine) { f.Driver = "none" },
 	} {
 		f := good
 		change(&f)

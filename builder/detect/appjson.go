@@ -99,7 +99,7 @@ func ParseAppJSON(data []byte) (*AppJSON, error) {
 			continue
 		}
 		if *q < 0 || *q > cluster.MaxReplicas {
-			return nil, FailedAt(AppJSONFile, 0, "formation.%s.quantity has to be from 0 to %d", t, cluster.MaxReplicas)
+			return nil, FailedAt(AppJSONFile, 0, "formation.%s.quantity must be from 0 to %d", t, cluster.MaxReplicas)
 		}
 		if a.Formation == nil {
 			a.Formation = map[cluster.ProcessType]int{}
@@ -125,26 +125,26 @@ func jsonError(data []byte, err error) error {
 		case strings.ContainsRune(typographicQuotes, r):
 			return FailedAt(AppJSONFile, line, "%c is a typographic quote", r).WithHint(straightHint).Wrap(err)
 		case r == '/' || r == '#':
-			return e.WithHint("JSON has no comments: remove them")
+			return e.WithHint("remove the comments; JSON does not allow them")
 		case r == '}' || r == ']':
-			return e.WithHint("remove the comma before it")
+			return e.WithHint("remove the trailing comma")
 		}
 		return e
 	case errors.As(err, &kind):
 		line = 1 + bytes.Count(data[:min(int(kind.Offset), len(data))], []byte("\n"))
 		if kind.Field == "" {
-			return FailedAt(AppJSONFile, line, "the file is an object, not a %s", plain.Quote(kind.Value)).Wrap(err)
+			return FailedAt(AppJSONFile, line, "the file must contain a JSON object, not a %s", plain.Quote(kind.Value)).Wrap(err)
 		}
 		return FailedAt(AppJSONFile, line, "%s cannot be a %s", plain.Quote(kind.Field), plain.Quote(kind.Value)).Wrap(err)
 	}
-	return FailedAt(AppJSONFile, 0, "this is not JSON").Wrap(err)
+	return FailedAt(AppJSONFile, 0, "invalid JSON").Wrap(err)
 }
 
 func (a *AppJSON) readEnv(env map[string]json.RawMessage) error {
 	for _, key := range slices.Sorted(maps.Keys(env)) {
 		if err := cluster.ValidateConfigKey(key); err != nil {
 			if cluster.ReservedConfigKey(key) {
-				a.Warnings = append(a.Warnings, fmt.Sprintf("app.json: env %s is ignored, the platform sets it", key))
+				a.Warnings = append(a.Warnings, fmt.Sprintf("app.json: env %s is ignored because paas sets it", key))
 				continue
 			}
 			return FailedAt(AppJSONFile, 0, "env: %s", err)
@@ -180,7 +180,7 @@ func readEnvSpec(key string, raw json.RawMessage) (EnvSpec, error) {
 	case bool, float64:
 		spec.Value, spec.hasValue = cluster.Redacted(bytes.TrimSpace(plainScalar(v))), true
 	default:
-		return spec, FailedAt(AppJSONFile, 0, "env.%s has to be a string", key)
+		return spec, FailedAt(AppJSONFile, 0, "env.%s must be a string", key)
 	}
 	if err := cluster.ValidateConfigValue(key, spec.Value.Reveal()); err != nil {
 		return spec, FailedAt(AppJSONFile, 0, "env: %s", err)
@@ -195,14 +195,14 @@ func (s *EnvSpec) readWishes(key string, object map[string]any) error {
 	case bool:
 		s.Required = required
 	default:
-		return FailedAt(AppJSONFile, 0, "env.%s.required has to be true or false", key)
+		return FailedAt(AppJSONFile, 0, "env.%s.required must be true or false", key)
 	}
 	switch object["generator"] {
 	case nil:
 	case "secret":
 		s.Generate = true
 	default:
-		return FailedAt(AppJSONFile, 0, "env.%s.generator is not known", key).WithHint(`the one there is: "generator": "secret"`)
+		return FailedAt(AppJSONFile, 0, "env.%s.generator is not supported", key).WithHint("use the only supported generator: \"generator\": \"secret\"")
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 		"dokku.predeploy": f.Scripts.Dokku.PreDeploy, "dokku.postdeploy": f.Scripts.Dokku.PostDeploy, "postdeploy": f.Scripts.PostDeploy,
 	} {
 		if script != "" {
-			warn("app.json: scripts.%s is not run; use a release process for what runs before a deploy", name)
+			warn("app.json: scripts.%s is not run; use a release process to run a command before each deployment", name)
 		}
 	}
 	slices.Sort(a.Warnings)
@@ -230,10 +230,11 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 		warn("app.json: cron is not run")
 	}
 	if len(f.Buildpacks) > 2 && string(f.Buildpacks) != "null" {
-		warn(`app.json: buildpacks are not used; for Cloud Native Buildpacks set builder = "heroku/builder:24" under [build] in paas.toml`)
+		warn("app.json: buildpacks are ignored; to use Cloud Native Buildpacks, set builder = \"heroku/builder:24\" " +
+			"under [build] in paas.toml")
 	}
 	if names := addonNames(f.Addons); len(names) > 0 {
-		warn("app.json: addons are ignored, nothing makes %s; create a service and link it: paas help databases", strings.Join(names, ", "))
+		warn("app.json: addons are ignored (%s); create a database and link it: paas help databases", strings.Join(names, ", "))
 	}
 }
 
@@ -273,7 +274,8 @@ func (a *AppJSON) readChecks(checks map[string][]healthCheck) error {
 				continue
 			}
 			if _, taken := a.Checks[t]; taken {
-				a.Warnings = append(a.Warnings, fmt.Sprintf("app.json: healthchecks.%s %s is ignored: a type has one check", t, h.label()))
+				a.Warnings = append(a.Warnings, fmt.Sprintf("app.json: healthchecks.%s %s is ignored: a process type "+
+					"has only one health check", t, h.label()))
 				continue
 			}
 			c, err := h.check(t)
@@ -300,15 +302,15 @@ func (h healthCheck) label() string {
 func (h healthCheck) unusable() string {
 	switch {
 	case h.Type != "" && h.Type != "startup" && h.Type != "readiness":
-		return "only startup and readiness checks exist"
+		return "only startup and readiness checks are supported"
 	case len(h.Command) > 0:
-		return "commands are not run as checks"
+		return "command checks are not supported"
 	case h.Uptime > 0 && h.Path == "" && !h.Listening:
 		return "use min_healthy in paas.toml for a minimum uptime"
 	case h.Content != "" || len(h.HTTPHeaders) > 0 || strings.EqualFold(h.Scheme, "https"):
 		return "content, httpHeaders and https are not supported"
 	case len(h.Port) > 0:
-		return "checks go to $PORT"
+		return "health checks always use $PORT"
 	}
 	return ""
 }
@@ -316,7 +318,7 @@ func (h healthCheck) unusable() string {
 func (h healthCheck) check(t cluster.ProcessType) (cluster.Check, error) {
 	for _, n := range []int{h.InitialDelay, h.Timeout, h.Wait, h.Attempts, h.Uptime} {
 		if n < 0 || n > 3600 {
-			return cluster.Check{}, FailedAt(AppJSONFile, 0, "healthchecks.%s: numbers have to be from 0 to 3600", t)
+			return cluster.Check{}, FailedAt(AppJSONFile, 0, "healthchecks.%s: numbers must be from 0 to 3600", t)
 		}
 	}
 	c := cluster.Check{
@@ -329,7 +331,7 @@ func (h healthCheck) check(t cluster.ProcessType) (cluster.Check, error) {
 		c.Path = "/"
 	}
 	if c.Path != "" && cluster.ValidateCheckPath(c.Path) != nil {
-		return c, FailedAt(AppJSONFile, 0, "healthchecks.%s: path %s has to start with / and to hold no spaces", t, plain.Quote(c.Path))
+		return c, FailedAt(AppJSONFile, 0, "healthchecks.%s: path %s must start with / and contain no spaces", t, plain.Quote(c.Path))
 	}
 	// Dokku waits initialDelay, then tries "attempts" times; here a replica has
 	// that long to its first success, and never less than the default.
@@ -337,8 +339,8 @@ func (h healthCheck) check(t cluster.ProcessType) (cluster.Check, error) {
 		c.Boot = boot
 	}
 	if c.Boot > maxBoot {
-		return c, FailedAt(AppJSONFile, 0, "healthchecks.%s: a replica would have %s to boot, and %s is the most", t, c.Boot, maxBoot).
-			WithHint("make initialDelay, attempts, timeout or wait smaller")
+		return c, FailedAt(AppJSONFile, 0, "healthchecks.%s: the boot timeout would be %s, but the maximum is %s", t, c.Boot, maxBoot).
+			WithHint("reduce initialDelay, attempts, timeout or wait")
 	}
 	return c, nil
 }

@@ -53,7 +53,7 @@ func (t tomlTable) lines(key, example string) (lines []string) {
 		lines = append(lines, line)
 	}
 	if !ok {
-		t.failHint(key, fmt.Sprintf("write it as %s = [%q]", key, example), "%s has to be a list of strings", join(t.path, key))
+		t.failHint(key, fmt.Sprintf("write it as %s = [%q]", key, example), "%s must be a list of strings", join(t.path, key))
 	}
 	return lines
 }
@@ -70,7 +70,7 @@ func (t tomlTable) number(key string) float64 {
 		n = v
 	}
 	if !(n > 0) {
-		t.fail(key, "%s has to be a number above 0", join(t.path, key))
+		t.fail(key, "%s must be a number greater than 0", join(t.path, key))
 	}
 	return n
 }

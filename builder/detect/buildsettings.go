@@ -19,11 +19,11 @@ func readBuild(t tomlTable) BuildSettings {
 		Args: readArgs(t), StaticDir: t.text("static_dir"), Image: t.text("image"), Builder: t.text("builder"),
 	}
 	if b.Method != "" && !slices.Contains(methods, string(b.Method)) {
-		hint := "known methods: " + strings.Join(methods, ", ")
+		hint := "valid methods: " + strings.Join(methods, ", ")
 		if near := cluster.Nearest(string(b.Method), methods); len(near) > 0 {
 			hint = "did you mean " + near[0] + "?"
 		}
-		t.failHint("method", hint, "build method %s is not known", plain.Quote(string(b.Method)))
+		t.failHint("method", hint, "unknown build method %s", plain.Quote(string(b.Method)))
 	}
 	if b.Method == "auto" {
 		b.Method = MethodAuto
@@ -40,7 +40,7 @@ func readBuild(t tomlTable) BuildSettings {
 		t.check("builder", cluster.ValidateImageRef(b.Builder))
 	}
 	if b.Target != "" && !targetRE().MatchString(b.Target) {
-		t.failHint("target", "name a stage: FROM image AS stage", "target %s is no name of a stage", plain.Quote(b.Target))
+		t.failHint("target", "name a stage: FROM image AS stage", "target %s is not a valid stage name", plain.Quote(b.Target))
 	}
 	implied := []struct {
 		key    string
@@ -56,14 +56,14 @@ func readBuild(t tomlTable) BuildSettings {
 			b.Method = i.method
 		}
 		if i.set && b.Method != i.method {
-			t.failHint(i.key, "remove one of the two", "%s goes with method %q, not with %q", i.key, i.method, b.Method)
+			t.failHint(i.key, "remove one of the two", "%s requires method %q, not %q", i.key, i.method, b.Method)
 		}
 	}
 	if b.Method == MethodImage && b.Image == "" {
-		t.failHint("method", `add image = "…"`, "method \"image\" names no image")
+		t.failHint("method", `add image = "…"`, "method \"image\" requires an image")
 	}
 	if b.Method == MethodBuildpacks && b.Builder == "" {
-		t.failHint("method", `add builder = "heroku/builder:24"`, "method \"buildpacks\" names no builder")
+		t.failHint("method", `add builder = "heroku/builder:24"`, "method \"buildpacks\" requires a builder")
 	}
 	return b
 }
@@ -88,15 +88,15 @@ func readArgs(build tomlTable) map[string]string {
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		switch {
 		case !argRE().MatchString(name):
-			t.failHint(name, "a name is letters, digits and _, and starts with no digit", "build argument %s is not a name",
+			t.failHint(name, "use letters, digits and _, and do not start with a digit", "invalid build argument name %s",
 				plain.Quote(name))
 		case strings.HasPrefix(strings.ToUpper(name), buildKitArgs):
 			t.failHint(name, "remove it from [build] args",
-				"build argument %s is not an app's to set: names with %s direct the builder itself", plain.Quote(name),
+				"build argument %s is reserved: names that start with %s configure the builder", plain.Quote(name),
 				buildKitArgs)
 		case len(args[name]) > maxArgBytes || strings.ContainsRune(args[name], 0):
-			t.failHint(name, "put long texts into a file of the source",
-				"the value of build argument %s holds a NUL byte or more than %d bytes", plain.Quote(name), maxArgBytes)
+			t.failHint(name, "put long values in a file in the source tree",
+				"the value of build argument %s contains a NUL byte or exceeds %d bytes", plain.Quote(name), maxArgBytes)
 		}
 	}
 	return args
@@ -108,7 +108,7 @@ func (t tomlTable) local(key, name string) string {
 		return ""
 	}
 	if !filepath.IsLocal(name) || strings.ContainsAny(name, "\\\x00") {
-		t.failHint(key, "paths are relative to paas.toml", "%s = %s leaves the source tree", join(t.path, key), plain.Quote(name))
+		t.failHint(key, "paths are relative to paas.toml", "%s = %s is outside the source tree", join(t.path, key), plain.Quote(name))
 		return ""
 	}
 	return path.Clean(name)

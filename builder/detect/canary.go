@@ -20,13 +20,13 @@ func readCanary(t tomlTable, m *Manifest) {
 	switch v := t.values["canary"].(type) {
 	case nil:
 		if m.CanaryTime > 0 {
-			t.failHint("canary_time", `add canary = "10%"`, "canary_time is there, and no canary")
+			t.failHint("canary_time", `add canary = "10%"`, "canary_time requires canary")
 		}
 	case string, int64:
 		var err error
 		m.CanaryPercent, err = cluster.ParsePercent(fmt.Sprint(v))
 		t.check("canary", err)
 	default:
-		t.failHint("canary", `write it as canary = "10%"`, "%s has to be a share of the requests", join(t.path, "canary"))
+		t.failHint("canary", `write it as canary = "10%"`, "%s must be a percentage of requests", join(t.path, "canary"))
 	}
 }

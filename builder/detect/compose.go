@@ -43,19 +43,19 @@ func composeError(fsys fs.FS) error {
 	if i < 0 {
 		return nil
 	}
-	e := Failed("compose", "%s does not say which app this is", composeFiles[i]).
-		Because("each of its services is an app of its own here")
+	e := Failed("compose", "cannot deploy %s as one app", composeFiles[i]).
+		Because("each Compose service is a separate app in paas")
 	var file struct {
 		Services map[string]composeService `yaml:"services"`
 	}
 	data, _, err := ReadSmall(fsys, composeFiles[i])
 	if err != nil || yaml.Unmarshal(data, &file) != nil || len(file.Services) == 0 {
-		return e.WithHint("for each service: paas apps create NAME --no-remote && paas deploy FOLDER -a NAME")
+		return e.WithHint("for each service: paas apps create NAME --no-remote && paas deploy DIR -a NAME")
 	}
 	var ways []string
 	for _, name := range slices.Sorted(maps.Keys(file.Services)) {
 		if len(ways) == listedApps {
-			ways = append(ways, "and the others in the same way")
+			ways = append(ways, "and likewise for the other services")
 			break
 		}
 		ways = append(ways, file.Services[name].deploy(name))
@@ -79,7 +79,7 @@ func (s composeService) deploy(service string) string {
 	}
 	dir := path.Clean(s.Build.Context)
 	if !fs.ValidPath(dir) || !isPlainName(path.Base("/"+dir)) && dir != "." {
-		dir = "FOLDER"
+		dir = "DIR"
 	}
 	way := create + appFolder{dir: dir}.quoted() + " -a " + app
 	if s.Build.Dockerfile != "" && s.Build.Dockerfile != "Dockerfile" && isPlainName(s.Build.Dockerfile) {

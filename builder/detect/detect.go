@@ -76,7 +76,7 @@ func (s Settings) ownDockerfile(fsys fs.FS) (Detection, error) {
 		d.Dockerfile = s.Manifest.Build.Dockerfile
 	}
 	if !Exists(fsys, d.Dockerfile) {
-		return d, Failed("dockerfile", "there is no %s in the source tree", d.Dockerfile).Because("paas.toml asks for it")
+		return d, Failed("dockerfile", "%s not found in the source tree", d.Dockerfile).Because("it is set in paas.toml")
 	}
 	return d, nil
 }
@@ -93,7 +93,7 @@ func (s Settings) staticSite(fsys fs.FS) (Detection, error) {
 		return Detection{Method: MethodNode, Reason: "package.json"}, nil
 	}
 	if !IsDir(fsys, d.Dir) {
-		return d, Failed("static", "there is no folder %s in the source tree", d.Dir).Because("paas.toml: static_dir asks for it")
+		return d, Failed("static", "directory %s not found in the source tree", d.Dir).Because("it is set as static_dir in paas.toml")
 	}
 	return d, nil
 }
@@ -120,23 +120,25 @@ func siteDir(fsys fs.FS) (string, bool) {
 func indexIn(dir string) string { return strings.TrimPrefix(dir+"/index.html", "./") }
 
 // lookedFor lists the most common of the files that identify an app.
-const lookedFor = "Dockerfile, index.html, package.json, requirements.txt, go.mod, or such a file of another language"
+const lookedFor = "Dockerfile, index.html, package.json, requirements.txt, go.mod, or another language's manifest"
 
 // undetectedError returns the error for a tree of no known kind. It lists the expected and the actual files.
 func undetectedError(fsys fs.FS) error {
-	e := Failed("detect", "cannot tell what kind of app this is")
+	e := Failed("detect", "cannot detect the app type")
 	names := topNames(fsys)
 	if len(names) == 0 {
-		return e.Because("the source tree is empty").WithHint("add files; a push sends what is committed: git add . && git commit")
+		return e.Because("the source tree is empty").WithHint("add files and commit them, because a push only sends " +
+			"commits: git add . && git commit")
 	}
 	if err := composeError(fsys); err != nil {
 		return err
 	}
-	e = e.Because("there is no %s; there is %s", lookedFor, strings.Join(names, ", "))
+	e = e.Because("found no %s; the source tree contains %s", lookedFor, strings.Join(names, ", "))
 	add := missingFileHint(names)
 	apps := appFolders(fsys)
 	if len(apps) == 0 {
-		return e.WithHint(cmp.Or(add, "add a Dockerfile, or for files that are served as they are, in paas.toml: [build] method = \""+string(MethodStatic)+"\""))
+		return e.WithHint(cmp.Or(add, "add a Dockerfile, or to serve static files, set in paas.toml: [build] method "+
+			"= \""+string(MethodStatic)+"\""))
 	}
 	e = e.Because("its root has no %s; %s", lookedFor, describeAppFolders(apps))
 	return e.WithHint(strings.TrimPrefix(add+"\n"+chooseFolderHint(apps), "\n"))
@@ -146,14 +148,14 @@ func undetectedError(fsys fs.FS) error {
 // language.
 func missingFileHint(names []string) string {
 	for _, kind := range []struct{ ending, add string }{
-		{".py", "for a Python app add requirements.txt; without dependencies it is empty"},
-		{".js", "for a Node app add package.json: npm init -y"},
-		{".mjs", "for a Node app add package.json: npm init -y"},
-		{".go", "for a Go app add go.mod: go mod init NAME"},
-		{".html", "for a static site name its first page index.html"},
+		{".py", "for a Python app, add requirements.txt (empty if there are no dependencies)"},
+		{".js", "for a Node app, add package.json: npm init -y"},
+		{".mjs", "for a Node app, add package.json: npm init -y"},
+		{".go", "for a Go app, add go.mod: go mod init NAME"},
+		{".html", "for a static site, name the home page index.html"},
 	} {
 		if slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, kind.ending) }) {
-			return kind.add + ".\nAnything else is built with a Dockerfile"
+			return kind.add + ".\nFor other apps, add a Dockerfile"
 		}
 	}
 	return ""

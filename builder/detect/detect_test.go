@@ -67,12 +67,12 @@ func TestDetectRefuses(t *testing.T) {
 		want  []string
 	}{
 		"nothing known":      {map[string]string{"README.md": "", "main.rs": ""}, []string{"no Dockerfile, index.html, package.json", "README.md, main.rs", "paas.toml"}},
-		"python files alone": {map[string]string{"app.py": ""}, []string{"there is app.py", "for a Python app add requirements.txt"}},
-		"another first page": {map[string]string{"home.html": ""}, []string{"name its first page index.html"}},
+		"python files alone": {map[string]string{"app.py": ""}, []string{"contains app.py", "for a Python app, add requirements.txt"}},
+		"another first page": {map[string]string{"home.html": ""}, []string{"name the home page index.html"}},
 		"empty tree":         {nil, []string{"empty", "git add"}},
-		"missing dockerfile": {map[string]string{"paas.toml": "[build]\ndockerfile = \"x\"\n"}, []string{"no x in the source tree"}},
-		"missing site":       {map[string]string{"paas.toml": "[build]\nstatic_dir = \"x\"\n"}, []string{"no folder x"}},
-		"broken Procfile":    {map[string]string{"Procfile": "", "go.mod": "module a"}, []string{"names no process"}},
+		"missing dockerfile": {map[string]string{"paas.toml": "[build]\ndockerfile = \"x\"\n"}, []string{"x not found in the source tree"}},
+		"missing site":       {map[string]string{"paas.toml": "[build]\nstatic_dir = \"x\"\n"}, []string{"directory x not found"}},
+		"broken Procfile":    {map[string]string{"Procfile": "", "go.mod": "module a"}, []string{"defines no processes"}},
 		"huge Procfile":      {map[string]string{"Procfile": strings.Repeat("#\n", maxSettingsBytes)}, []string{"larger than"}},
 	} {
 		t.Run(name, func(t *testing.T) {

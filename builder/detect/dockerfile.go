@@ -86,7 +86,7 @@ func (r DockerfileRules) Check(text []byte) (DockerfileUse, error) {
 	}
 	parsed, err := parser.Parse(bytes.NewReader(text))
 	if err != nil {
-		return DockerfileUse{}, Failed("dockerfile", "%s cannot be read", r.File).Because("%s", plain.Line(err.Error())).Wrap(err)
+		return DockerfileUse{}, Failed("dockerfile", "cannot parse %s", r.File).Because("%s", plain.Line(err.Error())).Wrap(err)
 	}
 	d := &dockerfileReader{DockerfileRules: r, lex: shell.NewLex(parsed.EscapeToken), args: platformArgs(), stages: map[string]bool{}}
 	d.DockerfileUse.Args = map[string]bool{}
@@ -96,7 +96,7 @@ func (r DockerfileRules) Check(text []byte) (DockerfileUse, error) {
 			return DockerfileUse{}, err
 		}
 		if len(n.Heredocs) > 0 && !r.heredocs(named) {
-			return DockerfileUse{}, d.refuse("here-documents are not known to this engine").WithHint("begin the file with: # syntax=docker/dockerfile:1")
+			return DockerfileUse{}, d.refuse("this Docker version does not support here-documents").WithHint("start the file with: # syntax=docker/dockerfile:1")
 		}
 	}
 	return d.DockerfileUse, nil
@@ -104,7 +104,7 @@ func (r DockerfileRules) Check(text []byte) (DockerfileUse, error) {
 
 // CheckTriggers reads the ONBUILD instructions of a base image.
 func (r DockerfileRules) CheckTriggers(base string, triggers []string) (DockerfileUse, error) {
-	r.File = "an ONBUILD of image " + base
+	r.File = "an ONBUILD instruction of image " + base
 	var use DockerfileUse
 	for _, t := range triggers {
 		one, err := r.Check([]byte(t))
@@ -151,8 +151,8 @@ func (r DockerfileRules) syntax(text []byte) (string, error) {
 	}
 	for _, name := range all {
 		if name != "" && !frontendRE().MatchString(name) {
-			return "", Failed("dockerfile", "%s: syntax %s is not allowed here", r.File, plain.Quote(name)).
-				Because("a frontend runs inside the builder itself").WithHint("use docker/dockerfile, or remove the line")
+			return "", Failed("dockerfile", "%s: syntax %s is not allowed", r.File, plain.Quote(name)).
+				Because("a custom frontend runs inside the builder").WithHint("use docker/dockerfile, or remove the line")
 		}
 	}
 	return named, nil
@@ -223,13 +223,13 @@ func (d *dockerfileReader) from(words, flags []string) error {
 	for _, f := range flags {
 		if name, value, _ := strings.Cut(unquoted(f), "="); name == "--platform" {
 			if p, err := d.expand(value); err != nil || !samePlatform(p) {
-				return d.refuse("platform %s is not this host's", plain.Quote(value)).WithHint("leave --platform out, or use --platform=$BUILDPLATFORM")
+				return d.refuse("platform %s does not match this node", plain.Quote(value)).WithHint("remove --platform, or use --platform=$BUILDPLATFORM")
 			}
 		}
 	}
 	ref, err := d.expand(words[0])
 	if err != nil {
-		return d.refuse("FROM %s cannot be read", plain.Quote(words[0])).Because("%s", plain.Line(err.Error())).Wrap(err)
+		return d.refuse("cannot parse FROM %s", plain.Quote(words[0])).Because("%s", plain.Line(err.Error())).Wrap(err)
 	}
 	if err := d.image(ref); err != nil {
 		return err
@@ -283,14 +283,14 @@ func (d *dockerfileReader) add(words []string) error {
 	for _, source := range words[:len(words)-1] {
 		known, _, variable := strings.Cut(strings.ToLower(unquoted(source)), "$")
 		if remoteRE().MatchString(known) || slices.ContainsFunc(remoteStarts, func(s string) bool { return strings.HasPrefix(known, s) }) {
-			return d.refuse("ADD of %s is not allowed here", plain.Quote(source)).
-				Because("the engine would fetch it from the host's own network, not from the build's").
-				WithHint("fetch it in a step, RUN curl -fsSLO …, or put the file into the repository")
+			return d.refuse("ADD %s is not allowed", plain.Quote(source)).
+				Because("Docker would fetch it over the host network instead of the build network").
+				WithHint("download it in a step (RUN curl -fsSLO …), or add the file to the repository")
 		}
 		if variable && slices.ContainsFunc(remoteStarts, func(s string) bool { return strings.HasPrefix(s, known) }) {
-			return d.refuse("ADD of %s is not allowed here", plain.Quote(source)).
-				Because("the variable may hold a URL, which the engine would fetch from the host's own network").
-				WithHint("begin a file's name with ./")
+			return d.refuse("ADD %s is not allowed", plain.Quote(source)).
+				Because("the variable may contain a URL, which Docker would fetch over the host network").
+				WithHint("start the file name with ./")
 		}
 	}
 	return nil
@@ -321,7 +321,7 @@ func (d *dockerfileReader) flags(flags []string) error {
 			}
 		case name == "--network" && !strings.EqualFold(value, "none") && !strings.EqualFold(value, "default") && !d.HostNetwork,
 			name == "--security" && !strings.EqualFold(value, "sandbox"), name == "--device":
-			return d.refuse("%s is not allowed here", plain.Quote(f)).Because("a build has no rights on its host").WithHint("remove it")
+			return d.refuse("%s is not allowed", plain.Quote(f)).Because("builds have no privileges on the host").WithHint("remove it")
 		}
 	}
 	return nil
@@ -330,8 +330,8 @@ func (d *dockerfileReader) flags(flags []string) error {
 // source is a stage or image to copy from.
 func (d *dockerfileReader) source(ref string) error {
 	if strings.Contains(ref, "$") {
-		return d.refuse("from %s cannot be read", plain.Quote(ref)).Because("a variable cannot name what to copy from").
-			WithHint("give the image a stage of its own: FROM … AS name")
+		return d.refuse("cannot resolve from %s", plain.Quote(ref)).Because("the source of a copy cannot be a variable").
+			WithHint("give the image its own stage: FROM … AS name")
 	}
 	if err := d.image(ref); err != nil {
 		return err
@@ -348,18 +348,18 @@ func (d *dockerfileReader) image(ref string) error {
 	if !d.Ours(ref) {
 		return nil
 	}
-	return d.refuse("image %s is not yours to build on", plain.Quote(ref)).Because("%s", ownedElsewhere).WithHint(publishHint)
+	return d.refuse("this app may not use image %s", plain.Quote(ref)).Because("%s", ownedElsewhere).WithHint(publishHint)
 }
 
 // Said of images of this cluster's registry.
 const (
-	ownedElsewhere = "images of this cluster's registry belong to its apps"
-	publishHint    = "publish what apps share in a registry of your own"
+	ownedElsewhere = "images in the cluster's registry are private to their apps"
+	publishHint    = "publish shared images to your own registry"
 )
 
 // NotYours refuses an image of this cluster that belongs to another app.
 func NotYours(ref string) error {
-	return Failed("image", "image %s is not yours to build on", plain.Quote(ref)).Because("%s", ownedElsewhere).WithHint(publishHint)
+	return Failed("image", "this app may not use image %s", plain.Quote(ref)).Because("%s", ownedElsewhere).WithHint(publishHint)
 }
 
 func (d *dockerfileReader) refuse(format string, args ...any) *cluster.Error {

@@ -53,7 +53,7 @@ func TestUnreadableSettingsErrors(t *testing.T) {
 			t.Errorf("%s was read", name)
 			continue
 		}
-		refusal(t, err, name+" line 3", "not UTF-8", "save the file as UTF-8")
+		refusal(t, err, name+" line 3", "not valid UTF-8", "save the file as UTF-8")
 	}
 }
 
@@ -95,18 +95,18 @@ func TestFilesReadByBuildTools(t *testing.T) {
 		want       []string // of the error; nil when it is read
 	}{
 		{"go.mod", "module example.com/x\r\n\r\ngo 1.22\r\n", nil},
-		{"go.mod", "\ufeffmodule x\n", []string{"go.mod", "byte-order mark, which go does not read", "UTF-8 without BOM"}},
-		{"go.mod", wide("module x\n"), []string{"go.mod", "UTF-16", "which go does not read", "save the file as UTF-8"}},
-		{"go.mod", "module x\rgo 1.22\r", []string{"CR alone", "LF or CRLF"}},
-		{"Go.mod", "module x\n", []string{"go reads go.mod, and here the file is named Go.mod", "git mv -f"}},
+		{"go.mod", "\ufeffmodule x\n", []string{"go.mod", "byte order mark, which go does not support", "UTF-8 without BOM"}},
+		{"go.mod", wide("module x\n"), []string{"go.mod", "UTF-16", "which go does not support", "save the file as UTF-8"}},
+		{"go.mod", "module x\rgo 1.22\r", []string{"CR line endings", "LF or CRLF"}},
+		{"Go.mod", "module x\n", []string{"go expects go.mod, but the file is named Go.mod", "git mv -f"}},
 		{"package.json", "\ufeff{\"author\": \"Jos\xe9\", \"main\": \"a.js\"}", nil},
-		{"package.json", wide("{\"main\": \"a.js\"}\n"), []string{"UTF-16", "which npm does not read", "save the file as UTF-8"}},
+		{"package.json", wide("{\"main\": \"a.js\"}\n"), []string{"UTF-16", "which npm does not support", "save the file as UTF-8"}},
 		{"requirements.txt", wide("Flask\n"), nil},
 		{"requirements.txt", "# -*- coding: latin-1 -*-\n# \xe9\nFlask\n", nil},
-		{"requirements.txt", "# \xe9\nFlask\n", []string{"requirements.txt line 1", "not UTF-8", "save the file as UTF-8"}},
-		{"requirements.txt", encodings("Flask\n")["UTF-16 without mark"], []string{"which pip does not read", "save the file as UTF-8"}},
+		{"requirements.txt", "# \xe9\nFlask\n", []string{"requirements.txt line 1", "not valid UTF-8", "save the file as UTF-8"}},
+		{"requirements.txt", encodings("Flask\n")["UTF-16 without mark"], []string{"which pip does not support", "save the file as UTF-8"}},
 		{"Dockerfile", "# \xe9\r\nFROM x\r\n", nil},
-		{"Dockerfile", wide("FROM x\n"), []string{"Dockerfile", "which Docker does not read", "save the file as UTF-8"}},
+		{"Dockerfile", wide("FROM x\n"), []string{"Dockerfile", "which Docker does not support", "save the file as UTF-8"}},
 	} {
 		fsys := fstest.MapFS{c.name: {Data: []byte(c.text)}}
 		read := func() error { _, _, err := ReadSmall(fsys, correct(c.name)); return err }
@@ -143,8 +143,8 @@ func TestTypographicPunctuation(t *testing.T) {
 		}
 		refusal(t, err, name+" line", "plain quotes")
 	}
-	for text, hint := range map[string]string{"{\n// why\n}": "JSON has no comments",
-		"{\"env\": {\n\"A\": \"1\",\n}}": "remove the comma before it"} {
+	for text, hint := range map[string]string{"{\n// why\n}": "remove the comments",
+		"{\"env\": {\n\"A\": \"1\",\n}}": "remove the trailing comma"} {
 		if _, err := ParseAppJSON([]byte(text)); err != nil {
 			refusal(t, err, "line", hint)
 		} else {

@@ -18,7 +18,7 @@ import (
 func Folder(fsys fs.FS, chosen string) (string, error) {
 	if chosen != "" {
 		return chosen, checkFolder(fsys, chosen,
-			"the app's setting asks for it", func(dir string) string { return "paas apps update --folder " + dir })
+			"it is set in the app's settings", func(dir string) string { return "paas apps update --folder " + dir })
 	}
 	data, ok, err := ReadSmall(fsys, ManifestFile)
 	if err != nil || !ok {
@@ -28,7 +28,7 @@ func Folder(fsys fs.FS, chosen string) (string, error) {
 	if err != nil || m.Build.Folder == "" {
 		return ".", err
 	}
-	return m.Build.Folder, checkFolder(fsys, m.Build.Folder, "paas.toml asks for it", inManifest)
+	return m.Build.Folder, checkFolder(fsys, m.Build.Folder, "it is set in paas.toml", inManifest)
 }
 
 // inManifest returns the line with which paas.toml chooses a folder.
@@ -41,17 +41,17 @@ func checkFolder(fsys fs.FS, dir, why string, choose func(dir string) string) er
 	if IsDir(fsys, dir) {
 		return nil
 	}
-	what := "there is no folder %s in the source tree"
+	what := "directory %s not found in the source tree"
 	if _, err := fs.Stat(fsys, dir); err == nil {
-		what = "%s is a file of the source tree, and no folder"
+		what = "%s is a file in the source tree, not a directory"
 	}
 	e := Failed("folder", what, dir)
 	apps := appFolders(fsys)
 	if len(apps) == 0 {
-		return e.Because("%s, and no other folder looks like an app", why).
-			WithHint(`for the root of the tree: paas apps update --folder ""`)
+		return e.Because("%s, and no other directory looks like an app", why).
+			WithHint("to use the root directory: paas apps update --folder \"\"")
 	}
-	return e.Because("%s; %s", why, describeAppFolders(apps)).WithHint("choose another one: " + choose(apps[0].quoted()))
+	return e.Because("%s; %s", why, describeAppFolders(apps)).WithHint("choose another directory: " + choose(apps[0].quoted()))
 }
 
 // appFolder is a folder that could be deployed as an app.
@@ -150,17 +150,17 @@ func describeAppFolders(apps []appFolder) string {
 		names = append(names, "…")
 	}
 	if len(apps) == 1 {
-		return "this folder looks like an app: " + names[0]
+		return "this directory looks like an app: " + names[0]
 	}
-	return "these folders look like apps: " + strings.Join(names, ", ")
+	return "these directories look like apps: " + strings.Join(names, ", ")
 }
 
 // chooseFolderHint returns a hint on how to deploy one folder of a tree.
 func chooseFolderHint(apps []appFolder) string {
 	dir := apps[0].quoted()
-	return "choose the app's folder: paas apps update --folder " + dir +
-		"\nor say it in the tree: " + inManifest(dir) +
-		"\nor send that folder alone: paas deploy " + dir
+	return "set the app directory: paas apps update --folder " + dir +
+		"\nor set it in the repository: " + inManifest(dir) +
+		"\nor deploy only that directory: paas deploy " + dir
 }
 
 // folder returns the folder that key names. It returns "" for the root, and if the key is absent.
@@ -180,7 +180,7 @@ func (t tomlTable) rejectOtherKeys(folder string) {
 		for _, key := range slices.Sorted(maps.Keys(table.values)) {
 			if !slices.Contains(table.may, key) {
 				table.failHint(key, "move it to "+path.Join(folder, ManifestFile),
-					"%s does not count beside [build] folder", join(table.path, key))
+					"%s cannot be combined with [build] folder", join(table.path, key))
 			}
 		}
 	}
@@ -188,7 +188,7 @@ func (t tomlTable) rejectOtherKeys(folder string) {
 
 // nestedFolderError returns the error for a folder setting inside the app's folder.
 func nestedFolderError() error {
-	return FailedAt(ManifestFile, 0, "[build] folder counts at the root of the source tree only").
-		Because("this paas.toml lies in the app's folder already").
-		WithHint("remove the line, or choose the folder itself: paas apps update --folder FOLDER")
+	return FailedAt(ManifestFile, 0, "[build] folder is only valid at the root of the source tree").
+		Because("this paas.toml is already in the app directory").
+		WithHint("remove the line, or set the app directory: paas apps update --folder DIR")
 }

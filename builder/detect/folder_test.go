@@ -44,17 +44,17 @@ func TestFolder(t *testing.T) {
 		chosen string
 		want   []string
 	}{
-		"absent": {tree, "apps/apo", []string{"no folder apps/apo", "setting",
+		"absent": {tree, "apps/apo", []string{"directory apps/apo not found", "setting",
 			"apps/api (Dockerfile), apps/site (public/index.html)", "paas apps update --folder apps/api"}},
 		"a file": {tree, "README", []string{"README is a file"}},
 		"absent by paas.toml": {in("[build]\nfolder = \"api\"\n"), "",
-			[]string{"no folder api", "paas.toml asks", `[build] folder = "apps/api"`}},
+			[]string{"directory api not found", "set in paas.toml", `[build] folder = "apps/api"`}},
 		"no app anywhere": {map[string]string{"a/b": ""}, "x",
-			[]string{"no other folder looks like an app", `paas apps update --folder ""`}},
-		"leaves the tree": {in("[build]\nfolder = \"../x\"\n"), "", []string{"paas.toml line 2", "leads out"}},
+			[]string{"no other directory looks like an app", `paas apps update --folder ""`}},
+		"leaves the tree": {in("[build]\nfolder = \"../x\"\n"), "", []string{"paas.toml line 2", "must not contain .."}},
 		"absolute":        {in("[build]\nfolder = \"/srv\"\n"), "", []string{"paas.toml line 2", "absolute"}},
 		"more beside it": {in("[build]\nfolder = \"apps/api\"\n[env]\nA = \"b\"\n"), "",
-			[]string{"line 3", "env does not count", "apps/api/paas.toml"}},
+			[]string{"line 3", "env cannot be combined", "apps/api/paas.toml"}},
 		"a method beside it": {in("[build]\nfolder = \"apps/api\"\nmethod = \"go\"\n"), "",
 			[]string{"line 3", "build.method", "apps/api/paas.toml"}},
 	} {
@@ -67,7 +67,7 @@ func TestFolder(t *testing.T) {
 
 func TestAFolderWithinTheAppsFolderIsRefused(t *testing.T) {
 	_, err := Detect(mapFS(map[string]string{"paas.toml": "[build]\nfolder = \"api\"\n", "api/go.mod": ""}))
-	refusal(t, err, "root of the source tree only")
+	refusal(t, err, "only valid at the root of the source tree")
 }
 
 // A root that is not an app is usually a repository with several apps.
@@ -83,7 +83,7 @@ func TestMonorepoErrorListsApps(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	_, err = Detect(mapFS(map[string]string{"my site/index.html": ""}))
-	refusal(t, err, "this folder looks like an app", "paas deploy 'my site'", `[build] folder = "my site"`)
+	refusal(t, err, "this directory looks like an app", "paas deploy 'my site'", `[build] folder = "my site"`)
 	_, err = Detect(mapFS(map[string]string{"main.py": "", "front/package.json": ""}))
 	refusal(t, err, "requirements.txt", "paas deploy front")
 }
@@ -129,15 +129,15 @@ services:
 		}},
 		"root": {"compose.yaml", "services: {web: {build: .}}", []string{"paas apps create web --no-remote && paas deploy . -a web"}},
 		"outside": {"compose.yaml", "services: {web: {build: ../../x}}",
-			[]string{"paas apps create web --no-remote && paas deploy FOLDER -a web"}},
+			[]string{"paas apps create web --no-remote && paas deploy DIR -a web"}},
 		"cannot be read": {"compose.yml", "services: [",
-			[]string{"for each service: paas apps create NAME --no-remote && paas deploy FOLDER -a NAME"}},
+			[]string{"for each service: paas apps create NAME --no-remote && paas deploy DIR -a NAME"}},
 		"a bomb": {"compose.yml", "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b]\nd: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c]\ne: &e [*d,*d,*d,*d,*d,*d,*d,*d,*d]\nf: &f [*e,*e,*e,*e,*e,*e,*e,*e,*e]\nservices: {web: {build: {args: [*f,*f,*f,*f,*f,*f,*f,*f,*f]}}}",
 			nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Detect(mapFS(map[string]string{c.file: c.text}))
-			refusal(t, err, c.file, "each of its services is an app")
+			refusal(t, err, c.file, "each Compose service is a separate app")
 			if c.want != nil {
 				if diff := cmp.Diff(strings.Join(c.want, "\n"), hintOf(err)); diff != "" {
 					t.Error(diff)

@@ -25,5 +25,6 @@ func (s Settings) HealthHint(img ImageFacts) string {
 	if found := healthURL().FindStringSubmatch(strings.Join(img.Health, " ")); found != nil {
 		path = found[1]
 	}
-	return fmt.Sprintf("the image's HEALTHCHECK is not used; what replaces it goes into paas.toml, below [process.web]: check = { kind = \"http\", path = %q }", path)
+	return fmt.Sprintf("the image's HEALTHCHECK is ignored; add this under [process.web] in paas.toml instead: check "+
+		"= { kind = \"http\", path = %q }", path)
 }

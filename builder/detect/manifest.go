@@ -186,7 +186,7 @@ func readDeploy(t tomlTable, m *Manifest) {
 		return
 	}
 	if m.Processes[cluster.ProcessRelease].Command != "" {
-		t.failHint("release", "remove one of the two", "the release command is there twice, in [deploy] and in [processes]")
+		t.failHint("release", "remove one of the two", "the release command is set in both [deploy] and [processes]")
 	}
 	t.checkCommand("release", release)
 	if m.Processes == nil {
@@ -199,7 +199,7 @@ func readDeploy(t tomlTable, m *Manifest) {
 
 func (t tomlTable) checkCommand(key, command string) {
 	if len(command) > maxCommandBytes || strings.ContainsRune(command, 0) {
-		t.fail(key, "%s is too long or holds a NUL byte", join(t.path, key))
+		t.fail(key, "%s is too long or contains a NUL byte", join(t.path, key))
 	}
 }
 
@@ -231,7 +231,7 @@ func readProcesses(root tomlTable) map[cluster.ProcessType]ProcessSettings {
 func (t tomlTable) merge(key string, plain, table ProcessSettings) ProcessSettings {
 	command := plain.Command
 	if !plain.bare() || table.Command != "" {
-		t.failHint(key, "remove one of the two", "process %q is described twice, in [processes] and in [process]", key)
+		t.failHint(key, "remove one of the two", "process %q is defined in both [processes] and [process]", key)
 	}
 	table.Command = command
 	return table
@@ -253,10 +253,10 @@ func readProcess(t tomlTable, key string) ProcessSettings {
 	}
 	s.checkCommand("command", p.Command)
 	if p.Entrypoint != "" && p.Entrypoint != EntrypointKeep && p.Entrypoint != EntrypointReplace {
-		s.failHint("entrypoint", `write "keep" or "replace"`, "entrypoint %s is not known", plain.Quote(string(p.Entrypoint)))
+		s.failHint("entrypoint", "use \"keep\" or \"replace\"", "unknown entrypoint %s", plain.Quote(string(p.Entrypoint)))
 	}
 	if name := s.text("protocol"); name != "" && p.Protocol.UnmarshalText([]byte(name)) != nil {
-		s.failHint("protocol", `write "http1" (gRPC works, too) or "h2c" (everything comes over HTTP/2 without TLS)`, "protocol %s is not known", plain.Quote(name))
+		s.failHint("protocol", "use \"http1\" (also supports gRPC) or \"h2c\" (all requests use HTTP/2 without TLS)", "unknown protocol %s", plain.Quote(name))
 	}
 	if p.Metrics != "" {
 		s.check("metrics", cluster.ValidateMetrics(p.Metrics))
@@ -286,16 +286,17 @@ func readCheck(t tomlTable) *cluster.Check {
 	case kind == "":
 		c.Kind = cluster.CheckTCP
 	case c.Kind.UnmarshalText([]byte(kind)) != nil:
-		t.failHint("kind", `write "http", "tcp" or "none"`, "check kind %s is not known", plain.Quote(kind))
+		t.failHint("kind", "use \"http\", \"tcp\" or \"none\"", "unknown health check kind %s", plain.Quote(kind))
 	}
 	if c.Kind == cluster.CheckHTTP && c.Path == "" {
 		c.Path = "/"
 	}
 	if c.Path != "" && cluster.ValidateCheckPath(c.Path) != nil {
-		t.failHint("path", `write it as path = "/healthz"`, "check path %s has to start with / and to hold no spaces", plain.Quote(c.Path))
+		t.failHint("path", `write it as path = "/healthz"`, "health check path %s must start with / and contain no "+
+			"spaces", plain.Quote(c.Path))
 	}
 	if c.Path != "" && c.Kind != cluster.CheckHTTP {
-		t.failHint("path", `write kind = "http", or remove the path`, "a %s check has no path", c.Kind)
+		t.failHint("path", "set kind = \"http\", or remove the path", "a %s health check cannot have a path", c.Kind)
 	}
 	return c
 }

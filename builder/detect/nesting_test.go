@@ -38,7 +38,7 @@ func TestManifestMayHoldManyDots(t *testing.T) {
 func TestLinesOfAListAreFoundAtOnce(t *testing.T) {
 	text := "[env]\nA = [\n\"" + strings.Repeat("a.", 100_000) + "=\",\n]\n"
 	_, err := ParseManifest([]byte(text))
-	refusal(t, err, "has to be a string")
+	refusal(t, err, "must be a string")
 }
 
 // FuzzTooDeep demands that nothing deep gets to the parser.

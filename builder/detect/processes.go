@@ -37,8 +37,8 @@ func (s Settings) Processes(method Method, img ImageFacts) (map[cluster.ProcessT
 	table := map[cluster.ProcessType]cluster.Process{}
 	types := s.types(img)
 	if len(types) > cluster.MaxProcessTypes {
-		return nil, Failed("processes", "there are too many process types").Because("it has %d; the limit is %d", len(types), cluster.MaxProcessTypes).
-			WithHint("one app has a handful of process types: make several apps of this one")
+		return nil, Failed("processes", "too many process types").Because("the app has %d; the limit is %d", len(types), cluster.MaxProcessTypes).
+			WithHint("split the app into several apps")
 	}
 	for _, t := range types {
 		p, err := s.process(t, method, img)
@@ -48,8 +48,8 @@ func (s Settings) Processes(method Method, img ImageFacts) (map[cluster.ProcessT
 		table[t] = p
 	}
 	if len(table) == 0 {
-		return nil, Failed("processes", "nothing says what to run").
-			Because("there is no Procfile, paas.toml names no process, and the image has no command").
+		return nil, Failed("processes", "no start command found").
+			Because("the app has no Procfile, no process in paas.toml, and no command in its image").
 			WithHint(`add CMD to the Dockerfile, or a Procfile with a line such as "web: ./server"`)
 	}
 	return table, nil
@@ -108,7 +108,7 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 		p.Check = *set.Check
 	}
 	if p.Check.Kind != cluster.CheckNone && p.Port == 0 {
-		return p, Failed("processes", "process %q has a check and no port", string(t)).
+		return p, Failed("processes", "process %q has a health check but no port", string(t)).
 			WithHint("set its port in paas.toml: [process." + string(t) + "] port = 8080")
 	}
 	return p, nil
@@ -123,7 +123,7 @@ func (s Settings) command(p *cluster.Process, t cluster.ProcessType, method Meth
 	}
 	if line == "" && t == cluster.ProcessWeb && method == MethodBuildpacks {
 		if p.Command = img.Command; p.Command == nil { // it is a link to the launcher, so it replaces the entrypoint
-			return Failed("processes", "nothing says what to run").Because("the buildpacks made neither a web process nor a default one").
+			return Failed("processes", "no start command found").Because("the buildpacks defined no web or default process").
 				WithHint(`add a Procfile with a line such as "web: ./server"`)
 		}
 	}
@@ -177,7 +177,7 @@ func (s Settings) Env(keys map[string]bool) (map[string]cluster.Redacted, error)
 	}
 	if len(missing) > 0 {
 		slices.Sort(missing)
-		return nil, Failed(AppJSONFile, "config that app.json requires is not set").Because("missing: %s", strings.Join(missing, ", ")).
+		return nil, Failed(AppJSONFile, "environment variables required by app.json are not set").Because("missing: %s", strings.Join(missing, ", ")).
 			WithHint("paas config set " + strings.Join(missing, "=… ") + "=…")
 	}
 	return env, nil

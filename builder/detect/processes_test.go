@@ -104,7 +104,7 @@ func TestProcessesRefuses(t *testing.T) {
 		image    ImageFacts
 		want     string
 	}{
-		"nothing to run":     {"", ImageFacts{}, "nothing says what to run"},
+		"nothing to run":     {"", ImageFacts{}, "no start command found"},
 		"no command":         {"\n[process.worker]\nmemory = \"1G\"\n", ImageFacts{Command: []string{"x"}}, "line 2"},
 		"check without port": {"[process.worker]\ncommand = \"x\"\ncheck = { kind = \"tcp\" }\n", ImageFacts{}, "no port"},
 	} {

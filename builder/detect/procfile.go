@@ -40,16 +40,16 @@ func ParseProcfile(data []byte) (Procfile, error) {
 			return nil, err
 		}
 		if first, twice := lines[t]; twice {
-			return nil, FailedAt(ProcFile, i+1, "process type %q is there twice", string(t)).Because("the first is on line %d", first)
+			return nil, FailedAt(ProcFile, i+1, "duplicate process type %q", string(t)).Because("the first is on line %d", first)
 		}
 		if len(p) == cluster.MaxProcessTypes {
-			return nil, FailedAt(ProcFile, i+1, "there are too many process types").Because("the limit is %d", cluster.MaxProcessTypes).
-				WithHint("one app has a handful of process types: make several apps of this one")
+			return nil, FailedAt(ProcFile, i+1, "too many process types").Because("the limit is %d", cluster.MaxProcessTypes).
+				WithHint("split the app into several apps")
 		}
 		p[t], lines[t] = command, i+1
 	}
 	if len(p) == 0 {
-		return nil, Failed(ProcFile, "the Procfile names no process").
+		return nil, Failed(ProcFile, "the Procfile defines no processes").
 			WithHint(`add a line such as "web: ./server", or remove the file`)
 	}
 	return p, nil
@@ -58,8 +58,8 @@ func ParseProcfile(data []byte) (Procfile, error) {
 func procfileLine(line string, n int) (cluster.ProcessType, string, error) {
 	m := procfileLineRE().FindStringSubmatch(line)
 	if m == nil {
-		return "", "", FailedAt(ProcFile, n, "%s is not a process", plain.Quote(line)).
-			WithHint(`a line looks like "web: ./server --port $PORT"`)
+		return "", "", FailedAt(ProcFile, n, "%s is not a process definition", plain.Quote(line)).
+			WithHint("use the form \"web: ./server --port $PORT\"")
 	}
 	t, command := cluster.ProcessType(m[1]), m[2]
 	if err := validType(t); err != nil {
@@ -69,18 +69,19 @@ func procfileLine(line string, n int) (cluster.ProcessType, string, error) {
 		return "", "", FailedAt(ProcFile, n, "process type %q has no command", string(t))
 	}
 	if mark := typographicRE().FindStringSubmatch(quotedRE().ReplaceAllString(command, "x")); mark != nil {
-		return "", "", FailedAt(ProcFile, n, "the command of %q holds the typographic sign %s", string(t), mark[1]).
-			Because("a shell takes it for a letter").WithHint(`write plain quotes and dashes: " ' --; a text that needs the sign stands in plain quotes`)
+		return "", "", FailedAt(ProcFile, n, "the command of %q contains the typographic character %s", string(t), mark[1]).
+			Because("the shell treats it as an ordinary character").WithHint("use plain quotes and dashes (\" ' --); to keep the " +
+			"character, put it inside plain quotes")
 	}
 	if len(command) > maxCommandBytes || strings.ContainsRune(command, 0) {
-		return "", "", FailedAt(ProcFile, n, "the command of %q is too long or holds a NUL byte", string(t)).
+		return "", "", FailedAt(ProcFile, n, "the command of %q is too long or contains a NUL byte", string(t)).
 			Because("it has %d bytes; the limit is %d", len(command), maxCommandBytes)
 	}
 	return t, command, nil
 }
 
 // typeHint is for names that nothing is near to.
-const typeHint = "name it like web or worker"
+const typeHint = "use a name such as web or worker"
 
 // validType is cluster's rule with a proposal for what is nearly right.
 func validType(t cluster.ProcessType) *cluster.Error {
@@ -88,8 +89,8 @@ func validType(t cluster.ProcessType) *cluster.Error {
 	if err == nil {
 		return nil
 	}
-	e := Failed("process_type", "process type %s is not valid", plain.Quote(string(t))).
-		Because("a type is 1 to 63 lower-case letters, digits and dashes, and starts with a letter")
+	e := Failed("process_type", "invalid process type %s", plain.Quote(string(t))).
+		Because("a process type is 1 to 63 lowercase letters, digits and dashes, and starts with a letter")
 	near := cluster.ProcessType(strings.Trim(strings.ReplaceAll(strings.ToLower(string(t)), "_", "-"), "-"))
 	if near.Validate() == nil {
 		e = e.WithHint("did you mean " + string(near) + "?")

@@ -26,8 +26,8 @@ func TestProcfileRefuses(t *testing.T) {
 		text string
 		want []string
 	}{
-		"empty":        {"", []string{"names no process"}},
-		"comments":     {"# web: x\n\n", []string{"names no process"}},
+		"empty":        {"", []string{"defines no processes"}},
+		"comments":     {"# web: x\n\n", []string{"defines no processes"}},
 		"merge marker": {"web: x\n<<<<<<< HEAD\nworker: y\n", []string{"line 2", "<<<<<<< HEAD"}},
 		"no colon":     {"web ./server\n", []string{"line 1"}},
 		"no command":   {"web:\n", []string{"line 1", "no command"}},
@@ -36,7 +36,7 @@ func TestProcfileRefuses(t *testing.T) {
 		"underscore":   {"my_worker: a\n", []string{"did you mean my-worker?"}},
 		"digit":        {"1web: a\n", []string{"starts with a letter"}},
 		"NUL":          {"web: a\x00b\n", []string{"NUL"}},
-		"not UTF-8":    {"web: a\nworker: b\xff\n", []string{"line 2", "not UTF-8", "save the file as UTF-8"}},
+		"not UTF-8":    {"web: a\nworker: b\xff\n", []string{"line 2", "not valid UTF-8", "save the file as UTF-8"}},
 		"5,000 types":  {manyTypes(5_000), []string{"line 51", "too many process types", "50"}},
 	} {
 		t.Run(name, func(t *testing.T) {

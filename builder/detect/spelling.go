@@ -69,21 +69,21 @@ var buildTools = map[string]buildTool{
 // because the tool's own error would not explain why.
 func (p buildTool) read(name, at string, data []byte) ([]byte, error) {
 	if at != name && name != dockerfileName {
-		return nil, Failed(name, "%s reads %s, and here the file is named %s", p.name, name, at).
+		return nil, Failed(name, "%s expects %s, but the file is named %s", p.name, name, at).
 			WithHint("rename it: git mv -f " + plain.Quote(at) + " " + name)
 	}
 	unread := func(what, do string) error {
-		return FailedAt(name, 0, "%s, which %s does not read", what, p.name).WithHint(do)
+		return FailedAt(name, 0, "%s, which %s does not support", what, p.name).WithHint(do)
 	}
 	wide := bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff"))
 	switch {
 	case wide && p.wide:
 	case wide || bytes.IndexByte(data, 0) >= 0:
-		return nil, unread("the file is UTF-16 or holds NUL bytes", plain.SaveAsUTF8)
+		return nil, unread("the file is UTF-16 or contains NUL bytes", plain.SaveAsUTF8)
 	case !p.mark && bytes.HasPrefix(data, []byte("\ufeff")):
-		return nil, unread("the file begins with a byte-order mark", "save the file as UTF-8 without BOM")
+		return nil, unread("the file starts with a byte order mark", "save the file as UTF-8 without BOM")
 	case !p.ends && bytes.IndexByte(data, '\r') >= 0 && bytes.IndexByte(data, '\n') < 0:
-		return nil, unread("the lines of the file end with CR alone", "save the file with the line ends LF or CRLF")
+		return nil, unread("the file has CR line endings", "save the file with LF or CRLF line endings")
 	}
 	text, err := plain.Text(data)
 	switch {

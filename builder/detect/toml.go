@@ -19,7 +19,7 @@ import (
 // What word processors make of quotes, and what to do about it.
 const (
 	typographicQuotes = "\u201c\u201d\u201e\u2018\u2019"
-	straightHint      = `write plain quotes (") instead of typographic ones`
+	straightHint      = "use plain quotes (\") instead of typographic quotes"
 )
 
 // tomlReader reads a strict document: the first thing that is wrong sticks, and
@@ -43,14 +43,14 @@ func readTOML(file string) (tomlTable, error) {
 		return tomlTable{}, notText(ManifestFile, err)
 	}
 	if line := tooDeep(text); line > 0 {
-		return tomlTable{}, FailedAt(ManifestFile, line, "it is nested more than %d levels deep", maxNesting).
-			WithHint("what the file may hold: paas help paas.toml")
+		return tomlTable{}, FailedAt(ManifestFile, line, "nested more than %d levels deep", maxNesting).
+			WithHint("see the file format: paas help paas.toml")
 	}
 	values := map[string]any{}
 	if _, err := toml.Decode(text, &values); err != nil {
 		var p toml.ParseError
 		if errors.As(err, &p) {
-			line, hint := errorLine(text, p.Position), "repair the line; what the file may hold: paas help paas.toml"
+			line, hint := errorLine(text, p.Position), "fix the line; see the file format: paas help paas.toml"
 			if lines := strings.Split(text, "\n"); line <= len(lines) && strings.ContainsAny(lines[max(line, 1)-1], typographicQuotes) {
 				hint = straightHint
 			}
@@ -101,11 +101,11 @@ func (t tomlTable) only(known ...string) {
 	slices.SortFunc(unknown, func(a, b string) int {
 		return cmp.Or(lineOf(t.r.lines, join(t.path, a))-lineOf(t.r.lines, join(t.path, b)), strings.Compare(a, b))
 	})
-	key, where := unknown[0], "at the top"
+	key, where := unknown[0], "at the top level"
 	if t.path != "" {
 		where = "in [" + t.path + "]"
 	}
-	hint := "known keys " + where + ": " + strings.Join(known, ", ")
+	hint := "valid keys " + where + ": " + strings.Join(known, ", ")
 	if near := cluster.Nearest(key, known); len(near) > 0 {
 		hint = "did you mean " + strings.Join(near, " or ") + "?"
 	}
@@ -120,7 +120,7 @@ func (t tomlTable) table(key string) tomlTable {
 	case map[string]any:
 		sub.values = v
 	default:
-		t.failHint(key, "write it as ["+sub.path+"]", "%s has to be a table", sub.path)
+		t.failHint(key, "write it as ["+sub.path+"]", "%s must be a table", sub.path)
 	}
 	return sub
 }
@@ -135,7 +135,7 @@ func (t tomlTable) text(key string) string {
 		}
 		return v
 	default:
-		t.failHint(key, fmt.Sprintf("write it as %s = %q", key, fmt.Sprint(v)), "%s has to be a string", join(t.path, key))
+		t.failHint(key, fmt.Sprintf("write it as %s = %q", key, fmt.Sprint(v)), "%s must be a string", join(t.path, key))
 	}
 	return ""
 }
@@ -150,7 +150,7 @@ func (t tomlTable) integer(key string, low, high int64) int {
 			return int(v)
 		}
 	}
-	t.fail(key, "%s has to be a whole number from %d to %d", join(t.path, key), low, high)
+	t.fail(key, "%s must be an integer from %d to %d", join(t.path, key), low, high)
 	return 0
 }
 
@@ -163,7 +163,7 @@ func (t tomlTable) duration(key string, most time.Duration) time.Duration {
 	s, _ := v.(string)
 	d, err := time.ParseDuration(s)
 	if err != nil || d <= 0 || d > most {
-		t.failHint(key, fmt.Sprintf(`write it as %s = "30s"`, key), "%s has to be a duration up to %s", join(t.path, key), plain.Duration(most))
+		t.failHint(key, fmt.Sprintf(`write it as %s = "30s"`, key), "%s must be a duration of at most %s", join(t.path, key), plain.Duration(most))
 		return 0
 	}
 	return d
@@ -178,7 +178,7 @@ func (t tomlTable) bytes(key string) int64 {
 	s, _ := v.(string)
 	n, ok := plain.ParseBytes(s)
 	if !ok || n < 8<<20 || n > 4<<40 {
-		t.failHint(key, fmt.Sprintf(`write it as %s = "256M"`, key), "%s has to be an amount of memory from 8M to 4T", join(t.path, key))
+		t.failHint(key, fmt.Sprintf(`write it as %s = "256M"`, key), "%s must be a memory size from 8M to 4T", join(t.path, key))
 		return 0
 	}
 	return n
@@ -199,7 +199,7 @@ func (t tomlTable) milli(key string) int64 {
 		n, ok = i, err == nil && strings.HasSuffix(v, "m")
 	}
 	if !ok || n < 1 || n > 1000_000 {
-		t.failHint(key, fmt.Sprintf(`write it as %s = 0.5 or %s = "500m"`, key, key), "%s has to be a number of CPUs", join(t.path, key))
+		t.failHint(key, fmt.Sprintf(`write it as %s = 0.5 or %s = "500m"`, key, key), "%s must be a number of CPUs", join(t.path, key))
 		return 0
 	}
 	return n
@@ -213,7 +213,7 @@ func (t tomlTable) constraints(key string) []cluster.Constraint {
 	}
 	list, ok := v.([]any)
 	if !ok || len(list) > cluster.MaxConstraints {
-		t.failHint(key, fmt.Sprintf(`write it as %s = ["disk=ssd", "zone!=c"]`, key), "%s has to be a list of up to %d constraints", join(t.path, key), cluster.MaxConstraints)
+		t.failHint(key, fmt.Sprintf(`write it as %s = ["disk=ssd", "zone!=c"]`, key), "%s must be a list of at most %d constraints", join(t.path, key), cluster.MaxConstraints)
 		return nil
 	}
 	var out []cluster.Constraint
@@ -240,7 +240,7 @@ func (t tomlTable) texts(key string) map[string]string {
 		case int64, bool, float64:
 			out[k] = fmt.Sprint(v)
 		default:
-			sub.failHint(k, fmt.Sprintf(`write it as %s = "…"`, k), "%s has to be a string", join(sub.path, k))
+			sub.failHint(k, fmt.Sprintf(`write it as %s = "…"`, k), "%s must be a string", join(sub.path, k))
 		}
 	}
 	return out

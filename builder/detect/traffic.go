@@ -9,8 +9,8 @@ import (
 func readTraffic(process tomlTable, of cluster.ProcessType) *cluster.TrafficRules {
 	t := process.table("traffic")
 	if _, there := t.values["basic_auth"]; there {
-		t.failHint("basic_auth", "set it once for the app: paas traffic set --basic-auth NAME",
-			"a password has no place in a file that is in git")
+		t.failHint("basic_auth", "set it on the app instead: paas traffic set --basic-auth NAME",
+			"basic auth cannot be set here, because passwords do not belong in git")
 	}
 	t.only("allow", "deny", "rate", "sticky", "cache")
 	rules := &cluster.TrafficRules{Allow: t.prefixes("allow"), Deny: t.prefixes("deny"), Sticky: t.boolean("sticky")}
@@ -41,7 +41,7 @@ func (t tomlTable) boolean(key string) bool {
 	v, there := t.values[key]
 	is, ok := v.(bool)
 	if there && !ok {
-		t.failHint(key, "write it as "+key+" = true", "%s is true or false", join(t.path, key))
+		t.failHint(key, "write it as "+key+" = true", "%s must be true or false", join(t.path, key))
 	}
 	return is
 }

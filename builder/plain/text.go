@@ -51,15 +51,15 @@ func Decoded(data []byte) (string, error) {
 		return "", err
 	}
 	if text != "" && strings.Trim(text, "\x00") == "" {
-		return "", &NotText{0, "the file holds nothing but NUL bytes, as one does whose saving was interrupted",
+		return "", &NotText{0, "the file contains only NUL bytes, possibly from an interrupted save",
 			"save the file again"}
 	}
 	text = strings.TrimRight(text, "\x00\x1a") // some programs end a file with them
 	if i := firstLine(text, func(line string) bool { return !utf8.ValidString(line) }); i > 0 {
-		return "", &NotText{i, "the line is not UTF-8", SaveAsUTF8}
+		return "", &NotText{i, "the line is not valid UTF-8", SaveAsUTF8}
 	}
 	if i := firstLine(text, func(line string) bool { return strings.ContainsRune(line, 0) }); i > 0 {
-		return "", &NotText{i, "the line holds NUL bytes, as text has that a Windows shell appended in UTF-16", SaveAsUTF8}
+		return "", &NotText{i, "the line contains NUL bytes, possibly UTF-16 text appended by a Windows shell", SaveAsUTF8}
 	}
 	return text, nil
 }
@@ -104,7 +104,7 @@ func decode(data []byte) (string, error) {
 	if order == nil {
 		return string(bytes.TrimPrefix(data, []byte("\ufeff"))), nil
 	}
-	broken := &NotText{0, "the file is UTF-16 in a part only, as text is to which another program appended", SaveAsUTF8}
+	broken := &NotText{0, "the file is only partly UTF-16, possibly because another program appended to it", SaveAsUTF8}
 	if len(data)%2 != 0 {
 		return "", broken
 	}

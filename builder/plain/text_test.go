@@ -50,15 +50,15 @@ func TestTextRejectsAmbiguousEncodings(t *testing.T) {
 		line int
 		why  string
 	}{
-		"legacy code page":     {"a\r\ncaf\xe9\r\n", 2, "not UTF-8"},
+		"legacy code page":     {"a\r\ncaf\xe9\r\n", 2, "not valid UTF-8"},
 		"UTF-16 after UTF-8":   {"node_modules\n" + in16(little, "secret.txt\r\n"), 2, "NUL bytes"},
-		"UTF-8 after UTF-16":   {"\xff\xfe" + in16(little, "a\r\n") + "secret.txt\r\n", 0, "UTF-16 in a part only"},
-		"LF after UTF-16":      {"\xff\xfe" + in16(little, "a\r\n") + "abc\n", 0, "UTF-16 in a part only"},
+		"UTF-8 after UTF-16":   {"\xff\xfe" + in16(little, "a\r\n") + "secret.txt\r\n", 0, "only partly UTF-16"},
+		"LF after UTF-16":      {"\xff\xfe" + in16(little, "a\r\n") + "abc\n", 0, "only partly UTF-16"},
 		"a short line before":  {"x\n" + in16(little, "secret.txt\r\n"), 2, "NUL bytes"},
-		"cut UTF-16":           {"\xff\xfea\x00b", 0, "UTF-16 in a part only"},
+		"cut UTF-16":           {"\xff\xfea\x00b", 0, "only partly UTF-16"},
 		"a program":            {"\x7fELF\x02\x01\x01\x00\x00\x00\x00\x03\x00", 1, "NUL bytes"},
-		"nothing but NUL":      {"\x00\x00\x00\x00\x00\x00\x00\x00", 0, "nothing but NUL bytes"},
-		"legacy, and CR alone": {"a\rb\rcaf\xe9\r", 3, "not UTF-8"},
+		"nothing but NUL":      {"\x00\x00\x00\x00\x00\x00\x00\x00", 0, "only NUL bytes"},
+		"legacy, and CR alone": {"a\rb\rcaf\xe9\r", 3, "not valid UTF-8"},
 	} {
 		got, err := Text([]byte(c.file))
 		var e *NotText

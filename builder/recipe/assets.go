@@ -35,8 +35,8 @@ func planAssets(src source, dir string) (*assets, error) {
 	a := &assets{dir: dir, tool: toolOf(src, p)}
 	if m := packageManagerRE().FindStringSubmatch(p.PackageManager); m != nil && m[1] != a.tool.name {
 		return nil, detect.FailedAt("package.json", src.line("package.json", `"packageManager"`),
-			"there is no lock file of %s", m[1]).
-			WithHint("write it and commit it: " + m[1] + " install")
+			"no %s lock file found", m[1]).
+			WithHint("generate and commit it: " + m[1] + " install")
 	}
 	bases, _, err := nodeBases(src, p, false)
 	if err != nil {

@@ -45,8 +45,8 @@ func ReadBuilder(ref string, labels map[string]string) (Buildpacks, error) {
 			APIs struct{ Platform struct{ Supported []string } }
 		}
 	}
-	unfit := detect.Failed("buildpacks", "paas.toml: cannot build with the builder %s", ref).
-		WithHint(`name a current builder of Cloud Native Buildpacks, such as builder = "heroku/builder:24"`)
+	unfit := detect.Failed("buildpacks", "paas.toml: cannot use builder %s", ref).
+		WithHint("use a current Cloud Native Buildpacks builder, such as builder = \"heroku/builder:24\"")
 	if err := json.Unmarshal([]byte(labels[builderLabel]), &m); err != nil {
 		return Buildpacks{}, unfit.Because("the image has no readable label %s", builderLabel)
 	}
@@ -55,7 +55,7 @@ func ReadBuilder(ref string, labels map[string]string) (Buildpacks, error) {
 		b.Run = m.Images[0].Image
 	}
 	if cluster.ValidateImageRef(b.Run) != nil {
-		return Buildpacks{}, unfit.Because("it names %s as the image that apps run on", plain.Quote(b.Run))
+		return Buildpacks{}, unfit.Because("its run image %s is invalid", plain.Quote(b.Run))
 	}
 	i := slices.IndexFunc(platformAPIs, func(v string) bool { return slices.Contains(m.Lifecycle.APIs.Platform.Supported, v) })
 	if i < 0 {
@@ -155,7 +155,7 @@ func BuildpacksWeb(metadata []byte) ([]string, error) {
 		Processes []struct{ Type string }
 	}
 	if err := toml.Unmarshal(metadata, &m); err != nil {
-		return nil, detect.Failed("buildpacks", "cannot read which processes the buildpacks made").
+		return nil, detect.Failed("buildpacks", "cannot read the processes defined by the buildpacks").
 			Because("%s: %s", BuildpacksMetadata, plain.Line(err.Error()))
 	}
 	for _, name := range []string{string(cluster.ProcessWeb), m.Default} {

@@ -16,7 +16,7 @@ func TestReadBuilder(t *testing.T) {
 		}
 	}
 	for label, want := range map[string]string{
-		"": "no readable label", "{" + apis + "}": "that apps run on", `{"images": [{"image": "a\nb"}]}`: "that apps run on",
+		"": "no readable label", "{" + apis + "}": "its run image", `{"images": [{"image": "a\nb"}]}`: "its run image",
 		`{"images": [{"image": "run:1"}]}`: "none of the platform APIs",
 	} {
 		_, err := ReadBuilder("b:1", map[string]string{builderLabel: label})
@@ -50,5 +50,5 @@ func TestBuildpacksProcessesStartThroughTheLauncher(t *testing.T) {
 	}
 	image.Command = nil
 	_, err = s.Processes(detect.MethodBuildpacks, image)
-	refusal(t, err, "neither a web process", "Procfile")
+	refusal(t, err, "no web or default process", "Procfile")
 }

@@ -41,6 +41,6 @@ func Choose(fsys fs.FS, s detect.Settings, app cluster.AppName) (found detect.De
 	if other.Method == detect.MethodStatic {
 		return found, "", nil
 	}
-	return found, fmt.Sprintf("%s and %s belong to two kinds of app, and %[1]s counts: to choose, write method = %[3]q or %q under [build] in paas.toml",
+	return found, fmt.Sprintf("found both %s and %s; using %[1]s. To choose, set method = %[3]q or %q under [build] in paas.toml",
 		found.Reason, other.Reason, found.Method, other.Method), nil
 }

@@ -40,8 +40,8 @@ func planDeno(src source) (*Recipe, error) {
 		var command string
 		if err := json.Unmarshal(m[2], &command); err != nil {
 			return nil, detect.FailedAt(name, lineOf(data, string(m[2])),
-				"the command of the task %s is not valid: %s", m[1], err).
-				WithHint("see where: deno task\nmend it, commit, and push again")
+				"invalid command in task %s: %s", m[1], err).
+				WithHint("locate the error with: deno task\nfix it, commit and push again")
 		}
 		tasks[string(m[1])] = command
 	}
@@ -60,8 +60,8 @@ func planDeno(src source) (*Recipe, error) {
 	}
 	if !src.settings.DefinesWeb() {
 		if a.start = a.web(tasks["start"]); a.start == nil {
-			return nil, detect.Failed("deno", "nothing says how the app is started").
-				Because("%s has no task start, and there is none of %s", name, strings.Join(denoEntries, ", ")).
+			return nil, detect.Failed("deno", "no start command found").
+				Because("%s has no start task, and none of these files exists: %s", name, strings.Join(denoEntries, ", ")).
 				WithHint(`add to ` + name + `: "tasks": { "start": "deno run -A main.ts" }`)
 		}
 	}

@@ -12,5 +12,5 @@ func TestDenoDockerfiles(t *testing.T) {
 
 func TestDenoRefusals(t *testing.T) {
 	refusals(t, map[string]refused{"deno without start": {map[string]string{"deno.json": "{}"},
-		[]string{"how the app is started", "deno run -A main.ts"}}})
+		[]string{"no start command found", "deno run -A main.ts"}}})
 }

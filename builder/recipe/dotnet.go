@@ -125,14 +125,14 @@ func (a *dotnetApp) choose(src source) error {
 			for _, p := range fit {
 				names = append(names, p.assembly)
 			}
-			return detect.Failed("dotnet", "there are several programs and nothing says which one serves").
+			return detect.Failed("dotnet", "found several programs and cannot determine the web process").
 				Because("programs: %s", strings.Join(names, ", ")).
 				WithHint(`add a Procfile with the line "web: dotnet ` + names[0] + `.dll --urls http://+:$PORT"`)
 		}
 	}
-	return detect.Failed("dotnet", "there is no program").
+	return detect.Failed("dotnet", "no executable project found").
 		Because(`no project file has the SDK %s or <OutputType>Exe</OutputType>`, webSDK).
-		WithHint("make one: dotnet new web")
+		WithHint("create one: dotnet new web")
 }
 
 // readDotnet reads a project file. ok is false for test projects and for other files.
@@ -175,13 +175,13 @@ func dotnetSDK(src source, release Release) (string, error) {
 		} `json:"sdk"`
 	}
 	if err := json.Unmarshal([]byte(dotnetCommentRE().ReplaceAllString(text, "")), &global); err != nil {
-		return "", detect.FailedAt(name, jsonLine([]byte(text), err), "not valid: %s", err).Wrap(err).
-			WithHint("make it anew: dotnet new globaljson --force")
+		return "", detect.FailedAt(name, jsonLine([]byte(text), err), "invalid syntax: %s", err).Wrap(err).
+			WithHint("regenerate it: dotnet new globaljson --force")
 	}
 	version := global.SDK.Version
 	if version != "" && !dotnetTagRE().MatchString(version) {
-		return "", detect.FailedAt(name, lineOf([]byte(text), `"version"`), "%q is no version of an SDK", version).
-			WithHint("see those that there are: dotnet --list-sdks")
+		return "", detect.FailedAt(name, lineOf([]byte(text), `"version"`), "%q is not a valid SDK version", version).
+			WithHint("list the installed versions: dotnet --list-sdks")
 	}
 	switch strings.ToLower(global.SDK.RollForward) {
 	case "", "disable", "patch", "latestpatch":

@@ -27,12 +27,12 @@ func TestDotnetDockerfiles(t *testing.T) {
 
 func TestDotnetRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"dotnet library": {map[string]string{"Lib.csproj": libProject}, []string{"no program", "dotnet new web"}},
+		"dotnet library": {map[string]string{"Lib.csproj": libProject}, []string{"no executable project", "dotnet new web"}},
 		"dotnet ambiguous": {map[string]string{"X.sln": "", "A/A.csproj": webProject, "B/B.csproj": webProject},
 			[]string{"A, B", "dotnet A.dll"}},
 		"dotnet core 3": {map[string]string{"A.csproj": "<Project Sdk=\"Microsoft.NET.Sdk.Web\"><TargetFramework>net5.0</TargetFramework></Project>"}, []string{"A.csproj", "5.0", "10.0"}},
 		"dotnet, bad sdk": {map[string]string{"A.csproj": webProject,
-			"global.json": "{\"sdk\": {\n\"version\": \"10.0.100\\nRUN x\"}}"}, []string{"global.json line 2", "no version of an SDK"}},
+			"global.json": "{\"sdk\": {\n\"version\": \"10.0.100\\nRUN x\"}}"}, []string{"global.json line 2", "not a valid SDK version"}},
 		"dotnet, bad json": {map[string]string{"A.csproj": webProject, "global.json": "{\n,}"}, []string{"global.json line 2"}},
 	})
 }

@@ -42,7 +42,7 @@ func planElixir(src source) (*Recipe, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, detect.Failed("elixir", "there is no mix.exs").WithHint("make one: mix new .")
+		return nil, detect.Failed("elixir", "mix.exs not found").WithHint("create one: mix new .")
 	}
 	mix := string(data)
 	e := &elixirApp{release: firstMatch(mixReleaseRE(), mix), tree: mixTreeRE().MatchString(mix),
@@ -55,7 +55,7 @@ func planElixir(src source) (*Recipe, error) {
 		e.release = firstMatch(mixAppRE(), mix)
 	}
 	if e.release == "" {
-		return nil, detect.Failed("elixir", "mix.exs names no release").Because("an umbrella project has several apps").
+		return nil, detect.Failed("elixir", "mix.exs defines no release").Because("an umbrella project has several apps").
 			WithHint("add to the project in mix.exs: releases: [shop: [applications: [shop_web: :permanent]]]")
 	}
 	for _, file := range src.find(2, "mix.exs") {
@@ -69,7 +69,7 @@ func planElixir(src source) (*Recipe, error) {
 		return nil, err
 	}
 	if e.install && !detect.Exists(src, "mix.lock") {
-		e.notes = append(e.notes, "there is no mix.lock: versions may differ from one build to the next")
+		e.notes = append(e.notes, "no mix.lock: versions may differ between builds")
 	}
 	if e.assets, err = planAssets(src, "assets"); err != nil {
 		return nil, err

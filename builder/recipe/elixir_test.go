@@ -36,7 +36,7 @@ func TestElixirDockerfiles(t *testing.T) {
 
 func TestElixirRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"umbrella":     {map[string]string{"mix.exs": "[\n  apps_path: \"apps\"\n]\n"}, []string{"names no release", "releases:"}},
+		"umbrella":     {map[string]string{"mix.exs": "[\n  apps_path: \"apps\"\n]\n"}, []string{"defines no release", "releases:"}},
 		"elixir 0.9":   {map[string]string{"mix.exs": "[\n  app: :x,\n  elixir: \"~> 0.9\"\n]\n"}, []string{"mix.exs line 3", "~> 0.9"}},
 		"not a number": {map[string]string{"mix.exs": "[\n  app: :x,\n  elixir: \"new\"\n]\n"}, []string{"mix.exs line 3"}},
 	})

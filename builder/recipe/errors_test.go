@@ -17,7 +17,7 @@ func TestTwoKindsOfAppBuildWithAWarning(t *testing.T) {
 		warning string
 	}{
 		"go and node": {tree{"go.mod": "module a", "a.go": program, "package.json": starts}, detect.MethodGo,
-			`go.mod counts: to choose, write method = "go" or "node"`},
+			`using go.mod. To choose, set method = "go" or "node"`},
 		"chosen": {tree{"go.mod": "module a", "package.json": starts,
 			"paas.toml": "[build]\nmethod = \"node\""}, detect.MethodNode, ""},
 		"rails with assets": {tree{"Gemfile": `gem "rails"`, "config.ru": "", "Procfile": "web: bundle exec puma",
@@ -57,7 +57,7 @@ func TestUnknownVersionsNameFileLineAndFix(t *testing.T) {
 			if err == nil && r.Release.Unknown != nil {
 				err = r.Release.Unknown
 			}
-			refusal(t, err, want, "ask for one of these")
+			refusal(t, err, want, "use one of")
 		})
 	}
 }
@@ -74,7 +74,7 @@ func TestOutdatedLocks(t *testing.T) {
 
 	r := plan(t, tree{"app.py": "", "Pipfile": "[packages]\nFlask_Login = \"*\"\nredis = \"*\"\n",
 		"Pipfile.lock": `{"default": {"flask-login": {}}}`})
-	if got := strings.Join(r.Warnings, "\n"); got != "Pipfile line 3: redis is not installed, because Pipfile.lock lacks it: run pipenv lock, and commit Pipfile.lock" {
+	if got := strings.Join(r.Warnings, "\n"); got != "Pipfile line 3: redis is not installed because it is missing from Pipfile.lock: run pipenv lock, and commit Pipfile.lock" {
 		t.Errorf("Pipenv: %q", got)
 	}
 }
@@ -97,7 +97,7 @@ func TestPackageManagerWithoutLockIsSkipped(t *testing.T) {
 	r := plan(t, tree{"index.js": "", "package-lock.json": "{}",
 		"package.json": `{"packageManager": "yarn@1.22.22", "dependencies": {"ms": "2"}}`})
 	if !strings.Contains(r.Dockerfile(Options{}), "npm ci") || len(r.Warnings) != 1 ||
-		!strings.Contains(r.Warnings[0], "line 1: npm installs") {
+		!strings.Contains(r.Warnings[0], "line 1: installing with npm") {
 		t.Errorf("%q\n%s", r.Warnings, r.Dockerfile(Options{}))
 	}
 }

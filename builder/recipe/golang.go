@@ -62,7 +62,7 @@ func planGo(src source) (*Recipe, error) {
 		}
 	}
 	if len(g.folders) > 0 {
-		g.notes = append(g.notes, "copied beside the binary: "+strings.Join(g.folders, ", "))
+		g.notes = append(g.notes, "copied alongside the binary: "+strings.Join(g.folders, ", "))
 	}
 	return &Recipe{Bases: []Base{{Build: "golang:1-bookworm"}}, Notes: g.notes, write: g.write}, nil
 }
@@ -105,7 +105,7 @@ func (g *goApp) readModule(src source, dir string) error {
 		return invalidGoFile(name, err)
 	}
 	if !ok || mod.Module == nil {
-		return detect.Failed("go", "there is no %s that names a module", name).WithHint("run: go mod init example.com/app")
+		return detect.Failed("go", "no %s with a module directive found", name).WithHint("run: go mod init example.com/app")
 	}
 	if dir == "." {
 		g.name = moduleName(mod.Module.Mod.Path)
@@ -122,7 +122,7 @@ func (g *goApp) readModule(src source, dir string) error {
 		if !fs.ValidPath(local) || !detect.Exists(src, path.Join(local, "go.mod")) {
 			return detect.FailedAt(name, r.Syntax.Start.Line, "%s is replaced by %s, which is not in the source tree",
 				r.Old.Path, r.New.Path).
-				WithHint("put that module into the repository, or remove the line")
+				WithHint("add that module to the repository, or remove the line")
 		}
 		if !slices.Contains(g.modules, local) {
 			g.modules = append(g.modules, local)
@@ -132,7 +132,7 @@ func (g *goApp) readModule(src source, dir string) error {
 }
 
 func invalidGoFile(name string, err error) error {
-	return detect.Failed("go", "%s is not valid", name).Because("%s", err).Wrap(err)
+	return detect.Failed("go", "invalid %s", name).Because("%s", err).Wrap(err)
 }
 
 // moduleName returns the last element of a module's path that is not a major version.
@@ -184,9 +184,9 @@ func (g *goApp) findMains(src source) ([]goMain, error) {
 	if len(mains) > 0 {
 		return mains, nil
 	}
-	return nil, detect.Failed("go", "there is no main package").
-		Because("looked in the root, in cmd/* and in the folders of the root").
-		WithHint("put the program into the root or into cmd/NAME, or add a Dockerfile")
+	return nil, detect.Failed("go", "no main package found").
+		Because("searched the root, cmd/* and the top-level directories").
+		WithHint("move the program to the root or cmd/NAME, or add a Dockerfile")
 }
 
 func isGoMain(fsys fs.FS, dir string) bool {
@@ -221,7 +221,7 @@ func (g *goApp) webBinary(app cluster.AppName) (string, error) {
 			return want, nil
 		}
 	}
-	return "", detect.Failed("go", "there are several programs and nothing says which one serves").
+	return "", detect.Failed("go", "found several programs and cannot determine the web process").
 		Because("main packages: %s", strings.Join(names, ", ")).
 		WithHint(`add a Procfile with the line "web: ` + names[0] + `"`)
 }

@@ -41,7 +41,7 @@ var javaPackagings = []javaPackaging{
 	{"Ktor", cluster.Pattern(`io\.ktor\.plugin|libs\.plugins\.ktor`), "buildFatJar", "", "java -jar app.jar -port=$PORT"},
 	{"shadow", cluster.Pattern(`com\.gradleup\.shadow|johnrengelman\.shadow|libs\.plugins\.shadow`), "shadowJar", "",
 		"java -jar app.jar"},
-	{"a jar with its main class",
+	{"an executable jar",
 		cluster.Pattern(`maven-shade-plugin|maven-assembly-plugin|<mainClass>|micronaut-maven-plugin`), "", "", "java -jar app.jar"},
 	{"application", cluster.Pattern(`(?m)["']application["']|^\s*application\s*$|io\.micronaut\.application`),
 		"installDist", "install", "bin/start"},
@@ -89,7 +89,7 @@ func planJava(src source) (*Recipe, error) {
 	}
 	var notes []string
 	if j.module != "." {
-		notes = append(notes, "the program is the one of "+j.module)
+		notes = append(notes, "using the program in "+j.module)
 	}
 	return &Recipe{Bases: []Base{{Build: j.buildImage(), Run: "eclipse-temurin:" + j.release.Version + "-jre"}},
 		Notes: notes, Release: j.release, write: j.write}, nil
@@ -122,17 +122,19 @@ func (j *javaApp) findProgram(src source) (text string, err error) {
 		j.pack = javaPackaging{task: "build -x test"}
 		return root, nil
 	}
-	e := detect.Failed("java", "the build makes no program that starts by itself")
+	e := detect.Failed("java", "the build does not produce an executable program")
 	if j.gradle {
-		return "", e.Because("no build file has the plugin of Spring Boot, Quarkus, Ktor or shadow, or Gradle's own plugin application").
-			WithHint(`add to the plugins of build.gradle: id 'application', and name the class: application { mainClass = 'shop.Main' }`)
+		return "", e.Because("no build file uses the Spring Boot, Quarkus, Ktor, shadow or application plugin").
+			WithHint("add id 'application' to the plugins in build.gradle, and set the main class: application { " +
+				"mainClass = 'shop.Main' }")
 	}
 	if strings.Contains(root, "<packaging>war</packaging>") {
-		return "", e.Because("pom.xml makes a .war file, which a server such as Tomcat runs").
-			WithHint("add a Dockerfile that builds the file and copies it into the image of that server: tomcat has it in webapps/ROOT.war")
+		return "", e.Because("pom.xml builds a .war file, which needs a server such as Tomcat").
+			WithHint("add a Dockerfile that builds the file and copies it into the server's image (for tomcat, to " +
+				"webapps/ROOT.war)")
 	}
-	return "", e.Because("no pom.xml has the plugin of Spring Boot, Quarkus or Micronaut, or maven-shade-plugin, or a mainClass").
-		WithHint("add maven-shade-plugin with the mainClass to pom.xml, or add a Dockerfile")
+	return "", e.Because("no pom.xml has a mainClass or uses the Spring Boot, Quarkus, Micronaut or maven-shade-plugin plugin").
+		WithHint("add maven-shade-plugin with a mainClass to pom.xml, or add a Dockerfile")
 }
 
 // javaRelease returns the oldest LTS release that is at least the requested version.
@@ -168,7 +170,7 @@ func javaConstraint(src source, build string) constraint {
 			return w
 		}
 	}
-	return constraint{text: text, file: "the build file of the module"}
+	return constraint{text: text, file: "the module's build file"}
 }
 
 // defaultJava returns the index of the newest release on which the app's Gradle runs.

@@ -29,9 +29,9 @@ func TestJavaDockerfiles(t *testing.T) {
 
 func TestJavaRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"maven library": {map[string]string{"pom.xml": "<project></project>"}, []string{"no program", "maven-shade-plugin"}},
+		"maven library": {map[string]string{"pom.xml": "<project></project>"}, []string{"not produce an executable program", "maven-shade-plugin"}},
 		"maven war": {map[string]string{"pom.xml": "<project><packaging>war</packaging></project>"},
-			[]string{"no program", ".war file", "Tomcat"}},
-		"gradle library": {map[string]string{"build.gradle": "plugins { id 'java-library' }"}, []string{"no program", "application"}},
+			[]string{"not produce an executable program", ".war file", "Tomcat"}},
+		"gradle library": {map[string]string{"build.gradle": "plugins { id 'java-library' }"}, []string{"not produce an executable program", "application"}},
 	})
 }

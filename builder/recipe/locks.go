@@ -61,7 +61,7 @@ func OutdatedLock(fsys fs.FS, output string) error {
 		}
 		hint := "run " + k.fix + ", commit " + k.lock + ", and push again"
 		if file, line, name := k.unlocked(src); name != "" {
-			return detect.Failed("lock_file", "%s line %d: %s does not have %s as this line asks for it", file, line,
+			return detect.Failed("lock_file", "%s line %d: %s does not contain %s as required by this line", file, line,
 				k.lock, name).WithHint(hint)
 		}
 		line := max(1, src.line(k.manifest, dependenciesRE().FindString(src.text(k.manifest))))
@@ -153,6 +153,7 @@ func (k lockKind) warnings(src source) []string {
 	if name == "" {
 		return nil
 	}
-	return []string{detect.FailedAt(file, line, "%s is not installed, because %s lacks it: run %s, and commit %[2]s", name,
+	return []string{detect.FailedAt(file, line, "%s is not installed because it is missing from %s: run %s, and "+
+		"commit %[2]s", name,
 		k.lock, k.fix).Message}
 }

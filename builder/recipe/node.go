@@ -121,12 +121,12 @@ func readPackage(src source, name string) (p packageJSON, err error) {
 		return p, err
 	}
 	if !ok {
-		return p, detect.Failed("node", "there is no %s", name).WithHint("run: npm init")
+		return p, detect.Failed("node", "%s not found", name).WithHint("run: npm init")
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	if err := json.Unmarshal(data, &p); err != nil {
-		return p, detect.FailedAt(name, jsonLine(data, err), "not valid: %s", err).Wrap(err).
-			WithHint("see where: python3 -m json.tool " + name + "\nmend it, commit, and push again")
+		return p, detect.FailedAt(name, jsonLine(data, err), "invalid syntax: %s", err).Wrap(err).
+			WithHint("locate the error with: python3 -m json.tool " + name + "\nfix it, commit and push again")
 	}
 	return p, nil
 }
@@ -175,11 +175,11 @@ func (n *nodeApp) planInstall(p packageJSON) error {
 	}
 	switch {
 	case vendored:
-		n.notes = append(n.notes, "node_modules is in the source tree and is used as it is")
+		n.notes = append(n.notes, "using node_modules from the source tree")
 	case !n.install:
-		n.notes = append(n.notes, "no dependencies: nothing is installed")
+		n.notes = append(n.notes, "no dependencies to install")
 	case n.tool.lock == "":
-		n.notes = append(n.notes, "there is no lock file: versions may differ from one build to the next")
+		n.notes = append(n.notes, "no lock file: versions may differ between builds")
 	}
 	return nil
 }
@@ -198,8 +198,8 @@ func (n *nodeApp) planStart(p packageJSON) error {
 		f.output, f.build = "", ""
 	case folder != "":
 		if len(n.build) == 0 && !known && !detect.IsDir(n.src, folder) {
-			return detect.Failed("static", "there is no folder %s in the source tree", folder).
-				Because("paas.toml: static_dir asks for it, and package.json has no build script that could make it")
+			return detect.Failed("static", "directory %s not found in the source tree", folder).
+				Because("it is set as static_dir in paas.toml, and package.json has no build script to create it")
 		}
 		f.output, f.fallback = folder, f.fallback || !known
 	case script != "" && !development && !files:
@@ -226,8 +226,8 @@ func (n *nodeApp) planStart(p packageJSON) error {
 		return nil
 	}
 	if f.output != unknownOutput && !barePathRE().MatchString(f.output) {
-		return detect.Failed("static", "cannot serve the output folder %q", f.output).
-			WithHint("name it with letters, digits, dots, dashes and underscores")
+		return detect.Failed("static", "cannot serve the output directory %q", f.output).
+			WithHint("use only letters, digits, dots, dashes and underscores in its name")
 	}
 	n.site = f
 	n.notes = append(n.notes, n.explainSite(f, script, development))
@@ -260,21 +260,21 @@ func (n *nodeApp) planBuild(p packageJSON, f framework) {
 
 // noStart returns the error for an app that can be neither started nor served.
 func (n *nodeApp) noStart() error {
-	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "nothing says how the app is started").
-		Because("it has no start script, no build script and no main file, and there is no server.js, index.js or app.js")
+	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "no start command found").
+		Because("it has no start script, build script or main file, and no server.js, index.js or app.js was found")
 	if len(n.workspaces) > 0 {
-		return e.WithHint("choose the app's folder: paas apps update --folder " + n.workspaces[0] +
+		return e.WithHint("set the app directory: paas apps update --folder " + n.workspaces[0] +
 			"\nor start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) +
-			"\" to the scripts of package.json")
+			"\" to the scripts in package.json")
 	}
-	return e.WithHint(`add "start" to the scripts of package.json, or a Procfile with the line "web: node server.js"`)
+	return e.WithHint("add \"start\" to the scripts in package.json, or a Procfile with the line \"web: node server.js\"")
 }
 
 // explainSite returns the note that explains why the app is served as a static site.
 func (n *nodeApp) explainSite(f framework, script string, development bool) string {
-	where := "the folder " + f.output
+	where := "the directory " + f.output
 	if f.output == unknownOutput {
-		where = "the folder with the built index.html"
+		where = "the directory with the built index.html"
 	}
 	what := cmp.Or(f.name, "a front end") + ": " + where + " is served as a static site"
 	if development {

@@ -45,7 +45,7 @@ func TestNodeFrameworks(t *testing.T) {
 		})
 	}
 	refusals(t, map[string]refused{
-		"nothing makes the folder": {files{"paas.toml": named, "package.json": "{}"}, []string{"no folder web/dist", "no build script"}},
+		"nothing makes the folder": {files{"paas.toml": named, "package.json": "{}"}, []string{"directory web/dist not found", "no build script"}},
 		"folder of two lines": {files{"package.json": `{"devDependencies": {"vite": "7"}}`,
 			"vite.config.js": "outDir: 'a\nb'"}, []string{"cannot serve"}},
 		"no start": {files{"package.json": "{\n\"scripts\": {}}"}, []string{"package.json line 2", `add "start"`}},

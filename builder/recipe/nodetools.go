@@ -132,7 +132,8 @@ func (t nodeTool) warnings(src source, p packageJSON) []string {
 	if m == nil || m[1] == t.name {
 		return nil
 	}
-	return []string{fmt.Sprintf("package.json line %d: %s installs the packages, because there is no lock file of %s: run %[3]s install, and commit it",
+	return []string{fmt.Sprintf("package.json line %d: installing with %s because no %s lock file was found: run "+
+		"%[3]s install, and commit the lock file",
 		src.line("package.json", `"packageManager"`), t.name, m[1])}
 }
 

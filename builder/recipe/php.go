@@ -86,8 +86,8 @@ func readComposer(src source) (main composerPackage, lock composerLock, err erro
 			continue
 		}
 		if err := json.Unmarshal([]byte(text), f.into); err != nil {
-			return main, lock, detect.FailedAt(f.name, jsonLine([]byte(text), err), "not valid: %s", err).Wrap(err).
-				WithHint("see where: composer validate\nmend it, commit, and push again")
+			return main, lock, detect.FailedAt(f.name, jsonLine([]byte(text), err), "invalid syntax: %s", err).Wrap(err).
+				WithHint("locate the error with: composer validate\nfix it, commit and push again")
 		}
 	}
 	return main, lock, nil
@@ -135,7 +135,7 @@ func (p *phpApp) planInstall(main composerPackage, lock composerLock) {
 	}
 	p.wholeTree = pathRepoRE().Match(main.Repositories)
 	if p.install && len(lock.Packages) == 0 {
-		p.notes = append(p.notes, "there is no composer.lock: versions may differ from one build to the next")
+		p.notes = append(p.notes, "no composer.lock: versions may differ between builds")
 	}
 }
 
@@ -160,8 +160,8 @@ func (p *phpApp) planRoot(src source) error {
 	if detect.Exists(src, "index.php") {
 		return nil
 	}
-	return detect.Failed("php", "there is no index.php").Because("looked in the root, in public, web, webroot and htdocs").
-		WithHint("put the first page into public/index.php, or add a Dockerfile")
+	return detect.Failed("php", "index.php not found").Because("searched the root, public, web, webroot and htdocs").
+		WithHint("add public/index.php or a Dockerfile")
 }
 
 // planBuild lists the commands that follow the install. It omits Laravel's config:cache, which would freeze the config

@@ -27,7 +27,7 @@ func TestPHPDockerfiles(t *testing.T) {
 
 func TestPHPRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"php without a page": {map[string]string{"composer.json": "{}"}, []string{"no index.php", "public/index.php"}},
+		"php without a page": {map[string]string{"composer.json": "{}"}, []string{"index.php not found", "public/index.php"}},
 		"php with a bad file": {map[string]string{"composer.json": "{\n\"require\": [,]}", "index.php": ""},
 			[]string{"composer.json line 2", "composer validate"}},
 		"php 5": {map[string]string{"composer.json": "{\n\"require\": {\n\"php\": \"^5.6\"}}",
@@ -38,7 +38,7 @@ func TestPHPRefusals(t *testing.T) {
 		"php, unknown extension": {map[string]string{"composer.json": `{"name": "me/shop", "require": {"ext-oci8": "*"}}`,
 			"index.php": ""}, []string{"oci8", "me/shop", "Dockerfile"}},
 		"php, assets without lock": {map[string]string{"index.php": "", "package.json": `{"packageManager": "pnpm@10.0.0"}`},
-			[]string{"no lock file of pnpm"}},
+			[]string{"no pnpm lock file"}},
 	})
 }
 

@@ -76,8 +76,8 @@ func (p *phpApp) planExtensions(main composerPackage, lock composerLock, version
 		}
 		i := slices.IndexFunc(phpExtensions, func(e phpExtension) bool { return e.name == name })
 		if i < 0 {
-			return detect.Failed("composer.json", "PHP's extension %s is required, which paas cannot install", name).
-				Because("a package asks for it: %s", wanted[name]).WithHint("add a Dockerfile that installs it")
+			return detect.Failed("composer.json", "cannot install the required PHP extension %s", name).
+				Because("required by %s", wanted[name]).WithHint("add a Dockerfile that installs it")
 		}
 		p.extensions = append(p.extensions, phpExtensions[i])
 	}

@@ -25,17 +25,17 @@ func planPython(src source) (*Recipe, error) {
 		return nil, err
 	}
 	if p.tool.install == "" {
-		p.notes = append(p.notes, "no dependencies: nothing is installed")
+		p.notes = append(p.notes, "no dependencies to install")
 	}
 	p.libraries, p.tool.registries = librariesFor(packages), registriesRE().MatchString(packages)
 	if !src.settings.DefinesWeb() {
 		if p.web = pythonWeb(src, packages); p.web == nil {
-			return nil, detect.Failed("python", "nothing says how the app is started").
-				Because("there is no Procfile, no manage.py and none of %s", strings.Join(pythonEntryPoints[:5], ", ")).
+			return nil, detect.Failed("python", "no start command found").
+				Because("found no Procfile, no manage.py and none of %s", strings.Join(pythonEntryPoints[:5], ", ")).
 				WithHint(`add a Procfile with the line "web: gunicorn app:app --bind 0.0.0.0:$PORT"`)
 		}
 		if strings.Contains(strings.Join(p.web, " "), "runserver") {
-			p.notes = append(p.notes, "Django's development server answers: add gunicorn to the dependencies for one that is made for visitors")
+			p.notes = append(p.notes, "using Django's development server: add gunicorn to the dependencies for production")
 		}
 	}
 	chosen, err := pythonVersion(src, p.project)
@@ -80,7 +80,7 @@ func pythonVersion(src source, project pyproject) (Release, error) {
 		} `toml:"requires"`
 	}
 	if _, err := toml.Decode(src.text("Pipfile"), &pipfile); err != nil {
-		return Release{}, detect.Failed("python", "Pipfile is not valid").Because("%s", err).Wrap(err)
+		return Release{}, detect.Failed("python", "invalid Pipfile").Because("%s", err).Wrap(err)
 	}
 	return pythonReleases.choose(src.constraint(pipfile.Requires.Full, "Pipfile", "python_full_version"),
 		src.constraint(pipfile.Requires.Short, "Pipfile", "python_version"))

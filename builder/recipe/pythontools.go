@@ -77,7 +77,7 @@ func (p *pythonApp) planInstall(src source) (packages string, err error) {
 				p.tool.files = nil
 			}
 			if requirementRE().Match(requirements) {
-				p.notes = append(p.notes, lock.name+" says what is installed; requirements.txt is not used")
+				p.notes = append(p.notes, lock.name+" is used to install dependencies; requirements.txt is ignored")
 			}
 			return packages, nil
 		}
@@ -103,7 +103,7 @@ func readPyproject(src source) (project pyproject, text string, err error) {
 		return project, "", err
 	}
 	if _, err := toml.Decode(string(data), &project); err != nil {
-		return project, "", detect.Failed("python", "pyproject.toml is not valid").Because("%s", err).Wrap(err)
+		return project, "", detect.Failed("python", "invalid pyproject.toml").Because("%s", err).Wrap(err)
 	}
 	return project, string(data), nil
 }
@@ -166,7 +166,7 @@ func pipenv(src source) (pythonTool, error) {
 		Packages map[string]any `toml:"packages"`
 	}
 	if _, err := toml.Decode(src.text("Pipfile"), &file); err != nil {
-		return pythonTool{}, detect.Failed("python", "Pipfile is not valid").Because("%s", err).Wrap(err)
+		return pythonTool{}, detect.Failed("python", "invalid Pipfile").Because("%s", err).Wrap(err)
 	}
 	t := pythonTool{files: []string{"Pipfile"}, setup: "python3 -m venv /pipenv && /pipenv/bin/pip install pipenv",
 		cache: pipCache, env: "VIRTUAL_ENV=/venv"}

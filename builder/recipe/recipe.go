@@ -70,7 +70,7 @@ var plans = map[detect.Method]func(source) (*Recipe, error){
 func For(fsys fs.FS, s detect.Settings, app cluster.AppName, method detect.Method) (*Recipe, error) {
 	plan := plans[method]
 	if plan == nil {
-		return nil, detect.Failed("detect", "paas writes no Dockerfile for the method %s", method).WithHint("add a Dockerfile")
+		return nil, detect.Failed("detect", "cannot generate a Dockerfile for method %s", method).WithHint("add a Dockerfile")
 	}
 	return plan(source{fsys, s, app})
 }

@@ -74,8 +74,8 @@ func planRuby(src source) (*Recipe, error) {
 	r.planBuild(src)
 	if !src.settings.DefinesWeb() && r.site == "" {
 		if r.start = r.web(src); r.start == nil {
-			return nil, detect.Failed("ruby", "nothing says how the app is started").
-				Because("there is no config.ru, no config/application.rb, and no %s that requires sinatra", rubyEntryPoints[0]).
+			return nil, detect.Failed("ruby", "no start command found").
+				Because("found no config.ru, no config/application.rb, and no %s that requires sinatra", rubyEntryPoints[0]).
 				WithHint(`add a Procfile with the line "web: bundle exec ruby server.rb"`)
 		}
 	}
@@ -101,7 +101,7 @@ func (r *rubyApp) readGems(src source, gemfile string) error {
 		for _, m := range gemLineRE().FindAllStringSubmatch(gemfile, -1) {
 			r.gems[m[1]] = ""
 		}
-		r.notes = append(r.notes, "there is no Gemfile.lock: versions may differ from one build to the next")
+		r.notes = append(r.notes, "no Gemfile.lock: versions may differ between builds")
 		return nil
 	}
 	for _, m := range gemLockRE().FindAllStringSubmatch(lock, -1) {

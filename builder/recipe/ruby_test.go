@@ -60,7 +60,7 @@ func TestRubyDockerfiles(t *testing.T) {
 
 func TestRubyRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"ruby without start": {map[string]string{"Gemfile": ""}, []string{"how the app is started", "config.ru", "Procfile"}},
+		"ruby without start": {map[string]string{"Gemfile": ""}, []string{"no start command found", "config.ru", "Procfile"}},
 		"ruby for a Mac alone": {map[string]string{"Gemfile": "", "config.ru": "",
 			"Gemfile.lock": "GEM\n  specs:\n    rack (3.1)\n\nPLATFORMS\n  arm64-darwin-24\n\nDEPENDENCIES\n"},
 			[]string{"Gemfile.lock line 5", "arm64-darwin-24", "bundle lock --add-platform x86_64-linux"}},

@@ -70,7 +70,7 @@ func planRust(src source) (*Recipe, error) {
 	r := &rustApp{locked: lock != "", offline: detect.IsDir(src, ".sqlx"), called: src.commandFolder(builtRustRE()),
 		chain: detect.Exists(src, "rust-toolchain.toml") || detect.Exists(src, "rust-toolchain")}
 	if !r.locked {
-		r.notes = append(r.notes, "there is no Cargo.lock: versions may differ from one build to the next")
+		r.notes = append(r.notes, "no Cargo.lock: versions may differ between builds")
 	}
 	if err := r.findPrograms(src, m); err != nil {
 		return nil, err
@@ -113,8 +113,8 @@ func readCargo(src source, dir string) (m cargoManifest, err error) {
 		if syntax := (toml.ParseError{}); errors.As(err, &syntax) {
 			line = syntax.Position.Line
 		}
-		return m, detect.FailedAt(name, line, "not valid: %s", err).Wrap(err).
-			WithHint("see where: cargo metadata\nmend it, commit, and push again")
+		return m, detect.FailedAt(name, line, "invalid syntax: %s", err).Wrap(err).
+			WithHint("locate the error with: cargo metadata\nfix it, commit and push again")
 	}
 	return m, nil
 }
@@ -134,7 +134,7 @@ func (r *rustApp) findPrograms(src source, m cargoManifest) error {
 		}
 		dirs, err := fs.Glob(src, path.Clean(pattern))
 		if err != nil {
-			return detect.FailedAt("Cargo.toml", 0, "%q is no pattern of folders", pattern)
+			return detect.FailedAt("Cargo.toml", 0, "invalid directory pattern %q", pattern)
 		}
 		for _, dir := range dirs {
 			if dir == "." || !detect.Exists(src, path.Join(dir, "Cargo.toml")) {
@@ -153,9 +153,9 @@ func (r *rustApp) findPrograms(src source, m cargoManifest) error {
 		}
 	}
 	if len(r.programs) == 0 {
-		return detect.Failed("rust", "there is no program").
-			Because("there is neither src/main.rs nor a [[bin]] in Cargo.toml, nor in the members of the workspace").
-			WithHint("put the program into src/main.rs, or add a Dockerfile")
+		return detect.Failed("rust", "no binary target found").
+			Because("found no src/main.rs and no [[bin]] in Cargo.toml or in any workspace member").
+			WithHint("add src/main.rs or a Dockerfile")
 	}
 	return nil
 }
@@ -202,7 +202,7 @@ func (r *rustApp) web(src source, m cargoManifest) (string, error) {
 			return want, nil
 		}
 	}
-	return "", detect.Failed("rust", "there are several programs and nothing says which one serves").
+	return "", detect.Failed("rust", "found several programs and cannot determine the web process").
 		Because("programs: %s", strings.Join(names, ", ")).WithHint(`add a Procfile with the line "web: ` + names[0] + `"`)
 }
 

@@ -22,7 +22,7 @@ func TestRustDockerfiles(t *testing.T) {
 func TestRustRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
 		"rust library": {map[string]string{"Cargo.toml": "[package]\nname = \"x\"\n", "src/lib.rs": ""},
-			[]string{"no program", "src/main.rs"}},
+			[]string{"no binary target", "src/main.rs"}},
 		"rust, bad manifest": {map[string]string{"Cargo.toml": "[package]\nname = \n", "src/main.rs": ""}, []string{"Cargo.toml line 2"}},
 		"rust ambiguous": {map[string]string{"Cargo.toml": "[package]\nname = \"x\"\n", "src/bin/a.rs": "",
 			"src/bin/b/main.rs": ""}, []string{"a, b", "web: a"}},

@@ -36,7 +36,7 @@ func (s source) lockFile(name string) (string, error) {
 func (s source) subtree(dir string) (source, error) {
 	sub, err := fs.Sub(s.FS, dir)
 	if err != nil {
-		return s, detect.Failed(dir, "cannot read the folder %s", dir).Wrap(err)
+		return s, detect.Failed(dir, "cannot read directory %s", dir).Wrap(err)
 	}
 	s.FS = sub
 	return s, nil

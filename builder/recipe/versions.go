@@ -35,7 +35,7 @@ func (r Release) Ended(now time.Time) string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s %s got its last security fixes in %s: change to %s", r.Language, r.Version,
+	return fmt.Sprintf("%s %s reached end of life in %s: upgrade to %s", r.Language, r.Version,
 		last.Format("January 2006"), r.Next)
 }
 
@@ -144,8 +144,8 @@ func (r releases) unknown(w constraint) *cluster.Error {
 	for _, l := range r.lines[:min(4, len(r.lines))] {
 		names = append(names, l.version)
 	}
-	return detect.FailedAt(w.file, w.line, "no release of %s is %q", r.language, w.text).
-		WithHint("ask for one of these: " + strings.Join(names, ", "))
+	return detect.FailedAt(w.file, w.line, "no %s version matches %q", r.language, w.text).
+		WithHint("use one of: " + strings.Join(names, ", "))
 }
 
 func (l line) first() *semver.Version { return semver.MustParse(l.version) }

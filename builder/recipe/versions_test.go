@@ -58,10 +58,10 @@ func TestChooseTheBestReleaseInTheRange(t *testing.T) {
 
 func TestChooseRejectsUnknownReleases(t *testing.T) {
 	for text, want := range map[string]string{
-		"<0.9":       `.ruby-version line 2: no release of Ruby is "<0.9"`,
-		"none":       `.ruby-version line 2: no release of Ruby is "none"`,
-		">3.2 <3.1":  `no release of Ruby is ">3.2 <3.1"`,
-		"3.4, < 3.3": "ask for one of these: 3.4, 4.0, 3.3, 3.2",
+		"<0.9":       `.ruby-version line 2: no Ruby version matches "<0.9"`,
+		"none":       `.ruby-version line 2: no Ruby version matches "none"`,
+		">3.2 <3.1":  `no Ruby version matches ">3.2 <3.1"`,
+		"3.4, < 3.3": "use one of: 3.4, 4.0, 3.3, 3.2",
 	} {
 		_, err := rubyReleases.choose(constraint{text, ".ruby-version", 2})
 		refusal(t, err, want)
@@ -78,7 +78,7 @@ func TestReleasesEndAfterTheirLastMonth(t *testing.T) {
 	if got := release.Ended(time.Date(2026, 4, 30, 23, 0, 0, 0, time.UTC)); got != "" {
 		t.Errorf("in its last month: %q", got)
 	}
-	want := "Node 20 got its last security fixes in April 2026: change to 26"
+	want := "Node 20 reached end of life in April 2026: upgrade to 26"
 	if got := release.Ended(time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

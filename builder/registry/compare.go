@@ -85,7 +85,7 @@ func (s *contents) parts(c cluster.Content) (*imageParts, error) {
 		}
 	}
 	if m.Config.Digest == "" {
-		return nil, fmt.Errorf("read manifest %s: no image of its list is here", c)
+		return nil, fmt.Errorf("read manifest %s: none of the listed images is stored here", c)
 	}
 	p := &imageParts{}
 	for _, l := range m.Layers {

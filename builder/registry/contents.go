@@ -175,14 +175,14 @@ func (s *contents) serve(w http.ResponseWriter, r *http.Request, c cluster.Conte
 		return
 	}
 	if err != nil {
-		refuse(w, http.StatusInternalServerError, "UNKNOWN", "the disk cannot be read")
+		refuse(w, http.StatusInternalServerError, "UNKNOWN", "cannot read from disk")
 		return
 	}
 	defer f.Close()
 	kind := "application/octet-stream"
 	if c.Kind == cluster.ContentManifest {
 		if kind, err = manifestTypeOf(f); err != nil {
-			refuse(w, http.StatusInternalServerError, "UNKNOWN", "the disk cannot be read")
+			refuse(w, http.StatusInternalServerError, "UNKNOWN", "cannot read from disk")
 			return
 		}
 	}

@@ -31,7 +31,7 @@ type Sources interface {
 type noSources struct{}
 
 func (noSources) Fetch(_ context.Context, c cluster.Content, _ func(io.Reader, int64) error) error {
-	return cluster.NotFound("image_content", "there is no other server that could have %s", c)
+	return cluster.NotFound("image_content", "no other server to fetch %s from", c)
 }
 
 // copyStreams is how many blobs of an image come in at once.
@@ -70,7 +70,7 @@ func (r *Registry) copyManifest(ctx context.Context, from Sources, c cluster.Con
 	if got, err := manifests.Put(ctx, m); err != nil {
 		return fmt.Errorf("store manifest %s: %w", c, err)
 	} else if got.String() != c.Digest {
-		return fmt.Errorf("store manifest %s: it became %s", c, got)
+		return fmt.Errorf("store manifest %s: got digest %s", c, got)
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func (r *Registry) copyReferences(ctx context.Context, from Sources, repository 
 	for _, ref := range refs {
 		c := cluster.Content{Repository: repository, Digest: ref.Digest.String()}
 		if _, ok := cluster.ParseContent(c.Path()); !ok {
-			return fmt.Errorf("the image names %.80s, which is no digest", ref.Digest)
+			return fmt.Errorf("the image references an invalid digest %.80s", ref.Digest)
 		}
 		g.Go(func() error {
 			if isManifest(ref) {
@@ -195,7 +195,7 @@ func (r *Registry) pull(ctx context.Context, c cluster.Content) error {
 
 // rotten is told what the registry dropped; it is fetched again.
 func (r *Registry) rotten(c cluster.Content, err error) {
-	r.logger.Warn("a damaged part of an image was dropped, it is fetched again from another server", "content", c.String(), "err", err)
+	r.logger.Warn("dropped corrupt image content; fetching it again from another server", "content", c.String(), "err", err)
 	wait.Notify(r.wanting)
 }
 
@@ -267,7 +267,7 @@ func (r *Registry) catchUp(ctx context.Context) {
 		again := time.Hour
 		if err := r.fill(ctx); err != nil && ctx.Err() == nil {
 			if !warned {
-				r.logger.Warn("images of releases are missing here, trying again", "err", err)
+				r.logger.Warn("release images are missing on this server, retrying", "err", err)
 			}
 			again, warned = delay, true
 			delay = min(2*delay, catchUpMost)

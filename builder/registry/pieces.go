@@ -96,7 +96,7 @@ func (s *contents) openImage(c cluster.Content) (files []openContent, err error)
 // Put adds a piece to the registry in dir, which must not be running. Pieces must come in the order of Read.
 func Put(dir string, p Piece) error {
 	if _, ok := cluster.ParseContent(p.Path()); !ok {
-		return fmt.Errorf("store a piece of an image: %.80q is no digest", p.Digest)
+		return fmt.Errorf("store image content: invalid digest %.80q", p.Digest)
 	}
 	s := &contents{root: filepath.Join(dir, "blobs")}
 	if p.Body != nil {

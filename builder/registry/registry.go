@@ -175,8 +175,8 @@ func listen(path, configured string, logger *slog.Logger) (net.Listener, error) 
 	if configured != "" {
 		host, _, err := net.SplitHostPort(configured)
 		if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
-			return nil, cluster.Invalid("registry", "registry address %s is not on loopback", plain.Quote(configured)).
-				WithHint("it looks like 127.0.0.1:5000")
+			return nil, cluster.Invalid("registry", "registry address %s is not a loopback address", plain.Quote(configured)).
+				WithHint("use an address such as 127.0.0.1:5000")
 		}
 		ln, err := net.Listen("tcp", configured)
 		if err != nil {
@@ -189,7 +189,7 @@ func listen(path, configured string, logger *slog.Logger) (net.Listener, error) 
 		if err == nil {
 			return ln, nil
 		}
-		logger.Warn("registry port is taken, choosing another", "address", string(kept), "err", err)
+		logger.Warn("registry port is in use, choosing another", "address", string(kept), "err", err)
 	}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -45,7 +45,7 @@ func Finish(dir string, out io.Writer) error {
 	defer root.Close()
 	_, unused := readRules(root.FS())
 	for _, u := range unused {
-		fmt.Fprintf(out, "%s, line %d has no effect: %s\n", u.File, u.Line, u.Reason)
+		fmt.Fprintf(out, "%s, line %d is ignored: %s\n", u.File, u.Line, u.Reason)
 	}
 	return compressAll(root, out)
 }
@@ -111,7 +111,7 @@ func compressAll(root *os.Root, out io.Writer) error {
 		return err
 	}
 	if before.Load() > 0 {
-		fmt.Fprintf(out, "%d KiB of text compressed to %d KiB for browsers\n", (before.Load()+1023)>>10, (after.Load()+1023)>>10)
+		fmt.Fprintf(out, "compressed %d KiB of text to %d KiB\n", (before.Load()+1023)>>10, (after.Load()+1023)>>10)
 	}
 	return nil
 }

@@ -55,8 +55,8 @@ func TestFinishCompressesFiles(t *testing.T) {
 	if diff := cmp.Diff(want, forms); diff != "" {
 		t.Error(diff)
 	}
-	if text := said.String(); !strings.Contains(text, "_redirects, line 1 has no effect: status 410") ||
-		!strings.Contains(text, "13 KiB of text compressed to 1 KiB") {
+	if text := said.String(); !strings.Contains(text, "_redirects, line 1 is ignored: status 410") ||
+		!strings.Contains(text, "compressed 13 KiB of text to 1 KiB") {
 		t.Errorf("it says:\n%s", text)
 	}
 	h := newStaticHandler(root.FS(), slog.New(slog.DiscardHandler))
@@ -93,7 +93,7 @@ func TestFinishCompressesFiles(t *testing.T) {
 
 func TestFinishTwiceChangesNothing(t *testing.T) {
 	root := folder(t, map[string]string{"index.html": strings.Repeat("x", 5000)})
-	for _, want := range []string{"5 KiB of text compressed to 1 KiB for browsers\n", ""} {
+	for _, want := range []string{"compressed 5 KiB of text to 1 KiB\n", ""} {
 		var said bytes.Buffer
 		if err := Finish(root.Name(), &said); err != nil || said.String() != want {
 			t.Errorf("%v, %q", err, said.String())

@@ -41,7 +41,7 @@ func parseHeaders(l *ruleLines) []headerBlock {
 		}
 		switch block {
 		case none:
-			l.skip("a path such as /* has to stand above it")
+			l.skip("it must follow a path such as /*")
 		case usable:
 			if reason := out[len(out)-1].add(line); reason != "" {
 				l.skip(reason)
@@ -61,13 +61,13 @@ func (b *headerBlock) add(line string) (reason string) {
 	name, value = http.CanonicalHeaderKey(strings.TrimSpace(name)), strings.TrimSpace(value)
 	switch {
 	case !isToken(name) || !remove && !pair:
-		return "it is neither a path nor NAME: VALUE"
+		return "expected a path or NAME: VALUE"
 	case !remove && value == "":
 		return name + " has no value"
 	case strings.ContainsFunc(value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }):
-		return "the value of " + name + " has characters that cannot be sent"
+		return "the value of " + name + " contains invalid characters"
 	case name == "Basic-Auth":
-		return "it protects nothing here; to ask visitors for a password: paas traffic set --basic-auth USER"
+		return "it does not protect the site; to require a password: paas traffic set --basic-auth USER"
 	case slices.Contains(reservedHeaders, name):
 		return "the server sets " + name + " itself"
 	}

@@ -31,7 +31,7 @@ func (h *staticHandler) logWithheld(name string) {
 	defer h.mu.Unlock()
 	if !h.logged[name] {
 		h.logged[name] = true
-		h.logger.Info("a file is not served: it is a program or the settings of a server", "file", name)
+		h.logger.Info("refusing to serve a script or server configuration file", "file", name)
 	}
 }
 

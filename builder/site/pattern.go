@@ -35,10 +35,10 @@ var (
 // parsePattern parses a path. If it is invalid, reason explains why.
 func parsePattern(text string) (p pattern, reason string) {
 	if strings.Contains(text, "://") {
-		return p, "it has to begin with a path: rules hold for every domain of the app"
+		return p, "it must start with a path; rules apply to all domains of the app"
 	}
 	if !strings.HasPrefix(text, "/") {
-		return p, "it has to begin with a path such as /old"
+		return p, "it must start with a path such as /old"
 	}
 	parts := segmentsOf(text)
 	if n := len(parts) - 1; n >= 0 && parts[n] == "*" {
@@ -46,7 +46,7 @@ func parsePattern(text string) (p pattern, reason string) {
 	}
 	for _, part := range parts {
 		if strings.Contains(part, "*") {
-			return p, "* can only stand at the end of a path, after a /"
+			return p, "* is only allowed at the end of a path, after a /"
 		}
 		if nameRE().MatchString(part) {
 			p.segments = append(p.segments, segment{part[1:], true})

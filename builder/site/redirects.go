@@ -62,7 +62,7 @@ func parseRedirect(words []string) (r redirect, reason string) {
 		case isTarget(words[0]):
 			to = words[0]
 		case !pair || key == "":
-			return r, quoted(words[0]) + " is neither a path nor an address with http:// or https://"
+			return r, quoted(words[0]) + " is not a path or an http:// or https:// URL"
 		case nameRE().MatchString(value):
 			r.query = append(r.query, parameter{key: key, name: value[1:]})
 			names = append(names, value[1:])
@@ -96,9 +96,9 @@ func (r *redirect) parseStatus(words []string) (reason string) {
 	status, err := strconv.Atoi(code)
 	switch {
 	case err != nil:
-		return quoted(words[0]) + " is no status such as 301"
+		return quoted(words[0]) + " is not a status code such as 301"
 	case !slices.Contains(statuses, status):
-		return "status " + code + " is none of 200, 301, 302, 303, 307, 308 and 404"
+		return "status " + code + " is not one of 200, 301, 302, 303, 307, 308 or 404"
 	case len(words) > 1:
 		return "conditions such as " + quoted(words[1]) + " are not supported"
 	}
@@ -110,16 +110,16 @@ func (r *redirect) parseTarget(to string, names []string) (reason string) {
 	if to == "" {
 		r.target.self = true
 		if r.redirects() {
-			return "it does not say where the path leads"
+			return "the destination is missing"
 		}
 		return ""
 	}
 	if strings.Contains(to, ":"+splat) && !slices.Contains(names, splat) {
-		return ":splat stands for a * at the end of the first path, and there is none"
+		return ":splat requires a * at the end of the source path"
 	}
 	if !strings.HasPrefix(to, "/") {
 		if !r.redirects() {
-			return "a site cannot show pages of another address; use a status such as 302"
+			return "proxying to another URL is not supported; use a status such as 302"
 		}
 		end := strings.Index(to, "://") + len("://")
 		if i := strings.IndexAny(to[end:], "/?#"); i >= 0 {
@@ -129,7 +129,7 @@ func (r *redirect) parseTarget(to string, names []string) (reason string) {
 		}
 		r.target.site, to = to[:end], to[end:]
 		if u, err := url.Parse(r.target.site); err != nil || u.Host == "" || len(parseTemplate(r.target.site, names).names) > 0 {
-			return quoted(r.target.site) + " is no address"
+			return quoted(r.target.site) + " is not a valid URL"
 		}
 	}
 	path, query := to, ""

@@ -60,20 +60,20 @@ func (l *ruleLines) read(fsys fs.FS) {
 		return
 	}
 	if err != nil {
-		l.skip("it cannot be read: " + err.Error())
+		l.skip("cannot read it: " + err.Error())
 		return
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxRulesBytes+1))
 	if err != nil {
-		l.skip("it cannot be read: " + err.Error())
+		l.skip("cannot read it: " + err.Error())
 		return
 	}
 	l.text = strings.TrimPrefix(string(data), "\ufeff")
 	if len(data) > maxRulesBytes {
 		l.text = l.text[:strings.LastIndexByte(l.text[:maxRulesBytes], '\n')+1]
 		l.line = strings.Count(l.text, "\n") + 1
-		l.skip("the file has more than 256 KiB: this line and those after it are left out")
+		l.skip("the file exceeds 256 KiB; the remaining lines are ignored too")
 		l.line = 0
 	}
 }
@@ -84,7 +84,7 @@ func (l *ruleLines) skip(reason string) {
 	case n < maxUnused:
 		l.unused = append(l.unused, Unused{l.file, l.line, reason})
 	case n == maxUnused:
-		l.unused = append(l.unused, Unused{l.file, l.line, "this line and some after it have no effect either"})
+		l.unused = append(l.unused, Unused{l.file, l.line, "further ignored lines are not listed"})
 	}
 }
 
@@ -95,7 +95,7 @@ func (l *ruleLines) each(use func(line string)) {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':
 		case len(line) > maxRuleBytes:
-			l.skip("it has more than 2,000 characters")
+			l.skip("it is longer than 2,000 characters")
 		default:
 			use(line)
 		}

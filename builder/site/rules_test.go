@@ -125,19 +125,19 @@ Cache-Control: max-age=31536000
 func TestLinesWithoutEffectAreNamed(t *testing.T) {
 	for file, lines := range map[string][][2]string{
 		redirectsFile: {
-			{"/a /b", ""}, {"a /b", "begin with a path"}, {"https://old.example/* /b", "every domain"}, {"/a",
-				"where the path leads"}, {"/a b", `"b" is neither`}, {"/a 302", "where the path leads"},
+			{"/a /b", ""}, {"a /b", "start with a path"}, {"https://old.example/* /b", "all domains"}, {"/a",
+				"destination is missing"}, {"/a b", `"b" is not a path`}, {"/a 302", "destination is missing"},
 			{"/a*b /c", "end of a path"}, {"/*/a /c", "end of a path"}, {"/a /b 410", "status 410"}, {"/a /b x",
-				`"x" is no status`}, {"/a /b 302 Country=de", "conditions"},
-			{"/a /b/:splat", "there is none"}, {"/a https://x.example 200", "another address"}, {"/:a/* https://:a/x",
-				"no address"}, {"/a https:///x", "no address"},
+				`"x" is not a status code`}, {"/a /b 302 Country=de", "conditions"},
+			{"/a /b/:splat", ":splat requires a *"}, {"/a https://x.example 200", "another URL"}, {"/:a/* https://:a/x",
+				"not a valid URL"}, {"/a https:///x", "not a valid URL"},
 			{"/x/* 200", ""}, {"/a x=1 /b 302!", ""}, {"/" + strings.Repeat("a", 2000) + " /b", "2,000"},
 		},
 		headersFile: {
-			{"X-A: 1", "a path such as"}, {"https://x.example/*", "every domain"}, {"X-A: 1", ""}, {"/*", ""}, {"X-A: 1",
-				""}, {"X-A", "neither a path"}, {"X A: 1", "neither a path"}, {"X-A:", "no value"},
+			{"X-A: 1", "a path such as"}, {"https://x.example/*", "all domains"}, {"X-A: 1", ""}, {"/*", ""}, {"X-A: 1",
+				""}, {"X-A", "expected a path"}, {"X A: 1", "expected a path"}, {"X-A:", "no value"},
 			{"Location: /", "sets Location itself"}, {"Basic-Auth: a:b", "paas traffic set --basic-auth"}, {"X-A: a\x01b",
-				"cannot be sent"}, {"! X-B", ""}, {"!", "neither a path"}, {"/a*", "end of a path"},
+				"invalid characters"}, {"! X-B", ""}, {"!", "expected a path"}, {"/a*", "end of a path"},
 		},
 	} {
 		text, want := "\ufeff# lines\r\n", map[int]string{}

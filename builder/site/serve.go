@@ -72,7 +72,7 @@ func serveStatic(ctx context.Context, dir string, ln net.Listener, logger *slog.
 		Handler: handler, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelDebug),
 	}
-	logger.Info("static site serving", "address", ln.Addr().String())
+	logger.Info("serving static site", "address", ln.Addr().String())
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		if err := srv.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
@@ -114,7 +114,7 @@ func newStaticHandler(fsys fs.FS, logger *slog.Logger) *staticHandler {
 	var unused []Unused
 	h.rules, unused = readRules(fsys)
 	for _, u := range unused {
-		logger.Warn("a line has no effect", "file", u.File, "line", u.Line, "reason", u.Reason)
+		logger.Warn("ignoring a line", "file", u.File, "line", u.Line, "reason", u.Reason)
 	}
 	return h
 }

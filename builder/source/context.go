@@ -200,16 +200,16 @@ func (t *Context) add(fsys fs.FS, name string, d fs.DirEntry, l Limits) error {
 			return fmt.Errorf("read source tree: %w", err)
 		}
 	default:
-		return detect.Failed("context", "%s is neither a file nor a folder nor a link", plain.Quote(name))
+		return detect.Failed("context", "%s is not a file, directory or link", plain.Quote(name))
 	}
 	t.files = append(t.files, f)
 	if len(t.files) > l.Files {
 		return detect.Failed("context", "the source tree has more than %d files", l.Files).
-			WithHint("list what the build does not need in .dockerignore")
+			WithHint("exclude unneeded files in .dockerignore")
 	}
 	if t.bytes > l.ContextBytes {
 		return detect.Failed("context", "the source tree is larger than %s", plain.Bytes(l.ContextBytes)).
-			WithHint("list what the build does not need in .dockerignore")
+			WithHint("exclude unneeded files in .dockerignore")
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (t *Context) WriteTar(ctx context.Context, w io.Writer) error {
 	// that begins with a PAX header, which any name with non-ASCII characters or over 100 bytes needs. The root folder
 	// never needs one.
 	if err := tw.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: "./", Mode: 0o755, ModTime: time.Unix(0, 0)}); err != nil {
-		return fmt.Errorf("send the root folder: %w", err)
+		return fmt.Errorf("send root directory: %w", err)
 	}
 	for _, f := range t.files {
 		if err := ctx.Err(); err != nil {

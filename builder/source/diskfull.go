@@ -10,9 +10,9 @@ import (
 
 // DiskFull returns the error for a full disk. It blames the host, because no change to the source could fix it.
 func DiskFull(what string, err error) error {
-	return cluster.Errorf(cluster.KindUnplaceable, "disk", "%s: the disk of this host is full", what).
+	return cluster.Errorf(cluster.KindUnplaceable, "disk", "%s: this node's disk is full", what).
 		Because("%s", plain.Line(err.Error())).
-		WithHint("see what is large: docker system df; drop build caches: docker builder prune; then deploy again").Wrap(err)
+		WithHint("check disk usage: docker system df\nclear the build cache, then deploy again: docker builder prune").Wrap(err)
 }
 
 // OutOfSpace reports whether err means that a disk or quota is full.

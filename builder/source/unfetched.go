@@ -26,11 +26,13 @@ const (
 func Unfetched(ctx context.Context, fsys fs.FS, dir string) ([]string, error) {
 	var warnings []string
 	if modules := emptyModules(fsys, dir); len(modules) > 0 {
-		warnings = append(warnings, fmt.Sprintf("Submodules are not fetched, these folders are empty: %s. Commit their files, or have the build fetch them", someOf(modules)))
+		warnings = append(warnings, fmt.Sprintf("Submodules are not fetched, so these directories are empty: %s. "+
+			"Commit their files, or fetch them in the build", someOf(modules)))
 	}
 	pointers, err := lfsPointers(ctx, fsys, dir)
 	if len(pointers) > 0 {
-		warnings = append(warnings, fmt.Sprintf("Git LFS files are missing, these hold pointers only: %s. Send them: git lfs pull && paas deploy (after git lfs install, pushes bring them)", someOf(pointers)))
+		warnings = append(warnings, fmt.Sprintf("Git LFS objects are missing, so these files contain only pointers: "+
+			"%s. Upload them: git lfs pull && paas deploy (after git lfs install, pushes include them)", someOf(pointers)))
 	}
 	return warnings, err
 }

@@ -18,10 +18,10 @@ func TestUnfetchedFilesAreNamed(t *testing.T) {
 		"vendor/a":    &fstest.MapFile{Mode: 0o755 | 1<<31}, "vendor/b/file": text("there"),
 	}
 	got, err := Unfetched(t.Context(), tree, ".")
-	if err != nil || len(got) != 2 || !strings.Contains(got[0], "empty: vendor/a. ") || !strings.Contains(got[1], "only: art/logo.psd. Send them: git lfs pull && paas deploy ") {
+	if err != nil || len(got) != 2 || !strings.Contains(got[0], "empty: vendor/a. ") || !strings.Contains(got[1], "only pointers: art/logo.psd. Upload them: git lfs pull && paas deploy ") {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if got, err := Unfetched(t.Context(), tree, "art"); err != nil || len(got) != 1 || !strings.Contains(got[0], "only: art/logo.psd. ") {
+	if got, err := Unfetched(t.Context(), tree, "art"); err != nil || len(got) != 1 || !strings.Contains(got[0], "only pointers: art/logo.psd. ") {
 		t.Errorf("in folder art: %q, %v", got, err)
 	}
 	delete(tree, ".gitattributes") // a text about LFS is no pointer

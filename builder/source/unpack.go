@@ -87,7 +87,7 @@ const maxDepth = 100
 const maxNameBytes = 4096
 
 // smallerHint is for those who push and for those who deploy a folder.
-const smallerHint = "keep out of it what the build does not need: git rm -r --cached FOLDER, and name it in .gitignore"
+const smallerHint = "add unneeded files to .gitignore and untrack them: git rm -r --cached DIR"
 
 type unpacker struct {
 	root   *os.Root
@@ -104,11 +104,11 @@ func (u *unpacker) entry(ctx context.Context, h *tar.Header, in io.Reader) error
 		return badArchive("the name %s is longer than %d bytes", plain.Quote(h.Name), maxNameBytes)
 	}
 	if !localName(strings.TrimSuffix(h.Name, "/")) {
-		return badArchive("the name %s leaves the tree", plain.Quote(h.Name))
+		return badArchive("the path %s is outside the source tree", plain.Quote(h.Name))
 	}
 	name := path.Clean(h.Name)
 	if strings.Count(name, "/") >= maxDepth {
-		return badArchive("%s lies more than %d folders deep", plain.Quote(name), maxDepth)
+		return badArchive("%s is nested more than %d directories deep", plain.Quote(name), maxDepth)
 	}
 	if err := u.count(1); err != nil || name == "." {
 		return err
@@ -129,14 +129,14 @@ func (u *unpacker) entry(ctx context.Context, h *tar.Header, in io.Reader) error
 	case tar.TypeLink:
 		return u.link(name, h.Linkname)
 	}
-	return badArchive("%s is neither a file nor a folder nor a link", plain.Quote(name))
+	return badArchive("%s is not a file, directory or link", plain.Quote(name))
 }
 
 // count takes n more entries, folders that only names imply among them: each
 // costs an inode.
 func (u *unpacker) count(n int) error {
 	if u.files += n; u.files > u.limits.Files {
-		return badArchive("it has more than %d files and folders", u.limits.Files).WithHint(smallerHint)
+		return badArchive("it has more than %d files and directories", u.limits.Files).WithHint(smallerHint)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (u *unpacker) unmade(name string, err error) error {
 	if OutOfSpace(err) {
 		return fmt.Errorf("unpack %s: %w", plain.Quote(name), err)
 	}
-	return badArchive("%s cannot be made", plain.Quote(name)).Wrap(err)
+	return badArchive("cannot create %s", plain.Quote(name)).Wrap(err)
 }
 
 // localName reports whether a slash-separated name stays in the tree as written:
@@ -202,12 +202,12 @@ func (u *unpacker) file(ctx context.Context, name string, h *tar.Header, in io.R
 	u.bytes += n
 	if err := errors.Join(err, f.Close()); err != nil {
 		if from.failed != nil && ctx.Err() == nil {
-			return badArchive("%s cannot be read: %s", plain.Quote(name), from.failed).Wrap(err)
+			return badArchive("cannot read %s: %s", plain.Quote(name), from.failed).Wrap(err)
 		}
 		return fmt.Errorf("unpack %s: %w", name, err)
 	}
 	if n > left {
-		return badArchive("unpacked it is larger than %s", plain.Bytes(u.limits.UnpackedBytes)).WithHint(smallerHint)
+		return badArchive("its unpacked size exceeds %s", plain.Bytes(u.limits.UnpackedBytes)).WithHint(smallerHint)
 	}
 	if !h.ModTime.IsZero() {
 		if err := u.root.Chtimes(name, h.ModTime, h.ModTime); err != nil {
@@ -225,7 +225,7 @@ func (u *unpacker) clear(name string) error {
 		return nil //nolint:nilerr // absent, or the write after this says what is wrong
 	}
 	if info.IsDir() {
-		return badArchive("%s is there as a folder and as something else", plain.Quote(name))
+		return badArchive("%s is both a directory and a file or link", plain.Quote(name))
 	}
 	if err := u.root.Remove(name); err != nil {
 		return fmt.Errorf("unpack %s: %w", name, err)
@@ -235,7 +235,7 @@ func (u *unpacker) clear(name string) error {
 
 func (u *unpacker) symlink(name, target string) error {
 	if target == "" || strings.ContainsRune(target, 0) {
-		return badArchive("the link %s points to nothing", plain.Quote(name))
+		return badArchive("the link %s has no target", plain.Quote(name))
 	}
 	if err := u.clear(name); err != nil {
 		return err
@@ -248,7 +248,7 @@ func (u *unpacker) symlink(name, target string) error {
 
 func (u *unpacker) link(name, target string) error {
 	if !localName(target) {
-		return badArchive("the link %s to %s leaves the tree", plain.Quote(name), plain.Quote(target))
+		return badArchive("the link %s to %s points outside the source tree", plain.Quote(name), plain.Quote(target))
 	}
 	if path.Clean(target) == name {
 		return badArchive("%s is a link to itself", plain.Quote(name))

@@ -17,7 +17,7 @@ func main() {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	if len(os.Args) == 2 && os.Args[1] == "finish-static" {
 		if err := site.Finish(site.Folder, os.Stdout); err != nil {
-			log.Error("the site is not finished", "err", err)
+			log.Error("cannot finish the site", "err", err)
 			os.Exit(1)
 		}
 		return
@@ -25,7 +25,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := site.Serve(ctx, os.Args[len(os.Args)-1], "", log); err != nil {
-		log.Error("the site is not served", "err", err)
+		log.Error("cannot serve the site", "err", err)
 		os.Exit(1)
 	}
 }
