@@ -164,7 +164,7 @@ func (a *Agent) listenForCalls() {
 		}
 	}, a.log)
 	if err != nil {
-		a.log.Warn("hosts that lost the others cannot call this one", "err", err)
+		a.log.Warn("cannot listen for calls from disconnected nodes", "err", err)
 	}
 }
 
@@ -176,12 +176,12 @@ func (a *Agent) remember() error {
 	}
 	set, err := a.memory.assignments()
 	if err != nil {
-		a.log.Warn("last assignments are lost; waiting for a server", "err", err)
+		a.log.Warn("saved assignments are lost; waiting for a server", "err", err)
 		set = nil
 	}
 	roster, err := a.memory.roster()
 	if err != nil {
-		a.log.Warn("last list of hosts is lost; waiting for a server", "err", err)
+		a.log.Warn("saved node list is lost; waiting for a server", "err", err)
 	}
 	a.hosts = newHosts(a.config.Node().ID, roster)
 	a.dialer = &mesh.Dialer{Node: a.config.Node, Addresses: a.hosts.addresses, Met: a.hosts.meet, Sessions: tls.NewLRUClientSessionCache(resumable)}
@@ -273,7 +273,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.claim.Release()
 	}
 	if closing := a.memory.close(); closing != nil {
-		err = errors.Join(err, fmt.Errorf("close agent memory: %w", closing))
+		err = errors.Join(err, fmt.Errorf("close agent state: %w", closing))
 	}
 	return err
 }

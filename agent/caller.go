@@ -65,7 +65,7 @@ func (c *caller) run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return nil
 		case errors.Is(err, net.ErrClosed):
-			return fmt.Errorf("hear calls: %w", err)
+			return fmt.Errorf("receive calls: %w", err)
 		case err != nil:
 			continue // of one datagram
 		}

@@ -26,7 +26,7 @@ type ClaimedError struct {
 }
 
 func (e *ClaimedError) Error() string {
-	return fmt.Sprintf("claim cluster %s: process %d with the state in %q has it", e.Cluster, e.PID, e.Data)
+	return fmt.Sprintf("claim cluster %s: already claimed by process %d with data directory %q", e.Cluster, e.PID, e.Data)
 }
 
 // claimWait bounds how long the holder of a claim may take to say who it is.

@@ -152,7 +152,7 @@ func (h *host) awaitWhere(id cluster.AllocationID, what string, ok func(cluster.
 // endedFromOutside reports whether a replica starts again after its container was stopped by
 // something else than paas.
 func endedFromOutside(o cluster.Observation) bool {
-	return o.State == cluster.AllocationStarting && strings.HasSuffix(o.Reason, ", stopped from outside")
+	return o.State == cluster.AllocationStarting && strings.HasSuffix(o.Reason, ", stopped outside paas")
 }
 
 func (h *host) inspect(id string) dockercontainer.InspectResponse {

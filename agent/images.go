@@ -23,7 +23,7 @@ func (a *Agent) endpoint() cluster.RegistryEndpoint {
 func (a *Agent) openMirror() error {
 	kept, err := a.memory.registry()
 	if err != nil {
-		a.log.Warn("port of the image mirror is lost, choosing another", "err", err)
+		a.log.Warn("saved image mirror port is lost, choosing another", "err", err)
 		kept = nil
 	}
 	source := mesh.NewImageSource(a.dialer.Transport(mesh.ALPNPeer, serverDialTime), func() []cluster.NodeID {
@@ -57,7 +57,7 @@ func (a *Agent) closeMirror() error {
 func (a *Agent) openRetention() {
 	known, err := a.memory.spared()
 	if err != nil {
-		a.log.Warn("the age of unused images is lost, it counts from now", "err", err)
+		a.log.Warn("saved ages of unused images are lost, starting from now", "err", err)
 		known = images.Unused{}
 	}
 	a.retention = images.NewRetention(images.RetentionConfig{

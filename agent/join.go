@@ -42,7 +42,7 @@ type Membership struct {
 // joined, or not to the end.
 func LoadMembership(dir string) (*Membership, error) {
 	if _, err := os.Stat(filepath.Join(dir, joinKeyFile)); err == nil {
-		return nil, fmt.Errorf("load membership: the join has not ended: %w", fs.ErrNotExist)
+		return nil, fmt.Errorf("load membership: the join did not complete: %w", fs.ErrNotExist)
 	}
 	data, err := os.ReadFile(filepath.Join(dir, membershipFile))
 	if err != nil {
@@ -85,7 +85,7 @@ func settle(dir string, n *identity.Node, m *Membership) error {
 		return fmt.Errorf("encode membership: %w", err)
 	}
 	if err := errors.Join(identity.WriteFile(filepath.Join(dir, membershipFile), append(data, '\n')), n.Save(filepath.Join(dir, nodeDir))); err != nil {
-		return fmt.Errorf("write down what the cluster said: %w", err)
+		return fmt.Errorf("save membership: %w", err)
 	}
 	return os.Remove(filepath.Join(dir, joinKeyFile))
 }

@@ -120,8 +120,8 @@ func TestAgentServesMetrics(t *testing.T) {
 	check("GET", "/metrics", "good", 200, at+" /metrics?node="+string(agentID)+" from 127.0.0.1")
 	check("GET", "/metrics?node=other", "good", 200, "/metrics?node="+string(agentID))
 	check("GET", "/metrics", "guess", 401, "a token is needed")
-	check("POST", "/metrics", "good", 404, "GET /metrics alone")
-	check("GET", "/v1/apps", "good", 404, "GET /metrics alone")
+	check("POST", "/metrics", "good", 404, "only serves GET /metrics")
+	check("GET", "/v1/apps", "good", 404, "only serves GET /metrics")
 	servers = servers[:1]
-	check("GET", "/metrics", "good", 503, "no server answers this host")
+	check("GET", "/metrics", "good", 503, "cannot reach any server")
 }

@@ -49,7 +49,7 @@ const (
 // aside: all that is in it can be learned again.
 func openMemory(dir string) (*memory, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make agent directory: %w", err)
+		return nil, fmt.Errorf("create agent directory: %w", err)
 	}
 	key, err := identity.LoadOrCreateSealKey(filepath.Join(dir, memoryKey))
 	if err != nil {
@@ -62,18 +62,18 @@ func openMemory(dir string) (*memory, error) {
 	// The default encoding of times drops what is below a second.
 	encode, err := cbor.EncOptions{Time: cbor.TimeRFC3339NanoUTC}.EncMode()
 	if err != nil {
-		return nil, fmt.Errorf("configure agent memory: %w", err)
+		return nil, fmt.Errorf("configure agent state: %w", err)
 	}
 	path := filepath.Join(dir, memoryFile)
 	db, err := openIntact(path)
 	if err != nil && !errors.Is(err, bbolterrors.ErrTimeout) && !errors.Is(err, fs.ErrPermission) {
 		if err := os.Rename(path, path+".broken"); err != nil {
-			return nil, fmt.Errorf("put broken agent memory aside: %w", err)
+			return nil, fmt.Errorf("move corrupt agent state aside: %w", err)
 		}
 		db, err = openIntact(path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open agent memory %s: %w", path, err)
+		return nil, fmt.Errorf("open agent state %s: %w", path, err)
 	}
 	return &memory{db: db, sealer: sealer, encode: encode}, nil
 }
@@ -105,7 +105,7 @@ func openIntact(path string) (db *bbolt.DB, err error) {
 		return nil
 	})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("prepare agent memory: %w", err), db.Close())
+		return nil, errors.Join(fmt.Errorf("prepare agent state: %w", err), db.Close())
 	}
 	return db, nil
 }
@@ -208,7 +208,7 @@ func (m *memory) forget(id cluster.AllocationID) error {
 func (m *memory) put(bucket, key []byte, v any) error {
 	plain, err := m.encode.Marshal(v)
 	if err != nil {
-		return fmt.Errorf("encode agent memory: %w", err)
+		return fmt.Errorf("encode agent state: %w", err)
 	}
 	sealed, err := m.sealer.Seal(plain, purpose(bucket))
 	if err != nil {
@@ -216,7 +216,7 @@ func (m *memory) put(bucket, key []byte, v any) error {
 	}
 	data, err := m.encode.Marshal(sealed)
 	if err != nil {
-		return fmt.Errorf("encode agent memory: %w", err)
+		return fmt.Errorf("encode agent state: %w", err)
 	}
 	// Many replicas write at once when a node starts: they share a sync of the disk.
 	return m.db.Batch(func(tx *bbolt.Tx) error { return tx.Bucket(bucket).Put(key, data) })

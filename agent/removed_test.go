@@ -45,7 +45,7 @@ func TestARemovedNodeAsksSeldom(t *testing.T) {
 	}
 }
 
-const idling = "this node was removed from the cluster: it idles. To let the host join again"
+const idling = "this node was removed from the cluster and is idle. To rejoin"
 
 // farewell listens as a server that says to a node that it was removed.
 func farewell(t *testing.T) (address string, me *identity.Node) {

@@ -28,7 +28,7 @@ func (n *newestSession) now() (*mesh.AgentSession, error) {
 	if s := n.session.Load(); s != nil {
 		return s, nil
 	}
-	return nil, cluster.Errorf(cluster.KindUnavailable, "session", "no server can be reached from this node")
+	return nil, cluster.Errorf(cluster.KindUnavailable, "session", "this node cannot reach any server")
 }
 
 // LoadFile implements mesh.ServerCalls.

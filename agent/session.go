@@ -74,7 +74,7 @@ func (a *Agent) keepSession(ctx context.Context) error {
 			warned = true
 		}
 		if !warned {
-			a.log.Warn("no session with a server; replicas run on", "server", server, "err", err)
+			a.log.Warn("no session with a server; replicas keep running", "server", server, "err", err)
 			warned = true
 		}
 		delay := tries.next(err, len(servers))
@@ -94,7 +94,7 @@ func (a *Agent) judgeRemoval(err error) error {
 	if a.fenced.Load() {
 		return err
 	}
-	return errors.New("it says that this node was removed, and the server on this host is asked whether that is so")
+	return errors.New("the server reports that this node was removed; confirming with the local server")
 }
 
 // removed does what is left to do when a server says that this node was removed.
@@ -115,7 +115,8 @@ func (a *Agent) Fence() {
 }
 
 func (a *Agent) idles(attrs ...any) {
-	a.log.Error("this node was removed from the cluster: it idles. To let the host join again: stop this, empty its data directory, start it with a new join string",
+	a.log.Error("this node was removed from the cluster and is idle. To rejoin, stop paas, empty its data directory, "+
+		"and start it with a new join token",
 		append(attrs, "dir", a.config.Data)...)
 }
 
@@ -125,9 +126,9 @@ func (a *Agent) fence() {
 	if set == nil {
 		return
 	}
-	a.log.Warn("this node was removed from the cluster; its replicas end, volumes keep their data")
+	a.log.Warn("this node was removed from the cluster; stopping its replicas and keeping its volumes")
 	if err := a.memory.saveAssignments(set); err != nil {
-		a.log.Error("assignments not saved; a restart would begin from older ones", "err", err)
+		a.log.Error("assignments not saved; a restart would use older ones", "err", err)
 	}
 }
 
@@ -150,7 +151,7 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 	a.inventory.Resend()
 	a.certificates.session.Store(s)
 	defer a.certificates.session.CompareAndSwap(s, nil)
-	a.log.Info("session begun", "server", server)
+	a.log.Info("session started", "server", server)
 	welcomed = time.Now()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.Run(ctx, a.desired) })
@@ -220,7 +221,7 @@ func (a *Agent) desired(d mesh.Desired) {
 			port.Expel() // whoever is removed now
 		}
 		if err := a.memory.saveRoster(roster); err != nil {
-			a.log.Error("list of hosts not saved; without a server a restart would search them at older addresses", "err", err)
+			a.log.Error("node list not saved; a restart without a server would use older addresses", "err", err)
 		}
 	}
 	if d.Routes != nil && a.router != nil {
@@ -230,7 +231,7 @@ func (a *Agent) desired(d mesh.Desired) {
 		return
 	}
 	if err := a.memory.saveAssignments(d.Assignments); err != nil {
-		a.log.Error("assignments not saved; without a server a restart would begin from older ones", "err", err)
+		a.log.Error("assignments not saved; a restart without a server would use older ones", "err", err)
 	}
 	a.reconciler.Assign(d.Assignments)
 }

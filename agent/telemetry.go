@@ -42,7 +42,7 @@ func (a *Agent) sendLogs(client *http.Client) func(context.Context, []byte) erro
 		return a.config.SendLogs
 	}
 	return func(ctx context.Context, lines []byte) error {
-		err := errors.New("no server is known")
+		err := errors.New("no known server")
 		for _, m := range a.hosts.nearest(a.config.Zone) {
 			if err = postLogs(ctx, client, m.ID, lines); err == nil || ctx.Err() != nil {
 				return err
@@ -61,16 +61,16 @@ func postLogs(ctx context.Context, client *http.Client, server cluster.NodeID, l
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return fmt.Errorf("send output to server %s: %w", server, err)
+		return fmt.Errorf("send logs to server %s: %w", server, err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode/100 == 2 {
 		return nil
 	}
 	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // a partial text is still useful
-	err = fmt.Errorf("send output to server %s: %s: %s", server, resp.Status, said)
+	err = fmt.Errorf("send logs to server %s: %s: %s", server, resp.Status, said)
 	if resp.StatusCode == http.StatusBadRequest {
-		return cluster.Invalid("output", "the output cannot be kept").Wrap(err)
+		return cluster.Invalid("output", "cannot store the logs").Wrap(err)
 	}
 	return err
 }

@@ -113,7 +113,7 @@ func TestDockerVolumesOfOthersAreLetBe(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = h.client.VolumeRemove(context.Background(), name, false) })
-	if _, err := h.d.Create(t.Context(), s); err == nil || !strings.Contains(err.Error(), "somebody else's") {
+	if _, err := h.d.Create(t.Context(), s); err == nil || !strings.Contains(err.Error(), "belongs to another owner") {
 		t.Errorf("create: %v", err)
 	}
 	if err := h.d.DestroyVolume(t.Context(), volumeRef("vol-1")); err != nil {

@@ -26,7 +26,7 @@ func Connect() (*client.Client, error) {
 	}
 	c, err := client.NewClientWithOpts(append(options, client.WithAPIVersionNegotiation())...)
 	if err != nil {
-		return nil, fmt.Errorf("configure the client of the Docker Engine at %s: %w", at.Host, err)
+		return nil, fmt.Errorf("configure the Docker client for %s: %w", at.Host, err)
 	}
 	return c, nil
 }

@@ -76,7 +76,7 @@ func readContext(dir, name string) (Endpoint, error) {
 	id := hex.EncodeToString(sum[:])
 	data, err := os.ReadFile(filepath.Join(dir, "contexts", "meta", id, "meta.json"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return Endpoint{}, unusable(name, "there is no context of that name in %s", dir)
+		return Endpoint{}, unusable(name, "context not found in %s", dir)
 	}
 	if err != nil {
 		return Endpoint{}, unusable(name, "%v", err).Wrap(err)
@@ -90,16 +90,16 @@ func readContext(dir, name string) (Endpoint, error) {
 		}
 	}
 	if err := json.Unmarshal(data, &meta); err != nil {
-		return Endpoint{}, unusable(name, "its description is not valid: %v", err).Wrap(err)
+		return Endpoint{}, unusable(name, "its metadata is invalid: %v", err).Wrap(err)
 	}
 	at := meta.Endpoints.Docker
 	switch {
 	case at.Host == "":
-		return Endpoint{}, unusable(name, "it names no Docker Engine")
+		return Endpoint{}, unusable(name, "it has no Docker endpoint")
 	case strings.HasPrefix(at.Host, "ssh://"):
-		return Endpoint{}, unusable(name, "it leads over SSH to %s, and paas runs beside its engine", at.Host)
+		return Endpoint{}, unusable(name, "it connects to %s over SSH, but paas must run on the same host as Docker", at.Host)
 	case at.SkipTLSVerify:
-		return Endpoint{}, unusable(name, "it does not check the certificate of %s", at.Host)
+		return Endpoint{}, unusable(name, "it skips TLS verification for %s", at.Host)
 	}
 	e := Endpoint{Host: at.Host, Context: name}
 	if files := filepath.Join(dir, "contexts", "tls", id, "docker"); isDir(files) {
@@ -114,8 +114,8 @@ func isDir(path string) bool {
 }
 
 func unusable(name, format string, args ...any) *cluster.Error {
-	return cluster.Errorf(cluster.KindUnavailable, "docker_context", "the docker context %q cannot be used", name).
+	return cluster.Errorf(cluster.KindUnavailable, "docker_context", "cannot use the Docker context %q", name).
 		Because(format, args...).
-		WithHint("use this host's own engine: docker context use " + defaultContext +
+		WithHint("use the local Docker: docker context use " + defaultContext +
 			"\nif DOCKER_CONTEXT is set: unset DOCKER_CONTEXT")
 }

@@ -84,8 +84,8 @@ func TestFindMatchesDockerCommand(t *testing.T) {
 }
 
 func TestUnusableContextIsNamed(t *testing.T) {
-	for name, why := range map[string]string{"ssh": "SSH", "open": "certificate", "empty": "no Docker Engine",
-		"broken": "not valid", "gone": "no context of that name"} {
+	for name, why := range map[string]string{"ssh": "SSH", "open": "skips TLS verification", "empty": "no Docker endpoint",
+		"broken": "metadata is invalid", "gone": "context not found"} {
 		settings(t, `{"currentContext":"`+name+`"}`, contexts)
 		_, err := Connect()
 		if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), `"`+name+`"`) ||

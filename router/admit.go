@@ -72,16 +72,16 @@ func (rt *route) closed() (f failure, closed bool) {
 }
 
 var (
-	failPassword = failure{status: http.StatusUnauthorized, code: "H-password", title: "Password needed",
-		text: "This site is open to those who know its name and password."}
-	failAddress = failure{status: http.StatusForbidden, code: "H-address", title: "Not for this address",
-		text:   "This site does not answer the address that you come from.",
-		advice: "See which addresses it answers with", run: "paas traffic"}
+	failPassword = failure{status: http.StatusUnauthorized, code: "H-password", title: "Password required",
+		text: "This site requires a user name and password."}
+	failAddress = failure{status: http.StatusForbidden, code: "H-address", title: "Access denied",
+		text:   "Your IP address is not allowed to access this site.",
+		advice: "See the IP allowlist and denylist with", run: "paas traffic"}
 	failRate = failure{status: http.StatusTooManyRequests, code: "H-rate", title: "Too many requests",
-		text:   "Your address has sent more requests than this site takes from one.",
-		advice: "See how many that are with", run: "paas traffic"}
-	failGuesses = failure{status: http.StatusTooManyRequests, code: "H-guesses", title: "Too many wrong passwords",
-		text: "Your address has tried too many passwords. Wait a minute."}
+		text:   "Your IP address has exceeded this site's rate limit.",
+		advice: "See the rate limit with", run: "paas traffic"}
+	failGuesses = failure{status: http.StatusTooManyRequests, code: "H-guesses", title: "Too many incorrect passwords",
+		text: "Too many passwords were tried from your IP address. Try again in a minute."}
 )
 
 // byRule reports whether a status is one with which traffic rules refuse requests.
@@ -155,13 +155,13 @@ func (rt *route) applyRules(ex *exchange) (failure, bool) {
 		return failure{}, true
 	case access.RateLimited:
 		f := failRate.withRetryAfter(v.RetryAfter)
-		return f.because("Your address may send %s, and has sent more.", formatRate(rt.Traffic.Rate)), false
+		return f.because("Your IP address has exceeded the rate limit of %s.", formatRate(rt.Traffic.Rate)), false
 	case access.WrongPassword:
 		return failPassword, false
 	case access.TooManyGuesses:
 		return failGuesses.withRetryAfter(v.RetryAfter), false
 	case access.Overloaded:
-		return failBusy.because("Too many passwords are being tried at this moment."), false
+		return failBusy.because("Too many password attempts are in progress."), false
 	default:
 		return failAddress, false
 	}

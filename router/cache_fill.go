@@ -17,7 +17,7 @@ const initialFillSize = 32 << 10
 // maxDetachedFill limits how long a response is read after its client left. An endless one would keep its replica busy.
 const maxDetachedFill = time.Minute
 
-var errClientLeft = errors.New("the client has left")
+var errClientLeft = errors.New("the client disconnected")
 
 // cacheFill is a response that is being written to the cache and to the client that requested it. Buffered bytes are
 // stored immediately. A goroutine reads the rest, so that a slow or departed client does not delay the requests that

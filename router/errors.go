@@ -28,30 +28,33 @@ type failure struct {
 
 var (
 	failBadRequest = failure{status: 400, code: "H-bad-request", title: "Bad request", text: "The request is ambiguous or malformed."}
-	failNoHost     = failure{status: 404, code: "H-no-host", title: "No such host", text: "No app is served under this host name. Check its spelling.",
-		advice: "Add the name to an app with", run: "paas domains add"}
-	failMethod      = failure{status: 405, code: "H-method", title: "Method not allowed", text: "CONNECT and TRACE are not served here."}
+	failNoHost     = failure{status: 404, code: "H-no-host", title: "Site not found", text: "No app is configured for this domain. Check the spelling.",
+		advice: "Add the domain to an app with", run: "paas domains add"}
+	failMethod      = failure{status: 405, code: "H-method", title: "Method not allowed", text: "CONNECT and TRACE are not supported."}
 	failSlowClient  = failure{status: 408, code: "H-slow-body", title: "Request timed out", text: "The request body did not arrive in time."}
-	failLargeHead   = failure{status: 431, code: "H-large-head", title: "Request head too large", text: "The address, the cookies and the other header fields are larger than 32 KiB together."}
-	failMisdirected = failure{status: 421, code: "H-misdirected", title: "Misdirected request", text: "The connection was opened for another host name."}
-	failBroken      = failure{status: 502, code: "H-broken", title: "The app broke the connection", text: "A replica took the request and closed the connection without a valid answer.",
-		advice: "See what it printed with", run: "paas logs"}
+	failLargeHead   = failure{status: 431, code: "H-large-head", title: "Request headers too large", text: "The URL, cookies and other headers exceed 32 KiB in total."}
+	failMisdirected = failure{status: 421, code: "H-misdirected", title: "Misdirected request", text: "The connection was opened for a different domain."}
+	failBroken      = failure{status: 502, code: "H-broken", title: "The app closed the connection", text: "A replica accepted the " +
+		"request but closed the connection without a valid response.",
+		advice: "Check the logs with", run: "paas logs"}
 	failConnect = failure{status: 502, code: "H-connect", title: "The app cannot be reached", text: "The connection to a replica failed.",
-		advice: "See what runs with", run: "paas ps"}
-	failNoReplica = failure{status: 503, code: "H-no-replica", title: "The app is not running", text: "The app has no healthy replica at the moment.",
-		advice: "Look at it with", run: "paas ps"}
-	failIdle = failure{status: 503, code: "H-not-started", title: "The app is not started", text: "Nothing of the app runs: it is scaled to zero, or nothing was deployed yet.",
-		advice: "Deploy it with git push, or if it was deployed, start it with", run: "paas scale web=1"}
-	failMaintenance = failure{status: 503, code: "H-maintenance", title: "Back soon", text: "This site is being worked on. Nothing is wrong with your connection: come back in a few minutes.",
-		advice: "Let visitors in again with", run: "paas maintenance off", retry: pauseRetry}
-	failStopped = failure{status: 503, code: "H-stopped", title: "This site is switched off", text: "The people who run this site have stopped it. It answers again when they start it.",
+		advice: "Check the replicas with", run: "paas ps"}
+	failNoReplica = failure{status: 503, code: "H-no-replica", title: "The app is not running", text: "The app has no healthy replicas.",
+		advice: "Check the replicas with", run: "paas ps"}
+	failIdle = failure{status: 503, code: "H-not-started", title: "The app is not started", text: "The app is scaled to zero or has not been deployed yet.",
+		advice: "Deploy it with git push or, if it is already deployed, start it with", run: "paas scale web=1"}
+	failMaintenance = failure{status: 503, code: "H-maintenance", title: "Down for maintenance", text: "This site is undergoing " +
+		"maintenance. Try again in a few minutes.",
+		advice: "Turn off maintenance mode with", run: "paas maintenance off", retry: pauseRetry}
+	failStopped = failure{status: 503, code: "H-stopped", title: "This site is stopped",
+		text:   "Its owner has stopped it. It is unavailable until they start it again.",
 		advice: "Start it with", run: "paas ps start", retry: pauseRetry}
-	failBusy = failure{status: 503, code: "H-busy", title: "The app is too busy", text: "The app has too many requests in flight at the moment.",
-		advice: "Make it answer sooner, or give it more replicas with", run: "paas scale web+1"}
-	failTimeout = failure{status: 504, code: "H-timeout", title: "The app timed out", text: "A replica did not answer in time.",
-		advice: "See what it printed with", run: "paas logs"}
-	failDeadline = failure{status: 504, code: "H-timeout", title: "The app timed out", text: "The app did not answer before the deadline that the client had set for the call.",
-		advice: "See what it printed with", run: "paas logs"}
+	failBusy = failure{status: 503, code: "H-busy", title: "The app is too busy", text: "The app has too many requests in flight.",
+		advice: "Reduce its response time, or add replicas with", run: "paas scale web+1"}
+	failTimeout = failure{status: 504, code: "H-timeout", title: "The app timed out", text: "A replica did not respond in time.",
+		advice: "Check the logs with", run: "paas logs"}
+	failDeadline = failure{status: 504, code: "H-timeout", title: "The app timed out", text: "The app did not respond before the client's deadline.",
+		advice: "Check the logs with", run: "paas logs"}
 )
 
 // failureCodes are those that are counted for an app.
@@ -156,7 +159,7 @@ code,dd{font-family:ui-monospace,monospace;font-size:.875em;overflow-wrap:anywhe
 dl{display:grid;grid-template-columns:auto 1fr;gap:.25rem 1rem;margin:1.5rem 0 0;padding-top:1rem;border-top:1px solid var(--l);font-size:.875rem;color:var(--m)}dd{margin:0}`
 )
 
-var errCutShort = errors.New("the answer ended in its head")
+var errCutShort = errors.New("the response headers were truncated")
 
 // explain says why a request got no answer. It reports false when the client went away.
 func (r *Router) explain(ex *exchange, err error, why cause) (failure, bool) {
@@ -177,7 +180,7 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 	case endedBadFraming:
 		return failBadRequest, true
 	case endedIdle:
-		return failTimeout.because("Neither the client nor the replica sent anything for %g s.", r.limits.Idle.Seconds()), true
+		return failTimeout.because("Neither the client nor the replica sent any data for %gs.", r.limits.Idle.Seconds()), true
 	}
 	var taken *takenError
 	var dial *upstream.DialError
@@ -189,7 +192,7 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 		return failNoHost, true
 	case errors.Is(err, errAsleep):
 		c.noReplica.Add(1)
-		return failNoReplica.because("The app was asleep or starting, and no replica of it served within %g s.", r.limits.Wake.Seconds()), true
+		return failNoReplica.because("The app was scaled to zero or starting, and no replica became ready within %gs.", r.limits.Wake.Seconds()), true
 	case errors.Is(err, errNoReplica):
 		c.noReplica.Add(1)
 		return failNoReplica, true
@@ -201,7 +204,7 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 		return failConnect, true
 	case why == endedLate, !died && errors.As(err, &timeout) && timeout.Timeout():
 		c.timeouts.Add(1)
-		return failTimeout.because("A replica did not begin to answer within %g s.", r.limits.FirstByte.Seconds()), true
+		return failTimeout.because("A replica did not start responding within %gs.", r.limits.FirstByte.Seconds()), true
 	case ex.outlived():
 		return failDeadline, true
 	}

@@ -54,7 +54,7 @@ type reply interface {
 	Done(whole bool)
 }
 
-var errEnded = errors.New("the exchange was ended before a replica was asked")
+var errEnded = errors.New("the request was aborted before it was forwarded")
 
 // forward sends a request to a replica, and retries on another one if the failed attempt cannot have had an effect.
 func (r *Router) forward(ex *exchange, q *request) (reply, error) {
@@ -216,7 +216,7 @@ const (
 type takenError struct{ err error }
 
 func (e *takenError) Error() string {
-	return "the replica took the request and did not answer: " + e.err.Error()
+	return "the replica accepted the request but did not respond: " + e.err.Error()
 }
 
 func (e *takenError) Unwrap() error { return e.err }

@@ -196,7 +196,7 @@ func TestGRPCFailuresHaveAStatus(t *testing.T) {
 	}{
 		"down.localhost":   {codes.Unavailable, "H-connect: The connection to a replica failed."},
 		"empty.localhost":  {codes.Unavailable, "H-no-replica"},
-		"silent.localhost": {codes.DeadlineExceeded, "H-timeout: Neither the client nor the replica sent anything for 3 s."},
+		"silent.localhost": {codes.DeadlineExceeded, "H-timeout: Neither the client nor the replica sent any data for 3s."},
 	} {
 		_, err := r.grpc(t, host).UnaryCall(ctx, &testpb.SimpleRequest{Payload: words("hang")})
 		if s := status.Convert(err); s.Code() != want.code || !strings.Contains(s.Message(), want.text) {

@@ -19,7 +19,7 @@ const frameHead = 9
 // maxGathered is the size, in bytes, at which queued frames are written without waiting for more.
 const maxGathered = 16 << 10
 
-var errReset = errors.New("the stream is over")
+var errReset = errors.New("the stream is closed")
 
 // handleData buffers a part of a request body.
 func (s *http2Conn) handleData(f *http2.DataFrame) error {

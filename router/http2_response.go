@@ -92,7 +92,7 @@ func (st *stream) abortResponse(block []byte) bool {
 	f := failBroken
 	switch {
 	case st.progress.endCause() == endedIdle:
-		f = f.because("Neither the client nor the replica sent anything for %g s.", st.progress.limits.Idle.Seconds())
+		f = f.because("Neither the client nor the replica sent any data for %gs.", st.progress.limits.Idle.Seconds())
 	case st.ex.outlived():
 		f = failDeadline
 	}

@@ -72,7 +72,7 @@ func (p *quicPort) serve(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() })
 	defer stop()
 	if err := s.ServeListener(l); !errors.Is(err, http.ErrServerClosed) {
-		p.r.log.Error("HTTP/3 is not answered any more", "err", err)
+		p.r.log.Error("HTTP/3 listener stopped", "err", err)
 	}
 	<-ctx.Done()
 	return s.Shutdown(context.WithoutCancel(ctx))
@@ -87,7 +87,7 @@ func (r *Router) resetKey() *quic.StatelessResetKey {
 	}
 	_, _ = rand.Read(key[:]) // never fails
 	if err := r.dir.Write(resetFile, key[:]); err != nil {
-		r.log.Warn("key for HTTP/3 not kept: after a crash clients wait for answers that do not come", "err", err)
+		r.log.Warn("HTTP/3 reset key not saved: after a crash, clients will wait until they time out", "err", err)
 	}
 	return &key
 }

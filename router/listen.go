@@ -135,7 +135,7 @@ func (r *Router) tlsConfig() *tls.Config {
 // connection, as it does in net/http's servers, and not the apps of the whole host.
 func (r *Router) recoverPanic(c net.Conn) {
 	if fault := recover(); fault != nil {
-		r.log.Error("a connection was cut: the router has a fault", "fault", fault, "stack", string(debug.Stack()))
+		r.log.Error("router panic; connection closed", "fault", fault, "stack", string(debug.Stack()))
 		if c != nil { // over HTTP/3 only the stream ends
 			_ = c.SetDeadline(socket.PastDeadline())
 		}

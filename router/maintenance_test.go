@@ -35,7 +35,7 @@ func TestMaintenanceShowsAPage(t *testing.T) {
 	for _, tt := range []struct {
 		page, accept, contentType, want string
 	}{
-		{"", "text/html,*/*", "text/html; charset=utf-8", "<h1>Back soon</h1>"},
+		{"", "text/html,*/*", "text/html; charset=utf-8", "<h1>Down for maintenance</h1>"},
 		{"", "*/*", "text/plain; charset=utf-8", "code H-maintenance"},
 		{own, "text/html,*/*", "text/html; charset=utf-8", own},
 		{own, "*/*", "text/html; charset=utf-8", own},

@@ -338,10 +338,10 @@ func TestLostHostIsTwoLinesInTheLog(t *testing.T) {
 		if failed < 3300 {
 			t.Errorf("%d of 4,000 requests failed: the host was not lost", failed)
 		}
-		wantLines(t, b.log.take(), "host ejected")
+		wantLines(t, b.log.take(), "node ejected")
 		hosts[0].off.Store(false)
 		b.load(t, "GET", 2*recoveryDelay)()
-		wantLines(t, b.log.take(), `msg="host is back" component=router node=h1 out=`)
+		wantLines(t, b.log.take(), `msg="node is back" component=router node=h1 out=`)
 		b.load(t, "GET", recoveryDelay)()
 		time.Sleep(time.Hour)
 		wantLines(t, b.log.take())
@@ -364,7 +364,7 @@ func TestHostThatFaltersIsTwoLinesInTheLog(t *testing.T) {
 			t.Errorf("%d ejections: the host did not falter", n)
 		}
 		b.load(t, "GET", 2*recoveryDelay)()
-		wantLines(t, b.log.take(), "host ejected", "host is back")
+		wantLines(t, b.log.take(), "node ejected", "node is back")
 	})
 }
 

@@ -39,7 +39,7 @@ func (l *requestLog) add(ex *exchange, method, path []byte) {
 		return
 	}
 	if l.left > 0 {
-		text := "… " + strconv.Itoa(l.left) + " requests left out: more than " + strconv.Itoa(maxRequestLines) + " in a second"
+		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(maxRequestLines) + " per second"
 		l.lines = append(l.lines, cluster.LogEntry{At: now.UnixNano(), Text: text,
 			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
 		l.left = 0

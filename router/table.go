@@ -75,9 +75,9 @@ func (rt *route) spec() *cluster.Route {
 }
 
 var (
-	errNoHost    = errors.New("no app has this host")
+	errNoHost    = errors.New("no app for this domain")
 	errNoReplica = errors.New("no healthy replica")
-	errIdleApp   = errors.New("no replica is wanted")
+	errIdleApp   = errors.New("the app is scaled to 0")
 	errAsleep    = errors.New("no replica has started yet")
 	errFull      = errors.New("no replica has a free slot yet")
 )

@@ -70,7 +70,7 @@ func TestWaitingEnds(t *testing.T) {
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Wake = 50 * time.Millisecond })
 	r.SetTable(tableOf(1, asleep()))
 	if status, body := get(t, r.client(t), "https://a.localhost/"); status != 503 ||
-		!strings.Contains(body, "H-no-replica") || !strings.Contains(body, "asleep") {
+		!strings.Contains(body, "H-no-replica") || !strings.Contains(body, "scaled to zero") {
 		t.Errorf("answer = %d %q", status, body)
 	}
 	if got := r.Status().Waiting; got != nil {

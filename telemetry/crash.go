@@ -84,9 +84,9 @@ func (p *Process) quarantineLogs() bool {
 	kind, day := string(m[1]), string(m[2])
 	from, to := filepath.Join(p.cfg.Dir, kind, "partitions", day), filepath.Join(p.cfg.Dir, Damaged+kind+"-"+day)
 	if err := SetAside(from, to); err != nil {
-		p.log.Error("a day's logs are damaged and could not be set aside", "folder", from, "err", err)
+		p.log.Error("cannot quarantine a corrupt day of logs", "folder", from, "err", err)
 		return false
 	}
-	p.log.Error("a day's logs are damaged and were set aside: they are missing in searches", "folder", to)
+	p.log.Error("quarantined a corrupt day of logs; searches will not include it", "folder", to)
 	return true
 }

@@ -39,10 +39,10 @@ const (
 )
 
 // ErrDown means that the process does not respond. It is restarted immediately, and needs a moment to load its data.
-var ErrDown = errors.New("the process that keeps measurements does not answer")
+var ErrDown = errors.New("the metrics and logs process is not responding")
 
 // ErrFull means that the stores refuse writes, because the remaining disk space is reserved for the control plane.
-var ErrFull = errors.New("the disk is full: nothing is written until some of it is free again")
+var ErrFull = errors.New("the disk is full: writes are paused until space is freed")
 
 // Config describes a Process.
 type Config struct {
@@ -67,11 +67,11 @@ type Process struct {
 // New creates the directory. It starts nothing; call Run or Close.
 func New(cfg Config) (*Process, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the directory of measurements: %w", err)
+		return nil, fmt.Errorf("create telemetry directory: %w", err)
 	}
 	dir, err := os.Open(cfg.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("open the directory of measurements: %w", err)
+		return nil, fmt.Errorf("open telemetry directory: %w", err)
 	}
 	// Socket paths are limited to 107 bytes. The path through the open directory is short, however deep the directory
 	// is.
@@ -105,7 +105,7 @@ func (p *Process) Run(ctx context.Context) error {
 			delay, deaths = restartFirst, 0
 		}
 		deaths++
-		p.log.Warn("the process that keeps measurements ended and is started again", "err", err, "wait", delay, "said",
+		p.log.Warn("the metrics and logs process exited; restarting it", "err", err, "wait", delay, "said",
 			p.stderr.last())
 		if deaths >= crashesBeforeQuarantine {
 			if p.quarantineLogs() {
@@ -134,7 +134,7 @@ func (p *Process) runOnce(ctx context.Context) error {
 		return err
 	}
 	if err := os.WriteFile("/proc/"+strconv.Itoa(c.Process.Pid)+"/oom_score_adj", []byte(oomScoreAdj), 0); err != nil {
-		p.log.Debug("the kernel was not told to end this process first", "err", err)
+		p.log.Debug("cannot set the OOM score of the metrics and logs process", "err", err)
 	}
 	p.pid.Store(int64(c.Process.Pid))
 	defer p.pid.Store(0)
@@ -174,9 +174,9 @@ func (p *Process) Do(ctx context.Context, q Request) (*http.Response, error) {
 	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // a partial message still helps
 	_ = resp.Body.Close()
 	if resp.StatusCode == http.StatusInsufficientStorage {
-		return nil, fmt.Errorf("ask the stores for %s: %w", q.Path, ErrFull)
+		return nil, fmt.Errorf("query telemetry store %s: %w", q.Path, ErrFull)
 	}
-	return nil, fmt.Errorf("ask the stores for %s: %s: %s", q.Path, resp.Status, said)
+	return nil, fmt.Errorf("query telemetry store %s: %s: %s", q.Path, resp.Status, said)
 }
 
 // Write stores an encoded Batch.

@@ -38,9 +38,9 @@ func (c *Handler) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Te
 	var d net.Dialer
 	conn, err := d.DialContext(dialing, "tcp", net.JoinHostPort(container.IP, strconv.Itoa(in.Port)))
 	if err != nil {
-		return 0, cluster.Errorf(cluster.KindUnavailable, "port", "%s takes no connection on port %d", in.Instance, in.Port).
-			Because("nothing listens there, or on 127.0.0.1 alone").
-			WithHint("let it listen on 0.0.0.0; see what it says with: paas logs -a " + string(in.App)).Wrap(err)
+		return 0, cluster.Errorf(cluster.KindUnavailable, "port", "cannot connect to %s on port %d", in.Instance, in.Port).
+			Because("nothing is listening on the port, or only on 127.0.0.1").
+			WithHint("listen on 0.0.0.0; check the logs with: paas logs -a " + string(in.App)).Wrap(err)
 	}
 	return 0, relay(ctx, t, conn.(*net.TCPConn))
 }

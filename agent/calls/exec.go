@@ -17,7 +17,7 @@ func (c *Handler) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal
 		return 0, engine.ErrNoApps
 	}
 	if len(in.Command) == 0 {
-		return 0, cluster.Invalid("command", "no command was given")
+		return 0, cluster.Invalid("command", "no command given")
 	}
 	o, ok := c.config.Observed(in.Allocation)
 	if !ok || !replica.ShouldRun(o.Observation.State) {

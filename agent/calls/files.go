@@ -30,7 +30,7 @@ func (c *Handler) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal
 	case err == nil:
 		return 0, nil
 	case errors.Is(err, engine.ErrNoPath):
-		return 0, cluster.NotFound("path", "nothing was copied").Because("%s has %s", in.Instance, oneLine(err.Error()))
+		return 0, cluster.NotFound("path", "nothing was copied").Because("%s: %s", in.Instance, oneLine(err.Error()))
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return 0, ErrCallerGone
 	}

@@ -64,7 +64,7 @@ func (c *Handler) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.Cach
 }
 
 func notRunning(app cluster.AppName, instance string) error {
-	return cluster.Conflict("instance", "%s does not run now", instance).WithHint("see what runs with: paas ps -a " + string(app))
+	return cluster.Conflict("instance", "%s is not running", instance).WithHint("list replicas with: paas ps -a " + string(app))
 }
 
 // terminalError turns an engine error into a message for users.
@@ -72,12 +72,12 @@ func terminalError(what string, err error) error {
 	switch {
 	case errors.Is(err, engine.ErrDown):
 		return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot %s", what).
-			Because("the node's container engine is not running").Wrap(err)
+			Because("Docker is not running on the node").Wrap(err)
 	case errors.Is(err, engine.ErrNoContainer):
-		return cluster.Errorf(cluster.KindConflict, "instance", "cannot %s", what).Because("its container is gone").Wrap(err)
+		return cluster.Errorf(cluster.KindConflict, "instance", "cannot %s", what).Because("its container no longer exists").Wrap(err)
 	case errors.Is(err, engine.ErrNoImage):
 		return cluster.Errorf(cluster.KindUnavailable, "image", "cannot %s", what).
-			Because("its image is neither on the node nor in the registry").Wrap(err)
+			Because("its image was not found on the node or in the registry").Wrap(err)
 	}
 	return cluster.Errorf(cluster.KindInvalid, "command", "cannot %s", what).Because("%s", oneLine(err.Error())).Wrap(err)
 }

@@ -64,7 +64,7 @@ func (l *logReader) backlog(ctx context.Context, ids []cluster.AllocationID) err
 		l.last[id] = begun
 		entries, err := l.recent(ctx, id)
 		if err != nil {
-			all = append(all, notice(l.instance(id), begun, "the log of this replica cannot be read: "+oneLine(err.Error())))
+			all = append(all, notice(l.instance(id), begun, "cannot read this replica's logs: "+oneLine(err.Error())))
 		}
 		for _, e := range entries {
 			all = append(all, l.line(id, e))

@@ -74,7 +74,7 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 // oneOff returns the spec of the command's container.
 func (c *Handler) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 	if in.Assignment == nil {
-		return engine.Spec{}, errors.New("run: the request names no assignment")
+		return engine.Spec{}, errors.New("run: the request has no assignment")
 	}
 	a := *in.Assignment
 	a.Env = maps.Clone(a.Env)

@@ -18,7 +18,7 @@ const maxFrame = 32 << 10
 const cleanupTimeout = 15 * time.Second
 
 // ErrCallerGone: the other side of a terminal went away.
-var ErrCallerGone = errors.New("caller is gone")
+var ErrCallerGone = errors.New("the caller disconnected")
 
 // connect joins a terminal with a command until the command's output ends (nil)
 // or the caller goes (errCallerGone). hangup closes the stream.

@@ -35,7 +35,7 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 		}
 	}
 	if err != nil {
-		return 0, cluster.Conflict("data_backup", "volume %s was not copied", in.Volume.Name).Because("%s", oneLine(err.Error()))
+		return 0, cluster.Conflict("data_backup", "cannot copy volume %s", in.Volume.Name).Because("%s", oneLine(err.Error()))
 	}
 	return 0, nil
 }
@@ -63,7 +63,7 @@ func (c *Handler) whileFrozen(ctx context.Context, volume cluster.VolumeID, work
 	}
 	running, err := c.userOf(ctx, volume)
 	if running != "" {
-		return fmt.Errorf("its replica was restarted, or changed more than can be copied in %.0f s", freezeTime.Seconds())
+		return fmt.Errorf("its replica restarted, or more data changed than can be copied in %.0fs", freezeTime.Seconds())
 	}
 	return err
 }

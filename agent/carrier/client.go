@@ -104,7 +104,7 @@ func (c *Client) send(message, rights []byte) error {
 
 func (c *Client) start() error {
 	if len(c.command) == 0 {
-		return errors.New("no command is known for it")
+		return errors.New("no command configured")
 	}
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -92,7 +92,7 @@ func (r *fencedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-var errDatabaseEnded = errors.New("the database has ended")
+var errDatabaseEnded = errors.New("the database has stopped")
 
 // probeDatabase waits until the server behind db handles a new connection. The kernel accepts connections for a
 // suspended server too, but only a running one closes them.

@@ -25,7 +25,7 @@ func secure(conn net.Conn, o Order) (*tls.Conn, error) {
 	public := key.Public().(ed25519.PublicKey)
 	certificate, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, key)
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
+		return nil, fmt.Errorf("create certificate: %w", err)
 	}
 	config := &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: key}},
@@ -33,7 +33,7 @@ func secure(conn net.Conn, o Order) (*tls.Conn, error) {
 		InsecureSkipVerify: true, // VerifyConnection compares the key in place of a name
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if len(s.PeerCertificates) == 0 || !public.Equal(s.PeerCertificates[0].PublicKey) {
-				return errors.New("the other side does not know the secret")
+				return errors.New("the peer does not have the secret")
 			}
 			return nil
 		},

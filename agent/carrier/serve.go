@@ -33,7 +33,7 @@ func Serve(agent *os.File) error {
 	defer conn.Close()
 	orders, ok := conn.(*net.UnixConn)
 	if !ok {
-		return errors.New("the input is no socket to an agent")
+		return errors.New("stdin is not a socket to an agent")
 	}
 	var open Counts[string]
 	var routes sync.Map // of open connections, by their two sockets

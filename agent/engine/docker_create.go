@@ -79,7 +79,7 @@ func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string) (stri
 func (d *Docker) removeNamed(ctx context.Context, name string) error {
 	in, err := d.inspect(ctx, name)
 	if errors.Is(err, ErrNoContainer) {
-		return fmt.Errorf("container name %s is taken by somebody else", name)
+		return fmt.Errorf("container name %s is in use by a container of another owner", name)
 	}
 	if err != nil {
 		return err

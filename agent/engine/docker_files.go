@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNoPath means that the container has no such file or directory.
-var ErrNoPath = errors.New("no such file or folder")
+var ErrNoPath = errors.New("no such file or directory")
 
 func (d *Docker) CopyIn(ctx context.Context, id, to string, from io.Reader) error {
 	in, err := d.inspect(ctx, id)

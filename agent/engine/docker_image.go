@@ -81,7 +81,7 @@ func (d *Docker) Fetch(ctx context.Context, ref ImageRef, progress func()) error
 }
 
 // errNoProgress ends a pull that hangs.
-var errNoProgress = errors.New("nothing more of the image arrived for 5 minutes")
+var errNoProgress = errors.New("the image pull made no progress for 5 minutes")
 
 // stallOr returns errNoProgress if the pull failed because it stalled, and otherwise err.
 func stallOr(ctx context.Context, err error) error {

@@ -33,7 +33,7 @@ func (d *Docker) ensureNetwork(ctx context.Context) error {
 	case err != nil:
 		return err
 	case n.Options[optionICC] != "false":
-		return fmt.Errorf("network %s lets containers reach each other; remove it, and it is made again", name)
+		return fmt.Errorf("network %s allows traffic between containers; remove it so that paas can recreate it", name)
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func (d *Docker) inspectNetwork(ctx context.Context) (network.Inspect, error) {
 	case err != nil:
 		return n, d.engineError(err)
 	case n.Labels[labelCluster] != string(d.cluster):
-		return n, fmt.Errorf("network %s belongs to somebody else", name)
+		return n, fmt.Errorf("network %s does not belong to this cluster", name)
 	}
 	return n, nil
 }

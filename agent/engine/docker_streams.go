@@ -154,7 +154,7 @@ func (d *Docker) signalExec(ctx context.Context, exec, name string) error {
 	}
 	cgroup, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", e.Pid))
 	if err != nil || !strings.Contains(string(cgroup), e.ContainerID) {
-		return errors.New("the command's process cannot be seen from here")
+		return errors.New("the command's process is not visible to the agent")
 	}
 	return syscall.Kill(e.Pid, signals[name])
 }

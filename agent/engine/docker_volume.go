@@ -46,7 +46,7 @@ func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (nam
 	}
 	name = s.volumeName(m)
 	if _, err := d.client().VolumeInspect(ctx, name); err == nil {
-		return "", fmt.Errorf("docker volume %s is somebody else's", name)
+		return "", fmt.Errorf("docker volume %s belongs to another owner", name)
 	} else if !cerrdefs.IsNotFound(err) {
 		return "", d.engineError(err)
 	}
@@ -61,9 +61,9 @@ func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (nam
 func lostVolume(app cluster.AppName, m cluster.Mount) error {
 	name, restore := string(m.Name), "volumes restore"
 	if m.Database {
-		name, restore = string(m.Volume), "services restore" // a failover may have swapped the names
+		name, restore = string(m.Volume), "databases restore" // a failover may have swapped the names
 	}
-	return fmt.Errorf("volume %s is missing or empty: %w. Mount its disk again, use a backup (paas %s), or start empty: %s",
+	return fmt.Errorf("volume %s is missing or empty: %w. Remount its disk, restore a backup (paas %s), or start empty: %s",
 		name, ErrNoVolume, restore, cluster.AcceptLossAdvice(app, name))
 }
 

@@ -96,9 +96,9 @@ func (f *Firewall) keep(ctx context.Context) error {
 		switch {
 		case err != nil && err.Error() != last:
 			last = err.Error()
-			f.log.Warn("containers can reach this host's own services", "err", err)
+			f.log.Warn("containers can reach services on the host", "err", err)
 		case err == nil && changed:
-			f.log.Info("containers are kept from this host's own services", "table", f.table().Name, "ports", f.ports)
+			f.log.Info("containers are blocked from services on the host", "table", f.table().Name, "ports", f.ports)
 			fallthrough
 		case err == nil:
 			last = ""

@@ -30,7 +30,7 @@ func NewGauge(pid int) (*Gauge, error) { return gaugeIn("/proc", "/sys/fs/cgroup
 func gaugeIn(proc, root string, pid int) (*Gauge, error) {
 	text, err := os.ReadFile(filepath.Join(proc, strconv.Itoa(pid), "cgroup"))
 	if err != nil {
-		return nil, fmt.Errorf("find the control groups of process %d: %w", pid, err)
+		return nil, fmt.Errorf("find the cgroups of process %d: %w", pid, err)
 	}
 	g := &Gauge{network: filepath.Join(proc, strconv.Itoa(pid), "net", "dev")}
 	var unified string
@@ -60,7 +60,7 @@ func gaugeIn(proc, root string, pid int) (*Gauge, error) {
 		g.cpu, g.memory, g.quota, g.io, g.unified = dir, dir, dir, dir, true
 	}
 	if g.cpu == "" || unified == "" && g.unified {
-		return nil, fmt.Errorf("process %d is in no control group that counts", pid)
+		return nil, fmt.Errorf("process %d is not in a cgroup with resource accounting", pid)
 	}
 	return g, nil
 }

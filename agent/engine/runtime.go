@@ -23,11 +23,11 @@ var (
 	// ErrNoContainer: the container does not exist, or is not the cluster's.
 	ErrNoContainer = errors.New("no such container")
 	// ErrDown: the engine cannot be reached. What it last said may still be true.
-	ErrDown = errors.New("container engine not reachable")
+	ErrDown = errors.New("cannot reach Docker")
 	// ErrNoImage: neither the engine nor the registry has the image, for good.
 	ErrNoImage = errors.New("no such image")
 	// ErrNoVolume: the data of a volume that a replica had before is not here.
-	ErrNoVolume = errors.New("its data is not on this host")
+	ErrNoVolume = errors.New("its data is not on this node")
 )
 
 // Runtime is an engine, by what it is asked for.
@@ -328,4 +328,4 @@ func networkName(id cluster.ClusterID) string { return id.Network() }
 func bridgeName(id cluster.ClusterID) string { return "p-" + short(id) }
 
 // ErrNoApps is the error of a request that needs a Runtime on a node that has none.
-var ErrNoApps = cluster.Errorf(cluster.KindUnavailable, "node", "this node runs no apps")
+var ErrNoApps = cluster.Errorf(cluster.KindUnavailable, "node", "this node does not run apps")

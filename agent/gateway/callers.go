@@ -89,7 +89,7 @@ func (w watchedContainers) Create(ctx context.Context, s engine.Spec) (string, e
 func (w watchedContainers) Start(ctx context.Context, id string) error {
 	resume, err := w.g.suspendShortcuts()
 	if err != nil {
-		return fmt.Errorf("remove the shortcuts of links: %w", err)
+		return fmt.Errorf("remove link shortcuts: %w", err)
 	}
 	defer resume()
 	w.g.callers.noteStarts(1)

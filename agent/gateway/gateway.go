@@ -106,7 +106,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 		all := g.config.Assignments()
 		if p.tcp == nil && slices.ContainsFunc(all, func(a mesh.Assignment) bool { return len(a.Links) > 0 }) {
 			if err := g.listen(ctx, &p, &work); err != nil && !warned {
-				g.config.Logger.Warn("links do not work on this host yet", "err", err)
+				g.config.Logger.Warn("links do not work on this node yet", "err", err)
 				warned = true
 			}
 		}
@@ -152,7 +152,7 @@ func (g *Gateway) listen(ctx context.Context, p *ports, work *sync.WaitGroup) er
 	}
 	if err != nil {
 		p.close()
-		return fmt.Errorf("open the gateway for links, which needs root and nftables: %w", err)
+		return fmt.Errorf("open the link gateway (requires root and nftables): %w", err)
 	}
 	p.network = network
 	open := *p
@@ -194,7 +194,7 @@ func (g *Gateway) accept(ctx context.Context, p ports, work *sync.WaitGroup) {
 			if to == netip.AddrPortFrom(cluster.LinkResolver(), dnsPort) {
 				g.serveDNSStream(ctx, conn, from)
 			} else if err := g.forward(ctx, conn, from, to); err != nil {
-				g.config.Logger.Debug("connection of a link was refused", "from", from, "to", to, "err", err)
+				g.config.Logger.Debug("link connection refused", "from", from, "to", to, "err", err)
 				_ = conn.SetLinger(0) // the client sees a reset
 			}
 		})

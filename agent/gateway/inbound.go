@@ -25,7 +25,7 @@ type Call struct {
 
 // Connect opens a connection to a healthy replica of this host, if the caller is linked to its app.
 func (g *Gateway) Connect(ctx context.Context, call Call) (*net.TCPConn, error) {
-	last := fmt.Errorf("this host has no healthy replica of %s that %s is linked to", call.To, call.From)
+	last := fmt.Errorf("this node has no healthy replica of %s that %s is linked to", call.To, call.From)
 	for _, address := range g.replicasFor(ctx, call) {
 		conn, err := new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, address)
 		if err == nil {
@@ -76,7 +76,7 @@ func (g *Gateway) carryOver(tunnel *tls.Conn, order carrier.Order, container *ne
 	defer tunnel.NetConn().Close() // a TLS close_notify would corrupt the carriers' stream
 	socket, ok := tunnel.NetConn().(*net.TCPConn)
 	if !ok {
-		return errors.New("the tunnel is no TCP connection")
+		return errors.New("the tunnel is not a TCP connection")
 	}
 	state := tunnel.ConnectionState()
 	if order.Secret, err = state.ExportKeyingMaterial("EXPORTER-paas-link", nil, carrier.SecretBytes); err != nil {

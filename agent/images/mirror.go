@@ -46,7 +46,7 @@ func OpenMirror(kept *cluster.RegistryEndpoint, source imageSource, log *slog.Lo
 	}
 	var err error
 	if m.listener, err = net.Listen("tcp", m.endpoint.Address); err != nil && kept != nil {
-		log.Warn("port of the image mirror is taken, choosing another", "address", m.endpoint.Address, "err", err)
+		log.Warn("image mirror port is in use, choosing another", "address", m.endpoint.Address, "err", err)
 		m.listener, err = net.Listen("tcp", "127.0.0.1:0")
 	}
 	if err != nil {
@@ -90,12 +90,12 @@ func (m *Mirror) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("WWW-Authenticate", `Basic realm="paas"`)
 		deny(w, http.StatusUnauthorized, "UNAUTHORIZED", "authentication required")
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
-		deny(w, http.StatusMethodNotAllowed, "UNSUPPORTED", "images are only read here")
+		deny(w, http.StatusMethodNotAllowed, "UNSUPPORTED", "this mirror is read-only")
 	case r.URL.Path == "/v2/":
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, "{}") // an engine that left asks again
 	case !ok:
-		deny(w, http.StatusNotFound, "MANIFEST_UNKNOWN", "manifest unknown: only digests are known here")
+		deny(w, http.StatusNotFound, "MANIFEST_UNKNOWN", "manifest unknown: only digests are supported")
 	case c.Kind == cluster.ContentManifest:
 		m.manifest(w, r, c)
 	default:
@@ -142,7 +142,7 @@ func (m *Mirror) manifest(w http.ResponseWriter, r *http.Request, c cluster.Cont
 }
 
 // errBegun ends a fetch whose answer has begun, and cannot begin again.
-var errBegun = errors.New("the answer has begun")
+var errBegun = errors.New("the response has already started")
 
 // blob passes one on as it comes. Whoever asks for its end only, after a broken pull,
 // gets that; all of it is read and checked even so.

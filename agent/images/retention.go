@@ -87,7 +87,7 @@ func (r *Retention) run(ctx context.Context) error {
 			told = false
 		case !told && !errors.Is(err, engine.ErrDown): // that is for the engine's watcher to say
 			told = true
-			r.log.Warn("old images are not looked after, the next look tries again", "err", err)
+			r.log.Warn("image cleanup failed, will retry", "err", err)
 		}
 		if wait.Sleep(ctx, sparesPause) != nil {
 			return nil

@@ -316,7 +316,7 @@ func (o *Collector) flush(all bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if err != nil {
-		o.log.Error("output of replicas was not written down and is not kept", "err", err)
+		o.log.Error("cannot spool replica logs; they are lost", "err", err)
 	}
 	for _, s := range streams {
 		container := labelOf(s.Labels, "container")

@@ -269,7 +269,7 @@ func TestFloodsAreCut(t *testing.T) {
 		p.change(func() { p.ended = true })
 		texts := k.await(t, 50_000)
 		limit := time.After(20 * time.Second)
-		for !strings.Contains(texts[len(texts)-1], "lines left out") {
+		for !strings.Contains(texts[len(texts)-1], "lines dropped") {
 			select {
 			case <-k.news:
 				texts = k.await(t, len(texts))

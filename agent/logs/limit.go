@@ -81,7 +81,7 @@ func (p Item) Gap() string {
 	if p.left == 0 {
 		return ""
 	}
-	return fmt.Sprintf("… %s lines left out: more than can be read, or than %s lines or %d MiB in a second",
+	return fmt.Sprintf("… %s lines dropped: the reader is too slow, or the rate exceeds %s lines or %d MiB per second",
 		thousands(p.left), thousands(followLines), followBytes>>20)
 }
 

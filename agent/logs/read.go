@@ -89,6 +89,6 @@ func (o *Collector) awaitRoom(ctx context.Context) error {
 // droppedNotice returns the line that reports n dropped lines.
 func droppedNotice(n int, at time.Time, most lineRate) cluster.LogEntry {
 	return cluster.LogEntry{At: at.UnixNano(), Fields: []string{"level", "warn", "left_out", strconv.Itoa(n)},
-		Text: fmt.Sprintf("… %s lines left out: more than %s lines or %d MiB in a second", thousands(n),
+		Text: fmt.Sprintf("… %s lines dropped: the rate exceeds %s lines or %d MiB per second", thousands(n),
 			thousands(int(most.lines)), int(most.bytes)>>20)}
 }

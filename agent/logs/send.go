@@ -21,15 +21,15 @@ func (o *Collector) sendSpool(ctx context.Context) error {
 	defer in.close()
 	for told := false; ctx.Err() == nil; {
 		if n := o.spool.lost(); n > 0 {
-			o.log.Warn("no server took output for too long: the oldest of it is lost", "parts", n)
+			o.log.Warn("no server accepted logs for too long; the oldest logs were dropped", "parts", n)
 		}
 		record, number, err := in.oldest()
 		switch {
 		case errors.Is(err, errDamaged):
-			o.log.Warn("a part of the output that waits is damaged and left out", "err", errors.Join(err, o.spool.skip(number)))
+			o.log.Warn("skipped a corrupt part of the log spool", "err", errors.Join(err, o.spool.skip(number)))
 			continue
 		case err != nil:
-			o.log.Warn("the output that waits cannot be read now", "err", err)
+			o.log.Warn("cannot read the log spool", "err", err)
 			_ = wait.Sleep(ctx, readRetryDelay)
 			continue
 		case record == nil:
@@ -45,10 +45,10 @@ func (o *Collector) sendSpool(ctx context.Context) error {
 		err = o.send(ctx, record[1:])
 		switch {
 		case cluster.KindOf(err) == cluster.KindInvalid: // it must not block later records
-			o.log.Error("a part of the output is left out, because no server can read it", "err", err)
+			o.log.Error("dropped a batch of logs that no server can read", "err", err)
 		case err != nil:
 			if !told && ctx.Err() == nil {
-				o.log.Warn("no server takes output of replicas; it waits on the disk", "err", err)
+				o.log.Warn("no server accepts replica logs; spooling them to disk", "err", err)
 				told = true
 			}
 			_ = wait.Sleep(ctx, sendRetryDelay)

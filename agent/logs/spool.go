@@ -60,7 +60,7 @@ func (s *spool) path(first uint64) string { return filepath.Join(s.dir, fmt.Spri
 // record of the last file, so that the caller can recover its position.
 func openSpool(dir string, limit int64, mark func() []byte, seen func([]byte)) (*spool, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make spool: %w", err)
+		return nil, fmt.Errorf("create spool: %w", err)
 	}
 	s := &spool{dir: dir, limit: limit, mark: mark, more: make(chan struct{}, 1)}
 	var err error
@@ -146,7 +146,7 @@ func readRecord(r io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	if crc32.ChecksumIEEE(record) != binary.BigEndian.Uint32(head[4:]) {
-		return nil, errors.New("a record has another checksum")
+		return nil, errors.New("record checksum mismatch")
 	}
 	return record, nil
 }

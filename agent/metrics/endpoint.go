@@ -45,24 +45,25 @@ func (e *Endpoint) Serve(ctx context.Context, web *mesh.Handover) error {
 	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // Prometheus retries
 	defer stop()
 	if err := srv.Serve(web); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("serve measurements: %w", err)
+		return fmt.Errorf("serve metrics: %w", err)
 	}
 	return nil
 }
 
 func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path != "/metrics" || r.Method != http.MethodGet && r.Method != http.MethodHead {
-		api.WriteProblem(w, cluster.NotFound("route", "this host answers GET /metrics alone").
-			Because("no server runs here").WithHint("ask a server: paas nodes lists them"), "")
+		api.WriteProblem(w, cluster.NotFound("route", "this node only serves GET /metrics").
+			Because("it is an agent, not a server").WithHint("send the request to a server; list them with: paas nodes"), "")
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), responseTimeout)
 	defer cancel()
 	resp, err := e.forward(ctx, r)
 	if err != nil { // err names hosts, so it is not shown to unauthenticated callers
-		e.log.Debug("no server gave this host's measurements", "err", err)
-		api.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "no_server", "this host's measurements are not to be had now").
-			Because("no server answers this host").WithHint("try again; if it lasts, ask a server: paas doctor"), "")
+		e.log.Debug("no server returned this node's metrics", "err", err)
+		api.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "no_server", "this node's metrics are unavailable").
+			Because("it cannot reach any server").WithHint("try again; if the problem persists, run on a server: "+
+			"paas doctor"), "")
 		return
 	}
 	defer resp.Body.Close()
@@ -80,7 +81,7 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // forward sends the request to the first server that is available. The caller closes the body.
 func (e *Endpoint) forward(ctx context.Context, r *http.Request) (*http.Response, error) {
-	err := errors.New("no server is known")
+	err := errors.New("no known server")
 	for _, m := range e.servers() {
 		var resp *http.Response
 		resp, err = e.client.Do(e.serverRequest(ctx, r, m.ID))
@@ -88,7 +89,7 @@ func (e *Endpoint) forward(ctx context.Context, r *http.Request) (*http.Response
 			return resp, nil
 		}
 		if err == nil {
-			err = fmt.Errorf("server %s answered %s", m.ID, resp.Status)
+			err = fmt.Errorf("server %s returned %s", m.ID, resp.Status)
 			_ = resp.Body.Close() // another one may know a leader
 		}
 		if ctx.Err() != nil {

@@ -133,7 +133,7 @@ func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *cluster.SampleSe
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("it answered %s", resp.Status)
+		return 0, fmt.Errorf("unexpected status %s", resp.Status)
 	}
 	return parseExposition(io.LimitReader(resp.Body, maxScrape), r, maxAppSeries)
 }

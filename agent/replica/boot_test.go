@@ -62,7 +62,7 @@ func TestAnEndIsForLackOfMemoryOnlyIfThatEndedIt(t *testing.T) {
 		defer func() { n.stop() }()
 		time.Sleep(1500 * time.Millisecond)
 		n.saw("0s starting c1", "0s healthy c1",
-			"1s backoff c1 exited with code 3 after 1.0s; a process of it had run out of memory (limit 64 MiB)")
+			"1s backoff c1 exited with code 3 after 1.0s; one of its processes had run out of memory (limit 64 MiB)")
 		if o := n.last().Observation; o.OOM || o.ExitCode != 3 {
 			t.Errorf("got %+v", o)
 		}

@@ -28,7 +28,7 @@ func (m *Reconciler) Watch(ctx context.Context) error {
 	lost := false
 	connected := func() {
 		if lost {
-			m.log.Info("container engine is back")
+			m.log.Info("Docker is reachable again")
 		}
 		lost = false
 		m.shared.watched.begin()
@@ -41,7 +41,7 @@ func (m *Reconciler) Watch(ctx context.Context) error {
 			return nil
 		}
 		if !lost {
-			m.log.Warn("container engine is gone; replicas keep their last state until it is back", "err", err)
+			m.log.Warn("Docker is unreachable; replicas keep their last state until it is back", "err", err)
 		}
 		lost = true
 		if wait.Sleep(ctx, engine.WatchRetry) != nil {

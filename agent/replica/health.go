@@ -139,7 +139,7 @@ func (r *replica) judge(c cluster.Check, err error) happening {
 		r.obs.Reason = err.Error()
 		return checkFailing
 	case r.phase == phaseUnhealthy && r.failures >= 2*streak && !r.obs.Ailing:
-		r.obs.Reason = fmt.Sprintf("%s, %d times in a row; to be replaced", err, r.failures)
+		r.obs.Reason = fmt.Sprintf("%s, %d times in a row; will be replaced", err, r.failures)
 		return checkHopeless
 	}
 	return nothing
@@ -159,7 +159,7 @@ func (r *replica) look(ctx context.Context) (happening, []string) {
 	switch {
 	case errors.Is(err, engine.ErrNoContainer):
 		r.outside = true
-		r.obs.ExitCode, r.obs.OOM, r.obs.Reason = 0, false, "its container was removed by somebody else"
+		r.obs.ExitCode, r.obs.OOM, r.obs.Reason = 0, false, "its container was removed outside paas"
 		return r.ended(), nil
 	case err != nil:
 		return nothing, nil // the watcher or the slow poll asks again

@@ -52,16 +52,16 @@ func TestCheckReplica(t *testing.T) {
 		{cluster.Check{Kind: cluster.CheckTCP}, "", "has no address", cluster.ProtocolHTTP1},
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, address, "", cluster.ProtocolHTTP1},
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/moved"}, address, "", cluster.ProtocolHTTP1},
-		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/down"}, address, "GET /down answered 503", cluster.ProtocolHTTP1},
+		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/down"}, address, "GET /down returned 503", cluster.ProtocolHTTP1},
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, dead, "port " + deadPort + " refuses connections", cluster.ProtocolHTTP1},
-		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/slow"}, address, "port " + port + " did not answer in time", cluster.ProtocolHTTP1},
-		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/%zz"}, address, "cannot ask for /%zz", cluster.ProtocolHTTP1},
+		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/slow"}, address, "port " + port + " did not respond in time", cluster.ProtocolHTTP1},
+		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/%zz"}, address, "cannot request /%zz", cluster.ProtocolHTTP1},
 		{cluster.Check{Kind: cluster.CheckTCP}, h2c, "", cluster.ProtocolH2C},
 		{cluster.Check{Kind: cluster.CheckTCP}, dead, "port " + deadPort + " refuses connections", cluster.ProtocolH2C},
-		{cluster.Check{Kind: cluster.CheckTCP}, address, "port " + port + ` does not speak HTTP/2 without TLS: serve h2c there, or remove protocol = "h2c" from paas.toml`, cluster.ProtocolH2C},
+		{cluster.Check{Kind: cluster.CheckTCP}, address, "port " + port + ` does not support HTTP/2 without TLS: serve h2c on it, or remove protocol = "h2c" from paas.toml`, cluster.ProtocolH2C},
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, h2c, "", cluster.ProtocolH2C},
-		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/down"}, h2c, "GET /down answered 503", cluster.ProtocolH2C},
-		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, address, "port " + port + ` does not speak HTTP/2 without TLS: serve h2c there, or remove protocol = "h2c" from paas.toml`, cluster.ProtocolH2C},
+		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/down"}, h2c, "GET /down returned 503", cluster.ProtocolH2C},
+		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, address, "port " + port + ` does not support HTTP/2 without TLS: serve h2c on it, or remove protocol = "h2c" from paas.toml`, cluster.ProtocolH2C},
 	} {
 		limit := await.Timeout
 		if c.check.Path == "/slow" {

@@ -43,7 +43,7 @@ func (v *Inventory) Run(ctx context.Context, volumes engine.Volumes, log *slog.L
 		case held == nil: // the engine's watcher logs that it is down
 			delay = time.Second
 		case err != nil && !warned:
-			log.Warn("a volume's mark was not saved, so its loss may go unnoticed", "err", err)
+			log.Warn("volume marker not saved; a loss of the volume may go unnoticed", "err", err)
 		}
 		warned = held != nil && err != nil
 		v.put(&mesh.VolumeReport{Held: held, Unknown: held == nil})

@@ -54,7 +54,7 @@ func (r *replica) adopt(ctx, live context.Context, c engine.Container) (happenin
 	case c.Created:
 		return r.launch(ctx, live)
 	case c.Running && c.Spec != r.spec().Hash():
-		r.log.Warn("container was made from something else", "container", c.ID)
+		r.log.Warn("container does not match its spec", "container", c.ID)
 		if err := r.discard(ctx, c.ID, engine.StopGrace(r.assignment().Process)); err != nil {
 			return r.retry(live, "replace container", err)
 		}
@@ -66,7 +66,7 @@ func (r *replica) adopt(ctx, live context.Context, c engine.Container) (happenin
 	}
 	if c.Frozen && len(c.Volumes) > 0 { // the last agent ended during a backup
 		if err := r.runtime.VolumeData.Thaw(ctx, c.ID); err != nil {
-			return r.retry(live, "thaw container", err)
+			return r.retry(live, "unpause container", err)
 		}
 	}
 	r.see(c)
@@ -99,7 +99,7 @@ func (r *replica) fetch(ctx, live context.Context) (happening, []string) {
 		r.obs.ContainerID = ""
 		r.obs.Reason = "cannot fetch image: " + oneLine(err.Error())
 		if errors.Is(err, engine.ErrNoImage) {
-			r.obs.Reason = "its image is not in the registry (a backup holds none): push or deploy the app again"
+			r.obs.Reason = "its image is not in the registry (it was not in the backup): push or deploy the app again"
 		}
 		return imageImpossible, nil
 	}
@@ -304,11 +304,11 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	case r.obs.OOM:
 		r.obs.Reason = fmt.Sprintf("ran out of memory (limit %d MiB) after %s", r.assignment().Process.MemoryBytes>>20, span(ran))
 	case starved:
-		r.obs.Reason += fmt.Sprintf("; a process of it had run out of memory (limit %d MiB)", r.assignment().Process.MemoryBytes>>20)
+		r.obs.Reason += fmt.Sprintf("; one of its processes had run out of memory (limit %d MiB)", r.assignment().Process.MemoryBytes>>20)
 	case killed:
-		r.obs.Reason += ", stopped from outside"
+		r.obs.Reason += ", stopped outside paas"
 	case !seen:
-		r.obs.Reason += ", while paas or the engine was away"
+		r.obs.Reason += ", while paas or Docker was down"
 	}
 	if !r.outside {
 		r.crash = crash{why: r.obs.Reason, at: c.FinishedAt}
@@ -322,7 +322,7 @@ const exitKilled = 137
 // retry says what did not work and waits; the phase stays.
 func (r *replica) retry(live context.Context, what string, err error) (happening, []string) {
 	if live.Err() == nil {
-		r.log.Warn("replica step not done", "step", what, "phase", r.phase, "err", err)
+		r.log.Warn("replica step failed", "step", what, "phase", r.phase, "err", err)
 		_ = wait.Sleep(live, time.Second)
 	}
 	return nothing, nil

@@ -19,7 +19,7 @@ type statusError struct {
 	status int
 }
 
-func (e *statusError) Error() string { return fmt.Sprintf("GET %s answered %d", e.path, e.status) }
+func (e *statusError) Error() string { return fmt.Sprintf("GET %s returned %d", e.path, e.status) }
 
 // checkReplica is the real prober.
 func checkReplica(ctx context.Context, p cluster.Process, address string) error {
@@ -45,7 +45,7 @@ func checkReplica(ctx context.Context, p cluster.Process, address string) error 
 func checkHTTP(ctx context.Context, p cluster.Process, address string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+p.Check.Path, nil)
 	if err != nil {
-		return fmt.Errorf("cannot ask for %s", p.Check.Path)
+		return fmt.Errorf("cannot request %s", p.Check.Path)
 	}
 	req.Header.Set("User-Agent", "paas-health/1")
 	t := &http.Transport{DisableKeepAlives: true, DisableCompression: true, Protocols: new(http.Protocols)}
@@ -95,7 +95,8 @@ func checkH2C(ctx context.Context, address string) error {
 	}
 	if err != nil || head[3] != h2Settings {
 		_, port, _ := net.SplitHostPort(address)
-		return fmt.Errorf(`port %s does not speak HTTP/2 without TLS: serve h2c there, or remove protocol = "h2c" from paas.toml`, port)
+		return fmt.Errorf("port %s does not support HTTP/2 without TLS: serve h2c on it, or remove protocol = "+
+			"\"h2c\" from paas.toml", port)
 	}
 	_, _ = io.WriteString(conn, h2GoAway) // the check has already succeeded
 	return nil
@@ -109,9 +110,9 @@ func plainDialError(err error, address string) error {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return errors.New(what + " refuses connections")
 	case errors.Is(err, context.DeadlineExceeded):
-		return errors.New(what + " did not answer in time")
+		return errors.New(what + " did not respond in time")
 	case errors.Is(err, syscall.ECONNRESET):
-		return errors.New(what + " closed the connection without an answer")
+		return errors.New(what + " closed the connection without a response")
 	}
 	return fmt.Errorf("%s: %s", what, oneLine(err.Error()))
 }

@@ -138,7 +138,7 @@ func (m *Reconciler) Run(ctx context.Context, settled func()) error {
 		fresh, err := m.pass(ctx)
 		switch {
 		case err != nil && ctx.Err() == nil:
-			m.log.Debug("reconcile pass not done", "err", err) // the watcher warns once that Docker is down
+			m.log.Debug("reconcile pass failed", "err", err) // the watcher warns once that Docker is down
 			retry.Reset(delay)
 			delay = min(2*delay, pollInterval)
 		case err == nil:
@@ -254,7 +254,7 @@ func (m *Reconciler) start(ctx context.Context, a action) {
 
 // sweep stops a stray container gracefully and removes it.
 func (m *Reconciler) sweep(ctx context.Context, id string) {
-	m.log.Info("removing a container that nobody wants", "container", id)
+	m.log.Info("removing an unassigned container", "container", id)
 	done := make(chan struct{})
 	m.sweeping[id] = done
 	m.work.Go(func() {

@@ -184,11 +184,11 @@ func (r *replica) enter(h happening, log []string) {
 	}
 	to, ok := next(r.phase, h)
 	if !ok {
-		r.log.Error("replica cannot do that", "phase", r.phase, "happening", h)
+		r.log.Error("invalid replica transition", "phase", r.phase, "happening", h)
 		return
 	}
 	r.account(h, to)
-	r.log.Info("replica moved", "from", r.phase, "to", to, "reason", r.obs.Reason)
+	r.log.Info("replica changed phase", "from", r.phase, "to", to, "reason", r.obs.Reason)
 	r.phase = to
 	r.publish(log)
 }

@@ -215,11 +215,11 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 		want      string
 		port      int // if not 8080; it listens on 3000
 	}{
-		"no answer there": {errors.New("port 3000 did not answer in time"), "port 3000 did not answer in time", "was not healthy within 60s: port 3000 did not answer in time", 3000},
+		"no answer there": {errors.New("port 3000 did not respond in time"), "port 3000 did not respond in time", "was not healthy within 60s: port 3000 did not respond in time", 3000},
 		"wrong port": {errors.New("port 8080 refuses connections"),
 			"does not listen on port 8080 yet (listening: 3000): listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
 			"did not listen on port 8080 within 60s (listening: 3000)", 0},
-		"bad answer": {&statusError{"/up", 503}, "GET /up answered 503", "GET /up answered 503 for 60s", 0},
+		"bad answer": {&statusError{"/up", 503}, "GET /up returned 503", "GET /up returned 503 for 60s", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {
@@ -265,7 +265,7 @@ func TestSlowBootIsHealthyAtOnceWhenItListens(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		n.setCheck(nil)
 		time.Sleep(time.Second)
-		n.saw("0s starting c1", n.at(3*time.Second, 10*time.Second, "starting c1 GET /up answered 503"), n.at(10*time.Second, 11*time.Second, "healthy c1"))
+		n.saw("0s starting c1", n.at(3*time.Second, 10*time.Second, "starting c1 GET /up returned 503"), n.at(10*time.Second, 11*time.Second, "healthy c1"))
 	})
 }
 
@@ -290,10 +290,10 @@ func TestFailingChecksAskForAReplacement(t *testing.T) {
 		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Second)
-		n.setCheck(errors.New("port 8080 did not answer in time"))
+		n.setCheck(errors.New("port 8080 did not respond in time"))
 		time.Sleep(5 * time.Minute)
-		const why = "port 8080 did not answer in time"
-		n.saw("0s starting c1", "0s healthy c1", "15s unhealthy c1 "+why, "30s unhealthy c1 "+why+", 6 times in a row; to be replaced")
+		const why = "port 8080 did not respond in time"
+		n.saw("0s starting c1", "0s healthy c1", "15s unhealthy c1 "+why, "30s unhealthy c1 "+why+", 6 times in a row; will be replaced")
 		if o := n.last().Observation; !o.Ailing || o.Restarts != 0 || o.Address == "" {
 			t.Errorf("after five minutes: %+v", o)
 		}
@@ -340,7 +340,7 @@ func TestImages(t *testing.T) {
 		want   []string
 	}{
 		"pulled":      {nil, true, []string{"0s pulling", "0s starting c1", "0s healthy c1"}},
-		"unknown":     {nil, false, []string{"0s pulling", "0s failed  its image is not in the registry (a backup holds none): push or deploy the app again"}},
+		"unknown":     {nil, false, []string{"0s pulling", "0s failed  its image is not in the registry (it was not in the backup): push or deploy the app again"}},
 		"unreachable": {errors.New("connection refused"), true, []string{"0s pulling", "10s failed  cannot fetch image: connection refused"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -418,7 +418,7 @@ func TestExitWhileTheAgentWasAway(t *testing.T) {
 		n.begin(set)
 		defer func() { n.stop() }()
 		time.Sleep(2 * time.Second)
-		const why = "exited with code 9 after 1.0s, while paas or the engine was away"
+		const why = "exited with code 9 after 1.0s, while paas or Docker was down"
 		n.saw("2s starting c1 "+why, "2s starting c2 "+why, "2s healthy c2")
 	})
 }
@@ -511,7 +511,7 @@ func TestRepeatedEndsFromOutsideWait(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		n.fake.Signal("c3", 137)
 		time.Sleep(time.Second)
-		first, then := "exited with code 137 after 1.0s, stopped from outside", "exited with code 137 after 1m59s, stopped from outside"
+		first, then := "exited with code 137 after 1.0s, stopped outside paas", "exited with code 137 after 1m59s, stopped outside paas"
 		n.saw("0s starting c1", "0s healthy c1", "1s starting c1 "+first, "1s starting c2 "+first, "1s healthy c2",
 			"2s backoff c2 "+first, "3s starting c3 "+first, "3s healthy c3", "2m2s starting c3 "+then, "2m2s starting c4 "+then, "2m2s healthy c4")
 	})
@@ -550,7 +550,7 @@ func TestEngineGoneKeepsLastState(t *testing.T) {
 		n.fake.SetUp()
 		time.Sleep(3 * time.Second)
 		id := n.last().ID
-		why := "exited with code 255 after 1.0s, while paas or the engine was away"
+		why := "exited with code 255 after 1.0s, while paas or Docker was down"
 		n.saw("10m1.5s starting c1 "+why, "10m1.5s starting c3 "+why, "10m1.5s healthy c3")
 		if len(n.fake.All()) != 2 {
 			t.Errorf("containers: %v, last news of %s", n.fake.All(), id)
@@ -573,7 +573,7 @@ func TestRemovedBehindOurBackComesBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
-		const why = "its container was removed by somebody else"
+		const why = "its container was removed outside paas"
 		n.saw("0s starting c1", "0s healthy c1", "1s starting c1 "+why, "1s starting c2 "+why, "1s healthy c2")
 	})
 }

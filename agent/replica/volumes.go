@@ -98,7 +98,7 @@ func (r *replica) evict(ctx context.Context, a mesh.Assignment) error {
 		if !c.Running || !slices.ContainsFunc(a.Mounts, func(m cluster.Mount) bool { return slices.Contains(c.Volumes, m.Volume) }) {
 			continue
 		}
-		r.log.Warn("ending a container that has the same volume", "container", c.ID, "other", c.Allocation)
+		r.log.Warn("stopping a container that uses the same volume", "container", c.ID, "other", c.Allocation)
 		if err := r.runtime.Containers.Stop(ctx, c.ID, cluster.DefaultStopGrace); err != nil {
 			return fmt.Errorf("stop container %s with the same volume: %w", c.ID, err)
 		}

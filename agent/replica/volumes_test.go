@@ -182,7 +182,7 @@ func TestAReplicaNeverBeginsAnewWhatWasThere(t *testing.T) {
 		n.fake.Mu.Unlock()
 		n.fake.Kill("c1", 1)
 		time.Sleep(20 * time.Second)
-		if o := n.last().Observation; o.State != cluster.AllocationBackoff || !strings.Contains(o.Reason, "not on this host") {
+		if o := n.last().Observation; o.State != cluster.AllocationBackoff || !strings.Contains(o.Reason, "not on this node") {
 			t.Errorf("it is %s: %s", o.State, o.Reason)
 		}
 		n.fake.Mu.Lock()

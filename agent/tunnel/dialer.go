@@ -34,7 +34,7 @@ func (r Dialer) Upstream(ctx context.Context, u cluster.Upstream) (net.Conn, err
 	}
 	if status != tunnelOpen {
 		_ = conn.Close() // the tunnel was refused
-		return nil, cluster.Errorf(cluster.KindUnavailable, "tunnel", "replica %s on node %s cannot be reached at %s",
+		return nil, cluster.Errorf(cluster.KindUnavailable, "tunnel", "cannot reach replica %s on node %s at %s",
 			u.Instance, u.Node, u.Address).
 			Because("%s", status)
 	}
@@ -58,7 +58,7 @@ func (r Dialer) Probe(ctx context.Context, id cluster.NodeID) (net.Conn, error) 
 	}
 	if status != tunnelOpen {
 		_ = conn.Close() // the tunnel was refused
-		return nil, fmt.Errorf("ask node %s for its echo: %s", id, status)
+		return nil, fmt.Errorf("probe node %s: %s", id, status)
 	}
 	return conn, nil
 }

@@ -142,7 +142,7 @@ func (t *Server) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID)
 // that none was asked for; with one a slot is taken.
 func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnelStatus, *net.TCPConn) {
 	if m, ok := t.member(peer.ID); peer.Role != identity.RoleServer && !(ok && m.Router) {
-		t.log.Warn("tunnel was refused: the node runs no router", "node", string(peer.ID))
+		t.log.Warn("tunnel refused: the node has no router", "node", string(peer.ID))
 		return tunnelForbidden, nil
 	}
 	if p.Allocation == "" {
@@ -186,7 +186,7 @@ func (t *Server) echo(conn *tls.Conn, peer cluster.NodeID) {
 		}
 		var silent net.Error
 		if errors.As(err, &silent) && silent.Timeout() {
-			t.log.Warn("router fell silent; its connections to containers end", "node", string(peer))
+			t.log.Warn("router stopped responding; closing its connections to containers", "node", string(peer))
 			t.end(peer)
 		}
 		if err != nil {
@@ -278,6 +278,6 @@ func (t *Server) serveLink(ctx context.Context, conn *tls.Conn, call gateway.Cal
 		return
 	}
 	if err := t.gateway.Accept(conn, call, replica); err != nil {
-		t.log.Warn("connection of a link was lost", "app", string(call.To), "err", err)
+		t.log.Warn("link connection lost", "app", string(call.To), "err", err)
 	}
 }

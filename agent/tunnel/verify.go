@@ -86,5 +86,5 @@ func (o *Verifier) Forget(id cluster.AllocationID) {
 
 func notThere(u cluster.Upstream) error {
 	return cluster.Errorf(cluster.KindUnavailable, "replica", "replica %s is not at %s", u.Instance, u.Address).
-		Because("its container does not run there now")
+		Because("its container is no longer running there")
 }

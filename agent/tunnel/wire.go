@@ -70,7 +70,7 @@ func (p preface) validate() error {
 		return nil
 	}
 	if p.Version != tunnelVersion || p.Link != nil {
-		return cluster.Invalid("version", "tunnels of version %d are not known here", p.Version)
+		return cluster.Invalid("version", "unsupported tunnel version %d", p.Version)
 	}
 	if p.Allocation == "" {
 		return nil
@@ -97,15 +97,15 @@ func (s tunnelStatus) String() string {
 	case tunnelOpen:
 		return "open"
 	case tunnelNotThere:
-		return "the replica does not run there now"
+		return "the replica is no longer running there"
 	case tunnelRefused:
-		return "its container takes no connection"
+		return "its container refused the connection"
 	case tunnelForbidden:
-		return "this host may not ask for it: it is no router's"
+		return "this node has no router and may not connect to it"
 	case tunnelFull:
-		return "its host has too many connections from routers"
+		return "its node has too many connections from routers"
 	case tunnelMalformed:
-		return "its host runs another version of paas"
+		return "its node runs a different version of paas"
 	}
-	return fmt.Sprintf("unknown answer %d", uint8(s))
+	return fmt.Sprintf("unknown status %d", uint8(s))
 }

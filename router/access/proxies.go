@@ -37,13 +37,13 @@ func ParseProxies(words []string) (Proxies, error) {
 			prefix, err = netip.PrefixFrom(addr, addr.BitLen()), nil
 		}
 		if err != nil {
-			return nil, cluster.Invalid("trust-proxy", "%q is no proxy", word).
-				Because("it is neither an address, nor a range of them, nor one of %s", strings.Join(names, ", ")).
+			return nil, cluster.Invalid("trust-proxy", "invalid proxy %q", word).
+				Because("it must be an IP address, a CIDR range, or one of %s", strings.Join(names, ", ")).
 				WithHint("write it as --trust-proxy 192.0.2.10, --trust-proxy 10.0.0.0/8 or --trust-proxy " + names[0])
 		}
 		if prefix.Bits() == 0 {
-			return nil, cluster.Invalid("trust-proxy", "%s is everybody", word).
-				Because("any client could then say where it comes from").WithHint("name the addresses of the proxies only")
+			return nil, cluster.Invalid("trust-proxy", "%s matches every address", word).
+				Because("any client could then spoof its IP address").WithHint("list only the addresses of your proxies")
 		}
 		all = append(all, netip.PrefixFrom(prefix.Addr().Unmap(), prefix.Bits()).Masked())
 	}

@@ -68,7 +68,7 @@ func NewDisk(dir string, limit, ahead int64, log *slog.Logger) *Disk {
 func (d *Disk) Run(ctx context.Context, found func([]cluster.AppName)) error {
 	root, err := d.open()
 	if err != nil {
-		d.log.Warn("no answers are kept on disk", "dir", d.dir, "err", err)
+		d.log.Warn("disk cache disabled", "dir", d.dir, "err", err)
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.maxQueued, d.queuedBytes, d.queue = 0, 0, nil
@@ -78,7 +78,7 @@ func (d *Disk) Run(ctx context.Context, found func([]cluster.AppName)) error {
 	found(d.apps())
 	for {
 		if err := d.work(ctx, root); err != nil {
-			d.log.Warn("an answer was not written to disk", "dir", d.dir, "err", err)
+			d.log.Warn("response not written to the disk cache", "dir", d.dir, "err", err)
 		}
 		select {
 		case <-d.wake:

@@ -18,7 +18,7 @@ import (
 )
 
 // errStorage marks failures of the storage rather than of the issuer.
-var errStorage = errors.New("certificate storage cannot be read")
+var errStorage = errors.New("cannot read certificate storage")
 
 // retry computes the delay before the next attempt to obtain a certificate.
 type retry struct {

@@ -216,7 +216,7 @@ func (c *Manager) configFor(k certKind) func(certmagic.Certificate) (*certmagic.
 		}
 		cfg := c.signers.Load().config(k)
 		if c.config.Table().Exact(cert.Names[0]) == nil || cfg == nil {
-			return nil, fmt.Errorf("host %s needs no such certificate any more", cert.Names[0])
+			return nil, fmt.Errorf("domain %s no longer needs this certificate", cert.Names[0])
 		}
 		return cfg, nil
 	}

@@ -146,7 +146,7 @@ func (c *Manager) deleteExpired(ctx context.Context) {
 		err := certmagic.CleanStorage(ctx, c.local, certmagic.CleanStorageOptions{Logger: c.zap(), ExpiredCerts: true,
 			ExpiredCertGracePeriod: keepExpiredFor})
 		if err != nil && ctx.Err() == nil {
-			c.log.Warn("ended certificates not deleted", "err", err)
+			c.log.Warn("expired certificates not deleted", "err", err)
 		}
 		_ = wait.Sleep(ctx, cleanupInterval)
 	}

@@ -217,7 +217,7 @@ func problemText(err error) string {
 	if !errors.As(err, &problem) || problem.Detail == "" {
 		return err.Error()
 	}
-	return "the certificate authority says: " + problem.Detail
+	return "the CA returned: " + problem.Detail
 }
 
 // retryAfterCore is a zap core that captures the Retry-After header of an ACME refusal. The client library exposes the

@@ -107,7 +107,7 @@ func TestThreeRoutersKeepTheWeeklyLimit(t *testing.T) {
 				}
 				order, err := o.begin(t.Context(), host)
 				var wait *waitError
-				if errors.As(err, &wait) && strings.Contains(wait.why, "50 new names of example.com in 7 days") {
+				if errors.As(err, &wait) && strings.Contains(wait.why, "50 new certificates for example.com per 7 days") {
 					continue
 				}
 				if err != nil {

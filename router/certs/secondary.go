@@ -18,7 +18,7 @@ func (c *Manager) withSecond(cfg *certmagic.Config, s *storage, first acmeIssuer
 	}
 	second, err := c.newACMEIssuer(cfg, s, c.acme.second(), c.zap())
 	if err != nil {
-		c.log.Error("no second authority", "err", err)
+		c.log.Error("no secondary CA", "err", err)
 		return []certmagic.Issuer{first}
 	}
 	second.before = first.orders
@@ -34,7 +34,7 @@ func (i acmeIssuer) checkTurn(ctx context.Context, host string) error {
 	var wait *waitError
 	switch {
 	case err == nil:
-		return &waitError{time.Now().Add(orderPoll), "the first authority takes orders again", false}
+		return &waitError{time.Now().Add(orderPoll), "the primary CA is accepting orders again", false}
 	case errors.As(err, &wait) && wait.refused:
 		return nil
 	}

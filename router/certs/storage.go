@@ -72,7 +72,7 @@ func (s *storage) load(ctx context.Context, key string) ([]byte, time.Time, erro
 	switch {
 	case err == nil:
 		if err := s.local.Store(ctx, key, value); err != nil {
-			s.log.Warn("certificate file not kept", "err", err)
+			s.log.Warn("certificate file not saved", "err", err)
 		}
 		return value, modified, nil
 	case errors.Is(err, fs.ErrNotExist):

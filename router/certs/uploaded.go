@@ -113,7 +113,7 @@ func (u *uploads) read(ctx context.Context, key string) (*tls.Certificate, error
 		return nil, fmt.Errorf("read uploaded certificate: %w", err)
 	}
 	if err := u.local.Store(ctx, key, text); err != nil {
-		u.log.Warn("uploaded certificate not kept", "err", err)
+		u.log.Warn("uploaded certificate not saved", "err", err)
 	}
 	return &cert, nil
 }

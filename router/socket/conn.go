@@ -91,7 +91,7 @@ func (s *Conn) Write(p []byte) (int, error) {
 }
 
 // ErrNotIdle means that the peer closed an idle connection or sent unsolicited bytes.
-var ErrNotIdle = errors.New("the idle connection was not silent")
+var ErrNotIdle = errors.New("unexpected data on an idle connection")
 
 // RoundTrip sends all of request and reads the start of the response. It borrows the buffer from lend only when the
 // response has arrived, so that the buffer is still in the CPU cache. It returns ErrNotIdle, without sending, if the

@@ -23,8 +23,8 @@ func (e *HostError) Error() string { return e.Err.Error() }
 func (e *HostError) Unwrap() error { return e.Err }
 
 var (
-	errHostLost  = errors.New("the replica's host does not answer any more")
-	errHostDoubt = errors.New("the replica's host does not answer")
+	errHostLost  = errors.New("the replica's node stopped responding")
+	errHostDoubt = errors.New("the replica's node is not responding")
 )
 
 // remote is another host as this router reaches it. What befalls the host befalls all

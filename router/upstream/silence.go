@@ -109,7 +109,7 @@ func (s *Set) ping(ctx context.Context, u *Replica) {
 		u.changed()
 		s.ejections.Add(1)
 		if u.standing.failed(time.Now()) {
-			s.log.Warn("replica ejected: it takes requests and answers none", "alloc", u.Allocation, "node", u.Node, "waiting", u.InFlight())
+			s.log.Warn("replica ejected: it accepts requests but does not respond", "alloc", u.Allocation, "node", u.Node, "waiting", u.InFlight())
 		}
 	default:
 		u.standing.failed(time.Now())

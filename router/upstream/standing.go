@@ -86,7 +86,7 @@ func (s *Set) tellReturns(now time.Time) {
 			continue
 		}
 		if out, failures, ok := n.standing.recovered(now); ok {
-			s.log.Info("host is back", "node", string(n.node), "out", out, "failures", failures)
+			s.log.Info("node is back", "node", string(n.node), "out", out, "failures", failures)
 		}
 	}
 }

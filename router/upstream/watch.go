@@ -146,7 +146,7 @@ func (s *Set) deaf(n *remote) bool {
 // doubt leaves a host's replicas out until it answers.
 func (s *Set) doubt(n *remote, err error) {
 	if n.standing.failed(time.Now()) {
-		s.log.Warn("host ejected: it does not answer", "node", string(n.node), "err", err)
+		s.log.Warn("node ejected: it is not responding", "node", string(n.node), "err", err)
 	}
 	if n.out.Swap(true) {
 		return

@@ -42,11 +42,11 @@ type reading struct {
 func (in *batchDecoder) read(from io.Reader) (*batch, error) {
 	in.text.Reset()
 	if _, err := in.text.ReadFrom(from); err != nil {
-		return nil, fmt.Errorf("read measurements: %w", err)
+		return nil, fmt.Errorf("read metrics: %w", err)
 	}
 	in.batch.clear()
 	if err := cbor.Unmarshal(in.text.Bytes(), &in.batch); err != nil {
-		return nil, fmt.Errorf("read measurements: %w", err)
+		return nil, fmt.Errorf("read metrics: %w", err)
 	}
 	return &in.batch, nil
 }
@@ -74,7 +74,7 @@ func (r *reading) source() (out cluster.SampleSet, err error) {
 	}
 	switch {
 	case err != nil:
-		return out, fmt.Errorf("read the labels of a measurement: %w", err)
+		return out, fmt.Errorf("read metric labels: %w", err)
 	case len(out.Names) != len(r.Values) || len(out.Labels)%2 != 0:
 		return out, fmt.Errorf("a reading has %d names, %d values and %d label parts", len(out.Names), len(r.Values),
 			len(out.Labels))

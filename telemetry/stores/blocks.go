@@ -43,7 +43,7 @@ func (s *Stores) serveBlock(w http.ResponseWriter, r *http.Request) {
 	}
 	out := tar.NewWriter(w)
 	if err := errors.Join(out.AddFS(os.DirFS(newest.Dir())), out.Close()); err != nil {
-		s.log.Warn("another server got no block of metrics", "err", err) // a compaction may have removed it
+		s.log.Warn("cannot send a metrics block to another server", "err", err) // a compaction may have removed it
 		panic(http.ErrAbortHandler)
 	}
 }

@@ -31,7 +31,7 @@ const commitEvery = 20_000
 func (s *Stores) export(ctx context.Context, from, to int64, w io.Writer) error {
 	q, err := s.metrics.Querier(from, to)
 	if err != nil {
-		return fmt.Errorf("read measurements: %w", err)
+		return fmt.Errorf("read metrics: %w", err)
 	}
 	defer q.Close()
 	every, err := labels.NewMatcher(labels.MatchNotEqual, model.MetricNameLabel, "")

@@ -36,9 +36,9 @@ func setDamagedAside(dir string, log *slog.Logger) error {
 			continue
 		}
 		aside := filepath.Join(dir, telemetry.Damaged+filepath.Base(b))
-		log.Error("a block of metrics is damaged and was set aside: its hours are missing in answers", "block", aside, "err", err)
+		log.Error("quarantined a corrupt metrics block; queries will not include its time range", "block", aside, "err", err)
 		if err := telemetry.SetAside(b, aside); err != nil {
-			return fmt.Errorf("set damaged metrics aside: %w", err)
+			return fmt.Errorf("quarantine corrupt metrics: %w", err)
 		}
 	}
 	return nil

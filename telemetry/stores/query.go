@@ -157,9 +157,9 @@ func (s *Stores) queryRange(ctx context.Context, form url.Values, sc scope) (any
 	case err != nil:
 		return nil, err
 	case start.IsZero() || end.IsZero():
-		return nil, bad("start and end are missing")
+		return nil, bad("start and end are required")
 	case end.Sub(start)/step > maxPoints:
-		return nil, bad("a step of %s makes more than %d points; ask for a longer one", step, maxPoints)
+		return nil, bad("a step of %s yields more than %d points; use a larger step", step, maxPoints)
 	}
 	text, err := s.restrictQuery(form.Get("query"), sc.apps)
 	if err != nil {
@@ -196,7 +196,7 @@ func (s *Stores) selectors(form url.Values, apps *labels.Matcher, required bool)
 	}
 	if len(all) == 0 {
 		if required {
-			return nil, bad("match[] is missing: it says which series are meant")
+			return nil, bad("match[] is required to select series")
 		}
 		all = [][]*labels.Matcher{nil}
 	}
@@ -308,7 +308,7 @@ func parseRange(form url.Values, start, end time.Time) (from, to time.Time, err 
 	case err1 != nil || err2 != nil:
 		return from, to, errors.Join(err1, err2)
 	case to.Before(from):
-		return from, to, bad("the end lies before the start")
+		return from, to, bad("end is before start")
 	}
 	return from, to, nil
 }
@@ -325,7 +325,7 @@ func parseTime(form url.Values, name string, or time.Time) (time.Time, error) {
 	if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
 		return t, nil
 	}
-	return or, bad("%s %q is no time: use seconds since 1970 or a form like 2006-01-02T15:04:05Z", name, text)
+	return or, bad("%s %q is not a valid time: use Unix seconds or a form like 2006-01-02T15:04:05Z", name, text)
 }
 
 // parseStep parses a step in seconds, or with a unit as in "1m".
@@ -337,7 +337,7 @@ func parseStep(text string) (time.Duration, error) {
 		d = time.Duration(p)
 	}
 	if d <= 0 {
-		return 0, bad("step %q is no duration: use seconds or a form like 1m", text)
+		return 0, bad("step %q is not a valid duration: use seconds or a form like 1m", text)
 	}
 	return d, nil
 }

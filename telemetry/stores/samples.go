@@ -54,13 +54,13 @@ func (s *Stores) Write(ctx context.Context, from io.Reader) error {
 		return telemetry.ErrFull
 	}
 	if ahead := time.Until(time.UnixMilli(b.At)); ahead > maxClockSkew {
-		s.log.Warn("measurements are left out: the clock that they were made by runs ahead", "ahead", ahead)
+		s.log.Warn("dropped metrics with timestamps in the future", "ahead", ahead)
 		return nil // storing it would make later batches count as too old
 	}
 	s.sources.mu.Lock()
 	defer s.sources.mu.Unlock()
 	if err := s.append(ctx, b); err != nil {
-		return fmt.Errorf("write measurements: %w", err)
+		return fmt.Errorf("write metrics: %w", err)
 	}
 	s.sources.last = max(s.sources.last, b.At)
 	return nil
@@ -177,7 +177,7 @@ func labelsOf(name string, common []string) (labels.Labels, error) {
 		label, after, ok := strings.Cut(rest, `="`)
 		text, after, closed := strings.Cut(after, `"`)
 		if !ok || !closed {
-			return labels.EmptyLabels(), fmt.Errorf("metric %q has labels that cannot be read", name)
+			return labels.EmptyLabels(), fmt.Errorf("metric %q has invalid labels", name)
 		}
 		l = append(l, label, text)
 		rest, has = strings.CutPrefix(after, ",")

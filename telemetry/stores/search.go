@@ -187,7 +187,7 @@ func (l *lines) blocks(ctx context.Context, q *logstorage.Query, take func(*logs
 	})
 	switch {
 	case ctx.Err() != nil:
-		return fmt.Errorf("the search took longer than %s: choose a shorter time, or fewer apps", queryTime)
+		return fmt.Errorf("the search timed out after %s: choose a shorter time range or fewer apps", queryTime)
 	case err != nil:
 		return err
 	}
@@ -203,7 +203,7 @@ func parseSearch(q cluster.LogSearch) (*logstorage.Query, error) {
 	}
 	query, err := logstorage.ParseQuery(text)
 	if err != nil {
-		return nil, bad("the query cannot be read: %v", err)
+		return nil, bad("invalid query: %v", err)
 	}
 	conditions, err := conditionsOf(q)
 	if err != nil {
@@ -212,7 +212,7 @@ func parseSearch(q cluster.LogSearch) (*logstorage.Query, error) {
 	if len(conditions) > 0 {
 		filter, err := logstorage.ParseFilter(strings.Join(conditions, " "))
 		if err != nil {
-			return nil, bad("the search cannot be read: %v", err)
+			return nil, bad("invalid search: %v", err)
 		}
 		query.AddExtraFilters(filter)
 	}
@@ -255,7 +255,7 @@ func conditionsOf(q cluster.LogSearch) ([]string, error) {
 		levels := cluster.LogLevels()
 		i := slices.Index(levels, q.Level)
 		if i < 0 {
-			return nil, bad("level %q is not known: it is one of %s", q.Level, strings.Join(levels, ", "))
+			return nil, bad("unknown level %q: use one of %s", q.Level, strings.Join(levels, ", "))
 		}
 		all = append(all, "level:in("+strings.Join(levels[i:], ",")+")")
 	}
@@ -288,7 +288,7 @@ func (s *Stores) serveSearch(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err == nil:
 	case out.any:
-		s.log.Warn("a search broke off", "err", err)
+		s.log.Warn("search interrupted", "err", err)
 		panic(http.ErrAbortHandler) // a partial response must not look complete
 	default:
 		body, status := encodeResponse(nil, err)

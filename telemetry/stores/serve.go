@@ -49,7 +49,7 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 	g, ctx := errgroup.WithContext(running)
 	g.Go(func() error {
 		if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			return fmt.Errorf("serve measurements: %w", err)
+			return fmt.Errorf("serve telemetry: %w", err)
 		}
 		return nil
 	})
@@ -72,7 +72,7 @@ func (s *Stores) sweepLoop(ctx context.Context) error {
 		select {
 		case <-tick.C:
 			if err := s.sweep(ctx); err != nil {
-				s.log.Warn("the series of silent sources were not ended", "err", err)
+				s.log.Warn("cannot mark the series of inactive sources as stale", "err", err)
 			}
 		case <-ctx.Done():
 			return nil
@@ -99,7 +99,7 @@ func (s *Stores) handler() http.Handler {
 			return
 		}
 		if err := s.export(r.Context(), from, to, w); err != nil {
-			s.log.Warn("another server got no copy of measurements", "err", err)
+			s.log.Warn("cannot send a copy of metrics to another server", "err", err)
 			panic(http.ErrAbortHandler) // a partial copy must not look complete
 		}
 	})

@@ -135,7 +135,7 @@ func TestQueriesMatchPrometheus(t *testing.T) {
 		"names of nothing": {"unmeasured", url.Values{"query": {`paas_node_cpuss > 1 or sum(rate({__name__="paas_events_total"}[1m])) + paas_router_request_duration_seconds_bucket + orders`}}, nil,
 			`[{"name":"orders"},{"name":"paas_node_cpuss","near":["paas_node_cpus"]}]`},
 		"metadata": {"metadata", url.Values{"metric": {"paas_node_up"}}, nil,
-			`{"paas_node_up":[{"type":"gauge","help":"1 while the host's agent is heard, else 0","unit":""}]}`},
+			`{"paas_node_up":[{"type":"gauge","help":"1 if the node's agent is responding, else 0","unit":""}]}`},
 	} {
 		if got := ask(t, s, c.path, c.form, c.apps...); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
@@ -153,12 +153,12 @@ func TestBadQueriesAreRefused(t *testing.T) {
 	}{
 		"nothing":      {"query", nil, "the query is empty"},
 		"half a query": {"query", url.Values{"query": {"sum("}}, "unclosed left parenthesis"},
-		"no time":      {"query", url.Values{"query": {"1"}, "time": {"soon"}}, `time "soon" is no time`},
-		"no step":      {"query_range", url.Values{"query": {"1"}, "start": {"1"}, "end": {"2"}}, `step "" is no duration`},
+		"no time":      {"query", url.Values{"query": {"1"}, "time": {"soon"}}, `time "soon" is not a valid time`},
+		"no step":      {"query_range", url.Values{"query": {"1"}, "start": {"1"}, "end": {"2"}}, `step "" is not a valid duration`},
 		"too many points": {"query_range", url.Values{"query": {"1"}, "start": {"1"}, "end": {"20000"}, "step": {"1"}},
 			"more than 11000 points"},
-		"backwards":   {"query_range", url.Values{"query": {"1"}, "start": {"3"}, "end": {"2"}, "step": {"1"}}, "before the start"},
-		"no selector": {"series", nil, "match[] is missing"},
+		"backwards":   {"query_range", url.Values{"query": {"1"}, "start": {"3"}, "end": {"2"}, "step": {"1"}}, "before start"},
+		"no selector": {"series", nil, "match[] is required"},
 		"half a rule": {"unmeasured", url.Values{"query": {"sum("}}, "unclosed left parenthesis"},
 	} {
 		if status, got := answer(t, s, c.path, c.form); status != http.StatusBadRequest || !strings.Contains(got, c.want) {
