@@ -35,7 +35,7 @@ func showAccount(ctx context.Context, v *visit) (*view, error) {
 			p.PasskeyURL = namedAddress(v.request, v.status.Domain)
 		}
 	}
-	page := v.clusterView("account", "Your account", "/account")
+	page := v.clusterView("account", "Account", "/account")
 	page.Request, page.Body = "/v1/whoami", p
 	return page, nil
 }
@@ -66,10 +66,10 @@ func startCodes(ctx context.Context, v *visit) (*view, error) {
 func (v *visit) keyView(p *codesPage) (*view, error) {
 	var err error
 	if p.QRCode, err = qrCodeOf(p.URL); err != nil {
-		return nil, cluster.Invalid("key", "there is no key to show").
-			WithHint("begin again on the page of your account").Wrap(err)
+		return nil, cluster.Invalid("key", "no setup key to show").
+			WithHint("start again from the Account page").Wrap(err)
 	}
-	page := v.clusterView("codes", "Codes from an app", "/account")
+	page := v.clusterView("codes", "Two-factor authentication", "/account")
 	page.Body = p
 	return page, nil
 }
@@ -117,9 +117,10 @@ func codeOf(err error) string {
 
 func askResetLogin(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("user")
-	return confirm(v.clusterView("", "People", "/people"), &confirmation{Question: "Let " + name + " begin again?",
-		Text:   []string{"Password, second factor and passkeys are void, and all browsers of this person are logged out. You get an address to send to them, with which they choose a new password."},
-		Action: "/people/" + name + "/reset", Button: "Reset the login", Keep: "Keep it", Back: "/people", Risky: true},
+	return confirm(v.clusterView("", "Users", "/people"), &confirmation{Question: "Reset the credentials of " + name + "?",
+		Text: []string{"This removes the user's password, two-factor authentication and passkeys, and signs them " +
+			"out of all browsers. You get a link to send them, so that they can choose a new password."},
+		Action: "/people/" + name + "/reset", Button: "Reset credentials", Keep: "Cancel", Back: "/people", Risky: true},
 		"paas users reset-login "+name), nil
 }
 

@@ -36,7 +36,7 @@ func outcomeView(page *view, o *outcome, command string) *view {
 }
 
 func newTarget(_ context.Context, v *visit) (*view, error) {
-	page := v.clusterView("target", "New target · Alerts", "/alerts")
+	page := v.clusterView("target", "New notification channel · Alerts", "/alerts")
 	page.Command, page.Body = "paas alerts targets add NAME --webhook URL", struct{}{}
 	return page, nil
 }
@@ -60,17 +60,17 @@ func addTarget(ctx context.Context, v *visit) (*view, error) {
 			fields[f] = form.Get(f)
 		}
 		return confirm(v.clusterView("", "Alerts", "/alerts"),
-			&confirmation{Question: "Replace the target " + string(name) + "?",
-				Text: []string{fmt.Sprintf("It is there already (%s, %s). That address is told of alerts no more.",
+			&confirmation{Question: "Replace notification channel " + string(name) + "?",
+				Text: []string{fmt.Sprintf("It already exists (%s, %s). That address will no longer be notified.",
 					all[i].Kind, all[i].Shown)},
-				Action: "/alerts/targets", Fields: fields, Button: "Replace it", Keep: "Keep it", Back: "/alerts", Risky: true}, ""), nil
+				Action: "/alerts/targets", Fields: fields, Button: "Replace", Keep: "Cancel", Back: "/alerts", Risky: true}, ""), nil
 	}
 	t, err := v.api.SetAlertTarget(ctx, name, in)
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: string(t.Name) + " is told of alerts",
-		Line: fmt.Sprintf("It is reached at %s (%s).", t.Shown, t.Kind), Key: t.Key, Test: "/alerts/test",
+	o := &outcome{Heading: "Notification channel " + string(t.Name) + " added",
+		Line: fmt.Sprintf("Notifications go to %s (%s).", t.Shown, t.Kind), Key: t.Key, Test: "/alerts/test",
 		Name: string(t.Name), Back: "/alerts"}
 	return outcomeView(v.clusterView("", "Alerts", "/alerts"), o, "paas alerts test "+string(t.Name)), nil
 }
@@ -82,7 +82,7 @@ func testTargets(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: "The test arrived", Test: "/alerts/test", Name: string(name), Back: "/alerts"}
+	o := &outcome{Heading: "Test notification delivered", Test: "/alerts/test", Name: string(name), Back: "/alerts"}
 	failed := 0
 	for _, a := range all {
 		if !a.OK {
@@ -91,8 +91,8 @@ func testTargets(ctx context.Context, v *visit) (*view, error) {
 		o.Results = append(o.Results, testResult{string(a.Target), a.Response, a.OK, delay(a.Took)})
 	}
 	if failed > 0 {
-		o.Heading, o.Line = capital(count(failed, "target", "targets"))+" did not take the test",
-			"Add a target of the same name with the right address to correct it."
+		o.Heading, o.Line = capital(count(failed, "channel", "channels"))+" failed the test",
+			"To fix a channel, add it again with the same name and the correct address."
 	}
 	return outcomeView(v.clusterView("", "Test · Alerts", "/alerts"), o, strings.TrimSpace("paas alerts test "+string(name))), nil
 }
@@ -100,10 +100,10 @@ func testTargets(ctx context.Context, v *visit) (*view, error) {
 func askRemoveTarget(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("target")
 	return confirm(v.clusterView("", "Alerts", "/alerts"),
-		&confirmation{Question: "Remove the target " + name + "?",
-			Text: []string{"It is told of alerts no more, also not of the end of those that fire."},
+		&confirmation{Question: "Remove notification channel " + name + "?",
+			Text: []string{"It will receive no more notifications, not even when firing alerts resolve."},
 			Action: "/alerts/targets/" + name +
-				"/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts", Risky: true},
+				"/remove", Button: "Remove", Keep: "Cancel", Back: "/alerts", Risky: true},
 		"paas alerts targets remove "+name), nil
 }
 

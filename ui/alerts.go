@@ -42,7 +42,7 @@ type silence struct {
 }
 
 func showAlerts(ctx context.Context, v *visit) (*view, error) {
-	p := &alertsPage{Heading: "No alert fires"}
+	p := &alertsPage{Heading: "No alerts are firing"}
 	var all *api.AlertList
 	var events []cluster.Event
 	g, ctx := errgroup.WithContext(ctx)
@@ -53,11 +53,11 @@ func showAlerts(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	if n := len(all.Alerts); n > 0 {
-		p.Heading = capital(count(n, "alert fires", "alerts fire"))
+		p.Heading = capital(count(n, "alert is firing", "alerts are firing"))
 	}
-	p.Line = "No target is told of alerts yet."
+	p.Line = "No notification channels yet."
 	if n := len(p.Targets); n > 0 {
-		p.Line = capital(count(n, "target is", "targets are")) + " told when an alert begins and when it ends."
+		p.Line = capital(count(n, "channel is", "channels are")) + " notified when an alert fires or resolves."
 	}
 	p.Rules, p.Silences = all.Rules, silencesOf(all.Silences, "")
 	for i := range all.Alerts {
@@ -86,9 +86,9 @@ func notifiedTargets(a *cluster.Alert, targets []api.AlertTargetInfo) string {
 	case len(targets) == 0:
 		return ""
 	case len(names) == 0:
-		return "No target was told yet."
+		return "No channel has been notified yet."
 	}
-	return "Told: " + strings.Join(names, ", ") + "."
+	return "Notified: " + strings.Join(names, ", ") + "."
 }
 
 // silencesOf returns the silences of a rule; of all rules if it is "".
@@ -129,7 +129,7 @@ func showRule(ctx context.Context, v *visit) (*view, error) {
 	}
 	i := slices.IndexFunc(all.Rules, func(r api.AlertRuleInfo) bool { return r.Name == name })
 	if i < 0 {
-		return nil, cluster.NotFound("alert", "there is no alert rule %s", name).WithHint("the page Alerts lists them")
+		return nil, cluster.NotFound("alert", "alert rule %s not found", name).WithHint("see the Alerts page for all rules")
 	}
 	r := all.Rules[i]
 	p := &rulePage{Heading: string(name), Rule: r, For: format.Duration(r.For), Severities: cluster.Severities(),
@@ -155,7 +155,7 @@ func showRule(ctx context.Context, v *visit) (*view, error) {
 
 // newRule shows the form for a new rule, filled with the posted values if there are any.
 func newRule(_ context.Context, v *visit) (*view, error) {
-	p := &rulePage{Heading: "A new rule", New: true, For: "5m", Severities: cluster.Severities()}
+	p := &rulePage{Heading: "New alert rule", New: true, For: "5m", Severities: cluster.Severities()}
 	p.Rule.Severity = cluster.SeverityWarning
 	if form := v.request.PostForm; form.Has("query") {
 		p.Rule.Name, p.Rule.Query, p.Rule.Summary, p.Rule.Severity, p.For = cluster.AlertName(form.Get("rule")),
@@ -177,8 +177,8 @@ func (v *visit) ruleOf() (name cluster.AlertName, r api.SetAlertRule, err error)
 	}
 	if text := strings.TrimSpace(form.Get("for")); text != "" {
 		if r.For, err = time.ParseDuration(text); err != nil {
-			err = cluster.Invalid("for", "the rule was not saved").Because("%q is no time", text).
-				WithHint("go back, and write it as 30s, 5m or 1h30m")
+			err = cluster.Invalid("for", "the rule was not saved").Because("%q is not a valid duration", text).
+				WithHint("go back and enter a duration such as 30s, 5m or 1h30m")
 		}
 	}
 	return name, r, err
@@ -194,24 +194,24 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &confirmation{Question: "Save the rule " + string(name) + "?", Action: "/alerts/rules", Button: "Save",
-		Keep: "Save nothing", Back: "/alerts", Again: "/alerts/new",
+	c := &confirmation{Question: "Save rule " + string(name) + "?", Action: "/alerts/rules", Button: "Save",
+		Keep: "Cancel", Back: "/alerts", Again: "/alerts/new",
 		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": format.Duration(r.For),
 			"severity": string(r.Severity), "summary": r.Summary}, Warning: unknownMetricsText(found.UnknownMetrics)}
 	switch {
 	case found.Problem != "":
-		c.Text = []string{"What it finds now is not known: " + found.Problem + "."}
+		c.Text = []string{"Cannot evaluate the rule: " + found.Problem + "."}
 	case found.Total == 0:
-		c.Text = []string{"It finds nothing now, so no alert begins."}
+		c.Text = []string{"The query has no matches now, so no alert will fire."}
 	default:
-		lines := changes{Title: "What it finds now"}
+		lines := changes{Title: "Current matches"}
 		for _, a := range found.Found {
 			lines.Lines = append(lines.Lines, change{Sign: "!", Text: a.Summary})
 		}
 		if more := found.Total - len(found.Found); more > 0 {
 			lines.Lines = append(lines.Lines, change{Text: fmt.Sprintf("and %d more", more)})
 		}
-		c.Text, c.Changes = []string{capital(count(found.Total, "alert begins", "alerts begin")) + " " +
+		c.Text, c.Changes = []string{capital(count(found.Total, "alert will fire", "alerts will fire")) + " " +
 			afterText(r.For) + "."}, []changes{lines}
 	}
 	return confirm(v.clusterView("", "Alerts", "/alerts"), c,
@@ -221,18 +221,18 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 
 func afterText(d time.Duration) string {
 	if d == 0 {
-		return "at once"
+		return "immediately"
 	}
-	return "if that lasts for " + span(d)
+	return "if the condition holds for " + span(d)
 }
 
 // unknownMetricsText warns of metrics that have no data; "" if all have.
 func unknownMetricsText(all []cluster.UnknownMetric) string {
 	var lines []string
 	for _, m := range all {
-		text := "No data yet: nothing was ever measured as " + m.Name + "."
+		text := "No data yet for the metric " + m.Name + "."
 		if len(m.Near) > 0 {
-			text += " Names like it: " + strings.Join(m.Near, ", ") + "."
+			text += " Similar names: " + strings.Join(m.Near, ", ") + "."
 		}
 		lines = append(lines, text)
 	}
@@ -257,9 +257,9 @@ func switchRule(ctx context.Context, v *visit) (string, error) {
 func askRemoveRule(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("rule")
 	return confirm(v.clusterView("", "Alerts", "/alerts"),
-		&confirmation{Question: "Remove the rule " + name + "?",
-			Text:   []string{"What it found counts as ended. If every cluster has a rule of this name, that one is back."},
-			Action: "/alerts/rules/" + name + "/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts/rules/" +
+		&confirmation{Question: "Remove rule " + name + "?",
+			Text:   []string{"Its alerts are resolved. If it overrides a built-in rule, that rule is restored."},
+			Action: "/alerts/rules/" + name + "/remove", Button: "Remove", Keep: "Cancel", Back: "/alerts/rules/" +
 				name, Risky: true}, "paas alerts remove "+name), nil
 }
 
@@ -273,14 +273,14 @@ func silenceRule(ctx context.Context, v *visit) (string, error) {
 	in := api.SilenceAlerts{Labels: map[string]string{}, Reason: strings.TrimSpace(form.Get("reason"))}
 	var err error
 	if in.For, err = time.ParseDuration(form.Get("for")); err != nil {
-		return "", cluster.Invalid("for", "nothing was silenced").Because("%q is no time", form.Get("for")).
-			WithHint("go back, and choose one")
+		return "", cluster.Invalid("for", "cannot create the silence").Because("%q is not a valid duration", form.Get("for")).
+			WithHint("go back and choose a duration")
 	}
 	for _, text := range form["label"] {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return "", cluster.Invalid("label", "nothing was silenced").Because("%q is no label with a value", text).
-				WithHint("go back, and write it as node=h4")
+			return "", cluster.Invalid("label", "cannot create the silence").Because("%q is not a label=value pair", text).
+				WithHint("go back and enter a pair such as node=h4")
 		}
 		in.Labels[name] = value
 	}
@@ -303,8 +303,8 @@ func addLabels(all map[string]string, text string) error {
 		case last != "":
 			all[last] += " " + word
 		default:
-			return cluster.Invalid("label", "nothing was silenced").Because("%q is no label with a value", word).
-				WithHint("go back, and write it as node=h4")
+			return cluster.Invalid("label", "cannot create the silence").Because("%q is not a label=value pair", word).
+				WithHint("go back and enter a pair such as node=h4")
 		}
 	}
 	return nil

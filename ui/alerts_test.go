@@ -66,8 +66,8 @@ func TestPagesShowNotifiedTargets(t *testing.T) {
 	a := &cluster.Alert{Notified: map[cluster.TargetName]cluster.NotificationKind{"ops": cluster.NotifyFiring}}
 	ops, mail := api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "ops"}},
 		api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "mail"}}
-	for want, targets := range map[string][]api.AlertTargetInfo{"": nil, "Told: ops.": {mail, ops},
-		"No target was told yet.": {mail}} {
+	for want, targets := range map[string][]api.AlertTargetInfo{"": nil, "Notified: ops.": {mail, ops},
+		"No channel has been notified yet.": {mail}} {
 		if got := notifiedTargets(a, targets); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -82,10 +82,10 @@ func TestDrainsShowDeliveryCounters(t *testing.T) {
 		p               drainsPage
 		failing, others int
 	}{
-		"Lines of shop stay here":                        {drainsPage{App: "shop"}, 0, 1},
-		"Lines of all apps and of the cluster stay here": {drainsPage{}, 0, 0},
-		"One drain sends lines on":                       {drainsPage{Drains: []drainRow{row(false)}}, 0, 0},
-		"One drain of two cannot send":                   {drainsPage{Drains: []drainRow{row(false), row(true)}}, 1, 0},
+		"No log drains for shop":        {drainsPage{App: "shop"}, 0, 1},
+		"No log drains for the cluster": {drainsPage{}, 0, 0},
+		"1 log drain is active":         {drainsPage{Drains: []drainRow{row(false)}}, 0, 0},
+		"1 of 2 log drains failing":     {drainsPage{Drains: []drainRow{row(false), row(true)}}, 1, 0},
 	} {
 		if got, _ := c.p.headline(c.failing, c.others); got != want {
 			t.Errorf("got %q, want %q", got, want)

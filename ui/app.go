@@ -78,10 +78,10 @@ func showApp(ctx context.Context, v *visit) (*view, error) {
 // appRail lists the pages of an app that the user may see.
 func (v *visit) appRail(a *api.AppInfo) []link {
 	at := "/apps/" + string(a.Name)
-	deploys := link{Address: at + "/deploys", Name: "Deploys"}
+	deploys := link{Address: at + "/deploys", Name: "Deployments"}
 	switch {
 	case a.Canary != nil:
-		deploys.Note = fmt.Sprintf("%s at %d %%", a.Canary.Release, a.Canary.Percent)
+		deploys.Note = fmt.Sprintf("%s at %d%%", a.Canary.Release, a.Canary.Percent)
 	case a.Deployment != nil:
 		deploys.Note = a.Deployment.Release.String() + " rolling out"
 	case a.Last != nil && a.Last.State == cluster.DeploymentFailed:
@@ -95,7 +95,7 @@ func (v *visit) appRail(a *api.AppInfo) []link {
 	if n := len(a.Domains); n > 1 {
 		domains.Note = fmt.Sprint(n)
 	}
-	now := link{Address: at, Name: "Now"}
+	now := link{Address: at, Name: "Overview"}
 	switch {
 	case a.Maintenance != nil:
 		now.Note = "maintenance"
@@ -109,8 +109,8 @@ func (v *visit) appRail(a *api.AppInfo) []link {
 	rail = append(rail, link{Address: at + "/metrics", Name: "Metrics"}, releases,
 		link{Address: at + "/config", Name: "Config"},
 		link{Address: at + "/scale", Name: "Scale", Note: fmt.Sprint(a.Wanted)}, link{},
-		domains, link{Address: at + "/volumes", Name: "Volumes"}, link{Address: at + "/drains", Name: "Drains"},
-		link{Address: at + "/runs", Name: "Commands"})
+		domains, link{Address: at + "/volumes", Name: "Volumes"}, link{Address: at + "/drains", Name: "Log drains"},
+		link{Address: at + "/runs", Name: "One-off jobs"})
 	if a.Service != nil {
 		rail = serviceRail(rail)
 	}
@@ -173,19 +173,19 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	t := traffic{Rate: newestOf(f.rates), P95: time.Duration(newestOf(f.delays) * float64(time.Millisecond))}
 	t.Errors = t.Rate * newestOf(f.errors) / 100
 	j := healthOf(a, t)
-	p := &appPage{App: a, Heading: string(a.Name) + " is well", Charts: appCharts(f), Releases: releaseRows(a, f.releases),
+	p := &appPage{App: a, Heading: string(a.Name) + " is healthy", Charts: appCharts(f), Releases: releaseRows(a, f.releases),
 		Stopped: stopped(a), Paused: strings.Join(paused(a), ", ")}
 	p.Replicas, p.Where = replicaRows(f.processes, f.usage)
 	if a.Current != 0 {
 		p.Heading += " on " + a.Current.String()
 	}
-	p.Line = fmt.Sprintf("%s. It answers %s requests a second.", capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label),
+	p.Line = fmt.Sprintf("%s. Serving %s requests per second.", capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label),
 		rate(t.Rate))
 	if a.Service != nil {
 		p.Line = capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label) + ". It has no standby."
 	}
 	if a.Pair != nil {
-		p.Line = fmt.Sprintf("%s. %s.1 takes writes. Standby: %s.",
+		p.Line = fmt.Sprintf("%s. %s.1 is the primary. Standby: %s.",
 			capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), a.Pair)
 	}
 	if j.Condition == degraded && newestFailed(a) {
@@ -194,12 +194,12 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	}
 	switch {
 	case a.Maintenance != nil && !a.Destroying:
-		p.Heading, p.Line = string(a.Name)+" is in maintenance",
-			fmt.Sprintf("%s It began %s ago, by %s.", j.Sentence, ago(a.Maintenance.Since, now), a.Maintenance.By)
+		p.Heading, p.Line = string(a.Name)+" is in maintenance mode",
+			fmt.Sprintf("%s Turned on %s ago by %s.", j.Sentence, ago(a.Maintenance.Since, now), a.Maintenance.By)
 	case p.Why != nil && a.Current != 0:
 		p.Heading += fmt.Sprintf(". %s %s", a.Last.Release, a.Last.FailureText())
 	case p.Why != nil:
-		p.Heading = fmt.Sprintf("%s did not start", a.Name)
+		p.Heading = fmt.Sprintf("%s failed to start", a.Name)
 	case p.Stopped:
 		p.Heading, p.Line = string(a.Name)+" is stopped", j.Sentence
 	case j.Condition != healthy:
@@ -209,7 +209,7 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 		}
 	}
 	if a.Current == 0 && a.Deployment == nil && a.Last == nil {
-		p.Heading, p.Line, p.First = string(a.Name)+" waits for its first push", "This page follows along.", true
+		p.Heading, p.Line, p.First = string(a.Name)+" is waiting for its first push", "This page updates automatically.", true
 	}
 	return p
 }
@@ -265,7 +265,7 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 	}
 	for _, u := range l.Unplaced {
 		rows = append(rows, replicaRow{Name: fmt.Sprintf("%s.%d", u.Type, u.Slot), Condition: broken,
-			State: "fits nowhere", Reason: strings.Join(u.Reasons, "; "), CPU: "–", Memory: "–"})
+			State: "unschedulable", Reason: strings.Join(u.Reasons, "; "), CPU: "–", Memory: "–"})
 	}
 	slices.SortFunc(rows, func(a, b replicaRow) int {
 		urgent := 0
@@ -307,7 +307,7 @@ func releaseRows(a *api.AppInfo, all []cluster.Release) []releaseRow {
 		}
 		switch {
 		case r.Version == a.Current:
-			row.Condition, row.Word = healthy, "serves"
+			row.Condition, row.Word = healthy, "live"
 		case r.State == cluster.ReleaseFailed:
 			row.Condition, row.Word = broken, "failed"
 		case r.State == cluster.ReleasePending:

@@ -127,7 +127,7 @@ func chartOf(title, unit, class string, all []api.Series, t timeAxis) chart {
 		}
 	}
 	if !measured {
-		c.Summary = title + ": nothing was measured"
+		c.Summary = title + ": no data"
 		return c
 	}
 	now := "nothing"
@@ -141,7 +141,7 @@ func chartOf(title, unit, class string, all []api.Series, t timeAxis) chart {
 	if class == "area" {
 		c.Area = area
 	}
-	c.Summary = fmt.Sprintf("%s: at most %s%s, now %s", title, amount(highest), unit, now)
+	c.Summary = fmt.Sprintf("%s: maximum %s%s, now %s", title, amount(highest), unit, now)
 	for i, share := range []float64{0, 0.5, 1} {
 		text := amount(top * share)
 		if i == 2 {
@@ -262,7 +262,7 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 	if until.IsZero() {
 		class, until = "live", now
 	}
-	p.Bars = append(p.Bars, bar{Name: "Roll out", Parts: []barSegment{stretch(class, r.CreatedAt, r.FinishedAt)},
+	p.Bars = append(p.Bars, bar{Name: "Rollout", Parts: []barSegment{stretch(class, r.CreatedAt, r.FinishedAt)},
 		Note: formatElapsed(until.Sub(r.CreatedAt))})
 	var each []bar
 	for i := range list.Allocations {

@@ -130,7 +130,7 @@ func cardOf(n *api.NodeInfo, hosts map[string]api.HostUsage, now time.Time) node
 	case n.Draining:
 		c.Condition, c.Word = changing, "draining"
 	case n.Cordoned:
-		c.Condition, c.Word = degraded, "takes nothing new"
+		c.Condition, c.Word = degraded, "cordoned"
 	}
 	if h, ok := hosts[n.Name]; ok {
 		c.MemoryUsed, c.CPUUsed = int(h.MemoryPercent), int(h.CPUPercent)
@@ -154,21 +154,21 @@ func (p *clusterPage) headline(nodes []api.NodeInfo) {
 			down = append(down, nodes[i].Name)
 		}
 	}
-	p.Heading, p.Line = "The only node is up", "Add more, whenever you like: paas join create"
+	p.Heading, p.Line = "1 node is up", "To add more nodes, run: paas join create"
 	switch {
 	case len(down) == 1:
 		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up. %s is down.", s.NodesUp, s.Nodes, down[0]),
-			"What ran there is started elsewhere."
+			"Its replicas are rescheduled to other nodes."
 	case len(down) > 1:
 		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up", s.NodesUp, s.Nodes),
-			"What ran on the others is started elsewhere."
+			"Replicas of the nodes that are down are rescheduled."
 	case s.Nodes > 1:
 		p.Heading, p.Line = fmt.Sprintf("All %d nodes are up", s.Nodes),
 			fmt.Sprintf("%s in %s.", capital(count(s.Nodes, "node", "nodes")), count(len(p.Zones), "zone", "zones"))
 	}
 	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)},
-		{"Servers", fmt.Sprintf("%d, %s leads", s.Servers, cmp.Or(s.Leader, "none"))}, {"Version", s.Version},
-		{"Apps at", "APP." + string(s.Domain)}}
+		{"Servers", fmt.Sprintf("%d, leader: %s", s.Servers, cmp.Or(s.Leader, "none"))}, {"Version", s.Version},
+		{"App domains", "APP." + string(s.Domain)}}
 }
 
 type nodePage struct {
@@ -225,8 +225,8 @@ func askRemoveNode(ctx context.Context, v *visit) (*view, error) {
 	}
 	at := "/nodes/" + n.Name
 	return confirm(v.clusterView("", n.Name, "/cluster"), &confirmation{Question: "Remove " + n.Name + " from the cluster?",
-		Text:   []string{"It has to be down, or drained. The host can only come back with a new join string."},
-		Action: at + "/remove", Name: n.Name, Button: "Remove it", Keep: "Keep it", Back: at, Risky: true},
+		Text:   []string{"The node must be down or drained. Rejoining requires a new join token."},
+		Action: at + "/remove", Name: n.Name, Button: "Remove", Keep: "Cancel", Back: at, Risky: true},
 		"paas nodes remove "+n.Name), nil
 }
 
@@ -338,7 +338,7 @@ func (v *visit) paletteLinks(a *api.AppInfo) (all []link) {
 	if a.Maintenance == nil && v.may("set-maintenance", a.Name) {
 		all = append(all, link{Address: "/apps/" + string(a.Name) + "/maintenance", Name: string(a.Name) + ": maintenance"})
 	}
-	return append(all, link{Address: "/apps/" + string(a.Name) + "/settings#traffic-h", Name: string(a.Name) + ": traffic rules"})
+	return append(all, link{Address: "/apps/" + string(a.Name) + "/settings#traffic-h", Name: string(a.Name) + ": access control"})
 }
 
 // showPalette lists the destinations of the command palette.

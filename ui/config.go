@@ -52,19 +52,19 @@ func (v *visit) configView(ctx context.Context, wait api.ChangeConfig, problem e
 	if err != nil {
 		return nil, err
 	}
-	p := &configPage{App: a, Heading: capital(count(len(list.Keys), "key", "keys")),
-		Line: "Values can be replaced here, never read. All changes on this page make one release."}
+	p := &configPage{App: a, Heading: "Environment variables",
+		Line: "Values can be replaced here but are never shown. All changes on this page create a single release."}
 	if a.Current == 0 {
-		p.Line = "Values can be replaced here, never read. The first release gets them."
+		p.Line = "Values can be replaced here but are never shown. They apply from the first release."
 	}
 	if !v.may("change-config", a.Name) {
-		p.Line = v.requiredRole("change-config") + " can change them. Pages never show their values."
+		p.Line = v.requiredRole("change-config") + " can change them. The dashboard never shows their values."
 	}
 	if n := len(wait.Set) + len(wait.Unset); n > 0 {
-		p.Heading = capital(count(n, "change waits", "changes wait")) + " for you"
+		p.Heading = capital(count(n, "pending change", "pending changes"))
 	}
 	if problem != nil {
-		p.Heading, p.Problem = "Nothing was changed yet", sentence(problem)
+		p.Heading, p.Problem = "No changes were applied", sentence(problem)
 		if text := v.request.PostForm.Get("env"); dotenvError(text) != nil {
 			p.Env = text
 		}
@@ -137,7 +137,7 @@ func (v *visit) configChange() (api.ChangeConfig, error) {
 func checkChange(in api.ChangeConfig) error {
 	for _, k := range slices.Sorted(maps.Keys(in.Set)) {
 		if k == "" {
-			return cluster.Invalid("config", "a value has no key").WithHint("name its key")
+			return cluster.Invalid("config", "a value has no variable name").WithHint("enter a name for it")
 		}
 		if err := cluster.ValidateConfigKey(k); err != nil {
 			return err
@@ -146,11 +146,11 @@ func checkChange(in api.ChangeConfig) error {
 			return err
 		}
 		if slices.Contains(in.Unset, k) {
-			return cluster.Invalid("config", "%s gets a value and is removed at once", k).WithHint("choose one")
+			return cluster.Invalid("config", "%s is both set and removed", k).WithHint("choose one")
 		}
 	}
 	if len(in.Set)+len(in.Unset) == 0 {
-		return cluster.Invalid("config", "nothing is to be changed").WithHint("type a value, or tick a key")
+		return cluster.Invalid("config", "no changes to apply").WithHint("enter a value, or select a variable to remove")
 	}
 	return nil
 }
@@ -172,21 +172,22 @@ func askConfig(ctx context.Context, v *visit) (*view, error) {
 	}
 	at := "/apps/" + string(a.Name) + "/config"
 	lines := configLines(in, list.Keys)
-	c := &confirmation{Question: capital(count(len(lines), "key changes", "keys change")),
-		Changes: []changes{{"Config of " + string(a.Name), lines}}, Action: at, Again: at + "/more",
-		Fields: map[string]string{"unset": strings.Join(in.Unset, " ")}, Button: "Apply", Keep: "Change nothing", Back: at}
+	c := &confirmation{Question: capital(count(len(lines), "variable will change", "variables will change")),
+		Changes: []changes{{"Environment variables of " + string(a.Name), lines}}, Action: at, Again: at + "/more",
+		Fields: map[string]string{"unset": strings.Join(in.Unset, " ")}, Button: "Apply", Keep: "Cancel", Back: at}
 	for k, value := range in.Set {
 		c.Fields[putPrefix+k] = value.Reveal()
 	}
 	if a.Current != 0 {
 		c.Button = "Apply and deploy"
-		c.Text = []string{fmt.Sprintf("Together they make one release, %s. It replaces %s one by one, without losing a request. A value that is the same as now changes nothing.",
+		c.Text = []string{fmt.Sprintf("This creates one release, %s, and replaces %s one at a time with no downtime. "+
+			"Unchanged values are ignored.",
 			a.Latest+1, replicas(a.Wanted))}
 	} else {
-		c.Text = []string{"Nothing restarts: the first release gets them."}
+		c.Text = []string{"Nothing restarts. The changes apply from the first release."}
 	}
 	if _, left, err := dotenv.Parse(v.request.PostForm.Get("env")); err == nil && len(left) > 0 {
-		c.Text = append(c.Text, "Left out, since the platform sets them: "+strings.Join(left, ", ")+".")
+		c.Text = append(c.Text, "Skipped because paas sets them: "+strings.Join(left, ", ")+".")
 	}
 	return confirm(v.appView(a, "", "Config", "/config"), c, configCommand(a.Name, in)), nil
 }
@@ -200,13 +201,13 @@ func configLines(in api.ChangeConfig, keys []api.ConfigKey) []change {
 			text = "a value of " + count(n, "character", "characters")
 		}
 		if slices.ContainsFunc(keys, func(x api.ConfigKey) bool { return x.Key == k }) {
-			lines = append(lines, change{"~", k, "gets " + text})
+			lines = append(lines, change{"~", k, "set to " + text})
 		} else {
-			lines = append(lines, change{"+", k, "is new, with " + text})
+			lines = append(lines, change{"+", k, "added with " + text})
 		}
 	}
 	for _, k := range in.Unset {
-		lines = append(lines, change{"−", k, "goes away"})
+		lines = append(lines, change{"−", k, "removed"})
 	}
 	return lines
 }

@@ -102,7 +102,7 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")
 	if err := d.guard.Check(r); err != nil {
-		http.Error(w, "The request was refused: another site's page made it.", http.StatusForbidden)
+		http.Error(w, "Cross-origin requests are not allowed.", http.StatusForbidden)
 		return
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
@@ -172,7 +172,7 @@ func (d *Dashboard) live(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err != nil {
-		http.Error(w, "the server cannot tell who asks; try again", http.StatusServiceUnavailable)
+		http.Error(w, "cannot verify the session; try again", http.StatusServiceUnavailable)
 		return
 	}
 	since, _ := strconv.ParseUint(r.URL.Query().Get("since"), 10, 64) // an invalid number requests all changes

@@ -45,21 +45,21 @@ func (d *deploy) state() (condition, string) {
 		case cluster.BuildRunning:
 			return changing, "building"
 		case cluster.BuildCancelled:
-			return off, "stopped"
+			return off, "cancelled"
 		case cluster.BuildFailed:
-			return broken, "not built"
+			return broken, "build failed"
 		}
 		return healthy, "built"
 	}
 	switch d.Rollout.State {
 	case cluster.DeploymentSucceeded:
-		return healthy, "done"
+		return healthy, "succeeded"
 	case cluster.DeploymentFailed:
 		return broken, "failed"
 	case cluster.DeploymentCancelled:
-		return off, "stopped"
+		return off, "cancelled"
 	case cluster.DeploymentReleasing:
-		return changing, "runs its release command"
+		return changing, "running release command"
 	}
 	return changing, "rolling out"
 }
@@ -168,16 +168,16 @@ func showDeploys(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &deploysPage{App: a, Heading: "No deploy yet", Line: "The first push makes one."}
+	p := &deploysPage{App: a, Heading: "No deployments yet", Line: "Push to create the first one."}
 	for i := range all {
 		p.Rows = append(p.Rows, rowOf(&all[i], v.now))
 	}
 	if len(p.Rows) > 0 {
 		r := p.Rows[0]
-		p.Heading = fmt.Sprintf("The newest deploy: %s", r.Word)
+		p.Heading = fmt.Sprintf("Latest deployment: %s", r.Word)
 		p.Line = fmt.Sprintf("%s, by %s, %s ago.", r.Text, r.By, ago(r.At, v.now))
 	}
-	page := v.appView(a, "deploys", "Deploys", "/deploys")
+	page := v.appView(a, "deploys", "Deployments", "/deploys")
 	page.Command, page.Request, page.Body = "paas deployments -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/deployments", p
 	return page, nil
 }
@@ -214,7 +214,7 @@ func showDeploy(ctx context.Context, v *visit) (*view, error) {
 	id := v.request.PathValue("id")
 	i := slices.IndexFunc(all, func(d deploy) bool { return d.ID == id || d.Build != nil && string(d.Build.ID) == id })
 	if i < 0 {
-		return nil, cluster.NotFound("deployment", "there is no such deploy").WithHint("look at the list of deploys")
+		return nil, cluster.NotFound("deployment", "deployment not found").WithHint("see the Deployments page")
 	}
 	d := &all[i]
 	list, err := v.api.Processes(ctx, a.Name)
@@ -292,25 +292,25 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 	name := cmp.Or(p.Row.Release, "This build")
 	switch p.Row.Condition {
 	case healthy:
-		p.Heading, p.Line = name+" serves", "It took "+p.Row.Took+"."
+		p.Heading, p.Line = name+" is live", "It took "+p.Row.Took+"."
 		if d.Rollout == nil {
-			p.Heading = "The image is built"
+			p.Heading = "Image built"
 		} else if a.Current != d.Rollout.Release {
-			p.Heading = name + " served, and was replaced"
+			p.Heading = name + " was deployed and later replaced"
 		}
 	case broken:
-		p.Heading, p.Line = "The build failed", "What ran before goes on serving."
+		p.Heading, p.Line = "The build failed", "The previous release keeps running."
 		if d.Rollout != nil {
 			p.Heading = name + " " + d.Rollout.FailureText()
 		}
 	case changing:
 		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, replicas(a.Wanted)),
-			"What ran before serves until each new replica is healthy."
+			"The previous release handles requests until each new replica is healthy."
 		if d.Rollout == nil {
-			p.Heading, p.Line = "Building", "Then it is rolled out."
+			p.Heading, p.Line = "Building", "The rollout starts after the build."
 		}
 	default:
-		p.Heading, p.Line = name+" was stopped", "What ran before goes on serving."
+		p.Heading, p.Line = name+" was cancelled", "The previous release keeps running."
 	}
 	if d.Rollout != nil && d.Rollout.Failure != nil {
 		p.Failure = api.PlainText(d.Rollout.Failure.Message)
@@ -348,9 +348,9 @@ func cancelDeploy(ctx context.Context, v *visit) (string, error) {
 // canaryTime describes when a's canary ends and the step that follows.
 func canaryTime(a *api.AppInfo) string {
 	if a.Canary.Since.IsZero() {
-		return fmt.Sprintf(". %s serves.", a.Current)
+		return fmt.Sprintf(". %s is the current release.", a.Current)
 	}
-	return fmt.Sprintf(" until %s UTC. If it does as well as %s, it replaces that then.",
+	return fmt.Sprintf(" until %s UTC. It is then promoted if it performs as well as %s.",
 		a.Canary.Ends().UTC().Format("15:04"), a.Current)
 }
 

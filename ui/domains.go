@@ -50,9 +50,9 @@ func askRemoveDomain(ctx context.Context, v *visit) (*view, error) {
 	}
 	host, at := v.request.PathValue("host"), "/apps/"+string(a.Name)+"/domains"
 	return confirm(v.appView(a, "", "Domains", "/domains"),
-		&confirmation{Question: "Take " + host + " away from " + string(a.Name) + "?",
-			Text: []string{"Requests for it get an error page from then on."}, Action: at + "/" + host + "/remove",
-			Button: "Take it away", Keep: "Keep it", Back: at, Risky: true},
+		&confirmation{Question: "Remove " + host + " from " + string(a.Name) + "?",
+			Text: []string{"Requests to this domain will get an error page."}, Action: at + "/" + host + "/remove",
+			Button: "Remove", Keep: "Cancel", Back: at, Risky: true},
 		fmt.Sprintf("paas domains remove %s -a %s", host, a.Name)), nil
 }
 

@@ -28,7 +28,7 @@ func showDrains(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := v.clusterView("drains", "Drains", "/drains")
+	page := v.clusterView("drains", "Log drains", "/drains")
 	page.Command, page.Request, page.Body = "paas drains", "/v1/drains", p
 	return page, nil
 }
@@ -42,7 +42,7 @@ func showAppDrains(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := v.appView(a, "drains", "Drains", "/drains")
+	page := v.appView(a, "drains", "Log drains", "/drains")
 	page.Command, page.Request, page.Body = "paas drains", "/v1/drains", p
 	return page, nil
 }
@@ -72,30 +72,29 @@ func (v *visit) drains(ctx context.Context, app cluster.AppName) (*drainsPage, e
 
 // headline returns the page's heading and the line below it.
 func (p *drainsPage) headline(failing, others int) (heading, line string) {
-	whose := "Lines of all apps and of the cluster"
+	whose := "the cluster"
 	if p.App != "" {
-		whose = "Lines of " + string(p.App)
+		whose = string(p.App)
 	}
-	line = "A drain sends lines to another server while they are written."
+	line = "A log drain forwards logs to an external destination in real time."
 	switch n := len(p.Drains); {
 	case n == 0:
-		heading = whose + " stay here"
+		heading = "No log drains for " + whose
 	case failing > 0:
-		heading, line = capital(count(failing, "drain", "drains"))+" of "+number(n)+" cannot send",
-			"Lines wait in memory, up to 8 MB on each server, and are counted as lost after that."
+		heading, line = fmt.Sprintf("%d of %s failing", failing, count(n, "log drain", "log drains")),
+			"Logs are buffered in memory, up to 8 MB per server. Further lines are dropped and counted as lost."
 	default:
-		heading = capital(count(n, "drain sends", "drains send")) + " lines on"
+		heading = capital(count(n, "log drain is", "log drains are")) + " active"
 	}
 	if others > 0 {
-		line += " " + capital(count(others, "drain", "drains")) + " of the whole cluster " +
-			map[bool]string{true: "gets", false: "get"}[others == 1] + " them, too."
+		line += " " + capital(count(others, "cluster-wide drain also receives", "cluster-wide drains also receive")) + " these logs."
 	}
 	return heading, line
 }
 
 // drainScope describes which logs a drain receives: "shop: app, router".
 func drainScope(d *cluster.Drain) string {
-	of := "everything"
+	of := "whole cluster"
 	if d.App != "" {
 		of = string(d.App)
 	}
@@ -112,13 +111,13 @@ func drainScope(d *cluster.Drain) string {
 // drainsView returns the view and URL of the page that lists the drains of an app, or of the cluster.
 func (v *visit) drainsView(ctx context.Context, app cluster.AppName) (*view, string, error) {
 	if app == "" {
-		return v.clusterView("", "Drains", "/drains"), "/drains", nil
+		return v.clusterView("", "Log drains", "/drains"), "/drains", nil
 	}
 	a, err := v.api.App(ctx, app)
 	if err != nil {
 		return nil, "", err
 	}
-	return v.appView(a, "", "Drains", "/drains"), "/apps/" + string(app) + "/drains", nil
+	return v.appView(a, "", "Log drains", "/drains"), "/apps/" + string(app) + "/drains", nil
 }
 
 // addDrain creates a drain, and shows its key once.
@@ -148,7 +147,7 @@ func addDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: fmt.Sprintf("%s sends lines on", d.Name), Line: fmt.Sprintf("They go to %s.", d.Address),
+	o := &outcome{Heading: fmt.Sprintf("Log drain %s added", d.Name), Line: fmt.Sprintf("Logs are sent to %s.", d.Address),
 		Key: d.Key, Test: "/drains/" + string(d.Name) + "/test", Back: back}
 	return outcomeView(page, o, "paas drains test "+string(d.Name)), nil
 }
@@ -164,7 +163,7 @@ func testDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: "The line arrived", Results: []testResult{{string(name), t.Answer, true, delay(t.Took)}},
+	o := &outcome{Heading: "Test line delivered", Results: []testResult{{string(name), t.Answer, true, delay(t.Took)}},
 		Test: "/drains/" + string(name) + "/test", Back: back}
 	return outcomeView(page, o, "paas drains test "+string(name)), nil
 }
@@ -175,10 +174,10 @@ func askRemoveDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	return confirm(page, &confirmation{Question: "Remove the drain " + name + "?",
-		Text: []string{"It sends no more lines. Those that wait are lost."}, Action: "/drains/" + name + "/remove",
+	return confirm(page, &confirmation{Question: "Remove log drain " + name + "?",
+		Text: []string{"It stops forwarding logs. Buffered lines are lost."}, Action: "/drains/" + name + "/remove",
 		Fields: map[string]string{"app": app},
-		Button: "Remove it", Keep: "Keep it", Back: back, Risky: true}, "paas drains remove "+name), nil
+		Button: "Remove", Keep: "Cancel", Back: back, Risky: true}, "paas drains remove "+name), nil
 }
 
 func removeDrain(ctx context.Context, v *visit) (string, error) {

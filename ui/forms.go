@@ -97,8 +97,8 @@ func (v *visit) checkTypedName(name string) error {
 	if strings.TrimSpace(v.request.PostFormValue("name")) == name {
 		return nil
 	}
-	return cluster.Invalid("confirm", "nothing was changed").Because("the name that was typed is not %s", name).
-		WithHint("go back, and type the name")
+	return cluster.Invalid("confirm", "nothing was changed").Because("the name you entered is not %s", name).
+		WithHint("go back and enter the name")
 }
 
 // fieldOfPage is the form field that holds the URL of the form's page, when the browser shows another URL.

@@ -99,7 +99,7 @@ func TestPreviewsShowNoValue(t *testing.T) {
 	in := api.ChangeConfig{Set: map[string]cluster.Redacted{"OLD": "hunter2", "NEW": "hunter22", "OFF": ""},
 		Unset: []string{"GONE"}}
 	lines := fmt.Sprint(configLines(in, []api.ConfigKey{{Key: "OLD"}, {Key: "GONE"}}))
-	if want := "[{+ NEW is new, with a value of eight characters} {+ OFF is new, with an empty value} {~ OLD gets a value of seven characters} {− GONE goes away}]"; lines != want {
+	if want := "[{+ NEW added with a value of 8 characters} {+ OFF added with an empty value} {~ OLD set to a value of 7 characters} {− GONE removed}]"; lines != want {
 		t.Errorf("got %s, want %s", lines, want)
 	}
 	if got, want := configCommand("blog", in),

@@ -27,7 +27,7 @@ func (c condition) urgency() int {
 
 // word returns the condition's text for screen readers.
 func (c condition) word() string {
-	return map[condition]string{broken: "broken", degraded: "look at it", changing: "deploying", healthy: "well", off: "off"}[c]
+	return map[condition]string{broken: "failing", degraded: "degraded", changing: "deploying", healthy: "healthy", off: "off"}[c]
 }
 
 // An app counts as broken when at least lossShare of its requests and lossRate requests per second fail. The second
@@ -51,7 +51,7 @@ func (t traffic) errorShare() float64 {
 // health summarizes the state of an app.
 type health struct {
 	Condition condition
-	Note      string // shown next to its name: "loses requests"
+	Note      string // shown next to its name: "requests failing"
 	Sentence  string // may be empty
 	Since     time.Time
 }
@@ -60,17 +60,17 @@ type health struct {
 func healthOf(a *api.AppInfo, t traffic) health {
 	switch {
 	case a.Destroying:
-		return health{changing, "is being destroyed", "Its replicas end, then nothing of it is left.", time.Time{}}
+		return health{changing, "being destroyed", "Its replicas are stopping, and then the app is deleted.", time.Time{}}
 	case a.Maintenance != nil:
-		return health{degraded, "maintenance", "Visitors get a maintenance page.", a.Maintenance.Since}
+		return health{degraded, "maintenance", "Visitors see a maintenance page.", a.Maintenance.Since}
 	case a.WriteError != "":
-		return health{broken, "writes fail", capital(strings.TrimSuffix(a.WriteError, ".")) + ".", time.Time{}}
+		return health{broken, "writes failing", capital(strings.TrimSuffix(a.WriteError, ".")) + ".", time.Time{}}
 	case a.Healthy == 0 && isStarting(a):
 		return starting(a)
 	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep():
-		return health{broken, "does not answer", fmt.Sprintf("None of its %s is healthy.", replicas(a.Wanted)), time.Time{}}
+		return health{broken, "not responding", fmt.Sprintf("None of its %s is healthy.", replicas(a.Wanted)), time.Time{}}
 	case t.errorShare() >= lossShare && t.Errors >= lossRate:
-		return health{broken, "loses requests", fmt.Sprintf("%s of its requests fail.", percent(t.errorShare())), time.Time{}}
+		return health{broken, "requests failing", fmt.Sprintf("%s of its requests are failing.", percent(t.errorShare())), time.Time{}}
 	case a.Canary != nil:
 		return health{changing, a.Canary.String(), a.Canary.String() + canaryTime(a), time.Time{}}
 	case a.Deployment != nil:
@@ -86,7 +86,7 @@ func healthOf(a *api.AppInfo, t traffic) health {
 		return health{degraded, fmt.Sprintf("%d of %d replicas", a.Healthy, a.Wanted),
 			fmt.Sprintf("%d of its %s are healthy.", a.Healthy, replicas(a.Wanted)), time.Time{}}
 	case a.Asleep():
-		return health{off, "asleep, wakes on a request", "", time.Time{}}
+		return health{off, "scaled to zero, wakes on request", "", time.Time{}}
 	case stopped(a):
 		return health{off, "stopped", "It has no replicas until it is started.", time.Time{}}
 	case a.Wanted == 0:
@@ -101,8 +101,8 @@ func isStarting(a *api.AppInfo) bool {
 }
 
 func starting(a *api.AppInfo) health {
-	return health{changing, "is starting",
-		fmt.Sprintf("%d of its %s are healthy, the others are starting.", a.Healthy, replicas(a.Wanted)), time.Time{}}
+	return health{changing, "starting",
+		fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, replicas(a.Wanted)), time.Time{}}
 }
 
 // newestFailed reports whether the newest release did not start, or did not stay up.
@@ -117,7 +117,7 @@ func failure(a *api.AppInfo) string {
 		text += ": " + api.PlainText(f.Message)
 	}
 	if a.Current != 0 {
-		return text + fmt.Sprintf(". %s goes on serving.", a.Current)
+		return text + fmt.Sprintf(". %s keeps running.", a.Current)
 	}
 	return text + "."
 }
@@ -165,7 +165,7 @@ func cellsOf(healthy, wanted int, c condition) cells {
 		}
 	}
 	if wanted == 0 {
-		out.Each, out.Label = []condition{off}, "no replica"
+		out.Each, out.Label = []condition{off}, "no replicas"
 	}
 	return out
 }

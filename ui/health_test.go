@@ -12,7 +12,7 @@ import (
 
 func TestUnwritableDatabaseShowsTheReason(t *testing.T) {
 	got := healthOf(&api.AppInfo{App: cluster.App{Current: 1}, Wanted: 1, WriteError: "its disk is full"}, traffic{})
-	if got.Condition != broken || got.Note != "writes fail" || !strings.Contains(got.Sentence, "disk is full") {
+	if got.Condition != broken || got.Note != "writes failing" || !strings.Contains(got.Sentence, "disk is full") {
 		t.Errorf("the verdict is %+v", got)
 	}
 }
@@ -36,19 +36,19 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 		note string
 	}{
 		"well":                {app(nil), traffic{Rate: 10}, healthy, ""},
-		"no replica":          {app(func(a *api.AppInfo) { a.Healthy = 0 }), traffic{}, broken, "does not answer"},
-		"replicas that start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), traffic{}, changing, "is starting"},
+		"no replica":          {app(func(a *api.AppInfo) { a.Healthy = 0 }), traffic{}, broken, "not responding"},
+		"replicas that start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), traffic{}, changing, "starting"},
 		"one that starts, two that ail": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 1 }), traffic{},
-			broken, "does not answer"},
+			broken, "not responding"},
 		"some replicas":                  {app(func(a *api.AppInfo) { a.Healthy = 2 }), traffic{}, degraded, "2 of 3"},
-		"lost requests":                  {app(nil), traffic{Rate: 100, Errors: 2}, broken, "loses requests"},
+		"lost requests":                  {app(nil), traffic{Rate: 100, Errors: 2}, broken, "requests failing"},
 		"one lost request":               {app(nil), traffic{Rate: 0.02, Errors: 0.01}, healthy, ""},
 		"rolling out":                    {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), traffic{}, changing, "v8 rolling out"},
-		"a canary that starts":           {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10} }), traffic{}, changing, "v8 starts as a canary"},
-		"a canary":                       {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10, Since: time.Now()} }), traffic{}, changing, "v8 gets 10 % of the requests"},
-		"lost requests while it rolls":   {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), traffic{Rate: 10, Errors: 5}, broken, "loses requests"},
-		"a release that did not start":   {app(func(a *api.AppInfo) { a.Last = failed }), traffic{}, degraded, "v8 did not start"},
-		"a release that did not stay up": {app(func(a *api.AppInfo) { a.Last = relapsed }), traffic{}, degraded, "v8 did not stay up"},
+		"a canary that starts":           {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10} }), traffic{}, changing, "v8 is starting as a canary"},
+		"a canary":                       {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10, Since: time.Now()} }), traffic{}, changing, "v8 gets 10% of requests"},
+		"lost requests while it rolls":   {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), traffic{Rate: 10, Errors: 5}, broken, "requests failing"},
+		"a release that did not start":   {app(func(a *api.AppInfo) { a.Last = failed }), traffic{}, degraded, "v8 failed to start"},
+		"a release that did not stay up": {app(func(a *api.AppInfo) { a.Last = relapsed }), traffic{}, degraded, "v8 crashed after going live"},
 		"an older failure":               {app(func(a *api.AppInfo) { a.Last, a.Current = failed, 9 }), traffic{}, healthy, ""},
 		"no release":                     {app(func(a *api.AppInfo) { a.Current, a.Healthy, a.Wanted = 0, 0, 0 }), traffic{}, off, "no release yet"},
 		"maintenance":                    {app(func(a *api.AppInfo) { a.Maintenance = &cluster.Maintenance{} }), traffic{}, degraded, "maintenance"},
@@ -70,15 +70,15 @@ func TestOverviewListsProblems(t *testing.T) {
 	up := api.NodeInfo{Node: cluster.Node{Name: "a", Zone: "x", State: cluster.NodeUp}}
 	gone := api.NodeInfo{Node: cluster.Node{Name: "b", Zone: "x", State: cluster.NodeDown}}
 	for want, f := range map[string]clusterFacts{
-		"blog is well":                   {apps: []api.AppInfo{well}, nodes: []api.NodeInfo{up}},
-		"There is no app for you yet":    {},
-		"All 2 apps are well":            {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up}},
-		"mail: stopped":                  {apps: []api.AppInfo{idle}, nodes: []api.NodeInfo{up}},
-		"One app is well":                {apps: []api.AppInfo{well, idle}, nodes: []api.NodeInfo{up}},
-		"No app runs":                    {apps: []api.AppInfo{idle, idle}, nodes: []api.NodeInfo{up}},
-		"One app needs you":              {apps: []api.AppInfo{well, down}, nodes: []api.NodeInfo{up}},
-		"One node needs you":             {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up, gone}},
-		"Two apps and one node need you": {apps: []api.AppInfo{well, down, down}, nodes: []api.NodeInfo{up, gone}},
+		"blog is healthy":                  {apps: []api.AppInfo{well}, nodes: []api.NodeInfo{up}},
+		"You have no apps yet":             {},
+		"All 2 apps are healthy":           {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up}},
+		"mail: stopped":                    {apps: []api.AppInfo{idle}, nodes: []api.NodeInfo{up}},
+		"1 app is healthy":                 {apps: []api.AppInfo{well, idle}, nodes: []api.NodeInfo{up}},
+		"No apps are running":              {apps: []api.AppInfo{idle, idle}, nodes: []api.NodeInfo{up}},
+		"1 app needs attention":            {apps: []api.AppInfo{well, down}, nodes: []api.NodeInfo{up}},
+		"1 node needs attention":           {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up, gone}},
+		"2 apps and 1 node need attention": {apps: []api.AppInfo{well, down, down}, nodes: []api.NodeInfo{up, gone}},
 	} {
 		if got := overviewOf(&f, time.Now()); got.Heading != want {
 			t.Errorf("got %q, want %q", got.Heading, want)
@@ -125,9 +125,10 @@ func TestTextIsHumanReadable(t *testing.T) {
 		"70 days": span(70 * 24 * time.Hour), "99 days": span(99 * 24 * time.Hour),
 		"3 months": span(100 * 24 * time.Hour), "0 s": span(0),
 		"311 MB": size(311 << 20), "1.5 GB": size(3 << 29), "12 B": size(12),
-		"0": percent(0), "< 0.01 %": percent(0.00001), "0.02 %": percent(0.0002), "1.8 %": percent(0.018), "54 %": percent(0.54),
+		"0": percent(0), "< 0.01%": percent(0.00001), "0.02%": percent(0.0002), "1.8%": percent(0.018), "54%": percent(0.54),
 		"182 ms": delay(182 * time.Millisecond), "2.1 s": delay(2100 * time.Millisecond),
-		"one app": count(1, "app", "apps"), "three apps": count(3, "app", "apps"), "40 apps": count(40, "app", "apps"),
+		"no apps": count(0, "app", "apps"), "1 app": count(1, "app", "apps"), "3 apps": count(3, "app", "apps"),
+		"40 apps":  count(40, "app", "apps"),
 		"1 m 10 s": formatElapsed(70 * time.Second), "1.4 s": formatElapsed(1400 * time.Millisecond),
 		"ML":  initials("mara lindqvist-x"),
 		"999": grouped(999), "1\u2009000": grouped(1000), "1\u2009482\u2009911": grouped(1482911),

@@ -188,7 +188,7 @@ func (d *Dashboard) saveLogs(w http.ResponseWriter, r *http.Request) {
 	})
 	switch {
 	case err == nil && !begun:
-		err = cluster.NotFound("logs", "there is nothing to download").Because("no line matches")
+		err = cluster.NotFound("logs", "nothing to download").Because("no log lines match")
 		fallthrough
 	case !begun:
 		d.fail(w, r, v, err)
@@ -216,7 +216,7 @@ const (
 func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 	v, err := d.visit(r)
 	if err != nil {
-		http.Error(w, "log in first", http.StatusUnauthorized)
+		http.Error(w, "sign in first", http.StatusUnauthorized)
 		return
 	}
 	app, s := cluster.AppName(r.PathValue("app")), logSearchOf(r.URL.Query())
@@ -251,7 +251,7 @@ func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 	close(f.more)
 	writing.Wait()
 	if err != nil && !errors.Is(err, context.Canceled) {
-		d.log.Debug("logs are not followed any more", "app", string(app), "err", err)
+		d.log.Debug("log stream closed", "app", string(app), "err", err)
 	}
 }
 
@@ -356,7 +356,8 @@ func (f *feed) write(ctx context.Context, w http.ResponseWriter, row *template.T
 			r := rowOfLine(l, "")
 			if i == 0 && left > 0 {
 				gap := rowOfLine(mesh.LogLine{At: l.At, App: l.App, Source: "paas",
-					Text: fmt.Sprintf("… %d lines left out: they came faster than people read. A search or a download has them.", left)}, "")
+					Text: fmt.Sprintf("… %d lines skipped because they arrived too fast to display. Search or "+
+						"download the logs to see them.", left)}, "")
 				gap.Left = left
 				if row.Execute(w, gap) != nil {
 					return

@@ -27,8 +27,8 @@ var appMetrics = []struct{ title, unit, class, query string }{
 	{"Requests", "/s", "area", `sum(rate(paas_router_requests_total[WINDOW]))`},
 	{"Response time, p95", " ms", "hot",
 		`histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket[WINDOW]))) * 1000`},
-	{"Errors", " %", "red", `sum(rate(paas_router_requests_total{code_class="5xx"}[WINDOW])) / (sum(rate(paas_router_requests_total[WINDOW])) > 0) * 100 or 0 * sum(rate(paas_router_requests_total[WINDOW]))`},
-	{"CPU of all replicas", " %", "hot", `sum(rate(paas_instance_cpu_seconds_total[WINDOW])) * 100`},
+	{"Errors", "%", "red", `sum(rate(paas_router_requests_total{code_class="5xx"}[WINDOW])) / (sum(rate(paas_router_requests_total[WINDOW])) > 0) * 100 or 0 * sum(rate(paas_router_requests_total[WINDOW]))`},
+	{"CPU of all replicas", "%", "hot", `sum(rate(paas_instance_cpu_seconds_total[WINDOW])) * 100`},
 	{"Memory of all replicas", " MB", "hot", `sum(paas_instance_memory_bytes) / 1048576`},
 	{"Replicas", "", "area", `sum(paas_app_instances{state="healthy"})`},
 }

@@ -96,7 +96,7 @@ func (v *visit) rail() []link {
 	rail := []link{{Address: "/", Name: "Overview"}}
 	if v.status == nil || !v.seesCluster() {
 		return append(rail, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"},
-			link{Address: "/account", Name: "You"})
+			link{Address: "/account", Name: "Account"})
 	}
 	s := v.status
 	nodes := link{Address: "/cluster", Name: "Cluster", Note: count(s.Nodes, "node", "nodes")}
@@ -107,12 +107,12 @@ func (v *visit) rail() []link {
 	if n := len(s.Alerts); n > 0 {
 		alerts.Note = fmt.Sprintf("%d firing", n)
 	}
-	people := link{Address: "/people", Name: "People"}
+	people := link{Address: "/people", Name: "Users"}
 	if !v.may("list-users", "") {
-		people = link{Address: "/account", Name: "You"}
+		people = link{Address: "/account", Name: "Account"}
 	}
 	return append(rail, nodes, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"}, alerts,
-		link{Address: "/drains", Name: "Drains"}, people)
+		link{Address: "/drains", Name: "Log drains"}, people)
 }
 
 // overviewPage is the first page of the dashboard.
@@ -184,9 +184,9 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 		if j.Condition == broken || j.Condition == degraded || j.Condition == changing && j.Sentence != "" {
 			n := attentionItem{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name),
 				Text: j.Sentence, Since: j.Since,
-				Action: map[condition]string{broken: "See why", degraded: "See why", changing: "Watch"}[j.Condition]}
+				Action: map[condition]string{broken: "View details", degraded: "View details", changing: "Watch"}[j.Condition]}
 			if a.Maintenance != nil {
-				n.Action = "Open app"
+				n.Action = "View app"
 			}
 			p.Attention = append(p.Attention, n)
 		}
@@ -194,9 +194,9 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 	for i := range f.nodes {
 		if n := &f.nodes[i]; n.State == cluster.NodeDown {
 			p.Attention = append(p.Attention,
-				attentionItem{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "Open node",
+				attentionItem{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "View node",
 					Since: n.StateAt,
-					Text:  "Node down. What ran there is started elsewhere."})
+					Text:  "Node down. Its replicas are rescheduled to other nodes."})
 		}
 	}
 	slices.SortStableFunc(p.Attention, func(a, b attentionItem) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
@@ -228,41 +228,41 @@ func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 	rest := len(p.Apps) - apps - idle
 	switch {
 	case apps > 0 && nodes > 0:
-		heading = fmt.Sprintf("%s and %s need you", capital(count(apps, "app", "apps")), count(nodes, "node", "nodes"))
+		heading = fmt.Sprintf("%s and %s need attention", capital(count(apps, "app", "apps")), count(nodes, "node", "nodes"))
 	case apps > 0:
-		heading = capital(count(apps, "app needs you", "apps need you"))
+		heading = capital(count(apps, "app needs attention", "apps need attention"))
 	case nodes > 0:
-		heading = capital(count(nodes, "node needs you", "nodes need you"))
+		heading = capital(count(nodes, "node needs attention", "nodes need attention"))
 	case len(p.Apps) == 0:
-		return "There is no app for you yet", "An owner can give you a role in one."
+		return "You have no apps yet", "Ask an owner for access to an app."
 	case len(p.Apps) == 1:
-		heading, line = string(p.Apps[0].Name)+" is well", "It is the only app so far."
+		heading, line = string(p.Apps[0].Name)+" is healthy", "It is the only app so far."
 		if idle > 0 {
 			heading = fmt.Sprintf("%s: %s", p.Apps[0].Name, p.Apps[0].Note)
 		}
 		if len(f.nodes) == 0 { // the visitor may not see the cluster
-			line = "It is the only app that you have a role in."
+			line = "It is the only app you have access to."
 		}
 		return heading, line
 	case rest == 0:
-		heading = "No app runs"
+		heading = "No apps are running"
 	case idle > 0:
-		heading = capital(count(rest, "app is well", "apps are well"))
+		heading = capital(count(rest, "app is healthy", "apps are healthy"))
 	default:
-		heading = fmt.Sprintf("All %d apps are well", len(p.Apps))
+		heading = fmt.Sprintf("All %d apps are healthy", len(p.Apps))
 	}
 	switch {
 	case apps == 0 && rest > 0:
-		line = capital(replicas(healthyOf(f.apps))) + " serve."
+		line = capital(replicas(healthyOf(f.apps))) + " running."
 	case rest > 0 && idle > 0:
-		line = capital(count(rest, "app is well", "apps are well")) + "."
+		line = capital(count(rest, "app is healthy", "apps are healthy")) + "."
 	case rest == 1:
-		line = "The other app is well."
+		line = "The other app is healthy."
 	case rest > 1:
-		line = fmt.Sprintf("The other %d apps are well.", rest)
+		line = fmt.Sprintf("The other %d apps are healthy.", rest)
 	}
 	if idle > 0 {
-		line = strings.TrimSpace(line + " " + capital(count(idle, "app has no replica", "apps have no replica")) + ".")
+		line = strings.TrimSpace(line + " " + capital(count(idle, "app has no replicas", "apps have no replicas")) + ".")
 	}
 	return heading, line
 }

@@ -98,11 +98,11 @@ func (d *Dashboard) fromProvider(w http.ResponseWriter, r *http.Request) {
 
 // providerError converts the error code in a callback. Anyone can forge such a link, so only short codes are displayed.
 func providerError(code string) error {
-	e := cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in")
+	e := cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "sign-in failed")
 	if len(code) > 50 || strings.Trim(code, "abcdefghijklmnopqrstuvwxyz_") != "" {
-		return e.Because("the identity provider refused")
+		return e.Because("the identity provider refused the request")
 	}
-	return e.Because("the identity provider says %s", strings.ReplaceAll(code, "_", " "))
+	return e.Because("the identity provider returned: %s", strings.ReplaceAll(code, "_", " "))
 }
 
 // signInFailed shows the login page again with the error.
@@ -166,8 +166,9 @@ func setProvider(ctx context.Context, v *visit) (string, error) {
 
 func askRemoveProvider(_ context.Context, v *visit) (*view, error) {
 	return confirm(v.clusterView("", "Identity provider", "/people"), &confirmation{Question: "Remove the identity provider?",
-		Text:   []string{"People can no longer sign in through it. They stay, with their roles. Those without a password need an invitation then."},
-		Action: "/provider/remove", Button: "Remove it", Keep: "Keep it", Back: "/provider", Risky: true},
+		Text: []string{"Users can no longer sign in with SSO. Their accounts and roles are kept. Users without a " +
+			"password will need an invitation."},
+		Action: "/provider/remove", Button: "Remove", Keep: "Cancel", Back: "/provider", Risky: true},
 		"paas users provider remove"), nil
 }
 

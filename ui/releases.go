@@ -47,13 +47,13 @@ func showReleases(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &releasesPage{App: a, Rows: releaseRows(a, all), More: len(all) == releasesShown, Heading: "No release yet",
-		Line: "The first push makes one."}
+	p := &releasesPage{App: a, Rows: releaseRows(a, all), More: len(all) == releasesShown, Heading: "No releases yet",
+		Line: "Push to create the first one."}
 	if a.Release != nil {
-		p.Heading = fmt.Sprintf("%s has served for %s", a.Current, ago(a.Release.CreatedAt, v.now))
-		p.Line = "You can return to any release below that served once: its image is still here."
+		p.Heading = fmt.Sprintf("%s has been live for %s", a.Current, ago(a.Release.CreatedAt, v.now))
+		p.Line = "You can roll back to any release below that was once live. Its image is still stored."
 		if !v.may("rollback", a.Name) {
-			p.Line = v.requiredRole("rollback") + " can return to any release below that served once."
+			p.Line = v.requiredRole("rollback") + " can roll back to any release below that was once live."
 		}
 	}
 	page := v.appView(a, "releases", "Releases", "/releases")
@@ -65,7 +65,7 @@ func showReleases(ctx context.Context, v *visit) (*view, error) {
 func releaseOf(text string) (cluster.ReleaseVersion, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(text, "v"))
 	if err != nil || n <= 0 {
-		return 0, cluster.NotFound("release", "there is no such release")
+		return 0, cluster.NotFound("release", "release not found")
 	}
 	return cluster.ReleaseVersion(n), nil
 }
@@ -89,14 +89,15 @@ func askRollback(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	back := "/apps/" + string(a.Name) + "/releases"
-	c := &confirmation{Question: fmt.Sprintf("Return %s to %s?", a.Name, to), Button: "Return to " + to.String(),
+	c := &confirmation{Question: fmt.Sprintf("Roll back %s to %s?", a.Name, to), Button: "Roll back to " + to.String(),
 		Keep: "Keep " + a.Current.String(), Back: back,
 		Action: fmt.Sprintf("%s/%s/back", back, to),
-		Text:   []string{fmt.Sprintf("Code and config go back to what %s had. The rollout replaces %s one by one, without losing a request.", to, replicas(a.Wanted))}}
+		Text: []string{fmt.Sprintf("This restores the code and config of %s. The rollout replaces %s one at a time "+
+			"with no downtime.", to, replicas(a.Wanted))}}
 	if a.Release != nil {
 		c.Changes = rollbackChanges(a.Release, old, all)
 		if _, ran := a.Release.Processes[cluster.ProcessRelease]; ran {
-			c.Warning = "What release commands changed since then, in a database for example, stays as it is."
+			c.Warning = "Changes made by release commands, such as database migrations, are not undone."
 		}
 	}
 	return confirm(v.appView(a, "", "Rollback", "/releases"), c, fmt.Sprintf("paas rollback %s -a %s", to, a.Name)), nil
@@ -111,17 +112,17 @@ func rollbackChanges(now, old *cluster.Release, all []cluster.Release) []changes
 			code.Lines = append(code.Lines, change{"−", shortCommit(r.Commit), r.Description + ", by " + r.CreatedBy})
 		}
 	}
-	code.Title = fmt.Sprintf("Code: %s go away", count(len(code.Lines), "release", "releases"))
+	code.Title = fmt.Sprintf("Code: %s reverted", count(len(code.Lines), "release", "releases"))
 	if len(code.Lines) == 1 {
-		code.Title = "Code: one release goes away"
+		code.Title = "Code: 1 release reverted"
 	}
 	if now.Image.Digest == old.Image.Digest {
-		code.Title, code.Lines = "Code stays the same", nil
+		code.Title, code.Lines = "No code changes", nil
 	}
 	config := changes{Lines: configChanges(now.Config, old.Config)}
-	config.Title = fmt.Sprintf("Config: %s", count(len(config.Lines), "key changes", "keys change"))
+	config.Title = fmt.Sprintf("Config: %s", count(len(config.Lines), "variable changes", "variables change"))
 	if len(config.Lines) == 0 {
-		config.Title = "Config stays the same"
+		config.Title = "No config changes"
 	}
 	return []changes{code, config}
 }
@@ -132,11 +133,11 @@ func configChanges(now, next map[string]cluster.Secret) []change {
 	for _, d := range cluster.ConfigDifferences(now, next) {
 		switch {
 		case !d.Has:
-			out = append(out, change{"−", d.Key, "goes away"})
+			out = append(out, change{"−", d.Key, "removed"})
 		case !d.Had:
-			out = append(out, change{"+", d.Key, "comes back"})
+			out = append(out, change{"+", d.Key, "restored"})
 		default:
-			out = append(out, change{"~", d.Key, "gets its earlier value"})
+			out = append(out, change{"~", d.Key, "reset to its earlier value"})
 		}
 	}
 	return out

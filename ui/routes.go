@@ -136,7 +136,7 @@ func (d *Dashboard) appRoutes() {
 
 // noPage handles unknown URLs.
 func noPage(context.Context, *visit) (*view, error) {
-	return nil, cluster.NotFound("page", "there is no such page").WithHint("go on from the overview")
+	return nil, cluster.NotFound("page", "page not found").WithHint("go to the Overview page")
 }
 
 // pageAbove returns the page to redirect to if r is a GET for a form's action URL, and "" otherwise. Browsers keep such

@@ -36,7 +36,7 @@ type runRow struct {
 	Name      string // "run.4711"
 	ID        string // unique on the page, since names are reused
 	Condition condition
-	Word      string // "runs", "exited with code 1"
+	Word      string // "running", "exited with code 1"
 	Text      string // by whom and where
 	Began     time.Time
 	Ended     time.Time // zero while it runs
@@ -57,9 +57,9 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	p := &runsPage{App: a, Heading: "No command runs", Rows: runRows(running, events)}
+	p := &runsPage{App: a, Heading: "No one-off jobs are running", Rows: runRows(running, events)}
 	if n := len(running); n > 0 {
-		p.Heading = capital(count(n, "command runs", "commands run"))
+		p.Heading = capital(count(n, "one-off job is running", "one-off jobs are running"))
 	}
 	if v.may("read-logs", a.Name) && len(p.Rows) > 0 {
 		since := v.now
@@ -80,7 +80,7 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 			return nil
 		}))
 	}
-	page := v.appView(a, "runs", "Commands", "/runs")
+	page := v.appView(a, "runs", "One-off jobs", "/runs")
 	page.Command, page.Request, page.Body = "paas runs -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/runs", p
 	return page, nil
 }
@@ -89,10 +89,10 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 func runRows(running []api.OneOffRun, events []cluster.Event) []runRow {
 	var rows, ended []runRow
 	for _, r := range running {
-		row := runRow{Name: r.Instance, ID: r.Instance, Condition: changing, Word: "runs",
+		row := runRow{Name: r.Instance, ID: r.Instance, Condition: changing, Word: "running",
 			Text: fmt.Sprintf("%s on %s, by %s", r.Release, r.NodeName, r.StartedBy), Began: r.StartedAt}
 		if !r.Detached {
-			row.Word = "runs attached"
+			row.Word = "running, attached"
 		}
 		rows = append(rows, row)
 	}

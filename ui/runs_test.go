@@ -39,7 +39,7 @@ func TestFinishedRunsShowTheirResult(t *testing.T) {
 		}
 		got += "\n"
 	}
-	if want := "run.8 move: runs attached; v0 on , by \nrun.7 move: runs; v0 on , by  [91]\nrun.2 off: was stopped; by bob [31]\nrun.2 bad: exited with code 3; by ann [11]\nrun.1 ok: exited with code 0; \n"; got != want {
+	if want := "run.8 move: running, attached; v0 on , by \nrun.7 move: running; v0 on , by  [91]\nrun.2 off: was stopped; by bob [31]\nrun.2 bad: exited with code 3; by ann [11]\nrun.1 ok: exited with code 0; \n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }

@@ -47,7 +47,7 @@ func showScale(ctx context.Context, v *visit) (*view, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	p := &scalePage{App: a, Heading: "Nothing to scale yet", Line: "The first release says which types of processes there are."}
+	p := &scalePage{App: a, Heading: "Nothing to scale yet", Line: "The first release defines the process types."}
 	for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
 		if t == cluster.ProcessRelease {
 			continue
@@ -56,7 +56,7 @@ func showScale(ctx context.Context, v *visit) (*view, error) {
 	}
 	if len(p.Types) > 0 {
 		p.Heading, p.Line = capital(replicas(a.Wanted)),
-			"A change takes effect at once. Requests go on while replicas come and go."
+			"Changes take effect immediately, with no downtime."
 		if !v.may("scale", a.Name) {
 			p.Line = v.requiredRole("scale") + " can change this."
 		}
@@ -79,9 +79,9 @@ func scaledOf(t cluster.ProcessType, info api.ProcessInfo, auto []api.AutoscaleI
 	room := roomFor(&info.Process, nodes)
 	s.Max = min(cluster.MaxReplicas, max(10, 2*info.Quantity, min(info.Quantity+room, 50)))
 	if len(nodes) > 0 {
-		s.Room = fmt.Sprintf("There is room for %d more.", room)
+		s.Room = fmt.Sprintf("The cluster has capacity for %d more.", room)
 		if room == 0 {
-			s.Room = "There is no room for another one: every node is full."
+			s.Room = "No capacity for more replicas: all nodes are full."
 		}
 		s.Fits = coordinate(min(100, float64(info.Quantity+room)/float64(s.Max)*100)) + "%"
 	}
@@ -107,7 +107,7 @@ func scale(ctx context.Context, v *visit) (string, error) {
 	app := cluster.AppName(v.request.PathValue("app"))
 	n, err := strconv.Atoi(v.request.PostFormValue("quantity"))
 	if err != nil {
-		return "", cluster.Invalid("quantity", "nothing was changed").Because("the number of replicas is no number")
+		return "", cluster.Invalid("quantity", "nothing was changed").Because("the replica count must be a number")
 	}
 	_, err = v.api.Scale(ctx, app,
 		api.Scale{Changes: []api.ScaleChange{{Type: cluster.ProcessType(v.request.PostFormValue("type")), Quantity: n}}})
@@ -124,7 +124,7 @@ func autoscale(ctx context.Context, v *visit) (string, error) {
 	for name, field := range map[string]*int{"min": &policy.Min, "max": &policy.Max, "cpu": &policy.CPUPercent} {
 		n, err := strconv.Atoi(v.request.PostFormValue(name))
 		if err != nil {
-			return "", cluster.Invalid(name, "the autoscaler was not changed").Because("%s is no number", name)
+			return "", cluster.Invalid(name, "autoscaling was not changed").Because("%s must be a number", name)
 		}
 		*field = n
 	}
@@ -140,8 +140,8 @@ func askRestart(ctx context.Context, v *visit) (*view, error) {
 	at := "/apps/" + string(a.Name)
 	return confirm(v.appView(a, "", "Restart", ""),
 		&confirmation{Question: "Restart " + string(a.Name) + "?",
-			Text:   []string{itsReplicas(a.Wanted, "is replaced", "are replaced one by one") + ", without losing a request."},
-			Action: at + "/restart", Button: "Restart", Keep: "Let it run", Back: at}, "paas restart -a "+string(a.Name)), nil
+			Text:   []string{itsReplicas(a.Wanted, "is replaced", "are replaced one at a time") + ", with no downtime."},
+			Action: at + "/restart", Button: "Restart", Keep: "Cancel", Back: at}, "paas restart -a "+string(a.Name)), nil
 }
 
 func restart(ctx context.Context, v *visit) (string, error) {
@@ -179,18 +179,18 @@ func askStop(ctx context.Context, v *visit) (*view, error) {
 	}
 	types, back := v.typeInForm()
 	c := &confirmation{Question: fmt.Sprintf("Stop %s?", a.Name), Action: fmt.Sprintf("/apps/%s/stop", a.Name),
-		Button: "Stop", Keep: "Let it run", Back: back,
-		Text: []string{itsReplicas(a.Wanted, "ends", "end") + ". As many come back when it is started."}}
+		Button: "Stop", Keep: "Cancel", Back: back,
+		Text: []string{itsReplicas(a.Wanted, "stops", "stop") + ". Starting it again restores the replica count."}}
 	command := "paas ps stop"
 	visitors := true
 	for _, t := range types {
 		c.Question, c.Fields = fmt.Sprintf("Stop %s of %s?", t, a.Name), map[string]string{"type": string(t)}
-		c.Text[0] = itsReplicas(a.Quantity(t), "ends", "end") + ". As many come back when it is started."
+		c.Text[0] = itsReplicas(a.Quantity(t), "stops", "stop") + ". Starting it again restores the replica count."
 		command += " " + string(t)
 		visitors = t == cluster.ProcessWeb
 	}
 	if visitors {
-		c.Text = append(c.Text, "Until then visitors get a page that says so.")
+		c.Text = append(c.Text, "Until then, visitors see a page saying that the site is stopped.")
 	}
 	return confirm(v.appView(a, "", "Stop", ""), c, command+" -a "+string(a.Name)), nil
 }

@@ -58,17 +58,17 @@ func formKey(session cluster.Redacted) string {
 func (v *visit) checkForm() error {
 	if err := v.request.ParseForm(); err != nil {
 		if _, big := errors.AsType[*http.MaxBytesError](err); big {
-			return cluster.Invalid("form", "nothing was changed").Because("the form has more than 1 MB").
-				WithHint("send less at a time")
+			return cluster.Invalid("form", "nothing was changed").Because("the form is larger than 1 MB").
+				WithHint("submit fewer changes at a time")
 		}
-		return cluster.Invalid("form", "nothing was changed").Because("the form cannot be read").
-			WithHint("load the page again, then repeat the change").Wrap(err)
+		return cluster.Invalid("form", "nothing was changed").Because("the form data is invalid").
+			WithHint("reload the page and try again").Wrap(err)
 	}
 	if hmac.Equal([]byte(v.request.PostFormValue("key")), []byte(formKey(v.session))) {
 		return nil
 	}
-	return cluster.Errorf(cluster.KindForbidden, "form", "nothing was changed").Because("the form is from an older login").
-		WithHint("load the page again, then repeat the change")
+	return cluster.Errorf(cluster.KindForbidden, "form", "nothing was changed").Because("the form is from a previous session").
+		WithHint("reload the page and try again")
 }
 
 // showEnter shows a form instead of signing in, so that link previews do not use up a single-use link. The script
@@ -87,7 +87,7 @@ func (d *Dashboard) enter(w http.ResponseWriter, r *http.Request) {
 	client := d.config.API.As(cluster.Redacted(r.PostFormValue("token")), r.RemoteAddr, nil)
 	made, err := client.Login(r.Context(), api.Login{Name: browserName(r.UserAgent()), Session: true})
 	if err != nil {
-		why := "This link was used already, or is too old."
+		why := "This link has expired or was already used."
 		if cluster.KindOf(err) != cluster.KindUnauthenticated {
 			why = sentence(err)
 		}
@@ -175,7 +175,7 @@ func (d *Dashboard) signIn(w http.ResponseWriter, r *http.Request) {
 		d.signedIn(w, r, made.NewToken)
 	case r.PostFormValue("code") == "":
 		d.renderLogin(w, r, http.StatusOK,
-			loginPage{Title: "One more step", Second: made.SecondFactor, To: r.PostFormValue("to")})
+			loginPage{Title: "Two-factor authentication", Second: made.SecondFactor, To: r.PostFormValue("to")})
 	default:
 		d.showFactor(w, r, made.SecondFactor)
 	}
@@ -196,7 +196,7 @@ func (d *Dashboard) showFactor(w http.ResponseWriter, r *http.Request, second *a
 		d.signedIn(w, r, made)
 		return
 	}
-	page := loginPage{Title: "One more step", Problem: sentence(err), Second: second, To: r.PostFormValue("to")}
+	page := loginPage{Title: "Two-factor authentication", Problem: sentence(err), Second: second, To: r.PostFormValue("to")}
 	if codeOf(err) == api.CodeTicket {
 		page.Title, page.Login, page.Second = "Sign in", true, nil
 	}
@@ -223,17 +223,17 @@ func askDevice(ctx context.Context, v *visit) (*view, error) {
 	code := strings.ToUpper(strings.TrimSpace(v.request.URL.Query().Get("code")))
 	x, err := v.api.Device(ctx, code)
 	if cluster.KindOf(err) == cluster.KindNotFound && v.request.URL.Query().Has("done") {
-		return &view{page: "device", Title: "Logged in", Here: "/", Rail: v.rail(), Body: struct{}{}}, nil
+		return &view{page: "device", Title: "CLI logged in", Here: "/", Rail: v.rail(), Body: struct{}{}}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	return confirm(v.clusterView("", "Log in", "/account"),
-		&confirmation{Question: fmt.Sprintf("Is this your command line: %s?", code),
-			Text: []string{fmt.Sprintf("%s, at %s, began to log in %s ago. It may then do what you may.", x.Name, x.Source,
+	return confirm(v.clusterView("", "CLI login", "/account"),
+		&confirmation{Question: fmt.Sprintf("Approve CLI login %s?", code),
+			Text: []string{fmt.Sprintf("%s at %s requested a login %s ago. It will have the same permissions as you.", x.Name, x.Source,
 				ago(x.StartAt, v.now))},
-			Warning: "Agree only if you started it yourself, and it shows the same code.",
-			Action:  "/device", Fields: map[string]string{"code": code}, Button: "Log it in", Keep: "No", Back: "/"}, ""), nil
+			Warning: "Approve only if you started this login and the CLI shows the same code.",
+			Action:  "/device", Fields: map[string]string{"code": code}, Button: "Approve", Keep: "Cancel", Back: "/"}, ""), nil
 }
 
 func allowDevice(ctx context.Context, v *visit) (string, error) {

@@ -60,10 +60,10 @@ func askDestroyApp(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	at := "/apps/" + string(a.Name)
-	return confirm(v.appView(a, "", "Settings", "/settings"), &confirmation{Question: "Destroy " + string(a.Name) + "?",
-		Text: []string{itsReplicas(a.Wanted, "ends", "end") +
-			", and its releases, config and repository are gone for good. Its volumes stay."},
-		Action: at + "/destroy", Name: string(a.Name), Button: "Destroy it", Keep: "Keep it", Back: at +
+	return confirm(v.appView(a, "", "Settings", "/settings"), &confirmation{Question: "Delete " + string(a.Name) + "?",
+		Text: []string{itsReplicas(a.Wanted, "stops", "stop") +
+			", and its releases, config and repository are permanently deleted. Its volumes are kept."},
+		Action: at + "/destroy", Name: string(a.Name), Button: "Delete", Keep: "Cancel", Back: at +
 			"/settings", Risky: true}, fmt.Sprintf("paas apps destroy -a %s", a.Name)), nil
 }
 

@@ -79,7 +79,7 @@ type shell struct {
 func (d *Dashboard) terminal(w http.ResponseWriter, r *http.Request) {
 	v, err := d.visit(r)
 	if err != nil {
-		http.Error(w, "log in first", http.StatusUnauthorized)
+		http.Error(w, "sign in first", http.StatusUnauthorized)
 		return
 	}
 	conn, err := websocket.Accept(w, r, nil) // it rejects cross-origin requests
@@ -99,7 +99,7 @@ func (d *Dashboard) terminal(w http.ResponseWriter, r *http.Request) {
 		code, err := v.api.Exec(ctx,
 			mesh.ExecRequest{App: cluster.AppName(r.PathValue("app")), Instance: r.URL.Query().Get("replica"),
 				Command: []string{"sh"}, TTY: true, Rows: 24, Cols: 80}, s)
-		text := "The shell has ended."
+		text := "The shell has exited."
 		if err != nil {
 			text = sentence(err)
 		}

@@ -82,13 +82,13 @@ func percent(share float64) string {
 	case p == 0 || math.IsNaN(p):
 		return "0"
 	case p < 0.01:
-		return "< 0.01 %"
+		return "< 0.01%"
 	case p < 0.995:
-		return strconv.FormatFloat(p, 'f', 2, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 2, 64) + "%"
 	case p < 9.95:
-		return strconv.FormatFloat(p, 'f', 1, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 1, 64) + "%"
 	}
-	return strconv.FormatFloat(p, 'f', 0, 64) + " %"
+	return strconv.FormatFloat(p, 'f', 0, 64) + "%"
 }
 
 // rate formats a rate per second: "412", "0.3".
@@ -112,21 +112,15 @@ func delay(d time.Duration) string {
 	return strconv.FormatFloat(d.Seconds(), 'f', 1, 64) + " s"
 }
 
-// number spells out numbers up to twelve.
-func number(n int) string {
-	words := []string{"no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"}
-	if n >= 0 && n < len(words) {
-		return words[n]
-	}
-	return strconv.Itoa(n)
-}
-
-// count formats a number with its noun: "one app", "three apps".
+// count formats a number with its noun: "no apps", "1 app", "3 apps".
 func count(n int, one, more string) string {
-	if n == 1 {
-		return "one " + one
+	switch n {
+	case 0:
+		return "no " + more
+	case 1:
+		return "1 " + one
 	}
-	return number(n) + " " + more
+	return strconv.Itoa(n) + " " + more
 }
 
 // grouped formats n with a thin space between thousands: "1 482 911".
@@ -147,7 +141,7 @@ func capital(s string) string {
 func sentence(err error) string {
 	var e *cluster.Error
 	if !errors.As(err, &e) {
-		return "Something went wrong. The server's log says what."
+		return "Something went wrong. See the server's log for details."
 	}
 	return capital(e.Error()) + "."
 }

@@ -33,8 +33,8 @@ func makePassword(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: string(a.Name) + " asks for a password",
-		Line: "The name that goes with it is " + info.User + ".", Password: info.Password.Reveal(), Back: v.settings()}
+	o := &outcome{Heading: string(a.Name) + " now requires basic auth",
+		Line: "The user name is " + info.User + ".", Password: info.Password.Reveal(), Back: v.settings()}
 	return outcomeView(v.appView(a, "settings", "Settings", "/settings"), o,
 		fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
 }
@@ -51,10 +51,11 @@ func askMaintenance(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	at := "/apps/" + string(a.Name)
-	return confirm(v.appView(a, "", "Maintenance", ""), &confirmation{Question: "Begin maintenance of " + string(a.Name) + "?",
-		Text:   []string{"Visitors get a page that says so until you let them in again. Replicas and deploys go on."},
-		Long:   &longField{Name: "page", Label: "A page of your own in HTML, if you have one", Placeholder: "<!doctype html>"},
-		Action: at + "/maintenance", Button: "Begin maintenance", Keep: "Leave it open", Back: at},
+	return confirm(v.appView(a, "", "Maintenance", ""), &confirmation{Question: "Turn on maintenance mode for " + string(a.Name) + "?",
+		Text: []string{"Visitors see a maintenance page until you turn it off. Replicas keep running, and you can " +
+			"still deploy."},
+		Long:   &longField{Name: "page", Label: "Custom HTML page (optional)", Placeholder: "<!doctype html>"},
+		Action: at + "/maintenance", Button: "Turn on maintenance mode", Keep: "Cancel", Back: at},
 		"paas maintenance on -a "+string(a.Name)), nil
 }
 

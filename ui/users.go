@@ -39,15 +39,15 @@ type tokenRow struct {
 	Here bool // this browser holds it
 }
 
-// rightsScope describes where rights apply: "everything", "blog, shop".
+// rightsScope describes where rights apply: "whole cluster", "blog, shop".
 func rightsScope(r cluster.Rights) string {
 	apps := slices.Sorted(maps.Keys(r.Apps))
 	if r.Role != cluster.RoleNone && len(apps) == 0 {
-		return "everything"
+		return "whole cluster"
 	}
 	var parts []string
 	if r.Role != cluster.RoleNone {
-		parts = append(parts, "everything")
+		parts = append(parts, "whole cluster")
 	}
 	for _, app := range apps {
 		parts = append(parts, fmt.Sprintf("%s as %s", app, r.Apps[app]))
@@ -67,15 +67,15 @@ func showUsers(ctx context.Context, v *visit) (*view, error) {
 }
 
 func (v *visit) usersView(p *usersPage) (*view, error) {
-	page := v.clusterView("people", "People", "/people")
+	page := v.clusterView("people", "Users", "/people")
 	page.Command, page.Request, page.Body = "paas users", "/v1/users", p
 	return page, nil
 }
 
 // usersPage fetches the users and tokens.
 func (v *visit) usersPage(ctx context.Context) (*usersPage, error) {
-	p := &usersPage{Roles: roles(), Heading: "You are on your own",
-		Line: "Invite the people who work with you. Each gets a role, for everything or for single apps."}
+	p := &usersPage{Roles: roles(), Heading: "No other users yet",
+		Line: "Invite your team. Each user gets a role for the whole cluster or for specific apps."}
 	users, err := v.api.Users(ctx)
 	if err != nil {
 		return nil, err
@@ -103,8 +103,8 @@ func (v *visit) usersPage(ctx context.Context) (*usersPage, error) {
 		p.Apps = append(p.Apps, apps[i].Name)
 	}
 	if n := len(p.Users); n > 0 {
-		p.Heading = capital(count(n, "person", "people")) + ", " + count(len(p.Tokens), "token", "tokens")
-		p.Line = "A changed role counts at once, also for people who are logged in."
+		p.Heading = capital(count(n, "user", "users")) + ", " + count(len(p.Tokens), "token", "tokens")
+		p.Line = "Role changes take effect immediately, including for users who are signed in."
 	}
 	return p, nil
 }
@@ -162,10 +162,10 @@ func changeUser(ctx context.Context, v *visit) (string, error) {
 
 func askRemoveUser(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("user")
-	return confirm(v.clusterView("", "People", "/people"),
+	return confirm(v.clusterView("", "Users", "/people"),
 		&confirmation{Question: "Remove " + name + "?",
-			Text:   []string{"All browsers and tokens of this person are logged out. What they made stays."},
-			Action: "/people/" + name + "/remove", Button: "Remove", Keep: "Keep", Back: "/people", Risky: true},
+			Text:   []string{"This revokes all of the user's sessions and tokens. Resources they created are kept."},
+			Action: "/people/" + name + "/remove", Button: "Remove", Keep: "Cancel", Back: "/people", Risky: true},
 		"paas users remove "+name), nil
 }
 

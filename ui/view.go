@@ -125,8 +125,8 @@ func (d *Dashboard) renderLogin(w http.ResponseWriter, r *http.Request, status i
 func (d *Dashboard) send(w http.ResponseWriter, r *http.Request, page, part string, data any, status int) {
 	var body bytes.Buffer
 	if err := d.pages.all[page].ExecuteTemplate(&body, part, data); err != nil {
-		d.log.Error("page was not rendered", "page", page, "err", err)
-		http.Error(w, "This page could not be shown. The server's log says why.", http.StatusInternalServerError)
+		d.log.Error("cannot render page", "page", page, "err", err)
+		http.Error(w, "Cannot show this page. See the server's log for details.", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
@@ -152,12 +152,12 @@ func (d *Dashboard) fail(w http.ResponseWriter, r *http.Request, v *visit, err e
 	if d.redisplayForm(w, r, err) {
 		return
 	}
-	p := problem{Message: "This page could not be made", Reason: "the server's log says why"}
+	p := problem{Message: "Cannot show this page", Reason: "see the server's log for details"}
 	var e *cluster.Error
 	if errors.As(err, &e) {
 		p = problem{Message: e.Message, Reason: e.Reason, Hint: e.Hint}
 	} else {
-		d.log.Error("page was not made", "path", r.URL.Path, "err", err)
+		d.log.Error("cannot build page", "path", r.URL.Path, "err", err)
 	}
 	if r.Method == http.MethodPost {
 		p.Back = cmp.Or(d.pageAbove(&http.Request{Method: http.MethodGet, URL: r.URL}), (&url.URL{Path: r.URL.Path}).String())

@@ -46,9 +46,9 @@ func askDestroyVolume(ctx context.Context, v *visit) (*view, error) {
 	}
 	name, at := v.request.PathValue("volume"), "/apps/"+string(a.Name)+"/volumes"
 	return confirm(v.appView(a, "", "Volumes", "/volumes"),
-		&confirmation{Question: "Destroy the volume " + name + "?",
-			Text:   []string{"Its data is gone for good. Nothing brings it back."},
-			Action: at + "/" + name + "/destroy", Name: name, Button: "Destroy it", Keep: "Keep it", Back: at, Risky: true},
+		&confirmation{Question: "Delete volume " + name + "?",
+			Text:   []string{"Its data is permanently deleted. This cannot be undone."},
+			Action: at + "/" + name + "/destroy", Name: name, Button: "Delete", Keep: "Cancel", Back: at, Risky: true},
 		fmt.Sprintf("paas volumes destroy %s -a %s", name, a.Name)), nil
 }
 

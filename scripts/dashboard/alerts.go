@@ -12,7 +12,7 @@ import (
 func (m *fakeCluster) addAlerts() {
 	d := m.Data
 	d.Alerts.Silences = []cluster.Silence{{Rule: "disk-full", Labels: map[string]string{"node": d.Nodes[0].Name},
-		Until: m.now.Add(2 * time.Hour), By: "maria@example.com", Reason: "it gets new disks"}}
+		Until: m.now.Add(2 * time.Hour), By: "maria@example.com", Reason: "replacing disks"}}
 	for _, r := range cluster.DefaultAlertRules() {
 		r.Off = r.Name == "backup-age"
 		d.Alerts.Rules = append(d.Alerts.Rules, api.AlertRuleInfo{AlertRule: r})
@@ -25,7 +25,7 @@ func (m *fakeCluster) addAlerts() {
 			continue
 		}
 		a := cluster.Alert{ID: "0000000000000001", Rule: "node-down", Severity: cluster.SeverityCritical,
-			Summary: "host " + n.Name + " is not heard", Labels: map[string]string{"node": n.Name}, Since: n.StateAt,
+			Summary: "node " + n.Name + " is down", Labels: map[string]string{"node": n.Name}, Since: n.StateAt,
 			Notified: map[cluster.TargetName]cluster.NotificationKind{"ops": cluster.NotifyFiring}}
 		d.Alerts.Alerts = append(d.Alerts.Alerts, a)
 		d.Events = append(d.Events, cluster.Event{Index: uint64(len(d.Events) + 1), At: m.now, Actor: "alerts",
@@ -65,7 +65,7 @@ func (m *fakeCluster) CheckAlertRule(_ context.Context, name cluster.AlertName,
 	switch name {
 	case "node-down":
 		return &api.AlertCheck{Total: 1,
-			Found: []api.FoundAlert{{Labels: map[string]string{"node": "ams-1"}, Summary: "host ams-1 is not heard"}}}, nil
+			Found: []api.FoundAlert{{Labels: map[string]string{"node": "ams-1"}, Summary: "node ams-1 is down"}}}, nil
 	case "queue-of-a-partner-is-longer-than-agreed":
 		return &api.AlertCheck{UnknownMetrics: []cluster.UnknownMetric{{Name: "orders_waiting",
 			Near: []string{"orders_wait_seconds"}}}}, nil

@@ -22,7 +22,7 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 	switch i {
 	case 0:
 		a.Autoscales = []api.AutoscaleInfo{{Type: "web", Autoscale: cluster.Autoscale{Min: 2, Max: 12, CPUPercent: 60},
-			Replicas: 4, Why: "CPU is at 55 %, the target is 60 %"}}
+			Replicas: 4, Why: "CPU is at 55%, the target is 60%"}}
 		a.Traffic.TrafficRules = cluster.TrafficRules{User: "staging", Deny: []string{"192.0.2.0/24", "2001:db8::/32"},
 			Rate: cluster.Rate{Requests: 20, Per: time.Second}, Sticky: true}
 	case 1: // the newest release does not start
@@ -172,10 +172,10 @@ func (m *fakeCluster) domains(app cluster.AppName, host cluster.Hostname) []api.
 
 // pastRuns returns the events of three finished commands: one succeeded, one never started, and one failed.
 func (m *fakeCluster) pastRuns(app cluster.AppName) (all []cluster.Event) {
-	for i, end := range []string{"exited with code 0", "did not run: the image has no such program", "exited with code 1"} {
+	for i, end := range []string{"exited with code 0", "failed to start: command not found in the image", "exited with code 1"} {
 		name, at := fmt.Sprintf("run.%d", 2000+i), m.now.Add(time.Duration(i-5)*10*time.Minute)
 		all = append(all, cluster.Event{Index: uint64(100 + 2*i), At: at, Actor: string(me), Action: "run.started",
-			App: app, Target: name, Text: "the command rake in " + name},
+			App: app, Target: name, Text: "started rake in " + name},
 			cluster.Event{Index: uint64(101 + 2*i), At: at.Add(time.Minute), Actor: "paas", Action: "run.ended", App: app,
 				Target: name, Text: name + " " + end})
 	}

@@ -66,7 +66,7 @@ func (m *fakeCluster) addNode(i int) {
 // removeMarkup replaces the texts that contain markup. It must be called before the first request.
 func (m *fakeCluster) removeMarkup() {
 	m.notes = []string{"Show taxes before the last step", "Remember the last address",
-		"Answer from the cache while the bank is slow", "Fewer queries on the first page", "Say which card was refused"}
+		"Serve from the cache while the bank is slow", "Fewer queries on the home page", "Show which card was declined"}
 	m.remark = ""
 	for i := range m.Data.Apps {
 		m.addHistory(&m.Data.Apps[i])
@@ -78,7 +78,7 @@ func (m *fakeCluster) note(v cluster.ReleaseVersion) string {
 }
 
 // crashed is the state of a replica that was killed.
-var crashed = cluster.Observation{State: cluster.AllocationBackoff, ExitCode: 137, Reason: "ended with exit code 137"}
+var crashed = cluster.Observation{State: cluster.AllocationBackoff, ExitCode: 137, Reason: "exited with code 137"}
 
 // fail makes one replica crash.
 func (m *fakeCluster) fail(app cluster.AppName) {

@@ -67,18 +67,18 @@ func TestRefusedFormsKeepTheirPage(t *testing.T) {
 	}{
 		"addresses": {"/apps/shop/traffic", "/apps/shop/settings",
 			url.Values{"allow": {"office"}, "deny": {"192.0.2.9"}, "rate": {"7/s"}},
-			[]string{"<h1>Settings of shop</h1>", "is no address: it is neither one address nor a range of them.",
+			[]string{"<h1>Settings of shop</h1>", "is not a valid address: it must be an IP address or a CIDR range.",
 				`value="office"`, `value="192.0.2.9"`, `value="7/s"`}},
 		"once more": {"/apps/shop/traffic", "/apps/shop/traffic",
 			url.Values{"allow": {"<b>home"}, "page-of-form": {"/apps/shop/settings"}},
 			[]string{"<h1>Settings of shop</h1>", `value="&lt;b&gt;home"`}},
 		"a domain": {"/apps/shop/domains", "", url.Values{"host": {"https://shop2.newuser.example/x"}},
-			[]string{"<h1>Domains of shop</h1>", "is not valid", "A host name looks like shop.example.com.",
+			[]string{"<h1>Domains of shop</h1>", "is not valid", "A domain looks like shop.example.com.",
 				`value="https://shop2.newuser.example/x"`}},
 		"a folder": {"/apps/shop/settings", "/apps/shop/settings", url.Values{"branch": {"main"}, "folder": {"../other"}},
 			[]string{"<h1>Settings of shop</h1>", `value="../other"`}},
 		"a question": {"/apps/shop/destroy", "/apps/shop/settings", url.Values{"name": {"shp"}},
-			[]string{"<h1>Destroy shop?</h1>", "the name that was typed is not shop", `value="shp"`}},
+			[]string{"<h1>Delete shop?</h1>", "the name you entered is not shop", `value="shp"`}},
 	} {
 		c.form.Set("key", key[1])
 		status, page := send("POST", c.path, c.from, c.form)
@@ -100,7 +100,7 @@ func TestRefusedFormsKeepTheirPage(t *testing.T) {
 func TestSearchFindsThePagesOfTheOpenApp(t *testing.T) {
 	send := sender(t)
 	_, places := send("GET", "/palette?app=shop", "", nil)
-	for _, want := range []string{"domains", "settings", "metrics", "logs", "traffic rules"} {
+	for _, want := range []string{"domains", "settings", "metrics", "logs", "access control"} {
 		if !strings.Contains(places, "<span>shop: "+want+"</span>") || strings.Contains(places, "checkout: domains") {
 			t.Errorf("the search does not find %s of shop alone", want)
 		}

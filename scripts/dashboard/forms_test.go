@@ -38,19 +38,19 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 		chromedp.Click(chromedp.CSS(`[name=unset][value=STRIPE_KEY]`)),
 		chromedp.SendKeys(chromedp.CSS(`[name=name]`), "WORKERS"), chromedp.SendKeys(chromedp.CSS(`[name=value]`), "4"),
 		chromedp.SendKeys(chromedp.CSS(`[name=env]`), "TAXES='on'\nEMPTY="))
-	s.press("See what changes", "Five keys change")
+	s.press("Review changes", "5 variables will change")
 	if text := evaluate[string](s, `document.querySelector("main").innerText`); strings.Contains(text, "debug") ||
 		!strings.Contains(text, "one release, v3") {
 		t.Errorf("the preview says:\n%s", text)
 	}
 	s.checkAccessibility("preview")
 	s.fits("preview")
-	s.press("Edit", "Five changes wait")
-	s.checkAccessibility("changes that wait")
+	s.press("Edit", "5 pending changes")
+	s.checkAccessibility("pending changes")
 	do(t, s.tab, chromedp.SetValue(chromedp.CSS(`[name="set.LOG_LEVEL"]`), "warn"))
-	s.press("See what changes", "Five keys change")
+	s.press("Review changes", "5 variables will change")
 	do(t, s.tab, chromedp.Click(`//main//button[contains(., "Apply")]`),
-		chromedp.WaitReady(`//h1[starts-with(., "Five keys") and not(contains(., "change"))]`))
+		chromedp.WaitReady(`//main[.//h1[.="Environment variables"]]//h2[.="5 variables"]`))
 	want := "ChangeConfig shop map[EMPTY: LOG_LEVEL:warn TAXES:on WORKERS:4] [STRIPE_KEY]"
 	if !slices.Contains(s.Calls(), want) {
 		t.Errorf("no call %q in %q", want, s.Calls())
@@ -62,18 +62,18 @@ func TestFormResponsesAreAccessible(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/drains", "dark", 1280)
 	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[name=url]`), "https://logs.example.com"))
-	s.press("Add", "https sends lines on")
+	s.press("Add", "Log drain https added")
 	if !strings.Contains(evaluate[string](s, `document.querySelector("main").innerText`), "a-key-that-is-shown-once") {
 		t.Error("the key is not shown")
 	}
 	s.checkAccessibility("new drain")
 	s.fits("new drain")
 	s.open("/alerts", "light", 1280)
-	s.press("Test all", "One target did not take the test")
+	s.press("Test all", "1 channel failed the test")
 	s.checkAccessibility("test")
 	s.fits("test")
 	s.open("/alerts/rules/node-down", "light", 1280)
-	s.press("See what it finds", "Save the rule node-down?")
+	s.press("Preview", "Save rule node-down?")
 	s.checkAccessibility("checked rule")
 	s.fits("checked rule")
 }
@@ -82,11 +82,11 @@ func TestFormResponsesAreAccessible(t *testing.T) {
 func TestGoingBackToFormResponses(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/alerts", "light", 1280)
-	s.press("Test all", "One target did not take the test")
+	s.press("Test all", "1 channel failed the test")
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")),
-		chromedp.Click(chromedp.CSS("#rail a[href='/events']")), chromedp.WaitReady(`//h1[contains(., "What changed")]`))
+		chromedp.Click(chromedp.CSS("#rail a[href='/events']")), chromedp.WaitReady(`//h1[contains(., "Events")]`))
 	evaluate[int](s, `history.back(), 0`)
-	do(t, s.tab, chromedp.WaitReady(`//h1[contains(., "No alert fires")]`))
+	do(t, s.tab, chromedp.WaitReady(`//h1[contains(., "No alerts are firing")]`))
 }
 
 // A long list shows 30 rows and the rest on demand, and a filter finds every row.

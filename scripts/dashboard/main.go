@@ -22,7 +22,7 @@ func main() {
 	replicas := flag.Int("replicas", 34, "`NUMBER` of replicas, of all apps together")
 	shots := flag.String("shots", "", "write a picture of every page to `DIR`, and end")
 	only := flag.String("only", "", "take pictures of these `PAGES` alone, by name and separated by commas")
-	readme := flag.Bool("readme", false, "write the README's pictures to the folder of -shots")
+	readme := flag.Bool("readme", false, "write the README's pictures to the directory of -shots")
 	flag.Parse()
 	if err := run(*listen, *shots, *only, *readme, newFakeCluster(*nodes, *apps, *replicas)); err != nil {
 		fmt.Fprintln(os.Stderr, "dashboard:", err)

@@ -35,11 +35,11 @@ func TestPagesChangeInPlace(t *testing.T) {
 	}
 	evaluate[int](s, `scrollTo(0, 700); document.querySelector("#app-accounts a").focus({preventScroll: true}); 0`)
 	arrive(`document.querySelector("#app-accounts a").click()`)
-	look("after a click", "/apps/accounts accounts Now BODY 0 1")
+	look("after a click", "/apps/accounts accounts Overview BODY 0 1")
 	arrive(`history.back()`)
 	look("after going back", "/ Overview Overview BODY 700 1")
 	arrive(`history.forward()`)
-	look("after going forward", "/apps/accounts accounts Now BODY 0 1")
+	look("after going forward", "/apps/accounts accounts Overview BODY 0 1")
 	do(t, s.tab, chromedp.KeyEvent("g"), chromedp.KeyEvent("l"), chromedp.WaitReady(chromedp.CSS("#log")))
 	look("after two keys", "/apps/accounts/logs Logs Logs BODY 0 1")
 	do(t, s.tab, chromedp.SendKeys(chromedp.CSS("input[name=q]"), "bank"+kb.Enter),
@@ -75,7 +75,7 @@ func TestLogsOfBusyApps(t *testing.T) {
 	do(t, s.tab, chromedp.KeyEvent(" "))
 	was := last()
 	missed := evaluate[string](s, `(async () => { const e = document.getElementById("missed"); while (!e.textContent) await pause(50); return e.textContent })()`)
-	if !strings.HasSuffix(missed, "new lines since") || last() != was {
+	if !strings.HasSuffix(missed, "new lines while paused") || last() != was {
 		t.Errorf("the paused page says %q, and its last line is %s after %s", missed, last(), was)
 	}
 	do(t, s.tab, chromedp.KeyEvent(" "))

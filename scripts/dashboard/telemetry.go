@@ -77,7 +77,7 @@ func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.LogSearch, send 
 			Source: "app", Text: fmt.Sprintf("GET /orders/%d 200 12 ms%s", i, m.remark), App: q.Apps[0]}
 		switch {
 		case i%17 == 3:
-			l.Level, l.Text = "warn", "the bank answered after 4812 ms"
+			l.Level, l.Text = "warn", "the bank responded after 4812 ms"
 		case i%29 == 7:
 			l.Level, l.Text = "error", "charge failed \x1b[31mtimeout\x1b[0m after 5000 ms"
 		}

@@ -31,7 +31,7 @@ follow(Number(document.body.dataset.index), {
     }
     const age = Math.round((Date.now() - seen) / 1000)
     stale.hidden = alive
-    if (!alive) text.textContent = `This picture is from ${new Date(seen).toLocaleTimeString()}, ${age} seconds ago. Trying again.`
+    if (!alive) text.textContent = `Last updated at ${new Date(seen).toLocaleTimeString()}, ${age} seconds ago. Reconnecting.`
   },
   ended() { location.reload() },
 })

@@ -36,9 +36,9 @@ document.addEventListener('submit', async (e) => {
   } catch (why) {
     if (!problem) return
     const name = why instanceof DOMException ? why.name : ''
-    problem.textContent = name === 'NotAllowedError' ? 'No passkey was used. Try again, or go on without one.'
-      : name === 'InvalidStateError' ? 'This device has a passkey of yours already.'
-        : why instanceof Error ? why.message : 'The browser gave no passkey.'
+    problem.textContent = name === 'NotAllowedError' ? 'No passkey was used. Try again, or continue without one.'
+      : name === 'InvalidStateError' ? 'This device already has a passkey for your account.'
+        : why instanceof Error ? why.message : 'The browser did not return a passkey.'
     problem.removeAttribute('hidden')
   }
 })

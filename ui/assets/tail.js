@@ -43,7 +43,7 @@ function tail(list, left) {
     if (follow) list.lastElementChild?.scrollIntoView({ block: 'end' })
   }
   const plan = () => {
-    if (paused && missed) missed.textContent = `${skipped.toLocaleString('en-GB')} new lines since`
+    if (paused && missed) missed.textContent = `${skipped.toLocaleString('en-GB')} new lines while paused`
     if (!planned) requestAnimationFrame(draw)
     planned = true
   }
@@ -87,7 +87,7 @@ function tail(list, left) {
     paused = !paused
     skipped = 0
     if (missed) missed.textContent = ''
-    if (button) button.firstChild?.replaceWith(paused ? 'Go on ' : 'Pause ')
+    if (button) button.firstChild?.replaceWith(paused ? 'Resume ' : 'Pause ')
     if (!paused) plan()
   }
   if (button) {
