@@ -78,7 +78,7 @@ var notificationKindNames = []string{"nothing", "begun", "ended"}
 func (n NotificationKind) String() string               { return enumName(notificationKindNames, n) }
 func (n NotificationKind) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
 func (n *NotificationKind) UnmarshalText(b []byte) error {
-	return enumParse("alert news", notificationKindNames, n, b)
+	return enumParse("notification kind", notificationKindNames, n, b)
 }
 
 // AlertTarget is a notification channel for alerts.
@@ -108,7 +108,7 @@ type Silence struct {
 func (n AlertName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
 		return Invalid("alert", "alert name %s is not valid", quote(string(n))).
-			Because("it is lower-case letters, digits and hyphens, and begins with a letter").
+			Because("it must start with a letter and contain only lower-case letters, digits and hyphens").
 			WithHint("list the rules with: paas alerts")
 	}
 	return nil
@@ -117,9 +117,9 @@ func (n AlertName) Validate() error {
 // Validate checks that n is a valid target name.
 func (n TargetName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
-		return Invalid("alert_target", "target name %s is not valid", quote(string(n))).
-			Because("it is lower-case letters, digits and hyphens, and begins with a letter").
-			WithHint("list the targets with: paas alerts targets")
+		return Invalid("alert_target", "channel name %s is not valid", quote(string(n))).
+			Because("it must start with a letter and contain only lower-case letters, digits and hyphens").
+			WithHint("list the notification channels with: paas alerts targets")
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (n TargetName) Validate() error {
 func (k TargetKind) Validate() error {
 	kinds := []TargetKind{TargetWebhook, TargetSlack, TargetEmail, TargetAlertmanager}
 	if !slices.Contains(kinds, k) {
-		return Invalid("target_kind", "target kind %s is not known", quote(string(k))).Because("known: %v", kinds)
+		return Invalid("target_kind", "unknown channel kind %s", quote(string(k))).Because("valid values: %v", kinds)
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (t *AlertTarget) Validate() error {
 		return err
 	}
 	if len(t.Access.Box) == 0 {
-		return Invalid("target", "target %s has no address", t.Name)
+		return Invalid("target", "notification channel %s has no address", t.Name)
 	}
 	return ValidateLine("address", t.Shown)
 }
@@ -156,7 +156,7 @@ func (s *Silence) Validate(now time.Time) error {
 		return err
 	}
 	if s.Until.Sub(now) > maxSilence {
-		return Invalid("for", "a silence lasts at most %d days", int(maxSilence.Hours()/24)).
+		return Invalid("for", "a silence can last at most %d days", int(maxSilence.Hours()/24)).
 			WithHint("turn the rule off: paas alerts off " + string(s.Rule))
 	}
 	if s.Reason != "" {
@@ -165,12 +165,12 @@ func (s *Silence) Validate(now time.Time) error {
 		}
 	}
 	if len(s.Labels) > 20 {
-		return Invalid("label", "a silence cannot need %d labels", len(s.Labels)).Because("the limit is 20")
+		return Invalid("label", "a silence cannot match %d labels", len(s.Labels)).Because("the limit is 20")
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
 		if !labelNameRE().MatchString(name) || len(s.Labels[name]) > maxLine || !utf8.ValidString(s.Labels[name]) {
 			return Invalid("label", "label %s is not valid", quote(name)).
-				WithHint("labels look like node=h4; paas alerts shows those that alerts have")
+				WithHint("use the form node=h4; list the labels of active alerts with: paas alerts")
 		}
 	}
 	return nil
@@ -224,7 +224,7 @@ func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
 	if t, ok := s.alertTargets.get(name); ok {
 		return t, nil
 	}
-	return nil, NotFound("alert_target", "no alert target %s", quote(string(name))).
+	return nil, NotFound("alert_target", "no notification channel %s", quote(string(name))).
 		WithHint("list them with: paas alerts targets")
 }
 

@@ -194,11 +194,11 @@ func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
 		if a.Release == v && a.Desired == DesiredRun {
 			add(a.Instance(), a.waitReason())
 		} else if a.Desired != DesiredRun && a.Live() && len(a.Mounts) > 0 {
-			add(a.Instance(), fmt.Sprintf("the one of %s is ending, and holds volume %s until then", a.Release, a.Mounts[0].Name))
+			add(a.Instance(), fmt.Sprintf("the %s replica is still stopping and holds volume %s", a.Release, a.Mounts[0].Name))
 		}
 	}
 	for _, u := range unplaced {
-		add(fmt.Sprintf("%s.%d", u.Type, u.Slot), "fits nowhere yet: "+strings.Join(u.Reasons, "; "))
+		add(fmt.Sprintf("%s.%d", u.Type, u.Slot), "cannot be placed yet: "+strings.Join(u.Reasons, "; "))
 	}
 	lines := make([]string, 0, len(reasons))
 	for _, reason := range reasons {
@@ -212,12 +212,12 @@ func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
 // waitReason returns the reason why a is not serving, or "" if it is.
 func (a *Allocation) waitReason() string {
 	what := map[AllocationState]string{
-		AllocationPending:   "its node has yet to begin",
-		AllocationPulling:   "waits for its image",
-		AllocationStarting:  "has yet to pass its check",
-		AllocationUnhealthy: "fails its check",
-		AllocationBackoff:   "ended, and is started again",
-		AllocationFailed:    "was given up",
+		AllocationPending:   "waiting for its node",
+		AllocationPulling:   "pulling its image",
+		AllocationStarting:  "waiting for its health check to pass",
+		AllocationUnhealthy: "failing its health check",
+		AllocationBackoff:   "exited, restarting",
+		AllocationFailed:    "failed permanently",
 	}[a.Observed.State]
 	reason := a.Observed.Reason
 	if what == "" || reason == "" {
@@ -231,7 +231,7 @@ func (a *Allocation) waitReason() string {
 
 // Ahead describes a change to an app that blocks the next change.
 type Ahead struct {
-	What   string // "the deployment of v8 to end (Deploy 1a2b3c4 by ada, began 2m0s ago)"
+	What   string // "the deployment of v8 to finish (Deploy 1a2b3c4 by ada, started 2m0s ago)"
 	Cancel string // the command that cancels it
 }
 
@@ -241,13 +241,13 @@ func (x *Deployment) Ahead(rel *Release, now time.Time) Ahead {
 	if rel != nil {
 		about = fmt.Sprintf("%s by %s, ", rel.Description, rel.CreatedBy)
 	}
-	return Ahead{What: fmt.Sprintf("the deployment of %s to end (%sbegan %s ago)", x.Release, about, elapsed(x.CreatedAt, now)),
+	return Ahead{What: fmt.Sprintf("the deployment of %s to finish (%sstarted %s ago)", x.Release, about, elapsed(x.CreatedAt, now)),
 		Cancel: fmt.Sprintf("paas deployments cancel %s -a %s", x.ID, x.App)}
 }
 
 // Ahead describes b as a blocking change.
 func (b *Build) Ahead(now time.Time) Ahead {
-	return Ahead{What: fmt.Sprintf("build %s to end (by %s, began %s ago)", b.ID, b.CreatedBy, elapsed(b.CreatedAt, now)),
+	return Ahead{What: fmt.Sprintf("build %s to finish (by %s, started %s ago)", b.ID, b.CreatedBy, elapsed(b.CreatedAt, now)),
 		Cancel: fmt.Sprintf("paas builds cancel %s -a %s", b.ID, b.App)}
 }
 
@@ -307,7 +307,7 @@ func ListeningAdvice(text string) string {
 		return fmt.Sprintf("listen on $PORT, which is %s, or set in paas.toml: [process.web] port = %s", port, list)
 	}
 	if list != "" {
-		return fmt.Sprintf("listen on $PORT, which is %s, at 0.0.0.0", port)
+		return fmt.Sprintf("listen on 0.0.0.0:$PORT ($PORT is %s)", port)
 	}
 	return "listen on 0.0.0.0:$PORT"
 }

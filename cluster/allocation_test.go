@@ -23,10 +23,10 @@ func TestWaitsNamesEachReasonOnce(t *testing.T) {
 	}
 	got := Waits(all, 2, []Unplaced{{App: "blog", Type: "job", Slot: 1, Reasons: []string{"n1: full", "n2: full"}}})
 	want := []string{
-		"job.1: fits nowhere yet: n1: full; n2: full",
+		"job.1: cannot be placed yet: n1: full; n2: full",
 		"web.1, web.2, web.10: does not listen on port 8080 yet",
-		"web.3: waits for its image: 40 of 80 MiB",
-		"web.9: the one of v1 is ending, and holds volume data until then",
+		"web.3: pulling its image: 40 of 80 MiB",
+		"web.9: the v1 replica is still stopping and holds volume data",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
@@ -39,9 +39,9 @@ func TestAheadNamesActorAndCancelCommand(t *testing.T) {
 	b := &Build{ID: "b-4", App: "blog", CreatedBy: "ada", CreatedAt: now.Add(time.Second)}
 	for _, c := range []struct{ got, want Ahead }{
 		{x.Ahead(&Release{Description: "Deploy 1a2b3c4", CreatedBy: "ada"}, now),
-			Ahead{"the deployment of v3 to end (Deploy 1a2b3c4 by ada, began 1m30s ago)", "paas deployments cancel d-8 -a blog"}},
-		{x.Ahead(nil, now), Ahead{"the deployment of v3 to end (began 1m30s ago)", "paas deployments cancel d-8 -a blog"}},
-		{b.Ahead(now), Ahead{"build b-4 to end (by ada, began 0s ago)", "paas builds cancel b-4 -a blog"}},
+			Ahead{"the deployment of v3 to finish (Deploy 1a2b3c4 by ada, started 1m30s ago)", "paas deployments cancel d-8 -a blog"}},
+		{x.Ahead(nil, now), Ahead{"the deployment of v3 to finish (started 1m30s ago)", "paas deployments cancel d-8 -a blog"}},
+		{b.Ahead(now), Ahead{"build b-4 to finish (by ada, started 0s ago)", "paas builds cancel b-4 -a blog"}},
 	} {
 		if c.got != c.want {
 			t.Errorf("got %+v, want %+v", c.got, c.want)
@@ -55,10 +55,10 @@ func TestWrongPortAdvice(t *testing.T) {
 		NotListening(8080, time.Minute, []string{"3000", "localhost:8080"}): "listen on 0.0.0.0:$PORT, not on localhost",
 		NotListening(8080, time.Minute,
 			[]string{"3000"}): "listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
-		NotListening(8080, time.Minute, []string{"3000", "9000"}): "listen on $PORT, which is 8080, at 0.0.0.0",
+		NotListening(8080, time.Minute, []string{"3000", "9000"}): "listen on 0.0.0.0:$PORT ($PORT is 8080)",
 		NotListeningYet(8080, []string{"3000"}):                   "listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
 		NotListeningYet(8080, []string{"localhost:8080"}):         "listen on 0.0.0.0:$PORT, not on localhost",
-		NotListening(80, time.Minute, []string{"localhost:8080"}): "listen on $PORT, which is 80, at 0.0.0.0",
+		NotListening(80, time.Minute, []string{"localhost:8080"}): "listen on 0.0.0.0:$PORT ($PORT is 80)",
 		NotListening(8080, time.Minute, nil):                      "listen on 0.0.0.0:$PORT",
 		"exited with code 1 after 0.2s":                           "",
 	} {

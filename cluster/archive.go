@@ -92,19 +92,19 @@ var (
 // Parts validates b and returns its server, bucket name and folder.
 func (b *Bucket) Parts() (server *url.URL, name, folder string, err error) {
 	bad := Invalid("bucket", "the bucket is not valid").
-		WithHint("name it like this: paas backup storage set https://s3.example.com/BUCKET --key-id ID")
+		WithHint("for example: paas backup storage set https://s3.example.com/BUCKET --key-id ID")
 	u, err := url.Parse(b.URL)
 	switch {
 	case err != nil || len(b.URL) > 500 || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
-		return nil, "", "", bad.Because("its URL has to begin with https:// or http:// and the storage's host")
+		return nil, "", "", bad.Because("the URL must start with https:// or http:// and a host")
 	case u.User != nil || u.RawQuery != "" || u.Fragment != "" || !bucketPathRE().MatchString(u.Path):
-		return nil, "", "", bad.Because("its URL has to hold the host, the bucket's name, perhaps a folder, and nothing else")
+		return nil, "", "", bad.Because("the URL must contain only a host, a bucket name and an optional prefix")
 	case b.KeyID == "" || !bucketWordRE().MatchString(b.KeyID):
-		return nil, "", "", bad.Because("the ID of its access key is missing, or is not one word")
+		return nil, "", "", bad.Because("the access key ID is missing or contains spaces")
 	case !bucketWordRE().MatchString(b.Region):
-		return nil, "", "", bad.Because("its region is not one word")
+		return nil, "", "", bad.Because("the region must be a single word")
 	case len(b.CA) > maxDrainCA:
-		return nil, "", "", bad.Because("its certificate authority is larger than 256 KiB")
+		return nil, "", "", bad.Because("the CA certificate is larger than 256 KiB")
 	}
 	name, folder, _ = strings.Cut(strings.Trim(u.Path, "/"), "/")
 	return u, name, folder, nil

@@ -133,7 +133,7 @@ func (a *Autoscale) mayScaleToZero() bool {
 // ValidateFor is Validate for a policy of process type t.
 func (a *Autoscale) ValidateFor(t ProcessType) error {
 	if t != ProcessWeb && (a.Requests > 0 || a.InFlight > 0 || a.P95 > 0) {
-		return Invalid("autoscale", "%s has no requests to be scaled by", t).Because("routers send them to web only").
+		return Invalid("autoscale", "%s cannot be scaled by requests", t).Because("only web receives requests").
 			WithHint("scale it by CPU or memory")
 	}
 	if err := a.Validate(); err != nil || !a.mayScaleToZero() && a.Idle == 0 {
@@ -141,13 +141,14 @@ func (a *Autoscale) ValidateFor(t ProcessType) error {
 	}
 	switch {
 	case t != ProcessWeb && a.Idle > 0:
-		return Invalid("idle", "%s has no requests that --idle could wait for", t).Because("routers send them to web only")
+		return Invalid("idle", "--idle does not apply to %s", t).Because("only web receives requests")
 	case t != ProcessWeb && a.Query == "":
-		return Invalid("autoscale", "%s cannot be scaled to zero by its load", t).
-			Because("without a replica there is no load that would start it again").
-			WithHint(fmt.Sprintf("keep one: --min 1; or let what waits for it decide: --query and --target; or stop it by hand: paas scale %s=0", t))
+		return Invalid("autoscale", "%s cannot be autoscaled to zero", t).
+			Because("with no replicas there is no load to scale it up again").
+			WithHint(fmt.Sprintf("keep one replica with --min 1, scale by a queue with --query and --target, or stop "+
+				"it manually: paas scale %s=0", t))
 	case t == ProcessWeb && a.Idle == 0:
-		return Invalid("autoscale", "nothing says when the last replica may go").WithHint("for example: --min 0 --idle 10m")
+		return Invalid("autoscale", "scaling to zero requires an idle timeout").WithHint("for example: --min 0 --idle 10m")
 	}
 	return nil
 }
@@ -159,18 +160,18 @@ func isQuery(s string) bool {
 // Validate checks the limits, the schedule and the targets.
 func (a *Autoscale) Validate() error {
 	if a.Min < 0 || a.Max < max(a.Min, 1) || a.Max > MaxReplicas {
-		return Invalid("autoscale", "replicas cannot be kept between %d and %d", a.Min, a.Max).
-			Because("--max is 1 to %d, and --min is not above it", MaxReplicas).
+		return Invalid("autoscale", "replica range %d to %d is not valid", a.Min, a.Max).
+			Because("--max must be 1 to %d, and --min must not exceed it", MaxReplicas).
 			WithHint("for example: paas autoscale set web --min 2 --max 10")
 	}
 	if all, err := a.minimums(); err != nil {
 		return err
 	} else if most := all[len(all)-1]; most > a.Max {
-		return Invalid("schedule", "the schedule asks for %d replicas at least", most).Because("the most are %d", a.Max).
-			WithHint(fmt.Sprintf("allow them: --max %d", most))
+		return Invalid("schedule", "the schedule requires at least %d replicas", most).Because("the maximum is %d", a.Max).
+			WithHint(fmt.Sprintf("raise the maximum: --max %d", most))
 	}
 	if a.Idle != 0 && (a.Idle < minIdle || a.Idle > maxIdle) {
-		return Invalid("idle", "%v is no time for --idle", a.Idle).Because("it is %v to %v", minIdle, maxIdle).
+		return Invalid("idle", "--idle %v is out of range", a.Idle).Because("it must be %v to %v", minIdle, maxIdle).
 			WithHint("for example: --min 0 --idle 10m")
 	}
 	for _, p := range []struct {
@@ -182,22 +183,23 @@ func (a *Autoscale) Validate() error {
 		{"rps", a.Requests, 1e6}, {"in-flight", a.InFlight, 1e6},
 	} {
 		if p.value < 0 || p.value > p.most {
-			return Invalid(p.name, "%d is no target for --%s", p.value, p.name).Because("it is 1 to %d", p.most)
+			return Invalid(p.name, "%d is out of range for --%s", p.value, p.name).Because("it must be 1 to %d", p.most)
 		}
 	}
 	if a.P95 != 0 && (a.P95 < time.Millisecond || a.P95 > time.Minute) {
-		return Invalid("p95", "%v is no target for --p95", a.P95).Because("it is 1ms to 1m").WithHint("for example: --p95 250ms")
+		return Invalid("p95", "--p95 %v is out of range", a.P95).Because("it must be 1ms to 1m").WithHint("for example: --p95 250ms")
 	}
 	if a.DownWindow < 0 || a.DownWindow > maxDownWindow {
-		return Invalid("down_window", "%v is no time for --down-window", a.DownWindow).Because("it is at most %v", maxDownWindow)
+		return Invalid("down_window", "--down-window %v is out of range", a.DownWindow).Because("the maximum is %v", maxDownWindow)
 	}
 	if (a.Query == "") != (a.Target == 0) || !(a.Target >= 0 && a.Target <= 1e12) || !isQuery(a.Query) {
-		return Invalid("query", "--query and --target do not say how many replicas there should be").
-			Because("the answer of a query, which is one line of up to %d printable characters, is divided by a target above 0 and up to 1e12", maxQuery).
-			WithHint("for example, one replica for 100 jobs: --query 'sum(jobs_waiting)' --target 100")
+		return Invalid("query", "--query or --target is not valid").
+			Because("the query must be one line of up to %d printable characters; its result is divided by the "+
+				"target, which must be above 0 and at most 1e12", maxQuery).
+			WithHint("for example, one replica per 100 jobs: --query 'sum(jobs_waiting)' --target 100")
 	}
 	if !a.Targets() {
-		return Invalid("autoscale", "nothing says how much load is right").
+		return Invalid("autoscale", "no autoscaling target is set").
 			WithHint(fmt.Sprintf("for example: --cpu %d", DefaultCPUPercent))
 	}
 	return nil
@@ -211,15 +213,15 @@ func parseScheduled(line string) (when cron.Schedule, least int, err error) {
 	text, number, ok := strings.Cut(line, "=")
 	least, bad := strconv.Atoi(strings.TrimSpace(number))
 	if !ok || bad != nil || least < 0 || least > MaxReplicas {
-		return when, 0, Invalid("schedule", "%s is no line of a schedule", quote(line)).
-			Because("it is CRON=MIN, with a MIN of 0 to %d", MaxReplicas).
-			WithHint("for example, 5 at least on weekdays from 8:00 UTC on: --schedule '0 8 * * mon-fri=5'")
+		return when, 0, Invalid("schedule", "schedule entry %s is not valid", quote(line)).
+			Because("the format is CRON=MIN, where MIN is 0 to %d", MaxReplicas).
+			WithHint("for example, at least 5 replicas from 8:00 UTC on weekdays: --schedule '0 8 * * mon-fri=5'")
 	}
 	switch when, err = cron.Parse(text); {
 	case errors.Is(err, cron.ErrNever):
-		return when, 0, Invalid("schedule", "%s never comes", quote(text)).Because("%v", err)
+		return when, 0, Invalid("schedule", "cron expression %s never matches", quote(text)).Because("%v", err)
 	case err != nil:
-		return when, 0, Invalid("schedule", "%s is no time of a schedule", quote(text)).Because("%v", err).
+		return when, 0, Invalid("schedule", "cron expression %s is not valid", quote(text)).Because("%v", err).
 			WithHint("for example, on weekdays at 8:00 UTC: 0 8 * * mon-fri")
 	}
 	return when, least, nil
@@ -247,7 +249,7 @@ func (a *Autoscale) minimums() ([]int, error) {
 	}
 	if len(a.Schedule) > maxSchedule {
 		return nil, Invalid("schedule", "the schedule is too long").
-			Because("it has %d lines, at most %d are kept", len(a.Schedule), maxSchedule)
+			Because("it has %d entries; the limit is %d", len(a.Schedule), maxSchedule)
 	}
 	var all []int
 	for _, line := range a.Schedule {

@@ -52,8 +52,8 @@ func TestValidateScaleToZero(t *testing.T) {
 
 func TestScheduleErrors(t *testing.T) {
 	for line, want := range map[string]string{
-		"0 0 31 2 *=1": "never comes",
-		"60 8 * * *=1": `"60" is no minute`,
+		"0 0 31 2 *=1": "never matches",
+		"60 8 * * *=1": `"60" is not a valid minute`,
 		"0 8 * * *":    "CRON=MIN",
 	} {
 		if _, _, err := parseScheduled(line); KindOf(err) != KindInvalid || !strings.Contains(err.Error(), want) {

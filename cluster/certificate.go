@@ -41,17 +41,17 @@ type Certificate struct {
 // Validate checks the certificate's ID, sizes and names.
 func (c *Certificate) Validate() error {
 	bad := func(why string) error {
-		return Invalid("certificate", "the certificate cannot be kept").Because("%s", why)
+		return Invalid("certificate", "the certificate cannot be stored").Because("%s", why)
 	}
 	switch {
 	case !certificateIDRE().MatchString(string(c.ID)):
-		return bad("an ID is 12 lower-case hex digits")
+		return bad("the ID must be 12 lower-case hex digits")
 	case len(c.Chain) == 0 || len(c.Chain) > maxChain:
-		return bad("its chain must have 1 byte to 64 KiB")
+		return bad("the chain must be 1 byte to 64 KiB")
 	case len(c.Key.Box) == 0 || len(c.Key.Box) > maxChain:
-		return bad("it has no key, or one of more than 64 KiB")
+		return bad("the key is missing or larger than 64 KiB")
 	case len(c.Names) == 0 || len(c.Names) > maxCertificateNames:
-		return bad("it must be for 1 to 1000 host names")
+		return bad("it must cover 1 to 1000 domains")
 	}
 	for _, name := range c.Names {
 		if err := name.ValidateRoute(); err != nil {
@@ -75,7 +75,7 @@ func (h Hostname) ValidateRoute() error {
 	if parent, ok := strings.CutPrefix(string(h), "*."); ok {
 		if err := Hostname(parent).Validate(); err != nil {
 			return Invalid("hostname", "wildcard %s is not valid", quote(string(h))).
-				Because("after *. it needs a host name with at least one dot").
+				Because("*. must be followed by a domain with at least one dot").
 				WithHint("a wildcard looks like '*.shop.example.com'")
 		}
 		return nil
@@ -171,24 +171,24 @@ func (a *DNSAccount) TSIG() (algorithm, key string) {
 // Validate checks that a has the fields that its provider needs, and no others.
 func (a *DNSAccount) Validate() error {
 	if !slices.Contains(DNSProviders(), a.Provider) {
-		return Invalid("dns_provider", "%s is no DNS provider that paas knows", quote(a.Provider)).
-			WithHint("it is one of: " + strings.Join(DNSProviders(), ", "))
+		return Invalid("dns_provider", "unknown DNS provider %s", quote(a.Provider)).
+			WithHint("choose one of: " + strings.Join(DNSProviders(), ", "))
 	}
 	algorithm, key := a.TSIG()
 	named := a.Provider == DNSRoute53 || a.Provider == DNSUpdates
 	switch {
 	case named && !keyNameRE().MatchString(key), !named && a.KeyID != "":
-		return Invalid("key_id", "the key's ID is not valid").
-			Because("route53 wants the access key's ID, rfc2136 the key's name, and the others none")
+		return Invalid("key_id", "the key ID is not valid").
+			Because("route53 requires an access key ID and rfc2136 a key name; other providers use neither")
 	case a.Provider != DNSUpdates && strings.Contains(a.KeyID, ":"),
 		!slices.Contains([]string{"hmac-sha256", "hmac-sha384", "hmac-sha512"}, algorithm):
-		return Invalid("key_id", "the key's algorithm is not known").
+		return Invalid("key_id", "unknown key algorithm").
 			WithHint("write it as hmac-sha256:NAME, hmac-sha384:NAME or hmac-sha512:NAME")
 	}
 	if _, err := netip.ParseAddrPort(a.Server); (err == nil) != (a.Provider == DNSUpdates) ||
 		a.Provider != DNSUpdates && a.Server != "" {
-		return Invalid("dns_server", "the DNS server's address is not valid").
-			Because("rfc2136 wants IP:PORT, and the others none")
+		return Invalid("dns_server", "the DNS server address is not valid").
+			Because("rfc2136 requires IP:PORT; other providers use no server address")
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ type DigestError struct{ Want, Got string }
 
 // Error implements error.
 func (e *DigestError) Error() string {
-	return fmt.Sprintf("content has digest %.19s and should have %.19s", e.Got, e.Want)
+	return fmt.Sprintf("content has digest %.19s, expected %.19s", e.Got, e.Want)
 }
 
 // Verified returns r's first size bytes. In place of the last of them comes a

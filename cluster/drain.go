@@ -28,7 +28,7 @@ type DrainName string
 func (n DrainName) Validate() error {
 	if !hostLabelRE().MatchString(string(n)) {
 		return Invalid("drain_name", "drain name %s is not valid", quote(string(n))).
-			Because("a name is 1 to 63 lower-case letters, digits and dashes, and starts and ends with a letter or digit")
+			Because("a name must be 1 to 63 lower-case letters, digits and dashes, and start and end with a letter or digit")
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (d *Drain) Validate() error {
 		}
 	}
 	if len(d.Address) == 0 || len(d.Address) > maxDrainURL || len(d.Target.Box) == 0 {
-		return Invalid("drain", "drain %s cannot be kept", d.Name).Because("it has no target")
+		return Invalid("drain", "drain %s is not valid", d.Name).Because("it has no destination")
 	}
 	return ValidateSources(d.Sources)
 }
@@ -69,11 +69,11 @@ func (d *Drain) Validate() error {
 func ValidateSources(all []LogSource) error {
 	for i, s := range all {
 		if !slices.Contains(LogSources(), s) {
-			return Invalid("source", "source %s is not known", quote(string(s))).
+			return Invalid("source", "unknown source %s", quote(string(s))).
 				WithHint("use: app, router, build, platform or audit")
 		}
 		if slices.Contains(all[:i], s) {
-			return Invalid("source", "source %s is named twice", s)
+			return Invalid("source", "source %s is listed twice", s)
 		}
 	}
 	return nil
@@ -83,7 +83,7 @@ func ValidateSources(all []LogSource) error {
 func ParseHeader(text string) (name, value string, err error) {
 	name, value, ok := strings.Cut(text, ":")
 	if !ok {
-		return "", "", Invalid("header", "the header cannot be read").Because("it has no colon").
+		return "", "", Invalid("header", "the header is not valid").Because("it has no colon").
 			WithHint("write it as 'Name: value'")
 	}
 	return strings.TrimSpace(name), strings.TrimSpace(value), nil
@@ -157,32 +157,34 @@ type DrainEnd struct {
 
 // End parses the target's URL. Errors do not repeat the URL, which may hold a secret.
 func (t *DrainTarget) End() (*DrainEnd, error) {
-	bad := Invalid("url", "the drain's URL is not valid").
-		WithHint("it looks like syslog+tls://logs.example.com:6514, https://logs.example.com/lines,\notlp+https://otel.example.com:4318 or loki+https://loki.example.com")
+	bad := Invalid("url", "the drain URL is not valid").
+		WithHint("for example: syslog+tls://logs.example.com:6514, https://logs.example.com/lines,\n" +
+			"otlp+https://otel.example.com:4318 or loki+https://loki.example.com")
 	if len(t.URL) > maxDrainURL || strings.ContainsFunc(t.URL, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, bad.Because("it is at most %d printable ASCII characters without spaces", maxDrainURL)
+		return nil, bad.Because("it must be at most %d printable ASCII characters without spaces", maxDrainURL)
 	}
 	u, err := url.Parse(t.URL)
 	if err != nil {
-		return nil, bad.Because("it cannot be read as one") // err repeats the URL, including any password
+		return nil, bad.Because("it cannot be parsed") // err repeats the URL, including any password
 	}
 	scheme, ok := drainSchemes[u.Scheme]
 	switch {
 	case !ok:
-		return nil, bad.Because("its scheme is none of syslog, syslog+tls, https, otlp+https, loki+https, and http, otlp+http, loki+http")
+		return nil, bad.Because("the scheme must be syslog, syslog+tls, https, otlp+https, loki+https, http, " +
+			"otlp+http or loki+http")
 	case !validHost(u.Hostname()):
-		return nil, bad.Because("it names no host")
+		return nil, bad.Because("it has no host")
 	case u.Fragment != "" || u.Opaque != "":
-		return nil, bad.Because("it has a part that no server is told, after #")
+		return nil, bad.Because("it must not have a fragment (#)")
 	case scheme.protocol == DrainSyslog && (strings.Trim(u.Path, "/") != "" || u.User != nil || u.RawQuery != "" || u.ForceQuery):
-		return nil, bad.Because("syslog has a host and a port only")
+		return nil, bad.Because("a syslog URL can have only a host and a port")
 	}
 	port := u.Port()
 	if port == "" {
 		port = scheme.port
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
-		return nil, bad.Because("its port is not between 1 and 65535")
+		return nil, bad.Because("the port must be 1 to 65535")
 	}
 	u.Scheme, u.Host = scheme.plain, joinPort(u.Hostname(), port)
 	if !strings.HasSuffix(u.Path, scheme.path) {
@@ -232,27 +234,27 @@ func (t *DrainTarget) Validate() error {
 		return err
 	}
 	if len(t.Headers) > 0 && end.Protocol == DrainSyslog {
-		return Invalid("headers", "the drain cannot have headers").Because("syslog knows none")
+		return Invalid("headers", "the drain cannot have headers").Because("syslog does not support them")
 	}
 	if len(t.Headers) > maxDrainHeaders {
 		return Invalid("headers", "a drain cannot have %d headers", len(t.Headers)).Because("the limit is %d", maxDrainHeaders)
 	}
 	for name, value := range t.Headers { // any of them: order does not matter
 		if !headerRE().MatchString(name) || reservedHeader(name) {
-			return Invalid("headers", "a drain cannot have a header %s", quote(name)).
-				Because("it is no header's name, or one that paas sets itself")
+			return Invalid("headers", "header %s is not allowed", quote(name)).
+				Because("the name is not valid, or paas sets that header itself")
 		}
 		if len(value) > maxDrainURL || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' }) {
 			return Invalid("headers", "the value of header %s is not valid", name).
-				Because("it is at most %d printable ASCII characters", maxDrainURL)
+				Because("it must be at most %d printable ASCII characters", maxDrainURL)
 		}
 	}
 	if t.CA != "" && (len(t.CA) > maxDrainCA || !x509.NewCertPool().AppendCertsFromPEM([]byte(t.CA))) {
-		return Invalid("ca", "the drain's certificate authority cannot be read").
-			Because("it is no PEM text with a certificate, or larger than 256 KiB")
+		return Invalid("ca", "the drain's CA certificate is not valid").
+			Because("it must be a PEM certificate of at most 256 KiB")
 	}
 	if t.CA != "" && (end.URL.Scheme == "tcp" || end.URL.Scheme == "http") {
-		return Invalid("ca", "the drain needs no certificate authority").Because("its URL is one without TLS").
+		return Invalid("ca", "the drain cannot use a CA certificate").Because("its URL does not use TLS").
 			WithHint("use syslog+tls:// or https://")
 	}
 	return nil

@@ -21,7 +21,7 @@ func enumParse[T ~uint8](what string, names []string, v *T, text []byte) error {
 			return nil
 		}
 	}
-	return Invalid("enum", "%s %s is not known", what, quote(string(text))).Because("known: %s", strings.Join(names, ", "))
+	return Invalid("enum", "unknown %s %s", what, quote(string(text))).Because("valid values: %s", strings.Join(names, ", "))
 }
 
 // ReleaseState says what became of a release.

@@ -45,7 +45,7 @@ func (v ReleaseVersion) String() string { return "v" + strconv.Itoa(int(v)) }
 func ParseReleaseVersion(s string) (ReleaseVersion, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(s, "v"))
 	if err != nil || n > 1<<30 || !versionRE().MatchString(s) {
-		return 0, Invalid("release", "release %s is not a version", quote(s)).WithHint("versions look like v7; list them with: paas releases")
+		return 0, Invalid("release", "%s is not a release version", quote(s)).WithHint("versions look like v7; list them with: paas releases")
 	}
 	return ReleaseVersion(n), nil
 }
@@ -84,7 +84,8 @@ var reservedApps = map[AppName]bool{"dashboard": true, "git": true, "api": true,
 func (n AppName) Validate() error {
 	if !appNameRE().MatchString(string(n)) {
 		return Invalid("app_name", "app name %s is not valid", quote(string(n))).
-			Because("a name is 1 to 40 lower-case letters, digits and dashes, starts with a letter and ends with a letter or digit").
+			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with " +
+				"a letter or digit").
 			WithHint("try: paas apps create my-app")
 	}
 	if reservedApps[n] {
@@ -97,7 +98,7 @@ func (n AppName) Validate() error {
 func (t ProcessType) Validate() error {
 	if !processTypeRE().MatchString(string(t)) {
 		return Invalid("process_type", "process type %s is not valid", quote(string(t))).
-			Because("a type is 1 to 63 lower-case letters, digits and dashes, and starts with a letter")
+			Because("a type must be 1 to 63 lower-case letters, digits and dashes, and start with a letter")
 	}
 	return nil
 }
@@ -105,27 +106,27 @@ func (t ProcessType) Validate() error {
 // Validate reports why h cannot be a routed host name. Wildcards are refused.
 func (h Hostname) Validate() error {
 	bad := func(why string) error {
-		return Invalid("hostname", "host name %s is not valid", quote(string(h))).Because("%s", why).
-			WithHint("a host name looks like shop.example.com")
+		return Invalid("hostname", "domain %s is not valid", quote(string(h))).Because("%s", why).
+			WithHint("a domain looks like shop.example.com")
 	}
 	if len(h) == 0 || len(h) > 253 {
 		return bad("it must have 1 to 253 characters")
 	}
 	if strings.Contains(string(h), "*") {
-		return Invalid("hostname", "host name %s is not valid", quote(string(h))).Because("it cannot be a wildcard").
-			WithHint("a host name looks like shop.example.com")
+		return Invalid("hostname", "domain %s is not valid", quote(string(h))).Because("it cannot be a wildcard").
+			WithHint("a domain looks like shop.example.com")
 	}
 	labels := strings.Split(string(h), ".")
 	for _, l := range labels {
 		if !hostLabelRE().MatchString(l) {
-			return bad("each part is 1 to 63 lower-case letters, digits and dashes")
+			return bad("each label must be 1 to 63 lower-case letters, digits and dashes")
 		}
 	}
 	if len(labels) < 2 {
 		return bad("it needs at least one dot")
 	}
 	if _, err := strconv.Atoi(labels[len(labels)-1]); err == nil {
-		return bad("its last part is a number, so it is an address")
+		return bad("the last label is numeric, as in an IP address")
 	}
 	return nil
 }
@@ -133,13 +134,13 @@ func (h Hostname) Validate() error {
 // ValidateConfigKey reports why key cannot be a config variable's name.
 func ValidateConfigKey(key string) error {
 	if !configKeyRE().MatchString(key) {
-		return Invalid("config_key", "config key %s is not valid", quote(key)).
-			Because("a key is letters, digits and underscores, at most 128, and does not start with a digit").
-			WithHint("write it like: paas config set LOG_LEVEL=debug")
+		return Invalid("config_key", "variable name %s is not valid", quote(key)).
+			Because("a name must be at most 128 letters, digits and underscores, and must not start with a digit").
+			WithHint("for example: paas config set LOG_LEVEL=debug")
 	}
 	if ReservedConfigKey(key) {
-		return Invalid("config_key", "config key %s is reserved", quote(key)).Because("the platform sets PORT and PAAS_*").
-			WithHint("listen on $PORT, which every web process has already; give a variable of your own another name: paas config set APP_PORT=3000")
+		return Invalid("config_key", "variable name %s is reserved", quote(key)).Because("paas sets PORT and PAAS_*").
+			WithHint("listen on $PORT, which is set for every web process, or use another name: paas config set APP_PORT=3000")
 	}
 	return nil
 }
@@ -158,14 +159,14 @@ const MaxConfigValueBytes = 64 << 10
 func ValidateConfigValue(key, value string) error {
 	if len(value) > MaxConfigValueBytes {
 		return Invalid("config_value", "value of %s is too large", key).Because("it has %d bytes; the limit is %d", len(value), MaxConfigValueBytes).
-			WithHint("keep it where the app can fetch it, and set its address")
+			WithHint("store it where the app can download it, and set its URL instead")
 	}
 	if strings.ContainsRune(value, 0) {
-		return Invalid("config_value", "value of %s holds a NUL byte", key).Because("no environment can carry one").
+		return Invalid("config_value", "value of %s contains a NUL byte", key).Because("environment variables cannot contain NUL").
 			WithHint("encode it, and decode it in the app: base64 < FILE")
 	}
 	if !utf8.ValidString(value) { // JSON would put another character in its place, and nobody be told
-		return Invalid("config_value", "value of %s is not text", key).Because("it holds bytes that are not UTF-8").
+		return Invalid("config_value", "value of %s is not text", key).Because("it is not valid UTF-8").
 			WithHint("encode it, and decode it in the app: base64 < FILE")
 	}
 	return nil
@@ -175,7 +176,7 @@ func ValidateConfigValue(key, value string) error {
 func ValidateLabel(field, s string) error {
 	if !labelRE().MatchString(s) {
 		return Invalid(field, "%s %s is not valid", field, quote(s)).
-			Because("it is 1 to 63 lower-case letters, digits, '.', '_' and '-', and starts and ends with a letter or digit")
+			Because("it must be 1 to 63 lower-case letters, digits, '.', '_' and '-', and start and end with a letter or digit")
 	}
 	return nil
 }
@@ -206,7 +207,7 @@ func ValidateBranch(s string) error {
 // Validate reports why id is no node's identity.
 func (id NodeID) Validate() error {
 	if !nodeIDRE().MatchString(string(id)) {
-		return Invalid("node_id", "node ID %s is not valid", quote(string(id))).Because("an ID is 16 lower-case hex digits")
+		return Invalid("node_id", "node ID %s is not valid", quote(string(id))).Because("an ID must be 16 lower-case hex digits")
 	}
 	return nil
 }

@@ -73,12 +73,12 @@ func (q *LogSearch) Validate() error {
 	}
 	if kind, slot, ok := strings.Cut(q.Instance, "."); q.Instance != "" {
 		if n, err := strconv.Atoi(slot); !ok || err != nil || n < 1 || ProcessType(kind).Validate() != nil {
-			return Invalid("instance", "%s is no replica", quote(q.Instance)).WithHint("replicas are named like web.1")
+			return Invalid("instance", "replica name %s is not valid", quote(q.Instance)).WithHint("replicas are named like web.1")
 		}
 	}
 	if _, err := regexp.Compile(q.Grep); err != nil {
-		return Invalid("grep", "the regular expression cannot be read").Because("%v", err).
-			WithHint("put a backslash before a character that is meant as it is")
+		return Invalid("grep", "the regular expression is not valid").Because("%v", err).
+			WithHint("escape special characters with a backslash")
 	}
 	if err := ValidateQuery(q.Grep); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (q *LogSearch) Validate() error {
 // ValidateQuery checks that a query is UTF-8 without NUL bytes.
 func ValidateQuery(text string) error {
 	if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
-		return Invalid("query", "the query cannot be read").Because("it is not UTF-8, or holds a NUL byte")
+		return Invalid("query", "the query is not valid").Because("it is not UTF-8, or contains a NUL byte")
 	}
 	return nil
 }

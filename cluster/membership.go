@@ -34,7 +34,7 @@ func (j *Join) Validate() error {
 		return err
 	}
 	if len(j.Hash) != 32 {
-		return Invalid("join", "join string %s has no hash", j.ID)
+		return Invalid("join", "join token %s has no hash", j.ID)
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func (s *State) Join(id TokenID) (*Join, error) {
 	if j, ok := s.joins.get(id); ok {
 		return j, nil
 	}
-	return nil, NotFound("join", "no join string %s", quote(string(id))).WithHint("list them with: paas join list")
+	return nil, NotFound("join", "no join token %s", quote(string(id))).WithHint("list them with: paas join list")
 }
 
 // Joins yields the join strings by ID: those that are good, and for a while those

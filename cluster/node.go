@@ -247,7 +247,7 @@ type RouterStatus struct {
 func ParseAddress(field, s string) (netip.AddrPort, error) {
 	ap, err := netip.ParseAddrPort(s)
 	if err != nil {
-		return netip.AddrPort{}, Invalid(field, "%s %s is not an address", field, quote(s)).WithHint("an address looks like 127.0.0.1:8080")
+		return netip.AddrPort{}, Invalid(field, "%s %s is not a valid address", field, quote(s)).WithHint("an address looks like 127.0.0.1:8080")
 	}
 	return ap, nil
 }
@@ -292,6 +292,6 @@ func (s *State) FindNode(ref string) (*Node, error) {
 		which = append(which, n.Name+" is "+string(n.ID))
 	}
 	slices.Sort(which)
-	return nil, Conflict("node_ambiguous", "node %s may be one of %d", quote(ref), len(found)).
-		Because("%s", strings.Join(which, ", ")).WithHint("name it by its ID")
+	return nil, Conflict("node_ambiguous", "node name %s matches %d nodes", quote(ref), len(found)).
+		Because("%s", strings.Join(which, ", ")).WithHint("use the node's ID instead")
 }

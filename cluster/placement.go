@@ -127,7 +127,7 @@ func ValidateLabels(m map[string]string) error {
 // ValidateLabelKey reports why k cannot be a label's key.
 func ValidateLabelKey(k string) error {
 	if k == keyZone || k == keyName || k == keyArch {
-		return Invalid("label", "no label can be called %s", k).Because("every node has its %s, which its own host says", k)
+		return Invalid("label", "label name %s is reserved", k).Because("every node reports its own %s", k)
 	}
 	return ValidateLabel("label", k)
 }

@@ -77,7 +77,7 @@ func (g GroupRole) String() string {
 // ParseGroupRole parses the format of GroupRole.String. A group's name may contain "=".
 func ParseGroupRole(text string) (GroupRole, error) {
 	var g GroupRole
-	bad := Invalid("group", "%s does not say what a group may do", quote(text)).
+	bad := Invalid("group", "group mapping %s is not valid", quote(text)).
 		WithHint("for example: ops=operator, or blog-team=developer@blog for one app")
 	i := strings.LastIndex(text, "=")
 	if i < 0 {
@@ -88,7 +88,7 @@ func ParseGroupRole(text string) (GroupRole, error) {
 		return g, err
 	}
 	if g.Group, g.App = text[:i], AppName(app); inApp && app == "" {
-		return g, bad.Because("it names no app after the @")
+		return g, bad.Because("the app name after @ is missing")
 	}
 	return g, g.Validate()
 }
@@ -97,10 +97,10 @@ func ParseGroupRole(text string) (GroupRole, error) {
 func (g GroupRole) Validate() error {
 	if len(g.Group) > maxProviderText || ValidateLine("group", g.Group) != nil {
 		return Invalid("group", "group %s is not valid", quote(g.Group)).
-			Because("its name is one line of 1 to %d printable characters", maxLine)
+			Because("the name must be one line of 1 to %d printable characters", maxLine)
 	}
 	if g.Role == RoleNone || g.Role >= rolesEnd {
-		return Invalid("role", "group %s has no role", g.Group).Because("the roles are %s", strings.Join(roleNames[1:], ", "))
+		return Invalid("role", "group %s has no role", g.Group).Because("valid roles: %s", strings.Join(roleNames[1:], ", "))
 	}
 	if g.App == "" {
 		return nil
@@ -119,18 +119,18 @@ func (p *Provider) Validate() error {
 	if p.ClientID == "" || len(p.ClientID) > maxProviderText ||
 		strings.ContainsFunc(p.ClientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Invalid("client_id", "the client ID %s is not valid", quote(p.ClientID)).
-			Because("it is 1 to %d printable ASCII characters without spaces", maxProviderText).
-			WithHint("make a client for paas at the provider, which shows its ID: --client-id ID")
+			Because("it must be 1 to %d printable ASCII characters without spaces", maxProviderText).
+			WithHint("register paas as a client at the identity provider, and pass its ID: --client-id ID")
 	}
 	if err := ValidateLine("groups claim", p.GroupsClaim); err != nil {
 		return err
 	}
 	if len(p.CA) > maxDrainCA || p.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(p.CA)) {
-		return Invalid("ca", "the provider's certificate authority cannot be read").
-			Because("it is no PEM text with a certificate, or larger than 256 KiB")
+		return Invalid("ca", "the identity provider's CA certificate is not valid").
+			Because("it must be a PEM certificate of at most 256 KiB")
 	}
 	if p.Session < minProviderSession || p.Session > maxProviderSession {
-		return Invalid("session", "a login cannot last %s", p.Session).Because("it lasts 5 minutes to 30 days").
+		return Invalid("session", "session length %s is out of range", p.Session).Because("it must be 5 minutes to 30 days").
 			WithHint("for example: --session 12h")
 	}
 	return p.validateRoles()
@@ -138,7 +138,7 @@ func (p *Provider) Validate() error {
 
 func (p *Provider) validateRoles() error {
 	if len(p.Groups) > maxGroupRoles || len(p.Domains) > maxProviderDomains {
-		return Invalid("group", "the provider has too many groups or domains").
+		return Invalid("group", "the identity provider has too many groups or domains").
 			Because("the limits are %d and %d", maxGroupRoles, maxProviderDomains)
 	}
 	for _, g := range p.Groups {
@@ -153,31 +153,31 @@ func (p *Provider) validateRoles() error {
 	}
 	switch {
 	case p.Default == RoleNone && len(p.Domains) > 0:
-		return Invalid("domains", "email domains decide nothing yet").
-			Because("they say who has the default role, and there is none").
+		return Invalid("domains", "email domains require a default role").
+			Because("they only select which users get the default role").
 			WithHint("for example: --default viewer --domain example.com")
 	case p.Default > RoleNone && len(p.Domains) == 0 && p.Issuer == GoogleIssuer:
-		return Invalid("domains", "the default role needs an email domain").
-			Because("anybody can have an account at Google").WithHint("for example: --default viewer --domain example.com")
+		return Invalid("domains", "the default role requires an email domain").
+			Because("anyone can create an account at Google").WithHint("for example: --default viewer --domain example.com")
 	}
 	return p.Default.validate()
 }
 
 // ValidateIssuer checks that text is a valid issuer URL.
 func ValidateIssuer(text string) error {
-	bad := Invalid("issuer", "%s is no identity provider's address", quote(text)).
+	bad := Invalid("issuer", "%s is not a valid identity provider URL", quote(text)).
 		WithHint("for example: https://id.example.com/realms/main")
 	if len(text) > maxProviderText || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return bad.Because("it is at most %d printable ASCII characters without spaces", maxProviderText)
+		return bad.Because("it must be at most %d printable ASCII characters without spaces", maxProviderText)
 	}
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || !validHost(u.Hostname()) || u.Opaque != "":
-		return bad.Because("it names no host")
+		return bad.Because("it has no host")
 	case !SecureURL(u):
-		return bad.Because("it does not begin with https://, which only addresses of the host itself may do without")
+		return bad.Because("it must start with https://, unless it is a loopback address")
 	case u.User != nil || u.RawQuery != "" || u.ForceQuery || u.Fragment != "":
-		return bad.Because("it has more than a host and a path")
+		return bad.Because("it must contain only a host and a path")
 	}
 	return nil
 }
@@ -186,7 +186,7 @@ func ValidateIssuer(text string) error {
 func ValidateClientSecret(secret Redacted) error {
 	if len(secret) > maxProviderText || strings.ContainsFunc(secret.Reveal(), func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Invalid("client_secret", "the client secret is not valid").
-			Because("it is at most %d printable ASCII characters without spaces", maxProviderText)
+			Because("it must be at most %d printable ASCII characters without spaces", maxProviderText)
 	}
 	return nil
 }

@@ -76,12 +76,12 @@ var fullHashRE = Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 func (m RefMove) Validate() error {
 	if !strings.HasPrefix(m.Name, "refs/") || len(m.Name) > MaxRefName || !utf8.ValidString(m.Name) ||
 		strings.ContainsFunc(m.Name, func(r rune) bool { return r == ' ' || unicode.IsControl(r) }) {
-		return Invalid("ref", "branch or tag %s cannot be kept", quote(m.Name)).
-			Because("its full name begins with refs/, is UTF-8 text without spaces, and has at most %d bytes", MaxRefName).WithHint("push it under another name")
+		return Invalid("ref", "branch or tag name %s is not valid", quote(m.Name)).
+			Because("the full name must start with refs/, be UTF-8 without spaces, and be at most %d bytes", MaxRefName).WithHint("push it under another name")
 	}
 	for _, hash := range []string{m.Old, m.New} {
 		if hash != "" && !fullHashRE().MatchString(hash) {
-			return Invalid("ref", "%s cannot be moved", quote(m.Name)).Because("a hash has 40 or 64 lower-case hex digits")
+			return Invalid("ref", "%s cannot be updated", quote(m.Name)).Because("a hash must be 40 or 64 lower-case hex digits")
 		}
 	}
 	return nil
@@ -107,20 +107,20 @@ const maxFolderBytes = 500
 // root. It returns an Error of KindInvalid for a path that is absolute or leaves the tree.
 func ParseFolder(text string) (string, error) {
 	wrong := func(why string) (string, error) {
-		return "", Invalid("folder", "folder %s cannot hold the app", quote(text)).Because("%s", why).
-			WithHint("name it from the root of the source tree, such as apps/api")
+		return "", Invalid("folder", "app directory %s is not valid", quote(text)).Because("%s", why).
+			WithHint("use a path relative to the root of the source tree, such as apps/api")
 	}
 	switch {
 	case path.IsAbs(text):
 		return wrong("it is an absolute path")
 	case len(text) > maxFolderBytes:
-		return wrong("its name is too long")
+		return wrong("the path is too long")
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) || r == '\\' || r == utf8.RuneError }):
-		return wrong("its name holds characters that are not printable, or a backslash")
+		return wrong("it contains a backslash or unprintable characters")
 	}
 	for part := range strings.SplitSeq(text, "/") {
 		if part == ".." {
-			return wrong("it leads out of a folder with ..")
+			return wrong("it must not contain ..")
 		}
 	}
 	if text = path.Clean(text); text == "." {

@@ -185,7 +185,7 @@ func (r Rights) Validate() error {
 
 func (r Role) validate() error {
 	if r >= rolesEnd {
-		return Invalid("role", "role %s is not known", r).Because("known: %s", strings.Join(roleNames[1:], ", "))
+		return Invalid("role", "unknown role %s", r).Because("valid values: %s", strings.Join(roleNames[1:], ", "))
 	}
 	return nil
 }

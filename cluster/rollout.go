@@ -38,9 +38,9 @@ type Canary struct {
 // String describes the canary's status.
 func (c *Canary) String() string {
 	if c.Since.IsZero() {
-		return fmt.Sprintf("%s starts as a canary", c.Release)
+		return fmt.Sprintf("%s is starting as a canary", c.Release)
 	}
-	return fmt.Sprintf("%s gets %d %% of the requests", c.Release, c.Percent)
+	return fmt.Sprintf("%s gets %d%% of requests", c.Release, c.Percent)
 }
 
 // Ends returns the time at which the canary has lasted long enough; zero while its replicas start.
@@ -61,7 +61,7 @@ func (c *Canary) Replicas(wanted int) int { return (c.Percent*wanted + 99) / 100
 // Validate checks a request for a canary.
 func (c *Canary) Validate() error {
 	if c.Release != 0 || !c.Since.IsZero() || c.Percent < 0 || c.Percent > 99 || c.Time < 0 || c.Time > MaxCanaryTime {
-		return Invalid("canary", "the canary is not valid").Because("it gets 1 to 99 percent of the requests, for a day at most")
+		return Invalid("canary", "the canary is not valid").Because("it must get 1%% to 99%% of requests, for at most one day")
 	}
 	return nil
 }
@@ -70,9 +70,9 @@ func (c *Canary) Validate() error {
 func ParsePercent(text string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(text), "%")))
 	if err != nil || n < 0 || n > 99 {
-		return 0, Invalid("canary", "%s is no share of the requests", quote(text)).
-			Because("it has to be a whole number from 1%% to 99%%, or 0 for no canary").
-			WithHint("give a tenth of them to the new release: 10%")
+		return 0, Invalid("canary", "canary percentage %s is not valid", quote(text)).
+			Because("it must be a whole number from 1%% to 99%%, or 0 for no canary").
+			WithHint("for example: 10%")
 	}
 	return n, nil
 }
@@ -193,17 +193,17 @@ func (r *Release) DecidesTrial(t ProcessType) bool {
 	return t == ProcessWeb || !web
 }
 
-// FailureText describes the outcome of an unsuccessful deployment's release, such as "did not start".
+// FailureText describes the outcome of an unsuccessful deployment's release, such as "failed to start".
 func (x *Deployment) FailureText() string {
 	switch {
 	case x.State == DeploymentCancelled:
 		return "was cancelled"
 	case x.Failure != nil && x.Failure.Code == CodeRelapsed:
-		return "did not stay up"
+		return "crashed after going live"
 	case x.Failure != nil && strings.HasPrefix(x.Failure.Code, "canary."):
-		return "did worse as a canary"
+		return "failed as a canary"
 	case x.Failure != nil && strings.HasPrefix(x.Failure.Code, "release."):
 		return "was not rolled out"
 	}
-	return "did not start"
+	return "failed to start"
 }

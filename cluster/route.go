@@ -92,15 +92,15 @@ const MaxPageBytes = 64 << 10
 
 // ValidatePage checks that text is HTML in UTF-8, and at most MaxPageBytes long.
 func ValidatePage(text string) error {
-	e := Invalid("page", "the page cannot be shown to visitors")
+	e := Invalid("page", "the page is not valid")
 	switch {
 	case len(text) > MaxPageBytes:
-		return e.Because("it has %d bytes, and %d are possible", len(text), MaxPageBytes).
-			WithHint("keep pictures on another host, and the styles short")
+		return e.Because("it has %d bytes; the limit is %d", len(text), MaxPageBytes).
+			WithHint("host images elsewhere, and keep the CSS short")
 	case !utf8.ValidString(text) || strings.ContainsRune(text, 0):
-		return e.Because("it is no text in UTF-8").WithHint("give an HTML file")
+		return e.Because("it is not UTF-8 text").WithHint("use an HTML file")
 	case !strings.Contains(text, "<"):
-		return e.Because("it is no HTML").WithHint("begin it with: <!doctype html>")
+		return e.Because("it is not HTML").WithHint("start it with: <!doctype html>")
 	}
 	return nil
 }

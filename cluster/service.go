@@ -53,8 +53,8 @@ func (a *App) NoService(refusal string) error {
 	if a.Service == nil {
 		return nil
 	}
-	return Conflict("service", "%s", refusal).Because("%s is a %s service, which paas sets up by itself", a.Name, a.Service.Kind).
-		WithHint("see what can be changed: paas databases --help")
+	return Conflict("service", "%s", refusal).Because("%s is a %s database, which paas manages", a.Name, a.Service.Kind).
+		WithHint("see the available settings: paas databases --help")
 }
 
 // IsService returns an error unless the app is a service.
@@ -62,7 +62,7 @@ func (a *App) IsService() error {
 	if a.Service != nil {
 		return nil
 	}
-	return Conflict("service", "%s is an app, not a service", a.Name).WithHint("list the services: paas databases")
+	return Conflict("service", "%s is an app, not a database", a.Name).WithHint("list the databases: paas databases")
 }
 
 // HoldsConnections reports whether new connections to the service must wait because its primary is changing.
@@ -119,8 +119,8 @@ func (a *App) NoUpgrade(refusal string) error {
 	if a.Upgrade == nil {
 		return nil
 	}
-	return Conflict("service", "%s", refusal).Because("an upgrade joins %s and %s", a.Name, a.Upgrade.Other).
-		WithHint("end it first: paas databases upgrade " + string(a.Name) + " --finish")
+	return Conflict("service", "%s", refusal).Because("an upgrade between %s and %s is in progress", a.Name, a.Upgrade.Other).
+		WithHint("finish it first: paas databases upgrade " + string(a.Name) + " --finish")
 }
 
 // The links that paas gives to services.

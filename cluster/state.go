@@ -66,7 +66,7 @@ func (s *State) App(name AppName) (*App, error) {
 	}
 	e := NotFound("app", "no app %s", quote(string(name)))
 	if now := s.CurrentName(name); now != name {
-		return nil, e.Because("it was renamed to %s", now).WithHint("name it: -a " + string(now))
+		return nil, e.Because("it was renamed to %s", now).WithHint("use the new name: -a " + string(now))
 	}
 	var names []string
 	for a := range s.apps.all() {

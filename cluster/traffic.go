@@ -142,15 +142,15 @@ func (t *TrafficRules) Validate() error {
 		of   []string
 	}{{"allow", t.Allow}, {"deny", t.Deny}} {
 		if len(list.of) > maxPrefixes {
-			return Invalid(list.name, "the list of addresses was not taken").
-				Because("it has %d, the limit is %d", len(list.of), maxPrefixes).
-				WithHint("put neighbours together: 192.0.2.0/24 stands for 256 addresses")
+			return Invalid(list.name, "the IP list is too long").
+				Because("it has %d entries; the limit is %d", len(list.of), maxPrefixes).
+				WithHint("combine adjacent addresses into a range: 192.0.2.0/24 covers 256 addresses")
 		}
 		for _, word := range list.of {
 			if p, err := ParsePrefix(list.name, word); err != nil {
 				return err
 			} else if p.String() != word {
-				return Invalid(list.name, "%s is not written as routers need it", quote(word)).WithHint("write " + p.String())
+				return Invalid(list.name, "%s is not in canonical form", quote(word)).WithHint("write " + p.String())
 			}
 		}
 	}
@@ -165,9 +165,9 @@ func ParsePrefix(name, word string) (netip.Prefix, error) {
 		p, err = netip.PrefixFrom(a, a.BitLen()), nil
 	}
 	if err != nil || p.Addr().Is4In6() {
-		return netip.Prefix{}, Invalid(name, "%s is no address", quote(word)).
-			Because("it is neither one address nor a range of them").
-			WithHint(fmt.Sprintf("write it like --%s 192.0.2.7 or --%s 192.0.2.0/24,2001:db8::/32", name, name))
+		return netip.Prefix{}, Invalid(name, "%s is not a valid address", quote(word)).
+			Because("it must be an IP address or a CIDR range").
+			WithHint(fmt.Sprintf("for example: --%s 192.0.2.7 or --%s 192.0.2.0/24,2001:db8::/32", name, name))
 	}
 	return p.Masked(), nil
 }
@@ -210,9 +210,9 @@ func ParseRate(s string) (Rate, error) {
 			return Rate{n, p.time}, nil
 		}
 	}
-	return Rate{}, Invalid("rate", "%s is no rate", quote(s)).
-		Because("it is a number of 1 to %d requests and a time: /s, /m or /h", maxRate).
-		WithHint("for example, twenty in a second from each address: --rate 20/s")
+	return Rate{}, Invalid("rate", "rate limit %s is not valid", quote(s)).
+		Because("it must be 1 to %d requests followed by /s, /m or /h", maxRate).
+		WithHint("for example, 20 requests per second per IP address: --rate 20/s")
 }
 
 // String formats r for ParseRate. It returns "" for the zero Rate.
@@ -241,7 +241,7 @@ func (r Rate) validate() error {
 		return nil
 	}
 	if again, err := ParseRate(r.String()); err != nil || again != r {
-		return Invalid("rate", "%d requests in %v are no rate that routers know", r.Requests, r.Per).
+		return Invalid("rate", "a rate limit of %d requests per %v is not supported", r.Requests, r.Per).
 			WithHint("for example: --rate 20/s")
 	}
 	return nil
@@ -252,9 +252,9 @@ func (r Rate) validate() error {
 func (t *TrafficRules) ValidateFor(of ProcessType) error {
 	switch {
 	case of != ProcessWeb:
-		return Invalid("traffic", "%s has no traffic", of).Because("routers send requests to web only")
+		return Invalid("traffic", "%s cannot have traffic rules", of).Because("only web receives requests")
 	case t.User != "" || t.PasswordHash != "":
-		return Invalid("traffic", "a release has no password").WithHint("set it for the app: paas traffic set --basic-auth NAME")
+		return Invalid("traffic", "basic auth cannot be set in a release").WithHint("set it on the app: paas traffic set --basic-auth NAME")
 	}
 	return t.Validate()
 }
@@ -299,23 +299,24 @@ const maxCachePaths = 100
 // suffix.
 func ValidateCachePaths(paths []string) error {
 	if len(paths) > maxCachePaths {
-		return Invalid("path", "nothing was purged").Because("%d paths are more than %d", len(paths), maxCachePaths).
-			WithHint("name what they have in common: /blog/*")
+		return Invalid("path", "nothing was purged").Because("%d paths exceed the limit of %d", len(paths), maxCachePaths).
+			WithHint("use a common prefix: /blog/*")
 	}
 	for _, p := range paths {
 		switch {
 		case !strings.HasPrefix(p, "/"):
-			e := Invalid("path", "nothing was purged").Because("%.100q is no path: it has to begin with /", p)
+			e := Invalid("path", "nothing was purged").Because("path %.100q must start with /", p)
 			if path := pathOfURL(p); path != "" {
-				return e.WithHint("name the path of that address: " + path)
+				return e.WithHint("use only the path of that URL: " + path)
 			}
-			return e.WithHint("name paths as the app gets them: /blog/*")
+			return e.WithHint("use the path that the app receives: /blog/*")
 		case strings.ContainsFunc(p, func(c rune) bool { return c <= ' ' || c >= 0x7f || c == '?' || c == '#' }) || len(p) > 2000:
-			return Invalid("path", "nothing was purged").Because("%.100q is no path as browsers send it", p).
-				WithHint("leave out the query, as a path stands for all of its queries, and encode what is not ASCII: /caf%C3%A9")
+			return Invalid("path", "nothing was purged").Because("%.100q is not a valid URL path", p).
+				WithHint("omit the query string (a path matches all of them), and percent-encode non-ASCII " +
+					"characters: /caf%C3%A9")
 		case strings.Contains(strings.TrimSuffix(p, "*"), "*"):
-			return Invalid("path", "nothing was purged").Because("the * in %.100q is not at its end", p).
-				WithHint("name the beginning: /blog/*")
+			return Invalid("path", "nothing was purged").Because("the * in %.100q must be at the end", p).
+				WithHint("use a prefix: /blog/*")
 		}
 	}
 	return nil

@@ -37,11 +37,11 @@ func (n UserName) Validate() error {
 	e := Invalid("user_name", "user name %s is not valid", quote(string(n)))
 	switch {
 	case slices.Contains(platformActors, string(n)):
-		return e.Because("events call parts of the cluster so").WithHint("choose another name")
+		return e.Because("it is reserved for cluster components in events").WithHint("choose another name")
 	case len(n) <= maxUserName && userNameRE().MatchString(string(n)):
 		return nil
 	}
-	e = e.Because("a name is an email address or up to 64 letters, digits and . _ + -, in lower case")
+	e = e.Because("a name must be an email address or up to 64 letters, digits and . _ + -, in lower case")
 	if lower := UserName(strings.ToLower(string(n))); lower != n && len(n) <= maxUserName &&
 		userNameRE().MatchString(string(lower)) {
 		return e.WithHint("write it as " + string(lower))
@@ -82,16 +82,16 @@ func (u *User) Validate() error {
 // ValidatePassword checks a new password for the named user. The error does not repeat the password.
 func ValidatePassword(name UserName, password Redacted) error {
 	text := password.Reveal()
-	e := Invalid("password", "the password is not taken")
+	e := Invalid("password", "the password is not valid")
 	n := utf8.RuneCountInString(text)
 	switch {
 	case n < minPasswordLength || n > MaxPassword:
-		return e.Because("it has %d characters; %d to %d are possible", n, minPasswordLength, MaxPassword).
-			WithHint("put four or five words together")
+		return e.Because("it has %d characters; it must have %d to %d", n, minPasswordLength, MaxPassword).
+			WithHint("use a passphrase of 4 or 5 words")
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return e.Because("it holds what no keyboard types")
+		return e.Because("it contains unprintable characters")
 	case distinctChars(text) < minDistinctChars || strings.EqualFold(text, string(name)):
-		return e.Because("it is too easy to guess").WithHint("put four or five words together")
+		return e.Because("it is too easy to guess").WithHint("use a passphrase of 4 or 5 words")
 	}
 	return nil
 }
@@ -253,7 +253,7 @@ func (u User) Spend(p Proof) (User, error) {
 		return u.spendPasskey(p)
 	}
 	if u.Codes == nil {
-		return u, Conflict("no_second_factor", "%s has no second factor", u.Name)
+		return u, Conflict("no_second_factor", "two-factor authentication is off for %s", u.Name)
 	}
 	codes := *u.Codes
 	u.Codes = &codes
@@ -264,7 +264,7 @@ func (u User) Spend(p Proof) (User, error) {
 	case p.Step == 0 && i >= 0:
 		codes.Recovery = slices.Delete(slices.Clone(codes.Recovery), i, i+1)
 	default:
-		return u, Conflict("code_used", "the code was used already").WithHint("wait for the next one, up to 30 seconds")
+		return u, Conflict("code_used", "the code has already been used").WithHint("wait up to 30s for the next code")
 	}
 	return u, nil
 }
@@ -272,8 +272,8 @@ func (u User) Spend(p Proof) (User, error) {
 func (u User) spendPasskey(p Proof) (User, error) {
 	i := u.Passkey(p.Passkey)
 	if i < 0 || !p.AskedAt.After(u.Passkeys[i].AskedAt) {
-		return u, Conflict("passkey_used", "the passkey does not count").
-			Because("its answer was used already, or it was removed").WithHint("try again")
+		return u, Conflict("passkey_used", "the passkey was rejected").
+			Because("its response has already been used, or the passkey was removed").WithHint("try again")
 	}
 	u.Passkeys = slices.Clone(u.Passkeys)
 	u.Passkeys[i].AskedAt = p.AskedAt

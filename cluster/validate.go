@@ -34,7 +34,7 @@ const (
 // Validate reports why id cannot be a cluster's identity.
 func (id ClusterID) Validate() error {
 	if !nodeIDRE().MatchString(string(id)) {
-		return Invalid("cluster_id", "cluster ID %s is not valid", quote(string(id))).Because("an ID is 16 lower-case hex digits")
+		return Invalid("cluster_id", "cluster ID %s is not valid", quote(string(id))).Because("an ID must be 16 lower-case hex digits")
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (id ClusterID) Validate() error {
 func (id TokenID) Validate() error {
 	if !tokenIDRE().MatchString(string(id)) {
 		return Invalid("token_id", "token ID %s is not valid", quote(string(id))).
-			Because("an ID is 12 lower-case hex digits").WithHint("list them with: paas token list")
+			Because("an ID must be 12 lower-case hex digits").WithHint("list them with: paas token list")
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func (n AppName) Reserved() bool { return reservedApps[n] }
 // a routed host name it may be a single label, "localhost" first of all.
 func ValidateDomain(h Hostname) error {
 	if len(h) > 253-41 {
-		return Invalid("domain", "domain %s is too long", quote(string(h))).Because("an app's name and a dot must fit before it")
+		return Invalid("domain", "domain %s is too long", quote(string(h))).Because("it must leave room for an app name and a dot")
 	}
 	if err := ("app." + h).Validate(); err != nil {
 		return Invalid("domain", "domain %s is not valid", quote(string(h))).WithHint("a domain looks like apps.example.com")
@@ -69,10 +69,10 @@ func (i Image) Validate() error {
 		return Invalid("image", "image repository %s is not valid", quote(i.Repository))
 	}
 	if !digestRE().MatchString(i.Digest) {
-		return Invalid("image", "image digest %s is not valid", quote(i.Digest)).Because("a digest is sha256: and 64 hex digits")
+		return Invalid("image", "image digest %s is not valid", quote(i.Digest)).Because("a digest must be sha256: followed by 64 hex digits")
 	}
 	if i.SizeBytes < 0 {
-		return Invalid("image", "an image cannot have %d bytes", i.SizeBytes)
+		return Invalid("image", "an image size of %d bytes is not valid", i.SizeBytes)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ const MaxProcessTypes = 50
 // ValidateProcesses reports why m cannot be a release's process table.
 func ValidateProcesses(m map[ProcessType]Process) error {
 	if len(m) == 0 {
-		return Invalid("processes", "the release has no process").WithHint("name one in a Procfile: web: ./server")
+		return Invalid("processes", "the release has no process").WithHint("add one to a Procfile: web: ./server")
 	}
 	if len(m) > MaxProcessTypes {
 		return Invalid("processes", "the release has %d process types", len(m)).Because("the limit is %d", MaxProcessTypes)
@@ -111,24 +111,24 @@ func (p Process) validate(t ProcessType) error {
 	case p.MemoryBytes < MinMemoryBytes || p.MemoryBytes > maxMemoryBytes:
 		return bad("memory of %d bytes is not between 6 MiB and 64 TiB", p.MemoryBytes)
 	case p.ReservedBytes < 0 || p.ReservedBytes > p.MemoryBytes:
-		return bad("%d reserved bytes are not between 0 and its memory, %d", p.ReservedBytes, p.MemoryBytes)
+		return bad("reserved memory of %d bytes is not between 0 and the memory limit, %d", p.ReservedBytes, p.MemoryBytes)
 	case p.CPUMilli < 0 || p.CPUMilli > maxCPUMilli:
-		return bad("%d thousandths of a CPU are not between 0 and %d", p.CPUMilli, maxCPUMilli)
+		return bad("CPU limit %dm is not between 0 and %dm", p.CPUMilli, maxCPUMilli)
 	case int(p.Protocol) >= len(protocolNames):
-		return bad("its protocol is not known")
+		return bad("its protocol is unknown")
 	case p.StopGrace < 0 || p.StopGrace > maxWait:
-		return bad("stop grace %s is not between 0 and %s", p.StopGrace, maxWait)
+		return bad("stop grace period %s is not between 0 and %s", p.StopGrace, maxWait)
 	}
 	if p.Metrics != "" {
 		if err := ValidateMetrics(p.Metrics); err != nil {
 			return err
 		}
 		if p.Port == 0 && p.Metrics[0] == '/' {
-			return bad("it has no port to offer metrics on")
+			return bad("it has no port to serve metrics on")
 		}
 	}
 	if len(p.Constraints) > MaxConstraints {
-		return bad("it has %d constraints, the limit is %d", len(p.Constraints), MaxConstraints)
+		return bad("it has %d constraints; the limit is %d", len(p.Constraints), MaxConstraints)
 	}
 	for _, c := range p.Constraints {
 		if err := c.Validate(); err != nil {
@@ -147,7 +147,7 @@ func (p Process) validate(t ProcessType) error {
 	}
 	for _, arg := range p.Command {
 		if strings.ContainsRune(arg, 0) {
-			return bad("its command holds a NUL byte")
+			return bad("its command contains a NUL byte")
 		}
 	}
 	return p.Check.validate(p.Port, bad)
@@ -161,7 +161,7 @@ func ValidateMetrics(where string) error {
 		path = "/" + path
 	}
 	if n, err := strconv.Atoi(port); !validPath(path) || err != nil || n < 1 || n > 65535 {
-		return Invalid("metrics", "metrics %s is not valid", quote(where)).WithHint(`write it like "/metrics" or ":9100/metrics"`)
+		return Invalid("metrics", "metrics endpoint %s is not valid", quote(where)).WithHint(`write it like "/metrics" or ":9100/metrics"`)
 	}
 	return nil
 }
@@ -169,19 +169,19 @@ func ValidateMetrics(where string) error {
 func (c Check) validate(port int, bad func(string, ...any) error) error {
 	switch {
 	case int(c.Kind) >= len(checkKindNames):
-		return bad("its check is of an unknown kind")
+		return bad("its health check type is unknown")
 	case c.Kind != CheckNone && port == 0:
-		return bad("its %s check needs a port", c.Kind)
+		return bad("its %s health check requires a port", c.Kind)
 	case c.Kind == CheckHTTP && !validPath(c.Path):
-		return bad("check path %s does not start with / or holds spaces", quote(c.Path))
+		return bad("health check path %s must start with / and contain no spaces", quote(c.Path))
 	case c.Kind != CheckHTTP && c.Path != "":
-		return bad("only an http check has a path")
+		return bad("only an http health check can have a path")
 	case c.Failures < 0:
-		return bad("a check cannot fail %d times in a row", c.Failures)
+		return bad("health check failure threshold %d is out of range", c.Failures)
 	}
 	for _, d := range []time.Duration{c.Boot, c.Interval, c.Timeout} {
 		if d < 0 || d > maxWait {
-			return bad("check time %s is not between 0 and %s", d, maxWait)
+			return bad("health check duration %s is not between 0 and %s", d, maxWait)
 		}
 	}
 	return nil
@@ -190,8 +190,8 @@ func (c Check) validate(port int, bad func(string, ...any) error) error {
 // ValidateCheckPath reports why s cannot be what an http check asks for.
 func ValidateCheckPath(s string) error {
 	if !validPath(s) {
-		return Invalid("check_path", "check path %s is not valid", quote(s)).
-			Because("a path starts with / and holds up to 2048 bytes, no spaces and no control characters")
+		return Invalid("check_path", "health check path %s is not valid", quote(s)).
+			Because("a path must start with /, be at most 2048 bytes, and contain no spaces or control characters")
 	}
 	return nil
 }
@@ -208,7 +208,7 @@ func (r Rollout) Validate() error {
 	}
 	for _, d := range []time.Duration{r.MinHealthy, r.Deadline, r.Drain} {
 		if d < 0 || d > maxWait {
-			return Invalid("rollout", "rollout time %s is not between 0 and %s", d, maxWait)
+			return Invalid("rollout", "rollout duration %s is not between 0 and %s", d, maxWait)
 		}
 	}
 	return nil
@@ -229,7 +229,7 @@ func (n *Node) Validate() error {
 		return err
 	}
 	if n.MemoryBytes < 0 || n.MemoryBytes > maxMemoryBytes || n.CPUMilli < 0 || n.CPUMilli > maxCPUMilli {
-		return Invalid("node", "node %s reports an impossible size", quote(n.Name))
+		return Invalid("node", "node %s reports an invalid capacity", quote(n.Name))
 	}
 	return nil
 }
@@ -246,7 +246,7 @@ func (t *Token) Validate() error {
 		return Invalid("token", "token %s has no hash", t.ID)
 	}
 	if t.Scope <= ScopeNone || t.Scope >= scopesEnd {
-		return Invalid("scope", "scope %s is not known", t.Scope).Because("known: %v", scopeNames[1:])
+		return Invalid("scope", "unknown scope %s", t.Scope).Because("valid values: %v", scopeNames[1:])
 	}
 	for _, app := range t.Apps {
 		if err := app.Validate(); err != nil {
@@ -264,7 +264,7 @@ func (t *Token) Validate() error {
 func ValidateLine(field, s string) error {
 	if s == "" || len(s) > maxLine || !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }) {
 		return Invalid(strings.ReplaceAll(field, " ", "_"), "%s %s is not valid", field, quote(s)).
-			Because("it is one line of 1 to %d printable characters", maxLine)
+			Because("it must be one line of 1 to %d printable characters", maxLine)
 	}
 	return nil
 }
@@ -272,7 +272,7 @@ func ValidateLine(field, s string) error {
 // ValidateCommit reports why s cannot be a commit's hash; "" means none.
 func ValidateCommit(s string) error {
 	if s != "" && !commitRE().MatchString(s) {
-		return Invalid("commit", "commit %s is not valid", quote(s)).Because("a hash is 7 to 64 lower-case hex digits")
+		return Invalid("commit", "commit %s is not valid", quote(s)).Because("a hash must be 7 to 64 lower-case hex digits")
 	}
 	return nil
 }

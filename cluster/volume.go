@@ -91,7 +91,8 @@ var coveredPaths = []string{"/", "/usr", "/usr/local", "/usr/share", "/var", "/v
 func (n VolumeName) Validate() error {
 	if !appNameRE().MatchString(string(n)) {
 		return Invalid("volume_name", "volume name %s is not valid", quote(string(n))).
-			Because("a name is 1 to 40 lower-case letters, digits and dashes, starts with a letter and ends with a letter or digit").
+			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with " +
+				"a letter or digit").
 			WithHint("try: paas volumes create data")
 	}
 	return nil
@@ -112,15 +113,15 @@ func ValidateMountPath(p string) error {
 	}
 	switch {
 	case len(p) > maxMountPath:
-		return bad("it has more than %d bytes", maxMountPath)
+		return bad("it is longer than %d bytes", maxMountPath)
 	case p != "/" && !mountPathRE().MatchString(p), path.Clean(p) != p:
-		return bad("it starts with / and its parts are letters, digits, '.', '_' and '-'")
+		return bad("it must start with / and contain only letters, digits, '.', '_' and '-' between slashes")
 	case slices.Contains(coveredPaths, p):
 		return bad("a volume there would hide the image's own files")
 	}
 	for _, closed := range closedPaths {
 		if p == closed || strings.HasPrefix(p, closed+"/") {
-			return bad("%s belongs to the system in the container", closed)
+			return bad("%s is a system directory of the container", closed)
 		}
 	}
 	return nil
@@ -226,7 +227,7 @@ func (s *State) EvacuationAdvice(v *Volume) string {
 	case app.Pair == nil:
 		return move
 	case v.Process == app.Service.Process():
-		return fmt.Sprintf("paas databases fail-over %s (the primary is here)", v.App)
+		return fmt.Sprintf("paas databases fail-over %s (this node has the primary)", v.App)
 	}
 	on := "on"
 	if app.Pair.Sync {
@@ -342,7 +343,8 @@ func (a *App) NoStandbyHas(v *Volume) error {
 		return nil
 	}
 	return Conflict("standby", "volume %s was not replaced", v.Name).
-		Because("it is the primary's, and the standby may have the data").
-		WithHint(fmt.Sprintf("let the standby take over: paas databases fail-over %s\nif both are lost: paas databases restore %[1]s NEW\n"+
-			"or give the standby up first: paas databases standby %[1]s off --accept-loss", a.Name))
+		Because("it belongs to the primary, and the standby may still have the data").
+		WithHint(fmt.Sprintf("fail over to the standby: paas databases fail-over %s\n"+
+			"if both are lost: paas databases restore %[1]s NEW\n"+
+			"or discard the standby first: paas databases standby %[1]s off --accept-loss", a.Name))
 }

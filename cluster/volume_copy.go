@@ -65,7 +65,7 @@ func (s *State) CopyTarget(id CopyID) *Volume {
 func (v *Volume) Operation() string {
 	switch v.Copy.Kind {
 	case CopyService:
-		return fmt.Sprintf("the restore of service %s", v.App)
+		return fmt.Sprintf("the restore of database %s", v.App)
 	case CopyMove:
 		return fmt.Sprintf("the move of volume %s", v.Copy.From)
 	}
@@ -88,7 +88,7 @@ func (s *State) CopyObstacle(v *Volume) error {
 		return failed.Because("%s was destroyed", v.App)
 	}
 	if _, err := s.Node(v.Node); err != nil {
-		return failed.Because("the target node was removed")
+		return failed.Because("the destination node was removed")
 	}
 	if v.Copy.Source == "" {
 		return nil
@@ -101,7 +101,7 @@ func (s *State) CopyObstacle(v *Volume) error {
 		return failed.Because("the node of volume %s was removed", source.Name)
 	}
 	if v.Copy.Kind == CopyMove && source.Attached() && app.Current != 0 && !app.Stops(source.Process) {
-		return failed.Because("%s was started, and may change the data", source.Process).WithHint("move it again")
+		return failed.Because("%s was started and may modify the data", source.Process).WithHint("retry the move")
 	}
 	return nil
 }

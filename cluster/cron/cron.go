@@ -17,7 +17,7 @@ type Schedule struct {
 }
 
 // ErrNever is the error for a valid expression that matches no date, such as February 31.
-var ErrNever = errors.New("no such month has that day")
+var ErrNever = errors.New("that day does not occur in those months")
 
 // fieldSpecs lists the range and the value names of each field, in order.
 var fieldSpecs = [5]struct {
@@ -37,7 +37,7 @@ var fieldSpecs = [5]struct {
 func Parse(text string) (Schedule, error) {
 	fields := strings.Fields(text)
 	if len(fields) != len(fieldSpecs) {
-		return Schedule{}, fmt.Errorf("it has %d fields, not 5: minute, hour, day of the month, month, day of the week",
+		return Schedule{}, fmt.Errorf("expected 5 fields (minute, hour, day of the month, month, day of the week), got %d",
 			len(fields))
 	}
 	var sets [len(fieldSpecs)]uint64
@@ -49,7 +49,7 @@ func Parse(text string) (Schedule, error) {
 					part = part[:57] + "…"
 				}
 				f := fieldSpecs[i]
-				return Schedule{}, fmt.Errorf("%q is no %s: those are %d to %d", part, f.name, f.low, f.high)
+				return Schedule{}, fmt.Errorf("%q is not a valid %s: the range is %d to %d", part, f.name, f.low, f.high)
 			}
 			sets[i] |= set
 		}

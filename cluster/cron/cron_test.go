@@ -46,15 +46,15 @@ func TestLast(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	for text, why := range map[string]string{
-		"": "0 fields", "0 8 * *": "4 fields", "60 8 * * *": "minute", "0 24 * * *": "hour",
+		"": "got 0", "0 8 * *": "got 4", "60 8 * * *": "minute", "0 24 * * *": "hour",
 		"0 8 0 * *": "day of the month", "0 8 * 13 *": "month",
 		"0 8 * * 8": "day of the week", "0 8 * * mo": "day of the week", "0 8 * * monday": "day of the week",
 		"5-1 * * * *": "minute", "*/0 * * * *": "minute",
-		"+5 * * * *": "minute", ",5 * * * *": "minute", "1-2-3 * * * *": "minute", "0 0 31 2 *": "no such month",
-		"0 0 31 apr,jun *": "no such month", "0 8 * * onm": "day of the week",
+		"+5 * * * *": "minute", ",5 * * * *": "minute", "1-2-3 * * * *": "minute", "0 0 31 2 *": "does not occur",
+		"0 0 31 apr,jun *": "does not occur", "0 8 * * onm": "day of the week",
 	} {
 		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), why) {
-			t.Errorf("%q: %v, want it refused because of the %s", text, err, why)
+			t.Errorf("%q: %v, want an error with %q", text, err, why)
 		}
 	}
 }

@@ -44,7 +44,7 @@ type parser struct {
 
 // fail returns an error that names the line but not its content, which may be a secret.
 func (d *parser) fail(why string) *cluster.Error {
-	return cluster.Invalid("dotenv", "line %d cannot be read", d.line).Because("%s", why).
+	return cluster.Invalid("dotenv", "cannot parse line %d", d.line).Because("%s", why).
 		WithHint("a line has the form KEY=VALUE, KEY='VALUE' or KEY=\"VALUE\"")
 }
 
@@ -80,7 +80,7 @@ func (d *parser) key() (string, error) {
 		key = strings.TrimSpace(name)
 	}
 	if cluster.ValidateConfigKey(key) != nil && !cluster.ReservedConfigKey(key) {
-		return "", d.fail("what stands before = is no key that can be set")
+		return "", d.fail("the text before = is not a valid variable name")
 	}
 	d.rest = strings.TrimLeft(d.rest[i+1:], " \t")
 	return key, nil
@@ -101,8 +101,8 @@ func (d *parser) value() (string, error) {
 	line = strings.TrimSpace(line)
 	if inTypographicQuotes(line) {
 		d.line--
-		return "", d.fail("the value stands in typographic quotes, which would be a part of it").
-			WithHint("write ' or \" instead; if they belong to the value, put it in plain quotes, too: KEY='VALUE'")
+		return "", d.fail("the value is in typographic quotes, which would become part of it").
+			WithHint("use ' or \" instead; if they are part of the value, wrap it in plain quotes: KEY='VALUE'")
 	}
 	return line, nil
 }
@@ -127,7 +127,7 @@ func (d *parser) quoted() (string, error) {
 			d.rest = d.rest[i+1:]
 			if tail := strings.TrimSpace(d.nextLine()); tail != "" && tail[0] != '#' {
 				d.line--
-				return "", d.fail("something follows the closing quote")
+				return "", d.fail("unexpected text after the closing quote")
 			}
 			return b.String(), nil
 		case c == '\\' && quote == '"' && i+1 < len(d.rest):
@@ -138,7 +138,7 @@ func (d *parser) quoted() (string, error) {
 		}
 	}
 	d.line = begin
-	return "", d.fail("a quote is opened and never closed")
+	return "", d.fail("the closing quote is missing")
 }
 
 // unescape returns the meaning of a backslash and c between double quotes.
