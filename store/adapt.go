@@ -54,10 +54,10 @@ func (s *Store) adapt(ctx context.Context, r *raft.Raft) {
 		gaps = gapMeter{}
 		c := s.cfg.scaled(p.factor())
 		if err := c.reload(r); err != nil {
-			s.cfg.Logger.Error("timeouts of the cluster's leadership were not changed", "err", err)
+			s.cfg.Logger.Error("failed to update the raft timeouts", "err", err)
 			continue
 		}
-		s.cfg.Logger.Info("hosts that pause are waited for", "timeout", c.HeartbeatTimeout.String())
+		s.cfg.Logger.Info("raft timeouts adjusted for pausing nodes", "timeout", c.HeartbeatTimeout.String())
 	}
 }
 

@@ -43,7 +43,7 @@ type backupFile struct {
 // with the cluster's key.
 func WriteBackup(w io.Writer, s *cluster.State) error {
 	if !s.Bootstrapped() {
-		return cluster.Conflict("no_cluster", "there is no cluster to back up")
+		return cluster.Conflict("no_cluster", "no cluster to back up")
 	}
 	var body bytes.Buffer
 	if err := codec.WriteSnapshot(&body, s); err != nil {
@@ -66,17 +66,17 @@ func WriteBackup(w io.Writer, s *cluster.State) error {
 // ReadBackup reads and checks a whole backup: its checksum, its state, and that
 // header and state agree. KindInvalid says what is wrong with it.
 func ReadBackup(r io.Reader) (*BackupHeader, *cluster.State, error) {
-	damaged := cluster.Invalid("backup", "this is not a usable backup")
+	damaged := cluster.Invalid("backup", "the backup is not usable")
 	magic := make([]byte, len(backupMagic))
 	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != backupMagic {
-		return nil, nil, damaged.Because("it does not begin like one").Wrap(err)
+		return nil, nil, damaged.Because("its header is not valid").Wrap(err)
 	}
 	var f backupFile
 	if err := codec.Read(io.LimitReader(r, maxBackupBytes), &f); err != nil {
-		return nil, nil, damaged.Because("it is damaged or cut off").Wrap(err)
+		return nil, nil, damaged.Because("it is corrupt or truncated").Wrap(err)
 	}
 	if f.Header.Version != backupVersion {
-		return nil, nil, damaged.Because("it has version %d; this program reads version %d", f.Header.Version, backupVersion)
+		return nil, nil, damaged.Because("it has format version %d; this version of paas reads %d", f.Header.Version, backupVersion)
 	}
 	if sum := sha256.Sum256(f.Snapshot); !bytes.Equal(sum[:], f.Header.SHA256) || f.Header.Bytes != int64(len(f.Snapshot)) {
 		return nil, nil, damaged.Because("its checksum does not match")
@@ -86,7 +86,7 @@ func ReadBackup(r io.Reader) (*BackupHeader, *cluster.State, error) {
 		return nil, nil, damaged.Because("its state cannot be read").Wrap(err)
 	}
 	if s.Settings().ID != f.Header.Cluster || s.Index() != f.Header.Index {
-		return nil, nil, damaged.Because("its header belongs to another state")
+		return nil, nil, damaged.Because("its header does not match its state")
 	}
 	return &f.Header, s, nil
 }
@@ -105,7 +105,7 @@ func RestoreBackup(dir string, node cluster.NodeID, r io.Reader) error {
 	}
 	if len(entries) > 0 {
 		return cluster.Conflict("not_empty", "the directory is not empty").
-			Because("a restore replaces everything").WithHint("choose a new data directory")
+			Because("a restore requires an empty directory").WithHint("choose a new data directory")
 	}
 	c := Config{Dir: dir, Node: node}.withDefaults()
 	st, err := openStores(c)

@@ -50,7 +50,7 @@ func (d *disk) write(op func() error) error {
 	}
 	if err != nil && !d.told {
 		d.told = true
-		d.logger.Error("raft log cannot be written; this server will not lead until it can", "err", err)
+		d.logger.Error("raft log is not writable; this server cannot be the leader until it is", "err", err)
 	}
 	if d.writes++; err == nil && d.reserve != nil && d.writes%reserveEvery == 0 {
 		d.reserve()
@@ -68,7 +68,7 @@ func (d *disk) written(op func() error) error {
 	defer d.mu.Unlock()
 	if d.told {
 		d.told = false
-		d.logger.Info("raft log can be written again")
+		d.logger.Info("raft log is writable again")
 	}
 	return nil
 }

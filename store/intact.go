@@ -18,9 +18,9 @@ import (
 // whoever opens the log after this.
 func intact(path string) (err error) {
 	damaged := func(why any) error {
-		return cluster.Errorf(cluster.KindUnavailable, "store_damaged", "the state cannot be read").
-			Because("%s is damaged: %v", path, why).
-			WithHint("keep a copy of it, and fill a new directory from the newest backup: paas backup restore FILE --data DIR")
+		return cluster.Errorf(cluster.KindUnavailable, "store_damaged", "the cluster state cannot be read").
+			Because("%s is corrupt: %v", path, why).
+			WithHint("keep a copy of it, and restore the latest backup into a new directory: paas backup restore FILE --data DIR")
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil

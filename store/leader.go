@@ -73,9 +73,9 @@ func (s *Store) setLeading(leads bool) {
 	}
 	if leads {
 		s.closeCaughtUp()
-		s.cfg.Logger.Info("leading the cluster", "index", s.State().Index())
+		s.cfg.Logger.Info("became the leader", "index", s.State().Index())
 	} else {
-		s.cfg.Logger.Info("not leading the cluster any more", "index", s.State().Index())
+		s.cfg.Logger.Info("no longer the leader", "index", s.State().Index())
 	}
 	select {
 	case <-s.leaders: // an older value that nobody read

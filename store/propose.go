@@ -104,16 +104,16 @@ func (s *Store) notLeading(err error) error {
 	if reason := s.stores.disk.err(); reason != nil {
 		return logWrite(reason)
 	}
-	e := cluster.Errorf(cluster.KindUnavailable, codeNotLeader, "this server does not lead the cluster").Wrap(err)
+	e := cluster.Errorf(cluster.KindUnavailable, codeNotLeader, "this server is not the leader").Wrap(err)
 	if id, ok := s.Leader(); ok && id != s.cfg.Node {
-		return e.Because("%s does", id)
+		return e.Because("the leader is %s", id)
 	}
-	return e.Because("no leader is known right now").WithHint("try again in a moment")
+	return e.Because("the cluster has no leader right now").WithHint("try again in a moment")
 }
 
 func logWrite(err error) error {
 	return cluster.Errorf(cluster.KindUnavailable, "log_write", "the change could not be written to disk").
-		Because("%v", err).WithHint("free some space on the server's data disk; it recovers by itself").Wrap(err)
+		Because("%v", err).WithHint("free some space on the server's data disk; the server then recovers automatically").Wrap(err)
 }
 
 // codeNotLeader and codeNotRead are the codes of errors of a server that did not lead when
@@ -125,5 +125,5 @@ const codeOutcomeUnknown = "outcome_unknown"
 
 func unknownOutcome(err error) error {
 	return cluster.Errorf(cluster.KindUnavailable, codeOutcomeUnknown, "the change was not confirmed").
-		Because("it may or may not have been made").WithHint("look at the current state before you try again").Wrap(err)
+		Because("it may or may not have been applied").WithHint("check the current state before you try again").Wrap(err)
 }

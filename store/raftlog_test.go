@@ -41,7 +41,7 @@ func TestIdleStoreLogsNothing(t *testing.T) {
 		g.leader()
 		g.converge()
 		synctest.Wait()
-		if text := g.out.String(); strings.Count(text, "leading the cluster") != 1 || strings.Contains(text, "level=WARN") {
+		if text := g.out.String(); strings.Count(text, "became the leader") != 1 || strings.Contains(text, "level=WARN") {
 			t.Errorf("a quiet start logged %s", text)
 		}
 		g.out.Reset()

@@ -52,6 +52,6 @@ func (s *Store) unread(err error) error {
 	case errors.Is(err, raft.ErrRaftShutdown):
 		return s.unavailable(raft.ErrRaftShutdown)
 	}
-	return cluster.Errorf(cluster.KindUnavailable, codeNotRead, "the state was not read").
-		Because("the servers did not agree in time on who leads").WithHint("try again").Wrap(err)
+	return cluster.Errorf(cluster.KindUnavailable, codeNotRead, "the cluster state could not be read").
+		Because("leader election timed out").WithHint("try again").Wrap(err)
 }

@@ -121,7 +121,7 @@ func (s *Store) Bootstrap() error {
 // used again, but State keeps the last state.
 func (s *Store) Run(ctx context.Context) error {
 	if !s.start() {
-		return errors.New("run store: it was run or closed before")
+		return errors.New("run store: already started or closed")
 	}
 	cache, err := raft.NewLogCache(cachedEntries, s.stores.disk)
 	if err != nil {
@@ -134,7 +134,7 @@ func (s *Store) Run(ctx context.Context) error {
 	s.trackTerms(r)
 	s.raft.Store(r)
 	if err := s.hasten(r); err != nil {
-		s.cfg.Logger.Debug("first election waits for its time", "err", err)
+		s.cfg.Logger.Debug("first election is waiting for its timeout", "err", err)
 	}
 	var watching sync.WaitGroup
 	watching.Go(func() { s.observeLeader(ctx, r) })

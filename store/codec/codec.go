@@ -47,7 +47,7 @@ func Read(r io.Reader, v any) error {
 		return err
 	}
 	if n, err := io.Copy(io.Discard, io.MultiReader(dec.Buffered(), r)); err != nil || n > 0 {
-		return fmt.Errorf("%d bytes after the end: %w", n, errors.Join(err, io.ErrUnexpectedEOF))
+		return fmt.Errorf("%d trailing bytes: %w", n, errors.Join(err, io.ErrUnexpectedEOF))
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func ReadSnapshot(r io.Reader) (*cluster.State, error) {
 		return nil, fmt.Errorf("read snapshot: %w", err)
 	}
 	if f.Version != snapshotVersion || f.Snapshot == nil {
-		return nil, fmt.Errorf("read snapshot: version %d is not known, this program writes version %d", f.Version, snapshotVersion)
+		return nil, fmt.Errorf("read snapshot: unknown version %d, this program writes version %d", f.Version, snapshotVersion)
 	}
 	return f.Snapshot.State(), nil
 }

@@ -26,7 +26,7 @@ func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Rule.Name == cluster.AlertNoMetrics {
 		return Outcome{}, cluster.Conflict("alert", "%s was not replaced", c.Rule.Name).
-			Because("it says that queries have no answer, so it is not found by one").
+			Because("it fires when metrics are unavailable, so it cannot be based on a query").
 			WithHint("choose another name, or turn it off: paas alerts off " + string(c.Rule.Name))
 	}
 	was, there := d.State().OwnAlertRule(c.Rule.Name)
@@ -35,11 +35,11 @@ func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if n := len(d.State().AlertRules()); !there && n >= maxAlertRules {
 		return Outcome{}, cluster.Conflict("alert", "rule %s was not added", c.Rule.Name).
-			Because("there are %d already", n).WithHint("remove one: paas alerts remove NAME")
+			Because("the limit is %d rules", n).WithHint("remove one: paas alerts remove NAME")
 	}
 	d.PutAlertRule(c.Rule)
 	c.event(d, cluster.Event{Action: "alert.set", Target: string(c.Rule.Name),
-		Text: "alert " + string(c.Rule.Name) + " fires for: " + c.Rule.Query})
+		Text: "alert " + string(c.Rule.Name) + " set with query: " + c.Rule.Query})
 	return Outcome{}, nil
 }
 
@@ -89,7 +89,7 @@ func (c RemoveAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if own, there := d.State().OwnAlertRule(c.Name); !there || own.Query == "" {
 		return Outcome{}, cluster.Conflict("alert", "rule %s was not removed", c.Name).
-			Because("it is one that every cluster has").WithHint("turn it off: paas alerts off " + string(c.Name))
+			Because("it is a built-in rule").WithHint("turn it off: paas alerts off " + string(c.Name))
 	}
 	d.RemoveAlertRule(c.Name)
 	c.event(d, cluster.Event{Action: "alert.removed", Target: string(c.Name), Text: "alert rule " + string(c.Name) + " removed"})
@@ -108,7 +108,7 @@ func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if len(t.Access.Box) > maxSecretBytes {
-		return Outcome{}, cluster.Invalid("target", "target %s has too much to keep", t.Name)
+		return Outcome{}, cluster.Invalid("target", "the settings of notification channel %s are too large", t.Name)
 	}
 	count := 0
 	for x := range d.State().AlertTargets() {
@@ -117,13 +117,13 @@ func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	if count >= maxAlertTargets {
-		return Outcome{}, cluster.Conflict("alert_target", "target %s was not added", t.Name).
-			Because("there are %d already", count).WithHint("remove one: paas alerts targets remove NAME")
+		return Outcome{}, cluster.Conflict("alert_target", "notification channel %s was not added", t.Name).
+			Because("the limit is %d channels", count).WithHint("remove one: paas alerts targets remove NAME")
 	}
 	t.CreatedAt, t.CreatedBy = c.At, c.Actor
 	d.PutAlertTarget(t)
 	c.event(d, cluster.Event{Action: "alert.target", Target: string(t.Name),
-		Text: fmt.Sprintf("%s is told of alerts (%s, %s)", t.Name, t.Kind, t.Shown)})
+		Text: fmt.Sprintf("notification channel %s set (%s, %s)", t.Name, t.Kind, t.Shown)})
 	return Outcome{}, nil
 }
 
@@ -140,7 +140,7 @@ func (c RemoveAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 	d.RemoveAlertTarget(c.Name)
 	d.ForgetAlerts(c.At)
 	c.event(d, cluster.Event{Action: "alert.target-removed", Target: string(c.Name),
-		Text: string(c.Name) + " is told of alerts no more"})
+		Text: string(c.Name) + " is no longer a notification channel"})
 	return Outcome{}, nil
 }
 
@@ -161,12 +161,12 @@ func (c SilenceAlerts) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	x.By = c.Actor
 	d.PutSilence(x, c.At)
-	text := fmt.Sprintf("alert %s is silent until %s", x.Rule, x.Until.UTC().Format(time.DateTime))
+	text := fmt.Sprintf("alert %s silenced until %s", x.Rule, x.Until.UTC().Format(time.DateTime))
 	if x.Reason != "" {
 		text += ": " + x.Reason
 	}
 	if !x.Until.After(c.At) {
-		text = fmt.Sprintf("alert %s is silent no more", x.Rule)
+		text = fmt.Sprintf("alert %s is no longer silenced", x.Rule)
 	}
 	c.event(d, cluster.Event{Action: "alert.silenced", Target: string(x.Rule), Text: text})
 	return Outcome{}, nil
@@ -191,7 +191,7 @@ func (c ChangeAlerts) apply(d *cluster.Draft) (Outcome, error) {
 		ended.Ended, changed = c.At, true
 		d.PutAlert(ended)
 		c.event(d, cluster.Event{Action: "alert.ended", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule),
-			Text: "over: " + a.Summary})
+			Text: "resolved: " + a.Summary})
 	}
 	for _, a := range c.Begun {
 		if alertExists(d.State(), &a) {

@@ -41,12 +41,12 @@ func nameFree(s *cluster.State, name cluster.AppName) error {
 		if app.Destroying {
 			return destroying(name)
 		}
-		return cluster.Conflict("app_exists", "app %s exists already", name).WithHint("choose another name")
+		return cluster.Conflict("app_exists", "app %s already exists", name).WithHint("choose another name")
 	}
 	host := s.Settings().Host(name)
 	if x, err := s.Domain(host); err == nil {
-		return cluster.Conflict("domain_taken", "no app can be called %s", name).
-			Because("its host name %s is a domain of app %s", host, x.App).WithHint("choose another name")
+		return cluster.Conflict("domain_taken", "app name %s is not available", name).
+			Because("its domain %s belongs to app %s", host, x.App).WithHint("choose another name")
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func (b By) dropTokens(d *cluster.Draft, name cluster.AppName) {
 		}
 		d.RemoveToken(t.ID)
 		b.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID),
-			Text: fmt.Sprintf("token %s revoked: it was for an app %s that is gone", t.Name, name)})
+			Text: fmt.Sprintf("token %s revoked: its app %s no longer exists", t.Name, name)})
 	}
 }
 
@@ -102,16 +102,16 @@ func (c UpdateApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.PutApp(app)
 	if app.DeployBranch != before.DeployBranch {
-		text := "pushes to main and master deploy"
+		text := "deploy branches set to main and master"
 		if app.DeployBranch != "" {
-			text = "pushes to " + app.DeployBranch + " deploy"
+			text = "deploy branch set to " + app.DeployBranch
 		}
 		c.updated(d, text, before.DeployBranch, app.DeployBranch)
 	}
 	if app.Folder != before.Folder {
-		text := "no folder of the source tree is set"
+		text := "app directory unset"
 		if app.Folder != "" {
-			text = "folder " + app.Folder + " of the source tree is built"
+			text = "app directory set to " + app.Folder
 		}
 		c.updated(d, text, before.Folder, app.Folder)
 	}
@@ -143,7 +143,7 @@ func (c DestroyApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := checkNoLinks(s, c.Name); err != nil {
 		return Outcome{}, err
 	}
-	if err := found.NoUpgrade("the service was not destroyed"); err != nil && found.Upgrade.Phase != cluster.UpgradeEnding {
+	if err := found.NoUpgrade("the database was not destroyed"); err != nil && found.Upgrade.Phase != cluster.UpgradeEnding {
 		return Outcome{}, err
 	}
 	if x := s.ActiveDeployment(c.Name); x != nil {

@@ -86,7 +86,7 @@ func TestUpdateAppsFolder(t *testing.T) {
 	if a := r.app("blog"); a.Folder != "apps/api" || a.DeployBranch != "trunk" {
 		t.Errorf("app is %+v", a)
 	}
-	if e := r.lastEvent(); e.Action != "app.updated" || e.Text != "folder apps/api of the source tree is built" || e.After != "apps/api" {
+	if e := r.lastEvent(); e.Action != "app.updated" || e.Text != "app directory set to apps/api" || e.After != "apps/api" {
 		t.Errorf("event is %+v", e)
 	}
 	r.same(UpdateApp{By: by(3), Name: "blog", Folder: &folder})

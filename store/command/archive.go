@@ -31,17 +31,17 @@ type SetBucket struct {
 
 func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
 	was := d.State().BackupSettings()
-	event := cluster.Event{Action: "bucket.removed", Text: "backups are copied to no bucket any more"}
+	event := cluster.Event{Action: "bucket.removed", Text: "backup bucket removed"}
 	switch {
 	case c.Bucket == nil && (was == nil || was.Bucket == nil):
 		return Outcome{}, errUnchanged
 	case was == nil:
-		return Outcome{}, cluster.Conflict("bucket", "the bucket was not set").Because("backups have no key yet")
+		return Outcome{}, cluster.Conflict("bucket", "the bucket was not set").Because("the backup key has not been created yet")
 	case c.Bucket != nil:
 		if _, _, _, err := c.Bucket.Parts(); err != nil {
 			return Outcome{}, err
 		}
-		event = cluster.Event{Action: "bucket.set", Text: "backups are copied to " + c.Bucket.URL}
+		event = cluster.Event{Action: "bucket.set", Text: "backup bucket set to " + c.Bucket.URL}
 	}
 	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret,
 		RestoredAt: was.RestoredAt})
@@ -102,7 +102,7 @@ func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
 	if found == nil {
 		return Outcome{}, errUnchanged
 	}
-	a, action, text := *found, "backup.failed", "the backup of %s failed its rehearsal: %s"
+	a, action, text := *found, "backup.failed", "the backup of %s failed its restore test: %s"
 	if a.Rehearsal = &c.Rehearsal; !c.Rehearsal.Failed {
 		action, text = "backup.rehearsed", "the backup of %s passed its rehearsal: %s"
 	}
@@ -128,7 +128,7 @@ func (c RemoveArchive) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.RemoveArchive(c.ID)
 	c.event(d, cluster.Event{Action: "backup.expired", App: a.App, Target: string(a.Volume),
-		Text: fmt.Sprintf("the backups of volume %s are gone", a.Volume)})
+		Text: fmt.Sprintf("backups of volume %s deleted", a.Volume)})
 	return Outcome{}, nil
 }
 

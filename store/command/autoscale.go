@@ -56,7 +56,7 @@ func (c SetAutoscale) end(d *cluster.Draft, app cluster.App) (Outcome, error) {
 	delete(app.Autoscale, c.Of)
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "autoscale.ended", App: c.App, Target: string(c.Of),
-		Text: fmt.Sprintf("%s is scaled by hand and stays at %d", c.Of, app.Scaled(c.Of))})
+		Text: fmt.Sprintf("autoscaling of %s turned off; it stays at %d", c.Of, app.Scaled(c.Of))})
 	return Outcome{}, nil
 }
 
@@ -95,18 +95,18 @@ func checkManualScaling(app *cluster.App, t cluster.ProcessType, n int) error {
 	if !ok {
 		return nil
 	}
-	limits, least := fmt.Sprintf("--min %d", n), fmt.Sprintf("for at least %d", n)
+	limits, least := fmt.Sprintf("--min %d", n), fmt.Sprintf("to keep at least %d", n)
 	switch {
 	case n > policy.Max:
 		limits += fmt.Sprintf(" --max %d", n)
 	case n == 0 && t == cluster.ProcessWeb:
-		least = "for none while there are no requests"
+		least = "to scale to zero when idle"
 	case n == 0:
-		limits, least = "--min 1", "for at least 1"
+		limits, least = "--min 1", "to keep at least 1"
 	}
 	return cluster.Conflict("autoscaled", "%s was not scaled to %d", t, n).
-		Because("its load decides between %d and %d replicas", policy.Min, policy.Max).
-		WithHint(fmt.Sprintf("%s: paas autoscale set %s %s -a %s\nto scale it by hand again: paas autoscale off %s -a %s",
+		Because("it is autoscaled between %d and %d replicas", policy.Min, policy.Max).
+		WithHint(fmt.Sprintf("%s: paas autoscale set %s %s -a %s\nto scale it manually: paas autoscale off %s -a %s",
 			least, t, limits, app.Name, t, app.Name))
 }
 

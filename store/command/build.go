@@ -45,7 +45,7 @@ type FinishBuild struct {
 
 func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 	if !c.State.Ended() || c.State > cluster.BuildCancelled {
-		return Outcome{}, cluster.Invalid("build_state", "a build cannot end as %s", c.State)
+		return Outcome{}, cluster.Invalid("build_state", "%s is not a final build state", c.State)
 	}
 	found, err := d.State().Build(c.ID)
 	if err != nil {
@@ -55,7 +55,7 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{Build: c.ID}, errUnchanged
 	}
 	if found.State.Ended() {
-		return Outcome{}, cluster.Conflict("build_ended", "build %s has ended already", c.ID).Because("it is %s", found.State)
+		return Outcome{}, cluster.Conflict("build_ended", "build %s has already finished", c.ID).Because("its state is %s", found.State)
 	}
 	if c.State == cluster.BuildSucceeded {
 		if err := c.Image.Validate(); err != nil {

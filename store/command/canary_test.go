@@ -78,12 +78,12 @@ func TestWhereNoCanaryIsPossible(t *testing.T) {
 		change func(c *CreateRelease)
 		why    string
 	}{
-		{"the first release", func(*replica) {}, nil, "no release serves yet"},
-		{"no web process", nil, func(c *CreateRelease) { c.Processes = processes("worker") }, "web processes only"},
+		{"the first release", func(*replica) {}, nil, "the app has no current release"},
+		{"no web process", nil, func(c *CreateRelease) { c.Processes = processes("worker") }, "requires a web process"},
 		{"scaled to zero", func(r *replica) {
 			r.deploy(1, cluster.DeploymentSucceeded)
 			r.must(Scale{By: by(2), App: "blog", Quantities: map[cluster.ProcessType]int{"web": 0}})
-		}, nil, "no web replica runs"},
+		}, nil, "no web replica is running"},
 		{"0 %", nil, func(c *CreateRelease) { c.Canary.Percent = 0 }, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

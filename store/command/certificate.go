@@ -31,7 +31,7 @@ func (c PutCertificate) apply(d *cluster.Draft) (Outcome, error) {
 	x.CreatedAt, x.CreatedBy = c.At, c.Actor
 	d.PutCertificate(x)
 	c.event(d, cluster.Event{Action: "certificate.added", Target: string(x.ID),
-		Text: fmt.Sprintf("certificate for %s is served, good until %s", nameText(x.Names), x.NotAfter.Format(time.DateOnly))})
+		Text: fmt.Sprintf("certificate for %s added, valid until %s", nameText(x.Names), x.NotAfter.Format(time.DateOnly))})
 	return Outcome{}, nil
 }
 
@@ -52,12 +52,13 @@ func (c RemoveCertificate) apply(d *cluster.Draft) (Outcome, error) {
 	for dom := range d.State().Domains() {
 		if dom.Host.Wildcard() && left.Of(dom.Host) == nil {
 			return Outcome{}, cluster.Conflict("certificate_needed", "certificate %s cannot be removed", c.ID).
-				Because("domain %s of app %s needs it", dom.Host, dom.App).
-				WithHint(fmt.Sprintf("add another for it first: paas certs add cert.pem key.pem\nor remove the domain: paas domains remove '%s' -a %s", dom.Host, dom.App))
+				Because("domain %s of app %s uses it", dom.Host, dom.App).
+				WithHint(fmt.Sprintf("add a replacement first: paas certs add cert.pem key.pem\n"+
+					"or remove the domain: paas domains remove '%s' -a %s", dom.Host, dom.App))
 		}
 	}
 	c.event(d, cluster.Event{Action: "certificate.removed", Target: string(c.ID),
-		Text: "certificate for " + nameText(x.Names) + " is served no more"})
+		Text: "certificate for " + nameText(x.Names) + " removed"})
 	return Outcome{}, nil
 }
 
@@ -82,12 +83,12 @@ func (c SetDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if len(a.Secret.Box) == 0 || len(a.Secret.Box) > maxSecretBytes || len(a.OrderKey.Box) == 0 ||
 		len(a.OrderKey.Box) > maxSecretBytes {
-		return Outcome{}, cluster.Invalid("dns_secret", "the secret of the DNS account is missing, or too long")
+		return Outcome{}, cluster.Invalid("dns_secret", "the DNS account secret is missing or too long")
 	}
 	a.CreatedAt, a.CreatedBy = c.At, c.Actor
 	d.PutDNSAccount(&a)
 	c.event(d, cluster.Event{Action: "dns_account.set", Target: a.Provider,
-		Text: "one certificate for all names of apps is ordered through " + a.Provider})
+		Text: "the wildcard certificate for apps will be ordered through " + a.Provider})
 	return Outcome{}, nil
 }
 
@@ -101,7 +102,7 @@ func (c RemoveDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.PutDNSAccount(nil)
 	c.event(d, cluster.Event{Action: "dns_account.removed", Target: a.Provider,
-		Text: "no records are written at " + a.Provider + " any more"})
+		Text: "DNS account at " + a.Provider + " removed"})
 	return Outcome{}, nil
 }
 
@@ -128,7 +129,7 @@ func (c PutFile) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if len(c.Value.Box) == 0 || len(c.Value.Box) > maxFileBytes {
-		return Outcome{}, cluster.Invalid("file", "file %s cannot have %d bytes", c.Key, len(c.Value.Box)).
+		return Outcome{}, cluster.Invalid("file", "file %s is too large: %d bytes", c.Key, len(c.Value.Box)).
 			Because("the limit is %d", maxFileBytes)
 	}
 	d.PutFile(cluster.File{Key: c.Key, Value: c.Value, ModifiedAt: c.At})

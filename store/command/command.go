@@ -68,7 +68,7 @@ func admit(s *cluster.State, c Command) error {
 		return cluster.Invalid("at", "the change has no valid time")
 	}
 	if _, first := c.(Bootstrap); !first && !s.Bootstrapped() {
-		return cluster.Conflict("no_cluster", "there is no cluster yet").WithHint("start one with: paas server")
+		return cluster.Conflict("no_cluster", "no cluster exists yet").WithHint("start one with: paas server")
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ type Bootstrap struct {
 
 func (c Bootstrap) apply(d *cluster.Draft) (Outcome, error) {
 	if d.State().Bootstrapped() {
-		return Outcome{}, cluster.Conflict("cluster_exists", "there is a cluster already")
+		return Outcome{}, cluster.Conflict("cluster_exists", "a cluster already exists")
 	}
 	s := c.Settings
 	if err := s.ID.Validate(); err != nil {
@@ -108,6 +108,6 @@ func (c Bootstrap) apply(d *cluster.Draft) (Outcome, error) {
 		s.CreatedAt = c.At
 	}
 	d.PutSettings(s)
-	c.event(d, cluster.Event{Action: "cluster.created", Target: string(s.ID), Text: "cluster created; apps live under " + string(s.Domain)})
+	c.event(d, cluster.Event{Action: "cluster.created", Target: string(s.ID), Text: "cluster created with app domain " + string(s.Domain)})
 	return Outcome{}, nil
 }

@@ -58,17 +58,17 @@ func (c ChangeConfig) check(app *cluster.App) error {
 		return err
 	}
 	if len(c.Set)+len(c.Unset) == 0 {
-		return cluster.Invalid("config", "there is no config variable to change").WithHint("set one with: paas config set KEY=value")
+		return cluster.Invalid("config", "no environment variables to change").WithHint("set one with: paas config set KEY=value")
 	}
 	if err := checkSecrets(c.Set); err != nil {
 		return err
 	}
 	for _, key := range c.Unset {
 		if _, both := c.Set[key]; both {
-			return cluster.Invalid("config_key", "config key %s is both set and unset", key)
+			return cluster.Invalid("config_key", "variable %s is both set and unset", key)
 		}
 		if _, ok := app.Config[key]; !ok {
-			e := cluster.NotFound("config_key", "app %s has no config variable %.60q", app.Name, key)
+			e := cluster.NotFound("config_key", "app %s has no environment variable %.60q", app.Name, key)
 			if near := cluster.Nearest(key, slices.Sorted(maps.Keys(app.Config))); len(near) > 0 {
 				e = e.Because("nearest: %s", strings.Join(near, ", "))
 			}
@@ -86,7 +86,7 @@ func checkSecrets(m map[string]cluster.Secret) error {
 			return err
 		}
 		if len(m[key].Box) == 0 {
-			return cluster.Invalid("config_value", "value of %s is not sealed", key)
+			return cluster.Invalid("config_value", "value of %s is not encrypted", key)
 		}
 		if len(m[key].Box) > maxSecretBytes {
 			return cluster.Invalid("config_value", "value of %s is too large", key).

@@ -26,7 +26,7 @@ func noActiveDeployment(d *cluster.Draft, app cluster.AppName) error {
 	}
 	return cluster.Conflict("deploy_active", "app %s is being deployed", app).
 		Because("deployment %s of %s is %s", x.ID, x.Release, x.State).
-		WithHint("wait for it, or look at it with: paas ps -a " + string(app))
+		WithHint("wait for it to finish, or check its progress with: paas ps -a " + string(app))
 }
 
 // startRelease makes r the app's next release, with the app's config, and starts its deployment. The pushed branch
@@ -204,13 +204,13 @@ func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *clu
 	}
 	switch {
 	case err != nil:
-		return nil, "no release serves yet"
+		return nil, "the app has no current release"
 	case !web:
-		return nil, "requests reach web processes only, and there is none in both releases"
+		return nil, "a canary requires a web process in both releases"
 	case app.Asleep() || app.Quantity(cluster.ProcessWeb) == 0:
-		return nil, "no web replica runs that it could be compared with"
+		return nil, "no web replica is running to compare it with"
 	case len(s.AttachedTo(app.Name, cluster.ProcessWeb)) > 0:
-		return nil, "the web process has a volume, which one replica can use at a time"
+		return nil, "the web process has a volume, which only one replica can use at a time"
 	}
 	return &cluster.Canary{Release: r.Version, Percent: wish.Percent, Time: wish.Time}, ""
 }
@@ -227,7 +227,7 @@ func (b By) stepCanary(d *cluster.Draft, x cluster.Deployment, u cluster.Deploym
 	case u.Canary == cluster.CanaryServes && c.Since.IsZero():
 		c.Since = b.At
 		app.Canary = &c
-		e.Action, e.Text = "canary.started", fmt.Sprintf("%s gets %d %% of the requests until %s", x.Release, c.Percent,
+		e.Action, e.Text = "canary.started", fmt.Sprintf("%s gets %d%% of requests until %s", x.Release, c.Percent,
 			c.Ends().UTC().Format("15:04:05 UTC"))
 	case u.Canary == cluster.CanaryEnds:
 		app.Canary, x.Canary = nil, oneLine(u.Verdict)
@@ -326,6 +326,6 @@ func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	}
 	d.PutApp(app)
 	b.event(d, cluster.Event{Action: "deployment.failed", App: x.App, Target: x.Release.String(),
-		Text: fmt.Sprintf("%s %s: %s; %s serves again", x.Release, x.FailureText(), x.Failure.Message, x.From)})
+		Text: fmt.Sprintf("%s %s: %s; rolled back to %s", x.Release, x.FailureText(), x.Failure.Message, x.From)})
 	return true
 }

@@ -34,8 +34,8 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Host.Wildcard() && d.State().Coverage().Of(c.Host) == nil {
 		return Outcome{}, cluster.Conflict("domain_uncovered", "domain %s cannot be added", c.Host).
-			Because("no uploaded certificate covers it, and none is ordered for wildcards").
-			WithHint("upload one for it first: paas certs add cert.pem key.pem")
+			Because("a wildcard domain requires an uploaded certificate that covers it").
+			WithHint("upload one first: paas certs add cert.pem key.pem")
 	}
 	d.PutDomain(cluster.Domain{Host: c.Host, App: c.App, CreatedAt: c.At, CreatedBy: c.Actor, Redirect: c.Redirect})
 	text := fmt.Sprintf("%s routed to app %s", c.Host, c.App)
@@ -56,18 +56,18 @@ func (c AddDomain) checkRedirect(s *cluster.State) error {
 	to, err := s.Domain(c.Redirect)
 	switch {
 	case c.Redirect == c.Host:
-		return e.Because("it would lead to itself")
+		return e.Because("it would redirect to itself")
 	case err != nil || to.App != c.App:
-		e = e.Because("that is no host name of app %s", c.App)
+		e = e.Because("the destination is not a domain of app %s", c.App)
 		if c.Redirect.Validate() != nil {
 			return e.WithHint("list them with: paas domains -a " + string(c.App))
 		}
 		return e.WithHint(fmt.Sprintf("add it first: paas domains add %s -a %s", c.Redirect, c.App))
 	case to.Redirect != "":
-		return e.Because("that redirects itself, to %s", to.Redirect).
-			WithHint(fmt.Sprintf("lead there at once: paas domains add %s --redirect %s -a %s", c.Host, to.Redirect, c.App))
+		return e.Because("the destination already redirects to %s", to.Redirect).
+			WithHint(fmt.Sprintf("redirect there directly: paas domains add %s --redirect %s -a %s", c.Host, to.Redirect, c.App))
 	case to.Host.Wildcard():
-		return e.Because("a wildcard is no host that a browser can open")
+		return e.Because("the destination cannot be a wildcard")
 	}
 	return nil
 }
@@ -77,28 +77,28 @@ func (c AddDomain) checkRedirect(s *cluster.State) error {
 func (c AddDomain) checkFree(s *cluster.State) error {
 	taken := cluster.Conflict("domain_taken", "domain %s cannot be added", c.Host)
 	if x, err := s.Domain(c.Host); err == nil {
-		return taken.Because("app %s has it already", x.App).
-			WithHint(fmt.Sprintf("remove it there first: paas domains remove %s -a %s", c.Host, x.App))
+		return taken.Because("it belongs to app %s", x.App).
+			WithHint(fmt.Sprintf("remove it from that app first: paas domains remove %s -a %s", c.Host, x.App))
 	}
 	domain := s.Settings().Domain
 	if c.Host == domain {
-		return taken.Because("it is the domain that apps live under")
+		return taken.Because("it is the cluster's app domain")
 	}
 	label, under := strings.CutSuffix(string(c.Host), "."+string(domain))
 	if !under || strings.Contains(label, ".") {
 		return nil
 	}
 	if label == "*" {
-		return taken.Because("names directly under %s belong to the apps of that name", domain)
+		return taken.Because("names directly under %s are reserved for the apps of the same name", domain)
 	}
 	name := cluster.AppName(label)
 	switch _, err := s.App(name); {
 	case name == c.App:
-		return taken.Because("app %s answers there anyway", name)
+		return taken.Because("it is already the default domain of app %s", name)
 	case name.Reserved():
-		return taken.Because("the platform keeps it for itself")
+		return taken.Because("it is reserved for paas")
 	case err == nil:
-		return taken.Because("it is the host name of app %s", name)
+		return taken.Because("it is the default domain of app %s", name)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
 		if from.App == c.App && from.Redirect == c.Host {
 			return Outcome{}, cluster.Conflict("domain_in_use", "domain %s cannot be removed", c.Host).
 				Because("%s redirects to it", from.Host).
-				WithHint(fmt.Sprintf("remove that first: paas domains remove %s -a %s", from.Host, c.App))
+				WithHint(fmt.Sprintf("remove the redirect first: paas domains remove %s -a %s", from.Host, c.App))
 		}
 	}
 	d.RemoveDomain(c.Host)
@@ -135,7 +135,7 @@ func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
 func (c RemoveDomain) notFound(s *cluster.State) error {
 	e := cluster.NotFound("domain", "app %s has no domain %q", c.App, oneLine(string(c.Host)))
 	if c.Host == s.Settings().Host(c.App) {
-		return e.Because("it is the app's own host name, which stays")
+		return e.Because("it is the app's default domain, which cannot be removed")
 	}
 	var names []string
 	for x := range s.Domains() {

@@ -13,7 +13,7 @@ func TestRedirectsTargetTheSameApp(t *testing.T) {
 	r.must(CreateApp{By: by(2), Name: "shop"}, AddDomain{By: by(3), App: "blog", Host: "blog.example"},
 		AddDomain{By: by(3), App: "shop", Host: "shop.example"})
 	for to, why := range map[cluster.Hostname]string{"www.blog.example": "itself",
-		"shop.example": "no host name of app blog", "other.example": "no host name", "bad host": "no host name"} {
+		"shop.example": "not a domain of app blog", "other.example": "not a domain", "bad host": "not a domain"} {
 		e := r.refuse(AddDomain{By: by(4), App: "blog", Host: "www.blog.example", Redirect: to}, cluster.KindInvalid, "redirect")
 		if !strings.Contains(e.Reason, why) {
 			t.Errorf("to %s: %q, want %q", to, e.Reason, why)

@@ -27,7 +27,7 @@ func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if _, err := d.State().Drain(x.Name); err == nil {
 		return Outcome{}, cluster.Conflict("drain_name", "drain name %s is taken", x.Name).
-			WithHint("choose another one with: --name")
+			WithHint("choose another name with --name")
 	}
 	count := 0
 	for other := range d.State().Drains() {
@@ -36,13 +36,13 @@ func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	if count >= cluster.MaxDrains {
-		return Outcome{}, cluster.Conflict("drains", "the drain was not made").
-			Because("%s has %d, which is the limit", of, count).WithHint("remove one: paas drains remove NAME")
+		return Outcome{}, cluster.Conflict("drains", "the drain was not created").
+			Because("%s has reached the limit of %d drains", of, count).WithHint("remove one: paas drains remove NAME")
 	}
 	x.CreatedAt, x.CreatedBy = c.At, c.Actor
 	d.PutDrain(x)
 	c.event(d, cluster.Event{Action: "drain.added", App: x.App, Target: string(x.Name),
-		Text: fmt.Sprintf("lines of %s are sent to %s", of, x.Address)})
+		Text: fmt.Sprintf("logs of %s are sent to %s", of, x.Address)})
 	return Outcome{}, nil
 }
 
@@ -59,6 +59,6 @@ func (c RemoveDrain) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.RemoveDrain(c.Name)
 	c.event(d, cluster.Event{Action: "drain.removed", App: x.App, Target: string(x.Name),
-		Text: "lines are sent to " + x.Address + " no more"})
+		Text: "log drain to " + x.Address + " removed"})
 	return Outcome{}, nil
 }

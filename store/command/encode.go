@@ -41,11 +41,11 @@ func Decode(data []byte) (Command, error) {
 		return nil, fmt.Errorf("decode log entry: %w", err)
 	}
 	if e.Version != entryVersion {
-		return nil, fmt.Errorf("decode log entry: version %d is not known, this program writes version %d", e.Version, entryVersion)
+		return nil, fmt.Errorf("decode log entry: unknown version %d, this program writes version %d", e.Version, entryVersion)
 	}
 	c := newCommand(e.Type)
 	if c == nil {
-		return nil, fmt.Errorf("decode log entry: command type %d is not known, the newest known is %d", e.Type, typesEnd-1)
+		return nil, fmt.Errorf("decode log entry: unknown command type %d, the highest known is %d", e.Type, typesEnd-1)
 	}
 	if err := codec.Unmarshal(e.Body, c); err != nil {
 		return nil, fmt.Errorf("decode command of type %d: %w", e.Type, err)
@@ -70,8 +70,8 @@ func EncodeChecked(c Command) ([]byte, error) {
 			Because("it has %d bytes; the limit is %d", len(data), maxCommandBytes)
 	}
 	if _, err := Decode(data); err != nil {
-		return nil, cluster.Invalid("text", "the change cannot be kept").
-			Because("it holds text that is not UTF-8, or that is nested too deeply").Wrap(err)
+		return nil, cluster.Invalid("text", "the change cannot be stored").
+			Because("it contains invalid UTF-8 or is nested too deeply").Wrap(err)
 	}
 	return data, nil
 }

@@ -26,10 +26,10 @@ func (c CreateJoin) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if _, err := d.State().Join(j.ID); err == nil {
-		return Outcome{}, cluster.Conflict("join_exists", "join string %s exists already", j.ID)
+		return Outcome{}, cluster.Conflict("join_exists", "join token %s already exists", j.ID)
 	}
 	if !j.ExpiresAt.After(c.At) {
-		return Outcome{}, cluster.Invalid("expires_at", "the join string would have expired already")
+		return Outcome{}, cluster.Invalid("expires_at", "the join token's expiry time is in the past")
 	}
 	c.sweep(d)
 	j.CreatedAt, j.CreatedBy, j.Key, j.UsedAt, j.Node = c.At, c.Actor, nil, time.Time{}, ""
@@ -72,7 +72,7 @@ func (c RedeemJoin) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if _, err := s.Node(n.ID); err == nil || s.WasRemoved(n.ID) {
-		return Outcome{}, cluster.Conflict("node_exists", "node %s exists already", n.ID)
+		return Outcome{}, cluster.Conflict("node_exists", "node %s already exists", n.ID)
 	}
 	n.State, n.StateAt, n.CreatedAt, n.Cordoned, n.Draining, n.OperatorLabels = cluster.NodeUnknown, c.At, c.At, false, false, nil
 	used := *j
@@ -80,28 +80,28 @@ func (c RedeemJoin) apply(d *cluster.Draft) (Outcome, error) {
 	c.sweep(d)
 	d.PutJoin(used)
 	d.PutNode(n)
-	c.event(d, cluster.Event{Action: "node.joined", Target: string(n.ID), Text: fmt.Sprintf("node %s joined in zone %s as %s, with join string %s", n.Name, n.Zone, joiner(n.Server), j.ID)})
+	c.event(d, cluster.Event{Action: "node.joined", Target: string(n.ID), Text: fmt.Sprintf("node %s joined in zone %s as %s, with join token %s", n.Name, n.Zone, joiner(n.Server), j.ID)})
 	return Outcome{Node: n.ID}, nil
 }
 
 // redeemable is the join string, if the host with c.Key may join with it.
 func (c RedeemJoin) redeemable(s *cluster.State) (*cluster.Join, error) {
-	const again = "make another one on a server: paas join create"
-	refused := cluster.Errorf(cluster.KindUnauthenticated, "join", "the join string is not good")
+	const again = "create a new one on a server: paas join create"
+	refused := cluster.Errorf(cluster.KindUnauthenticated, "join", "the join token is not valid")
 	j, err := s.Join(c.ID)
 	switch {
 	case len(c.Key) != 32:
 		return nil, cluster.Invalid("key", "the host's key is missing")
 	case err != nil:
-		return nil, refused.Because("it is unknown, revoked or long expired").WithHint(again)
+		return nil, refused.Because("it is unknown, revoked or expired").WithHint(again)
 	case j.Server != c.Node.Server:
 		return nil, cluster.Errorf(cluster.KindForbidden, "join_role", "the host cannot join as %s", joiner(c.Node.Server)).
-			Because("the join string is for %s", joiner(j.Server)).
-			WithHint("make the right one on a server: paas join create --role server, or --role agent")
+			Because("the join token is for %s", joiner(j.Server)).
+			WithHint("create one for the right role on a server: paas join create --role server, or --role agent")
 	case j.Used() && !bytes.Equal(j.Key, c.Key):
-		return nil, refused.Because("it was used by another host at %s, and is for one alone", j.UsedAt.UTC().Format(time.RFC3339)).WithHint(again)
+		return nil, refused.Because("it is single-use, and another host used it at %s", j.UsedAt.UTC().Format(time.RFC3339)).WithHint(again)
 	case j.Used() && s.WasRemoved(j.Node):
-		return nil, refused.Because("the host joined with it and was removed from the cluster").WithHint(again)
+		return nil, refused.Because("this host already joined with it and was then removed from the cluster").WithHint(again)
 	case !j.Used() && !j.ExpiresAt.After(c.At):
 		return nil, refused.Because("it expired at %s", j.ExpiresAt.UTC().Format(time.RFC3339)).WithHint(again)
 	}
@@ -120,7 +120,7 @@ func (c RevokeJoin) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	d.RemoveJoin(j.ID)
-	c.event(d, cluster.Event{Action: "join.revoked", Target: string(j.ID), Text: fmt.Sprintf("join string %s revoked", j.ID)})
+	c.event(d, cluster.Event{Action: "join.revoked", Target: string(j.ID), Text: fmt.Sprintf("join token %s revoked", j.ID)})
 	return Outcome{}, nil
 }
 
@@ -193,19 +193,19 @@ func (c RemoveNode) busy(s *cluster.State, n *cluster.Node) error {
 	if live == 0 {
 		return nil
 	}
-	hint := "move them away first: paas nodes drain " + n.Name + " --watch"
+	hint := "drain it first: paas nodes drain " + n.Name + " --watch"
 	if len(held) > 0 {
-		hint = "move the replicas with a volume:\n" + strings.Join(held, "\n")
+		hint = "move the replicas that have a volume:\n" + strings.Join(held, "\n")
 		if len(held) < live {
-			hint += "\nmove the others away: paas nodes drain " + n.Name + " --watch"
+			hint += "\ndrain the others: paas nodes drain " + n.Name + " --watch"
 		}
-		hint += "\nor lose all that with --force"
+		hint += "\nor use --force to remove it anyway and lose them"
 	}
 	what := "1 replica"
 	if live > 1 {
 		what = fmt.Sprintf("%d replicas", live)
 	}
-	return cluster.Conflict("node_busy", "node %s cannot be removed yet", n.Name).Because("it runs %s", what).WithHint(hint)
+	return cluster.Conflict("node_busy", "node %s cannot be removed yet", n.Name).Because("it is running %s", what).WithHint(hint)
 }
 
 // dataBehind refuses to leave data of volumes behind by accident: nobody in the
@@ -227,12 +227,12 @@ func (c RemoveNode) dataBehind(s *cluster.State, n *cluster.Node) error {
 	if len(names) == 0 {
 		return nil
 	}
-	hint := "back up what is needed, and remove it all the same with --force; the data stays on its disk"
+	hint := "back up the data you need, then remove the node with --force; the data stays on its disk"
 	if len(held) > 0 {
 		hint += "\nto run its replicas elsewhere:\n" + strings.Join(held, "\n")
 	}
 	return cluster.Conflict("node_volumes", "node %s cannot be removed yet", n.Name).
-		Because("it has the data of volume %s, which nobody would reach any more", strings.Join(names, ", ")).WithHint(hint)
+		Because("it holds volume %s, which would become unreachable", strings.Join(names, ", ")).WithHint(hint)
 }
 
 // anotherServer reports whether there is a server other than that of ID id.

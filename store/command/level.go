@@ -49,11 +49,11 @@ func CheckLevel(s *cluster.State, c Command) error {
 	e := cluster.Conflict("upgrade", "the change cannot be made yet")
 	for n := range s.Nodes() {
 		if n.Server && n.FeatureLevel < needed {
-			return e.Because("server %s runs version %s, which does not know it", n.Name, n.Version).
+			return e.Because("server %s runs version %s, which does not support it", n.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
 		}
 	}
-	return e.Because("not all servers are known to understand it").WithHint("try again in a moment")
+	return e.Because("not all servers have reported that they support it").WithHint("try again in a moment")
 }
 
 // Downgrade returns c without the fields that are newer than the cluster's feature level. A server rejects a whole log
@@ -97,8 +97,8 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	for n := range d.State().Nodes() {
 		if n.Server && n.FeatureLevel < c.Level {
-			return Outcome{}, cluster.Conflict("upgrade", "the feature level stays %d", s.FeatureLevel).
-				Because("server %s has %d", n.Name, n.FeatureLevel)
+			return Outcome{}, cluster.Conflict("upgrade", "the feature level remains %d", s.FeatureLevel).
+				Because("server %s is at level %d", n.Name, n.FeatureLevel)
 		}
 	}
 	s.FeatureLevel = c.Level

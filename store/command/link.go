@@ -30,7 +30,7 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if u := to.Upgrade; u != nil && !u.Serves {
 		return Outcome{}, cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).
-			Because("it only follows %s", u.Other).WithHint(fmt.Sprintf("link that one: paas link %s %s", c.App, u.Other))
+			Because("it is only a replication follower of %s", u.Other).WithHint(fmt.Sprintf("link that database instead: paas link %s %s", c.App, u.Other))
 	}
 	link, exists := app.LinkTo(c.To)
 	if err := c.check(d.State(), &app, link); err != nil {
@@ -57,8 +57,8 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) error {
 	if app.Service != nil {
 		return cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).
-			Because("%s is a service, and links lead from an app to a service", c.App).
-			WithHint(fmt.Sprintf("name the app first: paas link %s %s", c.To, c.App))
+			Because("%s is a database; only an app can be linked to a database", c.App).
+			WithHint(fmt.Sprintf("put the app first: paas link %s %s", c.To, c.App))
 	}
 	if err := cluster.ValidateConfigKey(c.Variable); err != nil {
 		return err
@@ -66,24 +66,24 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	refused := cluster.Conflict("link", "%s was not linked to %s", c.App, c.To)
 	otherName := fmt.Sprintf("choose another variable: paas link %s %s --as NAME\nor replace its value: paas link %[1]s %[2]s --replace", c.App, c.To)
 	if len(withoutLink(app.Links, c.To)) >= cluster.MaxLinks {
-		return refused.Because("it has %d links, which is the limit", cluster.MaxLinks).
+		return refused.Because("it has reached the limit of %d links", cluster.MaxLinks).
 			WithHint("list them: paas links -a " + string(c.App))
 	}
 	for _, other := range withoutLink(app.Links, c.To) {
 		if other.Variable == c.Variable && !c.Replace {
-			return refused.Because("%s leads to %s", c.Variable, other.To).WithHint(otherName)
+			return refused.Because("%s already points to %s", c.Variable, other.To).WithHint(otherName)
 		}
 		if other.Host == link.Host {
-			return refused.Because("%s leads to %s, which had that name", link.Host, other.To).
-				WithHint(fmt.Sprintf("unlink that first: paas unlink %s %s", c.App, other.To))
+			return refused.Because("%s points to %s, which previously had that name", link.Host, other.To).
+				WithHint(fmt.Sprintf("unlink it first: paas unlink %s %s", c.App, other.To))
 		}
 	}
 	if _, set := app.Config[c.Variable]; set && link.Variable != c.Variable && !c.Replace {
-		return refused.Because("%s is set already, and its value would be lost", c.Variable).WithHint(otherName)
+		return refused.Because("%s is already set, and its value would be overwritten", c.Variable).WithHint(otherName)
 	}
 	for n := range s.Nodes() {
 		if n.Apps && n.FeatureLevel < cluster.LevelLinks {
-			return refused.Because("host %s runs version %s, which has no gateway", n.Name, n.Version).
+			return refused.Because("node %s runs version %s, which does not support links", n.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
 		}
 	}
@@ -109,7 +109,7 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	app.Links = withoutLink(app.Links, c.To)
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To),
-		Text: fmt.Sprintf("%s is not linked to %s any more", c.App, c.To)})
+		Text: fmt.Sprintf("%s unlinked from %s", c.App, c.To)})
 	if _, set := app.Config[link.Variable]; !set {
 		return Outcome{}, nil
 	}

@@ -23,21 +23,21 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	u, text := *old, "has a second factor: codes of an app"
+	u, text := *old, "turned on two-factor authentication"
 	switch {
 	case old.Codes != nil:
 		if u, err = u.Spend(c.Proof); err != nil {
 			return Outcome{}, err
 		}
 		if text = "has new recovery codes"; c.Codes == nil {
-			text = "has no second factor any more"
+			text = "turned off two-factor authentication"
 		}
 	case c.Codes == nil:
 		return Outcome{}, errUnchanged
 	case old.Password == "":
-		return Outcome{}, cluster.Conflict("no_password", "%s gets no second factor", c.Name).
-			Because("there is no password that it could be asked for with").
-			WithHint("choose a password first")
+		return Outcome{}, cluster.Conflict("no_password", "cannot turn on two-factor authentication for %s", c.Name).
+			Because("the account has no password").
+			WithHint("set a password first")
 	}
 	u.Codes = c.Codes
 	if u.Codes != nil && old.Codes != nil { // a login in the meantime used up a later code
@@ -75,7 +75,7 @@ func (c LogIn) apply(d *cluster.Draft) (Outcome, error) {
 	c.replaceOldest(d, &t)
 	d.PutToken(t)
 	c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
-		Text: fmt.Sprintf("%s logged in with %s: %s", t.User, c.Proof, t.Name)})
+		Text: fmt.Sprintf("%s signed in with %s: %s", t.User, c.Proof, t.Name)})
 	return Outcome{}, nil
 }
 
@@ -100,7 +100,8 @@ func (c ResetLogin) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	c.event(d, cluster.Event{Action: "user.reset", Target: string(c.Name),
-		Text: string(c.Name) + " has no password, second factor and passkey any more, and is logged out of all browsers; tokens stay"})
+		Text: string(c.Name) + " was reset: password, two-factor authentication, passkeys and browser sessions " +
+			"removed; tokens kept"})
 	return Outcome{}, nil
 }
 
@@ -121,21 +122,21 @@ func (c AddPasskey) apply(d *cluster.Draft) (Outcome, error) {
 	if err := cluster.ValidateLine("passkey name", k.Name); err != nil {
 		return Outcome{}, err
 	}
-	refused := cluster.Conflict("passkey", "the passkey is not added")
+	refused := cluster.Conflict("passkey", "the passkey was not added")
 	for u := range d.State().Users() {
 		if u.Passkey(k.ID) >= 0 {
-			return Outcome{}, refused.Because("the cluster knows it already")
+			return Outcome{}, refused.Because("it is already registered")
 		}
 	}
 	if len(old.Passkeys) >= cluster.MaxPasskeys {
-		return Outcome{}, refused.Because("you have %d, which is the limit", len(old.Passkeys)).WithHint("remove one first")
+		return Outcome{}, refused.Because("you have reached the limit of %d passkeys", len(old.Passkeys)).WithHint("remove one first")
 	}
 	k.CreatedAt = c.At
 	u := *old
 	u.Passkeys = append(slices.Clone(old.Passkeys), k)
 	d.PutUser(u)
 	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name),
-		Text: fmt.Sprintf("%s has a new passkey: %s", c.Name, k.Name), After: k.Name})
+		Text: fmt.Sprintf("%s added a passkey: %s", c.Name, k.Name), After: k.Name})
 	return Outcome{}, nil
 }
 
@@ -159,7 +160,7 @@ func (c RemovePasskey) apply(d *cluster.Draft) (Outcome, error) {
 	u.Passkeys = slices.Delete(slices.Clone(old.Passkeys), i, i+1)
 	d.PutUser(u)
 	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name),
-		Text: fmt.Sprintf("%s has the passkey %s no more", c.Name, name), Before: name})
+		Text: fmt.Sprintf("%s removed passkey %s", c.Name, name), Before: name})
 	return Outcome{}, nil
 }
 
@@ -180,7 +181,7 @@ func (c SetProvider) apply(d *cluster.Draft) (Outcome, error) {
 	p.CreatedAt, p.CreatedBy = c.At, c.Actor
 	d.PutProvider(&p)
 	c.event(d, cluster.Event{Action: "provider.set", Target: p.Name,
-		Text: fmt.Sprintf("people sign in through %s, %s: %s", p.Name, p.Issuer, rolesText(&p))})
+		Text: fmt.Sprintf("identity provider set to %s, %s: %s", p.Name, p.Issuer, rolesText(&p))})
 	return Outcome{}, nil
 }
 
@@ -192,11 +193,11 @@ func rolesText(p *cluster.Provider) string {
 	}
 	switch {
 	case p.Default > cluster.RoleNone && len(p.Domains) > 0:
-		parts = append(parts, fmt.Sprintf("all of %s %s", strings.Join(p.Domains, ", "), p.Default))
+		parts = append(parts, fmt.Sprintf("users at %s get %s", strings.Join(p.Domains, ", "), p.Default))
 	case p.Default > cluster.RoleNone:
-		parts = append(parts, "all "+p.Default.String())
+		parts = append(parts, "all users get "+p.Default.String())
 	case len(parts) == 0:
-		return "those who were invited"
+		return "invited users only"
 	}
 	return strings.Join(parts, ", ")
 }
@@ -211,7 +212,7 @@ func (c RemoveProvider) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutProvider(nil)
-	c.event(d, cluster.Event{Action: "provider.removed", Target: p.Name, Text: "people no longer sign in through " + p.Name})
+	c.event(d, cluster.Event{Action: "provider.removed", Target: p.Name, Text: "identity provider removed: " + p.Name})
 	return Outcome{}, nil
 }
 
@@ -232,8 +233,8 @@ func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	p := s.Provider()
 	if p == nil || p.Issuer != c.Account.Issuer {
-		return Outcome{}, cluster.Conflict("provider", "%s is not logged in", c.Name).
-			Because("the identity provider was changed meanwhile").WithHint("sign in again")
+		return Outcome{}, cluster.Conflict("provider", "sign-in failed for %s", c.Name).
+			Because("the identity provider changed during sign-in").WithHint("sign in again")
 	}
 	old, u, err := c.findUser(d)
 	if err != nil {
@@ -267,7 +268,7 @@ func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 	c.replaceOldest(d, &t)
 	d.PutToken(t)
 	c.event(d, cluster.Event{Action: "user.login", Target: string(u.Name),
-		Text: fmt.Sprintf("%s logged in through %s: %s", u.Name, p.Name, t.Name)})
+		Text: fmt.Sprintf("%s signed in through %s: %s", u.Name, p.Name, t.Name)})
 	return Outcome{}, nil
 }
 
@@ -275,22 +276,22 @@ func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 func (c SignIn) findUser(d *cluster.Draft) (*cluster.User, cluster.User, error) {
 	s := d.State()
 	if linked := s.UserAt(c.Account); linked != nil && linked.Name != c.Name {
-		return nil, cluster.User{}, cluster.Conflict("account", "%s is not logged in", c.Name).
+		return nil, cluster.User{}, cluster.Conflict("account", "sign-in failed for %s", c.Name).
 			Because("the account belongs to %s", linked.Name).WithHint("sign in again")
 	}
 	old, err := s.User(c.Name)
 	if err != nil {
 		u := cluster.User{Name: c.Name, FullName: c.FullName, CreatedAt: c.At, CreatedBy: c.Actor}
 		if n := len(slices.Collect(s.Users())); n >= cluster.MaxUsers {
-			return nil, u, cluster.Conflict("users", "user %s is not made", u.Name).
-				Because("the cluster has %d, which is the limit", n)
+			return nil, u, cluster.Conflict("users", "user %s was not created", u.Name).
+				Because("the cluster has reached the limit of %d users", n)
 		}
 		return nil, u, nil
 	}
 	if old.Account != nil && old.Account.Issuer == c.Account.Issuer && *old.Account != c.Account {
-		return nil, *old, cluster.Conflict("account", "%s is not logged in", c.Name).
-			Because("that name belongs to another account at the provider, which had the same email address").
-			WithHint("if it is the same person, an owner unlinks the old account: paas users set " + string(c.Name) + " --unlink")
+		return nil, *old, cluster.Conflict("account", "sign-in failed for %s", c.Name).
+			Because("that user is linked to another identity provider account with the same email address").
+			WithHint("if both are yours, ask an owner to unlink the old account: paas users set " + string(c.Name) + " --unlink")
 	}
 	return old, *old, nil
 }

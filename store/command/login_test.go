@@ -70,7 +70,7 @@ func TestPasskeys(t *testing.T) {
 		return cluster.Proof{Passkey: []byte(key), AskedAt: by(n).At}
 	}
 	r.must(logIn(10, "000000000001", asked("phone", 9)))
-	if e := r.lastEvent(); !strings.Contains(e.Text, "ann logged in with a passkey") {
+	if e := r.lastEvent(); !strings.Contains(e.Text, "ann signed in with a passkey") {
 		t.Errorf("event is %+v", e)
 	}
 	r.refuse(logIn(11, "000000000002", asked("phone", 9)), cluster.KindConflict, "passkey_used")

@@ -23,12 +23,12 @@ func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if d.State().WasRemoved(n.ID) {
 		return Outcome{}, cluster.Errorf(cluster.KindForbidden, "node_removed", "node %s was removed from the cluster", n.Name).
-			WithHint("let the host join anew: paas join create")
+			WithHint("rejoin with a new join token: paas join create")
 	}
 	known, err := d.State().Node(n.ID)
 	if err != nil {
 		if n.State > cluster.NodeDown {
-			return Outcome{}, cluster.Invalid("node_state", "node state %s is not known", n.State)
+			return Outcome{}, cluster.Invalid("node_state", "unknown node state %s", n.State)
 		}
 		n.CreatedAt, n.StateAt, n.Cordoned, n.Draining, n.OperatorLabels = c.At, c.At, false, false, nil
 		d.PutNode(n)
@@ -41,7 +41,7 @@ func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutNode(n)
-	c.event(d, cluster.Event{Action: "node.updated", Target: string(n.ID), Text: fmt.Sprintf("node %s reported itself anew", n.Name)})
+	c.event(d, cluster.Event{Action: "node.updated", Target: string(n.ID), Text: fmt.Sprintf("node %s updated", n.Name)})
 	return Outcome{}, nil
 }
 
@@ -147,7 +147,7 @@ func (c LabelNode) apply(d *cluster.Draft) (Outcome, error) {
 // check reports why n's labels cannot be changed so.
 func (c LabelNode) check(n *cluster.Node) error {
 	if len(c.Set)+len(c.Unset) == 0 {
-		return cluster.Invalid("label", "there is no label to change").WithHint("set one with: paas nodes label NODE key=value")
+		return cluster.Invalid("label", "no labels to change").WithHint("set one with: paas nodes label NODE key=value")
 	}
 	for _, k := range c.Unset {
 		if _, both := c.Set[k]; both {
@@ -157,8 +157,8 @@ func (c LabelNode) check(n *cluster.Node) error {
 			continue
 		}
 		if _, ok := n.Labels[k]; ok {
-			return cluster.Conflict("label", "label %s of node %s cannot be removed", k, n.Name).Because("the node's own agent reports it").
-				WithHint("set another value, which goes before it: paas nodes label NODE " + k + "=value")
+			return cluster.Conflict("label", "label %s of node %s cannot be removed", k, n.Name).Because("it is set by the node's agent").
+				WithHint("override it instead: paas nodes label NODE " + k + "=value")
 		}
 		return cluster.NotFound("label", "node %s has no label %.60q", n.Name, k).WithHint("see its labels with: paas nodes info NODE")
 	}

@@ -51,21 +51,21 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 		return err
 	}
 	if c.Node == primary.Node || c.Node == "" {
-		return cluster.Conflict("standby", "%s gets no standby", c.App).Because("it would run on the primary's host").
-			WithHint("choose another one: paas nodes")
+		return cluster.Conflict("standby", "cannot add a standby to %s", c.App).Because("it would run on the primary's node").
+			WithHint("choose another node: paas nodes")
 	}
 	if left, err := d.State().Volume(c.App, s.StandbyVolume()); err != nil {
 		if _, err := (CreateVolume{By: c.By, App: c.App, Name: s.StandbyVolume(), Node: c.Node}).apply(d); err != nil {
 			return err
 		}
 	} else if d.State().IsLeftover(left) && d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
-		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).
-			Because("an earlier service of that name left its data in volume %s", left.Name).
-			WithHint(fmt.Sprintf("destroy that first: paas volumes destroy %s -a %s", left.Name, c.App))
+		return cluster.Conflict("volume_exists", "cannot add a standby to %s", c.App).
+			Because("a previous database with that name left its data in volume %s", left.Name).
+			WithHint(fmt.Sprintf("destroy it first: paas volumes destroy %s -a %s", left.Name, c.App))
 	} else if left.Node != c.Node {
-		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).
-			Because("an earlier one left its data on another host").
-			WithHint(fmt.Sprintf("destroy that first: paas volumes destroy %s -a %s", left.Name, c.App))
+		return cluster.Conflict("volume_exists", "cannot add a standby to %s", c.App).
+			Because("a previous standby left its data on another node").
+			WithHint(fmt.Sprintf("destroy it first: paas volumes destroy %s -a %s", left.Name, c.App))
 	}
 	changeVolume(d, c.App, s.StandbyVolume(), func(v *cluster.Volume) { v.Process, v.Path = s.Standby(), primary.Path })
 	return nil
@@ -195,7 +195,7 @@ func (c SetLease) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Lease != app.Pair.LeaseTime() {
 		app.Pair = app.Pair.Renewed(c.At)
 		c.event(d, cluster.Event{Action: "standby.lease", App: c.App,
-			Text: fmt.Sprintf("the primary's lease is now %s, to match the speed of the hosts", c.Lease)})
+			Text: fmt.Sprintf("the primary's lease is now %s, to match the latency of the nodes", c.Lease)})
 	}
 	app.Pair.Lease, app.Pair.Fence = c.Lease, c.Fence
 	d.PutApp(app)
@@ -224,7 +224,7 @@ func (c CountLoss) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutApp(app)
 	text := "the former primary is back; " + report.String()
 	if c.Commits > 0 {
-		text += "; they stay for 7 days in a directory diverged-* on volume " + string(app.Service.StandbyVolume())
+		text += "; they are kept for 7 days in a diverged-* directory on volume " + string(app.Service.StandbyVolume())
 	}
 	c.event(d, cluster.Event{Action: "standby.loss", App: c.App, Text: text})
 	return Outcome{}, nil

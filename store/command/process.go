@@ -22,7 +22,7 @@ func (c Scale) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if len(c.Quantities) == 0 {
-		return Outcome{}, cluster.Invalid("scale", "there is no process type to scale").WithHint("for example: paas scale web=3")
+		return Outcome{}, cluster.Invalid("scale", "no process type to scale").WithHint("for example: paas scale web=3")
 	}
 	formation := cluster.CloneConfig(app.Formation)
 	var changes, old, now []string
@@ -64,7 +64,7 @@ func checkQuantity(s *cluster.State, app *cluster.App, t cluster.ProcessType, n 
 		return cluster.Invalid("process_type", "process release cannot be scaled").Because("it runs once before each release")
 	}
 	if n < 0 || n > cluster.MaxReplicas {
-		return cluster.Invalid("scale", "%s cannot have %d replicas", t, n).Because("the limits are 0 and %d", cluster.MaxReplicas)
+		return cluster.Invalid("scale", "%s cannot have %d replicas", t, n).Because("the range is 0 to %d", cluster.MaxReplicas)
 	}
 	if app.Current == 0 {
 		return nil
@@ -141,7 +141,7 @@ func joinTypes(types []cluster.ProcessType) string {
 }
 
 func noRelease(app cluster.AppName) error {
-	return cluster.Conflict("no_release", "app %s has no serving release", app).WithHint("deploy it first: git push paas main")
+	return cluster.Conflict("no_release", "app %s has no current release", app).WithHint("deploy it first: git push paas main")
 }
 
 // Stop stops process types of an app, or starts them again with the numbers of replicas that they have. No types means

@@ -74,7 +74,7 @@ func TestSignInCreatesUsers(t *testing.T) {
 		}
 	}
 	for _, want := range []string{"created: developer by Example, groups devs",
-		"developer → viewer by Example, groups devs", "logged in through Example", "linked to an account at Example"} {
+		"developer → viewer by Example, groups devs", "signed in through Example", "linked to an account at Example"} {
 		if !strings.Contains(told, want) {
 			t.Errorf("no event says %q:\n%s", want, told)
 		}

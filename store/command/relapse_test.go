@@ -43,7 +43,7 @@ func TestARelapseBringsBackTheReleaseBefore(t *testing.T) {
 	if got := r.actions(before); !slices.Equal(got, []string{"deployment.failed"}) {
 		t.Errorf("events %v", got)
 	}
-	if e := r.lastEvent(); e.Text != "v2 did not stay up: web.1 on h1 exited with code 3; v1 serves again" {
+	if e := r.lastEvent(); e.Text != "v2 crashed after going live: web.1 on h1 exited with code 3; rolled back to v1" {
 		t.Errorf("event says %q", e.Text)
 	}
 	r.same(relapse(104, id))

@@ -163,8 +163,8 @@ func (c Rollback) again(d *cluster.Draft, app *cluster.App) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if old.State != cluster.ReleaseFailed {
-		return Outcome{}, cluster.Conflict("release_not_failed", "%s of app %s is not tried again", old.Version, app.Name).Because("it did not fail").
-			WithHint(fmt.Sprintf("return to it: paas rollback %s -a %s", old.Version, app.Name))
+		return Outcome{}, cluster.Conflict("release_not_failed", "%s of app %s cannot be retried", old.Version, app.Name).Because("it did not fail").
+			WithHint(fmt.Sprintf("roll back to it instead: paas rollback %s -a %s", old.Version, app.Name))
 	}
 	app.Config = cluster.CloneConfig(old.Config)
 	d.PutApp(*app)
@@ -197,12 +197,12 @@ func (c Rollback) target(s *cluster.State, app *cluster.App) (*cluster.Release, 
 		return nil, err
 	}
 	if old.Version == app.Current {
-		return nil, cluster.Conflict("release_current", "%s of app %s serves already", old.Version, app.Name)
+		return nil, cluster.Conflict("release_current", "%s of app %s is already the current release", old.Version, app.Name)
 	}
 	if old.State != cluster.ReleaseSucceeded {
-		e := cluster.Conflict("release_failed", "%s of app %s cannot be rolled back to", old.Version, app.Name).Because("it did not start, or did not stay up")
+		e := cluster.Conflict("release_failed", "cannot roll back to %s of app %s", old.Version, app.Name).Because("it failed to start, or crashed after going live")
 		if len(eligible) > 0 {
-			e = e.WithHint("these did: " + strings.Join(eligible, ", "))
+			e = e.WithHint("choose one of: " + strings.Join(eligible, ", "))
 		}
 		return nil, e
 	}

@@ -22,7 +22,7 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.To == c.Name {
 		return Outcome{}, cluster.Invalid("app_name", "app %s was not renamed", c.Name).
-			Because("the new name is the one that it has").WithHint("choose another name")
+			Because("it already has that name").WithHint("choose another name")
 	}
 	if err := c.To.Validate(); err != nil {
 		return Outcome{}, err
@@ -30,7 +30,7 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := nameFree(d.State(), c.To); err != nil {
 		return Outcome{}, err
 	}
-	if err := app.NoUpgrade("the service was not renamed"); err != nil {
+	if err := app.NoUpgrade("the database was not renamed"); err != nil {
 		return Outcome{}, err
 	}
 	if err := noActiveDeployment(d, c.Name); err != nil {
@@ -39,8 +39,8 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 	for b := range d.State().Builds(c.Name) {
 		if !b.State.Ended() {
 			return Outcome{}, cluster.Conflict("deploy_active", "app %s is being built", c.Name).
-				Because("build %s goes on", b.ID).
-				WithHint(fmt.Sprintf("wait for it, or end it: paas builds cancel %s -a %s", b.ID, c.Name))
+				Because("build %s is in progress", b.ID).
+				WithHint(fmt.Sprintf("wait for it, or cancel it: paas builds cancel %s -a %s", b.ID, c.Name))
 		}
 	}
 	app = c.settleLeftovers(d, app)
@@ -65,12 +65,12 @@ func (c RenameApp) checkVolumes(s *cluster.State, app *cluster.App) error {
 		}
 		if _, err := s.Volume(c.To, v.Name); err == nil {
 			return cluster.Conflict("volume_exists", "app %s was not renamed", c.Name).
-				Because("both it and an earlier app %s have a volume %s", c.To, v.Name).
-				WithHint(fmt.Sprintf("choose another name, or destroy that one: paas volumes destroy %s -a %s", v.Name, c.To))
+				Because("both it and a previous app %s have a volume %s", c.To, v.Name).
+				WithHint(fmt.Sprintf("choose another name, or destroy the old volume: paas volumes destroy %s -a %s", v.Name, c.To))
 		}
 		if n, err := s.Node(v.Node); err == nil && n.FeatureLevel < cluster.LevelRenames {
 			return cluster.Conflict("upgrade", "app %s was not renamed", c.Name).
-				Because("host %s has its volume %s and runs version %s, which would not find it", n.Name, v.Name, n.Version).
+				Because("node %s holds its volume %s and runs version %s, which does not support renames", n.Name, v.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
 		}
 	}

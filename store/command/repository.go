@@ -24,8 +24,8 @@ func (c MoveRefs) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if !app.CreatedAt.Equal(c.Born) {
-		return Outcome{}, cluster.Conflict("app_anew", "nothing of the push was kept").
-			Because("app %s was destroyed and made anew meanwhile", c.App).WithHint("push again")
+		return Outcome{}, cluster.Conflict("app_anew", "the push was rejected").
+			Because("app %s was destroyed and recreated during the push", c.App).WithHint("push again")
 	}
 	r := cluster.Repository{App: c.App}
 	if known := d.State().Repository(c.App); known != nil {
@@ -74,16 +74,16 @@ func moveText(m cluster.RefMove) string {
 }
 
 func tooManyRefs(n int) error {
-	return cluster.Invalid("refs", "the branches and tags cannot be kept").
-		Because("there would be %d of them; an app's repository keeps at most %d", n, cluster.MaxRefs).WithHint("push only what is deployed: git push paas main")
+	return cluster.Invalid("refs", "too many branches and tags").
+		Because("the repository would have %d; the limit is %d", n, cluster.MaxRefs).WithHint("push only the deploy branch: git push paas main")
 }
 
 func refMoved(m cluster.RefMove, now string) error {
 	if now == "" {
 		now = "nothing"
 	}
-	return cluster.Conflict("branch_moved", "%s cannot be moved", m.Name).
-		Because("it was moved to %.7s meanwhile", now).WithHint("fetch, merge, and push again")
+	return cluster.Conflict("branch_moved", "%s cannot be updated", m.Name).
+		Because("another push moved it to %.7s", now).WithHint("fetch, merge, and push again")
 }
 
 // checkPush reports why the branch that a release is to move cannot be.
@@ -136,10 +136,10 @@ func (c BeginCommand) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if found.State != cluster.DeploymentReleasing {
-		return Outcome{}, cluster.Conflict("deployment_state", "the release command of %s cannot begin", found.Release).Because("deployment %s is %s", found.ID, found.State)
+		return Outcome{}, cluster.Conflict("deployment_state", "the release command of %s cannot start", found.Release).Because("deployment %s is %s", found.ID, found.State)
 	}
 	if !found.CommandAt.IsZero() {
-		return Outcome{}, cluster.Conflict(CodeCommandBegun, "the release command of %s cannot begin", found.Release).Because("it was begun before, and runs once")
+		return Outcome{}, cluster.Conflict(CodeCommandBegun, "the release command of %s cannot start", found.Release).Because("it has already been started, and runs only once")
 	}
 	x := *found
 	x.CommandAt, x.ProgressAt = c.At, c.At

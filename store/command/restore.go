@@ -55,7 +55,7 @@ func withoutServers(s *cluster.State, node cluster.NodeID) *cluster.State {
 		for b := range s.Builds(app.Name) {
 			if !b.State.Ended() {
 				lost := *b
-				lost.State, lost.FinishedAt, lost.Failure = cluster.BuildFailed, b.CreatedAt, "lost with the server that it ran on"
+				lost.State, lost.FinishedAt, lost.Failure = cluster.BuildFailed, b.CreatedAt, "the server that ran the build was lost"
 				d.PutBuild(lost)
 			}
 		}

@@ -46,12 +46,12 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 	text := map[int]string{1: "the old password of %s is not valid any more",
 		2: "%s has a new password beside the old one"}[len(c.Logins)]
 	if text == "" {
-		return Outcome{}, cluster.Invalid("service", "a service has one login or two, not %d", len(c.Logins))
+		return Outcome{}, cluster.Invalid("service", "a database must have 1 or 2 logins, not %d", len(c.Logins))
 	}
 	for _, v := range c.Renewed {
 		if user, err := d.State().App(v.App); err == nil && bytes.Equal(user.Config[v.Key].Box, v.Old.Box) {
 			return Outcome{}, cluster.Conflict("service", "the old password is still valid").
-				Because("%s has it in %s again", v.App, v.Key).
+				Because("%s is using it again in %s", v.App, v.Key).
 				WithHint("try again: paas databases rotate " + string(c.App))
 		}
 		v.replace(d)
@@ -123,18 +123,18 @@ func (c CreateService) ensureVolume(d *cluster.Draft) error {
 	_, missing := d.State().Volume(c.Name, name)
 	switch {
 	case c.Reuse && (c.Restore || c.Node != ""):
-		return cluster.Invalid("service", "service %s was not created", c.Name).
-			Because("data that is reused stays as and where it is").WithHint("leave out --reuse or --node")
+		return cluster.Invalid("service", "database %s was not created", c.Name).
+			Because("reused data cannot be changed or moved").WithHint("omit --reuse or --node")
 	case c.Reuse:
 		return missing
 	case missing == nil && c.Restore:
 		return cluster.Conflict("volume_exists", "nothing was restored").
-			Because("an earlier service %s left its data in volume %s, and a restore overwrites nothing", c.Name, name).
+			Because("a previous database %s left its data in volume %s, and a restore never overwrites data", c.Name, name).
 			WithHint("choose another name")
 	case missing == nil:
-		return cluster.Conflict("volume_exists", "service %s was not created", c.Name).
-			Because("an earlier one of that name left its data in volume %s", name).
-			WithHint(fmt.Sprintf("go on with that data: add --reuse\nor destroy it: paas volumes destroy %s -a %s", name, c.Name))
+		return cluster.Conflict("volume_exists", "database %s was not created", c.Name).
+			Because("a previous database with that name left its data in volume %s", name).
+			WithHint(fmt.Sprintf("to keep that data, add --reuse\nor destroy it: paas volumes destroy %s -a %s", name, c.Name))
 	}
 	_, err := CreateVolume{By: c.By, App: c.Name, Name: name, Node: c.Node}.apply(d)
 	return err
@@ -150,7 +150,7 @@ func (c BeginUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	for _, pair := range [][2]cluster.AppName{{c.App, c.New}, {c.New, c.App}} {
 		app, err := liveService(d, pair[0])
 		if err == nil {
-			err = app.NoUpgrade("no upgrade was begun")
+			err = app.NoUpgrade("the upgrade was not started")
 		}
 		if err != nil {
 			return Outcome{}, err
@@ -159,11 +159,11 @@ func (c BeginUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 		d.PutApp(app)
 	}
 	if len(d.State().LinkedTo(c.New)) > 0 {
-		return Outcome{}, cluster.Conflict("linked", "no upgrade was begun").
-			Because("apps are linked to %s already", c.New).WithHint("choose another name with --as")
+		return Outcome{}, cluster.Conflict("linked", "the upgrade was not started").
+			Because("apps are already linked to %s", c.New).WithHint("choose another name with --as")
 	}
 	c.event(d, cluster.Event{Action: "upgrade.begun", App: c.App, Target: string(c.New),
-		Text: fmt.Sprintf("%s copies %s", c.New, c.App)})
+		Text: fmt.Sprintf("%s is replicating from %s", c.New, c.App)})
 	return Outcome{}, nil
 }
 
@@ -192,7 +192,7 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 		app.Upgrade = nil
 		d.PutApp(app)
 		c.event(d, cluster.Event{Action: "upgrade.ended", App: c.App, Target: string(was.Other),
-			Text: fmt.Sprintf("%s and %s do not follow each other any more", c.App, was.Other)})
+			Text: fmt.Sprintf("replication between %s and %s stopped", c.App, was.Other)})
 		return Outcome{}, nil
 	}
 	other, err := liveService(d, was.Other)
@@ -207,7 +207,7 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Switch {
 		d.MoveLinks(app.Name, other.Name)
 		c.event(d, cluster.Event{Action: "upgrade.switched", App: c.App, Target: string(other.Name),
-			Text: fmt.Sprintf("%s serves the apps of %s, which follows it", other.Name, c.App)})
+			Text: fmt.Sprintf("%s now serves the apps of %s, which replicates from it", other.Name, c.App)})
 	}
 	return Outcome{}, nil
 }

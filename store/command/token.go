@@ -27,7 +27,7 @@ func (c CreateToken) apply(d *cluster.Draft) (Outcome, error) {
 			Text: fmt.Sprintf("%s is invited until %s", t.User, t.ExpiresAt.Format(time.DateOnly))})
 	case t.User != "" && t.Session:
 		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
-			Text: fmt.Sprintf("%s logged in with a password: %s", t.User, t.Name)})
+			Text: fmt.Sprintf("%s signed in with a password: %s", t.User, t.Name)})
 	default:
 		c.event(d, cluster.Event{Action: "token.created", Target: string(t.ID), Text: fmt.Sprintf("token %s created with scope %s", t.Name, t.Scope)})
 	}
@@ -63,7 +63,7 @@ func (b By) newToken(s *cluster.State, t cluster.Token) (cluster.Token, error) {
 		return t, err
 	}
 	if _, err := s.Token(t.ID); err == nil {
-		return t, cluster.Conflict("token_exists", "token %s exists already", t.ID)
+		return t, cluster.Conflict("token_exists", "token %s already exists", t.ID)
 	}
 	for _, app := range t.Apps {
 		if _, err := s.App(app); err != nil {
@@ -76,7 +76,7 @@ func (b By) newToken(s *cluster.State, t cluster.Token) (cluster.Token, error) {
 		}
 	}
 	if !t.ExpiresAt.IsZero() && !t.ExpiresAt.After(b.At) {
-		return t, cluster.Invalid("expires_at", "token %s would have expired already", t.Name)
+		return t, cluster.Invalid("expires_at", "the expiry time of token %s is in the past", t.Name)
 	}
 	t.CreatedAt, t.CreatedBy = b.At, b.Actor
 	return t, nil
@@ -95,7 +95,7 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 	once, err := s.Token(c.Once)
 	if err != nil || !once.Once || !once.ExpiresAt.IsZero() && !once.ExpiresAt.After(c.At) {
 		return Outcome{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "the one-time token is not valid").
-			Because("it was used, revoked or has expired").WithHint("make another one on the server's console")
+			Because("it has been used, revoked or has expired").WithHint("create a new one on the server's console")
 	}
 	t := c.Token
 	t.Scope, t.Apps, t.Once, t.User, t.Invited = once.Scope, once.Apps, false, once.User, once.Invited && t.Session
@@ -111,7 +111,7 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutToken(t)
 	if t.User != "" {
 		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
-			Text: fmt.Sprintf("%s logged in with a link: %s", t.User, t.Name)})
+			Text: fmt.Sprintf("%s signed in with a link: %s", t.User, t.Name)})
 		return Outcome{}, nil
 	}
 	c.event(d, cluster.Event{Action: "token.exchanged", Target: string(t.ID), Text: fmt.Sprintf("one-time token %s exchanged for token %s with scope %s", once.ID, t.Name, t.Scope)})

@@ -30,15 +30,15 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 		now = *c.Rules
 	}
 	if c.Expected != nil && !was.Equal(*c.Expected) {
-		return Outcome{}, cluster.Conflict("traffic_changed", "the rules were not changed").
-			Because("another change came first").WithHint("try again")
+		return Outcome{}, cluster.Conflict("traffic_changed", "the traffic rules were not changed").
+			Because("they were changed concurrently").WithHint("try again")
 	}
 	if err := now.Validate(); err != nil {
 		return Outcome{}, err
 	}
 	if (now.User == "") != (now.PasswordHash == "") {
-		return Outcome{}, cluster.Invalid("password", "the rules were not changed").
-			Because("a name and a password belong together")
+		return Outcome{}, cluster.Invalid("password", "the traffic rules were not changed").
+			Because("basic auth requires both a user name and a password")
 	}
 	if was.Equal(now) {
 		return Outcome{}, errUnchanged
@@ -72,7 +72,7 @@ func (b By) adoptTraffic(d *cluster.Draft, r *cluster.Release, app *cluster.App)
 		own := now.With(cluster.TrafficRules{}, cluster.TrafficRules{})
 		app.OwnTraffic, now = &own, *from
 	} else {
-		app.OwnTraffic, word = nil, fmt.Sprintf("%s has no rules in paas.toml", r.Version)
+		app.OwnTraffic, word = nil, fmt.Sprintf("%s has no traffic rules in paas.toml", r.Version)
 	}
 	now.User, now.PasswordHash = was.User, was.PasswordHash
 	if app.Traffic = nil; !now.Empty() {
@@ -104,7 +104,7 @@ func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		app.Maintenance = nil
 		d.PutApp(app)
-		c.event(d, cluster.Event{Action: "maintenance.ended", App: c.App, Text: "maintenance ended: visitors reach the app"})
+		c.event(d, cluster.Event{Action: "maintenance.ended", App: c.App, Text: "maintenance mode turned off"})
 		return Outcome{}, nil
 	}
 	if c.Page != "" {
@@ -120,7 +120,7 @@ func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, errUnchanged
 		}
 		now.Since, now.By = was.Since, was.By
-		e = cluster.Event{Action: "maintenance.page", App: c.App, Text: "visitors get another maintenance page"}
+		e = cluster.Event{Action: "maintenance.page", App: c.App, Text: "maintenance page changed"}
 	}
 	app.Maintenance = &now
 	d.PutApp(app)

@@ -19,13 +19,13 @@ func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if _, err := d.State().User(u.Name); err == nil {
-		return Outcome{}, cluster.Conflict("user_exists", "user %s exists already", u.Name).
+		return Outcome{}, cluster.Conflict("user_exists", "user %s already exists", u.Name).
 			WithHint("send another invitation: paas users invite " + string(u.Name) +
-				"\nor change what they may do: paas users set " + string(u.Name) + " --role ROLE")
+				"\nor change their role: paas users set " + string(u.Name) + " --role ROLE")
 	}
 	if n := len(slices.Collect(d.State().Users())); n >= cluster.MaxUsers {
-		return Outcome{}, cluster.Conflict("users", "user %s is not made", u.Name).
-			Because("the cluster has %d, which is the limit", n).
+		return Outcome{}, cluster.Conflict("users", "user %s was not created", u.Name).
+			Because("the cluster has reached the limit of %d users", n).
 			WithHint("remove one: paas users remove NAME")
 	}
 	given := u.Rights
@@ -84,7 +84,7 @@ func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Unlink && u.Account != nil {
 		u.Account = nil
 		c.event(d, cluster.Event{Action: "user.unlinked", Target: string(u.Name),
-			Text: string(u.Name) + " is linked to no account at the identity provider any more"})
+			Text: string(u.Name) + " was unlinked from the identity provider"})
 	}
 	if u.FullName == old.FullName && u.Account == old.Account && old.Covers(u.Rights) && u.Covers(old.Rights) {
 		return Outcome{}, errUnchanged
@@ -93,7 +93,7 @@ func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
 	c.recordRoleChanges(d, old, &u, "")
 	if old.FullName != u.FullName {
 		c.event(d, cluster.Event{Action: "user.named", Target: string(u.Name),
-			Text: string(u.Name) + " is called " + u.FullName, Before: old.FullName, After: u.FullName})
+			Text: string(u.Name) + " has a new full name: " + u.FullName, Before: old.FullName, After: u.FullName})
 	}
 	return Outcome{}, c.checkOwnerRemains(s, d)
 }
@@ -106,15 +106,15 @@ func (c UpdateUser) checkAppRole(d *cluster.Draft, u *cluster.User, app cluster.
 	everywhere := "users set " + string(u.Name) + " --role ROLE"
 	switch role := c.Apps[app]; {
 	case role > cluster.RoleNone && role <= u.Role:
-		return cluster.Conflict("role_covered", "nothing is changed in app %s", app).
-			Because("%s is %s in the whole cluster, which includes it", u.Name, u.Role).
-			WithHint("change that with: paas " + everywhere)
+		return cluster.Conflict("role_covered", "access to app %s was not changed", app).
+			Because("%s has the cluster-wide role %s, which already includes it", u.Name, u.Role).
+			WithHint("change that role with: paas " + everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone && u.Role > cluster.RoleNone:
 		return cluster.Conflict("role_covered", "%s keeps access to app %s", u.Name, app).
-			Because("%s is %s in the whole cluster", u.Name, u.Role).WithHint("change that with: paas " + everywhere)
+			Because("%s has the cluster-wide role %s", u.Name, u.Role).WithHint("change that role with: paas " + everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone:
 		return cluster.NotFound("access", "%s has no access to app %s", u.Name, app).
-			WithHint("see who has it: paas access -a " + string(app))
+			WithHint("list the users with access: paas access -a " + string(app))
 	}
 	return nil
 }
@@ -167,8 +167,8 @@ func (b By) checkOwnerRemains(before *cluster.State, d *cluster.Draft) error {
 	if before.Settings().FeatureLevel < cluster.LevelUsers || !before.Owned(b.At) || d.State().Owned(b.At) {
 		return nil
 	}
-	return cluster.Conflict("last_owner", "nothing is changed").Because("the cluster would have no owner any more").
-		WithHint("make another one first: paas users invite NAME --role owner")
+	return cluster.Conflict("last_owner", "nothing was changed").Because("the cluster must have at least one owner").
+		WithHint("add another owner first: paas users invite NAME --role owner")
 }
 
 // SetPassword replaces a user's password. It ends all their browser sessions except Keep.
@@ -222,7 +222,7 @@ func (c ForgetTokens) apply(d *cluster.Draft) (Outcome, error) {
 		d.RemoveToken(id)
 		if !t.Once && !t.Session { // its owner may look for it
 			c.event(d, cluster.Event{Action: "token.expired", Target: string(id),
-				Text: "token " + t.Name + " expired and is forgotten"})
+				Text: "token " + t.Name + " expired and was deleted"})
 		}
 	}
 	return Outcome{}, unchanged

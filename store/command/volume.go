@@ -25,7 +25,7 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	s := d.State()
 	if _, err := s.Volume(c.App, c.Name); err == nil {
-		return Outcome{}, cluster.Conflict("volume_exists", "app %s has a volume %s already", c.App, c.Name).
+		return Outcome{}, cluster.Conflict("volume_exists", "app %s already has a volume %s", c.App, c.Name).
 			WithHint("choose another name, or attach it: paas volumes attach " + string(c.Name) + " /data -a " + string(c.App))
 	}
 	if err := belowVolumeLimit(s, c.App); err != nil {
@@ -37,8 +37,8 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, err
 		}
 		if !n.Apps {
-			return Outcome{}, cluster.Conflict("volume_node", "volume %s cannot be on node %s", c.Name, n.Name).Because("the node runs no apps").
-				WithHint("see which do with: paas nodes")
+			return Outcome{}, cluster.Conflict("volume_node", "volume %s cannot be created on node %s", c.Name, n.Name).Because("the node does not run apps").
+				WithHint("list the nodes with: paas nodes")
 		}
 	}
 	d.PutVolume(cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: c.Name, Node: c.Node,
@@ -91,13 +91,14 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 		return err
 	}
 	if c.Process == cluster.ProcessRelease {
-		return cluster.Invalid("process_type", "process release takes no volume").Because("it runs beside what serves, and a volume has one user at a time")
+		return cluster.Invalid("process_type", "process release cannot have a volume").Because("it runs alongside the current " +
+			"release, and only one replica can use a volume at a time")
 	}
 	if err := cluster.ValidateMountPath(c.Path); err != nil {
 		return err
 	}
 	if v.Incomplete {
-		return refused.Because("the copy into it goes on, or broke off").WithHint(fmt.Sprintf("wait, or destroy it: paas volumes destroy %s -a %s", v.Name, c.App))
+		return refused.Because("a copy into it is in progress or was interrupted").WithHint(fmt.Sprintf("wait, or destroy it: paas volumes destroy %s -a %s", v.Name, c.App))
 	}
 	if v.Attached() {
 		return refused.Because("it is attached to %s at %s", v.Process, v.Path).
@@ -109,27 +110,27 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 		}
 	}
 	if policy, ok := app.Autoscale[c.Process]; ok && policy.Max > 1 {
-		return refused.Because("its load may give %s up to %d replicas, and a volume has one user at a time", c.Process, policy.Max).
-			WithHint(fmt.Sprintf("scale it by hand first: paas autoscale off %s -a %s", c.Process, c.App))
+		return refused.Because("autoscaling may give %s up to %d replicas, and only one can use a volume at a time", c.Process, policy.Max).
+			WithHint(fmt.Sprintf("turn off autoscaling first: paas autoscale off %s -a %s", c.Process, c.App))
 	}
 	if n := app.Scaled(c.Process); n > 1 {
-		return refused.Because("%s has %d replicas, and a volume has one user at a time", c.Process, n).
-			WithHint(fmt.Sprintf("scale it to one first: paas scale %s=1 -a %s", c.Process, c.App))
+		return refused.Because("%s has %d replicas, and only one can use a volume at a time", c.Process, n).
+			WithHint(fmt.Sprintf("scale it to 1 first: paas scale %s=1 -a %s", c.Process, c.App))
 	}
 	if v.Node != "" {
 		if _, err := s.Node(v.Node); err != nil {
 			return refused.Because("its data is on node %s, which was removed from the cluster", v.Node).
-				WithHint(fmt.Sprintf("let that host join again, or forget the volume: paas volumes destroy %s -a %s", v.Name, c.App))
+				WithHint(fmt.Sprintf("rejoin that node, or destroy the volume: paas volumes destroy %s -a %s", v.Name, c.App))
 		}
 	}
 	others := s.AttachedTo(c.App, c.Process)
 	if o := cluster.Overlapping(others, c.Path); o != nil {
-		return refused.Because("volume %s is at %s, and one would hide the other", o.Name, o.Path).WithHint("choose a path beside it")
+		return refused.Because("volume %s is mounted at %s, and one would hide the other", o.Name, o.Path).WithHint("choose a path that does not overlap it")
 	}
 	for _, o := range others {
 		if o.Node != "" && v.Node != "" && o.Node != v.Node {
-			return refused.Because("its data and that of volume %s are on two nodes, and a replica runs on one", o.Name).
-				WithHint(fmt.Sprintf("see where they are with: paas volumes -a %s", c.App))
+			return refused.Because("it is on a different node than volume %s, and a replica runs on one node", o.Name).
+				WithHint(fmt.Sprintf("list their nodes with: paas volumes -a %s", c.App))
 		}
 	}
 	return nil
@@ -163,8 +164,10 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	if app.Service != nil {
-		return Outcome{}, cluster.Conflict("service", "volume %s was not detached", c.Name).Because("service %s would start as an empty database", c.App).
-			WithHint(fmt.Sprintf("move its data to a new service: paas databases restore %s NEW, paas link APP NEW --replace\nthen give it up: paas databases destroy %[1]s", c.App))
+		return Outcome{}, cluster.Conflict("service", "volume %s was not detached", c.Name).Because("database %s would start empty", c.App).
+			WithHint(fmt.Sprintf("move its data to a new database: paas databases restore %s NEW, paas link APP NEW "+
+				"--replace\n"+
+				"then destroy it: paas databases destroy %[1]s", c.App))
 	}
 	if d.State().HolderOf(found) != nil { // an older server may have placed that replica, and recorded no handover
 		d.HandOver(found)
@@ -174,7 +177,7 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	v.Process, v.Path = "", ""
 	d.PutVolume(v)
 	renew(d, app, found.Process)
-	c.event(d, cluster.Event{Action: "volume.detached", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s detached from %s; its data stays", c.Name, found.Process)})
+	c.event(d, cluster.Event{Action: "volume.detached", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s detached from %s; its data is kept", c.Name, found.Process)})
 	return Outcome{}, nil
 }
 
@@ -203,14 +206,14 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		d.RemoveVolume(found)
 	case err != nil:
 		d.RemoveVolume(found)
-		text += fmt.Sprintf("; what node %s has of it stays there: the node is no member any more", found.Node)
+		text += fmt.Sprintf("; its data remains on node %s, which has left the cluster", found.Node)
 	default:
 		v := *found
 		v.Destroyed, v.Resumes, v.Copy = true, "", nil
 		d.PutVolume(v)
 	}
 	if found.Copy != nil {
-		c.recordCopyFailed(d, found, "its target was destroyed")
+		c.recordCopyFailed(d, found, "the destination volume was destroyed")
 	} else if found.Resumes != "" {
 		text = fmt.Sprintf("the move into volume %s was rolled back", found.Name)
 	}
@@ -221,7 +224,7 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 
 // destroyable refuses while something uses v or may use it again.
 func destroyable(s *cluster.State, v *cluster.Volume) error {
-	refused := cluster.Conflict("volume_used", "volume %s is not destroyed", v.Name)
+	refused := cluster.Conflict("volume_used", "volume %s was not destroyed", v.Name)
 	if v.Attached() {
 		return refused.Because("it is attached to %s at %s", v.Process, v.Path).
 			WithHint(fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, v.App))
@@ -235,10 +238,10 @@ func destroyable(s *cluster.State, v *cluster.Volume) error {
 	case err != nil:
 		return nil
 	case n.State != cluster.NodeDown:
-		return refused.Because("%s still uses it", a.Instance()).WithHint("try again when it has ended; see: paas ps -a " + string(v.App))
+		return refused.Because("%s is still using it", a.Instance()).WithHint("try again when it has stopped; see: paas ps -a " + string(v.App))
 	case a.Desired != cluster.DesiredStop:
-		return refused.Because("%s on node %s, which is down, may still use it", a.Instance(), n.Name).
-			WithHint(fmt.Sprintf("end it first: paas scale %s=0 -a %s", a.Type, v.App))
+		return refused.Because("%s on node %s, which is down, may still be using it", a.Instance(), n.Name).
+			WithHint(fmt.Sprintf("stop it first: paas scale %s=0 -a %s", a.Type, v.App))
 	}
 	return nil // the node stops it before it removes the data
 }
@@ -258,7 +261,7 @@ func (c ForgetVolumes) apply(d *cluster.Draft) (Outcome, error) {
 			continue
 		}
 		d.RemoveVolume(v)
-		c.event(d, cluster.Event{Action: "volume.removed", App: v.App, Target: string(v.Name), Text: fmt.Sprintf("the data of volume %s is gone", v.Name)})
+		c.event(d, cluster.Event{Action: "volume.removed", App: v.App, Target: string(v.Name), Text: fmt.Sprintf("data of volume %s deleted", v.Name)})
 		changed = true
 	}
 	if !changed {
@@ -322,13 +325,13 @@ func detachAll(d *cluster.Draft, app cluster.AppName) {
 func singleUser(s *cluster.State, app cluster.AppName, t cluster.ProcessType, n int) error {
 	volumes := s.AttachedTo(app, t)
 	if a, err := s.App(app); err == nil && a.Service != nil && n > len(volumes) {
-		return cluster.Conflict("service", "%s was not scaled", t).Because("a service has one primary, and at most one standby").WithHint(fmt.Sprintf("add that: paas databases standby %s on", app))
+		return cluster.Conflict("service", "%s was not scaled", t).Because("a database has one primary and at most one standby").WithHint(fmt.Sprintf("add a standby: paas databases standby %s on", app))
 	}
 	if n <= 1 || len(volumes) == 0 {
 		return nil
 	}
 	v := volumes[0]
 	return cluster.Conflict("volume_single", "%s cannot have %d replicas", t, n).
-		Because("volume %s is attached to it, and has one user at a time", v.Name).
-		WithHint(fmt.Sprintf("one is the most; without the volume there can be more: paas volumes detach %s -a %s", v.Name, app))
+		Because("volume %s is attached to it, and only one replica can use a volume at a time", v.Name).
+		WithHint(fmt.Sprintf("to run more than one, detach the volume: paas volumes detach %s -a %s", v.Name, app))
 }

@@ -35,8 +35,8 @@ type BeginVolume struct {
 func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := d.State().Volume(c.App, c.Name); err == nil {
 		return Outcome{}, cluster.Conflict("volume_exists", "nothing was copied").
-			Because("app %s has a volume %s already, and a copy overwrites nothing", c.App, c.Name).
-			WithHint(fmt.Sprintf("choose another name, or destroy that one: paas volumes destroy %s -a %s", c.Name, c.App))
+			Because("app %s already has a volume %s, and a copy never overwrites data", c.App, c.Name).
+			WithHint(fmt.Sprintf("choose another name, or destroy that volume: paas volumes destroy %s -a %s", c.Name, c.App))
 	}
 	if _, err := CreateVolume(c).apply(d); err != nil {
 		return Outcome{}, err
@@ -62,7 +62,7 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 	for other := range d.State().VolumesOf(c.App) {
 		if v.Attached() && other.Resumes == v.Process {
 			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).
-				Because("it is being moved already").
+				Because("it is already being moved").
 				WithHint("wait for that move; see: paas volumes -a " + string(c.App))
 		}
 	}
@@ -100,8 +100,8 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if !v.Incomplete {
-		return Outcome{}, cluster.Conflict("volume_exists", "the copy was given up").
-			Because("another volume has taken the name %s", c.Name)
+		return Outcome{}, cluster.Conflict("volume_exists", "the copy was aborted").
+			Because("another volume is now named %s", c.Name)
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Incomplete, v.Written, v.Resumes = false, true, "" })
 	c.resume(d, v)
@@ -114,12 +114,12 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if a := d.State().HolderOf(old); a != nil {
 		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", old.Name).
-			Because("%s began to use it during the copy", a.Instance()).WithHint("move it again")
+			Because("%s started using it during the copy", a.Instance()).WithHint("retry the move")
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Process, v.Path = old.Process, old.Path })
 	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.Process, v.Path = "", "" })
 	c.event(d, cluster.Event{Action: "volume.moved", App: c.App, Target: string(old.Name),
-		Text: fmt.Sprintf("volume %s moved; its old data stays in volume %s", old.Name, c.Name)})
+		Text: fmt.Sprintf("volume %s moved; its old data is kept in volume %s", old.Name, c.Name)})
 	return Outcome{}, swapNames(d, c.App, c.Name, c.Replaces)
 }
 
@@ -201,7 +201,7 @@ func checkCopySource(s *cluster.State, source *cluster.Volume) error {
 func unfinishedTarget(s *cluster.State, id cluster.CopyID) (*cluster.Volume, error) {
 	v := s.CopyTarget(id)
 	if v == nil || !v.Incomplete {
-		return nil, cluster.Conflict("volume_used", "the copy has ended").WithHint("see: paas events")
+		return nil, cluster.Conflict("volume_used", "the copy is no longer in progress").WithHint("see: paas events")
 	}
 	return v, s.CopyObstacle(v)
 }
@@ -229,7 +229,7 @@ func (c AttemptCopy) apply(d *cluster.Draft) (Outcome, error) {
 		discard(d, found)
 		v.ID = nextVolumeID(d)
 		c.event(d, cluster.Event{Action: "copy.restarted", App: v.App, Target: string(v.Name),
-			Text: v.Operation() + " was interrupted, and starts again"})
+			Text: v.Operation() + " was interrupted and is restarting"})
 	}
 	next.Phase, next.Attempts, next.Moment = cluster.CopyWriting, next.Attempts+1, c.Moment
 	v.Copy = &next
@@ -285,7 +285,7 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 
 // recordCopyFinished records the end of a copy. problem is a later step that failed, or "".
 func (b By) recordCopyFinished(d *cluster.Draft, v *cluster.Volume, problem string) {
-	text := v.Operation() + " is finished"
+	text := v.Operation() + " finished"
 	if problem != "" {
 		text += ", but: " + problem
 	}
@@ -318,7 +318,7 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	why := cmp.Or(c.Why, "it was cancelled")
 	if !v.Incomplete {
-		why += fmt.Sprintf("; the restored data stays in volume %s", v.Name)
+		why += fmt.Sprintf("; the restored data is kept in volume %s", v.Name)
 	}
 	c.recordCopyFailed(d, v, why)
 	if service {

@@ -47,7 +47,7 @@ func (c ReattachVolume) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 func volumeChanged(app cluster.AppName, id cluster.VolumeID) error {
-	return cluster.Conflict("volume_used", "volume %s was not changed", id).Because("another change came first").
+	return cluster.Conflict("volume_used", "volume %s was not changed", id).Because("it was changed concurrently").
 		WithHint("see: paas volumes -a " + string(app))
 }
 
@@ -129,7 +129,7 @@ func (c AdoptVolume) check(s *cluster.State, node *cluster.Node) error {
 	}
 	refused := cluster.Conflict("volume_exists", "volume %s was not adopted", c.Held.ID)
 	if _, err := s.Volume(c.App, c.Name); err == nil {
-		return refused.Because("app %s has a volume %s already", c.App, c.Name).
+		return refused.Because("app %s already has a volume %s", c.App, c.Name).
 			WithHint(fmt.Sprintf("choose another name: paas volumes adopt %s NAME -a %s", c.Held.ID, c.App))
 	}
 	for v := range s.Volumes() {
@@ -160,10 +160,10 @@ func (c DestroyOrphan) apply(d *cluster.Draft) (Outcome, error) {
 		switch {
 		case other.ID != v.ID:
 		case other.App == "":
-			return Outcome{}, refused.Because("a node is still removing an orphan with that ID").
+			return Outcome{}, refused.Because("a node is still removing an orphaned volume with that ID").
 				WithHint("try again when that node is up; see: paas nodes")
 		case other.Node == c.Node && s.RefOf(other).Find([]cluster.HeldVolume{c.Held}) == 0:
-			return Outcome{}, refused.Because("app %s may use it as volume %s", other.App, other.Name).
+			return Outcome{}, refused.Because("app %s may be using it as volume %s", other.App, other.Name).
 				WithHint("see: paas volumes -a " + string(other.App))
 		}
 	}
