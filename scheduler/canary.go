@@ -66,7 +66,7 @@ func (p *pass) planCanary(app *cluster.App) (ended bool) {
 func (p *pass) evaluateCanary(v *appView) (ended bool) {
 	c := v.app.Canary
 	if v.app.Quantity(cluster.ProcessWeb) == 0 {
-		p.stepCanary(v, cluster.CanaryEnds, "no web replica is wanted that it could be compared with")
+		p.stepCanary(v, cluster.CanaryEnds, "web is scaled to 0, so there is nothing to compare it with")
 		return true
 	}
 	if c.Since.IsZero() {

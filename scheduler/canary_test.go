@@ -102,22 +102,22 @@ func TestCanaryOutcomes(t *testing.T) {
 		within  time.Duration
 	}{
 		{"it does as well", fine, func(s *sim) { s.count(good, most) }, "v2",
-			"0.25 % of 400 requests failed, 0.11 % with v1", 6 * time.Minute},
-		{"no request comes", fine, func(*sim) {}, "v2", "no request came", 6 * time.Minute},
-		{"it does worse", fine, func(s *sim) { s.count(bad, most) }, "v1", "10 % of 400 requests failed, 0.11 % with v1", 2 * time.Second},
-		{"it does worse under a new leader", fine, func(s *sim) { s.lead(); s.count(bad, most) }, "v1", "10 % of 400", 2 * time.Second},
+			"0.25% of 400 requests failed, compared with 0.11% for v1", 6 * time.Minute},
+		{"no request comes", fine, func(*sim) {}, "v2", "no requests to evaluate", 6 * time.Minute},
+		{"it does worse", fine, func(s *sim) { s.count(bad, most) }, "v1", "10% of 400 requests failed, compared with 0.11% for v1", 2 * time.Second},
+		{"it does worse under a new leader", fine, func(s *sim) { s.lead(); s.count(bad, most) }, "v1", "10% of 400", 2 * time.Second},
 		{"a leader comes at its end, who has heard nothing yet", fine, func(s *sim) {
 			s.now = s.now.Add(cluster.DefaultCanaryTime)
 			s.lead()
 			s.tick(time.Second)
 			s.count(bad, most)
-		}, "v1", "10 % of 400", 3 * time.Second},
+		}, "v1", "10% of 400", 3 * time.Second},
 		{"it crashes", diesSoon, func(*sim) {}, "v1", "exited with code 3", 5 * time.Second},
 		{"it never starts", crashes, nil, "v1", "exited with code 1", 5 * time.Second},
-		{"the app is scaled to zero", fine, func(s *sim) { s.scale("blog", "web", 0) }, "v2", "no web replica is wanted", 5 * time.Second},
+		{"the app is scaled to zero", fine, func(s *sim) { s.scale("blog", "web", 0) }, "v2", "web is scaled to 0", 5 * time.Second},
 		{"its host dies", fine, func(s *sim) { s.count(good, most); s.set(s.find("blog", "web.1").Node, down) }, "v2",
-			"0.25 %", 7 * time.Minute},
-		{"the app restarts", fine, func(s *sim) { s.count(good, most); s.restart("blog", "web") }, "v2", "0.25 %", 7 * time.Minute},
+			"0.25%", 7 * time.Minute},
+		{"the app restarts", fine, func(s *sim) { s.count(good, most); s.restart("blog", "web") }, "v2", "0.25%", 7 * time.Minute},
 		{"it is promoted by hand", fine, func(s *sim) {
 			s.change(func(d *cluster.Draft) {
 				s.commitDeployment(d, cluster.DeploymentUpdate{ID: s.state.ActiveDeployment("blog").ID, Canary: cluster.CanaryEnds,

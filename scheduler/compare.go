@@ -27,7 +27,7 @@ func regression(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion
 	a, b := share(fresh.Failed, fresh.Requests), share(old.Failed, old.Requests)
 	if a >= b*minErrorRatio+minErrorIncrease &&
 		fisherTest(fresh.Failed, fresh.Requests, old.Failed, old.Requests) < significance {
-		return cluster.CodeCanaryErrors, fmt.Sprintf("%s of %s failed, %s with %s", percent(a), requests(fresh.Requests),
+		return cluster.CodeCanaryErrors, fmt.Sprintf("%s of %s failed, compared with %s for %s", percent(a), requests(fresh.Requests),
 			percent(b), serves)
 	}
 	usual := old.Latencies.Quantile(0.95)
@@ -37,7 +37,7 @@ func regression(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion
 	slowBefore, allBefore := countSlower(&old.Latencies, limit)
 	if all >= minLatencySamples && allBefore >= minLatencySamples && share(slow, all) > 0.05 &&
 		fisherTest(slow, all, slowBefore, allBefore) < significance {
-		return cluster.CodeCanarySlow, fmt.Sprintf("p95 was %s over %s, %s with %s",
+		return cluster.CodeCanarySlow, fmt.Sprintf("p95 was %s over %s, compared with %s for %s",
 			formatLatency(fresh.Latencies.Quantile(0.95)), requests(all), formatLatency(usual), serves)
 	}
 	return "", ""
@@ -47,14 +47,14 @@ func regression(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion
 func SummarizeComparison(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion) string {
 	switch {
 	case fresh.Requests+old.Requests == 0:
-		return "no request came that it could be judged by"
+		return "no requests to evaluate it by"
 	case fresh.Requests == 0:
-		return fmt.Sprintf("none of %s went to it, too few to judge it by", requests(old.Requests))
+		return fmt.Sprintf("it received none of %s, too few to evaluate it", requests(old.Requests))
 	}
-	text := fmt.Sprintf("%s of %s failed, %s with %s", percent(share(fresh.Failed, fresh.Requests)),
+	text := fmt.Sprintf("%s of %s failed, compared with %s for %s", percent(share(fresh.Failed, fresh.Requests)),
 		requests(fresh.Requests), percent(share(old.Failed, old.Requests)), serves)
 	if a, b := fresh.Latencies.Quantile(0.95), old.Latencies.Quantile(0.95); a > 0 && b > 0 {
-		text += fmt.Sprintf("; p95 %s, %s with %s", formatLatency(a), formatLatency(b), serves)
+		text += fmt.Sprintf("; p95 %s, compared with %s for %s", formatLatency(a), formatLatency(b), serves)
 	}
 	return text
 }
@@ -94,7 +94,7 @@ func countSlower(l *cluster.Latencies, limit int) (slow, all uint64) {
 func share(part, all uint64) float64 { return float64(part) / float64(max(1, all)) }
 
 // percent formats a fraction as in "5 %" or "0.12 %".
-func percent(share float64) string { return formatValue(100*share) + " %" }
+func percent(share float64) string { return formatValue(100*share) + "%" }
 
 func requests(n uint64) string {
 	if n == 1 {

@@ -96,7 +96,7 @@ func defaultReason(code string, o *cluster.Observation) string {
 	case codeOOM:
 		return "ran out of memory and was killed"
 	case codeUnhealthy:
-		return "does not pass its check"
+		return "failed its health check"
 	case codeImage:
 		return "could not be started"
 	}
@@ -224,7 +224,7 @@ func (p *pass) late(v *appView) *cluster.Failure {
 			}
 		}
 	}
-	return &cluster.Failure{Code: codeDeadline, Message: "replicas of the old release could not be retired in time"}
+	return &cluster.Failure{Code: codeDeadline, Message: "replicas of the old release did not stop in time"}
 }
 
 func (p *pass) notReady(r *replica) *cluster.Failure {

@@ -35,7 +35,7 @@ func TestDefaultReasons(t *testing.T) {
 	o := &cluster.Observation{ExitCode: 3}
 	for code, want := range map[string]string{
 		codeCrashed: "exited with code 3", codeOOM: "ran out of memory and was killed",
-		codeUnhealthy: "does not pass its check", codeImage: "could not be started",
+		codeUnhealthy: "failed its health check", codeImage: "could not be started",
 	} {
 		if got := defaultReason(code, o); got != want {
 			t.Errorf("%s: got %q, want %q", code, got, want)

@@ -107,14 +107,14 @@ const maxReasons = 8
 // not. It is empty if one would take it.
 func explainHosts(hosts []host, d demand, also func(*host) string) []string {
 	if len(hosts) == 0 {
-		return []string{"there is no node"}
+		return []string{"the cluster has no nodes"}
 	}
 	var reasons []string
 	sum := zoneSums{}
 	for i := range hosts {
 		h := &hosts[i]
 		f := refused(h, d)
-		why, kind := also(h), "kept free by the zone spread"
+		why, kind := also(h), "excluded by zone spreading"
 		if f != nil {
 			why, kind = f.explain(h, d), f.name
 		}

@@ -81,7 +81,7 @@ func StandbyNode(s *cluster.State, proc cluster.Process, arch string, primary *c
 	w := newWorld(s, nil)
 	w.hosts = slices.DeleteFunc(w.hosts, func(h host) bool { return h.node.ID == primary.ID })
 	if len(w.hosts) == 0 {
-		return "", []string{"the cluster has no second host"}
+		return "", []string{"the cluster has only one node"}
 	}
 	d := w.demandOfProcess(proc, arch)
 	for _, anyZone := range []bool{false, true} {
@@ -125,7 +125,7 @@ func PickNode(s *cluster.State, proc cluster.Process, arch string, running ...On
 	reasons := explainHosts(w.hosts, d, func(*host) string { return "" })
 	return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node can run the process").
 		Because("%s", strings.Join(reasons, "; ")).
-		WithHint("see what the nodes have to give with: paas nodes")
+		WithHint("check the free capacity with: paas nodes")
 }
 
 // freest returns the host with the most free memory of those that suit, or nil.

@@ -79,7 +79,7 @@ func TestFullZoneIsNotMadeUpForByAnother(t *testing.T) {
 	wantWhere(t, s, map[cluster.NodeID]int{"a1": 1, "b1": 2})
 	want := []string{
 		"a1 (zone a): 0 MiB free, needs 100 MiB",
-		"b1 (zone b): zone b has 2, the next belongs to zone a, which has 1",
+		"b1 (zone b): zone b has 2; the next replica goes to zone a, which has 1",
 	}
 	if diff := cmp.Diff(want, s.last.Unplaced[0].Reasons); diff != "" {
 		t.Fatal(diff)
@@ -212,7 +212,7 @@ func TestFiltersExplainThemselves(t *testing.T) {
 		t.Fatalf("got  %v\nwant %s", err, want)
 	}
 	_, err = PickNode(&cluster.State{}, process(1), "")
-	if err == nil || err.Error() != "no node can run the process: there is no node" {
+	if err == nil || err.Error() != "no node can run the process: the cluster has no nodes" {
 		t.Fatalf("got %v", err)
 	}
 }

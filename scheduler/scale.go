@@ -63,10 +63,10 @@ func Advise(policy cluster.Autoscale, current int, load Load, now time.Time) Adv
 		target       int
 		own          bool // each replica uses it regardless of how the work is shared
 	}{
-		{"CPU", "CPU %.0f %%", load.CPU, policy.CPUPercent, false},
-		{"memory", "memory %.0f %%", load.Memory, policy.MemoryPercent, true},
-		{"the number of requests", "%.3g requests/s", load.Requests, policy.Requests, false},
-		{"the number of requests", "%.3g requests in flight", load.InFlight, policy.InFlight, false},
+		{"CPU", "CPU %.0f%%", load.CPU, policy.CPUPercent, false},
+		{"memory", "memory %.0f%%", load.Memory, policy.MemoryPercent, true},
+		{"request rate", "%.3g requests/s", load.Requests, policy.Requests, false},
+		{"requests in flight", "%.3g requests in flight", load.InFlight, policy.InFlight, false},
 	} {
 		switch {
 		case t.target == 0:
@@ -92,7 +92,7 @@ func Advise(policy cluster.Autoscale, current int, load Load, now time.Time) Adv
 	switch {
 	case policy.P95 == 0:
 	case math.IsNaN(load.Requests): // then latency is unknown too
-		best.missing("the time until answers begin")
+		best.missing("response time")
 	default:
 		best.consider(replicasForLatency(policy.P95, load, current, starting),
 			fmt.Sprintf("p95 %v, target %v", load.P95.Round(time.Millisecond), policy.P95))
@@ -100,10 +100,10 @@ func Advise(policy cluster.Autoscale, current int, load Load, now time.Time) Adv
 	switch {
 	case policy.Query == "":
 	case math.IsNaN(load.Query):
-		best.missing("the answer of the query")
+		best.missing("the query")
 	default:
 		best.consider(ceil(load.Query/policy.Target),
-			fmt.Sprintf("the query says %.4g, target %v for each replica", load.Query, policy.Target))
+			fmt.Sprintf("the query returned %.4g, target %v per replica", load.Query, policy.Target))
 	}
 	return best.within(policy, current)
 }
@@ -119,7 +119,7 @@ func (a *Advice) consider(want int, why string) {
 func (a *Advice) missing(name string) {
 	a.Partial = true
 	if a.Want < 0 {
-		a.Why = name + " is not measured"
+		a.Why = name + " has no data"
 	}
 }
 
@@ -129,10 +129,10 @@ func (a Advice) within(policy cluster.Autoscale, current int) Advice {
 		a.Want = max(a.Want, current)
 	}
 	if a.Want > policy.Max {
-		a.Why += fmt.Sprintf("; %d would be right, the limit is %d", a.Want, policy.Max)
+		a.Why += fmt.Sprintf("; %d are needed, but the maximum is %d", a.Want, policy.Max)
 	}
 	if a.Want < policy.Min && current < policy.Min {
-		a.Why = fmt.Sprintf("the least is %d", policy.Min)
+		a.Why = fmt.Sprintf("the minimum is %d", policy.Min)
 	}
 	a.Want = policy.Clamp(a.Want)
 	return a
@@ -155,10 +155,10 @@ func ceil(replicas float64) int {
 // relieve a host only of the app's own load, so it wants no more than would each use minOwnCPU.
 func replicasForHostCPU(target int, load Load, current int, starting bool) (int, string) {
 	want := proportion(load.HostCPU*float64(current), float64(target), current)
-	why := fmt.Sprintf("host CPU %.0f %%, target %d", load.HostCPU, target)
+	why := fmt.Sprintf("host CPU %.0f%%, target %d", load.HostCPU, target)
 	if useful := max(1, proportion(load.CPU, minOwnCPU, current)); !math.IsNaN(load.CPU) && useful < want {
 		want = useful
-		why += fmt.Sprintf(", but the app's own CPU is %.0f %% for %s", load.CPU/float64(load.Serving), eachOf(load.Serving))
+		why += fmt.Sprintf(", but the app's own CPU is %.0f%% for %s", load.CPU/float64(load.Serving), eachOf(load.Serving))
 	}
 	if starting {
 		want = min(want, current)
@@ -185,7 +185,7 @@ func replicasForLatency(target time.Duration, load Load, current int, starting b
 // of observation.
 func Settle(policy cluster.Autoscale, current int, advice []Advice, watched time.Time) (want int, why string) {
 	if len(advice) == 0 {
-		return policy.Clamp(current), "no load was measured yet"
+		return policy.Clamp(current), "no metrics yet"
 	}
 	newest := advice[len(advice)-1]
 	if newest.Want >= current || current > policy.Max {
@@ -193,7 +193,7 @@ func Settle(policy cluster.Autoscale, current int, advice []Advice, watched time
 	}
 	from := newest.At.Add(-policy.Window())
 	if watched.After(from) {
-		return current, fmt.Sprintf("%s; %d are enough if that lasts until %s", newest.Why, newest.Want,
+		return current, fmt.Sprintf("%s; scaling down to %d if this lasts until %s", newest.Why, newest.Want,
 			watched.Add(policy.Window()).UTC().Format("15:04:05"))
 	}
 	most := newest

@@ -22,11 +22,11 @@ func DecideSleep(policy cluster.Autoscale, current int, calls RequestActivity, n
 	case policy.Min > 0:
 		return current, "", false
 	case current == 0 && calls.Waiting:
-		return 1, "a request came", true
+		return 1, "a request arrived", true
 	case current == 0:
-		return 0, "it sleeps until the next request", true
+		return 0, "scaled to zero until the next request", true
 	case !calls.Waiting && now.Sub(calls.Last) >= policy.Idle:
-		return 0, fmt.Sprintf("no request came for %v", policy.Idle), true
+		return 0, fmt.Sprintf("no requests for %v", policy.Idle), true
 	}
 	return current, "", false
 }

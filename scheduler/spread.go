@@ -80,7 +80,7 @@ func (s *spread) explain(zone string) string {
 			others = append(others, z)
 		}
 	}
-	return fmt.Sprintf("zone %s has %d, the next belongs to zone %s, which has %d",
+	return fmt.Sprintf("zone %s has %d; the next replica goes to zone %s, which has %d",
 		zone, s.inZone[zone], strings.Join(others, " or "), s.least())
 }
 

@@ -33,7 +33,7 @@ func (p *pass) pinText(v *cluster.Volume) string {
 	case n == nil:
 		return text + ", which was removed"
 	case n.State == cluster.NodeDown:
-		return text + ", which is down since " + n.StateAt.UTC().Format(time.DateTime) + " UTC"
+		return text + ", which has been down since " + n.StateAt.UTC().Format(time.DateTime) + " UTC"
 	}
 	return text
 }

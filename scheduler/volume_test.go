@@ -141,7 +141,7 @@ func TestAVolumesReplicaWaitsForItsNode(t *testing.T) {
 	other := map[cluster.NodeID]string{"a1": "b1", "b1": "a1"}[a.Node]
 	p := s.decide()
 	if len(p.Unplaced) != 1 || !strings.Contains(strings.Join(p.Unplaced[0].Reasons, "; "), other) ||
-		!strings.Contains(strings.Join(p.Unplaced[0].Reasons, "; "), fmt.Sprintf("volume data is on %s, which is down since 2026-01-01 00:0", a.Node)) {
+		!strings.Contains(strings.Join(p.Unplaced[0].Reasons, "; "), fmt.Sprintf("volume data is on %s, which has been down since 2026-01-01 00:0", a.Node)) {
 		t.Fatalf("unplaced: %+v", p.Unplaced)
 	}
 	s.set(a.Node, up)

@@ -48,7 +48,7 @@ func FindPlan(name string) (Plan, error) {
 			return p, nil
 		}
 	}
-	return Plan{}, cluster.Invalid("plan", "there is no such plan").WithHint("choose one of: " + Plans())
+	return Plan{}, cluster.Invalid("plan", "unknown plan").WithHint("choose one of: " + Plans())
 }
 
 // PlanOf returns the plan with which a release of a service runs.

@@ -96,7 +96,7 @@ func Find(kind string) (*Recipe, error) {
 			hint = "its clients work with " + known + ": paas databases create " + known + " NAME"
 		}
 	}
-	return nil, cluster.Invalid("service_kind", "paas has no service of that kind").WithHint(hint)
+	return nil, cluster.Invalid("service_kind", "unknown database kind").WithHint(hint)
 }
 
 // Service describes a new service of a version; "" means the default. An unknown version is an error of KindInvalid.
@@ -105,7 +105,7 @@ func (r *Recipe) Service(version string) (cluster.Service, error) {
 		version = r.Versions[0]
 	}
 	if !slices.Contains(r.Versions, version) {
-		return cluster.Service{}, cluster.Invalid("service_version", "paas does not run that version of %s", r.Kind).
+		return cluster.Service{}, cluster.Invalid("service_version", "unsupported version of %s", r.Kind).
 			WithHint("choose one of: " + strings.Join(r.Versions, ", "))
 	}
 	return cluster.Service{Kind: r.Kind, Version: version, Port: r.Port}, nil

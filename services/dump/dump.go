@@ -16,7 +16,8 @@ type Error struct{ Reason, Hint string }
 func (e *Error) Error() string { return e.Reason }
 
 func truncated(why string) *Error {
-	return &Error{"it is truncated: " + why, "make the dump again, and check that the dump tool and the copy end without an error"}
+	return &Error{"it is truncated: " + why, "create the dump again, and check that the dump tool and the transfer " +
+		"finish without errors"}
 }
 
 const (
@@ -83,15 +84,15 @@ var otherFormats = [...]struct{ magic, what, hint string }{
 	{"\x28\xb5\x2f\xfd", "compressed with zstd", "decompress it first with zstd -d"},
 	{"\x04\x22\x4d\x18", "compressed with lz4", "decompress it first with lz4 -d"},
 	{"\x1f\x8b", "compressed with gzip twice", "decompress it first with gzip -d"},
-	{"SQLite format 3", "an SQLite database", "convert it to SQL for this kind of database, or keep it on a volume"},
-	{"REDIS0", "an RDB file of Redis or Valkey", "name a dump of this kind of database"},
-	{"VALKEY0", "an RDB file of Valkey", "name a dump of this kind of database"},
+	{"SQLite format 3", "an SQLite database", "convert it to SQL for this kind of database, or store it on a volume"},
+	{"REDIS0", "an RDB file of Redis or Valkey", "use a dump for this kind of database"},
+	{"VALKEY0", "an RDB file of Valkey", "use a dump for this kind of database"},
 }
 
 // identify sets the format from the first bytes.
 func (d *Dump) identify(start []byte) error {
 	if len(start) == 0 {
-		return &Error{"it is empty", "name a dump, such as that of paas databases export"}
+		return &Error{"it is empty", "use a dump file, such as one from paas databases export"}
 	}
 	for _, f := range otherFormats {
 		if bytes.HasPrefix(start, []byte(f.magic)) {
@@ -115,7 +116,7 @@ func (d *Dump) identify(start []byte) error {
 
 func wrongKind(product, kind string) *Error {
 	return &Error{"it is a dump of " + product,
-		fmt.Sprintf("import it into a service of that kind: paas databases create %s NAME", kind)}
+		fmt.Sprintf("import it into a database of that kind: paas databases create %s NAME", kind)}
 }
 
 // Copy writes the dump to w, and returns the kinds of statements that it left out. After an error, the output must not
@@ -182,7 +183,7 @@ func (s *stickyReader) Read(p []byte) (n int, err error) {
 
 func explainEOF(err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return truncated("the file ends too early")
+		return truncated("unexpected end of file")
 	}
 	return err
 }

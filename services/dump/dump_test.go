@@ -190,7 +190,7 @@ func TestErrorsHaveHints(t *testing.T) {
 		{"postgres", "SELECT 1;\n\\q\nSELECT 2;", "line 2"},
 		{"postgres", "\\set ON_ERROR_STOP off\nSELECT 1;", "line 1"},
 		{"postgres", "\\restrict k\n\\echo x\nSELECT 1;", "line 2"},
-		{"postgres", "SELECT 1;\nINSERT INTO t VALUES (1)", "line 2 has no end"},
+		{"postgres", "SELECT 1;\nINSERT INTO t VALUES (1)", "line 2 is not terminated"},
 		{"mariadb", "SET NAMES sjis;", "utf8mb4"},
 	} {
 		_, _, err := filter(c.kind, strings.NewReader(c.text))

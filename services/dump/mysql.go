@@ -60,7 +60,7 @@ func (m *mysql) blockComment() {
 		m.take(1)
 	}
 	if !m.has("*/") {
-		m.fail(truncated(fmt.Sprintf("the comment that starts in line %d has no end", line)))
+		m.fail(truncated(fmt.Sprintf("the comment that starts on line %d is not closed", line)))
 	}
 	m.take(2)
 }

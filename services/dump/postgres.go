@@ -63,7 +63,7 @@ func (p *postgres) blockComment() {
 	for depth := 1; depth > 0; {
 		switch {
 		case !p.takeUntil("*/"):
-			p.fail(truncated(fmt.Sprintf("the comment that starts in line %d has no end", line)))
+			p.fail(truncated(fmt.Sprintf("the comment that starts on line %d is not closed", line)))
 			return
 		case p.has("/*"):
 			depth++
@@ -167,7 +167,7 @@ func (p *postgres) copyData() {
 			return
 		}
 	}
-	p.fail(truncated(fmt.Sprintf("the rows of the COPY in line %d have no end", line)))
+	p.fail(truncated(fmt.Sprintf("the data of the COPY on line %d is not terminated", line)))
 }
 
 func (p *postgres) classify(st *statement) string {
@@ -179,8 +179,8 @@ func (p *postgres) classify(st *statement) string {
 	case st.starts("BEGIN|COMMIT|END"), st.starts("START", "TRANSACTION"): // the import is one transaction
 		return silently
 	case st.starts("ROLLBACK|ABORT") && st.find("TO") < 0, st.starts("PREPARE", "TRANSACTION"):
-		p.fail(&Error{fmt.Sprintf("line %d would end the transaction of the import", st.line),
-			"remove that statement, and what it undoes"})
+		p.fail(&Error{fmt.Sprintf("line %d would end the import's transaction", st.line),
+			"remove that statement and the statements that it rolls back"})
 	case st.starts("GRANT|REVOKE"), st.starts("ALTER", "DEFAULT", "PRIVILEGES"),
 		st.starts("RESET", "SESSION", "AUTHORIZATION"), changesOwner(st):
 		return owners

@@ -73,7 +73,7 @@ func (s *scanner) run() error {
 		}
 	}
 	if s.statements == 0 {
-		s.fail(&Error{"it has no SQL statements", "name a dump, such as that of paas databases export"})
+		s.fail(&Error{"it has no SQL statements", "use a dump file, such as one from paas databases export"})
 	}
 	if s.err != nil {
 		return s.err
@@ -85,7 +85,7 @@ func (s *scanner) statement() {
 	s.st, s.mode = statement{text: s.st.text[:0], tokens: s.st.tokens[:0], line: s.line}, holding
 	for {
 		if !s.more() {
-			s.fail(truncated(fmt.Sprintf("the statement that starts in line %d has no end", s.st.line)))
+			s.fail(truncated(fmt.Sprintf("the statement that starts on line %d is not terminated", s.st.line)))
 			return
 		}
 		if s.dialect.step() {
@@ -128,8 +128,8 @@ const (
 // fill records that the selected database gets content. Only one database may.
 func (s *scanner) fill() {
 	if s.filled != "" && s.filled != s.selected {
-		s.fail(&Error{fmt.Sprintf("it has several databases, %.60q and %.60q, and a service has one", s.filled, s.selected),
-			"dump each database separately, and import it into a service of its own"})
+		s.fail(&Error{fmt.Sprintf("it contains several databases, %.60q and %.60q, but only one can be imported", s.filled, s.selected),
+			"dump each database separately, and import each into its own paas database"})
 	}
 	s.filled = s.selected
 }
@@ -217,7 +217,7 @@ func (s *scanner) lineComment() {
 	switch line := s.restOfLine(); {
 	case line == "-- PostgreSQL database cluster dump" && isPostgres:
 		s.fail(&Error{"it is a dump of a whole Postgres server, with its roles and databases",
-			"dump the app's database alone: pg_dump -Fc -f db.dump DATABASE"})
+			"dump only the app's database: pg_dump -Fc -f db.dump DATABASE"})
 	case line == "-- PostgreSQL database dump":
 		if s.unfinished[postgresEnd]++; !isPostgres {
 			s.fail(wrongKind("Postgres", "postgres"))

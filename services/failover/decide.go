@@ -79,7 +79,7 @@ func (v View) Next() Step {
 		}
 	case cluster.PairEnding:
 		if v.Is(v.Primary, Primary) {
-			return Step{Phase: cluster.PairEnded, Why: "the standby is removed; its volume stays"}
+			return Step{Phase: cluster.PairEnded, Why: "the standby was removed; its volume is kept"}
 		}
 	}
 	return Step{}
@@ -123,14 +123,14 @@ func (v View) alone() Step {
 			return Step{Phase: cluster.PairJoining}
 		}
 	case v.past(v.scale(stuckTime), v.Began, v.Standby.Moved, p.Followed):
-		return Step{Phase: cluster.PairAlone, Why: "the standby cannot catch up, so it copies all data again"}
+		return Step{Phase: cluster.PairAlone, Why: "the standby cannot catch up, so it is copying all data again"}
 	}
 	return Step{}
 }
 
 func (v View) joining() Step {
 	if v.replicating() && v.Primary.Status.Followed && v.Standby.Position >= v.Primary.Entry {
-		return Step{Phase: cluster.PairInSync, Why: "the standby is in step, and can take over"}
+		return Step{Phase: cluster.PairInSync, Why: "the standby is in sync and can take over"}
 	}
 	if v.standbyLost() || v.past(v.scale(joinTime), v.Began) {
 		return Step{Phase: cluster.PairAlone}
@@ -171,15 +171,15 @@ func (v View) inSync() Step {
 	ready := v.Is(p, Primary) && p.Status.Followed
 	switch {
 	case v.OldStandby && v.Is(p, Primary):
-		return Step{Phase: cluster.PairAlone, Why: "the standby is replaced; the primary continues alone meanwhile"}
+		return Step{Phase: cluster.PairAlone, Why: "the standby is being replaced; the primary continues without it"}
 	case v.standbyLost():
-		return Step{Phase: cluster.PairAlone, Why: "the standby is lost or behind; the primary continues alone"}
+		return Step{Phase: cluster.PairAlone, Why: "the standby is lost or lagging; the primary continues without it"}
 	case !v.Is(v.Standby, Standby):
 		return Step{}
 	case v.OldPrimary && ready:
-		return Step{Phase: cluster.PairSwitching, Why: "the standby takes over, so that the primary can be replaced"}
+		return Step{Phase: cluster.PairSwitching, Why: "failing over so that the primary can be replaced"}
 	case v.Draining && ready:
-		return Step{Phase: cluster.PairSwitching, Why: "the standby takes over, because the primary's node is being drained"}
+		return Step{Phase: cluster.PairSwitching, Why: "failing over because the primary's node is being drained"}
 	case v.Pair.Paused:
 		return Step{}
 	}
@@ -190,23 +190,23 @@ func (v View) inSync() Step {
 func (v View) primaryFault() Step {
 	p, still := v.Primary, v.replicationIdle()
 	step := func(phase cluster.PairPhase, fault string) Step {
-		return Step{Phase: phase, Why: fault + "; the standby takes over"}
+		return Step{Phase: phase, Why: fault + "; failing over to the standby"}
 	}
 	switch {
 	case v.Is(p, Empty):
 		return step(cluster.PairFencing, "the primary's data is missing")
 	case still && v.primarySilent(v.scale(silenceTime)):
-		return step(cluster.PairFencing, "the primary is silent")
+		return step(cluster.PairFencing, "the primary is not responding")
 	case v.primarySilent(v.scale(agentTime)) && v.Yields:
-		return step(cluster.PairSwitching, "paas does not respond on the primary's host")
+		return step(cluster.PairSwitching, "paas is not responding on the primary's node")
 	case v.primarySilent(v.scale(agentTime)) && (v.Pair.Sync || v.Cache):
-		return step(cluster.PairFencing, "paas does not respond on the primary's host")
+		return step(cluster.PairFencing, "paas is not responding on the primary's node")
 	case v.diskFails(DiskFull, v.scale(diskTime)):
 		return step(cluster.PairSwitching, "the primary's disk is full or failing")
 	case still && v.diskFails(DiskHung, v.scale(diskTime)):
-		return step(cluster.PairFencing, "the primary's disk hangs")
+		return step(cluster.PairFencing, "the primary's disk is hung")
 	case v.diskFails(DiskHung, v.scale(stuckTime)):
-		return step(cluster.PairSwitching, "the primary's disk hangs")
+		return step(cluster.PairSwitching, "the primary's disk is hung")
 	case still && (v.Is(p, Down) && v.past(v.scale(downTime), p.Up) || v.Standby.LastResponse.Sub(p.Up) >= v.scale(stuckTime)):
 		return step(cluster.PairFencing, "the primary is down")
 	}
@@ -217,7 +217,7 @@ func (v View) primaryFault() Step {
 func (v View) switching() Step {
 	p, s := v.Primary, v.Standby
 	stopped, badDisk := v.Is(p, Stopped), p.Disk == DiskFull || p.Disk == DiskHung
-	unclean := Step{Phase: cluster.PairFencing, Why: "the primary does not stop cleanly; the standby takes over"}
+	unclean := Step{Phase: cluster.PairFencing, Why: "the primary did not stop cleanly; failing over to the standby"}
 	switch ready := v.Is(s, Standby); {
 	case ready && stopped && p.Position >= 0 && s.Position >= p.Position:
 		if badDisk {
@@ -238,7 +238,7 @@ func (v View) switching() Step {
 	return restart
 }
 
-var restart = Step{Phase: cluster.PairAlone, Why: "the standby did not take over; the primary starts again"}
+var restart = Step{Phase: cluster.PairAlone, Why: "the standby did not take over; restarting the primary"}
 
 // fencing promotes the standby only when the primary has stopped, or both of its leases have expired.
 func (v View) fencing() Step {

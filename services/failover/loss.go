@@ -3,7 +3,7 @@ package failover
 import "paas/cluster"
 
 func (v View) promote(f cluster.Failover) Step {
-	return Step{Phase: cluster.PairPromoting, Why: "the standby is promoted; " + f.String(), Failover: &f}
+	return Step{Phase: cluster.PairPromoting, Why: "promoting the standby; " + f.String(), Failover: &f}
 }
 
 // loss returns the known data loss if the standby takes over from a fenced primary.

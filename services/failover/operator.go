@@ -14,9 +14,10 @@ func TakeOver(name cluster.AppName, p *cluster.Pair, acceptLoss bool) (cluster.P
 		return cluster.PairSwitching, nil
 	case !acceptLoss:
 		return "", cluster.Conflict("standby", "the standby of %s did not take over", name).
-			Because("it is not in step, and may lack commits").
-			WithHint(fmt.Sprintf("see since when: paas events -a %s\nwait for it, or switch the primary's host off and "+
-				"give those commits up: paas databases fail-over %[1]s --accept-loss", name))
+			Because("it is not in sync and may be missing commits").
+			WithHint(fmt.Sprintf("check since when: paas events -a %s\n"+
+				"wait for it, or power off the primary's node and accept the loss: paas databases fail-over %[1]s "+
+				"--accept-loss", name))
 	case p.Phase == cluster.PairPromoting, p.Phase == cluster.PairUnconfirmed: // the standby may be a stopped former primary
 		return cluster.PairPromoting, nil
 	case p.Phase == cluster.PairEnding:
@@ -31,11 +32,12 @@ func MayRemove(name cluster.AppName, p *cluster.Pair, primaryRuns, acceptLoss bo
 	switch {
 	case p.Phase.ChangesPrimary():
 		return refused.Because("a failover is in progress").
-			WithHint(fmt.Sprintf("wait for it: paas databases info %s\nif the new primary is lost, start its host, "+
-				"or return to the other one: paas databases fail-over %[1]s --accept-loss", name))
+			WithHint(fmt.Sprintf("wait for it: paas databases info %s\n"+
+				"if the new primary is lost, start its node, or fail back: paas databases fail-over %[1]s "+
+				"--accept-loss", name))
 	case !primaryRuns && !acceptLoss:
-		return refused.Because("the primary does not run, so the standby may be the only copy").
-			WithHint(fmt.Sprintf("make the standby the primary first: paas databases fail-over %s --accept-loss\n"+
+		return refused.Because("the primary is not running, so the standby may be the only copy").
+			WithHint(fmt.Sprintf("promote the standby first: paas databases fail-over %s --accept-loss\n"+
 				"or stop it anyway: paas databases standby %[1]s off --accept-loss", name))
 	}
 	return nil

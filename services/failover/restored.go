@@ -16,7 +16,7 @@ func (v View) unconfirmed() Step {
 		return Step{}
 	case s.claim() > p.claim():
 		step.Phase = cluster.PairPromoting
-		step.Why = "the standby took over after the cluster's backup was made, so it stays the primary"
+		step.Why = "the standby took over after the cluster's backup was taken, so it remains the primary"
 	}
 	return step
 }
