@@ -43,7 +43,7 @@ type Authority struct {
 func NewAuthority(name string, now time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make authority key: %w", err)
+		return nil, fmt.Errorf("generate CA key: %w", err)
 	}
 	template := &x509.Certificate{
 		SerialNumber:          newSerial(),
@@ -57,11 +57,11 @@ func NewAuthority(name string, now time.Time) (*Authority, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("sign authority %s: %w", name, err)
+		return nil, fmt.Errorf("sign CA certificate %s: %w", name, err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("read back authority %s: %w", name, err)
+		return nil, fmt.Errorf("parse CA certificate %s: %w", name, err)
 	}
 	return &Authority{cert: cert, key: key}, nil
 }
@@ -70,17 +70,17 @@ func NewAuthority(name string, now time.Time) (*Authority, error) {
 func LoadAuthority(certPEM string, keyPEM cluster.Redacted) (*Authority, error) {
 	cert, err := ParseCertificate([]byte(certPEM))
 	if err != nil {
-		return nil, fmt.Errorf("read authority certificate: %w", err)
+		return nil, fmt.Errorf("read CA certificate: %w", err)
 	}
 	key, err := ParseKey([]byte(keyPEM.Reveal()))
 	if err != nil {
-		return nil, fmt.Errorf("read authority key: %w", err)
+		return nil, fmt.Errorf("read CA key: %w", err)
 	}
 	if !cert.IsCA {
-		return nil, errors.New("read authority certificate: it is not an authority's")
+		return nil, errors.New("read CA certificate: not a CA")
 	}
 	if !key.PublicKey.Equal(cert.PublicKey) {
-		return nil, errors.New("read authority: key and certificate do not belong together")
+		return nil, errors.New("read CA: key does not match certificate")
 	}
 	return &Authority{cert: cert, key: key}, nil
 }

@@ -37,15 +37,15 @@ const (
 
 // ErrBackupKey is returned when a backup's first chunk does not open: the
 // passphrase is wrong or the file was changed.
-var ErrBackupKey = cluster.Invalid("passphrase", "the backup cannot be opened").
-	Because("the passphrase is wrong or the file is damaged")
+var ErrBackupKey = cluster.Invalid("passphrase", "the backup cannot be decrypted").
+	Because("the passphrase is wrong or the file is corrupt")
 
 // EncryptBackup returns a writer whose plaintext arrives at w encrypted with
 // pass. Close ends the stream; without it the backup is refused as truncated. It
 // does not close w.
 func EncryptBackup(w io.Writer, pass cluster.Redacted) (io.WriteCloser, error) {
 	if pass == "" {
-		return nil, cluster.Invalid("passphrase", "a backup needs a passphrase")
+		return nil, cluster.Invalid("passphrase", "a backup requires a passphrase")
 	}
 	header := make([]byte, backupHeader)
 	copy(header, backupMagic)
@@ -90,7 +90,7 @@ func newChunkCipher(header []byte, pass cluster.Redacted) (*chunkCipher, error) 
 	key := argon2.IDKey([]byte(pass.Reveal()), salt, argonTime, argonMemory, argonThreads, chacha20poly1305.KeySize)
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {
-		return nil, fmt.Errorf("make backup cipher: %w", err)
+		return nil, fmt.Errorf("create backup cipher: %w", err)
 	}
 	return &chunkCipher{aead: aead, header: header}, nil
 }
@@ -205,6 +205,6 @@ func (b *backupReader) fill() {
 	case err != nil && first:
 		b.err = ErrBackupKey
 	case err != nil:
-		b.err = fmt.Errorf("read backup: damaged or cut off: %w", io.ErrUnexpectedEOF)
+		b.err = fmt.Errorf("read backup: corrupt or truncated: %w", io.ErrUnexpectedEOF)
 	}
 }

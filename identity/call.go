@@ -64,7 +64,7 @@ func (n *Node) Hear(datagram []byte, now time.Time) (Call, error) {
 	at := time.UnixMilli(int64(binary.BigEndian.Uint64(fields[2:])))
 	end := head + int(binary.BigEndian.Uint16(fields[10:]))
 	if end > len(datagram) || at.Sub(now).Abs() > callSkew {
-		return Call{}, errors.New("the call is cut off, or old")
+		return Call{}, errors.New("the call is truncated or expired")
 	}
 	cert, err := x509.ParseCertificate(datagram[head:end])
 	if err != nil {

@@ -18,7 +18,7 @@ const maxHostsPerCertificate = 100
 func (a *Authority) SignHosts(csrDER []byte, hosts func(string) bool, now time.Time) (chainPEM []byte, err error) {
 	csr, err := x509.ParseCertificateRequest(csrDER)
 	if err != nil {
-		return nil, cluster.Invalid("csr", "the certificate request cannot be read").Wrap(err)
+		return nil, cluster.Invalid("csr", "the certificate request cannot be parsed").Wrap(err)
 	}
 	if err := csr.CheckSignature(); err != nil {
 		return nil, cluster.Invalid("csr", "the certificate request is not signed by its own key").Wrap(err)
@@ -28,15 +28,15 @@ func (a *Authority) SignHosts(csrDER []byte, hosts func(string) bool, now time.T
 		names = []string{csr.Subject.CommonName}
 	}
 	if len(names) == 0 || len(names) > maxHostsPerCertificate {
-		return nil, cluster.Invalid("csr", "the certificate request names %d hosts", len(names)).
-			Because("a certificate is for 1 to %d", maxHostsPerCertificate)
+		return nil, cluster.Invalid("csr", "the certificate request has %d domains", len(names)).
+			Because("it must have 1 to %d", maxHostsPerCertificate)
 	}
 	if len(csr.IPAddresses)+len(csr.EmailAddresses)+len(csr.URIs) > 0 {
-		return nil, cluster.Invalid("csr", "the certificate request names something that is no host")
+		return nil, cluster.Invalid("csr", "the certificate request contains a name that is not a domain")
 	}
 	for _, name := range names {
 		if !hosts(name) {
-			return nil, cluster.Errorf(cluster.KindForbidden, "csr", "host %q is not served here", name)
+			return nil, cluster.Errorf(cluster.KindForbidden, "csr", "domain %q is not served by this cluster", name)
 		}
 	}
 	template := &x509.Certificate{

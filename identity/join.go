@@ -70,17 +70,17 @@ func JoinMatches(j *cluster.Join, secret cluster.Redacted) bool {
 func ParseJoinString(text string) (JoinString, error) {
 	text = strings.TrimSpace(text)
 	bad := func(why string) (JoinString, error) {
-		return JoinString{}, cluster.Invalid("join", "this is no join string").Because("%s", why).
-			WithHint("copy the whole of it, in quotes: --join 'paas://…'\nor make another one on a server: paas join create")
+		return JoinString{}, cluster.Invalid("join", "the join token is malformed").Because("%s", why).
+			WithHint("copy the whole token, in quotes: --join 'paas://…'\nor create a new one on a server: paas join create")
 	}
 	rest, ok := strings.CutPrefix(text, joinScheme)
 	if !ok || len(text) > maxJoinText {
-		return bad("a join string begins with paas:// and names a server")
+		return bad("it must start with paas:// and a server address")
 	}
 	hosts, query, _ := strings.Cut(rest, "?")
 	j := JoinString{Addresses: strings.Split(hosts, ",")}
 	if len(j.Addresses) > maxJoinAddresses || slices.ContainsFunc(j.Addresses, func(a string) bool { return !dialableAddress(a) }) {
-		return bad("between paas:// and the question mark stand addresses, like 192.0.2.10:7443")
+		return bad("it must have addresses such as 192.0.2.10:7443 between paas:// and ?")
 	}
 	for part := range strings.SplitSeq(query, "&") {
 		key, value, _ := strings.Cut(part, "=")
@@ -91,11 +91,11 @@ func ParseJoinString(text string) (JoinString, error) {
 		case key == "token" && j.ID == "" && token != nil:
 			j.ID, j.Secret = cluster.TokenID(token[1]), cluster.Redacted(token[2])
 		default:
-			return bad("after the question mark stand ca=sha256:… and token=…; a shell cuts the string at & without quotes")
+			return bad("it must have ca=sha256:… and token=… after the ?; without quotes, a shell truncates it at &")
 		}
 	}
 	if j.Fingerprint == "" || j.ID == "" {
-		return bad("its end is missing; a shell cuts the string at & without quotes")
+		return bad("it is incomplete; without quotes, a shell truncates it at &")
 	}
 	return j, nil
 }
@@ -153,16 +153,17 @@ func (j JoinString) ClientConfig() *tls.Config {
 func (j JoinString) verify(chain []*x509.Certificate, now time.Time) error {
 	want, err := hex.DecodeString(strings.TrimPrefix(j.Fingerprint, "sha256:"))
 	if err != nil {
-		return cluster.Invalid("join", "this is no join string").Wrap(err)
+		return cluster.Invalid("join", "the join token is malformed").Wrap(err)
 	}
 	at := slices.IndexFunc(chain, func(c *x509.Certificate) bool {
 		sum := sha256.Sum256(c.Raw)
 		return bytes.Equal(sum[:], want)
 	})
-	stranger := cluster.Errorf(cluster.KindUnauthenticated, CodeStranger, "the host at that address is not of the cluster that the join string is for").
-		WithHint("make a join string on a server of the cluster that you mean: paas join create\nthen check the address in it")
+	stranger := cluster.Errorf(cluster.KindUnauthenticated, CodeStranger, "the host at that address does not belong "+
+		"to the join token's cluster").
+		WithHint("create a join token on a server of the intended cluster: paas join create\nthen check the address in it")
 	if at < 0 {
-		return stranger.Because("no certificate that it shows has the fingerprint of the join string")
+		return stranger.Because("none of its certificates matches the fingerprint in the join token")
 	}
 	pool := x509.NewCertPool()
 	pool.AddCert(chain[at])
@@ -172,10 +173,10 @@ func (j JoinString) verify(chain []*x509.Certificate, now time.Time) error {
 		return clockError(chain[0], now)
 	}
 	if err != nil {
-		return stranger.Because("its certificate is not one of a server of that cluster").Wrap(err)
+		return stranger.Because("its certificate is not a server certificate of that cluster").Wrap(err)
 	}
 	if _, role, err := certIdentity(chain[0]); err != nil || role != RoleServer {
-		return stranger.Because("it is no server")
+		return stranger.Because("it is not a server")
 	}
 	return nil
 }
@@ -184,7 +185,7 @@ func (j JoinString) verify(chain []*x509.Certificate, now time.Time) error {
 // is seldom the certificate's fault.
 func clockError(c *x509.Certificate, now time.Time) error {
 	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
-	return cluster.Errorf(cluster.KindUnavailable, "clock", "the server's certificate is not good now").
-		Because("it is good from %s to %s, and the clock of this host says %s", day(c.NotBefore), day(c.NotAfter), day(now)).
-		WithHint("set this host's clock: sudo timedatectl set-ntp true\nif it is right, look at the server's: paas doctor")
+	return cluster.Errorf(cluster.KindUnavailable, "clock", "the server's certificate has expired or is not yet valid").
+		Because("it is valid from %s to %s, and this host's time is %s", day(c.NotBefore), day(c.NotAfter), day(now)).
+		WithHint("set this host's clock: sudo timedatectl set-ntp true\nif it is correct, check the server's clock: paas doctor")
 }

@@ -60,7 +60,7 @@ func (a *Authority) NewNode(id cluster.NodeID, role Role, ips []net.IP, now time
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("read back certificate of node %s: %w", id, err)
+		return nil, fmt.Errorf("parse certificate of node %s: %w", id, err)
 	}
 	return &Node{ID: id, Role: role, ca: a.cert, cert: cert, key: k.key}, nil
 }
@@ -125,7 +125,7 @@ func parseNode(data []byte) (*Node, error) {
 	for i := range blocks {
 		block, rest := pem.Decode(data)
 		if block == nil {
-			return nil, errors.New("it does not hold three PEM blocks")
+			return nil, errors.New("expected 3 PEM blocks")
 		}
 		blocks[i], data = pem.EncodeToMemory(block), rest
 	}
@@ -135,14 +135,14 @@ func parseNode(data []byte) (*Node, error) {
 	}
 	ca, err := ParseCertificate(blocks[1])
 	if err != nil {
-		return nil, fmt.Errorf("read authority: %w", err)
+		return nil, fmt.Errorf("read CA certificate: %w", err)
 	}
 	key, err := ParseKey(blocks[2])
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
 	}
 	if !key.PublicKey.Equal(cert.PublicKey) {
-		return nil, errors.New("key and certificate do not belong together")
+		return nil, errors.New("key does not match certificate")
 	}
 	if err := cert.CheckSignatureFrom(ca); err != nil {
 		return nil, fmt.Errorf("check certificate: %w", err)
@@ -186,12 +186,12 @@ func nodeURI(id cluster.NodeID, role Role) *url.URL {
 func certIdentity(cert *x509.Certificate) (cluster.NodeID, Role, error) {
 	i := slices.IndexFunc(cert.URIs, func(u *url.URL) bool { return u.Scheme == "paas" })
 	if i < 0 {
-		return "", RoleNone, errors.New("certificate names no node")
+		return "", RoleNone, errors.New("certificate has no node ID")
 	}
 	u := cert.URIs[i]
 	var role Role
 	if err := role.UnmarshalText([]byte(u.Host)); err != nil || role == RoleNone {
-		return "", RoleNone, fmt.Errorf("certificate names no role: %s", u)
+		return "", RoleNone, fmt.Errorf("certificate has no role: %s", u)
 	}
 	id := cluster.NodeID(strings.TrimPrefix(u.Path, "/"))
 	if err := id.Validate(); err != nil {

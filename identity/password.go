@@ -62,13 +62,13 @@ func (p *Passwords) Matches(ctx context.Context, hash string, password cluster.R
 	var rest string
 	if _, err := fmt.Sscanf(hash, hashFormat, &version, &memory, &passes, &lanes, &rest); err != nil ||
 		version != argon2.Version {
-		return false, errors.New("read the hash of a password: its form is not known")
+		return false, errors.New("read password hash: unknown format")
 	}
 	first, last, _ := strings.Cut(rest, "$")
 	salt, saltErr := base64.RawStdEncoding.DecodeString(first)
 	want, keyErr := base64.RawStdEncoding.DecodeString(last)
 	if err := errors.Join(saltErr, keyErr); err != nil || len(salt) != saltBytes || len(want) != keyBytes {
-		return false, errors.New("read the hash of a password: it is damaged")
+		return false, errors.New("read password hash: corrupt")
 	}
 	key, err := p.derive(ctx, password, salt, memory, passes, lanes)
 	if err != nil {
@@ -89,8 +89,8 @@ func (p *Passwords) derive(
 	select {
 	case p.slots <- struct{}{}:
 	case <-ctx.Done():
-		return nil, cluster.Errorf(cluster.KindUnavailable, "busy", "the password was not looked at").
-			Because("too many people log in at this moment").WithHint("try again in a few seconds").Wrap(ctx.Err())
+		return nil, cluster.Errorf(cluster.KindUnavailable, "busy", "the password could not be checked").
+			Because("too many sign-ins are in progress").WithHint("try again in a few seconds").Wrap(ctx.Err())
 	}
 	defer func() { <-p.slots }()
 	return argon2.IDKey([]byte(password.Reveal()), salt, passes, memory, lanes, keyBytes), nil

@@ -28,7 +28,7 @@ type Key struct{ key *ecdsa.PrivateKey }
 func NewKey() (*Key, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make node key: %w", err)
+		return nil, fmt.Errorf("generate node key: %w", err)
 	}
 	return &Key{key}, nil
 }
@@ -73,7 +73,7 @@ func (k *Key) Request() ([]byte, error) {
 func (k *Key) Node(chainPEM []byte) (*Node, error) {
 	n, err := parseNode(bytes.Join([][]byte{chainPEM, encodeKey(k.key)}, nil))
 	if err != nil {
-		return nil, fmt.Errorf("take node certificate: %w", err)
+		return nil, fmt.Errorf("load node certificate: %w", err)
 	}
 	return n, nil
 }
@@ -102,13 +102,13 @@ func RequestKey(csrDER []byte) (hash []byte, err error) {
 func parseRequest(csrDER []byte) (*x509.CertificateRequest, error) {
 	csr, err := x509.ParseCertificateRequest(csrDER)
 	if err != nil {
-		return nil, cluster.Invalid("csr", "the certificate request cannot be read").Wrap(err)
+		return nil, cluster.Invalid("csr", "the certificate request cannot be parsed").Wrap(err)
 	}
 	if err := csr.CheckSignature(); err != nil {
 		return nil, cluster.Invalid("csr", "the certificate request is not signed by its own key").Wrap(err)
 	}
 	if key, ok := csr.PublicKey.(*ecdsa.PublicKey); !ok || key.Curve != elliptic.P256() {
-		return nil, cluster.Invalid("csr", "the certificate request is not for a node").Because("a node's key is ECDSA P-256")
+		return nil, cluster.Invalid("csr", "the certificate request is not for a node").Because("a node key must be ECDSA P-256")
 	}
 	return csr, nil
 }
@@ -142,7 +142,7 @@ func (n *Node) Renewed(k *Key, chainPEM []byte) (*Node, error) {
 		return nil, err
 	}
 	if fresh.ID != n.ID || fresh.Role != n.Role || !fresh.ca.Equal(n.ca) {
-		return nil, fmt.Errorf("renew certificate of %s: the new one is of %s, authority %s", n, fresh, fresh.AuthorityFingerprint())
+		return nil, fmt.Errorf("renew certificate of %s: the new certificate is for %s, CA %s", n, fresh, fresh.AuthorityFingerprint())
 	}
 	return fresh, nil
 }

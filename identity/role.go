@@ -33,7 +33,7 @@ func (r Role) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 func (r *Role) UnmarshalText(text []byte) error {
 	i := slices.Index(roleNames, string(text))
 	if i < 0 {
-		return cluster.Invalid("role", "role %q is not known", text).Because("known: %v", roleNames[1:])
+		return cluster.Invalid("role", "unknown role %q", text).Because("valid values: %v", roleNames[1:])
 	}
 	*r = Role(i)
 	return nil

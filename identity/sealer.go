@@ -35,7 +35,7 @@ func NewSealKey() []byte {
 func NewSealer(key []byte) (*Sealer, error) {
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {
-		return nil, fmt.Errorf("make sealer: %w", err)
+		return nil, fmt.Errorf("create cipher: %w", err)
 	}
 	sum := sha256.Sum256(append([]byte("paas seal key id\x00"), key...))
 	return &Sealer{id: hex.EncodeToString(sum[:8]), aead: aead}, nil
@@ -49,23 +49,23 @@ func LoadOrCreateSealKey(path string) ([]byte, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		key := NewSealKey()
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			return nil, fmt.Errorf("create seal key: %w", err)
+			return nil, fmt.Errorf("create encryption key: %w", err)
 		}
 		if err := WriteFile(path, []byte(hex.EncodeToString(key)+"\n")); err != nil {
-			return nil, fmt.Errorf("create seal key: %w", err)
+			return nil, fmt.Errorf("create encryption key: %w", err)
 		}
 		return key, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("load seal key: %w", err)
+		return nil, fmt.Errorf("load encryption key: %w", err)
 	}
 	if len(text) != 2*chacha20poly1305.KeySize+1 {
-		return nil, fmt.Errorf("load seal key %s: it does not hold a key", path)
+		return nil, fmt.Errorf("load encryption key %s: not a valid key", path)
 	}
 	key, err := hex.DecodeString(string(text[:len(text)-1]))
 	if err != nil {
 		// The decoder's error would repeat bytes of the key.
-		return nil, fmt.Errorf("load seal key %s: it does not hold a key", path)
+		return nil, fmt.Errorf("load encryption key %s: not a valid key", path)
 	}
 	return key, nil
 }
@@ -74,7 +74,7 @@ func LoadOrCreateSealKey(path string) ([]byte, error) {
 // cannot be moved to where others may read it.
 func (s *Sealer) Seal(plain []byte, purpose string) (cluster.Secret, error) {
 	if purpose == "" {
-		return cluster.Secret{}, errors.New("seal secret: no purpose")
+		return cluster.Secret{}, errors.New("encrypt secret: no purpose")
 	}
 	box := make([]byte, chacha20poly1305.NonceSizeX, chacha20poly1305.NonceSizeX+len(plain)+chacha20poly1305.Overhead)
 	_, _ = rand.Read(box) // never fails: crypto/rand aborts the process instead
@@ -84,15 +84,15 @@ func (s *Sealer) Seal(plain []byte, purpose string) (cluster.Secret, error) {
 // Open decrypts what Seal made with the same key for the same purpose.
 func (s *Sealer) Open(sec cluster.Secret, purpose string) ([]byte, error) {
 	if sec.Key != s.id {
-		return nil, fmt.Errorf("open secret for %s: sealed with key %q, this is %q", purpose, sec.Key, s.id)
+		return nil, fmt.Errorf("decrypt secret for %s: encrypted with key %q, not %q", purpose, sec.Key, s.id)
 	}
 	if len(sec.Box) < chacha20poly1305.NonceSizeX {
-		return nil, fmt.Errorf("open secret for %s: too short", purpose)
+		return nil, fmt.Errorf("decrypt secret for %s: too short", purpose)
 	}
 	nonce, box := sec.Box[:chacha20poly1305.NonceSizeX], sec.Box[chacha20poly1305.NonceSizeX:]
 	plain, err := s.aead.Open(nil, nonce, box, []byte(purpose))
 	if err != nil {
-		return nil, fmt.Errorf("open secret for %s: %w", purpose, err)
+		return nil, fmt.Errorf("decrypt secret for %s: %w", purpose, err)
 	}
 	return plain, nil
 }

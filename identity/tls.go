@@ -41,7 +41,7 @@ func (n *Node) ClientConfig(alpn string) *tls.Config {
 				return fmt.Errorf("node %s is not a server", id)
 			}
 			if cs.NegotiatedProtocol != alpn {
-				return fmt.Errorf("server %s does not speak %s", id, alpn)
+				return fmt.Errorf("server %s does not support %s", id, alpn)
 			}
 			return nil
 		},
@@ -54,7 +54,7 @@ type WrongNodeError struct{ Want, Got cluster.NodeID }
 
 // Error implements error.
 func (e *WrongNodeError) Error() string {
-	return fmt.Sprintf("node %s answered, not %s", e.Got, e.Want)
+	return fmt.Sprintf("connected to node %s, not %s", e.Got, e.Want)
 }
 
 // NodeConfig is for dialing one node and no other, server or agent, whatever its
@@ -77,7 +77,7 @@ func (n *Node) NodeConfig(want cluster.NodeID, alpn string) *tls.Config {
 			case id != want:
 				return &WrongNodeError{Want: want, Got: id}
 			case cs.NegotiatedProtocol != alpn:
-				return fmt.Errorf("node %s does not speak %s", id, alpn)
+				return fmt.Errorf("node %s does not support %s", id, alpn)
 			}
 			return nil
 		},
@@ -87,11 +87,11 @@ func (n *Node) NodeConfig(want cluster.NodeID, alpn string) *tls.Config {
 // verifyNode checks the other side's certificate and says whose it is.
 func verifyNode(cs tls.ConnectionState, pool *x509.CertPool) (cluster.NodeID, error) {
 	if len(cs.PeerCertificates) == 0 {
-		return "", errors.New("the other side has no certificate")
+		return "", errors.New("the peer has no certificate")
 	}
 	cert := cs.PeerCertificates[0]
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
-		return "", fmt.Errorf("check the other side's certificate: %w", err)
+		return "", fmt.Errorf("verify peer certificate: %w", err)
 	}
 	id, _, err := certIdentity(cert)
 	return id, err
@@ -105,7 +105,7 @@ func PeerNode(cs tls.ConnectionState) (cluster.NodeID, Role, error) {
 	}
 	id, role, err := certIdentity(cs.PeerCertificates[0])
 	if err != nil {
-		return "", RoleNone, cluster.Errorf(cluster.KindUnauthenticated, "certificate", "the certificate is not a node's").Wrap(err)
+		return "", RoleNone, cluster.Errorf(cluster.KindUnauthenticated, "certificate", "the certificate is not a node certificate").Wrap(err)
 	}
 	return id, role, nil
 }
@@ -126,7 +126,7 @@ func PinnedConfig(caPEM string) *tls.Config {
 				return err
 			}
 			if role != RoleServer {
-				return errors.New("the other side is not a server")
+				return errors.New("the peer is not a server")
 			}
 			return nil
 		},

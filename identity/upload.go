@@ -33,16 +33,16 @@ func ParseUpload(now time.Time, files ...[]byte) (*Upload, error) {
 		return nil, err
 	}
 	if len(certs) == 0 {
-		return nil, refused("the files hold no certificate").
-			WithHint("give the certificate and the key in PEM form: paas certs add cert.pem key.pem")
+		return nil, refused("the files contain no certificate").
+			WithHint("pass the certificate and key in PEM format: paas certs add cert.pem key.pem")
 	}
 	if len(keys) == 0 {
-		return nil, refused("the files hold no private key").
-			WithHint("give the key that the certificate was made for: paas certs add cert.pem key.pem")
+		return nil, refused("the files contain no private key").
+			WithHint("pass the certificate's private key: paas certs add cert.pem key.pem")
 	}
 	leaf, key := match(certs, keys)
 	if leaf == nil {
-		return nil, refused("the key does not belong to the certificate").
+		return nil, refused("the key does not match the certificate").
 			WithHint("compare: openssl x509 -in cert.pem -noout -pubkey; openssl pkey -in key.pem -pubout")
 	}
 	if err := checkLeaf(leaf, now); err != nil {
@@ -68,7 +68,7 @@ func readPEM(files [][]byte) (certs []*x509.Certificate, keys []crypto.Signer, e
 			case block.Type == "CERTIFICATE" || block.Type == "TRUSTED CERTIFICATE" || block.Type == "X509 CERTIFICATE":
 				c, err := x509.ParseCertificate(block.Bytes)
 				if err != nil {
-					return nil, nil, refused("a certificate in the files cannot be read: " + err.Error())
+					return nil, nil, refused("a certificate cannot be parsed: " + err.Error())
 				}
 				if !slices.ContainsFunc(certs, c.Equal) {
 					certs = append(certs, c)
@@ -77,8 +77,8 @@ func readPEM(files [][]byte) (certs []*x509.Certificate, keys []crypto.Signer, e
 				return nil, nil, refused("a file is a PKCS#7 bundle").
 					WithHint("convert it: openssl pkcs7 -in chain.p7b -print_certs -out chain.pem")
 			case strings.HasSuffix(block.Type, "CERTIFICATE REQUEST"):
-				return nil, nil, refused("a file holds a request for a certificate (CSR), not a certificate").
-					WithHint("send the request to an authority, and upload what comes back")
+				return nil, nil, refused("a file contains a certificate signing request (CSR), not a certificate").
+					WithHint("send the request to a CA, and upload the certificate that it issues")
 			case strings.HasSuffix(block.Type, "PRIVATE KEY"):
 				k, err := readKey(block)
 				if err != nil {
@@ -101,14 +101,14 @@ func readKey(block *pem.Block) (crypto.Signer, error) {
 		if signer, ok := k.(crypto.Signer); ok {
 			return signer, nil
 		}
-		return nil, refused("its key cannot sign").WithHint("use an ECDSA or RSA key")
+		return nil, refused("the key cannot be used for signing").WithHint("use an ECDSA or RSA key")
 	}
 	if k, err := x509.ParsePKCS1PrivateKey(block.Bytes); err == nil {
 		return k, nil
 	}
 	k, err := x509.ParseECPrivateKey(block.Bytes)
 	if err != nil {
-		return nil, refused("the key cannot be read").WithHint("check it: openssl pkey -in key.pem -noout -check")
+		return nil, refused("the key cannot be parsed").WithHint("check it: openssl pkey -in key.pem -noout -check")
 	}
 	return k, nil
 }
@@ -130,15 +130,15 @@ func checkLeaf(leaf *x509.Certificate, now time.Time) error {
 	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	switch {
 	case now.After(leaf.NotAfter):
-		return refused("it expired at " + day(leaf.NotAfter)).WithHint("ask its authority for a new one")
+		return refused("it expired at " + day(leaf.NotAfter)).WithHint("get a new one from its CA")
 	case now.Add(skew).Before(leaf.NotBefore):
-		return refused("it is good only from " + day(leaf.NotBefore) + " on")
+		return refused("it is not valid until " + day(leaf.NotBefore))
 	case len(leaf.DNSNames) == 0:
-		return refused("it names no host in its subject alternative names").
-			WithHint("browsers ignore the common name: ask for one with the host names")
+		return refused("it has no domain in its subject alternative names").
+			WithHint("browsers ignore the common name: request a certificate with subject alternative names")
 	case len(leaf.ExtKeyUsage) > 0 && !slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageServerAuth) &&
 		!slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny):
-		return refused("it is not meant for servers")
+		return refused("it is not valid for server authentication")
 	}
 	return nil
 }

@@ -135,25 +135,25 @@ func TestUnusableUploadsAreRejected(t *testing.T) {
 	}{
 		"nothing":             {nil, "no certificate"},
 		"no key":              {[][]byte{good.pem()}, "no private key"},
-		"another key":         {[][]byte{good.pem(), block(t, "PRIVATE KEY", other, err)}, "does not belong"},
+		"another key":         {[][]byte{good.pem(), block(t, "PRIVATE KEY", other, err)}, "does not match"},
 		"encrypted, PKCS#8":   {[][]byte{good.pem(), block(t, "ENCRYPTED PRIVATE KEY", der, nil)}, "encrypted with a passphrase"},
 		"encrypted, older":    {[][]byte{good.pem(), []byte("-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n")}, "encrypted with a passphrase"},
 		"binary":              {[][]byte{good.cert.Raw, keyPEM}, "binary"},
 		"PKCS#7":              {[][]byte{block(t, "PKCS7", []byte("x"), nil), keyPEM}, "PKCS#7"},
-		"a request":           {[][]byte{block(t, "CERTIFICATE REQUEST", []byte("x"), nil), keyPEM}, "a request for a certificate"},
-		"garbage key":         {[][]byte{good.pem(), block(t, "PRIVATE KEY", []byte("x"), nil)}, "key cannot be read"},
-		"garbage certificate": {[][]byte{block(t, "CERTIFICATE", []byte("x"), nil), keyPEM}, "cannot be read"},
+		"a request":           {[][]byte{block(t, "CERTIFICATE REQUEST", []byte("x"), nil), keyPEM}, "a certificate signing request"},
+		"garbage key":         {[][]byte{good.pem(), block(t, "PRIVATE KEY", []byte("x"), nil)}, "key cannot be parsed"},
+		"garbage certificate": {[][]byte{block(t, "CERTIFICATE", []byte("x"), nil), keyPEM}, "cannot be parsed"},
 		"expired": {[][]byte{sign(t, made{}, key, func(c *x509.Certificate) {
 			c.DNSNames, c.NotAfter = []string{"a.example.com"}, time.Now().Add(-time.Minute)
 		}).pem(), keyPEM}, "it expired"},
 		"not yet good": {[][]byte{sign(t, made{}, key, func(c *x509.Certificate) {
 			c.DNSNames, c.NotBefore = []string{"a.example.com"}, time.Now().Add(time.Hour)
-		}).pem(), keyPEM}, "good only from"},
-		"a common name only": {[][]byte{sign(t, made{}, key, func(*x509.Certificate) {}).pem(), keyPEM}, "names no host"},
+		}).pem(), keyPEM}, "not valid until"},
+		"a common name only": {[][]byte{sign(t, made{}, key, func(*x509.Certificate) {}).pem(), keyPEM}, "has no domain"},
 		"no name to route":   {[][]byte{sign(t, made{}, key, forHosts("localhost")).pem(), keyPEM}, "none of its names"},
 		"for clients": {[][]byte{sign(t, made{}, key, func(c *x509.Certificate) {
 			c.DNSNames, c.ExtKeyUsage = []string{"a.example.com"}, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
-		}).pem(), keyPEM}, "not meant for servers"},
+		}).pem(), keyPEM}, "not valid for server authentication"},
 	} {
 		_, err := ParseUpload(time.Now(), c.files...)
 		if err == nil || !strings.Contains(err.Error(), c.want) || cluster.KindOf(err) != cluster.KindInvalid {

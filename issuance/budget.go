@@ -150,10 +150,10 @@ func (o DomainOrders) Next(l Limits, now time.Time) time.Time {
 // Explain describes why a host of domain is waiting for its first certificate.
 func (o DomainOrders) Explain(l Limits, domain string, now time.Time) string {
 	if recent := within(o.Issued, l.CertificateWindow, now); l.Certificates > 0 && len(recent) >= l.Certificates {
-		return fmt.Sprintf("the authority signs %d new names of %s in %d days, and they are used up",
+		return fmt.Sprintf("the CA's rate limit of %d new certificates for %s per %d days has been reached",
 			l.Certificates, domain, int(l.CertificateWindow.Hours()/24))
 	}
-	return fmt.Sprintf("the authority takes no more orders for %s at present", domain)
+	return fmt.Sprintf("the CA is rate limiting orders for %s", domain)
 }
 
 // within returns a new slice with the times that are less than d old.

@@ -14,10 +14,10 @@ func lookUp(ctx context.Context, server, host string) (out []netip.Addr, _ error
 	for _, kind := range []uint16{dns.TypeA, dns.TypeAAAA} {
 		response, err := exchange(ctx, server, new(dns.Msg).SetQuestion(dns.Fqdn(host), kind))
 		if err != nil {
-			return nil, fmt.Errorf("look %s up at %s: %w", host, server, err)
+			return nil, fmt.Errorf("look up %s at %s: %w", host, server, err)
 		}
 		if response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError {
-			return nil, fmt.Errorf("look %s up at %s: it answers %s", host, server, dns.RcodeToString[response.Rcode])
+			return nil, fmt.Errorf("look up %s at %s: response code %s", host, server, dns.RcodeToString[response.Rcode])
 		}
 		for _, rr := range response.Answer { // with CNAMEs, the addresses of the last name
 			switch rr := rr.(type) {

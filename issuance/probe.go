@@ -225,7 +225,7 @@ func (f Finding) Explain(host string, routers []netip.Addr) string {
 	case Unresolved:
 		return fmt.Sprintf("%s does not resolve yet: set %s", host, Records(routers))
 	case Elsewhere:
-		return fmt.Sprintf("%s leads to %s, which is not this cluster: set %s", host, f.Address, Records(routers))
+		return fmt.Sprintf("%s resolves to %s, which is not this cluster: set %s", host, f.Address, Records(routers))
 	}
 	return ""
 }
@@ -253,7 +253,7 @@ func Records(routers []netip.Addr) string {
 	}
 	text := "an A or AAAA record to the public address of this cluster's routers"
 	if len(routers) > 0 {
-		text += ", which the cluster does not know"
+		text += " (paas cannot detect that address)"
 	}
 	return text
 }

@@ -87,7 +87,7 @@ func TestProbeVerdicts(t *testing.T) {
 		"a proxy that redirects": {"203.0.113.5", Here, false, ""},
 		"both families":          {"203.0.113.1 2001:db8::1", Here, false, ""},
 		"another server": {"203.0.113.3", Elsewhere, false,
-			"leads to 203.0.113.3, which is not this cluster: set an A record to 198.51.100.7"},
+			"resolves to 203.0.113.3, which is not this cluster: set an A record to 198.51.100.7"},
 		"another cluster":              {"203.0.113.4", Elsewhere, false, "not this cluster"},
 		"a parking page":               {"203.0.113.6", Elsewhere, false, "not this cluster"},
 		"cloud metadata":               {"169.254.169.254", Elsewhere, false, "not this cluster"},
@@ -120,7 +120,7 @@ func TestProbeVerdicts(t *testing.T) {
 func TestRecordsToSet(t *testing.T) {
 	for addresses, want := range map[string]string{
 		"":                           "an A or AAAA record to the public address of this cluster's routers",
-		"10.0.0.1 127.0.0.1 fd00::1": "an A or AAAA record to the public address of this cluster's routers, which the cluster does not know",
+		"10.0.0.1 127.0.0.1 fd00::1": "an A or AAAA record to the public address of this cluster's routers (paas cannot detect that address)",
 		"198.51.100.7 198.51.100.8":  "an A record to 198.51.100.7 or 198.51.100.8",
 		"2001:db8::7":                "an AAAA record to 2001:db8::7",
 		"198.51.100.7 2001:db8::7":   "an A record to 198.51.100.7 (AAAA: 2001:db8::7)",

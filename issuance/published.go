@@ -27,7 +27,7 @@ func Published(ctx context.Context, resolver, zone, name, value string) (bool, e
 	for _, server := range servers {
 		response, err := exchange(ctx, server, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeTXT))
 		if err != nil {
-			return false, fmt.Errorf("ask %s for %s: %w", server, name, err)
+			return false, fmt.Errorf("query %s for %s: %w", server, name, err)
 		}
 		if !slices.ContainsFunc(response.Answer, func(rr dns.RR) bool {
 			txt, ok := rr.(*dns.TXT)
