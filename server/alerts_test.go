@@ -30,7 +30,7 @@ func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	case q.Query == cluster.MetricServers, q.Query == "paas_node_up == 0" && m.down.Load():
 		return []api.Series{s}, nil
 	case strings.Contains(q.Query, "nonsense"):
-		return nil, cluster.Invalid("query", "the query has no answer")
+		return nil, cluster.Invalid("query", "the query failed")
 	}
 	return nil, nil
 }
@@ -115,7 +115,7 @@ func TestAlertsNotifyOnceAcrossARestart(t *testing.T) {
 	h.evaluate(a, now)
 	wantNotification(t, heard, "node-down firing")
 	h.awaitDelivery(now)
-	if list, err := h.client.Alerts(t.Context()); err != nil || len(list.Alerts) != 1 || list.Alerts[0].Summary != "host h4 is not heard" {
+	if list, err := h.client.Alerts(t.Context()); err != nil || len(list.Alerts) != 1 || list.Alerts[0].Summary != "node h4 is not responding" {
 		t.Errorf("%+v, %v", list, err)
 	}
 	if s, err := h.client.Status(t.Context()); err != nil || len(s.Alerts) != 1 {

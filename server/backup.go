@@ -56,7 +56,7 @@ func readBackupHead(r io.Reader) (backupHead, error) {
 	}
 	n := binary.BigEndian.Uint16(size[:])
 	if n > maxBackupHead {
-		return h, cluster.Invalid("backup", "this is not a backup of paas")
+		return h, cluster.Invalid("backup", "this is not a paas backup")
 	}
 	data := make([]byte, n)
 	if _, err := io.ReadFull(r, data); err != nil {
@@ -72,8 +72,9 @@ func readBackupHead(r io.Reader) (backupHead, error) {
 // all the rest: without it the state's secrets could not be opened.
 func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Writer) error {
 	if len(in.Passphrase) < minPassphrase {
-		return cluster.Invalid("passphrase", "the passphrase is too short").Because("it needs %d characters", minPassphrase).
-			WithHint("make a long one: head -c 24 /dev/urandom | base64 > pass.txt\nand give it: paas backup create --passphrase-file pass.txt")
+		return cluster.Invalid("passphrase", "the passphrase is too short").Because("it must have at least %d characters", minPassphrase).
+			WithHint("generate one: head -c 24 /dev/urandom | base64 > pass.txt\n" +
+				"then use it: paas backup create --passphrase-file pass.txt")
 	}
 	st, err := s.Store.Read(ctx) // what was acknowledged before now is in it
 	if err != nil {
@@ -109,7 +110,7 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 		return err
 	}
 	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: s.By(ctx)}); err != nil {
-		s.Log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
+		s.Log.Warn("failed to record the backup time", "err", err) // the backup is whole
 	}
 	return nil
 }
@@ -127,9 +128,10 @@ type saver struct {
 func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, []cluster.Image, error) {
 	for app := range st.Apps() {
 		if err := a.git.Sync(ctx, app.Name); err != nil {
-			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup was not made").
-				Because("the git repository of %s cannot be completed: %v", app.Name, err).
-				WithHint("see whether all servers run: paas nodes\nor leave images and repositories out: without --with-images").Wrap(err)
+			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
+				Because("the git repository of %s cannot be fetched completely: %v", app.Name, err).
+				WithHint("check that all servers are up: paas nodes\n" +
+					"or omit --with-images to skip images and repositories").Wrap(err)
 		}
 	}
 	st = a.Store.State() // what no server has any more is not in it
@@ -137,13 +139,14 @@ func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, 
 	for _, image := range servingImages(st) {
 		err := a.images.Ensure(ctx, image)
 		if cluster.KindOf(err) == cluster.KindNotFound { // its app cannot serve today, either
-			a.Log.Warn("an image is missing in a backup, no server has it", "repository", image.Repository, "digest", image.Digest)
+			a.Log.Warn("image is missing from the backup: no server has it", "repository", image.Repository, "digest", image.Digest)
 			continue
 		}
 		if err != nil {
-			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup was not made").
+			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup failed").
 				Because("the image %s cannot be fetched: %v", image.Repository, err).
-				WithHint("see whether all servers run: paas nodes\nor leave images and repositories out: without --with-images").Wrap(err)
+				WithHint("check that all servers are up: paas nodes\n" +
+					"or omit --with-images to skip images and repositories").Wrap(err)
 		}
 		there = append(there, image)
 	}

@@ -63,12 +63,13 @@ func (s BucketSource) open(ctx context.Context) (*archive.Bucket, statebackup.Re
 	case len(all) > 0:
 		return bucket, repository, all, nil
 	case foreign:
-		err = cluster.Invalid("passphrase", "the passphrase opens no backup in the bucket").
-			Because("it has a typo, or is that of another cluster").
-			WithHint("give the line that this printed on the cluster: paas backup storage key\nit begins with AGE-SECRET-KEY-")
+		err = cluster.Invalid("passphrase", "the passphrase does not decrypt any backup in the bucket").
+			Because("it is mistyped, or belongs to another cluster").
+			WithHint("use the key that this command printed on the cluster: paas backup storage key\n" +
+				"it starts with AGE-SECRET-KEY-")
 	default:
-		err = cluster.NotFound("backup", "the bucket has no backup of a cluster").Because("%s has no folder cluster-…", s.Bucket.URL).
-			WithHint("give the URL that the cluster had, with its folder; or restore a file: paas backup restore FILE --data DIR")
+		err = cluster.NotFound("backup", "the bucket has no cluster backup").Because("%s has no cluster-… directory", s.Bucket.URL).
+			WithHint("use the cluster's bucket URL, including its prefix, or restore a file: paas backup restore FILE --data DIR")
 	}
 	bucket.Close()
 	return nil, repository, nil, err
@@ -79,7 +80,7 @@ func unreadableBucket(err error) error {
 		return err
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "bucket", "the bucket cannot be read").Because("%s", control.FailureText(err)).
-		WithHint("check the URL, the key and its secret; if a file is damaged, choose an older backup with --backup ID").Wrap(err)
+		WithHint("check the URL, key ID and secret; if a file is corrupt, choose an older backup with --backup ID").Wrap(err)
 }
 
 // ListBucket returns the scheduled backups in a bucket, the oldest first. It needs no server.
@@ -162,7 +163,7 @@ func writeParts(ctx context.Context, contents *statebackup.Contents, out partWri
 	err := contents.Parts(ctx, func(head []byte, body func(io.Writer) error) error {
 		var h partHead
 		if err := cbor.Unmarshal(head, &h); err != nil {
-			return damagedBackup("a part of it cannot be read").Wrap(err)
+			return damagedBackup("part of it cannot be read").Wrap(err)
 		}
 		if h.Known = h.Kind == partImage && known[h.Content.Digest]; h.Known {
 			body = nil

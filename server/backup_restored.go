@@ -127,9 +127,9 @@ func noServerResponds(ctx context.Context, st *cluster.State) error {
 			if conn, err := dialer.DialContext(ctx, "tcp", n.Address); err == nil {
 				_ = conn.Close() // the handshake was the test
 				return cluster.Conflict("backup", "nothing was restored").
-					Because("server %s of this cluster still runs at %s", n.Name, n.Address).
-					WithHint("if the cluster has lost its quorum, run on that server: paas cluster recover\n" +
-						"else stop it first; to test a restore, use a host that cannot reach the cluster")
+					Because("server %s of this cluster is still running at %s", n.Name, n.Address).
+					WithHint("if the cluster has lost quorum, run on that server: paas cluster recover\n" +
+						"otherwise stop it first; to test a restore, use a host that cannot reach the cluster")
 			}
 			return nil
 		})

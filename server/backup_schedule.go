@@ -90,7 +90,7 @@ func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) 
 	if err == nil {
 		p.failures = 0
 	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {
-		s.Log.Warn("the scheduled backup of the state failed", "err", err)
+		s.Log.Warn("scheduled backup of the cluster state failed", "err", err)
 		s.Audit(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", control.FailureText(err))
 	}
 }
@@ -101,7 +101,7 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 	bucket := s.archives.BucketFor(p.settings)
 	key, err := s.archives.Key(ctx)
 	if err != nil || bucket == nil {
-		return false, cmp.Or(err, errors.New("the bucket's settings cannot be used; set them again: paas backup storage set"))
+		return false, cmp.Or(err, errors.New("the bucket settings are not usable; set them again: paas backup storage set"))
 	}
 	repository := statebackup.Repository{Storage: bucket, Key: key}
 	if time.Since(p.listedAt) >= stateListEvery {
@@ -119,7 +119,7 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 	}
 	if time.Since(p.pruned) >= statePruneEvery {
 		if err := repository.Prune(ctx, p.settings.RestoredAt, time.Now()); err != nil && ctx.Err() == nil {
-			s.Log.Warn("old backups of the state were not removed", "err", err)
+			s.Log.Warn("failed to remove old backups of the cluster state", "err", err)
 		}
 		p.pruned = time.Now()
 	}
@@ -183,7 +183,7 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 		return lacks
 	}
 	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
-		s.Log.Warn("the time of a backup was not written down", "err", err) // the backup itself is complete
+		s.Log.Warn("failed to record the backup time", "err", err) // the backup itself is complete
 	}
 	return nil
 }

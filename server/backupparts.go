@@ -100,7 +100,7 @@ func (p *partReader) next() (h partHead, err error) {
 	}
 	p.open = true
 	if err := cbor.Unmarshal(data, &h); err != nil {
-		return h, damagedBackup("a part of it cannot be read").Wrap(err)
+		return h, damagedBackup("part of it cannot be read").Wrap(err)
 	}
 	return h, nil
 }
@@ -132,7 +132,7 @@ func (p *partReader) length(most uint32) (uint32, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > most {
-		return 0, damagedBackup("a part of it is too large")
+		return 0, damagedBackup("one of its parts is too large")
 	}
 	return n, nil
 }
@@ -146,5 +146,5 @@ func tooShort(err error) error {
 }
 
 func damagedBackup(why string) *cluster.Error {
-	return cluster.Invalid("backup", "this is not a usable backup").Because("%s", why)
+	return cluster.Invalid("backup", "the backup is not usable").Because("%s", why)
 }

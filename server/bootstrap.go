@@ -114,7 +114,7 @@ func newSettings(sealer *identity.Sealer, domain cluster.Hostname, now time.Time
 func (t *trust) open(cert string, key cluster.Secret, purpose string) (*identity.Authority, error) {
 	plain, err := t.sealer.Open(key, purpose)
 	if err != nil {
-		return nil, fmt.Errorf("open authority key (does seal.key belong to this cluster?): %w", err)
+		return nil, fmt.Errorf("decrypt CA key (does seal.key belong to this cluster?): %w", err)
 	}
 	return identity.LoadAuthority(cert, cluster.Redacted(plain))
 }

@@ -30,12 +30,12 @@ func TestBuildLogEndsWithTheReason(t *testing.T) {
 		says  string
 		state cluster.BuildState
 	}{
-		{"interrupted", func(interrupt func()) { interrupt() }, "the deploy was cancelled", cluster.BuildCancelled},
+		{"interrupted", func(interrupt func()) { interrupt() }, "the deployment was cancelled", cluster.BuildCancelled},
 		{"cancelled", func(func()) {
 			if err := h.client.CancelBuild(t.Context(), "cancelled", last("cancelled").ID); err != nil {
 				t.Error(err)
 			}
-		}, "was asked to stop", cluster.BuildCancelled},
+		}, "was requested", cluster.BuildCancelled},
 		{"stopped", func(func()) { h.restart() }, "the server was stopped", cluster.BuildFailed},
 	} {
 		deploys := map[cluster.AppName]func() (interrupt func()){

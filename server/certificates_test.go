@@ -40,7 +40,7 @@ func TestUploadedCertificates(t *testing.T) {
 		secret := strings.Split(keyPEM, "\n")[1]
 		wild := api.AddDomain{Host: "*.Bücher.example.com."}
 		if _, err := h.client.AddDomain(t.Context(), "blog", wild); err == nil ||
-			!strings.Contains(err.Error(), "no uploaded certificate covers it") {
+			!strings.Contains(err.Error(), "requires an uploaded certificate") {
 			t.Errorf("a wildcard without a certificate: %v", err)
 		}
 		added, err := h.client.AddCertificate(t.Context(), api.AddCertificate{Key: cluster.Redacted(keyPEM),

@@ -94,7 +94,7 @@ func (c Config) stores(l layout) (*telemetry.Process, error) {
 // complete fills in defaults and checks what a person typed.
 func (c Config) complete() (Config, error) {
 	if c.Dir == "" {
-		return c, cluster.Invalid("data", "no data directory is given").WithHint("name one with: --data DIR")
+		return c, cluster.Invalid("data", "no data directory was given").WithHint("set one with: --data DIR")
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
@@ -151,12 +151,12 @@ func (c Config) check() error {
 	}
 	if c.Advertise != "" && net.ParseIP(c.Advertise) == nil {
 		return cluster.Invalid("advertise", "--advertise is not an IP address").
-			WithHint("give the address that other hosts reach this one at: --advertise 192.0.2.10")
+			WithHint("use the address at which other nodes reach this one: --advertise 192.0.2.10")
 	}
 	for _, name := range c.Names {
 		if net.ParseIP(name) == nil && cluster.Hostname(name).Validate() != nil {
-			return cluster.Invalid("tls-san", "--tls-san %.80q is no host name and no IP address", name).
-				WithHint("give what stands in the URL that people use: --tls-san paas.example.com")
+			return cluster.Invalid("tls-san", "--tls-san %.80q is not a domain or an IP address", name).
+				WithHint("use the host of the URL that clients connect to: --tls-san paas.example.com")
 		}
 	}
 	if c.Domain != "localhost" {
@@ -165,13 +165,13 @@ func (c Config) check() error {
 		}
 	}
 	if c.BuildNetwork != "" && !networkRE().MatchString(c.BuildNetwork) {
-		return cluster.Invalid("build_network", "--build-network %.60q names no network", c.BuildNetwork).WithHint("list them with: docker network ls")
+		return cluster.Invalid("build_network", "--build-network %.60q is not a valid network name", c.BuildNetwork).WithHint("list them with: docker network ls")
 	}
 	if c.RegistryAddr != "" {
 		if ap, err := cluster.ParseAddress("registry", c.RegistryAddr); err != nil {
 			return err
 		} else if !ap.Addr().IsLoopback() {
-			return cluster.Invalid("registry", "the registry cannot listen on %s", ap).Because("it is for this host's own engine alone").
+			return cluster.Invalid("registry", "the registry cannot listen on %s", ap).Because("only Docker on this host may reach it").
 				WithHint("choose a loopback address: --registry 127.0.0.1:5000")
 		}
 	}
@@ -187,14 +187,14 @@ func (c Config) check() error {
 func checkACME(a mesh.ACMESettings) error {
 	if a.Email != "" {
 		if m, err := mail.ParseAddress(a.Email); err != nil || m.Address != a.Email {
-			return cluster.Invalid("acme_email", "--acme-email %.60q is no mail address", a.Email).WithHint("write it alone: --acme-email ops@example.com")
+			return cluster.Invalid("acme_email", "--acme-email %.60q is not an email address", a.Email).WithHint("use a plain address: --acme-email ops@example.com")
 		}
 	}
 	if _, err := netip.ParseAddrPort(a.Resolver); err != nil && a.Resolver != "" {
-		return cluster.Invalid("acme_resolver", "--acme-resolver %.60q is no address of a DNS server", a.Resolver).WithHint("give its IP address: --acme-resolver 192.0.2.53")
+		return cluster.Invalid("acme_resolver", "--acme-resolver %.60q is not a valid DNS server address", a.Resolver).WithHint("use an IP address: --acme-resolver 192.0.2.53")
 	}
 	if a.Second.Directory != "" && a.Directory == "" {
-		return cluster.Invalid("acme_second", "--acme-second is there for a first authority, and there is none").WithHint("give that, too: --acme-email ops@example.com")
+		return cluster.Invalid("acme_second", "--acme-second requires a primary CA").WithHint("configure the primary CA too: --acme-email ops@example.com")
 	}
 	if err := checkAuthority("acme-directory", "acme-eab", mesh.ACMEAuthority{Directory: a.Directory, KeyID: a.KeyID, MACKey: a.MACKey}); err != nil {
 		return err
@@ -206,16 +206,16 @@ func checkACME(a mesh.ACMESettings) error {
 func checkAuthority(directory, account string, a mesh.ACMEAuthority) error {
 	if a.Directory != "" {
 		if u, err := url.Parse(a.Directory); err != nil || u.Scheme != "https" || u.Hostname() == "" {
-			return cluster.Invalid(strings.ReplaceAll(directory, "-", "_"), "--%s %.60q is no address", directory, a.Directory).WithHint("it looks like https://acme.example.com/directory")
+			return cluster.Invalid(strings.ReplaceAll(directory, "-", "_"), "--%s %.60q is not a valid URL", directory, a.Directory).WithHint("for example: https://acme.example.com/directory")
 		}
 	}
 	if (a.KeyID == "") != (a.MACKey == "") {
-		return cluster.Invalid("acme_eab", "the account's key at the certificate authority is not complete").
-			WithHint("give both: --" + account + "-kid ID --" + account + "-key FILE")
+		return cluster.Invalid("acme_eab", "the CA's external account binding is incomplete").
+			WithHint("set both: --" + account + "-kid ID --" + account + "-key FILE")
 	}
 	if _, err := base64.RawURLEncoding.DecodeString(a.MACKey.Reveal()); err != nil {
-		return cluster.Invalid("acme_eab", "the account's key at the certificate authority is not valid").Because("it is not base64").
-			WithHint("copy it as the authority shows it, without quotes")
+		return cluster.Invalid("acme_eab", "the CA's external account binding key is not valid").Because("it is not base64").
+			WithHint("copy it exactly as the CA shows it, without quotes")
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []api
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		pages, err := load()
 		if err != nil {
-			log.Error("the dashboard cannot be shown", "err", err)
+			log.Error("the dashboard is unavailable", "err", err)
 			api.WriteProblem(w, err, "")
 			return
 		}

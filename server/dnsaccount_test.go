@@ -144,7 +144,7 @@ func TestDNSAccountNeedsAPublicDomain(t *testing.T) {
 		h := newHost(t)
 		_, err := h.client.SetDNSAccount(t.Context(), api.SetDNSAccount{Provider: cluster.DNSCloudflare, Secret: "s"})
 		if e := wantKind(t, err, cluster.KindConflict, "dns_account"); !strings.Contains(e.Reason,
-			"no public authority signs names under localhost") {
+			"public CAs do not issue certificates for localhost") {
 			t.Errorf("%v", e)
 		}
 	})

@@ -16,11 +16,11 @@ func TestHostNamesThatAreRefusedComeWithAWayOut(t *testing.T) {
 			kind         cluster.Kind
 			reason, hint string
 		}{
-			"blog.localhost": {cluster.KindConflict, "it is the app's own, and leads to it already", "see: paas domains -a blog"},
-			"shop.localhost": {cluster.KindConflict, "names directly under localhost belong to the apps of that name",
-				"make an app of that name: paas apps create shop\nor put another part in front: paas domains add www.shop.localhost -a blog"},
-			"*.example.com": {cluster.KindConflict, "no uploaded certificate covers it, and none is ordered for wildcards",
-				"upload one for it first: paas certs add cert.pem key.pem"},
+			"blog.localhost": {cluster.KindConflict, "it is already the app's default domain", "see: paas domains -a blog"},
+			"shop.localhost": {cluster.KindConflict, "names directly under localhost are reserved for the apps of the same name",
+				"create an app with that name: paas apps create shop\nor use a subdomain: paas domains add www.shop.localhost -a blog"},
+			"*.example.com": {cluster.KindConflict, "a wildcard domain requires an uploaded certificate that covers it",
+				"upload one first: paas certs add cert.pem key.pem"},
 		} {
 			_, err := h.client.AddDomain(t.Context(), "blog", api.AddDomain{Host: host})
 			if e := wantKind(t, err, c.kind, ""); e.Reason != c.reason || e.Hint != c.hint {

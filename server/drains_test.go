@@ -151,7 +151,7 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 	}
 	// The target is on this host, which only an admin's drain may reach.
 	if _, err := c.TestDrain(t.Context(), "own"); cluster.KindOf(err) != cluster.KindConflict ||
-		!strings.Contains(err.Error(), "only the targets of admins") {
+		!strings.Contains(err.Error(), "only destinations added by an owner") {
 		t.Errorf("test: %v", err)
 	}
 	if len(target.texts) > 0 {

@@ -240,14 +240,14 @@ func unanswered(req *http.Request, leader cluster.NodeID, err error) error {
 	if req.Context().Err() != nil {
 		return req.Context().Err()
 	}
-	e := cluster.Errorf(cluster.KindUnavailable, "leader_lost", "the request was not answered").
-		Because("server %s, which led, did not answer", leader).Wrap(err)
+	e := cluster.Errorf(cluster.KindUnavailable, "leader_lost", "the request got no response").
+		Because("the leader, server %s, did not respond", leader).Wrap(err)
 	var unsent *mesh.NotSentError
 	if errors.As(err, &unsent) || safe(req.Method) {
 		return e.WithHint("try again")
 	}
 	e.Code = "outcome_unknown"
-	return e.WithHint("it may have been done or not: look before you try again")
+	return e.WithHint("the change may or may not have been applied: check before you try again")
 }
 
 // safe methods change nothing.

@@ -28,7 +28,7 @@ func explainOlderLeader(resp *http.Response, leader *cluster.Node) error {
 	}
 	var p api.Problem
 	if json.Unmarshal(body, &p) == nil && (p.Code == "route" || p.Code == "method") {
-		p.Reason = fmt.Sprintf("the leader, server %s, runs version %s, which does not know it", leader.Name, leader.Version)
+		p.Reason = fmt.Sprintf("the leader, server %s, runs version %s, which does not support it", leader.Name, leader.Version)
 		p.Hint = "upgrade " + leader.Name + ", then try again"
 		if body, err = json.Marshal(p); err != nil {
 			return fmt.Errorf("encode the leader's response: %w", err)

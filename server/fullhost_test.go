@@ -17,7 +17,7 @@ func TestAFullHostTakesADeployWithAReleaseCommand(t *testing.T) {
 			told             string
 		}{
 			{16, 0, "no room for another replica: stopping web.1 first"},
-			{1, 15, "no room for a second replica: stopping web.1 first; it is back when the new one is healthy"},
+			{1, 15, "no room for a second replica: stopping web.1 first; it is down until the new one is healthy"},
 		} {
 			h := newHost(t)
 			for app, n := range map[cluster.AppName]int{"blog": c.replicas, "other": c.others} {

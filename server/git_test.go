@@ -127,7 +127,7 @@ func TestGitPushIsRefusedWithTheDeploy(t *testing.T) {
 		says  []string
 	}{
 		{map[string]string{"build": "fail"}, []string{"the app was not built", "main.go:3: syntax error"}},
-		{map[string]string{"Procfile": "web: crash 3\n", "build": ""}, []string{"code 3", "cannot find module ./config/prod", "v1 still serves"}},
+		{map[string]string{"Procfile": "web: crash 3\n", "build": ""}, []string{"code 3", "cannot find module ./config/prod", "v1 is still live"}},
 	} {
 		c.commit(bad.files)
 		out, err := c.git("push", "paas", "main")
@@ -190,7 +190,7 @@ func TestGitRefusesBeforeTheDeploy(t *testing.T) {
 			t.Errorf("deployed, then refused:\n%s", out)
 		}
 	}
-	refused("takes a commit", "note:refs/heads/main")
+	refused("must point to a commit", "note:refs/heads/main")
 	refused("non-commit", "HEAD:refs/heads/other", c.blob("Procfile")+":refs/heads/main")
 	refused("refs/heads/main/x", "HEAD:refs/heads/main/x", "HEAD:refs/heads/main")
 	c.must("push", "paas", "HEAD:refs/heads/main/x")
@@ -344,7 +344,7 @@ func TestGitHangUpAfterTheReleaseMovesTheBranch(t *testing.T) {
 	if err := second.Wait(); err == nil {
 		t.Errorf("the second push deployed the same commit again:\n%s", again)
 	}
-	contains(t, again.String(), "nothing left to deploy", "an earlier push brought "+hash[:7]+" to main")
+	contains(t, again.String(), "nothing left to deploy", "an earlier push delivered "+hash[:7]+" to main")
 	h.await("the pushes are over", func() bool { return h.pushes() == 0 })
 	contains(t, c.refs(), hash+"\trefs/heads/main")
 	contains(t, c.must("push", "paas", "main"), "Everything up-to-date")
@@ -420,7 +420,7 @@ func TestGitHookOutsideOfPaas(t *testing.T) {
 	if code := githost.GitHook([]string{"pre-receive"}, strings.NewReader(""), &out); code != 1 {
 		t.Errorf("exit %d", code)
 	}
-	contains(t, out.String(), "through paas only")
+	contains(t, out.String(), "only through paas")
 	if code := githost.GitHook([]string{"update"}, strings.NewReader(""), &out); code != 1 {
 		t.Errorf("exit %d", code)
 	}

@@ -200,7 +200,7 @@ func TestGitPushOptionsWorkOrAreRefusedClearly(t *testing.T) {
 	c.commit(procfile("web: ok\n"))
 	before := c.refs()
 	out, err = c.git("push", "-o", "ci.skip=$(id)", "paas", "main")
-	if err == nil || !strings.Contains(out, `push option "ci.skip" is not known`) || c.refs() != before {
+	if err == nil || !strings.Contains(out, `unknown push option "ci.skip"`) || c.refs() != before {
 		t.Errorf("push option: %v\n%s", err, out)
 	}
 	contains(t, c.must("push", "-o", "message=The first one", "paas", "main"), "v1 is live")

@@ -68,12 +68,12 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 			week = week.Begin(issuance.LimitsOf(directory), now)
 		}
 		keep(issuance.DomainKey(authority, "example.com"), week)
-		if d := domain(); !strings.Contains(d.Missing, "50 new names of example.com in 7 days") ||
+		if d := domain(); !strings.Contains(d.Missing, "50 new certificates for example.com per 7 days") ||
 			!d.NextTry.Equal(now.Add(7*24*time.Hour)) {
 			t.Errorf("without room in the week: %+v", d)
 		}
 		keep(issuance.HostKey(authority, "new.example.com"),
-			issuance.HostOrders{Until: now.Add(time.Hour), Problem: "the certificate authority says: CAA forbids it"})
+			issuance.HostOrders{Until: now.Add(time.Hour), Problem: "the CA responded: CAA forbids it"})
 		if d := domain(); !strings.Contains(d.Missing, "CAA forbids it") || !d.NextTry.Equal(now.Add(time.Hour)) {
 			t.Errorf("after a refusal: %+v", d)
 		}
@@ -83,7 +83,7 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 		}
 		d := domain()
 		if d.Pending || d.Missing != "" || d.TLS != "acme" || d.Issuer == "" ||
-			d.LastError != "the certificate authority says: CAA forbids it" {
+			d.LastError != "the CA responded: CAA forbids it" {
 			t.Errorf("with a certificate: %+v", d)
 		}
 		if left := d.Expires.Sub(now); left < time.Hour || d.NextTry.Before(now.Add(left/2)) {
@@ -140,10 +140,10 @@ func TestDomainsReportMissingDNSRecords(t *testing.T) {
 			return []netip.Addr{netip.MustParseAddr("203.0.113.5")}, nil
 		}
 		h.restart()
-		const record = "an A or AAAA record to the public address of this cluster's routers, which the cluster does not know"
+		const record = "an A or AAAA record to the public address of this cluster's routers (paas cannot detect that address)"
 		for host, want := range map[cluster.Hostname]string{
-			"new.example.com":    "does not lead here, as DNS has no address for it: set " + record,
-			"mute.example.com":   "may not lead here, as DNS does not answer: it needs " + record,
+			"new.example.com":    "has no DNS record: create " + record,
+			"mute.example.com":   "may not point to this cluster, because the DNS lookup failed: it needs " + record,
 			"walled.example.com": "", // NAT may be in between
 		} {
 			if _, err := h.client.AddDomain(t.Context(), "blog", api.AddDomain{Host: host}); err != nil {

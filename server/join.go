@@ -74,7 +74,7 @@ func Join(ctx context.Context, c Config, j identity.JoinString) (*cluster.Roster
 		return nil, err
 	}
 	if got, err := identity.Fingerprint(t.settings.CACertificate); err != nil || got != j.Fingerprint || t.settings.ID != joined.Cluster {
-		return nil, fmt.Errorf("join cluster %s: a server sent what belongs to cluster %s", joined.Cluster, t.settings.ID)
+		return nil, fmt.Errorf("join cluster %s: a server sent the settings of cluster %s", joined.Cluster, t.settings.ID)
 	}
 	return &joined.Roster, l.admit(n, &joined.Roster, t)
 }
@@ -84,12 +84,12 @@ func Join(ctx context.Context, c Config, j identity.JoinString) (*cluster.Roster
 func (l layout) admit(n *identity.Node, r *cluster.Roster, t *joinTrust) error {
 	roster, err := json.Marshal(r)
 	if err != nil {
-		return fmt.Errorf("encode list of hosts: %w", err)
+		return fmt.Errorf("encode node list: %w", err)
 	}
 	err = errors.Join(identity.WriteFile(l.sealKey(), t.SealKey), identity.WriteFile(l.settings(), t.Settings), identity.WriteFile(l.roster(), roster),
 		identity.WriteFile(l.joined(), nil), n.Save(l.node()))
 	if err != nil {
-		return fmt.Errorf("write down what the cluster said: %w", err)
+		return fmt.Errorf("save the join response: %w", err)
 	}
 	return errors.Join(os.Remove(l.joinKey()), identity.SyncDir(l.dir))
 }
@@ -100,10 +100,11 @@ func (l layout) settled() error {
 	if _, err := os.Stat(l.joinKey()); errors.Is(err, fs.ErrNotExist) {
 		return l.ours()
 	} else if err != nil {
-		return fmt.Errorf("look at data directory: %w", err)
+		return fmt.Errorf("inspect data directory: %w", err)
 	}
-	return cluster.Conflict("join_unfinished", "the server cannot start yet").Because("%s began to join a cluster and has not ended", l.dir).
-		WithHint("repeat the command that began it: paas server --join 'paas://…'\nor name an empty directory to begin a cluster of its own: --data DIR")
+	return cluster.Conflict("join_unfinished", "the server cannot start yet").Because("%s has an unfinished attempt to join a cluster", l.dir).
+		WithHint("run the join command again: paas server --join 'paas://…'\n" +
+			"or use an empty directory to create a new cluster: --data DIR")
 }
 
 // ours refuses a directory whose identity is an agent's.
@@ -112,8 +113,8 @@ func (l layout) ours() error {
 	if err != nil || n.Role == identity.RoleServer {
 		return nil //nolint:nilerr // without an identity one is made, and a bad one is told about then
 	}
-	return cluster.Conflict("role", "the server cannot start from %s", l.dir).Because("this host is an agent of a cluster there").
-		WithHint("start the agent: paas agent --data " + l.dir + "\nor name another directory: --data DIR")
+	return cluster.Conflict("role", "the server cannot start from %s", l.dir).Because("it is the data directory of an agent").
+		WithHint("start the agent: paas agent --data " + l.dir + "\nor use another directory: --data DIR")
 }
 
 // joinTrust is what a server must have before it starts: files as they lie on the
@@ -131,7 +132,7 @@ func (s *Server) serveTrust(w http.ResponseWriter, _ *http.Request) {
 	settings, err := os.ReadFile(s.layout.settings())
 	key, errKey := os.ReadFile(s.layout.sealKey())
 	if err = errors.Join(err, errKey); err != nil {
-		s.Log.Error("a new server was not told the cluster's keys", "err", err)
+		s.Log.Error("failed to send the cluster's keys to a new server", "err", err)
 		http.Error(w, "the keys cannot be read", http.StatusInternalServerError)
 		return
 	}
@@ -164,8 +165,10 @@ func fetchTrust(ctx context.Context, dial mesh.DialFunc, n *identity.Node, r *cl
 			break
 		}
 	}
-	return nil, cluster.Errorf(cluster.KindUnavailable, "join_keys", "this host was let in, and has not got the cluster's keys yet").
-		Because("no server gave them: %v", last).WithHint("repeat the same command: the join string is still good for this host").Wrap(last)
+	return nil, cluster.Errorf(cluster.KindUnavailable, "join_keys", "this node was admitted, but has not received "+
+		"the cluster's keys yet").
+		Because("no server sent them: %v", last).WithHint("run the same command again: the join token is still valid " +
+		"for this node").Wrap(last)
 }
 
 func askTrust(ctx context.Context, client *http.Client, id cluster.NodeID) (*joinTrust, error) {

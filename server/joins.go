@@ -31,12 +31,13 @@ type joinService struct {
 // CreateJoin implements api.JoinService.
 func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.NewJoin, error) {
 	if s.alone {
-		return nil, cluster.Conflict("alone", "no join string is made").Because("this server runs for one host alone: it is on loopback, where no other host reaches it").
-			WithHint("start it where others reach it, as the first server of a cluster: paas server --data DIR --advertise IP")
+		return nil, cluster.Conflict("alone", "the join token was not created").Because("this server listens on loopback, so " +
+			"other nodes cannot reach it").
+			WithHint("start it on a reachable address, as the first server of a cluster: paas server --data DIR --advertise IP")
 	}
 	if in.Role != identity.RoleServer && in.Role != identity.RoleAgent {
-		return nil, cluster.Invalid("role", "no join string is made").Because("a host joins as a server or as an agent").
-			WithHint("say which: paas join create --role agent")
+		return nil, cluster.Invalid("role", "the join token was not created").Because("the role must be server or agent").
+			WithHint("choose one: paas join create --role agent")
 	}
 	if in.Role == identity.RoleServer { // it has the keys to everything
 		if err := api.ActorFrom(ctx).Need(cluster.RoleOwner, ""); err != nil {
@@ -47,8 +48,8 @@ func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.N
 		in.TTL = defaultJoinLife
 	}
 	if in.TTL < time.Minute || in.TTL > maxJoinLife {
-		return nil, cluster.Invalid("ttl", "a join string cannot last %s", auth.FormatDays(in.TTL)).Because("it lasts 1 minute to 7 days").
-			WithHint("name another time: paas join create --ttl 1d")
+		return nil, cluster.Invalid("ttl", "join token lifetime %s is out of range", auth.FormatDays(in.TTL)).Because("it must be 1 minute to 7 days").
+			WithHint("for example: paas join create --ttl 1d")
 	}
 	return s.create(ctx, in)
 }
@@ -112,8 +113,8 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 		j = noJoin()
 	}
 	if !identity.JoinMatches(j, in.Secret) {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, "join", "the join string is not good").
-			Because("it is unknown, revoked or long expired").WithHint("make another one on a server: paas join create")
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, "join", "the join token is not valid").
+			Because("it is unknown, revoked or expired").WithHint("create a new one on a server: paas join create")
 	}
 	key, err := identity.RequestKey(in.CSR)
 	if err != nil {
@@ -135,7 +136,7 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 	if err != nil {
 		return nil, err
 	}
-	s.Log.Info("host joined", "node", string(out.Node), "name", in.Name, "role", in.Role.String())
+	s.Log.Info("node joined", "node", string(out.Node), "name", in.Name, "role", in.Role.String())
 	st := s.Store.State()
 	return &api.Joined{Node: out.Node, Chain: string(chain), Cluster: st.Settings().ID, Domain: st.Settings().Domain, Roster: *st.Roster()}, nil
 }
@@ -148,8 +149,10 @@ func (s *joinService) addressTaken(j *cluster.Join, address string) error {
 	}
 	for n := range s.Store.State().Nodes() {
 		if n.Address == address && (n.State == cluster.NodeUp || n.ID == s.Self) {
-			return cluster.Conflict("address_taken", "this host does not join the cluster").Because("%s is the address of node %s, which is up", address, n.Name).
-				WithHint("give the address of this host that all others reach: --advertise IP; the join string is still good\nif this host was node " + n.Name + " until a moment ago, try again in some seconds")
+			return cluster.Conflict("address_taken", "this host cannot join the cluster").Because("%s is the address of node %s, which is up", address, n.Name).
+				WithHint("use the address at which all nodes reach this host: --advertise IP; the join token is " +
+					"still valid\n" +
+					"if this host was node " + n.Name + " until a moment ago, try again in a few seconds")
 		}
 	}
 	return nil
@@ -168,7 +171,7 @@ func (s *joinService) renew(ctx context.Context, node mesh.Peer, csr []byte) ([]
 		return nil, err
 	}
 	if node.Role != identity.RoleAgent || n.Server {
-		return nil, cluster.Errorf(cluster.KindForbidden, "role", "node %s gets no certificate", n.Name).Because("only an agent is given one here, as the agent that it is")
+		return nil, cluster.Errorf(cluster.KindForbidden, "role", "cannot renew the certificate of node %s", n.Name).Because("only an agent can renew here, and only with the agent role")
 	}
 	return s.authority.SignNode(csr, n.ID, identity.RoleAgent, nil, time.Now())
 }
@@ -177,7 +180,7 @@ func (s *joinService) renew(ctx context.Context, node mesh.Peer, csr []byte) ([]
 // as somebody.
 func joining(in api.JoinRequest) (cluster.Node, error) {
 	if in.Role != identity.RoleServer && in.Role != identity.RoleAgent {
-		return cluster.Node{}, cluster.Invalid("role", "a host joins as a server or as an agent")
+		return cluster.Node{}, cluster.Invalid("role", "the role must be server or agent")
 	}
 	if in.Address != "" {
 		if _, err := cluster.ParseAddress("address", in.Address); err != nil {

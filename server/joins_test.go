@@ -272,8 +272,8 @@ func TestHostAsksTheNextServer(t *testing.T) {
 	}
 	for address, want := range map[string]struct{ code, hint string }{
 		closed:                          {"unreachable", "firewall"},
-		plain:                           {"tls", "something else than paas"},
-		stranger.server.Addr().String(): {identity.CodeStranger, "of the cluster that you mean"},
+		plain:                           {"tls", "has the wrong address"},
+		stranger.server.Addr().String(): {identity.CodeStranger, "of the intended cluster"},
 	} {
 		j.Addresses = []string{address}
 		_, err := enter(t, j, newKey(t), identity.RoleAgent)

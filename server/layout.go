@@ -49,7 +49,7 @@ func (l layout) recovered() string { return filepath.Join(l.dir, "recovered") }
 func (l layout) make() error {
 	for _, dir := range []string{l.dir, l.node(), l.raft(), l.git(), l.hooks(), l.builds(), l.tmp()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return fmt.Errorf("make data directory: %w", err)
+			return fmt.Errorf("create data directory: %w", err)
 		}
 	}
 	// An operator may have made the directory itself, readable by others.

@@ -71,7 +71,7 @@ func refusesLeftover(t *testing.T, c *api.Client) {
 	_, errs["move"] = c.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyMove, Name: "copy"}, quiet)
 	_, errs["restore"] = c.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "copy"}, quiet)
 	for what, err := range errs {
-		if err == nil || !strings.Contains(err.Error(), "belongs to an earlier app") {
+		if err == nil || !strings.Contains(err.Error(), "belongs to a previous app") {
 			t.Errorf("%s: got %v", what, err)
 		}
 	}

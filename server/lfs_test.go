@@ -176,13 +176,13 @@ func TestLFSErrorsHaveTheClientsFormat(t *testing.T) {
 		status                      int
 		says                        string
 	}{
-		{"POST", at + "batch", lfsMediaType, string(body), 422, "2 GiB at once"},
-		{"POST", at + "batch", lfsMediaType, "{", 422, "cannot be read"},
+		{"POST", at + "batch", lfsMediaType, string(body), 422, "2 GiB per push"},
+		{"POST", at + "batch", lfsMediaType, "{", 422, "file list is not valid"},
 		{"POST", at + "batch", lfsMediaType, `{"operation":"upload","objects":[{"oid":"../../config","size":1}]}`, 422, "no SHA-256"},
 		{"POST", "/git/nothing.git/info/lfs/objects/batch", lfsMediaType, string(body), 404, "no app"},
-		{"PUT", at + file.ID, "application/octet-stream", "another photo", 422, "did not arrive whole"},
-		{"PUT", at + "..%2f..%2fconfig", "application/octet-stream", "x", 404, "no such file"},
-		{"GET", at + file.ID, "", "", 404, "no such file"},
+		{"PUT", at + file.ID, "application/octet-stream", "another photo", 422, "the upload is incomplete"},
+		{"PUT", at + "..%2f..%2fconfig", "application/octet-stream", "x", 404, "file not found"},
+		{"GET", at + file.ID, "", "", 404, "file not found"},
 	} {
 		status, said := h.asLFS(c.method, c.at, c.mediaType, c.body)
 		var answer struct{ Message string }

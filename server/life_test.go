@@ -37,7 +37,7 @@ func TestATypeWithoutReplicasIsToldOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
-		const told = "worker has no replica yet; start one: paas scale worker=1 -a blog"
+		const told = "worker has no replicas yet; start one: paas scale worker=1 -a blog"
 		for v, files := range []map[string]string{procfile("web: ok\n"), procfile("web: ok\nworker: ok\n"), procfile("web: ok\nworker: ok\n\n")} {
 			_, n, err := h.deploy("blog", files)
 			if err != nil {
@@ -55,8 +55,8 @@ func TestADeployThatLosesWebIsToldSo(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
-		const gone = "has no web process any more: nothing will answer at https://blog.localhost:8443"
-		const idle = "worker has no replica yet; start one: paas scale worker=1 -a blog"
+		const gone = "has no web process, so https://blog.localhost:8443 will stop responding"
+		const idle = "worker has no replicas yet; start one: paas scale worker=1 -a blog"
 		for v, c := range []struct {
 			files map[string]string
 			told  []string
@@ -85,7 +85,7 @@ func TestDeployRollsOut(t *testing.T) {
 		if res.Release != 1 || res.URL != "https://blog.localhost:8443" || res.Build == "" || res.Deployment == "" {
 			t.Errorf("result: %+v", res)
 		}
-		contains(t, n.String(), "-----> Stub app detected", "compiling blog\n       red", "Rolling out v1", "web.1 v1 healthy", "worker has no replica yet; start one: paas scale worker=1 -a blog", "v1 is live")
+		contains(t, n.String(), "-----> Stub app detected", "compiling blog\n       red", "Rolling out v1", "web.1 v1 healthy", "worker has no replicas yet; start one: paas scale worker=1 -a blog", "v1 is live")
 		done := n.last()
 		for _, phase := range []string{"receive", "build", "push", "rollout"} {
 			if _, ok := done.Phase[phase]; !ok {
@@ -118,7 +118,7 @@ func TestCrashReverts(t *testing.T) {
 		h.mustDeploy("blog", procfile("web: ok\n"))
 		_, n, err := h.deploy("blog", procfile("web: crash 3\n"))
 		e := wantKind(t, err, cluster.KindRolloutFailed, "rollout.crashed")
-		contains(t, e.Message, "v2", "v1 still serves")
+		contains(t, e.Message, "v2", "v1 is still live")
 		contains(t, e.Reason, "web.1 on node-1", "code 3")
 		contains(t, n.String(), "cannot find module ./config/prod")
 		if strings.Contains(n.String(), "\x1b") {
@@ -215,8 +215,8 @@ func TestDeploysOfOneAppWait(t *testing.T) {
 			_, err := h.client.DeploySource(t.Context(), "blog", api.DeploySource{Archive: sourceArchive(t, procfile("web: ok\n"))}, second.add)
 			errs <- err
 		}()
-		h.await("the second waits", func() bool { return strings.Contains(second.String(), "to end it: ") })
-		contains(t, second.String(), "Waiting for the deployment of v1 to end (Deploy by tester, began ", "paas deployments cancel "+string(h.active("blog"))+" -a blog")
+		h.await("the second waits", func() bool { return strings.Contains(second.String(), "to cancel it: ") })
+		contains(t, second.String(), "Waiting for the deployment of v1 to finish (Deploy by tester, started ", "paas deployments cancel "+string(h.active("blog"))+" -a blog")
 		h.await("the first says why", func() bool {
 			return strings.Contains(first.String(), "web.1: listens on 3000, not on 8080")
 		})
@@ -247,7 +247,7 @@ func TestConfigAndRollback(t *testing.T) {
 		if err := h.client.WatchDeployment(ctx, "blog", res.Deployment, n.add); err != nil {
 			t.Fatalf("%v\n%s", err, n)
 		}
-		contains(t, n.String(), "v2 is live; if it crashes within 30s, v1 returns")
+		contains(t, n.String(), "v2 is live; if it crashes within 30s, paas rolls back to v1")
 		if got := h.agent.env("blog", "web.1")["GREETING"].Reveal(); got != "hello there" {
 			t.Errorf("GREETING = %q", got)
 		}
@@ -349,7 +349,7 @@ func TestAStoppedAppStartsAsItWas(t *testing.T) {
 		if _, err := h.client.DeploySource(ctx, "blog", api.DeploySource{Archive: sourceArchive(t, procfile("web: ok\nworker: ok\n"))}, n.add); err != nil {
 			t.Fatal(err)
 		}
-		contains(t, n.String(), "blog is stopped, and visitors see that; v2 serves after: paas ps start -a blog")
+		contains(t, n.String(), "blog is stopped and not serving requests; to start v2: paas ps start -a blog")
 		if n := h.agent.running("blog"); n != 0 {
 			t.Errorf("a deploy started %d replicas of a stopped app", n)
 		}
@@ -410,7 +410,7 @@ func TestReleaseCommand(t *testing.T) {
 		_, n, err = h.deploy("blog", procfile("web: ok\nrelease: exit 9\n"))
 		e := wantKind(t, err, cluster.KindRolloutFailed, "release.failed")
 		contains(t, e.Reason, "code 9")
-		contains(t, e.Message, "v1 still serves")
+		contains(t, e.Message, "v1 is still live")
 		contains(t, strings.Join(n.last().Log, "\n"), "relation users does not exist")
 		if got := h.agent.env("blog", "web.1")["PAAS_RELEASE"].Reveal(); got != "v1" {
 			t.Errorf("a failed release command was followed by %s", got)

@@ -59,7 +59,7 @@ func TestBuildEndsWithTheLeadOfItsServer(t *testing.T) {
 		g.await("the builds have ended", func() bool {
 			b, err := h.server.Store.State().Build(silent.Build)
 			other, err2 := h.server.Store.State().Build(id)
-			return err == nil && err2 == nil && b.State == cluster.BuildFailed && b.Failure == "the server that built it lost the lead" && other.State.Ended()
+			return err == nil && err2 == nil && b.State == cluster.BuildFailed && b.Failure == "the server that ran the build lost leadership" && other.State.Ended()
 		})
 		var text bytes.Buffer
 		if err := h.client.BuildLog(t.Context(), "blog", done, &text); err != nil {

@@ -92,7 +92,7 @@ func (l *leader) serve(ctx context.Context) error {
 		if cluster.KindOf(err) != cluster.KindUnavailable {
 			return err
 		}
-		l.Log.Warn("the leader's work has not begun yet", "err", err)
+		l.Log.Warn("failed to start the leader's tasks; will retry", "err", err)
 		_ = wait.Sleep(ctx, wait.Backoff(failures)) // prepare sees the end
 	}
 }
@@ -131,13 +131,14 @@ func (l *leader) prepare(ctx context.Context) error {
 		}
 		l.Log.Info("cluster created", "cluster", string(l.trust.settings.ID))
 	} else if st.Settings().ID != l.trust.settings.ID {
-		return fmt.Errorf("the state is of cluster %s, the identity of %s: the data directory is mixed up", st.Settings().ID, l.trust.settings.ID)
+		return fmt.Errorf("the state belongs to cluster %s, but the identity to %s: the data directory is "+
+			"inconsistent", st.Settings().ID, l.trust.settings.ID)
 	}
 	if err := l.dismiss(ctx); err != nil {
 		return err
 	}
 	if err := l.deployer.FailInterrupted(ctx, l.began); err != nil {
-		return fmt.Errorf("end interrupted builds: %w", err)
+		return fmt.Errorf("mark interrupted builds as failed: %w", err)
 	}
 	l.fleet.Reset()
 	return nil

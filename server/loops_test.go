@@ -35,7 +35,7 @@ func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	served, stopped := make(chan error, 1), make(chan error, 1)
 	go func() { served <- l.serve(ctx) }()
-	await.Text(t, log, "has not begun yet") // nobody takes writes
+	await.Text(t, log, "failed to start the leader's tasks") // nobody takes writes
 	go func() { stopped <- c.Store.Run(ctx) }()
 	select {
 	case <-ran:

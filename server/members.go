@@ -39,7 +39,7 @@ func (m *members) Run(ctx context.Context) error {
 			return nil
 		case err != nil:
 			failures++
-			m.Log.Warn("the group of servers is not yet what it should be", "err", err)
+			m.Log.Warn("raft membership is not up to date yet", "err", err)
 		default:
 			failures = 0
 		}
@@ -72,10 +72,10 @@ func (m *members) pass(ctx context.Context, st *cluster.State) (pending bool, er
 		switch {
 		case !answers: // it starts, or is down: it is asked again
 		case !in:
-			m.Log.Info("server comes into the group", "node", n.Name)
+			m.Log.Info("adding server to the raft group", "node", n.Name)
 			errs = append(errs, m.Store.AddServer(ctx, n.ID, store.Learner))
 		case applied >= want:
-			m.Log.Info("server votes from now on", "node", n.Name)
+			m.Log.Info("promoting server to voter", "node", n.Name)
 			errs = append(errs, m.Store.AddServer(ctx, n.ID, store.Voter))
 		}
 	}
@@ -83,7 +83,7 @@ func (m *members) pass(ctx context.Context, st *cluster.State) (pending bool, er
 		if _, known := roster.Member(id); known || id == m.Self && !roster.Refuses(id) {
 			continue
 		}
-		m.Log.Info("server leaves the group", "node", string(id))
+		m.Log.Info("removing server from the raft group", "node", string(id))
 		errs = append(errs, m.Store.RemoveServer(ctx, id))
 	}
 	errs = append(errs, m.upgrade(ctx, st))

@@ -30,13 +30,13 @@ func Recover(dir string, log *slog.Logger) ([]cluster.Member, error) {
 	l := layout{dir}
 	n, err := identity.LoadNode(l.node())
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, cluster.NotFound("data", "%s holds no server", dir).WithHint("name the data directory of one that is left: --data DIR")
+		return nil, cluster.NotFound("data", "%s is not a server's data directory", dir).WithHint("use the data directory of a surviving server: --data DIR")
 	}
 	if err != nil {
 		return nil, err
 	}
 	if n.Role != identity.RoleServer {
-		return nil, cluster.Invalid("role", "%s holds an agent, not a server", dir).WithHint("recover on the host of a server that is left")
+		return nil, cluster.Invalid("role", "%s belongs to an agent, not a server", dir).WithHint("run the recovery on a surviving server")
 	}
 	others, err := Others(dir, n.ID)
 	if err != nil {
@@ -44,7 +44,7 @@ func Recover(dir string, log *slog.Logger) ([]cluster.Member, error) {
 	}
 	others = slices.DeleteFunc(others, func(m cluster.Member) bool { return !m.Server })
 	if len(others) == 0 {
-		return nil, cluster.Conflict("alone", "there is nothing to recover").Because("the cluster has no other server")
+		return nil, cluster.Conflict("alone", "nothing to recover").Because("the cluster has no other server")
 	}
 	// First the mark: should the host die between the two, it is alone and knows it, or
 	// neither.
@@ -77,8 +77,9 @@ func CheckLost(ctx context.Context, dir string) error {
 		return nil
 	}
 	e := cluster.Conflict("not_lost", "nothing was recovered").
-		Because("%s of %d servers answer: with this one they are a majority, which loses nothing", strings.Join(there, ", "), voters)
-	return e.WithHint("start this server as it is; remove what is lost with: paas nodes remove NAME\nif those that answer are beyond help: --force")
+		Because("%s of %d servers are responding: with this one they form a quorum, so no recovery is needed", strings.Join(there, ", "), voters)
+	return e.WithHint("start this server normally, and remove lost servers with: paas nodes remove NAME\n" +
+		"if the responding servers are unusable, add --force")
 }
 
 // answerTime is how long a server may take to show its certificate.
@@ -129,7 +130,7 @@ func (l *leader) dismiss(ctx context.Context) error {
 	if group := l.Store.Servers(); len(group) > 1 {
 		// The host died after the mark and before the rest: the others are still in the
 		// group, and may serve. Removing them now would be the loss.
-		l.Log.Warn("recovery was begun and did not happen; repeat it with no server running if it is still needed", "servers", len(group))
+		l.Log.Warn("recovery was started but not applied; if it is still needed, repeat it with all servers stopped", "servers", len(group))
 		return l.endRecovery()
 	}
 	for n := range l.Store.State().Nodes() {
@@ -139,14 +140,14 @@ func (l *leader) dismiss(ctx context.Context) error {
 		if _, err := l.Store.Propose(ctx, command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(identity.NodeLife).UTC(), Force: true}); err != nil {
 			return fmt.Errorf("remove lost server %s: %w", n.ID, err)
 		}
-		l.Log.Warn("server was removed: this one was recovered without it", "node", n.Name)
+		l.Log.Warn("server removed by the recovery", "node", n.Name)
 	}
 	return l.endRecovery()
 }
 
 func (l *leader) endRecovery() error {
 	if err := os.Remove(l.layout.recovered()); err != nil {
-		return fmt.Errorf("end the recovery: %w", err)
+		return fmt.Errorf("finish the recovery: %w", err)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func (f *front) serveSession(ctx context.Context, conn net.Conn, peer mesh.Peer)
 	}
 	if at.Term == nil {
 		if err := f.relay(ctx, conn, peer, at); err != nil && ctx.Err() == nil {
-			f.log.Debug("session was not passed on", "node", string(peer.ID), "leader", string(at.Other), "err", err)
+			f.log.Debug("failed to relay a session", "node", string(peer.ID), "leader", string(at.Other), "err", err)
 		}
 		return
 	}
@@ -132,7 +132,7 @@ func readRelayed(conn net.Conn) (relayed, error) {
 		return r, err
 	}
 	if binary.BigEndian.Uint32(size[:]) > maxRelayed {
-		return r, errors.New("its first words are too long")
+		return r, errors.New("the relay header is too long")
 	}
 	body := make([]byte, binary.BigEndian.Uint32(size[:]))
 	if _, err := io.ReadFull(conn, body); err != nil {

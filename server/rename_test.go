@@ -90,12 +90,12 @@ func TestRenameWaitsForNothing(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		leave, err := h.server.leader.deployer.Turn(t.Context(), control.NewReport(nil), "blog", "a deploy by ada")
+		leave, err := h.server.leader.deployer.Turn(t.Context(), control.NewReport(nil), "blog", "a deployment by ada")
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, err = h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"})
-		if e := wantKind(t, err, cluster.KindConflict, "app_busy"); !strings.Contains(e.Reason, "a deploy by ada") {
+		if e := wantKind(t, err, cluster.KindConflict, "app_busy"); !strings.Contains(e.Reason, "a deployment by ada") {
 			t.Errorf("it says %q", e.Reason)
 		}
 		leave()

@@ -54,8 +54,8 @@ func broken(err error) error {
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
 	}
-	return damagedBackup("it is damaged or cut off").
-		WithHint("copy it again, or take another one; see whether that is whole: paas backup verify FILE").Wrap(err)
+	return damagedBackup("it is corrupt or truncated").
+		WithHint("copy it again, or use another backup; check it with: paas backup verify FILE").Wrap(err)
 }
 
 // restoring is the subdirectory of a data directory that a restore fills first.
@@ -72,8 +72,8 @@ func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.
 	absent := err != nil
 	for _, e := range entries {
 		if e.Name() != restoring { // left by an interrupted restore
-			return nil, cluster.Conflict("data", "the backup is not restored to %s", dir).Because("the directory is not empty").
-				WithHint("name a new one with: --data DIR")
+			return nil, cluster.Conflict("data", "the backup was not restored to %s", dir).Because("the directory is not empty").
+				WithHint("choose a new one with: --data DIR")
 		}
 	}
 	b, err := openBackup(passphrase, r)
@@ -123,7 +123,7 @@ func openBackup(passphrase cluster.Redacted, r io.Reader) (*openedBackup, error)
 			return nil, broken(err)
 		}
 		if h.Kind != partState {
-			return nil, damagedBackup("it does not begin with the state")
+			return nil, damagedBackup("it does not start with the cluster state")
 		}
 		state = b.parts
 	}
@@ -161,7 +161,7 @@ func (b *openedBackup) each(take func(partHead, io.Reader) error) (*Verified, er
 	}
 	if b.parts != nil {
 		if n, err := io.Copy(io.Discard, io.MultiReader(b.parts, b.end)); err != nil || n > 0 {
-			return nil, damagedBackup("it does not end where it should").Wrap(err)
+			return nil, damagedBackup("it is truncated or has trailing data").Wrap(err)
 		}
 	}
 	b.count(v, images)
@@ -192,7 +192,7 @@ func (b *openedBackup) count(v *Verified, images map[string]bool) {
 // restore fills the directory l with all of the backup.
 func (b *openedBackup) restore(ctx context.Context, l layout) (*Verified, error) {
 	if err := control.RemoveTree(l.dir); err != nil {
-		return nil, fmt.Errorf("remove what a restore left: %w", err)
+		return nil, fmt.Errorf("remove leftovers of a restore: %w", err)
 	}
 	if err := l.make(); err != nil {
 		return nil, err
@@ -212,8 +212,8 @@ func (b *openedBackup) restore(ctx context.Context, l layout) (*Verified, error)
 			}
 			return builder.Put(l.dir, p)
 		}
-		return damagedBackup("it holds something that this version does not know").
-			WithHint("restore it with the version that made it, or a newer one")
+		return damagedBackup("it contains data that this version does not support").
+			WithHint("restore it with the version that created it, or a newer one")
 	})
 }
 
@@ -222,7 +222,7 @@ func (b *openedBackup) restoreRepository(ctx context.Context, repos *git.Reposit
 	app, err := b.state.App(h.App)
 	record := b.state.Repository(h.App)
 	if err != nil || record == nil {
-		return damagedBackup("it holds a repository of no app").Wrap(err)
+		return damagedBackup("it contains a repository of an unknown app").Wrap(err)
 	}
 	if _, err := git.Check(ctx); err != nil {
 		return err
@@ -243,7 +243,7 @@ func (b *openedBackup) restoreRepository(ctx context.Context, repos *git.Reposit
 	}
 	moves := git.Differences(nil, record, nil)
 	if !repos.Complete(ctx, repo, githost.TipsOf(moves)) {
-		return damagedBackup("the repository of " + string(h.App) + " is not whole")
+		return damagedBackup("the repository of " + string(h.App) + " is incomplete")
 	}
 	return repos.MoveRefs(ctx, repo, moves)
 }

@@ -100,7 +100,7 @@ func (s *Server) open(c Config, now time.Time) error {
 	s.node.Store(s.trust.node)
 	if s.listener, err = c.openPort(); err != nil {
 		return cluster.Errorf(cluster.KindConflict, "listen", "the server cannot listen on %s", c.Listen).
-			Because("%v", err).WithHint("stop what uses the port, or choose another one with: --listen").Wrap(err)
+			Because("%v", err).WithHint("stop the process that uses the port, or choose another address with --listen").Wrap(err)
 	}
 	log := c.Logger.With("component", "server")
 	s.cfg, s.layout = c, l
@@ -239,7 +239,7 @@ func (s *Server) stepDown(ctx context.Context) error {
 	defer cancel()
 	led := s.isLeader()
 	if err := s.Store.Step(ctx); err != nil {
-		s.Log.Warn("no other server took the lead; they will elect one", "err", err)
+		s.Log.Warn("leadership transfer failed; the other servers will elect a leader", "err", err)
 	} else if led && !s.isLeader() {
 		_ = wait.Sleep(ctx, lameDuckTime) // stepTime is over
 	}

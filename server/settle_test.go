@@ -33,7 +33,7 @@ func TestTheWaitForWhatDoesNotStartEnds(t *testing.T) {
 		quantity("worker", 1)
 		n, err := h.settle("blog")
 		e := wantKind(t, err, cluster.KindRolloutFailed, "rollout.image")
-		contains(t, e.Message, "worker.1 of app blog does not start")
+		contains(t, e.Message, "worker.1 of app blog failed to start")
 		contains(t, e.Reason, "its image is not in the registry")
 		if last := n.last(); last.Kind != api.ProgressFailed {
 			t.Errorf("the last word is %+v", last)
@@ -128,9 +128,9 @@ func TestADeployWithoutRoomSaysOnceHowLongItWaits(t *testing.T) {
 			ended <- err
 		}()
 		h.await("both are told", func() bool {
-			return strings.Contains(n.String(), "web.1 fits nowhere yet") && strings.Contains(n.String(), "worker.1 fits nowhere yet")
+			return strings.Contains(n.String(), "web.1 cannot be placed yet") && strings.Contains(n.String(), "worker.1 cannot be placed yet")
 		})
-		if got := strings.Count(n.String(), "the rollout waits for room for 3m,"); got != 1 {
+		if got := strings.Count(n.String(), "the rollout times out in 3m"); got != 1 {
 			t.Errorf("told %d times how long it waits:\n%s", got, n)
 		}
 		if _, err := h.client.UpdateNode(ctx, string(h.server.Self), api.UpdateNode{Schedule: cluster.ScheduleOpen}); err != nil {

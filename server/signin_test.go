@@ -180,7 +180,7 @@ func TestUsersSignInThroughTheProvider(t *testing.T) {
 		t.Errorf("the login page shows %s", text)
 	}
 	at, status, text := h.visit(b, "/login/provider?to=/account")
-	if at.Path != "/account" || status != http.StatusOK || !strings.Contains(text, "You are maria@example.com") {
+	if at.Path != "/account" || status != http.StatusOK || !strings.Contains(text, "Signed in as maria@example.com") {
 		t.Fatalf("the login leads to %s, %d: %s", at, status, text)
 	}
 	if got := h.role("maria@example.com"); got != "developer" {
@@ -222,17 +222,17 @@ func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 		says map[string]any
 		want string
 	}{
-		"another nonce":    {map[string]any{"nonce": "x"}, "answered another login"},
-		"another audience": {map[string]any{"aud": "x"}, "cannot be checked"},
-		"another issuer":   {map[string]any{"iss": "https://id.example.com"}, "cannot be checked"},
-		"an expired token": {map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "cannot be checked"},
+		"another nonce":    {map[string]any{"nonce": "x"}, "belongs to another sign-in"},
+		"another audience": {map[string]any{"aud": "x"}, "cannot be verified"},
+		"another issuer":   {map[string]any{"iss": "https://id.example.com"}, "cannot be verified"},
+		"an expired token": {map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}, "cannot be verified"},
 		"an unverified email": {map[string]any{"email_verified": false},
-			"does not say that the email address maria@example.com is verified"},
+			"did not report the email address maria@example.com as verified"},
 		"nothing about it": {map[string]any{"email_verified": nil},
-			"does not say that the email address maria@example.com is verified"},
-		"no email at all":      {map[string]any{"email": nil}, "does not say your email address"},
+			"did not report the email address maria@example.com as verified"},
+		"no email at all":      {map[string]any{"email": nil}, "did not provide your email address"},
 		"a name that is taken": {map[string]any{"email": "scheduler"}, "not valid"},
-		"nobody":               {map[string]any{"sub": ""}, "does not say who you are"},
+		"nobody":               {map[string]any{"sub": ""}, "did not identify you"},
 	} {
 		p.setClaims(c.says)
 		if at, status, text := h.visit(h.browser(), "/login/provider"); !strings.Contains(text, c.want) || status/100 != 4 ||
@@ -269,7 +269,7 @@ func TestProviderResponsesWorkOnceAndInOneBrowser(t *testing.T) {
 	}
 	own := b.Jar.Cookies(answer)
 	if _, status, text := h.visit(h.browser(), answer.String()); status != http.StatusUnauthorized ||
-		!strings.Contains(text, "not begun here") {
+		!strings.Contains(text, "not started here") {
 		t.Errorf("another browser: %d %s", status, text)
 	}
 	b.CheckRedirect = nil
@@ -279,17 +279,17 @@ func TestProviderResponsesWorkOnceAndInOneBrowser(t *testing.T) {
 	again := h.browser()
 	again.Jar.SetCookies(answer, own)
 	if _, status, text := h.visit(again, answer.String()); status != http.StatusUnauthorized ||
-		!strings.Contains(text, "Example ID says invalid_grant") {
+		!strings.Contains(text, "Example ID returned invalid_grant") {
 		t.Errorf("the answer comes again: %d %s", status, text)
 	}
 	other := *answer
 	other.RawQuery = url.Values{"code": {"x"}, "state": {"x"}}.Encode()
 	again.Jar.SetCookies(answer, own)
 	if _, status, text := h.visit(again, other.String()); status != http.StatusUnauthorized ||
-		!strings.Contains(text, "belongs to another login") {
+		!strings.Contains(text, "belongs to another sign-in") {
 		t.Errorf("an answer to another question: %d %s", status, text)
 	}
-	if _, status, text := h.visit(b, api.SignInPath+"?error=access_denied&error_description=call+me"); status != http.StatusUnauthorized || !strings.Contains(text, "says access denied") || strings.Contains(text, "call me") {
+	if _, status, text := h.visit(b, api.SignInPath+"?error=access_denied&error_description=call+me"); status != http.StatusUnauthorized || !strings.Contains(text, "returned: access denied") || strings.Contains(text, "call me") {
 		t.Errorf("a refusal: %d %s", status, text)
 	}
 }
@@ -328,7 +328,7 @@ func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 	p.Close()
 	h.restart() // the server repeats the discovery
 	if _, status, text := h.visit(h.browser(), "/login/provider"); status != http.StatusServiceUnavailable ||
-		!strings.Contains(text, "Example ID does not answer") || !strings.Contains(text, "Password") {
+		!strings.Contains(text, "Example ID is not responding") || !strings.Contains(text, "Password") {
 		t.Errorf("without the provider: %d %s", status, text)
 	}
 	if _, err := h.as("").CreateSession(ctx, api.CreateSession{User: "maria@example.com",
@@ -359,7 +359,7 @@ func TestSSOUsersLogInFromTheCLI(t *testing.T) {
 	b := h.browser()
 	page := "/device?code=" + started.Code
 	at, _, text := h.visit(b, "/login/provider?"+url.Values{"to": {page}}.Encode())
-	if at.RequestURI() != page || !strings.Contains(text, "Is this your command line") {
+	if at.RequestURI() != page || !strings.Contains(text, "Approve CLI login") {
 		t.Fatalf("the login leads to %s: %s", at, text)
 	}
 	cookies := b.Jar.Cookies(at)

@@ -69,7 +69,7 @@ func TestFullDiskRefusesBuildsWithTheNumberAndHeals(t *testing.T) {
 		if s, err := h.client.Status(t.Context()); err != nil || len(s.LowSpace) != 0 {
 			t.Errorf("status after: got %+v, %v", s, err)
 		}
-		if n := strings.Count(h.log.String(), "nothing is built until it is freed"); n != 1 {
+		if n := strings.Count(h.log.String(), "builds are paused until space is freed"); n != 1 {
 			t.Errorf("the log tells %d times of the full disk", n)
 		}
 	})

@@ -26,14 +26,14 @@ func TestRuleChangesWarnOfOverwrites(t *testing.T) {
 		if notes := change(api.ChangeTraffic{User: &user, Rate: &rate}); notes != "" {
 			t.Errorf("the first rules: %s", notes)
 		}
-		if notes := change(api.ChangeTraffic{User: &user}); notes != "the old password is void: browsers ask for the new one" {
+		if notes := change(api.ChangeTraffic{User: &user}); notes != "the old password is no longer valid: browsers will prompt for the new one" {
 			t.Errorf("another password: %q", notes)
 		}
 		for _, step := range []struct {
 			allow, says string
 		}{
 			{"10.9.9.9/32", "rules of paas.toml: only from 10.9.9.9/32; no longer: 20/s for each address"}, {"10.9.9.9/32", ""},
-			{"", "v3 has no rules in paas.toml: 20/s for each address; no longer: only from 10.9.9.9/32"},
+			{"", "v3 has no traffic rules in paas.toml: 20/s for each address; no longer: only from 10.9.9.9/32"},
 		} {
 			files := procfile("web: ok\n")
 			if step.allow != "" {
@@ -45,7 +45,7 @@ func TestRuleChangesWarnOfOverwrites(t *testing.T) {
 			}
 			sticky := step.says == ""
 			if notes := change(api.ChangeTraffic{Sticky: &sticky}); strings.Contains(notes,
-				"paas.toml will replace this at the next deploy") != sticky {
+				"the next deployment will replace this") != sticky {
 				t.Errorf("a command after a push with %q: %q", step.allow, notes)
 			}
 		}

@@ -132,7 +132,7 @@ func TestANewLeaderFinishesACopy(t *testing.T) {
 		runInBubble(t, action, func(t *testing.T) {
 			p := startVolumeCopy(t, action)
 			p.changeLeader()
-			filled, source, event := cluster.VolumeName("copy"), cluster.VolumeName("data"), "into copy is finished"
+			filled, source, event := cluster.VolumeName("copy"), cluster.VolumeName("data"), "into copy finished"
 			if action == api.CopyMove {
 				filled, source, event = source, filled, "volume data moved"
 			}
@@ -169,7 +169,7 @@ func TestANewLeaderFinishesTheRestoreOfAService(t *testing.T) {
 		}
 		p.h.createApp("db") // the backups now belong to an earlier app, and need a role in the cluster
 		p.changeLeader()
-		p.awaitEnd("the restore of service db2 is finished")
+		p.awaitEnd("the restore of database db2 finished")
 		p.wantFiles("db2", p.target.Name)
 		if app, err := p.h.client.App(t.Context(), "db2"); err != nil || app.Healthy != 1 ||
 			!strings.HasPrefix(app.Release.Description, "Restore db as of") {
@@ -225,7 +225,7 @@ func TestAnInterruptedClientRollsBackTheRestoreOfAService(t *testing.T) {
 func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 	for why, fault := range map[string]func(*pendingCopy){
 		"the command was interrupted": func(p *pendingCopy) { p.interrupt() },
-		"its target was destroyed": func(p *pendingCopy) {
+		"the destination volume was destroyed": func(p *pendingCopy) {
 			if err := p.h.client.DestroyVolume(p.h.t.Context(), "blog", "copy", "copy"); err != nil {
 				p.h.t.Fatal(err)
 			}
@@ -237,7 +237,7 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 			}
 			p.wantError("web was started")
 		},
-		"is not connected, after a wait": func(p *pendingCopy) {
+		"is not connected, after waiting": func(p *pendingCopy) {
 			p.other.stopAgent()
 			<-time.After(2 * time.Minute)
 			p.wantError("was rolled back")

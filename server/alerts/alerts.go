@@ -47,7 +47,7 @@ func (a *Alerter) Run(ctx context.Context) error {
 		}
 		now := time.Now().UTC().Truncate(time.Second)
 		if err := a.Evaluate(ctx, now); err != nil && ctx.Err() == nil {
-			a.Log.Warn("alerts were not written down", "err", err)
+			a.Log.Warn("failed to record alerts", "err", err)
 			continue
 		}
 		a.Notify(ctx, now)
@@ -105,7 +105,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 	defer a.mu.Unlock()
 	for name, why := range problems { // map order does not matter
 		if a.problems[name] == "" && ctx.Err() == nil {
-			a.Log.Warn("the query of an alert has no answer", "alert", string(name), "err", why)
+			a.Log.Warn("alert query failed", "alert", string(name), "err", why)
 		}
 	}
 	a.problems = problems

@@ -116,7 +116,7 @@ func (n *notifier) deliver(ctx context.Context, news scheduler.Notification) {
 	st := n.Store.State()
 	_, err := n.send(ctx, news.Target, n.notification(st, news.Begun, news.Ended))
 	if err != nil {
-		n.Log.Warn("a target was not told of alerts and is told again later", "target", string(news.Target.Name), "err", err)
+		n.Log.Warn("failed to send an alert notification; will retry", "target", string(news.Target.Name), "err", err)
 	} else {
 		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
 		for _, a := range news.Begun {
@@ -146,7 +146,7 @@ func (n *notifier) send(ctx context.Context, t *cluster.AlertTarget, l notify.No
 	}
 	var a notify.Access
 	if err := json.Unmarshal(plain, &a); err != nil {
-		return "", fmt.Errorf("read how target %s is reached: %w", t.Name, err)
+		return "", fmt.Errorf("read settings of channel %s: %w", t.Name, err)
 	}
 	return n.sender.Send(ctx, t.Kind, a, l)
 }
@@ -163,7 +163,7 @@ func (n *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTo
 			return
 		}
 		if ctx.Err() != nil && failures > 5 {
-			n.Log.Warn("what a target was told of alerts was not written down: it may be told again",
+			n.Log.Warn("failed to record an alert notification; it may be sent again",
 				"target", string(told.Target), "err", err)
 			return
 		}
@@ -181,7 +181,7 @@ func (n *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsT
 	}
 	text, err := json.Marshal(told)
 	if err != nil {
-		return fmt.Errorf("encode what a target was told: %w", err)
+		return fmt.Errorf("encode notification record: %w", err)
 	}
 	resp, err := n.peers.Request(ctx, leader, http.MethodPost, "/alerts/told", bytes.NewReader(text))
 	if err != nil {

@@ -54,7 +54,7 @@ func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	if err == nil {
 		var unnamed error
 		if out.UnknownMetrics, unnamed = a.metrics.UnknownMetrics(ctx, r.Query); unnamed != nil { // older servers do not support this query
-			a.Log.Debug("metrics without data are not named", "err", unnamed)
+			a.Log.Debug("failed to list metrics without data", "err", unnamed)
 		}
 	}
 	if cluster.KindOf(err) == cluster.KindInvalid {
@@ -105,7 +105,7 @@ func (a *Alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) e
 
 func (a *Alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in api.SilenceAlerts) (*cluster.Silence, error) {
 	if in.For < 0 {
-		return nil, cluster.Invalid("for", "a silence cannot last %v", in.For).WithHint("for example: --for 2h; --for 0 ends it")
+		return nil, cluster.Invalid("for", "a silence cannot last %v", in.For).WithHint("for example: --for 2h; --for 0 removes the silence")
 	}
 	by := a.By(ctx)
 	x := cluster.Silence{Rule: name, Labels: in.Labels, Until: by.At.Add(in.For), By: by.Actor, Reason: in.Reason}
@@ -154,7 +154,7 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	}
 	plain, err := json.Marshal(a)
 	if err != nil {
-		return nil, fmt.Errorf("encode how a target is reached: %w", err)
+		return nil, fmt.Errorf("encode channel settings: %w", err)
 	}
 	sealed, err := s.Sealer.Seal(plain, TargetPurpose(name))
 	if err != nil {
@@ -200,7 +200,7 @@ func (s alertTargets) TestAlertTargets(ctx context.Context, name cluster.TargetN
 		return nil, err
 	}
 	if len(targets) == 0 {
-		return nil, cluster.NotFound("alert_target", "no test was sent").Because("there is no target yet").
+		return nil, cluster.NotFound("alert_target", "no test was sent").Because("no notification channel is configured").
 			WithHint("add one: paas alerts targets add NAME --webhook URL")
 	}
 	out := make([]api.TargetAnswer, len(targets))

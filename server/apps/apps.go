@@ -108,7 +108,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 		return err
 	}
 	if confirm != name {
-		return cluster.Invalid("confirm", "app %s is not destroyed", name).Because("the confirmation is not its name").
+		return cluster.Invalid("confirm", "app %s was not destroyed", name).Because("the confirmation does not match its name").
 			WithHint("repeat the name: paas apps destroy -a " + string(name) + " --confirm " + string(name))
 	}
 	if !app.Destroying {

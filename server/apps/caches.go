@@ -88,7 +88,7 @@ func (s *cacheService) broadcast(
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				s.Log.Debug("a router did not answer for its cache", "node", n.ID, "err", err)
+				s.Log.Debug("router did not respond to a cache request", "node", n.ID, "err", err)
 				silent = append(silent, control.NodeName(st, n.ID))
 			} else {
 				said = append(said, all)

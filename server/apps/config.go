@@ -86,7 +86,7 @@ func (s *configService) ConfigValues(ctx context.Context, name cluster.AppName) 
 		values[key] = value.Reveal()
 	}
 	_, err = s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "config.revealed", App: name,
-		Text: fmt.Sprintf("all %d config values were read", len(values))})
+		Text: fmt.Sprintf("all %d environment variables were read", len(values))})
 	if err != nil {
 		return nil, err // what cannot be audited is not shown
 	}
@@ -97,7 +97,7 @@ func unknownKey(app *cluster.App, key string) error {
 	if err := cluster.ValidateConfigKey(key); err != nil {
 		return err
 	}
-	e := cluster.NotFound("config_key", "app %s has no config variable %s", app.Name, key)
+	e := cluster.NotFound("config_key", "app %s has no environment variable %s", app.Name, key)
 	if near := cluster.Nearest(key, slices.Sorted(maps.Keys(app.Config))); len(near) > 0 {
 		e = e.Because("nearest: %s", near[0])
 	}
@@ -107,7 +107,7 @@ func unknownKey(app *cluster.App, key string) error {
 // ChangeConfig implements api.ConfigService.
 func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, in api.ChangeConfig) (*api.DeployResult, error) {
 	if len(in.Set)+len(in.Unset) == 0 {
-		return nil, cluster.Invalid("config", "nothing is to be changed").WithHint("try: paas config set KEY=VALUE")
+		return nil, cluster.Invalid("config", "no environment variables to change").WithHint("try: paas config set KEY=VALUE")
 	}
 	for key, v := range in.Set {
 		if err := cluster.ValidateConfigKey(key); err != nil {
@@ -117,7 +117,7 @@ func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, 
 			return nil, err
 		}
 		if slices.Contains(in.Unset, key) {
-			return nil, cluster.Invalid("config", "%s cannot be set and unset at once", key)
+			return nil, cluster.Invalid("config", "%s cannot be both set and unset", key)
 		}
 	}
 	return s.deployer.Change(ctx, name, "a config change", func(_ *cluster.State, app *cluster.App) (command.Command, error) {

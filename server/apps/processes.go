@@ -105,7 +105,7 @@ func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api
 // scaled computes the quantities that a request asks for.
 func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.ProcessType]int, error) {
 	if len(in.Changes) == 0 {
-		return nil, cluster.Invalid("scale", "nothing is to be scaled").WithHint("try: paas scale web=2")
+		return nil, cluster.Invalid("scale", "no process type to scale").WithHint("try: paas scale web=2")
 	}
 	out := map[cluster.ProcessType]int{}
 	for _, c := range in.Changes {
@@ -122,7 +122,7 @@ func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.Proc
 		}
 		if n < 0 || n > cluster.MaxReplicas {
 			return nil, cluster.Invalid("quantity", "%s cannot be scaled to %d", c.Type, n).
-				Because("a quantity is 0 to %d", cluster.MaxReplicas).WithHint("see what the nodes have room for: paas nodes")
+				Because("the range is 0 to %d", cluster.MaxReplicas).WithHint("check the free capacity with: paas nodes")
 		}
 		out[c.Type] = n
 	}
@@ -157,7 +157,8 @@ func fits(st *cluster.State, app *cluster.App, quantities map[cluster.ProcessTyp
 		}
 	}
 	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "only %d of %d replicas can be placed; nothing was changed", wanted-len(unplaced), wanted).
-		Because("%s", strings.Join(reasons, "; ")).WithHint("scale to fewer, or see what the nodes have to give with: paas nodes")
+		Because("%s", strings.Join(reasons, "; ")).WithHint("scale to fewer replicas, or check the free capacity " +
+		"with: paas nodes")
 }
 
 // Restart implements api.ProcessService.
@@ -172,7 +173,7 @@ func (s *processService) Restart(ctx context.Context, name cluster.AppName, in a
 		}
 	}
 	if app.Current == 0 {
-		return cluster.Conflict("no_release", "app %s has nothing to restart", name).Because("no release serves yet").
+		return cluster.Conflict("no_release", "app %s has nothing to restart", name).Because("it has no current release").
 			WithHint("deploy it: git push paas main")
 	}
 	if err := restartable(st, app, in.Types); err != nil {

@@ -20,8 +20,8 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	}
 	if leftData(s.Store.State(), in.Name) && !api.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
 		return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", name).
-			Because("it would get the volumes or backups that an earlier app %s left", in.Name).
-			WithHint("choose another name, or ask a developer of the whole cluster")
+			Because("it would inherit the volumes or backups of a previous app %s", in.Name).
+			WithHint("choose another name, or ask a user with the cluster-wide developer role")
 	}
 	busy := cluster.Conflict("app_busy", "app %s cannot be renamed now", name)
 	leave, err := s.deployer.TryTurn(name, "a rename by "+s.By(ctx).Actor, busy)
@@ -55,6 +55,6 @@ func (s *appService) noRuns(ctx context.Context, name cluster.AppName, busy *clu
 	for _, r := range running {
 		names = append(names, r.Instance)
 	}
-	return busy.Because("one-off commands run: %s", strings.Join(names, ", ")).
-		WithHint("wait for them, or end them: paas runs stop " + names[0] + " -a " + string(name))
+	return busy.Because("one-off jobs are running: %s", strings.Join(names, ", ")).
+		WithHint("wait for them, or stop them: paas runs stop " + names[0] + " -a " + string(name))
 }

@@ -31,7 +31,7 @@ func (k *sweeper) Run(ctx context.Context) error {
 		st := k.Store.State()
 		delay := time.Hour
 		if err := k.sweep(ctx); err != nil && ctx.Err() == nil {
-			k.Log.Warn("what destroyed apps left was not removed", "err", err)
+			k.Log.Warn("failed to remove the data of destroyed apps", "err", err)
 			delay = time.Minute
 		}
 		if k.AwaitChange(ctx, st, delay) != nil || wait.Sleep(ctx, deploy.RetainPause) != nil {

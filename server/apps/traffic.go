@@ -40,7 +40,7 @@ func trafficOf(app *cluster.App) *api.TrafficInfo {
 
 func (s *trafficService) ChangeTraffic(ctx context.Context, name cluster.AppName, in api.ChangeTraffic) (*api.TrafficInfo, error) {
 	if in == (api.ChangeTraffic{}) {
-		return nil, cluster.Invalid("traffic", "nothing was changed").Because("no rule was named")
+		return nil, cluster.Invalid("traffic", "nothing was changed").Because("no traffic rule was given")
 	}
 	for tries := 1; ; tries++ {
 		info, err := s.changeTraffic(ctx, name, in)
@@ -81,7 +81,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			"To cache more, run with a current CLI: paas traffic set --cache on")
 	}
 	if early {
-		info.Notes = append(info.Notes, deploy.CacheTooEarly+"repeat this command then")
+		info.Notes = append(info.Notes, deploy.CacheTooEarly+"run this command again afterwards")
 	}
 	return info, nil
 }
@@ -90,13 +90,13 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
 	if r, err := st.Release(app.Name, app.Current); err == nil && r.Processes[cluster.ProcessWeb].Traffic != nil &&
 		!info.With(was, was).Equal(was.With(was, was)) {
-		notes = append(notes, "paas.toml will replace this at the next deploy: it has rules in [process.web.traffic]")
+		notes = append(notes, "the next deployment will replace this with the rules in [process.web.traffic] of paas.toml")
 	}
 	if was.PasswordHash != "" && info.User != "" && info.PasswordHash != was.PasswordHash {
-		notes = append(notes, "the old password is void: browsers ask for the new one")
+		notes = append(notes, "the old password is no longer valid: browsers will prompt for the new one")
 	}
 	if from, err := netip.ParseAddr(api.Address(ctx)); err == nil && !from.IsLoopback() && was.Admits(from) && !info.Admits(from) {
-		notes = append(notes, fmt.Sprintf("the app no longer answers %s, the address that this change came from", from.Unmap()))
+		notes = append(notes, fmt.Sprintf("the app now blocks %s, the address that this change came from", from.Unmap()))
 	}
 	return notes
 }
@@ -128,7 +128,7 @@ func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error)
 	}
 	switch all := in.CacheAll != nil && *in.CacheAll; {
 	case all && (in.Cache == nil || !*in.Cache):
-		return cluster.Invalid("cache", "the cache was not changed").Because("cache_all needs cache to be true")
+		return cluster.Invalid("cache", "the cache was not changed").Because("cache_all requires cache to be true")
 	case in.Cache != nil:
 		rules.Cached, rules.Uncached = all, !*in.Cache
 	}
@@ -145,15 +145,15 @@ func (s *trafficService) protect(
 	case rules.User == "" && given == "":
 		return "", nil
 	case rules.User == "":
-		return "", cluster.Invalid("user", "the password was not set").Because("it has no name to go with it").
+		return "", cluster.Invalid("user", "the password was not set").Because("basic auth requires a user name").
 			WithHint("for example: paas traffic set --basic-auth staging")
 	case given == "":
 		made = cluster.Redacted(rand.Text())
 		given = made
 	case n < 8 || n > cluster.MaxPassword || !utf8.ValidString(given.Reveal()):
 		return "", cluster.Invalid("password", "the password was not set").
-			Because("it has %d characters; 8 to %d are possible", n, cluster.MaxPassword).
-			WithHint("leave it out, and one is made: paas traffic set --basic-auth " + rules.User)
+			Because("it has %d characters; it must have 8 to %d", n, cluster.MaxPassword).
+			WithHint("omit it to generate one: paas traffic set --basic-auth " + rules.User)
 	}
 	rules.PasswordHash, err = s.passwords.Hash(ctx, given)
 	return made, err

@@ -36,8 +36,8 @@ func NewBucket(b *cluster.Bucket, secret cluster.Redacted, guard outgoing.Guard)
 	secure := &tls.Config{}
 	if b.CA != "" {
 		if secure.RootCAs = x509.NewCertPool(); !secure.RootCAs.AppendCertsFromPEM([]byte(b.CA)) {
-			return nil, cluster.Invalid("ca", "the bucket's certificate authority cannot be read").
-				Because("it is no PEM text with a certificate")
+			return nil, cluster.Invalid("ca", "the bucket's CA certificate is not valid").
+				Because("it must be a PEM certificate")
 		}
 	}
 	web := guard.Transport(&http.Transport{TLSClientConfig: secure, TLSHandshakeTimeout: 10 * time.Second, ResponseHeaderTimeout: time.Minute,
@@ -117,7 +117,7 @@ func (b *Bucket) Probe(ctx context.Context) error {
 	case listErr != nil:
 		return fmt.Errorf("list objects: %w", listErr)
 	case sizes[p.Name()] == 0:
-		return errors.New("list objects: a new one is missing")
+		return errors.New("list objects: a newly written object is missing")
 	case err != nil:
 		return fmt.Errorf("delete an object: %w", err)
 	}

@@ -64,7 +64,7 @@ func (s *Replicator) verify(ctx context.Context, name string, place Location, p 
 // open returns an intact copy, preferably this server's.
 func (s *Replicator) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error) {
 	places := s.places()
-	failure := fmt.Errorf("no place has %s", p.Name())
+	failure := fmt.Errorf("no backup location has %s", p.Name())
 	for _, name := range append([]string{s.config.Name}, slices.Sorted(maps.Keys(places))...) {
 		size, ok := s.has(name, p)
 		if !ok {

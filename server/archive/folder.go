@@ -69,7 +69,7 @@ func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error
 		return 0, err
 	}
 	if _, ok := parseName(p.Name()); !ok {
-		return 0, fmt.Errorf("%.200q is no name of a backup", p.Name())
+		return 0, fmt.Errorf("%.200q is not a valid backup name", p.Name())
 	}
 	dir := filepath.Join(f.Dir, string(id))
 	if err := errors.Join(file.Sync(), os.MkdirAll(dir, 0o700)); err != nil {

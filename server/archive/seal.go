@@ -18,7 +18,7 @@ import (
 func NewKey() (cluster.Redacted, error) {
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
-		return "", fmt.Errorf("draw a key for backups: %w", err)
+		return "", fmt.Errorf("generate backup key: %w", err)
 	}
 	return cluster.Redacted(key.String()), nil
 }
@@ -57,7 +57,7 @@ func unseal(key *age.X25519Identity, to io.Writer, from io.Reader) error {
 }
 
 // errDamaged is returned for a file whose content has changed.
-var errDamaged = errors.New("its checksum is wrong")
+var errDamaged = errors.New("checksum mismatch")
 
 func sumOf(h hash.Hash) string { return hex.EncodeToString(h.Sum(nil)[:sumBytes]) }
 

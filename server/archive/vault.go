@@ -21,7 +21,7 @@ type Vault struct {
 	key   *age.X25519Identity
 }
 
-var errKey = errors.New("the key for backups is not valid")
+var errKey = errors.New("the backup key is not valid")
 
 // NewVault returns a Vault. It sends no request.
 func NewVault(place Location, id cluster.ArchiveID, key cluster.Redacted) (*Vault, error) {

@@ -93,8 +93,8 @@ func (d *deviceService) evict(now time.Time) {
 func (d *deviceService) pending(code string) (*device, error) {
 	x := d.all[code]
 	if x == nil || x.token != "" || time.Now().After(x.until) {
-		return nil, cluster.NotFound("device", "no command line waits with this code").
-			Because("it was used already, or is too old").
+		return nil, cluster.NotFound("device", "no CLI login is pending for this code").
+			Because("the code has already been used or has expired").
 			WithHint("start the login again: paas login")
 	}
 	return x, nil
@@ -138,11 +138,11 @@ func (d *deviceService) DeviceToken(_ context.Context, in api.DeviceSecret) (*ap
 			continue
 		}
 		if x.token == "" {
-			return nil, cluster.Conflict(api.CodeNotAllowedYet, "the login waits for a person to agree")
+			return nil, cluster.Conflict(api.CodeNotAllowedYet, "the login is waiting for approval")
 		}
 		delete(d.all, code)
 		return &api.DeviceToken{Token: x.token}, nil
 	}
-	return nil, cluster.NotFound("device", "the login is over").
-		Because("no person agreed in time, or another server leads now").WithHint("start it again: paas login")
+	return nil, cluster.NotFound("device", "the login has expired").
+		Because("it was not approved in time, or the leader changed").WithHint("start it again: paas login")
 }

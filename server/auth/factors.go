@@ -45,8 +45,8 @@ type keyTicket struct {
 func (s *userService) caller(ctx context.Context, message string) (*cluster.User, error) {
 	actor := api.ActorFrom(ctx)
 	if !actor.Personal {
-		return nil, cluster.Errorf(cluster.KindForbidden, "no_person", "%s", message).Because("this token is no person's login").
-			WithHint("log in as yourself: an owner sends you an invitation with paas users invite NAME")
+		return nil, cluster.Errorf(cluster.KindForbidden, "no_person", "%s", message).Because("this token does not belong to a user").
+			WithHint("log in as a user; ask an owner for an invitation: paas users invite NAME")
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -56,7 +56,7 @@ func (s *userService) caller(ctx context.Context, message string) (*cluster.User
 }
 
 func (s *userService) Factors(ctx context.Context) (*api.Factors, error) {
-	u, err := s.caller(ctx, "there is nothing to show")
+	u, err := s.caller(ctx, "cannot show sign-in methods")
 	if err != nil {
 		return nil, err
 	}
@@ -72,12 +72,12 @@ func (s *userService) Factors(ctx context.Context) (*api.Factors, error) {
 }
 
 func (s *userService) StartCodes(ctx context.Context) (*api.StartedCodes, error) {
-	u, err := s.caller(ctx, "no key is made")
+	u, err := s.caller(ctx, "cannot set up two-factor authentication")
 	if err != nil {
 		return nil, err
 	}
 	if u.Codes != nil {
-		return nil, cluster.Conflict("second_factor", "no key is made").Because("you have a second factor already").
+		return nil, cluster.Conflict("second_factor", "cannot set up two-factor authentication").Because("it is already on").
 			WithHint("turn it off first")
 	}
 	key, until := identity.NewTOTPKey(), time.Now().UTC().Add(setupWait)
@@ -91,13 +91,13 @@ func (s *userService) StartCodes(ctx context.Context) (*api.StartedCodes, error)
 }
 
 func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api.RecoveryCodes, error) {
-	u, err := s.caller(ctx, "nothing is changed")
+	u, err := s.caller(ctx, "nothing was changed")
 	if err != nil {
 		return nil, err
 	}
 	if u.Codes != nil { // the form was submitted twice
-		return nil, cluster.Conflict("second_factor", "nothing is changed").Because("codes are turned on already").
-			WithHint("make new recovery codes if you did not see the first ones")
+		return nil, cluster.Conflict("second_factor", "nothing was changed").Because("two-factor authentication is already on").
+			WithHint("generate new recovery codes if you did not save the first ones")
 	}
 	var made keyTicket
 	if err := s.redeem(ticketCodes, in.Ticket, &made); err != nil {
@@ -106,8 +106,8 @@ func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api
 	now := time.Now().UTC()
 	step := made.Key.Step(identity.PlainCode(in.Code.Reveal()), now)
 	if made.User != u.Name || step == 0 {
-		return nil, wrongCode(cluster.KindForbidden, "nothing is changed").
-			WithHint("type what the app shows now; if it is always wrong, set the clock of its device")
+		return nil, wrongCode(cluster.KindForbidden, "nothing was changed").
+			WithHint("enter the current code from your authenticator app; if it keeps failing, check the device's clock")
 	}
 	sealed, err := s.Sealer.Seal(made.Key, codesPurpose(u.Name))
 	if err != nil {
@@ -121,7 +121,7 @@ func asConflict(err error) error {
 	if cluster.KindOf(err) != cluster.KindUnauthenticated {
 		return err
 	}
-	return cluster.Conflict(api.CodeTicket, "nothing is changed").Because("this step came too late").WithHint("begin again")
+	return cluster.Conflict(api.CodeTicket, "nothing was changed").Because("this step has expired").WithHint("start again")
 }
 
 func wrongCode(kind cluster.Kind, message string) *cluster.Error {
@@ -163,17 +163,18 @@ func (s *userService) TurnOffCodes(ctx context.Context, in api.Code) error {
 
 // verifyCaller checks a TOTP or recovery code of the caller, and returns the user and the proof.
 func (s *userService) verifyCaller(ctx context.Context, code cluster.Redacted) (*cluster.User, cluster.Proof, error) {
-	u, err := s.caller(ctx, "nothing is changed")
+	u, err := s.caller(ctx, "nothing was changed")
 	if err != nil {
 		return nil, cluster.Proof{}, err
 	}
 	if u.Codes == nil {
-		return nil, cluster.Proof{}, cluster.Conflict("no_second_factor", "nothing is changed").
-			Because("you have no second factor")
+		return nil, cluster.Proof{}, cluster.Conflict("no_second_factor", "nothing was changed").
+			Because("two-factor authentication is off")
 	}
 	p, err := s.checkCode(u, code)
 	if err == nil && p == nil {
-		err = wrongCode(cluster.KindForbidden, "nothing is changed").WithHint("type what the app shows now, or a recovery code")
+		err = wrongCode(cluster.KindForbidden, "nothing was changed").WithHint("enter the current code from your " +
+			"authenticator app, or a recovery code")
 	}
 	if err != nil {
 		return nil, cluster.Proof{}, err
@@ -222,9 +223,9 @@ func (s *userService) FinishSession(ctx context.Context, in api.FinishSession) (
 	}
 	u, err := s.Store.State().User(shown.User)
 	if err != nil || u.Codes == nil || shown.User != in.User || subtle.ConstantTimeCompare(shown.Hash, passwordMark(u)) != 1 {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "you are not logged in").
-			Because("the login was changed in the meantime").
-			WithHint("begin again with the password")
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "sign-in failed").
+			Because("your credentials changed during sign-in").
+			WithHint("start again with your password")
 	}
 	p, err := s.checkCode(u, in.Code)
 	if err != nil {
@@ -232,12 +233,12 @@ func (s *userService) FinishSession(ctx context.Context, in api.FinishSession) (
 	}
 	if p == nil {
 		event := command.Audit{By: s.By(ctx), Action: "user.wrongcode", Target: string(u.Name),
-			Text: "wrong code after the right password of " + string(u.Name)}
+			Text: "wrong two-factor code after a correct password for " + string(u.Name)}
 		if _, err := s.Store.Propose(ctx, event); err != nil {
 			return nil, err
 		}
-		return nil, wrongCode(cluster.KindUnauthenticated, "you are not logged in").
-			WithHint("type what the app shows now, or a recovery code")
+		return nil, wrongCode(cluster.KindUnauthenticated, "sign-in failed").
+			WithHint("enter the current code from your authenticator app, or a recovery code")
 	}
 	return s.startSession(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command {
 		return command.LogIn{By: by, Token: t, Proof: *p}

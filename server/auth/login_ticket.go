@@ -37,9 +37,9 @@ func (s *tokenService) issue(purpose string, content any, until time.Time) (clus
 // redeem decodes a ticket into content. The error has the code api.CodeTicket if the ticket is invalid, expired or for
 // another purpose.
 func (s *tokenService) redeem(purpose string, text cluster.Redacted, content any) error {
-	void := cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "this step came too late").
-		Because("the one before it is no longer valid").
-		WithHint("begin again")
+	void := cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "this step has expired").
+		Because("the previous step is no longer valid").
+		WithHint("start again")
 	box, err := base64.RawURLEncoding.DecodeString(text.Reveal())
 	if err != nil {
 		return void

@@ -42,19 +42,19 @@ type redeemedChallenge struct {
 // relyingParty returns the WebAuthn relying party and the host name for an origin. Its ID is the full host name. Pages
 // on subdomains, such as apps, have other origins, so their responses are rejected.
 func relyingParty(origin string) (*webauthn.WebAuthn, string, error) {
-	refused := cluster.Invalid("origin", "there are no passkeys here")
+	refused := cluster.Invalid("origin", "passkeys are not available at this address")
 	u, err := url.Parse(origin)
 	if err != nil || u.Host == "" || u.Scheme+"://"+u.Host != origin {
-		return nil, "", refused.Because("%q is not where a browser can be", origin)
+		return nil, "", refused.Because("%q is not a valid origin", origin)
 	}
 	host := strings.ToLower(u.Hostname())
 	local := host == "localhost" || strings.HasSuffix(host, ".localhost")
 	if _, err := netip.ParseAddr(host); err == nil {
-		return nil, "", refused.Because("browsers keep passkeys for names, not for the address %s", host).
-			WithHint("open the dashboard by its name")
+		return nil, "", refused.Because("passkeys require a domain, not the IP address %s", host).
+			WithHint("open the dashboard at its domain")
 	}
 	if u.Scheme != "https" && (u.Scheme != "http" || !local) {
-		return nil, "", refused.Because("browsers keep passkeys for HTTPS only").
+		return nil, "", refused.Because("passkeys require HTTPS").
 			WithHint("open the dashboard at https://" + u.Host)
 	}
 	party, err := webauthn.New(&webauthn.Config{RPID: host, RPDisplayName: "paas", RPOrigins: []string{origin},
@@ -63,7 +63,7 @@ func relyingParty(origin string) (*webauthn.WebAuthn, string, error) {
 			RequireResidentKey: fido.ResidentKeyRequired(),
 			UserVerification:   fido.VerificationRequired}})
 	if err != nil {
-		return nil, "", refused.Because("%s is no host name for them", host).Wrap(err)
+		return nil, "", refused.Because("%s is not a valid domain for passkeys", host).Wrap(err)
 	}
 	return party, host, nil
 }
@@ -145,9 +145,9 @@ func (s *userService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.N
 	if err != nil {
 		return nil, err
 	}
-	wrong := cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPasskey, "you are not logged in").
-		Because("the cluster does not know this passkey").
-		WithHint("log in with your password, and add the passkey on the page of your account")
+	wrong := cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPasskey, "sign-in failed").
+		Because("this passkey is not registered").
+		WithHint("sign in with your password, and add the passkey on your account page")
 	answer, err := fido.ParseCredentialRequestResponseBytes([]byte(in.Credential.Reveal()))
 	if err != nil {
 		return nil, wrong.Wrap(err)
@@ -159,7 +159,7 @@ func (s *userService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.N
 	_, err = q.party.ValidateDiscoverableLogin(func(_, id []byte) (webauthn.User, error) {
 		h := s.webauthnUserOf(owner, q.host)
 		if !bytes.Equal(id, h.id) {
-			return nil, errors.New("the passkey belongs to another person")
+			return nil, errors.New("the passkey belongs to another user")
 		}
 		return h, nil
 	}, q.Session, answer)
@@ -183,7 +183,7 @@ func (s *userService) passkeyOwner(id []byte) *cluster.User {
 }
 
 func (s *userService) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
-	u, err := s.caller(ctx, "no passkey is made")
+	u, err := s.caller(ctx, "the passkey was not created")
 	if err != nil {
 		return nil, err
 	}
@@ -202,18 +202,18 @@ func (s *userService) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*
 
 // AddPasskey requires the user's password, because a passkey outlives the session that adds it.
 func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
-	u, err := s.caller(ctx, "the passkey is not added")
+	u, err := s.caller(ctx, "the passkey was not added")
 	if err != nil {
 		return err
 	}
 	actor := api.ActorFrom(ctx)
 	if providerOnly(u, actor) {
-		return cluster.Errorf(cluster.KindForbidden, "provider", "the passkey is not added").
+		return cluster.Errorf(cluster.KindForbidden, "provider", "the passkey was not added").
 			Because("you sign in through the identity provider").
-			WithHint("who needs a passkey too asks an owner: paas users invite " + string(u.Name))
+			WithHint("to use a passkey as well, ask an owner for an invitation: paas users invite " + string(u.Name))
 	}
 	if u.Password != "" && !actor.Invited {
-		if err := s.checkPassword(ctx, u, in.Password, "the passkey is not added"); err != nil {
+		if err := s.checkPassword(ctx, u, in.Password, "the passkey was not added"); err != nil {
 			return err
 		}
 	}
@@ -221,8 +221,8 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	if err != nil {
 		return asConflict(err)
 	}
-	refused := cluster.Invalid("passkey", "the passkey is not added").
-		Because("the browser's answer does not fit the question").WithHint("try again")
+	refused := cluster.Invalid("passkey", "the passkey was not added").
+		Because("the browser's response does not match the challenge").WithHint("try again")
 	answer, err := fido.ParseCredentialCreationResponseBytes([]byte(in.Credential.Reveal()))
 	if err != nil {
 		return refused.Wrap(err)
@@ -241,13 +241,13 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 func passkeyText(id []byte) string { return base64.RawURLEncoding.EncodeToString(id) }
 
 func (s *userService) RemovePasskey(ctx context.Context, id string) error {
-	u, err := s.caller(ctx, "no passkey is removed")
+	u, err := s.caller(ctx, "the passkey was not removed")
 	if err != nil {
 		return err
 	}
 	raw, err := base64.RawURLEncoding.DecodeString(id)
 	if err != nil {
-		return cluster.Invalid("passkey", "no passkey is removed").Because("this is no passkey's ID")
+		return cluster.Invalid("passkey", "the passkey was not removed").Because("the passkey ID is not valid")
 	}
 	_, err = s.Store.Propose(ctx, command.RemovePasskey{By: s.By(ctx), Name: u.Name, ID: raw})
 	return err

@@ -83,8 +83,8 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 		return nil, err
 	}
 	if p.Default > cluster.RoleNone && len(p.Domains) == 0 && hasOpenSignup(p.Issuer) {
-		return nil, cluster.Invalid("domains", "the default role needs an email domain").
-			Because("anybody can have an account at %s", p.Name).
+		return nil, cluster.Invalid("domains", "the default role requires an email domain").
+			Because("anyone can create an account at %s", p.Name).
 			WithHint("for example: --default viewer --domain example.com")
 	}
 	old := st.Provider()

@@ -31,9 +31,9 @@ func (s *userService) SignInWays(ctx context.Context) (*api.SignInWays, error) {
 func (s *userService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*api.BegunSignIn, error) {
 	u, err := url.Parse(in.Redirect)
 	if err != nil || u.Host == "" || u.Path != api.SignInPath || u.RawQuery != "" || len(in.Redirect) > 500 || !cluster.SecureURL(u) {
-		return nil, cluster.Invalid("redirect", "the login cannot begin").
-			Because("the browser would not come back to the dashboard with TLS").
-			WithHint("open the dashboard at its address with https://")
+		return nil, cluster.Invalid("redirect", "cannot start the sign-in").
+			Because("the redirect back to the dashboard must use HTTPS").
+			WithHint("open the dashboard with https://")
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -61,8 +61,8 @@ func (s *userService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*a
 	}
 	var q signin.Attempt
 	if err := s.redeem(ticketProvider, in.Ticket, &q); err != nil {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").
-			Because("this login was not begun here, or took longer than %d minutes; begin again",
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "sign-in failed").
+			Because("it was not started here, or took longer than %d minutes; start again",
 				signin.AttemptLifetime/time.Minute).Wrap(err)
 	}
 	st, err := s.ReadState(ctx)
@@ -132,14 +132,15 @@ func matchUser(
 	if u := st.UserAt(account); u != nil {
 		return u.Name, u.Rights, nil
 	}
-	no := cluster.Errorf(cluster.KindForbidden, "email", "you are not logged in")
+	no := cluster.Errorf(cluster.KindForbidden, "email", "sign-in failed")
 	if who.Claimed == "" {
-		return "", cluster.Rights{}, no.Because("%s does not say your email address, by which people are known here", p.Name).
-			WithHint("it needs one for you, and has to tell it to this cluster")
+		return "", cluster.Rights{}, no.Because("%s did not provide your email address, which paas uses to identify "+
+			"users", p.Name).
+			WithHint("your account there needs an email address, and the provider must share it with this cluster")
 	}
 	if who.Email == "" {
-		return "", cluster.Rights{}, no.Because("%s does not say that the email address %s is verified", p.Name, who.Claimed).
-			WithHint("it has to say so, or an owner of this cluster has to trust its addresses")
+		return "", cluster.Rights{}, no.Because("%s did not report the email address %s as verified", p.Name, who.Claimed).
+			WithHint("verify the address there, or ask an owner of this cluster to trust the provider's addresses")
 	}
 	name := cluster.UserName(who.Email)
 	if err := name.Validate(); err != nil {
@@ -157,7 +158,7 @@ const maxOwnersNamed = 3
 // noRoleError returns the error for a user without a role. It lists the user's groups and the owners to contact. Only
 // owners in the user's email domain are named, so that outsiders do not learn who owns the cluster.
 func noRoleError(st *cluster.State, p *cluster.Provider, who *signin.User) error {
-	groups := "and names no group of yours"
+	groups := "with no groups"
 	if n := len(who.Groups); n > 0 {
 		groups = "in the groups " + strings.Join(who.Groups[:min(n, 20)], ", ")
 	}
@@ -172,6 +173,6 @@ func noRoleError(st *cluster.State, p *cluster.Provider, who *signin.User) error
 	if len(owners) > 0 {
 		ask = strings.Join(owners[:min(len(owners), maxOwnersNamed)], " or ")
 	}
-	return cluster.Errorf(cluster.KindForbidden, api.CodeNoRole, "you have no role here").
-		Because("%s knows you as %s %s. Ask %s for a role", p.Name, who.Claimed, groups, ask)
+	return cluster.Errorf(cluster.KindForbidden, api.CodeNoRole, "you have no role in this cluster").
+		Because("%s identified you as %s %s. Ask %s for a role", p.Name, who.Claimed, groups, ask)
 }

@@ -37,14 +37,14 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 		return nil, err
 	}
 	if in.Scope == cluster.ScopeNone || in.Scope > cluster.ScopeAdmin {
-		return nil, cluster.Invalid("scope", "the token needs a scope").Because("read, deploy or admin")
+		return nil, cluster.Invalid("scope", "the token requires a scope").Because("valid values: read, deploy, admin")
 	}
 	if in.TTL == 0 {
 		in.TTL = defaultTokenLife
 	}
 	if in.TTL < time.Minute || in.TTL > maxTokenLife {
-		return nil, cluster.Invalid("ttl", "a token cannot last %s", FormatDays(in.TTL)).Because("it lasts 1 minute to 366 days").
-			WithHint("name a shorter time: paas token create NAME --ttl 366d")
+		return nil, cluster.Invalid("ttl", "token lifetime %s is out of range", FormatDays(in.TTL)).Because("it must be 1 minute to 366 days").
+			WithHint("choose a lifetime in that range: paas token create NAME --ttl 366d")
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -57,9 +57,9 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 	}
 	actor := api.ActorFrom(ctx)
 	if !actor.EffectiveRights().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
-		return nil, cluster.Errorf(cluster.KindForbidden, "scope", "no token is made").
-			Because("it would have more rights than you").
-			WithHint("ask for less: paas token create NAME --scope SCOPE --app APP")
+		return nil, cluster.Errorf(cluster.KindForbidden, "scope", "the token was not created").
+			Because("it would have more permissions than you").
+			WithHint("request a narrower scope: paas token create NAME --scope SCOPE --app APP")
 	}
 	now := time.Now().UTC()
 	t := cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now,
@@ -83,8 +83,8 @@ func FormatDays(d time.Duration) string {
 func checkTokenName(name string) error {
 	if name == "" || utf8.RuneCountInString(name) > 64 || control.PlainLine(name) != name ||
 		strings.ContainsRune(name, utf8.RuneError) {
-		return cluster.Invalid("token_name", "the token's name is not valid").Because("a name is 1 to 64 printable characters").
-			WithHint("name it after who uses it: paas token create --name ci")
+		return cluster.Invalid("token_name", "the token name is not valid").Because("a name must be 1 to 64 printable characters").
+			WithHint("name it after its purpose: paas token create --name ci")
 	}
 	return nil
 }
@@ -213,7 +213,7 @@ func (s *tokenService) purgeExpired(ctx context.Context) error {
 		ids := expiredTokens(st, time.Now().Add(-expiredRetention))
 		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelUsers {
 			if _, err := s.Store.Propose(ctx, command.ForgetTokens{By: control.Platform(), IDs: ids}); err != nil && ctx.Err() == nil {
-				s.Log.Warn("expired tokens stay for another hour", "err", err)
+				s.Log.Warn("failed to delete expired tokens; retrying in 1h", "err", err)
 			}
 		}
 		if wait.Sleep(ctx, purgeInterval) != nil {

@@ -61,8 +61,8 @@ func (s *userService) CreateUser(ctx context.Context, in api.CreateUser) (*api.U
 		return nil, err
 	}
 	if u.Highest() == cluster.RoleNone {
-		return nil, cluster.Invalid("role", "user %s is not made", in.Name).Because("they could do nothing").
-			WithHint("give a role: paas users invite " + string(in.Name) + " --role developer")
+		return nil, cluster.Invalid("role", "user %s was not created", in.Name).Because("no role was given").
+			WithHint("choose a role: paas users invite " + string(in.Name) + " --role developer")
 	}
 	return s.change(ctx, in.Name, command.CreateUser{By: s.By(ctx), User: u})
 }
@@ -118,8 +118,9 @@ func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (
 		return nil, err
 	}
 	if !right {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPassword, "you are not logged in").
-			Because("the name or the password is wrong").WithHint("who forgot the password asks an owner: paas users invite NAME")
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPassword, "sign-in failed").
+			Because("the user name or password is wrong").WithHint("if you forgot your password, ask an owner for a " +
+			"new invitation: paas users invite NAME")
 	}
 	u, err := st.User(in.User)
 	if err != nil {
@@ -154,7 +155,7 @@ func (s *userService) startSession(
 
 func (s *userService) ChangePassword(ctx context.Context, in api.ChangePassword) error {
 	actor := api.ActorFrom(ctx)
-	u, err := s.caller(ctx, "no password is changed")
+	u, err := s.caller(ctx, "the password was not changed")
 	if err != nil {
 		return err
 	}
@@ -162,12 +163,12 @@ func (s *userService) ChangePassword(ctx context.Context, in api.ChangePassword)
 		return err
 	}
 	if providerOnly(u, actor) {
-		return cluster.Errorf(cluster.KindForbidden, "provider", "no password is set").
+		return cluster.Errorf(cluster.KindForbidden, "provider", "the password was not set").
 			Because("you sign in through the identity provider").
-			WithHint("who needs a password too asks an owner: paas users invite " + string(u.Name))
+			WithHint("to use a password as well, ask an owner for an invitation: paas users invite " + string(u.Name))
 	}
 	if u.Password != "" && !actor.Invited {
-		if err := s.checkPassword(ctx, u, in.Old, "the password is not changed"); err != nil {
+		if err := s.checkPassword(ctx, u, in.Old, "the password was not changed"); err != nil {
 			return err
 		}
 	}
@@ -192,5 +193,5 @@ func (s *userService) checkPassword(ctx context.Context, u *cluster.User, passwo
 		return err
 	}
 	return cluster.Errorf(cluster.KindForbidden, api.CodeWrongPassword, "%s", message).Because("the password is wrong").
-		WithHint("who forgot it asks an owner: paas users invite " + string(u.Name))
+		WithHint("if you forgot it, ask an owner for a new invitation: paas users invite " + string(u.Name))
 }

@@ -41,8 +41,8 @@ func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Acces
 
 func (s *userService) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in api.SetAccess) (*api.Access, error) {
 	if in.Role == cluster.RoleNone {
-		return nil, cluster.Invalid("role", "nothing is changed in app %s", app).Because("there is no role given").
-			WithHint("to take one away: paas access remove " + string(name) + " -a " + string(app))
+		return nil, cluster.Invalid("role", "access to app %s was not changed", app).Because("no role was given").
+			WithHint("to remove access: paas access remove " + string(name) + " -a " + string(app))
 	}
 	u, err := s.setRole(ctx, app, name, in.Role)
 	if err != nil {

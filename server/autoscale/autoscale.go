@@ -76,7 +76,7 @@ func (a *Autoscaler) Run(ctx context.Context) error {
 		for _, c := range a.decide(a.Store.State(), now) {
 			c.By = command.By{Actor: "autoscaler", At: now.UTC()}
 			if _, err := a.Store.Propose(ctx, c); err != nil && ctx.Err() == nil {
-				a.Log.Warn("number of replicas was not changed", "app", c.App, "type", c.Of, "err", err)
+				a.Log.Warn("failed to change the number of replicas", "app", c.App, "type", c.Of, "err", err)
 			}
 		}
 	}
@@ -162,11 +162,11 @@ func (a *Autoscaler) Autoscales(ctx context.Context, name cluster.AppName) ([]ap
 func (a *Autoscaler) info(st *cluster.State, app *cluster.App, t cluster.ProcessType) api.AutoscaleInfo {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	why := "no load was measured yet"
+	why := "no metrics yet"
 	if release, err := st.Release(app.Name, app.Current); err != nil {
-		why = "nothing was deployed yet"
+		why = "the app has not been deployed yet"
 	} else if _, ok := release.Processes[t]; !ok {
-		why = fmt.Sprintf("%s has no such process type, so nothing of it runs; forget it with: paas autoscale off %s -a %s",
+		why = fmt.Sprintf("%s has no such process type; remove its autoscaling with: paas autoscale off %s -a %s",
 			app.Current, t, app.Name)
 	} else if w := a.histories[scaledType{app.Name, t}]; w != nil {
 		why = w.why
@@ -207,8 +207,8 @@ func (a *Autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t c
 		return err
 	}
 	if _, ok := app.Autoscale[t]; !ok {
-		return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, name).
-			WithHint("see what is: paas autoscale -a " + string(name))
+		return cluster.NotFound("autoscale", "%s of app %s is not autoscaled", t, name).
+			WithHint("list autoscaled processes: paas autoscale -a " + string(name))
 	}
 	_, err = a.Store.Propose(ctx, command.SetAutoscale{By: a.By(ctx), App: name, Of: t})
 	return err

@@ -164,7 +164,7 @@ func TestWhyNothingRuns(t *testing.T) {
 		t.Errorf("a type that is gone: %q", got)
 	}
 	app.Current = 0
-	if got := a.info(st, &app, "web").Why; got != "nothing was deployed yet" {
+	if got := a.info(st, &app, "web").Why; got != "the app has not been deployed yet" {
 		t.Errorf("before the first release: %q", got)
 	}
 }

@@ -60,7 +60,7 @@ func (a *Autoscaler) runQueries(ctx context.Context) error {
 					x := queryResult{policy.Query, 0, time.Now()}
 					var err error
 					if x.value, err = a.metrics.Number(ctx, app.Name, policy.Query); err != nil {
-						a.Log.Debug("a query that decides over replicas has no answer", "app", app.Name, "type", t, "err", err)
+						a.Log.Debug("autoscaling query failed", "app", app.Name, "type", t, "err", err)
 						a.results.mu.Lock()
 						x = a.results.all[key]
 						a.results.mu.Unlock()

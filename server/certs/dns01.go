@@ -33,7 +33,7 @@ func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, 
 	chain, err := orderAt(ctx, set, p, mine, key, host)
 	var problem acme.Problem
 	if validated := errors.As(err, &problem) && problem.Resource != nil; err != nil && !validated && set.Second.Directory != "" {
-		p.log.Warn("certificate authority refuses", "directory", set.Directory, "err", err)
+		p.log.Warn("CA rejected the order", "directory", set.Directory, "err", err)
 		set.Directory, set.KeyID, set.MACKey, set.Profile = set.Second.Directory, set.Second.KeyID, set.Second.MACKey, ""
 		chain, err = orderAt(ctx, set, p, mine, key, host)
 	}
@@ -41,7 +41,7 @@ func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, 
 		return nil, &validationError{problem.Detail}
 	}
 	if errors.As(err, &problem) && problem.Detail != "" {
-		return nil, errors.New("the certificate authority says: " + problem.Detail)
+		return nil, errors.New("the CA responded: " + problem.Detail)
 	}
 	return chain, err
 }
@@ -49,7 +49,7 @@ func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, 
 // validationError reports a failed challenge, which counts against the CA's rate limits.
 type validationError struct{ detail string }
 
-func (e *validationError) Error() string { return "the certificate authority says: " + e.detail }
+func (e *validationError) Error() string { return "the CA responded: " + e.detail }
 
 func orderAt(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, key crypto.Signer, host string) ([]byte, error) {
 	client := acmez.Client{Client: acmeClient(set), ChallengeSolvers: map[string]acmez.Solver{acme.ChallengeTypeDNS01: p}}
@@ -59,7 +59,7 @@ func orderAt(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, key
 	}
 	if set.KeyID != "" {
 		if err := account.SetExternalAccountBinding(ctx, client.Client, acme.EAB{KeyID: set.KeyID, MACKey: set.MACKey.Reveal()}); err != nil {
-			return nil, fmt.Errorf("bind the account at the authority: %w", err)
+			return nil, fmt.Errorf("bind the CA account: %w", err)
 		}
 	}
 	account, err := client.NewAccount(ctx, account) // returns the existing account if the CA knows the key
@@ -80,7 +80,7 @@ func orderAt(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, key
 		return nil, err
 	}
 	if len(chains) == 0 {
-		return nil, errors.New("the authority gave no certificate")
+		return nil, errors.New("the CA returned no certificate")
 	}
 	return chains[0].ChainPEM, nil
 }

@@ -76,17 +76,17 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 		return nil, err
 	}
 	if err := cluster.ValidateClientSecret(in.Secret); err != nil || in.Secret == "" {
-		return nil, cluster.Invalid("dns_secret", "the secret of the DNS account is not valid").
-			Because("it must be one word of printable ASCII characters")
+		return nil, cluster.Invalid("dns_secret", "the DNS account secret is not valid").
+			Because("it must be printable ASCII characters without spaces")
 	}
 	no := cluster.Conflict("dns_account", "the DNS account was not set")
 	host := wildcardOf(st)
 	switch {
 	case host == "":
-		return nil, no.Because("no public authority signs names under %s", st.Settings().Domain).
-			WithHint("the domain of apps is chosen when a cluster begins: paas server --domain apps.example.com")
+		return nil, no.Because("public CAs do not issue certificates for %s", st.Settings().Domain).
+			WithHint("the app domain is set when the cluster is created: paas server --domain apps.example.com")
 	case s.cfg.ACME.Directory == "":
-		return nil, no.Because("the servers order no public certificates").
+		return nil, no.Because("the servers are not configured to order public certificates").
 			WithHint("start them with --acme-email ops@example.com")
 	}
 	if a.Secret, err = s.Sealer.Seal([]byte(in.Secret.Reveal()), dnsSecretPurpose); err != nil {
@@ -97,7 +97,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	}
 	if err := s.testAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
 		return nil, no.Because("%v", err).
-			WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) +
+			WithHint("check that the key can change DNS records of " + issuance.Registered(string(st.Settings().Domain)) +
 				", then set it again")
 	}
 	if _, err := s.Store.Propose(ctx, command.SetDNSAccount{By: s.By(ctx), Account: a}); err != nil {

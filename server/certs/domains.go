@@ -94,15 +94,15 @@ func (s *domainService) AddDomain(ctx context.Context, name cluster.AppName, in 
 
 // reserved is for the apps' own names, and for the domain that these are under.
 func reserved(st *cluster.State, name cluster.AppName, host cluster.Hostname, label string) error {
-	e := cluster.Conflict("domain_reserved", "host name %s cannot be added", host).
-		Because("names directly under %s belong to the apps of that name", st.Settings().Domain)
+	e := cluster.Conflict("domain_reserved", "domain %s cannot be added", host).
+		Because("names directly under %s are reserved for the apps of the same name", st.Settings().Domain)
 	switch {
 	case host == st.Settings().Host(name):
-		return e.Because("it is the app's own, and leads to it already").WithHint("see: paas domains -a " + string(name))
+		return e.Because("it is already the app's default domain").WithHint("see: paas domains -a " + string(name))
 	case host != st.Settings().Domain && cluster.AppName(label).Validate() == nil:
-		return e.WithHint("make an app of that name: paas apps create " + label + "\nor put another part in front: paas domains add www." + string(host) + " -a " + string(name))
+		return e.WithHint("create an app with that name: paas apps create " + label + "\nor use a subdomain: paas domains add www." + string(host) + " -a " + string(name))
 	}
-	return e.WithHint("put more in front: paas domains add www." + string(name) + "." + string(st.Settings().Domain) + " -a " + string(name))
+	return e.WithHint("use a subdomain: paas domains add www." + string(name) + "." + string(st.Settings().Domain) + " -a " + string(name))
 }
 
 // RemoveDomain implements api.DomainService.
@@ -113,8 +113,8 @@ func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, 
 	}
 	host = written(host)
 	if host == st.Settings().Host(name) {
-		return cluster.Conflict("domain_default", "host name %s cannot be removed", host).Because("it is the app's own").
-			WithHint("add others beside it: paas domains add HOST -a " + string(name))
+		return cluster.Conflict("domain_default", "domain %s cannot be removed", host).Because("it is the app's default domain").
+			WithHint("add a custom domain with: paas domains add HOST -a " + string(name))
 	}
 	if d, err := st.Domain(host); err != nil || d.App != name {
 		return noDomain(st, name, host)
@@ -125,7 +125,7 @@ func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, 
 
 // noDomain does not say whether another app has the host name.
 func noDomain(st *cluster.State, name cluster.AppName, host cluster.Hostname) error {
-	e := cluster.NotFound("domain", "app %s has no host name %.60q", name, host)
+	e := cluster.NotFound("domain", "app %s has no domain %.60q", name, host)
 	var names []string
 	for d := range st.Domains() {
 		if d.App == name {

@@ -52,7 +52,7 @@ func filePurpose(key string) string { return "file/" + key }
 // StoreFile implements mesh.ServerCalls.
 func (n *nodeCalls) StoreFile(ctx context.Context, key string, value []byte) error {
 	if key == "" || len(value) > maxFileBytes {
-		return cluster.Invalid("file", "the file cannot be stored").Because("it needs a key, and at most %d bytes", maxFileBytes)
+		return cluster.Invalid("file", "the file cannot be stored").Because("it requires a key and must be at most %d bytes", maxFileBytes)
 	}
 	sealed, err := n.Sealer.Seal(value, filePurpose(key))
 	if err != nil {
@@ -65,7 +65,7 @@ func (n *nodeCalls) StoreFile(ctx context.Context, key string, value []byte) err
 // DeleteFile implements mesh.ServerCalls.
 func (n *nodeCalls) DeleteFile(ctx context.Context, key string) error {
 	if key == "" {
-		return cluster.Invalid("file", "no file is named")
+		return cluster.Invalid("file", "no file key was given")
 	}
 	_, err := n.Store.Propose(ctx, command.DeleteFile{By: control.Platform(), Key: key})
 	return err
@@ -87,7 +87,7 @@ func (n *nodeCalls) ListFiles(ctx context.Context, prefix string) ([]string, err
 // Lock implements mesh.ServerCalls.
 func (n *nodeCalls) Lock(ctx context.Context, name, holder string, ttl time.Duration) error {
 	if name == "" || holder == "" || ttl < 0 || ttl > maxLockTTL {
-		return cluster.Invalid("lock", "the lease cannot be given").Because("it needs a name, a holder, and lasts at most %s", maxLockTTL)
+		return cluster.Invalid("lock", "the lease cannot be granted").Because("it requires a name, a holder and a duration of at most %s", maxLockTTL)
 	}
 	var cmd command.Command = command.AcquireLock{By: control.Platform(), Name: name, Holder: holder, TTL: ttl}
 	if ttl == 0 {

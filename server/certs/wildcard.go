@@ -136,7 +136,7 @@ func (w *wildcardRenewer) refreshWindow(ctx context.Context, c *cluster.Certific
 	defer cancel()
 	window, err := renewalInfo(ctx, w.cfg.ACME, leaf)
 	if err != nil {
-		w.Log.Debug("authority does not say when to renew", "host", string(c.Names[0]), "err", err)
+		w.Log.Debug("CA provided no renewal window", "host", string(c.Names[0]), "err", err)
 		return
 	}
 	if window.SameWindow(w.window) {

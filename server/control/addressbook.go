@@ -41,7 +41,7 @@ func OpenAddressBook(path string, self cluster.NodeID, log *slog.Logger) (*Addre
 		err = json.Unmarshal(data, b.current)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the list of hosts: %w", err)
+		return nil, fmt.Errorf("read the node list: %w", err)
 	}
 	return b, nil
 }
@@ -57,7 +57,8 @@ func (b *AddressBook) Update(r *cluster.Roster) (saved bool) {
 		err = identity.WriteFile(b.path, data)
 	}
 	if err != nil && !b.unsaved { // logged once, although it is retried until it succeeds
-		b.log.Warn("list of hosts was not saved; after a restart hosts that moved meanwhile are searched at their old addresses", "err", err)
+		b.log.Warn("failed to save the node list; after a restart, nodes that moved will be tried at their old "+
+			"addresses", "err", err)
 	}
 	b.unsaved = err != nil
 	return !b.unsaved

@@ -50,7 +50,7 @@ func TestAddressBookRetriesSave(t *testing.T) {
 			t.Fatal("saved to where nothing can be")
 		}
 	}
-	if n := strings.Count(said.String(), "was not saved"); n != 1 {
+	if n := strings.Count(said.String(), "failed to save"); n != 1 {
 		t.Errorf("it was said %d times:\n%s", n, said)
 	}
 	if err := os.Mkdir(filepath.Dir(path), 0o700); err != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 // ErrNotLeading ends work that requires leadership when this server loses it.
-var ErrNotLeading = cluster.Errorf(cluster.KindUnavailable, "not_leader", "this server does not lead the cluster any more").
-	WithHint("try again: another one does")
+var ErrNotLeading = cluster.Errorf(cluster.KindUnavailable, "not_leader", "this server is no longer the leader").
+	WithHint("try again to reach the new leader")
 
 // Leader is this server's view of the current leadership.
 type Leader struct {
@@ -38,8 +38,8 @@ func (p *Plane) AwaitLeader(ctx context.Context, d time.Duration) (Leader, error
 		case <-leadChanged:
 		case <-ctx.Done():
 			return Leader{}, cluster.Errorf(cluster.KindUnavailable, api.CodeNoLeader, "the cluster has no leader right now").
-				Because("this server waited %s for one; a majority of the servers has to be up", d).
-				WithHint("see which servers run, and try again; if most are lost for good: paas cluster recover --help")
+				Because("this server waited %s for one; a majority of servers must be up", d).
+				WithHint("check which servers are up, and try again; if most are permanently lost: paas cluster recover --help")
 		}
 	}
 }

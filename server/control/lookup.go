@@ -70,7 +70,7 @@ func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType
 		return e.WithHint("did you mean: " + near[0])
 	}
 	if app.Service != nil {
-		return e.Because("it is a %s service", app.Service.Kind).WithHint("see what can be changed: paas databases --help")
+		return e.Because("it is a %s database", app.Service.Kind).WithHint("see the available settings: paas databases --help")
 	}
 	return e.WithHint(AddTypeHint)
 }

@@ -120,12 +120,12 @@ func (p *Peering) Request(ctx context.Context, node cluster.NodeID, method, path
 	}
 	resp, err := p.client.Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("ask server %s: %w", node, err)
+		return nil, fmt.Errorf("request to server %s: %w", node, err)
 	}
 	if resp.StatusCode/100 != 2 {
 		said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // what there is of it helps
 		_ = resp.Body.Close()
-		return nil, fmt.Errorf("ask server %s for %s: %s: %s", node, path, resp.Status, said)
+		return nil, fmt.Errorf("request to server %s for %s: %s: %s", node, path, resp.Status, said)
 	}
 	return resp, nil
 }

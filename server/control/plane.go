@@ -225,6 +225,6 @@ func (p *Plane) AwaitCaughtUp(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 		return cluster.Errorf(cluster.KindUnavailable, "starting", "the server cannot check tokens yet").
-			Because("it is starting and reads its state").WithHint("try again in a few seconds")
+			Because("it is still loading the cluster state").WithHint("try again in a few seconds")
 	}
 }

@@ -145,7 +145,7 @@ func ErrorLine(err error) string {
 	if errors.As(err, &e) && e.Kind != cluster.KindInternal {
 		return PlainLine(e.Error())
 	}
-	return "internal error: the server's log says more"
+	return "internal error: see the server log"
 }
 
 // OutputTerminal is a non-interactive mesh.Terminal that has no input and writes its output to Out.

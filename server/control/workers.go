@@ -89,7 +89,7 @@ func Explain(err error, refusal string, app cluster.AppName) error {
 		return err
 	}
 	return cluster.Conflict("data_backup", "%s", refusal).Because("%s", FailureText(err)).
-		WithHint("mend that and try again; more may be in: paas logs -a " + string(app))
+		WithHint("fix the problem and try again; for details, see: paas logs -a " + string(app))
 }
 
 // FailureText formats err as one short line for users. It returns "" for nil.
@@ -105,7 +105,7 @@ func (p *Plane) Audit(ctx context.Context, action string, app cluster.AppName, v
 	text := fmt.Sprintf(format, args...)
 	_, err := p.Store.Propose(ctx, command.Audit{By: Platform(), Action: action, App: app, Target: string(volume), Text: text})
 	if err != nil && ctx.Err() == nil {
-		p.Log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
+		p.Log.Warn("failed to record an event", "app", string(app), "text", text, "err", err)
 	}
 }
 

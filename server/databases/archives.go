@@ -47,7 +47,7 @@ func (a *Backups) Run(ctx context.Context) error {
 		}
 		return ids
 	}, func(ctx context.Context, id cluster.ArchiveID) {
-		a.Repeat(ctx, time.Second, "", "backups have not begun", func(ctx context.Context) error {
+		a.Repeat(ctx, time.Second, "", "failed to start backups", func(ctx context.Context) error {
 			k, err := a.keeper(ctx, id)
 			if err == nil {
 				k.run(ctx)
@@ -132,7 +132,7 @@ func (a *Backups) BucketFor(settings *cluster.BackupSettings) *archive.Bucket {
 			a.bucket, err = a.openBucket(settings.Bucket, cluster.Redacted(secret))
 		}
 		if err != nil {
-			a.Log.Error("the bucket for backups has to be set again", "err", err)
+			a.Log.Error("the backup bucket must be set again", "err", err)
 		}
 	}
 	return a.bucket

@@ -24,13 +24,13 @@ func InheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
 // keepInherited maintains an inherited archive until ctx ends. The original cluster may still use its files, so nothing
 // is ever written to it or deleted from it.
 func (k *archiveKeeper) keepInherited(ctx context.Context) {
-	k.Repeat(ctx, time.Minute, k.record().App, "inherited backups were not listed", func(ctx context.Context) error {
+	k.Repeat(ctx, time.Minute, k.record().App, "failed to list inherited backups", func(ctx context.Context) error {
 		x := k.record()
 		if !inheritanceOver(k.Store.State(), x, time.Now()) {
 			return k.replicator.Refresh(ctx)
 		}
 		k.Audit(ctx, "backup.released", "", x.Volume,
-			"this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
+			"directory %s in the bucket predates this cluster's restore and is no longer needed", x.ID)
 		_, err := k.Store.Propose(ctx, command.RemoveArchive{By: control.Platform(), ID: k.id})
 		return err
 	})

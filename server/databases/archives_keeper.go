@@ -68,10 +68,10 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	}
 	jobs.Go(func() { k.followLog(ctx) })
 	jobs.Go(func() { k.saveWhenDue(ctx) })
-	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Log) })
-	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Full) })
-	loop(time.Minute, "a backup failed its rehearsal", k.testRestoreIfDue)
-	loop(time.Minute, "old backups were not removed", k.expire)
+	loop(logEvery/5, "failed to copy a database's transaction log", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Log) })
+	loop(logEvery, "failed to copy a backup", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Full) })
+	loop(time.Minute, "a backup failed its restore test", k.testRestoreIfDue)
+	loop(time.Minute, "failed to remove old backups", k.expire)
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, cluster.SampleInterval) {
 		k.reading.Store(k.measure(time.Now()))
 	}
@@ -138,7 +138,7 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 		if err == nil {
 			failures = 0
 		} else if failures++; failures == 1 && ctx.Err() == nil {
-			k.Log.Warn("a backup was not made", "app", string(k.record().App), "err", err)
+			k.Log.Warn("backup failed", "app", string(k.record().App), "err", err)
 		}
 		switch has := k.replicator.Summary(); {
 		case has.Broken && !has.GapEnd.IsZero():

@@ -80,7 +80,7 @@ func (k *archiveKeeper) followLog(ctx context.Context) {
 		if k.active() {
 			err := k.saveLog(ctx, idleLogEvery)
 			if err != nil && !failed && ctx.Err() == nil {
-				k.Log.Warn("a database's log was not saved", "app", string(k.record().App), "err", err)
+				k.Log.Warn("failed to archive a database's transaction log", "app", string(k.record().App), "err", err)
 			}
 			failed, retained = err != nil, k.retain(ctx, retained)
 		}
@@ -182,7 +182,7 @@ func (k *archiveKeeper) reportGap(ctx context.Context, last archive.Piece, cause
 		return
 	}
 	wait.Notify(k.gap)
-	k.Log.Warn("a database's log has a gap; a full backup follows", "app", string(x.App), "err", cause)
+	k.Log.Warn("a database's transaction log has a gap; starting a full backup", "app", string(x.App), "err", cause)
 	k.Audit(ctx, "backup.gap", x.App, x.Volume, "point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
 		FormatUTC(last.Time()), control.FailureText(cause))
 }

@@ -71,8 +71,8 @@ func (a *Backups) refill(ctx context.Context) error {
 			retry[v.ID] = time.Now().Add(refillRetry)
 			if text := control.FailureText(err); text != reported[v.ID] {
 				reported[v.ID] = text
-				a.Log.Warn("a volume was not restored", "app", string(v.App), "volume", string(v.Name), "err", err)
-				a.Audit(ctx, "restore.failed", v.App, v.Name, "volume %s is not restored yet: %s", v.Name, text)
+				a.Log.Warn("failed to restore a volume", "app", string(v.App), "volume", string(v.Name), "err", err)
+				a.Audit(ctx, "restore.failed", v.App, v.Name, "volume %s has not been restored yet: %s", v.Name, text)
 			}
 		}
 	}
@@ -150,7 +150,7 @@ func (a *Backups) settle(ctx context.Context, app cluster.AppName, name cluster.
 		return nil
 	case v.ID != x.Inherited.Volume: // it was refilled already, or a user has replaced it
 	case fate == dataIntact:
-		a.Audit(ctx, "restore.kept", app, name, "volume %s keeps the data that a host still has", name)
+		a.Audit(ctx, "restore.kept", app, name, "volume %s keeps the data that is still on a node", name)
 	case fate == dataUnknown && time.Since(began) > x.Inherited.Wait+time.Minute:
 		return errors.New("a node has not reported its volumes, or has a copy that is not attached; see: paas nodes, paas volumes orphans")
 	case fate == dataUnknown || time.Since(began) < x.Inherited.Wait:
@@ -221,7 +221,7 @@ func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 	}
 	a.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
 	a.Audit(ctx, "restore.refilled", app.Name, lost.Name,
-		"volume %s was restored as of %s; if its former host returns, that host's data is volume %s", lost.Name,
+		"volume %s was restored as of %s; if its former node returns, that node's data appears as volume %s", lost.Name,
 		FormatUTC(backup.moment), name)
 	return nil
 }
@@ -301,7 +301,7 @@ func (a *Backups) giveUp(ctx context.Context, lost *cluster.Volume) error {
 		return a.Until(ctx, func(st *cluster.State) (bool, error) { return st.HolderOf(lost) == nil, nil })
 	}
 	if n, err := st.Node(holder.Node); err == nil && n.Server {
-		return fmt.Errorf("server %s has it and is down; start it, or remove it: paas nodes remove %[1]s --force", n.Name)
+		return fmt.Errorf("server %s has the backup and is down; start it, or remove it: paas nodes remove %[1]s --force", n.Name)
 	}
 	by := control.Platform()
 	_, err := a.Store.Propose(ctx,
@@ -312,7 +312,7 @@ func (a *Backups) giveUp(ctx context.Context, lost *cluster.Volume) error {
 // AdviceWithoutBackup returns the options for a volume that has no backup.
 func AdviceWithoutBackup(app *cluster.App, v *cluster.Volume) string {
 	if app.Service != nil && app.Service.Cache {
-		return "it is a cache, and starts empty"
+		return "it is a cache and starts empty"
 	}
-	return "it stays unavailable until its host joins again; to start empty instead: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
+	return "it is unavailable until its node rejoins; to start empty instead: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
 }

@@ -35,7 +35,7 @@ func (a *Backups) archiveAt(ctx context.Context, app cluster.AppName, volume clu
 	if len(all) == 0 {
 		return nil, cluster.NotFound("data_backup", "nothing was restored").
 			Because("%.60q has no backups", cmp.Or(string(volume), string(app))).
-			WithHint("make one: paas databases backup NAME, or paas volumes backup NAME")
+			WithHint("create one: paas databases backup NAME, or paas volumes backup NAME")
 	}
 	for _, x := range all { // after a rename, the archive in use may be older than one that ended
 		if x.EndedAt.IsZero() && (moment.IsZero() || !x.CreatedAt.After(moment)) {
@@ -65,8 +65,8 @@ func (a *Backups) warnOfLoss(ctx context.Context, r *control.Report, k *archiveK
 			continue
 		}
 		if last, err := before.choose(time.Time{}); err == nil {
-			r.Warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only what was written since; "+
-				"for the last backup from before, restore with --to %s", x.Volume, FormatUTC(x.EndedAt),
+			r.Warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only later writes; "+
+				"for the last backup before that, restore with --to %s", x.Volume, FormatUTC(x.EndedAt),
 				last.moment.UTC().Format(time.RFC3339Nano)))
 			return
 		}
@@ -101,7 +101,7 @@ func (a *Backups) SaveLast(ctx context.Context, name cluster.AppName) {
 		defer cancel()
 		if k, err := a.archiveAt(ctx, name, "", time.Time{}); err == nil && k.active() {
 			if err := k.catchUp(ctx, time.Time{}); err != nil {
-				a.Log.Warn("the last changes of a service are in no backup", "app", string(name), "err", err)
+				a.Log.Warn("the latest changes of a database are not backed up", "app", string(name), "err", err)
 			}
 		}
 	}()
@@ -122,9 +122,9 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	}
 	pieces := all.For(moment)
 	if pieces == nil {
-		return nil, refused.Because("no backup holds %s; the first is of %s, the last of %s", FormatUTC(moment),
+		return nil, refused.Because("no backup covers %s; the earliest is from %s, the latest from %s", FormatUTC(moment),
 			FormatUTC(spans[0].From.Add(time.Second-1)), FormatUTC(newest)).
-			WithHint("choose a time that this lists: paas volumes backups -a " + string(k.record().App))
+			WithHint("choose a time from this list: paas volumes backups -a " + string(k.record().App))
 	}
 	return &restoration{k, pieces, scheduler.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
 }

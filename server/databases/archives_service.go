@@ -57,23 +57,23 @@ func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 func (a *Backups) BackUp(
 	ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress),
 ) (*api.DeployResult, error) {
-	return a.RunTask(ctx, app, send, "no backup was made", func(r *control.Report) (string, error) {
+	return a.RunTask(ctx, app, send, "the backup failed", func(r *control.Report) (string, error) {
 		k, err := a.keeperFor(ctx, app, volume, in.Action)
 		if err != nil {
 			return "", err
 		}
 		switch in.Action {
 		case api.BackUpOn:
-			return "backups are made by themselves from now on", nil
+			return "automatic backups are on", nil
 		case api.BackUpOff:
 			k.releaseLog(ctx)
-			return "backups are made only on request from now on", nil
+			return "automatic backups are off", nil
 		case api.BackUpVerify:
-			r.Step("Restoring the newest backup for a test")
+			r.Step("Testing a restore of the latest backup")
 			result, err := k.testRestore(ctx)
-			return "the newest backup can be restored: " + result, control.Explain(err, "the newest backup failed its rehearsal", app)
+			return "the latest backup can be restored: " + result, control.Explain(err, "the latest backup failed its restore test", app)
 		}
-		r.Step("Making a backup")
+		r.Step("Creating a backup")
 		if err := k.saveFull(ctx, func() bool { return true }); err != nil {
 			return "", err
 		}
@@ -82,8 +82,8 @@ func (a *Backups) BackUp(
 			places = append(places, c.Place)
 		}
 		err = cmp.Or(k.replicator.Replicate(ctx, archive.Full), k.replicator.Replicate(ctx, archive.Log))
-		return "the backup is on " + strings.Join(places, ", "),
-			control.Explain(err, "the backup was made, but not copied to every place", app)
+		return "the backup is stored on " + strings.Join(places, ", "),
+			control.Explain(err, "the backup was created, but not copied to every location", app)
 	})
 }
 
@@ -98,10 +98,10 @@ func (a *Backups) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 	}
 	if pendingArchive(a.Store.State(), v) != nil {
 		return nil, cluster.Conflict("data_backup", "volume %s is still being restored from the bucket", volume).
-			WithHint("follow that: paas events -a " + string(app))
+			WithHint("follow its progress: paas events -a " + string(app))
 	}
 	if action == api.BackUpNow && !v.Written {
-		return nil, cluster.Conflict("data_backup", "no backup was made").Because("volume %s has no data yet", volume).
+		return nil, cluster.Conflict("data_backup", "the backup was not created").Because("volume %s has no data yet", volume).
 			WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
 	}
 	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && a.Store.State().ArchiveOf(app, volume) == nil {
@@ -113,7 +113,7 @@ func (a *Backups) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 	x := a.Store.State().ArchiveOf(app, volume)
 	if x == nil {
 		return nil, cluster.NotFound("data_backup", "volume %s has no backups", volume).
-			WithHint(fmt.Sprintf("make one: paas volumes backup %s -a %s", volume, app))
+			WithHint(fmt.Sprintf("create one: paas volumes backup %s -a %s", volume, app))
 	}
 	return a.keeper(ctx, x.ID)
 }
@@ -138,7 +138,8 @@ func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) er
 		defer cancel()
 		if err := bucket.Probe(limited); err != nil {
 			return cluster.Invalid("bucket", "the bucket was not set").Because("paas could not %s", control.FailureText(err)).
-				WithHint("check the URL, the key and its secret; the bucket has to exist, and the key has to write, read, list and delete in it")
+				WithHint("check the URL, key ID and secret; the bucket must exist, and the key needs write, read, " +
+					"list and delete permissions")
 		}
 		if _, err := a.Key(ctx); err != nil {
 			return err
@@ -153,7 +154,7 @@ func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) er
 
 func (a *Backups) BackupKey(ctx context.Context) (*api.BackupKey, error) {
 	if _, err := a.Store.Propose(ctx, command.Audit{By: a.By(ctx), Action: "backup.revealed",
-		Text: "the key of backups was read"}); err != nil {
+		Text: "the backup key was read"}); err != nil {
 		return nil, err
 	}
 	key, err := a.Key(ctx)

@@ -95,5 +95,5 @@ func (r *restoration) checkFiles(ctx context.Context) (string, error) {
 			names[h.Name] = true
 		}
 	})
-	return fmt.Sprintf("%d files and folders read", len(names)), err
+	return fmt.Sprintf("%d files and directories read", len(names)), err
 }

@@ -115,7 +115,7 @@ func (s *Manager) recordService(ctx context.Context, r *control.Report, in api.C
 	j.Live = func() error { return s.openService(ctx, r, in.Name, standbyOf(in)) }
 	j.Failed = func() {
 		if err := s.undo(ctx, in.Name); err != nil {
-			s.Log.Warn("service that did not start was not removed", "app", string(in.Name), "err", err)
+			s.Log.Warn("failed to remove a database that did not start", "app", string(in.Name), "err", err)
 		}
 	}
 	return j, nil
@@ -151,7 +151,7 @@ func createCommand(
 	if c.Service.Cache = in.Cache; !in.Cache {
 		c.Archive = cluster.ArchiveID(identity.NewID())
 	} else if !recipe.Cache {
-		return c, cluster.Invalid("service_kind", "%s cannot be a cache", recipe.Kind).WithHint("leave out --cache")
+		return c, cluster.Invalid("service_kind", "%s cannot be a cache", recipe.Kind).WithHint("omit --cache")
 	}
 	if in.Node != "" {
 		if c.Node, err = control.NodeNamed(st, in.Node); err != nil {
@@ -213,7 +213,7 @@ func (s *Manager) ScaleService(ctx context.Context, name cluster.AppName, in api
 	if err != nil {
 		return nil, err
 	}
-	return s.Change(ctx, name, "a change of plan", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+	return s.Change(ctx, name, "a plan change", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		if err := app.IsService(); err != nil {
 			return nil, err
 		}

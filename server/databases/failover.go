@@ -63,7 +63,7 @@ func (s *Manager) reachable(app *cluster.App, t cluster.ProcessType) bool {
 func (s *Manager) pauseFailover(ctx context.Context, name cluster.AppName, action string) (string, error) {
 	paused := action == api.StandbyPause
 	if _, err := s.Store.Propose(ctx, command.PauseFailover{By: s.By(ctx), App: name, Paused: paused}); err != nil || !paused {
-		return fmt.Sprintf("%s fails over automatically", name), err
+		return fmt.Sprintf("automatic failover of %s is on", name), err
 	}
 	return fmt.Sprintf("automatic failover of %s is paused; to resume it: paas databases fail-over %[1]s --resume", name), nil
 }
@@ -72,8 +72,8 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 	refused := cluster.Conflict("standby", "the standby of %s did not take over", app.Name)
 	standby := s.Store.State().Member(app.Name, app.Service.Standby())
 	if !s.reachable(app, app.Service.Standby()) {
-		return "", refused.Because("it does not run").
-			WithHint(fmt.Sprintf("see why: paas ps -a %s\nor continue from a backup: paas databases restore %[1]s NEW", app.Name))
+		return "", refused.Because("it is not running").
+			WithHint(fmt.Sprintf("see why: paas ps -a %s\nor restore a backup: paas databases restore %[1]s NEW", app.Name))
 	}
 	if err := s.beginFailover(ctx, r, app, in.AcceptLoss); err != nil {
 		return "", err
@@ -88,16 +88,16 @@ func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.
 		v := s.watcherOf(app.Name).View()
 		return "", refused.Because("it is not ready yet: %s", cmp.Or(v.Standby.Status.Reason, "no response")).
 			WithHint(fmt.Sprintf("the failover continues; follow it: paas databases logs %s\n"+
-				"or start the primary's host, or continue from a backup: paas databases restore %[1]s NEW", app.Name))
+				"or start the primary's node, or restore a backup: paas databases restore %[1]s NEW", app.Name))
 	case err != nil:
 		return "", err
 	case now.Service.Swapped == app.Service.Swapped:
-		return "", refused.Because("it did not get all of the primary's log").WithHint("see why: paas databases logs " + string(app.Name))
+		return "", refused.Because("it did not receive all of the primary's transaction log").WithHint("see why: paas databases logs " + string(app.Name))
 	}
 	if now.Pair != nil && now.Pair.Failover != nil && now.Pair.Failover.Version > app.Pair.Version {
 		r.Warn("the primary did not stop cleanly: " + now.Pair.Failover.String())
 	}
-	return fmt.Sprintf("the primary of %s is on %s now", app.Name, control.NodeName(s.Store.State(), standby.Node)), nil
+	return fmt.Sprintf("the primary of %s is now on %s", app.Name, control.NodeName(s.Store.State(), standby.Node)), nil
 }
 
 // beginFailover records the first phase of a failover, unless one is already waiting for the primary to stop.
@@ -107,7 +107,7 @@ func (s *Manager) beginFailover(ctx context.Context, r *control.Report, app *clu
 		return err
 	}
 	if phase == cluster.PairAlone {
-		if err := s.movePair(ctx, app, failover.Step{Phase: phase, Why: "the standby stays"}); err != nil {
+		if err := s.movePair(ctx, app, failover.Step{Phase: phase, Why: "the removal of the standby was cancelled"}); err != nil {
 			return err
 		}
 		if app, err = s.Store.State().App(app.Name); err != nil || app.Pair == nil {
@@ -115,8 +115,8 @@ func (s *Manager) beginFailover(ctx context.Context, r *control.Report, app *clu
 		}
 		return s.beginFailover(ctx, r, app, acceptLoss)
 	}
-	r.Step("Stopping the primary, and promoting the standby")
-	step := failover.Step{Phase: phase, Why: "the standby was asked to take over"}
+	r.Step("Stopping the primary and promoting the standby")
+	step := failover.Step{Phase: phase, Why: "manual failover requested"}
 	switch {
 	case phase == cluster.PairFencing && app.Pair.Phase == phase:
 		return nil

@@ -30,7 +30,7 @@ func (s *Manager) undoInterrupted(ctx context.Context) error {
 		return all
 	}
 	return control.ForEach(ctx, s.Plane, names, func(ctx context.Context, name cluster.AppName) {
-		s.Repeat(ctx, time.Second, name, "an interrupted restore was not removed", func(ctx context.Context) error {
+		s.Repeat(ctx, time.Second, name, "failed to clean up an interrupted restore", func(ctx context.Context) error {
 			// A request of this leader has its turn until its service runs or is removed.
 			leave, err := s.creations.Enter(ctx, name, "the removal of an interrupted restore", func(string) {})
 			if err != nil {

@@ -15,8 +15,8 @@ func mayUseVolume(ctx context.Context, st *cluster.State, role cluster.Role, app
 	if err != nil || !st.IsLeftover(v) || api.ActorFrom(ctx).May(role, "") {
 		return nil
 	}
-	return cluster.Errorf(cluster.KindForbidden, "volume_exists", "volume %s belongs to an earlier app %s", name, app).
-		Because("this needs the role %s in the whole cluster", role).
+	return cluster.Errorf(cluster.KindForbidden, "volume_exists", "volume %s belongs to a previous app %s", name, app).
+		Because("this requires the cluster-wide role %s", role).
 		WithHint(fmt.Sprintf("use another name: paas volumes create NAME -a %s\nor ask an owner to attach or destroy that volume", app))
 }
 

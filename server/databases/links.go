@@ -21,8 +21,8 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 	}
 	if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, in.To) { // a link opens all its ports, and shows a service's password
 		return nil, cluster.Errorf(cluster.KindForbidden, "link", "%s was not linked to %s", name, in.To).
-			Because("that takes the role developer on both").
-			WithHint(fmt.Sprintf("ask an owner of %s for it: paas access add YOU -a %[1]s", in.To))
+			Because("this requires the developer role on both").
+			WithHint(fmt.Sprintf("ask an owner of %s for access: paas access add YOU -a %[1]s", in.To))
 	}
 	return s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		to, err := st.App(in.To)
@@ -49,14 +49,14 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Hostname) (variable string, url cluster.Redacted, err error) {
 	if to.Service == nil {
 		if rel, err := st.Release(to.Name, to.Current); err == nil && rel.LinkedProcess() == "" {
-			return "", "", cluster.Conflict("link", "nothing can be linked to %s", to.Name).Because("none of its processes has a port").
-				WithHint("give one a port in its paas.toml: [process.NAME] port = 8080")
+			return "", "", cluster.Conflict("link", "cannot link to %s", to.Name).Because("none of its processes has a port").
+				WithHint("set a port in its paas.toml: [process.NAME] port = 8080")
 		}
 		return cluster.URLVariable(to.Name), cluster.Redacted("http://" + host), nil
 	}
 	if to.Current == 0 {
-		return "", "", cluster.Conflict("link", "nothing can be linked to %s yet", to.Name).Because("it has not started").
-			WithHint("see how far it is: paas status -a " + string(to.Name))
+		return "", "", cluster.Conflict("link", "cannot link to %s yet", to.Name).Because("it has not started").
+			WithHint("check its progress: paas status -a " + string(to.Name))
 	}
 	recipe, err := services.Find(to.Service.Kind)
 	if err != nil {

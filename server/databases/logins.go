@@ -72,7 +72,7 @@ func (s *Manager) applyLogins(ctx context.Context, name cluster.AppName) error {
 			limited, cancel := context.WithTimeout(ctx, time.Minute)
 			defer cancel()
 			if _, err := s.scripts.inMember(limited, member, script{name: services.Logins, in: strings.NewReader(lines)}); err != nil {
-				return fmt.Errorf("%s does not take passwords now", name) // the script's output may contain a password
+				return fmt.Errorf("%s is not accepting password changes right now", name) // the script's output may contain a password
 			}
 		}
 		care.admitted[t] = sum
@@ -99,7 +99,7 @@ func mayDevelop(ctx context.Context, refusal string, apps ...cluster.AppName) er
 	for _, app := range apps {
 		if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, app) {
 			return cluster.Errorf(cluster.KindForbidden, "link", "%s", refusal).
-				Because("that takes the role developer on %.60q, too", app).WithHint("ask one of its owners: paas access add YOU")
+				Because("this also requires the developer role on %.60q", app).WithHint("ask one of its owners: paas access add YOU")
 		}
 	}
 	return nil

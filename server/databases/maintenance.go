@@ -41,7 +41,7 @@ func (s *Manager) Run(ctx context.Context) error {
 			var jobs sync.WaitGroup
 			defer jobs.Wait()
 			jobs.Go(func() {
-				s.Repeat(ctx, time.Second, name, "a service's logins were not set", func(ctx context.Context) error {
+				s.Repeat(ctx, time.Second, name, "failed to set a database's logins", func(ctx context.Context) error {
 					if err := s.applyLogins(ctx, name); !errors.Is(err, errServiceDown) {
 						return err
 					}
@@ -49,12 +49,12 @@ func (s *Manager) Run(ctx context.Context) error {
 				})
 			})
 			jobs.Go(func() {
-				s.Repeat(ctx, time.Second, name, "an upgrade did not go on", func(ctx context.Context) error {
+				s.Repeat(ctx, time.Second, name, "failed to continue a database upgrade", func(ctx context.Context) error {
 					return s.settleUpgrade(ctx, name)
 				})
 			})
 			s.checkWrites(ctx, name, &jobs)
-			s.Repeat(ctx, measureEvery, name, "a service was not measured", func(ctx context.Context) error { return s.measure(ctx, name) })
+			s.Repeat(ctx, measureEvery, name, "failed to collect a database's metrics", func(ctx context.Context) error { return s.measure(ctx, name) })
 		})
 }
 

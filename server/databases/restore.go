@@ -23,7 +23,7 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 	}
 	if _, err := s.Store.State().App(in.Name); err == nil {
 		return nil, cluster.Conflict("service", "nothing was restored").
-			Because("%s exists, and a restore overwrites nothing", in.Name).WithHint("choose a new name")
+			Because("%s already exists, and a restore never overwrites data", in.Name).WithHint("choose a new name")
 	}
 	k, err := s.archives.archiveAt(ctx, in.From, "", in.To)
 	if err != nil {
@@ -31,7 +31,7 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 	}
 	s.archives.warnOfLoss(ctx, r, k, in.To)
 	if err := k.catchUp(ctx, in.To); err != nil {
-		r.Warn("the last changes of " + string(in.From) + " are in no backup: " + control.FailureText(err))
+		r.Warn("the latest changes of " + string(in.From) + " are not backed up: " + control.FailureText(err))
 	}
 	backup, err := k.choose(in.To)
 	if err != nil {

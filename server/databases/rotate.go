@@ -13,7 +13,7 @@ import (
 
 func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the old password is still valid", func(r *control.Report) (string, error) {
-		leave, err := s.Turn(ctx, r, name, "a new password by "+s.By(ctx).Actor)
+		leave, err := s.Turn(ctx, r, name, "a password rotation by "+s.By(ctx).Actor)
 		if err != nil {
 			return "", err
 		}
@@ -37,10 +37,10 @@ func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send
 			return "", err
 		}
 		if err := s.retireLogin(ctx, r, name, logins[1], logins[0]); err != nil {
-			r.Warn("both passwords are valid until this command has succeeded")
+			r.Warn("both passwords are valid until this command succeeds")
 			return "", err
 		}
-		return fmt.Sprintf("%s has a new password, and the old one is not valid any more", name), nil
+		return fmt.Sprintf("%s has a new password; the old one is no longer valid", name), nil
 	})
 }
 
@@ -51,7 +51,7 @@ func (s *Manager) retireLogin(ctx context.Context, r *control.Report, name clust
 		return err
 	}
 	for _, from := range s.Store.State().LinkedTo(name) {
-		r.Step("Giving %s the new password", from)
+		r.Step("Updating %s with the new password", from)
 		if err := s.replaceLogin(ctx, r, from, change); err != nil {
 			return err
 		}
@@ -74,11 +74,12 @@ func (s *Manager) setLogins(ctx context.Context, name cluster.AppName, logins []
 // replaceLogin releases an app with the new login in every URL of its config that has the old one. Users may have
 // changed or copied the link's URL.
 func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name cluster.AppName, change loginChange) error {
-	res, err := s.Change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
+	res, err := s.Change(ctx, name, "a password rotation", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		config, err := s.Unseal(app.Key(), app.Config)
 		for key, value := range config {
 			if change.misses(value) {
-				return nil, fmt.Errorf("%s of %s holds it outside a URL; take user and password from paas databases info --url", key, name)
+				return nil, fmt.Errorf("%s of %s contains the password outside a URL; get the user and password from "+
+					"paas databases info --url", key, name)
 			}
 		}
 		changed := change.in(config)

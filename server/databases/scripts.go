@@ -32,7 +32,7 @@ type script struct {
 	out  io.Writer
 }
 
-var errServiceDown = errors.New("the database does not run")
+var errServiceDown = errors.New("the database is not running")
 
 // scriptError holds the exit code of a script and the end of its error output.
 type scriptError struct {
@@ -41,7 +41,7 @@ type scriptError struct {
 }
 
 func (e *scriptError) Error() string {
-	return cmp.Or(e.stderr, fmt.Sprintf("a script ended with code %d", e.code))
+	return cmp.Or(e.stderr, fmt.Sprintf("a script exited with code %d", e.code))
 }
 
 // call runs a script with arguments in a service's primary.

@@ -31,11 +31,11 @@ func (s *Manager) ChangeStandby(
 		case app.Pair != nil && app.Pair.Phase == cluster.PairUnconfirmed && !in.AcceptLoss:
 			return "", cluster.Conflict("standby", "the standby of %s was not changed", name).
 				Because("the cluster was restored, and a database that has not responded may have the newest data").
-				WithHint(fmt.Sprintf("start both hosts; see which: paas databases info %s\n"+
-					"or give up the standby's data: paas databases standby %[1]s off --accept-loss\n"+
+				WithHint(fmt.Sprintf("start both nodes; to find them: paas databases info %s\n"+
+					"or discard the standby's data: paas databases standby %[1]s off --accept-loss\n"+
 					"or the primary's: paas databases fail-over %[1]s --accept-loss", name))
 		case in.Action == api.StandbyAsync || in.Action == api.StandbySync:
-			return fmt.Sprintf("the standby of %s is in step", name), s.addStandby(ctx, r, name, in)
+			return fmt.Sprintf("the standby of %s is in sync", name), s.addStandby(ctx, r, name, in)
 		case app.Pair == nil:
 			return "", cluster.Conflict("standby", "%s has no standby", name).
 				WithHint(fmt.Sprintf("add one: paas databases standby %s on", name))
@@ -55,7 +55,7 @@ func (s *Manager) removeStandby(ctx context.Context, r *control.Report, app *clu
 	if err := failover.MayRemove(app.Name, app.Pair, primaryRuns(app), acceptLoss); err != nil {
 		return "", err
 	}
-	r.Step("Telling the primary to continue alone")
+	r.Step("Detaching the standby from the primary")
 	if app.Pair.Phase != cluster.PairEnding {
 		if err := s.movePair(ctx, app, failover.Step{Phase: cluster.PairEnding, After: w.View().NewestOrder()}); err != nil {
 			return "", err
@@ -68,10 +68,10 @@ func (s *Manager) removeStandby(ctx context.Context, r *control.Report, app *clu
 	case err != nil && !errors.Is(err, context.DeadlineExceeded):
 		return "", err
 	case err != nil || now.Pair != nil:
-		return fmt.Sprintf("the standby of %s is stopped, and is removed when the primary is back; "+
-			"to serve from it instead: paas databases fail-over %[1]s --accept-loss", app.Name), nil
+		return fmt.Sprintf("the standby of %s is stopped and will be removed when the primary is back; to promote it "+
+			"instead: paas databases fail-over %[1]s --accept-loss", app.Name), nil
 	}
-	return fmt.Sprintf("%s has no standby any more; to destroy its data: paas volumes destroy %s -a %[1]s",
+	return fmt.Sprintf("the standby of %s was removed; to destroy its data: paas volumes destroy %s -a %[1]s",
 		app.Name, app.Service.StandbyVolume()), nil
 }
 
@@ -88,10 +88,10 @@ func awaitApp(ctx context.Context, c *control.Plane, name cluster.AppName, done 
 func checkStandbyMode(recipe *services.Recipe, action string) error {
 	switch {
 	case !recipe.Has(services.Follow):
-		return cluster.Invalid("standby", "paas runs no standby of %s", recipe.Kind).
-			WithHint("after the loss of its host: paas databases restore NAME NEW")
+		return cluster.Invalid("standby", "paas does not support a standby for %s", recipe.Kind).
+			WithHint("if its node is lost, restore a backup: paas databases restore NAME NEW")
 	case action == api.StandbySync && !recipe.Sync:
-		return cluster.Invalid("standby", "%s cannot wait for a standby", recipe.Kind).WithHint("leave out --sync")
+		return cluster.Invalid("standby", "%s does not support a synchronous standby", recipe.Kind).WithHint("omit --sync")
 	}
 	return nil
 }
@@ -114,13 +114,13 @@ func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluste
 		return err
 	}
 	if servers := slices.DeleteFunc(slices.Collect(st.Nodes()), func(n *cluster.Node) bool { return !n.Server }); len(servers) < 3 {
-		r.Warn("with fewer than three servers, the database stops when a server is lost that runs its primary or its standby")
+		r.Warn("with fewer than 3 servers, the database stops if the server that runs its primary or standby is lost")
 	}
 	r.Step("Waiting for the standby on %s to catch up", control.NodeName(st, node))
 	return s.awaitInSync(ctx, name)
 }
 
-var errNoPair = errors.New("the service has no standby")
+var errNoPair = errors.New("the database has no standby")
 
 // awaitInSync waits until a standby can take over, or until that has become impossible.
 func (s *Manager) awaitInSync(ctx context.Context, name cluster.AppName) error {
@@ -135,10 +135,10 @@ func (s *Manager) awaitInSync(ctx context.Context, name cluster.AppName) error {
 		case app.Pair.Phase == cluster.PairInSync:
 			return nil
 		case v.Pair != nil && v.Is(v.Standby, failover.Standby) && v.Mismatched():
-			return cluster.Conflict("standby", "the standby of %s does not follow the primary", name).
-				Because("its volume holds another database, which paas does not overwrite").
-				WithHint(fmt.Sprintf("serve that data: paas databases fail-over %s --accept-loss\n"+
-					"or give it up: paas databases standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
+			return cluster.Conflict("standby", "the standby of %s is not replicating from the primary", name).
+				Because("its volume contains another database, which paas does not overwrite").
+				WithHint(fmt.Sprintf("use that data: paas databases fail-over %s --accept-loss\n"+
+					"or discard it: paas databases standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
 		}
 		if err := s.AwaitChange(ctx, st, time.Second); err != nil {
 			return err
@@ -158,8 +158,9 @@ func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node clus
 	if left, err := st.Volume(app.Name, app.Service.StandbyVolume()); err == nil {
 		if n, err := st.Node(left.Node); err != nil || n.State != cluster.NodeUp || node != "" && node != n.ID {
 			return "", cluster.Conflict("standby", "the standby was not changed").
-				Because("its data is on %s, which is down or not the node that you named", control.NodeName(st, left.Node)).
-				WithHint(fmt.Sprintf("give that up first: paas databases standby %s off; paas volumes destroy %s -a %[1]s", app.Name, left.Name))
+				Because("its data is on %s, which is down or is not the requested node", control.NodeName(st, left.Node)).
+				WithHint(fmt.Sprintf("discard that data first: paas databases standby %s off; paas volumes destroy "+
+					"%s -a %[1]s", app.Name, left.Name))
 		}
 		node = left.Node
 	}
@@ -182,8 +183,8 @@ func nodeForStandby(st *cluster.State, primary cluster.NodeID, plan services.Pla
 	node, reasons := scheduler.StandbyNode(st, cluster.Process{MemoryBytes: plan.MemoryBytes}, arch, n)
 	if node == "" {
 		return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable",
-			"there is no room for a standby; nothing was changed").Because("%s", strings.Join(reasons, "; ")).
-			WithHint("add a host: paas join create")
+			"no node has room for a standby; nothing was changed").Because("%s", strings.Join(reasons, "; ")).
+			WithHint("add a node: paas join create")
 	}
 	return node, nil
 }

@@ -18,7 +18,7 @@ import (
 func (s *Manager) UpgradeService(
 	ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress),
 ) (*api.DeployResult, error) {
-	return s.RunTask(ctx, name, send, "the upgrade did not go on; the same service serves as before",
+	return s.RunTask(ctx, name, send, "the upgrade failed; apps still use the same database",
 		func(r *control.Report) (string, error) {
 			app, recipe, err := serviceIn(s.Store.State(), name)
 			switch {
@@ -27,11 +27,11 @@ func (s *Manager) UpgradeService(
 			case in.Action == api.UpgradeBegin:
 				return s.beginUpgrade(ctx, r, app, recipe, in)
 			case app.Upgrade == nil:
-				return "", cluster.Conflict("service", "%s takes part in no upgrade", name).
-					WithHint(fmt.Sprintf("begin one: paas databases upgrade %s --version VERSION", name))
+				return "", cluster.Conflict("service", "%s is not being upgraded", name).
+					WithHint(fmt.Sprintf("start an upgrade: paas databases upgrade %s --version VERSION", name))
 			}
 			serving, following := name, app.Upgrade.Other
-			if err := mayDevelop(ctx, "the upgrade did not go on", following); err != nil {
+			if err := mayDevelop(ctx, "the upgrade cannot continue", following); err != nil {
 				return "", err
 			}
 			if !app.Upgrade.Serves {
@@ -40,14 +40,14 @@ func (s *Manager) UpgradeService(
 			if in.Action == api.UpgradeSwitch {
 				return s.switchUpgrade(ctx, r, serving, following)
 			}
-			r.Step("Ending the replication between %s and %s", serving, following)
+			r.Step("Stopping replication between %s and %s", serving, following)
 			if app.Upgrade.Phase != cluster.UpgradeEnding {
 				if err := s.moveUpgrade(ctx, serving, cluster.UpgradeFollowing, cluster.UpgradeEnding); err != nil {
 					return "", err
 				}
 			}
 			_, err = awaitApp(ctx, s.Deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
-			return fmt.Sprintf("%s serves alone; to remove the other one: paas databases destroy %s", serving, following), err
+			return fmt.Sprintf("%s is now standalone; to remove the other database: paas databases destroy %s", serving, following), err
 		})
 }
 
@@ -74,23 +74,23 @@ func (s *Manager) take(ctx context.Context, steps []upgradeStep) error {
 
 // successorOf describes the new service of an upgrade.
 func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (api.CreateService, error) {
-	const refusal = "no upgrade was begun"
+	const refusal = "the upgrade was not started"
 	wish := api.CreateService{Kind: recipe.Kind, Version: in.Version, Standby: app.Pair != nil, Sync: app.Pair != nil && app.Pair.Sync,
 		Name: cmp.Or(in.Name, cluster.AppName(strings.TrimSuffix(string(app.Name), "-"+app.Service.Version)+"-"+in.Version))}
 	switch {
 	case !api.ActorFrom(ctx).May(cluster.RoleDeveloper, ""):
 		return wish, cluster.Errorf(cluster.KindForbidden, "link", refusal).
-			Because("it creates a service, which takes the role developer on the cluster").WithHint("ask an admin")
+			Because("it creates a database, which requires the cluster-wide developer role").WithHint("ask an owner")
 	case !recipe.Has(services.Publish):
 		return wish, cluster.Invalid("service_version", refusal).
 			Because("paas cannot replicate %s to another major version", recipe.Kind).
-			WithHint("create a new service, and move the data yourself: paas databases export")
+			WithHint("create a new database, and move the data manually: paas databases export")
 	case slices.Index(recipe.Versions, in.Version) <= slices.Index(recipe.Versions, app.Service.Version):
 		return wish, cluster.Invalid("service_version", refusal).Because("%s runs %s", app.Name, app.Service).
-			WithHint("choose a later version of these: " + strings.Join(recipe.Versions, ", "))
+			WithHint("choose a later version from: " + strings.Join(recipe.Versions, ", "))
 	case len(app.Logins) > 1:
-		return wish, cluster.Conflict("service", refusal).Because("%s has two passwords", app.Name).
-			WithHint("finish that first: paas databases rotate " + string(app.Name))
+		return wish, cluster.Conflict("service", refusal).Because("a password rotation of %s is unfinished", app.Name).
+			WithHint("finish it first: paas databases rotate " + string(app.Name))
 	}
 	return wish, app.NoUpgrade(refusal)
 }
@@ -123,10 +123,11 @@ func (s *Manager) beginUpgrade(
 	r.Step("Copying %s to %s", old, next)
 	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""},
 		{next, services.Subscribe, "copy"}, {old, services.Subscribe, "follow"}}); err != nil {
-		r.Warn(fmt.Sprintf("%s stays with its log; before the next attempt: paas databases destroy %[1]s", next))
+		r.Warn(fmt.Sprintf("%s is kept so that you can read its logs; before the next attempt: paas databases "+
+			"destroy %[1]s", next))
 		return "", err
 	}
-	return fmt.Sprintf("%s follows %s; to let it serve the apps: paas databases upgrade %[2]s --switch", next, old),
+	return fmt.Sprintf("%s is replicating from %s; to switch the apps to it: paas databases upgrade %[2]s --switch", next, old),
 		s.moveUpgrade(ctx, old, cluster.UpgradeCopying, cluster.UpgradeFollowing)
 }
 
@@ -154,7 +155,8 @@ func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to
 	}
 	_, err := s.Store.Propose(ctx, command.MoveUpgrade{By: s.By(ctx), App: from, From: cluster.UpgradeSwitching,
 		To: cluster.UpgradeFollowing, Switch: true})
-	return fmt.Sprintf("%s serves the apps after a pause of %.1f s; --switch goes back, and --finish allows changes of the schema again", to, time.Since(began).Seconds()), err
+	return fmt.Sprintf("apps now use %s, after a pause of %.1fs; --switch switches back, and --finish allows schema "+
+		"changes again", to, time.Since(began).Seconds()), err
 }
 
 // settleUpgrade undoes a step that no request works on any more, and ends an upgrade that has expired.

@@ -160,7 +160,7 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 		return err
 	}
 	if confirm != name {
-		return cluster.Invalid("confirm", "volume %s is not destroyed", name).Because("the confirmation is not its name").
+		return cluster.Invalid("confirm", "volume %s was not destroyed", name).Because("the confirmation does not match its name").
 			WithHint("repeat the name: paas volumes destroy " + string(name) + " -a " + string(app) + " --confirm " + string(name))
 	}
 	if _, err := s.Store.Propose(ctx, command.DestroyVolume{By: s.By(ctx), App: app, Name: name}); err != nil {

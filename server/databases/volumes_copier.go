@@ -189,9 +189,9 @@ func (a *Backups) transfer(
 // copiedText describes the result of a copy into target.
 func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) string {
 	if c.Kind == cluster.CopyMove {
-		return fmt.Sprintf("volume %s is on %s; its old data stays in volume %s", c.From, control.NodeName(st, target.Node), target.Name)
+		return fmt.Sprintf("volume %s is now on %s; its old data is kept in volume %s", c.From, control.NodeName(st, target.Node), target.Name)
 	}
-	text := fmt.Sprintf("volume %s holds a copy of %s", target.Name, c.From)
+	text := fmt.Sprintf("volume %s contains a copy of %s", target.Name, c.From)
 	if backup != nil {
 		text += " as of " + FormatUTC(backup.moment)
 	}
@@ -214,7 +214,7 @@ func (a *Backups) awaitCopyable(ctx context.Context, r *control.Report, v *clust
 		why := copyFailure(err)
 		if time.Since(began) > copyWaitTimeout {
 			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).
-				Because("%s, after a wait of %s", why, copyWaitTimeout).
+				Because("%s, after waiting %s", why, copyWaitTimeout).
 				WithHint("start the nodes that are down, and run the command again; see: paas nodes")
 		}
 		if why != reported {
@@ -232,7 +232,7 @@ func (a *Backups) absentNode(st *cluster.State, target cluster.NodeID, source *c
 	for _, id := range []cluster.NodeID{target, cmp.Or(source, &cluster.Volume{Node: target}).Node} {
 		if !a.connected(id) {
 			return cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", control.NodeName(st, id)).
-				WithHint("see which nodes are up with: paas nodes")
+				WithHint("check which nodes are up with: paas nodes")
 		}
 	}
 	return nil
@@ -261,7 +261,7 @@ func (a *Backups) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restorat
 	if backup, err := k.choose(wanted); err == nil && !backup.moment.Before(c.Moment) {
 		return backup, nil
 	}
-	return nil, fmt.Errorf("no server that is up has the backup of %s", FormatUTC(c.Moment))
+	return nil, fmt.Errorf("no running server has the backup from %s", FormatUTC(c.Moment))
 }
 
 // awaitUnused waits until the replica that has the source of the move into v has stopped.

@@ -96,8 +96,9 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 		return nil, err
 	}
 	if app.Service != nil && (action != api.CopyMove || app.Pair != nil) {
-		return nil, cluster.Conflict("service", "nothing was copied").Because("%s is a service", name).
-			WithHint(fmt.Sprintf("copy it: paas databases restore %s NEW\nor swap it with its standby: paas databases fail-over %[1]s", name))
+		return nil, cluster.Conflict("service", "nothing was copied").Because("%s is a database", name).
+			WithHint(fmt.Sprintf("copy it: paas databases restore %s NEW\n"+
+				"or fail over to its standby: paas databases fail-over %[1]s", name))
 	}
 	v, err := st.Volume(name, volume)
 	switch {
@@ -109,7 +110,7 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 		return nil, fmt.Errorf("volume %s has no data yet", volume)
 	case action == api.CopyMove && v.Attached() && len(st.AttachedTo(name, v.Process)) > 1:
 		return nil, cluster.Conflict("volume_used", "volume %s was not moved", volume).
-			Because("%s has other volumes, and runs on one node", v.Process).
+			Because("%s has other volumes, which must be on the same node", v.Process).
 			WithHint("detach them, move each one, and attach them again")
 	}
 	return v, nil
@@ -136,9 +137,9 @@ func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node 
 
 // roomForMove refuses a node on which the volume's replica could not start.
 func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) error {
-	refused := cluster.Conflict("volume_node", "volume %s was not moved", v.Name).WithHint("name another node with --node; see: paas nodes")
+	refused := cluster.Conflict("volume_node", "volume %s was not moved", v.Name).WithHint("choose another node with --node; see: paas nodes")
 	if node == "" || node == v.Node {
-		return refused.Because("it is on %s, and no other node is named", control.NodeName(st, v.Node))
+		return refused.Because("it is already on %s, and no other node was given", control.NodeName(st, v.Node))
 	}
 	if app, err := st.App(v.App); err == nil && v.Attached() {
 		if reasons := scheduler.NoRoomFor(st, "", deploy.ProcessesOf(st, v.App, app.Current)[v.Process], node); reasons != nil {

@@ -81,8 +81,8 @@ func (c *Backups) followCopy(ctx context.Context, r *control.Report, begin comma
 	switch stopped := errors.Is(result.err, errCopyStopped); {
 	case !stopped:
 	case term.Err() != nil || errors.Is(context.Cause(ctx), deploy.ErrStopping):
-		return nil, cluster.Errorf(cluster.KindUnavailable, "outcome_unknown", "%s continues without this command", v.Operation()).
-			Because("the leader is changing, and the next one finishes it").
+		return nil, cluster.Errorf(cluster.KindUnavailable, "outcome_unknown", "%s continues in the background", v.Operation()).
+			Because("the leader is changing, and the new leader will finish it").
 			WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", v.App))
 	case ctx.Err() != nil:
 		return nil, errors.Join(context.Cause(ctx), interruptCopy(ctx, c.Plane, id))

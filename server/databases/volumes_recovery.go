@@ -18,7 +18,7 @@ import (
 
 // keepVolumes reattaches the volumes that nodes have found, and rolls back abandoned copies, until ctx ends.
 func (c *Backups) keepVolumes(ctx context.Context) error {
-	c.Repeat(ctx, time.Second, "", "the records of volumes are not up to date", func(ctx context.Context) (err error) {
+	c.Repeat(ctx, time.Second, "", "failed to update volume records", func(ctx context.Context) (err error) {
 		st := c.Store.State()
 		if st.Settings().FeatureLevel < cluster.LevelRecovery {
 			return nil
@@ -107,7 +107,7 @@ func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in
 	if in.App != v.App || cmp.Or(in.Name, v.Name) != v.Name {
 		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).
 			Because("it is a copy of volume %s of app %s", v.Name, v.App).
-			WithHint(fmt.Sprintf("let that volume use this copy: paas volumes adopt %s -a %s --node %s", id, v.App, o.Node))
+			WithHint(fmt.Sprintf("reattach this copy to that volume: paas volumes adopt %s -a %s --node %s", id, v.App, o.Node))
 	}
 	return s.change(ctx, v.App, v.Name, command.ReattachVolume{By: s.By(ctx), App: v.App, ID: id, From: v.Node, To: o.Node, Written: true})
 }
@@ -123,7 +123,7 @@ func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.Vo
 		return err
 	}
 	if confirm != id {
-		return cluster.Invalid("confirm", "volume %s was not destroyed", id).Because("the confirmation is not its ID").
+		return cluster.Invalid("confirm", "volume %s was not destroyed", id).Because("the confirmation does not match its ID").
 			WithHint(fmt.Sprintf("repeat the ID: paas volumes destroy-orphan %s --confirm %[1]s", id))
 	}
 	if _, err := s.Store.Propose(ctx, command.DestroyOrphan{By: s.By(ctx), Node: o.Node, Held: o.HeldVolume}); err != nil {
@@ -152,13 +152,13 @@ func (s *volumeService) AcceptVolumeLoss(
 		return nil, err
 	}
 	if in.Confirm != name {
-		return nil, cluster.Invalid("confirm", "volume %s was not replaced", v.Name).Because("the confirmation is not its name").
+		return nil, cluster.Invalid("confirm", "volume %s was not replaced", v.Name).Because("the confirmation does not match its name").
 			WithHint(fmt.Sprintf("repeat the name: %s --confirm %s", cluster.AcceptLossAdvice(app, string(name)), name))
 	}
 	refused := cluster.Conflict("volume_used", "volume %s was not replaced", v.Name)
 	switch info := s.info(st, v); {
 	case info.NodeDown:
-		return nil, refused.Because("its node %s is down, and may have the data", info.NodeName).
+		return nil, refused.Because("its node %s is down and may still have the data", info.NodeName).
 			WithHint(fmt.Sprintf("start that node, or remove it: paas nodes remove %s --force", v.Node))
 	case !info.Missing && !info.NodeGone:
 		return nil, refused.Because("no node reports that its data is missing").

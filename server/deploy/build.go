@@ -109,7 +109,7 @@ func buildError(ctx context.Context, id cluster.BuildID, err error) error {
 	case cause == nil:
 		return err
 	case errors.Is(cause, errBuildCancelled):
-		return errBuildCancelled.Because("%s was asked to stop", id)
+		return errBuildCancelled.Because("cancellation of %s was requested", id)
 	case errors.As(cause, &known): // a full disk, a leader change or a shutdown
 		return known
 	}
@@ -186,9 +186,9 @@ func (d *Deployer) FailInterrupted(ctx context.Context, began time.Time) error {
 			if b.State.Ended() {
 				continue
 			}
-			why := "the server that built it lost the lead"
+			why := "the server that ran the build lost leadership"
 			if b.Node == d.Self && b.CreatedAt.Before(began) {
-				why = "interrupted by a restart of the server"
+				why = "interrupted by a server restart"
 			}
 			_, err := d.Store.Propose(ctx, command.FinishBuild{By: control.Platform(), ID: b.ID, State: cluster.BuildFailed, Failure: why})
 			if err != nil && cluster.KindOf(err) != cluster.KindNotFound {

@@ -84,10 +84,10 @@ func (b *buildLogs) release(name string, l *liveLog) {
 func (b *buildLogs) create(name string, labels ...string) (*logWriter, error) {
 	f, err := os.OpenFile(b.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("begin log: %w", err)
+		return nil, fmt.Errorf("create log: %w", err)
 	}
 	if err := identity.SyncDir(b.dir); err != nil {
-		return nil, errors.Join(fmt.Errorf("begin log: %w", err), f.Close())
+		return nil, errors.Join(fmt.Errorf("create log: %w", err), f.Close())
 	}
 	notes := &mesh.Lines{Take: func(string) {}}
 	if b.keep != nil {
@@ -118,7 +118,7 @@ func (w *logWriter) Write(p []byte) (int, error) {
 	}
 	if w.size += len(p); w.size > maxLogBytes {
 		w.full = true
-		_, _ = w.file.WriteString("\n !     the log is full, the rest is not kept\n") // best effort: a full disk
+		_, _ = w.file.WriteString("\n !     log size limit reached; further output is discarded\n") // best effort: a full disk
 	} else {
 		_, _ = w.file.Write(p)  // a full disk must not fail the build; readers see what is there
 		_, _ = w.notes.Write(p) // it never fails

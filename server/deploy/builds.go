@@ -64,7 +64,7 @@ func (s *buildService) CancelBuild(ctx context.Context, app cluster.AppName, id 
 		return err
 	}
 	if b.State.Ended() {
-		return cluster.Conflict("ended", "build %s cannot be cancelled", id).Because("it has %s already", b.State)
+		return cluster.Conflict("ended", "build %s cannot be cancelled", id).Because("its state is already %s", b.State)
 	}
 	if s.StopBuild(id) {
 		return nil

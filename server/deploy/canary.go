@@ -22,8 +22,8 @@ func (d *Deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, i
 		return err
 	}
 	if c := canaryOf(st, x); c == nil || x.State != cluster.DeploymentRolling {
-		return cluster.Conflict("no_canary", "there is nothing to promote").Because("%s of app %s is no canary", x.Release, app).
-			WithHint("see what is deployed with: paas deployments -a " + string(app))
+		return cluster.Conflict("no_canary", "nothing to promote").Because("%s of app %s is not a canary", x.Release, app).
+			WithHint("list deployments with: paas deployments -a " + string(app))
 	}
 	by := d.By(ctx)
 	_, err = d.Store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
@@ -85,7 +85,7 @@ func (w *watcher) reportCanary(st *cluster.State, x *cluster.Deployment) (serves
 	left := max(0, time.Until(c.Ends())).Round(time.Second)
 	if !w.serves {
 		w.serves = true
-		w.begin(x, fmt.Sprintf("%s gets %d %% of the requests for %s", x.Release, c.Percent, people.Duration(left)))
+		w.begin(x, fmt.Sprintf("%s gets %d%% of requests for %s", x.Release, c.Percent, people.Duration(left)))
 		w.r.Line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
 	}
 	seen := w.canaries.Totals(st)[x.App]
@@ -99,7 +99,7 @@ func (w *watcher) reportCanary(st *cluster.State, x *cluster.Deployment) (serves
 func stepOf(st *cluster.State, x *cluster.Deployment) string {
 	switch {
 	case canaryOf(st, x) != nil:
-		return fmt.Sprintf("Starting %s as a canary beside %s", x.Release, x.From)
+		return fmt.Sprintf("Starting %s as a canary alongside %s", x.Release, x.From)
 	case x.From > 0:
 		return fmt.Sprintf("Rolling out %s → %s", x.From, x.Release)
 	}

@@ -86,7 +86,7 @@ func (d *Deployer) DeploySource(
 	ctx context.Context, app cluster.AppName, in api.DeploySource, send func(api.Progress),
 ) (*api.DeployResult, error) {
 	if in.Archive == nil {
-		return nil, cluster.Invalid("archive", "the deploy has no source").WithHint("try: paas deploy DIR")
+		return nil, cluster.Invalid("archive", "the deployment has no source").WithHint("try: paas deploy DIR")
 	}
 	if in.Commit != "" && !HashRE().MatchString(in.Commit) {
 		return nil, cluster.Invalid("commit", "the commit is not a full hash")
@@ -108,7 +108,7 @@ func (d *Deployer) DeploySource(
 // CheckDescription refuses a release description that is too long.
 func CheckDescription(text string) error {
 	if len(text) > 200 {
-		return cluster.Invalid("description", "the description is too long").Because("it may have 200 bytes")
+		return cluster.Invalid("description", "the description is too long").Because("the limit is 200 bytes")
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func (d *Deployer) CancelDeployment(ctx context.Context, app cluster.AppName, id
 		return err
 	}
 	if x.State.Ended() {
-		return cluster.Conflict("ended", "deployment %s cannot be cancelled", id).Because("it has %s already", x.State)
+		return cluster.Conflict("ended", "deployment %s cannot be cancelled", id).Because("its state is already %s", x.State)
 	}
 	by := d.By(ctx)
 	_, err = d.Store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
@@ -186,7 +186,7 @@ func (d *Deployer) Deploy(ctx context.Context, r *control.Report, j Job) (*api.D
 		r.Failed(e, LogOf(err))
 		return res, e
 	}
-	text := "nothing was released: the new image holds the same"
+	text := "nothing was released: the new image is identical"
 	if res.Release != 0 {
 		text = d.LiveText(j.App, res.Release)
 	}
@@ -202,7 +202,7 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 	if err := d.CheckRoom(); err != nil {
 		return nil, err
 	}
-	leave, err := d.Turn(ctx, r, j.App, "a deploy by "+d.By(ctx).Actor)
+	leave, err := d.Turn(ctx, r, j.App, "a deployment by "+d.By(ctx).Actor)
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +237,7 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 		return res, err
 	}
 	if losesWeb(d.Store.State(), j.App, res.Release, app.Current) {
-		r.Warn(fmt.Sprintf("%s has no web process any more: nothing will answer at %s; to have it back: paas rollback %s -a %s", res.Release, res.URL, app.Current, j.App))
+		r.Warn(fmt.Sprintf("%s has no web process, so %s will stop responding; to undo: paas rollback %s -a %s", res.Release, res.URL, app.Current, j.App))
 	}
 	if err := d.Watch(ctx, r, j.App, res.Deployment); err != nil {
 		return res, err
@@ -249,7 +249,7 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 		return res, nil
 	}
 	for _, t := range idleTypes(d.Store.State(), j.App, res.Release, app.Current) {
-		r.Warn(fmt.Sprintf("%s has no replica yet; start one: paas scale %s=1 -a %s", t, t, j.App))
+		r.Warn(fmt.Sprintf("%s has no replicas yet; start one: paas scale %s=1 -a %s", t, t, j.App))
 	}
 	return res, nil
 }

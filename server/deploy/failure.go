@@ -8,10 +8,10 @@ import (
 )
 
 // ErrDeployCancelled is the end of a deploy that nobody waits for any more.
-var ErrDeployCancelled = cluster.Errorf(cluster.KindUnavailable, "cancelled", "the deploy was cancelled")
+var ErrDeployCancelled = cluster.Errorf(cluster.KindUnavailable, "cancelled", "the deployment was cancelled")
 
 // ErrStopping is the end of requests that a server cuts off when it stops.
-var ErrStopping = cluster.Errorf(cluster.KindUnavailable, "stopping", "the server was stopped").WithHint("begin again when it is back")
+var ErrStopping = cluster.Errorf(cluster.KindUnavailable, "stopping", "the server was stopped").WithHint("try again when it is back")
 
 // Classify makes err one that people understand: who cancelled, or what is ours.
 func (d *Deployer) Classify(ctx context.Context, app cluster.AppName, err error) *cluster.Error {
@@ -19,15 +19,15 @@ func (d *Deployer) Classify(ctx context.Context, app cluster.AppName, err error)
 	switch {
 	case errors.As(err, &e):
 		if e.Kind == cluster.KindInternal {
-			d.Log.Error("deploy met an internal error", "app", string(app), "err", errors.Join(err, e.Err))
+			d.Log.Error("internal error during deployment", "app", string(app), "err", errors.Join(err, e.Err))
 		}
 		return e
 	case ctx.Err() != nil:
 		return ErrDeployCancelled.Wrap(err)
 	}
-	d.Log.Error("deploy met an internal error", "app", string(app), "err", err)
-	return cluster.Errorf(cluster.KindInternal, "internal", "the deploy met an internal error").
-		Because("the server's log says more").Wrap(err)
+	d.Log.Error("internal error during deployment", "app", string(app), "err", err)
+	return cluster.Errorf(cluster.KindInternal, "internal", "the deployment failed with an internal error").
+		Because("see the server log for details").Wrap(err)
 }
 
 // loggedError carries the last lines of what failed beside its error.

@@ -88,7 +88,7 @@ func (c *imageCopies) ensureOn(ctx context.Context, node cluster.NodeID, image c
 	defer resp.Body.Close()
 	var end ensured
 	if err := json.NewDecoder(&pulsed{io.LimitReader(resp.Body, 1<<20), stalled}).Decode(&end); err != nil {
-		return fmt.Errorf("server %s: the copy broke off: %w", node, err)
+		return fmt.Errorf("server %s: the copy was interrupted: %w", node, err)
 	}
 	if end.Failure != "" {
 		return &failedCopy{end.Failure}
@@ -176,9 +176,9 @@ func (c *imageCopies) tooFew(image cluster.Image, have, voters int, failed map[c
 	for _, id := range slices.Sorted(maps.Keys(failed)) {
 		why = append(why, fmt.Sprintf("%s: %v", control.NodeName(st, id), failed[id]))
 	}
-	return cluster.Errorf(cluster.KindUnavailable, "image_copies", "the image is on %d of %d servers only, and nothing was released", have, voters).
+	return cluster.Errorf(cluster.KindUnavailable, "image_copies", "the image is on only %d of %d servers; nothing was released", have, voters).
 		Because("%s", strings.Join(why, "; ")).
-		WithHint("a release needs its image on a majority of the servers; see which are up: paas nodes, then deploy again").
+		WithHint("a majority of servers must have the image; check which are up, then deploy again: paas nodes").
 		Wrap(fmt.Errorf("copy image %s@%s", image.Repository, image.Digest))
 }
 
@@ -210,7 +210,7 @@ func (h *holder) Run(ctx context.Context) error {
 		if due && rested {
 			due, rested = false, false
 			if err := h.images.Retain(ctx, kept); err != nil && ctx.Err() == nil {
-				h.Log.Warn("old images were not dropped, the builder tries again", "err", err)
+				h.Log.Warn("failed to remove old images; the builder will retry", "err", err)
 			}
 			rest.Reset(RetainPause)
 		}

@@ -139,7 +139,7 @@ func (c *logCopier) bring(ctx context.Context, l endedLog, silent map[cluster.No
 	var errs []error
 	for _, id := range from {
 		if silent[id] {
-			errs = append(errs, fmt.Errorf("server %s does not answer", id))
+			errs = append(errs, fmt.Errorf("server %s is not responding", id))
 			continue
 		}
 		found, err := c.fetch(ctx, id, l.name)
@@ -184,12 +184,12 @@ func (c *logCopier) fetch(ctx context.Context, from cluster.NodeID, name string)
 // need is bring for a person who wants to read the log of what ended.
 func (c *logCopier) need(ctx context.Context, l endedLog, of string) error {
 	if _, err := c.bring(ctx, l, map[cluster.NodeID]bool{}); err != nil {
-		why := "the server that wrote it does not answer"
+		why := "the server that stores it is not responding"
 		if l.node != "" {
-			why = "node " + control.NodeName(c.Store.State(), l.node) + " wrote it and does not answer"
+			why = "node " + control.NodeName(c.Store.State(), l.node) + " stores it and is not responding"
 		}
-		return cluster.Errorf(cluster.KindUnavailable, "log_away", "the log of %s cannot be shown", of).Because("%s", why).
-			WithHint("see which servers run with: paas nodes; then try again").Wrap(err)
+		return cluster.Errorf(cluster.KindUnavailable, "log_away", "the log of %s is unavailable", of).Because("%s", why).
+			WithHint("check which servers are up, then try again: paas nodes").Wrap(err)
 	}
 	return nil
 }

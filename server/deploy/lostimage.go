@@ -22,8 +22,8 @@ func (s *releaseService) findImage(ctx context.Context, c command.Rollback) erro
 	}
 	hint := "deploy its source again: paas deploy -a " + string(c.App)
 	if app, err := st.App(c.App); err == nil && rel.Commit != "" {
-		hint = fmt.Sprintf("build it again from its commit: git push --force paas %.12s:%s", rel.Commit, cmp.Or(app.DeployBranch, "main"))
+		hint = fmt.Sprintf("rebuild it from its commit: git push --force paas %.12s:%s", rel.Commit, cmp.Or(app.DeployBranch, "main"))
 	}
-	return cluster.Conflict("image_lost", "%s of app %s cannot serve again", rel.Version, c.App).
-		Because("no server has its image: backups hold those of current releases only").WithHint(hint)
+	return cluster.Conflict("image_lost", "cannot roll back to %s of app %s", rel.Version, c.App).
+		Because("no server has its image: backups include only the images of current releases").WithHint(hint)
 }

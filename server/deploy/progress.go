@@ -62,7 +62,7 @@ func (d *Deployer) LiveText(name cluster.AppName, v cluster.ReleaseVersion) stri
 	text, st := v.String()+" is live", d.Store.State()
 	if app, err := st.App(name); err == nil && app.Current == v {
 		if x := st.OnTrial(app, time.Now()); x != nil {
-			text += fmt.Sprintf("; if it crashes within %s, %s returns", people.Duration(cluster.TrialTime), x.From)
+			text += fmt.Sprintf("; if it crashes within %s, paas rolls back to %s", people.Duration(cluster.TrialTime), x.From)
 		}
 	}
 	return text
@@ -78,7 +78,7 @@ func (d *Deployer) Watch(ctx context.Context, r *control.Report, app cluster.App
 		st := d.Store.State()
 		x, err := deploymentOf(st, app, id)
 		if err != nil {
-			return cluster.Errorf(cluster.KindRolloutFailed, "cancelled", "the deployment ended with its app").
+			return cluster.Errorf(cluster.KindRolloutFailed, "cancelled", "the deployment was cancelled").
 				Because("app %s was destroyed", app)
 		}
 		if err := w.tell(st, x); err != nil {
@@ -151,7 +151,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 	unplaced, _ := w.unplaced.Of(w.app)
 	now := strings.Join(cluster.Waits(instances(st, w.app), x.Release, unplaced), "\n")
 	if now == "" && w.waits != "" {
-		now = "its replicas are healthy; routers learn of them, and old ones end"
+		now = "its replicas are healthy; updating routers and stopping old replicas"
 	}
 	if now != w.waits {
 		w.waits = now
@@ -174,7 +174,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 	}
 	wait := "" // said once
 	if rel, err := st.Release(w.app, x.Release); err == nil && len(w.stuck) == 0 {
-		wait = fmt.Sprintf("; the rollout waits for room for %s, and gives up then",
+		wait = fmt.Sprintf("; the rollout times out in %s",
 			people.Duration(rel.Rollout.Patience().Round(time.Second)))
 	}
 	for _, u := range list {
@@ -185,7 +185,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 			w.stuck = map[cluster.ProcessType]bool{}
 		}
 		w.stuck[u.Type] = true
-		w.r.Warn(fmt.Sprintf("%s.%d fits nowhere yet: %s%s", u.Type, u.Slot, strings.Join(u.Reasons, "; "), wait))
+		w.r.Warn(fmt.Sprintf("%s.%d cannot be placed yet: %s%s", u.Type, u.Slot, strings.Join(u.Reasons, "; "), wait))
 		wait = ""
 	}
 	return changed
@@ -208,7 +208,8 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 		w.ceded[a.Type] = true
 		text := fmt.Sprintf("no room for another replica: stopping %s first", a.Instance())
 		if app.Quantity(a.Type) == 1 {
-			text = fmt.Sprintf("no room for a second replica: stopping %s first; it is back when the new one is healthy", a.Instance())
+			text = fmt.Sprintf("no room for a second replica: stopping %s first; it is down until the new one is "+
+				"healthy", a.Instance())
 		}
 		w.r.Warn(text)
 	}
@@ -312,13 +313,13 @@ func (w *watcher) tellRules(st *cluster.State, x *cluster.Deployment) {
 // tellStopped says that a release is ready and does not serve, because the app was stopped.
 func (w *watcher) tellStopped(st *cluster.State, x *cluster.Deployment) {
 	if app, err := st.App(x.App); err == nil && app.Stops(cluster.ProcessWeb) {
-		w.r.Warn(fmt.Sprintf("%s is stopped, and visitors see that; %s serves after: paas ps start -a %[1]s", x.App, x.Release))
+		w.r.Warn(fmt.Sprintf("%s is stopped and not serving requests; to start %s: paas ps start -a %[1]s", x.App, x.Release))
 	}
 }
 
 func headline(st *cluster.State, x *cluster.Deployment) string {
 	if app, err := st.App(x.App); err == nil && app.Current > 0 {
-		return fmt.Sprintf("%s %s; %s still serves", x.Release, x.FailureText(), app.Current)
+		return fmt.Sprintf("%s %s; %s is still live", x.Release, x.FailureText(), app.Current)
 	}
 	return fmt.Sprintf("%s %s", x.Release, x.FailureText())
 }
@@ -326,18 +327,18 @@ func headline(st *cluster.State, x *cluster.Deployment) string {
 func hint(app cluster.AppName, f *cluster.Failure) string {
 	switch f.Code {
 	case "rollout.unplaceable":
-		return "see what the nodes have to give with: paas nodes"
+		return "check the free capacity with: paas nodes"
 	case "cancelled":
 		return "deploy again when you are ready: paas deploy -a " + string(app)
 	case codeReleaseFailed:
-		return "mend it and deploy again; its whole output is kept: paas releases output -a " + string(app)
+		return "fix it and deploy again; see the full output with: paas releases output -a " + string(app)
 	case "release.interrupted":
-		return "check what the release command did before, then deploy again: paas deploy -a " + string(app)
+		return "check what the release command already did, then deploy again: paas deploy -a " + string(app)
 	}
 	if advice := cluster.ListeningAdvice(f.Message); advice != "" {
 		return advice + ", and deploy again: paas deploy -a " + string(app)
 	}
-	return "mend it and deploy again; what happened is listed by: paas events -a " + string(app)
+	return "fix it and deploy again; see the events with: paas events -a " + string(app)
 }
 
 // instances lists the app's allocations that have not been forgotten.

@@ -34,7 +34,7 @@ func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error
 	st := s.Store.State()
 	if app.Current == 0 {
 		return Job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).
-			Because("nothing of it was deployed yet").WithHint("deploy it: git push paas main")
+			Because("it has not been deployed yet").WithHint("deploy it: git push paas main")
 	}
 	rel, err := st.Release(app.Name, app.Current)
 	if err != nil {
@@ -55,8 +55,8 @@ func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error
 		j.Unpack = func(ctx context.Context, dir string) error { return s.checkout(ctx, app, rel.Commit, dir) }
 	default:
 		return Job{}, cluster.Conflict(CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
-			Because("%s came from a folder, of which no copy is kept", rel.Version).
-			WithHint(fmt.Sprintf("send the folder again: paas deploy --fresh DIR -a %s", app.Name))
+			Because("%s was deployed from a directory, and its source is not stored", rel.Version).
+			WithHint(fmt.Sprintf("upload the directory again: paas deploy --fresh DIR -a %s", app.Name))
 	}
 	return j, nil
 }

@@ -109,7 +109,7 @@ func (r *releaser) conduct(ctx context.Context, x *cluster.Deployment) {
 		if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return // cancelled: the state knows; shutting down: the next start sees the log
 		}
-		failure.Message = fmt.Sprintf("the release command ran longer than %s", releaseTime)
+		failure.Message = fmt.Sprintf("the release command timed out after %s", releaseTime)
 	}
 	update := cluster.DeploymentUpdate{ID: x.ID, State: cluster.DeploymentRolling}
 	if failure != nil {
@@ -120,7 +120,7 @@ func (r *releaser) conduct(ctx context.Context, x *cluster.Deployment) {
 	st := r.Store.State()
 	_, err := r.Store.Propose(ctx, command.ApplyPlan{By: control.Platform(), Plan: cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{update}}})
 	if err != nil {
-		r.Log.Warn("end of a release command was not recorded", "app", string(x.App), "deployment", string(x.ID), "err", err)
+		r.Log.Warn("failed to record the result of a release command", "app", string(x.App), "deployment", string(x.ID), "err", err)
 	}
 }
 
@@ -128,7 +128,7 @@ func (r *releaser) conduct(ctx context.Context, x *cluster.Deployment) {
 // a failure, if that could not be said: the state tells whether it was after all.
 func (r *releaser) begin(ctx context.Context, x *cluster.Deployment) (begun bool, failure *cluster.Failure) {
 	interrupted := &cluster.Failure{Code: codeReleaseInterrupted, Instance: "release.1",
-		Message: "the release command was interrupted: the server that ran it stopped or lost the lead"}
+		Message: "the release command was interrupted: its server stopped or lost leadership"}
 	if !x.CommandAt.IsZero() {
 		return false, interrupted
 	}
@@ -147,7 +147,7 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 	}
 	log, err := r.logs.create(releaseLogName(x.ID), "app", string(x.App), "process", "release", "release", x.Release.String())
 	if errors.Is(err, fs.ErrExist) { // begun by a program that did not yet record it
-		return fail(codeReleaseInterrupted, "the release command was interrupted by a restart of the server")
+		return fail(codeReleaseInterrupted, "the release command was interrupted by a server restart")
 	}
 	if err != nil {
 		r.Log.Error("log of a release command cannot be written", "app", string(x.App), "err", err)
@@ -164,9 +164,9 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 	f.Node, f.ExitCode = node, code
 	switch {
 	case cluster.KindOf(err) == cluster.KindUnavailable: // it may go on, or be done
-		f.Code, f.Message = codeReleaseInterrupted, "it is not known how the release command ended: "+control.ErrorLine(err)
+		f.Code, f.Message = codeReleaseInterrupted, "the result of the release command is unknown: "+control.ErrorLine(err)
 	case err != nil:
-		f.Message = "the release command did not run to its end: " + control.ErrorLine(err)
+		f.Message = "the release command did not finish: " + control.ErrorLine(err)
 	case code == 0:
 		return nil
 	}
@@ -251,7 +251,7 @@ func storableTraffic(st *cluster.State, r *control.Report, all map[cluster.Proce
 	if web.Traffic == nil || !web.Traffic.Cached || st.Settings().FeatureLevel >= cluster.LevelRecovery {
 		return all
 	}
-	r.Warn(CacheTooEarly + "deploy again then")
+	r.Warn(CacheTooEarly + "deploy again afterwards")
 	rules := *web.Traffic
 	rules.Cached = false
 	web.Traffic, all = &rules, cluster.CloneConfig(all)
@@ -260,4 +260,4 @@ func storableTraffic(st *cluster.State, r *control.Report, all map[cluster.Proce
 }
 
 // CacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
-const CacheTooEarly = "the cache keeps its default until all servers are upgraded: "
+const CacheTooEarly = "the cache keeps its default setting until all servers are upgraded: "

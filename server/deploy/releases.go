@@ -107,5 +107,5 @@ func commandOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion)
 		}
 	}
 	return nil, cluster.NotFound("release_output", "%s of app %s has no output", v, app).
-		Because("its release command was not run, or too many deployments ago").WithHint(others)
+		Because("its release command did not run, or its output has been deleted by retention").WithHint(others)
 }

@@ -33,7 +33,7 @@ func RoomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 	if reasons == nil {
 		return nil
 	}
-	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for plan %s; nothing was changed",
+	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for plan %s; nothing was changed",
 		plan).Because("%s", strings.Join(reasons, "; ")).
 		WithHint("choose a smaller one with --plan: " + services.Plans())
 }
@@ -91,5 +91,5 @@ func (d *Deployer) imageForRestore(ctx context.Context, j Job, app *cluster.App)
 	if newest == nil {
 		return nil
 	}
-	return &builder.Result{Image: newest.Image, Method: "image", Reason: "the cluster has " + j.Image + " already"}
+	return &builder.Result{Image: newest.Image, Method: "image", Reason: "the cluster already has " + j.Image}
 }

@@ -129,7 +129,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 		return w.counts(a.Type) && (!w.before[a.ID] || a.Observed.State == cluster.AllocationFailed)
 	})
 	if f != nil {
-		e := cluster.Errorf(cluster.KindRolloutFailed, f.Code, "%s of app %s does not start", f.Instance, w.app).Because("%s", f.Message).
+		e := cluster.Errorf(cluster.KindRolloutFailed, f.Code, "%s of app %s failed to start", f.Instance, w.app).Because("%s", f.Message).
 			WithHint(hint(w.app, f))
 		return &loggedError{err: e, log: w.crashLogs.Of(ctx, f.Node, f.Allocation)}
 	}
@@ -145,9 +145,9 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 		return nil
 	}
 	u := plan.Unplaced[i]
-	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "nothing has room for %s of app %s", fmt.Sprintf("%s.%d", u.Type, u.Slot), w.app).
+	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for %s of app %s", fmt.Sprintf("%s.%d", u.Type, u.Slot), w.app).
 		Because("%s", strings.Join(u.Reasons, "; ")).
-		WithHint("what runs serves on, and the change is made as soon as there is room; see: paas nodes")
+		WithHint("running replicas keep serving, and the change is applied as soon as there is room; see: paas nodes")
 }
 
 // onTheWay reports whether a replica comes up or ends on a node that is there.

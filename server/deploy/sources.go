@@ -37,7 +37,7 @@ func (d *Deployer) sourceDir() (string, error) {
 	defer d.mu.Unlock()
 	dir, err := os.MkdirTemp(d.tmp, "source-")
 	if err != nil {
-		return "", fmt.Errorf("make build directory: %w", err)
+		return "", fmt.Errorf("create build directory: %w", err)
 	}
 	d.sources[dir] = true
 	return dir, nil
@@ -71,6 +71,6 @@ func (d *Deployer) discard(dir string) {
 		delete(d.sources, dir)
 	}()
 	if err := control.RemoveTree(dir); err != nil {
-		d.Log.Warn("source of a build was not removed, the next start does it", "err", err)
+		d.Log.Warn("failed to remove a build's source; will retry at the next start", "err", err)
 	}
 }

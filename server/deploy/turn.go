@@ -26,7 +26,7 @@ func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppN
 			told = id
 			r.Step("Waiting for %s", wait.What)
 			if wait.Cancel != "" {
-				r.Line("to end it: " + wait.Cancel)
+				r.Line("to cancel it: " + wait.Cancel)
 			}
 		}
 		select {
@@ -81,7 +81,7 @@ func waitOf(st *cluster.State, app cluster.AppName, ahead *ticket, now time.Time
 			return string(b.ID), b.Ahead(now)
 		}
 	}
-	return ahead.what, cluster.Ahead{What: ahead.what + " to end"}
+	return ahead.what, cluster.Ahead{What: ahead.what + " to finish"}
 }
 
 // TryTurn takes the app's turn if it has no change and no deployment in progress. Otherwise it returns busy with the
@@ -94,9 +94,9 @@ func (d *Deployer) TryTurn(app cluster.AppName, what string, busy *cluster.Error
 	}
 	d.queue.leave(app, t)
 	_, wait := waitOf(st, app, ahead, time.Now())
-	busy = busy.Because("it waits for %s", wait.What)
+	busy = busy.Because("it must wait for %s", wait.What)
 	if wait.Cancel == "" {
 		return nil, busy.WithHint("try again in a moment")
 	}
-	return nil, busy.WithHint("try again then, or end it: " + wait.Cancel)
+	return nil, busy.WithHint("try again afterwards, or cancel it: " + wait.Cancel)
 }

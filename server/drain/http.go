@@ -97,7 +97,7 @@ func (h *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil && resp.StatusCode/100 == 2 {
-		return "", fmt.Errorf("read the target's answer: %w", err)
+		return "", fmt.Errorf("read the destination's response: %w", err)
 	}
 	status := "HTTP " + strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode)
 	answer := strings.TrimSuffix(status+": "+outgoing.Excerpt(string(body)), ": ")
@@ -113,7 +113,7 @@ func (h *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
 func (h *httpTarget) request(ctx context.Context, p Payload, now time.Time) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, h.url.String(), bytes.NewReader(p))
 	if err != nil {
-		return nil, errors.New("make a request: the drain's URL cannot be used") // err would reveal the URL
+		return nil, errors.New("create request: the drain URL is not valid") // err would reveal the URL
 	}
 	for name, value := range h.config.Headers {
 		req.Header.Set(name, value)
@@ -145,7 +145,7 @@ func responseError(resp *http.Response, answer string) error {
 	case 2:
 		return nil
 	case 3:
-		no.Why = answer + ": the target redirects, which drains do not follow; give the drain the URL that it leads to"
+		no.Why = answer + ": drains do not follow redirects; use the URL that the destination redirects to"
 	}
 	return no
 }

@@ -115,6 +115,6 @@ func checkOTLPResponse(body []byte) error {
 	if err != nil || n <= 0 {
 		return nil
 	}
-	why := "the target refused " + strconv.FormatInt(n, 10) + " lines: " + outgoing.Excerpt(answer.PartialSuccess.ErrorMessage)
+	why := "the destination rejected " + strconv.FormatInt(n, 10) + " lines: " + outgoing.Excerpt(answer.PartialSuccess.ErrorMessage)
 	return &Refusal{Why: why, Final: true, Lines: int(n)}
 }

@@ -175,7 +175,7 @@ func (p *Pump) finishBatch(batch []Line, no *Refusal) {
 		p.state.Lost += uint64(lost)
 		p.recordFailure(no)
 	} else if p.state.Failing {
-		p.log.Info("drain delivers again", "address", p.target.Address())
+		p.log.Info("drain recovered", "address", p.target.Address())
 		p.state.Failing = false
 	}
 	p.state.Sent += uint64(sent)
@@ -188,7 +188,7 @@ func (p *Pump) finishBatch(batch []Line, no *Refusal) {
 // recordFailure records a delivery error. The caller holds mu.
 func (p *Pump) recordFailure(err error) {
 	if !p.state.Failing {
-		p.log.Warn("drain does not deliver", "address", p.target.Address(), "err", err)
+		p.log.Warn("drain delivery failed", "address", p.target.Address(), "err", err)
 	}
 	p.state.Failing, p.state.Error, p.state.ErrorAt = true, err.Error(), time.Now().UTC()
 }

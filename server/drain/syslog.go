@@ -69,7 +69,7 @@ func (s *syslog) Send(ctx context.Context, p Payload) (string, error) {
 		s.Close()
 		return "", outgoing.Explain(err)
 	}
-	return "its host confirmed the line; syslog has no other answer", nil
+	return "acknowledged by TCP; syslog sends no response", nil
 }
 
 // connect opens a connection unless the current connection is still open.
@@ -106,7 +106,7 @@ func (s *syslog) connect(ctx context.Context) error {
 // connection immediately and keep reading.
 const pollsAfterEOF = 8
 
-var errTargetEnded = errors.New("the target ended the connection")
+var errTargetEnded = errors.New("the destination closed the connection")
 
 // awaitAck waits until TCP has acknowledged all written bytes. Otherwise, lines in flight to a target that has stopped
 // would be lost silently.

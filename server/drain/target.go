@@ -56,7 +56,7 @@ func New(t *cluster.DrainTarget, g outgoing.Guard) (Target, error) {
 	if t.CA != "" {
 		trust.RootCAs = x509.NewCertPool()
 		if !trust.RootCAs.AppendCertsFromPEM([]byte(t.CA)) {
-			return nil, errors.New("read the drain's certificate authority: it has no certificate")
+			return nil, errors.New("read the drain's CA: no certificate found")
 		}
 	}
 	if end.Protocol == cluster.DrainSyslog {

@@ -19,12 +19,12 @@ func unackedBytes(conn net.Conn) (int, error) {
 	}
 	raw, err := tcp.SyscallConn()
 	if err != nil {
-		return 0, fmt.Errorf("look at the connection: %w", err)
+		return 0, fmt.Errorf("inspect connection: %w", err)
 	}
 	var n int
 	var failed error
 	if err := raw.Control(func(fd uintptr) { n, failed = unix.IoctlGetInt(int(fd), unix.TIOCOUTQ) }); err != nil {
-		return 0, fmt.Errorf("look at the connection: %w", err)
+		return 0, fmt.Errorf("inspect connection: %w", err)
 	}
 	return n, failed
 }

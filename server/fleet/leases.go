@@ -34,7 +34,7 @@ func (f *Fleet) watchLeases(ctx context.Context) error {
 			failures++
 			next = time.Now().Add(wait.Backoff(failures))
 			if ctx.Err() == nil {
-				f.Log.Warn("state of a node was not recorded", "err", err)
+				f.Log.Warn("failed to record the state of a node", "err", err)
 			}
 		} else {
 			failures = 0

@@ -32,9 +32,9 @@ func (l *lives) enter(node cluster.NodeID, process string) error {
 		return nil
 	}
 	if slices.Contains(l.over[node], process) {
-		return cluster.Conflict("two_processes", "this process may not work as node %s", node).
-			Because("another process does, which was started later, from a copy of the same data directory").
-			WithHint("stop one of the two; a host of its own needs an empty data directory and a join string: paas join create")
+		return cluster.Conflict("two_processes", "this process cannot run as node %s", node).
+			Because("a newer process is running as that node, from a copy of the same data directory").
+			WithHint("stop one of them; a new node needs an empty data directory and a join token: paas join create")
 	}
 	if before := l.now[node]; before != "" && before != process {
 		l.over[node] = append(l.over[node], before)

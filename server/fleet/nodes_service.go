@@ -129,7 +129,7 @@ func (s *nodeService) UpdateNode(ctx context.Context, ref string, in api.UpdateN
 		changes = append(changes, command.ScheduleNode{By: s.By(ctx), ID: n.ID, Schedule: in.Schedule})
 	}
 	if len(changes) == 0 {
-		return nil, cluster.Invalid("node", "nothing of node %s is to be changed", n.Name).WithHint("say what: paas nodes cordon, drain, uncordon or label")
+		return nil, cluster.Invalid("node", "no change was given for node %s", n.Name).WithHint("choose one of: paas nodes cordon, drain, uncordon or label")
 	}
 	for _, c := range changes {
 		if _, err := s.Store.Propose(ctx, c); err != nil {
@@ -183,10 +183,10 @@ func keepsQuorum(st *cluster.State, servers map[cluster.NodeID]store.Voting, n *
 	}
 	e := cluster.Conflict("quorum", "server %s cannot be removed", n.Name)
 	if voters == 0 {
-		return e.Because("it is the only one that decides").WithHint("let another server join first: paas join create --role server")
+		return e.Because("it is the only voting server").WithHint("add another server first: paas join create --role server")
 	}
-	return e.Because("of the %d servers that would be left to decide %d are up, which is no majority", voters, up).
-		WithHint("bring the others back first, or remove those that are gone for good")
+	return e.Because("of the %d remaining voting servers, only %d are up, which is not a quorum", voters, up).
+		WithHint("bring the others back first, or remove those that are permanently lost")
 }
 
 // WatchDrain implements api.NodeService.
@@ -217,7 +217,7 @@ func (w *drainWatch) run(ctx context.Context) error {
 			return nil
 		}
 		if !n.Draining {
-			return cluster.Conflict("not_draining", "node %s does not drain", n.Name).WithHint("begin with: paas nodes drain " + n.Name)
+			return cluster.Conflict("not_draining", "node %s is not draining", n.Name).WithHint("start with: paas nodes drain " + n.Name)
 		}
 		d := w.detail(st, n)
 		w.tell(st, d)
@@ -261,7 +261,7 @@ func (w *drainWatch) tell(st *cluster.State, d *api.NodeDetail) {
 
 func (w *drainWatch) end(n *cluster.Node) {
 	if c := w.fleet.oneOffs.on(n.ID); c > 0 {
-		w.r.Warn(format.Count(c, "one-off process") + " that somebody runs there will be cut off when the node goes")
+		w.r.Warn(format.Count(c, "one-off job") + " still running there will be interrupted when the node stops")
 	}
 	w.r.Done("Node "+n.Name+" is empty", nil)
 }
@@ -284,7 +284,7 @@ func stuck(st *cluster.State, d *api.NodeDetail) bool {
 
 // unmoved says of each replica that is left why it can go nowhere.
 func unmoved(st *cluster.State, d *api.NodeDetail) error {
-	hint := "they serve on, and leave as soon as there is room"
+	hint := "they keep running, and move as soon as there is room"
 	var held []string
 	for i := range d.Replicas {
 		if a := &d.Replicas[i].Allocation; len(a.Mounts) > 0 {
@@ -293,12 +293,12 @@ func unmoved(st *cluster.State, d *api.NodeDetail) error {
 	}
 	switch {
 	case len(held) == len(d.Replicas):
-		hint = "they serve on here"
+		hint = "they keep running on this node"
 		fallthrough
 	case len(held) > 0:
 		hint += "; to move those with a volume:\n" + strings.Join(held, "\n")
 	}
-	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s can go nowhere", format.Count(len(d.Replicas), "replica"), d.Name).
+	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s cannot be moved", format.Count(len(d.Replicas), "replica"), d.Name).
 		Because("%s", whyEach(d.Replicas)).
-		WithHint(hint + "\ngive up with: paas nodes uncordon " + d.Name)
+		WithHint(hint + "\nto cancel the drain: paas nodes uncordon " + d.Name)
 }

@@ -49,7 +49,7 @@ func (p *planner) Run(ctx context.Context) error {
 			if _, err := p.Store.Propose(ctx, command.ApplyPlan{By: command.By{Actor: "scheduler", At: time.Now().UTC()}, Plan: plan}); err != nil {
 				futile++
 				if ctx.Err() == nil {
-					p.Log.Warn("plan was not committed", "err", err)
+					p.Log.Warn("failed to commit a plan", "err", err)
 				}
 			}
 			delay = scheduleInterval

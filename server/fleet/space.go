@@ -64,7 +64,9 @@ const codeDiskFull = "disk_full"
 
 // freeSpace is what people can do on a full host; the engine's build cache cannot
 // be told from others', so that only people may drop it.
-const freeSpace = "free some space on it: docker builder prune drops build caches, docker system df shows what is large;\nit goes on by itself then"
+const freeSpace = "free some space: docker builder prune removes build caches, and docker system df shows disk " +
+	"usage;\n" +
+	"builds then resume automatically"
 
 // CheckRoom returns an error if a file system of the build node is full. Operations that write much data call it
 // first.
@@ -73,8 +75,8 @@ func (s *Spaces) CheckRoom(node cluster.NodeID, name string) error {
 	if worst.Level != cluster.SpaceFull {
 		return nil
 	}
-	return cluster.Errorf(cluster.KindUnplaceable, codeDiskFull, "nothing is built now").
-		Because("the disk of node %s at %s is %s; builds need it below 90%%", name, worst.Path, worst).WithHint(freeSpace)
+	return cluster.Errorf(cluster.KindUnplaceable, codeDiskFull, "builds are paused").
+		Because("the disk of node %s at %s is %s; builds require usage below 90%%", name, worst.Path, worst).WithHint(freeSpace)
 }
 
 const (
@@ -198,9 +200,9 @@ func (w *diskWatch) logLevel(n *cluster.Node, s cluster.Space, was cluster.Space
 	attrs := []any{"node", n.Name, "path", s.Path, "level", s.Level.String(), "used", s.String()}
 	switch {
 	case s.Level < was:
-		w.Log.Info("disk was freed", attrs...)
+		w.Log.Info("disk space recovered", attrs...)
 	case s.Level == cluster.SpaceFull:
-		w.Log.Error("disk is full, nothing is built until it is freed", attrs...)
+		w.Log.Error("disk is full; builds are paused until space is freed", attrs...)
 	default:
 		w.Log.Warn("disk is filling up", attrs...)
 	}
@@ -210,6 +212,6 @@ func (w *ownDisk) tryTrim(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, trimTime)
 	defer cancel()
 	if err := w.trim(ctx); err != nil {
-		w.Log.Warn("caches were not trimmed, the next round tries again", "err", err)
+		w.Log.Warn("failed to trim caches; will retry", "err", err)
 	}
 }

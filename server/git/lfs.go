@@ -78,10 +78,10 @@ func HasLFS(repo, id string) bool {
 // ExpectLFS marks a repository as using LFS before its first object arrives.
 func ExpectLFS(repo string) error {
 	if err := os.MkdirAll(filepath.Join(repo, lfsDir), 0o700); err != nil {
-		return fmt.Errorf("expect large files: %w", err)
+		return fmt.Errorf("record expected LFS files: %w", err)
 	}
 	if err := identity.SyncDir(repo); err != nil {
-		return fmt.Errorf("expect large files: %w", err)
+		return fmt.Errorf("record expected LFS files: %w", err)
 	}
 	return nil
 }
@@ -93,14 +93,14 @@ func UsesLFS(repo string) bool {
 }
 
 // ErrHashMismatch is returned for an object whose content does not match its ID.
-var ErrHashMismatch = errors.New("its content has another hash than its name says")
+var ErrHashMismatch = errors.New("its content does not match its hash")
 
 // StoreLFS stores an LFS object atomically and durably. id must be valid, and tmp must be a directory on the
 // repository's file system.
 func StoreLFS(repo, tmp, id string, from io.Reader) (err error) {
 	f, err := os.CreateTemp(tmp, "large-")
 	if err != nil {
-		return fmt.Errorf("keep a large file: %w", err)
+		return fmt.Errorf("store LFS file: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -112,23 +112,23 @@ func StoreLFS(repo, tmp, id string, from io.Reader) (err error) {
 	n, err := io.Copy(io.MultiWriter(f, hash), io.LimitReader(from, MaxLFSBytes+1))
 	switch {
 	case err != nil:
-		return fmt.Errorf("keep a large file: %w", err)
+		return fmt.Errorf("store LFS file: %w", err)
 	case n > MaxLFSBytes || hex.EncodeToString(hash.Sum(nil)) != id:
 		return ErrHashMismatch
 	}
 	if err := errors.Join(f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("keep a large file: %w", err)
+		return fmt.Errorf("store LFS file: %w", err)
 	}
 	path := lfsPath(repo, id)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return fmt.Errorf("keep a large file: %w", err)
+		return fmt.Errorf("store LFS file: %w", err)
 	}
 	if err := os.Rename(f.Name(), path); err != nil {
-		return fmt.Errorf("keep a large file: %w", err)
+		return fmt.Errorf("store LFS file: %w", err)
 	}
 	for dir := filepath.Dir(path); len(dir) >= len(repo); dir = filepath.Dir(dir) { // they may be new
 		if err := identity.SyncDir(dir); err != nil {
-			return fmt.Errorf("keep a large file: %w", err)
+			return fmt.Errorf("store LFS file: %w", err)
 		}
 	}
 	return nil
@@ -169,24 +169,24 @@ func MoveLFS(from, to string) error {
 func ResolvePointers(ctx context.Context, dir string, open func(Pointer) (io.ReadCloser, error)) error {
 	pointers, err := pointersIn(ctx, dir)
 	if err != nil {
-		return fmt.Errorf("look for pointers: %w", err)
+		return fmt.Errorf("find LFS pointers: %w", err)
 	}
 	left := int64(MaxLFSBytes)
 	for _, at := range pointers {
 		if left -= at.Bytes; left < 0 {
-			return cluster.Errorf(cluster.KindBuildFailed, "source.large", "the source was refused").
-				Because("its files of Git LFS are larger than %d GiB together", MaxLFSBytes>>30).
-				WithHint("keep what the app does not need elsewhere, or store it in a volume")
+			return cluster.Errorf(cluster.KindBuildFailed, "source.large", "the source was rejected").
+				Because("its Git LFS files exceed %d GiB in total", MaxLFSBytes>>30).
+				WithHint("remove files that the app does not need, or store them in a volume")
 		}
 		from, err := open(at.Pointer)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("open a large file: %w", err)
+			return fmt.Errorf("open LFS file: %w", err)
 		}
 		if err := errors.Join(at.replace(ctx, from), from.Close()); err != nil {
-			return fmt.Errorf("put a large file into the source: %w", err)
+			return fmt.Errorf("add LFS file to the source: %w", err)
 		}
 	}
 	return nil

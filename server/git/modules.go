@@ -34,7 +34,7 @@ func (r *Repositories) Modules(ctx context.Context, repo, commit string, env []s
 		if crashed(cmd) {
 			return nil, nil // Archive reads the same directories, and reports the problem
 		}
-		return nil, fmt.Errorf("list folders of %s: %w: %.300s", commit, err, stderr.String())
+		return nil, fmt.Errorf("list directories of %s: %w: %.300s", commit, err, stderr.String())
 	}
 	if len(modules) == 0 {
 		return nil, nil

@@ -105,9 +105,9 @@ func (r *Repositories) Archive(ctx context.Context, repo, commit string, env []s
 			return context.Cause(ctx)
 		}
 		if crashed(cmd) { // git recurses into directories until its stack overflows
-			return cluster.Errorf(cluster.KindBuildFailed, "source.tree", "the source was refused").
-				Because("git cannot read its folders, they are nested too deeply").
-				WithHint("look for folders in folders thousands of levels deep, remove them, commit and push again")
+			return cluster.Errorf(cluster.KindBuildFailed, "source.tree", "the source was rejected").
+				Because("its directories are nested too deeply for git to read").
+				WithHint("remove directories that are nested thousands of levels deep, commit and push again")
 		}
 		return fmt.Errorf("read commit %s: %w: %s", commit, err, api.PlainText(stderr.String()))
 	}
@@ -124,12 +124,12 @@ func crashed(cmd *exec.Cmd) bool {
 func Check(ctx context.Context) (version string, err error) {
 	said, err := exec.CommandContext(ctx, "git", "version").Output()
 	if errors.Is(err, exec.ErrNotFound) {
-		return "", cluster.Invalid("git", "git is not installed").Because("apps are pushed to this host with it").
+		return "", cluster.Invalid("git", "git is not installed").Because("the server needs it to receive pushes").
 			WithHint("install it: sudo apt-get install git")
 	}
 	if err != nil {
-		return "", cluster.Errorf(cluster.KindUnavailable, "git", "git does not say its version").Because("%v", err).
-			WithHint("see what it says: git version").Wrap(err)
+		return "", cluster.Errorf(cluster.KindUnavailable, "git", "cannot determine the git version").Because("%v", err).
+			WithHint("check the output of: git version").Wrap(err)
 	}
 	return checkVersion(string(said))
 }

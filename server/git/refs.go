@@ -152,7 +152,7 @@ func Shallow(repo string) ([]string, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read where the history ends: %w", err)
+		return nil, fmt.Errorf("read shallow commits: %w", err)
 	}
 	return strings.Fields(string(data)), nil
 }
@@ -162,7 +162,7 @@ func SetShallow(repo string, commits []string) error {
 	path := filepath.Join(repo, "shallow")
 	if len(commits) == 0 {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("forget where the history ended: %w", err)
+			return fmt.Errorf("clear shallow commits: %w", err)
 		}
 		return nil
 	}

@@ -57,7 +57,7 @@ func (r *Repositories) Open(ctx context.Context, app *cluster.App) (string, erro
 func (r *Repositories) Initialize(ctx context.Context, dir string, app *cluster.App) error {
 	// An empty template leaves out sample hooks and the host's files.
 	if out, err := r.Command(ctx, nil, "init", "--quiet", "--bare", "--template=", "--", dir).CombinedOutput(); err != nil {
-		return fmt.Errorf("make repository of %s: %w: %s", app.Name, err, api.PlainText(string(out)))
+		return fmt.Errorf("create repository of %s: %w: %s", app.Name, err, api.PlainText(string(out)))
 	}
 	if err := r.repairHead(dir, headOf(app)); err != nil { // git init learned --initial-branch with 2.28
 		return err
@@ -66,7 +66,7 @@ func (r *Repositories) Initialize(ctx context.Context, dir string, app *cluster.
 		return fmt.Errorf("protect repository of %s: %w", app.Name, err)
 	}
 	if err := syncTree(dir); err != nil { // git init does not sync, and a power loss can leave HEAD empty
-		return fmt.Errorf("make repository of %s: %w", app.Name, err)
+		return fmt.Errorf("create repository of %s: %w", app.Name, err)
 	}
 	return identity.WriteFile(filepath.Join(dir, bornFile), []byte(bornText(app.CreatedAt)))
 }
@@ -96,10 +96,10 @@ func (r *Repositories) repairHead(dir, branch string) error {
 		return nil
 	}
 	if len(now) == 0 {
-		r.log.Warn("a repository had lost its HEAD", "app", strings.TrimSuffix(filepath.Base(dir), ".git"))
+		r.log.Warn("repaired a repository's missing HEAD", "app", strings.TrimSuffix(filepath.Base(dir), ".git"))
 	}
 	if err := identity.WriteFile(file, []byte(want)); err != nil {
-		return fmt.Errorf("mend repository: %w", err)
+		return fmt.Errorf("repair repository: %w", err)
 	}
 	return nil
 }
@@ -137,10 +137,10 @@ func (r *Repositories) Replace(repo, fresh, old string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := os.Rename(repo, old); err != nil {
-		return fmt.Errorf("put a damaged repository aside: %w", err)
+		return fmt.Errorf("move corrupt repository aside: %w", err)
 	}
 	if err := os.Rename(fresh, repo); err != nil {
-		return fmt.Errorf("put a copied repository in its place: %w", err)
+		return fmt.Errorf("install repository copy: %w", err)
 	}
 	return identity.SyncDir(r.dir)
 }
@@ -177,11 +177,11 @@ func Tidy(repo string) error {
 		return err
 	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a partly created repository
-		return fmt.Errorf("look for what a push left: %w", err)
+		return fmt.Errorf("find leftovers of a push: %w", err)
 	}
 	for _, path := range left {
 		if err := os.RemoveAll(path); err != nil {
-			return fmt.Errorf("remove what a push left: %w", err)
+			return fmt.Errorf("remove leftovers of a push: %w", err)
 		}
 	}
 	return nil

@@ -23,7 +23,7 @@ func checkVersion(said string) (version string, err error) {
 	if major > oldestMajor || major == oldestMajor && minor >= oldestMinor {
 		return found[0], nil
 	}
-	return found[0], cluster.Invalid("git_old", "git %s is too old to take pushes", found[0]).
-		Because("git %d.%d or newer is needed", oldestMajor, oldestMinor).
+	return found[0], cluster.Invalid("git_old", "git %s is too old to receive pushes", found[0]).
+		Because("git %d.%d or newer is required", oldestMajor, oldestMinor).
 		WithHint("upgrade this host to Debian 11, Ubuntu 20.04 or later, or build a newer git: https://git-scm.com/downloads/linux")
 }

@@ -18,8 +18,8 @@ func (g *Host) Checkout(ctx context.Context, app *cluster.App, commit, dir strin
 	switch {
 	case errors.Is(err, errLost):
 		return cluster.Conflict(deploy.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
-			Because("its repository does not have commit %.7s any more", commit).
-			WithHint("push what should serve: git push paas main")
+			Because("its repository no longer has commit %.7s", commit).
+			WithHint("push the commit to deploy: git push paas main")
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case err != nil:

@@ -48,7 +48,7 @@ func (p *push) settle() error {
 	for _, u := range p.granted() {
 		for dir := filepath.Dir(u.Name); ; dir = filepath.Dir(dir) { // a ref's folders may be new
 			if err := syncOnce(done, filepath.Join(p.repo, dir)); err != nil {
-				return fmt.Errorf("keep %s: %w", control.PlainLine(u.Name), err)
+				return fmt.Errorf("store %s: %w", control.PlainLine(u.Name), err)
 			}
 			if !strings.Contains(dir, "/") {
 				break
@@ -57,7 +57,7 @@ func (p *push) settle() error {
 	}
 	for _, dir := range []string{"objects/pack", "."} { // packs; the list of packed refs
 		if err := syncOnce(done, filepath.Join(p.repo, dir)); err != nil {
-			return fmt.Errorf("keep a push: %w", err)
+			return fmt.Errorf("store push: %w", err)
 		}
 	}
 	return nil

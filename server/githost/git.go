@@ -87,9 +87,9 @@ func (g *Host) open(ctx context.Context, name cluster.AppName) (string, *cluster
 		var e *cluster.Error
 		errors.As(err, &e)
 		if now := g.Store.State().CurrentName(name); now != name {
-			return "", nil, e.WithHint("lead the remote there: paas git remote -a " + string(now))
+			return "", nil, e.WithHint("update the git remote: paas git remote -a " + string(now))
 		}
-		return "", nil, e.WithHint("make it with: paas apps create " + string(name))
+		return "", nil, e.WithHint("create it with: paas apps create " + string(name))
 	}
 	if err != nil {
 		return "", nil, err
@@ -119,8 +119,8 @@ func (g *Host) current(ctx context.Context, app *cluster.App, repo string) error
 // behind says that a repository lacks something that another server may have.
 func (g *Host) behind(app *cluster.App, err error) error {
 	g.Log.Warn("a repository cannot be served yet", "app", string(app.Name), "err", err)
-	return cluster.Errorf(cluster.KindUnavailable, "git_behind", "the git history of %s is not complete on this server", app.Name).
-		Because("the servers that have the rest do not answer").WithHint("see which servers run with: paas nodes; then try again").Wrap(err)
+	return cluster.Errorf(cluster.KindUnavailable, "git_behind", "the git history of %s is incomplete on this server", app.Name).
+		Because("the servers that have the rest are not responding").WithHint("check which servers are up, then try again: paas nodes").Wrap(err)
 }
 
 // Sweep removes the repositories of apps that are gone.
@@ -139,8 +139,8 @@ func (g *Host) Sweep() error {
 func (g *Host) refuse(w http.ResponseWriter, err error) {
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Kind == cluster.KindInternal {
-		g.Log.Error("git request met an internal error", "err", err)
-		e = cluster.Errorf(cluster.KindInternal, "internal", "internal error: the server's log says more")
+		g.Log.Error("internal error in git request", "err", err)
+		e = cluster.Errorf(cluster.KindInternal, "internal", "internal error: see the server log")
 	}
 	WriteError(w, e)
 }
@@ -253,7 +253,7 @@ func (g *Host) serve(ctx context.Context, out *flushWriter, body io.Reader, cmd 
 	err := git.Run(ctx, cmd)
 	if err != nil && ctx.Err() == nil {
 		// What the user must know, git itself has said; this is for the operator.
-		g.Log.Debug("git child ended", "err", err, "stderr", control.PlainLine(stderr.String()))
+		g.Log.Debug("git process exited", "err", err, "stderr", control.PlainLine(stderr.String()))
 	}
 	switch {
 	case err == nil && !out.mute:
@@ -261,7 +261,7 @@ func (g *Host) serve(ctx context.Context, out *flushWriter, body io.Reader, cmd 
 		panic(http.ErrAbortHandler)
 	default:
 		reason, _, _ := strings.Cut(strings.TrimPrefix(stderr.String(), "fatal: "), "\n")
-		g.refuse(out.w, cluster.Invalid("git", "git did not take the request").Because("%.300s", control.PlainLine(reason)))
+		g.refuse(out.w, cluster.Invalid("git", "git rejected the request").Because("%.300s", control.PlainLine(reason)))
 	}
 }
 
@@ -321,9 +321,9 @@ func plainBody(r *http.Request) (io.Reader, error) {
 	case "gzip", "x-gzip":
 		z, err := gzip.NewReader(r.Body)
 		if err != nil {
-			return nil, cluster.Invalid("body", "the request's body is not gzip").Wrap(err)
+			return nil, cluster.Invalid("body", "the request body is not valid gzip").Wrap(err)
 		}
 		return z, nil
 	}
-	return nil, cluster.Invalid("content_encoding", "the request's encoding is not known").Because("gzip or none")
+	return nil, cluster.Invalid("content_encoding", "unsupported content encoding").Because("it must be gzip or none")
 }

@@ -56,7 +56,7 @@ type hookReply struct {
 // the answer to stdout, and returns the exit code: 1 refuses the push.
 func GitHook(args []string, stdin io.Reader, stdout io.Writer) int {
 	if len(args) == 0 || filepath.Base(args[0]) != "pre-receive" {
-		_, _ = fmt.Fprintln(stdout, " !     this git hook is not known") // git shows it
+		_, _ = fmt.Fprintln(stdout, " !     unknown git hook") // git shows it
 		return 1
 	}
 	code, err := runHook(stdin, stdout)
@@ -70,7 +70,7 @@ func GitHook(args []string, stdin io.Reader, stdout io.Writer) int {
 func runHook(stdin io.Reader, stdout io.Writer) (int, error) {
 	socket := os.Getenv(envSocket)
 	if socket == "" {
-		return 1, errors.New("this repository is pushed to through paas only")
+		return 1, errors.New("this repository accepts pushes only through paas")
 	}
 	updates, err := readUpdates(stdin)
 	if err != nil {
@@ -78,20 +78,20 @@ func runHook(stdin io.Reader, stdout io.Writer) (int, error) {
 	}
 	conn, err := net.Dial("unix", socket)
 	if err != nil {
-		return 1, errors.New("the server does not answer")
+		return 1, errors.New("the server is not responding")
 	}
 	defer conn.Close()
 	err = json.NewEncoder(conn).Encode(hookRequest{Push: os.Getenv(envPush), Updates: updates, Options: pushOptions(os.Getenv),
 		Quarantine: os.Getenv("GIT_QUARANTINE_PATH"), Objects: os.Getenv("GIT_OBJECT_DIRECTORY"),
 		Alternates: os.Getenv("GIT_ALTERNATE_OBJECT_DIRECTORIES")})
 	if err != nil {
-		return 1, errors.New("the server went away")
+		return 1, errors.New("the connection to the server was lost")
 	}
 	replies := json.NewDecoder(conn)
 	for {
 		var r hookReply
 		if err := replies.Decode(&r); err != nil {
-			return 1, errors.New("the server went away")
+			return 1, errors.New("the connection to the server was lost")
 		}
 		if r.Exit != nil {
 			return *r.Exit, nil
@@ -123,7 +123,7 @@ func readUpdates(r io.Reader) ([]refUpdate, error) {
 	for lines.Scan() {
 		part := strings.SplitN(lines.Text(), " ", 3)
 		if len(part) != 3 || len(out) == maxHookRefs {
-			return nil, errors.New("the push has too many refs, or one that cannot be read")
+			return nil, errors.New("the push has too many refs, or a malformed one")
 		}
 		out = append(out, refUpdate{Old: part[0], New: part[1], Name: part[2]})
 	}
@@ -146,7 +146,7 @@ func listenHooks(c Config) (listener net.Listener, path, remove string, err erro
 	}
 	if len(path) > maxSocketPath { // the kernel's limit; the data directory's depth is the operator's
 		if remove, err = os.MkdirTemp("", "paas-"); err != nil { // 0700
-			return nil, "", "", fmt.Errorf("make hook socket: %w", err)
+			return nil, "", "", fmt.Errorf("create hook socket: %w", err)
 		}
 		path = filepath.Join(remove, "hook.sock")
 	}
@@ -155,7 +155,7 @@ func listenHooks(c Config) (listener net.Listener, path, remove string, err erro
 	}
 	listener, err = net.Listen("unix", path)
 	if err != nil {
-		return nil, "", "", fmt.Errorf("make hook socket: %w", err)
+		return nil, "", "", fmt.Errorf("create hook socket: %w", err)
 	}
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, "", "", errors.Join(fmt.Errorf("protect hook socket: %w", err), listener.Close())

@@ -80,15 +80,15 @@ func (g *Host) handleLFS(w http.ResponseWriter, r *http.Request, name cluster.Ap
 	case file.Valid() && r.Method == http.MethodPut:
 		return g.uploadLFS(w, r, repo, file)
 	}
-	return cluster.NotFound("large_file", "there is no such file")
+	return cluster.NotFound("large_file", "file not found")
 }
 
 // writeLFSError writes an error in the format whose message git-lfs shows.
 func (g *Host) writeLFSError(w http.ResponseWriter, err error) {
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Kind == cluster.KindInternal {
-		g.Log.Error("git-lfs request met an internal error", "err", err)
-		e = cluster.Errorf(cluster.KindInternal, "internal", "internal error: the server's log says more")
+		g.Log.Error("internal error in git-lfs request", "err", err)
+		e = cluster.Errorf(cluster.KindInternal, "internal", "internal error: see the server log")
 	}
 	text := e.Error()
 	if e.Hint != "" {
@@ -103,10 +103,10 @@ func (g *Host) writeLFSError(w http.ResponseWriter, err error) {
 func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string) error {
 	var in lfsBatchRequest
 	if err := json.NewDecoder(io.LimitReader(r.Body, maxBatch)).Decode(&in); err != nil {
-		return cluster.Invalid("body", "the list of files cannot be read").Wrap(err)
+		return cluster.Invalid("body", "the file list is not valid").Wrap(err)
 	}
 	if in.Operation != "upload" && in.Operation != "download" {
-		return cluster.Invalid("operation", "git-lfs asks for something else than upload and download")
+		return cluster.Invalid("operation", "the git-lfs operation must be upload or download")
 	}
 	if in.Operation == "upload" {
 		if err := g.deployer.CheckRoom(); err != nil {
@@ -117,7 +117,7 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 	left := int64(git.MaxLFSBytes)
 	for _, file := range in.Objects {
 		if !file.Valid() {
-			return cluster.Invalid("objects", "the list of files cannot be read").Because("one has no SHA-256, or no size")
+			return cluster.Invalid("objects", "the file list is not valid").Because("an entry has no SHA-256 or no size")
 		}
 		has := git.HasLFS(repo, file.ID) || in.Operation == "download" && g.copies.ensureLFS(r.Context(), app, repo, file.ID)
 		object := lfsObject{Pointer: file}
@@ -125,8 +125,8 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 		case in.Operation == "upload" && has:
 		case in.Operation == "upload":
 			if left -= file.Bytes; left < 0 {
-				return cluster.Invalid("size", "the files were not taken").Because("a push may bring %d GiB at once", git.MaxLFSBytes>>30).
-					WithHint("push them in several steps, or keep them in a volume")
+				return cluster.Invalid("size", "the files were rejected").Because("the limit is %d GiB per push", git.MaxLFSBytes>>30).
+					WithHint("push them in several steps, or store them in a volume")
 			}
 			object.Actions = map[string]lfsAction{"upload": {Href: lfsHref(r, app.Name, file.ID),
 				Header: map[string]string{"Content-Type": "application/octet-stream"}}}
@@ -134,7 +134,7 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 			object.Actions = map[string]lfsAction{"download": {Href: lfsHref(r, app.Name, file.ID)}}
 		default:
 			object.Error = &lfsError{Code: http.StatusNotFound,
-				Message: "the server does not have it; send it from a work tree that has it: git lfs push --all paas"}
+				Message: "not found on the server; push it from a work tree that has it: git lfs push --all paas"}
 		}
 		out.Objects = append(out.Objects, object)
 	}
@@ -155,7 +155,7 @@ func (g *Host) uploadLFS(w http.ResponseWriter, r *http.Request, repo string, fi
 	}
 	err := git.StoreLFS(repo, g.tmp, file.ID, r.Body)
 	if errors.Is(err, git.ErrHashMismatch) || r.Context().Err() != nil {
-		return cluster.Invalid("file", "the file was not taken").Because("it did not arrive whole").WithHint("push again").Wrap(err)
+		return cluster.Invalid("file", "the file was rejected").Because("the upload is incomplete").WithHint("push again").Wrap(err)
 	}
 	if err == nil {
 		w.WriteHeader(http.StatusOK)
@@ -167,7 +167,7 @@ func (g *Host) uploadLFS(w http.ResponseWriter, r *http.Request, repo string, fi
 func (g *Host) downloadLFS(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string, file git.Pointer) error {
 	f, err := g.openLFS(r.Context(), app, repo, file.ID)
 	if errors.Is(err, fs.ErrNotExist) {
-		return cluster.NotFound("large_file", "there is no such file")
+		return cluster.NotFound("large_file", "file not found")
 	}
 	if err != nil {
 		return err

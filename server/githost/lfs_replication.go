@@ -96,7 +96,7 @@ func (c *copier) syncLFS(ctx context.Context, app *cluster.App) error {
 	}
 	err := errors.Join(errs...)
 	if errors.Is(err, git.ErrHashMismatch) { // a retry would get the same damaged object
-		c.Log.Warn("files of Git LFS were not copied", "app", string(app.Name), "err", err)
+		c.Log.Warn("failed to copy Git LFS files", "app", string(app.Name), "err", err)
 		return nil
 	}
 	return err
@@ -107,7 +107,7 @@ func (c *copier) syncLFSFrom(ctx context.Context, from cluster.NodeID, app *clus
 	var all []git.Pointer
 	err := c.requestLFS(ctx, from, app, "", func(r io.Reader) error { return json.NewDecoder(io.LimitReader(r, maxLFSList)).Decode(&all) })
 	if err != nil {
-		return fmt.Errorf("list large files: %w", err)
+		return fmt.Errorf("list LFS files: %w", err)
 	}
 	for _, file := range all {
 		if !file.Valid() || git.HasLFS(repo, file.ID) {
@@ -123,7 +123,7 @@ func (c *copier) syncLFSFrom(ctx context.Context, from cluster.NodeID, app *clus
 func (c *copier) fetchLFS(ctx context.Context, from cluster.NodeID, app *cluster.App, repo, id string) error {
 	err := c.requestLFS(ctx, from, app, id, func(r io.Reader) error { return git.StoreLFS(repo, c.git.tmp, id, r) })
 	if err != nil {
-		return fmt.Errorf("copy large file %.12s: %w", id, err)
+		return fmt.Errorf("copy LFS file %.12s: %w", id, err)
 	}
 	return nil
 }

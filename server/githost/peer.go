@@ -109,7 +109,7 @@ func (c *copier) servePack(w http.ResponseWriter, r *http.Request) {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(strings.Join(known, "\n")+"\n"), w, &stderr
 	if err := git.Run(r.Context(), cmd); err != nil {
 		if r.Context().Err() == nil {
-			c.Log.Warn("objects were not given to another server", "app", string(key), "err", err, "stderr", control.PlainLine(stderr.String()))
+			c.Log.Warn("failed to send git objects to another server", "app", string(key), "err", err, "stderr", control.PlainLine(stderr.String()))
 		}
 		panic(http.ErrAbortHandler) // half a pack must not look like a whole one
 	}
@@ -144,10 +144,10 @@ func (c *copier) knows(ctx context.Context, repo string, in packRequest) ([]stri
 }
 
 // errLacks is of a server that does not hold what was asked for.
-var errLacks = errors.New("it does not have them")
+var errLacks = errors.New("objects not found")
 
 // errDamaged is of a repository that does not take what it is given.
-var errDamaged = errors.New("the repository here cannot be completed")
+var errDamaged = errors.New("the local repository is corrupt")
 
 // fetch brings tips and everything behind them from another server, but no files of Git
 // LFS. It is durable when fetch returns.
@@ -175,7 +175,7 @@ func (c *copier) fetch(ctx context.Context, from cluster.NodeID, app *cluster.Ap
 	case err != nil:
 		return fmt.Errorf("read objects of %s: %w", from, err)
 	case head.Lacks:
-		return fmt.Errorf("ask %s for objects: %w", from, errLacks)
+		return fmt.Errorf("request objects from %s: %w", from, errLacks)
 	}
 	if head.Large { // first, so that syncLFS knows of them whatever becomes of this copy
 		if err := git.ExpectLFS(repo); err != nil {
@@ -193,7 +193,7 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 	}
 	for _, end := range ends {
 		if !slices.Contains(head.Shallow, end) { // the other has the history behind it, and thinks that this one has, too
-			return fmt.Errorf("%w: its history ends elsewhere", errDamaged)
+			return fmt.Errorf("%w: shallow commits differ", errDamaged)
 		}
 	}
 	cmd := c.git.repos.Command(ctx, []string{"GIT_DIR=" + repo}, "index-pack", "--stdin", "--fix-thin")
@@ -209,7 +209,7 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 		return err
 	}
 	if err := identity.SyncDir(filepath.Join(repo, "objects", "pack")); err != nil {
-		return fmt.Errorf("keep objects: %w", err)
+		return fmt.Errorf("store objects: %w", err)
 	}
 	if !c.git.repos.Complete(ctx, repo, tips) {
 		if ctx.Err() != nil {
@@ -273,7 +273,7 @@ func (c *copier) copyFrom(ctx context.Context, from cluster.NodeID, name cluster
 		return err
 	}
 	if !app.CreatedAt.Equal(in.Born) {
-		return cluster.Conflict("app_anew", "app %s is another one by now", name)
+		return cluster.Conflict("app_anew", "app %s was recreated", name)
 	}
 	repo, err := c.git.repos.Open(ctx, app)
 	if err != nil {

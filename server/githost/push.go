@@ -141,7 +141,7 @@ func (g *Host) leave(ctx context.Context, secret string, p *push) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if err := g.copies.align(ctx, p.app); err != nil && ctx.Err() == nil {
-		g.Log.Warn("a repository is not what the state says, who comes next makes it so", "app", string(p.app), "err", err)
+		g.Log.Warn("a repository differs from the cluster state; the next operation will repair it", "app", string(p.app), "err", err)
 	}
 	p.end()
 }
@@ -158,7 +158,7 @@ func (g *Host) forget(secret string, p *push) {
 		}
 	}
 	if err := git.Tidy(p.repo); err != nil {
-		g.Log.Warn("what a push left was not removed, the next one does it", "app", string(p.app), "err", err)
+		g.Log.Warn("failed to remove leftovers of a push; the next push will retry", "app", string(p.app), "err", err)
 	}
 }
 
@@ -236,13 +236,13 @@ func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(ap
 func (g *Host) unmoved(p *push, u *refUpdate) error {
 	now := g.Store.State().Repository(p.app).Hash(u.Name)
 	if now == u.New {
-		return cluster.Conflict("deployed_meanwhile", "there is nothing left to deploy").
-			Because("an earlier push brought %.7s to %s while this one waited", now, control.PlainLine(strings.TrimPrefix(u.Name, "refs/heads/"))).
-			WithHint("see what serves with: paas releases -a " + string(p.app))
+		return cluster.Conflict("deployed_meanwhile", "nothing left to deploy").
+			Because("an earlier push delivered %.7s to %s while this one was waiting", now, control.PlainLine(strings.TrimPrefix(u.Name, "refs/heads/"))).
+			WithHint("check the current release with: paas releases -a " + string(p.app))
 	}
 	if now != u.move().Old {
 		return cluster.Conflict("branch_moved", "the push was not deployed").
-			Because("%s moved to %.7s while the push waited", control.PlainLine(strings.TrimPrefix(u.Name, "refs/heads/")), cmp.Or(now, "nothing")).
+			Because("%s moved to %.7s while the push was waiting", control.PlainLine(strings.TrimPrefix(u.Name, "refs/heads/")), cmp.Or(now, "nothing")).
 			WithHint("fetch, merge, and push again")
 	}
 	return nil
@@ -267,12 +267,12 @@ func (g *Host) rehearse(ctx context.Context, repo string, quarantined []string, 
 	}
 	for _, u := range updates {
 		if strings.HasPrefix(u.Name, "refs/heads/") && !u.deletes() && g.repos.IsTag(ctx, repo, env, u.New) {
-			return tagForBranch(u, strings.TrimPrefix(u.Name, "refs/heads/")).Because("%s takes a commit, and an annotated tag is an object of its own", control.PlainLine(u.Name))
+			return tagForBranch(u, strings.TrimPrefix(u.Name, "refs/heads/")).Because("%s must point to a commit, not an annotated tag", control.PlainLine(u.Name))
 		}
 	}
 	return cluster.Conflict("ref", "the push was not deployed").
-		Because("git would not store it: %s", control.PlainLine(strings.ReplaceAll(refusal, repo+"/", ""))).
-		WithHint("see what is stored with: git ls-remote paas")
+		Because("git rejected it: %s", control.PlainLine(strings.ReplaceAll(refusal, repo+"/", ""))).
+		WithHint("list the stored refs with: git ls-remote paas")
 }
 
 // unpackCommit fills dir with the tree of a commit.

@@ -70,7 +70,7 @@ func (c *copier) Run(ctx context.Context) error {
 		}
 		if err != nil {
 			failures++
-			c.Log.Warn("git repositories are not yet what they should be", "err", err)
+			c.Log.Warn("git repositories are not in sync yet", "err", err)
 			if wait.Sleep(ctx, wait.Backoff(failures)) != nil {
 				return nil
 			}
@@ -101,7 +101,7 @@ func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.A
 		}
 		done[app.Name] = now
 		if err := c.git.repos.Compact(ctx, c.git.repos.Path(app.Key())); err != nil && ctx.Err() == nil { // no request waits for it
-			c.Log.Warn("packs of a repository were not put together", "app", string(app.Name), "err", err)
+			c.Log.Warn("failed to repack a repository", "app", string(app.Name), "err", err)
 		}
 	}
 	before := len(done)
@@ -170,7 +170,7 @@ func (c *copier) follow(ctx context.Context, app *cluster.App, repo string) erro
 		return err
 	}
 	if !now.CreatedAt.Equal(app.CreatedAt) {
-		return fmt.Errorf("app %s was made anew meanwhile", app.Name)
+		return fmt.Errorf("app %s was recreated in the meantime", app.Name)
 	}
 	moves := git.Differences(refs, record, owned)
 	tips := TipsOf(moves)
@@ -254,10 +254,10 @@ func (c *copier) renew(ctx context.Context, app *cluster.App, repo string, why e
 	if len(c.git.claims(repo)) > 0 {
 		return why // pushes under way would lose their ground
 	}
-	c.Log.Warn("a repository is damaged, it is copied anew", "app", string(app.Name), "err", why)
+	c.Log.Warn("a repository is corrupt; copying it again", "app", string(app.Name), "err", why)
 	dir, err := os.MkdirTemp(c.git.tmp, "repository-")
 	if err != nil {
-		return fmt.Errorf("make a directory for a copy: %w", err)
+		return fmt.Errorf("create directory for a copy: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // the next start empties the folder
 	fresh := filepath.Join(dir, "new.git")
@@ -268,7 +268,7 @@ func (c *copier) renew(ctx context.Context, app *cluster.App, repo string, why e
 		return err
 	}
 	if err := git.MoveLFS(repo, fresh); err != nil { // their names say whether they are whole
-		return fmt.Errorf("keep large files: %w", err)
+		return fmt.Errorf("keep LFS files: %w", err)
 	}
 	return c.git.repos.Replace(repo, fresh, filepath.Join(dir, "old.git"))
 }
@@ -295,6 +295,6 @@ func (c *copier) giveUp(ctx context.Context, app *cluster.App, repo string, why 
 	}
 	c.Log.Error("git history was lost, no server has it; push it again", "app", string(app.Name), "refs", len(moves), "err", why)
 	_, err = c.Store.Propose(ctx, command.Audit{By: control.Platform(), Action: "git.lost", App: app.Name, Target: string(app.Name),
-		Text: fmt.Sprintf("%d branches or tags went back: no server has what was pushed to them", len(moves))})
+		Text: fmt.Sprintf("%d branches or tags were reset: no server has the commits that were pushed to them", len(moves))})
 	return err
 }

@@ -49,9 +49,9 @@ func (c *copier) spread(ctx context.Context, app *cluster.App, tips []string) er
 		return context.Cause(ctx)
 	}
 	c.Log.Warn("a push did not reach a majority of the servers", "app", string(app.Name), "err", strings.Join(errs, "; "))
-	return cluster.Errorf(cluster.KindUnavailable, "git_copies", "the push was not kept").
-		Because("%d of %d servers have to hold it, %d can", cluster.Majority(group.Count()), group.Count(), held+group.Self).
-		WithHint("see which servers run with: paas nodes; then push again")
+	return cluster.Errorf(cluster.KindUnavailable, "git_copies", "the push was not stored").
+		Because("%d of %d servers must store it, but only %d can", cluster.Majority(group.Count()), group.Count(), held+group.Self).
+		WithHint("check which servers are up, then push again: paas nodes")
 }
 
 // tell asks a server to hold what this one has.
@@ -68,7 +68,7 @@ func (c *copier) tell(ctx context.Context, id cluster.NodeID, app cluster.AppNam
 func (g *Host) keepPush(ctx context.Context, app *cluster.App, repo string, in hookRequest) error {
 	if in.Objects != "" { // a push of what is there already has no quarantine
 		if err := git.KeepObjects(absolute(repo, in.Objects), absolute(repo, "objects")); err != nil {
-			return fmt.Errorf("keep the objects of a push: %w", err)
+			return fmt.Errorf("store the objects of a push: %w", err)
 		}
 	}
 	var moves []cluster.RefMove
@@ -126,7 +126,7 @@ func (g *Host) adopt(ctx context.Context, app *cluster.App, repo string) error {
 	var moves []cluster.RefMove
 	for _, m := range git.Differences(nil, recordOf(app.Name, refs), nil) {
 		if err := m.Validate(); err != nil {
-			g.Log.Warn("a ref cannot be kept", "app", string(app.Name), "err", err)
+			g.Log.Warn("a ref cannot be stored", "app", string(app.Name), "err", err)
 			continue
 		}
 		moves = append(moves, m)

@@ -42,10 +42,9 @@ func missingModules(app cluster.AppName, modules []git.Module) *cluster.Error {
 		named = append(named, fmt.Sprintf("%d more", more))
 	}
 	return cluster.Errorf(cluster.KindBuildFailed, "source.submodule", "the push was not deployed").
-		Because("it does not carry the files of submodules: %s", strings.Join(named, ", ")).
-		WithHint("send the files themselves, from a work tree that has them:\n" +
-			"git submodule update --init --recursive && paas deploy -a " + string(app) + "\n" +
-			"(a submodule that the app does not need: set update = none for it in .gitmodules)")
+		Because("a push does not include the files of submodules: %s", strings.Join(named, ", ")).
+		WithHint("deploy from a work tree that has them:\ngit submodule update --init --recursive && paas deploy -a " + string(app) + "\n" +
+			"(to skip a submodule that the app does not need, set update = none for it in .gitmodules)")
 }
 
 // withoutUser removes the user name and password from a repository's URL.

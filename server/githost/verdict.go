@@ -70,7 +70,7 @@ func decidePush(app *cluster.App, record *cluster.Repository, updates []refUpdat
 		case app.Deploys(branch) && v.deploy == nil:
 			v.deploy = &updates[i]
 		case app.Deploys(branch):
-			store("", "Branch %s is stored, not deployed: one push makes one deploy", control.PlainLine(branch))
+			store("", "Branch %s is stored, not deployed: a push deploys only one branch", control.PlainLine(branch))
 		default:
 			store(sourceOf(branch, u.New), "Branch %s is stored, not deployed: %s deploys from %s", control.PlainLine(branch),
 				app.Name, deployBranches(app))
@@ -82,7 +82,7 @@ func decidePush(app *cluster.App, record *cluster.Repository, updates []refUpdat
 	if u := strayTag(app, record, updates); u != nil {
 		branch := strings.TrimPrefix(u.Name, "refs/tags/")
 		return verdict{refusal: tagForBranch(*u, branch).
-			Because("the app has no branch %s yet, so git would make another tag of the one that you pushed, and call it %s",
+			Because("the app has no branch %s yet, so git would store the pushed tag as another tag named %s",
 				branch, branch)}
 	}
 	if next != "" {
@@ -94,7 +94,7 @@ func decidePush(app *cluster.App, record *cluster.Repository, updates []refUpdat
 // validate returns the reason for refusing u, or nil.
 func (u refUpdate) validate(app *cluster.App) *cluster.Error {
 	if !deploy.HashRE().MatchString(u.Old) || !deploy.HashRE().MatchString(u.New) {
-		return cluster.Invalid("push", "the push cannot be read")
+		return cluster.Invalid("push", "the push is malformed")
 	}
 	var unfit *cluster.Error
 	if errors.As(u.move().Validate(), &unfit) {
@@ -178,8 +178,8 @@ func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cl
 			w.canary = value
 			_, err = deploy.CanaryRequest(value, nil)
 		default:
-			e := cluster.Invalid("push_option", "push option %.60q is not known", control.PlainLine(key)).
-				Because("there are message=TEXT and canary=SHARE, as in: git push -o canary=10%% paas %s", "main")
+			e := cluster.Invalid("push_option", "unknown push option %.60q", control.PlainLine(key)).
+				Because("the options are message=TEXT and canary=PERCENT, as in: git push -o canary=10%% paas %s", "main")
 			if cluster.ValidateConfigKey(key) == nil && key == strings.ToUpper(key) {
 				return w, e.WithHint("to set an environment variable: paas config set " + key + "=VALUE -a " + string(app))
 			}

@@ -41,46 +41,46 @@ func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 		return a.checkMail()
 	}
 	if a.To+a.From+a.SMTP+a.User+a.Password != "" {
-		return "", cluster.Invalid("target", "a target of kind %s is not told by e-mail", kind).
-			WithHint("for e-mail: paas alerts targets add NAME --email ADDRESS --smtp HOST:PORT")
+		return "", cluster.Invalid("target", "a %s channel does not use email settings", kind).
+			WithHint("for email: paas alerts targets add NAME --email ADDRESS --smtp HOST:PORT")
 	}
 	u, err := url.Parse(a.URL)
-	bad := cluster.Invalid("url", "the URL cannot be used").WithHint("for example: https://alerts.example.com/hook")
+	bad := cluster.Invalid("url", "the URL is not valid").WithHint("for example: https://alerts.example.com/hook")
 	switch {
 	case err != nil || len(a.URL) > maxURL: // the error would repeat the URL
-		return "", bad.Because("it is not one of at most %d bytes", maxURL)
+		return "", bad.Because("it must be a URL of at most %d bytes", maxURL)
 	case u.Scheme != "http" && u.Scheme != "https":
-		return "", bad.Because("it begins with neither http:// nor https://")
+		return "", bad.Because("it must start with http:// or https://")
 	case !validHost(u.Hostname()) || u.Port() != "" && !validPort(u.Port()):
-		return "", bad.Because("it names no host")
+		return "", bad.Because("it has no host")
 	case u.Fragment != "":
-		return "", bad.Because("it has a fragment (#), which no server gets")
+		return "", bad.Because("it must not have a fragment (#)")
 	}
 	return u.Scheme + "://" + u.Host, nil
 }
 
 func (a *Access) checkMail() (shown string, err error) {
 	if a.URL != "" {
-		return "", cluster.Invalid("url", "a mailbox has no URL").
-			WithHint("name the server that takes the mail: --smtp HOST:PORT")
+		return "", cluster.Invalid("url", "an email channel cannot have a URL").
+			WithHint("set the SMTP server instead: --smtp HOST:PORT")
 	}
 	for _, address := range []string{a.To, a.From} {
 		parsed, err := mail.ParseAddress(address)
 		if err != nil || parsed.Address != address || len(address) > 200 || cluster.ValidateLine("address", address) != nil {
-			return "", cluster.Invalid("email", "%.60q is no e-mail address", address).
+			return "", cluster.Invalid("email", "%.60q is not a valid email address", address).
 				WithHint("for example: --email ops@example.com")
 		}
 	}
 	host, port, err := net.SplitHostPort(a.SMTP)
 	if err != nil || !validHost(host) || !validPort(port) {
-		return "", cluster.Invalid("smtp", "%.60q is no mail server", a.SMTP).WithHint("for example: --smtp mail.example.com:587")
+		return "", cluster.Invalid("smtp", "%.60q is not a valid SMTP server address", a.SMTP).WithHint("for example: --smtp mail.example.com:587")
 	}
 	if a.User == "" && a.Password != "" {
-		return "", cluster.Invalid("user", "a password needs a user").WithHint("name the user: --user NAME")
+		return "", cluster.Invalid("user", "a password requires a user name").WithHint("set one with: --user NAME")
 	}
 	if a.User != "" && cluster.ValidateLine("user", a.User) != nil ||
 		len(a.Password) > 1000 || strings.ContainsAny(a.Password, "\x00\r\n") {
-		return "", cluster.Invalid("user", "no mail server takes such a user or password").Because("each is one line")
+		return "", cluster.Invalid("user", "the SMTP user name or password is not valid").Because("each must be a single line")
 	}
 	return a.To, nil
 }

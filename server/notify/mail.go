@@ -25,7 +25,7 @@ const portSMTPS = "465"
 func (s *Sender) mail(ctx context.Context, a Access, l Notification) (string, error) {
 	host, port, err := net.SplitHostPort(a.SMTP)
 	if err != nil {
-		return "", fmt.Errorf("read the mail server's address: %w", err)
+		return "", fmt.Errorf("parse the mail server's address: %w", err)
 	}
 	conn, err := s.dialer.DialContext(ctx, "tcp", a.SMTP)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *Sender) mail(ctx context.Context, a Access, l Notification) (string, er
 		return "", err
 	}
 	_ = c.Quit() // some servers only hang up
-	return "the mail server took it for " + a.To, nil
+	return "accepted by the mail server for " + a.To, nil
 }
 
 // startTLS upgrades the connection if the server offers STARTTLS. Otherwise it fails, unless enough is set.
@@ -71,7 +71,7 @@ func startTLS(c *smtp.Client, config *tls.Config, enough bool) error {
 		return nil
 	}
 	if !enough {
-		return errors.New("the mail server offers no encryption (STARTTLS)")
+		return errors.New("the mail server does not support encryption (STARTTLS)")
 	}
 	return nil
 }
@@ -83,10 +83,10 @@ func onThisHost(host string) bool {
 
 func sendMail(c *smtp.Client, a Access, l Notification) error {
 	if err := c.Mail(a.From); err != nil {
-		return fmt.Errorf("name the sender: %w", err)
+		return fmt.Errorf("set the sender: %w", err)
 	}
 	if err := c.Rcpt(a.To); err != nil {
-		return fmt.Errorf("name the recipient: %w", err)
+		return fmt.Errorf("set the recipient: %w", err)
 	}
 	w, err := c.Data()
 	if err != nil {

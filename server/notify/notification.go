@@ -84,16 +84,16 @@ func (n *Notification) alertmanagerAlerts() []alertmanagerAlert {
 	return all
 }
 
-const testText = "This is a test: alerts arrive here."
+const testText = "This is a test notification from paas."
 
 // subject returns a one-line summary.
 func (n *Notification) subject() string {
 	if n.Test {
-		return "test of alerts"
+		return "test notification"
 	}
 	first := append(append([]*cluster.Alert{}, n.Begun...), n.Ended...)[0]
 	if len(n.Begun) == 0 {
-		return "over: " + first.Summary + more(len(n.Ended)-1)
+		return "resolved: " + first.Summary + more(len(n.Ended)-1)
 	}
 	return first.Summary + more(len(n.Begun)-1)
 }
@@ -115,7 +115,7 @@ func (n *Notification) text() string {
 		fmt.Fprintf(&b, "%s: %s\n", strings.ToUpper(string(a.Severity)), a.Summary)
 	}
 	for _, a := range n.Ended {
-		fmt.Fprintf(&b, "over after %s: %s\n", a.Ended.Sub(a.Since).Round(time.Second), a.Summary)
+		fmt.Fprintf(&b, "resolved after %s: %s\n", a.Ended.Sub(a.Since).Round(time.Second), a.Summary)
 	}
 	fmt.Fprintf(&b, "cluster %s (%s)", n.Domain, n.Cluster)
 	return b.String()

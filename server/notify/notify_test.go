@@ -26,7 +26,7 @@ func notification() Notification {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	return Notification{Cluster: "feedfeedfeedfeed", Domain: "apps.example.com", At: at,
 		Begun: []*cluster.Alert{{ID: "1", Rule: "node-down", Severity: cluster.SeverityCritical,
-			Summary: "host <h4> is not heard", Labels: map[string]string{"node": "h4"}, Since: at.Add(-time.Minute)}},
+			Summary: "node <h4> is not responding", Labels: map[string]string{"node": "h4"}, Since: at.Add(-time.Minute)}},
 		Ended: []*cluster.Alert{{ID: "2", Rule: "disk-full", Severity: cluster.SeverityWarning, Summary: "/data is full",
 			Since: at.Add(-time.Hour), Ended: at}}}
 }
@@ -78,7 +78,7 @@ func TestChatsGetText(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got map[string]string
-	want := "CRITICAL: host &lt;h4&gt; is not heard\nover after 1h0m0s: /data is full\ncluster apps.example.com (feedfeedfeedfeed)"
+	want := "CRITICAL: node &lt;h4&gt; is not responding\nresolved after 1h0m0s: /data is full\ncluster apps.example.com (feedfeedfeedfeed)"
 	if err := json.Unmarshal(l.body, &got); err != nil || got["text"] != want || l.signature != "" {
 		t.Errorf("got %q, want %q: %v", got["text"], want, err)
 	}
@@ -191,7 +191,7 @@ func TestMailIsEncryptedAndWhole(t *testing.T) {
 	head, body, _ := strings.Cut(mail[strings.Index(mail, "DATA\r\n")+6:], "\r\n\r\n")
 	body, _, _ = strings.Cut(body, "\r\n.\r\n")
 	text, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(body, "\r\n", ""))
-	if err != nil || !strings.Contains(string(text), "CRITICAL: host <h4> is not heard\nover after") {
+	if err != nil || !strings.Contains(string(text), "CRITICAL: node <h4> is not responding\nresolved after") {
 		t.Errorf("%q: %v", text, err)
 	}
 	for _, want := range []string{"STARTTLS\r\n", "AUTH PLAIN " +
@@ -201,7 +201,7 @@ func TestMailIsEncryptedAndWhole(t *testing.T) {
 			t.Errorf("the mail server was not told %q: %s", want, mail)
 		}
 	}
-	if !strings.Contains(head, "Subject: [paas] host <h4> is not heard") || !strings.Contains(head, "@example.com>\r\nSubject") {
+	if !strings.Contains(head, "Subject: [paas] node <h4> is not responding") || !strings.Contains(head, "@example.com>\r\nSubject") {
 		t.Errorf("head is %s", head)
 	}
 }
@@ -261,7 +261,7 @@ func TestClusterIsNoTarget(t *testing.T) {
 		cluster.TargetEmail:   {To: "a@b", From: "a@b", SMTP: at.String()},
 	} {
 		if _, err := s.Send(t.Context(), kind, a, notification()); err == nil ||
-			!strings.Contains(err.Error(), "hosts of the cluster talk to each other there") {
+			!strings.Contains(err.Error(), "traffic between the cluster's nodes") {
 			t.Errorf("%v: %v", kind, err)
 		}
 	}

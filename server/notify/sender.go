@@ -67,7 +67,7 @@ func (s *Sender) post(ctx context.Context, address, key string, at time.Time, co
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
-		return "", errors.New("its URL cannot be used")
+		return "", errors.New("its URL is not valid")
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "paas")
@@ -84,7 +84,7 @@ func (s *Sender) post(ctx context.Context, address, key string, at time.Time, co
 	said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only the status decides success
 	answer := strings.TrimSpace(resp.Status + " " + outgoing.Excerpt(string(said)))
 	if resp.StatusCode/100 != 2 {
-		return "", fmt.Errorf("it answered %s", answer)
+		return "", fmt.Errorf("it responded with %s", answer)
 	}
 	return answer, nil
 }

@@ -42,7 +42,7 @@ func (c *collector) flushOwnLines(ctx context.Context) error {
 			continue
 		}
 		if err := c.storeLogs(ctx, mergeStreams(notes)); err != nil {
-			c.Log.Debug("lines of builds wait", "err", err)
+			c.Log.Debug("build logs are not stored yet", "err", err)
 			c.mu.Lock()
 			c.ownLines = append(notes, c.ownLines...)
 			c.ownLines = c.ownLines[max(0, len(c.ownLines)-maxOwnLines):]
@@ -77,7 +77,7 @@ func (c *collector) writeAuditTrail(ctx context.Context) error {
 		}
 		if err != nil && ctx.Err() == nil {
 			failures++
-			c.Log.Debug("the audit trail waits", "err", err)
+			c.Log.Debug("the audit log is not stored yet", "err", err)
 			_ = wait.Sleep(ctx, wait.Backoff(failures)) // the loop checks ctx
 		}
 	}

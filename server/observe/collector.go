@@ -141,7 +141,7 @@ func (c *collector) replicateBatch(ctx context.Context, b *telemetry.Batch) {
 	}
 	var text bytes.Buffer
 	if err := b.Encode(&text); err != nil {
-		c.Log.Error("measurements could not be encoded and are lost", "err", err)
+		c.Log.Error("dropped metrics that could not be encoded", "err", err)
 		return
 	}
 	c.queueBatch(b, text.Bytes())
@@ -161,7 +161,7 @@ func (c *collector) replicateBatch(ctx context.Context, b *telemetry.Batch) {
 				err = resp.Body.Close()
 			}
 			if err != nil {
-				c.Log.Debug("a server did not take measurements", "server", id, "err", err)
+				c.Log.Debug("a server did not accept metrics", "server", id, "err", err)
 			}
 			return nil
 		})
@@ -199,7 +199,7 @@ func (c *collector) queueBatch(b *telemetry.Batch, text []byte) {
 func (c *collector) runWriter(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := c.flush(ctx); err != nil {
-			c.Log.Debug("measurements wait", "err", err)
+			c.Log.Debug("metrics are not stored yet", "err", err)
 			_ = wait.Sleep(ctx, time.Second) // the loop checks ctx
 			continue
 		}

@@ -105,7 +105,7 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 	}
 	var t cluster.DrainTarget
 	if err := json.Unmarshal(text, &t); err != nil {
-		return nil, errors.New("read the target of a drain: it is damaged") // err may contain part of the secret
+		return nil, errors.New("read the drain's destination: corrupt data") // err may contain part of the secret
 	}
 	return drain.New(&t, s.Guard(d.Inside))
 }
@@ -206,7 +206,7 @@ func (s *drainService) allStates(ctx context.Context) map[cluster.DrainName]api.
 		g.Go(func() error {
 			theirs, err := s.statesOf(ctx, id)
 			if err != nil {
-				s.Log.Debug("a server did not say what became of drains", "server", id, "err", err)
+				s.Log.Debug("a server did not report its drain status", "server", id, "err", err)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -334,8 +334,8 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	}
 	answer, err := t.Send(ctx, t.Pack([]drain.Line{line}))
 	if err != nil {
-		return nil, cluster.Conflict("drain_target", "%s did not take a line", d.Address).Because("%v", err).
-			WithHint("mend the target, or make the drain anew: paas drains remove " + string(name))
+		return nil, cluster.Conflict("drain_target", "%s did not accept the test line", d.Address).Because("%v", err).
+			WithHint("fix the destination, or remove the drain and add it again: paas drains remove " + string(name))
 	}
 	return &api.DrainTest{Name: name, Answer: answer, Took: time.Since(now)}, nil
 }

@@ -79,7 +79,7 @@ func lost(st *cluster.State, since uint64) (cluster.Event, bool) {
 		return cluster.Event{}, false
 	}
 	return cluster.Event{Index: since, At: oldest.At, Actor: "paas", Action: "gap",
-		Text: "older events are not kept any more"}, true
+		Text: "older events are no longer stored"}, true
 }
 
 // sight says which events the caller asked for and may see.

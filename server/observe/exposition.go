@@ -56,8 +56,8 @@ func (e *exposition) samples(ref string) (all []cluster.SampleSet, err error) {
 	var n *cluster.Node
 	if ref != "" {
 		if n, err = e.Store.State().FindNode(ref); err != nil { // err would name other nodes
-			return nil, cluster.NotFound("node", "there is not one host that is called %.60q", ref).
-				WithHint("name it by its ID: paas nodes --json")
+			return nil, cluster.NotFound("node", "%.60q does not match exactly one node", ref).
+				WithHint("use the node's ID: paas nodes --json")
 		}
 	}
 	e.mu.Lock()

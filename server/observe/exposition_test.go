@@ -21,14 +21,14 @@ func TestExposition(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `jobs{app="blog",queue="mail"} 7
-# HELP paas_node_up 1 while the host's agent is heard, else 0
+# HELP paas_node_up 1 if the node's agent is responding, else 0
 # TYPE paas_node_up gauge
 paas_node_up{node="a \"b\"",zone="z"} 1
-# HELP paas_router_request_duration_seconds Time until an app's answer began
+# HELP paas_router_request_duration_seconds Time to the first byte of an app's response, in seconds
 # TYPE paas_router_request_duration_seconds histogram
 paas_router_request_duration_seconds_bucket{app="blog",le="0.1"} 2
 paas_router_request_duration_seconds_count{app="blog"} 2.5
-# HELP paas_servers Servers that vote
+# HELP paas_servers Number of voting servers
 # TYPE paas_servers gauge
 paas_servers 3
 `

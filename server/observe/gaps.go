@@ -50,7 +50,7 @@ func (c *collector) backfill(ctx context.Context) error {
 		floor, known = newest, err == nil
 	}
 	if err := c.recordDowntime(floor); err != nil {
-		c.Log.Warn("measurements of the time in which this server was away are not copied", "err", err)
+		c.Log.Warn("failed to backfill metrics from this server's downtime", "err", err)
 	}
 	for ctx.Err() == nil {
 		part, ok := c.newestPart(max(floor, time.Now().Add(-lateLimit).UnixMilli()))
@@ -65,7 +65,7 @@ func (c *collector) backfill(ctx context.Context) error {
 			continue
 		}
 		if err := c.copyGap(ctx, part); err != nil {
-			c.Log.Debug("a gap in the measurements waits", "err", err)
+			c.Log.Debug("a gap in the metrics is not backfilled yet", "err", err)
 			delay := fillRetryDelay
 			if errors.Is(err, telemetry.ErrFull) {
 				delay = historyRetryDelay
@@ -129,7 +129,7 @@ func (c *collector) copyGap(ctx context.Context, g gap) error {
 		return errors.Join(errs...)
 	}
 	if samples+lines > 0 {
-		c.Log.Info("missing measurements copied from other servers",
+		c.Log.Info("backfilled missing metrics from other servers",
 			"samples", samples, "lines", lines, "span", time.Duration(g.to-g.from)*time.Millisecond)
 	}
 	return nil

@@ -90,7 +90,7 @@ func (c *collector) stepHistory(ctx context.Context) (more bool) {
 		rest = time.Since(began)
 	}
 	if err != nil {
-		c.Log.Debug("older measurements wait to be copied", "err", err)
+		c.Log.Debug("older metrics are not backfilled yet", "err", err)
 		rest = historyRetryDelay
 	}
 	return wait.Sleep(ctx, rest) == nil

@@ -49,7 +49,7 @@ func (c *collector) recordDropped() {
 	}
 	if oldest := now.Add(-fillLimit).UnixMilli(); from < oldest {
 		if err := c.recordMissingHistory(from, oldest); err != nil {
-			c.Log.Warn("lines of the time in which nothing could be stored are not copied", "err", err)
+			c.Log.Warn("failed to schedule the backfill of dropped logs", "err", err)
 		}
 		from = oldest
 	}

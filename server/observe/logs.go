@@ -90,14 +90,14 @@ func known(st *cluster.State, app *cluster.App, in mesh.LogsRequest) error {
 		if err := control.CheckProcessType(st, app, t); err != nil {
 			var e *cluster.Error
 			if errors.As(err, &e) && e.Code == "process_type" && e.Kind == cluster.KindNotFound && e.Hint == control.AddTypeHint {
-				return e.WithHint("see what runs: paas ps -a " + string(app.Name))
+				return e.WithHint("list the replicas: paas ps -a " + string(app.Name))
 			}
 			return err
 		}
 	}
 	if in.Instance != "" && !in.Follow {
-		return cluster.NotFound("instance", "app %s has no instance %.60q", app.Name, in.Instance).
-			WithHint("see what there is with: paas ps -a " + string(app.Name))
+		return cluster.NotFound("instance", "app %s has no replica %.60q", app.Name, in.Instance).
+			WithHint("list the replicas with: paas ps -a " + string(app.Name))
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (s *logService) ask(ctx context.Context, node cluster.NodeID, in mesh.LogsR
 // absent announces a replica that could not be asked.
 func (s *logService) absent(st *cluster.State, a *cluster.Allocation, err error) mesh.LogLine {
 	return mesh.LogLine{At: time.Now().UTC(), Instance: a.Instance(), Source: "paas",
-		Text: fmt.Sprintf("the output of %s on %s cannot be read now: %s", a.Instance(), control.NodeName(st, a.Node), control.ErrorLine(err))}
+		Text: fmt.Sprintf("the logs of %s on %s are unavailable: %s", a.Instance(), control.NodeName(st, a.Node), control.ErrorLine(err))}
 }
 
 // follow sends the lines of all chosen replicas, new ones included, until ctx

@@ -54,7 +54,7 @@ func (c *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
 func (c *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines []byte) error {
 	var streams []cluster.LogStream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
-		return cluster.Invalid("output", "the output cannot be read").Wrap(err)
+		return cluster.Invalid("output", "the logs cannot be parsed").Wrap(err)
 	}
 	st := c.Store.State()
 	for i := range streams {
@@ -193,9 +193,9 @@ func (c *collector) search(ctx context.Context, q cluster.LogSearch, send func(m
 			Error string `json:"error"`
 		}
 		if err := json.NewDecoder(resp.Body).Decode(&refused); err != nil {
-			return fmt.Errorf("read the answer of the measurements' stores: %w", err)
+			return fmt.Errorf("read the log store's response: %w", err)
 		}
-		return cluster.Invalid("search", "the search has no answer").Because("%s", refused.Error).
+		return cluster.Invalid("search", "the search failed").Because("%s", refused.Error).
 			WithHint("a query looks like status:502, or like: * | stats by (path) count()")
 	}
 	for dec := json.NewDecoder(resp.Body); ; {
@@ -203,7 +203,7 @@ func (c *collector) search(ctx context.Context, q cluster.LogSearch, send func(m
 		if err := dec.Decode(&line); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("read lines: %w", err)
+			return fmt.Errorf("read logs: %w", err)
 		}
 		if err := send(line); err != nil {
 			return err
@@ -257,12 +257,12 @@ func asNoStores(err error) error {
 func storesUnavailable(errs []error) error {
 	err := errors.Join(errs...)
 	if !slices.ContainsFunc(errs, func(err error) bool { return !errors.Is(err, errNoStores) }) {
-		return cluster.Errorf(cluster.KindUnavailable, "telemetry", "nothing is kept of what was measured or printed").
+		return cluster.Errorf(cluster.KindUnavailable, "telemetry", "metrics and logs are not stored").
 			Because("%v", errNoStores).
 			WithHint("start a server without --no-telemetry").Wrap(err)
 	}
-	return cluster.Errorf(cluster.KindUnavailable, "telemetry", "what was measured or printed cannot be read at the moment").
-		Because("the process that keeps it does not answer, and is started again if it ended").
+	return cluster.Errorf(cluster.KindUnavailable, "telemetry", "metrics and logs are temporarily unavailable").
+		Because("the telemetry process is not responding; it restarts automatically if it exited").
 		WithHint("try again in a few seconds").Wrap(err)
 }
 

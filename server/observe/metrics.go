@@ -61,10 +61,10 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 		} `json:"data"`
 	}
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
-		return nil, fmt.Errorf("read the answer of the measurements' stores: %w", err)
+		return nil, fmt.Errorf("read the metrics store's response: %w", err)
 	}
 	if out.Error != "" {
-		return nil, cluster.Invalid("query", "the query has no answer").Because("%s", out.Error).
+		return nil, cluster.Invalid("query", "the query failed").Because("%s", out.Error).
 			WithHint("a query looks like: sum(rate(paas_router_requests_total[1m])) by (app)")
 	}
 	var all []api.Series
@@ -83,7 +83,7 @@ func (s *Metrics) UnknownMetrics(ctx context.Context, query string) ([]cluster.U
 	defer resp.Body.Close()
 	var out struct{ Data []cluster.UnknownMetric }
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
-		return nil, fmt.Errorf("read which metrics were never measured: %w", err)
+		return nil, fmt.Errorf("list metrics without data: %w", err)
 	}
 	return out.Data, nil
 }
@@ -112,7 +112,7 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, question, _ := strings.Cut(r.URL.Path, "/api/v1/")
 	err := r.ParseForm()
 	if err != nil {
-		api.WriteProblem(w, cluster.Invalid("query", "the request's parameters cannot be read").
+		api.WriteProblem(w, cluster.Invalid("query", "the request parameters are not valid").
 			Because("%v", err), api.RequestID(r.Context()))
 		return
 	}
@@ -175,7 +175,7 @@ func (s *Metrics) appStarts(only []string) (values []string) {
 	return values
 }
 
-var errNoStores = errors.New("no server keeps any telemetry")
+var errNoStores = errors.New("no server stores telemetry")
 
 // visibleApps returns the apps whose metrics the caller may see, or nil for all.
 func (s *Metrics) visibleApps(ctx context.Context) []string {
@@ -212,11 +212,11 @@ func (s *Metrics) Number(ctx context.Context, app cluster.AppName, query string)
 		} `json:"data"`
 	}
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
-		return 0, fmt.Errorf("read the answer of the measurements' stores: %w", err)
+		return 0, fmt.Errorf("read the metrics store's response: %w", err)
 	}
 	if out.Error != "" {
-		return 0, cluster.Invalid("query", "the query has no answer").Because("%s", out.Error).
-			WithHint("try it first: paas metrics query -a " + string(app))
+		return 0, cluster.Invalid("query", "the query failed").Because("%s", out.Error).
+			WithHint("test it first: paas metrics query -a " + string(app))
 	}
 	return oneNumber(out.Data.Type, out.Data.Result)
 }
@@ -237,21 +237,21 @@ func oneNumber(kind string, result []byte) (float64, error) {
 			return 0, fmt.Errorf("read a vector: %w", err)
 		}
 		if len(all) > 1 {
-			return 0, cluster.Invalid("query", "the query has %d numbers for an answer, not one", len(all)).
-				WithHint("write sum(…) or max(…) around it")
+			return 0, cluster.Invalid("query", "the query returned %d values, not one", len(all)).
+				WithHint("wrap it in sum(…) or max(…)")
 		}
 		if len(all) == 0 {
-			return 0, cluster.NotFound("query", "the query has no answer at the moment")
+			return 0, cluster.NotFound("query", "the query currently returns no data")
 		}
 		pair = all[0].Value
 	default:
-		return 0, cluster.Invalid("query", "the query has a %s for an answer, not a number", kind).
-			WithHint("write sum(rate(…[1m])) around it")
+		return 0, cluster.Invalid("query", "the query returned a %s, not a number", kind).
+			WithHint("wrap it in sum(rate(…[1m]))")
 	}
 	text, _ := pair[1].(string)
 	v, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
-		return 0, cluster.NotFound("query", "the query has no number for an answer at the moment")
+		return 0, cluster.NotFound("query", "the query currently returns no number")
 	}
 	return v, nil
 }

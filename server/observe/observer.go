@@ -44,7 +44,7 @@ func New(p *control.Plane, c Config) (*Observer, error) {
 	}
 	if c.Stores != nil {
 		if err := beginHistory(c.Dir, m.oldest); err != nil {
-			return nil, fmt.Errorf("note which measurements are to be copied: %w", err)
+			return nil, fmt.Errorf("record which metrics to backfill: %w", err)
 		}
 	}
 	return &Observer{collector: m, drains: drains, node: c.Node}, nil

@@ -18,9 +18,9 @@ func Explain(err error) error {
 	var late net.Error
 	switch {
 	case errors.As(err, &untrusted):
-		return fmt.Errorf("its certificate is not trusted; name its authority with --ca FILE: %w", untrusted.Err)
+		return fmt.Errorf("its certificate is not trusted; pass its CA with --ca FILE: %w", untrusted.Err)
 	case errors.As(err, &late) && late.Timeout():
-		return fmt.Errorf("it did not answer in time: %w", err)
+		return fmt.Errorf("it did not respond in time: %w", err)
 	}
 	return err
 }

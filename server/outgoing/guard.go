@@ -58,18 +58,18 @@ func (g Guard) check(address string) error {
 func checkAddress(to netip.AddrPort, inside bool, own []netip.Addr, ports []netip.AddrPort) error {
 	ip := canonical(to.Addr())
 	no := func(why string) error {
-		return fmt.Errorf("%s cannot be a target: %s", netip.AddrPortFrom(ip, to.Port()), why)
+		return fmt.Errorf("%s is not an allowed destination: %s", netip.AddrPortFrom(ip, to.Port()), why)
 	}
 	here := func(a netip.Addr) bool { return a.IsLoopback() || a.IsUnspecified() || slices.Contains(own, a) }
 	switch {
 	case ip.IsLinkLocalUnicast() || ip.IsMulticast() || cluster.ServesMetadata(ip):
-		return no("such addresses belong to the network or to the cloud")
+		return no("such addresses are reserved for the network or the cloud provider")
 	case here(ip) && !inside:
-		return no("it is the server itself, which only the targets of admins reach")
+		return no("it is the server itself, which only destinations added by an owner may reach")
 	}
 	for _, p := range ports {
 		if a := canonical(p.Addr()); p.Port() == to.Port() && (a == ip || here(a) && here(ip)) {
-			return no("hosts of the cluster talk to each other there")
+			return no("it is used for traffic between the cluster's nodes")
 		}
 	}
 	return nil

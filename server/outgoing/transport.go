@@ -45,7 +45,7 @@ func (w *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	proxy, err := w.proxy(r)
 	switch {
 	case err != nil:
-		err = errors.New("read which proxy this host uses: HTTPS_PROXY or HTTP_PROXY is no URL") // err may contain a password
+		err = errors.New("read proxy settings: HTTPS_PROXY or HTTP_PROXY is not a valid URL") // err may contain a password
 	case proxy == nil:
 		return w.direct.RoundTrip(r)
 	default:

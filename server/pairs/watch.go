@@ -65,7 +65,7 @@ func (w *Watcher) Run(ctx context.Context) {
 	}
 	recipe, err := services.Find(app.Service.Kind)
 	if err != nil {
-		w.cfg.Log.Error("standby is not watched", "app", string(w.name), "err", err)
+		w.cfg.Log.Error("cannot monitor the standby", "app", string(w.name), "err", err)
 		return
 	}
 	var loops sync.WaitGroup
@@ -79,7 +79,7 @@ func (w *Watcher) Run(ctx context.Context) {
 	for failed := false; wait.Sleep(ctx, decideEvery) == nil; {
 		err := w.decide(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
-			w.cfg.Log.Warn("the state of a standby was not recorded", "app", string(w.name), "err", err)
+			w.cfg.Log.Warn("failed to record the state of a standby", "app", string(w.name), "err", err)
 		}
 		failed = err != nil
 	}

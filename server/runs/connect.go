@@ -40,7 +40,7 @@ func (e *recentEvents) first(key string, now time.Time) bool {
 
 func (s *terminalService) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
 	if in.Port < 1 || in.Port > 65535 {
-		return 0, cluster.Invalid("port", "port %d is out of range", in.Port).WithHint("ports are from 1 to 65535")
+		return 0, cluster.Invalid("port", "port %d is out of range", in.Port).WithHint("the range is 1 to 65535")
 	}
 	a, calls, err := s.replica(ctx, in.App, in.Instance)
 	if err != nil {

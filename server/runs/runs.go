@@ -96,11 +96,11 @@ func exitText(ctx context.Context, instance string, code int, err error) string 
 	case errors.Is(context.Cause(ctx), errRunStopped):
 		return instance + " was stopped"
 	case ctx.Err() != nil:
-		return instance + " was ended: its server gave up the lead"
+		return instance + " was stopped: its server lost leadership"
 	case err != nil:
-		return instance + " did not run to its end: " + control.ErrorLine(err)
+		return instance + " did not finish: " + control.ErrorLine(err)
 	case code == 127:
-		return instance + " did not run: the image has no such program"
+		return instance + " did not run: command not found in the image"
 	}
 	return fmt.Sprintf("%s exited with code %d", instance, code)
 }
@@ -111,7 +111,7 @@ func (r *Runner) recordExit(ctx context.Context, run *api.OneOffRun, text string
 	defer cancel()
 	event := command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}
 	if _, err := r.Store.Propose(ctx, event); err != nil {
-		r.Log.Warn("end of a one-off command was not recorded", "app", string(run.App), "instance", run.Instance, "err", err)
+		r.Log.Warn("failed to record the exit of a one-off job", "app", string(run.App), "instance", run.Instance, "err", err)
 	}
 }
 
@@ -147,11 +147,11 @@ func (r *Runner) StopRun(ctx context.Context, app cluster.AppName, instance stri
 		}
 		others = append(others, x.Instance)
 	}
-	e := cluster.NotFound("instance", "app %s has no one-off command %.60q", app, instance)
+	e := cluster.NotFound("instance", "app %s has no one-off job %.60q", app, instance)
 	if len(others) == 0 {
-		return e.Because("none runs now")
+		return e.Because("none is running")
 	}
-	return e.Because("these run: %s", strings.Join(others, ", "))
+	return e.Because("running jobs: %s", strings.Join(others, ", "))
 }
 
 // runInfo describes a one-off command that begins now.

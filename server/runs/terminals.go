@@ -63,8 +63,8 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 	}
 	rel, err := st.Release(app.Name, app.Current)
 	if err != nil {
-		return nil, cluster.Conflict("no_release", "app %s has nothing to run a command in", in.App).
-			Because("no release serves yet").WithHint("deploy it: git push paas main")
+		return nil, cluster.Conflict("no_release", "cannot run a command in app %s", in.App).
+			Because("it has no current release").WithHint("deploy it: git push paas main")
 	}
 	process := oneOffProcess(rel)
 	node, end, err := s.oneOffs.Place(st, process, rel.Image.Arch)
@@ -101,7 +101,7 @@ func checkRun(in mesh.RunRequest) error {
 		return err
 	}
 	if slices.ContainsFunc(in.Command, func(word string) bool { return strings.ContainsRune(word, 0) }) {
-		return cluster.Invalid("command", "the command was not run").Because("a word of it holds a NUL byte")
+		return cluster.Invalid("command", "the command was not run").Because("an argument contains a NUL byte")
 	}
 	for key, v := range in.Env {
 		if err := cluster.ValidateConfigKey(key); err != nil {
@@ -146,7 +146,7 @@ func oneOffProcess(rel *cluster.Release) cluster.Process {
 
 func requireCommand(command []string) error {
 	if len(command) == 0 || command[0] == "" {
-		return cluster.Invalid("command", "no command is given").WithHint("put it behind --, as in: paas run -- ls -l")
+		return cluster.Invalid("command", "no command was given").WithHint("put it after --, as in: paas run -- ls -l")
 	}
 	return nil
 }
@@ -174,8 +174,8 @@ func (s *terminalService) replica(ctx context.Context, app cluster.AppName, name
 	}
 	a := runningInstance(st, app, name)
 	if a == nil {
-		return nil, nil, cluster.NotFound("instance", "app %s has no running instance %.60q", app, name).
-			WithHint("see what runs with: paas ps -a " + string(app))
+		return nil, nil, cluster.NotFound("instance", "app %s has no running replica %.60q", app, name).
+			WithHint("list the replicas with: paas ps -a " + string(app))
 	}
 	calls, err := s.node(a.Node)
 	return a, calls, err

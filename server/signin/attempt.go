@@ -29,7 +29,7 @@ type Attempt struct {
 
 // loginError returns the error for a failed login.
 func loginError(format string, args ...any) *cluster.Error {
-	return cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").Because(format, args...)
+	return cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "sign-in failed").Because(format, args...)
 }
 
 // Begin starts a login and returns the URL of p's login page, which sends the browser back to redirect.
@@ -47,9 +47,9 @@ func (c *Client) Begin(ctx context.Context, p *cluster.Provider, redirect string
 func (a *Attempt) Check(p *cluster.Provider, state string) error {
 	switch {
 	case subtle.ConstantTimeCompare([]byte(state), []byte(a.State)) != 1:
-		return loginError("the answer belongs to another login; begin again")
+		return loginError("the response belongs to another sign-in; start again")
 	case a.Issuer != p.Issuer:
-		return loginError("the identity provider was changed meanwhile; begin again")
+		return loginError("the identity provider changed during sign-in; start again")
 	}
 	return nil
 }
@@ -64,10 +64,10 @@ func (c *Client) Finish(ctx context.Context, p *cluster.Provider, secret string,
 	token, err := x.exchange(ctx, p, secret, q, code)
 	var no *oauth2.RetrieveError
 	if errors.As(err, &no) && no.ErrorCode != "" {
-		e := loginError("%s says %s", p.Name, outgoing.Excerpt(no.ErrorCode+" "+no.ErrorDescription)).
+		e := loginError("%s returned %s", p.Name, outgoing.Excerpt(no.ErrorCode+" "+no.ErrorDescription)).
 			Wrap(errors.New(no.ErrorCode))
 		if no.ErrorCode == unknownClient {
-			e = e.WithHint("an owner of this cluster has to set its client ID and secret again")
+			e = e.WithHint("ask an owner of this cluster to set its client ID and secret again")
 		}
 		return nil, e
 	}
@@ -77,10 +77,10 @@ func (c *Client) Finish(ctx context.Context, p *cluster.Provider, secret string,
 	raw, _ := token.Extra("id_token").(string) // Verify rejects an empty token
 	id, err := x.provider.Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, raw)
 	if err != nil {
-		return nil, loginError("%s said who you are in a way that cannot be checked", p.Name).Wrap(err)
+		return nil, loginError("the ID token from %s cannot be verified", p.Name).Wrap(err)
 	}
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(q.Nonce)) != 1 {
-		return nil, loginError("%s answered another login; begin again", p.Name)
+		return nil, loginError("the response from %s belongs to another sign-in; start again", p.Name)
 	}
 	said, err := x.claims(ctx, p, id, token)
 	if err != nil {

@@ -34,8 +34,8 @@ type claims map[string]any
 func (d *discovery) claims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	said, err := d.allClaims(ctx, p, id, token)
 	if err == nil && len(p.Groups) > 0 && said.isDistributed(p.GroupsClaim) {
-		return nil, loginError("%s does not name your groups, because they are too many", p.Name).
-			WithHint("an owner of this cluster has to make it name only the groups that count here")
+		return nil, loginError("%s omitted your groups because you are in too many", p.Name).
+			WithHint("ask an owner of this cluster to configure it to send only the groups that paas uses")
 	}
 	return said, err
 }
@@ -45,7 +45,7 @@ func (d *discovery) claims(ctx context.Context, p *cluster.Provider, id *oidc.ID
 func (d *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	var said claims
 	if err := id.Claims(&said); err != nil {
-		return nil, loginError("%s said who you are in a way that cannot be read", p.Name).Wrap(err)
+		return nil, loginError("the claims from %s cannot be parsed", p.Name).Wrap(err)
 	}
 	enough := said.text("email") != "" && (len(p.Groups) == 0 || said.lookup(p.GroupsClaim) != nil)
 	if enough || d.provider.UserInfoEndpoint() == "" {
@@ -57,7 +57,7 @@ func (d *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc
 	}
 	var also claims
 	if err := more.Claims(&also); err != nil || more.Subject != id.Subject {
-		return nil, loginError("%s speaks of two persons", p.Name).
+		return nil, loginError("%s returned claims for two different users", p.Name).
 			Wrap(errors.Join(err, errors.New("userinfo has another subject")))
 	}
 	for name, value := range also { // map order does not matter
@@ -71,7 +71,7 @@ func (d *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc
 // user builds a User from the claims.
 func (c claims) user(p *cluster.Provider, subject string) (*User, error) {
 	if subject == "" || len(subject) > maxSubject || strings.ContainsFunc(subject, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return nil, loginError("%s does not say who you are", p.Name)
+		return nil, loginError("%s did not identify you", p.Name)
 	}
 	who := &User{Subject: subject, Claimed: strings.ToLower(c.text("email")), Name: c.text("name"),
 		Groups: c.groups(p.GroupsClaim)}

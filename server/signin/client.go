@@ -64,7 +64,8 @@ func (c *Client) Discover(ctx context.Context, address, ca string) (issuer strin
 	c.last = x
 	var bad *cluster.Error
 	if errors.As(x.err, &bad) && bad.Kind == cluster.KindUnavailable && !errors.As(x.err, new(*url.Error)) {
-		return issuer, bad.WithHint("give the whole address: Keycloak's ends with /realms/NAME, Authentik's with /application/o/NAME/")
+		return issuer, bad.WithHint("use the full issuer URL: Keycloak's ends with /realms/NAME, Authentik's with " +
+			"/application/o/NAME/")
 	}
 	return issuer, x.err
 }
@@ -119,23 +120,23 @@ func (d *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard
 		d.scopes = append(d.scopes, "groups")
 	}
 	if u, err := url.Parse(d.endpoint.AuthURL); err != nil || !cluster.SecureURL(u) || u.Host == "" {
-		return cluster.Invalid("issuer", "%s cannot be used", name).Because("its login page has no address with TLS")
+		return cluster.Invalid("issuer", "%s cannot be used", name).Because("its authorization endpoint does not use HTTPS")
 	}
 	return nil
 }
 
 // issuerMismatch returns the error for an address whose provider reports a different issuer.
 func issuerMismatch(address, other string) *cluster.Error {
-	e := cluster.Invalid("issuer", "%s is not the identity provider's own address", outgoing.Excerpt(address))
+	e := cluster.Invalid("issuer", "%s is not the identity provider's issuer URL", outgoing.Excerpt(address))
 	switch {
 	case strings.Contains(other, "{"): // Microsoft's common and organizations
-		return e.Because("it is for the people of all organizations").
-			WithHint("use that of yours: https://login.microsoftonline.com/TENANT_ID/v2.0")
+		return e.Because("it is the multi-tenant URL for all organizations").
+			WithHint("use your tenant's URL: https://login.microsoftonline.com/TENANT_ID/v2.0")
 	case strings.HasPrefix(other, "https://sts.windows.net/"):
-		return e.Because("Microsoft has another one there for older programs").
-			WithHint("put /v2.0 at its end: https://login.microsoftonline.com/TENANT_ID/v2.0")
+		return e.Because("it is Microsoft's legacy v1.0 endpoint").
+			WithHint("append /v2.0: https://login.microsoftonline.com/TENANT_ID/v2.0")
 	}
-	return e.Because("it calls itself %s", outgoing.Excerpt(other)).WithHint("use that address, if it is the one that you mean")
+	return e.Because("its issuer is %s", outgoing.Excerpt(other)).WithHint("use that URL if it is the intended provider")
 }
 
 // oauthConfig returns the OAuth configuration of p for a redirect URL.

@@ -29,7 +29,7 @@ func newHTTPClient(ca string, guard outgoing.Guard) (*http.Client, error) {
 	if ca != "" {
 		trust.RootCAs = x509.NewCertPool()
 		if !trust.RootCAs.AppendCertsFromPEM([]byte(ca)) {
-			return nil, errors.New("read the provider's certificate authority: it has no certificate")
+			return nil, errors.New("read the identity provider's CA: no certificate found")
 		}
 	}
 	return &http.Client{
@@ -47,7 +47,7 @@ type strictTransport struct{ next http.RoundTripper }
 // RoundTrip sends r if its URL is secure.
 func (t strictTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !cluster.SecureURL(r.URL) {
-		return nil, fmt.Errorf("%s is an address without TLS", r.URL.Redacted())
+		return nil, fmt.Errorf("%s does not use HTTPS", r.URL.Redacted())
 	}
 	resp, err := t.next.RoundTrip(r)
 	if err != nil {
@@ -65,9 +65,9 @@ func providerError(ctx context.Context, name string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	what, why := "%s does not answer as an identity provider", err
+	what, why := "%s did not respond as an identity provider", err
 	if in := (*url.Error)(nil); errors.As(err, &in) {
-		what, why = "%s does not answer", in.Err
+		what, why = "%s is not responding", in.Err
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "provider", what, name).
 		Because("%s", outgoing.Excerpt(outgoing.Explain(why).Error())).Wrap(err)

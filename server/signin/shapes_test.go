@@ -142,7 +142,7 @@ func TestTooManyGroupsChangeNoRole(t *testing.T) {
 		"_claim_sources": map[string]any{"src1": map[string]any{"endpoint": "https://graph.example.com/getMemberObjects"}}}
 	s := shape{takes: "header", says: said, more: map[string]any{"sub": "42"}}
 	if who, err := s.signIn(t); cluster.KindOf(err) != cluster.KindUnauthenticated ||
-		!strings.Contains(err.Error(), "does not name your groups") {
+		!strings.Contains(err.Error(), "omitted your groups") {
 		t.Errorf("%+v, %v", who, err)
 	}
 	s.more["groups"] = []string{"ops"}
@@ -154,8 +154,8 @@ func TestTooManyGroupsChangeNoRole(t *testing.T) {
 func TestWrongAddressesAreExplained(t *testing.T) {
 	for calls, want := range map[string]string{
 		"https://login.microsoftonline.com/{tenantid}/v2.0": "all organizations",
-		"https://sts.windows.net/9122040d/":                 "older programs",
-		"https://id.example.com":                            "calls itself https://id.example.com",
+		"https://sts.windows.net/9122040d/":                 "legacy v1.0 endpoint",
+		"https://id.example.com":                            "its issuer is https://id.example.com",
 	} {
 		p, _ := shape{describes: map[string]any{"issuer": calls}}.serve(t)
 		if _, err := New(outgoing.Guard{Inside: true}).Discover(t.Context(), p.Issuer,
@@ -165,7 +165,7 @@ func TestWrongAddressesAreExplained(t *testing.T) {
 	}
 	p, _ := shape{path: "/realms/main"}.serve(t)
 	_, err := New(outgoing.Guard{Inside: true}).Discover(t.Context(), strings.TrimSuffix(p.Issuer, "/realms/main"), "")
-	if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), "does not answer as an identity provider") {
+	if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), "did not respond as an identity provider") {
 		t.Errorf("without its path: %v", err)
 	}
 }

@@ -39,7 +39,7 @@ func Choose(all []Backup, id string) (Backup, error) {
 			return all[i], nil
 		}
 		return Backup{}, cluster.NotFound("backup", "the bucket has no backup %.40q", id).
-			WithHint("leave out --backup to get the newest, or list them: paas backup list URL --key-id ID")
+			WithHint("omit --backup to use the latest, or list them: paas backup list URL --key-id ID")
 	}
 	newest := all[len(all)-1]
 	rivals, seen := []string{newest.describe()}, map[int64]bool{newest.RestoredAt.UnixMilli(): true}
@@ -51,7 +51,7 @@ func Choose(all []Backup, id string) (Backup, error) {
 	}
 	if len(rivals) > 1 {
 		return Backup{}, cluster.Conflict("backup", "several copies of the cluster ran at the same time").
-			Because("their newest backups are %s", strings.Join(rivals, ", and ")).WithHint("choose one: add --backup ID")
+			Because("their latest backups are %s", strings.Join(rivals, ", and ")).WithHint("choose one: add --backup ID")
 	}
 	return newest, nil
 }

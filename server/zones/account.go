@@ -62,7 +62,7 @@ func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, er
 	case cluster.DNSUpdates:
 		return newRFC2136(a, secret, c.Guard), nil
 	}
-	return nil, fmt.Errorf("provider %.40q is not known", a.Provider)
+	return nil, fmt.Errorf("unknown provider %.40q", a.Provider)
 }
 
 // parents returns the zones that could contain name, longest first.

@@ -103,7 +103,7 @@ func TestProvidersTakeRecords(t *testing.T) {
 				t.Errorf("a domain of others: %q, %v", zone, err)
 			}
 			if _, err := open("wrong").Zone(t.Context(), name); err == nil ||
-				!strings.Contains(err.Error(), "the provider says: Invalid access token (HTTP 403)") {
+				!strings.Contains(err.Error(), "the provider responded: Invalid access token (HTTP 403)") {
 				t.Errorf("with a wrong secret: %v", err)
 			}
 		})

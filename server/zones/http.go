@@ -36,9 +36,9 @@ type apiError struct {
 
 func (e *apiError) Error() string {
 	if e.message == "" {
-		return fmt.Sprintf("the provider answers HTTP %d %s", e.status, http.StatusText(e.status))
+		return fmt.Sprintf("the provider responded with HTTP %d %s", e.status, http.StatusText(e.status))
 	}
-	return fmt.Sprintf("the provider says: %s (HTTP %d)", e.message, e.status)
+	return fmt.Sprintf("the provider responded: %s (HTTP %d)", e.message, e.status)
 }
 
 // isNotFound reports whether err is a 404 response.
@@ -61,7 +61,7 @@ func (c apiClient) call(ctx context.Context, method, path string, in, out any) e
 		return err
 	}
 	if err := json.Unmarshal(answer, out); err != nil {
-		return fmt.Errorf("read the provider's answer: %w", err)
+		return fmt.Errorf("read the provider's response: %w", err)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (c apiClient) send(ctx context.Context, method, path, kind string, body []b
 	defer func() { _ = resp.Body.Close() }() // a close error does not affect the result
 	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil {
-		return nil, fmt.Errorf("read the provider's answer: %w", err)
+		return nil, fmt.Errorf("read the provider's response: %w", err)
 	}
 	if resp.StatusCode >= 300 {
 		return nil, &apiError{resp.StatusCode, outgoing.Excerpt(errorMessage(answer))}

@@ -29,10 +29,10 @@ func (u rfc2136) exchange(ctx context.Context, m *dns.Msg) (*dns.Msg, error) {
 	m.SetTsig(u.key, u.algorithm, 300, time.Now().Unix())
 	answer, _, err := u.client.ExchangeContext(ctx, m, u.server)
 	if err != nil {
-		return nil, fmt.Errorf("ask DNS server %s: %w", u.server, outgoing.Explain(err))
+		return nil, fmt.Errorf("query DNS server %s: %w", u.server, outgoing.Explain(err))
 	}
 	if answer.Rcode != dns.RcodeSuccess && answer.Rcode != dns.RcodeNameError {
-		return nil, fmt.Errorf("DNS server %s answers %s", u.server, dns.RcodeToString[answer.Rcode])
+		return nil, fmt.Errorf("DNS server %s responded with %s", u.server, dns.RcodeToString[answer.Rcode])
 	}
 	return answer, nil
 }

@@ -44,7 +44,7 @@ func (a route53) zoneID(ctx context.Context, zone string) (string, error) {
 		} `xml:"HostedZones>HostedZone"`
 	}
 	if err := xml.Unmarshal(answer, &found); err != nil {
-		return "", fmt.Errorf("read the provider's answer: %w", err)
+		return "", fmt.Errorf("read the provider's response: %w", err)
 	}
 	for _, z := range found.Zones {
 		if !z.Private && strings.TrimSuffix(z.Name, ".") == zone {
