@@ -58,7 +58,7 @@ func TestABackupIsWholeOrNotThere(t *testing.T) {
 		return names
 	}
 	if code, said := b.run([]string{"backup", "create", "out/x.backup", "--with-images"}); code != 0 ||
-		!strings.Contains(said, "Not in it: data of volumes") {
+		!strings.Contains(said, "Not included: volume data") {
 		t.Fatalf("exit %d: %s", code, said)
 	}
 	before, err := os.ReadFile("out/x.backup")
@@ -109,7 +109,7 @@ func TestARestoreSaysWhatToDoNext(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, want := range []string{"paas server --data " + dir + "\n", "paas up --detach --data " + dir + "\n",
-			"Next: paas server", "no data of volumes"} {
+			"Next: paas server", "no volume data"} {
 			if !strings.Contains(said, want) {
 				t.Errorf("%q is not in:\n%s", want, said)
 			}

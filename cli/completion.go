@@ -39,13 +39,13 @@ complete -c paas -f -a '(paas __complete -- (commandline -opc)[2..-1] (commandli
 }
 
 func completionVerb() *command.Verb {
-	return &command.Verb{Name: "completion", Group: command.GroupSelf, Summary: "completion script for a shell",
+	return &command.Verb{Name: "completion", Group: command.GroupSelf, Summary: "print a shell completion script",
 		Args: "bash|zsh|fish", Takes: command.One,
 		Examples: []string{"source <(paas completion bash)", "paas completion fish > ~/.config/fish/completions/paas.fish"},
 		Run: func(_ context.Context, in *command.Invocation) error {
 			script, ok := shells[in.Arg(0)]
 			if !ok {
-				return cluster.Invalid("shell", "no completion for %q", in.Arg(0)).WithHint("use: bash, zsh or fish")
+				return cluster.Invalid("shell", "unsupported shell %q", in.Arg(0)).WithHint("use: bash, zsh or fish")
 			}
 			in.Out.Printf("%s", script)
 			return nil
@@ -53,7 +53,7 @@ func completionVerb() *command.Verb {
 }
 
 func completeVerb() *command.Verb {
-	return &command.Verb{Name: "__complete", Hidden: true, Summary: "words that may come next", Args: "-- WORD...",
+	return &command.Verb{Name: "__complete", Hidden: true, Summary: "list completion candidates", Args: "-- WORD...",
 		Takes: command.ZeroOrMore, PassThrough: command.FromFirstArg,
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.CompletionTimeout, completionTime))

@@ -22,14 +22,14 @@ func TestPurgeRefusesForeignDirectories(t *testing.T) {
 	dir := t.TempDir()
 	clitest.WriteFile(t, dir, "thesis.txt", "x")
 	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", dir); code != display.ExitUsage ||
-		!strings.Contains(errs, "was not made by paas") {
+		!strings.Contains(errs, "is not a paas data directory") {
 		t.Fatalf("exit %d\n%s", code, errs)
 	}
 	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", filepath.Join(dir, "nosuch")); code != 0 {
 		t.Fatalf("nothing there: exit %d\n%s", code, errs)
 	}
 	if _, errs, code := paasIn(t, "down", "--data", filepath.Join(dir, "nosuch")); code != 0 ||
-		!strings.Contains(errs, "Nothing runs") {
+		!strings.Contains(errs, "paas is not running") {
 		t.Fatalf("down where nothing runs: exit %d\n%s", code, errs)
 	}
 }
@@ -39,17 +39,17 @@ func TestServerRefusesWhatItCannotDo(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"server"}, "The data directory is missing"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "nowhere"}, "listen \"nowhere\" is not an address"},
-		{[]string{"server", "--data", t.TempDir(), "--log-level", "loud"}, "--log-level loud is not known"},
+		{[]string{"server"}, "No data directory specified"},
+		{[]string{"server", "--data", t.TempDir(), "--listen", "nowhere"}, "listen \"nowhere\" is not a valid address"},
+		{[]string{"server", "--data", t.TempDir(), "--log-level", "loud"}, "Invalid --log-level value loud"},
 		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
-			"127.0.0.1:0", "--acme-ca", "/nosuch"}, "/nosuch cannot be read"},
+			"127.0.0.1:0", "--acme-ca", "/nosuch"}, "Cannot read /nosuch"},
 		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
-			"127.0.0.1:0", "--acme-eab-key", "c2VjcmV0"}, "the flag takes a file"},
+			"127.0.0.1:0", "--acme-eab-key", "c2VjcmV0"}, "pass a file"},
 		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
-			"127.0.0.1:0", "--acme-eab-kid", "kid-1"}, "give both"},
+			"127.0.0.1:0", "--acme-eab-kid", "kid-1"}, "set both"},
 		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
-			"127.0.0.1:0", "--acme-resolver", "dns.example.com"}, "no address of a DNS server"},
+			"127.0.0.1:0", "--acme-resolver", "dns.example.com"}, "not a valid DNS server address"},
 	} {
 		if _, errs, code := paasIn(t, c.args...); code != display.ExitUsage || !strings.Contains(errs, c.want) {
 			t.Errorf("%v: exit %d\n%s", c.args, code, errs)
@@ -66,7 +66,7 @@ func TestUnreachableAddressesAreNotAdvertised(t *testing.T) {
 		for _, role := range []string{"server", "agent"} {
 			_, errs, code := paasIn(t,
 				append([]string{role, "--data", t.TempDir(), "--advertise", ip, "--join", j.Reveal()}, ports...)...)
-			if code != display.ExitUsage || !strings.Contains(errs, "ther hosts cannot reach this one at ") ||
+			if code != display.ExitUsage || !strings.Contains(errs, "ther nodes cannot reach this one at ") ||
 				!strings.Contains(errs, "--advertise 192.0.2.20") {
 				t.Errorf("%s --join --advertise %s: exit %d\n%s", role, ip, code, errs)
 			}
@@ -88,7 +88,7 @@ func TestAddressOfNoInterfaceIsWarnedOf(t *testing.T) {
 	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--registry", "127.0.0.1:0"}
 	_, errs, code := paasIn(t, append([]string{"server", "--data", t.TempDir(), "--no-apps", "--advertise", "192.0.2.20",
 		"--join", j.Reveal()}, ports...)...)
-	if code == display.ExitOK || !strings.Contains(errs, "192.0.2.20 is the address of no network interface of this host") {
+	if code == display.ExitOK || !strings.Contains(errs, "192.0.2.20 is not assigned to any network interface on this host") {
 		t.Errorf("exit %d\n%s", code, errs)
 	}
 }
@@ -108,8 +108,8 @@ func TestDownNamesTheClusterOfTheContext(t *testing.T) {
 	if err := me.Write(clone); err != nil {
 		t.Fatal(err)
 	}
-	if _, errs, code := paasIn(t, "down"); code != display.ExitOK || !strings.Contains(errs, "Nothing runs in") ||
-		!strings.Contains(errs, "context dev runs; stop it: paas down --data "+clone+"\n") {
+	if _, errs, code := paasIn(t, "down"); code != display.ExitOK || !strings.Contains(errs, "paas is not running in") ||
+		!strings.Contains(errs, "context dev is running; to stop it: paas down --data "+clone+"\n") {
 		t.Errorf("down beside another cluster that runs: exit %d\n%s", code, errs)
 	}
 }
@@ -183,8 +183,8 @@ func TestEngineErrorsHaveHints(t *testing.T) {
 		!strings.Contains(errs, "Do ") {
 		t.Errorf("up without an engine: exit %d\n%s%s", code, out, errs)
 	}
-	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ no Docker Engine listens",
-		"unix://" + stopped: "✗ Docker Engine"} {
+	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ Docker socket not found",
+		"unix://" + stopped: "✗ Docker is not running"} {
 		t.Setenv("DOCKER_HOST", socket)
 		if out, _, code := paasIn(t, "doctor"); code != display.ExitFailed || !strings.Contains(out, want) {
 			t.Errorf("doctor without an engine: exit %d, want %q\n%s", code, want, out)

@@ -126,9 +126,9 @@ func TestCtrlCEndsTheWaitWithAWord(t *testing.T) {
 	}
 	t.Cleanup(srv.Close)
 	for _, c := range []struct{ line, begun, says string }{
-		{"logs -f -a blog", "listening", "Not followed any more; blog runs on."},
-		{"deploy --image migrates -a blog", "Running the release command", "Deployment d-7 of blog goes on"},
-		{"config set SLOW=1 -a blog", "context", "Deployment d-slow of blog goes on"},
+		{"logs -f -a blog", "listening", "Stopped following logs; blog is still running."},
+		{"deploy --image migrates -a blog", "Running the release command", "Deployment d-7 of blog continues in the background"},
+		{"config set SLOW=1 -a blog", "context", "Deployment d-slow of blog continues in the background"},
 	} {
 		t.Run(strings.Fields(c.line)[0], func(t *testing.T) {
 			t.Parallel()
@@ -155,7 +155,7 @@ func TestSecondCtrlCEndsAtOnce(t *testing.T) {
 	s := startProgram(t, srv.URL, "config", "set", "KEY=-", "-a", "blog")
 	s.expect("app blog (--app)")
 	s.interrupt()
-	s.expect("Still ending; Ctrl-C again ends it at once.")
+	s.expect("Still stopping; press Ctrl-C again to exit immediately.")
 	s.interrupt()
 	s.interrupted()
 }
@@ -172,7 +172,7 @@ func TestCtrlCReachesTheCommandAndASecondOneNobody(t *testing.T) {
 	s.expect("sh\n") // it has begun
 	s.interrupt()
 	s.expect("signal INT")
-	s.expect("once more ends the wait for it")
+	s.expect("press it again to stop waiting")
 	s.interrupt()
 	s.interrupted()
 }
@@ -191,7 +191,7 @@ func TestCtrlCBeforeTheCommandBeganEndsTheWait(t *testing.T) {
 	await()
 	s.interrupt()
 	s.interrupted()
-	s.expect("Interrupted before the command began")
+	s.expect("Interrupted before the command started")
 	s.expect("paas run -a blog echo 'two words'")
 
 	master, slave := openPTY(t)

@@ -2,16 +2,21 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"encoding/pem"
+	"log/slog"
 	"net"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
+	"paas/api"
+	"paas/api/apitest"
 	"paas/cli/clitest"
 	"paas/cli/display"
+	"paas/cluster"
 	"paas/identity"
 )
 
@@ -63,7 +68,7 @@ func TestLoginKnowsTheServerByItsAuthority(t *testing.T) {
 		t.Fatalf("without a fingerprint: %d\n%s", code, errs)
 	}
 	if _, errs, code := paasIn(t, "login", at, "--token", onceToken, "--ca-fingerprint",
-		other.Fingerprint()); code != display.ExitLogin || !strings.Contains(errs, "not the one that you mean") {
+		other.Fingerprint()); code != display.ExitLogin || !strings.Contains(errs, "none of its certificates matches the fingerprint") {
 		t.Fatalf("with another's fingerprint: %d\n%s", code, errs)
 	}
 	if out, errs, code := paasIn(t, "apps"); code != display.ExitLogin {
@@ -93,7 +98,40 @@ func TestPinRefusesAnotherServer(t *testing.T) {
 	clitest.WriteFile(t, dir, "ca.pem", authority.CertificatePEM())
 	t.Setenv("PAAS_CA_FILE", dir+"/ca.pem")
 	if _, errs, code := paasIn(t, "apps"); code != display.ExitFailed ||
-		!strings.Contains(errs, "not the one that you logged in to") {
+		!strings.Contains(errs, "not the one you logged in to") {
 		t.Fatalf("another cluster's server: %d\n%s", code, errs)
+	}
+}
+
+// Login shows the user's role rather than the token's scope, and suggests a command that the role permits.
+func TestLoginShowsTheRoleAndAPermittedCommand(t *testing.T) {
+	for _, c := range []struct {
+		rights     cluster.Rights
+		role, next string
+	}{
+		{cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}}, "owner in blog", "paas apps"},
+		{cluster.Rights{Role: cluster.RoleViewer}, "viewer", "paas apps"},
+		{cluster.Rights{Role: cluster.RoleDeveloper}, "developer", "paas apps create"},
+		{cluster.Rights{Role: cluster.RoleOperator}, "operator", "paas apps create"},
+	} {
+		h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: "test",
+			Services: apitest.Services(&fake{Fake: apitest.Fake{Data: fakeData()}}),
+			Authenticate: func(_ context.Context, bearer string) (api.Actor, error) {
+				scope, apps := c.rights.Scope()
+				return api.Actor{Name: "sam", User: "sam", Scope: scope, Apps: apps, Rights: &c.rights,
+					Once: bearer == onceToken}, nil
+			}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		srv := httptest.NewServer(h)
+		t.Cleanup(srv.Close)
+		for _, token := range []string{onceToken, fakeToken} {
+			t.Setenv("PAAS_HOME", t.TempDir())
+			out, errs, code := paasIn(t, "login", srv.URL, "--token", token)
+			if code != 0 || !strings.Contains(out, "logged in as sam ("+c.role+")") || !strings.Contains(errs, "Next: "+c.next+"\n") {
+				t.Errorf("%s: exit %d\n%s%s", c.role, code, out, errs)
+			}
+		}
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -76,16 +77,16 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 		{"", "run|blog|rake|x y", 2, "did you mean: paas run -a blog -- rake 'x y'", ""},
 		{"shop", "domains|add|blog|a.example.com", 2, "paas domains add -a blog a.example.com", ""},
 		{"shop", "scale|blog|web=3", 2, "-a blog", ""},
-		{"shop", "config|frobnicate", 2, "No command \"config frobnicate\"", ""},
+		{"shop", "config|frobnicate", 2, "Unknown command \"config frobnicate\"", ""},
 		{"shop", "config|ste", 2, "did you mean: paas config set", ""},
-		{"shop", "ps|blog|-a|shop", 2, "Two apps are named: shop and blog", ""},
+		{"shop", "ps|blog|-a|shop", 2, "Two apps specified: shop and blog", ""},
 
 		{"shop", "scale|web:3", 0, "web is 3", ""},
 		{"shop", "scale|3", 2, "paas scale web=3", ""},
 		{"shop", "scale|web|3", 2, "did you mean: paas scale web=3", "quantity"},
-		{"shop", "scale|web=-1", 2, "\"web=-1\" is no number of replicas", ""},
-		{"shop", "restart|web.1", 2, "name the type: paas restart web -a shop", ""},
-		{"shop", "ps|stop|web.1", 2, "name the type: paas ps stop web -a shop", ""},
+		{"shop", "scale|web=-1", 2, "Invalid number of replicas in \"web=-1\"", ""},
+		{"shop", "restart|web.1", 2, "specify the type: paas restart web -a shop", ""},
+		{"shop", "ps|stop|web.1", 2, "specify the type: paas ps stop web -a shop", ""},
 
 		{"shop", "releases|v2", 2, "did you mean: paas releases info v2", ""},
 		{"shop", "ps|restart", 2, "did you mean: paas restart", "start\n "},
@@ -97,11 +98,11 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 		{"", "dashboard", 2, "did you mean: paas open --dashboard", ""},
 		{"", "help|foo", 2, "see: paas help\n", "did you mean"},
 		{"", "-v", 0, "paas ", "Usage"},
-		{"shop", "exec|sh", 2, "such as: paas exec web.1 sh", ""},
+		{"shop", "exec|sh", 2, "example: paas exec web.1 sh", ""},
 		{"shop", "volumes|--all", 0, "old\tlogs", ""},
 		{"", "volumes|--all", 0, "old\tlogs", ""},
 
-		{"shop", "ps|-a|blog|-a|shop", 2, "Two apps are named: blog and shop", ""},
+		{"shop", "ps|-a|blog|-a|shop", 2, "Two apps specified: blog and shop", ""},
 		{"shop", "ps|-a|blog|--app=blog", 0, "web.1", ""},
 		{"", "logs|-a|blog|-a|shop|-n|2", 0, "app[blog web.1]: listening (last 2 of )\n", ""},
 		{"", "logs|-a|blog|-a|shop|-n|2", 0, "app[shop web.1]: listening (last 2 of )\n", ""},
@@ -110,7 +111,7 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 
 		{"shop", "domains|add|https://Shop.Example.com/", 0, "shop.example.com is routed", ""},
 		{"shop", "domains|add|müller.example", 0, "xn--mller-kva.example is routed", ""},
-		{"shop", "domains|remove|MÜLLER.example", 0, "xn--mller-kva.example is routed no more", ""},
+		{"shop", "domains|remove|MÜLLER.example", 0, "domain xn--mller-kva.example removed", ""},
 
 		{"", "docs", 2, "see: paas --help", "down"},
 		{"", "help|docs", 2, "see: paas help", "down"},
@@ -137,7 +138,7 @@ func usageError(t *testing.T, words []string) *cluster.Error {
 }
 
 func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
-	const why = "that is what a shell variable leaves that is not set"
+	const why = "a shell variable may be unset"
 	t.Setenv("HOME", t.TempDir())
 	everyVerb(func(v *command.Verb) {
 		path := strings.Fields(v.Path())
@@ -161,7 +162,7 @@ func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
 
 func TestDurationFlagsShareTheirWording(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
-	found := 0
+	found, withUnit := 0, regexp.MustCompile(`\d(ms|s|m|h)\b`)
 	everyVerb(func(v *command.Verb) {
 		for _, f := range v.AllFlags() {
 			if _, ok := f.(*cli.DurationFlag); !ok {
@@ -175,7 +176,7 @@ func TestDurationFlagsShareTheirWording(t *testing.T) {
 					t.Errorf("paas %q: %v", line, e)
 				}
 			}
-			if help := command.FlagHelp(f); !strings.Contains(help, "5m or 300s") && !strings.Contains(help, "(default ") {
+			if help := command.FlagHelp(f); !withUnit.MatchString(help) {
 				t.Errorf("the help names no unit: %s", help)
 			}
 		}

@@ -51,8 +51,8 @@ func TestDockerUpInTheBackground(t *testing.T) {
 	if err != nil || !r.Alive() || !r.Ready {
 		t.Fatalf("record %+v, %v", r, err)
 	}
-	must("runs already", "up", "-d", "--data", data)
-	must("as it was started, without --host-memory=1G", "up", "-d", "--data", data, "--host-memory", "1G")
+	must("is already running", "up", "-d", "--data", data)
+	must("keeps its original flags, without --host-memory=1G", "up", "-d", "--data", data, "--host-memory", "1G")
 	if out, code := paas("up", "--data", data); code != display.ExitConflict || !strings.Contains(out, "is in use") {
 		t.Fatalf("a second process: exit %d\n%s", code, out)
 	}
@@ -67,7 +67,7 @@ func TestDockerUpInTheBackground(t *testing.T) {
 		t.Fatalf("ports changed: %+v, %v", again, err)
 	}
 	must("kept\tnot deployed", "apps")
-	must("is removed", "down", "--purge", "--yes", "--data", data)
+	must("removed the cluster", "down", "--purge", "--yes", "--data", data)
 	if _, err := os.Stat(data); err == nil {
 		t.Fatal("purge left the data directory")
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func versionVerb() *command.Verb {
-	return &command.Verb{Name: "version", Group: command.GroupSelf, Summary: "version of this program",
+	return &command.Verb{Name: "version", Group: command.GroupSelf, Summary: "show the CLI version",
 		Examples: []string{"paas version --json"}, Run: showVersion}
 }
 

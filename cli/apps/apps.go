@@ -20,13 +20,13 @@ import (
 // Verb returns the command "paas apps".
 func Verb() *command.Verb {
 	return &command.Verb{Name: "apps", Aliases: []string{"app"}, Group: command.GroupStart,
-		Summary:  "list, create, show, rename and destroy apps",
+		Summary:  "create, list, rename and destroy apps",
 		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the apps that you may see", Needs: command.NeedsServer,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list apps", Needs: command.NeedsServer,
 				Examples: []string{"paas apps list --json"}, Run: listApps},
 			appsCreateVerb(),
-			{Name: "info", Aliases: []string{"show"}, Summary: "show an app", Args: "[NAME]", Takes: command.UpToOne,
+			{Name: "info", Aliases: []string{"show"}, Summary: "show details of an app", Args: "[NAME]", Takes: command.UpToOne,
 				Needs: command.NeedsServer, Flags: command.AppFlags(),
 				Examples: []string{"paas apps info -a blog"}, Run: showApp},
 			appsUpdateVerb(),
@@ -37,15 +37,16 @@ func Verb() *command.Verb {
 
 func appsCreateVerb() *command.Verb {
 	return &command.Verb{Name: "create", Aliases: []string{"new"},
-		Summary: "create an app, and connect this folder to it", Args: "[NAME]", Takes: command.UpToOne,
+		Summary: "create an app and add its git remote", Args: "[NAME]", Takes: command.UpToOne,
 		Needs: command.NeedsServer, Run: createApp,
-		About: "In a git work tree it also adds the remote \"paas\", so that git push deploys. Without NAME\n" +
-			"the name is paas.toml's, else the folder's; outside of git one is made up if that is taken.",
+		About: "In a git repository, this also adds the remote \"paas\", so that git push deploys. NAME defaults to\n" +
+			"the name in paas.toml, then to the directory name. Outside a git repository, a name is generated if\n" +
+			"the default is taken.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app, instead of the argument"},
-			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"},
-			&cli.BoolFlag{Name: "no-remote", Usage: "leave git alone"},
-			&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy, instead of main and master"},
+			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME`: app name, as an alternative to the argument"},
+			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME`: git remote to add", Value: "paas"},
+			&cli.BoolFlag{Name: "no-remote", Usage: "do not add a git remote"},
+			&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH`: deploy pushes to this branch instead of main and master"},
 		},
 		Examples: []string{"paas apps create", "paas apps create blog && git push paas main"}}
 }
@@ -53,21 +54,23 @@ func appsCreateVerb() *command.Verb {
 func appsUpdateVerb() *command.Verb {
 	return &command.Verb{Name: "update", Summary: "change an app's settings", Needs: command.NeedsApp, Changes: true,
 		Run: updateApp,
-		About: "--folder is for repositories of several apps: the build gets that folder alone, with its own\n" +
-			"paas.toml, Procfile and .dockerignore. It counts from the next push or deploy on, and before\n" +
-			"[build] folder in the repository's paas.toml.",
-		Flags: []cli.Flag{&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy; \"\" is main and master"},
+		About: "Use --folder in a monorepo: the build gets only that directory, with its own paas.toml, Procfile and\n" +
+			".dockerignore. It applies from the next deployment and overrides [build] folder in the repository's\n" +
+			"paas.toml.",
+		Flags: []cli.Flag{&cli.StringFlag{Name: "deploy-branch",
+			Usage: "`BRANCH`: deploy pushes to this branch; \"\" resets it to main and master"},
 			&cli.StringFlag{Name: "folder",
-				Usage: "`FOLDER` of the repository that the app lies in; \"\" is its root, or what paas.toml says"}},
+				Usage: "`DIR`: the app's directory in the repository; \"\" resets it to the root or the paas.toml setting"}},
 		Examples: []string{"paas apps update -a blog --deploy-branch release/2.0", "paas apps update -a blog --folder apps/blog"}}
 }
 
 func appsDestroyVerb() *command.Verb {
-	return &command.Verb{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy an app and everything of it",
+	return &command.Verb{Name: "destroy", Aliases: []string{"delete"}, Summary: "permanently delete an app",
 		Args: "[NAME]", Takes: command.UpToOne,
 		Needs: command.NeedsServer, Run: destroyApp,
-		About: "Its containers, images, releases, config and git repository go for good. Its volumes\nstay: paas volumes list --all. The name has to be typed, or given with --confirm.",
-		Flags: append(command.AppFlags(), &cli.StringFlag{Name: "confirm", Usage: "the app's `NAME` again"}),
+		About: "Permanently deletes the app's containers, images, releases, config and git repository. Its volumes\n" +
+			"are kept (see paas volumes list --all). To confirm, type the app name or pass --confirm.",
+		Flags: append(command.AppFlags(), &cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the app name instead of a prompt"}),
 
 		Examples: []string{"paas apps destroy -a blog --confirm blog"}}
 }
@@ -155,7 +158,7 @@ func deployBranch(branch string) string {
 func createApp(ctx context.Context, in *command.Invocation) error {
 	dir, err := os.Getwd()
 	if err != nil {
-		return fmt.Errorf("find the current folder: %w", err)
+		return fmt.Errorf("get the current directory: %w", err)
 	}
 	root := command.RepositoryRoot(dir)
 	remote, err := deploy.RemoteName(in)
@@ -172,7 +175,7 @@ func createApp(ctx context.Context, in *command.Invocation) error {
 	}
 	app, err := in.Client.CreateApp(ctx, api.CreateApp{Name: name, DeployBranch: in.String("deploy-branch")})
 	if root == "" && name != "" && cluster.KindOf(err) == cluster.KindConflict && in.Arg(0)+in.String("app") == "" {
-		in.Out.Notef("The name %s is taken; another one is made up.\n", name)
+		in.Out.Notef("The name %s is taken; generating another one.\n", name)
 		app, err = in.Client.CreateApp(ctx, api.CreateApp{DeployBranch: in.String("deploy-branch")})
 	}
 	if err != nil {
@@ -203,8 +206,8 @@ func withLink(err error, name cluster.AppName, root string) error {
 	if e.Kind != cluster.KindConflict || root == "" || name == "" {
 		return err
 	}
-	return e.WithHint("if it is yours, connect this folder to it: paas git remote -a " + string(name) +
-		"\nelse choose another name: paas apps create NAME")
+	return e.WithHint("if the app is yours, add its git remote: paas git remote -a " + string(name) +
+		"\nor choose another name: paas apps create NAME")
 }
 
 // generatedNameReason explains why the app is not named after the directory.
@@ -214,9 +217,9 @@ func generatedNameReason(dir, root string) string {
 	e := display.AsError(name.Validate())
 	why := e.Message
 	if name == "" {
-		why = "an app's name begins with a letter from a to z"
+		why = "app names must start with a letter from a to z"
 	}
-	return fmt.Sprintf("The app cannot be named after the folder %s: %s. Another name is made up.", api.OneLine(folder), why)
+	return fmt.Sprintf("Cannot name the app after directory %s: %s. Generating a name instead.", api.OneLine(folder), why)
 }
 
 func updateApp(ctx context.Context, in *command.Invocation) error {
@@ -232,7 +235,7 @@ func updateApp(ctx context.Context, in *command.Invocation) error {
 		change.Folder = &folder
 	}
 	if change == (api.UpdateApp{}) {
-		return cluster.Invalid("arguments", "nothing is to be changed").WithHint("try: paas apps update --deploy-branch main")
+		return cluster.Invalid("arguments", "no settings to change").WithHint("try: paas apps update --deploy-branch main")
 	}
 	a, err := in.Client.UpdateApp(ctx, in.App, change)
 	if err != nil {
@@ -243,16 +246,16 @@ func updateApp(ctx context.Context, in *command.Invocation) error {
 			o.Done("%s deploys %s", a.Name, deployBranch(a.DeployBranch))
 		}
 		if change.Folder != nil {
-			o.Done("%s is built from %s, from the next push or deploy on", a.Name, appFolder(a.Folder))
+			o.Done("%s will be built from %s, starting with the next deployment", a.Name, appFolder(a.Folder))
 		}
 	})
 }
 
 func appFolder(folder string) string {
 	if folder == "" {
-		return "the root of its repository, or the folder that paas.toml says"
+		return "the repository root, or the directory set in paas.toml"
 	}
-	return "folder " + folder
+	return "directory " + folder
 }
 
 func destroyApp(ctx context.Context, in *command.Invocation) error {
@@ -264,7 +267,7 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err // before anybody types a name
 	}
-	warning := "this destroys app " + string(in.App) + " and everything of it for good"
+	warning := "this permanently destroys app " + string(in.App) + " and all its resources"
 	if err := in.ConfirmName(ctx, string(in.App), warning); err != nil {
 		return err
 	}
@@ -272,7 +275,7 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 	in.Out.Notef("Destroying %s …\n", in.App)
 	if err := in.Client.DestroyApp(ctx, in.App, in.App); err != nil {
 		if command.IsDone(ctx, err) {
-			return display.Interrupted("the end of "+string(in.App)+" was asked for and goes on", "see: paas apps")
+			return display.Interrupted("app "+string(in.App)+" is still being destroyed in the background", "see: paas apps")
 		}
 		return err
 	}
@@ -282,9 +285,9 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 		Destroyed bool            `json:"destroyed"`
 		Remotes   []string        `json:"git_remotes_removed,omitempty"`
 	}{in.App, true, removed}, func(o *display.Output) {
-		o.Done("App %s is gone", in.App)
+		o.Done("App %s destroyed", in.App)
 		for _, r := range removed {
-			o.Done("git remote %q is gone, too: it led to nothing else", r)
+			o.Done("git remote %q removed", r)
 		}
 		for _, line := range kept {
 			o.Notef("  %s\n", line)
@@ -297,22 +300,22 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 func adviceOnKeptData(ctx context.Context, in *command.Invocation, app *api.AppInfo) (lines []string) {
 	volumes, err := in.Client.Volumes(ctx, app.Name)
 	if err != nil {
-		return []string{"Its volumes and backups stay, if it had any. List them with: paas volumes -a " + string(app.Name)}
+		return []string{"Its volumes and backups, if any, are kept. List them: paas volumes -a " + string(app.Name)}
 	}
 	backups, err := in.Client.Archives(ctx, app.Name)
 	lines = keptDataAdvice(app, volumes, backups)
 	if err != nil && len(volumes) > 0 {
-		lines = append(lines, "Its backups stay for 7 days, if it had any. They could not be listed: "+err.Error())
+		lines = append(lines, "Its backups, if any, are kept for 7 days. Listing them failed: "+err.Error())
 	}
 	return lines
 }
 
 func keptDataAdvice(app *api.AppInfo, volumes []api.VolumeInfo, backups []api.ArchiveInfo) (lines []string) {
 	if len(volumes) > 0 && app.Service == nil {
-		lines = append(lines, "To use its data again, first run: paas apps create "+string(app.Name))
+		lines = append(lines, "To reuse its data, first run: paas apps create "+string(app.Name))
 	}
 	for _, v := range volumes {
-		lines = append(lines, fmt.Sprintf("Volume %s stays.", v.Name))
+		lines = append(lines, fmt.Sprintf("Volume %s is kept.", v.Name))
 		if app.Service == nil {
 			attach := fmt.Sprintf("paas volumes attach %s %s -a %s", v.Name, cmp.Or(v.Path, "PATH"), app.Name)
 			if v.Attached() && v.Process != cluster.ProcessWeb {

@@ -14,12 +14,12 @@ import (
 )
 
 func appsRenameVerb() *command.Verb {
-	return &command.Verb{Name: "rename", Aliases: []string{"mv"}, Summary: "give an app another name", Args: "[OLD] NEW",
+	return &command.Verb{Name: "rename", Aliases: []string{"mv"}, Summary: "rename an app", Args: "[OLD] NEW",
 		Takes: command.Arity{Min: 1, Max: 2},
 		Needs: command.NeedsServer, Flags: command.AppFlags(), Run: renameApp,
-		About: "Releases, config, domains, volumes, git history and access stay with the app, and its replicas run on.\n" +
-			"It answers at its new host name, and no more at the old one, which is free for another app. PAAS_APP has\n" +
-			"the new name in replicas that start from then on.",
+		About: "The app keeps its releases, config, domains, volumes, git history and access, and its replicas keep\n" +
+			"running. It moves to its new default domain, and the old one becomes available to other apps.\n" +
+			"Replicas started after the rename get the new name in PAAS_APP.",
 		Examples: []string{"paas apps rename blog weblog", "paas apps rename weblog -a blog"}}
 }
 
@@ -46,18 +46,18 @@ func renameApp(ctx context.Context, in *command.Invocation) error {
 	app.GitURL = deploy.GitURL(in, app.GitURL)
 	led := updateRemotes(ctx, in, old, app)
 	return in.Print(app, func(o *display.Output) {
-		o.Done("App %s is called %s now  %s", in.App, app.Name, app.URL)
+		o.Done("App %s renamed to %s  %s", in.App, app.Name, app.URL)
 		if app.Service != nil {
-			o.Notef("Apps that are linked to it keep the address that they have.\n")
+			o.Notef("Linked apps keep using the existing address.\n")
 		} else {
-			o.Notef("%s answers no more.\n", old.URL)
+			o.Notef("%s is no longer served.\n", old.URL)
 		}
 		for _, remote := range led {
 			o.Done("git remote %q → %s", remote, app.GitURL)
 		}
 		if dir, err := os.Getwd(); err == nil {
 			if name, file, _ := command.AppOfManifest(dir); name == in.App {
-				o.Warnf("%s still names the old app: write app = %q there", file, app.Name)
+				o.Warnf("%s still has the old app name; change it to app = %q", file, app.Name)
 			}
 		}
 	})
@@ -79,7 +79,7 @@ func updateRemotes(ctx context.Context, in *command.Invocation, old, app *api.Ap
 			continue
 		}
 		if err := deploy.SetRemote(ctx, root, name, app.GitURL); err != nil {
-			in.Out.Warnf("git remote %q still leads to the old name: %s", name, display.AsError(err).Reason)
+			in.Out.Warnf("git remote %q still points to the old name: %s", name, display.AsError(err).Reason)
 			in.Out.Next("paas git remote -a " + string(app.Name) + " -r " + display.ShellWord(name))
 			continue
 		}

@@ -31,12 +31,12 @@ func TestAdviceOnKeptDataFitsEachVolume(t *testing.T) {
 			{Volume: cluster.Volume{Name: "spare"}},
 		},
 		[]api.ArchiveInfo{{Archive: cluster.Archive{Volume: "data"}}})
-	const want = `To use its data again, first run: paas apps create blog
-Volume data stays.
+	const want = `To reuse its data, first run: paas apps create blog
+Volume data is kept.
   To attach it: paas volumes attach data /files -a blog --process worker
   To restore a backup, within 7 days: paas volumes restore data NEW -a blog
   To delete its data: paas volumes destroy data -a blog
-Volume spare stays.
+Volume spare is kept.
   To attach it: paas volumes attach spare PATH -a blog
   To delete its data: paas volumes destroy spare -a blog`
 	if text := strings.Join(got, "\n"); text != want {

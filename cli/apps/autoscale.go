@@ -18,43 +18,47 @@ import (
 
 // AutoscaleVerb returns the command "paas autoscale".
 func AutoscaleVerb() *command.Verb {
-	return &command.Verb{Name: "autoscale", Group: command.GroupChange, Summary: "let load decide how many replicas there are",
+	return &command.Verb{Name: "autoscale", Group: command.GroupChange, Summary: "scale replicas automatically with load",
 		Examples: []string{"paas autoscale set web --min 2 --max 20 --cpu 70", "paas autoscale explain"},
 		Verbs: []*command.Verb{
-			{Name: "set", Summary: "scale a process type by its load", Args: "TYPE", Takes: command.One,
+			{Name: "set", Summary: "enable or change autoscaling for a process type", Args: "TYPE", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: setAutoscale,
-				About: "The target that asks for most replicas wins. More load is followed within seconds, less load when it\n" +
-					"has lasted for --down-window. What is not named stays as it is; a target of 0 is taken away.",
+				About: "With several targets, the one that needs the most replicas wins. The autoscaler scales up within\n" +
+					"seconds, and scales down once load has been lower for --down-window. Omitted settings are unchanged.\n" +
+					"Set a target to 0 to remove it.",
 				Flags: []cli.Flag{
-					&cli.IntFlag{Name: "min", Usage: "at least `N` replicas; with 0 web sleeps without requests",
+					&cli.IntFlag{Name: "min", Usage: "`N`: minimum number of replicas; 0 lets web scale to zero",
 						DefaultText: "1"},
-					&cli.IntFlag{Name: "max", Usage: "at most `N` replicas",
+					&cli.IntFlag{Name: "max", Usage: "`N`: maximum number of replicas",
 						DefaultText: strconv.Itoa(cluster.DefaultMaxReplicas)},
-					&cli.IntFlag{Name: "cpu", Usage: "`PERCENT` of the processors that a replica reserves, or of one",
-						DefaultText: "70, without any other target"},
-					&cli.IntFlag{Name: "memory", Usage: "`PERCENT` of a replica's memory limit"},
-					&cli.IntFlag{Name: "host-cpu", Usage: "`PERCENT` of the processors of the hosts that replicas run on"},
-					&cli.IntFlag{Name: "rps", Usage: "`N` requests per second for each replica"},
-					&cli.IntFlag{Name: "in-flight", Usage: "`N` requests at a time for each replica"},
-					&cli.DurationFlag{Name: "p95", Usage: "`TIME` after which all but a twentieth of the answers have begun"},
-					&cli.DurationFlag{Name: "down-window", Usage: "`TIME` that less load has to last", DefaultText: "5m"},
+					&cli.IntFlag{Name: "cpu",
+						Usage:       "`PERCENT`: target CPU usage, relative to a replica's reservation or else to one core",
+						DefaultText: "70 if no other target is set"},
+					&cli.IntFlag{Name: "memory", Usage: "`PERCENT`: target memory usage, relative to a replica's limit"},
+					&cli.IntFlag{Name: "host-cpu", Usage: "`PERCENT`: target CPU usage of the nodes that run the replicas"},
+					&cli.IntFlag{Name: "rps", Usage: "`N`: target requests per second per replica"},
+					&cli.IntFlag{Name: "in-flight", Usage: "`N`: target concurrent requests per replica"},
+					&cli.DurationFlag{Name: "p95", Usage: "`DURATION`: target p95 response time (to first byte), such as 250ms"},
+					&cli.DurationFlag{Name: "down-window",
+						Usage: "`DURATION`: how long load must stay lower before scaling down", DefaultText: "5m"},
 					&cli.DurationFlag{Name: "idle",
-						Usage: "`TIME` without a request after which web sleeps, with --min 0", DefaultText: "10m"},
+						Usage: "`DURATION`: idle time before web scales to zero, with --min 0", DefaultText: "10m"},
 					&cli.StringSliceFlag{Name: "schedule",
-						Usage: "`CRON=MIN`: at least MIN replicas from that time on (UTC), until the next line applies; may be repeated; '' takes all away"},
+						Usage: "`CRON=MIN`: run at least MIN replicas from this time (UTC) until the next entry; " +
+							"repeatable; '' clears the schedule"},
 					&cli.StringFlag{Name: "query",
-						Usage: "`PROMQL` over the app's own metrics whose answer is one number; '' takes it away"},
-					&cli.Float64Flag{Name: "target", Usage: "`N` of that number for each replica"},
+						Usage: "`PROMQL`: custom metric, a query on the app's own metrics that returns one number; '' removes it"},
+					&cli.Float64Flag{Name: "target", Usage: "`N`: target value of --query per replica"},
 				}, Examples: []string{"paas autoscale set web --min 2 --max 20 --cpu 70",
 					"paas autoscale set web --rps 50 --p95 250ms", "paas autoscale set web --min 0 --idle 30m",
 					"paas autoscale set web --schedule '0 8 * * mon-fri=5' --schedule '0 20 * * *=1'"}},
-			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "list limits, targets and replicas",
+			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "show autoscaling limits, targets and replicas",
 				Needs: command.NeedsApp, Run: showAutoscale, Examples: []string{"paas autoscale show"}},
-			{Name: "explain", Summary: "say why there are so many replicas", Args: "[TYPE]", Takes: command.UpToOne,
+			{Name: "explain", Summary: "explain the current number of replicas", Args: "[TYPE]", Takes: command.UpToOne,
 				Needs: command.NeedsApp, Run: explainAutoscale, Examples: []string{"paas autoscale explain web"}},
-			{Name: "history", Summary: "list what load has changed", Needs: command.NeedsApp, Run: autoscaleHistory,
+			{Name: "history", Summary: "list recent scaling decisions", Needs: command.NeedsApp, Run: autoscaleHistory,
 				Examples: []string{"paas autoscale history"}},
-			{Name: "off", Summary: "scale a process type by hand again", Args: "TYPE", Takes: command.One,
+			{Name: "off", Summary: "disable autoscaling for a process type", Args: "TYPE", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: endAutoscale, Examples: []string{"paas autoscale off web"}},
 		}}
 }
@@ -78,8 +82,8 @@ func showAutoscale(ctx context.Context, in *command.Invocation) error {
 }
 
 func printNoAutoscale(o *display.Output, app cluster.AppName) {
-	o.Printf("Nothing of %s is scaled by its load.\n", app)
-	o.Notef("begin with: paas autoscale set web --cpu %d\n", cluster.DefaultCPUPercent)
+	o.Printf("Autoscaling is off for %s.\n", app)
+	o.Notef("enable it: paas autoscale set web --cpu %d\n", cluster.DefaultCPUPercent)
 }
 
 func explainAutoscale(ctx context.Context, in *command.Invocation) error {
@@ -89,8 +93,8 @@ func explainAutoscale(ctx context.Context, in *command.Invocation) error {
 	}
 	if t := cluster.ProcessType(in.Arg(0)); t != "" {
 		if list = slices.DeleteFunc(list, func(a api.AutoscaleInfo) bool { return a.Type != t }); len(list) == 0 {
-			return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, in.App).
-				WithHint("begin with: paas autoscale set " + string(t) + " --cpu 70")
+			return cluster.NotFound("autoscale", "autoscaling is off for %s of app %s", t, in.App).
+				WithHint("enable it: paas autoscale set " + string(t) + " --cpu 70")
 		}
 	}
 	return in.Print(list, func(o *display.Output) {
@@ -152,7 +156,7 @@ func setAutoscale(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(now, func(o *display.Output) {
-		o.Done("%s is scaled by its load from now on: %s", t, now.Autoscale)
+		o.Done("autoscaling enabled for %s: %s", t, now.Autoscale)
 	})
 }
 
@@ -177,7 +181,10 @@ func endAutoscale(ctx context.Context, in *command.Invocation) error {
 	if err := in.Client.EndAutoscale(ctx, in.App, t); err != nil {
 		return err
 	}
-	return in.Print(struct{}{}, func(o *display.Output) { o.Done("%s stays as it is: change it with paas scale %s=N", t, t) })
+	return in.Print(struct{}{}, func(o *display.Output) {
+		o.Done("autoscaling disabled for %s; scale it manually: "+
+			"paas scale %s=N", t, t)
+	})
 }
 
 func autoscaleHistory(ctx context.Context, in *command.Invocation) error {

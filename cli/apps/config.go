@@ -19,34 +19,37 @@ import (
 
 // ConfigVerb returns the command "paas config".
 func ConfigVerb() *command.Verb {
-	return &command.Verb{Name: "config", Group: command.GroupChange, Summary: "show and set environment variables",
-		About:    "Values are secrets: lists do not show them, and reading one leaves a line in the events.",
+	return &command.Verb{Name: "config", Group: command.GroupChange, Summary: "manage environment variables (config vars)",
+		About:    "Values are treated as secrets: listings omit them, and each read is recorded as an event.",
 		Examples: []string{"paas config", "paas config set LOG_LEVEL=debug", "paas config get DATABASE_URL"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list variables, without values", Needs: command.NeedsApp,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list environment variables without their values", Needs: command.NeedsApp,
 				Examples: []string{"paas config list"}, Run: listConfig},
-			{Name: "set", Summary: "set variables and roll them out", Args: "KEY=VALUE...", Takes: command.OneOrMore,
+			{Name: "set", Summary: "set environment variables and restart the app", Args: "KEY=VALUE...", Takes: command.OneOrMore,
 				Needs: command.NeedsApp, Changes: true,
 				Flags: command.WaitFlags(), Run: setConfig,
-				About:    "KEY=- takes the value from stdin, so that it stays out of the shell's history.",
+				About:    "KEY=- reads the value from stdin, which keeps it out of your shell history.",
 				Examples: []string{"paas config set LOG_LEVEL=info WORKERS=4", "paas config set API_KEY=- < key.txt"}},
-			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove variables and roll that out", Args: "KEY...",
+			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove environment variables and restart the app", Args: "KEY...",
 				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
 				Flags: command.WaitFlags(), Run: unsetConfig, Examples: []string{"paas config unset OLD_FLAG"}},
-			{Name: "get", Summary: "print one value, and nothing else", Args: "KEY", Takes: command.One,
+			{Name: "get", Summary: "print the value of an environment variable", Args: "KEY", Takes: command.One,
 				Needs: command.NeedsApp, Run: getConfig,
 				Examples: []string{"paas config get DATABASE_URL"}},
-			{Name: "export", Summary: "print all variables with their values, for a shell or a file",
+			{Name: "export", Summary: "print all environment variables in .env format",
 				Needs: command.NeedsApp, Run: exportConfig,
-				About: "A shell and paas config import read back exactly what is set. The events show that the values\nwere read.",
+				About: "A shell or paas config import can read the output back without loss. The export is recorded as an\n" +
+					"event.",
 				Examples: []string{"paas config export > .env", "eval \"$(paas config export -a blog)\"",
 					"paas config export --json"}},
-			{Name: "import", Summary: "set variables from a .env file", Args: "FILE", Takes: command.One,
+			{Name: "import", Summary: "set environment variables from a .env file", Args: "FILE", Takes: command.One,
 				Needs: command.NeedsApp, Run: importConfig,
-				About: "FILE - is stdin. Variables that are not in the file stay, and PORT and PAAS_… in it are left out: the\nplatform sets them. --diff reads the values that are set, which\nthe events show, and prints none.",
+				About: "Use - as FILE to read stdin. Variables that are not in the file are kept. PORT and PAAS_… are\n" +
+					"skipped, because paas sets them. --diff reads the current values, which is recorded as an event, but\n" +
+					"does not print them.",
 				Flags: command.WaitFlags(&cli.BoolFlag{Name: "diff",
-					Usage: "show what would change, without values, and change nothing"},
-					&cli.BoolFlag{Name: "exit-code", Usage: "with --diff: exit 10 when something would change"}),
+					Usage: "list the changes, without values, instead of applying them"},
+					&cli.BoolFlag{Name: "exit-code", Usage: "with --diff, exit 10 if there are changes"}),
 				Examples: []string{"paas config import .env", "paas config import .env --diff"}},
 		}}
 }
@@ -58,7 +61,7 @@ func listConfig(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(list, func(o *display.Output) {
 		if len(list.Keys) == 0 {
-			o.Notef("No variables are set.\n")
+			o.Notef("No environment variables are set.\n")
 			o.Next("paas config set KEY=VALUE -a " + string(in.App))
 			return
 		}
@@ -82,9 +85,9 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 		if !ok {
 			if i > 0 && strings.Contains(words[i-1], "=") {
 				before, _, _ := strings.Cut(words[i-1], "=")
-				return nil, cluster.Invalid("config", "nothing was set").
-					Because("the word after %s=… is no KEY=VALUE", api.OneLine(before)).
-					WithHint("put a value with blanks in quotes: paas config set " + api.OneLine(before) + "='…'")
+				return nil, cluster.Invalid("config", "no variables were set").
+					Because("the argument after %s=… is not KEY=VALUE", api.OneLine(before)).
+					WithHint("quote values that contain spaces: paas config set " + api.OneLine(before) + "='…'")
 			}
 			if err := cluster.ValidateConfigKey(key); err != nil {
 				return nil, err // no value would mend it
@@ -94,7 +97,7 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 				hint += "\nor, if it is an app: paas config set KEY=VALUE -a " + key
 			}
 			return nil, cluster.Invalid("config", "%s is invalid", api.OneLine(key)).
-				Because("a variable has the form KEY=VALUE").WithHint(hint)
+				Because("expected KEY=VALUE").WithHint(hint)
 		}
 		if err := cluster.ValidateConfigKey(key); err != nil {
 			return nil, err
@@ -104,13 +107,13 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 		}
 		if value == "-" {
 			if piped != "" {
-				return nil, cluster.Invalid("config", "only one value can come from stdin").
-					Because("%s and %s ask for it", piped, key)
+				return nil, cluster.Invalid("config", "only one value can be read from stdin").
+					Because("both %s and %s are set to -", piped, key)
 			}
 			piped = key
 			data, err := io.ReadAll(io.LimitReader(stdin, 2*cluster.MaxConfigValueBytes+8)) // UTF-16 has two bytes for one
 			if err != nil {
-				return nil, cluster.Invalid("config", "stdin cannot be read").Because("%v", err)
+				return nil, cluster.Invalid("config", "cannot read stdin").Because("%v", err)
 			}
 			if value, err = plain.Decoded(data); err != nil {
 				value = string(data) // validation reports the error with a hint
@@ -150,7 +153,7 @@ func changeConfig(ctx context.Context, in *command.Invocation, change api.Change
 	}
 	if res.Deployment == "" && !in.Out.JSON && !in.JSONStream() {
 		// The values are the same as before, or the app has no release yet.
-		in.Out.Done("%s: %s; nothing has to be restarted", done, keys)
+		in.Out.Done("%s: %s; no restart needed", done, keys)
 		return nil
 	}
 	in.Out.Notef("%s %s and restarting %s … %s\n", doing, keys, in.App, display.VersionText(res.Release))
@@ -159,7 +162,7 @@ func changeConfig(ctx context.Context, in *command.Invocation, change api.Change
 	}
 	for _, key := range append(slices.Sorted(maps.Keys(change.Set)), change.Unset...) {
 		if builder.Public(key) {
-			in.Out.Notef("Pages into which the build wrote %s keep the old value until: paas rebuild -a %s\n", key, in.App)
+			in.Out.Notef("Pages built with %s keep the old value until you rebuild: paas rebuild -a %s\n", key, in.App)
 			break
 		}
 	}
@@ -184,14 +187,14 @@ func importConfig(ctx context.Context, in *command.Invocation) error {
 		return notSet(in.Arg(0), display.AsError(err))
 	}
 	for _, key := range left {
-		in.Out.Warnf("%s is left out: the platform sets it", key)
+		in.Out.Warnf("skipping %s: it is set by paas", key)
 	}
 	if in.Bool("diff") {
 		return diffConfig(ctx, in, set)
 	}
 	if len(set) == 0 {
-		return cluster.Invalid("config", "nothing was set").Because("%s sets no variable", in.Arg(0)).
-			WithHint("put lines of the form KEY=VALUE into it")
+		return cluster.Invalid("config", "no variables were set").Because("%s contains no variables", in.Arg(0)).
+			WithHint("add lines of the form KEY=VALUE")
 	}
 	in.Header()
 	return changeConfig(ctx, in, api.ChangeConfig{Set: set})

@@ -44,11 +44,11 @@ func Crashing(list *api.ProcessList, now time.Time) (out []string) {
 		if a.Desired != cluster.DesiredRun || o.Restarts < crashLoop || !o.Bad() && now.Sub(o.StartedAt) >= crashCalm {
 			continue
 		}
-		how := fmt.Sprintf("the last time with exit code %d", o.ExitCode)
+		how := fmt.Sprintf("most recently with exit code %d", o.ExitCode)
 		if o.OOM {
-			how = "the last time for lack of memory"
+			how = "most recently out of memory"
 		}
-		out = append(out, fmt.Sprintf("%s does not stay up: it has ended %d times, %s", a.Instance, o.Restarts, how))
+		out = append(out, fmt.Sprintf("%s keeps crashing: it has exited %d times, %s", a.Instance, o.Restarts, how))
 	}
 	return out
 }

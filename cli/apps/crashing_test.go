@@ -20,11 +20,11 @@ func TestCrashLoopsAreReported(t *testing.T) {
 	}{
 		{"waits after its third end", cluster.DesiredRun,
 			cluster.Observation{State: cluster.AllocationBackoff, Restarts: 3, ExitCode: 3},
-			[]string{"web.1 does not stay up: it has ended 3 times, the last time with exit code 3"}},
+			[]string{"web.1 keeps crashing: it has exited 3 times, most recently with exit code 3"}},
 		{"is up for a moment", cluster.DesiredRun,
 			cluster.Observation{State: cluster.AllocationHealthy, Restarts: 5, OOM: true, ExitCode: 137,
 				StartedAt: now.Add(-time.Minute)},
-			[]string{"web.1 does not stay up: it has ended 5 times, the last time for lack of memory"}},
+			[]string{"web.1 keeps crashing: it has exited 5 times, most recently out of memory"}},
 		{"has come to rest", cluster.DesiredRun,
 			cluster.Observation{State: cluster.AllocationHealthy, Restarts: 5, StartedAt: now.Add(-time.Hour)}, nil},
 		{"ended twice", cluster.DesiredRun, cluster.Observation{State: cluster.AllocationBackoff, Restarts: 2, ExitCode: 1}, nil},
@@ -41,9 +41,9 @@ func TestCrashLoopsAreReported(t *testing.T) {
 func TestLastCrashIsShownForAnHour(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for want, o := range map[string]cluster.Observation{
-		"exited with code 3, started again 12m ago": {State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3,
+		"exited with code 3, restarted 12m ago": {State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3,
 			StartedAt: now.Add(-12 * time.Minute)},
-		"ran out of memory, started again 59m ago": {State: cluster.AllocationHealthy, Restarts: 4, ExitCode: 137,
+		"ran out of memory, restarted 59m ago": {State: cluster.AllocationHealthy, Restarts: 4, ExitCode: 137,
 			OOM: true, StartedAt: now.Add(-59 * time.Minute)},
 		"": {State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3, StartedAt: now.Add(-time.Hour)},
 	} {

@@ -27,8 +27,8 @@ func readDotenv(name string, stdin io.Reader) (set map[string]cluster.Redacted, 
 	defer func() { _ = r.Close() }()
 	data, err := io.ReadAll(io.LimitReader(r, maxDotenvBytes+1))
 	if err != nil || len(data) > maxDotenvBytes {
-		return nil, nil, cluster.Invalid("config", "%s cannot be read", name).
-			Because("it is larger than %d bytes, or ended early", maxDotenvBytes)
+		return nil, nil, cluster.Invalid("config", "cannot read %s", name).
+			Because("it is larger than %d bytes, or truncated", maxDotenvBytes)
 	}
 	return parseDotenv(data)
 }
@@ -65,9 +65,9 @@ func notText(code string, err error) error {
 		return err
 	}
 	if e.Line == 0 {
-		return cluster.Invalid(code, "it cannot be read").Because("%s", e.Reason).WithHint(e.Hint)
+		return cluster.Invalid(code, "cannot parse the file").Because("%s", e.Reason).WithHint(e.Hint)
 	}
-	return cluster.Invalid(code, "line %d cannot be read", e.Line).Because("%s", e.Reason).WithHint(e.Hint)
+	return cluster.Invalid(code, "cannot parse line %d", e.Line).Because("%s", e.Reason).WithHint(e.Hint)
 }
 
 // notSet adds the file's name to an error, and notes that none of its values was set.
@@ -79,8 +79,8 @@ func notSet(file string, e *cluster.Error) error {
 	if e.Reason != "" {
 		why += ": " + e.Reason
 	}
-	return cluster.Errorf(e.Kind, e.Code, "nothing was set").Because("%s", why).
-		WithHint(cmp.Or(e.Hint, "name a file that is there: paas config import FILE"))
+	return cluster.Errorf(e.Kind, e.Code, "no variables were set").Because("%s", why).
+		WithHint(cmp.Or(e.Hint, "specify an existing file: paas config import FILE"))
 }
 
 func exportConfig(ctx context.Context, in *command.Invocation) error {
@@ -92,14 +92,14 @@ func exportConfig(ctx context.Context, in *command.Invocation) error {
 		return in.Out.Object(values)
 	}
 	if len(values) == 0 {
-		in.Out.Notef("No variables are set.\n")
+		in.Out.Notef("No environment variables are set.\n")
 		return nil
 	}
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		b.WriteString("export " + key + "=" + exported(values[key]) + "\n")
 		if strings.Contains(values[key], "\r\n") {
-			in.Out.Warnf("%s has Windows line ends, which paas config import reads as plain ones; --json keeps them", key)
+			in.Out.Warnf("%s contains CRLF line endings, which paas config import converts to LF; use --json to keep them", key)
 		}
 	}
 	_, err = io.WriteString(in.Out.Out, b.String()) // raw: no transliteration

@@ -53,19 +53,19 @@ func TestDotenvInEveryFormThatEditorsSave(t *testing.T) {
 
 func TestUnreadableDotenvNamesCauseAndFix(t *testing.T) {
 	for form, c := range map[string]struct{ file, cause, do string }{
-		"legacy code page": {"A=1\nB=caf\xe9\n", "line 2 cannot be read: the line is not UTF-8",
+		"legacy code page": {"A=1\nB=caf\xe9\n", "cannot parse line 2: the line is not valid UTF-8",
 			"save the file as UTF-8"},
-		"legacy in several lines": {"A='x\n# caf\xe9\n'\n", "line 2 cannot be read: the line is not UTF-8",
+		"legacy in several lines": {"A='x\n# caf\xe9\n'\n", "cannot parse line 2: the line is not valid UTF-8",
 			"save the file as UTF-8"},
-		"UTF-16 after UTF-8": {"A=1\n" + utf16le("B=2\r\n"), "line 2 cannot be read: the line holds NUL bytes",
+		"UTF-16 after UTF-8": {"A=1\n" + utf16le("B=2\r\n"), "cannot parse line 2: the line contains NUL bytes",
 			"save the file as UTF-8"},
-		"UTF-8 after UTF-16": {"\xff\xfe" + utf16le("A=1\r\n") + "BB=2\r\n", "UTF-16 in a part only",
+		"UTF-8 after UTF-16": {"\xff\xfe" + utf16le("A=1\r\n") + "BB=2\r\n", "only partly UTF-16",
 			"save the file as UTF-8"},
-		"lost in a crash": {strings.Repeat("\x00", 512), "nothing but NUL bytes", "save the file again"},
+		"lost in a crash": {strings.Repeat("\x00", 512), "contains only NUL bytes", "save the file again"},
 		"typographic quotes": {"A=1\nB=\u201cx y\u201d\n",
-			"line 2 cannot be read: the value stands in typographic quotes", "write ' or \" instead"},
+			"cannot parse line 2: the value is in typographic quotes", "use ' or \" instead"},
 		"typographic single quotes": {"A=\u2018x y\u2019 # why\n",
-			"line 1 cannot be read: the value stands in typographic quotes", "write ' or \" instead"},
+			"cannot parse line 1: the value is in typographic quotes", "use ' or \" instead"},
 	} {
 		set, _, err := parseDotenv([]byte(c.file))
 		if err == nil {

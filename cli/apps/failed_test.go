@@ -21,7 +21,7 @@ func TestStatusExplainsAFailedRelease(t *testing.T) {
 		want []string
 	}{
 		"it was taken back": {api.AppInfo{App: cluster.App{Name: "blog", Current: 3}, Last: relapsed},
-			[]string{"v4 did not stay up: web.1 on vm exited with code 3 after 3.0s (1m", "paas rollback v4 --again -a blog"}},
+			[]string{"v4 crashed after going live: web.1 on vm exited with code 3 after 3.0s (1m", "paas rollback v4 --again -a blog"}},
 		"a newer one serves": {api.AppInfo{App: cluster.App{Name: "blog", Current: 5}, Last: relapsed}, nil},
 		"the next one comes": {api.AppInfo{App: cluster.App{Name: "blog", Current: 3}, Last: relapsed,
 			Deployment: &cluster.Deployment{Release: 5}}, nil},

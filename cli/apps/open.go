@@ -12,11 +12,12 @@ import (
 
 // OpenVerb returns the command "paas open".
 func OpenVerb() *command.Verb {
-	return &command.Verb{Name: "open", Group: command.GroupStart, Summary: "open an app, or the dashboard, in a browser",
+	return &command.Verb{Name: "open", Group: command.GroupStart, Summary: "open an app or the dashboard in a browser",
 		Needs: command.NeedsServer, Run: openPage,
-		About: "The dashboard opens logged in, with the rights of this context: its address works once, within\nten minutes.",
-		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "dashboard", Usage: "the dashboard instead of an app"},
-			&cli.BoolFlag{Name: "print", Usage: "only print the address"}),
+		About: "The dashboard link signs you in with the permissions of the current context. It works once and\n" +
+			"expires after 10 minutes.",
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "dashboard", Usage: "open the dashboard instead of an app"},
+			&cli.BoolFlag{Name: "print", Usage: "print the URL instead of opening it"}),
 		Examples: []string{"paas open", "curl $(paas open --print)", "paas open --dashboard"}}
 }
 
@@ -40,15 +41,15 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if app.Service != nil {
-		return cluster.Conflict("service", "%s has no page", app.Name).Because("it is a %s service", app.Service.Kind).
-			WithHint("open its client: paas databases console " + string(app.Name))
+		return cluster.Conflict("service", "%s has no web page", app.Name).Because("it is a %s database", app.Service.Kind).
+			WithHint("open a console: paas databases console " + string(app.Name))
 	}
 	if in.Out.JSON {
 		return in.Out.Object(app)
 	}
 	in.Out.Printf("%s\n", app.URL)
 	if app.Current == 0 {
-		in.Out.Warnf("%s has no release yet: nothing answers there", in.App)
+		in.Out.Warnf("%s has not been deployed yet", in.App)
 	}
 	return browse(ctx, in, app.URL)
 }
@@ -64,6 +65,6 @@ func browse(ctx context.Context, in *command.Invocation, address string) error {
 			return exec.CommandContext(ctx, path, address).Start() // it lives on without us
 		}
 	}
-	in.Out.Notef("No program to open it with was found.\n")
+	in.Out.Notef("No browser found to open the URL.\n")
 	return nil
 }

@@ -18,17 +18,18 @@ import (
 
 // PsVerb returns the command "paas ps".
 func PsVerb() *command.Verb {
-	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "what runs: replicas, where, how; stop and start it",
+	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "list, stop and start replicas",
 		Examples: []string{"paas ps", "paas ps -a blog --json", "paas ps stop worker"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "what runs: replicas, where, how", Needs: command.NeedsApp,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list replicas with their node and state", Needs: command.NeedsApp,
 				Examples: []string{"paas ps list -a blog"}, Run: listProcesses},
-			{Name: "stop", Summary: "stop an app or some of its process types, and keep the number of replicas",
+			{Name: "stop", Summary: "stop an app or process types, keeping their scale",
 				Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
 				Changes: true, Flags: command.WaitFlags(), Run: stopProcesses,
 				Examples: []string{"paas ps stop", "paas ps stop worker -a blog"},
-				About:    "Visitors of a stopped app get a page that says so (503). A deploy, paas scale and paas config\nchange what starts later, but start nothing: paas ps start does."},
-			{Name: "start", Summary: "start again what was stopped", Args: "[TYPE]...", Takes: command.ZeroOrMore,
+				About: "A stopped app serves a 503 page. Deployments, paas scale and paas config still update the app, but\n" +
+					"do not start it. Use paas ps start for that."},
+			{Name: "start", Summary: "start a stopped app or process types", Args: "[TYPE]...", Takes: command.ZeroOrMore,
 				Needs:   command.NeedsApp,
 				Changes: true, Flags: command.WaitFlags(), Run: startProcesses,
 				Examples: []string{"paas ps start", "paas ps start worker -a blog"}},
@@ -44,12 +45,12 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 		routing.WarnMaintenance(in, list)
 		awaited := awaitedVolumes(ctx, in, list)
 		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
-			o.Notef("Nothing runs.\n")
+			o.Notef("No replicas are running.\n")
 			PrintOperations(o, awaited...)
 			return
 		}
 		if len(list.Allocations) == 0 && list.Processes[cluster.ProcessWeb].Asleep {
-			o.Notef("Nothing runs: %s\n", webSleeps)
+			o.Notef("No replicas are running: %s\n", webSleeps)
 			return
 		}
 		if len(list.Allocations) == 0 && len(stopped(list)) > 0 {
@@ -57,7 +58,7 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 			return
 		}
 		if len(list.Allocations) == 0 {
-			o.Notef("Nothing runs.\n")
+			o.Notef("No replicas are running.\n")
 			if len(list.Unplaced) > 0 {
 				tellUnplaced(ctx, in, list)
 				return
@@ -95,7 +96,7 @@ func mainType(list *api.ProcessList) cluster.ProcessType {
 	return cluster.ProcessWeb
 }
 
-const webSleeps = "web sleeps until the next request."
+const webSleeps = "web is scaled to zero until the next request."
 
 func printAsleep(in *command.Invocation, list *api.ProcessList) {
 	if list.Processes[cluster.ProcessWeb].Asleep {
@@ -103,7 +104,7 @@ func printAsleep(in *command.Invocation, list *api.ProcessList) {
 	}
 }
 
-var replicaHead = []string{"INSTANCE", "RELEASE", "NODE", "ZONE", "STATE", "UP", "RESTARTS", "WHY"}
+var replicaHead = []string{"REPLICA", "RELEASE", "NODE", "ZONE", "STATE", "UP", "RESTARTS", "REASON"}
 
 func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]string {
 	var rows [][]string
@@ -131,7 +132,7 @@ func LastCrash(o *cluster.Observation, now time.Time) string {
 	if o.OOM {
 		how = "ran out of memory"
 	}
-	return fmt.Sprintf("%s, started again %s ago", how, display.Age(now.Sub(o.StartedAt)))
+	return fmt.Sprintf("%s, restarted %s ago", how, display.Age(now.Sub(o.StartedAt)))
 }
 
 // allocationState returns a replica's state, with the routers' view of it.

@@ -12,7 +12,7 @@ import (
 // RestartVerb returns the command "paas restart".
 func RestartVerb() *command.Verb {
 	return &command.Verb{Name: "restart", Group: command.GroupChange,
-		Summary: "replace replicas one by one, without downtime", Args: "[TYPE]...",
+		Summary: "restart replicas one at a time, without downtime", Args: "[TYPE]...",
 		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Flags: command.WaitFlags(), Run: restart,
 		Examples: []string{"paas restart", "paas restart worker -a blog"}}
 }
@@ -27,7 +27,7 @@ func restart(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if in.Bool("detach") {
-		in.Out.Done("%s restarts", in.App)
+		in.Out.Done("%s is restarting", in.App)
 		return nil
 	}
 	if err := AwaitSettled(ctx, in, types); err != nil {
@@ -43,6 +43,6 @@ func restart(ctx context.Context, in *command.Invocation) error {
 		}
 		return in.Out.Object(list)
 	}
-	in.Out.Done("%s was restarted  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+	in.Out.Done("%s restarted  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 	return nil
 }

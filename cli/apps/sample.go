@@ -19,9 +19,9 @@ var sampleFiles embed.FS
 
 // SampleVerb returns the command "paas sample".
 func SampleVerb() *command.Verb {
-	return &command.Verb{Name: "sample", Group: command.GroupStart, Summary: "write a tiny site to deploy first",
+	return &command.Verb{Name: "sample", Group: command.GroupStart, Summary: "create a sample site for a first deployment",
 		Args: "NAME", Takes: command.One, Run: writeSample,
-		About:    "It makes the folder NAME with a git work tree in it. Building it needs no image and no network.",
+		About:    "Creates the directory NAME with a git repository. The site builds without a base image or network access.",
 		Examples: []string{"paas sample hello && cd hello && paas apps create && git push paas main"}}
 }
 
@@ -31,16 +31,16 @@ func writeSample(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if entries, err := os.ReadDir(name); err == nil && len(entries) > 0 {
-		return cluster.Conflict("folder", "%s is there already", name).WithHint("choose another name: paas sample NAME")
+		return cluster.Conflict("folder", "%s already exists", name).WithHint("choose another name: paas sample NAME")
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return cluster.Invalid("folder", "%s cannot be made", name).Because("%v", err)
+		return cluster.Invalid("folder", "cannot create %s", name).Because("%v", err)
 	}
 	files, err := fs.Sub(sampleFiles, "sample")
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(name, 0o755); err != nil {
-		return cluster.Invalid("folder", "%s cannot be made", name).Because("%v", err)
+		return cluster.Invalid("folder", "cannot create %s", name).Because("%v", err)
 	}
 	if err := copyFiles(name, files); err != nil {
 		return fmt.Errorf("write the sample: %w", err)

@@ -16,11 +16,11 @@ import (
 
 // ScaleVerb returns the command "paas scale".
 func ScaleVerb() *command.Verb {
-	return &command.Verb{Name: "scale", Group: command.GroupChange, Summary: "number of replicas: web=3 worker+1",
+	return &command.Verb{Name: "scale", Group: command.GroupChange, Summary: "set the number of replicas: web=3 worker+1",
 		Args:  "[TYPE=N | TYPE+N | TYPE-N]...",
 		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Flags: command.WaitFlags(), Run: scale,
-		About: "Without arguments it prints the quantities in a form that can be pasted back. What does not\n" +
-			"fit on the nodes is refused with numbers, and nothing is changed (exit 7).",
+		About: "Without arguments, prints the current scale in the same format. If the replicas do not fit on the\n" +
+			"nodes, the command reports the shortfall and changes nothing (exit 7).",
 		Examples: []string{"paas scale web=3", "paas scale web+1 worker-1", "paas scale -a blog"}}
 }
 
@@ -37,7 +37,7 @@ func parseScale(words []string) (api.Scale, error) {
 		}
 		n, err := strconv.Atoi(m[3])
 		if err != nil {
-			return s, cluster.Invalid("scale", "%q is no number of replicas", w).Because("%v", err)
+			return s, cluster.Invalid("scale", "invalid number of replicas in %q", w).Because("%v", err)
 		}
 		if m[2] == "-" {
 			n = -n
@@ -51,18 +51,18 @@ func parseScale(words []string) (api.Scale, error) {
 // noQuantity returns the error for an argument that is not TYPE=N. rest holds the following arguments.
 func noQuantity(word string, rest []string) error {
 	isNumber := func(w string) bool { return w != "" && len(w) < 10 && strings.Trim(w, "0123456789") == "" }
-	hint := "write TYPE=N, TYPE+N or TYPE-N: paas scale web=3 worker+1"
+	hint := "use TYPE=N, TYPE+N or TYPE-N: paas scale web=3 worker+1"
 	switch typed := cluster.ProcessType(word).Validate() == nil; {
 	case isNumber(word):
-		return cluster.Invalid("scale", "no process type is named").WithHint("name it: paas scale web=" + word)
+		return cluster.Invalid("scale", "missing process type").WithHint("specify one: paas scale web=" + word)
 	case typed && len(rest) > 0 && isNumber(rest[0]):
 		hint = "did you mean: paas scale " + word + "=" + rest[0]
 	case typed && len(rest) > 0 && scaleRE().MatchString(rest[0]) && cluster.AppName(word).Validate() == nil:
-		hint += "\nan app is named by a flag: -a " + word
+		hint += "\nto select an app, use: -a " + word
 	case !typed:
-		return cluster.Invalid("scale", "%q is no number of replicas", word).WithHint(hint)
+		return cluster.Invalid("scale", "invalid number of replicas in %q", word).WithHint(hint)
 	}
-	return cluster.Invalid("scale", "no number is given for %s", word).WithHint(hint)
+	return cluster.Invalid("scale", "missing number of replicas for %s", word).WithHint(hint)
 }
 
 func scale(ctx context.Context, in *command.Invocation) error {
@@ -111,7 +111,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 // AwaitSettled waits until the replicas of the types match their desired state. No types means all.
 func AwaitSettled(ctx context.Context, in *command.Invocation, types []cluster.ProcessType) error {
 	leave := func() command.DetachNotice {
-		return command.DetachNotice{Message: "the change to " + string(in.App) + " goes on",
+		return command.DetachNotice{Message: "the change to " + string(in.App) + " continues in the background",
 			Hint: "see: paas ps -a " + string(in.App)}
 	}
 	return in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {

@@ -35,11 +35,11 @@ func answerless(list *api.ProcessList, now time.Time) (out []string) {
 		if a.SilentSince.IsZero() {
 			continue
 		}
-		means := "no other can take them"
+		means := "no other replica is available"
 		if others[a.Type] {
-			means = "the others get them"
+			means = "requests go to the other replicas"
 		}
-		out = append(out, fmt.Sprintf("%s takes requests and has answered none for %s; %s", a.Instance,
+		out = append(out, fmt.Sprintf("%s has not responded to requests for %s; %s", a.Instance,
 			display.Age(now.Sub(a.SilentSince)), means))
 	}
 	return out

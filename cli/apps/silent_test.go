@@ -29,13 +29,13 @@ func TestSilentReplicasAreTold(t *testing.T) {
 		{"all answer", []api.AllocationInfo{replica("web.1", cluster.AllocationHealthy, 0)}, nil, []string{"healthy"}},
 		{"one of two", []api.AllocationInfo{replica("web.1", cluster.AllocationHealthy, 30*time.Second),
 			replica("web.2", cluster.AllocationHealthy, 0)},
-			[]string{"web.1 takes requests and has answered none for 30s; the others get them"},
+			[]string{"web.1 has not responded to requests for 30s; requests go to the other replicas"},
 			[]string{"healthy, not answering for 30s", "healthy"}},
 		{"the only one", []api.AllocationInfo{replica("web.1", cluster.AllocationHealthy, 5*time.Minute)},
-			[]string{"web.1 takes requests and has answered none for 5m; no other can take them"},
+			[]string{"web.1 has not responded to requests for 5m; no other replica is available"},
 			[]string{"healthy, not answering for 5m"}},
 		{"its check fails, too", []api.AllocationInfo{replica("web.1", cluster.AllocationUnhealthy, time.Second)},
-			[]string{"web.1 takes requests and has answered none for 1s; no other can take them"},
+			[]string{"web.1 has not responded to requests for 1s; no other replica is available"},
 			[]string{"unhealthy, not answering for 1s"}},
 	} {
 		if d := cmp.Diff(c.warns, answerless(&api.ProcessList{Allocations: c.all}, now)); d != "" {

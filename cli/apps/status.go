@@ -20,11 +20,11 @@ import (
 
 // StatusVerb returns the command "paas status".
 func StatusVerb() *command.Verb {
-	return &command.Verb{Name: "status", Group: command.GroupLook, Summary: "health of an app, or of the cluster",
+	return &command.Verb{Name: "status", Group: command.GroupLook, Summary: "show the health of an app or the cluster",
 		Needs: command.NeedsServer, Run: statusOrWatch,
-		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "cluster", Usage: "the cluster, also in an app's folder"},
-			&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "show it anew whenever it changes, until Ctrl-C"}),
-		About:    "In an app's folder, or with -a, it shows the app; elsewhere the cluster.",
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "cluster", Usage: "show the cluster, even in an app's directory"},
+			&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "refresh on every change until Ctrl-C"}),
+		About:    "Shows the app when run in an app's directory or with -a, and the cluster otherwise.",
 		Examples: []string{"paas status -a blog", "paas status --watch", "paas status --cluster --json"}}
 }
 
@@ -105,7 +105,7 @@ func printLoad(ctx context.Context, in *command.Invocation) {
 		return // an older server, or nothing runs
 	}
 	a := u.Apps[0]
-	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s",
+	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s CPU, %s",
 		a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
@@ -115,7 +115,7 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 	if x == nil {
 		return
 	}
-	waits := []string{"its release command runs"}
+	waits := []string{"the release command is running"}
 	if x.State != cluster.DeploymentReleasing {
 		var all []*cluster.Allocation
 		for i := range list.Allocations {
@@ -126,7 +126,7 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 	if deploy.PrintCanary(in, app) {
 		return
 	}
-	in.Out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
+	in.Out.Warnf("%s has been deploying for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
 	for _, w := range waits {
 		in.Out.Notef("    %s\n", api.OneLine(w))
 	}

@@ -30,9 +30,9 @@ func processTypes(in *command.Invocation) (types []cluster.ProcessType, err erro
 		t, slot, _ := strings.Cut(w, ".")
 		if _, err := strconv.Atoi(slot); err == nil && cluster.ProcessType(t).Validate() == nil {
 			command := "paas " + in.Verb.Path()
-			return nil, cluster.Invalid("process_type", "%s is one replica, and stays as it is", w).
-				Because("%s is for all replicas of a process type", command).
-				WithHint(fmt.Sprintf("name the type: %s %s -a %s", command, t, in.App))
+			return nil, cluster.Invalid("process_type", "%s is a single replica, not a process type", w).
+				Because("%s applies to all replicas of a process type", command).
+				WithHint(fmt.Sprintf("specify the type: %s %s -a %s", command, t, in.App))
 		}
 		types = append(types, cluster.ProcessType(w))
 	}
@@ -68,10 +68,10 @@ func switchProcesses(ctx context.Context, in *command.Invocation, start bool) er
 			what = strings.Join(in.Args, ", ") + " of " + what
 		}
 		if change.Start {
-			o.Done("%s runs: %s  %s", what, formation(list), took)
+			o.Done("%s started: %s  %s", what, formation(list), took)
 			return
 		}
-		o.Done("%s is stopped  %s", what, took)
+		o.Done("%s stopped  %s", what, took)
 		o.Next("paas ps start -a " + string(in.App))
 	})
 }

@@ -25,7 +25,7 @@ func tellUnplaced(ctx context.Context, in *command.Invocation, list *api.Process
 	next := []string{"paas nodes"}
 	if all, err := in.Client.Volumes(ctx, list.App); err == nil { // else the reasons have to do
 		if lost := lostVolumes(all); len(lost) > 0 {
-			in.Out.Notef("  A volume is reattached automatically when the one host that has it joins again.\n")
+			in.Out.Notef("  A volume is reattached automatically when the only node that has it rejoins.\n")
 			next = slices.Concat([]string{"paas volumes orphans"}, lost, next)
 		}
 	}
@@ -52,10 +52,10 @@ func unplaced(list *api.ProcessList) (out []string) {
 				names = append(names, fmt.Sprintf("%s.%d", o.Type, o.Slot))
 			}
 		}
-		what := [2]string{"fits nowhere:", "fit nowhere:"}
+		what := [2]string{"cannot be placed on any node:", "cannot be placed on any node:"}
 		if stays(u) {
-			what = [2]string{"cannot be moved or replaced, and stays where it is:",
-				"cannot be moved or replaced, and stay where they are:"}
+			what = [2]string{"cannot be moved or replaced, and keeps running on its node:",
+				"cannot be moved or replaced, and keep running on their nodes:"}
 		}
 		out = append(out, subject(names, what)+"\n    "+strings.Join(u.Reasons, "\n    "))
 	}
@@ -71,7 +71,7 @@ func subject(names []string, what [2]string) string {
 	case len(names) == 1:
 		return names[0] + " " + what[0]
 	case len(names) > mostNamed:
-		return fmt.Sprintf("%s and %d more of its type %s", names[0], len(names)-1, what[1])
+		return fmt.Sprintf("%s and %d more of the same type %s", names[0], len(names)-1, what[1])
 	}
 	return strings.Join(names, ", ") + " " + what[1]
 }

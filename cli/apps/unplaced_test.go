@@ -25,8 +25,8 @@ func TestReplicasWithoutAPlaceAreNamedOnceByType(t *testing.T) {
 		list.Allocations = append(list.Allocations, api.AllocationInfo{Allocation: cluster.Allocation{Type: "web", Slot: slot,
 			Desired: cluster.DesiredRun, Observed: cluster.Observation{State: cluster.AllocationHealthy}}})
 	}
-	want := []string{"job.1 fits nowhere:" + why, "web.1, web.3 cannot be moved or replaced, and stay where they are:" + why,
-		"web.2, web.4 fit nowhere:" + why, "worker.1 and 5 more of its type fit nowhere:" + why}
+	want := []string{"job.1 cannot be placed on any node:" + why, "web.1, web.3 cannot be moved or replaced, and keep running on their nodes:" + why,
+		"web.2, web.4 cannot be placed on any node:" + why, "worker.1 and 5 more of the same type cannot be placed on any node:" + why}
 	if diff := cmp.Diff(want, unplaced(list)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -14,9 +14,10 @@ import (
 // LeftBehind explains the consequences for a volume whose node has left the cluster.
 func LeftBehind(v *api.VolumeInfo, node string) string {
 	if !v.Attached() {
-		return fmt.Sprintf("volume %s of app %s is out of reach: its data is on the disk of %s", v.Name, v.App, node)
+		return fmt.Sprintf("volume %s of app %s is unavailable: its data is on the disk of %s", v.Name, v.App, node)
 	}
-	return fmt.Sprintf("%s of app %s is down: its volume %s is out of reach, on the disk of %s\n    to run it elsewhere, without that data: %s",
+	return fmt.Sprintf("%s of app %s is down: its volume %s is unavailable, on the disk of %s\n"+
+		"    to run it on another node without that data: %s",
 		v.Process, v.App, v.Name, node, giveUpAdvice(v))
 }
 
@@ -43,14 +44,14 @@ func CheckVolumes(all []api.VolumeInfo) (out []display.Finding) {
 	for _, v := range all {
 		if v.Restoring && (v.NodeGone || v.Missing) {
 			out = append(out, display.Finding{Check: "volumes", State: "broken",
-				Hint: "wait for that; to watch it: paas events -f -a " + string(v.App),
+				Hint: "wait for it to finish, or follow it: paas events -f -a " + string(v.App),
 				Text: fmt.Sprintf("app %s: %s", v.App, VolumeOperation(&v))})
 			continue
 		}
 		if v.NodeGone && v.Attached() {
 			out = append(out, display.Finding{Check: "volumes", State: "broken",
-				Hint: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
-				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more",
+				Hint: "rejoin the node, or run without that data: " + giveUpAdvice(&v),
+				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which was removed from the cluster",
 					v.Process, v.App, v.Name, v.NodeName)})
 		}
 		if v.Missing {
@@ -64,7 +65,8 @@ func CheckVolumes(all []api.VolumeInfo) (out []display.Finding) {
 // VolumeOperation describes the operation that is in progress on a volume; "" if there is none.
 func VolumeOperation(v *api.VolumeInfo) string {
 	if v.Restoring {
-		return fmt.Sprintf("volume %s is restored from the bucket automatically, unless a host returns with its data", v.Name)
+		return fmt.Sprintf("volume %s will be restored from the bucket automatically, unless a node rejoins with its "+
+			"data", v.Name)
 	}
 	if v.Copy == nil {
 		return ""

@@ -30,7 +30,7 @@ func TestStrandedVolumesAreListedWithHints(t *testing.T) {
 			t.Errorf("%q lacks %q", text, want)
 		}
 	}
-	if text := LeftBehind(&free, "h3"); !strings.Contains(text, "volume old of app own is out of reach") ||
+	if text := LeftBehind(&free, "h3"); !strings.Contains(text, "volume old of app own is unavailable") ||
 		strings.Contains(text, "down") {
 		t.Errorf("of one that nothing uses: %q", text)
 	}
@@ -56,7 +56,7 @@ func TestAVolumeThatAwaitsItsRestoreIsNotGivenUp(t *testing.T) {
 		t.Errorf("the advice is %q", got)
 	}
 	if found := CheckVolumes([]api.VolumeInfo{v}); len(found) != 1 ||
-		found[0].Hint != "wait for that; to watch it: paas events -f -a blog" {
+		found[0].Hint != "wait for it to finish, or follow it: paas events -f -a blog" {
 		t.Errorf("the doctor found %+v", found)
 	}
 }

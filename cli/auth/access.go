@@ -14,19 +14,20 @@ import (
 
 // AccessVerb returns the command "paas access".
 func AccessVerb() *command.Verb {
-	return &command.Verb{Name: "access", Group: command.GroupChange, Summary: "who may do what in an app",
-		About:    "A role in one app adds to what a person may do in the whole cluster: see paas users.",
+	return &command.Verb{Name: "access", Group: command.GroupChange, Summary: "manage who has access to an app",
+		About:    "A role in an app adds to the user's cluster-wide role (see paas users).",
 		Examples: []string{"paas access", "paas access add maria@example.com --role developer -a blog"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list people and tokens with a role in an app",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list users and tokens with access to an app",
 				Needs: command.NeedsApp, Run: listAccess, Examples: []string{"paas access list -a blog"}},
-			{Name: "add", Aliases: []string{"set"}, Summary: "give a person a role in an app, and print how they log in",
+			{Name: "add", Aliases: []string{"set"}, Summary: "grant a user a role in an app",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: addAccess,
 				Flags: []cli.Flag{&cli.StringFlag{Name: "role", Usage: "`ROLE`: viewer, developer, operator or owner",
 					Value: "developer"}},
-				About:    "A person who is new is invited. The last line is the command with which that person logs in,\nand holds a token that works once if they have no login yet: send it to them alone.",
+				About: "New users are invited. The last line of the output is the user's login command. If they have no\n" +
+					"login yet, it contains a one-time token, so send it privately.",
 				Examples: []string{"paas access add maria@example.com --role owner -a blog"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "take a person's role in an app away", Args: "NAME",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "revoke a user's role in an app", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: removeAccess,
 				Examples: []string{"paas access remove maria@example.com -a blog"}},
 		}}
@@ -49,7 +50,7 @@ func listAccess(ctx context.Context, in *command.Invocation) error {
 			}
 			rows = append(rows, []string{kind, name, a.Role.String(), of})
 		}
-		o.Table([]string{"WHO", "NAME", "ROLE", "IN"}, rows)
+		o.Table([]string{"KIND", "NAME", "ROLE", "SCOPE"}, rows)
 	})
 }
 
@@ -61,7 +62,7 @@ func removeAccess(ctx context.Context, in *command.Invocation) error {
 	return in.Print(struct {
 		App  cluster.AppName  `json:"app"`
 		User cluster.UserName `json:"user"`
-	}{in.App, name}, func(o *display.Output) { o.Done("%s has no role in %s any more", name, in.App) })
+	}{in.App, name}, func(o *display.Output) { o.Done("%s no longer has a role in %s", name, in.App) })
 }
 
 // addedAccess is the JSON output of "access add".
@@ -91,17 +92,18 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 	return in.Print(addedAccess{a, line}, func(o *display.Output) {
 		o.Done("%s is %s in %s", a.User, a.Role, in.App)
 		if link != nil {
-			o.Notef("  %s logs in with this line. It works once, until %s:\n", name,
+			o.Notef("  %s can log in with this command. It works once and expires %s:\n", name,
 				link.ExpiresAt.Local().Format("2006-01-02 15:04"))
 		} else {
-			o.Notef("  %s logs in with this line, and agrees in a browser:\n", name)
+			o.Notef("  %s can log in with this command, then approve the login in a browser:\n", name)
 		}
 		o.Printf("%s\n", line)
 		if link != nil {
-			o.Notef("  Or, to open the dashboard instead, with this link:\n%s\n", link.URL)
+			o.Notef("  Or sign in to the dashboard with this link:\n%s\n", link.URL)
 		}
 		if (api.LoginLink{URL: in.Target.Server}).Local() {
-			o.Warnf("This works on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)")
+			o.Warnf("This works only on this machine, because the cluster listens on loopback. For remote users, start\n" +
+				"  it with paas server --advertise IP (see paas help cluster)")
 		}
 	})
 }
@@ -111,13 +113,13 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 func createWithAccess(ctx context.Context, in *command.Invocation, name cluster.UserName, role cluster.Role,
 	unknown error) (*api.Access, error) {
 	if near := display.AsError(unknown); near.Reason != "" {
-		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " +
+		return nil, near.WithHint("to invite a new user with that name: paas users invite " + string(name) + " --role " +
 			role.String() + " --app " + string(in.App))
 	}
 	u, err := in.Client.CreateUser(ctx, api.CreateUser{Name: name, Apps: map[cluster.AppName]cluster.Role{in.App: role}})
 	if cluster.KindOf(err) == cluster.KindForbidden {
 		return nil, display.AsError(unknown).
-			WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " +
+			WithHint("ask a cluster owner to invite the user: paas users invite " + string(name) + " --role " +
 				role.String() + " --app " + string(in.App))
 	}
 	if err != nil {
@@ -145,7 +147,7 @@ func loginLine(ctx context.Context, in *command.Invocation, name cluster.UserNam
 			return "", nil, err
 		}
 		if invited {
-			in.Out.Warnf("The invitation that %s got before counts no more", name)
+			in.Out.Warnf("The previous invitation for %s is no longer valid", name)
 		}
 		if link.Command != "" {
 			return link.Command, link, nil

@@ -19,24 +19,24 @@ import (
 // ContextVerb returns the command "paas context".
 func ContextVerb() *command.Verb {
 	return &command.Verb{Name: "context", Aliases: []string{"contexts"}, Group: command.GroupSelf,
-		Summary:  "clusters that this tool knows",
+		Summary:  "manage saved clusters and their credentials",
 		Examples: []string{"paas context", "paas context use prod"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list contexts", Examples: []string{"paas context list"},
 				Run: listContexts},
-			{Name: "use", Summary: "make a context the current one", Args: "NAME", Takes: command.One,
+			{Name: "use", Summary: "switch to another context", Args: "NAME", Takes: command.One,
 				Examples: []string{"paas context use prod"}, Run: useContext},
-			{Name: "add", Summary: "add a cluster by address, authority and token", Args: "NAME", Takes: command.One,
+			{Name: "add", Summary: "add a context from a URL, CA and token", Args: "NAME", Takes: command.One,
 				Run: addContext,
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "server", Usage: "`URL`: https://HOST:7443"},
+					&cli.StringFlag{Name: "server", Usage: "`URL`: server address, such as https://HOST:7443"},
 					&cli.StringFlag{Name: "ca",
-						Usage: "`FILE` with the cluster's authority (PEM); without it the system's roots count"},
-					&cli.StringFlag{Name: "token", Usage: "`TOKEN`, or - for stdin"},
-					&cli.BoolFlag{Name: "use", Usage: "make it the current one"},
+						Usage: "`FILE`: the cluster's CA certificate (PEM); defaults to the system roots"},
+					&cli.StringFlag{Name: "token", Usage: "`TOKEN`: API token, or - to read it from stdin"},
+					&cli.BoolFlag{Name: "use", Usage: "switch to the new context"},
 				},
 				Examples: []string{"paas context add prod --server https://192.0.2.10:7443 --ca ca.pem --token - < token"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "forget a context and its token", Args: "NAME", Takes: command.One,
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a context and its saved token", Args: "NAME", Takes: command.One,
 				Examples: []string{"paas context remove old"}, Run: removeContext},
 		}}
 }
@@ -95,7 +95,7 @@ func useContext(_ context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.Print(contextLine{t.Name, true, t.Record()}, func(o *display.Output) { o.Done("context is %s  %s", t.Name, t.Server) })
+	return in.Print(contextLine{t.Name, true, t.Record()}, func(o *display.Output) { o.Done("switched to context %s  %s", t.Name, t.Server) })
 }
 
 func addContext(_ context.Context, in *command.Invocation) error {
@@ -105,7 +105,7 @@ func addContext(_ context.Context, in *command.Invocation) error {
 	}
 	t := &command.Target{Name: in.Arg(0), Server: in.String("server")}
 	if t.Server == "" {
-		return cluster.Invalid("server", "the cluster's address is missing").WithHint("give it: --server https://HOST:7443")
+		return cluster.Invalid("server", "missing server URL").WithHint("specify it: --server https://HOST:7443")
 	}
 	if t.Token, err = readToken(in.String("token"), in.Stdin); err != nil {
 		return err
@@ -113,7 +113,7 @@ func addContext(_ context.Context, in *command.Invocation) error {
 	if file := in.String("ca"); file != "" {
 		pem, err := os.ReadFile(file)
 		if err != nil {
-			return cluster.Invalid("ca", "%s cannot be read", file).Because("%v", err)
+			return cluster.Invalid("ca", "cannot read %s", file).Because("%v", err)
 		}
 		t.CA = string(pem)
 	}
@@ -141,17 +141,17 @@ func readToken(text string, stdin io.Reader) (cluster.Redacted, error) {
 	if text == "-" {
 		data, err := io.ReadAll(io.LimitReader(stdin, 4096))
 		if err != nil {
-			return "", cluster.Invalid("token", "stdin cannot be read").Because("%v", err)
+			return "", cluster.Invalid("token", "cannot read stdin").Because("%v", err)
 		}
 		text = strings.TrimSpace(string(data))
 	}
 	if text == "" {
-		return "", cluster.Invalid("token", "the token is missing").
-			WithHint("give it: --token TOKEN, or --token - to read it from stdin")
+		return "", cluster.Invalid("token", "missing token").
+			WithHint("pass --token TOKEN, or --token - to read it from stdin")
 	}
 	if _, _, err := identity.ParseToken(text); err != nil {
-		return "", cluster.Invalid("token", "this is no token").Because("a token looks like paas_ID_SECRET").
-			WithHint("copy the whole of it")
+		return "", cluster.Invalid("token", "invalid token").Because("tokens have the form paas_ID_SECRET").
+			WithHint("check that you copied the entire token")
 	}
 	return cluster.Redacted(text), nil
 }
@@ -168,5 +168,5 @@ func removeContext(_ context.Context, in *command.Invocation) error {
 	if err := files.Drop(t.Name); err != nil {
 		return err
 	}
-	return in.Print(t.Record(), func(o *display.Output) { o.Done("context %s is forgotten", t.Name) })
+	return in.Print(t.Record(), func(o *display.Output) { o.Done("context %s removed", t.Name) })
 }

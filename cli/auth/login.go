@@ -26,14 +26,14 @@ import (
 func LoginVerb() *command.Verb {
 	return &command.Verb{Name: "login", Group: command.GroupSelf, Summary: "log in to a cluster", Args: "URL",
 		Takes: command.One, Run: login,
-		About: "Without a token it shows an address: a person who is logged in there in a browser agrees. A\n" +
-			"one-time token, as the server's console shows it, is exchanged for a lasting one. The server is\n" +
-			"known by a public certificate, or else by the fingerprint of its authority, never by its address.",
+		About: "Without --token, prints a URL where you approve the login in a signed-in browser. A one-time token,\n" +
+			"such as the one on the server's console, is exchanged for a long-lived one. The server is verified\n" +
+			"by a publicly trusted certificate or by its CA fingerprint, never by its address alone.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "token", Usage: "`TOKEN` from the server's console or from paas token create; - is stdin"},
-			&cli.StringFlag{Name: "ca-fingerprint", Usage: "`SHA256` of the cluster's authority: sha256:…"},
-			&cli.StringFlag{Name: "ca", Usage: "`FILE` with the cluster's authority (PEM), instead of the fingerprint"},
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the context; the host's if it is not given"},
+			&cli.StringFlag{Name: "token", Usage: "`TOKEN`: token from the server's console or paas token create; - reads stdin"},
+			&cli.StringFlag{Name: "ca-fingerprint", Usage: "`SHA256`: fingerprint of the cluster's CA, as sha256:…"},
+			&cli.StringFlag{Name: "ca", Usage: "`FILE`: the cluster's CA certificate (PEM), instead of a fingerprint"},
+			&cli.StringFlag{Name: "name", Usage: "`NAME`: context name; defaults to the server's host name"},
 		},
 		Examples: []string{"paas login https://192.0.2.10:7443 --ca-fingerprint sha256:… --token paas_…",
 			"paas login https://apps.example.com:443"}}
@@ -73,7 +73,8 @@ func login(ctx context.Context, in *command.Invocation) error {
 	}
 	who, err := exchangeToken(ctx, t, TokenName(in.Env), in.Version)
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
-		return display.AsError(err).WithHint("the server's first token works once; ask an admin for another: paas token create")
+		return display.AsError(err).
+			WithHint("the server's initial token works only once; ask an owner for a new one: paas token create")
 	}
 	if err != nil {
 		return err
@@ -82,8 +83,12 @@ func login(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(who, func(o *display.Output) {
-		o.Done("logged in as %s (%s) on context %s", who.Name, who.Scope, t.Name)
-		o.Next("paas apps create")
+		o.Done("logged in as %s (%s) on context %s", who.Name, roleText(who.EffectiveRights()), t.Name)
+		if who.May(cluster.RoleDeveloper, "") {
+			o.Next("paas apps create")
+		} else {
+			o.Next("paas apps")
+		}
 	})
 }
 
@@ -94,8 +99,8 @@ func ServerURL(arg string) (*url.URL, error) {
 	}
 	u, err := url.Parse(arg)
 	if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return nil, cluster.Invalid("url", "%q is no server's address", arg).
-			WithHint("an address looks like https://192.0.2.10:7443")
+		return nil, cluster.Invalid("url", "invalid server URL %q", arg).
+			WithHint("use a URL such as https://192.0.2.10:7443")
 	}
 	if u.Port() == "" && u.Scheme == "https" {
 		u.Host = net.JoinHostPort(u.Hostname(), "7443")
@@ -109,7 +114,7 @@ func loginAuthority(ctx context.Context, in *command.Invocation, at *url.URL) (s
 	if file := in.String("ca"); file != "" {
 		data, err := os.ReadFile(file)
 		if err != nil {
-			return "", cluster.Invalid("ca", "%s cannot be read", file).Because("%v", err)
+			return "", cluster.Invalid("ca", "cannot read %s", file).Because("%v", err)
 		}
 		return command.DecodeText(data), signedBy(ctx, at, file, []byte(command.DecodeText(data)))
 	}
@@ -133,16 +138,16 @@ func loginAuthority(ctx context.Context, in *command.Invocation, at *url.URL) (s
 		}
 	}
 	return "", cluster.Errorf(cluster.KindUnauthenticated, "ca_fingerprint",
-		"the server at %s is not the one that you mean", at.Host).
-		Because("no certificate that it shows has that fingerprint").
-		WithHint("compare the fingerprint with the one on the server's console; do not go on if they differ")
+		"cannot verify the server at %s", at.Host).
+		Because("none of its certificates matches the fingerprint").
+		WithHint("compare the fingerprint with the one on the server's console; do not continue if they differ")
 }
 
 // signedBy refuses a file whose authorities did not sign the server's certificate.
 func signedBy(ctx context.Context, at *url.URL, file string, authorities []byte) error {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(authorities) {
-		return cluster.Invalid("ca", "%s has no certificate in PEM", file)
+		return cluster.Invalid("ca", "%s contains no PEM certificate", file)
 	}
 	if at.Scheme == "http" {
 		return nil
@@ -153,9 +158,9 @@ func signedBy(ctx context.Context, at *url.URL, file string, authorities []byte)
 	}
 	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: pool,
 		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
-		return cluster.Errorf(cluster.KindUnauthenticated, "ca", "you are not logged in").
-			Because("the server's certificate is not signed by the authority in %s", file).
-			WithHint("give --ca-fingerprint instead, as paas users invite prints it; paas trust prints the authority of apps, which is another one")
+		return cluster.Errorf(cluster.KindUnauthenticated, "ca", "login failed").
+			Because("the server's certificate is not signed by the CA in %s", file).
+			WithHint("use the --ca-fingerprint that paas users invite prints; paas trust prints a different CA, the one for apps")
 	}
 	return nil
 }
@@ -165,9 +170,9 @@ func signedBy(ctx context.Context, at *url.URL, file string, authorities []byte)
 func parseFingerprint(text string) (string, error) {
 	digits := strings.TrimPrefix(strings.ReplaceAll(strings.ToLower(text), ":", ""), "sha256")
 	if raw, err := hex.DecodeString(digits); text != "" && (err != nil || len(raw) != sha256.Size) {
-		return "", cluster.Invalid("ca_fingerprint", "this is no fingerprint").
-			Because("a fingerprint is sha256: and 64 hex digits").
-			WithHint("copy the whole of it from the server's console")
+		return "", cluster.Invalid("ca_fingerprint", "invalid fingerprint").
+			Because("expected sha256: followed by 64 hex digits").
+			WithHint("copy the entire fingerprint from the server's console")
 	}
 	return digits, nil
 }
@@ -182,9 +187,10 @@ func refuseUnknown(in *command.Invocation, at *url.URL, chain []*x509.Certificat
 	if _, err := chain[0].Verify(x509.VerifyOptions{DNSName: at.Hostname(), Intermediates: pool}); err == nil {
 		return nil
 	}
-	return cluster.Errorf(cluster.KindUnauthenticated, "ca_fingerprint", "the server at %s is not known yet", at.Host).
-		Because("its certificate is the cluster's own, and no fingerprint was given").
-		WithHint("copy the whole command, with --ca-fingerprint: an owner gets it from paas users invite NAME,\nand the first start of a server prints it")
+	return cluster.Errorf(cluster.KindUnauthenticated, "ca_fingerprint", "the server at %s is not trusted yet", at.Host).
+		Because("its certificate is from the cluster's internal CA, and no fingerprint was given").
+		WithHint("use the full login command, including --ca-fingerprint: a server prints it on first start,\n" +
+			"and an owner can get one from paas users invite NAME")
 }
 
 // chainOf is the certificates that a server shows. They are not to be trusted
@@ -203,7 +209,7 @@ func chainOf(ctx context.Context, at *url.URL) ([]*x509.Certificate, error) {
 	defer conn.Close()
 	chain := conn.(*tls.Conn).ConnectionState().PeerCertificates
 	if len(chain) == 0 {
-		return nil, cluster.Errorf(cluster.KindUnavailable, "tls", "the server at %s shows no certificate", at.Host)
+		return nil, cluster.Errorf(cluster.KindUnavailable, "tls", "the server at %s sent no certificate", at.Host)
 	}
 	return chain, nil
 }
@@ -227,5 +233,12 @@ func exchangeToken(ctx context.Context, t *command.Target, name, version string)
 		return nil, err
 	}
 	t.Token = cluster.Redacted(made.Text)
+	if client, err = t.Client(version); err != nil {
+		return nil, err
+	}
+	if who, err := client.Whoami(ctx); err == nil {
+		return who, nil
+	}
+	// The one-time token is spent, so the login must not fail now. The scope approximates the role.
 	return &api.Actor{Token: made.ID, Name: cmp.Or(string(made.User), made.Name), Scope: made.Scope, Apps: made.Apps}, nil
 }

@@ -23,7 +23,11 @@ func loginInBrowser(ctx context.Context, in *command.Invocation, t *command.Targ
 	if err != nil {
 		return "", err
 	}
-	in.Out.Notef("Open this address in a browser that is logged in, and agree there:\n\n    %s\n\nIt shows the code %s. Waiting …\n",
+	in.Out.Notef("Open this URL in a signed-in browser and approve the login:\n"+
+		"\n"+
+		"    %s\n"+
+		"\n"+
+		"The page should show the code %s. Waiting …\n",
 		started.URL, in.Out.ErrStyle.Bold(started.Code))
 	tick := time.NewTicker(devicePoll)
 	defer tick.Stop()

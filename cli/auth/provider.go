@@ -14,33 +14,37 @@ import (
 )
 
 func providerVerb() *command.Verb {
-	return &command.Verb{Name: "provider", Summary: "let people sign in through an identity provider",
-		About: "Keycloak, Authentik, Dex, Google, Entra and others that speak OpenID Connect.",
+	return &command.Verb{Name: "provider", Summary: "manage SSO through an identity provider",
+		About: "Works with Keycloak, Authentik, Dex, Google, Entra and other OpenID Connect (OIDC) providers.",
 		Examples: []string{"paas users provider",
 			"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --default viewer"},
 		Verbs: []*command.Verb{
-			{Name: "show", Summary: "show the provider, and the addresses to allow there", Needs: command.NeedsServer,
+			{Name: "show", Summary: "show the identity provider and redirect URLs", Needs: command.NeedsServer,
 				Run: showProvider, Examples: []string{"paas users provider show"}},
-			{Name: "set", Summary: "use a provider from now on, instead of the last one", Args: "URL", Takes: command.One,
+			{Name: "set", Summary: "set or replace the identity provider", Args: "URL", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: setProvider,
-				About: "URL is the issuer, or the address of its OpenID configuration. Groups decide again at each login what\n" +
-					"people may do; where no group has a role, roles given by hand stay. Without --client-secret the last\none stays if URL and --client-id are the same.",
+				About: "URL is the issuer or its OpenID configuration URL. Groups are mapped to roles at every sign-in;\n" +
+					"where no group is mapped, manually assigned roles are kept. If you omit --client-secret, the stored\n" +
+					"secret is kept as long as URL and --client-id are unchanged.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "client-id", Usage: "`ID` of this cluster at the provider"},
-					&cli.StringFlag{Name: "client-secret", Usage: "`SECRET` that goes with it; - asks for it, or reads stdin"},
+					&cli.StringFlag{Name: "client-id", Usage: "`ID`: this cluster's OAuth client ID"},
+					&cli.StringFlag{Name: "client-secret", Usage: "`SECRET`: OAuth client secret; - prompts for it or reads stdin"},
 					&cli.StringSliceFlag{Name: "group",
-						Usage: "`GROUP=ROLE` for a group's members, GROUP=ROLE@APP in one app; may be repeated"},
-					&cli.StringFlag{Name: "default", Usage: "least `ROLE` of all who sign in; without it others are not let in"},
+						Usage: "`GROUP=ROLE`: map a group to a role, or to a role in one app with GROUP=ROLE@APP; repeatable"},
+					&cli.StringFlag{Name: "default",
+						Usage: "`ROLE`: minimum role for everyone who signs in; without it, users with no role are refused"},
 					&cli.StringSliceFlag{Name: "domain",
-						Usage: "the default is only for email addresses of this `DOMAIN`; may be repeated"},
-					&cli.StringFlag{Name: "name", Usage: "`NAME` on the login page, instead of the host's"},
-					&cli.StringFlag{Name: "groups-claim", Usage: "`CLAIM` that names a person's groups, instead of groups"},
-					&cli.BoolFlag{Name: "trust-email", Usage: "its email addresses are verified, although it does not say so"},
-					&cli.DurationFlag{Name: "session", Usage: "a browser stays logged in for this `TIME`, instead of 24h"},
-					&cli.StringFlag{Name: "ca", Usage: "trust only the certificate authorities in this `FILE`"},
+						Usage: "`DOMAIN`: apply --default only to email addresses in this domain; repeatable"},
+					&cli.StringFlag{Name: "name", Usage: "`NAME`: label on the sign-in page; defaults to the provider's host name"},
+					&cli.StringFlag{Name: "groups-claim",
+						Usage: "`CLAIM`: token claim that lists a user's groups; defaults to groups"},
+					&cli.BoolFlag{Name: "trust-email",
+						Usage: "treat email addresses as verified even if the provider does not mark them so"},
+					&cli.DurationFlag{Name: "session", Usage: "`DURATION`: lifetime of a browser session; defaults to 24h"},
+					&cli.StringFlag{Name: "ca", Usage: "`FILE`: trust only these CA certificates for the provider"},
 				}, Examples: []string{"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --group ops=operator --group blog-team=developer@blog",
 					"paas users provider set https://accounts.google.com --client-id ID --client-secret - --default viewer --domain example.com"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the provider: people no longer sign in through it",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the identity provider and disable SSO",
 				Needs: command.NeedsServer, Changes: true, Run: removeProvider, Examples: []string{"paas users provider remove"}},
 		}}
 }
@@ -55,7 +59,8 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 			printProvider(o, p)
 			return
 		}
-		o.Notef("The cluster has no identity provider. Make a client for paas at one, and allow there\nthe redirect addresses that you use:\n")
+		o.Notef("No identity provider is configured. Create a client for paas at your provider, and allow\n" +
+			"the redirect URLs that you use:\n")
 		for _, address := range p.Redirects {
 			o.Printf("%s\n", api.OneLine(address))
 		}
@@ -116,7 +121,7 @@ func setProvider(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(p, func(o *display.Output) {
-		o.Done("people can sign in through %s; allow there the redirect addresses that they use", api.OneLine(p.Name))
+		o.Done("SSO through %s is enabled; allow the redirect URLs that you use at the provider", api.OneLine(p.Name))
 		printProvider(o, p)
 	})
 }
@@ -136,7 +141,7 @@ func clientSecret(in *command.Invocation) (secret cluster.Redacted, err error) {
 	}
 	if secret = cluster.Redacted(strings.TrimSpace(secret.Reveal())); secret == "" && in.String("client-secret") == "-" {
 		return "", cluster.Invalid("client_secret", "the client secret is empty").
-			WithHint("leave --client-secret out if the provider wants none")
+			WithHint("omit --client-secret if the provider does not require one")
 	}
 	return secret, cluster.ValidateClientSecret(secret)
 }
@@ -147,6 +152,6 @@ func removeProvider(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(struct{}{}, func(o *display.Output) {
-		o.Done("people no longer sign in through the identity provider; invite those who have no password: paas users invite NAME")
+		o.Done("SSO is disabled; invite users who have no password: paas users invite NAME")
 	})
 }

@@ -18,22 +18,22 @@ import (
 // TokenVerb returns the command "paas token".
 func TokenVerb() *command.Verb {
 	return &command.Verb{Name: "token", Aliases: []string{"tokens"}, Group: command.GroupOperate,
-		Summary:  "credentials for people and machines",
+		Summary:  "manage API tokens",
 		Examples: []string{"paas token create --name ci --scope deploy --app blog", "paas token revoke 0123456789ab"},
 		Verbs: []*command.Verb{
-			{Name: "create", Summary: "create a token; it is shown once", Args: "[NAME]", Takes: command.UpToOne,
+			{Name: "create", Summary: "create an API token and print it once", Args: "[NAME]", Takes: command.UpToOne,
 				Needs: command.NeedsServer, Run: createToken,
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "name", Usage: "`NAME` that events show, instead of the argument"},
-					&cli.StringFlag{Name: "scope", Usage: "`SCOPE`: read, deploy or admin", Value: "deploy"},
-					&cli.StringSliceFlag{Name: "app", Aliases: []string{"a"}, Usage: "only this `APP`; may be repeated"},
-					&cli.StringFlag{Name: "ttl", Usage: "how `LONG` it is good, at most 366d", Value: "90d"},
+					&cli.StringFlag{Name: "name", Usage: "`NAME`: token name shown in events, as an alternative to the argument"},
+					&cli.StringFlag{Name: "scope", Usage: "`SCOPE`: permissions of the token: read, deploy or admin", Value: "deploy"},
+					&cli.StringSliceFlag{Name: "app", Aliases: []string{"a"}, Usage: "`APP`: restrict the token to this app; repeatable"},
+					&cli.StringFlag{Name: "ttl", Usage: "`DURATION`: time until the token expires, at most 366d", Value: "90d"},
 				},
-				About:    "NAME is who uses it, as events show it. The token alone goes to stdout, so that it can be piped.",
+				About:    "NAME identifies the token in events. Only the token is written to stdout, so you can pipe it.",
 				Examples: []string{"paas token create ci --app blog", "paas token create --name pager --scope read --ttl 30d"}},
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list tokens, without their text",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list API tokens without their secrets",
 				Needs: command.NeedsServer, Examples: []string{"paas token list"}, Run: listTokens},
-			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke a token at once", Args: "ID", Takes: command.One,
+			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke an API token immediately", Args: "ID", Takes: command.One,
 				Needs:    command.NeedsServer,
 				Examples: []string{"paas token revoke 0123456789ab"}, Run: revokeToken},
 		}}
@@ -46,17 +46,17 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	}
 	t := api.CreateToken{Name: cmp.Or(in.Arg(0), in.String("name")), TTL: ttl}
 	if flag := in.String("name"); flag != "" && flag != t.Name {
-		return cluster.Invalid("token_name", "no token is made").
-			Because("two names are given: %s and %s", api.OneLine(t.Name), api.OneLine(flag)).
-			WithHint("give one of them: paas token create NAME")
+		return cluster.Invalid("token_name", "cannot create the token").
+			Because("two names given: %s and %s", api.OneLine(t.Name), api.OneLine(flag)).
+			WithHint("specify only one: paas token create NAME")
 	}
 	if err := t.Scope.UnmarshalText([]byte(in.String("scope"))); err != nil || t.Scope == cluster.ScopeNone {
-		return cluster.Invalid("scope", "scope %q is not known", in.String("scope")).WithHint("use: read, deploy or admin")
+		return cluster.Invalid("scope", "unknown scope %q", in.String("scope")).WithHint("use: read, deploy or admin")
 	}
 	if t.Name == "" && !in.IsSet("scope") {
-		return cluster.Invalid("token_name", "no token is made").
-			Because("it has neither a name nor a scope; without both it would be one to deploy every app with, for 90 days").
-			WithHint("name who uses it: paas token create ci --app APP")
+		return cluster.Invalid("token_name", "cannot create the token").
+			Because("a name or a scope is required; the defaults would allow deploying every app for 90 days").
+			WithHint("name the token: paas token create ci --app APP")
 	}
 	if t.Name == "" {
 		t.Name = TokenName(in.Env)
@@ -72,7 +72,7 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(made)
 	}
-	in.Out.Notef("Token %s (%s, %s) is good until %s. It is shown only now:\n", made.ID, made.Name, made.Scope,
+	in.Out.Notef("Token %s (%s, %s) is valid until %s. It will not be shown again:\n", made.ID, made.Name, made.Scope,
 		made.ExpiresAt.Local().Format(time.DateTime))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
@@ -111,7 +111,7 @@ func listTokens(ctx context.Context, in *command.Invocation) error {
 			}
 			rows = append(rows, []string{string(t.ID), t.Name, scope, apps, until, t.CreatedBy})
 		}
-		o.Table([]string{"ID", "NAME", "SCOPE", "APPS", "UNTIL", "BY"}, rows)
+		o.Table([]string{"ID", "NAME", "SCOPE", "APPS", "EXPIRES", "BY"}, rows)
 	})
 }
 
@@ -123,5 +123,5 @@ func revokeToken(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(struct {
 		ID cluster.TokenID `json:"id"`
-	}{id}, func(o *display.Output) { o.Done("token %s is good for nothing any more", id) })
+	}{id}, func(o *display.Output) { o.Done("token %s revoked", id) })
 }

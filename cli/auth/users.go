@@ -18,38 +18,41 @@ import (
 // UsersVerb returns the command "paas users".
 func UsersVerb() *command.Verb {
 	return &command.Verb{Name: "users", Aliases: []string{"user"}, Group: command.GroupOperate,
-		Summary: "people, and what they may do in the whole cluster",
-		About: "ROLE is viewer (see), developer (deploy, scale, configure), operator (also hosts, certificates,\n" +
-			"alerts; destroy apps) or owner (everything). See paas access for roles in one app.",
+		Summary: "manage users and their cluster-wide roles",
+		About: "ROLE is viewer (read-only), developer (deploy, scale, configure), operator (also manage nodes,\n" +
+			"certificates and alerts, and destroy apps) or owner (everything). For per-app roles, see paas\n" +
+			"access.",
 		Examples: []string{"paas users", "paas users invite maria@example.com --role developer"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the people", Needs: command.NeedsServer,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list users", Needs: command.NeedsServer,
 				Run: listUsers, Examples: []string{"paas users list"}},
-			{Name: "invite", Summary: "let a person in, or send them another invitation", Args: "NAME",
+			{Name: "invite", Summary: "invite a user, or send a new invitation", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: inviteUser,
-				About: "NAME is an email address or a short name. The link alone goes to stdout: it opens the dashboard\n" +
-					"once, within a week, as that person, who then chooses a password. A person who has a\nrole needs no --role: the link is for a forgotten password then.",
+				About: "NAME is an email address or a short name. Only the invitation link is written to stdout. It works\n" +
+					"once, expires after 7 days, and signs the user in to the dashboard to choose a password. For a user\n" +
+					"who already has a role, omit --role to get a password reset link.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "role", Usage: "`ROLE`: viewer, developer, operator or owner"},
 					&cli.StringSliceFlag{Name: "app", Aliases: []string{"a"},
-						Usage: "the role is for this `APP` only; may be repeated"},
-					&cli.StringFlag{Name: "full-name", Usage: "`NAME` for lists"},
+						Usage: "`APP`: grant the role only in this app; repeatable"},
+					&cli.StringFlag{Name: "full-name", Usage: "`NAME`: the user's display name"},
 				}, Examples: []string{"paas users invite maria@example.com --role developer",
 					"paas users invite sam --role owner --app blog"}},
-			{Name: "set", Summary: "change what a person may do, at once", Args: "NAME", Takes: command.One,
+			{Name: "set", Summary: "change a user's role or name, effective immediately", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: setUser,
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "role", Usage: "`ROLE`: none, viewer, developer, operator or owner"},
-					&cli.StringFlag{Name: "full-name", Usage: "`NAME` for lists"},
+					&cli.StringFlag{Name: "full-name", Usage: "`NAME`: the user's display name"},
 					&cli.BoolFlag{Name: "unlink",
-						Usage: "forget the account at the identity provider: the next one with the same email address is theirs"},
+						Usage: "unlink the SSO account; the next one with the same email address is linked instead"},
 				}, Examples: []string{"paas users set maria@example.com --role operator"}},
-			{Name: "reset-login", Summary: "void what a person logs in with, and invite them again", Args: "NAME",
+			{Name: "reset-login", Summary: "reset a user's credentials and invite them again", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: resetLogin,
-				About: "For a person who lost the device that they log in with. Password, second factor and passkeys are\n" +
-					"void, and their browsers are logged out. Tokens stay. The link alone goes to stdout, as with paas users invite.",
+				About: "Use this when a user has lost their device. It resets their password, two-factor authentication and\n" +
+					"passkeys, and signs out their browsers. API tokens stay valid. As with paas users invite, only the\n" +
+					"link is written to stdout.",
 				Examples: []string{"paas users reset-login maria@example.com"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a person's access, and all of their tokens",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a user and revoke their tokens",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeUser,
 				Examples: []string{"paas users remove sam"}},
 			providerVerb(),
@@ -63,7 +66,7 @@ func listUsers(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.Notef("No users. This cluster is used with tokens alone: paas token list\n")
+			o.Notef("No users. This cluster is accessed only with tokens: paas token list\n")
 			o.Next("paas users invite NAME --role owner")
 			return
 		}
@@ -72,7 +75,7 @@ func listUsers(ctx context.Context, in *command.Invocation) error {
 			rows = append(rows, []string{string(u.Name), cmp.Or(u.FullName, "-"), u.Rights.String(), loginText(&u),
 				strconv.Itoa(u.Browsers), strconv.Itoa(u.Tokens)})
 		}
-		o.Table([]string{"NAME", "FULL NAME", "ROLE", "LOGS IN WITH", "BROWSERS", "TOKENS"}, rows)
+		o.Table([]string{"NAME", "FULL NAME", "ROLE", "SIGN-IN", "BROWSERS", "TOKENS"}, rows)
 	})
 }
 
@@ -109,8 +112,8 @@ func inviteUser(ctx context.Context, in *command.Invocation) error {
 	}
 	apps := in.StringSlice("app")
 	if role == cluster.RoleNone && (len(apps) > 0 || in.IsSet("role") || in.IsSet("full-name")) {
-		return cluster.Invalid("role", "%s is not invited", name).Because("it is not said what they may do").
-			WithHint("say it with: --role developer")
+		return cluster.Invalid("role", "cannot invite %s", name).Because("no role was specified").
+			WithHint("specify one: --role developer")
 	}
 	in.Header()
 	if role > cluster.RoleNone {
@@ -149,14 +152,16 @@ func printInvitation(in *command.Invocation, name cluster.UserName, link *api.Lo
 	if in.Out.JSON {
 		return in.Out.Object(link)
 	}
-	in.Out.Notef("%s Send this link to %s. It works once, until %s:\n", in.Out.ErrStyle.Mark(display.Good), name,
+	in.Out.Notef("%s Send this link to %s. It works once and expires %s:\n", in.Out.ErrStyle.Mark(display.Good), name,
 		link.ExpiresAt.Local().Format(time.DateTime))
 	_, err := io.WriteString(in.Out.Out, link.URL+"\n")
 	if link.Command != "" {
-		in.Out.Notef("Or, to log in a command line instead, this command:\n%s\n", link.Command)
+		in.Out.Notef("Or log in to the CLI with this command:\n%s\n", link.Command)
 	}
 	if link.Local() {
-		in.Out.Notef("%s Both work on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)\n",
+		in.Out.Notef("%s Both work only on this machine, because the cluster listens on loopback. For remote users, "+
+			"start\n"+
+			"  it with paas server --advertise IP (see paas help cluster)\n",
 			in.Out.ErrStyle.Mark(display.Warn))
 	}
 	return err
@@ -180,7 +185,7 @@ func setUser(ctx context.Context, in *command.Invocation) error {
 		body.FullName = &full
 	}
 	if body.Role == nil && body.FullName == nil && !body.Unlink {
-		return cluster.Invalid("role", "nothing is changed").Because("it is not said what").
+		return cluster.Invalid("role", "nothing to change").Because("no setting was specified").
 			WithHint("for example: paas users set " + string(name) + " --role operator")
 	}
 	in.Header()
@@ -199,5 +204,5 @@ func removeUser(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(struct {
 		Name cluster.UserName `json:"name"`
-	}{name}, func(o *display.Output) { o.Done("%s is out, and so are all of their tokens", name) })
+	}{name}, func(o *display.Output) { o.Done("user %s removed and their tokens revoked", name) })
 }

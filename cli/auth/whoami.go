@@ -15,7 +15,7 @@ import (
 
 // WhoamiVerb returns the command "paas whoami".
 func WhoamiVerb() *command.Verb {
-	return &command.Verb{Name: "whoami", Group: command.GroupSelf, Summary: "who you are, what you may do, and where",
+	return &command.Verb{Name: "whoami", Group: command.GroupSelf, Summary: "show the current user, role and context",
 		Needs: command.NeedsServer, Run: whoami,
 		Examples: []string{"paas whoami", "paas whoami -c staging --json"}}
 }

@@ -27,11 +27,15 @@ func (in *Invocation) FindApp(ctx context.Context) error {
 	}
 	if found.App == "" {
 		if app := in.argumentApp(ctx); app != "" {
-			return cluster.Invalid("app", "no app is named by a flag").WithHint("did you mean: " + appLine(in.Verb, in.Args))
+			return cluster.Invalid("app", "the app must be specified with -a").WithHint("did you mean: " + appLine(in.Verb, in.Args))
 		}
-		return cluster.Invalid("app", "no app is named").
-			Because("there is no --app, no PAAS_APP, no paas.toml and no git remote of %s here", in.Target.Label()).
-			WithHint("name it: paas " + in.Verb.Path() + " -a NAME\nor make one here: paas apps create")
+		hint := "specify one: paas " + in.Verb.Path() + " -a NAME"
+		if len(in.Args) > 0 { // they may hold secrets, so the hint does not repeat them
+			hint = "repeat the command with: -a NAME"
+		}
+		return cluster.Invalid("app", "no app specified").
+			Because("no --app, PAAS_APP, paas.toml or git remote for %s found", in.Target.Label()).
+			WithHint(hint + "\nor create one here: paas apps create")
 	}
 	if in.Verb.SeveralApps {
 		first, rest, several := strings.Cut(string(found.App), ",")
@@ -49,7 +53,7 @@ func (in *Invocation) FindApp(ctx context.Context) error {
 	}
 	in.App, in.Source = found.App, found.Source
 	if found.away != "" {
-		in.Out.Warnf("git remote %q leads to a server that left the cluster", found.away)
+		in.Out.Warnf("git remote %q points to a server that left the cluster", found.away)
 		in.Out.Next("paas git remote -a " + string(found.App) + " -r " + display.ShellWord(found.away))
 	}
 	return nil
@@ -121,7 +125,7 @@ func AppOfManifest(dir string) (cluster.AppName, string, error) {
 				return name, "paas.toml", err
 			}
 		} else if err != nil {
-			return "", "", unreadManifest(cluster.Invalid("paas.toml", "paas.toml cannot be read").
+			return "", "", unreadManifest(cluster.Invalid("paas.toml", "cannot read paas.toml").
 				Because("%v", api.RootCause(err)))
 		}
 		if top == "" || dir == top || dir == filepath.Dir(dir) {
@@ -133,11 +137,11 @@ func AppOfManifest(dir string) (cluster.AppName, string, error) {
 
 // unreadManifest says what came not of a paas.toml, why, and the way around it.
 func unreadManifest(e *cluster.Error) error {
-	hint := "mend it, or name the app: -a NAME"
+	hint := "fix the file, or specify the app: -a NAME"
 	if e.Hint != "" {
 		hint = e.Hint + "\n" + hint
 	}
-	return cluster.Invalid("paas.toml", "the app's name was not read from paas.toml").Because("%s", e.Error()).WithHint(hint)
+	return cluster.Invalid("paas.toml", "cannot read the app name from paas.toml").Because("%s", e.Error()).WithHint(hint)
 }
 
 // RepositoryRoot is the nearest folder at or above dir that holds .git; "" if none does.
@@ -158,11 +162,11 @@ func appOfRemote(ctx context.Context, dir, name string, t *Target) (inferred, er
 	remotes := GitRemotes(ctx, dir)
 	at, ok := remotes[name]
 	if !ok {
-		return inferred{}, cluster.NotFound("remote", "no git remote %q here", name).WithHint("list them with: git remote -v")
+		return inferred{}, cluster.NotFound("remote", "git remote %q not found", name).WithHint("list remotes: git remote -v")
 	}
 	app := t.RemoteApp(at)
 	if app == "" {
-		return inferred{}, cluster.Invalid("remote", "git remote %q is not an app of context %s", name, t.Label()).
+		return inferred{}, cluster.Invalid("remote", "git remote %q is not an app in context %s", name, t.Label()).
 			Because("it points to %s", WithoutPassword(at)).WithHint("choose another context: --context NAME")
 	}
 	return t.byRemote(app, name, at), nil
@@ -189,7 +193,7 @@ func appOfRemotes(ctx context.Context, dir string, t *Target) (inferred, error) 
 		}
 		slices.Sort(lines)
 		slices.Sort(hints)
-		return inferred{}, cluster.Invalid("app", "more than one app could be meant").
+		return inferred{}, cluster.Invalid("app", "the git remotes point to more than one app").
 			Because("%s", strings.Join(lines, "\n")).WithHint(strings.Join(hints, "\n"))
 	}
 	for app, remotes := range names {
@@ -221,7 +225,7 @@ func remoteApp(remote, server string) cluster.AppName {
 func WithoutPassword(at string) string {
 	u, err := url.Parse(at)
 	if err != nil {
-		return "something that is no URL"
+		return "an invalid URL"
 	}
 	return u.Redacted()
 }
@@ -248,11 +252,11 @@ func (in *Invocation) ChooseApp(ctx context.Context) error {
 		return in.FindApp(ctx)
 	}
 	if flag := in.String("app"); flag != "" && flag != name {
-		return cluster.Invalid("app", "two apps are named: %s and %s", name, flag).WithHint("name one of them")
+		return cluster.Invalid("app", "two apps specified: %s and %s", name, flag).WithHint("specify only one")
 	}
 	if in.String("remote") != "" {
-		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name,
-			api.OneLine(in.String("remote"))).WithHint("name one of them")
+		return cluster.Invalid("app", "both an app and a git remote specified: %s and %s", name,
+			api.OneLine(in.String("remote"))).WithHint("specify only one")
 	}
 	in.App, in.Source = cluster.AppName(name), "argument"
 	return in.App.Validate()

@@ -143,7 +143,7 @@ func TestBrokenManifestIsIgnoredIfARemoteNamesTheApp(t *testing.T) {
 	run(t, repo, "git", "init", "-q", "--template=")
 	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
 	_, err := inferIn(t, repo, nil, nil)
-	if e := display.AsError(err); e.Message != "the app's name was not read from paas.toml" ||
+	if e := display.AsError(err); e.Message != "cannot read the app name from paas.toml" ||
 		!strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
 		t.Fatalf("without a remote: %+v", e)
 	}

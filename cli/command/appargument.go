@@ -74,10 +74,10 @@ func onlyApp(a ParsedLine) (ParsedLine, error) {
 		case at < 0:
 			continue
 		case len(values) > 1 && (name == "remote" || !a.Verb.SeveralApps):
-			return a, cluster.Invalid("app", "two apps are named: %s and %s", api.OneLine(values[0]),
+			return a, cluster.Invalid("app", "two apps specified: %s and %s", api.OneLine(values[0]),
 				api.OneLine(values[1])).
-				Because("paas %s is about one", a.Verb.Path()).
-				WithHint("name one of them: --" + name + " " + display.ShellWord(values[0]))
+				Because("paas %s accepts only one app", a.Verb.Path()).
+				WithHint("specify only one: --" + name + " " + display.ShellWord(values[0]))
 		}
 		flags[at], a.Flags = prefix+strings.Join(values, ","), flags
 	}
@@ -132,7 +132,7 @@ func (in *Invocation) hintApp(ctx context.Context, err error) error {
 	}
 	if e.Code == "app" && in.line.appArg != "" && len(in.Verb.Verbs) > 0 {
 		return display.AsError(in.notACommand(ParsedLine{Verb: in.Verb, Stray: in.line.appArg})).
-			Because("no app has that name, either")
+			Because("it is not the name of an app either")
 	}
 	if in.Verb.Needs < NeedsApp || in.Source == "--app" || strings.Contains(e.Hint, "-a ") {
 		return err
@@ -141,9 +141,9 @@ func (in *Invocation) hintApp(ctx context.Context, err error) error {
 	if app == "" {
 		return err
 	}
-	hint := "an app is named by a flag: -a " + string(app) // the rest of the line may hold secrets
+	hint := "to select an app, use: -a " + string(app) // the rest of the line may hold secrets
 	if len(in.Args) == 1 {
-		hint = "if the app is meant: " + appLine(in.Verb, in.Args)
+		hint = "if you meant the app: " + appLine(in.Verb, in.Args)
 	}
 	if e.Hint != "" {
 		hint = e.Hint + "\n" + hint

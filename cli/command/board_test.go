@@ -181,7 +181,7 @@ func TestFollowEndsTheWaitAndNotTheWork(t *testing.T) {
 			report(api.Progress{Kind: api.ProgressFailed, Log: []string{"the last words"}, Error: failure})
 			return failure
 		}, display.ExitRollout, "the last words"},
-		{"timeout", []string{"--timeout", "3s"}, 0, untilDone, display.ExitTimeout, "the wait of 3s is over"},
+		{"timeout", []string{"--timeout", "3s"}, 0, untilDone, display.ExitTimeout, "timed out after 3s"},
 		{"interrupted", nil, time.Second, untilDone, display.ExitInterrupted, "Deployment d-1 goes on"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

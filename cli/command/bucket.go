@@ -12,11 +12,11 @@ import (
 // BucketFlags returns the flags for a bucket's credentials, region and CA.
 func BucketFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "key-id", Usage: "`ID` of the bucket's access key"},
+		&cli.StringFlag{Name: "key-id", Usage: "`ID`: access key ID for the bucket"},
 		&cli.StringFlag{Name: "secret", Value: "-",
-			Usage: "`SECRET` of the access key; - takes PAAS_BUCKET_SECRET, asks for it, or reads stdin"},
-		&cli.StringFlag{Name: "region", Usage: "the bucket's `REGION`, if the storage does not tell it"},
-		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the CA that signed the storage's certificate"},
+			Usage: "`SECRET`: secret access key; - uses PAAS_BUCKET_SECRET, prompts for it, or reads stdin"},
+		&cli.StringFlag{Name: "region", Usage: "`REGION`: bucket region, if it cannot be detected"},
+		&cli.StringFlag{Name: "ca", Usage: "`FILE`: CA certificate for the storage endpoint"},
 	}
 }
 
@@ -26,8 +26,8 @@ func (in *Invocation) BucketAt(url string) (*cluster.Bucket, cluster.Redacted, e
 	if name := in.String("ca"); name != "" {
 		pem, err := os.ReadFile(name)
 		if err != nil {
-			return nil, "", cluster.Invalid("ca", "%s cannot be read", api.OneLine(name)).
-				Because("%v", api.RootCause(err)).WithHint("name a PEM file")
+			return nil, "", cluster.Invalid("ca", "cannot read %s", api.OneLine(name)).
+				Because("%v", api.RootCause(err)).WithHint("specify a PEM file")
 		}
 		bucket.CA = string(pem)
 	}

@@ -35,7 +35,7 @@ func (s Settings) WriteAuthority(name, authority string) error {
 		return err
 	}
 	if err := os.MkdirAll(s.caDir(name), 0o755); err != nil {
-		return fmt.Errorf("keep the authority: %w", err)
+		return fmt.Errorf("save the CA certificate: %w", err)
 	}
 	file := "authority.pem"
 	if hash, err := subjectHash(authority); err == nil {
@@ -56,7 +56,7 @@ func (s Settings) dropOthers(name, keep string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("forget the authority before: %w", err)
+		return fmt.Errorf("remove the previous CA certificate: %w", err)
 	}
 	return nil
 }
@@ -69,17 +69,17 @@ func (in *Invocation) CheckGitTrust(t *Target) display.Finding {
 	case t.CAFile == "" || !file:
 	case t.CADir == "":
 		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAINFO",
-			"git push will not trust %s: GIT_SSL_CAINFO is set and beats the repository's own authority", t.Server)
+			"git push will not trust %s: GIT_SSL_CAINFO is set and overrides the repository's CA", t.Server)
 	case dir:
 		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAPATH",
-			"git push will not trust %s: GIT_SSL_CAINFO and GIT_SSL_CAPATH are set and beat the repository's own authority", t.Server)
+			"git push will not trust %s: GIT_SSL_CAINFO and GIT_SSL_CAPATH are set and override the repository's CA", t.Server)
 	}
 	return display.Fine("git trust", "git push trusts %s", t.Server)
 }
 
 func (s Settings) dropAuthority(name string) error {
 	if err := os.RemoveAll(s.caDir(name)); err != nil {
-		return fmt.Errorf("forget the authority: %w", err)
+		return fmt.Errorf("remove the CA certificate: %w", err)
 	}
 	return RemoveFile(s.CAFile(name))
 }
@@ -120,7 +120,7 @@ func canonicalName(der []byte) ([]byte, error) {
 		Value string
 	}
 	if rest, err := asn1.Unmarshal(der, &attribute); err != nil || len(rest) > 0 {
-		return nil, fmt.Errorf("subject of an unusual form: %w", err)
+		return nil, fmt.Errorf("unsupported certificate subject: %w", err)
 	}
 	value := strings.ToLower(strings.Join(strings.Fields(attribute.Value), " "))
 	inner, err := asn1.Marshal(struct {
@@ -137,7 +137,7 @@ func canonicalName(der []byte) ([]byte, error) {
 func FingerprintOf(certificate string) (string, error) {
 	block, _ := pem.Decode([]byte(certificate))
 	if block == nil {
-		return "", errors.New("the authority's certificate is no PEM")
+		return "", errors.New("the CA certificate is not valid PEM")
 	}
 	sum := sha256.Sum256(block.Bytes)
 	return "sha256:" + hex.EncodeToString(sum[:]), nil

@@ -95,7 +95,7 @@ func OpenSettings(env func(string) string) (Settings, error) {
 	}
 	dir := env("HOME")
 	if dir == "" {
-		return Settings{}, cluster.Invalid("home", "there is no place for contexts and credentials").
+		return Settings{}, cluster.Invalid("home", "cannot locate the config directory").
 			Because("neither PAAS_HOME nor HOME is set").WithHint("set one: export PAAS_HOME=DIR")
 	}
 	return Settings{Dir: filepath.Join(dir, ".config", "paas")}, nil
@@ -106,8 +106,8 @@ var contextNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 // ValidateContextName returns an error unless name is safe to use as a file name.
 func ValidateContextName(name string) error {
 	if !contextNameRE().MatchString(name) {
-		return cluster.Invalid("context", "context name %q is not valid", name).
-			Because("a name is 1 to 63 letters, digits, '.', '_' and '-', and starts with a letter or digit")
+		return cluster.Invalid("context", "invalid context name %q", name).
+			Because("names are 1 to 63 letters, digits, '.', '_' and '-', and start with a letter or digit")
 	}
 	return nil
 }
@@ -133,8 +133,8 @@ func readTOML(path string, v any) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return cluster.Invalid("context", "%s cannot be read", path).Because("%v", err).
-		WithHint("mend it, or remove it and log in again")
+	return cluster.Invalid("context", "cannot read %s", path).Because("%v", err).
+		WithHint("fix the file, or delete it and log in again")
 }
 
 // Lookup returns the context called name; "" is the current one.
@@ -150,17 +150,18 @@ func (s Settings) Lookup(name string) (*Target, error) {
 		return nil, noneChosen(slices.Sorted(maps.Keys(f.Context)))
 	}
 	if name == "" {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, "context", "no cluster is chosen").
-			Because("there is no context yet").
-			WithHint("start one here: paas up\nor log in to one: paas login https://HOST:7443 --ca-fingerprint … --token …")
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, "context", "no cluster selected").
+			Because("no context exists yet").
+			WithHint("start a local cluster: paas up\n" +
+				"or log in to one: paas login https://HOST:7443 --ca-fingerprint … --token …")
 	}
 	r, ok := f.Context[name]
 	if !ok {
-		e := cluster.NotFound("context", "no context %q", name)
+		e := cluster.NotFound("context", "context %q not found", name)
 		if near := cluster.Nearest(name, slices.Sorted(maps.Keys(f.Context))); len(near) > 0 {
-			e = e.Because("nearest: %s", near[0])
+			e = e.Because("closest match: %s", near[0])
 		}
-		return nil, e.WithHint("list them with: paas context")
+		return nil, e.WithHint("list contexts: paas context")
 	}
 	c, err := s.credentials()
 	if err != nil {
@@ -179,8 +180,8 @@ func noneChosen(names []string) error {
 	for _, name := range names[:min(len(names), 5)] {
 		hints = append(hints, "choose one: paas context use "+name)
 	}
-	return cluster.Errorf(cluster.KindUnauthenticated, "context", "no cluster is chosen").
-		Because("none of the contexts is the current one").WithHint(strings.Join(hints, "\n"))
+	return cluster.Errorf(cluster.KindUnauthenticated, "context", "no cluster selected").
+		Because("no current context is set").WithHint(strings.Join(hints, "\n"))
 }
 
 // pin reads the authority's certificate; an absent file leaves the system's roots.
@@ -190,7 +191,7 @@ func (t *Target) pin(file string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("read the authority of context %s: %w", t.Name, err)
+		return fmt.Errorf("read the CA certificate of context %s: %w", t.Name, err)
 	}
 	t.CAFile, t.CA = file, string(pem)
 	return nil
@@ -235,7 +236,7 @@ func (s Settings) Drop(name string) error {
 // Change edits both files while no other process does.
 func (s Settings) Change(edit func(*ContextFile, *CredentialFile) error) error {
 	if err := os.MkdirAll(filepath.Join(s.Dir, "ca"), 0o700); err != nil {
-		return fmt.Errorf("make %s: %w", s.Dir, err)
+		return fmt.Errorf("create %s: %w", s.Dir, err)
 	}
 	lock, err := os.OpenFile(filepath.Join(s.Dir, ".lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

@@ -35,7 +35,7 @@ func TestContextFiles(t *testing.T) {
 		t.Fatalf("got %+v, %v", got, err)
 	}
 	if _, err := files.Lookup("prd"); display.ExitCode(err) != display.ExitNotFound ||
-		display.AsError(err).Reason != "nearest: prod" {
+		display.AsError(err).Reason != "closest match: prod" {
 		t.Fatalf("got %v", err)
 	}
 	for name, mode := range map[string]fs.FileMode{files.credentialsFile(): 0o600, files.contextsFile(): 0o600,

@@ -15,7 +15,7 @@ const DevContext = "dev"
 // ValidatePath rejects a path with a NUL byte, before Docker does so with a less clear error.
 func ValidatePath(flag, path string) error {
 	if strings.ContainsRune(path, 0) {
-		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", api.OneLine(path))
+		return cluster.Invalid(flag, "--%s is not a valid path", flag).Because("%q contains a NUL byte", api.OneLine(path))
 	}
 	return nil
 }
@@ -36,7 +36,7 @@ func (in *Invocation) defaultDataDir() (string, error) {
 	base := in.Env("XDG_DATA_HOME")
 	if !filepath.IsAbs(base) {
 		if in.Env("HOME") == "" {
-			return "", cluster.Invalid("data", "no data directory is named, and HOME is not set").WithHint("name one: --data DIR")
+			return "", cluster.Invalid("data", "no data directory specified, and HOME is not set").WithHint("specify one: --data DIR")
 		}
 		base = filepath.Join(in.Env("HOME"), ".local", "share")
 	}

@@ -75,13 +75,13 @@ func stepEnd(waiting context.Context, err error) display.Glyph {
 func (in *Invocation) CheckWait() error {
 	if t := in.Duration("timeout"); t < 0 {
 		return cluster.Invalid("timeout", "--timeout %s is out of range", t).
-			WithHint("wait for some time: --timeout 5m; without the flag the wait ends with the work")
+			WithHint("use a positive duration such as --timeout 5m, or omit the flag to wait until the operation finishes")
 	}
 	switch form := in.progressForm(); form {
 	case "", "auto", "tty", "plain", "json":
 		return nil
 	default:
-		return cluster.Invalid("progress", "--progress %s is not known", api.OneLine(form)).
+		return cluster.Invalid("progress", "invalid --progress value %s", api.OneLine(form)).
 			WithHint("use: auto, tty, plain or json")
 	}
 }
@@ -156,9 +156,9 @@ func (in *Invocation) Watch(ctx context.Context, res *api.DeployResult) error {
 
 // LeaveDeployment returns the notice for a deployment that continues in the background.
 func (in *Invocation) LeaveDeployment(res *api.DeployResult) DetachNotice {
-	return DetachNotice{Message: "deployment " + string(res.Deployment) + " of " + string(in.App) + " goes on",
+	return DetachNotice{Message: "deployment " + string(res.Deployment) + " of " + string(in.App) + " continues in the background",
 		Hint: "watch it: paas deployments watch " + string(res.Deployment) + " -a " + string(in.App) +
-			"\nend it: paas deployments cancel " + string(res.Deployment) + " -a " + string(in.App)}
+			"\ncancel it: paas deployments cancel " + string(res.Deployment) + " -a " + string(in.App)}
 }
 
 // Finish waits for the deployment that a change started, if any and unless --detach is set, and prints the result.
@@ -182,7 +182,7 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 	case res.Deployment == "":
 		in.Out.Done("nothing changed")
 	case in.Bool("detach"):
-		in.Out.Done("%s is on its way (deployment %s)", res.Release, res.Deployment)
+		in.Out.Done("%s is being deployed (deployment %s)", res.Release, res.Deployment)
 		in.Out.Next("paas deployments watch " + string(res.Deployment) + " -a " + string(in.App))
 	default:
 		in.Out.Done("%s is live  %s  %s", res.Release, res.URL, in.Out.OutStyle.Dim(display.ShortDuration(took)))
@@ -202,8 +202,8 @@ func TaskFlags(own ...cli.Flag) []cli.Flag {
 func (in *Invocation) Task(ctx context.Context, work func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	var last api.Progress
 	leave := func() DetachNotice {
-		return DetachNotice{Message: "the work on " + string(in.App) + " is not finished",
-			Hint: "see how far it came: paas events -a " + string(in.App)}
+		return DetachNotice{Message: "the operation on " + string(in.App) + " has not finished",
+			Hint: "check its progress: paas events -a " + string(in.App)}
 	}
 	err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		_, err := work(ctx, func(p api.Progress) { last = p; report(p) })

@@ -21,7 +21,7 @@ func Git(ctx context.Context, dir string, args ...string) (string, error) {
 	case errors.Is(err, exec.ErrNotFound):
 		return "", cluster.Invalid("git", "git is not installed").WithHint("install it: apt-get install git")
 	case err != nil:
-		return "", cluster.Errorf(cluster.KindInternal, "git", "git %s did not work", args[0]).
+		return "", cluster.Errorf(cluster.KindInternal, "git", "git %s failed", args[0]).
 			Because("%s", strings.TrimSpace(errs.String())).Wrap(err)
 	}
 	return strings.TrimSpace(out.String()), nil

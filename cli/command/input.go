@@ -20,7 +20,7 @@ func OpenInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	}
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, cluster.NotFound("file", "%s cannot be read", api.OneLine(name)).Because("%v", api.RootCause(err))
+		return nil, cluster.NotFound("file", "cannot read %s", api.OneLine(name)).Because("%v", api.RootCause(err))
 	}
 	return f, nil
 }
@@ -68,7 +68,7 @@ func FirstLine(r io.Reader) (cluster.Redacted, error) {
 func readSecret(r io.Reader) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, 4096))
 	if err != nil {
-		return nil, cluster.Invalid("secret", "the secret cannot be read").Because("%v", err)
+		return nil, cluster.Invalid("secret", "cannot read the secret").Because("%v", err)
 	}
 	return data, nil
 }
@@ -79,7 +79,7 @@ func CheckText(name string, secret cluster.Redacted) error {
 	if utf8.ValidString(secret.Reveal()) {
 		return nil
 	}
-	return cluster.Invalid(name, "the %s is not text", name).Because("it holds bytes that are not UTF-8")
+	return cluster.Invalid(name, "the %s is not valid text", name).Because("it contains invalid UTF-8")
 }
 
 // maxCertificateFile is far above the size of a chain with its key, in bytes.
@@ -87,7 +87,7 @@ const maxCertificateFile = 256 << 10
 
 // ReadCertificateFile reads a certificate or key file of at most 256 KiB.
 func ReadCertificateFile(name string) ([]byte, error) {
-	bad := cluster.Invalid("certificate_file", "%s cannot be read", api.OneLine(name))
+	bad := cluster.Invalid("certificate_file", "cannot read %s", api.OneLine(name))
 	f, err := os.Open(name)
 	if err != nil {
 		return nil, bad.Because("%v", api.RootCause(err))
@@ -98,7 +98,7 @@ func ReadCertificateFile(name string) ([]byte, error) {
 		return nil, bad.Because("%v", api.RootCause(err))
 	}
 	if len(text) > maxCertificateFile {
-		return nil, bad.Because("it is larger than any certificate")
+		return nil, bad.Because("the file is too large to be a certificate")
 	}
 	return text, nil
 }
@@ -115,7 +115,7 @@ func ParseDays(s string) (time.Duration, error) {
 		d, err = time.ParseDuration(rest)
 	}
 	if err != nil || d < 0 || n == 0 && d == 0 {
-		return 0, cluster.Invalid("ttl", "--ttl %s is not a time", api.OneLine(s)).WithHint("write it as 90d, 36h or 1d12h")
+		return 0, cluster.Invalid("ttl", "--ttl %s is not a valid duration", api.OneLine(s)).WithHint("use a value such as 90d, 36h or 1d12h")
 	}
 	return time.Duration(n)*24*time.Hour + d, nil
 }

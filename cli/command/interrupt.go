@@ -33,7 +33,7 @@ func (p *Program) interruptible(ctx context.Context) (_ context.Context, stop fu
 				cancel()
 				slow = time.After(graceShown)
 			case <-slow:
-				p.Out.Notef("Still ending; Ctrl-C again ends it at once.\n")
+				p.Out.Notef("Still stopping; press Ctrl-C again to exit immediately.\n")
 			case <-over:
 				return
 			}

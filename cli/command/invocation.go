@@ -108,7 +108,7 @@ func (in *Invocation) FindTarget() (*Target, error) {
 	if file := in.Env("PAAS_CA_FILE"); file != "" {
 		pem, err := os.ReadFile(file)
 		if err != nil {
-			return nil, cluster.Invalid("ca_file", "PAAS_CA_FILE cannot be read").Because("%v", err)
+			return nil, cluster.Invalid("ca_file", "cannot read PAAS_CA_FILE").Because("%v", err)
 		}
 		t.CAFile, t.CA = file, string(pem)
 	}
@@ -130,7 +130,8 @@ func (in *Invocation) staleError() error {
 	if in.StaleReason == nil {
 		return nil
 	}
-	return display.AsError(in.StaleReason).Because("what is shown is what one server knew last; a majority of the servers has to be up")
+	return display.AsError(in.StaleReason).
+		Because("the output is one server's last known state and may be stale; a majority of the servers must be up")
 }
 
 // Explain adds hints that only the client can give: how to start an unreachable server that "paas up" ran on this host,
@@ -145,11 +146,11 @@ func (in *Invocation) Explain(t *Target, err error) error {
 	case e.Kind == cluster.KindUnauthenticated && strings.HasSuffix(e.Hint, ": paas login"):
 		return e.WithHint(in.loginHint(t))
 	case e.Code == "tls_pin":
-		return e.WithHint("if it was set up anew, log in again: paas login " + t.Server +
-			" --ca-fingerprint sha256:… --token TOKEN\nboth are on the server's console")
+		return e.WithHint("if the cluster was reinstalled, log in again: paas login " + t.Server +
+			" --ca-fingerprint sha256:… --token TOKEN\nthe server's console shows both values")
 	case e.Code == "app" && e.Kind == cluster.KindNotFound && t.Name != "":
 		if others := in.otherContexts(t.Name); others != "" {
-			return e.WithHint(e.Hint + "\nthis is context " + t.Name + "; the others are " + others + ": paas apps -c NAME")
+			return e.WithHint(e.Hint + "\nthe current context is " + t.Name + "; to use another (" + others + "): paas apps -c NAME")
 		}
 	}
 	return err
@@ -159,9 +160,9 @@ func (in *Invocation) Explain(t *Target, err error) error {
 func (in *Invocation) loginHint(t *Target) string {
 	switch {
 	case in.Env("PAAS_TOKEN") != "":
-		return "it is that of PAAS_TOKEN; to use the context's own: unset PAAS_TOKEN"
+		return "the token comes from PAAS_TOKEN; to use the context's token: unset PAAS_TOKEN"
 	case t.Data != "":
-		return "log in to this host's own cluster again: paas up --detach" + DataFlag(in, t.Data)
+		return "log in to the local cluster again: paas up --detach" + DataFlag(in, t.Data)
 	}
 	line := "paas login " + display.ShellWord(t.Server)
 	if fingerprint, err := FingerprintOf(t.CA); err == nil {
@@ -170,7 +171,7 @@ func (in *Invocation) loginHint(t *Target) string {
 	if t.Name != "" {
 		line += " --name " + t.Name
 	}
-	return "log in with a new token: " + line + " --token TOKEN\nan admin makes one: paas token create NAME"
+	return "log in with a new token: " + line + " --token TOKEN\nan owner can create one: paas token create NAME"
 }
 
 // otherContexts lists the contexts other than name, or returns "".

@@ -65,10 +65,10 @@ func (in *Invocation) checkHandover(ctx context.Context) error {
 		}
 		return out
 	}
-	return cluster.Invalid("arguments", "%s stands after the command: nothing was run", api.OneLine(given)).
-		Because("everything from %s on belongs to the command", api.OneLine(command[0])).
-		WithHint("if it is meant for paas: " + line(" "+m.flag+" "+display.ShellWord(m.value), rest) +
-			"\nif it is the command's own: " + line("", command))
+	return cluster.Invalid("arguments", "%s comes after the command, so nothing was run", api.OneLine(given)).
+		Because("all arguments after %s are passed to the command", api.OneLine(command[0])).
+		WithHint("if the flag is for paas: " + line(" "+m.flag+" "+display.ShellWord(m.value), rest) +
+			"\nif the flag is for the command: " + line("", command))
 }
 
 // couldChoose reports whether a flag after the command may be meant to select where it runs. After -a every valid name

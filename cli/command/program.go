@@ -50,7 +50,7 @@ func (p *Program) Run(ctx context.Context, words []string) error {
 		return err
 	}
 	if ours != "" && p.Out.ErrTTY {
-		p.Out.Notef("%s\n", p.Out.ErrStyle.Dim("read as: paas "+ours))
+		p.Out.Notef("%s\n", p.Out.ErrStyle.Dim("running: paas "+ours))
 	}
 	if a.Verb == p.Root && slices.Contains(a.Flags, "--version") {
 		a = ParsedLine{Verb: p.Root.sub("version"), Path: []string{"version"}}
@@ -122,9 +122,9 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 func (in *Invocation) interruptedError() error {
 	hint := ""
 	if in.App != "" {
-		hint = "see what became of it: paas status -a " + string(in.App)
+		hint = "check the result: paas status -a " + string(in.App)
 	}
-	return display.Interrupted("interrupted before there was an answer", hint)
+	return display.Interrupted("interrupted before the server responded", hint)
 }
 
 // CheckArity refuses too few and too many arguments.
@@ -133,7 +133,7 @@ func CheckArity(a ParsedLine) error {
 	usage := strings.TrimSpace("paas " + a.Verb.Path() + " " + a.Verb.Args)
 	such := ""
 	if len(a.Verb.Examples) > 0 {
-		such = "\nsuch as: " + a.Verb.Examples[0]
+		such = "\nexample: " + a.Verb.Examples[0]
 	}
 	own := a.Args
 	if a.Verb.PassThrough != NoPassThrough { // another program may want empty ones
@@ -142,17 +142,17 @@ func CheckArity(a ParsedLine) error {
 	empty := slices.Index(own, "")
 	switch {
 	case n < takes.Min:
-		return cluster.Invalid("arguments", "paas %s: an argument is missing", a.Verb.Path()).WithHint("usage: " + usage + such)
+		return cluster.Invalid("arguments", "paas %s: missing argument", a.Verb.Path()).WithHint("usage: " + usage + such)
 	case empty >= 0: // a script's empty variable, and not "the usual one"
 		return cluster.Invalid("arguments", "paas %s: %s is empty", a.Verb.Path(), a.Verb.argument(empty)).
-			Because("that is what a shell variable leaves that is not set").WithHint("usage: " + usage)
+			Because("a shell variable may be unset").WithHint("usage: " + usage)
 	case takes.Max >= 0 && n > takes.Max:
 		if flag := a.switchBefore(a.Args[takes.Max]); flag != "" {
-			return cluster.Invalid("arguments", "paas %s: --%s takes its yes or no with a =", a.Verb.Path(), flag).
-				WithHint("write it like: --" + flag + "=false")
+			return cluster.Invalid("arguments", "paas %s: --%s needs = before its value", a.Verb.Path(), flag).
+				WithHint("for example: --" + flag + "=false")
 		}
 		return cluster.Invalid("arguments", "paas %s: too many arguments", a.Verb.Path()).
-			Because("%q is one more than it takes", a.Args[takes.Max]).WithHint("usage: " + usage + appFlagHint(a))
+			Because("unexpected argument %q", a.Args[takes.Max]).WithHint("usage: " + usage + appFlagHint(a))
 	}
 	return nil
 }
@@ -176,9 +176,9 @@ func appFlagHint(a ParsedLine) string {
 		return ""
 	}
 	if len(a.Args) > a.Verb.Takes.Max+1 || a.names("app") {
-		return "\nan app is named by a flag: -a APP"
+		return "\nto select an app, use: -a APP"
 	}
-	return "\nan app is named by a flag: " + appLine(a.Verb, a.Args)
+	return "\nselect the app with -a: " + appLine(a.Verb, a.Args)
 }
 
 // notACommand returns the error for an unknown command, with suggestions.
@@ -187,7 +187,7 @@ func (p *Program) notACommand(a ParsedLine) error {
 	if a.Verb != p.Root {
 		prefix += " " + a.Verb.Path()
 	}
-	e := cluster.Invalid("command", "no command %q", strings.TrimSpace(strings.TrimPrefix(prefix+" "+word, "paas ")))
+	e := cluster.Invalid("command", "unknown command %q", strings.TrimSpace(strings.TrimPrefix(prefix+" "+word, "paas ")))
 	if ours := p.otherCommand(a); ours != "" {
 		return e.WithHint("did you mean: paas " + ours)
 	}

@@ -25,8 +25,8 @@ func (in *Invocation) Confirm(ctx context.Context, question string) error {
 		return nil
 	}
 	if !in.MayAsk() {
-		return cluster.Invalid("yes", "paas %s needs a yes, and cannot ask for it", in.Verb.Path()).
-			Because("there is no terminal").WithHint("say it with: --yes")
+		return cluster.Invalid("yes", "paas %s requires confirmation", in.Verb.Path()).
+			Because("cannot prompt without a terminal").WithHint("confirm with: --yes")
 	}
 	_, _ = fmt.Fprint(in.Out.Err, in.Out.ErrStyle.Text("  "+question+"  [y/N] "))
 	answer, err := in.readLine(ctx)
@@ -44,7 +44,7 @@ func (in *Invocation) ConfirmName(ctx context.Context, name, warning string) err
 	given := in.String("confirm")
 	if given == "" && in.MayAsk() {
 		in.Out.Warnf("%s", warning)
-		_, _ = fmt.Fprint(in.Out.Err, "  Type "+name+" to go on: ")
+		_, _ = fmt.Fprint(in.Out.Err, "  Type "+name+" to confirm: ")
 		var err error
 		if given, err = in.readLine(ctx); err != nil {
 			return err
@@ -54,11 +54,11 @@ func (in *Invocation) ConfirmName(ctx context.Context, name, warning string) err
 	case name:
 		return nil
 	case "":
-		return cluster.Invalid("confirm", "paas %s needs the name again", in.Verb.Path()).
-			Because("%s", warning).WithHint("repeat it: --confirm " + name)
+		return cluster.Invalid("confirm", "paas %s requires the name as confirmation", in.Verb.Path()).
+			Because("%s", warning).WithHint("confirm with: --confirm " + name)
 	}
-	return cluster.Invalid("confirm", "nothing was changed").Because("the confirmation is not %q", name).
-		WithHint("repeat it: --confirm " + name)
+	return cluster.Invalid("confirm", "nothing was changed").Because("the confirmation does not match %q", name).
+		WithHint("confirm with: --confirm " + name)
 }
 
 // readLine reads one line from the terminal, or ends with ctx.

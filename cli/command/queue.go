@@ -30,8 +30,8 @@ func (in *Invocation) InTurn(ctx context.Context,
 	answered()
 	telling.Wait()
 	if err != nil && context.Cause(waiting) == ErrWaited {
-		return nil, display.TimedOut(in.Duration("timeout"), "the change of "+string(in.App)+" was given up before its turn came",
-			"see what it waited for: paas status -a "+string(in.App))
+		return nil, display.TimedOut(in.Duration("timeout"), "the change to "+string(in.App)+" timed out in the queue and was not applied",
+			"see the operation ahead of it: paas status -a "+string(in.App))
 	}
 	return res, err
 }
@@ -58,7 +58,7 @@ func (in *Invocation) reportQueue(ctx context.Context, giveUp func()) {
 		if told = id; in.Duration("timeout") > 0 {
 			over = limit.C
 		}
-		in.Out.Notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", api.OneLine(ahead.What),
+		in.Out.Notef("Another deployment is in progress; waiting for %s …\n  to cancel it: %s\n", api.OneLine(ahead.What),
 			ahead.Cancel)
 	}
 }

@@ -141,8 +141,8 @@ func finishFlag(f cli.Flag, shown, value string, has bool, rest []string) (flags
 	}
 	if value == "" && !MeansNone(f) {
 		return nil, nil, cluster.Invalid("flag", "the value of %s is empty", shown).
-			Because("that is what a shell variable leaves that is not set").
-			WithHint("give a value, or leave the flag out")
+			Because("a shell variable may be unset").
+			WithHint("provide a value, or omit the flag")
 	}
 	return []string{name + "=" + value}, rest, nil
 }
@@ -188,7 +188,7 @@ func unknownFlag(v *Verb, word string) error {
 	}
 	e := cluster.Invalid("flag", "%s has no flag %s", what, word)
 	if (word == "--yes" || word == "-y") && slices.Contains(names, "confirm") {
-		return e.Because("a yes is not enough here: the name has to be given again").WithHint("give it: --confirm NAME")
+		return e.Because("this command requires the name as confirmation").WithHint("confirm with: --confirm NAME")
 	}
 	if ours := OtherFlags[v.Path()][word]; ours != "" {
 		return e.WithHint("did you mean: " + ours)
@@ -204,11 +204,11 @@ func unknownFlag(v *Verb, word string) error {
 }
 
 // DurationHint is the hint for every invalid duration.
-const DurationHint = "write it as 5m or 300s"
+const DurationHint = "use a value such as 5m or 300s"
 
 // badFlag returns the error for a value that urfave/cli could not parse.
 func badFlag(v *Verb, err error) error {
-	e := cluster.Invalid("flag", "paas %s: a flag has a value that cannot be read", v.Path())
+	e := cluster.Invalid("flag", "paas %s: invalid flag value", v.Path())
 	_, rest, _ := strings.Cut(err.Error(), " for flag -")
 	name, _, _ := strings.Cut(rest, ":")
 	for _, f := range v.AllFlags() {
@@ -217,9 +217,9 @@ func badFlag(v *Verb, err error) error {
 		}
 		switch f.(type) {
 		case *cli.DurationFlag:
-			return cluster.Invalid("flag", "--%s takes a number with its unit: s, m or h", name).WithHint(DurationHint)
+			return cluster.Invalid("flag", "--%s needs a number with a unit: s, m or h", name).WithHint(DurationHint)
 		case *cli.IntFlag:
-			return e.Because("--%s takes a whole number, without a unit", name).WithHint("write it like: --" + name + " 10")
+			return e.Because("--%s needs an integer without a unit", name).WithHint("for example: --" + name + " 10")
 		}
 	}
 	return e.Because("%s", err).WithHint("see: paas " + v.Path() + " --help")

@@ -50,7 +50,7 @@ func OpenTerminal(in *Invocation, interrupt func()) (*Terminal, error) {
 		t.fd = int(in.Stdin.(*os.File).Fd())
 		before, err := term.MakeRaw(t.fd)
 		if err != nil {
-			return nil, fmt.Errorf("take the terminal over: %w", err)
+			return nil, fmt.Errorf("set the terminal to raw mode: %w", err)
 		}
 		t.restore = func() { _ = term.Restore(t.fd, before) } // the error cannot be reported
 		t.Rows, t.Cols = t.size()
@@ -92,7 +92,7 @@ func (t *Terminal) forwardSignals() {
 			continue
 		case s == syscall.SIGINT:
 			asked = true
-			t.note("Ctrl-C was passed on to the command; once more ends the wait for it.\n")
+			t.note("Ctrl-C was sent to the command; press it again to stop waiting.\n")
 		}
 		select {
 		case t.forwarded <- s:
@@ -192,7 +192,7 @@ func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
 		}
 	}
 	if _, err := w.Write(text); err != nil {
-		return errors.Join(errors.New("the output cannot be written"), err)
+		return errors.Join(errors.New("cannot write the output"), err)
 	}
 	return nil
 }

@@ -139,12 +139,12 @@ type DataLock struct{ file *os.File }
 // LockData locks dir. A KindConflict error names the holder.
 func LockData(dir string) (*DataLock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).
+		return nil, cluster.Invalid("data", "cannot create the data directory").Because("%v", err).
 			WithHint("choose another one: --data DIR")
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, cluster.Invalid("data", "the data directory cannot be used").Because("%v", err).
+		return nil, cluster.Invalid("data", "cannot use the data directory").Because("%v", err).
 			WithHint("choose another one: --data DIR")
 	}
 	err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
@@ -159,7 +159,7 @@ func LockData(dir string) (*DataLock, error) {
 	if r, err := ReadRecord(dir); err == nil && r.Alive() {
 		who = fmt.Sprintf("process %d", r.PID)
 	}
-	return nil, cluster.Conflict("running", "%s is in use", dir).Because("%s runs there", who).
+	return nil, cluster.Conflict("running", "%s is in use", dir).Because("it is locked by %s", who).
 		WithHint("stop it: paas down --data " + display.ShellWord(dir) + "\nor use another directory: --data DIR")
 }
 

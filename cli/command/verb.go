@@ -183,10 +183,10 @@ func (v *Verb) Adopt() *Verb {
 // BaseFlags returns the flags of every command.
 func BaseFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.BoolFlag{Name: "json", Usage: "print the API's own object; NDJSON for streams", EnvVars: nil},
-		&cli.StringFlag{Name: "color", Usage: "`WHEN`: auto, always or never", Value: "auto"},
-		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "no headers, hints or progress"},
-		&cli.BoolFlag{Name: "no-input", Usage: "never ask; fail and name the flag instead"},
+		&cli.BoolFlag{Name: "json", Usage: "print JSON (NDJSON for streams)", EnvVars: nil},
+		&cli.StringFlag{Name: "color", Usage: "`WHEN`: use color: auto, always or never", Value: "auto"},
+		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "hide headers, hints and progress"},
+		&cli.BoolFlag{Name: "no-input", Usage: "fail instead of prompting"},
 		&cli.BoolFlag{Name: "help", Aliases: []string{"h"}, Usage: "show this help"},
 	}
 }
@@ -194,41 +194,44 @@ func BaseFlags() []cli.Flag {
 // ServerFlags returns the flags of commands that need a server.
 func ServerFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "context", Aliases: []string{"c"}, Usage: "`NAME` of the cluster and credentials (PAAS_CONTEXT)"},
+		&cli.StringFlag{Name: "context", Aliases: []string{"c"},
+			Usage: "`NAME`: context (cluster and credentials) to use (PAAS_CONTEXT)"},
 	}
 }
 
 // AppFlags returns the flags that select an app.
 func AppFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app (PAAS_APP, paas.toml, git remote)"},
-		&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "the app of that git remote `NAME`"},
+		&cli.StringFlag{Name: "app", Aliases: []string{"a"},
+			Usage: "`NAME`: app to use; defaults to PAAS_APP, paas.toml or the git remote"},
+		&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME`: git remote of the app to use"},
 	}
 }
 
 // WaitFlags returns own plus the flags of commands that follow a long operation.
 func WaitFlags(own ...cli.Flag) []cli.Flag {
 	return append(own,
-		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "do not wait for the end"},
+		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "return without waiting for completion"},
 		&cli.DurationFlag{Name: "timeout",
-			Usage: "stop waiting after this long (exit 8); a rollout continues, a copy of data is rolled back"},
-		&cli.StringFlag{Name: "progress", Usage: "`FORM`: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"},
+			Usage: "`DURATION`: stop waiting after this time, such as 5m (exit 8); a deployment continues, a data " +
+				"copy is rolled back"},
+		&cli.StringFlag{Name: "progress", Usage: "`FORMAT`: progress output: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"},
 	)
 }
 
 // YesFlag returns the flag that skips a confirmation.
 func YesFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"}
+	return &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "skip the confirmation prompt"}
 }
 
 // Headings of the root help.
 const (
-	GroupStart   = "Start"
-	GroupLook    = "Look"
-	GroupChange  = "Change"
-	GroupOperate = "Operate"
+	GroupStart   = "Deploy"
+	GroupLook    = "Inspect"
+	GroupChange  = "Manage"
+	GroupOperate = "Cluster"
 	GroupRun     = "Servers"
-	GroupSelf    = "This tool"
+	GroupSelf    = "CLI"
 )
 
 // groups is the order of the headings.

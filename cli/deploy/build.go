@@ -23,12 +23,12 @@ import (
 // BuildVerb returns the command "paas build".
 func BuildVerb() *command.Verb {
 	return &command.Verb{Name: "build", Group: command.GroupStart,
-		Summary: "show or save the Dockerfile that a folder gets, without building", Args: "[DIR]", Takes: command.UpToOne,
-		About: "A folder without a Dockerfile is built with one that paas writes. --explain prints it and says how\n" +
-			"it was chosen. --write saves it as DIR/Dockerfile: from then on it is yours to change.",
+		Summary: "show or save the generated Dockerfile", Args: "[DIR]", Takes: command.UpToOne,
+		About: "paas generates a Dockerfile for a directory that has none. --explain prints it and explains how it\n" +
+			"was chosen. --write saves it as DIR/Dockerfile for you to edit. Neither runs a build.",
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "explain", Usage: "print the Dockerfile, and what was decided"},
-			&cli.BoolFlag{Name: "write", Usage: "save the Dockerfile in the folder"},
+			&cli.BoolFlag{Name: "explain", Usage: "print the Dockerfile and how it was chosen"},
+			&cli.BoolFlag{Name: "write", Usage: "save the Dockerfile in the directory"},
 		},
 		Examples: []string{"paas build --explain", "paas build --write ./api"}, Run: explainBuild}
 }
@@ -36,7 +36,7 @@ func BuildVerb() *command.Verb {
 func explainBuild(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("explain") == in.Bool("write") {
 		return cluster.Invalid("arguments", "paas build needs either --explain or --write").
-			WithHint("see the Dockerfile: paas build --explain\nbuild and roll out: paas deploy\nlist the builds: paas builds")
+			WithHint("show the Dockerfile: paas build --explain\nbuild and deploy: paas deploy\nlist builds: paas builds")
 	}
 	dir := cmp.Or(in.Arg(0), ".")
 	if err := checkDir(dir, dir); err != nil {
@@ -44,7 +44,7 @@ func explainBuild(ctx context.Context, in *command.Invocation) error {
 	}
 	source, err := os.MkdirTemp("", "paas-build-")
 	if err != nil {
-		return fmt.Errorf("look at the folder: %w", err)
+		return fmt.Errorf("inspect the directory: %w", err)
 	}
 	defer os.RemoveAll(source)
 	if err := copySource(ctx, dir, source); err != nil {
@@ -97,7 +97,7 @@ func explain(tree fs.FS) (*explanation, error) {
 		return nil, err
 	}
 	if tree, err = fs.Sub(tree, folder); err != nil {
-		return nil, fmt.Errorf("look at folder %s: %w", folder, err)
+		return nil, fmt.Errorf("inspect directory %s: %w", folder, err)
 	}
 	settings, err := detect.Read(tree)
 	if err != nil {
@@ -131,7 +131,7 @@ func explain(tree fs.FS) (*explanation, error) {
 func saveDockerfile(in *command.Invocation, path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return cluster.Conflict("dockerfile", "%s was not written", path).Because("there is one already")
+		return cluster.Conflict("dockerfile", "%s was not written", path).Because("the file already exists")
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
@@ -140,7 +140,7 @@ func saveDockerfile(in *command.Invocation, path, text string) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	in.Out.Done("%s written: the next build uses it", path)
+	in.Out.Done("%s written; the next build will use it", path)
 	in.Out.Next("git add " + path)
 	return nil
 }

@@ -14,16 +14,16 @@ import (
 
 // BuildsVerb returns the command "paas builds".
 func BuildsVerb() *command.Verb {
-	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "builds and their logs",
+	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "list builds and show their logs",
 		Examples: []string{"paas builds", "paas builds log"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list builds, newest first", Needs: command.NeedsApp,
 				Examples: []string{"paas builds list"}, Run: listBuilds},
-			{Name: "log", Aliases: []string{"logs"}, Summary: "print a build's log, following it while it runs",
+			{Name: "log", Aliases: []string{"logs"}, Summary: "print or follow the log of a build",
 				Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
-				About:    "Without BUILD it is the newest one.",
+				About:    "BUILD defaults to the latest build.",
 				Examples: []string{"paas builds log", "paas builds log b-12"}, Run: buildLog},
-			{Name: "cancel", Summary: "stop a build", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
+			{Name: "cancel", Summary: "cancel a build", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
 				Changes:  true,
 				Examples: []string{"paas builds cancel b-12"}, Run: cancelBuild},
 		}}
@@ -52,7 +52,7 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 			o.Notef("No builds yet.\n")
 			return
 		}
-		o.Table([]string{"BUILD", "STATE", "METHOD", "COMMIT", "TOOK", "WHEN", "NOTE", "BASE"}, rows)
+		o.Table([]string{"BUILD", "STATE", "METHOD", "COMMIT", "DURATION", "WHEN", "NOTE", "BASE"}, rows)
 	})
 }
 
@@ -101,7 +101,7 @@ func buildArgument(ctx context.Context, in *command.Invocation) (cluster.BuildID
 		return "", err
 	}
 	if len(list) == 0 {
-		return "", cluster.NotFound("build", "app %s has no build yet", in.App).WithHint("deploy it: git push paas main")
+		return "", cluster.NotFound("build", "app %s has no builds yet", in.App).WithHint("deploy it: git push paas main")
 	}
 	return list[0].ID, nil
 }
@@ -130,5 +130,5 @@ func cancelBuild(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.Print(b, func(o *display.Output) { o.Done("build %s is stopped", id) })
+	return in.Print(b, func(o *display.Output) { o.Done("build %s cancelled", id) })
 }

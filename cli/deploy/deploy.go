@@ -18,17 +18,19 @@ import (
 // Verb returns the command "paas deploy".
 func Verb() *command.Verb {
 	return &command.Verb{Name: "deploy", Group: command.GroupStart,
-		Summary: "build and roll out a folder or an image (git push does the same)", Args: "[DIR]", Takes: command.UpToOne,
+		Summary: "deploy a directory or an image, without git push", Args: "[DIR]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Run: deploy,
-		About: "DIR is sent as it lies there, committed or not, without .git and what .gitignore and .paasignore\n" +
-			"name. Without DIR it is the current folder. In a folder of a repository it is all of that, unless\n" +
-			"-a names the app. Ctrl-C before the rollout cancels everything; after that the rollout goes on.\n" +
-			"With --canary, or canary in paas.toml's [deploy], the new release runs beside the\n" +
-			"current one for 5 minutes, and is taken back if it fails more requests or answers them slower.",
-		Flags: command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "deploy the prebuilt image `REF` instead"},
-			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "what the release's description says: `TEXT`"},
-			&cli.StringFlag{Name: "canary", Usage: "give the new release `SHARE` of the requests first, such as 10%; 0 for none"},
-			&cli.BoolFlag{Name: "fresh", Usage: "ask for base images anew, and run every step of the build again"}),
+		About: "Uploads DIR, including uncommitted changes, but without .git and the files in .gitignore and\n" +
+			".paasignore. DIR defaults to the current directory. In a subdirectory of a git repository it\n" +
+			"defaults to the whole repository, unless you pass -a. Ctrl-C cancels the deployment until the\n" +
+			"rollout starts; after that, it continues in the background. With --canary, or canary under [deploy]\n" +
+			"in paas.toml, the new release runs alongside the current one for 5 minutes, and is rolled back if it\n" +
+			"has more errors or slower responses.",
+		Flags: command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
+			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "`TEXT`: release description"},
+			&cli.StringFlag{Name: "canary",
+				Usage: "`PERCENT`: send this share of requests to the new release first, such as 10%; 0 disables the canary"},
+			&cli.BoolFlag{Name: "fresh", Usage: "pull base images again and build without the cache"}),
 		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%",
 			"paas deploy --image registry.example.com/blog:1.2"}}
 }
@@ -36,7 +38,7 @@ func Verb() *command.Verb {
 func deploy(ctx context.Context, in *command.Invocation) error {
 	image := in.String("image")
 	if image != "" && len(in.Args) > 0 {
-		return cluster.Invalid("arguments", "a folder and an image cannot be deployed at once").WithHint("give one of them")
+		return cluster.Invalid("arguments", "cannot deploy both a directory and an image").WithHint("specify only one")
 	}
 	if text := in.String("message"); text != "" {
 		if err := cluster.ValidateLine("message", text); err != nil {
@@ -56,7 +58,7 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 	if image == "" {
 		cwd, err := os.Getwd()
 		if err != nil {
-			return fmt.Errorf("find the current folder: %w", err)
+			return fmt.Errorf("get the current directory: %w", err)
 		}
 		source, err := chooseSource(cwd, in.Arg(0), in.Source)
 		if err != nil {
@@ -107,8 +109,8 @@ func (d *Rollout) Run(ctx context.Context, report func(api.Progress),
 // Leave describes the state of the rollout for a user that stops waiting.
 func (d *Rollout) Leave() command.DetachNotice {
 	if d.Begun == nil {
-		return command.DetachNotice{Message: "the deploy was cancelled before anything was rolled out",
-			Hint: "deploy again: paas " + d.Verb.Path() + " -a " + string(d.App)}
+		return command.DetachNotice{Message: "the deployment was cancelled before the rollout started",
+			Hint: "try again: " + d.RetryLine()}
 	}
 	return d.LeaveDeployment(d.Begun)
 }

@@ -14,19 +14,19 @@ import (
 // DeploymentsVerb returns the command "paas deployments".
 func DeploymentsVerb() *command.Verb {
 	return &command.Verb{Name: "deployments", Aliases: []string{"deploys"}, Group: command.GroupLook,
-		Summary:  "rollouts: how they went, how one goes",
+		Summary:  "list, watch, cancel and promote deployments",
 		Examples: []string{"paas deployments", "paas deployments watch"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list deployments, newest first", Needs: command.NeedsApp,
 				Examples: []string{"paas deployments list"}, Run: listDeployments},
-			{Name: "watch", Summary: "follow a deployment to its end", Args: "[DEPLOYMENT]", Takes: command.UpToOne,
+			{Name: "watch", Summary: "follow a deployment until it finishes", Args: "[DEPLOYMENT]", Takes: command.UpToOne,
 				Needs: command.NeedsApp, Flags: command.WaitFlags()[1:],
-				About: "Without DEPLOYMENT it is the newest one.", Examples: []string{"paas deployments watch d-91"},
+				About: "DEPLOYMENT defaults to the latest deployment.", Examples: []string{"paas deployments watch d-91"},
 				Run: watchDeployment},
-			{Name: "cancel", Summary: "cancel a deployment: everything goes back", Args: "[DEPLOYMENT]",
+			{Name: "cancel", Summary: "cancel a deployment and roll it back", Args: "[DEPLOYMENT]",
 				Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
 				Examples: []string{"paas deployments cancel d-91"}, Run: cancelDeployment},
-			{Name: "promote", Summary: "end a canary: its release replaces the current one", Args: "[DEPLOYMENT]",
+			{Name: "promote", Summary: "promote a canary to the current release", Args: "[DEPLOYMENT]",
 				Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
 				Examples: []string{"paas deployments promote d-91"}, Run: promoteDeployment},
 		}}
@@ -55,7 +55,7 @@ func listDeployments(ctx context.Context, in *command.Invocation) error {
 			o.Notef("No deployments yet.\n")
 			return
 		}
-		o.Table([]string{"DEPLOYMENT", "STATE", "FROM", "TO", "TOOK", "WHEN", "WHY"}, rows)
+		o.Table([]string{"DEPLOYMENT", "STATE", "FROM", "TO", "DURATION", "WHEN", "REASON"}, rows)
 	})
 }
 
@@ -84,11 +84,11 @@ func deploymentArgument(ctx context.Context, in *command.Invocation) (*cluster.D
 		}
 	}
 	if id == "" {
-		return nil, cluster.NotFound("deployment", "app %s has no deployment yet", in.App).
+		return nil, cluster.NotFound("deployment", "app %s has no deployments yet", in.App).
 			WithHint("deploy it: git push paas main")
 	}
 	return nil, cluster.NotFound("deployment", "app %s has no deployment %s", in.App, id).
-		WithHint("list them with: paas deployments -a " + string(in.App))
+		WithHint("list deployments: paas deployments -a " + string(in.App))
 }
 
 func watchDeployment(ctx context.Context, in *command.Invocation) error {
@@ -116,7 +116,7 @@ func cancelDeployment(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(d, func(o *display.Output) {
-		o.Done("deployment %s is cancelled: everything goes back to %s", d.ID, display.VersionText(d.From))
+		o.Done("deployment %s cancelled; rolling back to %s", d.ID, display.VersionText(d.From))
 	})
 }
 
@@ -129,7 +129,7 @@ func promoteDeployment(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(d, func(o *display.Output) {
-		o.Done("%s is promoted: it replaces %s", d.Release, display.VersionText(d.From))
+		o.Done("%s promoted; it replaces %s", d.Release, display.VersionText(d.From))
 		o.Next("paas deployments watch " + string(d.ID) + " -a " + string(in.App))
 	})
 }
@@ -141,9 +141,9 @@ func PrintCanary(in *command.Invocation, app *api.AppInfo) bool {
 	if c == nil || x == nil || c.Release != x.Release {
 		return false
 	}
-	then := fmt.Sprintf("%s serves", app.Current)
+	then := fmt.Sprintf("%s is serving", app.Current)
 	if !c.Since.IsZero() {
-		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well",
+		then = fmt.Sprintf("%s left; it then replaces %s if it performs as well",
 			display.ShortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
 	}
 	in.Out.Warnf("%s, %s", c, then)

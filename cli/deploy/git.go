@@ -143,7 +143,7 @@ func GitURL(in *command.Invocation, at string) string {
 func baseURL(at string) (string, error) {
 	u, err := url.Parse(at)
 	if err != nil || u.Host == "" {
-		return "", cluster.Errorf(cluster.KindInternal, "git_url", "the server's git address cannot be read")
+		return "", cluster.Errorf(cluster.KindInternal, "git_url", "the server returned an invalid git URL")
 	}
 	return u.Scheme + "://" + u.Host, nil
 }

@@ -17,12 +17,13 @@ import (
 )
 
 func gitCloneVerb() *command.Verb {
-	return &command.Verb{Name: "clone", Summary: "get an app's repository, connected for git push", Args: "APP [DIR]",
+	return &command.Verb{Name: "clone", Summary: "clone an app's repository", Args: "APP [DIR]",
 		Takes: command.Arity{Min: 0, Max: 2}, Needs: command.NeedsServer,
-		About: "DIR is a new or an empty folder; the app's name if it is not given. git knows the server's\ncertificate and your login there, as after paas git remote.",
+		About: "DIR must be new or empty, and defaults to the app name. As with paas git remote, the clone is\n" +
+			"configured with the server's certificate and your credentials.",
 		Flags: []cli.Flag{&cli.StringFlag{Name: "app", Aliases: []string{"a"},
-			Usage: "`NAME` of the app; then the argument is DIR"},
-			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"}},
+			Usage: "`NAME`: app to clone; the argument is then DIR"},
+			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME`: git remote to add", Value: "paas"}},
 		Examples: []string{"paas git clone blog", "paas git clone blog ~/src/blog -r staging"}, Run: gitClone}
 }
 
@@ -50,11 +51,11 @@ func gitClone(ctx context.Context, in *command.Invocation) error {
 	return in.Print(cloneResult{app.Name, dir, branch}, func(o *display.Output) {
 		if branch == "" {
 			o.Done("%s is connected to %s, whose repository is empty", dir, name)
-			o.Notef("  Nothing was pushed to it yet: paas deploy keeps no source.\n")
+			o.Notef("  Nothing has been pushed yet; paas deploy does not store the source.\n")
 			o.Next("cd "+display.ShellWord(dir), "git push "+remote+" main")
 			return
 		}
-		o.Done("%s is in %s, on branch %s", name, dir, branch)
+		o.Done("%s cloned into %s, on branch %s", name, dir, branch)
 		o.Next("cd "+display.ShellWord(dir), "git push "+remote+" "+branch)
 	})
 }
@@ -67,14 +68,14 @@ func cloneArguments(in *command.Invocation) (app cluster.AppName, dir string, er
 	}
 	switch len(words) {
 	case 0:
-		return "", "", cluster.Invalid("app", "the app is missing").
-			WithHint("name it: paas git clone APP; list them with: paas apps")
+		return "", "", cluster.Invalid("app", "no app specified").
+			WithHint("list apps with paas apps, then specify one: paas git clone APP")
 	case 1:
 		words = append(words, words[0])
 	case 2:
 	default:
-		return "", "", cluster.Invalid("arguments", "paas git clone takes an app and a folder").
-			Because("%d names were given", len(words))
+		return "", "", cluster.Invalid("arguments", "paas git clone accepts an app and a directory").
+			Because("got %d arguments", len(words))
 	}
 	if words[1] == "" {
 		words[1] = words[0]
@@ -100,8 +101,8 @@ func cloneRepository(ctx context.Context, in *command.Invocation, dir, remote st
 		return "", err
 	}
 	if said, err := command.GitShown(ctx, in.Out, dir, "fetch", remote); err != nil {
-		return "", cluster.Errorf(cluster.KindUnavailable, "git", "the repository was not fetched").Because("%s", said).
-			WithHint("see whether the server answers: paas status").Wrap(err)
+		return "", cluster.Errorf(cluster.KindUnavailable, "git", "cannot fetch the repository").Because("%s", said).
+			WithHint("check that the server is reachable: paas status").Wrap(err)
 	}
 	refs, err := command.Git(ctx, dir, "for-each-ref", "--format=%(refname:lstrip=3)", "refs/remotes/"+remote)
 	if err != nil {
@@ -134,15 +135,15 @@ func createCloneDir(dir string) (made bool, err error) {
 	inside, err := os.ReadDir(dir)
 	switch {
 	case err == nil && len(inside) > 0:
-		return false, cluster.Conflict("folder", "%s is there already, and not empty", dir).
-			WithHint("name another folder: paas git clone APP DIR")
+		return false, cluster.Conflict("folder", "%s already exists and is not empty", dir).
+			WithHint("choose another directory: paas git clone APP DIR")
 	case err == nil:
 		return false, nil
 	case !errors.Is(err, os.ErrNotExist):
-		return false, cluster.Invalid("folder", "%s cannot be used", dir).Because("%v", api.RootCause(err))
+		return false, cluster.Invalid("folder", "cannot use %s", dir).Because("%v", api.RootCause(err))
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return false, cluster.Invalid("folder", "%s cannot be made", dir).Because("%v", api.RootCause(err))
+		return false, cluster.Invalid("folder", "cannot create %s", dir).Because("%v", api.RootCause(err))
 	}
 	return true, nil
 }

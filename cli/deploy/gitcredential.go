@@ -15,7 +15,8 @@ import (
 func GitCredentialVerb() *command.Verb {
 	return &command.Verb{Name: "git-credential", Hidden: true, Summary: "credential helper for git",
 		Args: "get|store|erase", Takes: command.One, Needs: command.NeedsServer,
-		About: "git runs it; paas apps create sets it up. It answers for its context's server alone.", Run: gitCredential}
+		About: "Called by git and configured by paas apps create. It returns credentials only for the context's " +
+			"server.", Run: gitCredential}
 }
 
 // gitCredential implements git-credential(7): git asks with "get"; what it wants
@@ -49,7 +50,7 @@ func readCredential(r io.Reader) (map[string]string, error) {
 	for s.Scan() && s.Text() != "" {
 		key, value, ok := strings.Cut(s.Text(), "=")
 		if _, twice := asked[key]; twice && !strings.HasSuffix(key, "[]") { // "capability[]" is a list
-			return nil, cluster.Invalid("credential", "git asks for two credentials at once").Because("%s is there twice", key)
+			return nil, cluster.Invalid("credential", "invalid credential request from git").Because("%s appears twice", key)
 		}
 		if ok {
 			asked[key] = value

@@ -22,13 +22,13 @@ import (
 // GitVerb returns the command "paas git".
 func GitVerb() *command.Verb {
 	return &command.Verb{Name: "git", Group: command.GroupStart,
-		Summary:  "connect a git work tree to an app, or get an app's repository",
+		Summary:  "add an app's git remote, or clone its repository",
 		Examples: []string{"paas git remote -a blog", "paas git clone blog"},
-		Verbs: []*command.Verb{{Name: "remote", Summary: "add the remote of an app that exists already", Args: "[NAME]",
+		Verbs: []*command.Verb{{Name: "remote", Summary: "add a git remote for an existing app", Args: "[NAME]",
 			Takes: command.UpToOne, Needs: command.NeedsServer,
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app"},
-				&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"}},
+				&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME`: app to add the remote for"},
+				&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME`: git remote to add", Value: "paas"}},
 			Examples: []string{"paas git remote -a blog", "paas git remote -a blog-staging -r staging"}, Run: gitRemote},
 			gitCloneVerb()}}
 }
@@ -40,8 +40,8 @@ var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 func RemoteName(in *command.Invocation) (string, error) {
 	name := in.String("remote")
 	if !remoteNameRE().MatchString(name) {
-		return "", cluster.Invalid("remote", "remote name %q is not valid", api.OneLine(name)).
-			Because("a name is 1 to 63 letters, digits, '_' and '-', and starts with a letter or digit")
+		return "", cluster.Invalid("remote", "invalid remote name %q", api.OneLine(name)).
+			Because("names are 1 to 63 letters, digits, '_' and '-', and start with a letter or digit")
 	}
 	return name, nil
 }
@@ -57,7 +57,7 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 	}
 	root := command.RepositoryRoot(dir)
 	if root == "" {
-		return cluster.Invalid("git", "this folder is in no git work tree").WithHint("make it one: git init")
+		return cluster.Invalid("git", "not in a git repository").WithHint("create one: git init")
 	}
 	name, err := NewName(in, dir, root)
 	if err != nil {
@@ -89,7 +89,7 @@ func LinkRemote(ctx context.Context, in *command.Invocation, root, remote string
 		return err
 	}
 	if other != "" {
-		in.Out.Warnf("git remote %q stays as it is: it points to %s", remote, other)
+		in.Out.Warnf("git remote %q was not changed: it points to %s", remote, other)
 		in.Out.Next(fmt.Sprintf("paas git remote -a %s -r %[1]s", app.Name))
 		return nil
 	}
@@ -130,7 +130,7 @@ func UnlinkRemote(ctx context.Context, in *command.Invocation, app *api.AppInfo)
 			continue
 		}
 		if _, err := command.Git(ctx, root, "remote", "remove", "--", name); err != nil {
-			in.Out.Warnf("git remote %q stays, and leads nowhere: %s", name, display.AsError(err).Reason)
+			in.Out.Warnf("cannot remove the obsolete git remote %q: %s", name, display.AsError(err).Reason)
 			in.Out.Next("git remote remove " + name)
 			continue
 		}
@@ -157,7 +157,7 @@ func NewName(in *command.Invocation, dir, root string) (cluster.AppName, error) 
 	given, flag := in.Arg(0), in.String("app")
 	switch {
 	case given != "" && flag != "" && given != flag:
-		return "", cluster.Invalid("app", "two names are given: %s and %s", given, flag).WithHint("give one of them")
+		return "", cluster.Invalid("app", "two names given: %s and %s", given, flag).WithHint("specify only one")
 	case given != "":
 		return cluster.AppName(given), cluster.AppName(given).Validate()
 	case flag != "":

@@ -15,13 +15,13 @@ import (
 // RebuildVerb returns the command "paas rebuild".
 func RebuildVerb() *command.Verb {
 	return &command.Verb{Name: "rebuild", Group: command.GroupChange,
-		Summary: "build the current release again, to get security fixes without a push",
+		Summary: "rebuild the current release to pick up security fixes",
 		Needs:   command.NeedsApp, Changes: true, AllApps: true, Run: Rebuild,
-		About: "Base images are asked for anew, and every step of the build runs again, such as apt-get upgrade.\n" +
-			"The source is that of the current release, the config is that of now. If the same image comes out,\n" +
-			"nothing is released. A prebuilt image is pulled again. The source of a folder is not kept: send it\n" +
-			"again with paas deploy --fresh DIR. With --all the exit code is 1 if an app was not rebuilt.",
-		Flags:    command.WaitFlags(&cli.BoolFlag{Name: "all", Usage: "every app, one after another, also after one failed"}),
+		About: "Pulls the base images again and reruns every build step, such as apt-get upgrade. The build uses the\n" +
+			"current release's source and the current config. If the image is unchanged, no release is created. A\n" +
+			"prebuilt image is pulled again. Source deployed from a directory is not stored; upload it again with\n" +
+			"paas deploy --fresh DIR. With --all, the exit code is 1 if any app was not rebuilt.",
+		Flags:    command.WaitFlags(&cli.BoolFlag{Name: "all", Usage: "rebuild all apps in sequence, continuing after failures"}),
 		Examples: []string{"paas rebuild", "paas rebuild -a blog", "paas rebuild --all"}}
 }
 
@@ -36,7 +36,7 @@ func Rebuild(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if res != nil && res.Release == 0 && !in.Out.JSON && !in.JSONStream() {
-		in.Out.Done("%s stays as it is: the new image holds the same  %s", in.App,
+		in.Out.Done("%s is up to date: the new image is identical  %s", in.App,
 			in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 		return nil
 	}
@@ -65,8 +65,8 @@ type rebuildResult struct {
 // rebuildAll rebuilds every app that has a release.
 func rebuildAll(ctx context.Context, in *command.Invocation) error {
 	if in.IsSet("app") {
-		return cluster.Invalid("all", "nothing is rebuilt").Because("--all and --app exclude each other").
-			WithHint("give one of them")
+		return cluster.Invalid("all", "nothing was rebuilt").Because("--all and --app are mutually exclusive").
+			WithHint("specify only one")
 	}
 	apps, err := in.Client.Apps(ctx)
 	if err != nil {

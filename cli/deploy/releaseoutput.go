@@ -13,9 +13,10 @@ import (
 
 func releaseOutputVerb() *command.Verb {
 	return &command.Verb{Name: "output", Aliases: []string{"log"},
-		Summary: "print what a release command printed, following it while it runs", Args: "[VERSION]",
+		Summary: "print or follow the output of a release command", Args: "[VERSION]",
 		Takes: command.UpToOne, Needs: command.NeedsApp,
-		About:    "Without VERSION it is the newest release whose command was run. The output is kept as\nlong as the app's last 50 deployments, at most 16 MiB of each.",
+		About: "VERSION defaults to the latest release whose command ran. Output is kept for the app's last 50\n" +
+			"deployments, up to 16 MiB each.",
 		Examples: []string{"paas releases output", "paas releases output v7 -a blog"}, Run: releaseOutput}
 }
 
@@ -63,9 +64,9 @@ func commandVersion(ctx context.Context, in *command.Invocation) (cluster.Releas
 			return x.Release, nil
 		}
 	}
-	return 0, cluster.NotFound("release_output", "app %s has no output of a release command", in.App).
-		Because("none of its last deployments ran one").
-		WithHint("say what runs before each release goes live: a line \"release: COMMAND\" in the Procfile")
+	return 0, cluster.NotFound("release_output", "app %s has no release command output", in.App).
+		Because("none of its recent deployments ran a release command").
+		WithHint("to run a command before each release goes live, add \"release: COMMAND\" to the Procfile")
 }
 
 // countingWriter counts the bytes written through it.

@@ -17,15 +17,15 @@ import (
 
 // ReleasesVerb returns the command "paas releases".
 func ReleasesVerb() *command.Verb {
-	limit := &cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N` newest", Value: 15}
+	limit := &cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N`: number of releases to show", Value: 15}
 	return &command.Verb{Name: "releases", Group: command.GroupLook,
-		Summary: "versions of an app: code, config, who, when", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
+		Summary: "show an app's release history", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
 		Examples: []string{"paas releases", "paas releases info v7"}, Run: listReleases,
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list releases, newest first", Needs: command.NeedsApp,
 				Flags:    []cli.Flag{limit},
 				Examples: []string{"paas releases list -n 50"}, Run: listReleases},
-			{Name: "info", Aliases: []string{"show"}, Summary: "show one release", Args: "[VERSION]",
+			{Name: "info", Aliases: []string{"show"}, Summary: "show details of a release", Args: "[VERSION]",
 				Takes: command.UpToOne, Needs: command.NeedsApp,
 				Examples: []string{"paas releases info v7"}, Run: showRelease},
 			releaseOutputVerb(),
@@ -115,7 +115,7 @@ func releaseArgument(ctx context.Context, in *command.Invocation) (cluster.Relea
 		return 0, err
 	}
 	if app.Current == 0 {
-		return 0, cluster.NotFound("release", "app %s has no release yet", in.App).WithHint("deploy it: git push paas main")
+		return 0, cluster.NotFound("release", "app %s has no releases yet", in.App).WithHint("deploy it: git push paas main")
 	}
 	return app.Current, nil
 }

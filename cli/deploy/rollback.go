@@ -15,12 +15,13 @@ import (
 // RollbackVerb returns the command "paas rollback".
 func RollbackVerb() *command.Verb {
 	return &command.Verb{Name: "rollback", Group: command.GroupChange,
-		Summary: "return to an earlier release, config included", Args: "[VERSION]", Takes: command.UpToOne,
+		Summary: "roll back code and config to an earlier release", Args: "[VERSION]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true,
 		Flags: append(command.WaitFlags(command.YesFlag()),
 			&cli.BoolFlag{Name: "again",
-				Usage: "start a release that failed once more: what it lacked may be there now"}), Run: rollback,
-		About:    "It makes a new release from an old one; without VERSION, from the one before. Releases\nthat failed are not eligible; --again tries one of them once more.",
+				Usage: "retry a failed release, for example after fixing a dependency"}), Run: rollback,
+		About: "Creates a new release from an earlier one. VERSION defaults to the previous release. Failed releases\n" +
+			"are not eligible, but you can retry one with --again.",
 		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again"}}
 }
 
@@ -43,7 +44,7 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if err := in.Confirm(ctx, "Return "+string(in.App)+" to "+rel.Version.String()+
-		"? Code and config go back; data is not touched."); err != nil {
+		"? Code and config are rolled back; data is not changed."); err != nil {
 		return err
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
@@ -56,7 +57,7 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if !in.Out.JSON && res.Deployment != "" {
-		in.Out.Notef("  config went back, too; undo: paas rollback\n")
+		in.Out.Notef("  config was also rolled back; to undo: paas rollback\n")
 	}
 	return nil
 }
@@ -86,21 +87,21 @@ func rollbackLines(now, to *cluster.Release) []string {
 		code += ", commit " + shortHash(to.Commit)
 	}
 	if now.Image.Digest == to.Image.Digest {
-		code = "stays the same"
+		code = "unchanged"
 	}
 	lines = append(lines, "code    "+code)
 	differ := cluster.ConfigDifferences(now.Config, to.Config)
 	if len(differ) == 0 {
-		return append(lines, "config  stays the same")
+		return append(lines, "config  unchanged")
 	}
 	head := "config  "
 	for _, d := range differ {
-		text := "~ " + d.Key + " gets its earlier value"
+		text := "~ " + d.Key + " reverted"
 		switch {
 		case !d.Has:
-			text = "- " + d.Key + " goes away"
+			text = "- " + d.Key + " removed"
 		case !d.Had:
-			text = "+ " + d.Key + " comes back"
+			text = "+ " + d.Key + " restored"
 		}
 		lines, head = append(lines, head+text), "        "
 	}
@@ -110,8 +111,8 @@ func rollbackLines(now, to *cluster.Release) []string {
 // tryAgain starts a release that failed.
 func tryAgain(ctx context.Context, in *command.Invocation, version cluster.ReleaseVersion) error {
 	if version == 0 {
-		return cluster.Invalid("version", "--again needs a release that failed").
-			WithHint("list them: paas releases -a " + string(in.App))
+		return cluster.Invalid("version", "--again requires a failed release").
+			WithHint("list releases: paas releases -a " + string(in.App))
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
 		return in.Client.Rollback(ctx, in.App, api.Rollback{To: version, Again: true})
@@ -147,7 +148,7 @@ func RollbackTarget(ctx context.Context, in *command.Invocation, to cluster.Rele
 	}
 	nothing := cluster.Conflict("no_rollback", "app %s has nothing to roll back to", in.App)
 	if app.Current == 0 {
-		return nil, nothing.Because("none of its releases ever served").WithHint("deploy it: git push paas main")
+		return nil, nothing.Because("none of its releases went live").WithHint("deploy it: git push paas main")
 	}
 	return nil, nothing.Because("no release before %s succeeded", app.Current)
 }
@@ -157,8 +158,9 @@ func refuseFailed(app cluster.AppName, r *cluster.Release) error {
 	if r.State != cluster.ReleaseFailed {
 		return nil
 	}
-	return cluster.Conflict("release_failed", "%s of app %s cannot be rolled back to", r.Version, app).
-		Because("it did not start, or did not stay up").
-		WithHint(fmt.Sprintf("see which did: paas releases -a %s\nor try it once more: paas rollback %s --again -a %s",
+	return cluster.Conflict("release_failed", "cannot roll back to %s of app %s", r.Version, app).
+		Because("it failed to start or crashed").
+		WithHint(fmt.Sprintf("choose a successful release: paas releases -a %s\n"+
+			"or retry this one: paas rollback %s --again -a %s",
 			app, r.Version, app))
 }

@@ -21,7 +21,7 @@ func TestRollbackListsItsChanges(t *testing.T) {
 		Description: "Deploy 4f2c9e1", CreatedBy: "maria", Config: config("OLD", "secret-3", "LEVEL", "secret-4")}
 	got := strings.Join(rollbackLines(now, to), "\n")
 	for _, want := range []string{"v2  Deploy 4f2c9e1  by maria", "code    the image of v2, commit 4f2c9e1",
-		"~ LEVEL gets", "- NEW goes away", "+ OLD comes back"} {
+		"~ LEVEL reverted", "- NEW removed", "+ OLD restored"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in:\n%s", want, got)
 		}
@@ -29,7 +29,7 @@ func TestRollbackListsItsChanges(t *testing.T) {
 	if strings.Contains(got, "secret") {
 		t.Errorf("a value is shown:\n%s", got)
 	}
-	if got := strings.Join(rollbackLines(now, now), "\n"); !strings.Contains(got, "code    stays the same\nconfig  stays the same") {
+	if got := strings.Join(rollbackLines(now, now), "\n"); !strings.Contains(got, "code    unchanged\nconfig  unchanged") {
 		t.Errorf("the same release:\n%s", got)
 	}
 }

@@ -38,19 +38,19 @@ func chooseSource(cwd, arg, source string) (sourceTree, error) {
 	t := treeAt(top)
 	rel, err := filepath.Rel(top, cwd)
 	if err != nil {
-		return t, fmt.Errorf("find the current folder: %w", err)
+		return t, fmt.Errorf("get the current directory: %w", err)
 	}
 	rel = filepath.ToSlash(rel)
 	switch {
 	case source == "--app" || source == "PAAS_APP":
 		t = treeAt(cwd)
-		t.note = fmt.Sprintf("Sending this folder alone, %s of %s; for all of it: paas deploy %s", rel, top,
+		t.note = fmt.Sprintf("Uploading only directory %s of %s; to upload all of it: paas deploy %s", rel, top,
 			display.ShellWord(top))
 	case !detect.IsApp(os.DirFS(top)) && detect.IsApp(os.DirFS(cwd)):
 		t = treeAt(cwd)
-		t.note = fmt.Sprintf("Sending this folder alone, %s: the root of its repository does not look like an app", rel)
+		t.note = fmt.Sprintf("Uploading only directory %s: the repository root does not look like an app", rel)
 	default:
-		t.note = fmt.Sprintf("Sending %s, to which folder %s belongs; for this folder alone: paas deploy .", top, rel)
+		t.note = fmt.Sprintf("Uploading %s, which contains directory %s; to upload only this directory: paas deploy .", top, rel)
 	}
 	return t, nil
 }
@@ -83,10 +83,10 @@ func appRoot(dir string, named bool) string {
 func checkDir(dir, name string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
-		return cluster.NotFound("folder", "no folder %s", name).Because("%v", err)
+		return cluster.NotFound("folder", "directory %s not found", name).Because("%v", err)
 	}
 	if !info.IsDir() {
-		return cluster.Invalid("folder", "%s is no folder", name).WithHint("deploy the folder that it lies in")
+		return cluster.Invalid("folder", "%s is not a directory", name).WithHint("deploy the directory that contains it")
 	}
 	return nil
 }

@@ -42,17 +42,17 @@ func TestWhatDeploySends(t *testing.T) {
 		note     string
 	}{
 		"at the root":                   {site, ".", "", remote, ".", false, ""},
-		"in a folder of the app":        {site, "docs", "", remote, ".", false, "for this folder alone: paas deploy ."},
+		"in a folder of the app":        {site, "docs", "", remote, ".", false, "to upload only this directory: paas deploy ."},
 		"this folder, said":             {site, "docs", ".", remote, "docs", true, ""},
 		"the root, said":                {site, "docs", "..", remote, ".", false, ""},
-		"in a folder, with -a":          {site, "docs", "", "--app", "docs", true, "Sending this folder alone, docs of "},
-		"in a folder, with PAAS_APP":    {site, "docs", "", "PAAS_APP", "docs", true, "Sending this folder alone"},
+		"in a folder, with -a":          {site, "docs", "", "--app", "docs", true, "Uploading only directory docs of "},
+		"in a folder, with PAAS_APP":    {site, "docs", "", "PAAS_APP", "docs", true, "Uploading only directory"},
 		"an app in a tree that is none": {apps, "apps/blog", "", remote, "apps/blog", true, "does not look like an app"},
-		"no app in a tree that is none": {apps, "apps/blog/src", "", remote, ".", false, "Sending "},
+		"no app in a tree that is none": {apps, "apps/blog/src", "", remote, ".", false, "Uploading "},
 		"below the paas.toml that names it": {apps, "apps/shop/src", "", "paas.toml", "apps/shop", true,
-			"to which folder src belongs"},
+			"which contains directory src"},
 		"below a Paas.toml that names it": {[]string{".git/", "shop/Paas.toml=app = \"shop\"", "shop/src/"},
-			"shop/src", "", "paas.toml", "shop", true, "to which folder src belongs"},
+			"shop/src", "", "paas.toml", "shop", true, "which contains directory src"},
 		"beside the paas.toml that names it":   {apps, "apps/shop", "", "paas.toml", "apps/shop", true, ""},
 		"outside of a repository":              {site[1:], "docs", "", "--app", "docs", false, ""},
 		"outside of a repository, by its name": {site[1:], ".", "docs", "--app", "docs", false, ""},
@@ -74,7 +74,7 @@ func TestWhatDeploySends(t *testing.T) {
 	dir := tree(t, "index.html")
 	for arg, kind := range map[string]cluster.Kind{"docs": cluster.KindNotFound, "index.html": cluster.KindInvalid} {
 		if _, err := chooseSource(dir, arg, "--app"); cluster.KindOf(err) != kind ||
-			!strings.Contains(err.Error(), "folder") || strings.Contains(err.(*cluster.Error).Message, dir) {
+			!strings.Contains(err.Error(), "directory") || strings.Contains(err.(*cluster.Error).Message, dir) {
 			t.Errorf("%s: %v", arg, err)
 		}
 	}

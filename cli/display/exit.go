@@ -106,7 +106,7 @@ func Interrupted(message, hint string) error {
 // TimedOut returns the error for --timeout. message names the work that continues, and hint how to watch it.
 func TimedOut(after time.Duration, message, hint string) error {
 	return &CodedError{Err: cluster.Errorf(cluster.KindUnavailable, "timeout", "%s", message).
-		Because("the wait of %s is over", after).WithHint(hint), Code: ExitTimeout}
+		Because("timed out after %s", after).WithHint(hint), Code: ExitTimeout}
 }
 
 // Show prints err's message, reason and hint on stderr. With --json it also prints the problem object on stdout.
@@ -176,7 +176,8 @@ func headline(s string) string {
 	s = PlainText(s)
 	for _, word := range []string{"no ", "app ", "the ", "this ", "there ", "cannot ", "flag ", "host ", "release ",
 		"only ", "a ", "value ", "config ",
-		"you ", "nothing ", "more ", "two ", "deployment ", "image ", "interrupted", "line ", "scope ", "process "} {
+		"you ", "nothing ", "more ", "two ", "deployment ", "image ", "interrupted", "line ", "scope ", "process ",
+		"invalid ", "unknown ", "missing ", "unsupported ", "insecure ", "directory ", "database ", "context "} {
 		if strings.HasPrefix(s, word) {
 			return strings.ToUpper(s[:1]) + s[1:]
 		}

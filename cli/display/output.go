@@ -210,7 +210,7 @@ func ParseColor(when string) error {
 	case "auto", "always", "never":
 		return nil
 	}
-	return cluster.Invalid("color", "--color %s is not known", when).WithHint("use: auto, always or never")
+	return cluster.Invalid("color", "invalid --color value %s", when).WithHint("use: auto, always or never")
 }
 
 // Fields prints pairs of names and values.

@@ -25,7 +25,7 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	found, err := in.InferApp(ctx)
 	if err != nil {
 		e := display.AsError(err)
-		return []display.Finding{display.Warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message,
+		return []display.Finding{display.Warning("app", "specify the app: PAAS_APP=NAME paas doctor", "%s: %s", e.Message,
 			e.Reason), probeApps(ctx, apps, s)}
 	}
 	if found.App == "" {
@@ -33,8 +33,8 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	}
 	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.App })
 	if i < 0 {
-		return []display.Finding{display.Warning("app", "see which there are: paas apps",
-			"there is no app %s in the cluster, or not for you; %s names it", api.OneLine(string(found.App)), found.Source),
+		return []display.Finding{display.Warning("app", "list apps: paas apps",
+			"app %s (from %s) was not found, or you do not have access to it", api.OneLine(string(found.App)), found.Source),
 			probeApps(ctx, apps, s)}
 	}
 	out := []display.Finding{probeApps(ctx, apps[i:i+1], s)}
@@ -47,7 +47,7 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 
 // checkReplicas reports replicas that crash.
 func checkReplicas(list *api.ProcessList, now time.Time) (out []display.Finding) {
-	do := "see what it printed: paas logs -a " + string(list.App)
+	do := "check the logs: paas logs -a " + string(list.App)
 	for _, text := range apps.Crashing(list, now) {
 		out = append(out, display.Finding{Check: "replicas", State: "broken", Text: string(list.App) + ": " + text, Hint: do})
 	}
@@ -74,15 +74,16 @@ func probeApps(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus) d
 		}
 		res, err := apps.EdgeClient(s.EdgeCA).Do(req)
 		if err != nil {
-			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).
+			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s is not responding", a.URL).
 				Because("%v", api.RootCause(err)).
-				WithHint("see: paas status -a "+string(a.Name)+"\nand whether its name leads to a router of the cluster"))
+				WithHint("see: paas status -a "+string(a.Name)+"\n"+
+					"and check that its domain points to one of the cluster's routers"))
 		}
 		_ = res.Body.Close() // a response to HEAD has no body
-		return display.Fine("apps", "%s answers (%s)", a.URL, res.Status)
+		return display.Fine("apps", "%s responds (%s)", a.URL, res.Status)
 	}
 	if len(infos) == 1 && infos[0].Service == nil {
-		return display.Fine("apps", "%s is not meant to answer yet", infos[0].Name)
+		return display.Fine("apps", "%s is not expected to respond yet", infos[0].Name)
 	}
-	return display.Fine("apps", "no app is meant to answer yet")
+	return display.Fine("apps", "no app is expected to respond yet")
 }

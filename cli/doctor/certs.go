@@ -23,10 +23,10 @@ import (
 
 // Who renews which certificate, by itself and long before its end.
 const (
-	renewsNode = "a running server renews it; start it anew: sudo systemctl restart paas (or: paas down && paas up)"
-	renewsEdge = "see why the router does not get a new one: sudo journalctl -u paas -g certificate"
+	renewsNode = "restart the server to renew it: sudo systemctl restart paas (or: paas down && paas up)"
+	renewsEdge = "find out why renewal fails: sudo journalctl -u paas -g certificate"
 
-	renewsACME = renewsEdge + "\nports 80 and 443 have to be open to the world, and the name has to lead here"
+	renewsACME = renewsEdge + "\nports 80 and 443 must be publicly reachable, and the domain must point to this cluster"
 )
 
 // judgeCertificates names those that are not, or not for long, to be trusted.
@@ -42,7 +42,7 @@ func judgeCertificates(all []routing.CertFacts, now time.Time) []display.Finding
 		}
 	}
 	if out == nil && len(all) > 0 {
-		out = append(out, display.Fine("certificates", "certificates looked at: %d; good until %s at least", len(all),
+		out = append(out, display.Fine("certificates", "certificates checked: %d; all valid until at least %s", len(all),
 			first.Format(time.DateOnly)))
 	}
 	return out
@@ -67,10 +67,10 @@ func readNodeCertificate(dir string) []routing.CertFacts {
 			return []routing.CertFacts{certificateOf("this node", renewsNode, c)}
 		}
 	} else if err == nil {
-		err = errors.New("it is no certificate")
+		err = errors.New("not a valid certificate")
 	}
 	return []routing.CertFacts{{Of: "this node (" + path + ")", Err: err,
-		Do: "bring the file back from where it was copied to; or set the host up anew and restore a backup: paas backup restore --help"}}
+		Do: "restore the file from a copy, or reinstall the node from a backup: paas backup restore --help"}}
 }
 
 // serverShown is what a server shows to everybody, before anybody trusts it.
@@ -107,7 +107,7 @@ func probeServer(ctx context.Context, url string) (*serverShown, error) {
 		return nil, err
 	}
 	if res.TLS == nil {
-		return nil, errors.New("it speaks no TLS")
+		return nil, errors.New("the server does not use TLS")
 	}
 	out.cert = certificateOf("the API at "+req.URL.Host, renewsNode, res.TLS.PeerCertificates[0])
 	return out, nil

@@ -48,7 +48,7 @@ func TestDoctorKnowsHowMuchMemoryIsLittle(t *testing.T) {
 		{host.MemoryFacts{AvailableBytes: 2 << 30, TotalBytes: total}, "ok", "2.0 GiB of memory", ""},
 		{host.MemoryFacts{AvailableBytes: 511 << 20, TotalBytes: total}, "warning",
 			"511 of 8192 MiB of memory are available", "paas scale"},
-		{host.MemoryFacts{AvailableBytes: 40 << 20, TotalBytes: total}, "broken", "the kernel will end processes",
+		{host.MemoryFacts{AvailableBytes: 40 << 20, TotalBytes: total}, "broken", "the kernel will kill processes",
 			"ps aux --sort -rss"},
 	} {
 		expect(t, "memory", judgeMemory(c.f), c.state, c.says, c.do)
@@ -87,8 +87,8 @@ func TestDoctorKnowsHowMuchDiskIsLittle(t *testing.T) {
 		{of(100*gb, 50*gb), "ok", "50.0 GiB of disk are free at /var", ""},
 		{of(100*gb, 15*gb), "warning", "builds stop at 90%", "docker builder prune"},
 		{of(4*gb, gb), "warning", "75% full", "docker system df"}, // little is left of a small disk
-		{of(100*gb, 8*gb), "broken", "nothing is built", "docker builder prune"},
-		{of(100*gb, gb/8), "broken", "neither state nor images", "docker system df"},
+		{of(100*gb, 8*gb), "broken", "builds are paused", "docker builder prune"},
+		{of(100*gb, gb/8), "broken", "writes of state and images", "docker system df"},
 		{files, "broken", "20 of 1000 files left", "docker system df"},
 		{readOnly, "broken", "read-only", "dmesg"},
 	} {
@@ -111,19 +111,19 @@ func TestDoctorFindsAClockThatIsWrongEitherWay(t *testing.T) {
 			"2026-03-01T12:00:00Z", ""},
 		"not synchronised": {clockFacts{Free: true}, "warning", "no NTP", "timedatectl set-ntp true"},
 		"behind the state": {clockFacts{Newest: now.Add(10 * time.Second)}, "warning",
-			"10s behind the newest event", "set-ntp"},
+			"10s behind the cluster's latest event", "set-ntp"},
 		"far behind the state": {clockFacts{Newest: now.Add(time.Hour)}, "broken",
-			"1h0m0s behind the newest event", "set-ntp"},
+			"1h0m0s behind the cluster's latest event", "set-ntp"},
 		"behind the server": {clockFacts{Server: now.Add(time.Minute)}, "warning", "1m0s behind the server's", "set-ntp"},
 		"ahead of the server": {clockFacts{Server: now.Add(-time.Minute), Newest: now.Add(-time.Hour)}, "warning",
 			"1m0s ahead of the server's", "set-ntp"},
 		"far ahead": {clockFacts{Server: now.Add(-48 * time.Hour)}, "broken", "48h0m0s ahead",
-			"if it is the server's"},
+			"if the server's clock is wrong"},
 		"ahead, or a slow answer": {clockFacts{Server: now.Add(-8 * time.Second), Took: 3 * time.Second}, "ok", "", ""},
 		"ahead of the hardware": {clockFacts{Free: true, Hardware: now.Add(-40 * time.Minute)}, "warning",
-			"40m0s ahead of the hardware's", "hwclock --systohc"},
+			"40m0s ahead of the hardware clock", "hwclock --systohc"},
 		"behind the hardware": {clockFacts{Free: true, Hardware: now.Add(400 * 24 * time.Hour)}, "warning",
-			"behind the hardware's", "hwclock"},
+			"behind the hardware clock", "hwclock"},
 		"hardware in local time": {clockFacts{Free: true, Hardware: now.Add(5*time.Hour + 30*time.Minute)}, "warning",
 			"no NTP", "set-ntp"},
 		"kept, bad hardware": {clockFacts{Hardware: now.Add(-40 * time.Minute)}, "ok", "", ""},
@@ -148,7 +148,7 @@ func TestDoctorFindsCertificatesThatEnd(t *testing.T) {
 		f               routing.CertFacts
 		state, says, do string
 	}{
-		"node":                {of(-10*day, 20*day, renewsNode), "ok", "good until 2026-03-21 12:00 UTC", ""},
+		"node":                {of(-10*day, 20*day, renewsNode), "ok", "valid until 2026-03-21 12:00 UTC", ""},
 		"node, being renewed": {of(-21*day, 9*day, renewsNode), "ok", "", ""},
 		"node, not renewed": {of(-26*day, 4*day, renewsNode), "warning",
 			"expires at 2026-03-05 12:00 UTC and should have been renewed", "systemctl restart paas"},
@@ -159,7 +159,7 @@ func TestDoctorFindsCertificatesThatEnd(t *testing.T) {
 		"none": {routing.CertFacts{Of: "x", Err: errors.New("unrecognized name"), Do: renewsACME},
 			"broken", "unrecognized name", "ports 80 and 443"},
 		"not yet": {of(day, 31*day, renewsNode), "broken",
-			"begins at 2026-03-02 12:00 UTC, and this clock says 2026-03-01", "set-ntp"},
+			"valid from 2026-03-02 12:00 UTC, but the local time is 2026-03-01", "set-ntp"},
 		"authority": {of(-3600*day, 50*day, renewsNode), "ok", "", ""},
 	} {
 		expect(t, name, routing.CheckCertificate(c.f, now), c.state, c.says, c.do)
@@ -237,7 +237,7 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	if len(got) != 1 {
 		t.Fatalf("got %+v", got)
 	}
-	expect(t, "damaged", routing.CheckCertificate(got[0], time.Now()), "broken", "it is no certificate",
+	expect(t, "damaged", routing.CheckCertificate(got[0], time.Now()), "broken", "not a valid certificate",
 		"paas backup restore --help")
 }
 
@@ -266,5 +266,5 @@ func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {
 	if err := r.Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, "its own", checkPorts(dir)[0], "ok", "has its ports", "")
+	expect(t, "its own", checkPorts(dir)[0], "ok", "is listening on its ports", "")
 }

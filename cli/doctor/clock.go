@@ -57,31 +57,31 @@ func readClock(root string, now time.Time) clockFacts {
 // know: the state holds times that are past, the server has a clock of its own,
 // and so has the hardware.
 func judgeClock(f clockFacts) display.Finding {
-	const do = "set it: sudo timedatectl set-ntp true"
+	const do = "enable time synchronization: sudo timedatectl set-ntp true"
 	if behind := f.Newest.Sub(f.Now); !f.Newest.IsZero() && behind > maxSkew {
-		return skewed(behind, "behind the newest event of the cluster", do)
+		return skewed(behind, "behind the cluster's latest event", do)
 	}
 	if !f.Server.IsZero() {
 		apart, bound := f.Now.Sub(f.Server), maxSkew+f.Took+dateGrain
 		if apart > bound {
-			return skewed(apart, "ahead of the server's", do+"\nif it is the server's that is wrong, set that one")
+			return skewed(apart, "ahead of the server's clock", do+"\nif the server's clock is wrong, run that on the server")
 		}
 		if -apart > bound {
-			return skewed(-apart, "behind the server's", do+"\nif it is the server's that is wrong, set that one")
+			return skewed(-apart, "behind the server's clock", do+"\nif the server's clock is wrong, run that on the server")
 		}
 	}
 	if !f.Free {
-		return display.Fine("clock", "the clock says %s", f.Now.UTC().Format(time.RFC3339))
+		return display.Fine("clock", "the time is %s", f.Now.UTC().Format(time.RFC3339))
 	}
 	if apart := f.Now.Sub(f.Hardware); !f.Hardware.IsZero() && !wholeZone(apart) {
 		where := "ahead of"
 		if apart < 0 {
 			where = "behind"
 		}
-		return display.Warning("clock", do+"\nif the clock is right: sudo hwclock --systohc",
-			"nothing keeps the clock right, and it is %s %s the hardware's", display.ShortDuration(apart.Abs()), where)
+		return display.Warning("clock", do+"\nif the system clock is correct: sudo hwclock --systohc",
+			"the clock is not synchronized, and is %s %s the hardware clock", display.ShortDuration(apart.Abs()), where)
 	}
-	return display.Warning("clock", do, "nothing keeps the clock right (no NTP); it says %s", f.Now.UTC().Format(time.RFC3339))
+	return display.Warning("clock", do, "the clock is not synchronized (no NTP); the time is %s", f.Now.UTC().Format(time.RFC3339))
 }
 
 // wholeZone reports whether a hardware clock is as far away as a zone may be:
@@ -96,5 +96,5 @@ func skewed(by time.Duration, how, do string) display.Finding {
 	}
 	return display.Broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s",
 		display.ShortDuration(by), how).
-		Because("%s", fmt.Sprintf("certificates and tokens bear %s", display.ShortDuration(badSkew))).WithHint(do))
+		Because("%s", fmt.Sprintf("certificates and tokens tolerate a skew of %s", display.ShortDuration(badSkew))).WithHint(do))
 }

@@ -23,13 +23,14 @@ import (
 
 // Verb returns the command "paas doctor".
 func Verb() *command.Verb {
-	return &command.Verb{Name: "doctor", Group: command.GroupOperate, Summary: "find out why something does not work",
+	return &command.Verb{Name: "doctor", Group: command.GroupOperate, Summary: "diagnose problems with this host, the cluster and the app",
 		Run: doctor, Needs: command.NeedsNothing,
 		Flags: append(command.ServerFlags(),
-			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state on this host",
-				DefaultText: "where paas up or paas server keeps it"}),
-		About: "It looks at this host, the cluster, and the app whose folder this is, and changes nothing. Each line is\n" +
-			"fine (✓), worth knowing (!) or broken (✗), with what to do; the exit code is 1 when something is broken.",
+			&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory on this host",
+				DefaultText: "the one used by paas up or paas server"}),
+		About: "Checks this host, the cluster, and the app in the current directory, without changing anything. Each\n" +
+			"check reports OK (✓), a warning (!) or a failure (✗), with a suggested fix. The exit code is 1 if\n" +
+			"any check fails.",
 		Examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}
 }
 
@@ -128,11 +129,11 @@ func checkDocker(ctx context.Context) display.Finding {
 func checkBuildLimits(ctx context.Context) display.Finding {
 	err := builder.CheckLimits(ctx)
 	if err == nil {
-		return display.Fine("build limits", "build steps are limited in memory, processes and CPU")
+		return display.Fine("build limits", "build steps have memory, process and CPU limits")
 	}
 	e := display.AsError(err)
 	return display.Warning("build limits",
-		"run paas as root on the engine's host; with the systemd driver the engine needs version 2 of control groups",
+		"run paas as root on the Docker host; with the systemd cgroup driver, Docker needs cgroup v2",
 		"%s: %s", e.Message, e.Reason)
 }
 
@@ -147,7 +148,7 @@ func checkGit(ctx context.Context) display.Finding {
 func checkContext(in *command.Invocation) (*command.Target, display.Finding) {
 	t, err := in.FindTarget()
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
-		return nil, display.Warning("context", display.AsError(err).Hint, "no cluster is chosen yet")
+		return nil, display.Warning("context", display.AsError(err).Hint, "no cluster selected yet")
 	}
 	if err != nil {
 		return nil, display.Broken("context", err)
@@ -172,14 +173,14 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	if err != nil {
 		return []display.Finding{display.Broken("server", in.Explain(t, err))}, false
 	}
-	out = []display.Finding{display.Fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version,
+	out = []display.Finding{display.Fine("server", "server %s responds in %s, leader %s, %d of %d nodes up", s.Version,
 		display.ShortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
 	if s.Version != in.Version {
 		out = append(out, display.Warning("version", "install the same version on both",
-			"this tool is %s, the server is %s", in.Version, s.Version))
+			"the CLI is %s, the server is %s", in.Version, s.Version))
 	}
 	if s.NodesUp < s.Nodes {
-		out = append(out, display.Warning("nodes", "see which: paas nodes", "%s %s down",
+		out = append(out, display.Warning("nodes", "list nodes: paas nodes", "%s %s down",
 			format.Count(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
 	}
 	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
@@ -208,11 +209,11 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 
 // checkLowSpace reports file systems that are low on space or full.
 func checkLowSpace(low api.NodeSpace) display.Finding {
-	const do = "see what is large: docker system df; drop build caches: docker builder prune"
+	const do = "check usage: docker system df; clear the build cache: docker builder prune"
 	text := fmt.Sprintf("the disk of node %s at %s is %s", low.Node, low.Path, low.Space)
 	if low.Level == cluster.SpaceFull {
 		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "%s", text).
-			Because("nothing is built until it is freed").WithHint(do))
+			Because("builds are paused until space is freed").WithHint(do))
 	}
 	return display.Warning("disk", do, "%s; builds stop at 90%%", text)
 }
@@ -225,10 +226,9 @@ func checkNames(ctx context.Context, port int) display.Finding {
 	const name = "app.localhost"
 	addrs, err := net.DefaultResolver.LookupHost(ctx, name)
 	if err == nil && len(addrs) > 0 && net.ParseIP(addrs[0]).IsLoopback() {
-		return display.Fine("names", "%s leads here", name)
+		return display.Fine("names", "%s resolves to this host", name)
 	}
 	return display.Warning("names",
-		"browsers and newer curls know by themselves; older ones need --resolve APP.localhost:"+strconv.Itoa(port)+
-			":127.0.0.1,\n"+
-			"other programs libnss-myhostname", "the system's resolver does not know %s", name)
+		"browsers and recent curl versions resolve it themselves; older curl needs --resolve APP.localhost:"+strconv.Itoa(port)+
+			":127.0.0.1,\nand other programs need libnss-myhostname", "the system resolver cannot resolve %s", name)
 }

@@ -25,13 +25,13 @@ import (
 func TestDoctorNamesMissingKernelFeatures(t *testing.T) {
 	all := kernelFacts{Overlay: true, CgroupMemory: true, CgroupPIDs: true, Nftables: true, Bridge: true, Seccomp: true}
 	for says, lacks := range map[string]func(*kernelFacts){
-		"has what containers need": func(*kernelFacts) {},
-		"modprobe overlay":         func(f *kernelFacts) { f.Overlay = false },
-		"cgroup_enable=memory":     func(f *kernelFacts) { f.CgroupMemory = false },
-		"CONFIG_CGROUP_PIDS":       func(f *kernelFacts) { f.CgroupPIDs = false },
-		"modprobe nf_tables":       func(f *kernelFacts) { f.Nftables = false },
-		"modprobe br_netfilter":    func(f *kernelFacts) { f.Bridge = false },
-		"CONFIG_SECCOMP_FILTER":    func(f *kernelFacts) { f.Seccomp = false },
+		"supports all required container features": func(*kernelFacts) {},
+		"modprobe overlay":                         func(f *kernelFacts) { f.Overlay = false },
+		"cgroup_enable=memory":                     func(f *kernelFacts) { f.CgroupMemory = false },
+		"CONFIG_CGROUP_PIDS":                       func(f *kernelFacts) { f.CgroupPIDs = false },
+		"modprobe nf_tables":                       func(f *kernelFacts) { f.Nftables = false },
+		"modprobe br_netfilter":                    func(f *kernelFacts) { f.Bridge = false },
+		"CONFIG_SECCOMP_FILTER":                    func(f *kernelFacts) { f.Seccomp = false },
 	} {
 		f := all
 		lacks(&f)
@@ -102,11 +102,11 @@ func TestDoctorComparesNamesWithRouters(t *testing.T) {
 		state string
 		says  string
 	}{
-		{[]netip.Addr{router}, nil, "ok", "leads to a router"},
-		{[]netip.Addr{other, router}, nil, "warning", "remove the records of shop.example.com for 198.51.100.7"},
-		{[]netip.Addr{netip.MustParseAddr("::ffff:192.0.2.10")}, nil, "ok", "leads to a router"},
+		{[]netip.Addr{router}, nil, "ok", "points to a router"},
+		{[]netip.Addr{other, router}, nil, "warning", "remove the records for shop.example.com that point to 198.51.100.7"},
+		{[]netip.Addr{netip.MustParseAddr("::ffff:192.0.2.10")}, nil, "ok", "points to a router"},
 		{[]netip.Addr{other}, nil, "warning", "point it to 192.0.2.10"},
-		{nil, &net.DNSError{Err: "no such host", Name: "a"}, "broken", "for 192.0.2.10"},
+		{nil, &net.DNSError{Err: "no such host", Name: "a"}, "broken", "that points to 192.0.2.10"},
 		{nil, errors.New("timeout"), "broken", "timeout"},
 	} {
 		f := checkDomain("shop.example.com", "shop.example.com", c.found, c.err, []netip.Addr{router}, []netip.Addr{router})
@@ -115,7 +115,7 @@ func TestDoctorComparesNamesWithRouters(t *testing.T) {
 		}
 	}
 	if f := checkDomain("blog.apps.example.com", "*.apps.example.com", nil, nil, nil,
-		[]netip.Addr{router}); !strings.Contains(f.Hint, "record of *.apps.example.com for 192.0.2.10") {
+		[]netip.Addr{router}); !strings.Contains(f.Hint, "record for *.apps.example.com that points to 192.0.2.10") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -189,10 +189,10 @@ func TestDoctorReportsCrashes(t *testing.T) {
 		o                 cluster.Observation
 	}{
 		{"well", "", "", cluster.Observation{State: cluster.AllocationHealthy, StartedAt: now.Add(-time.Hour)}},
-		{"ended once", "warning", "blog: web.1 exited with code 3, started again 12m ago",
+		{"ended once", "warning", "blog: web.1 exited with code 3, restarted 12m ago",
 			cluster.Observation{State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3,
 				StartedAt: now.Add(-12 * time.Minute)}},
-		{"in a loop", "broken", "blog: web.1 does not stay up: it has ended 4 times, the last time with exit code 3",
+		{"in a loop", "broken", "blog: web.1 keeps crashing: it has exited 4 times, most recently with exit code 3",
 			cluster.Observation{State: cluster.AllocationBackoff, Restarts: 4, ExitCode: 3, StartedAt: now.Add(-time.Minute)}},
 	} {
 		list := &api.ProcessList{App: "blog",
@@ -201,7 +201,7 @@ func TestDoctorReportsCrashes(t *testing.T) {
 		var want []display.Finding
 		if c.state != "" {
 			want = []display.Finding{{Check: "replicas", State: c.state, Text: c.text,
-				Hint: "see what it printed: paas logs -a blog"}}
+				Hint: "check the logs: paas logs -a blog"}}
 		}
 		if d := cmp.Diff(want, checkReplicas(list, now)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, d)

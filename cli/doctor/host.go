@@ -59,22 +59,22 @@ func judgeKernel(f kernelFacts) []display.Finding {
 					WithHint(do)))
 		}
 	}
-	missing(f.Overlay, "overlay file system", "images are stacked with it", "load it: sudo modprobe overlay")
-	missing(f.CgroupMemory, "memory control groups", "without them no app has a memory limit",
-		"add cgroup_enable=memory to the kernel's command line, and reboot")
-	missing(f.CgroupPIDs, "process control groups",
-		"without them one app can start so many processes that nobody else gets any",
-		"take a kernel with CONFIG_CGROUP_PIDS; those of distributions have it")
+	missing(f.Overlay, "overlay file system", "Docker needs it for image layers", "load it: sudo modprobe overlay")
+	missing(f.CgroupMemory, "memory cgroups", "memory limits cannot be enforced without them",
+		"add cgroup_enable=memory to the kernel command line and reboot")
+	missing(f.CgroupPIDs, "pids cgroups",
+		"without them, one app can exhaust the host's process IDs",
+		"use a kernel with CONFIG_CGROUP_PIDS, such as a distribution kernel")
 	missing(f.Nftables, "packet filter (nf_tables or ip_tables)", "apps could reach the host's own services",
 		"load it: sudo modprobe nf_tables")
-	missing(f.Seccomp, "seccomp", "without it the engine lets apps make every system call",
-		"take a kernel with CONFIG_SECCOMP_FILTER; those of distributions have it")
+	missing(f.Seccomp, "seccomp", "without it, Docker cannot restrict the system calls of apps",
+		"use a kernel with CONFIG_SECCOMP_FILTER, such as a distribution kernel")
 	if !f.Bridge && len(out) == 0 {
 		return []display.Finding{display.Warning("kernel", "load it: sudo modprobe br_netfilter",
 			"the kernel has no br_netfilter: traffic between apps on one bridge is not filtered")}
 	}
 	if out == nil {
-		return []display.Finding{display.Fine("kernel", "the kernel has what containers need")}
+		return []display.Finding{display.Fine("kernel", "the kernel supports all required container features")}
 	}
 	return out
 }

@@ -65,7 +65,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus,
 			hosts = append(hosts, servedHost{d.Host, d.TLS, routers})
 			if d.Missing != "" && !d.NextTry.IsZero() { // what DNS lacks is judged below
 				out = append(out, display.Warning("certificates",
-					"visitors get the cluster's own meanwhile; see: paas domains -a "+string(a.Name),
+					"a certificate from the internal CA is served until then; see: paas domains -a "+string(a.Name),
 					"%s has no public certificate yet: %s", d.Host, routing.WaitsFor(d, time.Now())))
 			}
 			if apps.LocalName(string(d.Host)) || d.Default && wild {
@@ -133,9 +133,9 @@ func checkDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 		if err != nil {
 			why = fmt.Sprint(api.RootCause(err))
 		}
-		return display.Broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s leads nowhere", host).
+		return display.Broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s does not resolve", host).
 			Because("%s", why).
-			WithHint("add an A or AAAA record of "+record+" for "+at))
+			WithHint("add an A or AAAA record for "+record+" that points to "+at))
 	}
 	var elsewhere []netip.Addr
 	for _, a := range found {
@@ -145,14 +145,14 @@ func checkDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 	}
 	switch len(elsewhere) {
 	case 0:
-		return display.Fine("domains", "%s leads to a router", host)
+		return display.Fine("domains", "%s points to a router", host)
 	case len(found):
-		return display.Warning("domains", "if no balancer or address translation stands between, point "+it+" to "+at,
-			"%s leads to %s, where no router of this cluster is known", host, addresses(elsewhere))
+		return display.Warning("domains", "unless it is behind a load balancer or NAT, point "+it+" to "+at,
+			"%s points to %s, which is not a known router of this cluster", host, addresses(elsewhere))
 	}
 	return display.Warning("domains",
-		"part of the visitors ends there: remove the records of "+record+" for "+addresses(elsewhere),
-		"%s leads to a router, and to %s, where none of this cluster is known", host, addresses(elsewhere))
+		"some requests will miss the cluster: remove the records for "+record+" that point to "+addresses(elsewhere),
+		"%s points to a router, but also to %s, which is not a known router of this cluster", host, addresses(elsewhere))
 }
 
 func addresses(list []netip.Addr) string {

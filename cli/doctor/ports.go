@@ -28,7 +28,7 @@ func checkPorts(dir string) []display.Finding {
 		r = &command.UpRecord{Context: command.DevContext}
 	}
 	if r.Alive() {
-		return []display.Finding{display.Fine("ports", "process %d of paas has its ports", r.PID)}
+		return []display.Finding{display.Fine("ports", "paas (process %d) is listening on its ports", r.PID)}
 	}
 	var out []display.Finding
 	var ports []string
@@ -45,19 +45,19 @@ func checkPorts(dir string) []display.Finding {
 		ports = append(ports, port)
 	}
 	if out == nil {
-		out = append(out, display.Fine("ports", "the ports of paas are free: %s", strings.Join(ports, ", ")))
+		out = append(out, display.Fine("ports", "the required ports are free: %s", strings.Join(ports, ", ")))
 	}
 	return out
 }
 
 // portFinding returns the finding for a port in use, with its owner and a hint.
 func portFinding(f portFacts) display.Finding {
-	do := "paas up takes the next free one; or choose: paas up --" + f.Flag + " ADDRESS"
+	do := "paas up uses the next free port, or choose one: paas up --" + f.Flag + " ADDRESS"
 	if f.Fixed {
 		do = "choose another one: paas server --" + f.Flag + " ADDRESS"
 	}
 	if f.Owner == "" {
-		return display.Warning("ports", do+"\nwho has it: sudo paas doctor", "%s is in use", f.Addr)
+		return display.Warning("ports", do+"\nfind the process: sudo paas doctor", "%s is in use", f.Addr)
 	}
 	return display.Warning("ports", do+"\nor stop "+f.Owner, "%s is in use by %s", f.Addr, f.Owner)
 }

@@ -22,16 +22,16 @@ const (
 )
 
 func judgeMemory(f host.MemoryFacts) display.Finding {
-	const do = "stop something, or scale apps down: paas scale\nwhat takes it: ps aux --sort -rss"
+	const do = "stop other programs, or scale apps down: paas scale\nlist processes by memory: ps aux --sort -rss"
 	text := fmt.Sprintf("%d of %d MiB of memory are available", f.AvailableBytes>>20, f.TotalBytes>>20)
 	switch {
 	case f.Err != nil:
-		return display.Warning("memory", "", "memory is not known: %v", f.Err)
+		return display.Warning("memory", "", "cannot determine available memory: %v", f.Err)
 	case f.AvailableBytes < badMemory:
 		return display.Broken("memory", cluster.Errorf(cluster.KindUnavailable, "memory", "%s", text).
-			Because("the kernel will end processes to get some").WithHint(do))
+			Because("the kernel will kill processes to free memory").WithHint(do))
 	case f.AvailableBytes < lowMemory:
-		return display.Warning("memory", do, "%s; builds want %d MiB", text, lowMemory>>20)
+		return display.Warning("memory", do, "%s; builds need %d MiB", text, lowMemory>>20)
 	}
 	return display.Fine("memory", "%.1f GiB of memory are available", float64(f.AvailableBytes)/(1<<30))
 }
@@ -66,7 +66,7 @@ func readDisks(dirs ...string) []diskFacts {
 
 func judgeDisks(all []diskFacts) []display.Finding {
 	if len(all) == 0 {
-		return []display.Finding{display.Warning("disk", "", "how full the disk is, is not known")}
+		return []display.Finding{display.Warning("disk", "", "cannot determine disk usage")}
 	}
 	var out []display.Finding
 	for _, f := range all {
@@ -78,7 +78,7 @@ func judgeDisks(all []diskFacts) []display.Finding {
 // judgeDisk judges as a cluster does, and knows in addition how little is too
 // little on a small disk.
 func judgeDisk(f diskFacts) display.Finding {
-	const do = "see what is large: docker system df; drop build caches: docker builder prune"
+	const do = "check usage: docker system df; clear the build cache: docker builder prune"
 	bad := func(why, do string) display.Finding {
 		return display.Broken("disk",
 			cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is %s", f.Path, f.Space).Because("%s", why).
@@ -87,11 +87,11 @@ func judgeDisk(f diskFacts) display.Finding {
 	switch level := f.Judge(cluster.SpaceAmple); {
 	case f.ReadOnly:
 		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is read-only", f.Path).
-			Because("it was mounted so, or the kernel found errors on it").WithHint("see what the kernel says: sudo dmesg"))
+			Because("it was mounted read-only, or the kernel found errors on it").WithHint("check the kernel log: sudo dmesg"))
 	case f.FreeBytes < badDisk:
-		return bad("neither state nor images can be written for long", do)
+		return bad("writes of state and images will soon fail", do)
 	case level == cluster.SpaceFull:
-		return bad("nothing is built until some is freed", do)
+		return bad("builds are paused until space is freed", do)
 	case level == cluster.SpaceTight, f.FreeBytes < lowDisk:
 		return display.Warning("disk", do, "the disk at %s is %s; builds stop at 90%%", f.Path, f.Space)
 	}

@@ -25,28 +25,29 @@ import (
 // AgentVerb returns the command "paas agent".
 func AgentVerb() *command.Verb {
 	return &command.Verb{Name: "agent", Group: command.GroupRun,
-		Summary: "run an agent: apps of one host, and a router if you like", Run: runAgent,
-		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
-			"start adopts them. On first start it joins a cluster; later it knows where it belongs, and starts\n" +
-			"without any server.",
+		Summary: "run an agent node: apps and an optional router", Run: runAgent,
+		About: "Runs in the foreground, for use with systemd. SIGTERM stops the agent but leaves apps running, and\n" +
+			"the next start adopts them. The agent joins a cluster on first start. After that, it can start even\n" +
+			"when no server is reachable.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart",
+			&cli.StringFlag{Name: "data", Usage: "`DIR`: directory for persistent state",
 				EnvVars: []string{"PAAS_DATA"}},
 			&cli.StringFlag{Name: "advertise",
-				Usage:   "`IP` that others reach this host at; that towards the servers if it is not given",
+				Usage:   "`IP`: address at which other nodes reach this one; defaults to the one that routes to the servers",
 				EnvVars: []string{"PAAS_ADVERTISE"}},
-			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone",
-				Value: "default", EnvVars: []string{"PAAS_ZONE"}},
+			zoneFlag(),
 			joinFlag(),
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the host, instead of its own"},
-			&cli.StringSliceFlag{Name: "label", Usage: "`KEY=VALUE` that placement may ask for; may be repeated"},
-			&cli.BoolFlag{Name: "router", Usage: "run a router here, too"},
-			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of the port between hosts", Value: ":7443"},
-			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of the router's plain HTTP, which redirects", Value: ":80"},
-			&cli.StringFlag{Name: "https", Usage: "`ADDRESS` of the router's HTTPS", Value: ":443"},
+			&cli.StringFlag{Name: "name", Usage: "`NAME`: node name; defaults to the host name"},
+			&cli.StringSliceFlag{Name: "label", Usage: "`KEY=VALUE`: node label for placement constraints; repeatable"},
+			&cli.BoolFlag{Name: "router", Usage: "also run a router on this node"},
+			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`: listen address for traffic between nodes", Value: ":7443"},
+			&cli.StringFlag{Name: "http",
+				Usage: "`ADDRESS`: the router's HTTP listen address, which redirects to HTTPS", Value: ":80"},
+			&cli.StringFlag{Name: "https", Usage: "`ADDRESS`: the router's HTTPS listen address", Value: ":443"},
 			trustFlag(),
 			http3Flag(),
-			&cli.StringFlag{Name: "offer", Usage: "more TCP `PORTS` of this host that apps may reach, with commas between"},
+			&cli.StringFlag{Name: "offer",
+				Usage: "`PORTS`: additional TCP ports on this host that apps may reach, comma-separated"},
 		}, append(shareFlags(), logFlags("info")...)...),
 		Examples: []string{"paas agent --data /var/lib/paas --advertise 192.0.2.20 --zone b --join 'paas://…'",
 			"paas agent --data /var/lib/paas --router --label disk=ssd"}}
@@ -140,7 +141,7 @@ func readAgentSettings(in *command.Invocation) (agentSettings, error) {
 	if text := in.String("advertise"); text != "" {
 		if s.advertise, err = netip.ParseAddr(text); err != nil {
 			return s, cluster.Invalid("advertise", "--advertise is not an IP address").
-				WithHint("give the address that other hosts reach this one at: --advertise 192.0.2.20")
+				WithHint("use an address that other nodes can reach: --advertise 192.0.2.20")
 		}
 		if err := checkReachable(s.advertise); err != nil {
 			return s, err
@@ -190,7 +191,7 @@ func agentPorts(in *command.Invocation, s *agentSettings) error {
 
 func agentDataDir(in *command.Invocation) (string, error) {
 	if in.String("data") == "" {
-		return "", cluster.Invalid("data", "the data directory is missing").WithHint("name it: paas agent --data /var/lib/paas")
+		return "", cluster.Invalid("data", "no data directory specified").WithHint("specify one: paas agent --data /var/lib/paas")
 	}
 	if err := command.ValidatePath("data", in.String("data")); err != nil {
 		return "", err
@@ -215,7 +216,7 @@ func hostLabels(words []string) (map[string]string, error) {
 		key, value, found := strings.Cut(w, "=")
 		if !found {
 			return nil, cluster.Invalid("label", "--label %s has no value", api.OneLine(w)).
-				WithHint("write it as --label disk=ssd")
+				WithHint("use KEY=VALUE: --label disk=ssd")
 		}
 		if err := errors.Join(cluster.ValidateLabel("label", key), cluster.ValidateLabel("label value", value)); err != nil {
 			return nil, err
@@ -241,7 +242,7 @@ func joinAgent(ctx context.Context, in *command.Invocation, s agentSettings) (*a
 			return nil, err
 		}
 		warnElsewhere(in, address.Addr())
-		in.Out.Notef("Joining the cluster of %s …\n", strings.Join(s.join.Addresses, ", "))
+		in.Out.Notef("Joining the cluster at %s …\n", strings.Join(s.join.Addresses, ", "))
 		r, err := agent.Join(ctx, s.dir, *s.join,
 			api.JoinRequest{Name: s.name, Zone: s.zone, Labels: s.labels, Address: address.String(),
 				Router: s.router != nil, Apps: true})
@@ -254,8 +255,8 @@ func joinAgent(ctx context.Context, in *command.Invocation, s agentSettings) (*a
 	}
 	m, err := agent.LoadMembership(s.dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, cluster.Invalid("join", "the agent cannot start").Because("%s holds no place in a cluster", s.dir).
-			WithHint("make a join string on a server: paas join create\nand start the agent with it: paas agent --data " +
+		return nil, cluster.Invalid("join", "the agent cannot start").Because("the data directory %s has not joined a cluster", s.dir).
+			WithHint("create a join token: paas join create\nthen start the agent with it: paas agent --data " +
 				display.ShellWord(s.dir) + " --join 'paas://…'")
 	}
 	if err != nil {
@@ -263,8 +264,8 @@ func joinAgent(ctx context.Context, in *command.Invocation, s agentSettings) (*a
 	}
 	if m.Node().Role != identity.RoleAgent {
 		return nil, cluster.Conflict("role", "the agent cannot start from %s", s.dir).
-			Because("this host is a server of a cluster there").
-			WithHint("start it as what it is: paas server --data " + display.ShellWord(s.dir))
+			Because("that data directory belongs to a server").
+			WithHint("start it as a server: paas server --data " + display.ShellWord(s.dir))
 	}
 	return m, nil
 }
@@ -292,9 +293,9 @@ func (s agentSettings) address(servers []string) (netip.AddrPort, error) {
 		_ = conn.Close() // it was only to see
 		return netip.AddrPortFrom(own.Unmap(), ap.Port()), nil
 	}
-	return ap, cluster.Invalid("advertise", "it is not known how other hosts reach this one").
-		Because("no route leads to a server").
-		WithHint("say it: --advertise IP")
+	return ap, cluster.Invalid("advertise", "cannot determine the address to advertise").
+		Because("no route to any server").
+		WithHint("specify it: --advertise IP")
 }
 
 // callAddress is where hosts that lost the others are heard: nowhere if nobody else

@@ -21,33 +21,35 @@ import (
 // BackupVerb returns the command "paas backup".
 func BackupVerb() *command.Verb {
 	return &command.Verb{Name: "backup", Group: command.GroupOperate,
-		Summary:  "save the cluster's state, encrypted, and bring it back",
+		Summary:  "back up and restore the cluster state",
 		Examples: []string{"paas backup create state.backup", "paas backup restore state.backup --data /var/lib/paas"},
 		Verbs: []*command.Verb{
-			{Name: "verify", Summary: "read a whole backup and say what it holds", Args: "FILE|URL", Takes: command.One,
+			{Name: "verify", Summary: "verify a backup and summarize its contents", Args: "FILE|URL", Takes: command.One,
 				Run: verifyBackup, Flags: sourceFlags(),
-				About: "It needs no server: nothing is changed, and what a restore would read is read. URL is that of a bucket.",
+				About: "Reads everything that a restore would read, without a server and without changing anything.\n" +
+					"URL is a bucket URL.",
 				Examples: []string{"paas backup verify state.backup --passphrase-file pass.txt",
 					"paas backup verify https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
 			{Name: "list", Summary: "list the scheduled backups in a bucket", Args: "URL", Takes: command.One,
 				Run: listBucket, Flags: append(command.BucketFlags(), passphraseFlag()),
-				About:    "It needs no server. The passphrase is the line that paas backup storage key prints.",
+				About:    "Runs without a server. Use the passphrase from paas backup storage key.",
 				Examples: []string{"paas backup list https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
-			{Name: "create", Summary: "write an encrypted backup of the state", Args: "[FILE]", Takes: command.UpToOne,
+			{Name: "create", Summary: "create an encrypted backup of the cluster state", Args: "[FILE]", Takes: command.UpToOne,
 				Needs: command.NeedsServer, Run: createBackup, Flags: []cli.Flag{passphraseFlag(),
 					&cli.BoolFlag{Name: "with-images",
-						Usage: "git repositories and images of current releases, too: apps serve without a push after a restore"}},
-				About: "It holds apps, releases, config, certificates and the keys to them, but no data of volumes.\n" +
-					"FILE - is stdout. Whoever restores it needs the passphrase.",
+						Usage: "include git repositories and current images, so that restored apps run without a push"}},
+				About: "The backup contains apps, releases, config, certificates and their keys, but no volume data. Use -\n" +
+					"as FILE to write to stdout. You need the passphrase to restore it.",
 				Examples: []string{"paas backup create state.backup --passphrase-file pass.txt",
 					"paas backup create all.backup --with-images"}},
-			{Name: "restore", Summary: "fill a new server's data directory from a backup", Args: "FILE|URL",
+			{Name: "restore", Summary: "restore a backup into a new data directory", Args: "FILE|URL",
 				Takes: command.One, Run: restoreBackup,
 				Flags: append(restoreFlags(),
-					&cli.StringFlag{Name: "data", Usage: "data `DIR` of the new server; it must be empty"}),
-				About: "It runs on the server's host, without a server. Start the server with the same directory then;\n" +
-					"it prints a login. It is the same cluster, so stop the original first. From the URL of a bucket\n" +
-					"it also restores databases and volumes; paas server --restore URL does both steps.",
+					&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory of the new server; must be empty"}),
+				About: "Run this on the new server's host before you start the server. Then start the server with the same\n" +
+					"directory; it prints a login command. The restored cluster has the same identity, so stop the\n" +
+					"original first. A restore from a bucket URL includes databases and volumes. paas server --restore\n" +
+					"URL restores and starts in one step.",
 				Examples: []string{"paas backup restore state.backup --data /var/lib/paas",
 					"paas backup restore https://s3.example.com/backups --key-id AKIAEXAMPLE --data /var/lib/paas"}},
 			storage.BackupStorageVerb(),
@@ -60,7 +62,7 @@ func createBackup(ctx context.Context, in *command.Invocation) error {
 		name = "paas-" + time.Now().UTC().Format("20060102-150405") + ".backup"
 	}
 	if name == "-" && in.Out.OutTTY {
-		return cluster.Invalid("file", "a backup is not written to a terminal").WithHint("name a file: paas backup create FILE")
+		return cluster.Invalid("file", "cannot write a backup to a terminal").WithHint("specify a file: paas backup create FILE")
 	}
 	pass, err := backupPassphrase(in)
 	if err != nil {
@@ -109,22 +111,22 @@ func printNotInBackup(in *command.Invocation, v *server.Verified, ask api.MakeBa
 	o := in.Out
 	switch {
 	case !ask.Images:
-		o.Notef("  Not in it: images, git repositories, data of volumes, metrics, logs\n")
+		o.Notef("  Not included: images, git repositories, volume data, metrics, logs\n")
 	case len(v.NeedPush) > 0:
-		o.Notef("  Not in it: data of volumes, metrics, logs, and images that no server has\n")
+		o.Notef("  Not included: volume data, metrics, logs, and images that no server has\n")
 	default:
-		o.Notef("  Not in it: data of volumes, metrics, logs\n")
+		o.Notef("  Not included: volume data, metrics, logs\n")
 	}
 	if len(v.Services) > 0 {
-		o.Warnf("the data of these services is not in it: %s; see where their own backups are: paas databases info NAME",
+		o.Warnf("the data of these databases is not included: %s; to find their backups: paas databases info NAME",
 			display.Join(v.Services))
 	}
 	if len(v.NeedPush) == 0 {
 		return
 	}
-	o.Notef("  After a restore these apps need a push before they serve: %s\n", display.Join(v.NeedPush))
+	o.Notef("  After a restore, these apps must be pushed again: %s\n", display.Join(v.NeedPush))
 	if !ask.Images {
-		o.Notef("  A backup from which they serve at once:\n")
+		o.Notef("  To avoid that, include the images:\n")
 		o.Next("paas backup create --with-images")
 	}
 }
@@ -133,7 +135,7 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 	if isBucket(in.Arg(0)) {
 		return verifyBucket(ctx, in)
 	}
-	if err := noBucketFlags(in, "leave it out for a file"); err != nil {
+	if err := noBucketFlags(in, "omit the flag when using a file"); err != nil {
 		return err
 	}
 	pass, err := backupPassphrase(in)
@@ -152,9 +154,9 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 	return in.Print(h, func(o *display.Output) {
 		newest := ""
 		if !h.NewestEvent.IsZero() {
-			newest = ", newest event of " + h.NewestEvent.Local().Format(time.DateTime)
+			newest = ", latest event at " + h.NewestEvent.Local().Format(time.DateTime)
 		}
-		o.Done("whole: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, format.Count(h.Apps, "app"),
+		o.Done("verified: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, format.Count(h.Apps, "app"),
 			newest, h.Index, h.Bytes, withImages(h))
 	})
 }
@@ -162,7 +164,7 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 func restoreBackup(ctx context.Context, in *command.Invocation) error {
 	dir := in.String("data")
 	if dir == "" {
-		return cluster.Invalid("data", "the data directory is missing").WithHint("name an empty one: --data DIR")
+		return cluster.Invalid("data", "no data directory specified").WithHint("specify an empty directory: --data DIR")
 	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -174,7 +176,7 @@ func restoreBackup(ctx context.Context, in *command.Invocation) error {
 		}
 		return err
 	}
-	if err := noBucketFlags(in, "leave it out for a file"); err != nil {
+	if err := noBucketFlags(in, "omit the flag when using a file"); err != nil {
 		return err
 	}
 	pass, err := backupPassphrase(in)
@@ -195,20 +197,20 @@ func restoreBackup(ctx context.Context, in *command.Invocation) error {
 		Images   int               `json:"images"`
 		NeedPush []cluster.AppName `json:"need_push,omitempty"`
 	}{dir, v.Images, v.NeedPush}, func(o *display.Output) {
-		o.Done("%s holds the restored state%s", dir, withImages(v))
+		o.Done("state restored to %s%s", dir, withImages(v))
 		printRestoredHint(o, dir)
 		if len(v.NeedPush) > 0 {
-			o.Notef("The backup holds no images of %s: until its next push each of them says that its image cannot be fetched.\n", display.Join(v.NeedPush))
-			o.Notef("Push each one again: git push paas main, or paas deploy -a APP\n")
+			o.Notef("The backup has no images for %s. These apps cannot start until they are deployed again.\n", display.Join(v.NeedPush))
+			o.Notef("Deploy each one: git push paas main, or paas deploy -a APP\n")
 		}
-		o.Notef("It holds no data of volumes: what the hosts have of it is used again.\n")
+		o.Notef("The backup has no volume data; existing data on the nodes is reused.\n")
 	})
 }
 
 func printRestoredHint(o *display.Output, dir string) {
 	o.Next("paas server --data "+display.ShellWord(dir),
-		"or on loopback, for yourself: paas up --detach --data "+display.ShellWord(dir))
-	o.Notef("The server prints a login for its address when it starts.\n")
+		"or as a local cluster: paas up --detach --data "+display.ShellWord(dir))
+	o.Notef("The server prints a login command when it starts.\n")
 }
 
 // backupPassphrase reads the passphrase from a file, the environment or the terminal. An argument would be visible to
@@ -228,8 +230,8 @@ func readPassphrase(in *command.Invocation) (cluster.Redacted, error) {
 	case in.Env("PAAS_BACKUP_PASSPHRASE") != "":
 		return cluster.Redacted(in.Env("PAAS_BACKUP_PASSPHRASE")), nil
 	case !in.MayAsk():
-		return "", cluster.Invalid("passphrase", "the passphrase is missing").Because("there is no terminal to ask on").
-			WithHint("give it: --passphrase-file FILE, or set PAAS_BACKUP_PASSPHRASE")
+		return "", cluster.Invalid("passphrase", "missing passphrase").Because("cannot prompt without a terminal").
+			WithHint("pass --passphrase-file FILE, or set PAAS_BACKUP_PASSPHRASE")
 	}
 	return in.ReadHidden("Passphrase")
 }

@@ -20,19 +20,19 @@ import (
 
 func passphraseFlag() cli.Flag {
 	return &cli.StringFlag{Name: "passphrase-file",
-		Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
+		Usage: "`FILE`: read the passphrase from the first line of this file; - reads stdin (PAAS_BACKUP_PASSPHRASE)"}
 }
 
 // sourceFlags returns the flags that select a backup in a bucket.
 func sourceFlags() []cli.Flag {
 	return append(command.BucketFlags(), passphraseFlag(),
-		&cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
+		&cli.StringFlag{Name: "backup", Usage: "`ID`: backup in the bucket to use; defaults to the latest"})
 }
 
 // restoreFlags returns the flags of a restore from a bucket.
 func restoreFlags() []cli.Flag {
 	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
-		Usage: "`DURATION` to wait for hosts that still have volumes, before restoring these from the bucket"})
+		Usage: "`DURATION`: how long to wait for nodes that still have volumes before restoring those from the bucket"})
 }
 
 func isBucket(source string) bool {
@@ -43,7 +43,7 @@ func isBucket(source string) bool {
 func noBucketFlags(in *command.Invocation, hint string) error {
 	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
 		if in.IsSet(name) {
-			return cluster.Invalid("bucket", "--%s needs the URL of a bucket", name).WithHint(hint)
+			return cluster.Invalid("bucket", "--%s requires a bucket URL", name).WithHint(hint)
 		}
 	}
 	return nil
@@ -53,8 +53,8 @@ func noBucketFlags(in *command.Invocation, hint string) error {
 func bucketSource(in *command.Invocation, url string) (from server.BucketSource, err error) {
 	from.Backup = in.String("backup")
 	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
-		return from, cluster.Invalid("backup", "--wait-for-hosts is not a duration").
-			WithHint("write it like this: --wait-for-hosts 10m")
+		return from, cluster.Invalid("backup", "--wait-for-hosts is not a valid duration").
+			WithHint("for example: --wait-for-hosts 10m")
 	}
 	if from.Bucket, from.Secret, err = in.BucketAt(url); err != nil {
 		return from, err
@@ -77,7 +77,7 @@ func listBucket(ctx context.Context, in *command.Invocation) error {
 		for _, b := range all {
 			rows = append(rows, []string{b.ID, b.At.Local().Format(time.DateTime), b.Origin()})
 		}
-		o.Table([]string{"ID", "TIME", "MADE BY"}, rows)
+		o.Table([]string{"ID", "TIME", "CREATED BY"}, rows)
 	})
 }
 
@@ -91,7 +91,7 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(b, func(o *display.Output) {
-		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, format.Count(b.Apps, "app"),
+		o.Done("verified: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, format.Count(b.Apps, "app"),
 			withImages(b.Verified))
 		printBucketContents(o, b)
 	})
@@ -107,7 +107,7 @@ func printBucketContents(o *display.Output, b *server.BucketBackup) {
 		}
 	}
 	if len(b.NeedPush) > 0 {
-		o.Warnf("the backup has no images of %s; deploy each one again: git push paas main", display.Join(b.NeedPush))
+		o.Warnf("the backup has no images for %s; deploy each one again: git push paas main", display.Join(b.NeedPush))
 	}
 }
 
@@ -129,11 +129,12 @@ func restoreBucket(ctx context.Context, in *command.Invocation, dir, url string)
 		Data string `json:"data"`
 		*server.BucketBackup
 	}{dir, b}, func(o *display.Output) {
-		o.Done("%s holds backup %s, %s%s", dir, b.Backup.ID, format.Count(b.Apps, "app"), withImages(b.Verified))
+		o.Done("%s restored from backup %s, %s%s", dir, b.Backup.ID, format.Count(b.Apps, "app"), withImages(b.Verified))
 		printBucketContents(o, b)
 		if len(b.Volumes) > 0 {
-			o.Notef("The server waits %s for hosts that still have these volumes, and then restores the others from the bucket.\n", from.Wait)
-			o.Notef("Follow that with: paas events --all\n")
+			o.Notef("The server waits %s for nodes that still have these volumes, then restores the rest from the "+
+				"bucket.\n", from.Wait)
+			o.Notef("Follow the progress: paas events --all\n")
 		}
 	})
 }
@@ -146,12 +147,12 @@ func checkRestore(in *command.Invocation, join *identity.JoinString) error {
 	url := in.String("restore")
 	switch {
 	case url == "" && in.IsSet("passphrase-file"):
-		return cluster.Invalid("bucket", "--passphrase-file needs the URL of a bucket").WithHint("add: --restore URL")
+		return cluster.Invalid("bucket", "--passphrase-file requires a bucket URL").WithHint("add: --restore URL")
 	case url == "":
 		return noBucketFlags(in, "add: --restore URL")
 	case join != nil:
 		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").
-			WithHint("leave out --restore or --join")
+			WithHint("omit either --restore or --join")
 	}
 	_, _, _, err := (&cluster.Bucket{URL: url, KeyID: in.String("key-id")}).Parts()
 	return err
@@ -161,7 +162,7 @@ func checkRestore(in *command.Invocation, join *identity.JoinString) error {
 func restoreAndLock(ctx context.Context, in *command.Invocation, dir string) (*command.DataLock, error) {
 	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
 	if url := in.String("restore"); url != "" && string(was) == url {
-		in.Out.Notef("%s was restored already; --restore is no longer needed.\n", dir)
+		in.Out.Notef("%s is already restored; --restore is no longer needed.\n", dir)
 	} else if url != "" {
 		if err := restoreBucket(ctx, in, dir, url); err != nil {
 			return nil, err

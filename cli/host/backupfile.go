@@ -21,13 +21,13 @@ import (
 
 // saveBackup writes a backup file atomically: the file has a temporary name until it has been verified.
 func saveBackup(ctx context.Context, in *command.Invocation, name string, ask api.MakeBackup) (*server.Verified, int64, error) {
-	taken := cluster.Conflict("file", "%s is there already", name).WithHint("choose another name: paas backup create FILE")
+	taken := cluster.Conflict("file", "%s already exists", name).WithHint("choose another name: paas backup create FILE")
 	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, taken
 	}
 	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*") // readable by its owner only
 	if err != nil {
-		return nil, 0, cluster.Invalid("file", "%s cannot be written", name).Because("%v", err)
+		return nil, 0, cluster.Invalid("file", "cannot write %s", name).Because("%v", err)
 	}
 	defer os.Remove(f.Name()) // after os.Link the file has both names
 	v, size, err := makeBackup(ctx, in, f, ask)
@@ -42,7 +42,7 @@ func saveBackup(ctx context.Context, in *command.Invocation, name string, ask ap
 		err = os.Rename(f.Name(), name)
 	}
 	if err != nil {
-		return nil, 0, cluster.Invalid("file", "%s cannot be written", name).Because("%v", err)
+		return nil, 0, cluster.Invalid("file", "cannot write %s", name).Because("%v", err)
 	}
 	return v, size, identity.SyncDir(filepath.Dir(name))
 }

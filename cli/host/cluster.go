@@ -19,24 +19,24 @@ import (
 
 // ClusterVerb returns the command "paas cluster".
 func ClusterVerb() *command.Verb {
-	return &command.Verb{Name: "cluster", Group: command.GroupOperate, Summary: "the servers and the whole state",
+	return &command.Verb{Name: "cluster", Group: command.GroupOperate, Summary: "inspect, export and recover the cluster",
 		Examples: []string{"paas cluster status", "paas cluster export > state.json"},
 		Verbs: []*command.Verb{
-			{Name: "status", Summary: "servers: who leads, who votes, how many may be lost", Needs: command.NeedsServer,
+			{Name: "status", Summary: "show the servers, the leader and the quorum", Needs: command.NeedsServer,
 				Run:      clusterStatus,
 				Examples: []string{"paas cluster status", "paas cluster status --json"}},
-			{Name: "export", Summary: "print the whole state in its canonical form, secrets sealed", Needs: command.NeedsServer,
+			{Name: "export", Summary: "print the canonical cluster state, with secrets encrypted", Needs: command.NeedsServer,
 				Examples: []string{"paas cluster export | sha256sum"},
 				Run:      func(ctx context.Context, in *command.Invocation) error { return in.Client.Export(ctx, in.Out.Out) }},
-			{Name: "recover", Summary: "make one server the only one, when most are lost for good", Run: recoverCluster,
-				About: "It runs on the host of a server that is left, while no server runs. What that server has counts\n" +
-					"from then on; what only the lost ones had is lost. They are removed from the cluster: if one\n" +
-					"comes back it is refused, and joins anew with an empty data directory. Agents and apps go on\n" +
-					"meanwhile. If only a minority is lost nothing has to be recovered: paas nodes remove NODE.",
+			{Name: "recover", Summary: "recover from lost quorum with one surviving server", Run: recoverCluster,
+				About: "Run this on a surviving server's host while the server is stopped. Its state becomes the cluster\n" +
+					"state, and changes that only the lost servers had are discarded. The lost servers are removed: if\n" +
+					"one returns, it is refused and must rejoin with an empty data directory. Agents and apps keep\n" +
+					"running. If only a minority of the servers is lost, use paas nodes remove NODE instead.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "data", Usage: "data `DIR` of the server that is left", EnvVars: []string{"PAAS_DATA"}},
-					&cli.BoolFlag{Name: "yes", Usage: "do it without a question"},
-					&cli.BoolFlag{Name: "force", Usage: "although so many of the others answer that nothing is lost"},
+					&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory of the surviving server", EnvVars: []string{"PAAS_DATA"}},
+					&cli.BoolFlag{Name: "yes", Usage: "skip the confirmation prompt"},
+					&cli.BoolFlag{Name: "force", Usage: "recover even if enough servers respond to form a quorum"},
 				},
 				Examples: []string{"paas cluster recover --data /var/lib/paas"}},
 		}}
@@ -115,26 +115,26 @@ func quorum(voters, up int) string {
 	text := fmt.Sprintf("%d of %d voters up; %d %s needed for changes", up, voters, need, display.IsAre(need))
 	switch {
 	case up < need:
-		return fmt.Sprintf("%s: nothing can be changed until %d more %s up", text, need-up, display.IsAre(need-up))
+		return fmt.Sprintf("%s: no changes are possible until %d more %s up", text, need-up, display.IsAre(need-up))
 	case voters < 3:
-		return text + "; three servers survive the loss of one: paas join create --role server"
+		return text + "; three servers tolerate one failure: paas join create --role server"
 	case spare == 0:
-		return text + ": one more must not be lost"
+		return text + ": cannot tolerate another failure"
 	}
-	return fmt.Sprintf("%s: %d more may be lost", text, spare)
+	return fmt.Sprintf("%s: can tolerate losing %d more", text, spare)
 }
 
 func recoverCluster(ctx context.Context, in *command.Invocation) error {
 	if in.String("data") == "" {
-		return cluster.Invalid("data", "the data directory is missing").WithHint("name that of a server that is left: --data DIR")
+		return cluster.Invalid("data", "no data directory specified").WithHint("specify that of a surviving server: --data DIR")
 	}
 	dir, err := filepath.Abs(in.String("data"))
 	if err != nil {
 		return fmt.Errorf("find %s: %w", in.String("data"), err)
 	}
 	if !command.IsDataDir(dir) {
-		return cluster.NotFound("data", "%s holds no server", api.OneLine(dir)).
-			WithHint("name the data directory of one that is left: --data DIR")
+		return cluster.NotFound("data", "%s contains no server state", api.OneLine(dir)).
+			WithHint("specify the data directory of a surviving server: --data DIR")
 	}
 	lock, err := command.LockData(dir)
 	if err != nil {
@@ -147,7 +147,7 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	if err := in.Confirm(ctx, "The server in "+api.OneLine(dir)+
-		" becomes the only one; all others are removed. Go on?"); err != nil {
+		" will become the only server, and all others will be removed. Continue?"); err != nil {
 		return err
 	}
 	others, err := server.Recover(dir, slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn})))
@@ -159,10 +159,10 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 		Removed []cluster.Member `json:"removed"`
 	}{dir, others}, func(o *display.Output) {
 		for _, m := range others {
-			o.Notef("  %s (%s) is removed when this server starts\n", m.Name, m.Address)
+			o.Notef("  %s (%s) will be removed when this server starts\n", m.Name, m.Address)
 		}
-		o.Done("%s is the only server of its cluster now", dir)
-		o.Next("paas server --data "+display.ShellWord(dir)+" …, with the flags as before",
-			"then let new servers join: paas join create --role server")
+		o.Done("%s is now the only server of its cluster", dir)
+		o.Next("paas server --data "+display.ShellWord(dir)+" …, with the same flags as before",
+			"then add new servers: paas join create --role server")
 	})
 }

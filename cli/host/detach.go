@@ -35,7 +35,7 @@ func upDetached(ctx context.Context, in *command.Invocation, dir string) error {
 		return alreadyUp(ctx, in, dir, r)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).
+		return cluster.Invalid("data", "cannot create the data directory").Because("%v", err).
 			WithHint("choose another one: --data DIR")
 	}
 	logFile := filepath.Join(dir, "up.log")
@@ -79,7 +79,7 @@ func upDetached(ctx context.Context, in *command.Invocation, dir string) error {
 		}
 		return e
 	}
-	return cluster.Errorf(cluster.KindInternal, "up", "the background process ended before it was ready").
+	return cluster.Errorf(cluster.KindInternal, "up", "the background process exited before it was ready").
 		WithHint("see: " + logFile)
 }
 
@@ -171,12 +171,12 @@ func awaitChild(ctx context.Context, r *os.File, logFile string) (*startResult, 
 	case <-timeout.C:
 		return nil, notReady(logFile)
 	case <-ctx.Done():
-		return nil, display.Interrupted("the start was stopped", "")
+		return nil, display.Interrupted("startup was interrupted", "")
 	}
 }
 
 func notReady(logFile string) error {
-	return cluster.Errorf(cluster.KindUnavailable, "up", "paas is not ready after %s", upTime).WithHint("see why: " + logFile)
+	return cluster.Errorf(cluster.KindUnavailable, "up", "paas is not ready after %s", upTime).WithHint("check the log: " + logFile)
 }
 
 // notifyParent writes the status line and closes the descriptor.
@@ -194,7 +194,7 @@ func notifyParent(fd int, r *command.UpRecord, err error) {
 // alreadyUp waits until the process that runs is ready, and shows it.
 func alreadyUp(ctx context.Context, in *command.Invocation, dir string, r *command.UpRecord) error {
 	if in.Bool("fresh") {
-		return cluster.Conflict("running", "%s is in use", dir).Because("process %d runs there", r.PID).
+		return cluster.Conflict("running", "%s is in use", dir).Because("it is locked by process %d", r.PID).
 			WithHint("stop it first: paas down --data " + display.ShellWord(dir))
 	}
 	err := await(ctx, upTime, func() bool {
@@ -205,26 +205,27 @@ func alreadyUp(ctx context.Context, in *command.Invocation, dir string, r *comma
 		return err != nil || r.Ready || !r.Alive()
 	})
 	if ctx.Err() != nil {
-		return display.Interrupted(fmt.Sprintf("process %d goes on starting", r.PID), "see: "+filepath.Join(dir, "up.log"))
+		return display.Interrupted(fmt.Sprintf("process %d is still starting in the background", r.PID), "see: "+filepath.Join(dir, "up.log"))
 	}
 	if err != nil {
 		return notReady(filepath.Join(dir, "up.log"))
 	}
 	if !r.Ready {
-		return cluster.Errorf(cluster.KindUnavailable, "up", "the process that ran in %s has ended", dir).
+		return cluster.Errorf(cluster.KindUnavailable, "up", "the process in %s has exited", dir).
 			WithHint("try again: paas up --detach --data " + display.ShellWord(dir))
 	}
 	if err := renewContext(ctx, in, dir, r); err != nil {
 		return err
 	}
-	in.Out.Notef("paas runs already (process %d).\n", r.PID)
+	in.Out.Notef("paas is already running (process %d).\n", r.PID)
 	running := commandLine(r.PID)
 	if left := newFlags(backgroundArgs(in, dir), running); len(left) > 0 {
-		in.Out.Notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n",
+		in.Out.Notef("It keeps its original flags, without %s. To change them, stop it first: paas down%s\n",
 			strings.Join(left, " "), command.DataFlag(in, dir))
 	}
 	if !sameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
-		in.Out.Notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",
+		in.Out.Notef("The running version is %s, but this binary is %s. To switch, which briefly stops the apps:\n"+
+			"  paas down%s && %s\n",
 			r.Version, in.Version, command.DataFlag(in, dir), restartCommand(command.DataFlag(in, dir), running))
 	}
 	upScreen(in, r, "paas down"+command.DataFlag(in, dir))

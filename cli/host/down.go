@@ -21,11 +21,11 @@ import (
 
 // DownVerb returns the command "paas down".
 func DownVerb() *command.Verb {
-	return &command.Verb{Name: "down", Group: command.GroupRun, Summary: "stop what paas up started; the state stays", Run: down,
+	return &command.Verb{Name: "down", Group: command.GroupRun, Summary: "stop the local cluster, keeping its state", Run: down,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state", DefaultText: "~/.local/share/paas/dev"},
+			&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory", DefaultText: "~/.local/share/paas/dev"},
 			&cli.BoolFlag{Name: "purge",
-				Usage: "remove everything that it made, too: containers, network, images, state, context; volumes stay"},
+				Usage: "also delete its containers, network, images, state and context; volumes are kept"},
 			command.YesFlag()},
 		Examples: []string{"paas down", "paas down --purge --yes"}}
 }
@@ -43,7 +43,7 @@ func down(ctx context.Context, in *command.Invocation) error {
 		return purgeHost(ctx, in, dir, r)
 	}
 	if r == nil {
-		in.Out.Notef("Nothing runs in %s.\n", dir)
+		in.Out.Notef("paas is not running in %s.\n", dir)
 		tellRunning(in)
 		return nil
 	}
@@ -55,9 +55,9 @@ func down(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if ran {
-		in.Out.Done("stopped; the state stays in %s", tilde(dir, in.Env("HOME")))
+		in.Out.Done("stopped; state is kept in %s", tilde(dir, in.Env("HOME")))
 	} else {
-		in.Out.Notef("Nothing runs in %s; its state stays.\n", tilde(dir, in.Env("HOME")))
+		in.Out.Notef("paas is not running in %s; its state is kept.\n", tilde(dir, in.Env("HOME")))
 		tellRunning(in)
 	}
 	if r.Context != "" {
@@ -71,16 +71,16 @@ func stopHost(ctx context.Context, in *command.Invocation, dir string, r *comman
 	if r.Alive() {
 		in.Out.Notef("Stopping process %d …\n", r.PID)
 		if err := syscall.Kill(r.PID, syscall.SIGTERM); err != nil {
-			return cluster.Errorf(cluster.KindForbidden, "process", "process %d cannot be stopped", r.PID).Because("%v", err).
-				WithHint("run it as the user who started it")
+			return cluster.Errorf(cluster.KindForbidden, "process", "cannot stop process %d", r.PID).Because("%v", err).
+				WithHint("run this command as the user who started it")
 		}
 		err := await(ctx, stopTime, func() bool { return !r.Alive() })
 		if ctx.Err() != nil {
-			return display.Interrupted(fmt.Sprintf("process %d goes on stopping", r.PID),
-				"see its end in "+filepath.Join(dir, "up.log"))
+			return display.Interrupted(fmt.Sprintf("process %d is still shutting down", r.PID),
+				"follow the shutdown in "+filepath.Join(dir, "up.log"))
 		}
 		if err != nil {
-			return cluster.Errorf(cluster.KindUnavailable, "process", "process %d still runs after %s", r.PID, stopTime).
+			return cluster.Errorf(cluster.KindUnavailable, "process", "process %d is still running after %s", r.PID, stopTime).
 				WithHint("see " + filepath.Join(dir, "up.log") + ", then: kill -9 " + fmt.Sprint(r.PID))
 		}
 	}
@@ -98,14 +98,14 @@ func stopHost(ctx context.Context, in *command.Invocation, dir string, r *comman
 // purgeHost removes everything that "up" made, and nothing else.
 func purgeHost(ctx context.Context, in *command.Invocation, dir string, r *command.UpRecord) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		in.Out.Notef("There is nothing in %s.\n", dir)
+		in.Out.Notef("Nothing to remove in %s.\n", dir)
 		return nil
 	}
 	if !command.IsDataDir(dir) {
-		return cluster.Invalid("data", "%s was not made by paas", dir).Because("it holds no state").
-			WithHint("name the right one: --data DIR")
+		return cluster.Invalid("data", "%s is not a paas data directory", dir).Because("it contains no state").
+			WithHint("specify the correct directory: --data DIR")
 	}
-	if err := in.Confirm(ctx, "Remove all apps and state in "+dir+" for good?"); err != nil {
+	if err := in.Confirm(ctx, "Permanently delete all apps and state in "+dir+"?"); err != nil {
 		return err
 	}
 	if r != nil {
@@ -125,9 +125,9 @@ func purgeHost(ctx context.Context, in *command.Invocation, dir string, r *comma
 	if err != nil {
 		return err
 	}
-	in.Out.Done("the cluster in %s is removed", tilde(dir, in.Env("HOME")))
+	in.Out.Done("removed the cluster in %s", tilde(dir, in.Env("HOME")))
 	if len(gone) > 0 && current != "" {
-		in.Out.Notef("Context %s is forgotten; the current one is %s now.\n", strings.Join(gone, ", "), current)
+		in.Out.Notef("Context %s removed; the current context is now %s.\n", strings.Join(gone, ", "), current)
 	}
 	return nil
 }
@@ -193,11 +193,11 @@ func wipeEngine(ctx context.Context, in *command.Invocation, dir string, id clus
 func tellKept(ctx context.Context, in *command.Invocation, claim *agent.Claim) {
 	kept, err := claim.Kept(ctx)
 	if err != nil {
-		in.Out.Warnf("volumes stay; which ones, the engine did not say: %v", err)
+		in.Out.Warnf("volumes are kept, but Docker could not list them: %v", err)
 		return
 	}
 	for _, name := range kept {
-		in.Out.Notef("The data of docker volume %s stays; to remove it: docker volume rm %s\n", name, name)
+		in.Out.Notef("Docker volume %s is kept; to delete it: docker volume rm %s\n", name, name)
 	}
 }
 
@@ -208,7 +208,7 @@ func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*age
 	claim, err := agent.NewClaim(id, dir)
 	var other *agent.ClaimedError
 	if errors.As(err, &other) {
-		in.Out.Warnf("containers, network and images stay: %s serves the same cluster on this host", holder(other))
+		in.Out.Warnf("containers, network and images are kept: %s runs the same cluster on this host", holder(other))
 		return nil, nil
 	}
 	return claim, err

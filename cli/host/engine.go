@@ -125,10 +125,10 @@ func judgeEngine(f engineFacts) error {
 	switch {
 	case f.Dial == nil && f.Ask == nil:
 	case f.Context != "":
-		e = e.WithHint("the docker context " + f.Context + " leads to " + f.Host +
-			": is it right? for this host's own engine: docker context use default\nor " + e.Hint)
+		e = e.WithHint("the docker context " + f.Context + " points to " + f.Host +
+			"; to use the local Docker instead: docker context use default\nor " + e.Hint)
 	case f.Host != "":
-		e = e.WithHint("DOCKER_HOST is " + f.Host + ": is it right? unset it for this host's own engine\nor " + e.Hint)
+		e = e.WithHint("DOCKER_HOST is " + f.Host + "; unset it to use the local Docker\nor " + e.Hint)
 	}
 	return e
 }
@@ -142,35 +142,35 @@ func (f *engineFacts) trouble() *cluster.Error {
 	case errors.As(f.Ask, &misled): // the context cannot be used
 		return misled
 	case errors.Is(f.Dial, os.ErrPermission) && f.Joined:
-		return unusable("you may not use Docker Engine yet").
-			Because("you joined the group of %s after this session began", f.Socket).
-			WithHint("log out and in again; or in this shell: newgrp docker")
+		return unusable("no permission to use Docker yet").
+			Because("you were added to the group of %s after this session started", f.Socket).
+			WithHint("log out and back in, or run in this shell: newgrp docker")
 	case errors.Is(f.Dial, os.ErrPermission):
-		return unusable("you may not use Docker Engine").Because("permission denied on %s", f.Socket).
-			WithHint("join its group and log in again: sudo usermod -aG docker $USER")
+		return unusable("no permission to use Docker").Because("permission denied on %s", f.Socket).
+			WithHint("join the docker group and log in again: sudo usermod -aG docker $USER")
 	case errors.Is(f.Dial, os.ErrNotExist) && f.Host != "":
-		return unusable("no Docker Engine listens where it should").Because("there is no %s", f.Socket).
-			WithHint("install one: sudo apt-get install docker.io\nor start it: sudo systemctl start docker").Wrap(f.Dial)
+		return unusable("Docker socket not found").Because("%s does not exist", f.Socket).
+			WithHint("install Docker: sudo apt-get install docker.io\nor start it: sudo systemctl start docker").Wrap(f.Dial)
 	case errors.Is(f.Dial, os.ErrNotExist) && !f.Installed:
-		return unusable("Docker Engine is not installed").Because("there is no dockerd, and no %s", f.Socket).
+		return unusable("Docker is not installed").Because("neither dockerd nor %s was found", f.Socket).
 			WithHint("install it: sudo apt-get install docker.io").Wrap(f.Dial)
 	case f.Dial != nil:
-		return unusable("Docker Engine does not run").Because("%s: %v", f.Socket, api.RootCause(f.Dial)).
-			WithHint("start it: sudo systemctl start docker\nif it does not stay: sudo journalctl -u docker").Wrap(f.Dial)
+		return unusable("Docker is not running").Because("%s: %v", f.Socket, api.RootCause(f.Dial)).
+			WithHint("start it: sudo systemctl start docker\nif it keeps stopping: sudo journalctl -u docker").Wrap(f.Dial)
 	case f.Ask != nil:
-		return unusable("Docker Engine does not answer").Because("%v", f.Ask).
-			WithHint("see what is wrong with it: docker version\nor start it anew: sudo systemctl restart docker").Wrap(f.Ask)
+		return unusable("Docker is not responding").Because("%v", f.Ask).
+			WithHint("check it: docker version\nor restart it: sudo systemctl restart docker").Wrap(f.Ask)
 	case f.Rootless:
-		return unusable("this Docker Engine is rootless").
-			Because("its containers are in a network that this host does not reach, so no app could be checked or served").
-			WithHint("use the host's own engine: sudo apt-get install docker.io; unset DOCKER_HOST; docker context use default")
+		return unusable("rootless Docker is not supported").
+			Because("the host cannot reach its container network, so health checks and routing would fail").
+			WithHint("use rootful Docker: sudo apt-get install docker.io; unset DOCKER_HOST; docker context use default")
 	case minorOf(f.API) < oldestEngine:
-		return unusable("Docker Engine %s is too old", f.Version).Because("its API is %s; 1.%d is needed", f.API, oldestEngine).
-			WithHint("install a newer one: sudo apt-get install docker.io")
+		return unusable("Docker %s is too old", f.Version).Because("its API version is %s; paas requires 1.%d", f.API, oldestEngine).
+			WithHint("upgrade it: sudo apt-get install docker.io")
 	case minorOf(f.LeastAPI) > minorOf(dockerapi.DefaultVersion):
-		return unusable("Docker Engine %s is too new for this paas", f.Version).
-			Because("its API begins with %s; this paas speaks up to %s", f.LeastAPI, dockerapi.DefaultVersion).
-			WithHint("install a newer paas on this host")
+		return unusable("Docker %s is too new for this version of paas", f.Version).
+			Because("its minimum API version is %s; paas supports up to %s", f.LeastAPI, dockerapi.DefaultVersion).
+			WithHint("upgrade paas on this host")
 	}
 	return nil
 }
@@ -191,7 +191,7 @@ func engineFor(ctx context.Context, in *command.Invocation, dir string) error {
 	_, err := CheckEngine(ctx)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		if _, none := command.ReadRecord(dir); none == nil {
-			in.Out.Warnf("%s: what runs is served without it, until it is there", display.AsError(err).Message)
+			in.Out.Warnf("%s: running apps are still served until Docker is available", display.AsError(err).Message)
 			return nil
 		}
 	}

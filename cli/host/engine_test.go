@@ -43,7 +43,7 @@ func TestServerStartsAgainWithoutItsEngine(t *testing.T) {
 	if err := (&command.UpRecord{}).Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := engineFor(t.Context(), in, dir); err != nil || !strings.Contains(said.String(), "served without it") {
+	if err := engineFor(t.Context(), in, dir); err != nil || !strings.Contains(said.String(), "running apps are still served") {
 		t.Errorf("got %v, said %q", err, &said)
 	}
 }
@@ -55,24 +55,24 @@ func TestDoctorDiagnosesDocker(t *testing.T) {
 		says, why string
 		do        string
 	}{
-		"missing": {func(f *engineFacts) { f.Dial = fs.ErrNotExist }, "is not installed", "no dockerd", "apt-get install docker.io"},
-		"stopped": {func(f *engineFacts) { f.Dial, f.Installed = fs.ErrNotExist, true }, "does not run",
+		"missing": {func(f *engineFacts) { f.Dial = fs.ErrNotExist }, "is not installed", "neither dockerd", "apt-get install docker.io"},
+		"stopped": {func(f *engineFacts) { f.Dial, f.Installed = fs.ErrNotExist, true }, "is not running",
 			"/var/run/docker.sock", "systemctl start docker"},
-		"crashed": {func(f *engineFacts) { f.Dial = syscall.ECONNREFUSED }, "does not run", "refused", "journalctl -u docker"},
-		"hung":    {func(f *engineFacts) { f.Ask = context.DeadlineExceeded }, "does not answer", "deadline", "systemctl restart docker"},
-		"permission": {func(f *engineFacts) { f.Dial = fs.ErrPermission }, "may not use Docker Engine",
+		"crashed": {func(f *engineFacts) { f.Dial = syscall.ECONNREFUSED }, "is not running", "refused", "journalctl -u docker"},
+		"hung":    {func(f *engineFacts) { f.Ask = context.DeadlineExceeded }, "is not responding", "deadline", "systemctl restart docker"},
+		"permission": {func(f *engineFacts) { f.Dial = fs.ErrPermission }, "no permission to use Docker",
 			"permission denied on /var/run/docker.sock",
 			"usermod -aG docker $USER"},
 		"joined": {func(f *engineFacts) { f.Dial, f.Joined = fs.ErrPermission, true },
-			"may not use Docker Engine yet", "after this session began", "newgrp docker"},
+			"no permission to use Docker yet", "after this session started", "newgrp docker"},
 		"old": {func(f *engineFacts) { f.Version, f.API = "18.09.1", "1.39" }, "18.09.1 is too old",
-			"its API is 1.39; 1.40 is needed", "install a newer one"},
+			"its API version is 1.39; paas requires 1.40", "upgrade it"},
 		"new": {func(f *engineFacts) { f.Version, f.LeastAPI = "99.0.0", "1.99" }, "99.0.0 is too new",
-			"begins with 1.99", "newer paas"},
-		"rootless": {func(f *engineFacts) { f.Rootless = true }, "is rootless", "does not reach", "docker context use default"},
-		"another":  {func(f *engineFacts) { f.Host, f.Dial = "unix:///x.sock", fs.ErrNotExist }, "No", "", "DOCKER_HOST is unix:///x.sock"},
-		"context": {func(f *engineFacts) { f.Host, f.Context, f.Dial = "unix:///x.sock", "mine", fs.ErrNotExist }, "No", "",
-			"the docker context mine leads to unix:///x.sock"},
+			"minimum API version is 1.99", "upgrade paas"},
+		"rootless": {func(f *engineFacts) { f.Rootless = true }, "rootless Docker is not supported", "cannot reach", "docker context use default"},
+		"another":  {func(f *engineFacts) { f.Host, f.Dial = "unix:///x.sock", fs.ErrNotExist }, "socket not found", "", "DOCKER_HOST is unix:///x.sock"},
+		"context": {func(f *engineFacts) { f.Host, f.Context, f.Dial = "unix:///x.sock", "mine", fs.ErrNotExist }, "socket not found", "",
+			"the docker context mine points to unix:///x.sock"},
 	} {
 		f := good
 		c.change(&f)

@@ -22,7 +22,7 @@ func firstSteps(in *command.Invocation, r *command.UpRecord) {
 	if err != nil {
 		return
 	}
-	in.Out.Notef("  Deploy something now:\n")
+	in.Out.Notef("  Deploy a sample app:\n")
 	setup, paas := callable(exe, command.FindProgram)
 	if setup != "" {
 		in.Out.Notef("    %s\n", setup)

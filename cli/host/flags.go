@@ -29,12 +29,12 @@ func useHTTP3(in *command.Invocation, addr string) (bool, error) {
 		return true, c.Close()
 	}
 	e := cluster.Conflict("port", "cannot listen for HTTP/3 on %s/udp", addr).Because("%v", api.RootCause(err)).
-		WithHint("choose another address: --https ADDRESS\nor go without HTTP/3: leave --http3 out").Wrap(err)
+		WithHint("choose another address: --https ADDRESS\nor disable HTTP/3 by omitting --http3").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):
 		return false, e.Because("ports below 1024 need root")
 	case errors.Is(err, syscall.EADDRINUSE):
-		return false, e.Because("another program has that port")
+		return false, e.Because("the port is in use by another program")
 	}
 	return false, e
 }
@@ -47,12 +47,12 @@ func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 // buildFlags returns the flags of commands that run a builder.
 func buildFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "build-network", Usage: "`NETWORK` of builds, instead of the engine's bridge"},
-		&cli.StringFlag{Name: "build-memory", Usage: "`SIZE` for the steps of all builds together, such as 2G",
-			DefaultText: "half the host's, at most 4G"},
-		&cli.DurationFlag{Name: "build-time", Usage: "`TIME` that one build may take", DefaultText: "20m"},
+		&cli.StringFlag{Name: "build-network", Usage: "`NETWORK`: Docker network for builds; defaults to the bridge network"},
+		&cli.StringFlag{Name: "build-memory", Usage: "`SIZE`: total memory limit for all builds, such as 2G",
+			DefaultText: "50% of host memory, at most 4G"},
+		&cli.DurationFlag{Name: "build-time", Usage: "`DURATION`: time limit for each build", DefaultText: "20m"},
 		&cli.StringFlag{Name: "offer",
-			Usage: "`PORTS` of this host that apps and builds may reach, such as a proxy's: 3128,5432"},
+			Usage: "`PORTS`: ports on this host that apps and builds may reach, such as a proxy's: 3128,5432"},
 	}
 }
 
@@ -72,8 +72,8 @@ func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	if text := in.String("build-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < minBuildMemory {
-			return l, cluster.Invalid("build-memory", "--build-memory %s is no amount of memory from 64M",
-				api.OneLine(text)).WithHint("write it as 2G or 512M")
+			return l, cluster.Invalid("build-memory", "--build-memory %s is not a valid size of at least 64M",
+				api.OneLine(text)).WithHint("use a value such as 2G or 512M")
 		}
 		l.MemoryBytes = n
 	}
@@ -95,10 +95,16 @@ func offeredPorts(in *command.Invocation) ([]uint16, error) {
 		part = strings.TrimSpace(part)
 		n, err := strconv.ParseUint(part, 10, 16)
 		if err != nil || n == 0 {
-			return nil, cluster.Invalid("offer", "--offer %q is no port", api.OneLine(part)).
-				WithHint("write ports with commas between: --offer 3128,5432")
+			return nil, cluster.Invalid("offer", "--offer %q is not a valid port", api.OneLine(part)).
+				WithHint("separate ports with commas: --offer 3128,5432")
 		}
 		out = append(out, uint16(n))
 	}
 	return out, nil
+}
+
+// zoneFlag returns --zone. Its usage names the default, which the help would otherwise show as "(default default)".
+func zoneFlag() cli.Flag {
+	return &cli.StringFlag{Name: "zone", Value: "default", DefaultText: `""`, EnvVars: []string{"PAAS_ZONE"},
+		Usage: "`ZONE`: failure domain, such as a rack or availability zone; the default zone is named \"default\""}
 }

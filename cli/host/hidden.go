@@ -19,7 +19,7 @@ import (
 
 // GitHookVerb returns the command "paas git-hook".
 func GitHookVerb() *command.Verb {
-	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "hook of the server's repositories", Args: "NAME",
+	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "run a git hook in the server's repositories", Args: "NAME",
 		Takes: command.OneOrMore,
 		Run: func(_ context.Context, in *command.Invocation) error {
 			if code := githost.GitHook(in.Args, in.Stdin, in.Out.Out); code != 0 {
@@ -31,16 +31,17 @@ func GitHookVerb() *command.Verb {
 
 // ServeStaticVerb returns the command "paas serve-static".
 func ServeStaticVerb() *command.Verb {
-	return &command.Verb{Name: "serve-static", Hidden: true, Summary: "file server of static sites", Args: "[DIR]",
+	return &command.Verb{Name: "serve-static", Hidden: true, Summary: "serve a static site", Args: "[DIR]",
 		Takes: command.UpToOne,
-		Flags: []cli.Flag{&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`; else every address, on $PORT or 8080"}},
+		Flags: []cli.Flag{&cli.StringFlag{Name: "listen",
+			Usage: "`ADDRESS`: listen address; defaults to all interfaces on $PORT or 8080"}},
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			dir := in.Arg(0)
 			if dir == "" {
 				dir = "."
 			}
 			if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-				return cluster.Invalid("folder", "there is no folder %q to serve", api.OneLine(dir))
+				return cluster.Invalid("folder", "cannot serve %q: directory not found", api.OneLine(dir))
 			}
 			if at := in.String("listen"); at != "" {
 				if _, err := cluster.ParseAddress("listen", withWildcardHost(at)); err != nil {
@@ -54,10 +55,10 @@ func ServeStaticVerb() *command.Verb {
 // FinishStaticVerb returns the command "paas finish-static".
 func FinishStaticVerb() *command.Verb {
 	return &command.Verb{Name: "finish-static", Hidden: true,
-		Summary: "compress the static site in " + site.Folder + ", while its image is built",
+		Summary: "compress the static site in " + site.Folder + " during an image build",
 		Run: func(_ context.Context, in *command.Invocation) error {
 			if _, err := os.Stat(site.Folder); err != nil {
-				return cluster.Invalid("folder", "there is no folder %s to compress", site.Folder)
+				return cluster.Invalid("folder", "cannot compress %s: directory not found", site.Folder)
 			}
 			return site.Finish(site.Folder, in.Out.Out)
 		}}
@@ -69,11 +70,11 @@ func carrierCommand() []string { return []string{"/proc/self/exe", "carry-links"
 // CarryLinksVerb returns the command "paas carry-links".
 func CarryLinksVerb() *command.Verb {
 	return &command.Verb{Name: "carry-links", Hidden: true, OwnSignals: true,
-		Summary: "copy the bytes of links; an agent starts it",
+		Summary: "forward link traffic; started by an agent",
 		Run: func(_ context.Context, in *command.Invocation) error {
 			agent, _ := in.Stdin.(*os.File)
 			if info, err := agent.Stat(); err != nil || info.Mode()&os.ModeSocket == 0 {
-				return cluster.Invalid("command", "nothing is carried").Because("only an agent can start this command").
+				return cluster.Invalid("command", "cannot forward link traffic").Because("only an agent can start this command").
 					WithHint("link two apps: paas link APP OTHER")
 			}
 			signal.Reset() // SIGTERM ends it at once
@@ -84,7 +85,7 @@ func CarryLinksVerb() *command.Verb {
 // RoutesVerb returns the command "paas routes".
 func RoutesVerb() *command.Verb {
 	return &command.Verb{Name: "routes", Hidden: true,
-		Summary: "the server's live route table, with the right that each route demands", Needs: command.NeedsServer,
+		Summary: "list the API routes and their required permissions", Needs: command.NeedsServer,
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			list, err := in.Client.Routes(ctx)
 			if err != nil {
@@ -112,7 +113,7 @@ func RoutesVerb() *command.Verb {
 					}
 					rows = append(rows, []string{r.Method, r.Path, rule, r.Summary})
 				}
-				o.Table([]string{"METHOD", "PATH", "RULE", "WHAT"}, rows)
+				o.Table([]string{"METHOD", "PATH", "RULE", "SUMMARY"}, rows)
 			})
 		}}
 }

@@ -68,8 +68,8 @@ func claimed(dir string, err error) error {
 	if !errors.As(err, &c) {
 		return err
 	}
-	return cluster.Conflict("cluster_claimed", "cluster %s is not served from %s", c.Cluster, dir).
-		Because("%s serves it on this host already; a copied or restored state is the same cluster", holder(c)).
+	return cluster.Conflict("cluster_claimed", "cannot start cluster %s from %s", c.Cluster, dir).
+		Because("%s already runs it on this host; a copied or restored data directory is the same cluster", holder(c)).
 		WithHint(stopHolder(c) + "\nor start this one on another host").Wrap(err)
 }
 
@@ -162,8 +162,8 @@ func (h *host) run(ctx context.Context, ready func(context.Context) error) error
 // logFlags are those of commands that log.
 func logFlags(level string) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "log-level", Usage: "`LEVEL`: debug, info, warn or error", Value: level},
-		&cli.BoolFlag{Name: "log-json", Usage: "log JSON instead of text"},
+		&cli.StringFlag{Name: "log-level", Usage: "`LEVEL`: minimum log level: debug, info, warn or error", Value: level},
+		&cli.BoolFlag{Name: "log-json", Usage: "write logs as JSON"},
 	}
 }
 
@@ -184,7 +184,7 @@ func newLogger(in *command.Invocation) (*slog.Logger, error) {
 
 func logLevel(in *command.Invocation) (level slog.Level, err error) {
 	if err := level.UnmarshalText([]byte(in.String("log-level"))); err != nil {
-		return 0, cluster.Invalid("log-level", "--log-level %s is not known", api.OneLine(in.String("log-level"))).
+		return 0, cluster.Invalid("log-level", "invalid --log-level value %s", api.OneLine(in.String("log-level"))).
 			WithHint("use: debug, info, warn or error")
 	}
 	return level, nil
@@ -211,7 +211,7 @@ func executable() (string, error) {
 func warnGit(ctx context.Context, in *command.Invocation) {
 	if _, err := GitVersion(ctx); err != nil {
 		e := display.AsError(err)
-		in.Out.Warnf("no app can be pushed to this host: %s (%s); %s", e.Message, e.Reason, e.Hint)
+		in.Out.Warnf("git push to this node will not work: %s (%s); %s", e.Message, e.Reason, e.Hint)
 	}
 }
 

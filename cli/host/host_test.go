@@ -128,8 +128,8 @@ func TestLeavingAHostThatStopsIsNoFailure(t *testing.T) {
 	cancel()
 	in := &command.Invocation{Program: &command.Program{Out: display.NewOutput(io.Discard, io.Discard, os.Getenv)},
 		Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("down", flag.ContinueOnError), nil)}
-	for what, err := range map[string]error{"stopping": stopHost(ctx, in, dir, r), "starting": alreadyUp(ctx, in, dir, r)} {
-		if display.ExitCode(err) != display.ExitInterrupted || !strings.Contains(display.AsError(err).Message, "goes on "+what) {
+	for what, err := range map[string]error{"shutting down": stopHost(ctx, in, dir, r), "starting": alreadyUp(ctx, in, dir, r)} {
+		if display.ExitCode(err) != display.ExitInterrupted || !strings.Contains(display.AsError(err).Message, "is still "+what) {
 			t.Errorf("%s: exit %d, %v", what, display.ExitCode(err), err)
 		}
 	}
@@ -176,7 +176,7 @@ func TestPorts(t *testing.T) {
 		t.Errorf("a busy default: %s %v %v", addr, moved, err)
 	}
 	if _, _, err := choosePort(at("127.0.0.1:1", "--http="+busy), "http", ""); display.ExitCode(err) != display.ExitConflict ||
-		!strings.Contains(display.AsError(err).Reason, "listens there") {
+		!strings.Contains(display.AsError(err).Reason, "is in use by") {
 		t.Errorf("a busy explicit one: %v", err)
 	}
 	kept := heldport.Address(t)

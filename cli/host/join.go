@@ -25,20 +25,20 @@ import (
 // JoinVerb returns the command "paas join".
 func JoinVerb() *command.Verb {
 	return &command.Verb{Name: "join", Aliases: []string{"joins"}, Group: command.GroupOperate,
-		Summary:  "strings that let hosts join the cluster",
+		Summary:  "manage join tokens for adding nodes",
 		Examples: []string{"paas join create --role agent", "paas join revoke 0123456789ab"},
 		Verbs: []*command.Verb{
-			{Name: "create", Summary: "create a join string; it is shown once", Needs: command.NeedsServer, Run: createJoin,
+			{Name: "create", Summary: "create a join token and print it once", Needs: command.NeedsServer, Run: createJoin,
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "role", Usage: "`ROLE` of the host: server or agent", Value: "agent"},
-					&cli.StringFlag{Name: "ttl", Usage: "how `LONG` it is good, at most 7d", Value: "1h"},
+					&cli.StringFlag{Name: "role", Usage: "`ROLE`: role of the new node: server or agent", Value: "agent"},
+					&cli.StringFlag{Name: "ttl", Usage: "`DURATION`: time until the token expires, at most 7d", Value: "1h"},
 				},
-				About: "It lets one host in, once. It names servers, says how they are known, and holds a secret:\n" +
-					"whoever has it can join. The string alone goes to stdout, so that it can be piped.",
+				About: "A join token admits one node. It contains the servers' addresses, their CA fingerprint and a secret,\n" +
+					"so anyone who has it can join. Only the token is written to stdout, so you can pipe it.",
 				Examples: []string{"paas join create --role server", "paas join create --ttl 1d"}},
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list join strings, without their text",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list join tokens without their secrets",
 				Needs: command.NeedsServer, Examples: []string{"paas join list"}, Run: listJoins},
-			{Name: "revoke", Aliases: []string{"rm"}, Summary: "make a join string good for nothing", Args: "ID",
+			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke a join token", Args: "ID",
 				Takes: command.One, Needs: command.NeedsServer,
 				Examples: []string{"paas join revoke 0123456789ab"}, Run: revokeJoin},
 		}}
@@ -51,7 +51,7 @@ func createJoin(ctx context.Context, in *command.Invocation) error {
 	}
 	j := api.CreateJoin{TTL: ttl}
 	if err := j.Role.UnmarshalText([]byte(in.String("role"))); err != nil || j.Role == identity.RoleNone {
-		return cluster.Invalid("role", "role %q is not known", in.String("role")).WithHint("use: server or agent")
+		return cluster.Invalid("role", "unknown role %q", in.String("role")).WithHint("use: server or agent")
 	}
 	in.Header()
 	made, err := in.Client.CreateJoin(ctx, j)
@@ -61,7 +61,7 @@ func createJoin(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(made)
 	}
-	in.Out.Notef("Join string %s lets one host in as %s until %s. It is shown only now; on that host:\n%s\n",
+	in.Out.Notef("Join token %s admits one node as %s until %s. It will not be shown again. On the new host, run:\n%s\n",
 		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime),
 		in.Out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
@@ -98,7 +98,7 @@ func listJoins(ctx context.Context, in *command.Invocation) error {
 			}
 			rows = append(rows, []string{string(j.ID), joinAs(&j), state, j.ExpiresAt.Local().Format(time.DateTime), j.CreatedBy})
 		}
-		o.Table([]string{"ID", "ROLE", "STATE", "UNTIL", "BY"}, rows)
+		o.Table([]string{"ID", "ROLE", "STATE", "EXPIRES", "BY"}, rows)
 	})
 }
 
@@ -111,14 +111,14 @@ func revokeJoin(ctx context.Context, in *command.Invocation) error {
 	return in.Print(struct {
 		ID cluster.TokenID `json:"id"`
 	}{id}, func(o *display.Output) {
-		o.Done("join string %s is good for nothing any more; who joined with it stays", id)
+		o.Done("join token %s revoked; a node that already joined with it is not affected", id)
 	})
 }
 
 // joinFlag is that of the verbs that make a host join.
 func joinFlag() cli.Flag {
 	return &cli.StringFlag{Name: "join",
-		Usage:   "`STRING` of a server (paas join create) that lets this host into its cluster, on first start",
+		Usage:   "`TOKEN`: join token from paas join create, used on first start",
 		EnvVars: []string{"PAAS_JOIN"}}
 }
 
@@ -143,28 +143,29 @@ func needsJoin(in *command.Invocation, j *identity.JoinString, dir string, role 
 	}
 	n, err := loadNode(dir)
 	begun, settled := present(filepath.Join(dir, "join.key")), present(filepath.Join(dir, "cluster.cbor"))
-	elsewhere := cluster.Conflict("joined", "this host does not join that cluster").
-		WithHint("name an empty directory: --data DIR\nor leave out --join to start what is there")
+	elsewhere := cluster.Conflict("joined", "cannot join the cluster").
+		WithHint("specify an empty directory: --data DIR\nor omit --join to start with the existing state")
 	switch {
 	case begun:
 		return true, nil // it goes on where it was cut off
 	case errors.Is(err, fs.ErrNotExist) && settled:
-		return false, elsewhere.Because("%s holds the state of another one", dir)
+		return false, elsewhere.Because("%s contains the state of another cluster", dir)
 	case errors.Is(err, fs.ErrNotExist):
 		return true, nil
 	case err != nil:
 		return false, err
 	case n.AuthorityFingerprint() != j.Fingerprint:
-		return false, elsewhere.Because("with the state in %s it belongs to another one", dir)
+		return false, elsewhere.Because("the state in %s belongs to another cluster", dir)
 	case n.Role != role:
-		return false, elsewhere.Because("with the state in %s it is in it already, as %s", dir, n.Role).
-			WithHint("start it as what it is: paas " + n.Role.String() + " --data " + display.ShellWord(dir))
+		return false, elsewhere.Because("the state in %s already belongs to this cluster, as %s", dir, n.Role).
+			WithHint("start it in that role: paas " + n.Role.String() + " --data " + display.ShellWord(dir))
 	case time.Now().After(n.NotAfter()):
-		return false, cluster.Conflict("certificate_expired", "this host cannot come back as who it was").
-			Because("its certificate ended at %s, while it was off", n.NotAfter().UTC().Format(time.RFC3339)).
-			WithHint("let it join anew, from an empty directory: --data DIR, and remove its old name: paas nodes remove")
+		return false, cluster.Conflict("certificate_expired", "this node cannot rejoin with its old identity").
+			Because("its certificate expired at %s, while it was offline", n.NotAfter().UTC().Format(time.RFC3339)).
+			WithHint("rejoin with an empty directory (--data DIR), and remove the old node: paas nodes remove NODE")
 	}
-	in.Out.Notef("This host is in the cluster already, as node %s: --join is not needed any more.\nIf it was removed, it joins anew only once its data directory is empty: %s\n", n.ID, api.OneLine(dir))
+	in.Out.Notef("This host has already joined as node %s; --join is no longer needed.\n"+
+		"If the node was removed, empty its data directory to rejoin: %s\n", n.ID, api.OneLine(dir))
 	return false, nil
 }
 
@@ -193,9 +194,10 @@ func checkJoin(j *identity.JoinString, ip netip.Addr) error {
 		if c.Data == "" || err != nil || n.AuthorityFingerprint() != j.Fingerprint {
 			continue // another cluster's, as far as one can see
 		}
-		return cluster.Conflict("cluster_claimed", "this host does not join that cluster again").
-			Because("%s works for it here already, as node %s, and a host has one place in a cluster", holder(c), n.ID).
-			WithHint("use the join string on another host: it is still good\nor to make this one a new node, drain and remove the old one (paas nodes drain), and " + stopHolder(c))
+		return cluster.Conflict("cluster_claimed", "this host cannot join the cluster twice").
+			Because("%s already runs here as node %s, and a host can be only one node of a cluster", holder(c), n.ID).
+			WithHint("use the join token on another host; it is still valid\n" +
+				"or, to replace this node, drain and remove it (paas nodes drain), and " + stopHolder(c))
 	}
 	return nil
 }
@@ -207,7 +209,8 @@ func warnElsewhere(in *command.Invocation, ip netip.Addr) {
 	if err != nil || ipAmong(own, ip) {
 		return
 	}
-	in.Out.Warnf("%s is the address of no network interface of this host: unless a gateway leads it here, no other host reaches this one", ip)
+	in.Out.Warnf("%s is not assigned to any network interface on this host; other nodes cannot reach it unless a "+
+		"gateway forwards it", ip)
 }
 
 // warnNamesake warns of another host in r that has the name of this one, which has just
@@ -220,7 +223,7 @@ func warnNamesake(in *command.Invocation, r *cluster.Roster, dir string) error {
 	me, _ := r.Member(n.ID)
 	for _, m := range r.Members {
 		if m.Name == me.Name && m.ID != me.ID {
-			in.Out.Warnf("another host, %s, is named %s, too: commands need the ID of one of them, and this one's is %s",
+			in.Out.Warnf("node %s is also named %s; commands must use node IDs, and this node's ID is %s",
 				m.ID, me.Name, me.ID)
 		}
 	}
@@ -240,16 +243,16 @@ func checkReachable(ip netip.Addr) error {
 	why := ""
 	switch ip = ip.Unmap(); {
 	case ip.IsLoopback():
-		why = "it leads every host to itself"
+		why = "it is a loopback address"
 	case ip.IsUnspecified():
-		why = "it is no host's"
+		why = "it is an unspecified address"
 	case ip.IsMulticast(), ip == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
-		why = "it is that of many hosts"
+		why = "it is a multicast or broadcast address"
 	case ip.IsLinkLocalUnicast(), ip.Zone() != "":
-		why = "it counts on one network only"
+		why = "it is a link-local address"
 	default:
 		return nil
 	}
-	return cluster.Invalid("advertise", "other hosts cannot reach this one at %s", ip).Because("%s", why).
-		WithHint("give the address of this host that all others reach: --advertise 192.0.2.20")
+	return cluster.Invalid("advertise", "other nodes cannot reach this one at %s", ip).Because("%s", why).
+		WithHint("use an address that all other nodes can reach: --advertise 192.0.2.20")
 }

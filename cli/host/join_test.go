@@ -59,7 +59,7 @@ func TestNoStringIsUsedUpOnAHostOfTheCluster(t *testing.T) {
 	dir, me := servesHere(t, ours)
 	err := checkJoin(clitest.JoinString(ours), public)
 	if display.ExitCode(err) != display.ExitConflict || !strings.Contains(err.Error(), dir) ||
-		!strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(display.AsError(err).Hint, "it is still good") {
+		!strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(display.AsError(err).Hint, "it is still valid") {
 		t.Errorf("a host that is in it: %v", err)
 	}
 	if err := checkJoin(clitest.JoinString(clitest.Authority(t)), public); err != nil {
@@ -77,7 +77,7 @@ func TestNamesakeIsWarnedOf(t *testing.T) {
 		}
 		var said strings.Builder
 		in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: io.Discard, Err: &said}}}
-		if err := warnNamesake(in, r, dir); err != nil || strings.Contains(said.String(), "is named h1, too") != warns {
+		if err := warnNamesake(in, r, dir); err != nil || strings.Contains(said.String(), "is also named h1") != warns {
 			t.Errorf("beside %s: %v, %q", name, err, said.String())
 		}
 	}
@@ -93,8 +93,8 @@ func TestAHostThatIsInNeedsNoString(t *testing.T) {
 	if joins, err := needsJoin(in, clitest.JoinString(ours), dir, identity.RoleAgent); joins || err != nil {
 		t.Fatalf("joins %t, %v", joins, err)
 	}
-	if got := said.String(); !strings.Contains(got, "not needed any more") ||
-		!strings.Contains(got, "If it was removed") || !strings.Contains(got, dir) {
+	if got := said.String(); !strings.Contains(got, "no longer needed") ||
+		!strings.Contains(got, "If the node was removed") || !strings.Contains(got, dir) {
 		t.Errorf("it says %q", got)
 	}
 }

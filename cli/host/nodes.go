@@ -20,36 +20,43 @@ import (
 // NodesVerb returns the command "paas nodes".
 func NodesVerb() *command.Verb {
 	return &command.Verb{Name: "nodes", Aliases: []string{"node"}, Group: command.GroupOperate,
-		Summary:  "hosts: zone, state, what is reserved; drain, label, remove",
-		About:    "NODE is a node's name, its ID, or the first digits of its ID.",
+		Summary:  "list, label, drain and remove nodes",
+		About:    "NODE is a node name, ID or ID prefix.",
 		Examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the hosts", Needs: command.NeedsServer,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list nodes", Needs: command.NeedsServer,
 				Examples: []string{"paas nodes list"}, Run: listNodes},
-			{Name: "info", Summary: "show a host and what is on it", Args: "NODE", Takes: command.One,
+			{Name: "info", Summary: "show a node and its replicas", Args: "NODE", Takes: command.One,
 				Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
-			{Name: "label", Summary: "set labels, or remove them: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...",
+			{Name: "label", Summary: "set or remove node labels: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...",
 				Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
-				About:    "Constraints of process types ask for labels. What is set here goes before what the node's\nown agent reports.",
+				About: "Placement constraints of process types match on labels. Labels set here override those reported by\n" +
+					"the node's agent.",
 				Examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label web-3 rack-"}},
-			{Name: "cordon", Summary: "let no new replica come; what is there stays", Args: "NODE", Takes: command.One,
+			{Name: "cordon", Summary: "stop placing new replicas on a node", Args: "NODE", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: cordonNode, Examples: []string{"paas nodes cordon web-3"}},
-			{Name: "drain", Summary: "move everything elsewhere, starting before stopping", Args: "NODE",
+			{Name: "drain", Summary: "move all replicas to other nodes", Args: "NODE",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: drainNode,
-				About: "It returns at once, unless --watch follows until nothing is left, or until what is left can go\n" +
-					"nowhere: then it says why, node by node (exit 7), and what is left serves on.",
-				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "follow until the node is empty"},
-					&cli.DurationFlag{Name: "timeout", Usage: "watch so long at most; the drain goes on (exit 8)"},
-					&cli.StringFlag{Name: "progress", Usage: "`FORM`: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"}},
+				About: "Each replacement starts before the old replica stops. The command returns immediately unless you\n" +
+					"pass --watch. If replicas cannot be placed elsewhere, they keep serving, and --watch reports the\n" +
+					"reason for each node (exit 7).",
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "wait until the node is empty"},
+					&cli.DurationFlag{Name: "timeout",
+						Usage: "`DURATION`: stop watching after this time, such as 5m (exit 8); the drain continues"},
+					&cli.StringFlag{Name: "progress",
+						Usage: "`FORMAT`: progress output: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"}},
 				Examples: []string{"paas nodes drain web-3 --watch"}},
-			{Name: "uncordon", Aliases: []string{"undrain"}, Summary: "let new replicas come again; ends a drain",
+			{Name: "uncordon", Aliases: []string{"undrain"}, Summary: "allow new replicas on a node, and cancel its drain",
 				Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: uncordonNode,
 				Examples: []string{"paas nodes uncordon web-3"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a host's membership for good", Args: "NODE",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "permanently remove a node from the cluster", Args: "NODE",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeNode,
-				About: "Its certificate is refused from then on: to come back it has to join anew. One that is up and\nruns replicas is refused: drain it first. With --force they are lost, and replaced elsewhere,\nbut not what has a volume there: it stays down until that is detached, and the data stays on\nthe host's disk, out of reach.",
+				About: "The node's certificate is revoked, so it must rejoin to come back. A node that is up and runs\n" +
+					"replicas must be drained first. With --force, its replicas are replaced on other nodes, except those\n" +
+					"with a volume on the node: they stay down until the volume is detached, and the data remains on the\n" +
+					"node's disk, unavailable to the cluster.",
 				Flags: []cli.Flag{command.YesFlag(),
-					&cli.BoolFlag{Name: "force", Usage: "although it runs replicas or has the data of volumes"}},
+					&cli.BoolFlag{Name: "force", Usage: "remove the node even if it has replicas or volume data"}},
 				Examples: []string{"paas nodes remove web-3"}},
 		}}
 }
@@ -129,7 +136,7 @@ func showNode(ctx context.Context, in *command.Invocation) error {
 	return in.Print(n, func(o *display.Output) {
 		o.Fields(nodeFields(o, n, time.Now()))
 		if len(n.Replicas) > 0 {
-			o.Table([]string{"APP", "INSTANCE", "RELEASE", "STATE", "UP", "STAYS BECAUSE"}, nodeRows(o, n, time.Now()))
+			o.Table([]string{"APP", "REPLICA", "RELEASE", "STATE", "UP", "REASON"}, nodeRows(o, n, time.Now()))
 		}
 		switch {
 		case n.Draining && len(n.Replicas) == 0:
@@ -208,8 +215,8 @@ func parseLabels(words []string) (set map[string]string, unset []string, err err
 			}
 			unset = append(unset, bare)
 		default:
-			return nil, nil, cluster.Invalid("label", "%.80q is no label", w).
-				WithHint("set one with KEY=VALUE, remove it with KEY-")
+			return nil, nil, cluster.Invalid("label", "invalid label %.80q", w).
+				WithHint("use KEY=VALUE to set a label, or KEY- to remove it")
 		}
 	}
 	return set, unset, nil
@@ -238,14 +245,14 @@ func labelNode(ctx context.Context, in *command.Invocation) error {
 
 func cordonNode(ctx context.Context, in *command.Invocation) error {
 	return setNodeSchedule(ctx, in, cluster.ScheduleCordoned, func(o *display.Output, n *api.NodeDetail) {
-		o.Done("%s is cordoned  %s", n.Name, o.OutStyle.Dim("no new replica comes; its "+replicaCount(len(n.Replicas))+" stay"))
+		o.Done("%s cordoned  %s", n.Name, o.OutStyle.Dim("no new replicas; keeping "+replicaCount(len(n.Replicas))))
 		o.Next("paas nodes uncordon " + n.Name)
 	})
 }
 
 func uncordonNode(ctx context.Context, in *command.Invocation) error {
 	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *display.Output, n *api.NodeDetail) {
-		o.Done("%s takes new replicas", n.Name)
+		o.Done("%s accepts new replicas", n.Name)
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 func drainNode(ctx context.Context, in *command.Invocation) error {
 	if !in.Bool("watch") {
 		return setNodeSchedule(ctx, in, cluster.ScheduleDraining, func(o *display.Output, n *api.NodeDetail) {
-			o.Done("%s drains  %s", n.Name, o.OutStyle.Dim(replicaCount(len(n.Replicas))+" to move"))
+			o.Done("%s is draining  %s", n.Name, o.OutStyle.Dim(replicaCount(len(n.Replicas))+" to move"))
 			o.Next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
 		})
 	}
@@ -29,8 +29,8 @@ func drainNode(ctx context.Context, in *command.Invocation) error {
 	}
 	began := time.Now()
 	leave := func() command.DetachNotice {
-		return command.DetachNotice{Message: "the drain of " + n.Name + " goes on",
-			Hint: "see: paas nodes info " + n.Name + "; end it: paas nodes uncordon " + n.Name}
+		return command.DetachNotice{Message: "the drain of " + n.Name + " continues in the background",
+			Hint: "see: paas nodes info " + n.Name + "\ncancel it: paas nodes uncordon " + n.Name}
 	}
 	if err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return in.Client.WatchDrain(ctx, string(n.ID), report)
@@ -71,8 +71,8 @@ func removeNode(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(gone, func(o *display.Output) {
-		o.Done("%s is no member any more", gone.Name)
-		o.Notef("  Its certificate is refused from now on. To bring the host back let it join anew: paas join create\n")
+		o.Done("%s removed from the cluster", gone.Name)
+		o.Notef("  Its certificate is revoked. To add the host again, create a join token: paas join create\n")
 		for _, v := range left {
 			o.Warnf("%s", apps.LeftBehind(&v, gone.Name))
 		}

@@ -73,7 +73,7 @@ func CheckFree(flag, addr string) error {
 	case errors.Is(err, os.ErrPermission):
 		return e.Because("ports below 1024 need root")
 	case errors.Is(err, syscall.EADDRINUSE):
-		return e.Because("%s listens there", addressOwner(addr))
+		return e.Because("the address is in use by %s", addressOwner(addr))
 	}
 	return e
 }
@@ -129,12 +129,13 @@ func listeners(table io.Reader, port int, inodes map[string]bool) {
 // http3Flag returns the --http3 flag of commands that run a router.
 func http3Flag() cli.Flag {
 	return &cli.BoolFlag{Name: "http3",
-		Usage:   "answer over HTTP/3, too, on the UDP port with the number of --https: firewalls have to let it through",
+		Usage:   "also serve HTTP/3 on the UDP port of --https; open that port in your firewall",
 		EnvVars: []string{"PAAS_HTTP3"}}
 }
 
 // trustFlag returns the --trust-proxy flag of commands that run a router.
 func trustFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "trust-proxy",
-		Usage: "`CIDR` or address of a load balancer or CDN in front, or cloudflare or fastly: what it says of clients counts; may be repeated"}
+		Usage: "`CIDR`: trust client addresses forwarded by this load balancer or CDN: a range, an IP, cloudflare or " +
+			"fastly; repeatable"}
 }

@@ -29,44 +29,47 @@ const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 // ServerVerb returns the command "paas server".
 func ServerVerb() *command.Verb {
 	return &command.Verb{Name: "server", Group: command.GroupRun,
-		Summary: "run a server: control plane, router and apps of one host", Run: runServer,
-		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
-			"start adopts them. On first start it prints the one command that logs the first admin in.",
+		Summary: "run a server node: control plane, router and apps", Run: runServer,
+		About: "Runs in the foreground, for use with systemd. SIGTERM stops the server but leaves apps running, and\n" +
+			"the next start adopts them. On first start, it prints the login command for the first owner.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart",
+			&cli.StringFlag{Name: "data", Usage: "`DIR`: directory for persistent state",
 				EnvVars: []string{"PAAS_DATA"}},
-			&cli.StringFlag{Name: "advertise", Usage: "`IP` that others reach this host at", EnvVars: []string{"PAAS_ADVERTISE"}},
+			&cli.StringFlag{Name: "advertise", Usage: "`IP`: address at which other nodes and clients reach this node",
+				EnvVars: []string{"PAAS_ADVERTISE"}},
 			&cli.StringSliceFlag{Name: "tls-san",
-				Usage:   "`NAME` or IP beside it that people reach API and git at: a gateway's, a host name; may be repeated",
+				Usage:   "`NAME`: extra host name or IP for the TLS certificate of the API and git; repeatable",
 				EnvVars: []string{"PAAS_TLS_SAN"}},
-			&cli.StringFlag{Name: "domain", Usage: "apps are at APP.`DOMAIN`; it counts on first start only",
+			&cli.StringFlag{Name: "domain",
+				Usage:   "`DOMAIN`: base domain, so that apps are at APP.DOMAIN; applies on first start only",
 				EnvVars: []string{"PAAS_DOMAIN"}},
-			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone",
-				Value: "default", EnvVars: []string{"PAAS_ZONE"}},
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the host, instead of its own"},
-			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of API, git and agents", Value: ":7443"},
-			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP, which redirects", Value: ":80"},
-			&cli.StringFlag{Name: "https", Usage: "`ADDRESS` of HTTPS", Value: ":443"},
-			&cli.StringFlag{Name: "registry", Usage: "loopback `ADDRESS` of the registry, instead of one that is chosen once"},
-			&cli.StringFlag{Name: "acme-email", Usage: "`ADDRESS` for public certificates (Let's Encrypt)"},
-			&cli.StringFlag{Name: "acme-directory", Usage: "`URL` of another certificate authority"},
-			&cli.StringFlag{Name: "acme-ca", Usage: "`FILE` (PEM) that signs the directory's own TLS"},
+			zoneFlag(),
+			&cli.StringFlag{Name: "name", Usage: "`NAME`: node name; defaults to the host name"},
+			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`: listen address for the API, git and agents", Value: ":7443"},
+			&cli.StringFlag{Name: "http", Usage: "`ADDRESS`: HTTP listen address, which redirects to HTTPS", Value: ":80"},
+			&cli.StringFlag{Name: "https", Usage: "`ADDRESS`: HTTPS listen address", Value: ":443"},
+			&cli.StringFlag{Name: "registry",
+				Usage: "`ADDRESS`: loopback address of the image registry; chosen on first start by default"},
+			&cli.StringFlag{Name: "acme-email", Usage: "`EMAIL`: ACME account email; enables public certificates (Let's Encrypt)"},
+			&cli.StringFlag{Name: "acme-directory", Usage: "`URL`: ACME directory of a CA other than Let's Encrypt"},
+			&cli.StringFlag{Name: "acme-ca", Usage: "`FILE`: CA certificate (PEM) for the TLS of the ACME directory"},
 			&cli.StringFlag{Name: "acme-eab-kid",
-				Usage: "`ID` of the account's key at an authority that asks for one (ZeroSSL, Google, SSL.com)"},
-			&cli.StringFlag{Name: "acme-eab-key", Usage: "`FILE` with that key, or set PAAS_ACME_EAB_KEY to the key itself"},
+				Usage: "`ID`: external account binding (EAB) key ID, for CAs such as ZeroSSL, Google and SSL.com"},
+			&cli.StringFlag{Name: "acme-eab-key",
+				Usage: "`FILE`: read the EAB key from this file; or set PAAS_ACME_EAB_KEY to the key"},
 			&cli.StringFlag{Name: "acme-profile",
-				Usage: "`NAME` of the kind of certificate, as the authority calls it: shortlived"},
+				Usage: "`NAME`: ACME certificate profile, such as shortlived"},
 			&cli.StringFlag{Name: "acme-second",
-				Usage: "`URL` of a certificate authority for the time in which the first one takes no orders"},
-			&cli.StringFlag{Name: "acme-second-eab-kid", Usage: "`ID` of the account's key there"},
+				Usage: "`URL`: ACME directory of a fallback CA, used while the first is unavailable"},
+			&cli.StringFlag{Name: "acme-second-eab-kid", Usage: "`ID`: EAB key ID for the fallback CA"},
 			&cli.StringFlag{Name: "acme-second-eab-key",
-				Usage: "`FILE` with that key, or set PAAS_ACME_SECOND_EAB_KEY to the key itself"},
+				Usage: "`FILE`: read the fallback CA's EAB key from this file; or set PAAS_ACME_SECOND_EAB_KEY to the key"},
 			&cli.StringFlag{Name: "acme-resolver",
-				Usage: "`IP` of a DNS server that knows the public names, if this network's own answers otherwise (split DNS)"},
-			&cli.BoolFlag{Name: "no-apps", Usage: "run no replicas here: control plane and router only"},
+				Usage: "`IP`: DNS server for looking up public records, if this network uses split DNS"},
+			&cli.BoolFlag{Name: "no-apps", Usage: "run only the control plane and router, without apps"},
 			telemetryFlag(),
 			joinFlag(),
-			&cli.StringFlag{Name: "restore", Usage: "`URL` of a bucket from which to restore the cluster before the first start"},
+			&cli.StringFlag{Name: "restore", Usage: "`URL`: restore the cluster from this bucket before the first start"},
 			trustFlag(),
 			http3Flag(),
 		}, slices.Concat(restoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
@@ -153,7 +156,7 @@ func joinServer(ctx context.Context, in *command.Invocation, cfg server.Config, 
 		}
 	}
 	warnElsewhere(in, ip)
-	in.Out.Notef("Joining the cluster of %s …\n", strings.Join(j.Addresses, ", "))
+	in.Out.Notef("Joining the cluster at %s …\n", strings.Join(j.Addresses, ", "))
 	r, err := server.Join(ctx, cfg, *j)
 	if err != nil {
 		return err
@@ -200,8 +203,8 @@ func isLoopbackOnly(cfg server.Config) (bool, error) {
 func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
 	fail := func(err error) (server.Config, *agent.RouterConfig, error) { return server.Config{}, nil, err }
 	if in.String("data") == "" {
-		return fail(cluster.Invalid("data", "the data directory is missing").
-			WithHint("name it: paas server --data /var/lib/paas"))
+		return fail(cluster.Invalid("data", "no data directory specified").
+			WithHint("specify one: paas server --data /var/lib/paas"))
 	}
 	if err := command.ValidatePath("data", in.String("data")); err != nil {
 		return fail(err)
@@ -286,7 +289,7 @@ func acmeSettings(in *command.Invocation) (mesh.ACMESettings, error) {
 	if file := in.String("acme-ca"); file != "" {
 		data, err := os.ReadFile(file)
 		if err != nil {
-			return a, cluster.Invalid("acme-ca", "%s cannot be read", file).Because("%v", err)
+			return a, cluster.Invalid("acme-ca", "cannot read %s", file).Because("%v", err)
 		}
 		a.CA = command.DecodeText(data)
 	}
@@ -311,8 +314,8 @@ func boundAccount(in *command.Invocation, name, variable string) (id string, key
 	if file := in.String(name + "-key"); file != "" {
 		data, err := os.ReadFile(file)
 		if err != nil {
-			return "", "", cluster.Invalid(name+"-key", "the file of --%s-key cannot be read", name).
-				WithHint("the flag takes a file, so that other users do not see the key; or set " + variable +
+			return "", "", cluster.Invalid(name+"-key", "cannot read the file given in --%s-key", name).
+				WithHint("pass a file, which hides the key from other users, or set " + variable +
 					" to the key itself")
 		}
 		key = cluster.Redacted(command.DecodeText(data))
@@ -335,9 +338,13 @@ func printFirstLogin(ctx context.Context, in *command.Invocation, h *host) error
 	if err != nil {
 		return err
 	}
-	in.Out.Printf("\n  Log in, once, within a day, from any machine that has paas:\n\n    paas login https://%s --ca-fingerprint %s --token %s\n\n",
+	in.Out.Printf("\n"+
+		"  Log in from any machine with the paas CLI (works once, expires in 24 hours):\n"+
+		"\n"+
+		"    paas login https://%s --ca-fingerprint %s --token %s\n"+
+		"\n",
 		h.server.Address(), fingerprint, token)
-	in.Out.Printf("  Or open the dashboard, once, within a day; the browser will not know the certificate:\n\n    %s\n\n", link)
+	in.Out.Printf("  Or open the dashboard (works once, expires in 24 hours; expect a certificate warning):\n\n    %s\n\n", link)
 	return showJoins(ctx, in, h)
 }
 
@@ -347,7 +354,13 @@ func showJoins(ctx context.Context, in *command.Invocation, h *host) error {
 	if err != nil || forServer == nil {
 		return err
 	}
-	in.Out.Printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
+	in.Out.Printf("  Add nodes with these commands (each works once and expires in 1 hour; for more, run paas join "+
+		"create):\n"+
+		"\n"+
+		"    %s\n"+
+		"\n"+
+		"    %s\n"+
+		"\n",
 		joinCommand(&forServer.Join, format.ShellQuote(forServer.Text)),
 		joinCommand(&forAgent.Join, format.ShellQuote(forAgent.Text)))
 	return nil

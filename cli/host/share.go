@@ -24,9 +24,9 @@ import (
 func shareFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "host-memory",
-			Usage:       "plan as if this host had `SIZE` of memory, such as 2G: the rest is for other programs",
+			Usage:       "`SIZE`: host memory available to paas, such as 2G; the rest is left for other programs",
 			DefaultText: "all", EnvVars: []string{"PAAS_HOST_MEMORY"}},
-		&cli.StringFlag{Name: "host-cpus", Usage: "plan as if this host had `N` processors, such as 1.5",
+		&cli.StringFlag{Name: "host-cpus", Usage: "`N`: host CPUs available to paas, such as 1.5",
 			DefaultText: "all", EnvVars: []string{"PAAS_HOST_CPUS"}},
 	}
 }
@@ -43,16 +43,16 @@ func hostShare(in *command.Invocation) (agent.Share, error) {
 	if text := in.String("host-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < minHostMemory {
-			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s",
-				api.OneLine(text), plain.Bytes(minHostMemory)).WithHint("write it as 2G or 512M")
+			return s, cluster.Invalid("host-memory", "--host-memory %s is not a valid size of at least %s",
+				api.OneLine(text), plain.Bytes(minHostMemory)).WithHint("use a value such as 2G or 512M")
 		}
 		s.MemoryBytes = n
 	}
 	if text := in.String("host-cpus"); text != "" {
 		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if err != nil || !(n >= minHostCPUs && n < math.MaxInt32) { // also rejects NaN
-			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g",
-				api.OneLine(text), minHostCPUs).WithHint("write it as 2 or 1.5")
+			return s, cluster.Invalid("host-cpus", "--host-cpus %s is not a valid number of at least %g",
+				api.OneLine(text), minHostCPUs).WithHint("use a value such as 2 or 1.5")
 		}
 		s.CPUMilli = int64(math.Round(n * 1000))
 	}
@@ -75,11 +75,11 @@ func checkShare(s agent.Share, memory int64, cpus int) error {
 	if memory > 0 && s.MemoryBytes > memory {
 		return cluster.Invalid("host-memory", "--host-memory %s is more than this host has", plain.Bytes(s.MemoryBytes)).
 			Because("it has %s", plain.Bytes(memory)).
-			WithHint("name less, or leave the flag and PAAS_HOST_MEMORY out to plan with all of it")
+			WithHint("use a lower value, or omit the flag and PAAS_HOST_MEMORY to use all memory")
 	}
 	if cpus > 0 && s.CPUMilli > int64(cpus)*1000 {
 		return cluster.Invalid("host-cpus", "--host-cpus %g is more than this host has", float64(s.CPUMilli)/1000).
-			Because("it has %d", cpus).WithHint("name less, or leave the flag and PAAS_HOST_CPUS out to plan with all of them")
+			Because("it has %d", cpus).WithHint("use a lower value, or omit the flag and PAAS_HOST_CPUS to use all CPUs")
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func ReadMemory(root string) MemoryFacts {
 		}
 	}
 	if seen < 2 {
-		f.Err = fmt.Errorf("%s does not say it", "/proc/meminfo")
+		f.Err = fmt.Errorf("value not found in %s", "/proc/meminfo")
 	}
 	return f
 }

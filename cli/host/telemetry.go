@@ -40,7 +40,8 @@ const (
 )
 
 func telemetryFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "no-telemetry", Usage: "keep no measurements on this host: they need some 50 MB of memory",
+	return &cli.BoolFlag{Name: "no-telemetry",
+		Usage:   "do not store metrics and logs on this node, which saves about 50 MB of memory",
 		EnvVars: []string{"PAAS_NO_TELEMETRY"}}
 }
 
@@ -56,12 +57,12 @@ func addTelemetry(in *command.Invocation, c *server.Config) {
 // TelemetryStoresVerb returns the command "paas telemetry-stores".
 func TelemetryStoresVerb() *command.Verb {
 	return &command.Verb{Name: telemetryCommand, Hidden: true,
-		Summary: "keeps the measurements of the server that started it, in the working directory",
-		Flags:   []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES` to stay below", Value: telemetryMemoryMin}},
+		Summary: "store the parent server's metrics and logs",
+		Flags:   []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES`: memory limit", Value: telemetryMemoryMin}},
 		Run: func(_ context.Context, in *command.Invocation) error {
 			if in.Int64("memory") < telemetryMemoryMin {
-				return cluster.Invalid("memory", "--memory %d is too little", in.Int64("memory")).
-					Because("it is at least %d", telemetryMemoryMin)
+				return cluster.Invalid("memory", "--memory %d is too low", in.Int64("memory")).
+					Because("the minimum is %d", telemetryMemoryMin)
 			}
 			signal.Ignore(os.Interrupt, syscall.SIGTERM) // the process exits when stdin closes, after the server
 			syscall.Umask(0o077)                         // the databases create files with wider modes, and logs may hold secrets
@@ -71,7 +72,7 @@ func TelemetryStoresVerb() *command.Verb {
 			}
 			var fs syscall.Statfs_t
 			if err := syscall.Statfs(dir, &fs); err != nil {
-				return cluster.Invalid("directory", "the disk of %s cannot be measured", dir).Because("%v", err)
+				return cluster.Invalid("directory", "cannot determine the disk size of %s", dir).Because("%v", err)
 			}
 			disk := int64(fs.Blocks) * fs.Bsize
 			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),

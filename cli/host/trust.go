@@ -15,12 +15,13 @@ import (
 
 // TrustVerb returns the command "paas trust".
 func TrustVerb() *command.Verb {
-	return &command.Verb{Name: "trust", Group: command.GroupOperate, Summary: "make browsers trust private host names",
+	return &command.Verb{Name: "trust", Group: command.GroupOperate, Summary: "export the internal CA certificate for browsers",
 		Needs: command.NeedsServer, Run: trust,
-		About: "Hosts such as APP.localhost have certificates of the cluster's own authority. This writes its\n" +
-			"certificate and says how to trust it; it changes no trust store itself.",
-		Flags: []cli.Flag{&cli.BoolFlag{Name: "print", Usage: "only print the certificate (PEM)"},
-			&cli.StringFlag{Name: "out", Aliases: []string{"o"}, Usage: "write it to `FILE`"}},
+		About: "Private domains such as APP.localhost use certificates from the cluster's internal CA. This command\n" +
+			"saves the CA certificate and prints instructions for trusting it. It does not modify any trust\n" +
+			"store.",
+		Flags: []cli.Flag{&cli.BoolFlag{Name: "print", Usage: "print the certificate (PEM) instead of saving it"},
+			&cli.StringFlag{Name: "out", Aliases: []string{"o"}, Usage: "`FILE`: path to save the certificate to"}},
 		Examples: []string{"paas trust", "paas trust --print > edge-ca.pem"}}
 }
 
@@ -45,13 +46,13 @@ func trust(ctx context.Context, in *command.Invocation) error {
 		name = files.Dir + "/edge-ca-" + string(s.ID) + ".pem"
 	}
 	if err := os.WriteFile(name, []byte(s.EdgeCA), 0o644); err != nil {
-		return cluster.Invalid("file", "%s cannot be written", name).Because("%v", err)
+		return cluster.Invalid("file", "cannot write %s", name).Because("%v", err)
 	}
 	return in.Print(struct {
 		File string `json:"file"`
 	}{name}, func(o *display.Output) {
 		file := format.ShellQuote(name)
-		o.Done("the authority of private host names is in %s", name)
+		o.Done("internal CA certificate saved to %s", name)
 		o.Printf("  Debian, Ubuntu  sudo install -m 0644 %s /usr/local/share/ca-certificates/paas-%s.crt && sudo update-ca-certificates\n", file, s.ID)
 		o.Printf("  Firefox, Chrome certutil -d sql:$HOME/.pki/nssdb -A -t C,, -n paas-%s -i %s\n", s.ID, file)
 		o.Printf("  curl            curl --cacert %s %s\n", file, s.Ports().SecureURL("APP."+s.Domain))

@@ -26,20 +26,21 @@ import (
 
 // UpVerb returns the command "paas up".
 func UpVerb() *command.Verb {
-	return &command.Verb{Name: "up", Group: command.GroupRun, Summary: "run everything here, on loopback, for yourself", Run: up,
-		About: "One process is server, agent, router, builder and git endpoint. It needs Docker and nothing\n" +
-			"else: no root, no domain, no account. Ctrl-C or paas down stops it with its containers and\n" +
-			"keeps the state; the next paas up brings the apps back.",
+	return &command.Verb{Name: "up", Group: command.GroupRun, Summary: "start a local cluster for development", Run: up,
+		About: "Runs the server, agent, router, builder and git endpoint in one process, on loopback. It requires\n" +
+			"only Docker: no root, domain or account. Ctrl-C or paas down stops it and its containers but keeps\n" +
+			"the state, and the next paas up restarts the apps.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP: apps answer there to browsers of this host",
+			&cli.StringFlag{Name: "http", Usage: "`ADDRESS`: HTTP listen address, which serves apps to local browsers",
 				Value: "127.0.0.1:8080"},
-			&cli.StringFlag{Name: "https", Usage: "`ADDRESS` of HTTPS", Value: "127.0.0.1:8443"},
-			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of API and git", Value: "127.0.0.1:7443"},
-			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state", DefaultText: "~/.local/share/paas/dev"},
-			&cli.StringFlag{Name: "domain", Usage: "apps are at APP.`DOMAIN`", Value: "localhost"},
-			&cli.BoolFlag{Name: "fresh", Usage: "begin anew: everything in the data directory goes first"},
-			&cli.StringFlag{Name: "registry", Usage: "loopback `ADDRESS` of the registry, instead of one that is chosen once"},
-			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "go to the background once it is ready"},
+			&cli.StringFlag{Name: "https", Usage: "`ADDRESS`: HTTPS listen address", Value: "127.0.0.1:8443"},
+			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`: listen address for the API and git", Value: "127.0.0.1:7443"},
+			&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory", DefaultText: "~/.local/share/paas/dev"},
+			&cli.StringFlag{Name: "domain", Usage: "`DOMAIN`: base domain, so that apps are at APP.DOMAIN", Value: "localhost"},
+			&cli.BoolFlag{Name: "fresh", Usage: "delete everything in the data directory before starting"},
+			&cli.StringFlag{Name: "registry",
+				Usage: "`ADDRESS`: loopback address of the image registry; chosen on first start by default"},
+			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "run in the background once ready"},
 			&cli.IntFlag{Name: "ready-fd", Hidden: true},
 			telemetryFlag(),
 			trustFlag(),
@@ -266,23 +267,28 @@ func upScreen(in *command.Invocation, r *command.UpRecord, stop string) {
 	if web.URL(app) == web.SecureURL(app) {
 		o.Printf("         http on %s redirects there\n", r.HTTP)
 	} else {
-		o.Printf("         %s, too; paas trust makes browsers trust it\n", web.SecureURL(app))
+		o.Printf("         also %s; run paas trust to avoid browser warnings\n", web.SecureURL(app))
 	}
 	if r.HTTP3 {
-		o.Printf("         over HTTP/3, too, on UDP port %d\n", web.HTTPS)
+		o.Printf("         also HTTP/3 on UDP port %d\n", web.HTTPS)
 	}
 	o.Printf("  API    https://%s\n", r.Listen)
 	if r.Before == "" {
 		o.Printf("  CLI    context %q is set; no login needed\n", r.Context)
 	} else {
-		o.Printf("  CLI    context %q is the current one now; no login needed\n", r.Context)
-		o.Printf("         before it was %q; back to it: paas context use %s\n", r.Before, r.Before)
+		o.Printf("  CLI    switched to context %q; no login needed\n", r.Context)
+		o.Printf("         the previous context was %q; to switch back: paas context use %s\n", r.Before, r.Before)
 	}
 	if link := dashboardLink(in, r); link != "" {
-		o.Printf("\n  Open the dashboard (this address works once, for ten minutes; another one: paas open --dashboard):\n    %s\n\n", s.Bold(link))
+		o.Printf("\n"+
+			"  Open the dashboard (works once, expires in 10 minutes; for a new link, run paas open --dashboard):\n"+
+			"    %s\n"+
+			"\n", s.Bold(link))
 	}
 	if tunnel := oneoff.SSHTunnelCommand(in.Env, web.HTTP, web.HTTPS); tunnel != "" {
-		o.Printf("  You are here through SSH. For these addresses in a browser on your own machine, run there:\n    %s\n\n", tunnel)
+		o.Printf("  You are connected over SSH. To open these URLs in your local browser, run on your own machine:\n"+
+			"    %s\n"+
+			"\n", tunnel)
 	}
 	for _, note := range r.Notes {
 		o.Warnf("%s", note)

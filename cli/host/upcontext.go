@@ -60,7 +60,7 @@ func (a access) write(dir string) error {
 	}
 	plain, err := json.Marshal(a)
 	if err != nil {
-		return fmt.Errorf("encode up's access: %w", err)
+		return fmt.Errorf("encode local credentials: %w", err)
 	}
 	sec, err := sealer.Seal(plain, accessPurpose)
 	if err != nil {
@@ -68,7 +68,7 @@ func (a access) write(dir string) error {
 	}
 	text, err := json.Marshal(sealedAccess{sec.Key, sec.Box})
 	if err != nil {
-		return fmt.Errorf("encode up's access: %w", err)
+		return fmt.Errorf("encode local credentials: %w", err)
 	}
 	return command.ReplaceFile(accessFile(dir), text, 0o600)
 }
@@ -190,9 +190,9 @@ func renewContext(ctx context.Context, in *command.Invocation, dir string, r *co
 	}
 	t := &command.Target{Server: "https://" + r.Listen, Data: dir}
 	if t.Token = workingToken(ctx, files, t, in.Version); t.Token == "" {
-		return cluster.Errorf(cluster.KindUnauthenticated, "context", "paas runs in %s, but no context was written for it", dir).
-			Because("no admin token of it is known here").
-			WithHint("start it again, which makes one: paas down" + command.DataFlag(in, dir) + " && paas up --detach" +
+		return cluster.Errorf(cluster.KindUnauthenticated, "context", "paas is running in %s, but its context was not saved", dir).
+			Because("no admin token for it was found").
+			WithHint("restart it to create one: paas down" + command.DataFlag(in, dir) + " && paas up --detach" +
 				command.DataFlag(in, dir))
 	}
 	r.Before, err = claimContext(files, t)
@@ -235,7 +235,7 @@ func portHolder(in *command.Invocation, addr string) string {
 			}
 			if r, err := command.ReadRecord(dir); err == nil && r.Alive() &&
 				slices.Contains([]string{r.HTTP, r.HTTPS, r.Listen}, addr) {
-				return fmt.Sprintf("the paas of context %q (%s)", name, tilde(dir, in.Env("HOME")))
+				return fmt.Sprintf("the local cluster of context %q (%s)", name, tilde(dir, in.Env("HOME")))
 			}
 		}
 	}
@@ -262,7 +262,7 @@ func tellRunning(in *command.Invocation) {
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		dir := f.Context[name].Data
 		if r, err := command.ReadRecord(dir); err == nil && dir != "" && r.Alive() {
-			in.Out.Notef("The cluster of context %s runs; stop it: paas down%s\n", name, command.DataFlag(in, dir))
+			in.Out.Notef("The cluster of context %s is running; to stop it: paas down%s\n", name, command.DataFlag(in, dir))
 		}
 	}
 }

@@ -92,7 +92,7 @@ func TestUpOnARunningClusterRewritesItsContext(t *testing.T) {
 	if now := mustLookup(r, t, files); now.Name != "dev" || now.Token != token || now.Data != dir {
 		t.Fatalf("the context is %+v", now)
 	}
-	for _, want := range []string{`context "dev" is the current one now`, "paas context use prod"} {
+	for _, want := range []string{`switched to context "dev"`, "paas context use prod"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the greeting lacks %q:\n%s", want, out)
 		}
@@ -131,7 +131,7 @@ func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 		}
 	}
 	in := &command.Invocation{Program: &command.Program{Env: env}}
-	if who := portHolder(in, "127.0.0.1:1"); who != `the paas of context "dev" (`+running+")" {
+	if who := portHolder(in, "127.0.0.1:1"); who != `the local cluster of context "dev" (`+running+")" {
 		t.Errorf("who listens: %s", who)
 	}
 	if gone, current, err := dropContext(env, other); err != nil || len(gone) != 1 || gone[0] != "dev-2" || current != "dev" {

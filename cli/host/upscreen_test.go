@@ -21,7 +21,7 @@ func screenOf(t *testing.T, r command.UpRecord) string {
 func TestUpReportsHTTP3(t *testing.T) {
 	for _, on := range []bool{true, false} {
 		said := screenOf(t, command.UpRecord{HTTP: "127.0.0.1:8080", Domain: "localhost", HTTP3: on})
-		if got := strings.Contains(said, "HTTP/3, too, on UDP port 8443"); got != on {
+		if got := strings.Contains(said, "also HTTP/3 on UDP port 8443"); got != on {
 			t.Errorf("HTTP/3 %v: %s", on, said)
 		}
 	}
@@ -33,7 +33,7 @@ func TestUpNamesTheAddressThatOpensWithoutAWarning(t *testing.T) {
 		want string
 	}{
 		{command.UpRecord{HTTP: "127.0.0.1:8080", Domain: "localhost"},
-			"Apps   http://APP.localhost:8080\n         https://APP.localhost:8443, too; paas trust makes browsers trust it\n"},
+			"Apps   http://APP.localhost:8080\n         also https://APP.localhost:8443; run paas trust to avoid browser warnings\n"},
 		{command.UpRecord{HTTP: "0.0.0.0:8080", Domain: "localhost"}, "Apps   http://APP.localhost:8080\n"},
 		{command.UpRecord{HTTP: "192.0.2.1:8080", Domain: "localhost"},
 			"Apps   https://APP.localhost:8443\n         http on 192.0.2.1:8080 redirects there\n"},

@@ -13,28 +13,29 @@ import (
 )
 
 func alertTargetsVerb() *command.Verb {
-	return &command.Verb{Name: "targets", Aliases: []string{"target"}, Summary: "who is told of alerts",
+	return &command.Verb{Name: "targets", Aliases: []string{"target"}, Summary: "manage notification channels",
 		Examples: []string{"paas alerts targets", "paas alerts targets add ops --webhook https://alerts.example.com/hook"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list targets, without their secrets",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list notification channels",
 				Needs: command.NeedsServer, Run: listTargets, Examples: []string{"paas alerts targets list"}},
-			{Name: "add", Summary: "tell a target of alerts", Args: "NAME", Takes: command.One,
+			{Name: "add", Summary: "add a notification channel", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: addTarget,
-				About: "Give one of --webhook, --slack, --alertmanager and --email. A target of the same name is replaced.\n" +
-					"A webhook's key, which its messages are signed with, is shown once.",
+				About: "Specify one of --webhook, --slack, --alertmanager or --email. An existing channel with the same name\n" +
+					"is replaced. A webhook's signing key is shown only once.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "webhook", Usage: "`URL` that gets signed JSON"},
+					&cli.StringFlag{Name: "webhook", Usage: "`URL`: webhook that receives signed JSON"},
 					&cli.StringFlag{Name: "slack",
-						Usage: "`URL` of an incoming webhook of Slack, or of a chat that takes the same"},
-					&cli.StringFlag{Name: "alertmanager", Usage: "`URL` of a Prometheus Alertmanager"},
-					&cli.StringFlag{Name: "email", Usage: "`ADDRESS` that gets mail"},
-					&cli.StringFlag{Name: "smtp", Usage: "`HOST:PORT` that takes the mail; port 465 is TLS from the start"},
-					&cli.StringFlag{Name: "from", Usage: "`ADDRESS` that the mail comes from, instead of the same"},
-					&cli.StringFlag{Name: "user", Usage: "`NAME` to log in to the mail server with"},
-					&cli.StringFlag{Name: "password-file", Usage: "`FILE` whose first line is the password for it; - is stdin"},
+						Usage: "`URL`: Slack or Slack-compatible incoming webhook"},
+					&cli.StringFlag{Name: "alertmanager", Usage: "`URL`: Prometheus Alertmanager to send alerts to"},
+					&cli.StringFlag{Name: "email", Usage: "`ADDRESS`: email recipient"},
+					&cli.StringFlag{Name: "smtp", Usage: "`HOST:PORT`: SMTP server; port 465 uses implicit TLS"},
+					&cli.StringFlag{Name: "from", Usage: "`ADDRESS`: email sender; defaults to the recipient"},
+					&cli.StringFlag{Name: "user", Usage: "`NAME`: SMTP user name"},
+					&cli.StringFlag{Name: "password-file",
+						Usage: "`FILE`: read the SMTP password from the first line of this file; - reads stdin"},
 				}, Examples: []string{"paas alerts targets add ops --webhook https://alerts.example.com/hook",
 					"paas alerts targets add mail --email ops@example.com --smtp mail.example.com:587 --user paas --password-file pass.txt"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "tell a target no more", Args: "NAME", Takes: command.One,
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a notification channel", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: removeTarget, Examples: []string{"paas alerts targets remove ops"}},
 		}}
 }
@@ -46,7 +47,7 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.Notef("No target is told of alerts.\n")
+			o.Notef("No notification channels.\n")
 			o.Next("paas alerts targets add ops --webhook URL")
 			return
 		}
@@ -54,10 +55,10 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 		for _, t := range list {
 			rows = append(rows, []string{string(t.Name), string(t.Kind), api.OneLine(t.Shown), display.Ago(t.CreatedAt)})
 		}
-		o.Table([]string{"TARGET", "KIND", "ADDRESS", "ADDED"}, rows)
+		o.Table([]string{"CHANNEL", "KIND", "ADDRESS", "ADDED"}, rows)
 		for _, t := range list {
 			if t.Problem != "" {
-				o.Warnf("%s did not take the last message, which is sent again: %s", t.Name, api.OneLine(t.Problem))
+				o.Warnf("the last notification to %s failed and will be retried: %s", t.Name, api.OneLine(t.Problem))
 			}
 		}
 	})
@@ -77,8 +78,8 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	if given != 1 {
-		return cluster.Invalid("target", "no target was added").
-			Because("exactly one of --webhook, --slack, --alertmanager and --email says how it is told").
+		return cluster.Invalid("target", "cannot add the notification channel").
+			Because("exactly one of --webhook, --slack, --alertmanager and --email is required").
 			WithHint("for example: paas alerts targets add ops --webhook https://alerts.example.com/hook")
 	}
 	var err error
@@ -91,12 +92,12 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(t, func(o *display.Output) {
 		if t.Replaced != "" {
-			o.Notef("%s took the place of a target of that name (%s).\n", t.Name, api.OneLine(t.Replaced))
+			o.Notef("%s replaced an existing channel with that name (%s).\n", t.Name, api.OneLine(t.Replaced))
 		}
 		if t.Key == "" {
-			o.Done("%s is told of alerts (%s, %s)", t.Name, t.Kind, api.OneLine(t.Shown))
+			o.Done("notification channel %s added (%s, %s)", t.Name, t.Kind, api.OneLine(t.Shown))
 		} else { // the key alone goes to stdout, so that it can be piped
-			o.Notef("%s is told of alerts (%s, %s). Its messages are signed with this key, which is shown only now:\n",
+			o.Notef("Notification channel %s added (%s, %s). Its signing key will not be shown again:\n",
 				t.Name, t.Kind, api.OneLine(t.Shown))
 			o.Printf("%s\n", t.Key)
 		}
@@ -113,7 +114,7 @@ func targetPassword(in *command.Invocation) (cluster.Redacted, error) {
 	text, err := in.PasswordIn(name)
 	if err == nil && text == "" {
 		return "", cluster.Invalid("password", "the password is empty").
-			WithHint("leave --password-file out if the mail server wants none")
+			WithHint("omit --password-file if the SMTP server does not require a password")
 	}
 	if err != nil {
 		return "", err
@@ -126,7 +127,7 @@ func removeTarget(ctx context.Context, in *command.Invocation) error {
 	if err := in.Client.RemoveAlertTarget(ctx, name); err != nil {
 		return err
 	}
-	return in.Print(struct{}{}, func(o *display.Output) { o.Done("%s is told of alerts no more", name) })
+	return in.Print(struct{}{}, func(o *display.Output) { o.Done("notification channel %s removed", name) })
 }
 
 // testAlerts sends a test message and fails if a target rejects it.
@@ -146,7 +147,7 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word),
 				a.Took.Round(time.Millisecond).String(), api.OneLine(a.Response)})
 		}
-		o.Table([]string{"TARGET", "KIND", "TEST", "TOOK", "ANSWER"}, rows)
+		o.Table([]string{"CHANNEL", "KIND", "TEST", "DURATION", "RESPONSE"}, rows)
 	}); err != nil {
 		return err
 	}
@@ -156,7 +157,7 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	if failed > 0 {
-		return cluster.Errorf(cluster.KindUnavailable, "alert_target", "%d of %d targets did not take the test",
+		return cluster.Errorf(cluster.KindUnavailable, "alert_target", "the test failed for %d of %d notification channels",
 			failed, len(list)).
 			WithHint("correct the address: paas alerts targets add NAME …")
 	}

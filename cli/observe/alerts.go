@@ -21,39 +21,41 @@ const queryWidth = 72
 // AlertsVerb returns the command "paas alerts".
 func AlertsVerb() *command.Verb {
 	return &command.Verb{Name: "alerts", Aliases: []string{"alert"}, Group: command.GroupOperate,
-		Summary: "what is wrong, and who is told of it",
+		Summary: "manage alerts, rules and notification channels",
 		Examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook",
 			"paas alerts test"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the alerts that fire, then all rules",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list firing alerts and all rules",
 				Needs: command.NeedsServer, Run: listAlerts, Examples: []string{"paas alerts list"}},
-			{Name: "add", Summary: "add a rule, or replace one", Args: "NAME", Takes: command.One,
+			{Name: "add", Summary: "add or replace an alert rule", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: addAlert,
-				About: "Each series of the query's answer is one alert. In the summary {{label}} stands for a label of the\n" +
-					"series and {{value}} for its value. A rule of the same name is replaced, also one that every cluster has.",
+				About: "Each series in the query result is one alert. In the summary, {{label}} expands to a label of the\n" +
+					"series and {{value}} to its value. An existing rule with the same name is replaced, even a built-in\n" +
+					"one.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "query", Usage: "`PROMQL` that has an answer when something is wrong"},
-					&cli.StringFlag{Name: "summary", Usage: "`TEXT` for people, one line", DefaultText: "the name"},
-					&cli.DurationFlag{Name: "for", Usage: "`TIME` that it has to last"},
-					&cli.StringFlag{Name: "severity", Usage: "`HOW` bad: critical, warning or info",
+					&cli.StringFlag{Name: "query", Usage: "`PROMQL`: query that returns a result when the alert should fire"},
+					&cli.StringFlag{Name: "summary", Usage: "`TEXT`: one-line description of the alert", DefaultText: "the rule name"},
+					&cli.DurationFlag{Name: "for",
+						Usage: "`DURATION`: how long the condition must hold before the alert fires, such as 5m"},
+					&cli.StringFlag{Name: "severity", Usage: "`LEVEL`: critical, warning or info",
 						Value: string(cluster.SeverityWarning)},
-					&cli.BoolFlag{Name: "check", Usage: "say what it would find now, and save nothing"},
+					&cli.BoolFlag{Name: "check", Usage: "show current matches without saving the rule"},
 				}, Examples: []string{"paas alerts add busy --query 'paas_app_release > 99' --for 5m --summary '{{app}} is busy'"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a rule of your own", Args: "NAME",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a custom alert rule", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsServer, Run: removeAlert, Examples: []string{"paas alerts remove busy"}},
-			{Name: "off", Summary: "turn a rule off", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
+			{Name: "off", Summary: "disable an alert rule", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
 				Run: switchAlert(true), Examples: []string{"paas alerts off backup-age"}},
-			{Name: "on", Summary: "turn a rule on again", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
+			{Name: "on", Summary: "enable an alert rule", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
 				Run: switchAlert(false), Examples: []string{"paas alerts on backup-age"}},
-			{Name: "silence", Summary: "keep a rule's new alerts from all targets for a while",
+			{Name: "silence", Summary: "silence notifications for a rule temporarily",
 				Args: "NAME [LABEL=VALUE…]", Takes: command.OneOrMore, Needs: command.NeedsServer, Run: silenceAlerts,
-				About: "With labels it is about the alerts that have them. --for 0 ends a silence.",
-				Flags: []cli.Flag{&cli.StringFlag{Name: "for", Usage: "`TIME` that it lasts, at most 90d",
-					Value: "2h"}, &cli.StringFlag{Name: "reason", Usage: "`TEXT` for people, one line"}},
+				About: "If you give labels, only matching alerts are silenced. --for 0 removes a silence.",
+				Flags: []cli.Flag{&cli.StringFlag{Name: "for", Usage: "`DURATION`: length of the silence, at most 90d",
+					Value: "2h"}, &cli.StringFlag{Name: "reason", Usage: "`TEXT`: one-line reason for the silence"}},
 				Examples: []string{"paas alerts silence node-down --for 2h",
-					"paas alerts silence node-down node=h4 --for 1d --reason 'it gets new disks'"}},
+					"paas alerts silence node-down node=h4 --for 1d --reason 'disk replacement'"}},
 			alertTargetsVerb(),
-			{Name: "test", Summary: "send a test message and say what came back", Args: "[TARGET]",
+			{Name: "test", Summary: "send a test notification and show the result", Args: "[CHANNEL]",
 				Takes: command.UpToOne, Needs: command.NeedsServer, Run: testAlerts,
 				Examples: []string{"paas alerts test", "paas alerts test ops"}},
 		}}
@@ -66,7 +68,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(list, func(o *display.Output) {
 		if len(list.Alerts) == 0 {
-			o.Notef("No alert fires.\n")
+			o.Notef("No alerts are firing.\n")
 		} else {
 			var rows [][]string
 			for _, a := range list.Alerts {
@@ -74,7 +76,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 					[]string{o.State(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule),
 						display.Age(time.Since(a.Since)), api.OneLine(a.Summary)})
 			}
-			o.Table([]string{"FIRES", "RULE", "FOR", "WHAT"}, rows)
+			o.Table([]string{"FIRING", "RULE", "FOR", "SUMMARY"}, rows)
 		}
 		o.Notef("\n")
 		var rows [][]string
@@ -145,7 +147,7 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(r, func(o *display.Output) {
-		o.Done("%s fires when this has an answer: %s", r.Name, api.OneLine(r.Query))
+		o.Done("%s fires when this query returns a result: %s", r.Name, api.OneLine(r.Query))
 		if found != nil { // nil from servers that cannot check rules
 			warnUnknownMetrics(o, found.UnknownMetrics)
 		}
@@ -156,9 +158,9 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 	switch {
 	case c.Problem != "":
-		o.Warnf("what the rule would find is not known: %s", api.OneLine(c.Problem))
+		o.Warnf("cannot evaluate the rule: %s", api.OneLine(c.Problem))
 	case c.Total == 0:
-		o.Notef("It finds nothing now.\n")
+		o.Notef("No current matches.\n")
 	default:
 		var rows [][]string
 		for _, a := range c.Found {
@@ -175,9 +177,9 @@ func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 // warnUnknownMetrics warns of metrics without data, which may be new or misspelt.
 func warnUnknownMetrics(o *display.Output, all []cluster.UnknownMetric) {
 	for _, m := range all {
-		text := fmt.Sprintf("no data yet: nothing was ever measured as %s", api.OneLine(m.Name))
+		text := fmt.Sprintf("no data yet for metric %s", api.OneLine(m.Name))
 		if len(m.Near) > 0 {
-			text += "; nearest: " + strings.Join(m.Near, ", ")
+			text += "; similar metrics: " + strings.Join(m.Near, ", ")
 		}
 		o.Warnf("%s", text)
 	}
@@ -188,7 +190,7 @@ func removeAlert(ctx context.Context, in *command.Invocation) error {
 	if err := in.Client.RemoveAlertRule(ctx, name); err != nil {
 		return err
 	}
-	return in.Print(struct{}{}, func(o *display.Output) { o.Done("rule %s is removed", name) })
+	return in.Print(struct{}{}, func(o *display.Output) { o.Done("rule %s removed", name) })
 }
 
 func switchAlert(off bool) func(context.Context, *command.Invocation) error {
@@ -216,7 +218,7 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 	for _, word := range in.Args[1:] {
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || name == "" {
-			return cluster.Invalid("label", "%q is no label with a value", api.OneLine(word)).
+			return cluster.Invalid("label", "invalid label %q: expected LABEL=VALUE", api.OneLine(word)).
 				WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
 		}
 		body.Labels[name] = value
@@ -227,10 +229,10 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(s, func(o *display.Output) {
 		if lasts == 0 {
-			o.Done("%s is silent no more", s.Rule)
+			o.Done("%s is no longer silenced", s.Rule)
 			return
 		}
-		o.Done("no target is told of new alerts of %s until %s",
+		o.Done("new alerts of %s are silenced until %s",
 			strings.TrimSpace(string(s.Rule)+" "+api.OneLine(cluster.LabelText(s.Labels))),
 			s.Until.Local().Format(time.DateTime))
 	})
@@ -243,8 +245,8 @@ func parseSilence(text string) (time.Duration, error) {
 	}
 	d, err := command.ParseDays(text)
 	if err != nil {
-		return 0, cluster.Invalid("for", "--for %s is not a time", api.OneLine(text)).
-			WithHint("write it as 30m, 2h or 7d; 0 ends a silence")
+		return 0, cluster.Invalid("for", "--for %s is not a valid duration", api.OneLine(text)).
+			WithHint("use a value such as 30m, 2h or 7d; 0 removes a silence")
 	}
 	return d, nil
 }

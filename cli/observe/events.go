@@ -15,18 +15,18 @@ import (
 
 // EventsVerb returns the command "paas events".
 func EventsVerb() *command.Verb {
-	return &command.Verb{Name: "events", Group: command.GroupLook, Summary: "what changed, when, by whom",
+	return &command.Verb{Name: "events", Group: command.GroupLook, Summary: "show the audit log of changes",
 		Needs: command.NeedsServer, Run: events,
 		Flags: append(command.AppFlags(),
-			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until Ctrl-C"},
-			&cli.BoolFlag{Name: "all", Usage: "of every app and the cluster, also in an app's folder"},
-			&cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "the last `N`", Value: 50}),
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "stream new events until Ctrl-C"},
+			&cli.BoolFlag{Name: "all", Usage: "show all apps and the cluster, even in an app's directory"},
+			&cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N`: number of recent events to show", Value: 50}),
 		Examples: []string{"paas events", "paas events -f --all --json"}}
 }
 
 func events(ctx context.Context, in *command.Invocation) error {
 	if n := in.Int("num"); n < 1 || n > 1000 {
-		return cluster.Invalid("num", "--num %d is out of range", n).Because("it is 1 to 1000")
+		return cluster.Invalid("num", "--num %d is out of range", n).Because("it must be between 1 and 1000")
 	}
 	if !in.Bool("all") {
 		found, err := in.InferApp(ctx)

@@ -21,17 +21,17 @@ import (
 // LogsVerb returns the command "paas logs".
 func LogsVerb() *command.Verb {
 	return &command.Verb{Name: "logs", Aliases: []string{"log"}, Group: command.GroupLook,
-		Summary: "output of an app's replicas", Args: "[TYPE | INSTANCE]", Takes: command.UpToOne,
+		Summary: "show, follow and search logs", Args: "[TYPE | REPLICA]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, SeveralApps: true, AllApps: true, Run: Logs,
-		About: "Without an argument it is the output of all replicas; web is one process type's, web.1 one replica's.\n" +
-			"With --since and the flags after it, the servers' copy is searched: it has what replicas printed that\n" +
-			"are gone, requests, builds, and what happened to the cluster. Several apps: -a blog -a shop.",
+		About: "Shows the logs of all replicas by default. Pass web for one process type, or web.1 for one replica.\n" +
+			"--since and the flags listed after it search the logs stored on the servers, which also cover past\n" +
+			"replicas, requests, builds and cluster events. For several apps, use -a blog -a shop.",
 		Flags: append([]cli.Flag{
-			&cli.BoolFlag{Name: "follow", Aliases: []string{"f", "tail", "t"}, Usage: "go on until Ctrl-C"},
-			&cli.IntFlag{Name: "lines", Aliases: []string{"n", "num"}, Usage: "the last `N` lines of each replica", Value: 100},
-			&cli.StringFlag{Name: "process", Aliases: []string{"p", "process-type"}, Usage: "one process `TYPE` only"},
-			&cli.StringFlag{Name: "instance", Aliases: []string{"i"}, Usage: "one replica only: `web.1`"},
-			&cli.BoolFlag{Name: "all", Usage: "every app and the cluster itself"},
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f", "tail", "t"}, Usage: "stream new lines until Ctrl-C"},
+			&cli.IntFlag{Name: "lines", Aliases: []string{"n", "num"}, Usage: "`N`: number of recent lines to show per replica", Value: 100},
+			&cli.StringFlag{Name: "process", Aliases: []string{"p", "process-type"}, Usage: "`TYPE`: show only this process type"},
+			&cli.StringFlag{Name: "instance", Aliases: []string{"i"}, Usage: "`REPLICA`: show only this replica, such as web.1"},
+			&cli.BoolFlag{Name: "all", Usage: "show all apps and the cluster"},
 		}, searchFlags()...),
 		Examples: []string{"paas logs -f", "paas logs -n 20 -p worker", "paas logs web.1 --json",
 			"paas logs --since 2h --grep timeout", "paas logs --level error -a blog,shop"}}
@@ -98,11 +98,11 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 
 func checkLinesFlag(in *command.Invocation) error {
 	if n := in.Int("lines"); n < 0 || n > 10000 {
-		return cluster.Invalid("lines", "--lines %d is out of range", n).Because("it is 0 to 10000")
+		return cluster.Invalid("lines", "--lines %d is out of range", n).Because("it must be between 0 and 10000")
 	}
 	if in.Int("lines") == 0 && !in.Bool("follow") {
 		return cluster.Invalid("lines", "--lines 0 shows nothing").
-			WithHint("for what comes from now on add -f: paas logs -f -n 0")
+			WithHint("add -f to show only new lines: paas logs -f -n 0")
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func checkLinesFlag(in *command.Invocation) error {
 func noteSilence(ctx context.Context, in *command.Invocation) {
 	list, err := in.Client.Processes(ctx, in.App)
 	if err == nil && len(list.Allocations) == 0 {
-		in.Out.Notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n",
+		in.Out.Notef("No replica of %s is running; its logs will appear when one starts. For other logs: paas logs -a %s\n",
 			in.App, in.App)
 	}
 }
@@ -119,19 +119,19 @@ func noteSilence(ctx context.Context, in *command.Invocation) {
 // endOfLogs explains why the stream has ended.
 func endOfLogs(ctx context.Context, in *command.Invocation, err error, lines int) error {
 	if ctx.Err() != nil && command.IsDone(ctx, err) {
-		who := string(in.App) + " runs"
+		who := string(in.App) + " is"
 		if in.App == "" {
-			who = "the cluster runs"
+			who = "the cluster is"
 		} else if len(in.Others) > 0 {
-			who = display.Join(append([]cluster.AppName{in.App}, in.Others...)) + " run"
+			who = display.Join(append([]cluster.AppName{in.App}, in.Others...)) + " are"
 		}
-		in.Out.Notef("Not followed any more; %s on.\n", who)
+		in.Out.Notef("Stopped following logs; %s still running.\n", who)
 		return display.ExitStatus(display.ExitInterrupted)
 	}
 	if err == nil && lines == 0 && isSearch(in) {
-		in.Out.Notef("Nothing was found.\n")
+		in.Out.Notef("No matching logs.\n")
 	} else if err == nil && lines == 0 {
-		in.Out.Notef("No output yet.\n")
+		in.Out.Notef("No logs yet.\n")
 	}
 	return err
 }
@@ -143,9 +143,9 @@ func logSubject(in *command.Invocation) (cluster.ProcessType, string, error) {
 		return process, instance, nil
 	}
 	if process != "" || instance != "" {
-		return "", "", cluster.Invalid("process", "no output is shown").
-			Because("a process type or replica is named twice: %s, and with a flag", api.OneLine(arg)).
-			WithHint("name it once: paas logs web.1")
+		return "", "", cluster.Invalid("process", "cannot show logs").
+			Because("a process type or replica is given both as an argument (%s) and as a flag", api.OneLine(arg)).
+			WithHint("specify it once: paas logs web.1")
 	}
 	kind, _, replica := strings.Cut(arg, ".")
 	if err := cluster.ProcessType(kind).Validate(); err != nil {

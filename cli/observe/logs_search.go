@@ -34,13 +34,14 @@ const (
 
 func searchFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "since", Usage: "from this `TIME` on: 2h, 2026-01-02 or 2026-01-02T15:04:05Z"},
-		&cli.StringFlag{Name: "until", Usage: "before this `TIME`"},
-		&cli.StringFlag{Name: "release", Usage: "one release only: `v7`"},
-		&cli.StringFlag{Name: "level", Usage: "this `LEVEL` and worse ones: debug, info, warn, error"},
-		&cli.StringSliceFlag{Name: "source", Usage: "`SOURCE`: app, router, build, platform or audit; may be repeated"},
-		&cli.StringFlag{Name: "grep", Aliases: []string{"g"}, Usage: "lines that match a regular expression, `RE`"},
-		&cli.StringFlag{Name: "query", Usage: "lines that match a `QUERY` in LogsQL"},
+		&cli.StringFlag{Name: "since", Usage: "`TIME`: start of the time range, such as 2h, 2026-01-02 or 2026-01-02T15:04:05Z"},
+		&cli.StringFlag{Name: "until", Usage: "`TIME`: end of the time range"},
+		&cli.StringFlag{Name: "release", Usage: "`VERSION`: show only this release, such as v7"},
+		&cli.StringFlag{Name: "level", Usage: "`LEVEL`: minimum log level: debug, info, warn or error"},
+		&cli.StringSliceFlag{Name: "source", Usage: "`SOURCE`: show only app, router, build, platform or audit logs; repeatable"},
+		&cli.StringFlag{Name: "grep", Aliases: []string{"g"},
+			Usage: "`REGEXP`: show only lines that match this regular expression"},
+		&cli.StringFlag{Name: "query", Usage: "`QUERY`: show only lines that match this LogsQL query"},
 	}
 }
 
@@ -58,7 +59,7 @@ func parseSearch(in *command.Invocation, process cluster.ProcessType, instance s
 	}
 	for _, s := range in.StringSlice("source") {
 		if !slices.Contains(cluster.LogSources(), cluster.LogSource(s)) {
-			return q, cluster.Invalid("source", "--source %q is not known", api.OneLine(s)).
+			return q, cluster.Invalid("source", "invalid --source value %q", api.OneLine(s)).
 				WithHint("use: app, router, build, platform or audit")
 		}
 		q.Sources = append(q.Sources, cluster.LogSource(s))
@@ -77,8 +78,8 @@ func parseSearch(in *command.Invocation, process cluster.ProcessType, instance s
 		}
 	}
 	if _, err := regexp.Compile(q.Grep); err != nil {
-		return q, cluster.Invalid("grep", "--grep is no regular expression").Because("%v", err).
-			WithHint("put a backslash before a character that is meant as it is")
+		return q, cluster.Invalid("grep", "--grep is not a valid regular expression").Because("%v", err).
+			WithHint("escape special characters with a backslash")
 	}
 	if in.IsSet("lines") || !in.IsSet("since") {
 		q.Last = in.Int("lines") // 0 only with --follow, which then shows nothing old
@@ -105,8 +106,8 @@ func ParseTime(flag, text string, now time.Time) (time.Time, error) {
 		}
 		return t, nil
 	}
-	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, api.OneLine(text)).
-		WithHint("write 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
+	return time.Time{}, cluster.Invalid(flag, "--%s %s is not a valid time", flag, api.OneLine(text)).
+		WithHint("use a value such as 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
 }
 
 // hintUnknownType lists the app's process types after a search for another type. That is no error, because an older

@@ -28,12 +28,12 @@ const (
 
 // MetricsVerb returns the command "paas metrics".
 func MetricsVerb() *command.Verb {
-	return &command.Verb{Name: "metrics", Group: command.GroupLook, Summary: "charts of what was measured",
+	return &command.Verb{Name: "metrics", Group: command.GroupLook, Summary: "chart metrics, or run a PromQL query",
 		Args: "[QUERY]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: metrics,
-		About: "Without a query it shows an app's requests, errors, latency, CPU and memory, or with --all those\n" +
-			"of hosts and of every app. A query is in PromQL. A gap in a chart means that nothing was measured.",
-		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "hosts and every app, also in an app's folder"},
-			&cli.StringFlag{Name: "since", Usage: "from this `TIME` on: 24h, 7d, 2026-01-02", Value: "1h"}),
+		About: "Without a query, shows an app's requests, errors, latency, CPU and memory. With --all, shows all\n" +
+			"nodes and apps. Queries use PromQL. A gap in a chart means that there is no data for that time.",
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "show all nodes and apps, even in an app's directory"},
+			&cli.StringFlag{Name: "since", Usage: "`TIME`: start of the time range, such as 24h, 7d or 2026-01-02", Value: "1h"}),
 		Examples: []string{"paas metrics -a blog", "paas metrics --all --since 24h",
 			"paas metrics 'sum(rate(paas_router_requests_total[1m]))by(app)'"}}
 }
@@ -88,7 +88,7 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 	since := end.Sub(from)
 	if since < time.Minute || since > maxSince {
 		return cluster.Invalid("since", "--since %s is out of range", api.OneLine(in.String("since"))).
-			Because("it is 1m to %dd", int(maxSince.Hours()/24))
+			Because("it must be between 1m and %dd", int(maxSince.Hours()/24))
 	}
 	step := max(cluster.SampleInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}
@@ -153,7 +153,7 @@ func suggestMetrics(ctx context.Context, in *command.Invocation, at api.MetricsQ
 		names = append(names, s.Labels["__name__"])
 	}
 	slices.Sort(names)
-	in.Out.Notef("A query is made of these names: %s\n", strings.Join(names, ", "))
+	in.Out.Notef("Available metrics: %s\n", strings.Join(names, ", "))
 	in.Out.Next("paas metrics " + names[0])
 }
 
@@ -186,7 +186,7 @@ func (c chart) name(labels map[string]string) string {
 // highest value.
 func printCharts(o *display.Output, all []chartSeries, at api.MetricsQuery) {
 	var rows [][]string
-	head := []string{"METRIC", "NOW", "LOWEST", "HIGHEST"}
+	head := []string{"METRIC", "NOW", "MIN", "MAX"}
 	if o.OutTTY {
 		head = append(head, "SINCE "+at.Start.Local().Format("15:04, 2 Jan"))
 	}
@@ -208,7 +208,7 @@ func printCharts(o *display.Output, all []chartSeries, at api.MetricsQuery) {
 		rows = append(rows, row)
 	}
 	if len(rows) == 0 {
-		o.Notef("Nothing was measured in that time.\n")
+		o.Notef("No data in this time range.\n")
 		return
 	}
 	o.Table(head, rows)

@@ -26,10 +26,10 @@ const (
 // TopVerb returns the command "paas top".
 func TopVerb() *command.Verb {
 	return &command.Verb{Name: "top", Group: command.GroupLook,
-		Summary: "what hosts, apps and replicas do, the busiest first", Needs: command.NeedsServer, Run: top,
-		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "every app, also in an app's folder"},
-			&cli.BoolFlag{Name: "once", Usage: "print it once, as without a terminal"}),
-		About:    "Figures are means of the last 5 s. CPU is in processors: 0.5 is half of one.",
+		Summary: "show live resource usage of nodes, apps and replicas", Needs: command.NeedsServer, Run: top,
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "show all apps, even in an app's directory"},
+			&cli.BoolFlag{Name: "once", Usage: "print once and exit; the default without a terminal"}),
+		About:    "Values are 5-second averages, sorted busiest first. CPU is in cores: 0.5 is half a core.",
 		Examples: []string{"paas top", "paas top -a blog --once", "paas top --json"}}
 }
 
@@ -86,7 +86,7 @@ func printUsage(o *display.Output, u *api.Usage, live bool) {
 		head []string
 		rows [][]string
 	}{
-		{"host", []string{"HOST", "ZONE", "CPU", "MEMORY", "REPLICAS"}, hosts},
+		{"host", []string{"NODE", "ZONE", "CPU", "MEMORY", "REPLICAS"}, hosts},
 		{"app", []string{"APP", "REPLICAS", "CPU", "MEMORY", "REQUESTS/S", "P95"}, apps},
 		{"replica", []string{"REPLICA", "NODE", "CPU", "MEMORY", "OF LIMIT"}, replicas},
 	} {
@@ -104,7 +104,7 @@ func printUsage(o *display.Output, u *api.Usage, live bool) {
 		}
 	}
 	if len(u.Hosts)+len(u.Replicas) == 0 {
-		o.Notef("No replica is measured: none runs, or the first figures come in a few seconds.\n")
+		o.Notef("No replica metrics yet: no replicas are running, or the first values will arrive in a few seconds.\n")
 		o.Next("paas top --all", "paas ps")
 	}
 }

@@ -20,11 +20,12 @@ import (
 
 // CopyVerb returns the command "paas cp".
 func CopyVerb() *command.Verb {
-	return &command.Verb{Name: "cp", Group: command.GroupChange, Summary: "copy files to a running replica, or from it",
+	return &command.Verb{Name: "cp", Group: command.GroupChange, Summary: "copy files to or from a running replica",
 		Args: "SOURCE TARGET", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Run: runCopy,
-		About: "One of the two is a replica's: web.1:/path. Folders are copied whole. A copy goes into TARGET if\n" +
-			"that is a folder, else it gets that name. The image needs no tar. What is copied to a replica is gone\n" +
-			"with it, unless it lies in a volume, and other replicas do not have it.",
+		About: "One of the paths must be in a replica, as in web.1:/path. Directories are copied recursively. If\n" +
+			"TARGET is a directory, the copy is placed inside it; otherwise TARGET is the new name. The image\n" +
+			"does not need tar. Files copied to a replica exist only in that replica, and are lost when it is\n" +
+			"replaced unless they are in a volume.",
 		Examples: []string{"paas cp seed.sql web.1:/tmp/", "paas cp web.1:/app/log ./log -a blog"}}
 }
 
@@ -41,13 +42,13 @@ func parseCopyPath(word string) (copyPath, error) {
 	m := remoteRE().FindStringSubmatch(word)
 	switch {
 	case word == "" || strings.ContainsRune(word, 0):
-		return copyPath{}, cluster.Invalid("path", "%q is no path", api.OneLine(word))
+		return copyPath{}, cluster.Invalid("path", "invalid path %q", api.OneLine(word))
 	case m == nil:
 		return copyPath{path: word}, nil
 	case !strings.HasPrefix(m[2], "/"):
-		return copyPath{}, cluster.Invalid("path", "%s is no whole path", api.OneLine(word)).
-			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + api.OneLine(m[2]) +
-				"; a file here that is named so: ./" + api.OneLine(word))
+		return copyPath{}, cluster.Invalid("path", "%s is not an absolute path", api.OneLine(word)).
+			WithHint("paths in a replica start with a slash: " + m[1] + ":/" + api.OneLine(m[2]) +
+				"; for a local file with that name: ./" + api.OneLine(word))
 	}
 	return copyPath{m[1], m[2]}, nil
 }
@@ -63,7 +64,7 @@ func runCopy(ctx context.Context, in *command.Invocation) error {
 	}
 	if (from.instance == "") == (to.instance == "") {
 		return cluster.Invalid("arguments", "nothing was copied").
-			Because("one of the two has to be in a replica, and the other one here").
+			Because("one path must be in a replica and the other must be local").
 			WithHint("for example: paas cp FILE web.1:/tmp/")
 	}
 	var done copyResult
@@ -115,7 +116,7 @@ func copyOut(ctx context.Context, in *command.Invocation, from copyPath, target 
 		target = filepath.Join(target, path.Base(path.Clean(from.path)))
 	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(target))); err != nil || strings.HasSuffix(target, "/") {
 		return copyResult{}, cluster.NotFound("path", "nothing was copied").
-			Because("there is no folder %s", filepath.Dir(target+"x"))
+			Because("directory %s not found", filepath.Dir(target+"x"))
 	}
 	r, w := io.Pipe()
 	u := &unpacker{target: target}

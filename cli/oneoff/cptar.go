@@ -103,13 +103,13 @@ func (u *unpacker) unpack(r io.Reader) error {
 			return err
 		}
 		if err != nil {
-			return fmt.Errorf("read what the replica sends: %w", err)
+			return fmt.Errorf("read from the replica: %w", err)
 		}
 		_, name, below := strings.Cut(strings.TrimSuffix(h.Name, "/"), "/")
 		switch {
 		case below && u.root == nil || below && !filepath.IsLocal(name):
-			return cluster.Invalid("path", "the copy was stopped").
-				Because("the replica sends %q, which is outside of what was asked for", api.OneLine(h.Name))
+			return cluster.Invalid("path", "the copy was aborted").
+				Because("the replica sent %q, which is outside the requested path", api.OneLine(h.Name))
 		case below:
 			err = u.inside(filepath.Clean(name), h, in)
 		default:
@@ -125,7 +125,7 @@ func (u *unpacker) unpack(r io.Reader) error {
 func (u *unpacker) top(h *tar.Header, in io.Reader) error {
 	switch {
 	case u.root != nil:
-		return errors.New("the replica sends two things")
+		return errors.New("the replica sent more than one top-level entry")
 	case h.Typeflag == tar.TypeDir:
 		if err := os.Mkdir(u.target, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
@@ -134,7 +134,7 @@ func (u *unpacker) top(h *tar.Header, in io.Reader) error {
 		u.root, err = os.OpenRoot(u.target)
 		return err
 	case h.Typeflag != tar.TypeReg:
-		return errors.New("it is neither a file nor a folder")
+		return errors.New("not a regular file or directory")
 	}
 	f, err := os.OpenFile(u.target, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, modeOf(h))
 	if err != nil {

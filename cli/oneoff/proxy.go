@@ -20,11 +20,12 @@ import (
 // ProxyVerb returns the command "paas proxy".
 func ProxyVerb() *command.Verb {
 	return &command.Verb{Name: "proxy", Group: command.GroupLook,
-		Summary: "reach a port of a running replica from this machine", Args: "PORT | LOCAL:REMOTE [INSTANCE]",
+		Summary: "forward a local port to a running replica", Args: "PORT | LOCAL:REMOTE [REPLICA]",
 		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, NumberFirst: true, Run: proxy,
-		About: "It listens on 127.0.0.1 until Ctrl-C, and carries each TCP connection through the cluster to the\n" +
-			"replica's port; nothing is opened to others. INSTANCE is web.1, or a process type for any of its\n" +
-			"replicas; web if it is not given. The program there has to listen on 0.0.0.0, not on 127.0.0.1.",
+		About: "Listens on 127.0.0.1 until Ctrl-C and forwards each TCP connection through the cluster to the\n" +
+			"replica's port, without exposing it to anyone else. REPLICA is a name such as web.1, or a process\n" +
+			"type to use any of its replicas, and defaults to web. The app must listen on 0.0.0.0, not on\n" +
+			"127.0.0.1.",
 		Examples: []string{"paas proxy db 5432", "paas proxy 8081:8080 web.2 -a blog"}}
 }
 
@@ -43,8 +44,8 @@ func parsePorts(text string) (local, remote int, err error) {
 	}
 	local, remote = parse(here), parse(there)
 	if local < 0 || remote < 1 {
-		return 0, 0, cluster.Invalid("port", "%q names no port", api.OneLine(text)).
-			WithHint("write a port, or the one here and the one there: paas proxy 15432:5432")
+		return 0, 0, cluster.Invalid("port", "invalid port %q", api.OneLine(text)).
+			WithHint("use PORT or LOCAL:REMOTE: paas proxy 15432:5432")
 	}
 	return local, remote, nil
 }
@@ -69,19 +70,19 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(local)))
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return cluster.Conflict("port", "port %d is in use on this machine", local).
-			WithHint("choose another one here: paas proxy 0:" + strconv.Itoa(remote))
+		return cluster.Conflict("port", "local port %d is in use", local).
+			WithHint("use a free local port: paas proxy 0:" + strconv.Itoa(remote))
 	}
 	if err != nil {
-		return cluster.Invalid("port", "port %d cannot be opened on this machine", local).Because("%v", api.RootCause(err))
+		return cluster.Invalid("port", "cannot listen on local port %d", local).Because("%v", api.RootCause(err))
 	}
 	if in.Out.JSON {
 		if err := in.Out.Line(map[string]any{"address": l.Addr().String(), "instance": instance, "port": remote}); err != nil {
 			return errors.Join(err, l.Close())
 		}
 	} else {
-		in.Out.Done("%s leads to port %d of %s in %s", l.Addr(), remote, instance, in.App)
-		in.Out.Notef("  Ctrl-C ends it.\n")
+		in.Out.Done("%s forwards to port %d of %s in %s", l.Addr(), remote, instance, in.App)
+		in.Out.Notef("  Press Ctrl-C to stop.\n")
 	}
 	return ForwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.App, Instance: instance, Port: remote})
 }
@@ -103,10 +104,10 @@ func checkReplica(ctx context.Context, in *command.Invocation, name string) erro
 		there = append(there, a.Instance)
 	}
 	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, api.OneLine(name)).
-		WithHint("see what runs with: paas ps -a " + string(in.App))
+		WithHint("list replicas: paas ps -a " + string(in.App))
 	if len(there) > 0 {
 		slices.Sort(there)
-		e = e.Because("these run: %s", strings.Join(slices.Compact(there), ", "))
+		e = e.Because("running replicas: %s", strings.Join(slices.Compact(there), ", "))
 	}
 	return e
 }

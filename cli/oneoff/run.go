@@ -16,20 +16,20 @@ import (
 
 // RunVerb returns the command "paas run".
 func RunVerb() *command.Verb {
-	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "one-off command in a new container",
+	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "run a one-off job in a new container",
 		Args: "[--] COMMAND [ARG]...", Takes: command.OneOrMore,
 		Needs: command.NeedsApp, PassThrough: command.FromFirstArg, OwnSignals: true, Changes: true, Run: runCommand,
-		About: "The container has the current release's image and config, and goes when the command ends.\n" +
-			"Our flags stand before COMMAND; everything from there on is COMMAND's. An -a APP after COMMAND is\n" +
-			"refused, unless a -- before COMMAND says whose it is. The exit code is COMMAND's own. A terminal, its\n" +
-			"size, signals and piped input are passed through; without a terminal a second Ctrl-C ends the wait,\n" +
-			"and with it the container.",
+		About: "The container uses the current release's image and config, and is removed when COMMAND exits. Put\n" +
+			"paas flags before COMMAND; all later arguments are passed to it. -a APP after COMMAND is rejected as\n" +
+			"ambiguous, unless -- precedes COMMAND. paas exits with COMMAND's exit code. The terminal, its size,\n" +
+			"signals and piped input are passed through. Without a terminal, a second Ctrl-C stops waiting and\n" +
+			"removes the container.",
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{Name: "env", Aliases: []string{"e"},
-				Usage: "`KEY=VALUE` beside the app's config; may be repeated"},
+				Usage: "`KEY=VALUE`: extra environment variable; repeatable"},
 			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"},
-				Usage: "start the command and leave it; paas logs run has its output"},
-			&cli.BoolFlag{Name: "no-tty", Usage: "do not give the command a terminal"}},
+				Usage: "run in the background; see the output with paas logs run"},
+			&cli.BoolFlag{Name: "no-tty", Usage: "do not allocate a terminal"}},
 		Examples: []string{"paas run bash", "paas run --detach rake reports:build", "paas run -a blog -- rake db:migrate",
 			"pg_dump old | paas run psql"}}
 }
@@ -59,7 +59,7 @@ func parseEnv(text string) (assignment, error) {
 	key, value, ok := strings.Cut(text, "=")
 	if !ok {
 		return assignment{}, cluster.Invalid("env", "--env %s is invalid", api.OneLine(key)).
-			Because("it has the form KEY=VALUE")
+			Because("expected KEY=VALUE")
 	}
 	if err := cluster.ValidateConfigKey(key); err != nil {
 		return assignment{}, err
@@ -69,12 +69,12 @@ func parseEnv(text string) (assignment, error) {
 
 // ExecVerb returns the command "paas exec".
 func ExecVerb() *command.Verb {
-	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "command inside a running replica",
-		Args: "INSTANCE [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
+	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "run a command in a running replica",
+		Args: "REPLICA [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
 		Needs: command.NeedsApp, PassThrough: command.FromSecondArg, OwnSignals: true, Changes: true, Run: execCommand,
-		About: "INSTANCE is a name that paas ps shows: web.1; web is enough while there is one replica of it.\n" +
-			"Everything from COMMAND on is COMMAND's.",
-		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the command a terminal"}},
+		About: "REPLICA is a name from paas ps, such as web.1. The process type is enough if it has only one\n" +
+			"replica. All arguments after COMMAND are passed to it.",
+		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not allocate a terminal"}},
 		Examples: []string{"paas exec web.1 sh", "paas exec web.1 -- ps aux"}}
 }
 
@@ -112,7 +112,7 @@ func chooseReplica(ctx context.Context, in *command.Invocation) (string, error) 
 		return found[0], nil
 	}
 	return "", cluster.Invalid("instance", "the command was not run").Because("%s has %d replicas", name, len(found)).
-		WithHint("name one of them: paas exec " + found[0] + " -a " + string(in.App) + " -- " + display.ShellWord(in.Args[1]))
+		WithHint("specify one: paas exec " + found[0] + " -a " + string(in.App) + " -- " + display.ShellWord(in.Args[1]))
 }
 
 // AttachTerminal connects a remote command to this terminal or pipe; its exit code
@@ -131,7 +131,7 @@ func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string,
 	code, err := run(ctx, t)
 	t.Close()
 	if ctx.Err() != nil && command.IsDone(ctx, err) {
-		return display.Interrupted("interrupted before the command began", sameLine(in))
+		return display.Interrupted("interrupted before the command started", "try again: "+in.RetryLine())
 	}
 	if err != nil {
 		return err
@@ -149,24 +149,15 @@ func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string,
 // shell syntax.
 func notStarted(in *command.Invocation, command []string, why string) *cluster.Error {
 	e := cluster.Invalid("command", "%s was not run", api.OneLine(command[0])).
-		Because("the app's image has no such program (%s)", why)
+		Because("the program was not found in the app's image (%s)", why)
 	replica, line := "web.1", "paas "+in.Verb.Path()+" -a "+string(in.App)
 	if len(in.Args) > len(command) {
 		replica = in.Args[0]
 		line += " " + display.ShellWord(replica)
 	}
 	if strings.ContainsAny(command[0], " \t\n|&;<>()$`*?~=") {
-		return e.WithHint("a shell has to read that: " + line + " -- sh -c " + display.ShellWord(strings.Join(command, " ")))
+		return e.WithHint("run it in a shell: " + line + " -- sh -c " + display.ShellWord(strings.Join(command, " ")))
 	}
-	return e.WithHint("name a program that the image has, with its path if it is not in PATH\n" +
-		"to look at files without one, copy them: paas cp -a " + string(in.App) + " " + display.ShellWord(replica) + ":/PATH .")
-}
-
-// sameLine is how to run the command once more.
-func sameLine(in *command.Invocation) string {
-	line := "try again: paas " + in.Verb.Path() + " -a " + string(in.App)
-	for _, word := range in.Args {
-		line += " " + display.ShellWord(word)
-	}
-	return line
+	return e.WithHint("use a program in the image, with its full path if it is not in PATH\n" +
+		"to inspect files without one, copy them: paas cp -a " + string(in.App) + " " + display.ShellWord(replica) + ":/PATH .")
 }

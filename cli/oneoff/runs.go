@@ -13,13 +13,13 @@ import (
 
 // RunsVerb returns the command "paas runs".
 func RunsVerb() *command.Verb {
-	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "one-off commands that run now; stop them",
+	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "list and stop one-off jobs",
 		Needs:    command.NeedsApp,
 		Examples: []string{"paas runs", "paas runs stop run.4711"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the one-off commands that run",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list running one-off jobs",
 				Needs: command.NeedsApp, Examples: []string{"paas runs list -a blog"}, Run: listRuns},
-			{Name: "stop", Summary: "stop a one-off command", Args: "NAME", Takes: command.One, Needs: command.NeedsApp,
+			{Name: "stop", Summary: "stop a one-off job", Args: "NAME", Takes: command.One, Needs: command.NeedsApp,
 				Changes:  true,
 				Examples: []string{"paas runs stop run.4711 -a blog"}, Run: stopRun},
 		}}
@@ -35,9 +35,9 @@ func startRun(ctx context.Context, in *command.Invocation, env map[string]cluste
 		return err
 	}
 	return in.Print(run, func(o *display.Output) {
-		o.Done("%s runs on %s", run.Instance, run.NodeName)
+		o.Done("%s started on %s", run.Instance, run.NodeName)
 		app := " -a " + string(in.App)
-		o.Notef("  Output: paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Its end is listed by: paas events%s\n",
+		o.Notef("  Logs:   paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Result: paas events%s\n",
 			app, run.Instance, app, app)
 	})
 }
@@ -46,9 +46,9 @@ func startRun(ctx context.Context, in *command.Invocation, env map[string]cluste
 func checkCommandText(in *command.Invocation) error {
 	for i, word := range in.Args {
 		if !utf8.ValidString(word) || strings.ContainsRune(word, 0) {
-			return cluster.Invalid("command", "word %d of the command is not text", i+1).
-				Because("it holds a NUL byte, or bytes that are not UTF-8").
-				WithHint("send it through stdin: paas run -- COMMAND < FILE")
+			return cluster.Invalid("command", "argument %d of the command is not valid text", i+1).
+				Because("it contains a NUL byte or invalid UTF-8").
+				WithHint("pass the data on stdin: paas run -- COMMAND < FILE")
 		}
 	}
 	return nil
@@ -61,7 +61,7 @@ func listRuns(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.Notef("No one-off command runs.\n")
+			o.Notef("No one-off jobs are running.\n")
 			return
 		}
 		var rows [][]string
@@ -72,7 +72,7 @@ func listRuns(ctx context.Context, in *command.Invocation) error {
 			}
 			rows = append(rows, []string{r.Instance, r.Release.String(), r.NodeName, how, r.StartedBy, display.Ago(r.StartedAt)})
 		}
-		o.Table([]string{"NAME", "RELEASE", "NODE", "HOW", "BY", "STARTED"}, rows)
+		o.Table([]string{"NAME", "RELEASE", "NODE", "MODE", "BY", "STARTED"}, rows)
 	})
 }
 
@@ -83,6 +83,6 @@ func stopRun(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(map[string]string{"stopped": in.Arg(0)})
 	}
-	in.Out.Done("%s is stopped", in.Arg(0))
+	in.Out.Done("%s stopped", in.Arg(0))
 	return nil
 }

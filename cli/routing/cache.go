@@ -24,13 +24,15 @@ func CacheVerb() *command.Verb {
 		Examples: []string{"paas cache", "paas cache purge -a blog", "paas cache purge '/news/*'"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"},
-				Summary: "show how much is kept of each app, and how often it is used", Needs: command.NeedsServer,
+				Summary: "show cache size and hit rate per app", Needs: command.NeedsServer,
 				Run: listCaches, Flags: command.AppFlags(),
-				About:    "It shows all apps, unless one is named.",
+				About:    "Shows all apps unless you specify one.",
 				Examples: []string{"paas cache list", "paas cache list -a blog"}},
-			{Name: "purge", Summary: "make all routers forget an app's answers", Args: "[PATH]...",
+			{Name: "purge", Summary: "purge an app's cached responses from all routers", Args: "[PATH]...",
 				Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Run: purgeCache,
-				About:    "PATH stands for itself with any query, and with a * at its end for all that begin so. Without any,\nall answers of the app go. A new release needs no purge: it never gets the answers of another one.",
+				About: "PATH matches that exact path with any query string. A trailing * matches all paths with that prefix.\n" +
+					"Without PATH, all of the app's responses are purged. You do not need to purge after a deployment,\n" +
+					"because releases never share cached responses.",
 				Examples: []string{"paas cache purge", "paas cache purge / '/news/*' -a blog"}},
 		}}
 }
@@ -58,9 +60,9 @@ func listCaches(ctx context.Context, in *command.Invocation) error {
 		} else if len(report.Apps) == 0 {
 			o.Notef("No app has cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on\n")
 		} else {
-			o.Table([]string{"APP", "ANSWERS", "SIZE", "HITS", "FROM REPLICAS", "HIT RATE"}, cacheRows(report.Apps))
+			o.Table([]string{"APP", "RESPONSES", "SIZE", "HITS", "MISSES", "HIT RATE"}, cacheRows(report.Apps))
 		}
-		warnSilentRouters(o, report.Silent, "is not counted")
+		warnSilentRouters(o, report.Silent, "are not included")
 	})
 }
 
@@ -76,7 +78,7 @@ func cacheRows(all []cluster.CacheUse) (rows [][]string) {
 // warnSilentRouters warns of nodes whose router did not respond.
 func warnSilentRouters(o *display.Output, names []string, what string) {
 	if len(names) > 0 {
-		o.Warnf("the router of %s did not answer: what it keeps %s", strings.Join(names, ", "), what)
+		o.Warnf("the router on %s did not respond: its cached responses %s", strings.Join(names, ", "), what)
 	}
 }
 
@@ -93,28 +95,28 @@ func purgeCache(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(done, func(o *display.Output) {
-		what := format.Count(done.Answers, "answer") + " of " + string(in.App)
+		what := format.Count(done.Answers, "response") + " of " + string(in.App)
 		if len(in.Args) > 0 {
 			what += " for " + strings.Join(in.Args, " ")
 		}
 		if done.Copies > 0 && len(in.Args) > 0 {
-			what += fmt.Sprintf(", and all %d on disk, also those of other paths", done.Copies)
+			what += fmt.Sprintf(", and all %d on disk, including other paths", done.Copies)
 		} else if done.Copies > 0 {
 			what += fmt.Sprintf(", and %d on disk", done.Copies)
 		}
-		o.Done("%s forgot %s", format.Count(done.Routers, "router"), what)
-		warnSilentRouters(o, done.Silent, "may be served again. Purge once more when it is back")
+		o.Done("%s purged %s", format.Count(done.Routers, "router"), what)
+		warnSilentRouters(o, done.Silent, "may be served again. Repeat the purge when it is back")
 		switch {
 		case quoted != "":
 			o.Notef("  %s\n", quoteHint(quoted, in.App))
 		case done.Answers == 0 && len(in.Args) > 0 && !strings.HasSuffix(in.Args[0], "*"):
-			o.Notef("  a path stands for itself; for all that begin so: paas cache purge '%s*' -a %s\n", in.Args[0], in.App)
+			o.Notef("  paths match exactly; to purge a prefix: paas cache purge '%s*' -a %s\n", in.Args[0], in.App)
 		}
 	})
 }
 
 func quoteHint(quoted string, app cluster.AppName) string {
-	return "these are files of this machine: a shell puts them in the place of a *, unless it is quoted: paas cache purge '" +
+	return "your shell expanded * to local file names; quote the pattern: paas cache purge '" +
 		quoted + "' -a " + string(app)
 }
 

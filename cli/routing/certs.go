@@ -14,16 +14,18 @@ import (
 
 // CertsVerb returns the command "paas certs".
 func CertsVerb() *command.Verb {
-	return &command.Verb{Name: "certs", Group: command.GroupOperate, Summary: "certificates that you bring yourself",
+	return &command.Verb{Name: "certs", Group: command.GroupOperate, Summary: "manage custom and wildcard TLS certificates",
 		Examples: []string{"paas certs", "paas certs add cert.pem key.pem"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list uploaded certificates, and when they expire",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list uploaded certificates and their expiry dates",
 				Needs: command.NeedsServer, Examples: []string{"paas certs list"}, Run: listCerts},
-			{Name: "add", Summary: "serve a certificate for the hosts that it covers", Args: "CERT [KEY [CHAIN]]",
+			{Name: "add", Summary: "upload a custom certificate", Args: "CERT [KEY [CHAIN]]",
 				Takes: command.Arity{Min: 1, Max: 3}, Needs: command.NeedsServer, Run: addCert,
-				About:    "PEM files: the certificate, its key and its chain, in any order; one file may hold them all. It takes the\nplace of an older one for the same names, and of public ones (ACME) for all hosts that it covers.",
+				About: "Pass the certificate, key and chain as PEM files in any order, or as one combined file. The\n" +
+					"certificate replaces an older upload for the same domains, and overrides ACME certificates for all\n" +
+					"domains that it covers.",
 				Examples: []string{"paas certs add fullchain.pem key.pem", "paas certs add cert.pem key.pem chain.pem"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "serve a certificate no more", Args: "ID",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove an uploaded certificate", Args: "ID",
 				Takes: command.One, Needs: command.NeedsServer, Run: removeCert,
 				Examples: []string{"paas certs remove 0123456789ab"}},
 			dnsAccountVerb(),
@@ -37,7 +39,7 @@ func listCerts(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.Notef("No certificates were uploaded.\n")
+			o.Notef("No uploaded certificates.\n")
 			o.Next("paas certs add cert.pem key.pem")
 			return
 		}
@@ -45,10 +47,10 @@ func listCerts(ctx context.Context, in *command.Invocation) error {
 		for _, c := range list {
 			rows = append(rows, []string{string(c.ID), coveredNames(c), c.Issuer, c.NotAfter.Local().Format(time.DateOnly)})
 		}
-		o.Table([]string{"ID", "HOSTS", "ISSUER", "EXPIRES"}, rows)
+		o.Table([]string{"ID", "DOMAINS", "ISSUER", "EXPIRES"}, rows)
 		for _, c := range list {
 			if f := CheckCertificate(UploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
-				o.Warnf("certificate %s expires at %s: upload the next one: paas certs add cert.pem key.pem", c.ID,
+				o.Warnf("certificate %s expires at %s; upload a replacement: paas certs add cert.pem key.pem", c.ID,
 					c.NotAfter.Local().Format(time.DateTime))
 			}
 		}
@@ -89,11 +91,12 @@ func addCert(ctx context.Context, in *command.Invocation) error {
 		o.Done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate),
 			c.NotAfter.Local().Format(time.DateOnly))
 		if c.Alone {
-			o.Warnf("no intermediate certificate came with it: some clients will not trust it. Add its chain: paas certs add cert.pem key.pem chain.pem")
+			o.Warnf("the upload has no intermediate certificate, so some clients will not trust it. Add the chain: " +
+				"paas certs add cert.pem key.pem chain.pem")
 		}
 		for _, old := range others {
 			if hosts := hostsKeepingCertificate(old, c.Certificate); hosts != "" {
-				o.Notef("  %s  keeps certificate %s until %s; to serve the new one there, too: paas certs remove %s\n",
+				o.Notef("  %s  keeps certificate %s until %s; to use the new one instead: paas certs remove %s\n",
 					hosts, old.ID, old.NotAfter.Local().Format(time.DateOnly), old.ID)
 			}
 		}
@@ -120,7 +123,7 @@ func removeCert(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(struct {
 		ID cluster.CertificateID `json:"id"`
-	}{id}, func(o *display.Output) { o.Done("certificate %s is served no more", id) })
+	}{id}, func(o *display.Output) { o.Done("certificate %s removed", id) })
 }
 
 // CertFacts describes a certificate on disk or in a TLS handshake.
@@ -132,14 +135,14 @@ type CertFacts struct {
 }
 
 // RenewsUploaded is the advice for an uploaded certificate that expires.
-const RenewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
+const RenewsUploaded = "upload a replacement: paas certs add cert.pem key.pem"
 
 // CheckCertificate warns when half of the renewal window has passed. Certificates are renewed after 2/3 of their
 // lifetime.
 func CheckCertificate(c CertFacts, now time.Time) display.Finding {
 	bad := func(why, do string, args ...any) display.Finding {
 		return display.Broken("certificates",
-			cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not good", c.Of).
+			cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not valid", c.Of).
 				Because(why, args...).WithHint(do))
 	}
 	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
@@ -148,13 +151,13 @@ func CheckCertificate(c CertFacts, now time.Time) display.Finding {
 	case c.Err != nil:
 		return bad("%v", c.Do, api.RootCause(c.Err))
 	case now.Before(c.NotBefore):
-		return bad("it begins at %s, and this clock says %s", "set the clock: sudo timedatectl set-ntp true",
+		return bad("it is valid from %s, but the local time is %s", "set the clock: sudo timedatectl set-ntp true",
 			day(c.NotBefore), day(now))
 	case left <= 0:
-		return bad("it expired at %s", "is this clock right? date -u\n"+c.Do, day(c.NotAfter))
+		return bad("it expired at %s", "check that the clock is correct: date -u\n"+c.Do, day(c.NotAfter))
 	case left < min(life/6, 30*24*time.Hour):
 		return display.Warning("certificates", c.Do,
 			"the certificate of %s expires at %s and should have been renewed by now", c.Of, day(c.NotAfter))
 	}
-	return display.Fine("certificates", "the certificate of %s is good until %s", c.Of, day(c.NotAfter))
+	return display.Fine("certificates", "the certificate of %s is valid until %s", c.Of, day(c.NotAfter))
 }

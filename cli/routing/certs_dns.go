@@ -15,25 +15,28 @@ import (
 )
 
 func dnsAccountVerb() *command.Verb {
-	return &command.Verb{Name: "dns", Summary: "one certificate for all names of apps, through your DNS provider",
-		About: "The servers write a record into the zone of the apps' domain, which proves to the authority whose it is.\n" +
-			"Apps are then served with one wildcard certificate: none has to wait for its own.",
+	return &command.Verb{Name: "dns", Summary: "get a wildcard certificate through your DNS provider",
+		About: "The servers prove control of the apps' base domain to the CA by creating a DNS record (ACME DNS-01).\n" +
+			"All apps then share one wildcard certificate, so new apps do not have to wait for their own.",
 		Examples: []string{"paas certs dns", "paas certs dns set cloudflare"},
 		Verbs: []*command.Verb{
 			{Name: "show", Summary: "show the DNS account and its certificate", Needs: command.NeedsServer,
 				Run: showDNSAccount, Examples: []string{"paas certs dns show"}},
-			{Name: "set", Summary: "use an account at a DNS provider from now on", Args: "PROVIDER", Takes: command.One,
+			{Name: "set", Summary: "set the DNS provider account", Args: "PROVIDER", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: setDNSAccount,
-				About: "PROVIDER is " + strings.Join(cluster.DNSProviders(), ", ") +
-					". The provider is asked at once: it takes a\nrecord and removes it again. The secret is sealed, and never shown.",
+				About: "PROVIDER is one of " + strings.Join(cluster.DNSProviders(), ", ") +
+					".\n" +
+					"The credentials are tested immediately by creating and deleting a record. The secret is stored\n" +
+					"encrypted and never shown.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "secret", Value: "-",
-						Usage: "`SECRET`: the API token, the secret access key (route53) or the TSIG key (rfc2136); - asks for it, or reads stdin"},
-					&cli.StringFlag{Name: "key-id", Usage: "`ID` of the access key (route53), or name of the TSIG key (rfc2136)"},
-					&cli.StringFlag{Name: "dns-server", Usage: "`IP:PORT` of the DNS server that takes updates (rfc2136)"},
+						Usage: "`SECRET`: API token, secret access key (route53) or TSIG key (rfc2136); - prompts " +
+							"for it or reads stdin"},
+					&cli.StringFlag{Name: "key-id", Usage: "`ID`: access key ID (route53) or TSIG key name (rfc2136)"},
+					&cli.StringFlag{Name: "dns-server", Usage: "`IP:PORT`: DNS server that accepts updates (rfc2136)"},
 				}, Examples: []string{"paas certs dns set cloudflare", "paas certs dns set route53 --key-id AKIAEXAMPLE",
 					"paas certs dns set rfc2136 --dns-server 192.0.2.53:53 --key-id paas"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "forget the account; names of apps get a certificate each",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the DNS account and use per-domain certificates",
 				Needs: command.NeedsServer, Changes: true, Run: removeDNSAccount,
 				Examples: []string{"paas certs dns remove"}},
 		}}
@@ -46,7 +49,7 @@ func showDNSAccount(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(a, func(o *display.Output) {
 		if a.Provider == "" {
-			o.Notef("The cluster has no DNS account: each name of an app gets a certificate of its own.\n")
+			o.Notef("No DNS account is configured, so each domain gets its own certificate.\n")
 			o.Next("paas certs dns set cloudflare")
 			return
 		}
@@ -83,7 +86,7 @@ func setDNSAccount(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(a, func(o *display.Output) {
-		o.Done("%s took a record and removed it again: the certificate for %s is ordered now", a.Provider, a.Host)
+		o.Done("%s accepted a test record; ordering the certificate for %s", a.Provider, a.Host)
 		o.Next("paas certs dns")
 	})
 }
@@ -94,6 +97,7 @@ func removeDNSAccount(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(struct{}{}, func(o *display.Output) {
-		o.Done("the account is forgotten; its certificate is served until a third of its life is left, then each name gets its own")
+		o.Done(
+			"DNS account removed; the wildcard certificate is served until 1/3 of its lifetime remains, then each domain gets its own")
 	})
 }

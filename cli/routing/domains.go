@@ -20,16 +20,16 @@ import (
 
 // DomainsVerb returns the command "paas domains".
 func DomainsVerb() *command.Verb {
-	return &command.Verb{Name: "domains", Group: command.GroupChange, Summary: "host names and their certificates",
+	return &command.Verb{Name: "domains", Group: command.GroupChange, Summary: "manage an app's custom domains",
 		Examples: []string{"paas domains", "paas domains add shop.example.com", "paas domains add '*.shop.example.com'"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's host names", Needs: command.NeedsApp,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's domains and their certificates", Needs: command.NeedsApp,
 				Examples: []string{"paas domains list"}, Run: listDomains},
-			{Name: "add", Summary: "route a host name to an app", Args: "HOST", Takes: command.One,
+			{Name: "add", Summary: "add a domain to an app", Args: "DOMAIN", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: redirectFlag(),
 				Examples: []string{"paas domains add shop.example.com",
 					"paas domains add www.shop.example --redirect shop.example"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a route", Args: "HOST", Takes: command.One,
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a domain from an app", Args: "DOMAIN", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: removeDomain,
 				Examples: []string{"paas domains remove shop.example.com"}},
 		}}
@@ -53,7 +53,7 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 			rows = append(rows, []string{string(d.Host), kind, certificateText(d), cmp.Or(d.Leads(), "-"), day(d.Expires),
 				day(d.NextTry)})
 		}
-		o.Table([]string{"HOST", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "NEXT ORDER"}, rows)
+		o.Table([]string{"DOMAIN", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "RENEWS"}, rows)
 		unseen := false
 		for _, d := range list {
 			if astray := d.Astray(); astray != "" && !strings.Contains(d.Missing, d.Record) {
@@ -67,7 +67,7 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 			}
 		}
 		if unseen {
-			o.Notef("  If the record is right, this network's DNS answers otherwise than the public one (split DNS): start the servers with --acme-resolver IP\n")
+			o.Notef("  If the record is correct, this network may use split DNS: start the servers with --acme-resolver IP\n")
 		}
 	})
 }
@@ -104,7 +104,7 @@ func WaitsFor(d api.DomainInfo, now time.Time) string {
 		text = string(d.Host) + ": " + text
 	}
 	if d.NextTry.IsZero() {
-		return text + "; the name is looked up every minute"
+		return text + "; DNS is checked every minute"
 	}
 	return text + nextTry(d.NextTry, now)
 }
@@ -113,16 +113,16 @@ func WaitsFor(d api.DomainInfo, now time.Time) string {
 func lastError(d api.DomainInfo, now time.Time) string {
 	text := string(d.Host) + ": the last order failed: " + d.LastError
 	if !d.NextTry.After(now) {
-		return text + "; it is tried again now"
+		return text + "; retrying now"
 	}
 	return text + nextTry(d.NextTry, now)
 }
 
 func nextTry(at, now time.Time) string {
 	if at.Sub(now) > 20*time.Hour {
-		return "; next try at " + at.Local().Format("2006-01-02 15:04")
+		return "; retrying at " + at.Local().Format("2006-01-02 15:04")
 	}
-	return "; next try at " + at.Local().Format("15:04")
+	return "; retrying at " + at.Local().Format("15:04")
 }
 
 func addDomain(ctx context.Context, in *command.Invocation) error {
@@ -161,6 +161,8 @@ func afterAdd(d *api.DomainInfo, server string) []string {
 	var lines []string
 	if astray := d.Astray(); astray != "" {
 		lines = append(lines, "DNS          it "+astray)
+	} else if d.DNS == api.DNSHere {
+		lines = append(lines, "DNS          it points to this cluster")
 	} else if d.DNS != "" {
 		lines = append(lines, "DNS          "+d.Leads())
 	} else if !d.Host.Private() {
@@ -176,15 +178,16 @@ func afterAdd(d *api.DomainInfo, server string) []string {
 		} else if ip != nil {
 			kind = "AAAA"
 		}
-		lines = append(lines, fmt.Sprintf("DNS          it needs a record: %s %s %s", d.Host, kind, to))
+		lines = append(lines, fmt.Sprintf("DNS          create this record: %s %s %s", d.Host, kind, to))
 	}
 	if d.TLS == "uploaded" {
-		return append(lines, "Certificate  the uploaded one that covers it; see: paas certs")
+		return append(lines, "Certificate  covered by an uploaded certificate; see: paas certs")
 	}
 	if d.TLS == "internal" {
-		return append(lines, "Certificate  it has one of the cluster's own authority at once; paas trust makes browsers trust it"+acmeNote(d))
+		return append(lines, "Certificate  issued by the internal CA; run paas trust to avoid browser warnings"+acmeNote(d))
 	}
-	return append(lines, "Certificate  a public one comes as soon as the record leads here; until then visitors get the cluster's own")
+	return append(lines, "Certificate  a public one is issued once DNS points to this cluster; until then the "+
+		"internal CA is used")
 }
 
 // acmeNote is for names that could have a public certificate.
@@ -192,7 +195,7 @@ func acmeNote(d *api.DomainInfo) string {
 	if d.Host.Private() {
 		return ""
 	}
-	return "\n               (public ones: start the server with --acme-email ADDRESS)"
+	return "\n               (for public certificates, start the server with --acme-email ADDRESS)"
 }
 
 func removeDomain(ctx context.Context, in *command.Invocation) error {
@@ -203,12 +206,12 @@ func removeDomain(ctx context.Context, in *command.Invocation) error {
 	if err := in.Client.RemoveDomain(ctx, in.App, host); err != nil {
 		return err
 	}
-	return in.Print(api.AddDomain{Host: host}, func(o *display.Output) { o.Done("%s is routed no more", host) })
+	return in.Print(api.AddDomain{Host: host}, func(o *display.Output) { o.Done("domain %s removed", host) })
 }
 
 func redirectFlag() []cli.Flag {
 	return []cli.Flag{&cli.StringFlag{Name: "redirect",
-		Usage: "send visitors to that `HOST` of the app, with the same path and query (308)"}}
+		Usage: "`DOMAIN`: redirect (308) to this domain of the app, keeping the path and query"}}
 }
 
 // redirectTarget parses --redirect. It returns "" if the app itself serves the domain.

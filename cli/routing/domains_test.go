@@ -15,11 +15,11 @@ func TestDomainsShowIssuerAndLastError(t *testing.T) {
 	if got := certificateText(d); got != "public (ACME) by Let's Encrypt R11" {
 		t.Error(got)
 	}
-	if got := lastError(d, now); got != "shop.example.com: the last order failed: CAA forbids it; it is tried again now" {
+	if got := lastError(d, now); got != "shop.example.com: the last order failed: CAA forbids it; retrying now" {
 		t.Error(got)
 	}
 	d.NextTry = now.Add(48 * time.Hour)
-	if got := lastError(d, now); got != "shop.example.com: the last order failed: CAA forbids it; next try at "+
+	if got := lastError(d, now); got != "shop.example.com: the last order failed: CAA forbids it; retrying at "+
 		d.NextTry.Format("2006-01-02 15:04") {
 		t.Error(got)
 	}
@@ -31,12 +31,12 @@ func TestDomainsShowIssuerAndLastError(t *testing.T) {
 
 func TestNewDomainsReportTheirDNS(t *testing.T) {
 	for want, d := range map[string]api.DomainInfo{
-		"DNS          it does not lead here, as DNS has no address for it: set an A record to 192.0.2.10": {DNS: api.DNSNowhere,
+		"DNS          it has no DNS record: create an A record to 192.0.2.10": {DNS: api.DNSNowhere,
 			Record: "an A record to 192.0.2.10"},
-		"DNS          it does not lead here but to 198.51.100.7: set an A record to 192.0.2.10": {DNS: api.DNSElsewhere,
+		"DNS          it does not point to this cluster but to 198.51.100.7: create an A record to 192.0.2.10": {DNS: api.DNSElsewhere,
 			Address: "198.51.100.7", Record: "an A record to 192.0.2.10"},
-		"DNS          leads here": {DNS: api.DNSHere},
-		"DNS          it needs a record: shop.example.com A 192.0.2.10": {}, // the servers have not looked
+		"DNS          it points to this cluster":                         {DNS: api.DNSHere},
+		"DNS          create this record: shop.example.com A 192.0.2.10": {}, // the servers have not looked
 	} {
 		d.Host = "shop.example.com"
 		if got := afterAdd(&d, "https://192.0.2.10:7443")[0]; got != want {

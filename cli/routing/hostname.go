@@ -21,14 +21,14 @@ func ParseHost(text string) (cluster.Hostname, error) {
 		}
 		u, err := url.Parse(name)
 		if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
-			return "", cluster.Invalid("host", "%q is no host name", api.OneLine(text)).
-				WithHint("write it like: shop.example.com")
+			return "", cluster.Invalid("host", "invalid domain %q", api.OneLine(text)).
+				WithHint("use a name such as shop.example.com")
 		}
 		if u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil ||
 			u.Port() != "" && u.Port() != "443" && u.Port() != "80" {
-			return "", cluster.Invalid("host", "%s is more than a host name", api.OneLine(u.Redacted())).
-				Because("a host name stands for all of its pages, on ports 80 and 443").
-				WithHint("if all of it is meant: " + api.OneLine(u.Hostname()))
+			return "", cluster.Invalid("host", "%s is a URL, not a domain", api.OneLine(u.Redacted())).
+				Because("a domain covers all paths, on ports 80 and 443").
+				WithHint("to use the whole domain: " + api.OneLine(u.Hostname()))
 		}
 		name = u.Hostname()
 	}
@@ -36,13 +36,13 @@ func ParseHost(text string) (cluster.Hostname, error) {
 	if strings.ContainsFunc(rest, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		encoded, err := idna.Lookup.ToASCII(rest)
 		if err != nil {
-			return "", cluster.Invalid("host", "%q is no host name", api.OneLine(text)).Because("%v", err)
+			return "", cluster.Invalid("host", "invalid domain %q", api.OneLine(text)).Because("%v", err)
 		}
 		rest = encoded
 	}
 	if rest == "" && text != "" {
-		return "", cluster.Invalid("host", "%q is no host name", api.OneLine(text)).
-			WithHint("write it like: shop.example.com")
+		return "", cluster.Invalid("host", "invalid domain %q", api.OneLine(text)).
+			WithHint("use a name such as shop.example.com")
 	}
 	if wildcard {
 		rest = "*." + rest

@@ -15,31 +15,32 @@ import (
 // LinkVerb returns the command "paas link".
 func LinkVerb() *command.Verb {
 	return &command.Verb{Name: "link", Group: command.GroupChange,
-		Summary: "let an app connect to a service or to another app", Args: "[APP] OTHER",
+		Summary: "connect an app to a database or another app", Args: "[APP] OTHER",
 		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: linkApp,
-		About: "APP's containers reach OTHER at OTHER.internal, and get its URL in a config variable: DATABASE_URL\n" +
-			"or REDIS_URL for a service, OTHER_URL for an app. That is a release like any other. OTHER cannot\n" +
-			"connect to APP, and apps without a link reach neither.",
-		Flags: command.WaitFlags(append(command.AppFlags(), &cli.StringFlag{Name: "as", Usage: "`VARIABLE` that gets the URL"},
+		About: "APP can then reach OTHER at OTHER.internal on the private network. Its URL is set in an environment\n" +
+			"variable, which creates a release: DATABASE_URL or REDIS_URL for a database, OTHER_URL for an app.\n" +
+			"Links are one-way, and apps without a link cannot reach either side.",
+		Flags: command.WaitFlags(append(command.AppFlags(), &cli.StringFlag{Name: "as", Usage: "`NAME`: environment variable for the URL"},
 			&cli.BoolFlag{Name: "replace", Usage: "overwrite the variable if it is set"})...),
 		Examples: []string{"paas link blog db", "paas link blog api", "paas link blog archive --as ARCHIVE_URL"}}
 }
 
 // UnlinkVerb returns the command "paas unlink".
 func UnlinkVerb() *command.Verb {
-	return &command.Verb{Name: "unlink", Group: command.GroupChange, Summary: "take a link and its config variable away",
+	return &command.Verb{Name: "unlink", Group: command.GroupChange, Summary: "remove a link and its environment variable",
 		Args: "[APP] OTHER", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: unlinkApp,
-		About: "The app is released without the variable first; if that fails, the link stays. With --now or --detach\n" +
-			"new connections are refused within a moment. Open ones last until their containers end.",
+		About: "The app is first deployed without the variable; if that fails, the link is kept. With --now or\n" +
+			"--detach, new connections are refused almost immediately. Open connections last until their\n" +
+			"containers stop.",
 		Flags: command.WaitFlags(append(command.AppFlags(),
-			&cli.BoolFlag{Name: "now", Usage: "do not wait until the app runs without the variable"})...),
+			&cli.BoolFlag{Name: "now", Usage: "remove the link without waiting for the deployment"})...),
 		Examples: []string{"paas unlink blog db"}}
 }
 
 // LinksVerb returns the command "paas links".
 func LinksVerb() *command.Verb {
 	return &command.Verb{Name: "links", Group: command.GroupLook,
-		Summary: "the services and apps that an app may connect to", Needs: command.NeedsApp, Run: listLinks,
+		Summary: "list an app's linked databases and apps", Needs: command.NeedsApp, Run: listLinks,
 		Examples: []string{"paas links -a blog"}}
 }
 
@@ -81,7 +82,7 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 	}
 	link, _ := app.LinkTo(to)
 	return finishLink(ctx, in, res,
-		string(in.App)+" reaches "+string(to)+" at "+string(link.Host)+"; the URL is in "+link.Variable)
+		string(in.App)+" can reach "+string(to)+" at "+string(link.Host)+"; the URL is in "+link.Variable)
 }
 
 func unlinkApp(ctx context.Context, in *command.Invocation) error {
@@ -98,7 +99,7 @@ func unlinkApp(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	return finishLink(ctx, in, res, string(in.App)+" is not linked to "+string(to)+" any more")
+	return finishLink(ctx, in, res, string(in.App)+" unlinked from "+string(to))
 }
 
 // releaseWithout deploys a release without the link's variable, so that removing the link fails no request.
@@ -118,7 +119,8 @@ func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppN
 		return err
 	}
 	if err = in.Watch(ctx, res); err != nil {
-		in.Out.Warnf("the link stays, because %s does not run without %s yet; to end it anyway: paas unlink %[1]s %[3]s --now", in.App, link.Variable, to)
+		in.Out.Warnf("the link is kept because %s is not yet running without %s; to remove it anyway: paas unlink "+
+			"%[1]s %[3]s --now", in.App, link.Variable, to)
 	}
 	return err
 }

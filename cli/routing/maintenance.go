@@ -15,18 +15,19 @@ import (
 // MaintenanceVerb returns the command "paas maintenance".
 func MaintenanceVerb() *command.Verb {
 	return &command.Verb{Name: "maintenance", Group: command.GroupChange,
-		Summary:  "show visitors a page while an app is worked on",
+		Summary:  "turn maintenance mode on or off",
 		Examples: []string{"paas maintenance", "paas maintenance on", "paas maintenance off"},
 		Verbs: []*command.Verb{
-			{Name: "show", Summary: "show whether visitors reach the app", Needs: command.NeedsApp, Run: showMaintenance,
+			{Name: "show", Summary: "show whether maintenance mode is on", Needs: command.NeedsApp, Run: showMaintenance,
 				Examples: []string{"paas maintenance show -a blog"}},
-			{Name: "on", Summary: "show visitors a page in place of the app", Needs: command.NeedsApp, Changes: true,
+			{Name: "on", Summary: "serve a maintenance page instead of the app", Needs: command.NeedsApp, Changes: true,
 				Run: beginMaintenance,
 				Flags: []cli.Flag{&cli.StringFlag{Name: "page",
-					Usage: "HTML `FILE` of the app's own, of 64 KiB at most; - is stdin"}},
-				About:    "Replicas go on running, and so do deploys. Visitors get status 503 with Retry-After, so that search\nengines keep what they know of the site. Rules of paas traffic hold for the page, too.",
+					Usage: "`FILE`: custom HTML page of at most 64 KiB; - reads stdin"}},
+				About: "Replicas keep running, and you can still deploy. Visitors get status 503 with Retry-After, so search\n" +
+					"engines keep the site indexed. The rules of paas traffic also apply to the maintenance page.",
 				Examples: []string{"paas maintenance on", "paas maintenance on --page closed.html -a blog"}},
-			{Name: "off", Summary: "let visitors in again", Needs: command.NeedsApp, Changes: true, Run: endMaintenance,
+			{Name: "off", Summary: "turn maintenance mode off", Needs: command.NeedsApp, Changes: true, Run: endMaintenance,
 				Examples: []string{"paas maintenance off"}},
 		}}
 }
@@ -42,7 +43,7 @@ func showMaintenance(ctx context.Context, in *command.Invocation) error {
 	}{a.Maintenance != nil, a.Maintenance}
 	return in.Print(now, func(o *display.Output) {
 		if a.Maintenance == nil {
-			o.Printf("Maintenance of %s is off: visitors reach it.\n", in.App)
+			o.Printf("Maintenance mode is off for %s.\n", in.App)
 			return
 		}
 		o.Printf("%s\n", maintenanceText(a.Maintenance))
@@ -52,11 +53,11 @@ func showMaintenance(ctx context.Context, in *command.Invocation) error {
 
 // maintenanceText describes the maintenance page, and when and by whom it was turned on.
 func maintenanceText(m *cluster.Maintenance) string {
-	page := "a page"
+	page := "the default page"
 	if m.Own {
-		page = "the app's own page"
+		page = "a custom page"
 	}
-	return "Maintenance is on: visitors get " + page + " (" + m.By + ", " + display.Ago(m.Since) + ")"
+	return "Maintenance mode is on: visitors get " + page + " (" + m.By + ", " + display.Ago(m.Since) + ")"
 }
 
 // WarnMaintenance prints a warning if the app is in maintenance mode.
@@ -88,7 +89,7 @@ func readPage(in *command.Invocation, name string) (string, error) {
 	defer func() { _ = r.Close() }()
 	data, err := io.ReadAll(io.LimitReader(r, cluster.MaxPageBytes+1))
 	if err != nil {
-		return "", cluster.Invalid("page", "%s cannot be read", api.OneLine(name)).Because("%v", err)
+		return "", cluster.Invalid("page", "cannot read %s", api.OneLine(name)).Because("%v", err)
 	}
 	return string(data), cluster.ValidatePage(string(data))
 }
@@ -104,10 +105,10 @@ func setMaintenance(ctx context.Context, in *command.Invocation, change api.SetM
 	}
 	return in.Print(a, func(o *display.Output) {
 		if a.Maintenance == nil {
-			o.Done("visitors reach %s again  %s", in.App, a.URL)
+			o.Done("maintenance mode is off for %s  %s", in.App, a.URL)
 			return
 		}
-		o.Done("visitors of %s get a maintenance page  %s", in.App, a.URL)
+		o.Done("maintenance mode is on for %s  %s", in.App, a.URL)
 		o.Next("paas maintenance off -a " + string(in.App))
 	})
 }

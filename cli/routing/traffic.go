@@ -15,26 +15,26 @@ import (
 
 // TrafficVerb returns the command "paas traffic".
 func TrafficVerb() *command.Verb {
-	return &command.Verb{Name: "traffic", Group: command.GroupChange, Summary: "say which requests reach an app",
+	return &command.Verb{Name: "traffic", Group: command.GroupChange, Summary: "set basic auth, IP allowlists and rate limits",
 		Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24 --rate 20/s"},
 		Verbs: []*command.Verb{
-			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "list an app's rules", Needs: command.NeedsApp,
+			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "show an app's traffic rules", Needs: command.NeedsApp,
 				Run: showTraffic, Examples: []string{"paas traffic show"}},
-			{Name: "set", Summary: "change rules", Needs: command.NeedsApp, Changes: true, Run: setTraffic,
-				About: "What is not named stays as it is. Routers know the rules within a second; nothing is deployed.",
+			{Name: "set", Summary: "set traffic rules", Needs: command.NeedsApp, Changes: true, Run: setTraffic,
+				About: "Omitted rules are unchanged. Changes reach the routers within 1s, without a deployment.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "basic-auth",
-						Usage: "let only those in who know `USER[:PASSWORD]`; without a password one is made and shown once"},
+						Usage: "`USER[:PASSWORD]`: require basic auth; an omitted password is generated and shown once"},
 					&cli.StringSliceFlag{Name: "allow",
-						Usage: "answer these `ADDRESSES` only: 192.0.2.7, 192.0.2.0/24, 2001:db8::/32"},
-					&cli.StringSliceFlag{Name: "deny", Usage: "refuse these `ADDRESSES`, also if --allow has them"},
-					&cli.StringFlag{Name: "rate", Usage: "let each client address send `N/TIME` requests: 20/s, 100/m or 1000/h"},
-					&cli.BoolFlag{Name: "sticky", Usage: "keep a browser at the replica that answered it"},
+						Usage: "`ADDRESSES`: IP allowlist, such as 192.0.2.7, 192.0.2.0/24 or 2001:db8::/32"},
+					&cli.StringSliceFlag{Name: "deny", Usage: "`ADDRESSES`: IP denylist; overrides --allow"},
+					&cli.StringFlag{Name: "rate", Usage: "`RATE`: rate limit per client IP, such as 20/s, 100/m or 1000/h"},
+					&cli.BoolFlag{Name: "sticky", Usage: "enable sticky sessions"},
 					&cli.StringFlag{Name: "cache",
-						Usage: "`on` caches all responses that are marked for shared caches, off none"},
+						Usage: "`on|off`: cache all responses that allow shared caching, or none"},
 				}, Examples: []string{"paas traffic set --basic-auth staging",
 					"paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
-			{Name: "unset", Aliases: []string{"rm"}, Summary: "take rules away", Args: "RULE...",
+			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove traffic rules", Args: "RULE...",
 				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
 				About:    "RULE is one of: " + strings.Join(trafficRules, ", ") + ".",
 				Examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
@@ -51,8 +51,8 @@ func showTraffic(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(info, func(o *display.Output) {
 		if info.Empty() {
-			o.Printf("All requests reach %s.\n", in.App)
-			o.Notef("ask for a password: paas traffic set --basic-auth staging\n")
+			o.Printf("%s has no traffic rules.\n", in.App)
+			o.Notef("to require a password: paas traffic set --basic-auth staging\n")
 			return
 		}
 		o.Fields(trafficFields(&info.TrafficRules))
@@ -83,8 +83,8 @@ func setTraffic(ctx context.Context, in *command.Invocation) error {
 	if in.IsSet("basic-auth") {
 		user, password, given := strings.Cut(in.String("basic-auth"), ":")
 		if user == "" || given && password == "" {
-			return cluster.Invalid("basic-auth", "the password was not set").Because("--basic-auth is USER or USER:PASSWORD").
-				WithHint("for example: paas traffic set --basic-auth staging; to let all in: paas traffic unset basic-auth")
+			return cluster.Invalid("basic-auth", "invalid --basic-auth value").Because("expected USER or USER:PASSWORD").
+				WithHint("for example: paas traffic set --basic-auth staging\nto turn it off: paas traffic unset basic-auth")
 		}
 		change.User, change.Password = &user, cluster.Redacted(password)
 	}
@@ -112,14 +112,14 @@ func setTraffic(ctx context.Context, in *command.Invocation) error {
 	if in.IsSet("cache") {
 		word := in.String("cache")
 		if word != "on" && word != "off" {
-			return cluster.Invalid("cache", "the cache was not changed").Because("--cache is on or off")
+			return cluster.Invalid("cache", "invalid --cache value").Because("expected on or off")
 		}
 		on := word == "on"
 		change.Cache, change.CacheAll = &on, &on
 	}
 	if change == (api.ChangeTraffic{}) {
-		return cluster.Invalid("traffic", "nothing was changed").Because("no rule was named").
-			WithHint("see them: paas help traffic set")
+		return cluster.Invalid("traffic", "nothing was changed").Because("no rule was specified").
+			WithHint("see the available rules: paas help traffic set")
 	}
 	return changeTraffic(ctx, in, change)
 }
@@ -141,8 +141,8 @@ func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 		case "cache":
 			change.Cache, change.CacheAll = new(true), new(false)
 		default:
-			return cluster.Invalid("rule", "there is no rule %q", word).
-				Because("rules are %s", strings.Join(trafficRules, ", ")).WithHint("see what the app has: paas traffic")
+			return cluster.Invalid("rule", "unknown rule %q", word).
+				Because("valid rules are %s", strings.Join(trafficRules, ", ")).WithHint("show the app's rules: paas traffic")
 		}
 	}
 	return changeTraffic(ctx, in, change)
@@ -160,7 +160,7 @@ func changeTraffic(ctx context.Context, in *command.Invocation, change api.Chang
 	return in.Print(now, func(o *display.Output) {
 		o.Done("%s: %s", in.App, now.TrafficRules)
 		if now.Password != "" {
-			o.Printf("  The password is shown this once: %s\n", now.Password.Reveal())
+			o.Printf("  The password will not be shown again: %s\n", now.Password.Reveal())
 		}
 		for _, note := range now.Notes {
 			o.Warnf("%s", note)

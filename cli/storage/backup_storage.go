@@ -11,24 +11,25 @@ import (
 
 // BackupStorageVerb returns the command "paas backup storage".
 func BackupStorageVerb() *command.Verb {
-	return &command.Verb{Name: "storage", Summary: "the S3-compatible bucket for backups of the cluster, services and volumes",
-		About: "A bucket gets scheduled backups of the cluster state and images, and a copy of all backups of\n" +
-			"services and volumes. All are encrypted. The bucket and their key restore the whole cluster.",
+	return &command.Verb{Name: "storage", Summary: "manage the S3-compatible bucket for backups",
+		About: "The bucket receives scheduled backups of the cluster state and images, and a copy of every database\n" +
+			"and volume backup. All backups are encrypted. With the bucket and the passphrase, you can restore\n" +
+			"the whole cluster.",
 		Examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
 		Verbs: []*command.Verb{
-			{Name: "show", Summary: "show the bucket, and the newest backup of the state in it",
+			{Name: "show", Summary: "show the bucket and its latest cluster backup",
 				Needs: command.NeedsServer, Run: showBackupStorage, Examples: []string{"paas backup storage show"}},
-			{Name: "set", Summary: "copy backups to a bucket from now on", Args: "URL", Takes: command.One,
+			{Name: "set", Summary: "set the bucket that backups are copied to", Args: "URL", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: setBackupStorage,
-				About:    "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
+				About:    "URL is https://HOST/BUCKET or https://HOST/BUCKET/PREFIX. Access is tested immediately.",
 				Flags:    command.BucketFlags(),
 				Examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "stop copying; the bucket keeps what it has",
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "stop copying backups; the bucket's contents are kept",
 				Needs: command.NeedsServer, Changes: true,
 				Run: func(ctx context.Context, in *command.Invocation) error {
 					return useStorage(ctx, in, api.BackupStorage{})
 				}, Examples: []string{"paas backup storage remove"}},
-			{Name: "key", Summary: "print the passphrase that opens these backups without the cluster",
+			{Name: "key", Summary: "print the passphrase for restoring from the bucket",
 				Needs: command.NeedsServer, Run: showBackupKey, Examples: []string{"paas backup storage key"}},
 		}}
 }
@@ -40,7 +41,7 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(storage, func(o *display.Output) {
 		if storage.Bucket == nil {
-			o.Notef("Only the servers keep backups of services and volumes.\n")
+			o.Notef("No bucket is configured; database and volume backups are stored only on the servers.\n")
 			o.Next("paas backup storage set https://HOST/BUCKET --key-id ID")
 			return
 		}

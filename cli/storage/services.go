@@ -23,40 +23,41 @@ import (
 // ServicesVerb returns the command "paas databases".
 func ServicesVerb() *command.Verb {
 	return &command.Verb{Name: "databases", Aliases: []string{"services", "service", "database"}, Group: command.GroupChange,
-		Summary: "databases: " + strings.Join(services.Kinds(), ", "),
-		About: "A service keeps its data in a volume, and is backed up. Only linked apps reach it. Commands for apps\n" +
-			"work on it, too: paas ps db, paas metrics -a db, paas restart -a db, paas proxy db 5432.",
+		Summary: "manage databases: " + strings.Join(services.Kinds(), ", "),
+		About: "A database stores its data in a volume and is backed up automatically. Only linked apps can reach\n" +
+			"it. App commands also work on databases: paas ps db, paas metrics -a db, paas restart -a db, paas\n" +
+			"proxy db 5432.",
 		Examples: []string{"paas databases create postgres db && paas link blog db", "paas databases"},
 		Verbs: append([]*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the services that you may see",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list databases",
 				Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas databases list"}},
-			{Name: "create", Aliases: []string{"new"}, Summary: "create a database and start it", Args: "KIND NAME",
+			{Name: "create", Aliases: []string{"new"}, Summary: "create and start a database", Args: "KIND NAME",
 				Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: createService,
-				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". Without --plan it is " +
+				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". The default plan is " +
 					services.DefaultPlan + ".",
-				Flags: command.WaitFlags(planFlag(), &cli.StringFlag{Name: "version", Usage: "major `VERSION` of the database"},
+				Flags: command.WaitFlags(planFlag(), &cli.StringFlag{Name: "version", Usage: "`VERSION`: major version of the database"},
 					&cli.BoolFlag{Name: "standby",
-						Usage: "a copy in another zone, which takes over when the host is lost"}, syncFlag(), dataNodeFlag(),
-					&cli.BoolFlag{Name: "cache", Usage: "let Valkey forget old keys when it is full, and make no backups"},
-					&cli.BoolFlag{Name: "reuse", Usage: "go on with the data that a destroyed service of this name left"}),
+						Usage: "add a standby in another zone for automatic failover"}, syncFlag(), dataNodeFlag(),
+					&cli.BoolFlag{Name: "cache", Usage: "run Valkey as a cache: evict old keys when full, and skip backups"},
+					&cli.BoolFlag{Name: "reuse", Usage: "reuse the data of a destroyed database with this name"}),
 				Examples: []string{"paas databases create postgres db --version 17 --plan small",
 					"paas databases create valkey cache"}},
-			{Name: "info", Aliases: []string{"show"}, Summary: "show a service", Args: "NAME", Takes: command.One,
+			{Name: "info", Aliases: []string{"show"}, Summary: "show details of a database", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: onService(showService),
-				Flags:    []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the URL, with the password"}},
+				Flags:    []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the connection URL, including the password"}},
 				Examples: []string{"paas databases info db"}},
 			consoleVerb(),
-			{Name: "logs", Summary: "output of a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
+			{Name: "logs", Summary: "show a database's logs", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
 				Run:   onService(serviceLogs),
 				Flags: observe.LogsVerb().Flags[:2], Examples: []string{"paas databases logs db -f"}},
-			{Name: "scale", Summary: "restart a service with another plan", Args: "NAME", Takes: command.One,
+			{Name: "scale", Summary: "change a database's plan and restart it", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: onService(scaleService),
 				Flags: command.WaitFlags(planFlag()), Examples: []string{"paas databases scale db --plan medium"}},
 			exportServiceVerb(), importServiceVerb(),
-			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a service; its volume stays", Args: "NAME",
+			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a database, keeping its volume", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
-				About:    "It is refused while apps are linked to it. The name has to be typed again, or given with --confirm.",
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the service's `NAME` again"}},
+				About:    "Unlink all apps first. To confirm, type the database name or pass --confirm.",
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the database name instead of a prompt"}},
 				Examples: []string{"paas databases destroy db --confirm db"}},
 		}, serviceAdminVerbs()...)}
 }
@@ -76,7 +77,7 @@ func onService(run func(context.Context, *command.Invocation, service) error) fu
 		}
 		app, err := in.Client.App(ctx, in.App)
 		if cluster.KindOf(err) == cluster.KindNotFound {
-			return cluster.NotFound("service", "there is no service %s", in.App).WithHint("list them: paas databases")
+			return cluster.NotFound("service", "database %s not found", in.App).WithHint("list databases: paas databases")
 		}
 		if err == nil {
 			err = app.IsService()
@@ -99,8 +100,8 @@ func createService(ctx context.Context, in *command.Invocation) error {
 	wish := api.CreateService{Kind: in.Arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"),
 		Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync")}
 	if in.Bool("detach") && (wish.Standby || wish.Sync) {
-		return cluster.Invalid("standby", "no service was created").
-			Because("the standby is added when the database runs").WithHint("leave out --detach")
+		return cluster.Invalid("standby", "cannot create the database").
+			Because("a standby can be added only after the database has started").WithHint("omit --detach")
 	}
 	return makeService(ctx, in, wish)
 }
@@ -119,11 +120,9 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 		case d.Begun != nil:
 			return d.Leave()
 		case wish.From != "":
-			return command.DetachNotice{Message: "the restore was rolled back",
-				Hint: fmt.Sprintf("start it again: paas databases restore %s %s", wish.From, wish.Name)}
+			return command.DetachNotice{Message: "the restore was rolled back", Hint: "try again: " + in.RetryLine()}
 		}
-		return command.DetachNotice{Message: "the service was not created",
-			Hint: fmt.Sprintf("try again: paas databases create %s %s", wish.Kind, wish.Name)}
+		return command.DetachNotice{Message: "the database was not created", Hint: "try again: " + in.RetryLine()}
 	}
 	err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.Run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
@@ -152,7 +151,7 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 	list := slices.DeleteFunc(slices.Clone(infos), func(a api.AppInfo) bool { return a.Service == nil })
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.Notef("No services yet.\n")
+			o.Notef("No databases yet.\n")
 			o.Next("paas databases create postgres db")
 			return
 		}
@@ -161,7 +160,7 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.State(apps.AppState(&s)),
 				cmp.Or(strings.Join(linkedTo(infos, s.Name), ", "), "-")})
 		}
-		o.Table([]string{"SERVICE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
+		o.Table([]string{"DATABASE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
 	})
 }
 
@@ -286,7 +285,7 @@ func serviceLogs(ctx context.Context, in *command.Invocation, _ service) error {
 
 func scaleService(ctx context.Context, in *command.Invocation, s service) error {
 	if in.String("plan") == "" {
-		return cluster.Invalid("plan", "%s keeps its plan", s.Name).Because("no other one is named").
+		return cluster.Invalid("plan", "cannot scale %s", s.Name).Because("no plan was specified").
 			WithHint("add --plan with one of: " + services.Plans())
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
@@ -299,19 +298,19 @@ func scaleService(ctx context.Context, in *command.Invocation, s service) error 
 }
 
 func destroyService(ctx context.Context, in *command.Invocation, s service) error {
-	if err := in.ConfirmName(ctx, string(s.Name), "this destroys service "+string(s.Name)+"; its volume stays"); err != nil {
+	if err := in.ConfirmName(ctx, string(s.Name), "this destroys database "+string(s.Name)+"; its volume is kept"); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyApp(ctx, s.Name, s.Name); err != nil {
 		return err
 	}
 	return in.Print(map[string]any{"service": s.Name, "destroyed": true, "volume": s.Service.Volume()}, func(o *display.Output) {
-		o.Done("Service %s is gone; its data stays in volume %s", s.Name, s.Service.Volume())
-		o.Notef("  To destroy the data, too: paas volumes destroy %s -a %s\n", s.Service.Volume(), s.Name)
+		o.Done("Database %s destroyed; its data is kept in volume %s", s.Name, s.Service.Volume())
+		o.Notef("  To delete the data:           paas volumes destroy %s -a %s\n", s.Service.Volume(), s.Name)
 		if s.Pair != nil {
-			o.Notef("  And the standby's copy:   paas volumes destroy %s -a %s\n", s.Service.StandbyVolume(), s.Name)
+			o.Notef("  To delete the standby's data: paas volumes destroy %s -a %s\n", s.Service.StandbyVolume(), s.Name)
 		}
-		o.Notef("  To have the service back: %s --reuse\n", s.createLine())
+		o.Notef("  To recreate the database:     %s --reuse\n", s.createLine())
 	})
 }
 

@@ -23,25 +23,27 @@ import (
 )
 
 func consoleVerb() *command.Verb {
-	return &command.Verb{Name: "console", Aliases: []string{"psql", "connect"}, Summary: "open the database's own client",
+	return &command.Verb{Name: "console", Aliases: []string{"psql", "connect"}, Summary: "open a database shell",
 		Args: "NAME [--] [ARG]...", Takes: command.OneOrMore,
 		Needs: command.NeedsServer, PassThrough: command.FromSecondArg, OwnSignals: true, Changes: true, Run: onService(openConsole),
-		About:    "It runs psql, valkey-cli or mariadb in the service's container, as the user that apps have.",
-		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the client a terminal"}},
+		About:    "Runs psql, valkey-cli or mariadb in the database's container, as the same user that apps connect as.",
+		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not allocate a terminal"}},
 		Examples: []string{"paas databases console db", "paas databases psql db -- -c 'select now()'"}}
 }
 
 func exportServiceVerb() *command.Verb {
-	return &command.Verb{Name: "export", Summary: "save a dump of a service in a new file", Args: "NAME FILE",
+	return &command.Verb{Name: "export", Summary: "export a database dump to a new file", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: onService(exportService),
-		About:    "The dump shows one moment, while the database goes on. FILE appears only when it is complete.",
+		About: "The dump is a consistent snapshot, taken while the database keeps running. FILE is created only\n" +
+			"when the dump is complete.",
 		Examples: []string{"paas databases export db db.dump"}}
 }
 
 func importServiceVerb() *command.Verb {
-	return &command.Verb{Name: "import", Summary: "load a dump into a service that has no tables", Args: "NAME FILE",
+	return &command.Verb{Name: "import", Summary: "import a dump into an empty database", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(importService),
-		About:    "FILE holds SQL, or a dump in pg_dump's custom or tar format. It may be compressed with gzip;\n- is the standard input. An import that fails leaves the database empty.",
+		About: "FILE is SQL, or a dump in pg_dump's custom or tar format, optionally gzipped. Use - to read stdin.\n" +
+			"The database must have no tables, and a failed import leaves it empty.",
 		Examples: []string{"paas databases import db latest.dump"}}
 }
 
@@ -65,8 +67,8 @@ func transferData(ctx context.Context, in *command.Invocation, request mesh.Exec
 	refusal string) error {
 	code, err := in.Client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.Out.Err})
 	if err == nil && code != 0 {
-		return cluster.Conflict("dump", "%s", refusal).Because("the database's tool ended with code %d", code).
-			WithHint("the lines above say why")
+		return cluster.Conflict("dump", "%s", refusal).Because("the database tool exited with code %d", code).
+			WithHint("see the output above for details")
 	}
 	return err
 }
@@ -74,14 +76,14 @@ func transferData(ctx context.Context, in *command.Invocation, request mesh.Exec
 func exportService(ctx context.Context, in *command.Invocation, s service) error {
 	name := in.Arg(1)
 	if name == "-" {
-		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.Out.Out, "the dump is not complete")
+		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.Out.Out, "the dump is incomplete")
 	}
 	if err := command.ValidatePath("file", name); err != nil {
 		return err
 	}
-	unsaved := cluster.Invalid("file", "no dump was saved in %s", api.OneLine(name)).WithHint("choose another file")
+	unsaved := cluster.Invalid("file", "cannot save the dump to %s", api.OneLine(name)).WithHint("choose another file")
 	if _, err := os.Lstat(name); err == nil {
-		return unsaved.Because("it exists already")
+		return unsaved.Because("the file already exists")
 	}
 	f, err := os.CreateTemp(filepath.Dir(name), ".dump-*")
 	if err != nil {
@@ -100,16 +102,16 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 		return unsaved.Because("%v", api.RootCause(err))
 	}
 	return in.Print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) {
-		o.Done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size))
+		o.Done("%s exported to %s (%s)", s.Name, name, plain.Bytes(size))
 	})
 }
 
 func importService(ctx context.Context, in *command.Invocation, s service) error {
 	refused := cluster.Invalid("file", "%s was not imported", api.OneLine(in.Arg(1))).
-		WithHint("name a dump, such as that of paas databases export")
+		WithHint("specify a dump file, such as one from paas databases export")
 	if !s.recipe.Has(services.Load) {
 		return refused.Because("a running %s cannot load a dump", s.Service.Kind).
-			WithHint("send it commands instead: paas databases console " + string(s.Name) + " <FILE")
+			WithHint("pipe commands to it instead: paas databases console " + string(s.Name) + " <FILE")
 	}
 	source := in.Stdin
 	if in.Arg(1) != "-" {
@@ -133,9 +135,9 @@ func importService(ctx context.Context, in *command.Invocation, s service) error
 		result["left_out"] = leftOut
 	}
 	return in.Print(result, func(o *display.Output) {
-		o.Done("%s is imported into %s", in.Arg(1), s.Name)
+		o.Done("%s imported into %s", in.Arg(1), s.Name)
 		if len(leftOut) > 0 {
-			o.Notef("left out: %s\n", strings.Join(leftOut, ", "))
+			o.Notef("skipped: %s\n", strings.Join(leftOut, ", "))
 		}
 	})
 }

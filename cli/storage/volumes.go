@@ -17,43 +17,44 @@ import (
 // VolumesVerb returns the command "paas volumes".
 func VolumesVerb() *command.Verb {
 	return &command.Verb{Name: "volumes", Aliases: []string{"volume"}, Group: command.GroupChange,
-		Summary: "data that outlives an app's replicas",
-		About: "A volume is a directory on one node. It is attached to one process type, which then has one\n" +
-			"replica at most, on that node. More: paas help volumes",
+		Summary: "manage persistent volumes",
+		About: "A volume is a directory on one node. The process type that it is attached to runs at most one\n" +
+			"replica, on that node. See paas help volumes.",
 		Examples: []string{"paas volumes create data && paas volumes attach data /data", "paas volumes"},
 		Verbs: append([]*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's volumes, also of an app that is gone",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's volumes, even if it was destroyed",
 				Needs: command.NeedsServer, Run: listVolumes,
-				Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "of all apps"}),
+				Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "list the volumes of all apps"}),
 				Examples: []string{"paas volumes list", "paas volumes list --all"}},
-			{Name: "info", Aliases: []string{"show"}, Summary: "show a volume", Args: "NAME", Takes: command.One,
+			{Name: "info", Aliases: []string{"show"}, Summary: "show details of a volume", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsApp, Run: showVolume,
 				Examples: []string{"paas volumes info data"}},
 			{Name: "create", Aliases: []string{"new"}, Summary: "create a volume", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: createVolume,
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "node", Usage: "`NODE` for its data; without it the first replica's"}},
+				Flags: []cli.Flag{&cli.StringFlag{Name: "node",
+					Usage: "`NODE`: node that stores the data; defaults to the node of the first replica"}},
 				Examples: []string{"paas volumes create data", "paas volumes create data --node host-2"}},
 			attachVerb(), detachVerb(),
-			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a volume and its data for good",
+			{Name: "destroy", Aliases: []string{"delete"}, Summary: "permanently delete a volume and its data",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
-				About: "Nothing else ever removes the data: no release, no end of the app, no paas down --purge, no\n" +
-					"removal of the node. The name has to be typed again, or given with --confirm.",
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
+				About: "This is the only command that deletes a volume's data. The data survives deployments, destroying the\n" +
+					"app, paas down --purge and removing the node. To confirm, type the volume name or pass --confirm.",
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the volume name instead of a prompt"}},
 				Examples: []string{"paas volumes destroy data --confirm data"}},
 		}, append(volumeDataVerbs(), volumeRecoveryVerbs()...)...)}
 }
 
 func attachVerb() *command.Verb {
-	return &command.Verb{Name: "attach", Summary: "give a volume to a process type", Args: "NAME PATH",
+	return &command.Verb{Name: "attach", Summary: "attach a volume to a process type", Args: "NAME PATH",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: attachVolume,
-		About: "Its replica is replaced by one that finds the volume at PATH. From then on the type has one\n" +
-			"replica at most, and each release stops it before it starts the next one.",
-		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "process `TYPE` that gets it", Value: "web"}),
+		About: "Replaces the replica with one that has the volume mounted at PATH. The process type is then limited\n" +
+			"to one replica, and each deployment stops the old replica before it starts the new one.",
+		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "`TYPE`: process type to attach the volume to", Value: "web"}),
 		Examples: []string{"paas volumes attach data /data", "paas volumes attach data /var/lib/queue --process worker"}}
 }
 
 func detachVerb() *command.Verb {
-	return &command.Verb{Name: "detach", Summary: "take a volume from its process type; the data stays", Args: "NAME",
+	return &command.Verb{Name: "detach", Summary: "detach a volume, keeping its data", Args: "NAME",
 		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: detachVolume,
 		Flags: command.WaitFlags(), Examples: []string{"paas volumes detach data"}}
 }
@@ -159,7 +160,7 @@ func createVolume(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(v, func(o *display.Output) {
-		o.Done("volume %s is created", v.Name)
+		o.Done("volume %s created", v.Name)
 		o.Next("paas volumes attach " + string(v.Name) + " /data")
 	})
 }
@@ -171,8 +172,8 @@ func attachVolume(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return remounted(ctx, in, v.Process, v.Name, func(o *display.Output) {
-		o.Done("volume %s is at %s in %s", v.Name, v.Path, v.Process)
-		o.Notef("  %s has one replica at most now; each release stops it before it starts the next one\n", v.Process)
+		o.Done("volume %s mounted at %s in %s", v.Name, v.Path, v.Process)
+		o.Notef("  %s is now limited to one replica; each deployment stops the old one before it starts the new one\n", v.Process)
 	})
 }
 
@@ -185,7 +186,7 @@ func detachVolume(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return remounted(ctx, in, before.Process, before.Name, func(o *display.Output) {
-		o.Done("volume %s is attached to nothing; its data stays", before.Name)
+		o.Done("volume %s detached; its data is kept", before.Name)
 	})
 }
 
@@ -214,7 +215,7 @@ func destroyVolume(ctx context.Context, in *command.Invocation) error {
 		return err // before anybody types a name
 	}
 	if err := in.ConfirmName(ctx, string(name),
-		"this destroys volume "+string(name)+" of app "+string(in.App)+" and its data for good"); err != nil {
+		"this permanently deletes volume "+string(name)+" of app "+string(in.App)+" and its data"); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyVolume(ctx, in.App, name, name); err != nil {
@@ -225,12 +226,12 @@ func destroyVolume(ctx context.Context, in *command.Invocation) error {
 		Volume    cluster.VolumeName `json:"volume"`
 		Destroyed bool               `json:"destroyed"`
 	}{in.App, name, true}, func(o *display.Output) {
-		o.Done("volume %s is destroyed", name)
+		o.Done("volume %s destroyed", name)
 		switch {
 		case v.NodeGone:
-			o.Notef("  node %s is no member any more: what it has of the data stays there\n", v.NodeName)
+			o.Notef("  node %s was removed from the cluster, so the data remains on its disk\n", v.NodeName)
 		case v.NodeDown:
-			o.Notef("  node %s is down: its data goes when it returns\n", v.NodeName)
+			o.Notef("  node %s is down; the data will be deleted when it returns\n", v.NodeName)
 		}
 	})
 }

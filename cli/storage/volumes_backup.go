@@ -17,17 +17,17 @@ import (
 )
 
 func backUpFlags() []cli.Flag {
-	return command.TaskFlags(&cli.BoolFlag{Name: "verify", Usage: "restore the newest backup for a test instead"},
-		&cli.StringFlag{Name: "schedule", Usage: "switch regular backups `on|off` instead"})
+	return command.TaskFlags(&cli.BoolFlag{Name: "verify", Usage: "run a restore test of the latest backup instead"},
+		&cli.StringFlag{Name: "schedule", Usage: "`on|off`: enable or disable scheduled backups instead"})
 }
 
 func dataNodeFlag() cli.Flag {
-	return &cli.StringFlag{Name: "node", Usage: "`NODE` that gets the data"}
+	return &cli.StringFlag{Name: "node", Usage: "`NODE`: node that stores the data"}
 }
 
 func momentFlag() cli.Flag {
 	return &cli.StringFlag{Name: "to",
-		Usage: "`TIME` to go back to, in this machine's zone: '2026-12-01 14:30:05', or 2h for two hours ago"}
+		Usage: "`TIME`: point in time to restore, in local time, such as '2026-12-01 14:30:05', or 2h for 2 hours ago"}
 }
 
 // restoreMoment reads --to; zero without it.
@@ -35,32 +35,34 @@ func restoreMoment(in *command.Invocation) (time.Time, error) {
 	to, err := observe.ParseTime("to", in.String("to"), time.Now())
 	if to.After(time.Now()) {
 		return to, cluster.Invalid("to", "nothing was restored").
-			Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("leave out --to for the newest data")
+			Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("omit --to to restore the latest data")
 	}
 	return to, err
 }
 
 func volumeDataVerbs() []*command.Verb {
 	return []*command.Verb{
-		{Name: "backup", Summary: "back a volume up, now or every day", Args: "NAME", Takes: command.One,
+		{Name: "backup", Summary: "back up a volume, now or daily", Args: "NAME", Takes: command.One,
 			Needs: command.NeedsApp, Changes: true, Flags: backUpFlags(),
 			Run: func(ctx context.Context, in *command.Invocation) error {
 				return backUp(ctx, in, cluster.VolumeName(in.Arg(0)))
 			},
-			About:    "The backup shows one moment. The replica stands still while the files are read again that\nchanged during the backup.",
+			About: "The backup is a consistent snapshot. The replica is paused while files that changed during the\n" +
+				"backup are read again.",
 			Examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
-		{Name: "backups", Summary: "show what can be restored, also of an app that is gone", Needs: command.NeedsApp,
+		{Name: "backups", Summary: "list volume backups, even of a destroyed app", Needs: command.NeedsApp,
 			Run: listBackups, Examples: []string{"paas volumes backups"}},
-		{Name: api.CopyRestore, Summary: "fill a new volume from a backup", Args: "NAME NEW",
+		{Name: api.CopyRestore, Summary: "restore a backup to a new volume", Args: "NAME NEW",
 			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
 			Flags:    command.TaskFlags(momentFlag(), dataNodeFlag()),
 			Examples: []string{"paas volumes restore data yesterday --to 1d"}},
-		{Name: api.CopyClone, Summary: "copy a volume into a new one", Args: "NAME NEW",
+		{Name: api.CopyClone, Summary: "copy a volume to a new volume", Args: "NAME NEW",
 			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
 			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes clone data copy"}},
 		{Name: api.CopyMove, Summary: "move a volume to another node", Args: "NAME [OLD]",
 			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
-			About: "Its replica is stopped during the copy. The old data stays in the volume OLD, or NAME-old.",
+			About: "The replica is stopped during the copy. The original data is kept in the volume OLD, which defaults\n" +
+				"to NAME-old.",
 			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes move data --node h2"}},
 	}
 }
@@ -74,7 +76,7 @@ func backUp(ctx context.Context, in *command.Invocation, volume cluster.VolumeNa
 		action = api.BackUpNow
 	case action != api.BackUpOn && action != api.BackUpOff || in.Bool("verify"):
 		return cluster.Invalid("data_backup", "the schedule was not changed").
-			WithHint("write --schedule on or --schedule off, without --verify")
+			WithHint("use --schedule on or --schedule off, without --verify")
 	}
 	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		return in.Client.BackUp(ctx, in.App, volume, api.BackUp{Action: action}, report)

@@ -15,25 +15,27 @@ import (
 )
 
 func volumeRecoveryVerbs() []*command.Verb {
-	node := func() cli.Flag { return &cli.StringFlag{Name: "node", Usage: "the `NODE` that has it, if several do"} }
+	node := func() cli.Flag {
+		return &cli.StringFlag{Name: "node", Usage: "`NODE`: node that has the volume, if more than one does"}
+	}
 	return []*command.Verb{
-		{Name: "orphans", Summary: "list volumes that nodes have and no app does", Needs: command.NeedsServer, Run: listOrphans,
+		{Name: "orphans", Summary: "list volumes on nodes that belong to no app", Needs: command.NeedsServer, Run: listOrphans,
 			About:    "Most orphans were created after the backup that the cluster state was restored from.",
 			Examples: []string{"paas volumes orphans"}},
-		{Name: "adopt", Summary: "give an orphaned volume to an app", Args: "ID [NAME]",
+		{Name: "adopt", Summary: "assign an orphaned volume to an app", Args: "ID [NAME]",
 			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: adoptVolume,
 			About:    "The volume keeps its data and its node. The app does not have to exist yet.",
 			Flags:    []cli.Flag{node()},
 			Examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
 		{Name: "destroy-orphan", Summary: "delete an orphaned volume and its data", Args: "ID", Takes: command.One,
 			Needs: command.NeedsServer, Changes: true, Run: destroyOrphan,
-			Flags:    []cli.Flag{node(), &cli.StringFlag{Name: "confirm", Usage: "the volume's `ID` again"}},
+			Flags:    []cli.Flag{node(), &cli.StringFlag{Name: "confirm", Usage: "`ID`: confirm with the volume ID instead of a prompt"}},
 			Examples: []string{"paas volumes destroy-orphan vol-12 --confirm vol-12"}},
 		{Name: "accept-loss", Summary: "replace a lost volume with an empty one", Args: "NAME", Takes: command.One,
 			Needs: command.NeedsApp, Changes: true, Run: acceptVolumeLoss,
 			About: "A replica does not start while the data of its volume is missing. This command lets it start\n" +
 				"empty. It deletes nothing: if the data returns, it is listed by paas volumes orphans.\nNAME may also be the volume's ID.",
-			Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
+			Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the volume name instead of a prompt"}},
 			Examples: []string{"paas volumes accept-loss data --confirm data"}},
 	}
 }
@@ -82,7 +84,7 @@ func adoptVolume(ctx context.Context, in *command.Invocation) error {
 		o.Done("%s on node %s is now volume %s of app %s", v.ID, v.NodeName, v.Name, v.App)
 		switch {
 		case v.AppGone:
-			o.Notef("  app %s does not exist: create it, or a service of that name with --reuse\n", v.App)
+			o.Notef("  app %s does not exist; create it, or create a database of that name with --reuse\n", v.App)
 		case !v.Attached():
 			o.Next(fmt.Sprintf("paas volumes attach %s /data -a %s", v.Name, v.App))
 		}
@@ -104,7 +106,7 @@ func destroyOrphan(ctx context.Context, in *command.Invocation) error {
 	return in.Print(struct {
 		ID        cluster.VolumeID `json:"id"`
 		Destroyed bool             `json:"destroyed"`
-	}{id, true}, func(o *display.Output) { o.Done("orphaned volume %s is destroyed", id) })
+	}{id, true}, func(o *display.Output) { o.Done("orphaned volume %s destroyed", id) })
 }
 
 func acceptVolumeLoss(ctx context.Context, in *command.Invocation) error {

@@ -1,4 +1,4 @@
-// Asks for this page once a second while it is in sight, and draws how long each answer took.
+// Requests this page once a second while it is visible, and draws each response time.
 const bars = document.getElementById("bars");
 let sent = 0, lost = 0, version;
 for (let i = 0; i < 120; i++) bars.append(document.createElement("i"));
@@ -9,7 +9,7 @@ async function ask() {
   let answer;
   try {
     answer = await fetch("/", { method: "HEAD", cache: "no-store", signal: AbortSignal.timeout(5000) });
-  } catch { /* it is lost */ }
+  } catch { /* counted as failed below */ }
   const took = performance.now() - began, ok = answer?.ok;
   sent++;
   if (!ok) lost++;
@@ -18,12 +18,12 @@ async function ask() {
   bars.append(bar);
   bars.firstChild.remove();
   document.getElementById("count").textContent =
-    (ok ? `Answered in ${Math.max(1, Math.round(took))} ms. ` : "No answer. ") +
-    `${sent} ${sent === 1 ? "request" : "requests"} so far, ${lost || "none"} lost.`;
+    (ok ? `Responded in ${Math.max(1, Math.round(took))} ms. ` : "No response. ") +
+    `${sent} ${sent === 1 ? "request" : "requests"} so far, ${lost || "none"} failed.`;
   document.getElementById("live").hidden = false;
   const now = answer?.headers.get("etag");
   if (ok && version && now !== version) {
-    document.getElementById("news").innerHTML = 'Another release answers now. <a href="/">Load it</a>';
+    document.getElementById("news").innerHTML = 'A different release is live. <a href="/">Reload</a>';
   }
   if (ok) version ??= now;
 }

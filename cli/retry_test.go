@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"paas/cli/command"
+)
+
+// retryLine returns the command that a hint suggests for running words again.
+func retryLine(t *testing.T, words []string) string {
+	t.Helper()
+	p := &command.Program{Root: verbs()}
+	a, err := command.Arrange(p.Root, words)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, err := p.InvocationOf(a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in.App = "db" // commands for databases take it from an argument, and have no -a
+	return in.RetryLine()
+}
+
+func TestRetryLineRepeatsTheCommand(t *testing.T) {
+	for typed, want := range map[string]string{
+		"databases|create|postgres|db|--plan=small|--standby": "paas databases create --plan small --standby postgres db",
+		"services|upgrade|db|-c|prod":                         "paas databases upgrade --context prod db",
+		"databases|restore|db|db2|--to|2026-12-01 14:30":      "paas databases restore --to '2026-12-01 14:30' db db2",
+		"databases|psql|db|--|-c|select 1":                    "paas databases console db -- -c 'select 1'",
+		"deploy|./site|--app|blog":                            "paas deploy -a blog ./site",
+		"deploy|--|-site":                                     "paas deploy -- -site",
+		"run|-e|TOKEN=hunter2|ls|-la":                         "paas run --env TOKEN=… -- ls -la",
+		"exec|web.1|sh":                                       "paas exec web.1 sh",
+	} {
+		if got := retryLine(t, strings.Split(typed, "|")); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+func TestRetryLineOfEveryExampleParses(t *testing.T) {
+	everyVerb(func(v *command.Verb) {
+		for _, example := range v.Examples {
+			for _, words := range commandLines(example) {
+				line := retryLine(t, words)
+				a, err := command.Arrange(verbs(), commandLines(line)[0])
+				if err != nil || a.Stray != "" || command.CheckArity(a) != nil {
+					t.Errorf("%q becomes %q: %v %v", example, line, err, command.CheckArity(a))
+				}
+			}
+		}
+	})
+}
+
+func TestCtrlCSuggestsTheSameCommand(t *testing.T) {
+	for _, line := range []string{"databases create --plan small postgres db", "deploy --image nginx -a blog", "rebuild -a blog"} {
+		url, asked := mute(t)
+		s := startProgram(t, url, strings.Fields(line)...)
+		select {
+		case <-asked:
+		case <-time.After(30 * time.Second):
+			t.Fatalf("paas %s sent no request", line)
+		}
+		s.interrupt()
+		s.interrupted()
+		s.expect("try again: paas " + line + "\n")
+	}
+}
