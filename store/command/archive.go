@@ -18,7 +18,7 @@ func (c SetBackupKey) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutBackupSettings(&cluster.BackupSettings{Key: c.Key})
-	c.event(d, cluster.Event{Action: "backup.keyed", Text: "the key for backups of services and volumes was made"})
+	c.event(d, cluster.Event{Action: "backup.keyed", Text: "encryption key for backups created"})
 	return Outcome{}, nil
 }
 
@@ -104,7 +104,7 @@ func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	a, action, text := *found, "backup.failed", "the backup of %s failed its restore test: %s"
 	if a.Rehearsal = &c.Rehearsal; !c.Rehearsal.Failed {
-		action, text = "backup.rehearsed", "the backup of %s passed its rehearsal: %s"
+		action, text = "backup.rehearsed", "the backup of %s passed its restore test: %s"
 	}
 	if !c.Backup.IsZero() {
 		a.VerifiedAt = c.Backup

@@ -43,7 +43,7 @@ func (c SetAutoscale) apply(d *cluster.Draft) (Outcome, error) {
 	app.Formation[c.Of] = n
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "autoscale.set", App: c.App, Target: string(c.Of),
-		Text: fmt.Sprintf("%s is scaled by its load: %s", c.Of, c.Policy)})
+		Text: fmt.Sprintf("autoscaling of %s set: %s", c.Of, c.Policy)})
 	return Outcome{}, nil
 }
 

@@ -79,7 +79,7 @@ func (b By) by() By { return b }
 // servers of the first version stop at unknown fields.
 func (b By) event(d *cluster.Draft, e cluster.Event) {
 	e.Actor = b.Actor
-	e.Text = oneLine(e.Text)
+	e.Text = oneLine(releasedText(d.State(), e.Action, e.Text))
 	e.Before, e.After, e.Source, e.Request = oneLine(e.Before), oneLine(e.After), oneLine(b.Source), oneLine(b.Request)
 	if d.State().Settings().FeatureLevel < cluster.LevelUsers {
 		e.Before, e.After, e.Source, e.Request = "", "", "", ""

@@ -56,7 +56,8 @@ func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefM
 	x := cluster.Deployment{
 		ID:  cluster.DeploymentID(fmt.Sprintf("d-%d", d.NextSequence())),
 		App: r.App, Release: r.Version, From: app.Current, State: cluster.DeploymentRolling,
-		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: canServeAgain(d.State(), found, b.At), Canary: without,
+		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: canServeAgain(d.State(), found, b.At),
+		Canary: releasedText(d.State(), noCanary, without),
 	}
 	if _, ok := r.Processes[cluster.ProcessRelease]; ok {
 		x.State = cluster.DeploymentReleasing
@@ -105,7 +106,7 @@ func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.
 	b.endCanary(d, &x)
 	b.settleRelease(d, &x)
 	e := cluster.Event{Action: "deployment." + state.String(), App: x.App, Target: x.Release.String(),
-		Text: fmt.Sprintf("%s serves", x.Release)}
+		Text: fmt.Sprintf("%s is live", x.Release)}
 	if x.Failure != nil {
 		e.Text = fmt.Sprintf("%s %s: %s", x.Release, state, x.Failure.Message)
 	}

@@ -34,7 +34,7 @@ func (c CreateJoin) apply(d *cluster.Draft) (Outcome, error) {
 	c.sweep(d)
 	j.CreatedAt, j.CreatedBy, j.Key, j.UsedAt, j.Node = c.At, c.Actor, nil, time.Time{}, ""
 	d.PutJoin(j)
-	c.event(d, cluster.Event{Action: "join.created", Target: string(j.ID), Text: fmt.Sprintf("join string %s created for %s", j.ID, joiner(j.Server))})
+	c.event(d, cluster.Event{Action: "join.created", Target: string(j.ID), Text: fmt.Sprintf("join token %s created for %s", j.ID, joiner(j.Server))})
 	return Outcome{}, nil
 }
 

@@ -43,8 +43,8 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 	if err := app.NoUpgrade("the password was not changed"); err != nil {
 		return Outcome{}, err
 	}
-	text := map[int]string{1: "the old password of %s is not valid any more",
-		2: "%s has a new password beside the old one"}[len(c.Logins)]
+	text := map[int]string{1: "the old password of %s was revoked",
+		2: "%s has a new password; the old one is still valid"}[len(c.Logins)]
 	if text == "" {
 		return Outcome{}, cluster.Invalid("service", "a database must have 1 or 2 logins, not %d", len(c.Logins))
 	}

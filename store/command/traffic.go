@@ -113,7 +113,7 @@ func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	e := cluster.Event{Action: "maintenance.began", App: c.App,
-		Text: "maintenance began: visitors get a page in place of the app"}
+		Text: "maintenance mode turned on"}
 	now := cluster.Maintenance{Since: c.At, By: c.Actor, Page: c.Page, Own: c.Page != ""}
 	if was != nil {
 		if was.Page == c.Page {
