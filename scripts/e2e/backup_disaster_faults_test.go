@@ -109,10 +109,10 @@ func TestFaultAllHostsLost(t *testing.T) {
 	password := f.password("db")
 
 	dir := filepath.Join(f.home, "restored")
-	f.fails("still runs at", slices.Concat([]string{"backup", "restore", "--data", dir}, bucket)...)
-	f.fails("has no backup of a cluster", slices.Concat([]string{"backup", "restore", "--data", dir, s3 + "/empty"}, access)...)
+	f.fails("is still running at", slices.Concat([]string{"backup", "restore", "--data", dir}, bucket)...)
+	f.fails("has no cluster backup", slices.Concat([]string{"backup", "restore", "--data", dir, s3 + "/empty"}, access)...)
 	f.write(f.home, "wrong", "correct horse battery\n")
-	f.fails("opens no backup", slices.Concat([]string{"backup", "restore", "--data", dir}, bucket[:5],
+	f.fails("does not decrypt any backup", slices.Concat([]string{"backup", "restore", "--data", dir}, bucket[:5],
 		[]string{"--passphrase-file", "wrong"})...)
 	if _, err := os.Stat(dir); err == nil {
 		t.Error("a restore that was refused made its directory")

@@ -39,7 +39,7 @@ var badReleases = []bad{
 	{name: "runs out of memory at boot", code: 6, files: map[string]string{"paas.toml": "[process.web]\ncommand = \"/probe hog\"\nmemory = \"32M\"\n"},
 		wants: []string{"ran out of memory (limit 32 MiB)", "probe takes all memory"}},
 	{name: "fits nowhere", code: 7, files: map[string]string{"paas.toml": "[process.web]\nmemory = \"900G\"\n"}, wants: []string{"MiB", "GiB"}},
-	{name: "image missing", code: 9, args: []string{"deploy", "--image", "127.0.0.1:1/nobody/nothing:1"}, wants: []string{"neither here nor can it be pulled"}},
+	{name: "image missing", code: 9, args: []string{"deploy", "--image", "127.0.0.1:1/nobody/nothing:1"}, wants: []string{"was not found locally and cannot be pulled"}},
 	{name: "invalid Procfile", code: 9, files: map[string]string{"Procfile": "this is no process\n"}, wants: []string{"Procfile"}},
 	{name: "unknown key", code: 9, files: map[string]string{"paas.toml": "[deploy]\nmin_helthy = \"1s\"\n"}, wants: []string{"min_helthy"}},
 	{name: "build error", code: 9, files: map[string]string{"Dockerfile": "FROM scratch\nCOPY nothing-here /\n"}, wants: []string{"nothing-here"}},

@@ -30,7 +30,7 @@ func TestFaultBigPushes(t *testing.T) {
 	e.pushing("a context of more than 1 GiB", dir, "paas/main", func(w io.Writer) { file(w, "Dockerfile", "FROM busybox\n") },
 		e.refusesBig("the source tree is larger than 1.0 GiB", "hint: ", ".dockerignore"))
 	e.pushing("a tree of more than 2 GiB", dir, "paas/main", func(w io.Writer) { bigFiles(w, "second", 9) },
-		e.refusesBig("unpacked it is larger than 2.0 GiB", "hint: ", ".gitignore"))
+		e.refusesBig("its unpacked size exceeds 2.0 GiB", "hint: ", ".gitignore"))
 	e.pushing("a pack of more than 2 GiB", dir, "paas/main", func(w io.Writer) { bigFiles(w, "third", 17) },
 		e.refusesBig("pack exceeds maximum allowed size (2.00 GiB)", "remote rejected"))
 }
@@ -45,7 +45,7 @@ func TestFaultManyFiles(t *testing.T) {
 		smallFiles(w, 100_000-2-100) // "public", "index.html", and 100 folders
 	}, e.deploysBig)
 	e.pushing("one more", dir, "paas/main", func(w io.Writer) { file(w, "public/more", "x") },
-		e.refusesBig("more than 100000 files and folders", "hint: ", ".gitignore"))
+		e.refusesBig("more than 100000 files and directories", "hint: ", ".gitignore"))
 }
 
 // pushing makes a commit and pushes it. Only the push is measured: the pusher's own

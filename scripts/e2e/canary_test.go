@@ -87,7 +87,7 @@ func TestFailingCanaryIsRolledBack(t *testing.T) {
 	h.commit(dir, "Begin as a canary")
 	asked := h.share("https://finch.localhost/", rate)
 	said := h.push(dir)
-	contains(t, "push", said, "v2 gets 10 % of the requests", "0 % with v1", "v2 is live")
+	contains(t, "push", said, "v2 gets 10% of requests", "0% for v1", "v2 is live")
 	t.Logf("the good release: %v", asked.stop(t))
 
 	h.write(dir, "paas.toml", manifest+"3m\"\n")
@@ -102,12 +102,12 @@ func TestFailingCanaryIsRolledBack(t *testing.T) {
 	if code == 0 || took > 2*time.Minute {
 		t.Errorf("the push of a release that fails exits with %d after %v", code, took)
 	}
-	contains(t, "push", said, "v3 did worse as a canary; v2 still serves", "requests failed, 0 % with v2")
+	contains(t, "push", said, "v3 failed as a canary; v2 is still live", "requests failed, compared with 0% for v2")
 	if all := answers["v2"] + answers["v3"]; answers["v3"] > all/8 {
 		t.Errorf("it got %d of %d requests, want a tenth", answers["v3"], all)
 	}
 	out, errs, _ := h.paas(dir, "status")
-	contains(t, "status", out+errs, "v3 did worse as a canary", "requests failed")
-	contains(t, "events", h.must(dir, "events"), "v3 gets 10 % of the requests", "v3 failed")
+	contains(t, "status", out+errs, "v3 failed as a canary", "requests failed")
+	contains(t, "events", h.must(dir, "events"), "v3 gets 10% of requests", "v3 failed")
 	h.serves("https://finch.localhost/", "release=v2")
 }

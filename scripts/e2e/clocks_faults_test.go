@@ -238,7 +238,7 @@ func (b *clockBed) month(t *testing.T) {
 		}
 		return ""
 	})
-	b.fails("no backup holds", "services", "restore", "db", "expired", "--to", firstDay)
+	b.fails("no backup covers", "services", "restore", "db", "expired", "--to", firstDay)
 	b.restores("day-22", "day-22-later", "--to", moment)
 	b.restoresToAMoment("day-31", 0)
 	router := b.through(b.agents()[0])

@@ -20,7 +20,7 @@ func TestFaultClusterAloneByMistake(t *testing.T) {
 	alone, others := f.members[2], f.members[:2]
 	alone.end(syscall.SIGTERM)
 	full := f.bed.command("exec", alone.index, f.bin, "cluster", "recover", "--data", alone.data(), "--yes")
-	if _, errs, code := f.run(f.home, "", full[0], full[1:]...); code != 5 || !strings.Contains(errs, "h1, h2 of 3 servers answer") {
+	if _, errs, code := f.run(f.home, "", full[0], full[1:]...); code != 5 || !strings.Contains(errs, "h1, h2 of 3 servers are responding") {
 		t.Errorf("cluster recover beside a majority: exit %d\n%s", code, errs)
 	}
 	full = append(full, "--force")
@@ -29,7 +29,7 @@ func TestFaultClusterAloneByMistake(t *testing.T) {
 	}
 	alone.start()
 	f.await("it removes the others", 30*time.Second, func() string {
-		return lacks(alone.said(), "server was removed: this one was recovered without it")
+		return lacks(alone.said(), "server removed by the recovery")
 	})
 	<-time.After(10 * time.Second) // what the others replace for want of the third is in its place
 	same := containersOn(t, others, "shop")

@@ -42,13 +42,13 @@ func TestFaultClusterBrowser(t *testing.T) {
 	b.shows("All 3 nodes are up", 60*time.Second)
 
 	lost, began = f.loseRouter("cut")
-	b.shows("seconds ago. Trying again", 20*time.Second)
+	b.shows("seconds ago. Reconnecting", 20*time.Second)
 	t.Logf("the page says how old it is after %v", time.Since(began).Round(100*time.Millisecond))
 	b.shows(lost.name+" is down", 90*time.Second)
 	within(t, "a page goes on after a host fell silent", time.Since(began), 30*time.Second)
 	b.do(10*time.Second, chromedp.WaitNotVisible(chromedp.CSS("#stale")))
 	b.press("Overview")
-	b.shows("Your cluster runs", 20*time.Second)
+	b.shows("Your cluster is running", 20*time.Second)
 	f.bed.must(t, "heal")
 }
 

@@ -27,7 +27,7 @@ func TestClusterDocument(t *testing.T) {
 // clusterDocument is docs/cluster.md: the tour of a cluster, and all other sections.
 func clusterDocument(t *testing.T) (tour, rest string) {
 	t.Helper()
-	before, tour, found := strings.Cut(document(t, filepath.Join("docs", "cluster.md")), "\n## Three hosts\n")
+	before, tour, found := strings.Cut(document(t, filepath.Join("docs", "cluster.md")), "\n## Set up a high availability cluster\n")
 	if !found {
 		t.Fatal("docs/cluster.md has no tour of a cluster")
 	}

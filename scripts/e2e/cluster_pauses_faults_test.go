@@ -60,7 +60,7 @@ func (f *fleet) pauses(all []*member) (end func()) {
 // leaderChanges counts how often a server became the leader.
 func (f *fleet) leaderChanges() (n int) {
 	for _, m := range f.servers() {
-		n += strings.Count(m.said(), "leading the cluster") - strings.Count(m.said(), "not leading the cluster")
+		n += strings.Count(m.said(), "became the leader")
 	}
 	return n
 }

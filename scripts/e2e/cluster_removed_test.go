@@ -40,7 +40,7 @@ func clusterServerRemoved(f *fleet) {
 	before := len(m.said())
 	m.start()
 	f.await(m.name+" says that it was removed", time.Minute, func() string {
-		return lacks(m.said()[before:], "this node was removed from the cluster: it idles. To let the host join again")
+		return lacks(m.said()[before:], "this node was removed from the cluster and is idle. To rejoin")
 	})
 	f.await(m.name+" answers nobody", 30*time.Second, func() string {
 		conn, err := f.bed.dial(context.Background(), "0", m.addr+":7443")

@@ -54,7 +54,7 @@ func joinsOnce(f *fleet, m *member) {
 	cmd.Env = append(os.Environ(), "HOME="+m.home, "NO_COLOR=1")
 	said, err := cmd.CombinedOutput()
 	var exit *exec.ExitError
-	if !errors.As(err, &exit) || exit.ExitCode() != 5 || !strings.Contains(string(said), "it is still good") {
+	if !errors.As(err, &exit) || exit.ExitCode() != 5 || !strings.Contains(string(said), "it is still valid") {
 		f.t.Errorf("%s joins again: %v\n%s", m.name, err, said)
 	}
 	var joins []struct {

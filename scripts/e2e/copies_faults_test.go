@@ -47,10 +47,10 @@ func TestFaultVolumeMoveLosesItsLeader(t *testing.T) {
 	f.prints("volume data moved", "events", "-a", "blog")
 	f.workerPrints("blog", check, intact)
 	t.Logf("the app runs on the moved volume %v after the kill", time.Since(killed).Round(time.Second))
-	contains(t, "the events", f.told("events", "-a", "blog"), "was interrupted, and starts again")
+	contains(t, "the events", f.told("events", "-a", "blog"), "was interrupted and is restarting")
 	contains(t, "the volume", f.told("volumes", "info", "data", "-a", "blog"), "h1")
 	contains(t, "the old volume", f.told("volumes", "info", "data-old", "-a", "blog"), "h2")
-	f.prints("the data of volume data-old is gone", "events", "-a", "blog")
+	f.prints("data of volume data-old deleted", "events", "-a", "blog")
 	if dirs := strings.Fields(f.members[0].volumeDir("blog")); len(dirs) != 1 {
 		t.Errorf("the partial copy is left: %v", dirs)
 	}
@@ -80,10 +80,10 @@ func TestFaultServiceRestoreLosesItsLeader(t *testing.T) {
 	target.awaitDocker("ps --format '{{.Names}}'", "restore")
 	killed := leader.end(syscall.SIGKILL)
 	contains(t, "the command", output(), "the next leader finishes it")
-	f.prints("the restore of service copy is in progress", "services", "info", "copy")
-	f.prints("the restore of service copy is finished", "events", "-a", "copy")
+	f.prints("the restore of database copy is in progress", "services", "info", "copy")
+	f.prints("the restore of database copy finished", "events", "-a", "copy")
 	t.Logf("the service runs %v after the kill", time.Since(killed).Round(time.Second))
-	contains(t, "the events", f.told("events", "-a", "copy"), "was interrupted, and starts again")
+	contains(t, "the events", f.told("events", "-a", "copy"), "was interrupted and is restarting")
 	if got := f.sql("copy", "select count(*), sum(n) from kept"); got != "500001|125000250000" {
 		t.Errorf("the restored table has %s", got)
 	}

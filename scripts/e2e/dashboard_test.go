@@ -80,18 +80,18 @@ func TestDashboard(t *testing.T) {
 	b := newTab(t)
 	link := strings.TrimSpace(h.must(h.home, "open", "--dashboard", "--print"))
 	b.do(20*time.Second, chromedp.Navigate(link))
-	b.shows("It has no app yet", 10*time.Second)
+	b.shows("has no apps yet", 10*time.Second)
 	origin := strings.SplitAfter(link, h.httpAddr[strings.LastIndex(h.httpAddr, ":"):])[0]
 
 	t.Run("the address works once", func(t *testing.T) {
 		other := newTab(t)
 		other.do(20*time.Second, chromedp.Navigate(link))
-		other.shows("used already", 10*time.Second)
+		other.shows("already used", 10*time.Second)
 	})
 
 	b.do(20*time.Second, chromedp.Navigate(origin+"/new"), chromedp.SendKeys(chromedp.CSS("input[name=name]"), "shop"))
 	b.press("Create")
-	b.shows("waits for its first push", 10*time.Second)
+	b.shows("is waiting for its first push", 10*time.Second)
 	dir := h.repo("probe")
 	h.must(dir, "git", "remote", "shop")
 	if _, err := chromedp.Run(b.ctx, chromedp.Evaluate[int](`window.same = 1`)); err != nil {
@@ -99,7 +99,7 @@ func TestDashboard(t *testing.T) {
 	}
 	pushed := make(chan string, 1)
 	go func() { pushed <- h.push(dir) }()
-	t.Logf("live on the page %v after the push began", b.shows("shop is well on v1", 90*time.Second))
+	t.Logf("live on the page %v after the push began", b.shows("shop is healthy on v1", 90*time.Second))
 	<-pushed
 	if same, err := chromedp.Run(b.ctx, chromedp.Evaluate[int](`window.same ?? 0`)); err != nil || same != 1 {
 		t.Errorf("the page was loaded again (%v)", err)
@@ -122,8 +122,8 @@ func TestDashboard(t *testing.T) {
 	h.must(dir, "config", "set", "GREETING=hello", "-a", "shop")
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/releases"))
 	b.press("Roll back…")
-	b.press("Return to v1")
-	b.shows("v3 serves", 90*time.Second)
+	b.press("Roll back to v1")
+	b.shows("v3 is the current release", 90*time.Second)
 
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/terminal"), chromedp.WaitReady(chromedp.CSS("#term div")))
 
@@ -138,7 +138,7 @@ func TestDashboard(t *testing.T) {
 		}
 		other := newTab(t)
 		other.do(20*time.Second, chromedp.Navigate(strings.TrimSpace(out)))
-		other.shows("shop is well", 10*time.Second)
+		other.shows("shop is healthy", 10*time.Second)
 		other.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/scale"))
 		other.shows("Developers can change this", 10*time.Second)
 		if buttons, err := chromedp.Run(other.ctx,
@@ -165,9 +165,9 @@ func TestDashboard(t *testing.T) {
 		for lines.Scan() && !strings.Contains(lines.Text(), "/device?code=") { // the scan ends when the command exits
 		}
 		b.do(20*time.Second, chromedp.Navigate(strings.TrimSpace(lines.Text())))
-		b.shows("Is this your command line", 10*time.Second)
-		b.press("Log it in")
-		b.shows("Your command line is logged in", 10*time.Second)
+		b.shows("Approve CLI login", 10*time.Second)
+		b.press("Approve")
+		b.shows("The CLI is logged in", 10*time.Second)
 		for lines.Scan() { // until it ends
 		}
 		if err := cmd.Wait(); err != nil {
@@ -177,7 +177,7 @@ func TestDashboard(t *testing.T) {
 
 	t.Run("a person is invited", func(t *testing.T) {
 		b.do(20*time.Second, chromedp.Navigate(origin+"/people"), chromedp.SendKeys(chromedp.CSS("input[name=name]"), "maria"))
-		b.press("Make the link")
+		b.press("Create invitation")
 		b.shows("Send this link to maria", 10*time.Second)
 		link := b.read("#link")
 		other := newTab(t)
@@ -185,15 +185,15 @@ func TestDashboard(t *testing.T) {
 		other.shows("Choose a password", 10*time.Second)
 		other.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("input[name=new]"), "correct horse battery"))
 		other.press("Save")
-		other.shows("Another password", 10*time.Second)
+		other.shows("Change password", 10*time.Second)
 		other.press("Sign out")
-		other.shows("Email or name", 10*time.Second)
+		other.shows("Email or user name", 10*time.Second)
 		other.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("input[name=user]"), "maria"),
 			chromedp.SendKeys(chromedp.CSS("input[name=password]"), "correct horse battery"))
 		other.press("Sign in")
-		other.shows("shop is well", 10*time.Second)
+		other.shows("shop is healthy", 10*time.Second)
 		h.must(h.home, "users", "remove", "maria")
-		t.Logf("the browser of somebody who was removed noticed it after %v", other.shows("Email or name", 10*time.Second))
+		t.Logf("the browser of somebody who was removed noticed it after %v", other.shows("Email or user name", 10*time.Second))
 	})
 
 	var tokens []struct {

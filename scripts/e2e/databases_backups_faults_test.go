@@ -92,8 +92,8 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	h.measured(`paas_service_size_bytes > 1e6`, "db")
 
 	h.shell(bucket, `truncate -s -1 "$(ls */*_full_* | grep -v ^cluster- | tail -1)"`) // not a backup of the state
-	h.fails("checksum is wrong", "services", "backup", "db", "--verify")
-	h.prints("failed its rehearsal", "alerts")
+	h.fails("checksum mismatch", "services", "backup", "db", "--verify")
+	h.prints("failed its restore test", "alerts")
 	h.prints("can be restored", "services", "backup", "db", "--verify", "--json") // the copy was replaced
 	t.Log(h.told("services", "info", "db"))
 
@@ -153,7 +153,7 @@ func TestFaultVolumeCopies(t *testing.T) {
 	if on := f.healthy("blog", 1, time.Minute)[0].Node; on != "h1" {
 		t.Errorf("the replica is on %s", on)
 	}
-	f.fails("overwrites nothing", "volumes", "restore", "data", "data", "-a", "blog")
+	f.fails("never overwrites data", "volumes", "restore", "data", "data", "-a", "blog")
 	for _, how := range []string{"restore", "clone"} {
 		paas("volumes", how, "data", how)
 		paas("volumes", "attach", how, "/"+how, "--process", "worker")

@@ -66,7 +66,7 @@ func TestFaultDatabaseAlerts(t *testing.T) {
 	f.bed.must(t, "exec", "1", "sh", "-c",
 		`docker exec -d $(docker ps -q --filter label=paas.app=kv) bash -c 'for _ in {1..35}; do exec {held}<>/dev/tcp/127.0.0.1/6379; done; sleep 600'`)
 	<-time.After(2 * time.Minute)
-	for _, want := range []string{"the standby of kv is missing or behind", "% of its connections", "% full"} {
+	for _, want := range []string{"the standby of kv is missing or lagging", "% of its connections", "% full"} {
 		f.prints(want, "alerts")
 	}
 	t.Log(f.told("alerts"))

@@ -201,7 +201,7 @@ func TestFaultPairAfterARestore(t *testing.T) {
 	server.start()
 	f.prints("may have the newest data", "services", "standby", "db", "off")
 	former.powerOn()
-	f.prints("so it stays the primary", "events", "-a", "db")
+	f.prints("so it remains the primary", "events", "-a", "db")
 	if f.awaitInSync("db") == former {
 		t.Error("the former primary took its role back")
 	}
@@ -269,7 +269,7 @@ func TestFaultMajorUpgrade(t *testing.T) {
 	old := h.password("db-18")
 	within(t, "a new password", w.pause("db-18", func() { h.must(h.home, "services", "rotate", "db-18") }), time.Second)
 	h.fails("authentication failed", "services", "psql", "db-18", "--", "postgresql://app:"+old+"@127.0.0.1/app", "-c", "select")
-	contains(t, "a rollback to before the new password", h.told("rollback", "--yes", "-a", "client"), "config  stays the same")
+	contains(t, "a rollback to before the new password", h.told("rollback", "--yes", "-a", "client"), "config  unchanged")
 	h.must(h.home, "run", "-a", "client", "--", "sh", "-c", `psql "$DATABASE_URL" -c "alter table more add m int"`)
 	h.must(h.home, "services", "backup", "db-18")
 	h.must(h.home, "services", "backup", "db-18", "--verify")

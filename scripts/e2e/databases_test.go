@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// TestDatabases runs the examples of docs/databases.md, and then works with their data.
+// TestDatabases runs the examples of docs/databases.md and docs/processes.md, and then works with their data.
 func TestDatabases(t *testing.T) {
 	t.Parallel()
 	h := newServiceHost(t)
@@ -18,11 +18,12 @@ func TestDatabases(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.typePage(h.home, "docs/databases.md")
+	h.typePage(h.home, "docs/processes.md")
 	h.serves("https://guestbook.localhost/", "guest 1.")
 	h.serves("https://counter.localhost/", "Visit 1.")
 	contains(t, "services", h.must(h.home, "services"), "postgres 17", "small (512 MB)", "guestbook")
 	h.fails("guestbook", "services", "destroy", "db", "--confirm", "db")
-	h.fails("the link stays", "unlink", "guestbook", "db")
+	h.fails("the link is kept", "unlink", "guestbook", "db")
 	h.fails("is a postgres service", "deploy", "--image", "busybox", "-a", "db")
 	h.fails("is a postgres service", "scale", "web=2", "-a", "db")
 	contains(t, "the service as JSON", h.must(h.home, "services", "info", "db", "--json"), `"small"`, `"guestbook"`, `"backups"`)
@@ -53,8 +54,8 @@ func TestDatabases(t *testing.T) {
 
 	moment := nextSecond()
 	h.sql("db", "delete from visits")
-	h.fails("overwrites nothing", "services", "restore", "db", "cache")
-	h.fails("no backup holds", "services", "restore", "db", "before", "--to", "1d")
+	h.fails("never overwrites data", "services", "restore", "db", "cache")
+	h.fails("no backup covers", "services", "restore", "db", "before", "--to", "1d")
 	h.must(h.home, "services", "restore", "db", "before", "--to", moment)
 	if got := h.sql("before", "select count(*) from visits"); got != "4" {
 		t.Errorf("the restored service has %s visits, want 4", got)

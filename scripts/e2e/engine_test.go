@@ -51,7 +51,7 @@ func TestEngineOfOthersRunsOn(t *testing.T) {
 				}
 				return
 			}
-			contains(t, "scripts/host stop", string(out), "runs on", c.said, fmt.Sprintf("kill %d", pid), "  Do  ")
+			contains(t, "scripts/host stop", string(out), "keeps running", c.said, fmt.Sprintf("kill %d", pid), "  Do  ")
 			select {
 			case <-ended:
 				t.Error("the engine was stopped")

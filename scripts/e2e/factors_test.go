@@ -59,11 +59,11 @@ func (b *tab) read(selector string) string {
 func (b *tab) again() {
 	b.t.Helper()
 	b.choose("Sign out")
-	b.shows("Email or name", 10*time.Second)
+	b.shows("Email or user name", 10*time.Second)
 	b.fill("user", "ann")
 	b.fill("password", annsPassword)
 	b.choose("Sign in")
-	b.shows("One more step", 10*time.Second)
+	b.shows("Two-factor authentication", 10*time.Second)
 }
 
 // addPasskey adds a virtual authenticator to the browser, and registers ann's first passkey.
@@ -102,9 +102,9 @@ func TestSecondFactorAndPasskeys(t *testing.T) {
 	b.shows("Choose a password", 10*time.Second)
 	b.fill("new", annsPassword)
 	b.choose("Save")
-	b.shows("Codes from an app", 10*time.Second)
+	b.shows("Two-factor authentication", 10*time.Second)
 	b.choose("Turn on")
-	b.shows("Put this key into your app", 10*time.Second)
+	b.shows("Set up your authenticator app", 10*time.Second)
 	key, err := base32.StdEncoding.DecodeString(b.read("#secret"))
 	if err != nil {
 		t.Fatal(err)
@@ -115,9 +115,9 @@ func TestSecondFactorAndPasskeys(t *testing.T) {
 	b.shows("the code is wrong", 10*time.Second)
 	b.fill("code", identity.TOTPKey(key).Code(now))
 	b.choose("Turn on")
-	b.shows("Keep these recovery codes", 10*time.Second)
+	b.shows("Save your recovery codes", 10*time.Second)
 	recovery := strings.Fields(b.read("#codes"))
-	b.choose("I have them")
+	b.choose("Done")
 	b.shows("10 recovery codes are left", 10*time.Second)
 
 	b.again()

@@ -6,21 +6,23 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
 // TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the README's
-// table. docs/cluster.md and docs/databases.md have tests of their own.
+// table, and then the shell scripts. TestClusterDocument and TestDatabases run the pages about other apps.
 func TestFirstWeek(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
+	h := newServiceHost(t) // it also removes the volume of docs/volumes.md
 	dir := h.home
 	readme := document(t, "README.md")
 	pages := []string{"README.md"}
-	for _, found := range regexp.MustCompile(`(?m)^\| \[[^]]*\]\((docs/[a-z-]+\.md)\)`).FindAllStringSubmatch(readme, -1) {
-		if found[1] != "docs/cluster.md" && found[1] != "docs/databases.md" {
+	_, table, _ := strings.Cut(readme, "\n## Documentation\n")
+	for _, found := range regexp.MustCompile(`\((docs/[a-z-]+\.md)\)`).FindAllStringSubmatch(table, -1) {
+		if !slices.Contains([]string{"docs/cluster.md", "docs/databases.md", "docs/processes.md"}, found[1]) {
 			pages = append(pages, found[1])
 		}
 	}
@@ -30,10 +32,39 @@ func TestFirstWeek(t *testing.T) {
 		dir, n = h.typePage(dir, page)
 		typed += n
 	}
-	if typed < 20 {
+	if typed < 40 {
 		t.Errorf("only %d commands were found in %q", typed, pages)
 	}
 	h.serves("https://blog.localhost/", "It works.")
+	h.runScripts(dir)
+}
+
+// runScripts runs the scripts of docs/ci.md and docs/api.md with a deploy token, and without the user's login.
+func (h *host) runScripts(dir string) {
+	h.t.Helper()
+	token := strings.TrimSpace(h.must(dir, "token", "create", "pipeline", "--app", "blog"))
+	caFile := filepath.Join(h.home, "ca", "dev.pem")
+	ca, err := os.ReadFile(caFile)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	if _, errs, code := h.shell(dir, "echo 'Deployed by CI.' >ci.html && git add ci.html && git commit -qm CI"); code != 0 {
+		h.t.Fatal(errs)
+	}
+	checkout := h.t.TempDir()
+	if _, errs, code := h.run(checkout, "", "git", "clone", "-q", dir, "."); code != 0 {
+		h.t.Fatal(errs)
+	}
+	for _, page := range []string{"docs/ci.md", "docs/api.md"} {
+		_, script, found := strings.Cut(document(h.t, page), "```sh\n")
+		script, _, _ = strings.Cut(script, "```")
+		out, errs, code := h.run(checkout, "", "env", "-i", "PATH="+os.Getenv("PATH"), "PAAS_TOKEN="+token, "PAAS_HOST="+h.listen,
+			"PAAS_CA="+string(ca), "PAAS_SERVER=https://"+h.listen, "PAAS_CA_FILE="+caFile, "sh", "-ec", script)
+		if !found || code != 0 {
+			h.t.Fatalf("%s: exit %d\n%s%s", page, code, out, errs)
+		}
+	}
+	h.serves("https://blog.localhost/ci.html", "Deployed by CI.")
 }
 
 // typePage runs the commands of a page. It returns their final working directory and their number.

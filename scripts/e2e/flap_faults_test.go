@@ -25,10 +25,10 @@ func TestFaultFlappingChecks(t *testing.T) {
 		flapping{path: "/flap", least: 2, lasts: 40 * time.Second, should: "healthy"}.run(t)
 	})
 	t.Run("all at the same time", func(t *testing.T) {
-		flapping{path: "/tide", least: 2, lasts: 75 * time.Second, should: "to be replaced"}.run(t)
+		flapping{path: "/tide", least: 2, lasts: 75 * time.Second, should: "will be replaced"}.run(t)
 	})
 	t.Run("half of them", func(t *testing.T) {
-		flapping{path: "/tide?only=web.1", least: 2, lasts: 75 * time.Second, should: "to be replaced"}.run(t)
+		flapping{path: "/tide?only=web.1", least: 2, lasts: 75 * time.Second, should: "will be replaced"}.run(t)
 	})
 }
 

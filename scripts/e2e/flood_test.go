@@ -46,7 +46,7 @@ func TestLogsOfAFlood(t *testing.T) {
 	}
 	began, lines, notices, first := time.Now(), 0, 0, ""
 	for in := bufio.NewScanner(out); in.Scan(); lines++ {
-		if strings.Contains(in.Text(), " lines left out: more than can be read, or than 2,000 lines or 1 MiB in a second") {
+		if strings.Contains(in.Text(), " lines dropped: the reader is too slow, or the rate exceeds 2,000 lines or 1 MiB per second") {
 			notices++
 			if first == "" {
 				first = in.Text()

@@ -45,7 +45,7 @@ func (e *hostile) endlessPush(*testing.T) {
 	if code != 1 {
 		e.t.Errorf("git push: exit %d, want 1", code)
 	}
-	contains(e.t, "what the pusher sees", out, "build took longer than 20s")
+	contains(e.t, "what the pusher sees", out, "build timed out after 20s")
 }
 
 // repoOf is a repository whose remote is the app "evil".
@@ -138,7 +138,7 @@ func (e *hostile) millionPushed(*testing.T) {
 	if code != 1 {
 		e.t.Errorf("git push: exit %d, want 1", code)
 	}
-	contains(e.t, "what the pusher sees", out, "more than 100000 files and folders")
+	contains(e.t, "what the pusher sees", out, "more than 100000 files and directories")
 }
 
 func (e *hostile) millionInFolder(t *testing.T) {
@@ -165,7 +165,7 @@ func (e *hostile) millionInFolder(t *testing.T) {
 }
 
 func (e *hostile) millionInArchive(t *testing.T) {
-	e.refusesArchive(t, "more than 100000 files and folders", func(w io.Writer) {
+	e.refusesArchive(t, "more than 100000 files and directories", func(w io.Writer) {
 		z := gzip.NewWriter(w)
 		tw := tar.NewWriter(z)
 		for i := range 1_000_000 {
@@ -179,7 +179,7 @@ func (e *hostile) millionInArchive(t *testing.T) {
 
 // Each of 20,000 names has 50 folders of its own.
 func (e *hostile) millionImplied(t *testing.T) {
-	e.refusesArchive(t, "more than 100000 files and folders", func(w io.Writer) {
+	e.refusesArchive(t, "more than 100000 files and directories", func(w io.Writer) {
 		z := gzip.NewWriter(w)
 		tw := tar.NewWriter(z)
 		for i := range 20_000 {

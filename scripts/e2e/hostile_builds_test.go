@@ -103,7 +103,7 @@ func (e *hostile) memoryHog(*testing.T) {
 }
 
 func (e *hostile) endless(*testing.T) {
-	e.fails(fmt.Sprintf("FROM busybox\nRUN sleep %d\n", time.Now().UnixNano()%1_000_000+3600), "build took longer than")
+	e.fails(fmt.Sprintf("FROM busybox\nRUN sleep %d\n", time.Now().UnixNano()%1_000_000+3600), "build timed out after")
 }
 
 // canary is a service of the host's on all its addresses.

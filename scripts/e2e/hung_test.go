@@ -38,7 +38,7 @@ func TestHungReplica(t *testing.T) {
 	})
 	t.Logf("told %v after it hangs\n%s", time.Since(began).Round(10*time.Millisecond), said)
 	_, warned, _ := h.paas(dir, "status")
-	contains(t, "paas status", warned, "takes requests and has answered none for", "the others get them", "paas restart -a sleepy")
+	contains(t, "paas status", warned, "has not responded to requests for", "requests go to the other replicas", "paas restart -a sleepy")
 	for range 40 {
 		h.serves("https://sleepy.localhost/", "version=v1")
 	}

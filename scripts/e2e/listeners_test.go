@@ -65,7 +65,7 @@ func documented(t *testing.T, h *host) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "\n## What listens")
+	_, section, _ := strings.Cut(string(page), "\n## Ports and sockets")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var out []string
 	for line := range strings.Lines(section) {

@@ -155,7 +155,7 @@ func besideTheOriginal(t *testing.T, h *host, file, pass string) {
 	if code != 5 {
 		t.Fatalf("up of a copy beside the original: exit %d\n%s", code, said)
 	}
-	contains(t, "up of a copy", said, "is not served from "+copied, fmt.Sprintf("process %d", h.cmd.Process.Pid), "paas down --data "+h.data)
+	contains(t, "up of a copy", said, "cannot start cluster ", " from "+copied, fmt.Sprintf("process %d", h.cmd.Process.Pid), "paas down --data "+h.data)
 	record, err := os.ReadFile(filepath.Join(h.data, "up.json")) // as one has that was copied
 	if err == nil {
 		err = os.WriteFile(filepath.Join(copied, "up.json"), record, 0o600)
@@ -165,7 +165,7 @@ func besideTheOriginal(t *testing.T, h *host, file, pass string) {
 	}
 	before := h.containers("ops")
 	_, said, code = h.paas(h.home, "down", "--purge", "--yes", "--data", copied)
-	contains(t, "purge of a copy", said, "containers, network and images stay", h.data)
+	contains(t, "purge of a copy", said, "containers, network and images are kept", h.data)
 	if after := h.containers("ops"); code != 0 || before == "" || after != before {
 		t.Fatalf("purge of a copy: exit %d, containers were\n%s\nare\n%s", code, before, after)
 	}
@@ -197,7 +197,7 @@ func detach(t *testing.T, h *host, dir string) {
 	if code := cmd.ProcessState.ExitCode(); code != 130 {
 		t.Fatalf("Ctrl-C: exit %d, want 130\n%s", code, said)
 	}
-	contains(t, "what is said at Ctrl-C", said.String(), "goes on", "paas ")
+	contains(t, "what is said at Ctrl-C", said.String(), "continues in the background", "paas ")
 	h.await("the deploy ends without its pusher", 30*time.Second, func() string {
 		var releases []struct {
 			State string `json:"state"`

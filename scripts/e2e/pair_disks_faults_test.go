@@ -28,7 +28,7 @@ func TestFaultPairDisks(t *testing.T) {
 			}()
 			b.awaitInSync("db")
 			b.lostNothing()
-			contains(b.t, "the events", b.told("events", "-a", "db"), "the primary's disk hangs")
+			contains(b.t, "the events", b.told("events", "-a", "db"), "the primary's disk is hung")
 		})
 	}
 	b.scenario(t, "standby hangs", synchronous, func(*testing.T) {
@@ -56,8 +56,8 @@ func TestFaultPairDisks(t *testing.T) {
 			b.must(b.home, "services", "create", service, service, "--node", b.standby.name)
 			func() {
 				defer hang(b.standby)()
-				b.prints("its disk hangs", "services", "info", service)
-				b.prints(service+" does not commit writes", "alerts")
+				b.prints("its disk is hung", "services", "info", service)
+				b.prints(service+" is not committing writes", "alerts")
 			}()
 			b.prints("healthy", "services", "info", service)
 		})

@@ -91,7 +91,7 @@ func (b *pairBed) cutFromThird(t *testing.T) {
 
 func (b *pairBed) linkIsDown(m *member) {
 	b.t.Helper()
-	b.prints("on-"+m.name+" on host "+m.name+" cannot connect to db", "alerts")
+	b.prints("on-"+m.name+" on node "+m.name+" cannot connect to db", "alerts")
 }
 
 func (b *pairBed) drained(t *testing.T) {
@@ -148,7 +148,7 @@ func (b *pairBed) partedThenLost(t *testing.T) {
 	b.await("a new copy is ordered", 4*time.Minute, func() string {
 		<-time.After(2 * time.Second)
 		out, _, _ := b.paas(b.home, "events", "-a", "db", "-n", "1")
-		return lacks(out, "copies all data again")
+		return lacks(out, "is copying all data again")
 	})
 	b.linkIsDown(b.standby)
 	b.lostNothing()

@@ -50,8 +50,8 @@ func TestReleaseThatCrashesLaterIsRolledBack(t *testing.T) {
 		failed := 0
 		asked.stopButFor(t, func(failure) bool { failed++; return failed <= few })
 		out, errs, _ := h.paas(dir, "status")
-		contains(t, "status", out+errs, bad.String()+" did not stay up", "exited with code 3")
-		contains(t, "events", h.must(dir, "events"), bad.String()+" did not stay up", "v1 serves again")
+		contains(t, "status", out+errs, bad.String()+" crashed after going live", "exited with code 3")
+		contains(t, "events", h.must(dir, "events"), bad.String()+" crashed after going live", "rolled back to v1")
 		if config := h.must(dir, "config"); strings.Contains(config, "PROBE_CRASH") {
 			t.Errorf("the config that made it die is still there:\n%s", config)
 		}

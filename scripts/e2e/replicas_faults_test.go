@@ -91,7 +91,7 @@ func (h *host) namesCrashes(dir string) {
 	for _, args := range [][]string{{"ps"}, {"status"}} {
 		out, errs, _ := h.paas(dir, args...)
 		contains(h.t, "paas "+args[0], out+errs, "exited with code 3", "ran out of memory (limit 32 MiB)",
-			"worker.1 does not stay up", "hungry.1 does not stay up", "for lack of memory", "paas logs -a dizzy")
+			"worker.1 keeps crashing", "hungry.1 keeps crashing", "most recently out of memory", "paas logs -a dizzy")
 	}
 	events := h.must(dir, "events", "-n", "1000")
 	contains(h.t, "events", events, "worker.1: exited with code 3", "hungry.1: ran out of memory")

@@ -58,8 +58,8 @@ func TestTelemetry(t *testing.T) {
 
 	h.must(dir, "scale", "web=0")
 	h.await("no container is left", 30*time.Second, func() string { return h.containers("site") })
-	h.awaitLines(dir, 1, "--source", "app", "--grep", "static site serving")
-	if out := h.must(dir, "logs"); !strings.Contains(out, "static site serving") {
+	h.awaitLines(dir, 1, "--source", "app", "--grep", "serving static site")
+	if out := h.must(dir, "logs"); !strings.Contains(out, "serving static site") {
 		t.Errorf("paas logs of an app without replicas:\n%s", out)
 	}
 }

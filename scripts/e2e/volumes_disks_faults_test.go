@@ -21,7 +21,7 @@ func TestFaultVolumeDisks(t *testing.T) {
 	f.workerPrints("blog", "echo kept | tee /data/file", "kept")
 	f.measured("paas_volume_unwritable == 0", "blog")
 
-	summary := "volume data of blog on node " + m.name + " cannot be written: its disk is "
+	summary := "volume data of blog on node " + m.name + " is not writable: its disk is "
 	awaitAlerts := func(what string, ok func(alerts string) bool) {
 		began := time.Now()
 		f.await(what, 2*time.Minute, func() string {
