@@ -30,7 +30,7 @@ type Autoscale struct {
 	InFlight int `json:"in_flight,omitempty"`
 	// P95 is the target for the 95th percentile of the response time.
 	P95 time.Duration `json:"p95_ns,omitempty"`
-	// DownWindow is the time that load must stay low before replicas are removed. Zero means defaultDownWindow.
+	// DownWindow is the time that load must stay low before replicas are removed. Zero means DefaultDownWindow.
 	DownWindow time.Duration `json:"down_window_ns,omitempty"`
 	// Idle is the time without a request after which the last web replica is removed, if Min is 0. The next request
 	// starts a replica.
@@ -43,8 +43,8 @@ type Autoscale struct {
 }
 
 const (
-	// defaultDownWindow is the same as in the Kubernetes autoscaler.
-	defaultDownWindow = 5 * time.Minute
+	// DefaultDownWindow is the same as in the Kubernetes autoscaler.
+	DefaultDownWindow = 5 * time.Minute
 	// DefaultCPUPercent is the target of a policy that names no target.
 	DefaultCPUPercent = 70
 	// DefaultMaxReplicas is the default for Max.
@@ -64,7 +64,7 @@ func (a *Autoscale) Window() time.Duration {
 	if a.DownWindow > 0 {
 		return a.DownWindow
 	}
-	return defaultDownWindow
+	return DefaultDownWindow
 }
 
 // Targets reports whether the policy has at least one target.

@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"time"
 
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
 // readAutoscale reads the same keys as the flags of "paas autoscale set".
 func readAutoscale(process tomlTable, of cluster.ProcessType) *cluster.Autoscale {
 	t := process.table("autoscale")
-	t.only("min", "max", "cpu", "memory", "host_cpu", "rps", "in_flight", "p95", "down_window", "idle",
-		"schedule", "query", "target")
+	t.only(schema.Autoscale())
 	a := cluster.Autoscale{
 		Min: t.integer("min", 0, cluster.MaxReplicas), Max: t.integer("max", 1, cluster.MaxReplicas),
 		CPUPercent: t.integer("cpu", 1, 100), MemoryPercent: t.integer("memory", 1, 100),

@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
@@ -48,7 +49,7 @@ var manifestColumns = map[string]column{
 	"DeployBranch": text("deploy_branch = %s\n", valid(cluster.ValidateBranch), func(m any) any { return m.(*Manifest).DeployBranch }),
 
 	"Build.Folder":     text("[build]\nfolder = %s\n", isFolder, nil),
-	"Build.Method":     text("[build]\nmethod = %s\n", oneOf(methods...), nil),
+	"Build.Method":     text("[build]\nmethod = %s\n", oneOf(schema.Methods()...), nil),
 	"Build.Dockerfile": text("[build]\ndockerfile = %s\n", isPath, nil),
 	"Build.Target":     text("[build]\ntarget = %s\n", isTarget, func(m any) any { return buildOf(m).Target }),
 	"Build.Args key": text("[build.args]\n%s = \"x\"\n", func(s string) bool {

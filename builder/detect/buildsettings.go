@@ -8,17 +8,18 @@ import (
 	"strings"
 
 	"paas/builder/plain"
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
 // readBuild reads the [build] table of paas.toml.
 func readBuild(t tomlTable) BuildSettings {
-	t.only("folder", "method", "dockerfile", "target", "args", "static_dir", "spa", "image", "builder")
+	t.only(schema.Build())
 	b := BuildSettings{
 		Folder: t.folder("folder"), Method: Method(t.text("method")), Dockerfile: t.text("dockerfile"), Target: t.text("target"),
 		Args: readArgs(t), StaticDir: t.text("static_dir"), Image: t.text("image"), Builder: t.text("builder"),
 	}
-	if b.Method != "" && !slices.Contains(methods, string(b.Method)) {
+	if methods := schema.Methods(); b.Method != "" && !slices.Contains(methods, string(b.Method)) {
 		hint := "valid methods: " + strings.Join(methods, ", ")
 		if near := cluster.Nearest(string(b.Method), methods); len(near) > 0 {
 			hint = "did you mean " + near[0] + "?"

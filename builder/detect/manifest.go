@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"paas/builder/plain"
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
-// Manifest is a paas.toml. Zero fields were not set; see the package's example
-// for the whole file.
+// Manifest is a paas.toml. Zero fields were not set.
 type Manifest struct {
 	// App is the app's name, for the command line in that folder.
 	App          cluster.AppName
@@ -47,9 +47,6 @@ const (
 	MethodImage      Method = "image"
 	MethodBuildpacks Method = "buildpacks"
 )
-
-// methods are what paas.toml may name.
-var methods = []string{"auto", "dockerfile", "static", "image", "buildpacks", "go", "node", "python", "ruby", "php", "java", "rust", "dotnet", "elixir", "deno"}
 
 // BuildSettings is [build].
 type BuildSettings struct {
@@ -106,7 +103,7 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	root.only("app", "deploy_branch", "build", "deploy", "env", "processes", "process")
+	root.only(schema.Root())
 	m := &Manifest{App: cluster.AppName(root.text("app")), DeployBranch: root.text("deploy_branch")}
 	if m.App != "" {
 		root.check("app", m.App.Validate())
@@ -173,7 +170,7 @@ func readEnv(root tomlTable) map[string]string {
 }
 
 func readDeploy(t tomlTable, m *Manifest) {
-	t.only("release", "surge", "min_healthy", "deadline", "drain", "canary", "canary_time")
+	t.only(schema.Deploy())
 	m.Rollout = cluster.Rollout{
 		Surge:      t.integer("surge", 1, cluster.MaxReplicas),
 		MinHealthy: t.duration("min_healthy", time.Hour),
@@ -245,7 +242,7 @@ func readProcess(t tomlTable, key string) ProcessSettings {
 		return ProcessSettings{Command: command, line: line}
 	}
 	s := t.table(key)
-	s.only("command", "entrypoint", "port", "memory", "cpu", "stop_grace", "protocol", "metrics", "check", "constraints", "autoscale", "traffic")
+	s.only(schema.Process())
 	p := ProcessSettings{
 		Command: s.text("command"), Entrypoint: Entrypoint(s.text("entrypoint")), Port: s.integer("port", 1, 65535),
 		MemoryBytes: s.bytes("memory"), CPUMilli: s.milli("cpu"), StopGrace: s.duration("stop_grace", time.Hour), Metrics: s.text("metrics"),
@@ -274,7 +271,7 @@ func readProcess(t tomlTable, key string) ProcessSettings {
 }
 
 func readCheck(t tomlTable) *cluster.Check {
-	t.only("kind", "path", "boot", "interval", "timeout", "failures")
+	t.only(schema.Check())
 	c := &cluster.Check{
 		Path: t.text("path"), Boot: t.duration("boot", time.Hour), Interval: t.duration("interval", time.Hour),
 		Timeout: t.duration("timeout", time.Hour), Failures: t.integer("failures", 1, 1000),

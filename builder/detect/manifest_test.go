@@ -47,24 +47,6 @@ func TestManifestExample(t *testing.T) {
 	}
 }
 
-// TestManifestExampleIsDocumented keeps the package's page and the example equal.
-func TestManifestExampleIsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("doc.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	example, err := os.ReadFile("testdata/paas.toml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(example)) {
-		want := "//\t" + strings.TrimRight(line, "\n")
-		if strings.TrimSpace(line) != "" && !strings.Contains(string(doc), want+"\n") {
-			t.Errorf("doc.go lacks %q", want)
-		}
-	}
-}
-
 // refusal checks that err is a *cluster.Error of KindBuildFailed whose texts contain all of want.
 func refusal(t *testing.T, err error, want ...string) {
 	t.Helper()

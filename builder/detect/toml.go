@@ -13,6 +13,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"paas/builder/plain"
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
@@ -87,8 +88,9 @@ func (t tomlTable) failHint(key, hint, format string, args ...any) {
 	}
 }
 
-// only refuses keys that are not in known, the topmost in the file first.
-func (t tomlTable) only(known ...string) {
+// only rejects the first key of the table that is not among keys.
+func (t tomlTable) only(keys []schema.Key) {
+	known := schema.Names(keys)
 	var unknown []string
 	for key := range t.values {
 		if !slices.Contains(known, key) {

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
@@ -12,7 +13,7 @@ func readTraffic(process tomlTable, of cluster.ProcessType) *cluster.TrafficRule
 		t.failHint("basic_auth", "set it on the app instead: paas traffic set --basic-auth NAME",
 			"basic auth cannot be set here, because passwords do not belong in git")
 	}
-	t.only("allow", "deny", "rate", "sticky", "cache")
+	t.only(schema.Traffic())
 	rules := &cluster.TrafficRules{Allow: t.prefixes("allow"), Deny: t.prefixes("deny"), Sticky: t.boolean("sticky")}
 	if _, there := t.values["cache"]; there {
 		rules.Cached = t.boolean("cache")

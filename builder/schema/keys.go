@@ -1,0 +1,201 @@
+package schema
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"paas/cluster"
+)
+
+// Type is the type of a key's value.
+type Type string
+
+// The types, named as in the reference.
+const (
+	String    Type = "string"
+	Integer   Type = "integer"
+	Number    Type = "number"
+	Boolean   Type = "boolean"
+	Duration  Type = "duration"
+	Size      Type = "size"
+	Cores     Type = "cores"
+	Percent   Type = "percent"
+	List      Type = "list of strings"
+	Variables Type = "table of strings"
+	Table     Type = "table"
+	Processes Type = "table of process types"
+)
+
+// Key is one key of paas.toml.
+type Key struct {
+	Name string
+	Type Type
+	Doc  string
+	// Example is a valid value in TOML. Keys of type Table and Processes have none.
+	Example string
+	// Default describes what applies without the key, if anything does.
+	Default string
+	// Values lists the allowed values of a String; nil allows all.
+	Values []string
+	// Min and Max bound an Integer, and MaxDuration bounds a Duration.
+	Min, Max    int
+	MaxDuration time.Duration
+	// Keys are the keys of a Table, or of each process type in Processes.
+	Keys []Key
+}
+
+// Names returns the names of keys, in order.
+func Names(keys []Key) []string {
+	var names []string
+	for _, k := range keys {
+		names = append(names, k.Name)
+	}
+	return names
+}
+
+// Root returns the top-level keys.
+func Root() []Key {
+	return []Key{
+		{Name: "app", Type: String, Example: `"blog"`, Doc: "The app that the CLI selects in this directory."},
+		{Name: "deploy_branch", Type: String, Example: `"live"`, Default: "main, master", Doc: "The branch whose pushes deploy."},
+		{Name: "build", Type: Table, Keys: Build(), Doc: "How the image is built."},
+		{Name: "deploy", Type: Table, Keys: Deploy(), Doc: "How a release replaces the previous one."},
+		{Name: "env", Type: Variables, Example: `{ LOG_LEVEL = "info" }`,
+			Doc: "Defaults for environment variables, set only if the app has no such variable. Not for secrets."},
+		{Name: "processes", Type: Processes, Keys: Process(), Doc: "The same as process, usually with just a command per type."},
+		{Name: "process", Type: Processes, Keys: Process(), Doc: "Settings per process type. They override the Procfile."},
+	}
+}
+
+// Methods returns the values of build.method.
+func Methods() []string {
+	return strings.Fields("auto dockerfile static image buildpacks go node python ruby php java rust dotnet elixir deno")
+}
+
+// Build returns the keys of [build].
+func Build() []Key {
+	return []Key{
+		{Name: "folder", Type: String, Example: `"apps/blog"`,
+			Doc: "The app's directory in a monorepo. All other settings except app go into the paas.toml there."},
+		{Name: "method", Type: String, Example: `"dockerfile"`, Default: "auto", Values: Methods(), Doc: "The build method."},
+		{Name: "dockerfile", Type: String, Example: `"docker/Dockerfile"`, Default: "Dockerfile", Doc: "The path of the Dockerfile."},
+		{Name: "target", Type: String, Example: `"production"`, Doc: "The stage of the Dockerfile to build."},
+		{Name: "args", Type: Variables, Example: `{ VERSION = "2" }`, Doc: "Build arguments. Not for secrets."},
+		{Name: "static_dir", Type: String, Example: `"public"`, Doc: "The directory to serve as a static site."},
+		{Name: "spa", Type: Boolean, Example: "true", Default: "detected", Doc: "Serve index.html for unknown paths."},
+		{Name: "image", Type: String, Example: `"example/blog:1.2"`, Doc: "A prebuilt image to deploy instead of building."},
+		{Name: "builder", Type: String, Example: `"heroku/builder:24"`, Doc: "A Cloud Native Buildpacks builder."},
+	}
+}
+
+// Deploy returns the keys of [deploy].
+func Deploy() []Key {
+	return []Key{
+		{Name: "release", Type: String, Example: `"bin/migrate"`, Doc: "A command that runs once before a release gets requests."},
+		{Name: "surge", Type: Integer, Example: "2", Default: "25%, at least 1", Min: 1, Max: cluster.MaxReplicas,
+			Doc: "The number of extra replicas during a deployment."},
+		{Name: "min_healthy", Type: Duration, Example: `"10s"`, Default: Short(cluster.DefaultMinHealthy), MaxDuration: time.Hour,
+			Doc: "How long a new replica must be healthy before an old one stops."},
+		{Name: "deadline", Type: Duration, Example: `"5m"`, Default: Short(cluster.DefaultProgress), MaxDuration: 24 * time.Hour,
+			Doc: "How long a deployment can make no progress before it is rolled back."},
+		{Name: "drain", Type: Duration, Example: `"1m"`, Default: Short(cluster.DefaultDrain), MaxDuration: 24 * time.Hour,
+			Doc: "How long an old replica can take to finish its requests."},
+		{Name: "canary", Type: Percent, Example: `"10%"`, Doc: "The share of requests that a new release gets first."},
+		{Name: "canary_time", Type: Duration, Example: `"10m"`, Default: Short(cluster.DefaultCanaryTime),
+			MaxDuration: cluster.MaxCanaryTime, Doc: "How long the canary runs. Requires canary."},
+	}
+}
+
+// Process returns the keys of [process.TYPE].
+func Process() []Key {
+	return []Key{
+		{Name: "command", Type: String, Example: `"bin/serve --port $PORT"`, Doc: "The command that starts the process."},
+		{Name: "entrypoint", Type: String, Example: `"replace"`, Default: "keep", Values: []string{"keep", "replace"},
+			Doc: "Whether the command runs through the image's ENTRYPOINT."},
+		{Name: "port", Type: Integer, Example: "3000", Default: fmt.Sprintf("the exposed port, or %d", cluster.DefaultPort),
+			Min: 1, Max: 65535, Doc: "The port that the process listens on, passed as PORT."},
+		{Name: "memory", Type: Size, Example: `"512M"`, Default: fmt.Sprintf("%dM", cluster.DefaultMemoryBytes>>20),
+			Doc: "The memory limit and reservation of a replica, from 8M to 4T."},
+		{Name: "cpu", Type: Cores, Example: "0.5", Doc: "The CPU reservation and weight of a replica. Not a limit."},
+		{Name: "stop_grace", Type: Duration, Example: `"1m"`, Default: Short(cluster.DefaultStopGrace), MaxDuration: time.Hour,
+			Doc: "The time between SIGTERM and SIGKILL."},
+		{Name: "protocol", Type: String, Example: `"h2c"`, Default: "http1", Values: []string{"http1", "h2c"},
+			Doc: "The protocol from the router to the app. gRPC works with both."},
+		{Name: "metrics", Type: String, Example: `"/metrics"`, Doc: "The path, or :PORT/PATH, of the app's Prometheus metrics."},
+		{Name: "check", Type: Table, Keys: Check(), Doc: "The health check."},
+		{Name: "constraints", Type: List, Example: `["disk=ssd", "zone!=c"]`,
+			Doc: "Conditions on a node's labels, zone, name or arch."},
+		{Name: "autoscale", Type: Table, Keys: Autoscale(), Doc: "Autoscaling, as with paas autoscale set."},
+		{Name: "traffic", Type: Table, Keys: Traffic(), Doc: "Router rules for web, as with paas traffic set."},
+	}
+}
+
+// Check returns the keys of [process.TYPE.check].
+func Check() []Key {
+	return []Key{
+		{Name: "kind", Type: String, Example: `"http"`, Default: "http with a path, else tcp",
+			Values: []string{"http", "tcp", "none"}, Doc: "The kind of health check."},
+		{Name: "path", Type: String, Example: `"/healthz"`, Default: "/", Doc: "The path of an HTTP check."},
+		{Name: "boot", Type: Duration, Example: `"2m"`, Default: Short(cluster.DefaultBootLimit), MaxDuration: time.Hour,
+			Doc: "How long a new replica can take to pass."},
+		{Name: "interval", Type: Duration, Example: `"10s"`, Default: Short(cluster.DefaultCheckInterval), MaxDuration: time.Hour,
+			Doc: "The time between checks."},
+		{Name: "timeout", Type: Duration, Example: `"2s"`, Default: Short(cluster.DefaultCheckTimeout), MaxDuration: time.Hour,
+			Doc: "The timeout of each check."},
+		{Name: "failures", Type: Integer, Example: "5", Default: strconv.Itoa(cluster.DefaultCheckFailures), Min: 1, Max: 1000,
+			Doc: "The number of consecutive failures that make a replica unhealthy."},
+	}
+}
+
+// Autoscale returns the keys of [process.TYPE.autoscale].
+func Autoscale() []Key {
+	percent := func(name, byDefault, doc string) Key {
+		return Key{Name: name, Type: Integer, Example: "80", Default: byDefault, Min: 1, Max: 100, Doc: doc}
+	}
+	return []Key{
+		{Name: "min", Type: Integer, Example: "2", Default: "1", Max: cluster.MaxReplicas,
+			Doc: "The minimum number of replicas. 0 enables scale to zero."},
+		{Name: "max", Type: Integer, Example: "20", Default: strconv.Itoa(cluster.DefaultMaxReplicas), Min: 1,
+			Max: cluster.MaxReplicas, Doc: "The maximum number of replicas."},
+		percent("cpu", fmt.Sprintf("%d without another target", cluster.DefaultCPUPercent),
+			"The target CPU use, in percent of the reservation or of 1 core."),
+		percent("memory", "", "The target memory use, in percent of the limit."),
+		percent("host_cpu", "", "The target CPU use of the replicas' nodes, in percent."),
+		{Name: "rps", Type: Integer, Example: "50", Min: 1, Max: 1e6, Doc: "The target requests per second per replica."},
+		{Name: "in_flight", Type: Integer, Example: "20", Min: 1, Max: 1e6, Doc: "The target concurrent requests per replica."},
+		{Name: "p95", Type: Duration, Example: `"250ms"`, MaxDuration: time.Minute, Doc: "The target p95 response time."},
+		{Name: "down_window", Type: Duration, Example: `"10m"`, Default: Short(cluster.DefaultDownWindow), MaxDuration: time.Hour,
+			Doc: "How long the load must stay low before replicas are removed."},
+		{Name: "idle", Type: Duration, Example: `"30m"`, Default: Short(cluster.DefaultIdle), MaxDuration: 7 * 24 * time.Hour,
+			Doc: "The time without requests before web scales to zero. Requires min = 0."},
+		{Name: "schedule", Type: List, Example: `["0 8 * * mon-fri=5", "0 20 * * *=1"]`,
+			Doc: "Minimum numbers of replicas by time, as CRON=MIN in UTC."},
+		{Name: "query", Type: String, Example: `"sum(jobs_waiting)"`, Doc: "A PromQL query for a custom metric. Requires target."},
+		{Name: "target", Type: Number, Example: "100", Doc: "The query's target value per replica."},
+	}
+}
+
+// Traffic returns the keys of [process.web.traffic].
+func Traffic() []Key {
+	return []Key{
+		{Name: "allow", Type: List, Example: `["192.0.2.0/24"]`, Doc: "The only IP addresses and ranges that can reach the app."},
+		{Name: "deny", Type: List, Example: `["192.0.2.66"]`, Doc: "Blocked IP addresses and ranges. Overrides allow."},
+		{Name: "rate", Type: String, Example: `"20/s"`, Doc: "The rate limit per IP address, per s, m or h."},
+		{Name: "sticky", Type: Boolean, Example: "true", Default: "false", Doc: "Sticky sessions."},
+		{Name: "cache", Type: Boolean, Example: "true", Default: "immutable files only",
+			Doc: "Cache all shareable responses, or none."},
+	}
+}
+
+// Short formats d in its largest whole unit, such as "3m".
+func Short(d time.Duration) string {
+	units := []time.Duration{time.Hour, time.Minute, time.Second}
+	i := slices.IndexFunc(units, func(unit time.Duration) bool { return d%unit == 0 })
+	if i < 0 {
+		return d.String()
+	}
+	return fmt.Sprintf("%d%c", d/units[i], "hms"[i])
+}
