@@ -69,7 +69,7 @@ func (r *Route) Allow(a Actor, app cluster.AppName) error {
 	once := cluster.Errorf(cluster.KindForbidden, "one_time_token", "permission denied for this token")
 	switch {
 	case a.Once && !r.Once:
-		return once.Because("a one-time token can only be used to log in").WithHint("exchange it with: paas login")
+		return once.Because("a one-time token can only be used to log in").WithHint("exchange it with: paas login URL")
 	case r.Once && !a.Once:
 		return once.Because("only a one-time token can be exchanged")
 	case r.Once, r.Own && a.Personal:
@@ -155,7 +155,7 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 				return
 			case cluster.KindUnauthenticated:
 				cancel(cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is no longer valid").
-					Because("it was revoked or has expired").WithHint("log in with: paas login"))
+					Because("it was revoked or has expired").WithHint("log in with: paas login URL"))
 				return
 			}
 		}

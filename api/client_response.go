@@ -181,7 +181,7 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 	case errors.As(err, &verify), errors.As(err, &authority), errors.As(err, &hostname):
 		return unavailable("tls_pin", "the server at %s is not the one you logged in to", c.base.Host).
 			Because("its certificate was not signed by the cluster's internal CA").
-			WithHint("if the cluster was reinstalled, log in again: paas login")
+			WithHint("if the cluster was reinstalled, log in again: paas login URL")
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
 		return unavailable("tls", "the server at %s does not use TLS", c.base.Host).WithHint("check the address and port")
 	}

@@ -101,7 +101,7 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 	bucket := s.archives.BucketFor(p.settings)
 	key, err := s.archives.Key(ctx)
 	if err != nil || bucket == nil {
-		return false, cmp.Or(err, errors.New("the bucket settings are not usable; set them again: paas backup storage set"))
+		return false, cmp.Or(err, errors.New("the bucket settings are not usable; set them again: paas backup storage set URL"))
 	}
 	repository := statebackup.Repository{Storage: bucket, Key: key}
 	if time.Since(p.listedAt) >= stateListEvery {

@@ -46,7 +46,7 @@ func (f *Fake) RenameApp(ctx context.Context, app cluster.AppName, in api.Rename
 	var info api.AppInfo
 	return &info, f.write(ctx, call{"RenameApp", app, in.Name}, func(d *Data) error {
 		if _, missing := d.App(in.Name); missing == nil {
-			return cluster.Conflict("app_exists", "app %s exists already", in.Name)
+			return cluster.Conflict("app_exists", "app %s already exists", in.Name)
 		}
 		a, err := d.App(app)
 		*a = d.newApp(in.Name)
@@ -101,7 +101,7 @@ func (f *Fake) ConfigValue(ctx context.Context, app cluster.AppName, key string)
 	a, err := f.readApp(ctx, "ConfigValue", app, key)
 	v, ok := a.Config[key]
 	if !ok && err == nil {
-		err = f.refuse(cluster.NotFound("config_key", "app %s has no config variable %s", app, key))
+		err = f.refuse(cluster.NotFound("config_key", "app %s has no environment variable %s", app, key))
 	}
 	return &api.ConfigValue{Key: key, Value: v.Value}, err
 }

@@ -125,7 +125,7 @@ func (f *Fake) SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.
 func (f *Fake) EndAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType) error {
 	_, err := f.writeApp(ctx, app, call{"EndAutoscale", app, t}, func(a *App) error {
 		return remove(&a.Autoscales, func(x api.AutoscaleInfo) bool { return x.Type == t },
-			cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, app))
+			cluster.NotFound("autoscale", "%s of app %s is not autoscaled", t, app))
 	})
 	return err
 }
@@ -152,7 +152,7 @@ func (f *Fake) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, 
 func (f *Fake) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
 	_, err := f.writeApp(ctx, app, call{"StopRun", app, instance}, func(a *App) error {
 		return remove(&a.Runs, func(r api.OneOffRun) bool { return r.Instance == instance },
-			cluster.NotFound("instance", "app %s has no one-off command %.60q", app, instance))
+			cluster.NotFound("instance", "app %s has no one-off job %.60q", app, instance))
 	})
 	return err
 }

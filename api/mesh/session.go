@@ -24,7 +24,7 @@ const (
 	ALPNTunnel  = "paas-tunnel/1"
 
 	// HeartbeatInterval is how often an agent says that it lives, NodeLease the silence
-	// after which its node counts as down (docs/architecture.md, "When something dies").
+	// after which its node counts as down (docs/cluster.md, "Failure handling").
 	HeartbeatInterval = time.Second
 	NodeLease         = 4 * time.Second
 )

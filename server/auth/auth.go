@@ -20,7 +20,7 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 		return api.Actor{}, err
 	}
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
-		Because("it is unknown, revoked or expired").WithHint("log in with: paas login")
+		Because("it is unknown, revoked or expired").WithHint("log in with: paas login URL")
 	id, secret, err := identity.ParseToken(bearer)
 	if err != nil {
 		return api.Actor{}, refused

@@ -95,7 +95,7 @@ func (d *deviceService) pending(code string) (*device, error) {
 	if x == nil || x.token != "" || time.Now().After(x.until) {
 		return nil, cluster.NotFound("device", "no CLI login is pending for this code").
 			Because("the code has already been used or has expired").
-			WithHint("start the login again: paas login")
+			WithHint("start the login again: paas login URL")
 	}
 	return x, nil
 }
@@ -144,5 +144,5 @@ func (d *deviceService) DeviceToken(_ context.Context, in api.DeviceSecret) (*ap
 		return &api.DeviceToken{Token: x.token}, nil
 	}
 	return nil, cluster.NotFound("device", "the login has expired").
-		Because("it was not approved in time, or the leader changed").WithHint("start it again: paas login")
+		Because("it was not approved in time, or the leader changed").WithHint("start it again: paas login URL")
 }

@@ -84,7 +84,7 @@ func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe,
 	case !recipe.Has(services.Publish):
 		return wish, cluster.Invalid("service_version", refusal).
 			Because("paas cannot replicate %s to another major version", recipe.Kind).
-			WithHint("create a new database, and move the data manually: paas databases export")
+			WithHint("create a new database, and move the data manually: paas databases export NAME FILE")
 	case slices.Index(recipe.Versions, in.Version) <= slices.Index(recipe.Versions, app.Service.Version):
 		return wish, cluster.Invalid("service_version", refusal).Because("%s runs %s", app.Name, app.Service).
 			WithHint("choose a later version from: " + strings.Join(recipe.Versions, ", "))
