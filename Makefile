@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build man up down purge test all-tests dashboard-test unit quick stress race acme docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore fmt
+.PHONY: build man up down purge test all-tests dashboard-test unit quick stress race acme docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -125,6 +125,9 @@ bench-telemetry: build ## what measurements and logs cost, and how long searches
 bench-dashboard: ## how long pages of 50 nodes and 1,000 replicas take to show: first loaded, after a click, after a change
 	@scripts/host browser
 	go test -tags e2e -run '^$$' -bench . -benchtime 40x ./scripts/dashboard
+
+docs: ## regenerate the references in docs: commands, paas.toml and its JSON Schema, metrics, error codes
+	UPDATE=1 go test ./cli -count=1 -run TestReferencesAreCurrent
 
 fmt:
 	gofmt -w $$(git ls-files '*.go')

@@ -26,6 +26,7 @@ var imports = map[string][]string{
 	"":          {"cli"},
 	"cluster":   {},
 	"wait":      {},
+	"docs":      {},
 	"identity":  {"cluster"},
 	"docker":    {"cluster"},
 	"store":     {"cluster", "identity"},

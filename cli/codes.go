@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"paas/cli/manual"
 )
 
 // codeHelp explains error codes, as they appear in --json output, API problems, the router's error pages and failed
@@ -23,7 +25,7 @@ func allCodes() []codeHelp {
 // codePage returns the help for an error code or exit code, or "" if there is none.
 func codePage(code string) string {
 	if line := exitLine(code); line != "" {
-		return "exit code " + line + "\n\nAll of them: paas help exit-codes\n"
+		return "exit code " + line + "\n\nList all of them: paas help exit-codes\n"
 	}
 	for _, h := range allCodes() {
 		for c := range strings.FieldsSeq(h.codes) {
@@ -45,14 +47,15 @@ func codeNames() []string {
 	return names
 }
 
-// exitLine returns the line for code in the exit-codes topic.
+// exitLine returns the row for code in the manual's table of exit codes.
 func exitLine(code string) string {
 	if strings.Trim(code, "0123456789") != "" || code == "" {
 		return ""
 	}
-	for line := range strings.Lines(topics["exit-codes"]) {
-		if number, text, ok := strings.Cut(strings.TrimSpace(line), " "); ok && number == code {
-			return number + ": " + strings.TrimSpace(text)
+	table, _ := manual.Topic("exit-codes")
+	for line := range strings.Lines(table.Markdown) {
+		if meaning, ok := strings.CutPrefix(line, "| "+code+" | "); ok {
+			return code + ": " + strings.ReplaceAll(strings.TrimRight(meaning, " |\n"), "`", "")
 		}
 	}
 	return ""
@@ -82,7 +85,8 @@ func wrapText(text string) string {
 // codeList returns the page that lists all codes.
 func codeList() string {
 	var b strings.Builder
-	b.WriteString("codes of errors\n\n  --json has them, the answers of the API, and the router's pages. Each has a page: paas help code CODE\n\n  ")
+	b.WriteString("Error codes\n\n  They appear in --json output, API responses and the router's error pages.\n" +
+		"  To explain one, run: paas help code CODE\n\n  ")
 	b.WriteString(strings.ReplaceAll(wrapText(strings.Join(codeNames(), " ")), "\n          ", "\n  "))
 	b.WriteString("\n")
 	return b.String()
@@ -91,14 +95,13 @@ func codeList() string {
 // valueCodes cover invalid arguments, flags and files.
 var valueCodes = []codeHelp{
 	{"arguments flag topic shell color progress all num lines since log-level",
-		"An argument or flag of the command is missing, not known, or has a value that it cannot have.",
-		"The message names it and what it takes. All of a command's: `paas help COMMAND`"},
+		"An argument or flag is missing, unknown or invalid.", "Check the command's usage: `paas help COMMAND`"},
 	{"file secret basic-auth directory man",
-		"A file or the input cannot be read or written, or is not what the command needs.",
-		"Check its path and rights. A value that - stands for comes from the input."},
+		"A file or stdin cannot be read or written, or has the wrong content.",
+		"Check the path and its permissions. The value - reads from stdin."},
 	{"label constraint check_path metrics rollout version",
-		"A value is not in the form that its kind has: a label, a constraint, the path of a check, a time, a version.",
-		"The message says the form. Those of paas.toml: `paas help paas.toml`"},
+		"A label, constraint, health check path, duration or version is malformed.",
+		"Use the format that the message shows. For paas.toml, see: `paas help paas.toml`"},
 	{"build-memory build-time offer host-cpus host-memory tls-san trust-proxy",
-		"A flag of the server has a value that it cannot have on this host.", "See what it takes: `paas help server`"},
+		"A server flag has a value that is invalid on this host.", "Check the flag's description: `paas help server`"},
 }

@@ -44,17 +44,7 @@ func sourceCodes(t *testing.T) map[string]string {
 			named[name] = at
 		}
 	}
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && slices.Contains([]string{"scripts", "bin", ".paas", "testdata"}, d.Name()) {
-			return filepath.SkipDir
-		}
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return err
-		}
-		file, err := parser.ParseFile(fset, path, nil, parser.SkipObjectResolution)
-		if err != nil {
-			return err
-		}
+	eachSourceFile(t, fset, func(file *ast.File) {
 		ast.Inspect(file, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.CallExpr:
@@ -75,11 +65,7 @@ func sourceCodes(t *testing.T) map[string]string {
 			}
 			return true
 		})
-		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	for name, value := range constants {
 		isCode := strings.HasPrefix(strings.ToLower(name), "code") && strings.Trim(value, "abcdefghijklmnopqrstuvwxyz._") == ""
 		if named[name] != "" && strings.HasSuffix(name, "File") || isCode { // other names are parameters, whose values are found at the call sites
@@ -87,6 +73,27 @@ func sourceCodes(t *testing.T) map[string]string {
 		}
 	}
 	return found
+}
+
+// eachSourceFile calls f with each Go file of the product.
+func eachSourceFile(t *testing.T, fset *token.FileSet, f func(*ast.File)) {
+	t.Helper()
+	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() && slices.Contains([]string{"scripts", "bin", ".paas", "testdata"}, d.Name()) {
+			return filepath.SkipDir
+		}
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		file, err := parser.ParseFile(fset, path, nil, parser.SkipObjectResolution)
+		if err == nil {
+			f(file)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func ofPackage(e ast.Expr, name string) bool {

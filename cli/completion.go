@@ -12,6 +12,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/manual"
 	"paas/cluster"
 )
 
@@ -134,9 +135,9 @@ func namesOfKind(ctx context.Context, in *command.Invocation, kind string) []str
 	case "shell":
 		return slices.Sorted(maps.Keys(shells))
 	case "command":
-		out := slices.Sorted(maps.Keys(topics))
+		out := manual.Topics()
 		for _, v := range in.Root.Verbs {
-			if !v.Hidden {
+			if !v.Hidden && !slices.Contains(out, v.Name) {
 				out = append(out, v.Name)
 			}
 		}

@@ -1,5 +1,5 @@
-// Package cli is the command line. It lists the commands, and holds Main, the help topics, the help for error codes,
-// shell completion and the manual pages. The commands live in one package per subject, on top of the packages command
+// Package cli is the command line. It lists the commands, and holds Main, the help command, the help for error codes,
+// shell completion and the man pages. The commands live in one package per subject, on top of the packages command
 // and display.
 //
 // The CLI turns flags into API calls and API objects into text. It holds no business rule: the server validates names,

@@ -1,25 +1,21 @@
 package cli
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
-	"paas/api/mesh"
 	"paas/cli/command"
-	"paas/identity"
+	"paas/cli/manual"
 )
 
 var (
 	// blockLine is a command in a block of a document: behind a prompt, or alone.
-	blockLine = regexp.MustCompile(`(?m)^    (?:\$ |h\d# )?((?:.*&& )?paas .*)$`)
+	blockLine = regexp.MustCompile(`(?m)^ {4,7}(?:\$ |h\d# )?((?:.*&& )?paas .*)$`)
 	// span is a command in the text.
 	span = regexp.MustCompile("`(paas [^`]*)`")
-	// topicLine is a command in a topic, before what it does.
-	topicLine = regexp.MustCompile(`(?m)^  (paas .*?[^.\s])(?:  .*)?$`)
 )
 
 // documents are all pages for users and developers, by their paths from here.
@@ -40,7 +36,7 @@ func documents(t *testing.T) map[string]string {
 	return all
 }
 
-// TestDocumentsNameCommands reads every command of the documents and topics as the
+// TestDocumentsNameCommands reads every command of the documents as the
 // program would: it exists, with these flags, and in blocks with so many arguments.
 func TestDocumentsNameCommands(t *testing.T) {
 	read := 0
@@ -51,15 +47,11 @@ func TestDocumentsNameCommands(t *testing.T) {
 	if read < 20 {
 		t.Errorf("only %d commands were found in blocks", read)
 	}
-	for name, text := range topics {
-		namesCommands(t, "topic "+name, text, topicLine, true)
-	}
 }
 
 var (
 	link    = regexp.MustCompile(`\]\(([^():]*)\)`)
 	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)
-	noName  = regexp.MustCompile(`[^\p{L}\p{N} _-]`) // what a heading's anchor leaves out
 )
 
 // TestDocumentsLinkToPages follows every link to a file or heading of the repository, and
@@ -88,7 +80,7 @@ func TestDocumentsLinkToPages(t *testing.T) {
 
 func hasHeading(text, anchor string) bool {
 	for _, found := range heading.FindAllStringSubmatch(text, -1) {
-		if strings.ReplaceAll(noName.ReplaceAllString(strings.ToLower(found[1]), ""), " ", "-") == anchor {
+		if manual.Anchor(found[1]) == anchor {
 			return true
 		}
 	}
@@ -115,22 +107,6 @@ func namesCommands(t *testing.T, where, text string, form *regexp.Regexp, whole 
 		}
 	}
 	return n
-}
-
-// TestClusterTopicsHaveTheNumbers holds what the help says against the constants.
-func TestClusterTopicsHaveTheNumbers(t *testing.T) {
-	days := int(identity.NodeLife.Hours() / 24)
-	for topic, want := range map[string][]string{
-		"limits": {fmt.Sprintf("  %d s ", int(mesh.NodeLease.Seconds())), fmt.Sprintf("  %d days ", days),
-			fmt.Sprintf("renewed after %d:", days*2/3)},
-		"cluster": {fmt.Sprintf("silent for %d s ", int(mesh.NodeLease.Seconds()))},
-	} {
-		for _, text := range want {
-			if !strings.Contains(topics[topic], text) {
-				t.Errorf("topic %s does not say %q", topic, text)
-			}
-		}
-	}
 }
 
 func TestTheSamplesPageNamesCommandsThatExist(t *testing.T) {

@@ -2,62 +2,122 @@ package cli
 
 import (
 	"context"
-	"maps"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/builder/schema"
 	"paas/cli/command"
+	"paas/cli/manual"
 	"paas/cluster"
 )
 
 func helpVerb() *command.Verb {
 	return &command.Verb{Name: "help", Group: command.GroupSelf,
-		Summary: "help for a command, a topic or the code of an error", Args: "[COMMAND... | TOPIC | [code] CODE]",
+		Summary: "show help for a command, a topic or an error code", Args: "[COMMAND... | TOPIC | [code] CODE]",
 		Takes: command.ZeroOrMore,
-		About: "Topics: codes, exit-codes, environment, apps-of-folders, paas.toml, procfile, app.json,\n" +
-			"volumes, databases, cron, cluster, limits.",
-		Examples: []string{"paas help scale", "paas help exit-codes", "paas help H-timeout"},
-		Flags: []cli.Flag{&cli.StringFlag{Name: "man",
-			Usage: "write manual pages of all commands, topics and codes into `DIR` instead"}},
+		About: "Other words are looked up in the manual's headings. To list its pages, run: paas help topics",
+		Examples: []string{"paas help scale", "paas help tls", "paas help rate limit", "paas help H-timeout",
+			"paas help --schema > paas.schema.json"},
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "man", Usage: "`DIR`: write man pages for all commands, topics and codes to this directory"},
+			&cli.BoolFlag{Name: "schema", Usage: "print the JSON Schema of paas.toml"},
+		},
 		Run: showHelp}
 }
 
 func showHelp(_ context.Context, in *command.Invocation) error {
-	if in.IsSet("man") {
+	word := strings.ToLower(strings.Join(in.Args, " "))
+	switch {
+	case in.Bool("schema") && (in.IsSet("man") || word != "" && word != "paas.toml"):
+		return cluster.Invalid("arguments", "--schema cannot be combined with a topic or --man").
+			WithHint("run it alone: paas help --schema")
+	case in.Bool("schema"):
+		return in.Out.Object(schema.JSONSchema())
+	case in.IsSet("man"):
 		return writeManual(in, in.String("man"))
-	}
-	word := strings.ToLower(in.Arg(0))
-	if word == "code" && len(in.Args) == 2 {
+	case strings.EqualFold(in.Arg(0), "code") && len(in.Args) == 2:
 		return showCode(in, in.Arg(1))
-	}
-	if topic, ok := topics[word]; ok && len(in.Args) == 1 {
-		in.Out.Page(topic)
-		return nil
-	}
-	if word == "codes" && len(in.Args) == 1 {
+	case word == "codes":
 		in.Out.Page(codeList())
 		return nil
-	}
-	words, _ := command.WithoutColon(in.Root, in.Args)
-	v, _, left, _ := command.Resolve(in.Root, words)
-	if len(left) == 0 {
-		return in.Program.Help(command.ParsedLine{Verb: v})
-	}
-	if page := codePage(in.Arg(0)); page != "" && len(in.Args) == 1 {
-		in.Out.Page(page)
+	case word == "topics" || word == "manual" || word == "docs":
+		in.Out.Page(topicList())
 		return nil
 	}
-	return noHelp(in.Program, v, left[0])
+	return lookUp(in, word)
+}
+
+// lookUp shows the first match for the arguments: a topic, a command, a page, an error code, or headings.
+func lookUp(in *command.Invocation, word string) error {
+	words, _ := command.WithoutColon(in.Root, in.Args)
+	v, _, left, _ := command.Resolve(in.Root, words)
+	section, found := manual.Topic(word)
+	if !found && len(left) == 0 {
+		return in.Program.Help(command.ParsedLine{Verb: v})
+	}
+	if !found {
+		section, found = manual.Open(word)
+	}
+	if found {
+		showSection(in, section, word)
+		return nil
+	}
+	code, sections := codePage(word), manual.Search(word)
+	switch {
+	case code != "":
+		in.Out.Page(code + sectionList("\nIn the manual", sections))
+	case len(sections) == 1:
+		showSection(in, sections[0], word)
+	case len(sections) > 1:
+		in.Out.Page(sectionList(fmt.Sprintf("Sections about %q", api.OneLine(word)), sections))
+	default:
+		return noHelp(in.Program, v, left)
+	}
+	return nil
+}
+
+// showSection prints a section, and points to a command or an error code that is also called word.
+func showSection(in *command.Invocation, s manual.Section, word string) {
+	in.Out.Printf("%s", s.Text(in.Out.OutStyle, in.Out.Columns()))
+	if v, _, _, _ := command.Resolve(in.Root, []string{word}); v != in.Root {
+		in.Out.Printf("\nFor the command, run: paas %s --help\n", v.Name)
+	}
+	if codePage(word) != "" {
+		in.Out.Printf("\nFor the error code, run: paas help code %s\n", word)
+	}
+}
+
+func sectionList(title string, sections []manual.Section) string {
+	if len(sections) == 0 {
+		return ""
+	}
+	list := title + "\n"
+	for _, s := range sections {
+		list += fmt.Sprintf("  %s\n      paas help %s\n", s.Title, s.Ref)
+	}
+	return list
+}
+
+func topicList() string {
+	var b strings.Builder
+	b.WriteString("Pages of the manual (paas help PAGE)\n")
+	for _, page := range manual.Pages() {
+		fmt.Fprintf(&b, "  %-26s %s\n", page.Ref, page.Title)
+	}
+	b.WriteString("\nTopics (paas help TOPIC)\n  " + strings.Join(append(manual.Topics(), "codes"), " ") + "\n")
+	b.WriteString("\nTo search the headings, run: paas help WORDS\n")
+	return b.String()
 }
 
 // showCode is for codes that are also the names of commands or topics.
 func showCode(in *command.Invocation, code string) error {
 	page := codePage(code)
 	if page == "" {
-		e := cluster.Invalid("topic", "no error has the code %q", api.OneLine(code)).WithHint("list them: paas help codes")
+		e := cluster.Invalid("topic", "unknown error code %q", api.OneLine(code)).WithHint("list all codes: paas help codes")
 		if near := cluster.Nearest(code, codeNames()); len(near) > 0 {
 			e = e.Because("nearest: %s", near[0])
 		}
@@ -67,21 +127,20 @@ func showCode(in *command.Invocation, code string) error {
 	return nil
 }
 
-// noHelp says which topic or command may have been meant.
-func noHelp(p *command.Program, v *command.Verb, word string) error {
-	e := cluster.Invalid("topic", "no help for %q", word)
-	if topic := command.TopicNames[strings.ToLower(word)]; topic != "" && v == p.Root {
-		return e.WithHint("see: paas help " + topic)
-	}
-	names := slices.Sorted(maps.Keys(topics))
+// noHelp returns the error for the unknown words after the command v, with the closest name as a hint.
+func noHelp(p *command.Program, v *command.Verb, words []string) error {
+	e := cluster.Invalid("topic", "no help for %q", strings.Join(words, " "))
+	var names []string
 	for _, s := range v.Verbs {
-		names = append(names, s.Name)
+		if !s.Hidden {
+			names = append(names, s.Name)
+		}
 	}
-	if v == p.Root {
-		names = append(names, codeNames()...)
+	if v != p.Root {
+		return e.WithHint("see: " + strings.TrimSpace("paas help "+v.Path()+" "+command.Nearest(words[0], names)))
 	}
-	if near := command.Nearest(word, names); near != "" {
+	if near := command.Nearest(words[0], slices.Concat(manual.Topics(), names, codeNames())); near != "" {
 		return e.WithHint("did you mean: paas help " + near)
 	}
-	return e.WithHint("see: paas help")
+	return e.WithHint("list all topics: paas help topics")
 }

@@ -39,9 +39,8 @@ func everyVerb(f func(v *command.Verb)) {
 // No help page is too wide, and wrapping loses no word.
 func TestHelpFitsTheTerminal(t *testing.T) {
 	p := &command.Program{Root: verbs(), Out: &display.Output{OutStyle: display.Style{Color: true}}}
-	pages := map[string]func(width int) string{"paas": func(int) string { return p.RootHelp() }}
-	for name, text := range topics {
-		pages[name] = func(int) string { return text }
+	pages := map[string]func(width int) string{
+		"paas": func(int) string { return p.RootHelp() }, "topics": func(int) string { return topicList() },
 	}
 	everyVerb(func(v *command.Verb) {
 		pages["paas "+v.Path()] = func(width int) string { return p.VerbHelp(v, width) }
@@ -61,6 +60,25 @@ func TestHelpFitsTheTerminal(t *testing.T) {
 			if diff := cmp.Diff(words(page(0)), words(text)); diff != "" {
 				t.Errorf("%s at %d columns says something else: %s", name, width, diff)
 			}
+		}
+	}
+}
+
+func TestHelpOpensTheRightPage(t *testing.T) {
+	for words, firstLine := range map[string]string{
+		"env": "Environment variables", "tls": "Domains and TLS", "SSL": "Domains and TLS", "sso": "Single sign-on",
+		"healthcheck": "Health checks", "health check": "Health checks", "upgrade": "Upgrading paas", "api": "HTTP API",
+		"restore": "Backups and restore", "shell": "One-off jobs and shell access", "registry": "Deploy a Docker image",
+		"dashboard": "Dashboard", "dyno": "Migrating from Heroku", "topics": "Pages of the manual", "rate limit": "Rate limits",
+		"alerts": "paas alerts", "alerts.md": "Alerts", "services": "paas databases", "databases restore": "paas databases restore",
+		"high availability": "Sections about", "code env": "error code env", "H-timeout": "error code H-timeout", "7": "exit code 7",
+		// The topics of earlier releases.
+		"exit-codes": "Exit codes", "limits": "Limits", "cluster": "Cluster", "environment": "CLI environment variables",
+		"apps-of-folders": "Select an app", "paas.toml": "paas.toml reference", "volumes": "Volumes", "databases": "Databases",
+		"cron": "Cron jobs", "procfile": "Procfile", "app.json": "app.json", "codes": "Error codes",
+	} {
+		if out, _, code := paasIn(t, strings.Fields("help "+words)...); code != 0 || !strings.HasPrefix(out, firstLine) {
+			t.Errorf("paas help %s: exit %d, want %q first:\n%.200s", words, code, firstLine, out)
 		}
 	}
 }

@@ -2,42 +2,53 @@ package cli
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/identity"
 	"paas/router"
 )
 
-// The numbers in the limits topic match the router's defaults.
-func TestLimitsTopicHasTheRoutersNumbers(t *testing.T) {
-	l := router.Limits{}.WithDefaults()
-	for what, value := range map[string]string{
-		"for the TLS handshake, and " +
-			fmt.Sprintf("%g s for the head", l.Header.Seconds()): fmt.Sprintf("%g s", l.Handshake.Seconds()),
-		"for that head":                     fmt.Sprintf("%d KiB", l.HeaderBytes>>10),
-		"without a byte of the request":     fmt.Sprintf("%g s", l.Idle.Seconds()),
-		"from its end to the first byte":    fmt.Sprintf("%g s", l.FirstByte.Seconds()),
-		"without a byte from either side":   fmt.Sprintf("%g s", l.Idle.Seconds()),
-		"requests and WebSockets of one":    fmt.Sprintf("%d,%03d", l.InFlight/1000, l.InFlight%1000),
-		"that a connection is kept without": fmt.Sprintf("%g s", l.KeepAlive.Seconds()),
-	} {
-		if line := fmt.Sprintf("  %-27s %s", value, what); !strings.Contains(topics["limits"], line) {
-			t.Errorf("topic limits does not say %q", line)
-		}
+func TestManualHasTheCodesNumbers(t *testing.T) {
+	l, days := router.Limits{}.WithDefaults(), int(identity.NodeLife.Hours()/24)
+	want := map[string][]string{
+		"limits.md": {
+			fmt.Sprintf("TLS handshake | %g s", l.Handshake.Seconds()),
+			fmt.Sprintf("Time to send headers | %g s", l.Header.Seconds()),
+			fmt.Sprintf("Header size | %d KiB", l.HeaderBytes>>10),
+			fmt.Sprintf("Pause in a request body | %g s", l.Idle.Seconds()),
+			fmt.Sprintf("Time to first response byte | %g s", l.FirstByte.Seconds()),
+			fmt.Sprintf("except WebSockets | %g s", l.Idle.Seconds()),
+			fmt.Sprintf("keep-alive connection | %g s", l.KeepAlive.Seconds()),
+			fmt.Sprintf("per app and router | %d,%03d", l.InFlight/1000, l.InFlight%1000),
+			fmt.Sprintf("Process types | %d", cluster.MaxProcessTypes),
+			fmt.Sprintf("Volumes | %d", cluster.MaxVolumes),
+			fmt.Sprintf("Log drains | %d", cluster.MaxDrains),
+			fmt.Sprintf("environment variable | %d KiB", cluster.MaxConfigValueBytes>>10),
+		},
+		"cluster.md": {
+			fmt.Sprintf("After %g s without a heartbeat", mesh.NodeLease.Seconds()),
+			fmt.Sprintf("valid for %d days and renewed after %d", days, days*2/3),
+		},
+		"processes.md": {
+			fmt.Sprintf("has %g s to pass", cluster.DefaultBootLimit.Seconds()),
+			fmt.Sprintf("every %g s with a timeout of %g s", cluster.DefaultCheckInterval.Seconds(), cluster.DefaultCheckTimeout.Seconds()),
+			fmt.Sprintf("after %d consecutive failures", cluster.DefaultCheckFailures),
+			fmt.Sprintf("The default is %d MiB", cluster.DefaultMemoryBytes>>20),
+		},
 	}
-}
-
-// Every limit in the topic also appears in docs/limits.md.
-func TestLimitsPageHasTheTopicsNumbers(t *testing.T) {
-	page := documents(t)["../docs/limits.md"]
-	found := regexp.MustCompile(`(?m)^  (\d\S*(?: \S+)*)  +\S`).FindAllStringSubmatch(topics["limits"], -1)
-	if len(found) < 15 {
-		t.Errorf("only %d limits were found: %q", len(found), found)
+	for _, rule := range cluster.DefaultAlertRules() {
+		want["alerts.md"] = append(want["alerts.md"], "`"+string(rule.Name)+"`")
 	}
-	for _, limit := range found {
-		if !strings.Contains(page, "\n| "+limit[1]+" | ") {
-			t.Errorf("docs/limits.md does not have %q", limit[1])
+	pages := documents(t)
+	for page, texts := range want {
+		prose := strings.Join(strings.Fields(pages["../docs/"+page]), " ")
+		for _, text := range texts {
+			if !strings.Contains(prose, text) {
+				t.Errorf("docs/%s lacks %q", page, text)
+			}
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/manual"
 	"paas/cluster"
 	"paas/cluster/format"
 )
@@ -19,23 +20,44 @@ import (
 func writeManual(in *command.Invocation, dir string) error {
 	pages := map[string]string{"paas.1": rootPage(in.Root), "paas-codes.7": codesPage()}
 	addPages(pages, in.Root)
-	for name, text := range topics {
-		title, _, _ := strings.Cut(strings.TrimPrefix(text, "# "), "\n")
-		pages["paas-"+name+".7"] = manHead("paas-"+name, 7) + section("NAME", "paas-"+name+" \\- "+roff(title)) +
-			section("DESCRIPTION", literal(text))
+	for _, name := range manTopics() {
+		s, ok := manual.Topic(name)
+		if !ok {
+			s, _ = manual.Open(name)
+		}
+		pages["paas-"+name+".7"] = manHead("paas-"+name, 7) + section("NAME", "paas-"+name+" \\- "+roff(s.Title)) +
+			section("DESCRIPTION", literal(s.Text(display.Style{}, manColumns)))
+	}
+	for name, page := range maps.Clone(pages) {
+		if rest, ok := strings.CutPrefix(name, "paas-databases"); ok && strings.HasSuffix(name, ".1") {
+			pages["paas-services"+rest] = page // the command's former name
+		}
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return cluster.Invalid("man", "no manual pages were written").Because("%v", api.RootCause(err))
+		return cluster.Invalid("man", "cannot write the man pages").Because("%v", api.RootCause(err))
 	}
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(pages[name]), 0o644); err != nil {
-			return cluster.Invalid("man", "not all manual pages were written").Because("%v", api.RootCause(err))
+			return cluster.Invalid("man", "cannot write all man pages").Because("%v", api.RootCause(err))
 		}
 	}
 	return in.Print(map[string]any{"dir": dir, "pages": len(pages)}, func(o *display.Output) {
 		o.Done("%s are in %s", format.Count(len(pages), "manual page"), dir)
 		o.Next("man -l " + display.ShellWord(filepath.Join(dir, "paas.1")))
 	})
+}
+
+// manColumns fits the text of a man page, which is indented, on 80 columns.
+const manColumns = 72
+
+// manTopics returns the names of the help topics and of the manual's pages, sorted.
+func manTopics() []string {
+	names := manual.Topics()
+	for _, page := range manual.Pages() {
+		names = append(names, strings.TrimSuffix(page.Ref, ".md"))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // addPages adds the pages of the commands below v.
@@ -62,7 +84,7 @@ func rootPage(root *command.Verb) string {
 		}
 	}
 	b.WriteString(".SH FILES\n.TP\n.I ~/.config/paas\ncontexts and credentials\n.SH SEE ALSO\n")
-	for i, name := range append(slices.Sorted(maps.Keys(topics)), "codes") {
+	for i, name := range append(manTopics(), "codes") {
 		if i > 0 {
 			b.WriteString(",\n")
 		}
@@ -103,8 +125,8 @@ func commandPage(v *command.Verb) string {
 
 func codesPage() string {
 	var b strings.Builder
-	b.WriteString(manHead("paas-codes", 7) + section("NAME", "paas-codes \\- codes of errors") +
-		section("DESCRIPTION", "They are in the objects that --json prints, in the answers of the API, and on the router's pages.") + ".SH CODES\n")
+	b.WriteString(manHead("paas-codes", 7) + section("NAME", "paas-codes \\- error codes") +
+		section("DESCRIPTION", "They appear in --json output, API responses and the router's error pages.") + ".SH CODES\n")
 	for _, h := range allCodes() {
 		fmt.Fprintf(&b, ".TP\n.B %s\n%s\n.br\n%s\n", roff(h.codes), roff(h.why), roff(strings.ReplaceAll(h.do, "`", "")))
 	}

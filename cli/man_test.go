@@ -36,7 +36,7 @@ func TestManualHasAPageForEachCommand(t *testing.T) {
 	}
 	walk(p.Root)
 	for name, want := range map[string]string{"paas.1": ".BR paas-scale (1)", "paas-codes.7": ".B H\\-timeout",
-		"paas-exit-codes.7": "usage error"} {
+		"paas-exit-codes.7": "usage error", "paas-services-create.1": "paas databases create", "paas-router.7": "Rate limits"} {
 		if page, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(page), want) {
 			t.Errorf("%s has no %q: %v", name, want, err)
 		}

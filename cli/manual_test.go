@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"regexp"
 	"strings"
 	"testing"
@@ -100,17 +101,27 @@ func TestNamesAndFlagsAreUnambiguous(t *testing.T) {
 	})
 }
 
-// What the help shows of an app's files is what their parsers take.
-func TestHelpOfFilesIsTheirForm(t *testing.T) {
-	if m, err := detect.ParseManifest([]byte(topics["paas.toml"])); err != nil || m.App != "blog" ||
-		m.Processes["web"].Port != 8080 {
-		t.Errorf("paas.toml: %+v, %v", m, err)
+func TestManualsExampleFilesParse(t *testing.T) {
+	fence, count := regexp.MustCompile("(?s)```(toml|procfile|json)\n(.*?)```"), map[string]int{}
+	for file, text := range documents(t) {
+		for _, block := range fence.FindAllStringSubmatch(text, -1) {
+			var err error
+			switch kind, data := block[1], []byte(block[2]); {
+			case kind == "toml":
+				_, err = detect.ParseManifest(data)
+			case kind == "procfile":
+				_, err = detect.ParseProcfile(data)
+			case strings.HasSuffix(file, "from-heroku.md"):
+				_, err = detect.ParseAppJSON(data)
+			default:
+				err = json.Unmarshal(data, new(any))
+			}
+			if count[block[1]]++; err != nil {
+				t.Errorf("%s: %v:\n%s", file, err, block[2])
+			}
+		}
 	}
-	if p, err := detect.ParseProcfile([]byte(topics["procfile"])); err != nil || len(p) != 3 {
-		t.Errorf("Procfile: %v, %v", p, err)
-	}
-	_, text, _ := strings.Cut(topics["app.json"], "\n\n")
-	if a, err := detect.ParseAppJSON([]byte(text)); err != nil || len(a.Env) != 3 || len(a.Warnings) > 0 {
-		t.Errorf("app.json: %+v, %v", a, err)
+	if len(count) != 3 {
+		t.Errorf("examples by kind: %v", count)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/cli/command"
+	"paas/cli/manual"
 )
 
 // TestOtherNamesLeadToCommands: each hint can be typed, and no name hides a
@@ -23,7 +24,7 @@ func TestOtherNamesLeadToCommands(t *testing.T) {
 		}
 	}
 	for name, topic := range command.TopicNames {
-		if topics[topic] == "" || command.OtherNames[name] != "" {
+		if _, ok := manual.Topic(topic); !ok || command.OtherNames[name] != "" {
 			t.Errorf("%s leads to the topic %q, which is none, or to a command, too", name, topic)
 		}
 		if v, _, _, _ := command.Resolve(root, []string{name}); v != root {

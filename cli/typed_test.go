@@ -96,7 +96,7 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 		{"", "addons:create|heroku-postgresql", 2, "see: paas help databases", ""},
 		{"", "ls", 2, "did you mean: paas apps\n", ""},
 		{"", "dashboard", 2, "did you mean: paas open --dashboard", ""},
-		{"", "help|foo", 2, "see: paas help\n", "did you mean"},
+		{"", "help|foo", 2, "paas help topics", "did you mean"},
 		{"", "-v", 0, "paas ", "Usage"},
 		{"shop", "exec|sh", 2, "example: paas exec web.1 sh", ""},
 		{"shop", "volumes|--all", 0, "old\tlogs", ""},
@@ -114,7 +114,7 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 		{"shop", "domains|remove|MÜLLER.example", 0, "domain xn--mller-kva.example removed", ""},
 
 		{"", "docs", 2, "see: paas --help", "down"},
-		{"", "help|docs", 2, "see: paas help", "down"},
+		{"", "help|doks", 2, "paas help topics", "down"},
 		{"", "lgos", 2, "did you mean: paas logs", ""},
 	} {
 		code, said := say(c.folder, strings.Split(c.line, "|")...)

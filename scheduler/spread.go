@@ -65,7 +65,7 @@ func (s *spread) least() int {
 	return max(0, least)
 }
 
-// maxSkew is how many replicas live zones may differ by (docs/architecture.md, "Decisions").
+// maxSkew is how many replicas live zones may differ by (docs/architecture.md, "State and scheduling").
 const maxSkew = 1
 
 // refuses reports whether a host's zone may not have one more, when a live zone

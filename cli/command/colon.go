@@ -96,7 +96,8 @@ var TopicNames = map[string]string{
 	"addons": "databases", "db": "databases", "valkey": "databases",
 	"postgres": "databases", "postgresql": "databases", "pg": "databases", "mysql": "databases", "mariadb": "databases",
 	"redis": "databases", "mongo": "databases",
-	"buildpacks": "paas.toml", "buildpack": "paas.toml", "storage": "volumes",
+	"buildpacks": "buildpacks", "buildpack": "buildpacks", "storage": "volumes",
+	"restore": "restore", "upgrade": "upgrade", "sso": "sso", "healthcheck": "healthcheck", "dyno": "heroku",
 }
 
 // WithoutColon rewrites the command of words from Heroku's spelling

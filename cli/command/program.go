@@ -36,10 +36,7 @@ func (p *Program) Run(ctx context.Context, words []string) error {
 	}
 	p.Out.JSON = slices.Contains(head, "--json") || p.Env("PAAS_OUTPUT") == "json"
 	words, ours := WithoutColon(p.Root, words)
-	a, err := Arrange(p.Root, words)
-	if err == nil {
-		a, err = onlyApp(readApp(a))
-	}
+	a, err := Parse(p.Root, words)
 	if a.Stray != "" {
 		return p.notACommand(a)
 	}
@@ -62,6 +59,15 @@ func (p *Program) Run(ctx context.Context, words []string) error {
 		return err
 	}
 	return p.dispatch(ctx, a)
+}
+
+// Parse is Arrange, and also turns an argument that can only be an app into the flag --app.
+func Parse(root *Verb, words []string) (ParsedLine, error) {
+	a, err := Arrange(root, words)
+	if err != nil {
+		return a, err
+	}
+	return onlyApp(readApp(a))
 }
 
 // dispatch hands the line to urfave/cli, which reads the flags' values.

@@ -8,9 +8,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/cli/display"
+	"paas/cli/manual"
 )
 
-// AsksHelp reports whether a line asks for help: it does so wherever -h stands.
+// AsksHelp reports whether a line asks for help. -h can be at any position.
 func AsksHelp(a ParsedLine, words []string) bool {
 	return len(words) == 0 || slices.Contains(a.Flags, "--help") || a.Verb.Parent == nil && len(a.Args) == 0 && len(a.Flags) == 0
 }
@@ -50,7 +51,7 @@ func (p *Program) RootHelp() string {
 		}
 	}
 	b.WriteString("\nExamples     paas apps create && git push paas main\n             paas logs -f -p web -n 50\n")
-	b.WriteString("More         paas help COMMAND · paas COMMAND -h · paas help exit-codes\n")
+	b.WriteString("More         paas help COMMAND · paas help topics · paas help exit-codes\n")
 	return b.String()
 }
 
@@ -84,6 +85,9 @@ func (p *Program) VerbHelp(v *Verb, width int) string {
 		if line := FlagHelp(f); line != "" {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
+	}
+	if ref := manual.ForCommand(strings.Fields(v.Path())[0]); ref != "" {
+		fmt.Fprintf(&b, "\n%s\n  paas help %s\n", s.Bold("Manual"), ref)
 	}
 	return b.String()
 }

@@ -66,7 +66,7 @@ func benchCases(t *testing.T) []benchCase {
 	}
 }
 
-// TestBenchBuild prints the rows of the table in docs/languages.md. PAAS_BENCH_DOCKER names a docker
+// TestBenchBuild prints the rows of the table in docs/benchmarks.md. PAAS_BENCH_DOCKER names a docker
 // command that builds with BuildKit, if the one on the path cannot.
 func TestBenchBuild(t *testing.T) {
 	b, id := newBuilder(t)

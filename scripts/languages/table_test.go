@@ -57,12 +57,12 @@ func note(test, limit string, result *builder.Result, log string) {
 }
 
 const (
-	tableFile  = "../../docs/languages.md"
+	tableFile  = "README.md"
 	tableBegin = "<!-- make languages writes this table -->\n"
 	tableEnd   = "<!-- end of the table -->\n"
 )
 
-// TestMain writes the table of the manual. Only a run of all tests without a failure removes
+// TestMain writes the table in README.md. Only a run of all tests without a failure removes
 // rows.
 func TestMain(m *testing.M) {
 	code := m.Run()
@@ -96,7 +96,7 @@ func writeTable(all bool) error {
 	for _, row := range results.rows {
 		add(row)
 	}
-	table := "| language | app | told by | built on | runs |\n|---|---|---|---|---|\n"
+	table := "| language | app | detected by | base image | command |\n|---|---|---|---|---|\n"
 	for _, key := range slices.Sorted(maps.Keys(rows)) {
 		table += rows[key]
 	}

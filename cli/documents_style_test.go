@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"paas/cli/manual"
+)
+
+// maxManualWords limits the README and the pages of docs that are not generated.
+const maxManualWords = 18_000
+
+func TestManualStaysShort(t *testing.T) {
+	words := 0
+	for file, text := range documents(t) {
+		if !strings.Contains(text, generatedMark) && file != "../CONTRIBUTING.md" {
+			words += len(strings.Fields(text))
+		}
+	}
+	if words > maxManualWords {
+		t.Errorf("the manual has %d words, the budget is %d: shorten a page, or move design notes to a DESIGN.md", words, maxManualWords)
+	}
+}
+
+func TestStandardTermsAreInHeadings(t *testing.T) {
+	const terms = "cache, cron, environment variables, health check, SSO, RBAC, zero-downtime, reverse proxy, WAL, PITR, " +
+		"point-in-time, rate limit, TLS, SSL, HTTPS, rollback, autoscaling, scale to zero, high availability, private networking, " +
+		"monorepo, 2FA, TOTP, troubleshooting, CI, GitHub Actions"
+	for term := range strings.SplitSeq(terms, ", ") {
+		if len(manual.Search(term)) == 0 {
+			t.Errorf("no heading has %q", term)
+		}
+	}
+}
+
+func TestManualStyle(t *testing.T) {
+	question := regexp.MustCompile(`(?m)^#+ (What|Who|Which|Where|When)\b.*`)
+	testReport := regexp.MustCompile(`make (bench-|faults)\S*|\bTest[A-Z]\w+`)
+	for _, page := range manual.Pages() {
+		if found := question.FindString(page.Markdown); found != "" {
+			t.Errorf("%s: %q: name the feature in the heading", page.Ref, found)
+		}
+		if found := testReport.FindString(page.Markdown); found != "" && page.Ref != "benchmarks.md" {
+			t.Errorf("%s names %q: measurements belong in benchmarks.md", page.Ref, found)
+		}
+	}
+}

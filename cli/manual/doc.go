@@ -1,0 +1,2 @@
+// Package manual finds sections of the manual in docs/ by topic or heading, and formats them for a terminal.
+package manual

@@ -1,0 +1,133 @@
+package manual
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"paas/cli/display"
+)
+
+func TestTopicsAndCommandsReferToSections(t *testing.T) {
+	seen := map[string]bool{}
+	for _, row := range slices.Concat(topics, commandRefs) {
+		if s, ok := Open(row.ref); !ok || s.Ref != row.ref {
+			t.Errorf("%s: section %s not found", row.names, row.ref)
+		}
+	}
+	for _, row := range topics {
+		for name := range strings.FieldsSeq(row.names) {
+			if seen[name] {
+				t.Errorf("topic %s is defined twice", name)
+			}
+			seen[name] = true
+		}
+	}
+	if !slices.IsSorted(Topics()) {
+		t.Errorf("topics are not sorted: %q", Topics())
+	}
+}
+
+func TestSectionEndsAtTheNextHeadingOfItsLevel(t *testing.T) {
+	s, _ := Open("docs/router#access-control")
+	if !strings.Contains(s.Markdown, "### Rate limits") || strings.Contains(s.Markdown, "## Sticky sessions") {
+		t.Errorf("got:\n%s", s.Markdown)
+	}
+	for _, ref := range []string{"", "nothing", "router#nothing", "../README.md", "doc.go"} {
+		if s, ok := Open(ref); ok {
+			t.Errorf("Open(%q) = %s", ref, s.Ref)
+		}
+	}
+}
+
+func TestSearch(t *testing.T) {
+	for query, want := range map[string][]string{
+		"rate limit":    {"router.md#rate-limits"},
+		"Zero-Downtime": {"deploying.md#zero-downtime-deployments"},
+		"monorepo":      {"deploying.md#monorepos"},
+		"scale to zero": {"scaling.md#scale-to-zero"},
+		"high availability": {"cluster.md#set-up-a-high-availability-cluster",
+			"databases.md#high-availability-and-failover"},
+		"the": nil, "": nil, "xyzzy": nil,
+	} {
+		var got []string
+		for _, s := range Search(query) {
+			got = append(got, s.Ref)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("Search(%q) = %q, want %q", query, got, want)
+		}
+	}
+}
+
+func TestText(t *testing.T) {
+	s := Section{Ref: "cache.md#title", Markdown: `## Title
+
+<!-- hidden -->
+
+A **bold** [link](router.md#rate-limits), [another](https://example.com)
+and [a local one](#cache-size).
+
+1. An item that is long enough to be wrapped
+   at the margin.
+2. Another.
+
+    paas logs --source router --query 'status:>=400' --since 2h
+
+` + "```toml\n# comment\n[build]\n```" + `
+
+| Key | Value |
+|---|---|
+| ` + "`a`" + ` | one \| two, and more words than fit on a line |
+
+| A long first heading | B | C |
+|---|---|---|
+| x | | z |
+`}
+	want := `Title
+
+A bold link, another
+(https://example.com) and a local one.
+
+1. An item that is long enough to be
+   wrapped at the margin.
+2. Another.
+
+    paas logs --source router --query 'status:>=400' --since 2h
+
+    # comment
+    [build]
+
+  Key  Value
+  a    one | two, and more words than
+       fit on a line
+
+  x
+      C: z
+
+See also
+    paas help router.md#rate-limits
+    paas help cache.md#cache-size
+`
+	if diff := cmp.Diff(want, s.Text(display.Style{}, 40)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestPagesFitTheTerminal(t *testing.T) {
+	for _, page := range Pages() {
+		for _, columns := range []int{60, 80, 120} {
+			for line := range strings.Lines(page.Text(display.Style{Color: true}, columns)) {
+				isCode := strings.Contains(page.Markdown, strings.TrimSpace(line)+"\n") && strings.HasPrefix(line, "    ")
+				if width(line) > columns+1 && len(strings.Fields(line)) > 1 && !isCode && !strings.Contains(line, "paas help") {
+					t.Errorf("%s at %d columns: %s", page.Ref, columns, line)
+				}
+				if strings.Contains(line, "](") || strings.Contains(line, "|---") || strings.Contains(line, "```") {
+					t.Errorf("%s shows markup: %s", page.Ref, line)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package manual
+
+import (
+	"slices"
+	"strings"
+)
+
+// topics maps names to sections. The first name is the one that lists and man pages use. A topic takes precedence over
+// a command or an error code of the same name.
+var topics = []struct{ names, ref string }{
+	{"api rest openapi", "api.md"},
+	{"app.json", "from-heroku.md#appjson"},
+	{"apps-of-folders", "cli.md#select-an-app"},
+	{"backups", "backups.md"},
+	{"buildpacks buildpack", "builds.md#buildpacks"},
+	{"cluster ha", "cluster.md"},
+	{"cron schedule scheduler jobs", "processes.md#cron-jobs"},
+	{"databases addons db postgres postgresql pg mysql mariadb redis valkey mongo", "databases.md"},
+	{"env envs vars secrets", "environment-variables.md"},
+	{"environment", "cli.md#cli-environment-variables"},
+	{"exit-codes", "cli.md#exit-codes"},
+	{"healthcheck healthchecks health health-check", "processes.md#health-checks"},
+	{"heroku dyno dynos dokku", "from-heroku.md"},
+	{"limits", "limits.md"},
+	{"paas.toml toml", "paas-toml.md"},
+	{"procfile", "processes.md#procfile-and-background-workers"},
+	{"registry image images", "deploying.md#deploy-a-docker-image"},
+	{"restore", "backups.md"},
+	{"shell ssh", "processes.md#one-off-jobs-and-shell-access"},
+	{"sso oidc", "users.md#single-sign-on-sso-with-openid-connect-oidc"},
+	{"tls ssl https acme letsencrypt", "domains-and-tls.md"},
+	{"upgrade update", "upgrading.md"},
+	{"volumes storage", "volumes.md"},
+}
+
+// commandRefs maps commands to the sections that explain them.
+var commandRefs = []struct{ names, ref string }{
+	{"access users token", "users.md"},
+	{"alerts", "alerts.md"},
+	{"apps restart", "apps.md"},
+	{"autoscale scale", "scaling.md"},
+	{"backup", "backups.md"},
+	{"build builds rebuild", "builds.md"},
+	{"cache", "cache.md"},
+	{"certs domains trust", "domains-and-tls.md"},
+	{"cluster nodes join agent", "cluster.md"},
+	{"config", "environment-variables.md"},
+	{"context", "cli.md#contexts"},
+	{"databases", "databases.md"},
+	{"deploy deployments releases rollback git", "deploying.md"},
+	{"doctor status", "troubleshooting.md"},
+	{"link links unlink", "private-networking.md"},
+	{"logs metrics top events drains", "logs-and-metrics.md"},
+	{"maintenance traffic", "router.md"},
+	{"ps run runs exec cp proxy", "processes.md"},
+	{"up down server login", "install.md"},
+	{"volumes", "volumes.md"},
+}
+
+// Topic returns the section for a topic's name or alias.
+func Topic(name string) (Section, bool) {
+	for _, t := range topics {
+		if slices.Contains(strings.Fields(t.names), name) {
+			return Open(t.ref)
+		}
+	}
+	return Section{}, false
+}
+
+// Topics returns the main names of all topics, sorted.
+func Topics() []string {
+	var names []string
+	for _, t := range topics {
+		names = append(names, strings.Fields(t.names)[0])
+	}
+	return names
+}
+
+// ForCommand returns the reference of the section that explains a top-level command, or "".
+func ForCommand(name string) string {
+	for _, c := range commandRefs {
+		if slices.Contains(strings.Fields(c.names), name) {
+			return c.ref
+		}
+	}
+	return ""
+}
