@@ -175,7 +175,8 @@ func (s *Metrics) appStarts(only []string) (values []string) {
 	return values
 }
 
-var errNoStores = errors.New("no server stores telemetry")
+// errNoStores is also a response between servers. Its text must not change, because other versions match it.
+var errNoStores = errors.New("no server keeps any telemetry")
 
 // visibleApps returns the apps whose metrics the caller may see, or nil for all.
 func (s *Metrics) visibleApps(ctx context.Context) []string {
