@@ -140,7 +140,7 @@ func (a Actor) NeedDrain(app cluster.AppName) error {
 		return a.Need(role, app)
 	case !a.May(role, ""):
 		return cluster.Errorf(cluster.KindForbidden, "scope", "permission denied for this token").
-			Because("a cluster-wide log drain requires the operator or admin scope").
+			Because("a cluster-wide log drain requires the cluster-wide operator role, or an admin token").
 			WithHint("add a log drain for one app: paas drains add URL -a APP")
 	}
 	return nil

@@ -233,7 +233,7 @@ func invalidRequest(registry huma.Registry, hc huma.Context, m *huma.ErrorModel)
 func complaint(registry huma.Registry, op *huma.Operation, d *huma.ErrorDetail) string {
 	where := printable(d.Location)
 	switch {
-	case d.Message == "unexpected property":
+	case d.Message == "unexpected property": // the CLI matches "is not known" to detect an older server
 		return where + " is not known" + didYouMean(registry, op, d.Location)
 	case d.Message == "unknown query parameter":
 		return where + " is not known"

@@ -114,7 +114,7 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 		{"shop", "domains|remove|MÜLLER.example", 0, "domain xn--mller-kva.example removed", ""},
 
 		{"", "docs", 2, "see: paas --help", "down"},
-		{"", "help|doks", 2, "paas help topics", "down"},
+		{"", "help|docs", 0, "Pages of the manual", "down"},
 		{"", "lgos", 2, "did you mean: paas logs", ""},
 	} {
 		code, said := say(c.folder, strings.Split(c.line, "|")...)

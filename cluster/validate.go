@@ -113,7 +113,7 @@ func (p Process) validate(t ProcessType) error {
 	case p.ReservedBytes < 0 || p.ReservedBytes > p.MemoryBytes:
 		return bad("reserved memory of %d bytes is not between 0 and the memory limit, %d", p.ReservedBytes, p.MemoryBytes)
 	case p.CPUMilli < 0 || p.CPUMilli > maxCPUMilli:
-		return bad("CPU limit %dm is not between 0 and %dm", p.CPUMilli, maxCPUMilli)
+		return bad("CPU reservation %dm is not between 0 and %dm", p.CPUMilli, maxCPUMilli)
 	case int(p.Protocol) >= len(protocolNames):
 		return bad("its protocol is unknown")
 	case p.StopGrace < 0 || p.StopGrace > maxWait:

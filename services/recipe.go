@@ -93,7 +93,7 @@ func Find(kind string) (*Recipe, error) {
 			return r, nil
 		}
 		if slices.Contains(r.Aliases, strings.ToLower(kind)) {
-			hint = "its clients work with " + known + ": paas databases create " + known + " NAME"
+			hint = "use " + known + ", which is compatible: paas databases create " + known + " NAME"
 		}
 	}
 	return nil, cluster.Invalid("service_kind", "unknown database kind").WithHint(hint)

@@ -133,7 +133,7 @@ exec 3<"$dump"
 rm "$dump"
 dump=/proc/$$/fd/3
 cat >"$dump"
-[ "$(tail -c 16 "$dump")" = "` + InputEnd + `" ] || { echo "the dump did not arrive whole" >&2; exit 1; }
+[ "$(tail -c 16 "$dump")" = "` + InputEnd + `" ] || { echo "the upload of the dump is incomplete" >&2; exit 1; }
 truncate -s -16 "$dump"
 `
 	// InputEnd has to follow the input of Load. It has 16 bytes.

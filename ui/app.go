@@ -14,6 +14,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // appFacts holds the API responses for an app's main page.
@@ -186,7 +187,7 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	}
 	if a.Pair != nil {
 		p.Line = fmt.Sprintf("%s. %s.1 is the primary. Standby: %s.",
-			capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), a.Pair)
+			capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), format.Terms(a.Pair.String()))
 	}
 	if j.Condition == degraded && newestFailed(a) {
 		p.Why = &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, ago(a.Last.FinishedAt, now)),

@@ -99,7 +99,7 @@ func (s tunnelStatus) String() string {
 	case tunnelNotThere:
 		return "the replica is no longer running there"
 	case tunnelRefused:
-		return "its container refused the connection"
+		return "cannot connect to its container"
 	case tunnelForbidden:
 		return "this node has no router and may not connect to it"
 	case tunnelFull:

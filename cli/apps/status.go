@@ -46,7 +46,7 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 		nodes, leader := o.State(display.Good, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes)), s.Leader
 		switch {
 		case s.Leader == "": // only the leader receives heartbeats
-			nodes, leader = o.State(display.Idle, fmt.Sprintf("%d; which of them are up is not known", s.Nodes)), "none"
+			nodes, leader = o.State(display.Idle, o.Terms(fmt.Sprintf("%d; which of them are up is not known", s.Nodes))), "none"
 		case s.NodesUp < s.Nodes:
 			nodes = o.State(display.Bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
 		}

@@ -233,11 +233,10 @@ func exchangeToken(ctx context.Context, t *command.Target, name, version string)
 		return nil, err
 	}
 	t.Token = cluster.Redacted(made.Text)
-	if client, err = t.Client(version); err != nil {
-		return nil, err
-	}
-	if who, err := client.Whoami(ctx); err == nil {
-		return who, nil
+	if client, err := t.Client(version); err == nil {
+		if who, err := client.Whoami(ctx); err == nil {
+			return who, nil
+		}
 	}
 	// The one-time token is spent, so the login must not fail now. The scope approximates the role.
 	return &api.Actor{Token: made.ID, Name: cmp.Or(string(made.User), made.Name), Scope: made.Scope, Apps: made.Apps}, nil

@@ -40,7 +40,7 @@ func providerVerb() *command.Verb {
 						Usage: "`CLAIM`: token claim that lists a user's groups; defaults to groups"},
 					&cli.BoolFlag{Name: "trust-email",
 						Usage: "treat email addresses as verified even if the provider does not mark them so"},
-					&cli.DurationFlag{Name: "session", Usage: "`DURATION`: lifetime of a browser session; defaults to 24h"},
+					&cli.DurationFlag{Name: "session", Usage: "`DURATION`: lifetime of sessions and tokens obtained through SSO; defaults to 24h"},
 					&cli.StringFlag{Name: "ca", Usage: "`FILE`: trust only these CA certificates for the provider"},
 				}, Examples: []string{"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --group ops=operator --group blog-team=developer@blog",
 					"paas users provider set https://accounts.google.com --client-id ID --client-secret - --default viewer --domain example.com"}},

@@ -98,7 +98,7 @@ func listTokens(ctx context.Context, in *command.Invocation) error {
 	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, t := range list {
-			apps, until := "all", "never ends"
+			apps, until := "all", o.Terms("never ends")
 			if len(t.Apps) > 0 {
 				apps = display.Join(t.Apps)
 			}

@@ -8,7 +8,7 @@ import (
 )
 
 // RetryLine returns the invocation's command line, for hints that suggest running it again. It has the same flags and
-// arguments, so it selects the same app in the same way. The values of --env may be secrets and are left out.
+// arguments, so it selects the same app in the same way. Secrets, including the values of --env, are left out.
 func (in *Invocation) RetryLine() string {
 	words := []string{"paas", in.Verb.Path()}
 	table := FlagTable(in.Verb.AllFlags())
@@ -22,6 +22,8 @@ func (in *Invocation) RetryLine() string {
 		case name == "env":
 			key, _, _ := strings.Cut(value, "=")
 			words = append(words, "--env", display.ShellWord(key)+"=…")
+		case name == "token" || name == "secret" || name == "client-secret":
+			words = append(words, "--"+name, "-")
 		default:
 			words = append(words, "--"+name, display.ShellWord(value))
 		}

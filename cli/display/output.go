@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Output writes an invocation's data to Out, and everything else to Err.
@@ -202,6 +203,14 @@ func (o *Output) State(g Glyph, word string) string {
 		return word
 	}
 	return string(g) + " " + word
+}
+
+// Terms is format.Terms on a terminal, and returns value unchanged for programs.
+func (o *Output) Terms(value string) string {
+	if o.OutTTY {
+		return format.Terms(value)
+	}
+	return value
 }
 
 // ParseColor checks --color.

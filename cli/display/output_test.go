@@ -59,3 +59,11 @@ func TestColourIsDecidedInOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestTermsChangeOnlyOnATerminal(t *testing.T) {
+	for tty, want := range map[bool]string{true: "in sync, synchronous", false: "in step, synchronous"} {
+		if got := (&Output{OutTTY: tty}).Terms("in step, synchronous"); got != want {
+			t.Errorf("terminal %v: got %q, want %q", tty, got, want)
+		}
+	}
+}

@@ -65,7 +65,7 @@ func judgeKernel(f kernelFacts) []display.Finding {
 	missing(f.CgroupPIDs, "pids cgroups",
 		"without them, one app can exhaust the host's process IDs",
 		"use a kernel with CONFIG_CGROUP_PIDS, such as a distribution kernel")
-	missing(f.Nftables, "packet filter (nf_tables or ip_tables)", "apps could reach the host's own services",
+	missing(f.Nftables, "packet filter (nf_tables or ip_tables)", "apps can reach services on the host",
 		"load it: sudo modprobe nf_tables")
 	missing(f.Seccomp, "seccomp", "without it, Docker cannot restrict the system calls of apps",
 		"use a kernel with CONFIG_SECCOMP_FILTER, such as a distribution kernel")

@@ -152,12 +152,12 @@ func showNode(ctx context.Context, in *command.Invocation) error {
 func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string {
 	router := "none"
 	if n.Router {
-		router = "its table was not heard of yet"
+		router = o.Terms("its table was not heard of yet")
 		if n.RouterIndex > 0 {
 			router = fmt.Sprintf("serves the table of index %d", n.RouterIndex)
 		}
 	}
-	heard := "not since this leader leads"
+	heard := o.Terms("not since this leader leads")
 	if !n.LastHeard.IsZero() {
 		heard = display.Age(now.Sub(n.LastHeard)) + " ago"
 	}

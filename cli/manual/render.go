@@ -18,11 +18,12 @@ const (
 
 var (
 	linkRE = cluster.Pattern(`!?\[([^\[\]]*)\]\(([^()]*)\)`)
+	codeRE = cluster.Pattern("`[^`]*`")
 	itemRE = cluster.Pattern(`^(\*|\d+\.) `)
 )
 
-// Text formats s for a terminal with the given number of columns; 0 means a pipe. Code is never wrapped, so that it
-// can be copied. Only the Markdown that the manual uses is supported.
+// Text formats s for a terminal with the given number of columns; 0 means a pipe. Code blocks are not wrapped, so
+// that they can be copied. Only the Markdown that the manual uses is supported.
 func (s Section) Text(style display.Style, columns int) string {
 	page, _, _ := strings.Cut(s.Ref, "#")
 	r := &renderer{style: style, width: maxWidth, page: page}
@@ -32,7 +33,7 @@ func (s Section) Text(style display.Style, columns int) string {
 	for lines := strings.Split(strings.TrimSpace(s.Markdown), "\n"); len(lines) > 0; {
 		lines = lines[r.block(lines):]
 	}
-	r.links = slices.DeleteFunc(r.links, func(ref string) bool { return strings.HasPrefix(ref, s.Ref) })
+	r.links = slices.DeleteFunc(r.links, func(ref string) bool { return ref == s.Ref || strings.HasPrefix(ref, s.Ref+"#") })
 	if len(r.links) > 0 {
 		r.out.WriteString("\n" + style.Bold("See also") + "\n")
 		for _, ref := range r.links {
@@ -105,10 +106,19 @@ func (r *renderer) inline(text string) string {
 	return strings.ReplaceAll(text, "**", "")
 }
 
-// wrap writes text after the prefix first, and continues on lines with the prefix rest.
+// wrap writes text after the prefix first, and continues on lines with the prefix rest. It keeps inline code
+// on one line if that fits.
 func (r *renderer) wrap(first, rest, text string) {
+	const nonBreaking = "\x00"
+	text = codeRE().ReplaceAllStringFunc(text, func(code string) string {
+		if width(rest+code)+len("().") > r.width { // leave room for punctuation
+			return code
+		}
+		return strings.ReplaceAll(code, " ", nonBreaking)
+	})
 	line, empty := first, true
 	for word := range strings.FieldsSeq(text) {
+		word = strings.ReplaceAll(word, nonBreaking, " ")
 		if !empty && width(line)+1+width(word) > r.width {
 			r.out.WriteString(line + "\n")
 			line, empty = rest, true

@@ -45,7 +45,7 @@ func Open(ref string) (Section, bool) {
 }
 
 // Search returns the sections whose heading contains all words of query. Case, punctuation and a plural s are ignored.
-// If a page's title matches, its sections are not listed. A heading with exactly these words is the only result.
+// If a page's title matches, its sections are not listed. Headings with exactly these words come first.
 func Search(query string) []Section {
 	want := stems(query)
 	if len(want) == 0 {
@@ -58,9 +58,6 @@ func Search(query string) []Section {
 		}
 		for i, s := range sections(name) {
 			have := stems(s.Title)
-			if slices.Equal(have, want) {
-				return []Section{s}
-			}
 			if slices.ContainsFunc(want, func(w string) bool { return !slices.Contains(have, w) }) {
 				continue
 			}
@@ -69,6 +66,8 @@ func Search(query string) []Section {
 			}
 		}
 	}
+	inexact := func(s Section) int { return min(1, len(stems(s.Title))-len(want)) }
+	slices.SortStableFunc(found, func(a, b Section) int { return inexact(a) - inexact(b) })
 	return found
 }
 

@@ -18,8 +18,9 @@ var topics = []struct{ names, ref string }{
 	{"databases addons db postgres postgresql pg mysql mariadb redis valkey mongo", "databases.md"},
 	{"env envs vars secrets", "environment-variables.md"},
 	{"environment", "cli.md#cli-environment-variables"},
+	{"errors", "error-codes.md"},
 	{"exit-codes", "cli.md#exit-codes"},
-	{"healthcheck healthchecks health health-check", "processes.md#health-checks"},
+	{"healthcheck healthchecks health health-check health-checks", "processes.md#health-checks"},
 	{"heroku dyno dynos dokku", "from-heroku.md"},
 	{"limits", "limits.md"},
 	{"paas.toml toml", "paas-toml.md"},
@@ -59,6 +60,7 @@ var commandRefs = []struct{ names, ref string }{
 
 // Topic returns the section for a topic's name or alias.
 func Topic(name string) (Section, bool) {
+	name = strings.ReplaceAll(name, " ", "-")
 	for _, t := range topics {
 		if slices.Contains(strings.Fields(t.names), name) {
 			return Open(t.ref)

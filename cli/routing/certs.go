@@ -88,7 +88,7 @@ func addCert(ctx context.Context, in *command.Invocation) error {
 	}
 	others, _ := in.Client.Certificates(ctx) // only for a hint; the certificate has been added
 	return in.Print(c, func(o *display.Output) {
-		o.Done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate),
+		o.Done("certificate %s added for %s, valid until %s", c.ID, coveredNames(c.Certificate),
 			c.NotAfter.Local().Format(time.DateOnly))
 		if c.Alone {
 			o.Warnf("the upload has no intermediate certificate, so some clients will not trust it. Add the chain: " +

@@ -16,6 +16,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // DomainsVerb returns the command "paas domains".
@@ -50,7 +51,8 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 			if d.Redirect != "" {
 				kind = "→ " + string(d.Redirect)
 			}
-			rows = append(rows, []string{string(d.Host), kind, certificateText(d), cmp.Or(d.Leads(), "-"), day(d.Expires),
+			rows = append(rows, []string{string(d.Host), kind, o.Terms(certificateText(d)),
+				o.Terms(cmp.Or(d.Leads(), "-")), day(d.Expires),
 				day(d.NextTry)})
 		}
 		o.Table([]string{"DOMAIN", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "RENEWS"}, rows)
@@ -164,7 +166,7 @@ func afterAdd(d *api.DomainInfo, server string) []string {
 	} else if d.DNS == api.DNSHere {
 		lines = append(lines, "DNS          it points to this cluster")
 	} else if d.DNS != "" {
-		lines = append(lines, "DNS          "+d.Leads())
+		lines = append(lines, "DNS          "+format.Terms(d.Leads()))
 	} else if !d.Host.Private() {
 		to := "the address of this cluster's router"
 		if u, err := url.Parse(server); err == nil {

@@ -212,10 +212,14 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 		all.Plan = services.PlanOf(*s.Service, s.Release).Name
 	}
 	return in.Print(all, func(o *display.Output) {
+		data := s.dataFields(volumes, archives)
+		for i := range data {
+			data[i][1] = o.Terms(data[i][1])
+		}
 		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()},
 			{"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
 			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}},
-			s.dataFields(volumes, archives)...))
+			data...))
 	})
 }
 

@@ -37,7 +37,7 @@ func VolumesVerb() *command.Verb {
 			attachVerb(), detachVerb(),
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "permanently delete a volume and its data",
 				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
-				About: "This is the only command that deletes a volume's data. The data survives deployments, destroying the\n" +
+				About: "Only destroy and destroy-orphan delete a volume's data. It survives deployments, destroying the\n" +
 					"app, paas down --purge and removing the node. To confirm, type the volume name or pass --confirm.",
 				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the volume name instead of a prompt"}},
 				Examples: []string{"paas volumes destroy data --confirm data"}},

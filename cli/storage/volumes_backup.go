@@ -47,7 +47,7 @@ func volumeDataVerbs() []*command.Verb {
 			Run: func(ctx context.Context, in *command.Invocation) error {
 				return backUp(ctx, in, cluster.VolumeName(in.Arg(0)))
 			},
-			About: "The backup is a consistent snapshot. The replica is paused while files that changed during the\n" +
+			About: "The backup is a crash-consistent snapshot. The replica is paused while files that changed during the\n" +
 				"backup are read again.",
 			Examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
 		{Name: "backups", Summary: "list volume backups, even of a destroyed app", Needs: command.NeedsApp,

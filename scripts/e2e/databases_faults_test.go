@@ -31,7 +31,7 @@ func TestFaultMariaDB(t *testing.T) {
 	h.fails("--reuse", "services", "create", "mariadb", "legacy")
 	h.must(h.home, "services", "create", "mariadb", "legacy", "--reuse")
 	h.must(h.home, "services", "export", "legacy", "legacy.sql")
-	h.fails("has tables already", "services", "import", "legacy", "legacy.sql")
+	h.fails("is not empty", "services", "import", "legacy", "legacy.sql")
 	h.must(h.home, "services", "create", "mariadb", "copy", "--plan", "tiny")
 	h.shell(h.home, "echo 'CREATE DEFINER=`root`@`localhost` VIEW everybody AS select * from people;' >>legacy.sql")
 	h.must(h.home, "services", "import", "copy", "legacy.sql")

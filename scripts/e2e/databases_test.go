@@ -43,7 +43,7 @@ func TestDatabases(t *testing.T) {
 
 	h.must(h.home, "services", "export", "cache", "cache.rdb")
 	h.must(h.home, "services", "export", "db", "db.dump")
-	h.fails("has tables already", "services", "import", "db", "db.dump")
+	h.fails("is not empty", "services", "import", "db", "db.dump")
 	h.must(h.home, "services", "psql", "db", "--", "-c", "drop table visits")
 	if _, said, code := h.shell(h.home, "(echo 'create table half (n int);'; seq -f 'insert into half values (%g);' 50000) | gzip >whole.gz; head -c 60000 whole.gz >half.gz"); code != 0 {
 		t.Fatal(said)

@@ -114,7 +114,7 @@ func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, 
 	host = written(host)
 	if host == st.Settings().Host(name) {
 		return cluster.Conflict("domain_default", "domain %s cannot be removed", host).Because("it is the app's default domain").
-			WithHint("add a custom domain with: paas domains add HOST -a " + string(name))
+			WithHint("add a custom domain with: paas domains add DOMAIN -a " + string(name))
 	}
 	if d, err := st.Domain(host); err != nil || d.App != name {
 		return noDomain(st, name, host)

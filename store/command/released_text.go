@@ -44,7 +44,7 @@ func (r rewording) undo(text string) string {
 const noCanary = "no-canary"
 
 // rewordings lists the phrases that changed after feature level 3, by a prefix of the event's action. Add a row when
-// you reword text that apply stores.
+// you reword text that apply stores. Once level 4 is released, new rows need a level of their own.
 var rewordings = []rewording{
 	{"alert.ended", "resolved: ", "over: "},
 	{"alert.set", " set with query: ", " fires for: "},
