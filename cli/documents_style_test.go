@@ -2,6 +2,7 @@ package cli
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,7 +29,7 @@ func TestStandardTermsAreInHeadings(t *testing.T) {
 		"point-in-time, rate limit, TLS, SSL, HTTPS, rollback, autoscaling, scale to zero, high availability, private networking, " +
 		"monorepo, 2FA, TOTP, troubleshooting, CI, GitHub Actions"
 	for term := range strings.SplitSeq(terms, ", ") {
-		if len(manual.Search(term)) == 0 {
+		if !slices.ContainsFunc(manual.Search(term), func(m manual.Match) bool { return m.InHeading }) {
 			t.Errorf("no heading has %q", term)
 		}
 	}

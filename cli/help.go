@@ -19,7 +19,7 @@ func helpVerb() *command.Verb {
 	return &command.Verb{Name: "help", Group: command.GroupSelf,
 		Summary: "show help for a command, a topic or an error code", Args: "[COMMAND... | TOPIC | [code] CODE]",
 		Takes: command.ZeroOrMore,
-		About: "Other words are looked up in the manual's headings. To list its pages, run: paas help topics",
+		About: "Other words are searched for in the manual. To list its pages, run: paas help topics",
 		Examples: []string{"paas help scale", "paas help tls", "paas help rate limit", "paas help H-timeout",
 			"paas help --schema > paas.schema.json"},
 		Flags: []cli.Flag{
@@ -51,7 +51,7 @@ func showHelp(_ context.Context, in *command.Invocation) error {
 	return lookUp(in, word)
 }
 
-// lookUp shows the first match for the arguments: a topic, a command, a page, an error code, or headings.
+// lookUp shows the first match for the arguments: a topic, a command, a page, an error code, or search results.
 func lookUp(in *command.Invocation, word string) error {
 	words, _ := command.WithoutColon(in.Root, in.Args)
 	v, _, left, _ := command.Resolve(in.Root, words)
@@ -66,14 +66,13 @@ func lookUp(in *command.Invocation, word string) error {
 		showSection(in, section, word)
 		return nil
 	}
-	code, sections := codePage(word), manual.Search(word)
+	code, matches := codePage(word), manual.Search(word)
 	switch {
 	case code != "":
-		in.Out.Page(code + sectionList("\nIn the manual", sections))
-	case len(sections) == 1:
-		showSection(in, sections[0], word)
-	case len(sections) > 1:
-		in.Out.Page(sectionList(fmt.Sprintf("Sections about %q", api.OneLine(word)), sections))
+		in.Out.Page(code + matchList("In the manual", matches))
+	case len(matches) > 0:
+		showSection(in, matches[0].Section, word)
+		in.Out.Page(matchList("Other matches", matches[1:]))
 	default:
 		return noHelp(in.Program, v, left)
 	}
@@ -91,13 +90,16 @@ func showSection(in *command.Invocation, s manual.Section, word string) {
 	}
 }
 
-func sectionList(title string, sections []manual.Section) string {
-	if len(sections) == 0 {
+// maxMatches limits the list of search results.
+const maxMatches = 4
+
+func matchList(title string, matches []manual.Match) string {
+	if len(matches) == 0 {
 		return ""
 	}
-	list := title + "\n"
-	for _, s := range sections {
-		list += fmt.Sprintf("  %s\n      paas help %s\n", s.Title, s.Ref)
+	list := "\n" + title + "\n"
+	for _, m := range matches[:min(len(matches), maxMatches)] {
+		list += fmt.Sprintf("  %s\n      paas help %s\n", m.Title, m.Ref)
 	}
 	return list
 }
@@ -109,7 +111,7 @@ func topicList() string {
 		fmt.Fprintf(&b, "  %-26s %s\n", page.Ref, page.Title)
 	}
 	b.WriteString("\nTopics (paas help TOPIC)\n  " + strings.Join(append(manual.Topics(), "codes"), " ") + "\n")
-	b.WriteString("\nTo search the headings, run: paas help WORDS\n")
+	b.WriteString("\nTo search the manual, run: paas help WORDS\n")
 	return b.String()
 }
 

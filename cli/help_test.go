@@ -71,7 +71,7 @@ func TestHelpOpensTheRightPage(t *testing.T) {
 		"restore": "Backups and restore", "shell": "One-off jobs and shell access", "registry": "Deploy a Docker image",
 		"dashboard": "Dashboard", "dyno": "Migrating from Heroku", "topics": "Pages of the manual", "rate limit": "Rate limits",
 		"alerts": "paas alerts", "alerts.md": "Alerts", "services": "paas databases", "databases restore": "paas databases restore",
-		"high availability": "Sections about", "code env": "error code env", "H-timeout": "error code H-timeout", "7": "exit code 7",
+		"git push": "Deploying with git push", "code env": "error code env", "H-timeout": "error code H-timeout", "7": "exit code 7",
 		// The topics of earlier releases.
 		"exit-codes": "Exit codes", "limits": "Limits", "cluster": "Cluster", "environment": "CLI environment variables",
 		"apps-of-folders": "Select an app", "paas.toml": "paas.toml reference", "volumes": "Volumes", "databases": "Databases",

@@ -154,6 +154,6 @@ func hasHelp(root *command.Verb, word string) bool {
 	_, isTopic := manual.Topic(word)
 	_, isPage := manual.Open(word)
 	v, _, _, _ := command.Resolve(root, []string{word})
-	return isTopic || isPage || v != root || codePage(word) != "" || len(manual.Search(word)) > 0 ||
+	return isTopic || isPage || v != root || codePage(word) != "" ||
 		word == strings.ToUpper(word) || slices.Contains([]string{"code", "codes", "topics"}, word)
 }

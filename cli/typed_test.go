@@ -81,7 +81,7 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 		{"shop", "config|ste", 2, "did you mean: paas config set", ""},
 		{"shop", "ps|blog|-a|shop", 2, "Two apps specified: shop and blog", ""},
 
-		{"shop", "scale|web:3", 0, "web is 3", ""},
+		{"shop", "scale|web:3", 0, "web scaled to 3", ""},
 		{"shop", "scale|3", 2, "paas scale web=3", ""},
 		{"shop", "scale|web|3", 2, "did you mean: paas scale web=3", "quantity"},
 		{"shop", "scale|web=-1", 2, "Invalid number of replicas in \"web=-1\"", ""},

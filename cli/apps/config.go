@@ -153,7 +153,7 @@ func changeConfig(ctx context.Context, in *command.Invocation, change api.Change
 	}
 	if res.Deployment == "" && !in.Out.JSON && !in.JSONStream() {
 		// The values are the same as before, or the app has no release yet.
-		in.Out.Done("%s: %s; no restart needed", done, keys)
+		in.Out.Done("%s %s; no restart needed", keys, done)
 		return nil
 	}
 	in.Out.Notef("%s %s and restarting %s … %s\n", doing, keys, in.App, display.VersionText(res.Release))

@@ -99,7 +99,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 	return in.Print(list, func(o *display.Output) {
 		var parts []string
 		for _, c := range change.Changes {
-			if part := fmt.Sprintf("%s is %d", c.Type, list.Formation[c.Type]); !slices.Contains(parts, part) {
+			if part := fmt.Sprintf("%s scaled to %d", c.Type, list.Formation[c.Type]); !slices.Contains(parts, part) {
 				parts = append(parts, part)
 			}
 		}

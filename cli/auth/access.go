@@ -90,7 +90,7 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(addedAccess{a, line}, func(o *display.Output) {
-		o.Done("%s is %s in %s", a.User, a.Role, in.App)
+		o.Done("%s now has the role %s in %s", a.User, a.Role, in.App)
 		if link != nil {
 			o.Notef("  %s can log in with this command. It works once and expires %s:\n", name,
 				link.ExpiresAt.Local().Format("2006-01-02 15:04"))

@@ -57,7 +57,7 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if !in.Out.JSON && res.Deployment != "" {
-		in.Out.Notef("  config was also rolled back; to undo: paas rollback\n")
+		in.Out.Notef("  to undo the rollback of code and config: paas rollback\n")
 	}
 	return nil
 }

@@ -222,14 +222,14 @@ func ParseColor(when string) error {
 	return cluster.Invalid("color", "invalid --color value %s", when).WithHint("use: auto, always or never")
 }
 
-// Fields prints pairs of names and values.
+// Fields prints pairs of names and values. On a terminal, the names are in the manual's terms.
 func (o *Output) Fields(pairs [][2]string) {
 	for _, p := range pairs {
 		if !o.OutTTY {
 			o.Printf("%s\t%s\n", p[0], p[1])
 			continue
 		}
-		o.Printf("%s %s\n", o.OutStyle.Dim(fmt.Sprintf("%-10s", p[0])), o.OutStyle.Tint(p[1]))
+		o.Printf("%s %s\n", o.OutStyle.Dim(fmt.Sprintf("%-10s", format.Terms(p[0]))), o.OutStyle.Tint(p[1]))
 	}
 }
 

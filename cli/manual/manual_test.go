@@ -42,22 +42,26 @@ func TestSectionEndsAtTheNextHeadingOfItsLevel(t *testing.T) {
 	}
 }
 
-func TestSearch(t *testing.T) {
-	for query, want := range map[string][]string{
-		"rate limit":    {"router.md#rate-limits"},
-		"Zero-Downtime": {"deploying.md#zero-downtime-deployments"},
-		"monorepo":      {"deploying.md#monorepos"},
-		"scale to zero": {"scaling.md#scale-to-zero"},
-		"high availability": {"cluster.md#set-up-a-high-availability-cluster",
-			"databases.md#high-availability-and-failover"},
-		"the": nil, "": nil, "xyzzy": nil,
+func TestSearchFindsEverydayTasks(t *testing.T) {
+	for query, want := range map[string]string{
+		"git push": "deploying.md", "roll back": "deploying.md#rollback", "migrations": "deploying.md#release-command-and-migrations",
+		"Zero-Downtime": "deploying.md#zero-downtime-deployments", "monorepo": "deploying.md#monorepos",
+		"environment variable": "environment-variables.md", "add a health check": "processes.md#health-checks",
+		"background worker": "processes.md#procfile-and-background-workers", "scale to zero": "scaling.md#scale-to-zero",
+		"add postgres":     "databases.md#add-a-postgres-database-to-an-app",
+		"restore database": "backups.md#restore-a-database-point-in-time-recovery-pitr",
+		"read only access": "users.md#read-only-access-to-a-single-app", "contractor": "users.md#read-only-access-to-a-single-app",
+		"www redirect": "domains-and-tls.md#custom-domains-and-redirects", "password protect": "router.md#password-protection-basic-auth",
+		"rate limit": "router.md#rate-limits", "ci token": "ci.md", "uploads": "volumes.md", "api curl": "api.md#authentication",
+		"503": "troubleshooting.md#404-502-503-and-504-errors", "search logs": "logs-and-metrics.md#view-and-search-logs",
+		"the": "", "": "", "xyzzy": "",
 	} {
-		var got []string
-		for _, s := range Search(query) {
-			got = append(got, s.Ref)
+		got := ""
+		if found := Search(query); len(found) > 0 {
+			got = found[0].Ref
 		}
-		if !slices.Equal(got, want) {
-			t.Errorf("Search(%q) = %q, want %q", query, got, want)
+		if got != want {
+			t.Errorf("Search(%q) finds %q first, want %q", query, got, want)
 		}
 	}
 }

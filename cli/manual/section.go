@@ -2,7 +2,6 @@ package manual
 
 import (
 	"io/fs"
-	"slices"
 	"strings"
 	"unicode"
 
@@ -42,44 +41,6 @@ func Open(ref string) (Section, bool) {
 		}
 	}
 	return Section{}, false
-}
-
-// Search returns the sections whose heading contains all words of query. Case, punctuation and a plural s are ignored.
-// If a page's title matches, its sections are not listed. Headings with exactly these words come first.
-func Search(query string) []Section {
-	want := stems(query)
-	if len(want) == 0 {
-		return nil
-	}
-	var found []Section
-	for _, name := range fileNames() {
-		if name == "commands.md" { // "paas help COMMAND" covers it
-			continue
-		}
-		for i, s := range sections(name) {
-			have := stems(s.Title)
-			if slices.ContainsFunc(want, func(w string) bool { return !slices.Contains(have, w) }) {
-				continue
-			}
-			if found = append(found, s); i == 0 {
-				break
-			}
-		}
-	}
-	inexact := func(s Section) int { return min(1, len(stems(s.Title))-len(want)) }
-	slices.SortStableFunc(found, func(a, b Section) int { return inexact(a) - inexact(b) })
-	return found
-}
-
-func stems(text string) []string {
-	words := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-	words = slices.DeleteFunc(words, func(w string) bool { return slices.Contains([]string{"a", "an", "the", "and", "to"}, w) })
-	for i, w := range words {
-		if len(w) > 3 {
-			words[i] = strings.TrimSuffix(w, "s")
-		}
-	}
-	return words
 }
 
 // Anchor returns the URL fragment of a heading, as GitHub derives it.

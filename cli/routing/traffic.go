@@ -11,6 +11,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // TrafficVerb returns the command "paas traffic".
@@ -158,7 +159,7 @@ func changeTraffic(ctx context.Context, in *command.Invocation, change api.Chang
 		return err
 	}
 	return in.Print(now, func(o *display.Output) {
-		o.Done("%s: %s", in.App, now.TrafficRules)
+		o.Done("traffic rules of %s: %s", in.App, format.Terms(now.TrafficRules.String()))
 		if now.Password != "" {
 			o.Printf("  The password will not be shown again: %s\n", now.Password.Reveal())
 		}

@@ -123,7 +123,7 @@ func TestDashboard(t *testing.T) {
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/releases"))
 	b.press("Roll back…")
 	b.press("Roll back to v1")
-	b.shows("v3 is the current release", 90*time.Second)
+	b.shows("v3 is live", 90*time.Second)
 
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/terminal"), chromedp.WaitReady(chromedp.CSS("#term div")))
 

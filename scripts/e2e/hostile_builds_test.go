@@ -99,7 +99,7 @@ func (e *hostile) fails(dockerfile string, wants ...string) {
 }
 
 func (e *hostile) memoryHog(*testing.T) {
-	e.fails("FROM busybox\nRUN date && dd if=/dev/zero of=/dev/null bs=1500M count=1\n", "ran out of memory: 768 MiB")
+	e.fails("FROM busybox\nRUN date && dd if=/dev/zero of=/dev/null bs=1500M count=1\n", "ran out of memory (768 MiB")
 }
 
 func (e *hostile) endless(*testing.T) {

@@ -155,7 +155,7 @@ func besideTheOriginal(t *testing.T, h *host, file, pass string) {
 	if code != 5 {
 		t.Fatalf("up of a copy beside the original: exit %d\n%s", code, said)
 	}
-	contains(t, "up of a copy", said, "cannot start cluster ", " from "+copied, fmt.Sprintf("process %d", h.cmd.Process.Pid), "paas down --data "+h.data)
+	contains(t, "up of a copy", said, "Cannot start cluster ", " from "+copied, fmt.Sprintf("process %d", h.cmd.Process.Pid), "paas down --data "+h.data)
 	record, err := os.ReadFile(filepath.Join(h.data, "up.json")) // as one has that was copied
 	if err == nil {
 		err = os.WriteFile(filepath.Join(copied, "up.json"), record, 0o600)

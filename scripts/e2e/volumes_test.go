@@ -79,7 +79,7 @@ func volumeRefusals(t *testing.T, h *host, dir string) {
 	}{
 		{"scale web=2", 5, "volume data is attached to it"},
 		{"volumes destroy data --confirm data", 5, "detach it first"},
-		{"volumes destroy data --confirm date", 2, "repeat it"},
+		{"volumes destroy data --confirm date", 2, "the confirmation does not match"},
 		{"volumes create data", 5, "already"},
 		{"volumes attach data /more --detach", 5, "detach it first"},
 		{"volumes create other --node nowhere", 3, "paas nodes"},

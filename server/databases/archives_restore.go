@@ -124,7 +124,7 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	if pieces == nil {
 		return nil, refused.Because("no backup covers %s; the earliest is from %s, the latest from %s", FormatUTC(moment),
 			FormatUTC(spans[0].From.Add(time.Second-1)), FormatUTC(newest)).
-			WithHint("choose a time from this list: paas volumes backups -a " + string(k.record().App))
+			WithHint("choose a time in that range, or omit --to for the latest data")
 	}
 	return &restoration{k, pieces, scheduler.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
 }

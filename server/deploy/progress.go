@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paas/api"
-	people "paas/builder/plain"
+	"paas/builder/plain"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/fleet"
@@ -62,7 +62,7 @@ func (d *Deployer) LiveText(name cluster.AppName, v cluster.ReleaseVersion) stri
 	text, st := v.String()+" is live", d.Store.State()
 	if app, err := st.App(name); err == nil && app.Current == v {
 		if x := st.OnTrial(app, time.Now()); x != nil {
-			text += fmt.Sprintf("; if it crashes within %s, paas rolls back to %s", people.Duration(cluster.TrialTime), x.From)
+			text += fmt.Sprintf("; if it crashes within %s, paas rolls back to %s", plain.Duration(cluster.TrialTime), x.From)
 		}
 	}
 	return text
@@ -175,7 +175,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 	wait := "" // said once
 	if rel, err := st.Release(w.app, x.Release); err == nil && len(w.stuck) == 0 {
 		wait = fmt.Sprintf("; the rollout times out in %s",
-			people.Duration(rel.Rollout.Patience().Round(time.Second)))
+			plain.Duration(rel.Rollout.Patience().Round(time.Second)))
 	}
 	for _, u := range list {
 		if w.stuck[u.Type] {
