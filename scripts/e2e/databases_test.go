@@ -24,8 +24,8 @@ func TestDatabases(t *testing.T) {
 	contains(t, "services", h.must(h.home, "services"), "postgres 17", "small (512 MB)", "guestbook")
 	h.fails("guestbook", "services", "destroy", "db", "--confirm", "db")
 	h.fails("the link is kept", "unlink", "guestbook", "db")
-	h.fails("is a postgres service", "deploy", "--image", "busybox", "-a", "db")
-	h.fails("is a postgres service", "scale", "web=2", "-a", "db")
+	h.fails("is a postgres database", "deploy", "--image", "busybox", "-a", "db")
+	h.fails("is a postgres database", "scale", "web=2", "-a", "db")
 	contains(t, "the service as JSON", h.must(h.home, "services", "info", "db", "--json"), `"small"`, `"guestbook"`, `"backups"`)
 
 	h.must(h.home, "services", "backup", "db")

@@ -204,7 +204,7 @@ func (e *hostile) bomb(t *testing.T) {
 		return fs.Bavail * uint64(fs.Bsize)
 	}
 	before, sent := free(), 0
-	e.refusesArchive(t, "larger than 2", func(w io.Writer) {
+	e.refusesArchive(t, "size exceeds 2", func(w io.Writer) {
 		head := gzip.NewWriter(w) // gzip members may follow one another
 		tw := tar.NewWriter(head)
 		_ = tw.WriteHeader(&tar.Header{Name: "zeros", Mode: 0o644, Size: 10 << 30, Typeflag: tar.TypeReg})
