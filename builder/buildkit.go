@@ -172,7 +172,7 @@ func (e *engine) solve(ctx context.Context, s buildSpec, id, sessionID string, o
 		return nil
 	})
 	if err == nil && image == "" {
-		err = errors.New("Docker reported no image")
+		err = errors.New("no image was reported by Docker")
 	}
 	return image, err
 }

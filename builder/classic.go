@@ -83,7 +83,7 @@ func (e *engine) classicBuild(ctx context.Context, s buildSpec, r io.Reader, out
 		return nil
 	})
 	if err == nil && image == "" {
-		err = errors.New("Docker reported no image")
+		err = errors.New("no image was reported by Docker")
 	}
 	return image, stages, err
 }

@@ -175,7 +175,7 @@ func TestAServiceShowsItsBackupsAndApps(t *testing.T) {
 	s := newSite(t, 3, 12, 24)
 	s.open("/apps/db", "light", 1280)
 	text := evaluate[string](s, `document.querySelector("main").textContent`)
-	for _, want := range []string{"in step, synchronous", "any point in time from", "access denied", "48211 rows", "Linked appsshop"} {
+	for _, want := range []string{"in sync, synchronous", "any point in time from", "access denied", "48211 rows", "Linked appsshop"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q: %s", want, text)
 		}

@@ -13,7 +13,7 @@ func TestFaultBadReleases(t *testing.T) {
 		{name: "hangs", code: 6, boot: 10 * time.Second, files: map[string]string{"Procfile": "web: /probe -deaf\n", "paas.toml": "[process.web]\ncheck = { boot = \"10s\" }\n"},
 			wants: []string{"did not listen on port 8080 within 10s", "probe listens on nothing"}},
 		{name: "fails its check", code: 6, boot: 10 * time.Second, files: map[string]string{"paas.toml": "[process.web]\ncheck = { kind = \"http\", path = \"/ill\", boot = \"10s\" }\n"},
-			wants: []string{"GET /ill answered 503", "probe listening on 8080"}},
+			wants: []string{"GET /ill returned 503", "probe listening on 8080"}},
 	})
 }
 

@@ -126,7 +126,7 @@ func TestFaultValkeyPair(t *testing.T) {
 	second.powerOff()
 	first.powerOn()
 	f.allUp(time.Minute)
-	f.prints("is on h2 now", "services", "fail-over", "kv", "--accept-loss")
+	f.prints("is now on h2", "services", "fail-over", "kv", "--accept-loss")
 	f.prints("kept", kv("get", "key")...)
 	second.powerOn()
 	f.awaitInSync("kv")
