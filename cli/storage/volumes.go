@@ -20,7 +20,7 @@ func VolumesVerb() *command.Verb {
 		Summary: "manage persistent volumes",
 		About: "A volume is a directory on one node. The process type that it is attached to runs at most one\n" +
 			"replica, on that node. See paas help volumes.",
-		Examples: []string{"paas volumes create data && paas volumes attach data /data", "paas volumes"},
+		Examples: []string{"paas volumes create data && paas volumes attach data /app/uploads", "paas volumes"},
 		Verbs: append([]*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's volumes, even if it was destroyed",
 				Needs: command.NeedsServer, Run: listVolumes,
@@ -50,7 +50,7 @@ func attachVerb() *command.Verb {
 		About: "Replaces the replica with one that has the volume mounted at PATH. The process type is then limited\n" +
 			"to one replica, and each deployment stops the old replica before it starts the new one.",
 		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "`TYPE`: process type to attach the volume to", Value: "web"}),
-		Examples: []string{"paas volumes attach data /data", "paas volumes attach data /var/lib/queue --process worker"}}
+		Examples: []string{"paas volumes attach data /app/uploads", "paas volumes attach data /var/lib/queue --process worker"}}
 }
 
 func detachVerb() *command.Verb {
@@ -161,7 +161,8 @@ func createVolume(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(v, func(o *display.Output) {
 		o.Done("volume %s created", v.Name)
-		o.Next("paas volumes attach " + string(v.Name) + " /data")
+		o.Next("paas volumes attach " + string(v.Name) + " PATH")
+		o.Notef("  If the image lacks PATH, only root can write to the volume: paas help volumes\n")
 	})
 }
 
