@@ -56,7 +56,7 @@ func TestFaultPairDisks(t *testing.T) {
 			b.must(b.home, "services", "create", service, service, "--node", b.standby.name)
 			func() {
 				defer hang(b.standby)()
-				b.prints("its disk is hung", "services", "info", service)
+				b.prints("its disk hangs", "services", "info", service)
 				b.prints(service+" is not committing writes", "alerts")
 			}()
 			b.prints("healthy", "services", "info", service)
