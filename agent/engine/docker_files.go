@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path"
+	"strconv"
 	"strings"
 
 	cerrdefs "github.com/containerd/errdefs"
@@ -34,14 +35,15 @@ func (d *Docker) CopyIn(ctx context.Context, id, to string, from io.Reader) erro
 	} else if err != nil {
 		return err
 	}
+	// Files belong to the user that the app runs as. Docker can look up a name, but some versions fail on "UID:GID".
+	owner := numericOwner(in.Config)
 	r, w := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		w.CloseWithError(copyRenamed(w, from, name))
+		w.CloseWithError(copyRenamed(w, from, name, owner))
 	}()
-	// Files belong to the user that the app runs as.
-	err = d.client().CopyToContainer(ctx, in.ID, folder, r, dockercontainer.CopyToContainerOptions{CopyUIDGID: true})
+	err = d.client().CopyToContainer(ctx, in.ID, folder, r, dockercontainer.CopyToContainerOptions{CopyUIDGID: owner == nil})
 	_ = r.CloseWithError(io.ErrClosedPipe) // stops the writer if Docker did not read everything
 	<-done
 	return d.engineError(err)
@@ -84,9 +86,25 @@ func (d *Docker) statPath(ctx context.Context, id, at string) (dockercontainer.P
 	return dockercontainer.PathStat{}, fmt.Errorf("%w: %s", ErrNoPath, at)
 }
 
+type fileOwner struct{ uid, gid int }
+
+// numericOwner returns a container's user if it has the form "UID:GID", or nil.
+func numericOwner(c *dockercontainer.Config) *fileOwner {
+	if c == nil {
+		return nil
+	}
+	user, group, _ := strings.Cut(c.User, ":")
+	uid, uidErr := strconv.Atoi(user)
+	gid, gidErr := strconv.Atoi(group)
+	if uidErr != nil || gidErr != nil {
+		return nil
+	}
+	return &fileOwner{uid, gid}
+}
+
 // copyRenamed copies a tar with a single top-level entry, renaming that entry unless name is "". Only files,
-// directories and symbolic links are copied.
-func copyRenamed(to io.Writer, from io.Reader, name string) error {
+// directories and symbolic links are copied. A non-nil owner replaces that of each entry.
+func copyRenamed(to io.Writer, from io.Reader, name string, owner *fileOwner) error {
 	in, out := tar.NewReader(from), tar.NewWriter(to)
 	for {
 		h, err := in.Next()
@@ -105,6 +123,9 @@ func copyRenamed(to io.Writer, from io.Reader, name string) error {
 			if below {
 				h.Name += "/" + rest
 			}
+		}
+		if owner != nil {
+			h.Uid, h.Gid, h.Uname, h.Gname = owner.uid, owner.gid, "", ""
 		}
 		if err := out.WriteHeader(h); err != nil {
 			return err

@@ -30,7 +30,7 @@ func TestCopiesGetTheNameTheyAreGiven(t *testing.T) {
 	for name, want := range map[string][]string{"": {"site/", "site/a.txt hi", "site/b/link"},
 		"www": {"www/", "www/a.txt hi", "www/b/link"}} {
 		var out bytes.Buffer
-		if err := copyRenamed(&out, archive(), name); err != nil {
+		if err := copyRenamed(&out, archive(), name, nil); err != nil {
 			t.Fatal(err)
 		}
 		var got []string

@@ -19,6 +19,8 @@ func TestDatabases(t *testing.T) {
 	}
 	h.typePage(h.home, "docs/databases.md")
 	h.typePage(h.home, "docs/processes.md")
+	contains(t, "the owner of a copied file",
+		h.must(h.home, "exec", "-a", "guestbook", "web.1", "--", "stat", "-c", "%u:%g", "/tmp/package.json"), "1000:1000")
 	h.serves("https://guestbook.localhost/", "guest 1.")
 	h.serves("https://counter.localhost/", "Visit 1.")
 	contains(t, "services", h.must(h.home, "services"), "postgres 17", "small (512 MB)", "guestbook")
