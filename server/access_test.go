@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/heldport"
+	"paas/server/backupfile"
 	"paas/server/control"
 )
 
@@ -243,10 +244,10 @@ func TestBackupAndRestore(t *testing.T) {
 		if strings.Contains(backup.String(), "plaintext-canary") || strings.Contains(backup.String(), "notebook") {
 			t.Error("the backup is readable")
 		}
-		if _, err := VerifyBackup("wrong horse!", strings.NewReader(backup.String())); err == nil {
+		if _, err := backupfile.Verify("wrong horse!", strings.NewReader(backup.String())); err == nil {
 			t.Error("opened with a wrong passphrase")
 		}
-		head, err := VerifyBackup("correct horse", strings.NewReader(backup.String()))
+		head, err := backupfile.Verify("correct horse", strings.NewReader(backup.String()))
 		if err != nil || head.Cluster != h.server.ClusterID() || head.Apps != 1 || time.Since(head.NewestEvent) > time.Hour {
 			t.Fatalf("verify: %+v %v", head, err)
 		}

@@ -3,70 +3,27 @@ package server
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
-	"github.com/fxamacker/cbor/v2"
-
 	"paas/api"
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/backupfile"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git"
 	"paas/server/githost"
-	"paas/store"
+	"paas/store/codec"
 	"paas/store/command"
 )
 
-const (
-	// stateFormat is a backup that holds the state only, fullFormat one of parts: older versions
-	// know the first.
-	stateFormat   = 1
-	fullFormat    = 2
-	minPassphrase = 8
-	maxBackupHead = 1 << 10
-)
-
-// backupHead begins a backup's plaintext: two bytes of length, then CBOR.
-type backupHead struct {
-	Format  int
-	SealKey []byte
-}
-
-func writeBackupHead(w io.Writer, h backupHead) error {
-	data, err := cbor.Marshal(h)
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(data))), data...))
-	return err
-}
-
-func readBackupHead(r io.Reader) (backupHead, error) {
-	var h backupHead
-	var size [2]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return h, err
-	}
-	n := binary.BigEndian.Uint16(size[:])
-	if n > maxBackupHead {
-		return h, cluster.Invalid("backup", "this is not a paas backup")
-	}
-	data := make([]byte, n)
-	if _, err := io.ReadFull(r, data); err != nil {
-		return h, err
-	}
-	if err := cbor.Unmarshal(data, &h); err != nil || h.Format != stateFormat && h.Format != fullFormat {
-		return h, cluster.Invalid("backup", "this version cannot read the backup").Wrap(err)
-	}
-	return h, nil
-}
+// minPassphrase is the minimum length of a backup's passphrase.
+const minPassphrase = 8
 
 // Backup implements api.ClusterService. The sealing key goes along, encrypted like
 // all the rest: without it the state's secrets could not be opened.
@@ -80,10 +37,10 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 	if err != nil {
 		return err
 	}
-	h := backupHead{Format: stateFormat}
+	h := backupfile.Head{Format: backupfile.StateFormat}
 	var images []cluster.Image
 	if in.Images {
-		h.Format = fullFormat
+		h.Format = backupfile.FullFormat
 		if st, images, err = s.saver.gather(ctx, st); err != nil {
 			return err
 		}
@@ -95,13 +52,13 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 	if err != nil {
 		return err
 	}
-	if err := writeBackupHead(enc, h); err != nil {
+	if err := backupfile.WriteHead(enc, h); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
 	if in.Images {
-		err = s.saver.write(ctx, partWriter{enc}, st, images)
+		err = s.saver.write(ctx, backupfile.PartWriter{Writer: enc}, st, images)
 	} else {
-		err = store.WriteBackup(enc, st)
+		err = codec.WriteBackup(enc, st)
 	}
 	if err != nil {
 		return err
@@ -171,34 +128,34 @@ func servingImages(st *cluster.State) []cluster.Image {
 }
 
 // write streams all parts.
-func (a *saver) write(ctx context.Context, out partWriter, st *cluster.State, images []cluster.Image) error {
-	if err := out.write(partHead{Kind: partState}, func(w io.Writer) error { return store.WriteBackup(w, st) }); err != nil {
+func (a *saver) write(ctx context.Context, out backupfile.PartWriter, st *cluster.State, images []cluster.Image) error {
+	if err := out.WritePart(backupfile.PartHead{Kind: backupfile.PartState}, func(w io.Writer) error { return codec.WriteBackup(w, st) }); err != nil {
 		return err
 	}
 	for app := range st.Apps() {
-		if err := a.packRepository(ctx, st, app, out.write); err != nil {
+		if err := a.packRepository(ctx, st, app, out.WritePart); err != nil {
 			return fmt.Errorf("back up the repository of %s: %w", app.Name, err)
 		}
 	}
 	known := map[string]bool{}
 	for _, image := range images {
 		err := a.images.Read(ctx, image, func(p registry.Piece) error {
-			h := partHead{Kind: partImage, Content: p.Content, Size: p.Size, Known: known[p.Digest]}
+			h := backupfile.PartHead{Kind: backupfile.PartImage, Content: p.Content, Size: p.Size, Known: known[p.Digest]}
 			if h.Known {
-				return out.write(h, nil)
+				return out.WritePart(h, nil)
 			}
 			known[p.Digest] = true
-			return out.write(h, func(w io.Writer) error { _, err := io.Copy(w, p.Body); return err })
+			return out.WritePart(h, func(w io.Writer) error { _, err := io.Copy(w, p.Body); return err })
 		})
 		if err != nil {
 			return fmt.Errorf("back up image %s: %w", image.Repository, err)
 		}
 	}
-	return out.write(partHead{Kind: partEnd}, nil)
+	return out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil)
 }
 
 // packRepository gives add the part with all that an app's branches and tags lead to, if it has any.
-func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App, add func(partHead, func(io.Writer) error) error) error {
+func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App, add func(backupfile.PartHead, func(io.Writer) error) error) error {
 	repos, record := a.git.Repositories(), st.Repository(app.Name)
 	if record == nil || len(record.Refs) == 0 || app.Destroying {
 		return nil
@@ -212,7 +169,7 @@ func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *clus
 	for _, ref := range record.Refs {
 		tips = append(tips, ref.Hash)
 	}
-	return add(partHead{Kind: partGit, App: app.Name, Shallow: ends}, func(w io.Writer) error {
+	return add(backupfile.PartHead{Kind: backupfile.PartGit, App: app.Name, Shallow: ends}, func(w io.Writer) error {
 		cmd := repos.Command(ctx, []string{"GIT_DIR=" + repo}, "pack-objects", "--revs", "--stdout", "--delta-base-offset", "-q")
 		var stderr bytes.Buffer
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(strings.Join(tips, "\n")+"\n"), w, &stderr

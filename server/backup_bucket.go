@@ -13,11 +13,12 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
+	"paas/server/backupfile"
 	"paas/server/control"
 	"paas/server/databases"
 	"paas/server/outgoing"
 	"paas/server/statebackup"
-	"paas/store"
+	"paas/store/codec"
 )
 
 // BucketSource names scheduled backups in a bucket.
@@ -34,7 +35,7 @@ type BucketSource struct {
 
 // BucketBackup describes a backup in a bucket, and the effect of restoring it on each volume.
 type BucketBackup struct {
-	*Verified
+	*backupfile.Verified
 	Backup  statebackup.Backup `json:"backup"`
 	Volumes []RestoredVolume   `json:"volumes,omitempty"`
 }
@@ -94,14 +95,14 @@ func ListBucket(ctx context.Context, from BucketSource) ([]statebackup.Backup, e
 
 // VerifyBucket reads a whole backup in a bucket, and lists the backups of its volumes.
 func VerifyBucket(ctx context.Context, from BucketSource) (*BucketBackup, error) {
-	keep := func(st *cluster.State, _ backupHead, _ []RestoredVolume) (*cluster.State, error) { return st, nil }
-	return from.read(ctx, keep, VerifyBackup)
+	keep := func(st *cluster.State, _ backupfile.Head, _ []RestoredVolume) (*cluster.State, error) { return st, nil }
+	return from.read(ctx, keep, backupfile.Verify)
 }
 
 // RestoreBucket is Restore for a backup in a bucket. The server that starts in dir then refills the volumes that no
 // host has any more. It refuses if a server of the cluster still responds.
 func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketBackup, error) {
-	return from.read(ctx, func(st *cluster.State, h backupHead, volumes []RestoredVolume) (*cluster.State, error) {
+	return from.read(ctx, func(st *cluster.State, h backupfile.Head, volumes []RestoredVolume) (*cluster.State, error) {
 		if err := noServerResponds(ctx, st); err != nil {
 			return nil, err
 		}
@@ -113,13 +114,13 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		now := time.Now().UTC()
 		st = databases.WithInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
 		return asRestored(withBucket(st, from.Bucket, secret), now), err
-	}, func(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
+	}, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
 		return Restore(ctx, dir, passphrase, r)
 	})
 }
 
 // stateChange returns the state to use in place of a backup's.
-type stateChange func(*cluster.State, backupHead, []RestoredVolume) (*cluster.State, error)
+type stateChange func(*cluster.State, backupfile.Head, []RestoredVolume) (*cluster.State, error)
 
 // read passes a backup in the bucket to take as a file, with the state that change returns.
 func (s BucketSource) read(ctx context.Context, change stateChange, take backupTaker) (*BucketBackup, error) {
@@ -137,11 +138,11 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 		return nil, unreadableBucket(err)
 	}
 	file := bytes.NewReader(contents.State)
-	head, err := readBackupHead(file)
+	head, err := backupfile.ReadHead(file)
 	if err != nil {
 		return nil, err
 	}
-	_, st, err := store.ReadBackup(file)
+	_, st, err := codec.ReadBackup(file)
 	if err != nil {
 		return nil, err
 	}
@@ -152,29 +153,29 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 		return nil, err
 	}
 	found.Verified, err = asBackupFile(ctx, head, st, func(ctx context.Context, w io.Writer) error {
-		return unreadableBucket(writeParts(ctx, contents, partWriter{w}))
+		return unreadableBucket(writeParts(ctx, contents, backupfile.PartWriter{Writer: w}))
 	}, take)
 	return found, err
 }
 
 // writeParts writes the parts of a backup in the bucket in the format of a backup file.
-func writeParts(ctx context.Context, contents *statebackup.Contents, out partWriter) error {
+func writeParts(ctx context.Context, contents *statebackup.Contents, out backupfile.PartWriter) error {
 	known := map[string]bool{}
 	err := contents.Parts(ctx, func(head []byte, body func(io.Writer) error) error {
-		var h partHead
+		var h backupfile.PartHead
 		if err := cbor.Unmarshal(head, &h); err != nil {
-			return damagedBackup("part of it cannot be read").Wrap(err)
+			return backupfile.Damaged("part of it cannot be read").Wrap(err)
 		}
-		if h.Known = h.Kind == partImage && known[h.Content.Digest]; h.Known {
+		if h.Known = h.Kind == backupfile.PartImage && known[h.Content.Digest]; h.Known {
 			body = nil
 		}
 		known[h.Content.Digest] = true
-		return out.write(h, body)
+		return out.WritePart(h, body)
 	})
 	if err != nil {
 		return err
 	}
-	return out.write(partHead{Kind: partEnd}, nil)
+	return out.WritePart(backupfile.PartHead{Kind: backupfile.PartEnd}, nil)
 }
 
 // volumesIn describes the volumes of the state was. restored is that state with inherited archives.

@@ -11,43 +11,44 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/auth"
+	"paas/server/backupfile"
 	"paas/server/databases"
-	"paas/store"
+	"paas/store/codec"
 )
 
 // RestoreFile is Restore for a server that may get a new address. It prints a login when it starts, and keeps its
 // scheduled backups apart from the original cluster's.
-func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
-	b, err := openBackup(passphrase, r)
+func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
+	b, err := backupfile.Open(passphrase, r)
 	if err != nil {
 		return nil, err
 	}
-	return asBackupFile(ctx, b.backupHead, asRestored(b.state, time.Now().UTC()), func(_ context.Context, w io.Writer) error {
-		_, err := io.Copy(w, b.end)
-		return broken(err)
-	}, func(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
+	return asBackupFile(ctx, b.Head, asRestored(b.State, time.Now().UTC()), func(_ context.Context, w io.Writer) error {
+		_, err := io.Copy(w, b.Rest)
+		return backupfile.Explain(err)
+	}, func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error) {
 		return Restore(ctx, dir, passphrase, r)
 	})
 }
 
 // backupTaker reads a backup file.
-type backupTaker func(passphrase cluster.Redacted, r io.Reader) (*Verified, error)
+type backupTaker func(passphrase cluster.Redacted, r io.Reader) (*backupfile.Verified, error)
 
 // asBackupFile streams a backup file to take. rest writes the parts that follow the state.
 func asBackupFile(
-	ctx context.Context, h backupHead, st *cluster.State, rest func(context.Context, io.Writer) error, take backupTaker,
-) (v *Verified, err error) {
+	ctx context.Context, h backupfile.Head, st *cluster.State, rest func(context.Context, io.Writer) error, take backupTaker,
+) (v *backupfile.Verified, err error) {
 	passphrase := identity.NewSecret()
-	state := func(w io.Writer) error { return store.WriteBackup(w, st) }
+	state := func(w io.Writer) error { return codec.WriteBackup(w, st) }
 	err = databases.Piped(ctx, func(ctx context.Context, w io.Writer) error {
 		enc, err := identity.EncryptBackup(w, passphrase)
 		if err == nil {
-			err = writeBackupHead(enc, h)
+			err = backupfile.WriteHead(enc, h)
 		}
 		switch {
 		case err != nil:
-		case h.Format == fullFormat:
-			err = partWriter{enc}.write(partHead{Kind: partState}, state)
+		case h.Format == backupfile.FullFormat:
+			err = backupfile.PartWriter{Writer: enc}.WritePart(backupfile.PartHead{Kind: backupfile.PartState}, state)
 		default:
 			err = state(enc)
 		}

@@ -17,10 +17,11 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/backupfile"
 	"paas/server/control"
 	"paas/server/databases"
 	"paas/server/statebackup"
-	"paas/store"
+	"paas/store/codec"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -166,15 +167,15 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 			return lacks
 		}
 	}
-	head := backupHead{Format: fullFormat}
+	head := backupfile.Head{Format: backupfile.FullFormat}
 	if head.SealKey, err = identity.LoadOrCreateSealKey(s.layout.sealKey()); err != nil {
 		return err
 	}
 	made, err := w.Commit(ctx, by.At, mark, func(to io.Writer) error {
-		if err := writeBackupHead(to, head); err != nil {
+		if err := backupfile.WriteHead(to, head); err != nil {
 			return err
 		}
-		return store.WriteBackup(to, st)
+		return codec.WriteBackup(to, st)
 	})
 	if err != nil {
 		return err
@@ -188,7 +189,7 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	return nil
 }
 
-func addPart(ctx context.Context, w *statebackup.Writer, h partHead, key string, body func(io.Writer) error) error {
+func addPart(ctx context.Context, w *statebackup.Writer, h backupfile.PartHead, key string, body func(io.Writer) error) error {
 	head, err := cbor.Marshal(h)
 	if err != nil {
 		return err
@@ -199,8 +200,8 @@ func addPart(ctx context.Context, w *statebackup.Writer, h partHead, key string,
 // addRepositories adds all repositories that it can, and returns the first failure.
 func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
 	for app := range st.Apps() {
-		err := s.packRepository(ctx, st, app, func(h partHead, body func(io.Writer) error) error {
-			key := []string{partGit, string(app.Key()), strings.Join(h.Shallow, ",")}
+		err := s.packRepository(ctx, st, app, func(h backupfile.PartHead, body func(io.Writer) error) error {
+			key := []string{backupfile.PartGit, string(app.Key()), strings.Join(h.Shallow, ",")}
 			for _, ref := range st.Repository(app.Name).Refs {
 				key = append(key, ref.Hash)
 			}
@@ -217,7 +218,7 @@ func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Write
 func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
 	for _, image := range servingImages(st) {
 		err := s.images.Read(ctx, image, func(p registry.Piece) error {
-			return addPart(ctx, w, partHead{Kind: partImage, Content: p.Content, Size: p.Size}, p.Digest, func(to io.Writer) error {
+			return addPart(ctx, w, backupfile.PartHead{Kind: backupfile.PartImage, Content: p.Content, Size: p.Size}, p.Digest, func(to io.Writer) error {
 				_, err := io.Copy(to, p.Body)
 				return err
 			})

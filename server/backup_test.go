@@ -14,18 +14,19 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/heldport"
+	"paas/server/backupfile"
 )
 
 const testPassphrase = "correct horse"
 
 // backup creates a backup and verifies it.
-func (h *host) backup(images bool) ([]byte, *Verified) {
+func (h *host) backup(images bool) ([]byte, *backupfile.Verified) {
 	h.t.Helper()
 	var out bytes.Buffer
 	if err := h.client.Backup(h.t.Context(), api.MakeBackup{Passphrase: testPassphrase, Images: images}, &out); err != nil {
 		h.t.Fatal(err)
 	}
-	v, err := VerifyBackup(testPassphrase, bytes.NewReader(out.Bytes()))
+	v, err := backupfile.Verify(testPassphrase, bytes.NewReader(out.Bytes()))
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -33,7 +34,7 @@ func (h *host) backup(images bool) ([]byte, *Verified) {
 }
 
 // replace stops the server, and starts it again from a backup alone.
-func (h *host) replace(backup []byte) *Verified {
+func (h *host) replace(backup []byte) *backupfile.Verified {
 	h.t.Helper()
 	h.stop()
 	h.dir, h.listen = h.dir+"-restored", heldport.Address(h.t)
@@ -123,7 +124,7 @@ func TestADamagedBackupChangesNothing(t *testing.T) {
 		if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: the data directory is there: %v", name, err)
 		}
-		if _, err := VerifyBackup(testPassphrase, bytes.NewReader(data)); err == nil {
+		if _, err := backupfile.Verify(testPassphrase, bytes.NewReader(data)); err == nil {
 			t.Errorf("%s: it counts as whole", name)
 		}
 	}

@@ -25,7 +25,7 @@ func TestRestoredBackupServesExactlyThatStateAndTakesWrites(t *testing.T) {
 		s.propose(t, command.ChangeConfig{By: by(2), App: "blog", Set: map[string]cluster.Secret{"A": sealed("1")}})
 		s.propose(t, command.CreateToken{By: by(3), Token: token("000000000001", cluster.ScopeAdmin)})
 		var backup bytes.Buffer
-		if err := WriteBackup(&backup, s.State()); err != nil {
+		if err := codec.WriteBackup(&backup, s.State()); err != nil {
 			t.Fatal(err)
 		}
 		want := stateBytes(t, command.Restore(s.State(), nodeB))
@@ -64,7 +64,7 @@ func TestRestoredBackupServesExactlyThatStateAndTakesWrites(t *testing.T) {
 func TestRestoreRefusesADirectoryInUse(t *testing.T) {
 	state := sampleState(t)
 	var backup bytes.Buffer
-	if err := WriteBackup(&backup, state); err != nil {
+	if err := codec.WriteBackup(&backup, state); err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
@@ -79,11 +79,11 @@ func TestRestoreRefusesADirectoryInUse(t *testing.T) {
 func TestDamagedBackupIsRefused(t *testing.T) {
 	state := sampleState(t)
 	var b bytes.Buffer
-	if err := WriteBackup(&b, state); err != nil {
+	if err := codec.WriteBackup(&b, state); err != nil {
 		t.Fatal(err)
 	}
 	good := b.Bytes()
-	h, s, err := ReadBackup(bytes.NewReader(good))
+	h, s, err := codec.ReadBackup(bytes.NewReader(good))
 	if err != nil || h.Cluster != "0123456789abcdef" || h.Index != state.Index() || s.Index() != h.Index {
 		t.Fatalf("header %+v, error %v", h, err)
 	}
@@ -93,7 +93,7 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 		flipped[i] ^= 0x20
 		bad["flipped"] = flipped
 		for name, data := range map[string][]byte{"flipped": flipped, "cut": good[:i]} {
-			if _, _, err := ReadBackup(bytes.NewReader(data)); cluster.KindOf(err) != cluster.KindInvalid {
+			if _, _, err := codec.ReadBackup(bytes.NewReader(data)); cluster.KindOf(err) != cluster.KindInvalid {
 				t.Fatalf("%s at %d: got %v, want KindInvalid", name, i, err)
 			}
 		}
@@ -110,7 +110,7 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 }
 
 func TestBackupOfNothingIsRefused(t *testing.T) {
-	if err := WriteBackup(&bytes.Buffer{}, &cluster.State{}); cluster.KindOf(err) != cluster.KindConflict {
+	if err := codec.WriteBackup(&bytes.Buffer{}, &cluster.State{}); cluster.KindOf(err) != cluster.KindConflict {
 		t.Errorf("got %v, want KindConflict", err)
 	}
 }
@@ -182,12 +182,12 @@ func TestNoSecretIsPlainInExportOrLog(t *testing.T) {
 
 func FuzzReadBackup(f *testing.F) {
 	var b bytes.Buffer
-	if err := WriteBackup(&b, sampleState(f)); err != nil {
+	if err := codec.WriteBackup(&b, sampleState(f)); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b.Bytes())
 	f.Fuzz(func(t *testing.T, data []byte) {
-		_, s, err := ReadBackup(bytes.NewReader(data))
+		_, s, err := codec.ReadBackup(bytes.NewReader(data))
 		if err == nil && !s.Bootstrapped() && s.Settings().ID != "" {
 			t.Error("a backup without a cluster was read")
 		}

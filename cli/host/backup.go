@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server"
+	"paas/server/backupfile"
 )
 
 // BackupVerb returns the command "paas backup".
@@ -95,7 +96,7 @@ func createBackup(ctx context.Context, in *command.Invocation) error {
 }
 
 // withImages describes a backup's content in addition to the state.
-func withImages(v *server.Verified) string {
+func withImages(v *backupfile.Verified) string {
 	if v.Images+v.Repositories == 0 {
 		return ""
 	}
@@ -107,7 +108,7 @@ func withImages(v *server.Verified) string {
 }
 
 // printNotInBackup lists the data that must be restored separately.
-func printNotInBackup(in *command.Invocation, v *server.Verified, ask api.MakeBackup) {
+func printNotInBackup(in *command.Invocation, v *backupfile.Verified, ask api.MakeBackup) {
 	o := in.Out
 	switch {
 	case !ask.Images:
@@ -147,7 +148,7 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	h, err := server.VerifyBackup(pass, r)
+	h, err := backupfile.Verify(pass, r)
 	if err != nil {
 		return err
 	}

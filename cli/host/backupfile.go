@@ -16,11 +16,11 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server"
+	"paas/server/backupfile"
 )
 
 // saveBackup writes a backup file atomically: the file has a temporary name until it has been verified.
-func saveBackup(ctx context.Context, in *command.Invocation, name string, ask api.MakeBackup) (*server.Verified, int64, error) {
+func saveBackup(ctx context.Context, in *command.Invocation, name string, ask api.MakeBackup) (*backupfile.Verified, int64, error) {
 	taken := cluster.Conflict("file", "%s already exists", name).WithHint("choose another name: paas backup create FILE")
 	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, taken
@@ -48,15 +48,15 @@ func saveBackup(ctx context.Context, in *command.Invocation, name string, ask ap
 }
 
 // makeBackup writes a backup to w and verifies it on the way. It returns a summary and the size in bytes.
-func makeBackup(ctx context.Context, in *command.Invocation, w io.Writer, ask api.MakeBackup) (*server.Verified, int64, error) {
+func makeBackup(ctx context.Context, in *command.Invocation, w io.Writer, ask api.MakeBackup) (*backupfile.Verified, int64, error) {
 	type verdict struct {
-		*server.Verified
+		*backupfile.Verified
 		err error
 	}
 	read, copied := io.Pipe()
 	judged := make(chan verdict, 1)
 	go func() {
-		v, err := server.VerifyBackup(ask.Passphrase, read)
+		v, err := backupfile.Verify(ask.Passphrase, read)
 		_, _ = io.Copy(io.Discard, read) // drain the pipe so that the writer does not block
 		judged <- verdict{v, err}
 	}()

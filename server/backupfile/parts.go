@@ -1,4 +1,4 @@
-package server
+package backupfile
 
 import (
 	"encoding/binary"
@@ -16,18 +16,18 @@ import (
 //
 //	length (4)  head  { length (4)  bytes }  0 (4)
 const (
-	partState = "state"
-	partGit   = "git"
-	partImage = "image"
-	partEnd   = "end"
+	PartState = "state"
+	PartGit   = "git"
+	PartImage = "image"
+	PartEnd   = "end"
 
 	// maxPartHead and maxChunk limit the bytes allocated for a corrupt length. A head may list many shallow commits.
 	maxPartHead = 16 << 20
 	maxChunk    = 1 << 20
 )
 
-// partHead describes a part.
-type partHead struct {
+// PartHead describes a part.
+type PartHead struct {
 	Kind string
 	App  cluster.AppName `cbor:",omitempty"` // the owner of a repository
 	// Shallow lists the commits at which the history of a shallow repository ends.
@@ -37,11 +37,11 @@ type partHead struct {
 	Known   bool  `cbor:",omitempty"` // the content came with another image
 }
 
-// partWriter writes parts.
-type partWriter struct{ io.Writer }
+// PartWriter writes parts.
+type PartWriter struct{ io.Writer }
 
-// write adds a part. A nil body is an empty one.
-func (p partWriter) write(h partHead, body func(io.Writer) error) error {
+// WritePart adds a part. A nil body is an empty one.
+func (p PartWriter) WritePart(h PartHead, body func(io.Writer) error) error {
 	head, err := cbor.Marshal(h)
 	if err != nil {
 		return fmt.Errorf("write backup: %w", err)
@@ -57,7 +57,7 @@ func (p partWriter) write(h partHead, body func(io.Writer) error) error {
 	return p.chunk(nil)
 }
 
-func (p partWriter) chunk(data []byte) error {
+func (p PartWriter) chunk(data []byte) error {
 	if _, err := p.Write(binary.BigEndian.AppendUint32(nil, uint32(len(data)))); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (p partWriter) chunk(data []byte) error {
 }
 
 // chunkWriter writes a part's body.
-type chunkWriter struct{ to partWriter }
+type chunkWriter struct{ to PartWriter }
 
 func (c chunkWriter) Write(data []byte) (n int, err error) {
 	for n < len(data) && err == nil {
@@ -86,7 +86,7 @@ type partReader struct {
 }
 
 // next skips the rest of the current part and returns the next head. Read then returns its body.
-func (p *partReader) next() (h partHead, err error) {
+func (p *partReader) next() (h PartHead, err error) {
 	if _, err := io.Copy(io.Discard, p); err != nil {
 		return h, err
 	}
@@ -100,7 +100,7 @@ func (p *partReader) next() (h partHead, err error) {
 	}
 	p.open = true
 	if err := cbor.Unmarshal(data, &h); err != nil {
-		return h, damagedBackup("part of it cannot be read").Wrap(err)
+		return h, Damaged("part of it cannot be read").Wrap(err)
 	}
 	return h, nil
 }
@@ -132,7 +132,7 @@ func (p *partReader) length(most uint32) (uint32, error) {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n > most {
-		return 0, damagedBackup("one of its parts is too large")
+		return 0, Damaged("one of its parts is too large")
 	}
 	return n, nil
 }
@@ -145,6 +145,7 @@ func tooShort(err error) error {
 	return err
 }
 
-func damagedBackup(why string) *cluster.Error {
+// Damaged returns the error for a backup that cannot be used.
+func Damaged(why string) *cluster.Error {
 	return cluster.Invalid("backup", "the backup is not usable").Because("%s", why)
 }

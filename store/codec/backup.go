@@ -1,18 +1,12 @@
-package store
+package codec
 
 import (
 	"bytes"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
-	"os"
-
-	"github.com/hashicorp/raft"
 
 	"paas/cluster"
-	"paas/store/codec"
-	"paas/store/command"
 )
 
 // A backup is a line of magic, a header in CBOR and the snapshot.
@@ -46,7 +40,7 @@ func WriteBackup(w io.Writer, s *cluster.State) error {
 		return cluster.Conflict("no_cluster", "no cluster to back up")
 	}
 	var body bytes.Buffer
-	if err := codec.WriteSnapshot(&body, s); err != nil {
+	if err := WriteSnapshot(&body, s); err != nil {
 		return err
 	}
 	sum := sha256.Sum256(body.Bytes())
@@ -57,7 +51,7 @@ func WriteBackup(w io.Writer, s *cluster.State) error {
 	if _, err := io.WriteString(w, backupMagic); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
-	if err := codec.Write(w, f); err != nil {
+	if err := Write(w, f); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
 	return nil
@@ -72,7 +66,7 @@ func ReadBackup(r io.Reader) (*BackupHeader, *cluster.State, error) {
 		return nil, nil, damaged.Because("its header is not valid").Wrap(err)
 	}
 	var f backupFile
-	if err := codec.Read(io.LimitReader(r, maxBackupBytes), &f); err != nil {
+	if err := Read(io.LimitReader(r, maxBackupBytes), &f); err != nil {
 		return nil, nil, damaged.Because("it is corrupt or truncated").Wrap(err)
 	}
 	if f.Header.Version != backupVersion {
@@ -81,7 +75,7 @@ func ReadBackup(r io.Reader) (*BackupHeader, *cluster.State, error) {
 	if sum := sha256.Sum256(f.Snapshot); !bytes.Equal(sum[:], f.Header.SHA256) || f.Header.Bytes != int64(len(f.Snapshot)) {
 		return nil, nil, damaged.Because("its checksum does not match")
 	}
-	s, err := codec.ReadSnapshot(bytes.NewReader(f.Snapshot))
+	s, err := ReadSnapshot(bytes.NewReader(f.Snapshot))
 	if err != nil {
 		return nil, nil, damaged.Because("its state cannot be read").Wrap(err)
 	}
@@ -89,48 +83,4 @@ func ReadBackup(r io.Reader) (*BackupHeader, *cluster.State, error) {
 		return nil, nil, damaged.Because("its header does not match its state")
 	}
 	return &f.Header, s, nil
-}
-
-// RestoreBackup fills the empty directory dir with the state of a backup, less the
-// servers that are gone, for node as the only voter. Open and Run then serve that
-// state and take writes after it. KindConflict when dir holds something.
-func RestoreBackup(dir string, node cluster.NodeID, r io.Reader) error {
-	_, s, err := ReadBackup(r)
-	if err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("restore backup: %w", err)
-	}
-	if len(entries) > 0 {
-		return cluster.Conflict("not_empty", "the directory is not empty").
-			Because("a restore requires an empty directory").WithHint("choose a new data directory")
-	}
-	c := Config{Dir: dir, Node: node}.withDefaults()
-	st, err := openStores(c)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(seed(st, c, command.Restore(s, node)), st.close()); err != nil {
-		return fmt.Errorf("restore backup: %w", err)
-	}
-	return nil
-}
-
-// seed makes s the beginning of a new log: a snapshot at its index, in the
-// first term, with c's server as the only voter.
-func seed(st *stores, c Config, s *cluster.State) error {
-	const term = 1
-	if err := st.disk.SetUint64(keyCurrentTerm, term); err != nil {
-		return err
-	}
-	if err := st.disk.err(); err != nil {
-		return err
-	}
-	sink, err := st.snapshots.Create(raft.SnapshotVersionMax, s.Index(), term, c.alone(), s.Index(), st.transport)
-	if err != nil {
-		return err
-	}
-	return fsmSnapshot{s}.Persist(sink)
 }

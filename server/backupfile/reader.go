@@ -1,0 +1,142 @@
+package backupfile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"paas/cluster"
+	"paas/identity"
+	"paas/store/codec"
+)
+
+// Verified describes a backup that was read to its end.
+type Verified struct {
+	codec.BackupHeader
+	Apps int `json:"apps"`
+	// NewestEvent is the time of the last event in the state; zero if there is none.
+	NewestEvent time.Time `json:"newest_event,omitzero"`
+	// Repositories and Images count the backup's content, and ImageBytes is the size of the images.
+	Repositories int   `json:"repositories,omitempty"`
+	Images       int   `json:"images,omitempty"`
+	ImageBytes   int64 `json:"image_bytes,omitempty"`
+	// NeedPush lists the apps with a release whose image the backup lacks.
+	NeedPush []cluster.AppName `json:"need_push,omitempty"`
+	// Services lists the services whose settings and passwords it holds. It has none of their data.
+	Services []cluster.AppName `json:"services,omitempty"`
+}
+
+// Verify reads a whole backup, and returns its summary or its fault.
+func Verify(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
+	b, err := Open(passphrase, r)
+	if err != nil {
+		return nil, err
+	}
+	v, err := b.Each(func(PartHead, io.Reader) error { return nil })
+	return v, Explain(err)
+}
+
+// Explain adds a hint to the error of a truncated backup.
+func Explain(err error) error {
+	if !errors.Is(err, io.ErrUnexpectedEOF) {
+		return err
+	}
+	return Damaged("it is corrupt or truncated").
+		WithHint("copy it again, or use another backup; check it with: paas backup verify FILE").Wrap(err)
+}
+
+// Reader is a backup whose state was read and verified.
+type Reader struct {
+	Head
+	header   *codec.BackupHeader
+	State    *cluster.State
+	Snapshot []byte      // the state in the store's format
+	parts    *partReader // nil if there is nothing else
+	Rest     io.Reader   // the plaintext after the state
+}
+
+// Open decrypts a backup and reads it up to the end of the state.
+func Open(passphrase cluster.Redacted, r io.Reader) (*Reader, error) {
+	plain, err := identity.DecryptBackup(r, passphrase)
+	if err != nil {
+		return nil, err
+	}
+	b := &Reader{Rest: plain}
+	if b.Head, err = ReadHead(plain); err != nil {
+		return nil, err
+	}
+	state := plain
+	if b.Format == FullFormat {
+		b.parts = &partReader{from: plain}
+		h, err := b.parts.next()
+		if err != nil {
+			return nil, Explain(err)
+		}
+		if h.Kind != PartState {
+			return nil, Damaged("it does not start with the cluster state")
+		}
+		state = b.parts
+	}
+	if b.Snapshot, err = io.ReadAll(state); err != nil {
+		return nil, Explain(fmt.Errorf("read backup: %w", err))
+	}
+	b.header, b.State, err = codec.ReadBackup(bytes.NewReader(b.Snapshot))
+	return b, err
+}
+
+// Each calls take for every part after the state, and returns the summary of the whole backup.
+func (b *Reader) Each(take func(PartHead, io.Reader) error) (*Verified, error) {
+	v := &Verified{BackupHeader: *b.header}
+	images := map[string]bool{} // by the digest of their manifests
+	for b.parts != nil {
+		h, err := b.parts.next()
+		if err != nil {
+			return nil, fmt.Errorf("read backup: %w", err)
+		}
+		if h.Kind == PartEnd {
+			break
+		}
+		switch {
+		case h.Kind == PartGit:
+			v.Repositories++
+		case h.Kind == PartImage && h.Content.Kind == cluster.ContentManifest:
+			images[h.Content.Digest] = true
+		}
+		if h.Kind == PartImage && !h.Known {
+			v.ImageBytes += h.Size
+		}
+		if err := take(h, b.parts); err != nil {
+			return nil, err
+		}
+	}
+	if b.parts != nil {
+		if n, err := io.Copy(io.Discard, io.MultiReader(b.parts, b.Rest)); err != nil || n > 0 {
+			return nil, Damaged("it is truncated or has trailing data").Wrap(err)
+		}
+	}
+	b.count(v, images)
+	return v, nil
+}
+
+// count fills in the figures that come from the state.
+func (b *Reader) count(v *Verified, images map[string]bool) {
+	for app := range b.State.Apps() {
+		v.Apps++
+		if app.Service != nil {
+			v.Services = append(v.Services, app.Name)
+		}
+		r, err := b.State.Release(app.Name, app.Current)
+		switch {
+		case err != nil: // none yet
+		case images[r.Image.Digest]:
+			v.Images++
+		case app.Service == nil:
+			v.NeedPush = append(v.NeedPush, app.Name)
+		}
+	}
+	for e := range b.State.EventsSince(0) {
+		v.NewestEvent = e.At
+	}
+}
