@@ -29,10 +29,6 @@ const (
 	minMaskedLength = 12
 )
 
-// publicPrefixes are the name prefixes of variables that bundlers embed in pages.
-var publicPrefixes = []string{"NEXT_PUBLIC_", "VITE_", "REACT_APP_", "NUXT_PUBLIC_", "PUBLIC_", "GATSBY_", "VUE_APP_",
-	"EXPO_PUBLIC_"}
-
 // registryNames are the name prefixes of variables that give package managers access to registries.
 var registryNames = []string{"NPM_", "NODE_AUTH_TOKEN", "YARN_", "PIP_", "UV_", "POETRY_", "PDM_", "BUNDLE_",
 	"COMPOSER_AUTH", "GOPRIVATE", "GOPROXY", "GOAUTH", "GIT_CONFIG_", "CARGO_REGISTR", "NUGET_", "MAVEN_"}
@@ -45,11 +41,6 @@ func (c buildConfig) registries() bool {
 		}
 	}
 	return false
-}
-
-// Public reports whether the value of a variable is embedded in pages, where every visitor can read it.
-func Public(name string) bool {
-	return slices.ContainsFunc(publicPrefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
 // secrets returns the secrets that build steps may mount: the whole config, and each value by name.
@@ -97,7 +88,7 @@ func (c buildConfig) args(own map[string]string, declared map[string]bool) map[s
 func (c buildConfig) masker() *strings.Replacer {
 	var pairs []string
 	for name, value := range c {
-		if Public(name) {
+		if detect.Public(name) {
 			continue
 		}
 		for line := range strings.Lines(value.Reveal()) {
@@ -115,7 +106,7 @@ func (j *job) config() buildConfig { return j.req.Config }
 func (j *job) warnAboutArgs(use detect.DockerfileUse) {
 	for _, name := range slices.Sorted(maps.Keys(use.Args)) {
 		value, ok := j.req.Config[name]
-		if ok && use.Args[name] && len(value.Reveal()) >= minMaskedLength && !Public(name) {
+		if ok && use.Args[name] && len(value.Reveal()) >= minMaskedLength && !detect.Public(name) {
 			j.warn(name + " is an ARG of the last stage, so its value is visible in the image; mount it instead: RUN " +
 				"--mount=type=secret,id=" + name)
 		}

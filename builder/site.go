@@ -126,7 +126,16 @@ func (j *job) buildBase(ctx context.Context, binary, tag string) error {
 	if err != nil {
 		return fmt.Errorf("read static file server: %w", err)
 	}
-	t.Add("Dockerfile", []byte(staticBaseText))
+	text := staticBaseText
+	libraries, err := sharedLibraries(binary)
+	if err != nil {
+		return fmt.Errorf("collect the libraries of the static file server: %w", err)
+	}
+	if libraries != nil {
+		t.Add("libraries.tar", libraries)
+		text += "ADD libraries.tar /\nENV LD_LIBRARY_PATH=" + libraryDir + "\n"
+	}
+	t.Add("Dockerfile", []byte(text))
 	phases := j.phases
 	j.phases = map[string]time.Duration{} // the base is no part of the deploy's own times
 	_, err = j.build(ctx, time.Now(), buildSpec{

@@ -9,15 +9,24 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 )
 
 //go:embed siteprogram
 var siteProgram embed.FS
 
+const siteProgramFile = "siteprogram/server-" + runtime.GOARCH + ".gz"
+
+// HasSiteServer reports whether this build embeds the small file server for static sites. A plain "go build" does not.
+func HasSiteServer() bool {
+	_, err := fs.Stat(siteProgram, siteProgramFile)
+	return err == nil
+}
+
 // sitePath returns the path of the file server for static sites. That is the embedded small program, or the paas binary
 // if it was built without that program.
 func (b *Builder) sitePath() (string, error) {
-	zipped, err := siteProgram.ReadFile("siteprogram/server.gz")
+	zipped, err := siteProgram.ReadFile(siteProgramFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		if b.config.Binary != "" {
 			return b.config.Binary, nil

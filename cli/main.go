@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -8,7 +9,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/server/githost"
+	"paas/cli/host"
 	"paas/telemetry/quiet"
 )
 
@@ -21,10 +22,10 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 func runProgram(p *command.Program, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	quiet.End()
 	if len(args) > 0 && filepath.Base(args[0]) == "pre-receive" {
-		return githost.GitHook([]string{"pre-receive"}, stdin, stdout)
+		return host.RunGitHook(stdin, stdout)
 	}
 	p.Stdin, p.Out, p.Env, p.Root = stdin, display.NewOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
-	p.Version = version
+	p.Version, p.ReleaseKey, p.ReleaseURL = version, releaseKey, cmp.Or(p.Env("PAAS_RELEASE_URL"), releaseURL)
 	var words []string
 	if len(args) > 1 {
 		words = args[1:]
@@ -34,5 +35,9 @@ func runProgram(p *command.Program, args []string, stdin io.Reader, stdout, stde
 	return display.ExitCode(err)
 }
 
-// version is set by the build.
-var version = "dev"
+// The linker sets these. Only "make release" sets the last two.
+var (
+	version    = "dev"
+	releaseKey string
+	releaseURL string
+)

@@ -33,8 +33,8 @@ func verbs() *command.Verb {
 			host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(), auth.LoginVerb(), auth.WhoamiVerb(),
 			auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),
-			completeVerb(), deploy.GitCredentialVerb(), host.GitHookVerb(), host.ServeStaticVerb(),
-			host.FinishStaticVerb(), host.TelemetryStoresVerb(), host.CarryLinksVerb(), host.RoutesVerb(),
+			completeVerb(), deploy.GitCredentialVerb(), host.RoutesVerb(),
 		}}
+	root.Verbs = append(root.Verbs, host.InternalVerbs()...)
 	return root.Adopt()
 }

@@ -7,6 +7,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cluster"
 )
 
 func versionVerb() *command.Verb {
@@ -23,10 +24,13 @@ type versionInfo struct {
 	Go      string `json:"go"`
 	OS      string `json:"os"`
 	Arch    string `json:"arch"`
+	// FeatureLevel tells an upgrade whether this binary can read a cluster's state.
+	FeatureLevel int `json:"feature_level"`
 }
 
 func newVersionInfo(version string) versionInfo {
-	v := versionInfo{Version: version, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH}
+	v := versionInfo{Version: version, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH,
+		FeatureLevel: cluster.FeatureLevel}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return v

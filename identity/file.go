@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 )
 
 // WriteFile replaces path with data, readable by the owner only. After a crash
@@ -42,6 +43,9 @@ func WriteFile(path string, data []byte) (err error) {
 
 // SyncDir makes the names in dir durable: new ones, and those that are gone.
 func SyncDir(dir string) error {
+	if runtime.GOOS == "windows" { // which cannot sync a directory
+		return nil
+	}
 	d, err := os.Open(dir)
 	if err != nil {
 		return err

@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"paas/cluster"
 	"paas/identity"
 )
@@ -93,9 +91,7 @@ func DialHost(ctx context.Context, address, alpn string) (net.Conn, error) {
 	d := net.Dialer{KeepAliveConfig: keepAlive()}
 	if !bulk(alpn) {
 		d.Control = func(_, _ string, c syscall.RawConn) error {
-			return c.Control(func(fd uintptr) { // a kernel without it notices later
-				_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(deadAfter/time.Millisecond))
-			})
+			return c.Control(func(fd uintptr) { setUserTimeout(fd, deadAfter) })
 		}
 	}
 	return d.DialContext(ctx, "tcp", address)

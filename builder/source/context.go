@@ -9,6 +9,8 @@ import (
 	"maps"
 	"os"
 	"path"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -245,7 +247,7 @@ func (t *Context) WriteTar(ctx context.Context, w io.Writer) error {
 }
 
 func (t *Context) write(tw *tar.Writer, f entry) error {
-	h, err := tar.FileInfoHeader(plainInfo{f.info}, f.link)
+	h, err := tar.FileInfoHeader(plainInfo{f.info}, filepath.ToSlash(f.link))
 	if err != nil {
 		return err
 	}
@@ -288,10 +290,11 @@ type plainInfo struct{ fs.FileInfo }
 // Sys hides the owner.
 func (plainInfo) Sys() any { return nil }
 
-// Mode returns 0755 for folders and executables, and 0644 otherwise.
+// Mode returns 0755 for folders and executables, and 0644 otherwise. Windows has no executable bit, so all of its files
+// count as executables, as they do for docker build.
 func (p plainInfo) Mode() fs.FileMode {
 	m := p.FileInfo.Mode()
-	if m.IsRegular() && m&0o111 == 0 {
+	if m.IsRegular() && m&0o111 == 0 && runtime.GOOS != "windows" {
 		return m.Type() | 0o644
 	}
 	return m.Type() | 0o755

@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/builder"
+	"paas/builder/detect"
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -161,7 +161,7 @@ func changeConfig(ctx context.Context, in *command.Invocation, change api.Change
 		return err
 	}
 	for _, key := range append(slices.Sorted(maps.Keys(change.Set)), change.Unset...) {
-		if builder.Public(key) {
+		if detect.Public(key) {
 			in.Out.Notef("Pages built with %s keep the old value until you rebuild: paas rebuild -a %s\n", key, in.App)
 			break
 		}

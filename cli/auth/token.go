@@ -84,7 +84,7 @@ func TokenName(env func(string) string) string {
 	if err != nil || host == "" {
 		host = "somewhere"
 	}
-	if user := env("USER"); user != "" {
+	if user := cmp.Or(env("USER"), env("USERNAME")); user != "" {
 		return user + "@" + host
 	}
 	return host

@@ -8,9 +8,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/BurntSushi/toml"
 
@@ -91,6 +91,9 @@ func OpenSettings(env func(string) string) (Settings, error) {
 		return Settings{Dir: abs}, err
 	}
 	if dir := env("XDG_CONFIG_HOME"); filepath.IsAbs(dir) {
+		return Settings{Dir: filepath.Join(dir, "paas")}, nil
+	}
+	if dir := env("APPDATA"); dir != "" && runtime.GOOS == "windows" { // HOME differs between Git Bash and PowerShell
 		return Settings{Dir: filepath.Join(dir, "paas")}, nil
 	}
 	dir := env("HOME")
@@ -243,7 +246,7 @@ func (s Settings) Change(edit func(*ContextFile, *CredentialFile) error) error {
 		return fmt.Errorf("lock contexts: %w", err)
 	}
 	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+	if err := lockFile(lock); err != nil {
 		return fmt.Errorf("lock contexts: %w", err)
 	}
 	f, err := s.Contexts()

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"path/filepath"
 	"strings"
 
@@ -35,10 +36,11 @@ func (in *Invocation) DataDir() (string, error) {
 func (in *Invocation) defaultDataDir() (string, error) {
 	base := in.Env("XDG_DATA_HOME")
 	if !filepath.IsAbs(base) {
-		if in.Env("HOME") == "" {
+		home := cmp.Or(in.Env("HOME"), in.Env("USERPROFILE"))
+		if home == "" {
 			return "", cluster.Invalid("data", "no data directory specified, and HOME is not set").WithHint("specify one: --data DIR")
 		}
-		base = filepath.Join(in.Env("HOME"), ".local", "share")
+		base = filepath.Join(home, ".local", "share")
 	}
 	return filepath.Join(base, "paas", DevContext), nil
 }

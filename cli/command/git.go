@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"runtime"
 	"strings"
 
 	"paas/cli/display"
@@ -19,7 +20,7 @@ func Git(ctx context.Context, dir string, args ...string) (string, error) {
 	err := cmd.Run()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return "", cluster.Invalid("git", "git is not installed").WithHint("install it: apt-get install git")
+		return "", cluster.Invalid("git", "git is not installed").WithHint("install it: " + installGit())
 	case err != nil:
 		return "", cluster.Errorf(cluster.KindInternal, "git", "git %s failed", args[0]).
 			Because("%s", strings.TrimSpace(errs.String())).Wrap(err)
@@ -76,4 +77,15 @@ func remotesOf(ctx context.Context, dir string, which ...string) map[string][]st
 		}
 	}
 	return remotes
+}
+
+// installGit returns the command that installs git on this operating system.
+func installGit() string {
+	switch runtime.GOOS {
+	case "darwin":
+		return "xcode-select --install"
+	case "windows":
+		return "winget install Git.Git"
+	}
+	return "apt-get install git"
 }

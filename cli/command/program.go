@@ -23,6 +23,8 @@ type Program struct {
 	Root  *Verb
 	// Version is the version of the running program.
 	Version string
+	// ReleaseKey is the public key of releases, and ReleaseURL their download address. Both may be empty.
+	ReleaseKey, ReleaseURL string
 	// CompletionTimeout replaces completionTime in tests.
 	CompletionTimeout time.Duration
 }

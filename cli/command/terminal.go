@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 
@@ -30,7 +31,7 @@ type Terminal struct {
 	forwarded  chan os.Signal  // sent by heed: those for the command
 	done       chan struct{}   // closed by Close
 	restore    func()
-	fd         int         // of the terminal, when tty
+	fd         int         // has the window size, if TTY
 	gotOutput  bool        // the command has printed something
 	heldOutput []byte      // output held back because it may be an error of the container's init
 	Missing    string      // why the command could not be started: "No such file or directory"
@@ -47,15 +48,19 @@ func OpenTerminal(in *Invocation, interrupt func()) (*Terminal, error) {
 		forwarded: make(chan os.Signal, 8), done: make(chan struct{}), restore: func() {}, interrupt: interrupt, note: in.Out.Notef}
 	t.TTY = display.IsTerminal(in.Stdin) && in.Out.OutTTY && !in.Bool("no-tty")
 	if t.TTY {
-		t.fd = int(in.Stdin.(*os.File).Fd())
-		before, err := term.MakeRaw(t.fd)
+		input := int(in.Stdin.(*os.File).Fd())
+		if t.fd = input; runtime.GOOS == "windows" { // where only the output handle has a size
+			t.fd = int(os.Stdout.Fd())
+		}
+		before, err := term.MakeRaw(input)
 		if err != nil {
 			return nil, fmt.Errorf("set the terminal to raw mode: %w", err)
 		}
-		t.restore = func() { _ = term.Restore(t.fd, before) } // the error cannot be reported
+		t.restore = func() { _ = term.Restore(input, before) } // the error cannot be reported
 		t.Rows, t.Cols = t.size()
 	}
-	signal.Notify(t.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGWINCH)
+	signal.Notify(t.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT)
+	t.notifyResize()
 	go t.read(in.Stdin)
 	go t.forwardSignals()
 	return t, nil

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -66,14 +65,14 @@ func ReadRecord(dir string) (*UpRecord, error) {
 	if err := json.Unmarshal(data, r); err != nil {
 		return nil, fmt.Errorf("read %s: %w", recordFile(dir), err)
 	}
-	if r.Data != "" && !sameDir(r.Data, dir) {
+	if r.Data != "" && !SameFile(r.Data, dir) {
 		r.PID, r.Began, r.Ready, r.Context = 0, "", false, "" // a copy: they are the original's
 	}
 	return r, nil
 }
 
-// sameDir reports whether two paths name one directory that is there.
-func sameDir(a, b string) bool {
+// SameFile reports whether two paths name the same existing file or directory.
+func SameFile(a, b string) bool {
 	x, err := os.Stat(a)
 	if err != nil {
 		return false
@@ -131,39 +130,6 @@ func ProcessStart(pid int) string {
 	}
 	return strings.TrimSpace(string(boot)) + "/" + fields[19]
 }
-
-// DataLock keeps two processes off one data directory. It ends with the process,
-// however that ends.
-type DataLock struct{ file *os.File }
-
-// LockData locks dir. A KindConflict error names the holder.
-func LockData(dir string) (*DataLock, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, cluster.Invalid("data", "cannot create the data directory").Because("%v", err).
-			WithHint("choose another one: --data DIR")
-	}
-	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, cluster.Invalid("data", "cannot use the data directory").Because("%v", err).
-			WithHint("choose another one: --data DIR")
-	}
-	err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	if err == nil {
-		return &DataLock{f}, nil
-	}
-	_ = f.Close() // nothing was written
-	if !errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, fmt.Errorf("lock %s: %w", dir, err)
-	}
-	who := "another process"
-	if r, err := ReadRecord(dir); err == nil && r.Alive() {
-		who = fmt.Sprintf("process %d", r.PID)
-	}
-	return nil, cluster.Conflict("running", "%s is in use", dir).Because("it is locked by %s", who).
-		WithHint("stop it: paas down --data " + display.ShellWord(dir) + "\nor use another directory: --data DIR")
-}
-
-func (l *DataLock) Release() { _ = l.file.Close() } // the kernel drops the lock in any case
 
 // IsDataDir reports whether dir is a data directory that this program made.
 func IsDataDir(dir string) bool {

@@ -6,6 +6,8 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -51,6 +53,10 @@ func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at str
 	}
 	if in.Target.CAFile != "" {
 		steps = append(steps, set("http."+base+".sslCAInfo", in.Target.CAFile))
+		if runtime.GOOS == "windows" { // Schannel ignores the file otherwise, and the internal CA has no revocation list
+			steps = append(steps, set("http."+base+".schannelUseSSLCAInfo", "true"),
+				set("http."+base+".schannelCheckRevoke", "false"))
+		}
 		if in.Target.CADir != "" {
 			steps = append(steps, set("http."+base+".sslCAPath", in.Target.CADir))
 		}
@@ -121,11 +127,27 @@ func helperCommand(in *command.Invocation) (string, error) {
 	if files, err := command.OpenSettings(in.Env); err == nil && in.Env("PAAS_HOME") != "" {
 		helper += "PAAS_HOME=" + format.ShellQuote(files.Dir) + " "
 	}
-	helper += format.ShellQuote(exe) + " git-credential"
+	found, _ := command.FindProgram("paas") // "" if it is not in the PATH
+	helper += helperProgram(runtime.GOOS, exe, found) + " git-credential"
 	if in.Target.Name != "" {
 		helper += " --context " + format.ShellQuote(in.Target.Name)
 	}
 	return helper, nil
+}
+
+// helperProgram returns the shell words that run the program exe. found is the "paas" in the PATH. If that is the same
+// file, git finds it by name, because package managers keep each version in a directory of its own. The directory is
+// the fallback for graphical git clients, which have a shorter PATH.
+func helperProgram(goos, exe, found string) string {
+	switch same := command.SameFile(found, exe); {
+	case goos == "windows" && same:
+		return "paas"
+	case goos == "windows": // git runs helpers in a POSIX shell there too
+		return format.ShellQuote(strings.ReplaceAll(exe, `\`, "/"))
+	case same:
+		return `PATH="$PATH":` + format.ShellQuote(filepath.Dir(found)) + " paas"
+	}
+	return format.ShellQuote(exe)
 }
 
 // GitURL returns an app's git URL at the server that the context names. The responding server reports its own address,

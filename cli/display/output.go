@@ -26,6 +26,8 @@ type Output struct {
 // NewOutput returns an Output whose colours follow the terminals and the environment.
 func NewOutput(out, err io.Writer, env func(string) string) *Output {
 	o := &Output{Out: out, Err: err, OutTTY: IsTerminal(out), ErrTTY: IsTerminal(err)}
+	enableEscapes(out)
+	enableEscapes(err)
 	o.ConfigureColor(env, "auto")
 	return o
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -41,11 +39,7 @@ type clockFacts struct {
 
 // readClock asks the kernel about the host's own clock. root is "/" but for tests.
 func readClock(root string, now time.Time) clockFacts {
-	f := clockFacts{Now: now}
-	var timex unix.Timex // modes 0: it only reads, which everybody may
-	if _, err := unix.Adjtimex(&timex); err == nil {
-		f.Free = timex.Status&unix.STA_UNSYNC != 0
-	}
+	f := clockFacts{Now: now, Free: clockUnsynchronized()}
 	data, err := os.ReadFile(filepath.Join(root, "sys/class/rtc/rtc0/since_epoch"))
 	if seconds, bad := strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64); err == nil && bad == nil {
 		f.Hardware = time.Unix(seconds, 0)

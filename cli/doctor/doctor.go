@@ -11,11 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/builder"
 	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/cli/host"
 	"paas/cli/routing"
 	"paas/cluster"
 	"paas/cluster/format"
@@ -70,16 +68,7 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 	if err != nil {
 		return nil, err
 	}
-	engine := checkDocker(ctx)
-	all := []display.Finding{engine, checkGit(ctx)}
-	root := ""
-	if engine.State == "ok" {
-		root = engineRoot(ctx)
-		all = append(all, checkBuildLimits(ctx))
-	}
-	all = append(all, judgeMemory(host.ReadMemory("/")))
-	all = append(all, judgeDisks(readDisks(dir, root))...)
-	all = append(all, judgeKernel(readKernel("/"))...)
+	all := checkHost(ctx, dir)
 	clock := readClock("/", time.Now())
 	certs := readNodeCertificate(dir)
 	t, f := checkContext(in)
@@ -92,8 +81,7 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 		all = append(all, found...)
 	}
 	if !reached {
-		all = append(all, checkPorts(dir)...)
-		all = append(all, checkNames(ctx, 8443))
+		all = append(all, checkLocalStart(ctx, dir)...)
 	}
 	all = append(all, judgeClock(clock))
 	return append(all, judgeCertificates(certs, clock.Now)...), nil
@@ -116,34 +104,6 @@ func stateDir(in *command.Invocation) (string, error) {
 
 // serverDir is where scripts/paas.service keeps a server's state.
 const serverDir = "/var/lib/paas"
-
-func checkDocker(ctx context.Context) display.Finding {
-	v, err := host.CheckEngine(ctx)
-	if err != nil {
-		return display.Broken("docker", err)
-	}
-	return display.Fine("docker", "Docker Engine %s", v)
-}
-
-// checkBuildLimits checks whether a build could exhaust the host's resources.
-func checkBuildLimits(ctx context.Context) display.Finding {
-	err := builder.CheckLimits(ctx)
-	if err == nil {
-		return display.Fine("build limits", "build steps have memory, process and CPU limits")
-	}
-	e := display.AsError(err)
-	return display.Warning("build limits",
-		"run paas as root on the Docker host; with the systemd cgroup driver, Docker needs cgroup v2",
-		"%s: %s", e.Message, e.Reason)
-}
-
-func checkGit(ctx context.Context) display.Finding {
-	v, err := host.GitVersion(ctx)
-	if err != nil {
-		return display.Broken("git", err)
-	}
-	return display.Fine("git", "git %s", v)
-}
 
 func checkContext(in *command.Invocation) (*command.Target, display.Finding) {
 	t, err := in.FindTarget()

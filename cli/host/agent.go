@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -11,7 +13,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 
 	"paas/agent"
@@ -21,37 +22,6 @@ import (
 	"paas/cluster"
 	"paas/identity"
 )
-
-// AgentVerb returns the command "paas agent".
-func AgentVerb() *command.Verb {
-	return &command.Verb{Name: "agent", Group: command.GroupRun,
-		Summary: "run an agent node: apps and an optional router", Run: runAgent,
-		About: "Runs in the foreground, for use with systemd. SIGTERM stops the agent but leaves apps running, and\n" +
-			"the next start adopts them. The agent joins a cluster on first start. After that, it can start even\n" +
-			"when no server is reachable.",
-		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR`: directory for persistent state",
-				EnvVars: []string{"PAAS_DATA"}},
-			&cli.StringFlag{Name: "advertise",
-				Usage:   "`IP`: address at which other nodes reach this one; defaults to the one that routes to the servers",
-				EnvVars: []string{"PAAS_ADVERTISE"}},
-			zoneFlag(),
-			joinFlag(),
-			&cli.StringFlag{Name: "name", Usage: "`NAME`: node name; defaults to the host name"},
-			&cli.StringSliceFlag{Name: "label", Usage: "`KEY=VALUE`: node label for placement constraints; repeatable"},
-			&cli.BoolFlag{Name: "router", Usage: "also run a router on this node"},
-			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`: listen address for traffic between nodes", Value: ":7443"},
-			&cli.StringFlag{Name: "http",
-				Usage: "`ADDRESS`: the router's HTTP listen address, which redirects to HTTPS", Value: ":80"},
-			&cli.StringFlag{Name: "https", Usage: "`ADDRESS`: the router's HTTPS listen address", Value: ":443"},
-			trustFlag(),
-			http3Flag(),
-			&cli.StringFlag{Name: "offer",
-				Usage: "`PORTS`: additional TCP ports on this host that apps may reach, comma-separated"},
-		}, append(shareFlags(), logFlags("info")...)...),
-		Examples: []string{"paas agent --data /var/lib/paas --advertise 192.0.2.20 --zone b --join 'paas://…'",
-			"paas agent --data /var/lib/paas --router --label disk=ssd"}}
-}
 
 // agentSettings is what flags say of an agent's host.
 type agentSettings struct {

@@ -2,9 +2,8 @@ package host
 
 import (
 	"context"
-	"fmt"
-	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -15,7 +14,6 @@ import (
 	"paas/cli/storage"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/server"
 	"paas/server/backupfile"
 )
 
@@ -162,58 +160,6 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-func restoreBackup(ctx context.Context, in *command.Invocation) error {
-	dir := in.String("data")
-	if dir == "" {
-		return cluster.Invalid("data", "no data directory specified").WithHint("specify an empty directory: --data DIR")
-	}
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return fmt.Errorf("find %s: %w", dir, err)
-	}
-	if isBucket(in.Arg(0)) {
-		if err = restoreBucket(ctx, in, dir, in.Arg(0)); err == nil && !in.Out.JSON {
-			printRestoredHint(in.Out, dir)
-		}
-		return err
-	}
-	if err := noBucketFlags(in, "omit the flag when using a file"); err != nil {
-		return err
-	}
-	pass, err := backupPassphrase(in)
-	if err != nil {
-		return err
-	}
-	r, err := command.OpenInput(in.Arg(0), in.Stdin)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = r.Close() }()
-	v, err := server.RestoreFile(ctx, dir, pass, r)
-	if err != nil {
-		return err
-	}
-	return in.Print(struct {
-		Data     string            `json:"data"`
-		Images   int               `json:"images"`
-		NeedPush []cluster.AppName `json:"need_push,omitempty"`
-	}{dir, v.Images, v.NeedPush}, func(o *display.Output) {
-		o.Done("state restored to %s%s", dir, withImages(v))
-		printRestoredHint(o, dir)
-		if len(v.NeedPush) > 0 {
-			o.Notef("The backup has no images for %s. These apps cannot start until they are deployed again.\n", display.Join(v.NeedPush))
-			o.Notef("Deploy each one: git push paas main, or paas deploy -a APP\n")
-		}
-		o.Notef("The backup has no volume data; existing data on the nodes is reused.\n")
-	})
-}
-
-func printRestoredHint(o *display.Output, dir string) {
-	o.Next("paas server --data "+display.ShellWord(dir),
-		"or as a local cluster: paas up --detach --data "+display.ShellWord(dir))
-	o.Notef("The server prints a login command when it starts.\n")
-}
-
 // backupPassphrase reads the passphrase from a file, the environment or the terminal. An argument would be visible to
 // all users of the host.
 func backupPassphrase(in *command.Invocation) (cluster.Redacted, error) {
@@ -235,4 +181,18 @@ func readPassphrase(in *command.Invocation) (cluster.Redacted, error) {
 			WithHint("pass --passphrase-file FILE, or set PAAS_BACKUP_PASSPHRASE")
 	}
 	return in.ReadHidden("Passphrase")
+}
+
+func isBucket(source string) bool {
+	return strings.HasPrefix(source, "https://") || strings.HasPrefix(source, "http://")
+}
+
+// noBucketFlags rejects the flags that apply only to a bucket.
+func noBucketFlags(in *command.Invocation, hint string) error {
+	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
+		if in.IsSet(name) {
+			return cluster.Invalid("bucket", "--%s requires a bucket URL", name).WithHint(hint)
+		}
+	}
+	return nil
 }

@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -5,10 +7,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
-
-	"github.com/urfave/cli/v2"
 
 	"paas/cli/command"
 	"paas/cli/display"
@@ -17,37 +16,6 @@ import (
 	"paas/identity"
 	"paas/server"
 )
-
-func passphraseFlag() cli.Flag {
-	return &cli.StringFlag{Name: "passphrase-file",
-		Usage: "`FILE`: read the passphrase from the first line of this file; - reads stdin (PAAS_BACKUP_PASSPHRASE)"}
-}
-
-// sourceFlags returns the flags that select a backup in a bucket.
-func sourceFlags() []cli.Flag {
-	return append(command.BucketFlags(), passphraseFlag(),
-		&cli.StringFlag{Name: "backup", Usage: "`ID`: backup in the bucket to use; defaults to the latest"})
-}
-
-// restoreFlags returns the flags of a restore from a bucket.
-func restoreFlags() []cli.Flag {
-	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
-		Usage: "`DURATION`: how long to wait for nodes that still have volumes before restoring those from the bucket"})
-}
-
-func isBucket(source string) bool {
-	return strings.HasPrefix(source, "https://") || strings.HasPrefix(source, "http://")
-}
-
-// noBucketFlags rejects the flags that apply only to a bucket.
-func noBucketFlags(in *command.Invocation, hint string) error {
-	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
-		if in.IsSet(name) {
-			return cluster.Invalid("bucket", "--%s requires a bucket URL", name).WithHint(hint)
-		}
-	}
-	return nil
-}
 
 // bucketSource reads those restoreFlags that the command has.
 func bucketSource(in *command.Invocation, url string) (from server.BucketSource, err error) {

@@ -3,8 +3,6 @@ package host
 import (
 	"context"
 	"fmt"
-	"log/slog"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -14,7 +12,6 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/server"
 )
 
 // ClusterVerb returns the command "paas cluster".
@@ -122,47 +119,4 @@ func quorum(voters, up int) string {
 		return text + ": cannot tolerate another failure"
 	}
 	return fmt.Sprintf("%s: can tolerate losing %d more", text, spare)
-}
-
-func recoverCluster(ctx context.Context, in *command.Invocation) error {
-	if in.String("data") == "" {
-		return cluster.Invalid("data", "no data directory specified").WithHint("specify that of a surviving server: --data DIR")
-	}
-	dir, err := filepath.Abs(in.String("data"))
-	if err != nil {
-		return fmt.Errorf("find %s: %w", in.String("data"), err)
-	}
-	if !command.IsDataDir(dir) {
-		return cluster.NotFound("data", "%s contains no server state", api.OneLine(dir)).
-			WithHint("specify the data directory of a surviving server: --data DIR")
-	}
-	lock, err := command.LockData(dir)
-	if err != nil {
-		return err
-	}
-	defer lock.Release()
-	if !in.Bool("force") {
-		if err := server.CheckLost(ctx, dir); err != nil {
-			return err
-		}
-	}
-	if err := in.Confirm(ctx, "The server in "+api.OneLine(dir)+
-		" will become the only server, and all others will be removed. Continue?"); err != nil {
-		return err
-	}
-	others, err := server.Recover(dir, slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn})))
-	if err != nil {
-		return err
-	}
-	return in.Print(struct {
-		Data    string           `json:"data"`
-		Removed []cluster.Member `json:"removed"`
-	}{dir, others}, func(o *display.Output) {
-		for _, m := range others {
-			o.Notef("  %s (%s) will be removed when this server starts\n", m.Name, m.Address)
-		}
-		o.Done("%s is now the only server of its cluster", dir)
-		o.Next("paas server --data "+display.ShellWord(dir)+" …, with the same flags as before",
-			"then add new servers: paas join create --role server")
-	})
 }

@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -223,7 +225,7 @@ func alreadyUp(ctx context.Context, in *command.Invocation, dir string, r *comma
 		in.Out.Notef("It keeps its original flags, without %s. To change them, stop it first: paas down%s\n",
 			strings.Join(left, " "), command.DataFlag(in, dir))
 	}
-	if !sameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
+	if !command.SameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
 		in.Out.Notef("The running version is %s, but this binary is %s. To switch, which briefly stops the apps:\n"+
 			"  paas down%s && %s\n",
 			r.Version, in.Version, command.DataFlag(in, dir), restartCommand(command.DataFlag(in, dir), running))

@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -10,25 +12,12 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/urfave/cli/v2"
-
 	"paas/agent"
 	"paas/builder"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
-
-// DownVerb returns the command "paas down".
-func DownVerb() *command.Verb {
-	return &command.Verb{Name: "down", Group: command.GroupRun, Summary: "stop the local cluster, keeping its state", Run: down,
-		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory", DefaultText: "~/.local/share/paas/dev"},
-			&cli.BoolFlag{Name: "purge",
-				Usage: "also delete its containers, network, images, state and context; volumes are kept"},
-			command.YesFlag()},
-		Examples: []string{"paas down", "paas down --purge --yes"}}
-}
 
 func down(ctx context.Context, in *command.Invocation) error {
 	dir, err := in.DataDir()

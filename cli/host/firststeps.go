@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -37,22 +39,13 @@ func firstSteps(in *command.Invocation, r *command.UpRecord) {
 // callable is how people call the program at exe: by its name alone if a shell finds
 // it so, or would after setup, else by its whole path.
 func callable(exe string, find func(string) (string, error)) (setup, name string) {
-	if found, err := find("paas"); err == nil && sameFile(found, exe) {
+	if found, err := find("paas"); err == nil && command.SameFile(found, exe) {
 		return "", "paas"
 	}
 	if filepath.Base(exe) == "paas" {
 		return "export PATH=" + display.ShellWord(filepath.Dir(exe)) + ":$PATH", "paas"
 	}
 	return "", display.ShellWord(exe)
-}
-
-func sameFile(a, b string) bool {
-	one, err := os.Stat(a)
-	if err != nil {
-		return false
-	}
-	other, err := os.Stat(b)
-	return err == nil && os.SameFile(one, other)
 }
 
 // freeSample is the first of hello, hello-2, … that neither an app nor a file has.

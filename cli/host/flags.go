@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -8,8 +10,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/urfave/cli/v2"
 
 	"paas/api"
 	"paas/builder"
@@ -42,18 +42,6 @@ func useHTTP3(in *command.Invocation, addr string) (bool, error) {
 // trustedProxies reads --trust-proxy.
 func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 	return router.ParseProxies(in.StringSlice("trust-proxy"))
-}
-
-// buildFlags returns the flags of commands that run a builder.
-func buildFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "build-network", Usage: "`NETWORK`: Docker network for builds; defaults to the bridge network"},
-		&cli.StringFlag{Name: "build-memory", Usage: "`SIZE`: total memory limit for all builds, such as 2G",
-			DefaultText: "50% of host memory, at most 4G"},
-		&cli.DurationFlag{Name: "build-time", Usage: "`DURATION`: time limit for each build", DefaultText: "20m"},
-		&cli.StringFlag{Name: "offer",
-			Usage: "`PORTS`: ports on this host that apps and builds may reach, such as a proxy's: 3128,5432"},
-	}
 }
 
 // Bounds of what an operator may choose.
@@ -101,10 +89,4 @@ func offeredPorts(in *command.Invocation) ([]uint16, error) {
 		out = append(out, uint16(n))
 	}
 	return out, nil
-}
-
-// zoneFlag returns --zone. Its usage names the default, which the help would otherwise show as "(default default)".
-func zoneFlag() cli.Flag {
-	return &cli.StringFlag{Name: "zone", Value: "default", DefaultText: `""`, EnvVars: []string{"PAAS_ZONE"},
-		Usage: "`ZONE`: failure domain, such as a rack or availability zone; the default zone is named \"default\""}
 }

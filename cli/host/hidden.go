@@ -1,7 +1,10 @@
+//go:build linux
+
 package host
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -17,8 +20,18 @@ import (
 	"paas/server/githost"
 )
 
-// GitHookVerb returns the command "paas git-hook".
-func GitHookVerb() *command.Verb {
+// InternalVerbs returns the hidden commands that paas runs on a node.
+func InternalVerbs() []*command.Verb {
+	return []*command.Verb{gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb()}
+}
+
+// RunGitHook runs the hook that git calls by the name "pre-receive", and returns its exit code.
+func RunGitHook(stdin io.Reader, stdout io.Writer) int {
+	return githost.GitHook([]string{"pre-receive"}, stdin, stdout)
+}
+
+// gitHookVerb returns the command "paas git-hook".
+func gitHookVerb() *command.Verb {
 	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "run a git hook in the server's repositories", Args: "NAME",
 		Takes: command.OneOrMore,
 		Run: func(_ context.Context, in *command.Invocation) error {
@@ -29,8 +42,8 @@ func GitHookVerb() *command.Verb {
 		}}
 }
 
-// ServeStaticVerb returns the command "paas serve-static".
-func ServeStaticVerb() *command.Verb {
+// serveStaticVerb returns the command "paas serve-static".
+func serveStaticVerb() *command.Verb {
 	return &command.Verb{Name: "serve-static", Hidden: true, Summary: "serve a static site", Args: "[DIR]",
 		Takes: command.UpToOne,
 		Flags: []cli.Flag{&cli.StringFlag{Name: "listen",
@@ -52,8 +65,8 @@ func ServeStaticVerb() *command.Verb {
 		}}
 }
 
-// FinishStaticVerb returns the command "paas finish-static".
-func FinishStaticVerb() *command.Verb {
+// finishStaticVerb returns the command "paas finish-static".
+func finishStaticVerb() *command.Verb {
 	return &command.Verb{Name: "finish-static", Hidden: true,
 		Summary: "compress the static site in " + site.Folder + " during an image build",
 		Run: func(_ context.Context, in *command.Invocation) error {
@@ -67,8 +80,8 @@ func FinishStaticVerb() *command.Verb {
 // carrierCommand runs this very program, also when a newer one has replaced its file.
 func carrierCommand() []string { return []string{"/proc/self/exe", "carry-links"} }
 
-// CarryLinksVerb returns the command "paas carry-links".
-func CarryLinksVerb() *command.Verb {
+// carryLinksVerb returns the command "paas carry-links".
+func carryLinksVerb() *command.Verb {
 	return &command.Verb{Name: "carry-links", Hidden: true, OwnSignals: true,
 		Summary: "forward link traffic; started by an agent",
 		Run: func(_ context.Context, in *command.Invocation) error {
@@ -79,41 +92,5 @@ func CarryLinksVerb() *command.Verb {
 			}
 			signal.Reset() // SIGTERM ends it at once
 			return carrier.Serve(agent)
-		}}
-}
-
-// RoutesVerb returns the command "paas routes".
-func RoutesVerb() *command.Verb {
-	return &command.Verb{Name: "routes", Hidden: true,
-		Summary: "list the API routes and their required permissions", Needs: command.NeedsServer,
-		Run: func(ctx context.Context, in *command.Invocation) error {
-			list, err := in.Client.Routes(ctx)
-			if err != nil {
-				return err
-			}
-			return in.Print(list, func(o *display.Output) {
-				var rows [][]string
-				for _, r := range list {
-					rule := r.Scope.String()
-					if r.Role > cluster.RoleNone { // servers before roles name none
-						rule = r.Role.String()
-					}
-					switch {
-					case r.Public:
-						rule = "public: " + r.Reason
-					case r.Once:
-						rule = "one-time token"
-					case r.App:
-						rule += " on the app"
-					case r.Filtered:
-						rule += ", what it may see"
-					}
-					if r.Own {
-						rule += ", or a person for their own"
-					}
-					rows = append(rows, []string{r.Method, r.Path, rule, r.Summary})
-				}
-				o.Table([]string{"METHOD", "PATH", "RULE", "SUMMARY"}, rows)
-			})
 		}}
 }

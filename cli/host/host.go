@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -12,7 +14,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
@@ -157,14 +158,6 @@ func (h *host) run(ctx context.Context, ready func(context.Context) error) error
 		return ready(ctx)
 	})
 	return g.Wait()
-}
-
-// logFlags are those of commands that log.
-func logFlags(level string) []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "log-level", Usage: "`LEVEL`: minimum log level: debug, info, warn or error", Value: level},
-		&cli.BoolFlag{Name: "log-json", Usage: "write logs as JSON"},
-	}
 }
 
 // newLogger writes to stderr.

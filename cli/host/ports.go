@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -124,18 +126,4 @@ func listeners(table io.Reader, port int, inodes map[string]bool) {
 			inodes[part[9]] = true
 		}
 	}
-}
-
-// http3Flag returns the --http3 flag of commands that run a router.
-func http3Flag() cli.Flag {
-	return &cli.BoolFlag{Name: "http3",
-		Usage:   "also serve HTTP/3 on the UDP port of --https; open that port in your firewall",
-		EnvVars: []string{"PAAS_HTTP3"}}
-}
-
-// trustFlag returns the --trust-proxy flag of commands that run a router.
-func trustFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "trust-proxy",
-		Usage: "`CIDR`: trust client addresses forwarded by this load balancer or CDN: a range, an IP, cloudflare or " +
-			"fastly; repeatable"}
 }

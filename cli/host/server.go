@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -8,10 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-
-	"github.com/urfave/cli/v2"
 
 	"paas/agent"
 	"paas/api/mesh"
@@ -25,57 +24,6 @@ import (
 
 // letsEncrypt is the default ACME directory, used if an email address is configured.
 const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
-
-// ServerVerb returns the command "paas server".
-func ServerVerb() *command.Verb {
-	return &command.Verb{Name: "server", Group: command.GroupRun,
-		Summary: "run a server node: control plane, router and apps", Run: runServer,
-		About: "Runs in the foreground, for use with systemd. SIGTERM stops the server but leaves apps running, and\n" +
-			"the next start adopts them. On first start, it prints the login command for the first owner.",
-		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR`: directory for persistent state",
-				EnvVars: []string{"PAAS_DATA"}},
-			&cli.StringFlag{Name: "advertise", Usage: "`IP`: address at which other nodes and clients reach this node",
-				EnvVars: []string{"PAAS_ADVERTISE"}},
-			&cli.StringSliceFlag{Name: "tls-san",
-				Usage:   "`NAME`: extra host name or IP for the TLS certificate of the API and git; repeatable",
-				EnvVars: []string{"PAAS_TLS_SAN"}},
-			&cli.StringFlag{Name: "domain",
-				Usage:   "`DOMAIN`: base domain, so that apps are at APP.DOMAIN; applies on first start only",
-				EnvVars: []string{"PAAS_DOMAIN"}},
-			zoneFlag(),
-			&cli.StringFlag{Name: "name", Usage: "`NAME`: node name; defaults to the host name"},
-			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`: listen address for the API, git and agents", Value: ":7443"},
-			&cli.StringFlag{Name: "http", Usage: "`ADDRESS`: HTTP listen address, which redirects to HTTPS", Value: ":80"},
-			&cli.StringFlag{Name: "https", Usage: "`ADDRESS`: HTTPS listen address", Value: ":443"},
-			&cli.StringFlag{Name: "registry",
-				Usage: "`ADDRESS`: loopback address of the image registry; chosen on first start by default"},
-			&cli.StringFlag{Name: "acme-email", Usage: "`EMAIL`: ACME account email; enables public certificates (Let's Encrypt)"},
-			&cli.StringFlag{Name: "acme-directory", Usage: "`URL`: ACME directory of a CA other than Let's Encrypt"},
-			&cli.StringFlag{Name: "acme-ca", Usage: "`FILE`: CA certificate (PEM) for the TLS of the ACME directory"},
-			&cli.StringFlag{Name: "acme-eab-kid",
-				Usage: "`ID`: external account binding (EAB) key ID, for CAs such as ZeroSSL, Google and SSL.com"},
-			&cli.StringFlag{Name: "acme-eab-key",
-				Usage: "`FILE`: read the EAB key from this file; or set PAAS_ACME_EAB_KEY to the key"},
-			&cli.StringFlag{Name: "acme-profile",
-				Usage: "`NAME`: ACME certificate profile, such as shortlived"},
-			&cli.StringFlag{Name: "acme-second",
-				Usage: "`URL`: ACME directory of a fallback CA, used while the first is unavailable"},
-			&cli.StringFlag{Name: "acme-second-eab-kid", Usage: "`ID`: EAB key ID for the fallback CA"},
-			&cli.StringFlag{Name: "acme-second-eab-key",
-				Usage: "`FILE`: read the fallback CA's EAB key from this file; or set PAAS_ACME_SECOND_EAB_KEY to the key"},
-			&cli.StringFlag{Name: "acme-resolver",
-				Usage: "`IP`: DNS server for looking up public records, if this network uses split DNS"},
-			&cli.BoolFlag{Name: "no-apps", Usage: "run only the control plane and router, without apps"},
-			telemetryFlag(),
-			joinFlag(),
-			&cli.StringFlag{Name: "restore", Usage: "`URL`: restore the cluster from this bucket before the first start"},
-			trustFlag(),
-			http3Flag(),
-		}, slices.Concat(restoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
-		Examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
-			"paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b --join 'paas://…'"}}
-}
 
 func runServer(ctx context.Context, in *command.Invocation) error {
 	logger, err := newLogger(in)

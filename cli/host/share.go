@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -9,8 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/urfave/cli/v2"
-
 	"paas/agent"
 	"paas/api"
 	"paas/builder"
@@ -19,17 +19,6 @@ import (
 	"paas/cli/command"
 	"paas/cluster"
 )
-
-// shareFlags returns the flags that limit how much of this machine apps may use.
-func shareFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "host-memory",
-			Usage:       "`SIZE`: host memory available to paas, such as 2G; the rest is left for other programs",
-			DefaultText: "all", EnvVars: []string{"PAAS_HOST_MEMORY"}},
-		&cli.StringFlag{Name: "host-cpus", Usage: "`N`: host CPUs available to paas, such as 1.5",
-			DefaultText: "all", EnvVars: []string{"PAAS_HOST_CPUS"}},
-	}
-}
 
 // No replica fits into a smaller share.
 const (

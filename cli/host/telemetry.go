@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -39,12 +41,6 @@ const (
 	auditRetention     = 366 * 24 * time.Hour
 )
 
-func telemetryFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "no-telemetry",
-		Usage:   "do not store metrics and logs on this node, which saves about 50 MB of memory",
-		EnvVars: []string{"PAAS_NO_TELEMETRY"}}
-}
-
 // addTelemetry configures the server to run the telemetry process, unless --no-telemetry is set.
 func addTelemetry(in *command.Invocation, c *server.Config) {
 	if in.Bool("no-telemetry") {
@@ -54,8 +50,8 @@ func addTelemetry(in *command.Invocation, c *server.Config) {
 	c.Telemetry = []string{c.Binary, telemetryCommand, "--memory", strconv.FormatInt(c.TelemetryMemory, 10)}
 }
 
-// TelemetryStoresVerb returns the command "paas telemetry-stores".
-func TelemetryStoresVerb() *command.Verb {
+// telemetryStoresVerb returns the command "paas telemetry-stores".
+func telemetryStoresVerb() *command.Verb {
 	return &command.Verb{Name: telemetryCommand, Hidden: true,
 		Summary: "store the parent server's metrics and logs",
 		Flags:   []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES`: memory limit", Value: telemetryMemoryMin}},

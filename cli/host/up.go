@@ -1,3 +1,5 @@
+//go:build linux
+
 package host
 
 import (
@@ -7,12 +9,9 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/urfave/cli/v2"
 
 	"paas/agent"
 	"paas/api"
@@ -23,31 +22,6 @@ import (
 	"paas/cluster"
 	"paas/server"
 )
-
-// UpVerb returns the command "paas up".
-func UpVerb() *command.Verb {
-	return &command.Verb{Name: "up", Group: command.GroupRun, Summary: "start a local cluster for development", Run: up,
-		About: "Runs the server, agent, router, builder and git endpoint in one process, on loopback. It requires\n" +
-			"only Docker: no root, domain or account. Ctrl-C or paas down stops it and its containers but keeps\n" +
-			"the state, and the next paas up restarts the apps.",
-		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "http", Usage: "`ADDRESS`: HTTP listen address, which serves apps to local browsers",
-				Value: "127.0.0.1:8080"},
-			&cli.StringFlag{Name: "https", Usage: "`ADDRESS`: HTTPS listen address", Value: "127.0.0.1:8443"},
-			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`: listen address for the API and git", Value: "127.0.0.1:7443"},
-			&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory", DefaultText: "~/.local/share/paas/dev"},
-			&cli.StringFlag{Name: "domain", Usage: "`DOMAIN`: base domain, so that apps are at APP.DOMAIN", Value: "localhost"},
-			&cli.BoolFlag{Name: "fresh", Usage: "delete everything in the data directory before starting"},
-			&cli.StringFlag{Name: "registry",
-				Usage: "`ADDRESS`: loopback address of the image registry; chosen on first start by default"},
-			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "run in the background once ready"},
-			&cli.IntFlag{Name: "ready-fd", Hidden: true},
-			telemetryFlag(),
-			trustFlag(),
-			http3Flag(),
-		}, slices.Concat(buildFlags(), shareFlags(), logFlags("warn"))...),
-		Examples: []string{"paas up", "paas up --detach", "paas up --data /tmp/try --http 127.0.0.1:9080 --fresh"}}
-}
 
 func up(ctx context.Context, in *command.Invocation) error {
 	dir, err := in.DataDir()

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package mesh
+
+import "time"
+
+func setUserTimeout(uintptr, time.Duration) {}

@@ -1,0 +1,7 @@
+//go:build !windows
+
+package display
+
+import "io"
+
+func enableEscapes(io.Writer) {}
