@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build man up down purge test all-tests dashboard-test unit quick stress race acme docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -9,12 +9,32 @@ export GOFLAGS := $(strip $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off
 # Go's tools trade memory for CPU time, up to a limit for each process.
 FEWER_GCS = env GOGC=400 GOMEMLIMIT=1GiB
 # Tests wait much of the time, so one more than there are processors runs at once.
-AT_ONCE := $(shell expr $$(nproc) + 1)
+AT_ONCE := $(shell expr $$(nproc 2>/dev/null || sysctl -n hw.ncpu) + 1)
 
-build: ## bin/paas
+BINARY = bin/paas
+build: ## bin/paas: all of paas on Linux, the client elsewhere
 	@scripts/host need go
-	@$(FEWER_GCS) go build -ldflags '-s -w' -o bin/site-server ./builder/site/program && gzip -9nc bin/site-server >builder/siteprogram/server.gz
-	$(FEWER_GCS) go build -ldflags '-s -w -X paas/cli.version=$(VERSION)' -o bin/paas .
+	@if [ "$$(go env GOOS)" = linux ]; then \
+	  $(FEWER_GCS) go build -ldflags '-s -w' -o bin/site-server ./builder/site/program && rm -f builder/siteprogram/*.gz && \
+	  gzip -9nc bin/site-server >builder/siteprogram/server-$$(go env GOARCH).gz; fi
+	$(FEWER_GCS) go build -ldflags '-s -w -X paas/cli.version=$(VERSION)' -o $(BINARY) .
+
+PREFIX ?= $(if $(shell test -w /usr/local/bin && echo yes),/usr/local,$(HOME)/.local)
+install: build ## bin/paas into PREFIX/bin: /usr/local if that is writable, otherwise ~/.local
+	install -d '$(DESTDIR)$(PREFIX)/bin'
+	install -m 755 bin/paas '$(DESTDIR)$(PREFIX)/bin/paas'
+	@case ":$$PATH:" in *':$(PREFIX)/bin:'*) ;; *) echo 'add it to your PATH: export PATH="$(PREFIX)/bin:$$PATH"' ;; esac
+
+TARGETS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
+SIGNING_KEY ?= .release-key
+MAINTAINER ?= paas
+release: $(SIGNING_KEY) ## signed archives, packages and SBOMs in dist/VERSION; see docs/releases.md
+	$(FEWER_GCS) go run ./scripts/release -version '$(VERSION)' -key '$(SIGNING_KEY)' -url '$(RELEASE_URL)' \
+	  -maintainer '$(MAINTAINER)' $(TARGETS)
+
+.release-key:
+	ssh-keygen -q -t ed25519 -N '' -C paas-release -f $@
+	@echo 'created the signing key $@; keep it, because nodes accept upgrades only from the keys that they trust'
 
 man: build ## manual pages, in bin/man
 	bin/paas help --man bin/man
@@ -105,9 +125,10 @@ vm: build ## paas as systemd's service in a virtual machine: limits of builds, k
 
 TSC = scripts/dashboard/node_modules/.bin/tsc
 STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
-check: ## formatting, vet and staticcheck; the architecture's rules are tests of the root package
+check: ## formatting, vet, the types for all TARGETS, and staticcheck; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
 	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench ./...
+	$(FEWER_GCS) nice -n 19 go run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
 	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench ./...
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 

@@ -95,6 +95,8 @@ var variables = map[string]string{
 	"store/codec.encoding":       "an immutable CBOR mode: one encoding for log, snapshot and backup",
 	"store/command.commandTypes": "the inverse of the registry, computed once and never written",
 	"store/codec.decoding":       "an immutable CBOR mode: one encoding for log, snapshot and backup",
+	"cli.releaseKey":             "set by the linker (scripts/release)",
+	"cli.releaseURL":             "set by the linker (scripts/release)",
 	"cli.version":                "set by the linker (Makefile)",
 	"router/wire.classes":        "a table of all bytes, computed once and never written",
 	"telemetry/quiet.set":        "it has to be computed while packages are loaded: that is what the package is for",
@@ -513,6 +515,8 @@ var programs = map[string]string{
 	"cli/command/git.go":                 "git, in the caller's work tree",
 	"cli/host/detach.go":                 "paas itself, in the background",
 	"cli/apps/open.go":                   "the browser",
+	"scripts/crosscheck/main.go":         "go list",
+	"scripts/release/compile.go":         "go, git, ssh-keygen, nFPM, and paas for its man pages",
 	"scripts/peers/load.go":              "h2load, on the proxies that are measured",
 	"scripts/peers/proxies.go":           "other proxies, to be measured",
 }

@@ -1,0 +1,2 @@
+// Package releasetest makes signed releases for tests.
+package releasetest
