@@ -2,9 +2,11 @@ package agent
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"net"
 
+	"paas/agent/upgrade"
 	"paas/cluster"
 	"paas/identity"
 	"paas/router"
@@ -57,6 +59,10 @@ type Config struct {
 	// Registry returns the registry from which Docker pulls images, if a server runs on this host. If it is nil, the
 	// agent runs a mirror of the servers' registries.
 	Registry func() cluster.RegistryEndpoint
+	// Upgrader replaces the binary on the leader's order. If it is nil, the node refuses upgrades.
+	Upgrader *upgrade.Upgrader
+	// OpenArchive opens the archive of an upgrade, if a server runs on this host.
+	OpenArchive func(sha256 string) (io.ReadCloser, error)
 	// Offer lists further TCP ports of this host that containers and builds may reach.
 	Offer []uint16
 	// Carrier is the command that runs carrier.Serve. Links do not work without it.

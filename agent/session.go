@@ -139,7 +139,8 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 	if err != nil {
 		return welcomed, fmt.Errorf("dial server %s: %w", server, err)
 	}
-	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: a.hello(ctx), Heartbeat: a.heartbeat, Calls: a.calls, Volume: a.calls.Volume, Logger: a.log})
+	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: a.hello(ctx), Heartbeat: a.heartbeat,
+		Calls: a.calls, Volume: a.calls.Volume, Upgrade: a.upgrade, Logger: a.log})
 	if err != nil {
 		return welcomed, fmt.Errorf("open session with %s: %w", server, err)
 	}

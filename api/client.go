@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paas/cluster"
@@ -47,14 +48,15 @@ type ClientConfig struct {
 // Client is the API over HTTP: it satisfies every interface of Services. It is
 // safe for concurrent use.
 type Client struct {
-	base    *url.URL
-	config  ClientConfig
-	way     *serverOrder
-	agent   string
-	source  string  // see As
-	outage  *outage // of one visit, see As; nil: every question waits for a leader
-	http    *http.Client
-	upgrade *http.Client // HTTP/1.1 only: WebSockets need it
+	base          *url.URL
+	config        ClientConfig
+	way           *serverOrder
+	serverVersion *atomic.Pointer[string] // of the latest response
+	agent         string
+	source        string  // see As
+	outage        *outage // of one visit, see As; nil: every question waits for a leader
+	http          *http.Client
+	upgrade       *http.Client // HTTP/1.1 only: WebSockets need it
 }
 
 var (
@@ -122,7 +124,8 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		t.Protocols.SetHTTP2(len(protocols) > 1)
 		return t
 	}
-	return &Client{base: u, config: cfg, way: w, agent: strings.TrimSpace("paas " + cfg.Version),
+	return &Client{base: u, config: cfg, way: w, serverVersion: new(atomic.Pointer[string]),
+		agent:   strings.TrimSpace("paas " + cfg.Version),
 		http:    &http.Client{Transport: transport("h2", "http/1.1"), CheckRedirect: noRedirect},
 		upgrade: &http.Client{Transport: transport("http/1.1"), CheckRedirect: noRedirect},
 	}, nil
@@ -261,6 +264,7 @@ func (c *Client) openOnce(ctx context.Context, q request) (*http.Response, error
 		return nil, err
 	}
 	c.recordServers(res.Header)
+	c.recordVersion(res.Header)
 	if res.StatusCode >= 300 || res.StatusCode < 200 {
 		defer cancel(nil)
 		return nil, c.refused(res)

@@ -308,3 +308,21 @@ func (c *Client) readStale(ctx context.Context, q request, err error) (*http.Res
 	c.config.LastKnown(err)
 	return res, nil
 }
+
+// headerVersion tells authenticated clients the server's version.
+const headerVersion = "Paas-Version"
+
+func (c *Client) recordVersion(h http.Header) {
+	if version := h.Get(headerVersion); version != "" {
+		c.serverVersion.Store(&version)
+	}
+}
+
+// ServerVersion returns the version in the latest response. It returns "" if there was none, or the server is too old to
+// send it.
+func (c *Client) ServerVersion() string {
+	if version := c.serverVersion.Load(); version != nil {
+		return OneLine(*version)
+	}
+	return ""
+}

@@ -36,12 +36,13 @@ type gate struct {
 	methods      map[string][]string // by echo's path, for 405
 	throttle     *throttle
 	servers      func() []string
+	version      string
 	log          *slog.Logger
 }
 
 func newGate(cfg HandlerConfig, t *table) *gate {
 	g := &gate{authenticate: cfg.Authenticate, called: cfg.Called, log: cfg.Logger, throttle: t.throttle, servers: cfg.Servers,
-		entries: map[string][]*entry{}, methods: map[string][]string{}}
+		version: cfg.Version, entries: map[string][]*entry{}, methods: map[string][]string{}}
 	for _, e := range t.entries {
 		path := echoPath(e.Path)
 		g.entries[e.Method+" "+path] = append(g.entries[e.Method+" "+path], e)
@@ -173,6 +174,7 @@ func (g *gate) admit(c echo.Context) (*entry, error) {
 		return nil, err
 	}
 	g.advertiseServers(c.Response().Header())
+	c.Response().Header().Set(headerVersion, g.version)
 	ctx := WithActor(r.Context(), actor)
 	if e == nil {
 		c.SetRequest(r.WithContext(ctx))

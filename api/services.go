@@ -47,6 +47,7 @@ type Services struct {
 	Access       AccessService
 	Joins        JoinService
 	Cluster      ClusterService
+	Upgrades     ClusterUpgradeService
 }
 
 // As returns a client that uses another token and shares c's connections. source is the address of the user it acts
@@ -60,7 +61,8 @@ func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why er
 
 // Services returns the client as every interface of the API.
 func (c *Client) Services() Services {
-	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
+	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
+		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 
 // Close closes idle connections.

@@ -29,6 +29,9 @@ type Node struct {
 	State   NodeState `json:"state"`
 	StateAt time.Time `json:"state_at"`
 
+	// Restart is set during a planned restart of paas on the node.
+	Restart *PlannedRestart `json:"restart,omitempty"`
+
 	// What follows is reported by the node's agent when its session begins.
 	Address       string            `json:"address"` // host:port of the port between hosts
 	Labels        map[string]string `json:"labels,omitempty"`
@@ -224,6 +227,8 @@ type Upstream struct {
 	Edition int64 `json:"edition,omitempty"`
 	// Server says that it is no replica but the API and the dashboard of the server on Node.
 	Server bool `json:"server,omitempty"`
+	// Restarting is set while paas restarts on Node. The replica runs, but routers on other nodes cannot reach it.
+	Restarting bool `json:"restarting,omitempty"`
 }
 
 // RouterStatus is what one router last acknowledged. It lives in the leader's

@@ -38,6 +38,7 @@ type Snapshot struct {
 	Archives     []Archive       `json:"archives,omitempty"`
 	Backups      *BackupSettings `json:"backups,omitempty"`
 	DNSAccount   *DNSAccount     `json:"dns_account,omitempty"`
+	Upgrade      *RollingUpgrade `json:"upgrade,omitempty"`
 }
 
 // Snapshot returns s as plain data.
@@ -53,6 +54,7 @@ func (s *State) Snapshot() *Snapshot {
 		AlertRules: values(s.alertRules), Alerts: values(s.alerts), AlertTargets: values(s.alertTargets),
 		Silences: values(s.silences),
 		Provider: s.provider, DNSAccount: s.dnsAccount, Archives: values(s.archives), Backups: s.backups,
+		Upgrade: s.upgrade,
 	}
 }
 
@@ -70,8 +72,7 @@ func (p *Snapshot) State() *State {
 		d.PutBuild(b)
 	}
 	for _, x := range p.Deployments {
-		i := x.Index
-		d.s.index = i
+		d.s.index = x.Index
 		d.PutDeployment(x)
 	}
 	d.s.index = p.Index
@@ -113,6 +114,7 @@ func (p *Snapshot) State() *State {
 	d.restoreAlerts(p)
 	d.PutProvider(p.Provider)
 	d.PutDNSAccount(p.DNSAccount)
+	d.PutRollingUpgrade(p.Upgrade)
 	p.putBackups(d)
 	return d.State()
 }

@@ -48,6 +48,7 @@ type State struct {
 	provider   *Provider       // nil without one
 	backups    *BackupSettings // nil until they are needed
 	dnsAccount *DNSAccount     // nil without one
+	upgrade    *RollingUpgrade // nil before the first one
 }
 
 // Index is the Raft index of the last command in s.
@@ -341,7 +342,7 @@ func (s *State) Upstreams(app AppName) []Upstream {
 func (s *State) upstream(a *Allocation) Upstream {
 	u := Upstream{Allocation: a.ID, Instance: a.Instance(), Node: a.Node, Address: a.Observed.Address}
 	if n, ok := s.nodes.get(a.Node); ok {
-		u.Zone = n.Zone
+		u.Zone, u.Restarting = n.Zone, n.Restart != nil
 	}
 	if r, ok := s.releases.get(releaseKey(a.App, a.Release)); ok {
 		u.Protocol, u.Edition = r.Processes[a.Type].Protocol, r.Edition()

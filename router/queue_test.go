@@ -377,3 +377,35 @@ func TestEachRequestIsServedOnceOrLeaves(t *testing.T) {
 		})
 	})
 }
+
+func TestRequestsAvoidOrAwaitANodeThatRestarts(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes []cluster.NodeID // of the replicas; the first one restarts for 5 s
+		wait  time.Duration
+		on    cluster.AllocationID
+	}{
+		"another replica takes them":   {[]cluster.NodeID{"far", "other"}, 0, "a-1"},
+		"the only replica is awaited":  {[]cluster.NodeID{"far"}, 5 * time.Second, "a-0"},
+		"its own router still uses it": {[]cluster.NodeID{""}, 0, "a-0"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite()
+			serve := func(restarting bool) {
+				var ups []cluster.Upstream
+				for i, node := range c.nodes {
+					ups = append(ups, cluster.Upstream{Allocation: cluster.AllocationID(fmt.Sprint("a-", i)), Zone: "a",
+						Node: cmp.Or(node, s.r.config.Node), Restarting: restarting && i == 0})
+				}
+				s.index++
+				s.r.SetTable(tableOf(s.index, routeTo("a.localhost", ups...)))
+			}
+			serve(true)
+			defer time.AfterFunc(5*time.Second, func() { serve(false) }).Stop()
+			ex := &exchange{start: time.Now(), host: "a.localhost", load: s.load()}
+			u, err := s.r.find(ex, &progressTimer{limits: &s.r.limits}, nil)
+			if err != nil || u.Allocation != c.on || time.Since(ex.start) != c.wait {
+				t.Errorf("%s: got %+v, %v after %v", name, u, err, time.Since(ex.start))
+			}
+		})
+	}
+}

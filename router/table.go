@@ -107,6 +107,10 @@ func (r *Router) install(t *cluster.RouteTable) {
 		n.load.newest = next
 		n.canary = n.load.canaryLocked(rt.Canary, now)
 		for _, u := range rt.Upstreams {
+			if u.Restarting && u.Node != r.config.Node {
+				n.Wakes = true // requests wait for it if there is no other replica
+				continue
+			}
 			up := r.replicas.Get(u)
 			n.add(up, r.config.Node, r.config.Zone)
 			next.allocations[u.Allocation] = true

@@ -37,39 +37,53 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 	if err != nil {
 		return err
 	}
-	h := backupfile.Head{Format: backupfile.StateFormat}
-	var images []cluster.Image
 	if in.Images {
-		h.Format = backupfile.FullFormat
-		if st, images, err = s.saver.gather(ctx, st); err != nil {
-			return err
-		}
-	}
-	if h.SealKey, err = identity.LoadOrCreateSealKey(s.saver.layout.sealKey()); err != nil {
-		return err
-	}
-	enc, err := identity.EncryptBackup(w, in.Passphrase)
-	if err != nil {
-		return err
-	}
-	if err := backupfile.WriteHead(enc, h); err != nil {
-		return fmt.Errorf("write backup: %w", err)
-	}
-	if in.Images {
-		err = s.saver.write(ctx, backupfile.PartWriter{Writer: enc}, st, images)
+		err = s.saver.writeFull(ctx, w, st, in.Passphrase)
 	} else {
-		err = codec.WriteBackup(enc, st)
+		err = s.saver.layout.writeStateBackup(w, st, in.Passphrase)
 	}
 	if err != nil {
-		return err
-	}
-	if err := enc.Close(); err != nil {
 		return err
 	}
 	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: s.By(ctx)}); err != nil {
 		s.Log.Warn("failed to record the backup time", "err", err) // the backup is whole
 	}
 	return nil
+}
+
+// writeBackup writes an encrypted backup file in a format. body writes what follows the head.
+func (l layout) writeBackup(w io.Writer, format int, passphrase cluster.Redacted, body func(io.Writer) error) error {
+	key, err := identity.LoadOrCreateSealKey(l.sealKey())
+	if err != nil {
+		return err
+	}
+	enc, err := identity.EncryptBackup(w, passphrase)
+	if err != nil {
+		return err
+	}
+	if err := backupfile.WriteHead(enc, backupfile.Head{Format: format, SealKey: key}); err != nil {
+		return fmt.Errorf("write backup: %w", err)
+	}
+	if err := body(enc); err != nil {
+		return err
+	}
+	return enc.Close()
+}
+
+// writeStateBackup writes a backup file without repositories and images.
+func (l layout) writeStateBackup(w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
+	return l.writeBackup(w, backupfile.StateFormat, passphrase, func(w io.Writer) error { return codec.WriteBackup(w, st) })
+}
+
+// writeFull writes a backup file with repositories and images.
+func (a *saver) writeFull(ctx context.Context, w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
+	st, images, err := a.gather(ctx, st)
+	if err != nil {
+		return err
+	}
+	return a.layout.writeBackup(w, backupfile.FullFormat, passphrase, func(w io.Writer) error {
+		return a.write(ctx, backupfile.PartWriter{Writer: w}, st, images)
+	})
 }
 
 // saver puts what apps need to serve beside the state in backups.
@@ -155,7 +169,8 @@ func (a *saver) write(ctx context.Context, out backupfile.PartWriter, st *cluste
 }
 
 // packRepository gives add the part with all that an app's branches and tags lead to, if it has any.
-func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App, add func(backupfile.PartHead, func(io.Writer) error) error) error {
+func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App,
+	add func(backupfile.PartHead, func(io.Writer) error) error) error {
 	repos, record := a.git.Repositories(), st.Repository(app.Name)
 	if record == nil || len(record.Refs) == 0 || app.Destroying {
 		return nil

@@ -233,7 +233,8 @@ func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st 
 // routineActions begin the actions of events that change nothing that a restore needs.
 var routineActions = []string{"alert.fires", "alert.ended", "autoscale.changed", "backup.created", "backup.failed",
 	"backup.forked", "backup.gap", "backup.rehearsed", "backup.revealed", "build.", "config.revealed", "disk.", "exec.",
-	"files.", "instance.", "node.down", "node.up", "port.", "run.", "service.revealed", "token.expired", "user.login",
+	"files.", "instance.", "node.down", "node.restarting", "node.up",
+	"port.", "run.", "service.revealed", "token.expired", "user.login",
 	"user.wrongcode"}
 
 // fingerprint changes when the state changes in a way that matters for a restore.

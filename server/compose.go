@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"paas/api"
@@ -21,13 +22,14 @@ import (
 	"paas/server/githost"
 	"paas/server/observe"
 	"paas/server/runs"
+	"paas/server/upgrade"
 )
 
 // compose builds the features and connects them.
 func (s *Server) compose(c Config, began time.Time) error {
 	p := s.Plane
 	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
-	s.joins = &joinService{Plane: p, authority: s.trust.authority, alone: c.Alone}
+	s.joins = &joinService{Plane: p, authority: s.trust.authority, alone: c.Alone, dial: c.dial}
 	if err := s.openImages(c); err != nil {
 		return err
 	}
@@ -50,6 +52,8 @@ func (s *Server) compose(c Config, began time.Time) error {
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 	manager := apps.New(p, apps.Config{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
 		Passwords: passwords, Node: sessions.Node})
+	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
+		Order: sessions.Upgrade, WriteBackup: s.layout.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
 	return s.mount(c, sessions, s.join(
 		s.clusterPart(s.data.Backups()),
@@ -65,6 +69,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
 		runner.Part(),
 		s.data.Part(),
+		s.upgrades.Part(),
 	))
 }
 
@@ -83,7 +88,7 @@ func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.
 	domains = certs.New(s.Plane, certs.Config{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
 		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
-		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, Logger: c.Logger,
+		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, PlanRestart: s.fleet.PlanRestart, Logger: c.Logger,
 	})
 	return domains, sessions, nil
 }
@@ -148,4 +153,9 @@ func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Serv
 // AddLogs stores a batch of log lines from this server's own agent.
 func (s *Server) AddLogs(ctx context.Context, lines []byte) error {
 	return s.observer.AddLogs(ctx, lines)
+}
+
+// OpenArchive opens the archive of an upgrade for this server's own agent.
+func (s *Server) OpenArchive(sha256 string) (io.ReadCloser, error) {
+	return s.upgrades.OpenArchive(sha256)
 }

@@ -14,6 +14,7 @@ import (
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/cluster"
+	"paas/identity/release"
 	"paas/issuance"
 	"paas/server/deploy"
 	"paas/telemetry"
@@ -49,6 +50,8 @@ type Config struct {
 	// and git's hook; "" means the running one.
 	Binary  string
 	Version string
+	// ReleaseKeys may sign the releases of rolling upgrades.
+	ReleaseKeys []release.Key
 	// Telemetry is the command of the process that keeps measurements, and what it should
 	// stay below; without a command this server keeps none.
 	Telemetry       []string

@@ -22,6 +22,14 @@ func (s *Server) OneTimeToken(ctx context.Context) (string, error) {
 	return s.auth.OneTimeToken(ctx)
 }
 
+// InstallerToken creates a one-time login of an admin for root on this host. It returns "" on followers.
+func (s *Server) InstallerToken(ctx context.Context) (string, error) {
+	if tenure, _ := s.CurrentTerm(); tenure == nil {
+		return "", nil
+	}
+	return s.auth.InstallerToken(ctx)
+}
+
 // LoginLink creates a URL that opens the dashboard once, as an admin. It returns "" on followers.
 func (s *Server) LoginLink(ctx context.Context) (string, error) {
 	if tenure, _ := s.CurrentTerm(); tenure == nil {

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"net"
 	"time"
 
@@ -25,7 +26,8 @@ const (
 type joinService struct {
 	*control.Plane
 	authority *identity.Authority
-	alone     bool // no other node can join
+	alone     bool          // no other node can join
+	dial      mesh.DialFunc // nil means TCP
 }
 
 // CreateJoin implements api.JoinService.
@@ -105,16 +107,9 @@ func noJoin() *cluster.Join { return &cluster.Join{Hash: make([]byte, sha256.Siz
 // Join implements api.JoinService. Who does not hold the secret learns nothing but
 // that; who does is told what is wrong.
 func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined, error) {
-	if err := s.AwaitCaughtUp(ctx); err != nil {
-		return nil, err
-	}
-	j, err := s.Store.State().Join(in.ID)
+	j, err := s.find(ctx, in.ID, in.Secret)
 	if err != nil {
-		j = noJoin()
-	}
-	if !identity.JoinMatches(j, in.Secret) {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, "join", "the join token is not valid").
-			Because("it is unknown, revoked or expired").WithHint("create a new one on a server: paas join create")
+		return nil, err
 	}
 	key, err := identity.RequestKey(in.CSR)
 	if err != nil {
@@ -139,6 +134,55 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 	s.Log.Info("node joined", "node", string(out.Node), "name", in.Name, "role", in.Role.String())
 	st := s.Store.State()
 	return &api.Joined{Node: out.Node, Chain: string(chain), Cluster: st.Settings().ID, Domain: st.Settings().Domain, Roster: *st.Roster()}, nil
+}
+
+// find returns the join token with an ID, if secret is its secret.
+func (s *joinService) find(ctx context.Context, id cluster.TokenID, secret cluster.Redacted) (*cluster.Join, error) {
+	if err := s.AwaitCaughtUp(ctx); err != nil {
+		return nil, err
+	}
+	j, err := s.Store.State().Join(id)
+	if err != nil {
+		j = noJoin()
+	}
+	if !identity.JoinMatches(j, secret) {
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, "join", "the join token is not valid").
+			Because("it is unknown, revoked or expired").WithHint("create a new one on a server: paas join create")
+	}
+	return j, nil
+}
+
+// joinProbeTime is how long a connection attempt may get no response before the port counts as filtered.
+const joinProbeTime = 5 * time.Second
+
+func (s *joinService) CheckJoin(ctx context.Context, in api.JoinCheck) error {
+	j, err := s.find(ctx, in.ID, in.Secret)
+	if err != nil {
+		return err
+	}
+	refused := cluster.Conflict("join", "this host cannot join the cluster")
+	switch {
+	case j.Used() || !time.Now().Before(j.ExpiresAt):
+		return refused.Because("the join token was used or has expired").WithHint("create a new one: paas join create")
+	case j.Server != (in.Role == identity.RoleServer):
+		return refused.Because("the join token is not for the role %s", in.Role).
+			WithHint("create one: paas join create --role " + in.Role.String())
+	}
+	address, err := cluster.ParseAddress("address", in.Address)
+	if err != nil {
+		return err
+	}
+	if err := s.addressTaken(j, in.Address); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinProbeTime)
+	defer cancel()
+	if why := mesh.Filtered(ctx, s.dial, in.Address); why != "" {
+		return refused.Because("server %s cannot reach %s: %s", control.NodeName(s.Store.State(), s.Self), address, why).
+			WithHint(fmt.Sprintf("open TCP port %d between the nodes, also in your provider's firewall\n"+
+				"or use another address: --advertise IP", address.Port()))
+	}
+	return nil
 }
 
 // addressTaken refuses a host that would be looked for where another one lives: it would

@@ -26,6 +26,7 @@ import (
 //	backups/      encrypted backups of services and volumes; the other servers have copies
 //	tmp/          source trees of running builds; emptied at start
 //	telemetry/    measurements of the cluster; the other servers have copies
+//	upgrade/      the archives of a rolling upgrade, and the backup from before it
 //	hook.sock     where the hooks meet the server
 type layout struct{ dir string }
 
@@ -43,6 +44,7 @@ func (l layout) backups() string   { return filepath.Join(l.dir, "backups") }
 func (l layout) tmp() string       { return filepath.Join(l.dir, "tmp") }
 func (l layout) socket() string    { return filepath.Join(l.dir, "hook.sock") }
 func (l layout) telemetry() string { return filepath.Join(l.dir, "telemetry") }
+func (l layout) upgrade() string   { return filepath.Join(l.dir, "upgrade") }
 func (l layout) recovered() string { return filepath.Join(l.dir, "recovered") }
 
 // make creates the directories, for the owner only.

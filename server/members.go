@@ -92,7 +92,7 @@ func (m *members) pass(ctx context.Context, st *cluster.State) (pending bool, er
 
 // upgrade raises the feature level once all servers have it.
 func (m *members) upgrade(ctx context.Context, st *cluster.State) error {
-	if st.Settings().FeatureLevel >= cluster.FeatureLevel {
+	if st.Settings().FeatureLevel >= cluster.FeatureLevel || st.MayRevertServer(time.Now()) {
 		return nil
 	}
 	servers := 0

@@ -24,6 +24,7 @@ import (
 	"paas/server/git"
 	"paas/server/githost"
 	"paas/server/observe"
+	"paas/server/upgrade"
 	"paas/store"
 	"paas/wait"
 )
@@ -48,6 +49,7 @@ type Server struct {
 	observer  *observe.Observer
 	data      *databases.Manager
 	git       *githost.Host
+	upgrades  *upgrade.Manager
 	always    []control.Loop // the features' loops that run on every server
 	front     *front
 	joins     *joinService

@@ -227,10 +227,12 @@ operator cluster: set-alert-target remove-alert-target test-alert-targets set-al
 operator cluster: add-certificate remove-certificate show-dns-account set-dns-account remove-dns-account list-joins create-join revoke-join update-node remove-node
 operator app: destroy-app rename-app destroy-volume accept-volume-loss
 owner cluster: list-orphaned-volumes adopt-volume destroy-orphaned-volume
+operator cluster: cluster-upgrade
+owner cluster: plan-cluster-upgrade upload-archive start-cluster-upgrade cancel-cluster-upgrade
 owner cluster: export backup list-users create-user update-user remove-user invite-user reset-login show-provider set-provider remove-provider
 owner cluster own: list-tokens create-token revoke-token
 owner app: set-access remove-access
-none public: healthz join create-session finish-session ask-passkey use-passkey start-device get-device-token list-sign-in-ways begin-sign-in finish-sign-in
+none public: healthz join check-join create-session finish-session ask-passkey use-passkey start-device get-device-token list-sign-in-ways begin-sign-in finish-sign-in
 none once: login
 `
 

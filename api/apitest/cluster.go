@@ -118,3 +118,33 @@ func (f *Fake) FollowChanges(ctx context.Context, since uint64, send func(cluste
 		}
 	}
 }
+
+func (f *Fake) CheckJoin(ctx context.Context, in api.JoinCheck) error {
+	return f.record(ctx, "CheckJoin", in.Address)
+}
+
+// PlanClusterUpgrade returns a plan without nodes.
+func (f *Fake) PlanClusterUpgrade(ctx context.Context, _ api.SignedRelease) (*api.UpgradePlan, error) {
+	return &api.UpgradePlan{Version: f.Snapshot().Status.Version}, f.record(ctx, "PlanClusterUpgrade")
+}
+
+func (f *Fake) UploadArchive(ctx context.Context, sha256 string, r io.Reader) error {
+	_, err := io.Copy(io.Discard, r)
+	return cmp.Or(f.record(ctx, "UploadArchive", sha256), err)
+}
+
+func (f *Fake) StartClusterUpgrade(ctx context.Context, _ api.SignedRelease) (*api.UpgradeStatus, error) {
+	return f.finishedUpgrade(), f.record(ctx, "StartClusterUpgrade")
+}
+
+func (f *Fake) ClusterUpgrade(ctx context.Context) (*api.UpgradeStatus, error) {
+	return f.finishedUpgrade(), f.record(ctx, "ClusterUpgrade")
+}
+
+func (f *Fake) finishedUpgrade() *api.UpgradeStatus {
+	return &api.UpgradeStatus{RollingUpgrade: cluster.RollingUpgrade{Version: f.Snapshot().Status.Version, Phase: cluster.RollingDone}}
+}
+
+func (f *Fake) CancelClusterUpgrade(ctx context.Context) error {
+	return f.record(ctx, "CancelClusterUpgrade")
+}

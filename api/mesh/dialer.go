@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"syscall"
 	"time"
 
@@ -185,4 +186,27 @@ func (d *Dialer) dialAt(ctx context.Context, address string, id cluster.NodeID, 
 		return nil, fmt.Errorf("dial node %s at %s: %w", id, address, err)
 	}
 	return conn, nil
+}
+
+// Filtered returns why packets do not reach the TCP port at address before ctx ends, or "" if they do. Nothing needs to
+// listen there, because a refusal comes from the host itself. dial may be nil.
+func Filtered(ctx context.Context, dial DialFunc, address string) string {
+	if dial == nil {
+		dial = new(net.Dialer).DialContext
+	}
+	conn, err := dial(ctx, "tcp", address)
+	var timeout net.Error
+	switch {
+	case err == nil:
+		_ = conn.Close() // nothing was sent
+		return ""
+	case strings.Contains(err.Error(), "refused"): // the error number differs on Windows
+		return ""
+	case errors.As(err, &timeout) && timeout.Timeout():
+		return "the connection timed out"
+	}
+	for errors.Unwrap(err) != nil {
+		err = errors.Unwrap(err)
+	}
+	return err.Error()
 }

@@ -25,9 +25,10 @@ type SessionConfig struct {
 	// Heartbeat makes the next one; nil says nothing but that the node is alive.
 	Heartbeat func() Heartbeat
 	// Calls serves what the server asks of the node.
-	Calls  NodeCalls
-	Volume VolumeCall // nil if the node has no volumes
-	Logger *slog.Logger
+	Calls   NodeCalls
+	Volume  VolumeCall  // nil if the node has no volumes
+	Upgrade UpgradeCall // may be nil
+	Logger  *slog.Logger
 }
 
 // AgentSession is an agent's session with a server. It implements ServerCalls.
@@ -35,6 +36,7 @@ type SessionConfig struct {
 type AgentSession struct {
 	calls   NodeCalls
 	volume  VolumeCall
+	upgrade UpgradeCall
 	beat    func() Heartbeat
 	log     *slog.Logger
 	mux     *yamux.Session
@@ -61,7 +63,7 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 	if cfg.Heartbeat == nil {
 		cfg.Heartbeat = func() Heartbeat { return Heartbeat{} }
 	}
-	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, beat: cfg.Heartbeat, log: log, mux: mux,
+	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, upgrade: cfg.Upgrade, beat: cfg.Heartbeat, log: log, mux: mux,
 		server: &peer{mux: mux, name: "the server"},
 		wake:   make(chan struct{}, 1)}
 	if err := s.greet(ctx, cfg.Hello); err != nil {
@@ -153,6 +155,9 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 		}
 		if s.volume != nil {
 			methods["volume"] = attached(s.volume)
+		}
+		if s.upgrade != nil {
+			methods["upgrade"] = unary(s.upgrade)
 		}
 		return serveCalls(ctx, s.mux, methods, s.log)
 	})

@@ -24,8 +24,10 @@ type SessionServerConfig struct {
 	Calls ServerCalls
 	// Sign answers a node's request for its next certificate: csr is a request (DER)
 	// for its new key, the answer a PEM chain. nil: nobody gets one here.
-	Sign   func(ctx context.Context, node Peer, csr []byte) (chainPEM []byte, err error)
-	Logger *slog.Logger
+	Sign func(ctx context.Context, node Peer, csr []byte) (chainPEM []byte, err error)
+	// PlanRestart serves AgentSession.PlanRestart; it may be nil.
+	PlanRestart func(ctx context.Context, node cluster.NodeID, process string) error
+	Logger      *slog.Logger
 }
 
 // SessionServer serves the sessions of many agents: one per node at a time.
@@ -53,6 +55,11 @@ func NewSessionServer(cfg SessionServerConfig) *SessionServer {
 	methods := serverMethods(cfg.Calls)
 	if cfg.Sign != nil {
 		methods["cert.renew"] = unary(func(ctx context.Context, csr []byte) ([]byte, error) { return cfg.Sign(ctx, callerFrom(ctx), csr) })
+	}
+	if cfg.PlanRestart != nil {
+		methods["restart.plan"] = unary(func(ctx context.Context, process string) (nothing, error) {
+			return nothing{}, cfg.PlanRestart(ctx, callerFrom(ctx).ID, process)
+		})
 	}
 	return &SessionServer{events: cfg.Events, methods: methods,
 		log: cfg.Logger.With("component", "session"), sessions: map[cluster.NodeID]*serverSession{}}

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -55,6 +56,20 @@ func (a *Service) NewAdminToken(ctx context.Context, name string) (string, error
 func (a *Service) OneTimeToken(ctx context.Context) (string, error) {
 	return a.users.createFirstLogin(ctx)
 }
+
+// InstallerToken creates a one-time login of an admin for "paas install", even if there is an admin already.
+func (a *Service) InstallerToken(ctx context.Context) (string, error) {
+	now := time.Now().UTC()
+	t, err := a.users.create(ctx, cluster.Token{Name: "paas install", Scope: cluster.ScopeAdmin, Once: true,
+		CreatedAt: now, CreatedBy: "paas", ExpiresAt: now.Add(installerLifetime)})
+	if err != nil {
+		return "", err
+	}
+	return t.Text, nil
+}
+
+// installerLifetime covers the way of a token from the host to the CLI that started the installation.
+const installerLifetime = 10 * time.Minute
 
 // LoginLink creates a URL that opens the dashboard once, as an admin.
 func (a *Service) LoginLink(ctx context.Context) (string, error) {

@@ -83,6 +83,15 @@ func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time)
 			next = scheduler.Earlier(next, arrives) // the node has just joined and is still connecting
 			continue
 		}
+		if n.Restart != nil && !now.Before(n.Restart.Until) {
+			if err := f.endRestart(ctx, n); err != nil {
+				return next, err
+			}
+		}
+		if until := st.RestartsUntil(n.ID); n.State == cluster.NodeUp && now.Before(until) {
+			next = scheduler.Earlier(next, now.Add(mesh.HeartbeatInterval)) // the restart may end early
+			continue
+		}
 		state := cluster.NodeDown
 		if now.Before(ends) {
 			state, next = cluster.NodeUp, scheduler.Earlier(next, ends)

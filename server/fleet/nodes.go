@@ -62,6 +62,11 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 		return mesh.Welcome{}, err
 	}
 	f.NodeAlive(n.ID, mesh.Heartbeat{Space: h.Space})
+	if known != nil && known.Restart != nil && known.Restart.Process != h.Process {
+		if err := f.endRestart(ctx, known); err != nil {
+			return mesh.Welcome{}, err
+		}
+	}
 	return f.welcome(), nil
 }
 

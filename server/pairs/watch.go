@@ -18,6 +18,8 @@ import (
 const (
 	// decideEvery is the interval between decisions.
 	decideEvery = 75 * time.Millisecond
+	// reconnectTime lets the shells in a member reconnect after a planned restart of its node.
+	reconnectTime = 10 * time.Second
 	// flushTime bounds the checkpoint before a switchover.
 	flushTime = 10 * time.Second
 )
@@ -47,14 +49,16 @@ type Watcher struct {
 	cfg  Config
 	name cluster.AppName
 
-	mu      sync.Mutex
-	members map[cluster.ProcessType]failover.Member // guarded by mu
-	view    failover.View                           // of the last decision; guarded by mu
+	mu        sync.Mutex
+	members   map[cluster.ProcessType]failover.Member // guarded by mu
+	restarted map[cluster.ProcessType]time.Time       // when a member's node was last seen restarting; guarded by mu
+	view      failover.View                           // of the last decision; guarded by mu
 }
 
 // New returns the Watcher of a service.
 func New(cfg Config, name cluster.AppName) *Watcher {
-	return &Watcher{cfg: cfg, name: name, members: map[cluster.ProcessType]failover.Member{}}
+	return &Watcher{cfg: cfg, name: name, members: map[cluster.ProcessType]failover.Member{},
+		restarted: map[cluster.ProcessType]time.Time{}}
 }
 
 // Run watches the pair until ctx ends.
@@ -122,6 +126,14 @@ func (w *Watcher) look(st *cluster.State, app *cluster.App) failover.View {
 		return w.members[t]
 	}
 	v.Primary, v.Standby = probed(app.Service.Process(), primary), probed(app.Service.Standby(), standby)
+	// A member needs a moment to respond again after its node's restart.
+	restarts := func(t cluster.ProcessType, member *cluster.Allocation) bool {
+		if member != nil && v.Now.Before(st.RestartsUntil(member.Node)) {
+			w.restarted[t] = v.Now
+		}
+		return v.Now.Sub(w.restarted[t]) < reconnectTime
+	}
+	v.PrimaryRestarts, v.StandbyRestarts = restarts(app.Service.Process(), primary), restarts(app.Service.Standby(), standby)
 	if primary != nil {
 		v.OldPrimary, v.Draining = st.Outdated(app, primary), st.PrimaryDrains(primary)
 		if release, err := st.Release(w.name, primary.Release); err == nil {

@@ -37,6 +37,9 @@ type View struct {
 	OldPrimary, OldStandby bool
 	// Draining is set if the primary's node is being drained, and the standby's is not.
 	Draining bool
+	// PrimaryRestarts and StandbyRestarts are set during a planned restart of paas on a member's node. The member is
+	// then expected to be silent, and to keep replicating.
+	PrimaryRestarts, StandbyRestarts bool
 	// Yields is set if the primary gives up its lease when its standby replicates in mode Yield.
 	Yields bool
 	// Cache is set if losing data is acceptable.
@@ -145,8 +148,8 @@ func (v View) standbyLost() bool {
 	if v.Pair.Sync { // commits wait meanwhile
 		behind = silenceTime
 	}
-	return (v.Is(p, Primary) || v.Is(p, Busy) || v.Is(p, Stalled)) &&
-		(p.LastResponse.Sub(v.Standby.LastResponse) >= v.scale(silenceTime) || p.LastResponse.Sub(p.Followed) >= behind)
+	silent := !v.StandbyRestarts && p.LastResponse.Sub(v.Standby.LastResponse) >= v.scale(silenceTime)
+	return (v.Is(p, Primary) || v.Is(p, Busy) || v.Is(p, Stalled)) && (silent || p.LastResponse.Sub(p.Followed) >= behind)
 }
 
 // primarySilent reports whether the standby has responded d after the primary last did. A leader that is cut off
@@ -197,6 +200,8 @@ func (v View) primaryFault() Step {
 		return step(cluster.PairFencing, "the primary's data is missing")
 	case still && v.primarySilent(v.scale(silenceTime)):
 		return step(cluster.PairFencing, "the primary is not responding")
+	case v.PrimaryRestarts && !still: // its host is alive
+		return Step{}
 	case v.primarySilent(v.scale(agentTime)) && v.Yields:
 		return step(cluster.PairSwitching, "paas is not responding on the primary's node")
 	case v.primarySilent(v.scale(agentTime)) && (v.Pair.Sync || v.Cache):

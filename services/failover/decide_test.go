@@ -2,6 +2,7 @@ package failover
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -182,4 +183,39 @@ func FuzzReadStatus(f *testing.F) {
 			t.Errorf("the failure %q is read as %+v", response, s)
 		}
 	})
+}
+
+func TestPlannedRestartsChangeNoPair(t *testing.T) {
+	for name, c := range map[string]struct {
+		primaryRestarts, hostDies bool
+		want                      cluster.PairPhase
+	}{
+		"paas restarts on the primary's node": {true, false, ""},
+		"paas restarts on the standby's node": {false, false, ""},
+		"the primary's host dies meanwhile":   {true, true, cluster.PairFencing},
+		"the standby's host dies meanwhile":   {false, true, cluster.PairAlone},
+	} {
+		began := time.Unix(1e9, 0)
+		v := View{Pair: &cluster.Pair{Phase: cluster.PairInSync, Version: 1, Sync: true}, Began: began, Yields: true,
+			Primary: NewMember(began), Standby: NewMember(began),
+			PrimaryRestarts: c.primaryRestarts, StandbyRestarts: !c.primaryRestarts}
+		var got cluster.PairPhase
+		for second := 0; second < 200 && got == ""; second++ {
+			v.Now = began.Add(time.Duration(second) * time.Second)
+			primary, standby := fmt.Sprintf("0 primary %d yes", second), fmt.Sprintf("0 standby %d no", second)
+			if c.hostDies && second > 0 {
+				primary, standby = "0 primary 0 no", "0 standby 0 no"
+			}
+			if !v.PrimaryRestarts || second == 0 {
+				v.Primary = v.Primary.Observe(ReadStatus(primary), 1, v.Now)
+			}
+			if !v.StandbyRestarts || second == 0 {
+				v.Standby = v.Standby.Observe(ReadStatus(standby), 1, v.Now)
+			}
+			got = v.Next().Phase
+		}
+		if got != c.want {
+			t.Errorf("%s: the pair moves to %q, want %q", name, got, c.want)
+		}
+	}
 }

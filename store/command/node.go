@@ -18,6 +18,7 @@ type RegisterNode struct {
 
 func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 	n := c.Node
+	n.Restart = nil
 	if err := n.Validate(); err != nil {
 		return Outcome{}, err
 	}
@@ -35,7 +36,7 @@ func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 		c.event(d, cluster.Event{Action: "node.joined", Target: string(n.ID), Text: fmt.Sprintf("node %s joined in zone %s", n.Name, n.Zone)})
 		return Outcome{}, nil
 	}
-	n.CreatedAt, n.State, n.StateAt = known.CreatedAt, known.State, known.StateAt
+	n.CreatedAt, n.State, n.StateAt, n.Restart = known.CreatedAt, known.State, known.StateAt, known.Restart
 	n.Cordoned, n.Draining, n.OperatorLabels = known.Cordoned, known.Draining, known.OperatorLabels
 	if sameNode(n, *known) {
 		return Outcome{}, errUnchanged

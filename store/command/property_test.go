@@ -176,7 +176,15 @@ func (g *commands) drawNode() Command {
 		return RegisterNode{By: g.by(), Node: cluster.Node{ID: g.node(), Name: "host", Zone: pick(g.t, "zone", "a", "b"), Apps: true,
 			FeatureLevel: pick(g.t, "level", cluster.FeatureLevel, cluster.LevelRenames-1), State: cluster.NodeUp, MemoryBytes: rapid.Int64Range(0, 1<<30).Draw(g.t, "memory"), CPUMilli: 1000, Labels: map[string]string{"disk": "ssd", "rack": "1"}}}
 	}
-	switch rapid.IntRange(0, 3).Draw(g.t, "operator") {
+	switch rapid.IntRange(0, 5).Draw(g.t, "operator") {
+	case 4:
+		return pick[Command](g.t, "restart", PlanRestart{By: g.by(), ID: g.node(), Process: "p"},
+			EndRestart{By: g.by(), ID: g.node(), Process: "p"})
+	case 5:
+		phase := pick(g.t, "phase", cluster.RollingRestarting, cluster.RollingDone, cluster.RollingFailed, "unknown")
+		return pick[Command](g.t, "upgrade", CancelRollingUpgrade{By: g.by()},
+			BeginRollingUpgrade{By: g.by(), ID: "u", Version: "v2", Sums: "sums", Signature: "signature"},
+			MoveRollingUpgrade{By: g.by(), ID: "u", Phase: phase, Nodes: []cluster.NodeID{g.node()}})
 	case 0:
 		return ScheduleNode{By: g.by(), ID: g.node(), Schedule: cluster.NodeSchedule(rapid.IntRange(0, 4).Draw(g.t, "schedule"))}
 	case 1:

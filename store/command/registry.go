@@ -107,6 +107,11 @@ const (
 	typeAttemptCopy
 	typeFinishCopy
 	typeEndCopy
+	typePlanRestart
+	typeEndRestart
+	typeBeginRollingUpgrade
+	typeMoveRollingUpgrade
+	typeCancelRollingUpgrade
 	typesEnd // keep last
 )
 
@@ -217,6 +222,12 @@ var registry = [typesEnd]struct {
 	typeAttemptCopy:       {AttemptCopy{}, 4},
 	typeFinishCopy:        {FinishCopy{}, 4},
 	typeEndCopy:           {EndCopy{}, 4},
+
+	typePlanRestart:          {PlanRestart{}, 4},
+	typeEndRestart:           {EndRestart{}, 4},
+	typeBeginRollingUpgrade:  {BeginRollingUpgrade{}, 4},
+	typeMoveRollingUpgrade:   {MoveRollingUpgrade{}, 4},
+	typeCancelRollingUpgrade: {CancelRollingUpgrade{}, 4},
 }
 
 // commandTypes is the inverse of registry.

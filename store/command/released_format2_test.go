@@ -19,6 +19,8 @@ var (
 // addedSinceFormat2 is addedFields for the structs of format 2. A field that addedFields explains with level 4, or as
 // never stored, needs no entry here.
 var addedSinceFormat2 = map[string]string{
+	"cluster.Node.restart":               "only PlanRestart sets it, which has level 4",
+	"cluster.Snapshot.upgrade":           "only BeginRollingUpgrade sets it, which has level 4",
 	"cluster.TrafficRules.cached":        "package server sets it from level 4 on",
 	"cluster.Archive.inherited":          "only a restore sets it, which leaves this server as the only one",
 	"cluster.BackupSettings.restored_at": "only a restore sets it, which leaves this server as the only one",

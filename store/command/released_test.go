@@ -28,6 +28,8 @@ func releasedLines(list string) iter.Seq[string] {
 // yet to be upgraded stops when it meets a field that it does not know. So each is left
 // out while it is zero, and here is why it is zero as long as such a server may read it.
 var addedFields = map[string]string{
+	"cluster.Node.restart":           "only PlanRestart sets it, which has level 4",
+	"cluster.Snapshot.upgrade":       "only BeginRollingUpgrade sets it, which has level 4",
 	"cluster.App.autoscale":          "only SetAutoscale fills it, which has level 3",
 	"cluster.Allocation.started_as":  "only RenameApp fills it, which has level 3",
 	"cluster.App.fixed_key":          "only RenameApp leads to one, which has level 3",

@@ -9,7 +9,14 @@ import (
 
 // Restore returns the state with which node continues from a backup of s.
 func Restore(s *cluster.State, node cluster.NodeID) *cluster.State {
-	return withNewSequence(withoutCopies(withUnconfirmedPairs(withoutServers(s, node))), node)
+	return withNewSequence(withoutUpgrade(withoutCopies(withUnconfirmedPairs(withoutServers(s, node)))), node)
+}
+
+// withoutUpgrade keeps the restored cluster from continuing an upgrade, which may be the reason for the restore.
+func withoutUpgrade(s *cluster.State) *cluster.State {
+	d := s.Draft(s.Index())
+	d.PutRollingUpgrade(nil)
+	return d.State()
 }
 
 // withNewSequence skips the IDs that the cluster may have issued since the backup, because hosts may still have volumes

@@ -1,0 +1,114 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"paas/cluster"
+)
+
+// upgradeShare is the part of a zone's agents that restart at once, as a divisor.
+const upgradeShare = 10
+
+// UpgradeStep is the next step of a rolling upgrade. The zero value means that it is finished.
+type UpgradeStep struct {
+	Nodes []*cluster.Node // to restart together
+	Wait  string          // why no node may restart now
+}
+
+// UpgradeOrder returns the nodes that do not run version, in the order of their upgrade: followers, the leader, and then
+// agents zone by zone. The leader is the last server, so that leadership moves only once.
+func UpgradeOrder(st *cluster.State, version string, leader cluster.NodeID) (nodes []*cluster.Node) {
+	for n := range st.Nodes() {
+		if n.Version != version {
+			nodes = append(nodes, n)
+		}
+	}
+	rank := func(n *cluster.Node) int {
+		switch {
+		case n.ID == leader:
+			return 1
+		case n.Server:
+			return 0
+		}
+		return 2
+	}
+	slices.SortFunc(nodes, func(a, b *cluster.Node) int {
+		return cmp.Or(rank(a)-rank(b), cmp.Compare(a.Zone, b.Zone), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+	})
+	return nodes
+}
+
+// NextUpgradeStep returns the nodes to restart next, given that none is restarting. It skips agents that are down.
+func NextUpgradeStep(st *cluster.State, version string, leader cluster.NodeID) UpgradeStep {
+	pending := slices.DeleteFunc(UpgradeOrder(st, version, leader), func(n *cluster.Node) bool {
+		return !n.Server && n.State != cluster.NodeUp
+	})
+	if len(pending) == 0 {
+		return UpgradeStep{}
+	}
+	if reason := upgradeObstacle(st, pending[0].ID == leader); reason != "" {
+		return UpgradeStep{Wait: reason}
+	}
+	if pending[0].Server {
+		return UpgradeStep{Nodes: pending[:1]}
+	}
+	return UpgradeStep{Nodes: agentBatch(st, version, pending)}
+}
+
+// upgradeObstacle returns why no node may restart, or "".
+func upgradeObstacle(st *cluster.State, leaderIsNext bool) string {
+	for n := range st.Nodes() {
+		switch {
+		case n.Server && n.State != cluster.NodeUp:
+			return fmt.Sprintf("server %s is down", n.Name)
+		case n.Restart != nil:
+			return fmt.Sprintf("node %s is restarting", n.Name)
+		}
+	}
+	for app := range st.Apps() {
+		if app.Pair != nil && app.Pair.Phase.ChangesPrimary() {
+			return fmt.Sprintf("database %s is failing over", app.Name)
+		}
+		for b := range st.Builds(app.Name) {
+			if leaderIsNext && !b.State.Ended() {
+				return fmt.Sprintf("the leader is building %s", app.Name)
+			}
+		}
+	}
+	return ""
+}
+
+// agentBatch returns agents from the zone of the first pending one. The first agent of a cluster goes alone. A batch has
+// at most one router, and no two nodes with replicas of the same app.
+func agentBatch(st *cluster.State, version string, pending []*cluster.Node) (batch []*cluster.Node) {
+	zone, inZone, upgraded := pending[0].Zone, 0, 0
+	for n := range st.Nodes() {
+		if !n.Server && n.Zone == zone {
+			inZone++
+		}
+		if !n.Server && n.Version == version {
+			upgraded++
+		}
+	}
+	size := max(1, min(upgraded, inZone/upgradeShare))
+	appsOn := map[cluster.NodeID][]cluster.AppName{}
+	for a := range st.Allocations() {
+		appsOn[a.Node] = append(appsOn[a.Node], a.App)
+	}
+	affected, router := map[cluster.AppName]bool{}, false
+	for _, n := range pending {
+		if n.Zone != zone || len(batch) == size {
+			break
+		}
+		if n.Router && router || slices.ContainsFunc(appsOn[n.ID], func(app cluster.AppName) bool { return affected[app] }) {
+			continue
+		}
+		batch, router = append(batch, n), router || n.Router
+		for _, app := range appsOn[n.ID] {
+			affected[app] = true
+		}
+	}
+	return batch
+}
