@@ -517,6 +517,10 @@ var programs = map[string]string{
 	"cli/apps/open.go":                   "the browser",
 	"scripts/crosscheck/main.go":         "go list",
 	"scripts/release/compile.go":         "go, git, ssh-keygen, nFPM, and paas for its man pages",
+	"agent/upgrade/stage.go":             "a new paas binary, for its version",
+	"cli/host/restart.go":                "this program, as the watchdog of an upgrade",
+	"cli/service/system.go":              "systemctl, journalctl, the package manager and the firewall's tool",
+	"cli/install/ssh.go":                 "ssh",
 	"scripts/peers/load.go":              "h2load, on the proxies that are measured",
 	"scripts/peers/proxies.go":           "other proxies, to be measured",
 }

@@ -67,7 +67,11 @@ var goodLines = map[string][]string{
 	"agent":                 {"--data=agent", "--listen=127.0.0.1:0"}, "backup create": {}, "backup restore": {"file"},
 	"backup verify": {"file"}, "backup list": {"file"},
 	"cluster export": {}, "cluster status": {}, "cluster recover": {"--data=server", "--yes"}, "doctor": {}, "trust": {},
-	"up": {"--data=up"}, "down": {"--data=up"},
+	"cluster upgrade": {"v1", "--from=missing"}, "upgrade-watchdog": {},
+	// Two missing files, so that no line with one changed field starts ssh or touches this host.
+	"install":   {"root@vm.invalid", "--binary=missing", "--ssh-config=missing"},
+	"uninstall": {"root@vm.invalid", "--binary=missing", "--ssh-config=missing"},
+	"up":        {"--data=up"}, "down": {"--data=up"},
 	"server": {"--data=server", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", "--https=127.0.0.1:0"},
 	"login":  {"https://127.0.0.1:1", "--token=" + fakeToken}, "context": {}, "context list": {}, "context use": {"test"},
 	"context add": {"more", "--server=https://127.0.0.1:1", "--token=" + fakeToken}, "context remove": {"test"},

@@ -48,7 +48,7 @@ func newFake() (*httptest.Server, error) {
 }
 
 func fakeHandler() (http.Handler, error) {
-	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: "test",
+	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: version,
 		Services: apitest.Services(&fake{Fake: apitest.Fake{Data: fakeData()}}),
 		Authenticate: func(_ context.Context, bearer string) (api.Actor, error) {
 			if bearer == onceToken {

@@ -9,6 +9,7 @@ import (
 	"paas/cli/deploy"
 	"paas/cli/doctor"
 	"paas/cli/host"
+	"paas/cli/install"
 	"paas/cli/observe"
 	"paas/cli/oneoff"
 	"paas/cli/routing"
@@ -30,8 +31,8 @@ func verbs() *command.Verb {
 			oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
 			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(),
 			observe.DrainsVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
-			host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(), auth.LoginVerb(), auth.WhoamiVerb(),
-			auth.ContextVerb(),
+			install.Verb(), install.UninstallVerb(), host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(),
+			auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),
 			completeVerb(), deploy.GitCredentialVerb(), host.RoutesVerb(),
 		}}

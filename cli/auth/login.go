@@ -44,8 +44,7 @@ func login(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	files, err := command.OpenSettings(in.Env)
-	if err != nil {
+	if _, err := command.OpenSettings(in.Env); err != nil {
 		return err
 	}
 	t := &command.Target{Name: in.String("name"), Server: at.String()}
@@ -71,15 +70,12 @@ func login(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	who, err := exchangeToken(ctx, t, TokenName(in.Env), in.Version)
+	who, err := SaveLogin(ctx, in, t)
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return display.AsError(err).
 			WithHint("the server's initial token works only once; ask an owner for a new one: paas token create")
 	}
 	if err != nil {
-		return err
-	}
-	if err := files.Put(t, command.MakeCurrent); err != nil {
 		return err
 	}
 	return in.Print(who, func(o *display.Output) {
@@ -90,6 +86,19 @@ func login(ctx context.Context, in *command.Invocation) error {
 			o.Next("paas apps")
 		}
 	})
+}
+
+// SaveLogin exchanges t's token if it is a one-time token, and saves t as the current context.
+func SaveLogin(ctx context.Context, in *command.Invocation, t *command.Target) (*api.Actor, error) {
+	files, err := command.OpenSettings(in.Env)
+	if err != nil {
+		return nil, err
+	}
+	who, err := exchangeToken(ctx, t, TokenName(in.Env), in.Version)
+	if err != nil {
+		return nil, err
+	}
+	return who, files.Put(t, command.MakeCurrent)
 }
 
 // ServerURL parses a server's address. A host name such as "paas.example.com" is enough.

@@ -117,7 +117,7 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 	if err == nil {
 		err = in.staleError()
 	}
-	err = in.Explain(in.Target, in.hintApp(ctx, err))
+	err = in.hintVersions(ctx, in.Explain(in.Target, in.hintApp(ctx, err)))
 	var told *display.CodedError
 	var quiet display.ExitStatus
 	if IsDone(ctx, err) && err != nil && !errors.As(err, &told) && !errors.As(err, &quiet) {

@@ -15,6 +15,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/routing"
+	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/format"
 )
@@ -88,7 +89,7 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 }
 
 // stateDir returns --data, else the data directory of the context's cluster if it is local, else the default. It
-// returns serverDir if only that holds a state.
+// returns service.DataDir if only that holds a state.
 func stateDir(in *command.Invocation) (string, error) {
 	if !in.IsSet("data") {
 		if t, err := in.FindTarget(); err == nil && t.Data != "" && command.IsDataDir(t.Data) {
@@ -96,17 +97,18 @@ func stateDir(in *command.Invocation) (string, error) {
 		}
 	}
 	dir, err := in.DataDir()
-	if err == nil && !in.IsSet("data") && !command.IsDataDir(dir) && command.IsDataDir(serverDir) {
-		return serverDir, nil
+	if err == nil && !in.IsSet("data") && !command.IsDataDir(dir) && command.IsDataDir(service.DataDir) {
+		return service.DataDir, nil
 	}
 	return dir, err
 }
 
-// serverDir is where scripts/paas.service keeps a server's state.
-const serverDir = "/var/lib/paas"
-
 func checkContext(in *command.Invocation) (*command.Target, display.Finding) {
 	t, err := in.FindTarget()
+	if cluster.KindOf(err) == cluster.KindUnauthenticated && service.Installed() {
+		return nil, display.Warning("context", "check the cluster from your own machine, or log in here: paas login URL",
+			"not logged in, so only this host is checked")
+	}
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return nil, display.Warning("context", display.AsError(err).Hint, "no cluster selected yet")
 	}

@@ -8,8 +8,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/builder"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/host"
+	"paas/cli/service"
 )
 
 // checkHost checks what a node needs from this host. dir is its data directory.
@@ -25,11 +27,17 @@ func checkHost(ctx context.Context, dir string) []display.Finding {
 	all = append(all, judgeMemory(host.ReadMemory("/")))
 	all = append(all, judgeDisks(readDisks(dir, root))...)
 	all = append(all, judgeKernel(readKernel("/"))...)
+	if service.Installed() || command.IsDataDir(dir) { // this host is a node
+		all = append(all, judgeFirewall(service.UFWBlocksLinks(""))...)
+	}
 	return all
 }
 
 // checkLocalStart checks what "paas up" needs in addition.
 func checkLocalStart(ctx context.Context, dir string) []display.Finding {
+	if service.Installed() {
+		return checkPorts(dir)
+	}
 	return append(checkPorts(dir), checkNames(ctx, 8443))
 }
 

@@ -16,11 +16,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/agent"
+	"paas/agent/upgrade"
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/service"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/release"
 )
 
 // agentSettings is what flags say of an agent's host.
@@ -34,6 +37,8 @@ type agentSettings struct {
 	router    *agent.RouterConfig // nil without --router
 	offered   []uint16
 	share     agent.Share
+	ports     *portStore
+	keys      []release.Key
 	join      *identity.JoinString // nil without --join
 }
 
@@ -62,13 +67,18 @@ func runAgent(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	a, err := s.newAgent(m, in.Version, logger)
+	life, err := newLifecycle(in, s.dir, s.keys, s.ports, logger)
 	if err != nil {
 		return err
 	}
-	err = runReady(ctx, a, func() error { return notify(in.Env, "READY=1") })
-	_ = notify(in.Env, "STOPPING=1") // systemd sees the end itself
-	return err
+	a, err := s.newAgent(m, in.Version, life.upgrader, logger)
+	if err != nil {
+		return err
+	}
+	life.describe = func(context.Context, service.ConsoleQuery) service.Node {
+		return service.Node{Name: s.name, Role: "agent", Version: in.Version}
+	}
+	return life.run(ctx, a, func(ctx context.Context, ready func() error) error { return runReady(ctx, a, ready) })
 }
 
 // runReady runs a until ctx ends, and calls ready once when it works.
@@ -94,6 +104,9 @@ func readAgentSettings(in *command.Invocation) (agentSettings, error) {
 		return s, err
 	}
 	if s.offered, err = offeredPorts(in); err != nil {
+		return s, err
+	}
+	if s.keys, err = releaseKeys(in); err != nil {
 		return s, err
 	}
 	if s.share, err = hostShare(in); err != nil {
@@ -137,9 +150,9 @@ func agentPorts(in *command.Invocation, s *agentSettings) error {
 	if in.Bool("router") {
 		routed = []string{withWildcardHost(in.String("http")), withWildcardHost(in.String("https"))}
 	}
-	kept := inheritPorts(in.Env, routed...)
+	s.ports = inheritPorts(in.Env, routed...)
 	if routed != nil {
-		s.router = &agent.RouterConfig{HTTP: routed[0], HTTPS: routed[1], Trusted: trusted, Listen: kept.listen}
+		s.router = &agent.RouterConfig{HTTP: routed[0], HTTPS: routed[1], Trusted: trusted, Listen: s.ports.listen}
 	}
 	for _, flag := range []string{"listen", "http", "https"} {
 		addr := withWildcardHost(in.String(flag))
@@ -149,7 +162,7 @@ func agentPorts(in *command.Invocation, s *agentSettings) error {
 		if flag != "listen" && s.router == nil {
 			continue
 		}
-		if err := kept.free(flag, addr); err != nil {
+		if err := s.ports.free(flag, addr); err != nil {
 			return err
 		}
 	}
@@ -279,7 +292,8 @@ func (s agentSettings) callAddress() string {
 
 // newAgent opens the agent of a host that is in a cluster, and records it for "down"
 // and "doctor".
-func (s agentSettings) newAgent(m *agent.Membership, version string, logger *slog.Logger) (*agent.Agent, error) {
+func (s agentSettings) newAgent(m *agent.Membership, version string, upgrader *upgrade.Upgrader,
+	logger *slog.Logger) (*agent.Agent, error) {
 	address, err := s.address(m.Servers)
 	if err != nil {
 		return nil, err
@@ -291,7 +305,8 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, logger *slo
 	a, err := agent.New(agent.Config{Carrier: carrierCommand(), Dir: agentDir(s.dir), Data: s.dir, Node: m.Node,
 		Renew: m.Renew, Cluster: m.Cluster, Name: s.name, Zone: s.zone,
 		Version: version, Labels: s.labels, Address: address.String(), CallAddress: s.callAddress(), Listener: listener,
-		Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, Share: s.share, Logger: logger})
+		Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, Share: s.share,
+		Upgrader: upgrader, Logger: logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.dir, err), listener.Close())
 	}

@@ -11,17 +11,19 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/upgrade"
 	"paas/cluster"
 )
 
 // ClusterVerb returns the command "paas cluster".
 func ClusterVerb() *command.Verb {
-	return &command.Verb{Name: "cluster", Group: command.GroupOperate, Summary: "inspect, export and recover the cluster",
+	return &command.Verb{Name: "cluster", Group: command.GroupOperate, Summary: "inspect, upgrade, export and recover the cluster",
 		Examples: []string{"paas cluster status", "paas cluster export > state.json"},
 		Verbs: []*command.Verb{
 			{Name: "status", Summary: "show the servers, the leader and the quorum", Needs: command.NeedsServer,
 				Run:      clusterStatus,
 				Examples: []string{"paas cluster status", "paas cluster status --json"}},
+			upgrade.Verb(),
 			{Name: "export", Summary: "print the canonical cluster state, with secrets encrypted", Needs: command.NeedsServer,
 				Examples: []string{"paas cluster export | sha256sum"},
 				Run:      func(ctx context.Context, in *command.Invocation) error { return in.Client.Export(ctx, in.Out.Out) }},

@@ -16,6 +16,7 @@ import (
 	"paas/builder"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/service"
 	"paas/cluster"
 )
 
@@ -155,7 +156,7 @@ func wipeData(ctx context.Context, in *command.Invocation, dir string, then endi
 	if err := command.RemoveFile(filepath.Join(dir, "lock")); err != nil {
 		return err
 	}
-	if err := os.Remove(dir); err != nil && !errors.Is(err, syscall.ENOTEMPTY) {
+	if err := os.Remove(dir); err != nil && !errors.Is(err, syscall.ENOTEMPTY) && !errors.Is(err, syscall.EBUSY) { // a mount point
 		return fmt.Errorf("remove the state: %w", err)
 	}
 	return nil // whatever else lies there is not ours
@@ -209,7 +210,7 @@ func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*age
 var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds",
 	"backups", "tmp",
 	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json",
-	"up.log", "lock", "telemetry", "site-server", restoredMark}
+	"up.log", "lock", "telemetry", "site-server", "upgrade", service.ConsoleFile, restoredMark}
 
 // registryAddress returns the address that images of this state are named after; "" if there
 // never was a registry. The builder keeps it there.

@@ -22,7 +22,8 @@ import (
 
 // InternalVerbs returns the hidden commands that paas runs on a node.
 func InternalVerbs() []*command.Verb {
-	return []*command.Verb{gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb()}
+	return []*command.Verb{gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb(),
+		watchdogVerb()}
 }
 
 // RunGitHook runs the hook that git calls by the name "pre-receive", and returns its exit code.

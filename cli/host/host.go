@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/agent"
+	"paas/agent/upgrade"
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -34,7 +35,8 @@ type host struct {
 }
 
 // newHost opens both. Nothing runs yet, and after an error nothing is held.
-func newHost(s server.Config, router *agent.RouterConfig, apps placing, offered []uint16, share agent.Share) (*host, error) {
+func newHost(s server.Config, router *agent.RouterConfig, apps placing, offered []uint16, share agent.Share,
+	upgrader *upgrade.Upgrader) (*host, error) {
 	srv, err := server.New(s)
 	if err != nil {
 		return nil, err
@@ -44,7 +46,7 @@ func newHost(s server.Config, router *agent.RouterConfig, apps placing, offered 
 		Version: s.Version, Address: srv.Address(), Apps: apps == withApps, Builds: true, Share: share,
 		Servers: []string{dialable(srv.Addr())}, Router: router, Offer: offered, Carrier: carrierCommand(),
 		Registry: srv.Registry, CallAddress: callAddress(s), OnPeerAddress: srv.Meet, Removed: srv.Dismiss, OnDiskUsage: srv.Measured,
-		SendLogs: srv.AddLogs, Logger: s.Logger})
+		SendLogs: srv.AddLogs, Upgrader: upgrader, OpenArchive: srv.OpenArchive, Logger: s.Logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.Dir, err), srv.Close())
 	}

@@ -154,3 +154,16 @@ func checkReachable(ip netip.Addr) error {
 	return cluster.Invalid("advertise", "other nodes cannot reach this one at %s", ip).Because("%s", why).
 		WithHint("use an address that all other nodes can reach: --advertise 192.0.2.20")
 }
+
+// isEssential reports whether the cluster has other servers than self, and too few of them are up for a quorum.
+func isEssential(st *cluster.State, self cluster.NodeID) bool {
+	others, up := 0, 0
+	for n := range st.Nodes() {
+		if n.Server && n.ID != self {
+			if others++; n.State == cluster.NodeUp {
+				up++
+			}
+		}
+	}
+	return others > 0 && up < cluster.Majority(others+1) && !st.WasRemoved(self)
+}

@@ -97,7 +97,8 @@ func restoreBackup(ctx context.Context, in *command.Invocation) error {
 		o.Done("state restored to %s%s", dir, withImages(v))
 		printRestoredHint(o, dir)
 		if len(v.NeedPush) > 0 {
-			o.Notef("The backup has no images for %s. These apps cannot start until they are deployed again.\n", display.Join(v.NeedPush))
+			o.Notef("The backup has no images for %s. These apps cannot start until they are deployed again.\n",
+				display.Join(v.NeedPush))
 			o.Notef("Deploy each one: git push paas main, or paas deploy -a APP\n")
 		}
 		o.Notef("The backup has no volume data; existing data on the nodes is reused.\n")

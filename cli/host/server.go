@@ -3,6 +3,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -16,6 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/routing"
+	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
@@ -30,7 +32,8 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	cfg, router, err := serverConfig(in, logger)
+	ports := inheritPorts(in.Env, withWildcardHost(in.String("http")), withWildcardHost(in.String("https")))
+	cfg, router, err := serverConfig(in, ports, logger)
 	if err != nil {
 		return err
 	}
@@ -65,24 +68,46 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 	if cfg.Alone, err = isLoopbackOnly(cfg); err != nil {
 		return err
 	}
-	h, err := newHost(cfg, router, readPlacing(in), offered, share)
+	life, err := newLifecycle(in, cfg.Dir, cfg.ReleaseKeys, ports, logger)
 	if err != nil {
 		return err
 	}
+	h, err := newHost(cfg, router, readPlacing(in), offered, share, life.upgrader)
+	if err != nil {
+		return err
+	}
+	return serveHost(ctx, in, cfg, router, h, life)
+}
+
+// serveHost records a server's process in its data directory, and runs it.
+func serveHost(ctx context.Context, in *command.Invocation, cfg server.Config, router *agent.RouterConfig, h *host,
+	life *lifecycle) error {
 	r := &command.UpRecord{Cluster: h.server.ClusterID(), Version: in.Version, HTTP: router.HTTP, HTTPS: router.HTTPS,
 		Listen: h.server.Addr().String(),
 		Domain: cfg.Domain, Data: cfg.Dir, PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
 	if err := r.Write(cfg.Dir); err != nil { // so that "down --purge" knows what to remove
 		return errors.Join(err, h.server.Close())
 	}
-	err = h.run(ctx, func(ctx context.Context) error {
-		if err := printFirstLogin(ctx, in, h); err != nil {
-			return err
+	life.describe = func(ctx context.Context, q service.ConsoleQuery) service.Node {
+		n := service.Node{Name: cmp.Or(cfg.Name, hostName()), Role: "server", Version: in.Version, Address: h.server.Address(),
+			Domain: string(h.server.Store.State().Settings().Domain), CA: h.server.CAPEM(),
+			Essential: isEssential(h.server.Store.State(), h.server.Self)}
+		if q.Login {
+			var err error
+			if n.Token, err = h.server.InstallerToken(ctx); err != nil {
+				life.log.Warn("login for paas install not created", "err", err)
+			}
 		}
-		return notify(in.Env, "READY=1")
+		return n
+	}
+	return life.run(ctx, h.agent, func(ctx context.Context, ready func() error) error {
+		return h.run(ctx, func(ctx context.Context) error {
+			if err := printFirstLogin(ctx, in, h); err != nil {
+				return err
+			}
+			return ready()
+		})
 	})
-	_ = notify(in.Env, "STOPPING=1") // systemd sees the end itself
-	return err
 }
 
 // joinServer joins this host to a cluster if --join is set and it belongs to none.
@@ -148,7 +173,7 @@ func isLoopbackOnly(cfg server.Config) (bool, error) {
 }
 
 // serverConfig builds the configuration of server and router from the flags.
-func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
+func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
 	fail := func(err error) (server.Config, *agent.RouterConfig, error) { return server.Config{}, nil, err }
 	if in.String("data") == "" {
 		return fail(cluster.Invalid("data", "no data directory specified").
@@ -177,7 +202,6 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 	if err != nil {
 		return fail(err)
 	}
-	kept := inheritPorts(in.Env, withWildcardHost(in.String("http")), withWildcardHost(in.String("https")))
 	addrs := map[string]string{}
 	ports := map[string]int{}
 	for _, flag := range []string{"listen", "http", "https"} {
@@ -204,8 +228,9 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
 		Binary: exe, Version: in.Version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
 	addTelemetry(in, &cfg)
+	cfg.ReleaseKeys, err = releaseKeys(in)
 	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted,
-		Listen: kept.listen}, nil
+		Listen: kept.listen}, err
 }
 
 // lowerAll returns names in lower case, as in certificates.

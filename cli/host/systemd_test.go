@@ -4,7 +4,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"paas/scripts/heldport"
 
 	"golang.org/x/sys/unix"
 )
@@ -39,7 +42,8 @@ func TestAPortStaysOpenBetweenTwoProcesses(t *testing.T) {
 	must(err)
 	defer visitor.Close()
 
-	kept := &portStore{inherited: map[string]*os.File{address: os.NewFile(uintptr(files[0]), "port")}}
+	kept := &portStore{open: map[string]*net.TCPListener{},
+		inherited: map[string]*os.File{address: os.NewFile(uintptr(files[0]), "port")}}
 	must(kept.free("https", address))
 	next, err := kept.listen("tcp", address)
 	must(err)
@@ -47,4 +51,29 @@ func TestAPortStaysOpenBetweenTwoProcesses(t *testing.T) {
 	waited, err := next.Accept()
 	must(err)
 	must(waited.Close())
+}
+
+func TestAPortStaysOpenForTheBinaryOfAnUpgrade(t *testing.T) {
+	address := heldport.Address(t)
+	old := inheritPorts(func(string) string { return "" })
+	l, err := old.listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	old.hold()
+	_ = l.Close()
+	defer old.held[address].Close()
+	visitor, err := net.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer visitor.Close()
+	name, value, _ := strings.Cut(old.passOn(), "=")
+	fd, ok := inheritedFiles(func(key string) string { return map[string]string{name: value}[key] })[portName(address)]
+	if flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0); !ok || err != nil || flags&unix.FD_CLOEXEC != 0 {
+		t.Errorf("%s=%s: flags %d, %v", name, value, flags, err)
+	}
+	if files := inheritedFiles(func(key string) string { return map[string]string{name: "1" + value}[key] }); len(files) > 0 {
+		t.Errorf("a child process takes %v", files)
+	}
 }

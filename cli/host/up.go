@@ -170,7 +170,7 @@ func openUp(in *command.Invocation, dir string, r *command.UpRecord) (*host, err
 		return nil, err
 	}
 	h, err := newHost(cfg, &agent.RouterConfig{HTTP: r.HTTP, HTTPS: r.HTTPS, HTTP3: r.HTTP3, Trusted: trusted,
-		PlainLoopback: cfg.PlainLoopback}, withApps, offered, share)
+		PlainLoopback: cfg.PlainLoopback}, withApps, offered, share, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -86,3 +86,8 @@ func restoreFlags() []cli.Flag {
 	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
 		Usage: "`DURATION`: how long to wait for nodes that still have volumes before restoring those from the bucket"})
 }
+
+func releaseKeyFlag() cli.Flag {
+	return &cli.StringSliceFlag{Name: "release-key",
+		Usage: "`KEY`: also accept upgrades signed with this Ed25519 public key, in base64; repeatable"}
+}

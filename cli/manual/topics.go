@@ -54,7 +54,7 @@ var commandRefs = []struct{ names, ref string }{
 	{"logs metrics top events drains", "logs-and-metrics.md"},
 	{"maintenance traffic", "router.md"},
 	{"ps run runs exec cp proxy", "processes.md"},
-	{"up down server login", "install.md"},
+	{"install uninstall up down server login", "install.md"},
 	{"volumes", "volumes.md"},
 }
 

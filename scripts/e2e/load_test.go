@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -23,6 +24,7 @@ import (
 // its time, not when the one before has ended. Every second one opens a new
 // connection, the others share kept-alive ones, half HTTP/1.1 and half HTTP/2.
 type load struct {
+	method  string
 	url     string
 	want    string
 	rate    int // requests a second
@@ -50,10 +52,20 @@ var connections = [4]string{"new", "kept HTTP/1.1", "new", "kept HTTP/2"}
 // load starts a load of rate requests a second on url; each answer must be 200
 // and contain want.
 func (h *host) load(url, want string, rate int) *load {
-	l := &load{url: url, want: want, rate: rate, began: time.Now()}
+	return h.startLoad(&load{method: http.MethodGet, url: url, want: want, rate: rate})
+}
+
+// posts starts a load of POST requests, which no router may repeat. Each has a new connection, because a client cannot
+// know that a server is closing an idle one.
+func (h *host) posts(url string, rate int) *load {
+	return h.startLoad(&load{method: http.MethodPost, url: url, rate: rate})
+}
+
+func (h *host) startLoad(l *load) *load {
+	l.began = time.Now()
 	for i := range l.clients {
 		l.clients[i] = h.dialing(func(tr *http.Transport) {
-			tr.DisableKeepAlives = i%2 == 0
+			tr.DisableKeepAlives = i%2 == 0 || l.method == http.MethodPost
 			if i != 3 {
 				tr.TLSClientConfig.NextProtos, tr.ForceAttemptHTTP2 = []string{"http/1.1"}, false
 			}
@@ -93,7 +105,7 @@ func (l *load) run(ctx context.Context) {
 // once makes one request. It runs to its end also when the load is stopped.
 func (l *load) once(n int) {
 	began := time.Now()
-	bad := ask(l.clients[n%4], l.url, l.want)
+	bad := send(l.clients[n%4], cmp.Or(l.method, http.MethodGet), l.url, l.want)
 	took := time.Since(began)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -106,8 +118,14 @@ func (l *load) once(n int) {
 }
 
 // ask returns what is wrong with the answer.
-func ask(c *http.Client, url, want string) string {
-	res, err := c.Get(url)
+func ask(c *http.Client, url, want string) string { return send(c, http.MethodGet, url, want) }
+
+func send(c *http.Client, method, url, want string) string {
+	req, err := http.NewRequest(method, url, nil)
+	if err != nil {
+		return err.Error()
+	}
+	res, err := c.Do(req)
 	if err != nil {
 		return err.Error()
 	}

@@ -1,0 +1,70 @@
+//go:build e2e && faults
+
+package e2e
+
+import (
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// TestFaultClusterRollingUpgrade takes three servers and an agent from the released version to this one by hand, and on
+// to newer builds with "paas cluster upgrade", under HTTP and database load.
+func TestFaultClusterRollingUpgrade(t *testing.T) {
+	f := newFleet(t, plan{kind: "rollingpair", servers: 3, agents: 1, program: releasedProgram(t, secondRelease)})
+	b := newPairBed(f, "h1", "h2")
+	f.deployProbe("shop", 3)
+	f.deployProbe("solo", 1)
+	containers := func() (all []string) {
+		for _, app := range []string{"shop", "solo", "db", "on-h1", "on-h2"} {
+			all = append(all, f.allContainers(app)...)
+		}
+		return all
+	}
+	scenario := func(name string, run func()) {
+		b.scenario(t, name, synchronous, func(t *testing.T) {
+			before := containers()
+			run()
+			b.stays()
+			b.lostNothing()
+			if after := containers(); !slices.Equal(before, after) {
+				t.Errorf("containers were replaced: %v, before %v", after, before)
+			}
+		})
+	}
+	scenario("by hand", func() {
+		leader := f.leader()
+		followers := slices.DeleteFunc(f.servers(), func(m *member) bool { return m == leader })
+		for i, m := range slices.Concat(followers, []*member{leader}, f.agents()) {
+			entry := f.members[3] // without systemd, the ports of a restarting router are closed
+			if i == 3 {
+				entry = f.members[0]
+			}
+			traffic := f.through(entry).load("https://shop.localhost/", "version=", 50)
+			m.installProgram()
+			m.end(syscall.SIGTERM)
+			m.start()
+			f.await(m.name+" runs the new version", time.Minute, func() string { return lacks(m.said(), "session started") })
+			f.allUp(time.Minute)
+			b.awaitInSync("db")
+			traffic.stop(f.t)
+		}
+		b.prints("feature level 4", "events")
+	})
+	scenario("bad releases", f.refusesBadReleases)
+	scenario("rolling", func() { f.upgradeUnderLoad("v9.0.1", "shop", "solo") })
+	scenario("a binary that crashes", func() { f.revertsBrokenRelease("exit 1", "exited before it was healthy") })
+	scenario("a binary that hangs", func() { f.revertsBrokenRelease("exec sleep 600", "was not healthy after 2m") })
+	scenario("the leader is killed", func() {
+		f.must(f.home, "cluster", "upgrade", "--detach", "--from", buildRelease(f.t, "v9.0.2"))
+		leader := f.leader()
+		f.await("the first node runs the new version", time.Minute, func() string {
+			versions, _ := f.versions()
+			return lacks(versions, "v9.0.2")
+		})
+		leader.end(syscall.SIGKILL)
+		leader.start()
+		b.prints("all nodes run v9.0.2", "cluster", "upgrade", "--status")
+	})
+}
