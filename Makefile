@@ -28,7 +28,7 @@ install: build ## bin/paas into PREFIX/bin: /usr/local if that is writable, othe
 TARGETS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 SIGNING_KEY ?= .release-key
 MAINTAINER ?= paas
-release: $(SIGNING_KEY) ## signed archives, packages and SBOMs in dist/VERSION; see docs/releases.md
+release: $(SIGNING_KEY) ## signed archives, packages and SBOMs in dist/VERSION; see scripts/release/README.md
 	$(FEWER_GCS) go run ./scripts/release -version '$(VERSION)' -key '$(SIGNING_KEY)' -url '$(RELEASE_URL)' \
 	  -maintainer '$(MAINTAINER)' $(TARGETS)
 
@@ -122,6 +122,9 @@ faults: build ## long drills: load, crashes, partitions, full disks; DRILLS=PATT
 vm: build ## paas as systemd's service in a virtual machine: limits of builds, kill, stop, reboot; ACCEL=kvm is quicker
 	@scripts/images busybox
 	scripts/vm
+
+vagrant-test: build ## the cluster of the Vagrantfile, with one machine powered off
+	scripts/vagrant-test
 
 TSC = scripts/dashboard/node_modules/.bin/tsc
 STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
