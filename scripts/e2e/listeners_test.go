@@ -60,6 +60,9 @@ func documented(t *testing.T, h *host) []string {
 	if slices.Contains(h.cmd.Args, "--http3") {
 		known["--https/udp"] = "udp " + h.httpsAddr
 	}
+	if slices.Contains(h.cmd.Args, "server") { // paas up has none
+		known["DATA/console.sock"] = "unix console.sock"
+	}
 	const calls = "--listen/udp" // not here: these hosts are on loopback, where nobody calls
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "security.md"))
 	if err != nil {
@@ -74,7 +77,8 @@ func documented(t *testing.T, h *host) []string {
 		}
 		cell, _, _ := strings.Cut(line[1:], "|")
 		for _, name := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(cell, -1) {
-			if name[1] == calls || name[1] == "--https/udp" && known[name[1]] == "" {
+			if optional := name[1] == "--https/udp" || name[1] == "DATA/console.sock"; name[1] == calls ||
+				optional && known[name[1]] == "" {
 				continue
 			}
 			if known[name[1]] == "" {
