@@ -34,6 +34,8 @@ type App struct {
 	// Stopped lists the process types that have no replicas until they are started, sorted. Formation keeps
 	// their numbers.
 	Stopped []ProcessType `json:"stopped,omitempty"`
+	// Manual holds process settings that were made before the first release; see State.ManualSettingsOf.
+	Manual map[ProcessType]ManualSettings `json:"manual,omitempty"`
 	// Autoscale says for process types how their load decides the number in Formation.
 	Autoscale map[ProcessType]Autoscale `json:"autoscale,omitempty"`
 	// Traffic says which requests reach the app; nil: all do.
@@ -125,85 +127,20 @@ type Release struct {
 	Pushed bool `json:"pushed,omitempty"`
 	// Prebuilt is the reference of the image that was deployed as it is; "" if source was built.
 	Prebuilt string `json:"prebuilt,omitempty"`
+	// Variants are the same prebuilt image for other architectures than that of Image.
+	Variants []Image `json:"variants,omitempty"`
 }
 
-// Image names bytes, never a tag: each agent forms the reference for its own
-// registry endpoint from Repository and Digest.
-type Image struct {
-	Repository string `json:"repository"` // "apps/blog", in the embedded registry
-	Digest     string `json:"digest"`     // "sha256:…" of the manifest
-	SizeBytes  int64  `json:"size_bytes,omitempty"`
-	// Arch is the GOARCH that the image runs on; "" means any node.
-	Arch string `json:"arch,omitempty"`
-}
+// Images returns the release's image and its variants.
+func (r *Release) Images() []Image { return append([]Image{r.Image}, r.Variants...) }
 
-// Process is how one process type runs.
-type Process struct {
-	// Command is the argument vector; empty means the image's own command. What
-	// needs a shell is ["/bin/sh", "-c", "…"], run inside the container only.
-	Command []string `json:"command,omitempty"`
-	// KeepEntrypoint passes Command as arguments to the image's ENTRYPOINT;
-	// otherwise the entrypoint is replaced.
-	KeepEntrypoint bool          `json:"keep_entrypoint,omitempty"`
-	Port           int           `json:"port,omitempty"` // $PORT; 0 for types that listen on nothing
-	Check          Check         `json:"check"`
-	MemoryBytes    int64         `json:"memory_bytes"`  // reserved, and the limit
-	CPUMilli       int64         `json:"cpu_milli"`     // weight when processors are short; the cap is the host's, the same for all
-	StopGrace      time.Duration `json:"stop_grace_ns"` // SIGTERM to SIGKILL; 0 means DefaultStopGrace
-	// CPUReserved says that a node keeps CPUMilli free for each replica: the app asked
-	// for it. See Settings.Reserves for releases that do not say it.
-	CPUReserved bool `json:"cpu_reserved,omitempty"`
-	// ReservedBytes of MemoryBytes are what a node keeps free for each replica; 0 means
-	// all. The rest is for moments, and for files in the kernel's cache.
-	ReservedBytes int64 `json:"reserved_bytes,omitempty"`
-	// Protocol is how routers and health checks speak to Port.
-	Protocol Protocol `json:"protocol,omitempty"`
-	// Metrics is where each replica offers metrics of its own, in Prometheus' text format:
-	// "/metrics" on Port, or ":9100/metrics". "" means nowhere.
-	Metrics string `json:"metrics,omitempty"`
-	// Constraints say which nodes may run it; all of them have to hold.
-	Constraints []Constraint `json:"constraints,omitempty"`
-	// Autoscale becomes the app's policy for the type when the release serves; nil leaves
-	// that as it is.
-	Autoscale *Autoscale `json:"autoscale,omitempty"`
-	// Traffic becomes the app's rules in the same way, but for the password, which no release has.
-	Traffic *TrafficRules `json:"traffic,omitempty"`
-}
-
-// RefusedBy returns the first constraint that n does not meet, or nil.
-func (p *Process) RefusedBy(n *Node) *Constraint {
-	for i := range p.Constraints {
-		if !p.Constraints[i].Admits(n) {
-			return &p.Constraints[i]
-		}
+// ImageFor returns the image for a node of an architecture, and whether the node can run it.
+func (r *Release) ImageFor(arch string) (Image, bool) {
+	if i := slices.IndexFunc(r.Variants, func(v Image) bool { return v.Arch == arch }); i >= 0 {
+		return r.Variants[i], true
 	}
-	return nil
+	return r.Image, r.Image.Arch == "" || arch == "" || r.Image.Arch == arch
 }
-
-// Check is a process type's health check.
-type Check struct {
-	Kind CheckKind `json:"kind"`
-	Path string    `json:"path,omitempty"` // CheckHTTP only; starts with "/"
-	// Boot is how long a replica may take to its first success; 0 means DefaultBootLimit.
-	Boot     time.Duration `json:"boot_ns,omitempty"`
-	Interval time.Duration `json:"interval_ns,omitempty"` // once healthy; 0 means DefaultCheckInterval
-	Timeout  time.Duration `json:"timeout_ns,omitempty"`  // of one attempt; 0 means DefaultCheckTimeout
-	// Failures in a row that make a healthy replica unhealthy; 0 means DefaultCheckFailures.
-	Failures int `json:"failures,omitempty"`
-}
-
-// Defaults of a process. Heroku's: 60 s to boot (R10), 30 s from SIGTERM to
-// SIGKILL (R12). Port 8080 is Fly's and most images'.
-const (
-	DefaultPort          = 8080
-	DefaultMemoryBytes   = 256 << 20
-	DefaultCPUMilli      = 100 // a weight: it reserves nothing
-	DefaultStopGrace     = 30 * time.Second
-	DefaultBootLimit     = 60 * time.Second
-	DefaultCheckInterval = 5 * time.Second
-	DefaultCheckTimeout  = 5 * time.Second
-	DefaultCheckFailures = 3
-)
 
 // Rollout is how a release replaces the one before it.
 type Rollout struct {
@@ -262,14 +199,6 @@ type Build struct {
 	Node       NodeID     `json:"node"`              // where its log lies
 	// Bases are the images that it began with, in the order of the Dockerfile. A static site has none.
 	Bases []Base `json:"bases,omitempty"`
-}
-
-// Base is an image that a build began with.
-type Base struct {
-	Name string `json:"name"` // "debian:bookworm-slim"
-	// Digest is "sha256:…" of the manifest in the image's registry. An image that was built or
-	// loaded on the host has none there: this is its ID in the engine then.
-	Digest string `json:"digest"`
 }
 
 // Deployment moves an app from one release to another. At most one per app is

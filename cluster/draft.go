@@ -66,6 +66,9 @@ func (d *Draft) RemoveApp(name AppName) {
 			d.RemoveDrain(x.Name)
 		}
 	}
+	for l := range s.RegistryLoginsOf(name) {
+		d.RemoveRegistryLogin(l)
+	}
 	d.removeRoles(name)
 	d.releaseName(name)
 	d.s.repositories = d.s.repositories.del(name)

@@ -186,7 +186,7 @@ func (d *Draft) renameReplicas(from, to AppName, stay Leftovers) {
 	}
 }
 
-// renameHosts moves the app's domains and drains.
+// renameHosts moves the app's domains, drains and registry logins.
 func (d *Draft) renameHosts(from, to AppName) {
 	s := d.State()
 	for x := range s.Domains() {
@@ -206,6 +206,12 @@ func (d *Draft) renameHosts(from, to AppName) {
 			now.App = to
 			d.PutDrain(now)
 		}
+	}
+	for l := range s.RegistryLoginsOf(from) {
+		d.RemoveRegistryLogin(l)
+		now := *l
+		now.App = to
+		d.PutRegistryLogin(now)
 	}
 }
 

@@ -39,6 +39,8 @@ type Snapshot struct {
 	Backups      *BackupSettings `json:"backups,omitempty"`
 	DNSAccount   *DNSAccount     `json:"dns_account,omitempty"`
 	Upgrade      *RollingUpgrade `json:"upgrade,omitempty"`
+
+	RegistryLogins []RegistryLogin `json:"registry_logins,omitempty"`
 }
 
 // Snapshot returns s as plain data.
@@ -54,7 +56,7 @@ func (s *State) Snapshot() *Snapshot {
 		AlertRules: values(s.alertRules), Alerts: values(s.alerts), AlertTargets: values(s.alertTargets),
 		Silences: values(s.silences),
 		Provider: s.provider, DNSAccount: s.dnsAccount, Archives: values(s.archives), Backups: s.backups,
-		Upgrade: s.upgrade,
+		Upgrade: s.upgrade, RegistryLogins: values(s.registryLogins),
 	}
 }
 
@@ -96,9 +98,6 @@ func (p *Snapshot) State() *State {
 	for _, c := range p.Certificates {
 		d.PutCertificate(c)
 	}
-	for _, x := range p.Drains {
-		d.PutDrain(x)
-	}
 	for _, l := range p.Locks {
 		d.PutLock(l)
 	}
@@ -112,11 +111,21 @@ func (p *Snapshot) State() *State {
 		d.s.repositories = d.s.repositories.set(r.App, &r)
 	}
 	d.restoreAlerts(p)
+	d.restoreIntegrations(p)
 	d.PutProvider(p.Provider)
 	d.PutDNSAccount(p.DNSAccount)
 	d.PutRollingUpgrade(p.Upgrade)
 	p.putBackups(d)
 	return d.State()
+}
+
+func (d *Draft) restoreIntegrations(p *Snapshot) {
+	for _, x := range p.Drains {
+		d.PutDrain(x)
+	}
+	for _, l := range p.RegistryLogins {
+		d.PutRegistryLogin(l)
+	}
 }
 
 func (d *Draft) restoreAlerts(p *Snapshot) {

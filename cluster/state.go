@@ -40,6 +40,8 @@ type State struct {
 	archives     table[ArchiveID, Archive]
 	drains       table[DrainName, Drain]
 
+	registryLogins table[string, RegistryLogin] // app "/" registry
+
 	alertRules   table[AlertName, AlertRule] // what operators said, see AlertRules
 	alerts       table[AlertID, Alert]
 	alertTargets table[TargetName, AlertTarget]

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"iter"
+	"slices"
 
 	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
@@ -83,4 +84,85 @@ func (t table[K, V]) del(k K) table[K, V] {
 	}
 	tree, _, _ := t.tree.Delete([]byte(k))
 	return table[K, V]{tree}
+}
+
+// Changes lists the parts of the state that differ between two indexes. It holds no values; clients use it as a signal
+// to read again.
+type Changes struct {
+	Index uint64 `json:"index"`
+	// Apps lists the apps that changed, sorted.
+	Apps []AppName `json:"apps,omitempty"`
+	// Cluster is set if something changed that belongs to no app, such as a node, token, user or alert.
+	Cluster bool `json:"cluster,omitempty"`
+	// All is set if the changes are unknown.
+	All bool `json:"all,omitempty"`
+}
+
+// Empty reports whether nothing changed that is visible to users.
+func (c *Changes) Empty() bool { return len(c.Apps) == 0 && !c.Cluster && !c.All }
+
+// ChangesBetween compares two states. Tables that the states share are skipped.
+func ChangesBetween(old, now *State) Changes {
+	apps := map[AppName]bool{}
+	markChangedApps(old.apps, now.apps, apps, func(a *App) AppName { return a.Name })
+	markChangedApps(old.releases, now.releases, apps, func(r *Release) AppName { return r.App })
+	markChangedApps(old.builds, now.builds, apps, func(b *Build) AppName { return b.App })
+	markChangedApps(old.deployments, now.deployments, apps, func(d *Deployment) AppName { return d.App })
+	markChangedApps(old.allocations, now.allocations, apps, func(a *Allocation) AppName { return a.App })
+	markChangedApps(old.domains, now.domains, apps, func(d *Domain) AppName { return d.App })
+	markChangedApps(old.volumes, now.volumes, apps, func(v *Volume) AppName { return v.App })
+	c := Changes{Index: now.index, Cluster: old.settings.FeatureLevel != now.settings.FeatureLevel ||
+		!old.settings.BackedUpAt.Equal(now.settings.BackedUpAt) ||
+		old.nodes != now.nodes || old.tokens != now.tokens || old.users != now.users || old.provider != now.provider ||
+		old.joins != now.joins || old.certificates != now.certificates ||
+		old.archives != now.archives || old.drains != now.drains || old.alertRules != now.alertRules ||
+		old.alerts != now.alerts ||
+		old.alertTargets != now.alertTargets || old.silences != now.silences}
+	for name := range apps { // sorted below
+		c.Apps = append(c.Apps, name)
+	}
+	slices.Sort(c.Apps)
+	return c
+}
+
+// markChangedApps adds to apps the app of every value that is in only one of the two tables.
+func markChangedApps[K ~string, V any](old, now table[K, V], apps map[AppName]bool, app func(*V) AppName) {
+	if old == now {
+		return
+	}
+	for v := range now.without(old) {
+		apps[app(v)] = true
+	}
+	for v := range old.without(now) {
+		apps[app(v)] = true
+	}
+}
+
+// Mark identifies the version of a part of a State, and is compared in constant time. Equal marks mean that the part
+// was not written in between. Different marks do not imply different content.
+type Mark struct{ of <-chan struct{} }
+
+// Marks are the marks of whole tables.
+type Marks struct {
+	Apps, Releases, Allocations, Nodes, Removed, Domains, Volumes, Certificates Mark
+	DNSAccount                                                                  *DNSAccount
+}
+
+// Marks returns the marks of s's tables.
+func (s *State) Marks() Marks {
+	return Marks{Apps: s.apps.mark(""), Releases: s.releases.mark(""), Allocations: s.allocations.mark(""),
+		Nodes: s.nodes.mark(""), Removed: s.removed.mark(""), Domains: s.domains.mark(""), Volumes: s.volumes.mark(""),
+		Certificates: s.certificates.mark(""), DNSAccount: s.dnsAccount}
+}
+
+// MarkOf is the mark of an app's allocations.
+func (s *State) MarkOf(app AppName) Mark { return s.allocations.mark(string(app) + "/") }
+
+// mark returns the mark of the values whose keys start with p. The tree replaces a changed node and its ancestors, so
+// the identity of a node's watch channel identifies its version.
+func (t table[K, V]) mark(p string) Mark {
+	if t.tree == nil {
+		return Mark{}
+	}
+	return Mark{t.tree.Root().Iterator().SeekPrefixWatch([]byte(p))}
 }

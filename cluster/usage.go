@@ -22,6 +22,8 @@ type Usage struct {
 	Traffic []Traffic `json:"traffic,omitempty"`
 	// Canaries are cumulative since each canary began, so a lost report loses no data.
 	Canaries []Comparison `json:"canaries,omitempty"`
+	// Called lists the apps that scale to zero and to which this host's containers had a connection through a link.
+	Called []AppName `json:"called,omitempty"`
 }
 
 // ReplicaUsage holds the resource usage of one replica.

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Volume is a directory of an app that outlives its replicas: on one node, for one
-// process type at a time, of which at most one replica runs. It outlives its app,
+// Volume is a directory of an app that outlives its replicas: on one node, for the
+// process types that it is attached to, each with at most one replica. It outlives its app,
 // too: it goes only when somebody destroys exactly this volume.
 //
 // Its data never moves: a move makes another volume. Node is set once, at its creation or by the first
@@ -31,6 +31,8 @@ type Volume struct {
 	Path      string      `json:"path,omitempty"`
 	CreatedAt time.Time   `json:"created_at"`
 	CreatedBy string      `json:"created_by"`
+	// Shared lists further process types that mount the volume at the same time as Process.
+	Shared []Attachment `json:"shared,omitempty"`
 	// Written says that a replica had it mounted once. From then on a node without
 	// its data must not begin with an empty directory in its place.
 	Written bool `json:"written,omitempty"`
@@ -51,9 +53,6 @@ func DetachAdvice(app AppName, name VolumeName) string {
 	return "paas volumes detach " + string(name) + " -a " + string(app)
 }
 
-// Attached reports whether v is attached to a process type.
-func (v *Volume) Attached() bool { return v.Process != "" }
-
 // Mount is a volume in an allocation, as it was when that was placed.
 type Mount struct {
 	Volume VolumeID   `json:"volume"`
@@ -65,6 +64,8 @@ type Mount struct {
 	// nodes, and are zero if an older server sent it.
 	Born     int64 `json:"-" cbor:"born,omitempty"`
 	Database bool  `json:"-" cbor:"database,omitempty"`
+	// Shared lets replicas of other process types use the volume at the same time. It is set only in messages to nodes.
+	Shared bool `json:"-" cbor:"shared,omitempty"`
 }
 
 // Holds reports whether a has the volume mounted, or will.
@@ -127,21 +128,6 @@ func ValidateMountPath(p string) error {
 	return nil
 }
 
-// overlaps reports whether one of two clean paths lies in the other, or is it.
-func overlaps(a, b string) bool {
-	return a == b || strings.HasPrefix(a, b+"/") || strings.HasPrefix(b, a+"/")
-}
-
-// Overlapping returns the first of volumes whose path p would cover or lie in.
-func Overlapping(volumes []*Volume, p string) *Volume {
-	for _, v := range volumes {
-		if overlaps(v.Path, p) {
-			return v
-		}
-	}
-	return nil
-}
-
 // Volume returns an app's volume, or an Error of KindNotFound that names the
 // nearest ones. The app itself may be gone.
 func (s *State) Volume(app AppName, name VolumeName) (*Volume, error) {
@@ -160,32 +146,6 @@ func (s *State) Volume(app AppName, name VolumeName) (*Volume, error) {
 		e = e.Because("nearest: %s", strings.Join(near, ", "))
 	}
 	return nil, e.WithHint("list them with: paas volumes -a " + string(app))
-}
-
-// AttachedTo returns the volumes of a process type, in the order of their making.
-func (s *State) AttachedTo(app AppName, t ProcessType) []*Volume {
-	var out []*Volume
-	for v := range s.VolumesOf(app) {
-		if v.Process == t && !v.Destroyed {
-			out = append(out, v)
-		}
-	}
-	return out
-}
-
-// HolderOf returns the allocation that holds a volume and may be alive on a member
-// of the cluster, whatever is known of the node now; nil if none does. There is
-// never more than one.
-func (s *State) HolderOf(v *Volume) *Allocation {
-	for a := range s.AllocationsOf(v.App) {
-		if !a.Live() || !a.Holds(v.ID) {
-			continue
-		}
-		if _, member := s.nodes.get(a.Node); member {
-			return a
-		}
-	}
-	return nil
 }
 
 // DestroyedOn returns the volumes whose data a node has to remove.
@@ -318,7 +278,7 @@ func (s *State) RefOf(v *Volume) VolumeRef {
 	app, _ := s.apps.get(v.App)
 	database := app != nil && app.Service != nil
 	return VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(),
-		Database: database}}
+		Database: database, Shared: len(v.Shared) > 0}}
 }
 
 // VolumeByID returns the record of an app's volume, or nil.

@@ -100,8 +100,10 @@ func (s *State) CopyObstacle(v *Volume) error {
 	if _, err := s.Node(source.Node); err != nil {
 		return failed.Because("the node of volume %s was removed", source.Name)
 	}
-	if v.Copy.Kind == CopyMove && source.Attached() && app.Current != 0 && !app.Stops(source.Process) {
-		return failed.Because("%s was started and may modify the data", source.Process).WithHint("retry the move")
+	for _, a := range source.Attachments() {
+		if v.Copy.Kind == CopyMove && app.Current != 0 && !app.Stops(a.Process) {
+			return failed.Because("%s was started and may modify the data", a.Process).WithHint("retry the move")
+		}
 	}
 	return nil
 }

@@ -40,15 +40,10 @@ func FuzzMountPath(f *testing.F) {
 	})
 }
 
-func TestOverlappingPaths(t *testing.T) {
-	at := []*Volume{{Name: "data", Path: "/data"}, {Name: "deep", Path: "/var/lib/x/y"}}
-	for p, want := range map[string]VolumeName{"/data": "data", "/data/more": "data", "/var/lib/x": "deep", "/database": "", "/var/lib/x/z": "", "/other": ""} {
-		var got VolumeName
-		if v := Overlapping(at, p); v != nil {
-			got = v.Name
-		}
-		if got != want {
-			t.Errorf("%s overlaps %q, want %q", p, got, want)
+func TestWithinPath(t *testing.T) {
+	for p, want := range map[string]bool{"/data": true, "/data/more": true, "/database": false, "/": false} {
+		if got := WithinPath(p, "/data"); got != want {
+			t.Errorf("WithinPath(%q, /data) = %v", p, got)
 		}
 	}
 }

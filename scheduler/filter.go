@@ -53,7 +53,8 @@ func (d demand) refusing(h *host) *cluster.Constraint {
 }
 
 func admitsArch(h *host, d demand) bool {
-	return d.arch == "" || h.node.Arch == "" || d.arch == h.node.Arch
+	return d.arch == "" || h.node.Arch == "" || d.arch == h.node.Arch ||
+		slices.ContainsFunc(d.variants, func(v cluster.Image) bool { return v.Arch == h.node.Arch })
 }
 
 // refused returns the first filter that says no, or nil.

@@ -29,6 +29,7 @@ type group struct {
 	surge      int  // replicas beyond wanted during an update
 	placed     int  // replicas that this plan places
 	removed    bool // the target release does not have the type
+	stopFirst  bool // a slot's replica ends before its successor is placed
 	generation uint64
 	demand     demand
 	volumes    []*cluster.Volume
@@ -126,7 +127,7 @@ func (v *appView) buildGroups(w *world) {
 			}
 			byType[t] = &group{
 				typ: t, wanted: v.app.Quantity(t), surge: v.target.Rollout.SurgeOf(v.app.Quantity(t)),
-				generation: v.app.Generation[t], demand: w.demandOf(v.target, t),
+				generation: v.app.Generation[t], demand: w.demandOf(v.target, t), stopFirst: v.target.Processes[t].StopFirst,
 			}
 		}
 	}

@@ -165,12 +165,15 @@ func (s *sim) checkLeast(p *cluster.Plan, gone leaving) {
 // new replica, and ends because the plan finds no other place for one; and whether half
 // of the wanted replicas run on, or all but one.
 func (s *sim) makesRoom(app *cluster.App, t cluster.ProcessType, p *cluster.Plan, gone leaving) bool {
+	target := s.target(app)
+	if target != nil && target.Processes[t].StopFirst {
+		return true // TestStopFirst has the promises for those
+	}
 	for _, x := range p.Place {
 		if x.App == app.Name && x.Type == t {
 			return false
 		}
 	}
-	target := s.target(app)
 	ends, up := 0, 0
 	for a := range s.state.AllocationsOf(app.Name) {
 		if a.Type != t || !s.asked(a) {
@@ -213,7 +216,7 @@ func (s *sim) checkEvicted(gone leaving) {
 		if err != nil || nodeErr != nil || app.Destroying || !n.Draining || !well(a) || a.Slot > s.wanted(app, a.Type) || a.Generation < app.Generation[a.Type] {
 			continue
 		}
-		if r := s.target(app); r == nil || r.Version != a.Release || r.State == cluster.ReleaseFailed {
+		if r := s.target(app); r == nil || r.Version != a.Release || r.State == cluster.ReleaseFailed || r.Processes[a.Type].StopFirst {
 			continue
 		}
 		stands := false

@@ -74,7 +74,7 @@ func (p *pass) watchMoves(v *appView) {
 				p.moving[p.world.byID[r.a.Node]]++
 			}
 		}
-		if active || !g.inPlace() || !p.world.mayBeUneven(g) {
+		if active || g.stopFirst || !g.inPlace() || !p.world.mayBeUneven(g) {
 			continue
 		}
 		if slices.ContainsFunc(g.replicas, func(r *replica) bool { return !r.ready }) {

@@ -22,6 +22,9 @@ func (p *pass) retire(v *appView, g *group) {
 	if !p.waitsForStandby(v, g) {
 		p.makeWay(g)
 	}
+	if g.stopFirst && len(g.volumes) == 0 {
+		p.stopFirst(g)
+	}
 	if g.removed && v.rolling != nil && !v.complete() {
 		return // an old type serves until the new release stands
 	}
@@ -211,8 +214,8 @@ func (p *pass) want(v *appView, g *group) {
 		if s.keeper != nil {
 			continue
 		}
-		if g.held {
-			p.waitForVolume(v, g, i+1)
+		if g.held || g.stopFirst && g.occupied(i+1) {
+			p.waitForPredecessor(v, g, i+1)
 			continue
 		}
 		n := need{app: v.app.Name, release: v.target.Version, group: g, slot: i + 1, attempt: s.attempt + 1, last: s.last, since: p.now}

@@ -20,7 +20,7 @@ func (p *pass) bind(v *appView, g *group) {
 		if x.Node != "" && g.demand.pin == "" {
 			g.demand.pin, g.demand.pinned = x.Node, p.pinText(x)
 		}
-		if a := p.state.HolderOf(x); a != nil {
+		if p.state.HeldAgainst(x, g.typ) {
 			g.held = true
 		}
 	}
@@ -60,9 +60,9 @@ func (p *pass) makeWay(g *group) {
 	}
 }
 
-// waitForVolume is for a slot that stays empty until somebody else ended. That it
+// waitForPredecessor is for a slot that stays empty until somebody else ended. That it
 // could not be filled then either is worth telling.
-func (p *pass) waitForVolume(v *appView, g *group, slot int) {
+func (p *pass) waitForPredecessor(v *appView, g *group, slot int) {
 	if reasons := p.world.explain(g); len(reasons) > 0 {
 		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{App: v.app.Name, Type: g.typ, Slot: slot, Reasons: reasons})
 	}

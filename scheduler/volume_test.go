@@ -55,8 +55,10 @@ func (s *sim) mount(d *cluster.Draft, x cluster.Placement) []cluster.Mount {
 	s.t.Helper()
 	var out []cluster.Mount
 	for _, v := range d.State().AttachedTo(x.App, x.Type) {
-		if a := d.State().HolderOf(v); a != nil {
-			s.t.Fatalf("%s.%d placed while %s of %s holds its volume\n%s", x.Type, x.Slot, a.ID, a.Instance(), s.dump())
+		for _, a := range d.State().Holders(v) {
+			if a.Type == x.Type || v.PathFor(a.Type) == "" {
+				s.t.Fatalf("%s.%d placed while %s of %s holds its volume\n%s", x.Type, x.Slot, a.ID, a.Instance(), s.dump())
+			}
 		}
 		if v.Node != "" && v.Node != x.Node {
 			s.t.Fatalf("%s.%d placed on %s, its volume is on %s", x.Type, x.Slot, x.Node, v.Node)
@@ -245,4 +247,25 @@ func (c *chaos) most(a *cluster.App, t cluster.ProcessType, n int) int {
 		return min(1, n)
 	}
 	return n
+}
+
+func TestProcessTypesThatShareAVolumeRunOnItsNode(t *testing.T) {
+	s := newSim(t)
+	s.node("h1", "a")
+	s.node("h2", "b")
+	app := s.app("blog", formation{"web": 1, "worker": 1})
+	s.volume(app, "data", "web")
+	s.deploy(app, fine, "web", "worker")
+	s.settle()
+	v, _ := s.state.Volume(app, "data")
+	shared := *v
+	shared.Shared = []cluster.Attachment{{Process: "worker", Path: "/data"}}
+	s.change(func(d *cluster.Draft) { d.PutVolume(shared) })
+	s.restart(app, "worker")
+	s.settle()
+	second := s.deploy(app, fine, "web", "worker")
+	s.settle()
+	if got := s.deployment(second).State; got != cluster.DeploymentSucceeded || s.where(app)[v.Node] != 2 || len(s.state.Holders(v)) != 2 {
+		t.Errorf("deployment %s\n%s", got, s.dump())
+	}
 }

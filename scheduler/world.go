@@ -28,10 +28,11 @@ type host struct {
 // demand is what one replica needs of a host.
 type demand struct {
 	cluster.Reservation
-	arch   string
-	pin    cluster.NodeID // where the data of its volumes is; "" is anywhere
-	pinned string         // that, for people
-	where  []cluster.Constraint
+	arch     string
+	variants []cluster.Image // the image for further architectures
+	pin      cluster.NodeID  // where the data of its volumes is; "" is anywhere
+	pinned   string          // that, for people
+	where    []cluster.Constraint
 }
 
 func newWorld(s *cluster.State, busy map[cluster.NodeID]bool) *world {
@@ -100,7 +101,9 @@ func (w *world) demandOf(r *cluster.Release, t cluster.ProcessType) demand {
 	if r == nil {
 		return demand{}
 	}
-	return w.demandOfProcess(r.Processes[t], r.Image.Arch)
+	d := w.demandOfProcess(r.Processes[t], r.Image.Arch)
+	d.variants = r.Variants
+	return d
 }
 
 // demandOfProcess returns what one replica of proc needs, with an image of arch.

@@ -58,6 +58,8 @@ func everyCommand() []Command {
 		SilenceAlerts{By: by(1), Silence: cluster.Silence{Rule: "busy", Labels: map[string]string{"node": "h1"}, Until: by(60).At}},
 		ChangeAlerts{By: by(1), Begun: []cluster.Alert{alert("1", "busy", "h1")}, Ended: []cluster.AlertID{"2"}},
 		NoteAlertsTold{By: by(1), Target: "chat", Begun: []cluster.AlertID{"1"}, Ended: []cluster.AlertID{"2"}}, NoteBackup{By: by(1)},
+		SetRegistryLogin{By: by(1), Login: registryLogin("blog")}, RemoveRegistryLogin{By: by(1), App: "blog", Registry: "example.com"},
+		AdjustProcess{By: by(1), App: "blog", Type: "web", Settings: cluster.ManualSettings{MemoryBytes: 1 << 30}},
 		AddDrain{By: by(1), Drain: drain("logs", "blog")}, RemoveDrain{By: by(1), Name: "logs"},
 		with("maria", cluster.RoleOperator), inApp(1, "maria", "blog", cluster.RoleOwner), RemoveUser{By: by(1), Name: "maria"},
 		SetPassword{By: by(1), Name: "maria", Hash: "$argon2id$x", Keep: "000000000001"}, ForgetTokens{By: by(1), IDs: []cluster.TokenID{"000000000001"}},

@@ -16,6 +16,12 @@ func levelNeeded(c Command) int {
 			if p.Protocol != cluster.ProtocolHTTP1 {
 				level = max(level, 3)
 			}
+			if p.StopFirst || p.Manual != nil {
+				level = max(level, cluster.LevelProcessSettings)
+			}
+		}
+		if len(r.Variants) > 0 {
+			level = max(level, cluster.LevelVariants)
 		}
 		if r.Canary != nil {
 			level = max(level, cluster.LevelCanaries)
@@ -29,6 +35,12 @@ func levelNeeded(c Command) int {
 	}
 	if u, ok := c.(UpdateApp); ok && u.Folder != nil { // older servers would build the root instead
 		level = max(level, 3)
+	}
+	if a, ok := c.(AttachVolume); ok && a.Share {
+		level = max(level, cluster.LevelSharedVolumes)
+	}
+	if d, ok := c.(DetachVolume); ok && d.Process != "" {
+		level = max(level, cluster.LevelSharedVolumes)
 	}
 	if m, ok := c.(MovePair); ok && (m.After != 0 || m.Failover != nil) {
 		level = max(level, cluster.LevelRecovery)

@@ -213,13 +213,10 @@ func admissible(s *cluster.State, p cluster.Placement) (cluster.Reservation, boo
 		return cluster.Reservation{}, false
 	}
 	n, err := s.Node(p.Node)
-	if err != nil || !n.Schedulable() || r.Image.Arch != "" && n.Arch != "" && r.Image.Arch != n.Arch || process.RefusedBy(n) != nil {
+	if err != nil || !n.Schedulable() || process.RefusedBy(n) != nil {
 		return cluster.Reservation{}, false
 	}
-	if !movable(s, p) {
-		return cluster.Reservation{}, false
-	}
-	if !mountable(s, p) {
+	if _, runs := r.ImageFor(n.Arch); !runs || !movable(s, p) || !mountable(s, p) {
 		return cluster.Reservation{}, false
 	}
 	for a := range s.AllocationsOf(p.App) {

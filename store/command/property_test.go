@@ -53,7 +53,7 @@ func (g *commands) draw() Command {
 	kinds := []func() Command{
 		g.drawApp, g.drawConfig, g.drawRelease, g.drawRelease, g.drawPlan, g.drawPlan, g.drawPlan, g.drawPlan,
 		g.drawObserve, g.drawObserve, g.drawNode, g.drawBuild, g.drawDomain, g.drawToken, g.drawFile, g.drawScale, g.drawStop, g.drawMaintenance, g.drawLink,
-		g.drawVolume, g.drawVolume, g.drawJoin, g.drawRefs, g.drawCertificate, g.drawAutoscale, g.drawTraffic, g.drawDrain, g.drawAlert, g.drawAlert, g.drawUser, g.drawProvider, g.drawDNSAccount,
+		g.drawVolume, g.drawVolume, g.drawJoin, g.drawRefs, g.drawCertificate, g.drawAutoscale, g.drawTraffic, g.drawDrain, g.drawRegistryLogin, g.drawAdjustment, g.drawAlert, g.drawAlert, g.drawUser, g.drawProvider, g.drawDNSAccount,
 	}
 	return rapid.SampledFrom(kinds).Draw(g.t, "kind")()
 }
@@ -120,6 +120,16 @@ func (g *commands) drawAutoscale() Command {
 			Idle: cluster.DefaultIdle, Schedule: []string{"* * * * *=" + fmt.Sprint(n.Draw(g.t, "scheduled"))}}}
 	}
 	return Rescale{By: g.by(), App: g.app(), Of: g.typ(), Quantity: n.Draw(g.t, "n"), Why: "CPU 90 %"}
+}
+
+func (g *commands) drawRegistryLogin() Command {
+	l := registryLogin(pick(g.t, "of", "", g.app()))
+	return pick[Command](g.t, "login", SetRegistryLogin{By: g.by(), Login: l}, RemoveRegistryLogin{By: g.by(), App: l.App, Registry: l.Registry})
+}
+
+func (g *commands) drawAdjustment() Command {
+	return AdjustProcess{By: g.by(), App: g.app(), Type: g.typ(), Settings: cluster.ManualSettings{
+		MemoryBytes: pick[int64](g.t, "memory", 0, 1, 200<<20), Check: pick(g.t, "check", nil, &cluster.Check{Kind: cluster.CheckTCP})}}
 }
 
 func (g *commands) drawDrain() Command {

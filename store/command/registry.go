@@ -112,6 +112,9 @@ const (
 	typeBeginRollingUpgrade
 	typeMoveRollingUpgrade
 	typeCancelRollingUpgrade
+	typeSetRegistryLogin
+	typeRemoveRegistryLogin
+	typeAdjustProcess
 	typesEnd // keep last
 )
 
@@ -228,6 +231,10 @@ var registry = [typesEnd]struct {
 	typeBeginRollingUpgrade:  {BeginRollingUpgrade{}, 4},
 	typeMoveRollingUpgrade:   {MoveRollingUpgrade{}, 4},
 	typeCancelRollingUpgrade: {CancelRollingUpgrade{}, 4},
+
+	typeSetRegistryLogin:    {SetRegistryLogin{}, 4},
+	typeRemoveRegistryLogin: {RemoveRegistryLogin{}, 4},
+	typeAdjustProcess:       {AdjustProcess{}, 4},
 }
 
 // commandTypes is the inverse of registry.

@@ -34,6 +34,8 @@ type CreateRelease struct {
 	// Pushed and Prebuilt are the release's.
 	Pushed   bool   `cbor:",omitempty"`
 	Prebuilt string `cbor:",omitempty"`
+	// Variants are the image for further architectures.
+	Variants []cluster.Image `cbor:",omitempty"`
 }
 
 func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
@@ -68,7 +70,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutApp(app)
 	return c.startRelease(d, cluster.Release{
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
-		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt,
+		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
 	}, c.Push, c.Canary)
 }
 
@@ -84,6 +86,11 @@ func (c CreateRelease) check(s *cluster.State) error {
 	}
 	for _, t := range slices.Sorted(maps.Keys(c.DefaultFormation)) {
 		if err := checkQuantity(s, &cluster.App{}, t, c.DefaultFormation[t]); err != nil {
+			return err
+		}
+	}
+	for _, v := range c.Variants {
+		if err := v.Validate(); err != nil {
 			return err
 		}
 	}

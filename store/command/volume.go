@@ -47,140 +47,6 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// AttachVolume gives a volume to a process type, whose replica is replaced by one
-// that has it. It is refused while the volume is attached elsewhere, and to a type
-// that is wanted more than once.
-type AttachVolume struct {
-	By
-	App     cluster.AppName
-	Name    cluster.VolumeName
-	Process cluster.ProcessType
-	Path    string
-}
-
-func (c AttachVolume) apply(d *cluster.Draft) (Outcome, error) {
-	app, err := liveApp(d, c.App)
-	if err != nil {
-		return Outcome{}, err
-	}
-	found, err := d.State().Volume(c.App, c.Name)
-	if err != nil {
-		return Outcome{}, err
-	}
-	if found.Process == c.Process && found.Path == c.Path && found.Attached() {
-		return Outcome{}, errUnchanged
-	}
-	if err := c.check(d.State(), &app, found); err != nil {
-		return Outcome{}, err
-	}
-	v := *found
-	v.Process, v.Path = c.Process, c.Path
-	d.PutVolume(v)
-	renew(d, app, c.Process)
-	c.event(d, cluster.Event{Action: "volume.attached", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s attached to %s at %s", c.Name, c.Process, c.Path)})
-	return Outcome{}, nil
-}
-
-// check refuses what could not run.
-func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volume) error {
-	if err := app.NoService("the volume was not attached"); err != nil && v.Name != app.Service.Volume() {
-		return err
-	}
-	refused := cluster.Conflict("volume_attach", "volume %s cannot be attached to %s", v.Name, c.Process)
-	if err := c.Process.Validate(); err != nil {
-		return err
-	}
-	if c.Process == cluster.ProcessRelease {
-		return cluster.Invalid("process_type", "process release cannot have a volume").Because("it runs alongside the current " +
-			"release, and only one replica can use a volume at a time")
-	}
-	if err := cluster.ValidateMountPath(c.Path); err != nil {
-		return err
-	}
-	if v.Incomplete {
-		return refused.Because("a copy into it is in progress or was interrupted").WithHint(fmt.Sprintf("wait, or destroy it: paas volumes destroy %s -a %s", v.Name, c.App))
-	}
-	if v.Attached() {
-		return refused.Because("it is attached to %s at %s", v.Process, v.Path).
-			WithHint(fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, c.App))
-	}
-	if r, err := s.Release(c.App, app.Current); err == nil {
-		if err := checkType(c.App, r, c.Process); err != nil {
-			return err
-		}
-	}
-	if policy, ok := app.Autoscale[c.Process]; ok && policy.Max > 1 {
-		return refused.Because("autoscaling may give %s up to %d replicas, and only one can use a volume at a time", c.Process, policy.Max).
-			WithHint(fmt.Sprintf("turn off autoscaling first: paas autoscale off %s -a %s", c.Process, c.App))
-	}
-	if n := app.Scaled(c.Process); n > 1 {
-		return refused.Because("%s has %d replicas, and only one can use a volume at a time", c.Process, n).
-			WithHint(fmt.Sprintf("scale it to 1 first: paas scale %s=1 -a %s", c.Process, c.App))
-	}
-	if v.Node != "" {
-		if _, err := s.Node(v.Node); err != nil {
-			return refused.Because("its data is on node %s, which was removed from the cluster", v.Node).
-				WithHint(fmt.Sprintf("rejoin that node, or destroy the volume: paas volumes destroy %s -a %s", v.Name, c.App))
-		}
-	}
-	others := s.AttachedTo(c.App, c.Process)
-	if o := cluster.Overlapping(others, c.Path); o != nil {
-		return refused.Because("volume %s is mounted at %s, and one would hide the other", o.Name, o.Path).WithHint("choose a path that does not overlap it")
-	}
-	for _, o := range others {
-		if o.Node != "" && v.Node != "" && o.Node != v.Node {
-			return refused.Because("it is on a different node than volume %s, and a replica runs on one node", o.Name).
-				WithHint(fmt.Sprintf("list their nodes with: paas volumes -a %s", c.App))
-		}
-	}
-	return nil
-}
-
-// renew asks for replacements of a process type's replicas, as a restart does.
-func renew(d *cluster.Draft, app cluster.App, t cluster.ProcessType) {
-	app.Generation = cluster.CloneConfig(app.Generation)
-	app.Generation[t]++
-	d.PutApp(app)
-}
-
-// DetachVolume takes a volume from its process type, whose replica is replaced by
-// one without it. The data stays.
-type DetachVolume struct {
-	By
-	App  cluster.AppName
-	Name cluster.VolumeName
-}
-
-func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
-	app, err := liveApp(d, c.App)
-	if err != nil {
-		return Outcome{}, err
-	}
-	found, err := d.State().Volume(c.App, c.Name)
-	if err != nil {
-		return Outcome{}, err
-	}
-	if !found.Attached() {
-		return Outcome{}, errUnchanged
-	}
-	if app.Service != nil {
-		return Outcome{}, cluster.Conflict("service", "volume %s was not detached", c.Name).Because("database %s would start empty", c.App).
-			WithHint(fmt.Sprintf("move its data to a new database: paas databases restore %s NEW, paas link APP NEW "+
-				"--replace\n"+
-				"then destroy it: paas databases destroy %[1]s", c.App))
-	}
-	if d.State().HolderOf(found) != nil { // an older server may have placed that replica, and recorded no handover
-		d.HandOver(found)
-		app, _ = liveApp(d, c.App)
-	}
-	v := *found
-	v.Process, v.Path = "", ""
-	d.PutVolume(v)
-	renew(d, app, found.Process)
-	c.event(d, cluster.Event{Action: "volume.detached", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s detached from %s; its data is kept", c.Name, found.Process)})
-	return Outcome{}, nil
-}
-
 // DestroyVolume ends a volume and its data for good. It is refused while the volume
 // is attached or a replica may still write to it. The record stays, nameless, until
 // the node reports that the data is gone. For the target of a move, this rolls the move back.
@@ -274,7 +140,7 @@ func (c ForgetVolumes) apply(d *cluster.Draft) (Outcome, error) {
 // data of its volumes is there or nowhere yet, and nobody else may be writing to it.
 func mountable(s *cluster.State, p cluster.Placement) bool {
 	for _, v := range s.AttachedTo(p.App, p.Type) {
-		if v.Node != "" && v.Node != p.Node || s.HolderOf(v) != nil {
+		if v.Node != "" && v.Node != p.Node || s.HeldAgainst(v, p.Type) {
 			return false
 		}
 	}
@@ -286,7 +152,7 @@ func mountable(s *cluster.State, p cluster.Placement) bool {
 func mount(d *cluster.Draft, p cluster.Placement) []cluster.Mount {
 	var out []cluster.Mount
 	for _, found := range d.State().AttachedTo(p.App, p.Type) {
-		out = append(out, cluster.Mount{Volume: found.ID, Name: found.Name, Path: found.Path, Fresh: !found.Written})
+		out = append(out, cluster.Mount{Volume: found.ID, Name: found.Name, Path: found.PathFor(p.Type), Fresh: !found.Written})
 		if found.Node == "" {
 			v := *found
 			v.Node = p.Node
@@ -315,7 +181,7 @@ func detachAll(d *cluster.Draft, app cluster.AppName) {
 	for found := range d.State().VolumesOf(app) {
 		if found.Attached() {
 			v := *found
-			v.Process, v.Path = "", ""
+			v.SetAttachments()
 			d.PutVolume(v)
 		}
 	}

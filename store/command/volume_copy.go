@@ -59,6 +59,11 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	if len(v.Shared) > 0 {
+		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).Because("several process types share it").
+			WithHint(fmt.Sprintf("detach all but one during the move: paas volumes detach %s --process %s -a %s",
+				c.Name, v.Shared[0].Process, c.App))
+	}
 	for other := range d.State().VolumesOf(c.App) {
 		if v.Attached() && other.Resumes == v.Process {
 			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).
@@ -116,8 +121,8 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", old.Name).
 			Because("%s started using it during the copy", a.Instance()).WithHint("retry the move")
 	}
-	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Process, v.Path = old.Process, old.Path })
-	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.Process, v.Path = "", "" })
+	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.SetAttachments(old.Attachments()...) })
+	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.SetAttachments() })
 	c.event(d, cluster.Event{Action: "volume.moved", App: c.App, Target: string(old.Name),
 		Text: fmt.Sprintf("volume %s moved; its old data is kept in volume %s", old.Name, c.Name)})
 	return Outcome{}, swapNames(d, c.App, c.Name, c.Replaces)
@@ -244,7 +249,8 @@ func discard(d *cluster.Draft, found *cluster.Volume) {
 		return
 	}
 	v := *found
-	v.Destroyed, v.Copy, v.Resumes, v.Process, v.Path = true, nil, "", "", ""
+	v.Destroyed, v.Copy, v.Resumes = true, nil, ""
+	v.SetAttachments()
 	d.PutVolume(v)
 }
 

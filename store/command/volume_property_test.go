@@ -17,9 +17,9 @@ func (g *commands) drawVolume() Command {
 		return CreateVolume{By: g.by(), App: app, Name: name, Node: pick(g.t, "pin", "", nodeA, nodeB)}
 	case 1, 2, 3:
 		return AttachVolume{By: g.by(), App: app, Name: name, Process: g.typ(),
-			Path: pick(g.t, "path", "/data", "/data/more", "/logs", "/etc", "x")}
+			Path: pick(g.t, "path", "/data", "/data/more", "/logs", "/etc", "x"), Share: rapid.Bool().Draw(g.t, "share")}
 	case 4:
-		return DetachVolume{By: g.by(), App: app, Name: name}
+		return DetachVolume{By: g.by(), App: app, Name: name, Process: pick(g.t, "only", "", g.typ())}
 	case 5:
 		return DestroyVolume{By: g.by(), App: app, Name: name}
 	case 6:

@@ -31,7 +31,7 @@ func (c ReattachVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	v := *found
-	if v.Node, v.Written = c.To, v.Written || c.Written; v == *found {
+	if v.Node, v.Written = c.To, v.Written || c.Written; v.Node == found.Node && v.Written == found.Written {
 		return Outcome{}, errUnchanged
 	}
 	if c.From != c.To {
@@ -200,7 +200,7 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: lost.Name, Process: lost.Process, Path: lost.Path,
-		CreatedAt: c.At, CreatedBy: c.Actor}
+		Shared: lost.Shared, CreatedAt: c.At, CreatedBy: c.Actor}
 	if gone == nil {
 		v.Node = node.ID
 	}

@@ -11,6 +11,27 @@ import (
 	"strings"
 )
 
+// LevelVariants is the feature level of Release.Variants.
+const LevelVariants = 4
+
+// Image names bytes, never a tag: each agent forms the reference for its own
+// registry endpoint from Repository and Digest.
+type Image struct {
+	Repository string `json:"repository"` // "apps/blog", in the embedded registry
+	Digest     string `json:"digest"`     // "sha256:…" of the manifest
+	SizeBytes  int64  `json:"size_bytes,omitempty"`
+	// Arch is the GOARCH that the image runs on; "" means any node.
+	Arch string `json:"arch,omitempty"`
+}
+
+// Base is an image that a build began with.
+type Base struct {
+	Name string `json:"name"` // "debian:bookworm-slim"
+	// Digest is "sha256:…" of the manifest in the image's registry. An image that was built or
+	// loaded on the host has none there: this is its ID in the engine then.
+	Digest string `json:"digest"`
+}
+
 // ContentKind is what a piece of an image is.
 type ContentKind uint8
 

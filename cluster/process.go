@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"cmp"
+	"time"
+)
+
+// Process is how one process type runs.
+type Process struct {
+	// Command is the argument vector; empty means the image's own command. What
+	// needs a shell is ["/bin/sh", "-c", "…"], run inside the container only.
+	Command []string `json:"command,omitempty"`
+	// KeepEntrypoint passes Command as arguments to the image's ENTRYPOINT;
+	// otherwise the entrypoint is replaced.
+	KeepEntrypoint bool          `json:"keep_entrypoint,omitempty"`
+	Port           int           `json:"port,omitempty"` // $PORT; 0 for types that listen on nothing
+	Check          Check         `json:"check"`
+	MemoryBytes    int64         `json:"memory_bytes"`  // reserved, and the limit
+	CPUMilli       int64         `json:"cpu_milli"`     // weight when processors are short; the cap is the host's, the same for all
+	StopGrace      time.Duration `json:"stop_grace_ns"` // SIGTERM to SIGKILL; 0 means DefaultStopGrace
+	// CPUReserved says that a node keeps CPUMilli free for each replica: the app asked
+	// for it. See Settings.Reserves for releases that do not say it.
+	CPUReserved bool `json:"cpu_reserved,omitempty"`
+	// ReservedBytes of MemoryBytes are what a node keeps free for each replica; 0 means
+	// all. The rest is for moments, and for files in the kernel's cache.
+	ReservedBytes int64 `json:"reserved_bytes,omitempty"`
+	// Protocol is how routers and health checks speak to Port.
+	Protocol Protocol `json:"protocol,omitempty"`
+	// Metrics is where each replica offers metrics of its own, in Prometheus' text format:
+	// "/metrics" on Port, or ":9100/metrics". "" means nowhere.
+	Metrics string `json:"metrics,omitempty"`
+	// Constraints say which nodes may run it; all of them have to hold.
+	Constraints []Constraint `json:"constraints,omitempty"`
+	// Autoscale becomes the app's policy for the type when the release serves; nil leaves
+	// that as it is.
+	Autoscale *Autoscale `json:"autoscale,omitempty"`
+	// Traffic becomes the app's rules in the same way, but for the password, which no release has.
+	Traffic *TrafficRules `json:"traffic,omitempty"`
+	// StopFirst makes a replica stop before its successor starts, unless its node is down.
+	StopFirst bool `json:"stop_first,omitempty"`
+	// Manual records which of the settings above were made by command; nil if none.
+	Manual *ManualSettings `json:"manual,omitempty"`
+}
+
+// RefusedBy returns the first constraint that n does not meet, or nil.
+func (p *Process) RefusedBy(n *Node) *Constraint {
+	for i := range p.Constraints {
+		if !p.Constraints[i].Admits(n) {
+			return &p.Constraints[i]
+		}
+	}
+	return nil
+}
+
+// Check is a process type's health check.
+type Check struct {
+	Kind CheckKind `json:"kind"`
+	Path string    `json:"path,omitempty"` // CheckHTTP only; starts with "/"
+	// Boot is how long a replica may take to its first success; 0 means DefaultBootLimit.
+	Boot     time.Duration `json:"boot_ns,omitempty"`
+	Interval time.Duration `json:"interval_ns,omitempty"` // once healthy; 0 means DefaultCheckInterval
+	Timeout  time.Duration `json:"timeout_ns,omitempty"`  // of one attempt; 0 means DefaultCheckTimeout
+	// Failures in a row that make a healthy replica unhealthy; 0 means DefaultCheckFailures.
+	Failures int `json:"failures,omitempty"`
+}
+
+// Defaults of a process. Heroku's: 60 s to boot (R10), 30 s from SIGTERM to
+// SIGKILL (R12). Port 8080 is Fly's and most images'.
+const (
+	DefaultPort          = 8080
+	DefaultMemoryBytes   = 256 << 20
+	DefaultCPUMilli      = 100 // a weight: it reserves nothing
+	DefaultStopGrace     = 30 * time.Second
+	DefaultBootLimit     = 60 * time.Second
+	DefaultCheckInterval = 5 * time.Second
+	DefaultCheckTimeout  = 5 * time.Second
+	DefaultCheckFailures = 3
+)
+
+// LevelProcessSettings is the feature level of Process.StopFirst and Process.Manual.
+const LevelProcessSettings = 4
+
+// ManualSettings are the settings of a process type that were made by command. Later releases keep them, unless the
+// app's source has the same setting. A zero field is not set.
+type ManualSettings struct {
+	MemoryBytes int64  `json:"memory_bytes,omitempty"`
+	CPUMilli    int64  `json:"cpu_milli,omitempty"`
+	Check       *Check `json:"check,omitempty"`
+}
+
+// Merge returns m with the settings that newer has. m may be nil.
+func (m *ManualSettings) Merge(newer ManualSettings) ManualSettings {
+	if m == nil {
+		return newer
+	}
+	return ManualSettings{MemoryBytes: cmp.Or(newer.MemoryBytes, m.MemoryBytes), CPUMilli: cmp.Or(newer.CPUMilli, m.CPUMilli),
+		Check: cmp.Or(newer.Check, m.Check)}
+}
+
+// With returns p with the settings of m, which it adds to p.Manual.
+func (p Process) With(m ManualSettings) Process {
+	if m == (ManualSettings{}) {
+		return p
+	}
+	p.Manual = new(p.Manual.Merge(m))
+	if m.MemoryBytes != 0 {
+		p.MemoryBytes, p.ReservedBytes = m.MemoryBytes, 0
+	}
+	if m.CPUMilli != 0 {
+		p.CPUMilli, p.CPUReserved = m.CPUMilli, true
+	}
+	if m.Check != nil {
+		p.Check = *m.Check
+	}
+	return p
+}
+
+// ManualSettingsOf returns the manual settings that an app's next release inherits, by process type.
+func (s *State) ManualSettingsOf(app *App) map[ProcessType]ManualSettings {
+	r, err := s.Release(app.Name, app.Current)
+	if err != nil {
+		return app.Manual
+	}
+	all := map[ProcessType]ManualSettings{}
+	for t, p := range r.Processes { // each type once: order does not matter
+		if p.Manual != nil {
+			all[t] = *p.Manual
+		}
+	}
+	return all
+}
+
+// CommitVariables returns the variables that hold a release's commit: paas's own, Heroku's and Dokku's.
+func CommitVariables() []string { return []string{"PAAS_COMMIT", "SOURCE_VERSION", "GIT_REV"} }
