@@ -459,7 +459,7 @@ func TestDockerIsolation(t *testing.T) {
 			t.Errorf("published: %v", in.NetworkSettings.Ports)
 		}
 	}
-	if !slices.Equal(hc.CapDrop, []string{"ALL"}) || !slices.Contains(hc.SecurityOpt, "no-new-privileges") || *hc.PidsLimit != 512 || hc.MemorySwap != hc.Memory || hc.Memory != 64<<20 {
+	if !slices.Equal(hc.CapDrop, []string{"ALL"}) || !slices.Contains(hc.SecurityOpt, "no-new-privileges") || *hc.PidsLimit != 1024 || hc.MemorySwap != hc.Memory || hc.Memory != 64<<20 {
 		t.Errorf("host config: %+v", hc)
 	}
 	if i, err := h.d.Info(t.Context()); err != nil || i.CPUs == 0 || hc.NanoCPUs != int64(i.CPUs)*1e9-250_000_000 {

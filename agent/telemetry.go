@@ -79,7 +79,7 @@ func postLogs(ctx context.Context, client *http.Client, server cluster.NodeID, l
 func (a *Agent) newMeter() *metrics.Meter {
 	c := metrics.Config{Assignment: a.reconciler.Assignment, Observed: a.board.Snapshot, Spaces: a.space.last}
 	if a.gateway != nil {
-		c.Sources = append(c.Sources, a.gateway.Samples)
+		c.Sources, c.Called = append(c.Sources, a.gateway.Samples), a.gateway.Called
 	}
 	c.Sources = append(c.Sources, a.disks.Samples)
 	if a.router != nil {

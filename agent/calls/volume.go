@@ -40,17 +40,17 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 	return 0, nil
 }
 
-// whileFrozen calls work while the container that mounts a volume is frozen. It fails if the volume may have changed
+// whileFrozen calls work while the containers that mount a volume are frozen. It fails if the volume may have changed
 // meanwhile.
 func (c *Handler) whileFrozen(ctx context.Context, volume cluster.VolumeID, work func() error) error {
-	c.freezing.Lock() // otherwise one copy could thaw the container during another
+	c.freezing.Lock() // otherwise one copy could thaw a container during another
 	defer c.freezing.Unlock()
-	user, err := c.userOf(ctx, volume)
+	users, err := c.usersOf(ctx, volume)
 	if err != nil {
 		return err
 	}
-	if user != "" {
-		lasting := context.WithoutCancel(ctx)
+	lasting := context.WithoutCancel(ctx)
+	for _, user := range users {
 		if err := c.config.Runtime.VolumeData.Freeze(lasting, user); err != nil {
 			return fmt.Errorf("freeze its replica: %w", err)
 		}
@@ -61,20 +61,20 @@ func (c *Handler) whileFrozen(ctx context.Context, volume cluster.VolumeID, work
 	if err := work(); err != nil {
 		return err
 	}
-	running, err := c.userOf(ctx, volume)
-	if running != "" {
+	running, err := c.usersOf(ctx, volume)
+	if len(running) > 0 {
 		return fmt.Errorf("its replica restarted, or more data changed than can be copied in %.0fs", freezeTime.Seconds())
 	}
 	return err
 }
 
-// userOf returns the container that runs with a volume and is not frozen; "" if there is none.
-func (c *Handler) userOf(ctx context.Context, volume cluster.VolumeID) (string, error) {
+// usersOf returns the containers that run with a volume and are not frozen.
+func (c *Handler) usersOf(ctx context.Context, volume cluster.VolumeID) (ids []string, err error) {
 	all, err := c.config.Runtime.Containers.List(ctx)
 	for _, container := range all {
 		if container.Running && slices.Contains(container.Volumes, volume) {
-			return container.ID, nil
+			ids = append(ids, container.ID)
 		}
 	}
-	return "", err
+	return ids, err
 }

@@ -32,6 +32,7 @@ type Docker struct {
 
 	gives   atomic.Pointer[gifts] // nil: the engine was not asked yet, or has to be asked again
 	network chan struct{}         // capacity 1: one at a time makes the network
+	volume  chan struct{}         // likewise for volumes, which replicas may share
 }
 
 // NewDocker is for the engine that the docker command talks to. It does not connect.
@@ -40,7 +41,7 @@ func NewDocker(id cluster.ClusterID) (*Docker, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Docker{cluster: id, network: make(chan struct{}, 1)}
+	d := &Docker{cluster: id, network: make(chan struct{}, 1), volume: make(chan struct{}, 1)}
 	d.agreed.Store(&versionedClient{client: c})
 	return d, nil
 }

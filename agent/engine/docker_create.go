@@ -13,8 +13,9 @@ import (
 	"paas/docker"
 )
 
-// pidsLimit stops fork bombs: the number of processes and threads of one replica.
-const pidsLimit = 512
+// pidsLimit returns the number of processes and threads that a replica may have, which stops fork bombs. It grows with
+// the memory, because JVMs and databases start thousands of threads.
+func pidsLimit(memoryBytes int64) int64 { return min(max(4*(memoryBytes>>20), 1024), 8192) }
 
 // minCPUShares is the kernel's lower bound of a weight.
 const minCPUShares = 2
@@ -25,9 +26,9 @@ const keepNanoCPUs = 250_000_000
 
 // capabilities are what images that start as root and drop their rights need
 // (su-exec, nginx, postgres); CAP_NET_BIND_SERVICE is for port 80 inside the
-// container. Docker's other defaults are gone: raw sockets, device nodes,
-// chroot, audit writes, file capabilities, SETPCAP.
-var capabilities = []string{"CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETGID", "SETUID"}
+// container, and SETPCAP for images that drop capabilities themselves (redis). Docker's
+// other defaults are gone: raw sockets, device nodes, chroot, audit writes, file capabilities.
+var capabilities = []string{"CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETGID", "SETPCAP", "SETUID"}
 
 // Create implements Containers.
 func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
@@ -51,21 +52,29 @@ func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	id, err := d.create(ctx, s, g, host)
+	image, err := d.Config(ctx, s.Image)
+	if err != nil {
+		return "", err
+	}
+	id, err := d.create(ctx, s, g, host, image)
 	if cerrdefs.IsConflict(err) {
 		if err := d.removeNamed(ctx, s.name()); err != nil {
 			return "", err
 		}
-		id, err = d.create(ctx, s, g, host)
+		id, err = d.create(ctx, s, g, host, image)
 	}
 	if err != nil {
 		d.gives.Store(nil) // after a restart on a smaller machine it may refuse what it gave before
+		return id, d.engineError(err)
 	}
-	return id, d.engineError(err)
+	return id, d.ownNewVolumes(ctx, id, s, image.User)
 }
 
-func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string) (string, error) {
+func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string, image ImageConfig) (string, error) {
+	g.init = g.init && !image.runsOwnInit(s.Assignment.Process)
 	c, h := containerConfig(s), hostConfig(s, g)
+	c.StopSignal = image.stopSignalFor(s.Assignment.Process)
+	c.Env = withDefaultEnv(c.Env, s, image, g.cpus)
 	h.ExtraHosts = []string{docker.HostName + ":" + host}
 	for _, l := range s.Assignment.Links { // so that these names resolve while the agent restarts
 		h.ExtraHosts = append(h.ExtraHosts, string(l.Host)+":"+l.Address().String())
@@ -120,7 +129,6 @@ func containerConfig(s Spec) *dockercontainer.Config {
 // here to be asked for.
 func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 	p := s.Assignment.Process
-	pids := int64(pidsLimit)
 	memory := p.MemoryBytes
 	if memory <= 0 {
 		memory = cluster.DefaultMemoryBytes
@@ -141,7 +149,7 @@ func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 			MemorySwap: memory, // the same: no swap
 			CPUShares:  max(minCPUShares, p.CPUMilli*1024/1000),
 			NanoCPUs:   nanoCPUs(g.cpus),
-			PidsLimit:  &pids,
+			PidsLimit:  new(pidsLimit(memory)),
 		},
 	}
 }

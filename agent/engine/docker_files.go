@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path"
-	"strconv"
 	"strings"
 
 	cerrdefs "github.com/containerd/errdefs"
@@ -35,15 +34,17 @@ func (d *Docker) CopyIn(ctx context.Context, id, to string, from io.Reader) erro
 	} else if err != nil {
 		return err
 	}
-	// Files belong to the user that the app runs as. Docker can look up a name, but some versions fail on "UID:GID".
-	owner := numericOwner(in.Config)
+	owner, err := d.ownerOf(ctx, id, in.Config.User) // Docker's own lookup fails for some forms of USER
+	if err != nil {
+		return err
+	}
 	r, w := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		w.CloseWithError(copyRenamed(w, from, name, owner))
+		w.CloseWithError(copyRenamed(w, from, name, &owner))
 	}()
-	err = d.client().CopyToContainer(ctx, in.ID, folder, r, dockercontainer.CopyToContainerOptions{CopyUIDGID: owner == nil})
+	err = d.client().CopyToContainer(ctx, in.ID, folder, r, dockercontainer.CopyToContainerOptions{})
 	_ = r.CloseWithError(io.ErrClosedPipe) // stops the writer if Docker did not read everything
 	<-done
 	return d.engineError(err)
@@ -84,22 +85,6 @@ func (d *Docker) statPath(ctx context.Context, id, at string) (dockercontainer.P
 		at = st.LinkTarget
 	}
 	return dockercontainer.PathStat{}, fmt.Errorf("%w: %s", ErrNoPath, at)
-}
-
-type fileOwner struct{ uid, gid int }
-
-// numericOwner returns a container's user if it has the form "UID:GID", or nil.
-func numericOwner(c *dockercontainer.Config) *fileOwner {
-	if c == nil {
-		return nil
-	}
-	user, group, _ := strings.Cut(c.User, ":")
-	uid, uidErr := strconv.Atoi(user)
-	gid, gidErr := strconv.Atoi(group)
-	if uidErr != nil || gidErr != nil {
-		return nil
-	}
-	return &fileOwner{uid, gid}
 }
 
 // copyRenamed copies a tar with a single top-level entry, renaming that entry unless name is "". Only files,

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"paas/docker"
+
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/image"
 	"github.com/docker/docker/api/types/registry"
@@ -42,7 +44,8 @@ func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) 
 	if err != nil || in.Config == nil {
 		return ImageConfig{}, d.engineError(err)
 	}
-	out := ImageConfig{Entrypoint: in.Config.Entrypoint, Command: in.Config.Cmd}
+	out := ImageConfig{Entrypoint: in.Config.Entrypoint, Command: in.Config.Cmd, Env: in.Config.Env, User: in.Config.User,
+		StopSignal: in.Config.StopSignal, Generated: in.Config.Labels[docker.LabelGenerated] != ""}
 	for exposed := range in.Config.ExposedPorts {
 		text, protocol, _ := strings.Cut(exposed, "/")
 		if port, err := strconv.Atoi(text); err == nil && (protocol == "" || protocol == "tcp") {

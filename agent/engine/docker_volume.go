@@ -32,6 +32,14 @@ func volumeMounts(s Spec) []mount.Mount {
 // because Docker lost it or its disk is not mounted. It returns the Docker name, which stays the same when the app is
 // renamed.
 func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (name string, err error) {
+	if m.Fresh && m.Shared {
+		select {
+		case d.volume <- struct{}{}:
+			defer func() { <-d.volume }()
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+	}
 	found, err := d.findVolume(ctx, cluster.VolumeRef{App: s.Assignment.App, Mount: m})
 	switch {
 	case err != nil:

@@ -63,6 +63,10 @@ type Images interface {
 type ImageConfig struct {
 	Entrypoint, Command []string // ENTRYPOINT and CMD
 	Ports               []int    // EXPOSE, TCP only, sorted
+	Env                 []string
+	User                string
+	StopSignal          string
+	Generated           bool // it was built from a generated Dockerfile
 }
 
 // Containers are the cluster's containers on this engine. Methods that take an

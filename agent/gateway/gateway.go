@@ -65,6 +65,7 @@ type Gateway struct {
 	callers   callers
 	shortcuts shortcuts
 	outages   outages
+	activity  activity
 	opens     chan chan<- error // asks Run to listen
 	started   chan struct{}     // asks Run for shortcuts now, because apps keep their first connections
 	busy      carrier.Counts[flow]

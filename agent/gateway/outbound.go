@@ -29,8 +29,11 @@ const (
 
 // forward connects a container's connection to the nearest healthy replica of the linked app.
 func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Addr, to netip.AddrPort) error {
-	ctx, cancel := context.WithTimeout(ctx, waitTime)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	deadline := time.Now().Add(wakeTime)
+	timeout := time.AfterFunc(waitTime, cancel)
+	defer timeout.Stop()
 	for last := errors.New("the linked app has no replica"); ; {
 		caller, err := g.caller(ctx, from)
 		if err != nil {
@@ -42,6 +45,10 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 		}
 		if g.isLocalService(caller.Links[i]) {
 			g.renewShortcuts(ctx) // for the container's next connections
+		}
+		if link := caller.Links[i]; link.Sleeps {
+			g.activity.call(link.To, conn)
+			timeout.Reset(time.Until(deadline))
 		}
 		call := Call{From: caller.App, To: caller.Links[i].To, Port: to.Port()}
 		for _, host := range g.nearestFirst(caller.Links[i].Hosts) {

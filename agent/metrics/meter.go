@@ -23,6 +23,7 @@ type Config struct {
 	Traffic    func() []cluster.Traffic     // the router's counters since it started
 	Canaries   func() []cluster.Comparison  // the counters of each canary since it started
 	Sources    []func() []cluster.SampleSet // further metrics, such as the router's
+	Called     func() []cluster.AppName     // the apps that were used through links since the last call
 	Spaces     func() []cluster.Space       // the file systems that the node depends on
 	Assignment func(cluster.AllocationID) (mesh.Assignment, bool)
 	// Observed returns the latest observation of each allocation, to find the replicas to scrape.
@@ -157,6 +158,9 @@ func (m *Meter) measure(now time.Time) *cluster.Usage {
 	u.Replicas = m.replicas(passed)
 	if m.config.Traffic != nil {
 		u.Traffic, u.Canaries = m.trafficDelta(m.config.Traffic()), m.config.Canaries()
+	}
+	if m.config.Called != nil {
+		u.Called = m.config.Called()
 	}
 	if first {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,9 +22,29 @@ const (
 	settleTime = time.Second
 )
 
-// prober makes one check of a replica, which runs as p says, at address. Its errors are
-// for people.
-type prober func(ctx context.Context, p cluster.Process, address string) error
+// prober makes one check of a replica, which runs as p says, at address. An HTTP request
+// names host, or the address if that is "". Its errors are for people.
+type prober func(ctx context.Context, p cluster.Process, address string, host cluster.Hostname) error
+
+// probeHosts makes one check. An app may accept only some of its names, so if it refuses one, the others are tried,
+// and the replica's address last. The next check begins with the name that was accepted.
+func (r *replica) probeHosts(ctx context.Context, p cluster.Process, address string, hosts []cluster.Hostname) (first error) {
+	hosts = append(slices.Clone(hosts), "")
+	if i := slices.Index(hosts, r.checkHost); i > 0 && r.checkHostKnown {
+		hosts[0], hosts[i] = hosts[i], hosts[0]
+	}
+	for _, host := range hosts {
+		err := r.probe(ctx, p, address, host)
+		if err == nil {
+			r.checkHost, r.checkHostKnown = host, true
+		}
+		if status, ok := errors.AsType[*statusError](err); !ok || !status.refusesHost() {
+			return err
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
+}
 
 // attend watches a running replica until its phase must change: an exit, the
 // outcome of its checks, or the boot limit.
@@ -55,11 +76,11 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 			if check.Kind == cluster.CheckNone {
 				return checkPassed, nil
 			}
-			address := r.obs.Address
+			address, hosts := r.obs.Address, r.assignment().Hosts
 			probes.Go(func() {
 				once, cancel := context.WithTimeout(ctx, cmp.Or(check.Timeout, cluster.DefaultCheckTimeout))
 				defer cancel()
-				results <- r.probe(once, process, address)
+				results <- r.probeHosts(once, process, address, hosts)
 			})
 		case last = <-results:
 			if h := r.judge(check, last); h != nothing {

@@ -69,7 +69,7 @@ func TestCheckReplica(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		got := ""
-		if err := checkReplica(ctx, cluster.Process{Check: c.check, Protocol: c.protocol}, c.address); err != nil {
+		if err := checkReplica(ctx, cluster.Process{Check: c.check, Protocol: c.protocol}, c.address, ""); err != nil {
 			got = err.Error()
 		}
 		cancel()
@@ -119,4 +119,39 @@ func TestSpan(t *testing.T) {
 // its host is one of millions, and its port is below those that the kernel hands out.
 func freeAddress() string {
 	return fmt.Sprintf("127.%d.%d.%d:19444", 1+rand.N(254), rand.N(256), rand.N(256))
+}
+
+func TestHealthCheckFindsAHostNameThatTheAppAccepts(t *testing.T) {
+	var asked []string
+	accepted, status := "", 0
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if asked = append(asked, r.Host); r.Host != accepted {
+			w.WriteHeader(http.StatusBadRequest)
+			return
+		}
+		w.WriteHeader(status)
+	}))
+	defer srv.Close()
+	address := srv.Listener.Addr().String()
+	r := &replica{shared: &shared{probe: checkReplica}}
+	hosts := []cluster.Hostname{"shop.example.com", "shop.apps.example.com"}
+	for _, c := range []struct {
+		accepted string
+		status   int
+		requests int
+		healthy  bool
+	}{
+		{"shop.example.com", 200, 1, true},
+		{"shop.apps.example.com", 200, 2, true},
+		{"shop.apps.example.com", 200, 1, true},
+		{"shop.apps.example.com", 503, 1, false},
+		{address, 200, 3, true},
+		{"other.example.com", 200, 3, false},
+	} {
+		asked, accepted, status = nil, c.accepted, c.status
+		err := r.probeHosts(t.Context(), cluster.Process{Check: cluster.Check{Kind: cluster.CheckHTTP, Path: "/up"}}, address, hosts)
+		if (err == nil) != c.healthy || len(asked) != c.requests {
+			t.Errorf("%+v: got %v after asking for %q", c, err, asked)
+		}
+	}
 }

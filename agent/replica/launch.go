@@ -18,7 +18,7 @@ import (
 
 // begin adopts the container that was found, or makes one.
 func (r *replica) begin(ctx, live context.Context) (happening, []string) {
-	if err := r.users.take(live, r.assignment().ID, r.assignment().Mounts); err != nil {
+	if err := r.users.take(live, r.assignment()); err != nil {
 		return nothing, nil
 	}
 	if r.found == "" {

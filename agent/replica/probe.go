@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"syscall"
 	"time"
 
@@ -21,13 +22,19 @@ type statusError struct {
 
 func (e *statusError) Error() string { return fmt.Sprintf("GET %s returned %d", e.path, e.status) }
 
+// refusesHost reports whether the status is one with which servers reject a Host header: 400 from Django, 403 from
+// Rails, and 404 or 421 from virtual hosts.
+func (e *statusError) refusesHost() bool {
+	return slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMisdirectedRequest}, e.status)
+}
+
 // checkReplica is the real prober.
-func checkReplica(ctx context.Context, p cluster.Process, address string) error {
+func checkReplica(ctx context.Context, p cluster.Process, address string, host cluster.Hostname) error {
 	if address == "" {
 		return errors.New("has no address")
 	}
 	if p.Check.Kind == cluster.CheckHTTP {
-		return checkHTTP(ctx, p, address)
+		return checkHTTP(ctx, p, address, host)
 	}
 	if p.Protocol == cluster.ProtocolH2C {
 		return checkH2C(ctx, address)
@@ -42,11 +49,12 @@ func checkReplica(ctx context.Context, p cluster.Process, address string) error 
 
 // checkHTTP sends one request on a new connection. It follows no redirect, because the target's health is not this
 // replica's.
-func checkHTTP(ctx context.Context, p cluster.Process, address string) error {
+func checkHTTP(ctx context.Context, p cluster.Process, address string, host cluster.Hostname) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+p.Check.Path, nil)
 	if err != nil {
 		return fmt.Errorf("cannot request %s", p.Check.Path)
 	}
+	req.Host = string(host)
 	req.Header.Set("User-Agent", "paas-health/1")
 	t := &http.Transport{DisableKeepAlives: true, DisableCompression: true, Protocols: new(http.Protocols)}
 	t.Protocols.SetHTTP1(p.Protocol == cluster.ProtocolHTTP1)

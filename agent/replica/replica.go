@@ -90,6 +90,10 @@ type replica struct {
 
 	oom    atomic.Bool // the engine spoke of an out-of-memory kill
 	killed atomic.Bool // the engine spoke of a signal that somebody sent
+
+	// checkHost is the host name of the last HTTP check that passed, if checkHostKnown. Only the running probe uses them.
+	checkHost      cluster.Hostname
+	checkHostKnown bool
 }
 
 func newReplica(s *shared, want mesh.Assignment, found string) *replica {

@@ -62,9 +62,9 @@ func (n *node) begin(set *mesh.AssignmentSet) {
 	n.stop = func() { cancel(); wg.Wait() }
 }
 
-func (n *node) probe(ctx context.Context, p cluster.Process, address string) error {
+func (n *node) probe(ctx context.Context, p cluster.Process, address string, host cluster.Hostname) error {
 	if n.ask != nil {
-		return n.ask(ctx, p, address)
+		return n.ask(ctx, p, address, host)
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

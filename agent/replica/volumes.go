@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"paas/agent/engine"
@@ -15,7 +16,8 @@ import (
 // The agent's half of a volume's fence. The scheduler places no second replica
 // while the first may be alive; but what its state has forgotten, the replica of an
 // app that was destroyed while this node was cut off, may run here all the same. So
-// nobody starts with a volume before everybody else who has it has ended.
+// nobody starts with a volume before everybody else who has it has ended, except
+// the other process types that share it.
 //
 // The end of a session ends nobody. It looks the same whether this node is cut off
 // or all servers are dead, and then apps have to go on serving; and since the data
@@ -27,27 +29,29 @@ import (
 // users says who has which volume on this node. It is safe for concurrent use.
 type users struct {
 	mu      sync.Mutex
-	of      map[cluster.VolumeID]cluster.AllocationID // guarded by mu
-	changed chan struct{}                             // closed and replaced by release; guarded by mu
+	of      map[cluster.AllocationID]user // guarded by mu
+	changed chan struct{}                 // closed and replaced by release; guarded by mu
+}
+
+// user is a replica that has volumes.
+type user struct {
+	process cluster.ProcessType
+	mounts  []cluster.Mount
 }
 
 func newUsers() *users {
-	return &users{of: map[cluster.VolumeID]cluster.AllocationID{}, changed: make(chan struct{})}
+	return &users{of: map[cluster.AllocationID]user{}, changed: make(chan struct{})}
 }
 
 // take gives volumes to an allocation, all at once, when nobody else has any of
 // them; an error means that ctx ended first.
-func (u *users) take(ctx context.Context, id cluster.AllocationID, mounts []cluster.Mount) error {
+func (u *users) take(ctx context.Context, a mesh.Assignment) error {
 	for {
 		u.mu.Lock()
-		free := !slices.ContainsFunc(mounts, func(m cluster.Mount) bool {
-			other, used := u.of[m.Volume]
-			return used && other != id
-		})
-		if free {
-			for _, m := range mounts {
-				u.of[m.Volume] = id
-			}
+		_, has := u.of[a.ID] // it keeps a volume that was shared when it took it
+		free := has || !u.bars(a)
+		if free && len(a.Mounts) > 0 {
+			u.of[a.ID] = user{a.Type, a.Mounts}
 		}
 		changed := u.changed
 		u.mu.Unlock()
@@ -62,15 +66,26 @@ func (u *users) take(ctx context.Context, id cluster.AllocationID, mounts []clus
 	}
 }
 
+// bars reports whether a user has to end before a may start. u.mu must be held.
+func (u *users) bars(a mesh.Assignment) bool {
+	for _, other := range u.of {
+		if excludes(a, other.process, (&cluster.Allocation{Mounts: other.mounts}).Holds) {
+			return true
+		}
+	}
+	return false
+}
+
+// excludes reports whether a cannot run next to a replica of type t that has the given volumes.
+func excludes(a mesh.Assignment, t cluster.ProcessType, has func(cluster.VolumeID) bool) bool {
+	return slices.ContainsFunc(a.Mounts, func(m cluster.Mount) bool { return has(m.Volume) && (!m.Shared || t == a.Type) })
+}
+
 // release gives back what an allocation has.
 func (u *users) release(id cluster.AllocationID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for v, user := range u.of {
-		if user == id {
-			delete(u.of, v)
-		}
-	}
+	delete(u.of, id)
 	close(u.changed)
 	u.changed = make(chan struct{})
 }
@@ -82,7 +97,7 @@ func (r *replica) fence(ctx, live context.Context) error {
 	if len(a.Mounts) == 0 {
 		return nil
 	}
-	if err := r.users.take(live, a.ID, a.Mounts); err != nil {
+	if err := r.users.take(live, a); err != nil {
 		return err
 	}
 	return patiently(live, func() error { return r.evict(ctx, a) })
@@ -95,7 +110,8 @@ func (r *replica) evict(ctx context.Context, a mesh.Assignment) error {
 		return err
 	}
 	for _, c := range all {
-		if !c.Running || !slices.ContainsFunc(a.Mounts, func(m cluster.Mount) bool { return slices.Contains(c.Volumes, m.Volume) }) {
+		t, _, _ := strings.Cut(c.Instance, ".")
+		if !c.Running || !excludes(a, cluster.ProcessType(t), func(v cluster.VolumeID) bool { return slices.Contains(c.Volumes, v) }) {
 			continue
 		}
 		r.log.Warn("stopping a container that uses the same volume", "container", c.ID, "other", c.Allocation)

@@ -134,7 +134,8 @@ func TestOnlyVolumesThatAreNamedAreDestroyedAndAfterTheirLastUser(t *testing.T) 
 
 func TestAVolumeThatIsWantedIsNotDestroyed(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(nil)
+		n.begin(enginetest.SetOf())
+		defer func() { n.stop() }()
 		defer func() { n.stop() }()
 		n.fake.Volumes["vol-1"] = true
 		set := enginetest.SetOf(keeping("a-1", "no such program"))
@@ -236,5 +237,30 @@ func TestVolumesAreReportedOncePerSessionAndChange(t *testing.T) {
 		reports("a new session", one)
 		n.fake.SetDown()
 		reports("without the engine", &mesh.VolumeReport{Unknown: true})
+	})
+}
+
+func TestOtherProcessTypesStartWithASharedVolume(t *testing.T) {
+	inBubble(t, func(n *node) {
+		web, worker, next := keeping("a-1", enginetest.Sleep()...), keeping("a-2", enginetest.Sleep()...), keeping("a-3", enginetest.Sleep()...)
+		worker.Type, next.Type, next.Slot = "worker", "worker", 2
+		for _, a := range []mesh.Assignment{web, worker, next} {
+			a.Mounts[0].Shared = true
+		}
+		n.begin(nil)
+		for _, all := range [][]mesh.Assignment{{web}, {web, worker}, {web, worker, next}} {
+			n.m.Assign(enginetest.SetOf(all...))
+			time.Sleep(time.Minute)
+		}
+		containers, _ := n.fake.List(n.t.Context())
+		var running []cluster.AllocationID
+		for _, c := range containers {
+			if c.Running {
+				running = append(running, c.Allocation)
+			}
+		}
+		if slices.Sort(running); len(containers) != 2 || !slices.Equal(running, []cluster.AllocationID{"a-1", "a-2"}) {
+			n.t.Errorf("%v run, of %d containers", running, len(containers))
+		}
 	})
 }

@@ -9,6 +9,8 @@ type Link struct {
 	Hosts []LinkHost
 	// Service is set if the link points to one database, on at most one host. Connections to any other host are stale.
 	Service bool `cbor:",omitempty"`
+	// Sleeps is set if the linked app scales to zero. The node reports connections to it, which wake it.
+	Sleeps bool `cbor:",omitempty"`
 }
 
 // LinkHost is a possible destination of a link.

@@ -139,6 +139,10 @@ type Assignment struct {
 	Callers []cluster.AppName `cbor:",omitempty"`
 	// Fenced marks a primary database that has callers and a standby. It changes while the container runs.
 	Fenced bool `cbor:",omitempty"`
+	// Hosts are the app's host names, for an HTTP health check. They change while the container runs.
+	Hosts []cluster.Hostname `cbor:",omitempty"`
+	// Commit is the release's commit; "" if it has none.
+	Commit string `cbor:",omitempty"`
 }
 
 // Instance is the assignment's name for people: "web.3".

@@ -1,0 +1,139 @@
+package engine
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"strconv"
+	"strings"
+
+	dockercontainer "github.com/docker/docker/api/types/container"
+)
+
+type fileOwner struct{ uid, gid int }
+
+// ownNewVolumes gives the root directories of new and empty volumes to the image's user. Docker creates them for root,
+// so the app could not write to them. The container must not have started.
+func (d *Docker) ownNewVolumes(ctx context.Context, id string, s Spec, user string) error {
+	if len(s.Assignment.Mounts) == 0 {
+		return nil
+	}
+	owner, err := d.ownerOf(ctx, id, user)
+	if err != nil || owner.uid == 0 {
+		return err
+	}
+	for _, m := range s.Assignment.Mounts {
+		dir, empty, err := d.statDir(ctx, id, m.Path)
+		if err == nil && dir.Uid == 0 && (empty || m.Fresh) {
+			err = d.chownDir(ctx, id, dir, owner)
+		}
+		if err != nil {
+			return fmt.Errorf("give volume %s to user %s: %w", m.Name, user, err)
+		}
+	}
+	return nil
+}
+
+// statDir returns the header of a container's directory, with its full path as the name, and whether it is empty.
+func (d *Docker) statDir(ctx context.Context, id, at string) (dir *tar.Header, empty bool, err error) {
+	resolved, err := d.statPath(ctx, id, at)
+	if err != nil {
+		return nil, false, err
+	}
+	body, _, err := d.client().CopyFromContainer(ctx, id, resolved.Name)
+	if err != nil {
+		return nil, false, d.engineError(err)
+	}
+	defer func() { _ = body.Close() }() // the rest is not needed
+	archive := tar.NewReader(body)
+	if dir, err = archive.Next(); err != nil {
+		return nil, false, err
+	}
+	_, err = archive.Next()
+	dir.Name = resolved.Name
+	return dir, errors.Is(err, io.EOF), nil
+}
+
+// chownDir changes the owner of a directory by extracting it over itself, which needs no access to Docker's files.
+func (d *Docker) chownDir(ctx context.Context, id string, dir *tar.Header, owner fileOwner) error {
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: path.Base(dir.Name) + "/", Mode: dir.Mode, ModTime: dir.ModTime,
+		Uid: owner.uid, Gid: owner.gid})
+	if err := errors.Join(err, w.Close()); err != nil {
+		return err
+	}
+	return d.engineError(d.client().CopyToContainer(ctx, id, path.Dir(dir.Name), &archive, dockercontainer.CopyToContainerOptions{}))
+}
+
+// ownerOf resolves a USER with the container's /etc/passwd and /etc/group. An unknown name resolves to root; Docker
+// reports it when the container starts.
+func (d *Docker) ownerOf(ctx context.Context, id, user string) (fileOwner, error) {
+	var failed error
+	owner := resolveUser(user, func(file string) string {
+		text, err := d.readFile(ctx, id, file)
+		if !errors.Is(err, ErrNoPath) {
+			failed = errors.Join(failed, err)
+		}
+		return text
+	})
+	return owner, failed
+}
+
+// resolveUser resolves "USER[:GROUP]", each a name or a number, as Docker does.
+func resolveUser(spec string, read func(file string) string) (owner fileOwner) {
+	user, group, hasGroup := strings.Cut(spec, ":")
+	if user == "" {
+		return owner
+	}
+	var err error
+	if owner.uid, err = strconv.Atoi(user); err != nil || !hasGroup {
+		if f := findAccount(read("/etc/passwd"), user); f != nil {
+			owner.uid, _ = strconv.Atoi(f[2]) // root if the line is malformed
+			owner.gid, _ = strconv.Atoi(f[3])
+		}
+	}
+	if gid, err := strconv.Atoi(group); err == nil {
+		owner.gid = gid
+	} else if hasGroup {
+		if f := findAccount(read("/etc/group"), group); f != nil {
+			owner.gid, _ = strconv.Atoi(f[2])
+		}
+	}
+	return owner
+}
+
+// findAccount returns the fields of the line of /etc/passwd or /etc/group that has a name or number, or nil.
+func findAccount(file, name string) []string {
+	for line := range strings.Lines(file) {
+		if f := strings.Split(strings.TrimSpace(line), ":"); len(f) >= 4 && (f[0] == name || f[2] == name) {
+			return f
+		}
+	}
+	return nil
+}
+
+// maxAccountFileBytes limits how much of /etc/passwd or /etc/group is read.
+const maxAccountFileBytes = 1 << 20
+
+func (d *Docker) readFile(ctx context.Context, id, file string) (string, error) {
+	at, err := d.statPath(ctx, id, file)
+	if err != nil {
+		return "", err
+	}
+	body, _, err := d.client().CopyFromContainer(ctx, id, at.Name)
+	if err != nil {
+		return "", d.engineError(err)
+	}
+	defer func() { _ = body.Close() }() // nothing more is read
+	archive := tar.NewReader(body)
+	if _, err := archive.Next(); err != nil {
+		return "", err
+	}
+	data, err := io.ReadAll(io.LimitReader(archive, maxAccountFileBytes))
+	return string(data), err
+}
