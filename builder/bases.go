@@ -3,6 +3,7 @@ package builder
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -64,13 +65,9 @@ func (j *job) vetDockerfile(ctx context.Context, text []byte) (detect.Dockerfile
 		}
 		use.Other = append(use.Other, more.Other...)
 	}
-	for _, ref := range use.Other { // what is not here the build itself pulls
-		if ok, err := j.present(ctx, ref); err != nil {
+	for _, ref := range use.Other {
+		if err := j.fetchSource(ctx, ref); err != nil {
 			return use, err
-		} else if ok {
-			if _, err := j.fetchBase(ctx, ref); err != nil {
-				return use, err
-			}
 		}
 	}
 	for _, ref := range append(use.Bases, use.Other...) {
@@ -104,54 +101,91 @@ func (b *Builder) due(ref string, now, since time.Time) bool {
 // a host that reaches no registry, each attempt may last until a time-out.
 const missAge = 10 * time.Minute
 
-// miss notes that ref could not be pulled.
-func (b *Builder) miss(ref string, now time.Time) {
+// miss records why the last pull of ref failed; nil if it succeeded.
+func (b *Builder) miss(ref string, why *pullError) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.misses[ref] = now
+	if b.misses[ref] = why; why == nil {
+		delete(b.misses, ref)
+	}
 }
 
-// missed reports whether ref could not be pulled a short while ago, and not before since.
-func (b *Builder) missed(ref string, now, since time.Time) bool {
+// missed returns the *pullError of ref if its last pull failed within missAge, and not before since.
+func (b *Builder) missed(ref string, now, since time.Time) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	at, ok := b.misses[ref]
-	return ok && now.Sub(at) < missAge && !at.Before(since)
+	if why, ok := b.misses[ref]; ok && now.Sub(why.at) < missAge && !why.at.Before(since) {
+		return why
+	}
+	return nil
 }
 
-// fetchBase makes sure that the engine has a base image. One from a registry is
-// pulled again now and then, or when the request wants it, if that answers; one that was
-// built or loaded here is its owner's to renew.
-func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
-	e := j.b.engine
-	facts, ok, err := e.facts(ctx, ref)
-	if err != nil {
-		return facts, err
+// localImage describes the engine's copy of ref. The ID is "" if there is none, or if it is private and the app has no
+// login that has pulled it.
+func (j *job) localImage(ctx context.Context, ref string) (detect.ImageFacts, error) {
+	facts, ok, err := j.b.engine.facts(ctx, ref)
+	if ok {
+		ok, err = j.mayUse(facts)
 	}
-	now, old := time.Now(), fmt.Sprintf("cannot pull %s; using the local image", ref)
-	if due := j.b.due(ref, now, j.req.Renew); ok {
-		if !due {
-			if !j.req.Renew.IsZero() && j.b.missed(ref, now, j.req.Renew) {
-				j.warn(old) // said for another app, but it is true of this one
-			}
-			return facts, nil
-		}
-		if pulled, err := e.pulled(ctx, ref); err != nil || !pulled {
-			return facts, err
-		}
-	}
-	j.step("Pulling %s", ref)
-	if err := e.pull(ctx, ref, j.out); err != nil && (!ok || ctx.Err() != nil) {
-		return facts, j.noImage(ctx, ref, err)
-	} else if err != nil {
-		j.b.miss(ref, time.Now())
-		j.warn(old)
-		return facts, nil
-	}
-	if facts, ok, err = e.facts(ctx, ref); err != nil || !ok {
-		return facts, j.noImage(ctx, ref, err)
+	if !ok {
+		return detect.ImageFacts{}, err
 	}
 	return facts, nil
+}
+
+// pullMissing pulls an image of which the app has no local copy, unless looking for one has failed with err.
+func (j *job) pullMissing(ctx context.Context, ref string, err error) (detect.ImageFacts, error) {
+	if err != nil {
+		return detect.ImageFacts{}, err
+	}
+	j.b.due(ref, time.Now(), time.Now())
+	return j.pull(ctx, ref, "", "")
+}
+
+// fetchBase makes sure that the engine has a base image that the app may use. One from a registry is pulled again
+// after baseAge, or when the request says so; one that was built or loaded here is its owner's to renew.
+func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
+	local, err := j.localImage(ctx, ref)
+	if err != nil || local.ID == "" {
+		return j.pullMissing(ctx, ref, err)
+	}
+	if now := time.Now(); !j.b.due(ref, now, j.req.Renew) {
+		if why := j.b.missed(ref, now, j.req.Renew); why != nil && !j.req.Renew.IsZero() {
+			j.warnStale(ref, why) // the pull was for another app of the same rebuild
+		}
+		return local, nil
+	}
+	if pulled, err := j.b.engine.pulled(ctx, ref); err != nil || !pulled {
+		return local, err
+	}
+	facts, err := j.pull(ctx, ref, "", local.ID)
+	if _, failed := errors.AsType[*pullError](err); failed {
+		j.warnStale(ref, err)
+		return local, nil
+	}
+	return facts, err
+}
+
+// fetchSource is fetchBase for an image that a step copies from or mounts. That step may be in a stage that is not
+// built, so an image that the engine lacks and cannot pull is only a warning.
+func (j *job) fetchSource(ctx context.Context, ref string) error {
+	_, err := j.fetchBase(ctx, ref)
+	if _, failed := errors.AsType[*pullError](err); !failed {
+		return err
+	}
+	if private, presentErr := j.present(ctx, ref); private || presentErr != nil {
+		return err
+	}
+	if e, ok := errors.AsType[*cluster.Error](err); ok {
+		j.warn(e.Message + "; " + e.Hint)
+	}
+	return nil
+}
+
+// warnStale warns that the build uses the engine's copy of ref because of the *pullError in err.
+func (j *job) warnStale(ref string, err error) {
+	why, _ := errors.AsType[*pullError](err)
+	j.warn(fmt.Sprintf("cannot pull %s; using the local image, which may be outdated (%s)", ref, why))
 }
 
 // begins notes the images that the build begins with, and writes into its log which they are: a

@@ -74,6 +74,7 @@ type job struct {
 	secrets  map[string]func() cluster.Redacted // config that the framework of a detected app needs
 	site     bool                               // the image serves the files that the build of a detected app made
 	bases    []cluster.Base
+	fetched  []string // images that fetchOnce has fetched
 	phases   map[string]time.Duration
 }
 
@@ -118,8 +119,14 @@ func (j *job) buildFailed(e *engineError) error {
 	}
 	reason := plain.Line(strings.ReplaceAll(plainBuildError(e.text), "\n", "; "))
 	j.out.lineOnce(" !     ", reason)
-	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint("see the build output above; " +
-		"fix the error, commit and push again").Wrap(e)
+	hint := "see the build output above; fix the error, commit and push again"
+	for _, host := range j.req.LinkHosts {
+		if strings.Contains(j.out.recent(), host) {
+			hint = "builds cannot connect to linked apps and databases such as " + host +
+				"; move that step to the release command: paas help release command"
+		}
+	}
+	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint(hint).Wrap(e)
 }
 
 func (j *job) run(ctx context.Context) (*Result, error) {
@@ -166,47 +173,6 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 	return j.generated(ctx, root)
 }
 
-// prebuilt takes an image that the engine has or can pull.
-func (j *job) prebuilt(ctx context.Context, ref string) (*Result, error) {
-	if err := cluster.ValidateImageRef(ref); err != nil {
-		return nil, err
-	}
-	if err := j.vetImage(ref); err != nil {
-		return nil, err
-	}
-	began := time.Now()
-	e := j.b.engine
-	if _, err := e.negotiate(ctx); err != nil {
-		return nil, err
-	}
-	facts, ok, err := e.facts(ctx, ref)
-	if err == nil && (!ok || !j.req.Renew.IsZero()) {
-		facts, err = j.fetchBase(ctx, ref)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if j.ofAnother(facts) {
-		return nil, detect.NotYours(ref)
-	}
-	if err := j.begins(ctx, ref); err != nil {
-		return nil, err
-	}
-	j.phases["build"] = time.Since(began)
-	return j.finish(ctx, facts)
-}
-
-func (j *job) noImage(ctx context.Context, ref string, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	e := detect.Failed("image", "image %s was not found locally and cannot be pulled", ref).WithHint("check its name, or load it on the node: docker load")
-	if err != nil {
-		return e.Because("%s", plain.Line(err.Error())).Wrap(err)
-	}
-	return e
-}
-
 func (j *job) ownDockerfile(ctx context.Context, root *os.Root) (*Result, error) {
 	b := j.settings.Manifest.Build
 	began := time.Now()
@@ -220,6 +186,13 @@ func (j *job) ownDockerfile(ctx context.Context, root *os.Root) (*Result, error)
 	}
 	j.warnAboutArgs(use)
 	spec := buildSpec{dockerfile: j.found.Dockerfile, target: b.Target, args: j.config().args(b.Args, use.Args)}
+	for _, name := range cluster.CommitVariables() {
+		_, declared := use.Args[name]
+		if _, set := spec.args[name]; declared && !set && j.req.Commit != "" {
+			spec.args = cluster.CloneConfig(spec.args)
+			spec.args[name] = j.req.Commit
+		}
+	}
 	if spec.context, spec.apart, err = j.contextOf(ctx, root, text); err != nil {
 		return nil, err
 	}
@@ -249,7 +222,8 @@ func (j *job) contextOf(ctx context.Context, root *os.Root, text []byte) (t *sou
 }
 
 func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) (*Result, error) {
-	s.labels = map[string]string{labelCluster: string(j.b.config.Cluster), labelApp: string(j.req.Key)}
+	s.labels = cluster.CloneConfig(s.labels)
+	s.labels[labelCluster], s.labels[labelApp] = string(j.b.config.Cluster), string(j.req.Key)
 	s.tag = j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
 	s.stages = stagesRepository(j.b.config.Cluster) + ":" + string(j.req.Key) + "."
 	s.anew = !j.req.Renew.IsZero()

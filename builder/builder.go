@@ -72,7 +72,17 @@ type Request struct {
 	// Config holds the values of those variables. Steps that build a detected app see them;
 	// a Dockerfile gets those that it declares with ARG, and may mount any as a secret.
 	Config map[string]cluster.Redacted
-	// Renew asks registries for base images, and for Image, that were not asked for since then,
+	// Commit is the hash of the source; "" if it has none.
+	Commit string
+	// Logins are the credentials for pulls. The first one whose registry contains an image is used.
+	Logins []Login
+	// Archs are the architectures for which a prebuilt image is wanted; nil means the engine's.
+	Archs []string
+	// AcceptStale uses the engine's copy of a prebuilt image even after a rate limit or a rejected login.
+	AcceptStale bool
+	// LinkHosts are the host names of the app's links, to explain a build that fails to reach one.
+	LinkHosts []string
+	// Renew asks registries for base images that were not asked for since then,
 	// and takes no step from the engine's cache. The zero time asks once a day.
 	Renew time.Time
 	// Before is an image of the app. It is the result if the new one holds the same; the zero
@@ -95,6 +105,12 @@ type Result struct {
 	Reason    string // why this method
 	Processes map[cluster.ProcessType]cluster.Process
 	Rollout   cluster.Rollout
+	// Variants are a prebuilt image for further architectures of Request.Archs.
+	Variants []cluster.Image
+	// Declared holds the process settings that the source has, which take precedence over manual ones.
+	Declared map[cluster.ProcessType]cluster.ManualSettings
+	// Volumes are the paths that the image declares with VOLUME, sorted.
+	Volumes []string
 	// Canary is paas.toml's; nil when it says nothing.
 	Canary *cluster.Canary
 	// Env holds defaults for config variables that the app does not have yet:
@@ -120,12 +136,13 @@ type Builder struct {
 	dirty     chan struct{} // capacity 1: a collection failed and has to be tried again
 	active    atomic.Int32  // builds under way
 	binary    binaryHash
+	private   *privateImages
 	unlimited sync.Once // says once that steps have no limits
 
 	mu     sync.Mutex
 	later  bool                       // the last collection left what was fresh or in use
 	asked  map[string]time.Time       // base images: when this process last asked their registry
-	misses map[string]time.Time       // base images: when this process could not pull them
+	misses map[string]*pullError      // base images: the last pull that failed
 	shown  map[cluster.AppName]string // the Dockerfile that an app's pusher has seen last
 }
 
@@ -144,12 +161,13 @@ func New(c Config) (*Builder, error) {
 	b := &Builder{
 		config: c, logger: logger, engine: e,
 		slots: make(chan struct{}, c.Limits.Concurrent), dirty: make(chan struct{}, 1),
-		asked: map[string]time.Time{}, misses: map[string]time.Time{}, shown: map[cluster.AppName]string{},
+		asked: map[string]time.Time{}, misses: map[string]*pullError{}, shown: map[cluster.AppName]string{},
 	}
 	b.registry, err = registry.New(registry.Config{Dir: registryDir(c.Dir), Addr: c.Registry.Addr, Sources: c.Sources, Logger: logger})
 	if err != nil {
 		return nil, err
 	}
+	b.private = &privateImages{file: filepath.Join(c.Dir, "private-images.json")}
 	return b, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -46,7 +47,7 @@ func unreachable(what string, err error) error {
 // it begins: the classic builder reads the Dockerfile first.
 func refused(what string, err error) error {
 	if errdefs.IsInvalidArgument(err) {
-		return &engineError{strings.TrimPrefix(err.Error(), "Error response from daemon: ")}
+		return &engineError{engineText(err)}
 	}
 	return unreachable(what, err)
 }
@@ -108,8 +109,8 @@ func (e *engine) controlGroups(ctx context.Context) (cgroup.Engine, error) {
 }
 
 // facts describes an image that the engine has; ok is false when it has none.
-func (e *engine) facts(ctx context.Context, ref string) (facts detect.ImageFacts, ok bool, err error) {
-	in, err := e.client().ImageInspect(ctx, ref)
+func (e *engine) facts(ctx context.Context, ref string, options ...client.ImageInspectOption) (facts detect.ImageFacts, ok bool, err error) {
+	in, err := e.client().ImageInspect(ctx, ref, options...)
 	if errdefs.IsNotFound(err) {
 		return detect.ImageFacts{}, false, nil
 	}
@@ -125,6 +126,7 @@ func (e *engine) facts(ctx context.Context, ref string) (facts detect.ImageFacts
 		facts.Health = in.Config.Healthcheck.Test
 	}
 	facts.Labels, facts.Triggers = in.Config.Labels, in.Config.OnBuild
+	facts.Volumes = slices.Sorted(maps.Keys(in.Config.Volumes))
 	for p := range in.Config.ExposedPorts {
 		port, protocol, _ := strings.Cut(string(p), "/")
 		var n int
@@ -134,21 +136,6 @@ func (e *engine) facts(ctx context.Context, ref string) (facts detect.ImageFacts
 	}
 	slices.Sort(facts.Ports)
 	return facts, true, nil
-}
-
-// pull fetches an image that nobody has to prove a right to.
-func (e *engine) pull(ctx context.Context, ref string, out *output) error {
-	body, err := e.client().ImagePull(ctx, ref, image.PullOptions{})
-	if err != nil {
-		return unreachable("pull image "+ref, err)
-	}
-	defer body.Close()
-	return readMessages(body, func(m message) error {
-		if m.Status != "" && m.ID == "" {
-			out.indented(m.Status)
-		}
-		return nil
-	})
 }
 
 // tag gives an image one more name.
@@ -161,14 +148,14 @@ func (e *engine) tag(ctx context.Context, id, ref string) error {
 
 // push sends a tagged image to its registry and says nothing of what it became:
 // the registry knows.
-func (e *engine) push(ctx context.Context, ref string, to cluster.RegistryEndpoint) error {
+func (e *engine) push(ctx context.Context, ref, arch string, to cluster.RegistryEndpoint) error {
 	auth, err := registry.EncodeAuthConfig(registry.AuthConfig{
 		Username: to.Username, Password: to.Password.Reveal(), ServerAddress: to.Address,
 	})
 	if err != nil {
 		return fmt.Errorf("push image: %w", err)
 	}
-	body, err := e.client().ImagePush(ctx, ref, image.PushOptions{RegistryAuth: auth})
+	body, err := e.client().ImagePush(ctx, ref, image.PushOptions{RegistryAuth: auth, Platform: e.foreignPlatform(arch)})
 	if err != nil {
 		return unreachable("push image "+ref, err)
 	}

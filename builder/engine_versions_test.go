@@ -94,6 +94,8 @@ func (f *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		tag := r.URL.Query().Get("tag")
 		f.pushes.Add(1)
 		fill(g.pushed, tag, registrytest.Push(f.t, f.registry, "apps/blog", tag, "layer").Digest)
+	case path == "/images/create":
+		_, _ = io.WriteString(w, `{"status":"Status: Image is up to date for busybox:latest"}`)
 	case strings.HasSuffix(path, "/tag"):
 		w.WriteHeader(http.StatusCreated)
 	case strings.HasSuffix(path, "/json"):

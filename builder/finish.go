@@ -20,7 +20,7 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	s := j.settings
 	res := &Result{
 		Method: string(j.found.Method), Reason: j.found.Reason, Rollout: s.Manifest.Rollout, Canary: s.Manifest.Canary(),
-		Formation:    s.Formation(),
+		Formation: s.Formation(), Declared: s.Declared(), Volumes: facts.Volumes,
 		DeployBranch: s.Manifest.DeployBranch, Bases: j.bases, Phases: j.phases,
 	}
 	var err error
@@ -77,6 +77,9 @@ func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image
 	defer end()
 	local := b.Endpoint().Address + "/" + image.Repository
 	tag := strings.TrimPrefix(facts.ID, "sha256:")[:12]
+	if b.engine.foreignPlatform(facts.Arch) != nil { // all platforms may have one ID
+		tag += "-" + facts.Arch
+	}
 	if err := b.engine.tag(ctx, facts.ID, local+":"+tag); err != nil {
 		return image, err
 	}
@@ -87,7 +90,7 @@ func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image
 	}
 	if image.Digest == "" || !b.registry.Has(ctx, image) {
 		j.step("Storing the image (%s)", plain.Bytes(facts.SizeBytes))
-		if err := b.engine.push(ctx, local+":"+tag, b.registry.Endpoint()); err != nil {
+		if err := b.engine.push(ctx, local+":"+tag, facts.Arch, b.registry.Endpoint()); err != nil {
 			return image, err
 		}
 		if image.Digest, err = b.registry.Tagged(ctx, image.Repository, tag); err != nil {

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
+	"paas/builder/detect"
 	"paas/builder/recipe"
 	"paas/builder/source"
-	"paas/cluster"
+	"paas/docker"
 )
 
 // generatedName is the generated Dockerfile's name in the context.
@@ -40,9 +42,6 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 		return nil, err
 	}
 	j.secrets = r.Secrets
-	if err := j.begins(ctx, o.Base.Build, o.Base.Run); err != nil {
-		return nil, err
-	}
 	if r.Site {
 		if o.SiteServer, err = j.ensureBase(ctx); err != nil {
 			return nil, err
@@ -52,6 +51,9 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	text := func(e Engine) string {
 		o.Classic = e == EngineClassic
 		return r.Dockerfile(o)
+	}
+	if err := j.fetchStageImages(ctx, text(kind)); err != nil {
+		return nil, err
 	}
 	j.showDockerfile(text(kind))
 	began := time.Now()
@@ -64,6 +66,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	}
 	result, err := j.buildAndFinish(ctx, began, buildSpec{
 		context: t, dockerfile: generatedName, args: j.settings.Manifest.Build.Args, text: text,
+		labels: map[string]string{docker.LabelGenerated: string(j.found.Method)},
 	})
 	if _, failed := errors.AsType[*engineError](err); failed {
 		return nil, cmp.Or(recipe.OutdatedLock(root.FS(), j.out.recent()), err)
@@ -76,16 +79,37 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 func (j *job) baseOf(ctx context.Context, r *recipe.Recipe) (recipe.Base, error) {
 	base, err := j.base(ctx, r.Bases)
 	unknown := r.Release.Unknown
-	if err != nil || unknown == nil {
+	switch {
+	case unknown != nil && pullFailedWith(err, pullUnreachable, pullNotFound):
+		return base, unknown.Because("image %s was not found locally and cannot be pulled", r.Bases[0].Name())
+	case err != nil:
 		return base, err
-	}
-	if base.Name() != r.Bases[0].Name() {
+	case unknown != nil && base.Name() != r.Bases[0].Name():
 		j.warn(unknown.Message + ": " + unknown.Hint)
 	}
-	if ok, err := j.present(ctx, base.Name()); err != nil || ok {
-		return base, err
+	return j.withCompilers(ctx, base)
+}
+
+// fetchStageImages renews and records every image that a generated Dockerfile uses, also those of other stages than
+// the language's.
+func (j *job) fetchStageImages(ctx context.Context, text string) error {
+	rules := detect.DockerfileRules{File: generatedName, Modern: true, Ours: func(string) bool { return false }}
+	use, err := rules.Check([]byte(text))
+	if err != nil {
+		return err
 	}
-	return base, unknown.Because("image %s was not found locally and cannot be pulled", base.Name())
+	for _, ref := range slices.Concat(use.Bases, use.Other) {
+		if j.b.ours(ref) { // the static site server
+			continue
+		}
+		if err := j.fetchOnce(ctx, ref); err != nil {
+			return err
+		}
+		if err := j.begins(ctx, ref); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // showDockerfile logs the generated Dockerfile, unless the app's last build on this server logged the same text.
@@ -102,12 +126,13 @@ func (j *job) showDockerfile(text string) {
 	j.out.indented(text)
 }
 
-// base chooses among candidates, best first. If the best cannot be pulled, it falls back to an image that the engine
-// has. If there is none, it returns the best, so that the build's error names it.
+// base chooses among candidates, best first. If the registry is unreachable or lacks the best, it falls back to an
+// image that the engine has. It does not after a rate limit, which must not change the app's version.
 func (j *job) base(ctx context.Context, candidates []recipe.Base) (recipe.Base, error) {
 	best := candidates[0]
-	if ok, err := j.available(ctx, best.Name()); err != nil || ok {
-		return j.withCompilers(ctx, best, err)
+	failed := j.fetchOnce(ctx, best.Name())
+	if !pullFailedWith(failed, pullUnreachable, pullNotFound) {
+		return best, failed
 	}
 	for _, c := range candidates[1:] {
 		ok, err := j.present(ctx, c.Name())
@@ -116,10 +141,10 @@ func (j *job) base(ctx context.Context, candidates []recipe.Base) (recipe.Base, 
 		}
 		if ok {
 			j.warn(fmt.Sprintf("base image %s was not found locally and cannot be pulled; using %s", best.Name(), c.Name()))
-			return j.withCompilers(ctx, c, nil)
+			return c, nil
 		}
 	}
-	return best, nil
+	return best, failed
 }
 
 // present reports whether the engine has an image.
@@ -128,29 +153,37 @@ func (j *job) present(ctx context.Context, ref string) (bool, error) {
 	return ok, err
 }
 
-// available reports whether the engine has an image, after pulling it if necessary.
-func (j *job) available(ctx context.Context, ref string) (bool, error) {
+// fetchOnce is fetchBase, but does not fetch an image twice in one build, nor wait again for a registry that was just
+// unreachable.
+func (j *job) fetchOnce(ctx context.Context, ref string) error {
+	if slices.Contains(j.fetched, ref) {
+		return nil
+	}
 	ok, err := j.present(ctx, ref)
-	if err != nil || !ok && j.b.missed(ref, time.Now(), j.req.Renew) {
-		return false, err
+	if err != nil {
+		return err
 	}
-	if _, err = j.fetchBase(ctx, ref); cluster.KindOf(err) == cluster.KindBuildFailed {
-		j.b.miss(ref, time.Now())
-		return false, nil
+	if last, _ := errors.AsType[*pullError](j.b.missed(ref, time.Now(), j.req.Renew)); !ok && last != nil && last.failure == pullUnreachable {
+		return j.pullFailed(ref, last)
 	}
-	return err == nil, err
+	if _, err = j.fetchBase(ctx, ref); err == nil {
+		j.fetched = append(j.fetched, ref)
+	}
+	return err
 }
 
-// withCompilers checks that the build stage's image is available. If it is not, the slim image is used instead, which
-// can build anything that needs no compiler.
-func (j *job) withCompilers(ctx context.Context, c recipe.Base, err error) (recipe.Base, error) {
-	if err != nil || c.Build == "" || c.Run == "" {
+// withCompilers fetches the image of the build stage. Without a registry, Node and Python apps build in the slim image
+// instead, which works unless a package has to be compiled.
+func (j *job) withCompilers(ctx context.Context, c recipe.Base) (recipe.Base, error) {
+	if c.Build == "" || c.Run == "" {
+		return c, nil
+	}
+	err := j.fetchOnce(ctx, c.Build)
+	optional := j.found.Method == detect.MethodNode || j.found.Method == detect.MethodPython
+	if !optional || !pullFailedWith(err, pullUnreachable) {
 		return c, err
 	}
-	ok, err := j.available(ctx, c.Build)
-	if err == nil && !ok {
-		j.out.indented(fmt.Sprintf("%s was not found locally and cannot be pulled; building without compilers", c.Build))
-		c.Build = c.Run
-	}
-	return c, err
+	j.out.indented(fmt.Sprintf("%s was not found locally and cannot be pulled; building without compilers", c.Build))
+	c.Build = c.Run
+	return c, nil
 }

@@ -23,7 +23,7 @@ func TestAFailedPushIsNoFailedBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.client().Close()
-	err = e.push(t.Context(), "127.0.0.1:5000/apps/blog:x", cluster.RegistryEndpoint{Address: "127.0.0.1:5000"})
+	err = e.push(t.Context(), "127.0.0.1:5000/apps/blog:x", "", cluster.RegistryEndpoint{Address: "127.0.0.1:5000"})
 	var problem *cluster.Error
 	var ended *engineError
 	if !errors.As(err, &problem) || problem.Kind != cluster.KindUnavailable || !strings.Contains(problem.Reason, "no space left") || errors.As(err, &ended) {

@@ -6,7 +6,7 @@ import (
 )
 
 func TestBasesArePulledDailyOrOnRenew(t *testing.T) {
-	b := &Builder{asked: map[string]time.Time{}, misses: map[string]time.Time{}}
+	b := &Builder{asked: map[string]time.Time{}, misses: map[string]*pullError{}}
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for _, c := range []struct {
 		what  string
@@ -28,8 +28,8 @@ func TestBasesArePulledDailyOrOnRenew(t *testing.T) {
 			t.Errorf("%s: due %t, want %t", c.what, got, c.due)
 		}
 	}
-	b.miss("debian", now)
-	if !b.missed("debian", now.Add(time.Minute), time.Time{}) || b.missed("debian", now.Add(time.Minute), now.Add(time.Second)) {
+	b.miss("debian", &pullError{at: now})
+	if b.missed("debian", now.Add(time.Minute), time.Time{}) == nil || b.missed("debian", now.Add(time.Minute), now.Add(time.Second)) != nil {
 		t.Error("a wish has to try again what could not be pulled before it")
 	}
 }

@@ -61,10 +61,12 @@ var manifestColumns = map[string]column{
 	"Build.Builder":   text("[build]\nbuilder = %s\n", valid(cluster.ValidateImageRef), func(m any) any { return buildOf(m).Builder }),
 	"Build.Image":     text("[build]\nimage = %s\n", valid(cluster.ValidateImageRef), func(m any) any { return buildOf(m).Image }),
 
-	"Rollout.Surge":      text("[deploy]\nsurge = %s\n", never, nil),
-	"Rollout.MinHealthy": text("[deploy]\nmin_healthy = %s\n", never, nil),
-	"Rollout.Deadline":   text("[deploy]\ndeadline = %s\n", never, nil),
-	"Rollout.Drain":      text("[deploy]\ndrain = %s\n", never, nil),
+	"Rollout.Surge":       text("[deploy]\nsurge = %s\n", never, nil, "0"),
+	"StopFirst":           text("[deploy]\nsurge = %s\n", never, nil, "0"),
+	"Processes.StopFirst": text("[process.web]\nstop_first = %s\n", never, nil, "true"),
+	"Rollout.MinHealthy":  text("[deploy]\nmin_healthy = %s\n", never, nil),
+	"Rollout.Deadline":    text("[deploy]\ndeadline = %s\n", never, nil),
+	"Rollout.Drain":       text("[deploy]\ndrain = %s\n", never, nil),
 
 	"CanaryPercent": text("[deploy]\ncanary = %s\n",
 		valid(func(s string) error { _, err := cluster.ParsePercent(s); return err }), nil, "0"),

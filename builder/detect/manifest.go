@@ -2,6 +2,7 @@ package detect
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +19,8 @@ type Manifest struct {
 	DeployBranch string
 	Build        BuildSettings
 	Rollout      cluster.Rollout
+	// StopFirst is surge = 0: it applies to all process types.
+	StopFirst bool
 	// CanaryPercent of the requests go to a new release first, for CanaryTime.
 	CanaryPercent int
 	CanaryTime    time.Duration
@@ -69,6 +72,7 @@ type ProcessSettings struct {
 	MemoryBytes int64
 	CPUMilli    int64
 	StopGrace   time.Duration
+	StopFirst   bool
 	Protocol    cluster.Protocol
 	Metrics     string // where replicas offer metrics of their own
 	Check       *cluster.Check
@@ -80,7 +84,7 @@ type ProcessSettings struct {
 
 // bare reports whether p says nothing but its command.
 func (p *ProcessSettings) bare() bool {
-	return p.Entrypoint == "" && p.Port == 0 && p.MemoryBytes == 0 && p.CPUMilli == 0 && p.StopGrace == 0 && p.Protocol == 0 && p.Metrics == "" && p.Check == nil && p.Constraints == nil && p.Autoscale == nil && p.Traffic == nil
+	return reflect.DeepEqual(*p, ProcessSettings{Command: p.Command, line: p.line})
 }
 
 // Entrypoint says what becomes of an image's ENTRYPOINT when a process has a
@@ -172,11 +176,12 @@ func readEnv(root tomlTable) map[string]string {
 func readDeploy(t tomlTable, m *Manifest) {
 	t.only(schema.Deploy())
 	m.Rollout = cluster.Rollout{
-		Surge:      t.integer("surge", 1, cluster.MaxReplicas),
+		Surge:      t.integer("surge", 0, cluster.MaxReplicas),
 		MinHealthy: t.duration("min_healthy", time.Hour),
 		Deadline:   t.duration("deadline", 24*time.Hour),
 		Drain:      t.duration("drain", 24*time.Hour),
 	}
+	m.StopFirst = t.values["surge"] == int64(0)
 	readCanary(t, m)
 	release := t.text("release")
 	if release == "" {
@@ -246,7 +251,7 @@ func readProcess(t tomlTable, key string) ProcessSettings {
 	p := ProcessSettings{
 		Command: s.text("command"), Entrypoint: Entrypoint(s.text("entrypoint")), Port: s.integer("port", 1, 65535),
 		MemoryBytes: s.bytes("memory"), CPUMilli: s.milli("cpu"), StopGrace: s.duration("stop_grace", time.Hour), Metrics: s.text("metrics"),
-		Constraints: s.constraints("constraints"), line: line,
+		Constraints: s.constraints("constraints"), StopFirst: s.boolean("stop_first"), line: line,
 	}
 	s.checkCommand("command", p.Command)
 	if p.Entrypoint != "" && p.Entrypoint != EntrypointKeep && p.Entrypoint != EntrypointReplace {

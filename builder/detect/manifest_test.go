@@ -91,7 +91,7 @@ func TestManifestRefuses(t *testing.T) {
 		"too large a share":     {"[deploy]\ncanary = 100\n", []string{"line 2", "1% to 99%"}},
 		"a canary of a kind":    {"[deploy]\ncanary = true\n", []string{"line 2", `canary = "10%"`}},
 		"a time for no canary":  {"[deploy]\ncanary_time = \"5m\"\n", []string{"line 2", "requires canary"}},
-		"bad surge":             {"[deploy]\nsurge = 0\n", []string{"line 2", "from 1"}},
+		"bad surge":             {"[deploy]\nsurge = -1\n", []string{"line 2", "from 0"}},
 		"reserved env":          {"[env]\nPORT = \"1\"\n", []string{"line 2", "reserved"}},
 		"env table":             {"[env]\nA = { b = 1 }\n", []string{"line 2", "string"}},
 		"upper-case type":       {"[processes]\nWeb = \"x\"\n", []string{"line 2", "did you mean web?"}},

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ type ImageFacts struct {
 	Entrypoint []string
 	Health     []string // HEALTHCHECK: its command as the engine keeps it; nil without one
 	Ports      []int    // exposed TCP ports, sorted
+	Volumes    []string // paths of VOLUME, sorted
 	Arch       string
 	SizeBytes  int64
 	Labels     map[string]string
@@ -78,6 +80,7 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 		MemoryBytes: cluster.DefaultMemoryBytes, CPUMilli: cluster.DefaultCPUMilli,
 		StopGrace: cluster.DefaultStopGrace, Port: set.Port, Protocol: set.Protocol, Metrics: set.Metrics, Constraints: set.Constraints, Autoscale: set.Autoscale, Traffic: set.Traffic,
 	}
+	p.StopFirst = t != cluster.ProcessRelease && (set.StopFirst || s.Manifest.StopFirst)
 	if method == MethodStatic {
 		p.MemoryBytes, p.ReservedBytes = staticMemoryBytes, staticReservedBytes
 	}
@@ -181,6 +184,20 @@ func (s Settings) Env(keys map[string]bool) (map[string]cluster.Redacted, error)
 			WithHint("paas config set " + strings.Join(missing, "=… ") + "=…")
 	}
 	return env, nil
+}
+
+// Declared returns the settings of the source that can also be made by command, by process type.
+func (s Settings) Declared() map[cluster.ProcessType]cluster.ManualSettings {
+	all := map[cluster.ProcessType]cluster.ManualSettings{}
+	if s.AppJSON != nil {
+		for t, check := range s.AppJSON.Checks {
+			all[t] = cluster.ManualSettings{Check: &check}
+		}
+	}
+	for t, p := range s.Manifest.Processes {
+		all[t] = cluster.ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli, Check: cmp.Or(p.Check, all[t].Check)}
+	}
+	return all
 }
 
 // Formation returns app.json's quantities.

@@ -1,7 +1,10 @@
 package detect
 
 import (
+	"maps"
+	"slices"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -123,5 +126,21 @@ func TestAReleaseCommandAloneLeavesTheWebProcess(t *testing.T) {
 	processes, err := s.Processes(MethodRuby, ImageFacts{Command: []string{"puma"}})
 	if err != nil || len(processes) != 2 || s.DefinesWeb() {
 		t.Errorf("%v, %v", processes, err)
+	}
+}
+
+func TestSurgeZeroStopsOldReplicasFirst(t *testing.T) {
+	for manifest, want := range map[string][]cluster.ProcessType{
+		"[deploy]\nsurge = 0\n": {"bot", "web"}, "[deploy]\nsurge = 1\n": nil, "[process.bot]\nstop_first = true\n": {"bot"},
+	} {
+		s, err := Read(fstest.MapFS{"paas.toml": {Data: []byte(manifest)}, "Procfile": {Data: []byte("web: a\nbot: b\nrelease: c\n")}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, err := s.Processes(MethodDockerfile, ImageFacts{})
+		maps.DeleteFunc(all, func(_ cluster.ProcessType, p cluster.Process) bool { return !p.StopFirst })
+		if got := slices.Sorted(maps.Keys(all)); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%q: got %v, %v", manifest, got, err)
+		}
 	}
 }

@@ -95,8 +95,8 @@ func Build() []Key {
 func Deploy() []Key {
 	return []Key{
 		{Name: "release", Type: String, Example: `"bin/migrate"`, Doc: "A command that runs once before a release gets requests."},
-		{Name: "surge", Type: Integer, Example: "2", Default: "25%, at least 1", Min: 1, Max: cluster.MaxReplicas,
-			Doc: "The number of extra replicas during a deployment."},
+		{Name: "surge", Type: Integer, Example: "2", Default: "25%, at least 1", Min: 0, Max: cluster.MaxReplicas,
+			Doc: "The number of extra replicas during a deployment. 0 sets stop_first for all process types."},
 		{Name: "min_healthy", Type: Duration, Example: `"10s"`, Default: Short(cluster.DefaultMinHealthy), MaxDuration: time.Hour,
 			Doc: "How long a new replica must be healthy before an old one stops."},
 		{Name: "deadline", Type: Duration, Example: `"5m"`, Default: Short(cluster.DefaultProgress), MaxDuration: 24 * time.Hour,
@@ -125,6 +125,8 @@ func Process() []Key {
 		{Name: "cpu", Type: Cores, Example: "0.5", Doc: "The CPU reservation and weight of a replica. Not a limit."},
 		{Name: "stop_grace", Type: Duration, Example: `"1m"`, Default: Short(cluster.DefaultStopGrace), MaxDuration: time.Hour,
 			Doc: "The time between SIGTERM and SIGKILL."},
+		{Name: "stop_first", Type: Boolean, Example: "true",
+			Doc: "Stop each replica before its successor starts, for bots and clocks that must not run twice."},
 		{Name: "protocol", Type: String, Example: `"h2c"`, Default: "http1", Values: []string{"http1", "h2c"},
 			Doc: "The protocol from the router to the app. gRPC works with both."},
 		{Name: "metrics", Type: String, Example: `"/metrics"`, Doc: "The path, or :PORT/PATH, of the app's Prometheus metrics."},

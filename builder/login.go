@@ -1,0 +1,88 @@
+package builder
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+
+	"github.com/distribution/reference"
+	"github.com/docker/docker/api/types/registry"
+
+	"paas/builder/plain"
+	"paas/cluster"
+)
+
+// Login holds the credentials for a registry. The zero value pulls anonymously.
+type Login struct {
+	Registry cluster.Registry
+	Username string
+	Password cluster.Redacted
+}
+
+// dockerHubIndex is the address under which Docker knows the credentials for Docker Hub.
+const dockerHubIndex = "https://index.docker.io/v1/"
+
+func (l Login) authConfig() registry.AuthConfig {
+	c := registry.AuthConfig{Username: l.Username, Password: l.Password.Reveal(), ServerAddress: l.Registry.Host()}
+	if c.ServerAddress == string(cluster.DockerHub) {
+		c.ServerAddress = dockerHubIndex
+	}
+	return c
+}
+
+// CheckLogin asks the registry, through the engine, whether it accepts a login. If not, the error is of KindConflict.
+func (b *Builder) CheckLogin(ctx context.Context, l Login) error {
+	failed := cluster.Conflict("registry_login", "cannot log in to %s", l.Registry)
+	if b.ours(l.Registry.Host() + "/image") {
+		return failed.Because("its port is that of the cluster's own registry").WithHint("use a registry on another port")
+	}
+	if _, err := b.engine.negotiate(ctx); err != nil {
+		return err
+	}
+	_, err := b.engine.client().RegistryLogin(ctx, l.authConfig())
+	if err == nil {
+		return nil
+	}
+	if err := unreachable("log in to "+string(l.Registry), err); ctx.Err() != nil || cluster.KindOf(err) == cluster.KindUnavailable {
+		return err
+	}
+	failed = failed.Because("%s", plain.Line(engineText(err)))
+	if classifyPull(err) == pullUnreachable {
+		return failed.WithHint("check the registry's name, and that Docker on the servers can reach it and trusts its certificate")
+	}
+	return failed.WithHint("check the user name and password; many registries need an access token instead of the password")
+}
+
+// repositoryName returns an image's repository with its host, as in "docker.io/library/node"; "" for an image ID.
+func repositoryName(ref string) string {
+	named, err := reference.ParseNormalizedNamed(ref)
+	if err != nil {
+		return ""
+	}
+	return named.Name()
+}
+
+// isOfficial reports whether ref is an official image of Docker Hub. These are public, even if pulled with a login.
+func isOfficial(ref string) bool { return strings.HasPrefix(repositoryName(ref), "docker.io/library/") }
+
+// loginFor returns the login with which the build pulls ref.
+func (j *job) loginFor(ref string) Login {
+	for _, l := range j.req.Logins {
+		if l.Registry.Contains(repositoryName(ref)) {
+			return l
+		}
+	}
+	return Login{}
+}
+
+// fingerprint identifies credentials without revealing them. It is "" for the zero Login.
+func (b *Builder) fingerprint(l Login) string {
+	if l == (Login{}) {
+		return ""
+	}
+	mac := hmac.New(sha256.New, []byte(b.Endpoint().Password.Reveal()))
+	_, _ = mac.Write([]byte(l.Registry.Host() + "\x00" + l.Username + "\x00" + l.Password.Reveal())) // hashes never fail
+	return hex.EncodeToString(mac.Sum(nil)[:16])
+}

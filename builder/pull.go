@@ -1,0 +1,159 @@
+package builder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/docker/docker/api/types/image"
+	"github.com/docker/docker/api/types/registry"
+	"github.com/docker/docker/client"
+
+	"paas/builder/detect"
+	"paas/builder/plain"
+	"paas/builder/source"
+	"paas/cluster"
+)
+
+// pullFailure is the reason for which a pull failed.
+type pullFailure uint8
+
+const (
+	pullUnreachable pullFailure = iota // no response, or a server error
+	pullRateLimited
+	pullDenied // Docker Hub and others also deny a repository that does not exist
+	pullNotFound
+	pullNoPlatform // the image exists, but not for this architecture
+)
+
+// The engine reports a registry's errors only as text. These are the error codes of the OCI distribution
+// specification, HTTP's statuses, and the words of the classic and containerd image stores.
+var (
+	rateLimitedRE = cluster.Pattern(`(?i)toomanyrequests|too many requests|rate limit|HTTP 429`)
+	noPlatformRE  = cluster.Pattern(`(?i)no matching manifest|no match for platform|does not (match|provide) the specified platform`)
+	deniedRE      = cluster.Pattern(`(?i)unauthorized|\bdenied:|access denied|denied$|no basic auth credentials|` +
+		`authentication required|insufficient_scope|403 forbidden|HTTP 40[13]`)
+	notFoundRE = cluster.Pattern(`(?i)manifest unknown|name unknown|not found|HTTP 404|invalid re(ference|pository)`)
+)
+
+func classifyPull(err error) pullFailure {
+	switch text := err.Error(); {
+	case rateLimitedRE().MatchString(text):
+		return pullRateLimited
+	case noPlatformRE().MatchString(text):
+		return pullNoPlatform
+	case deniedRE().MatchString(text):
+		return pullDenied
+	case notFoundRE().MatchString(text):
+		return pullNotFound
+	}
+	return pullUnreachable
+}
+
+// pullError is a pull that the registry failed.
+type pullError struct {
+	failure pullFailure
+	text    string // the engine's message
+	at      time.Time
+}
+
+func (e *pullError) Error() string { return e.text }
+
+// pullFailedWith reports whether err is a failed pull with one of the given reasons.
+func pullFailedWith(err error, reasons ...pullFailure) bool {
+	e, ok := errors.AsType[*pullError](err)
+	return ok && slices.Contains(reasons, e.failure)
+}
+
+// engineText returns the engine's message without the client's prefix.
+func engineText(err error) string {
+	return strings.TrimPrefix(err.Error(), "Error response from daemon: ")
+}
+
+// pull fetches an image for an architecture; "" is the engine's own. A registry's failure is a *pullError.
+func (e *engine) pull(ctx context.Context, ref, arch string, login Login, out *output) (err error) {
+	var o image.PullOptions
+	if arch != "" {
+		o.Platform = "linux/" + arch
+	}
+	if login != (Login{}) {
+		if o.RegistryAuth, err = registry.EncodeAuthConfig(login.authConfig()); err != nil {
+			return fmt.Errorf("encode the login for %s: %w", login.Registry, err)
+		}
+	}
+	body, err := e.client().ImagePull(ctx, ref, o)
+	if err == nil {
+		defer body.Close()
+		err = readMessages(body, func(m message) error {
+			if m.Status != "" && m.ID == "" {
+				out.indented(m.Status)
+			}
+			return nil
+		})
+	}
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case client.IsErrConnectionFailed(err):
+		return unreachable("pull image "+ref, err)
+	case strings.Contains(strings.ToLower(err.Error()), noSpace):
+		return source.DiskFull("cannot pull image "+ref, err)
+	}
+	return &pullError{failure: classifyPull(err), text: plain.Line(engineText(err)), at: time.Now()}
+}
+
+// pull fetches an image with the app's login, and records the app's right to it. usableBefore is the ID of the
+// engine's copy, if the app may use it.
+func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.ImageFacts, error) {
+	j.step("Pulling %s", strings.TrimSuffix(ref+" for "+arch, " for "))
+	err := j.b.engine.pull(ctx, ref, arch, j.loginFor(ref), j.out)
+	if failed, ok := errors.AsType[*pullError](err); ok {
+		if arch == "" {
+			j.b.miss(ref, failed)
+		}
+		return detect.ImageFacts{}, j.pullFailed(ref, failed)
+	}
+	if err != nil {
+		return detect.ImageFacts{}, err
+	}
+	j.b.miss(ref, nil)
+	facts, ok, err := j.b.engine.facts(ctx, ref)
+	if err == nil && !ok {
+		err = fmt.Errorf("image %s disappeared immediately after the pull", ref)
+	}
+	if err != nil {
+		return facts, err
+	}
+	return facts, j.recordPull(ctx, ref, facts, usableBefore)
+}
+
+// pullFailed explains a failed pull to the user.
+func (j *job) pullFailed(ref string, cause *pullError) *cluster.Error {
+	host, _, _ := strings.Cut(cmp.Or(repositoryName(ref), string(cluster.DockerHub)), "/")
+	login := fmt.Sprintf("paas registry login %s --username USER -a %s", host, j.req.App)
+	e := detect.Failed("image", "image %s was not found locally and cannot be pulled", ref).
+		WithHint("check its name, or load it on the node: docker load")
+	switch used := j.loginFor(ref); {
+	case cause.failure == pullRateLimited:
+		e = detect.Failed("image", "cannot pull image %s: the registry's rate limit was reached", ref).
+			WithHint("try again later, set registry-mirrors in Docker's daemon.json, or log in: " + login)
+	case cause.failure == pullDenied && used == (Login{}):
+		e = detect.Failed("image", "cannot pull image %s: it is private or does not exist", ref).
+			WithHint("check its name, or log in: " + login)
+	case cause.failure == pullDenied:
+		e = detect.Failed("image", "cannot pull image %s as user %s", ref, used.Username).
+			WithHint("check its name, and that the token is valid and may read it; to replace the token: " + login)
+	case cause.failure == pullNotFound:
+		e = detect.Failed("image", "image %s is not in its registry", ref).WithHint("check its name and tag")
+	case cause.failure == pullNoPlatform:
+		e = detect.Failed("image", "image %s is not available for this architecture", ref).
+			WithHint("use a multi-platform image, such as docker buildx build --platform makes")
+	}
+	return e.Because("%s", cause.text).Wrap(cause)
+}
