@@ -20,6 +20,9 @@ type ProcessService interface {
 	Restart(ctx context.Context, app cluster.AppName, in Restart) error
 	// Stop ends replicas and keeps their number, or starts them again.
 	Stop(ctx context.Context, app cluster.AppName, in Stop) (*ProcessList, error)
+	// AdjustProcess changes the size or health check of a process type. It returns the deployment that carries the
+	// change, if there is one.
+	AdjustProcess(ctx context.Context, app cluster.AppName, t cluster.ProcessType, in AdjustProcess) (*DeployResult, error)
 	// Settle reports progress until what runs of the given types is what is wanted,
 	// or ctx ends; no types means all.
 	Settle(ctx context.Context, app cluster.AppName, types []cluster.ProcessType, report func(Progress)) error
@@ -93,6 +96,29 @@ type Stop struct {
 	Start bool                  `json:"start,omitempty" doc:"Start the process types with their previous replica counts"`
 }
 
+// AdjustProcess changes settings of a process type. Zero fields keep their values.
+type AdjustProcess struct {
+	MemoryBytes int64        `json:"memory_bytes,omitempty" minimum:"0"`
+	CPUMilli    int64        `json:"cpu_milli,omitempty" minimum:"0"`
+	Check       *AdjustCheck `json:"check,omitempty"`
+}
+
+// AdjustCheck changes a health check. Zero fields keep their values; a Path implies an HTTP check.
+type AdjustCheck struct {
+	Kind     *cluster.CheckKind `json:"kind,omitempty"`
+	Path     string             `json:"path,omitempty"`
+	Boot     time.Duration      `json:"boot_ns,omitempty"`
+	Interval time.Duration      `json:"interval_ns,omitempty"`
+	Timeout  time.Duration      `json:"timeout_ns,omitempty"`
+	Failures int                `json:"failures,omitempty"`
+}
+
+type adjustInput struct {
+	App  cluster.AppName     `path:"app" doc:"The app's name"`
+	Type cluster.ProcessType `path:"type" doc:"The process type"`
+	Body AdjustProcess
+}
+
 type stopInput struct {
 	App  cluster.AppName `path:"app" doc:"The app's name"`
 	Body Stop
@@ -128,6 +154,11 @@ func addProcessRoutes(t *table, s ProcessService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/stop", name: "stop",
 		summary: "Stop or start process types",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *stopInput) (*ProcessList, error) { return s.Stop(ctx, in.App, in.Body) })
+	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/processes/{type}", name: "adjust-process",
+		summary: "Change the memory, CPU or health check of a process type in a new release",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *adjustInput) (*DeployResult, error) {
+		return s.AdjustProcess(ctx, in.App, in.Type, in.Body)
+	})
 	// Progress quotes the output of replicas that failed, so reading is not enough.
 	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/settle", name: "settle",
 		summary: "Follow replicas until they match the desired state",
@@ -156,6 +187,10 @@ func (c *Client) Restart(ctx context.Context, app cluster.AppName, in Restart) e
 // Stop implements ProcessService.
 func (c *Client) Stop(ctx context.Context, app cluster.AppName, in Stop) (*ProcessList, error) {
 	return call[*ProcessList](ctx, c, request{method: http.MethodPost, path: appPath(app, "stop"), in: in})
+}
+
+func (c *Client) AdjustProcess(ctx context.Context, app cluster.AppName, t cluster.ProcessType, in AdjustProcess) (*DeployResult, error) {
+	return call[*DeployResult](ctx, c, request{method: http.MethodPatch, path: appPath(app, "processes", string(t)), in: in})
 }
 
 // Settle implements ProcessService.

@@ -21,6 +21,7 @@ type Services struct {
 	Releases     ReleaseService
 	Deploys      DeployService
 	Builds       BuildService
+	Registries   RegistryService
 	Logs         LogService
 	Output       OutputService
 	Drains       DrainService
@@ -62,7 +63,7 @@ func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why er
 // Services returns the client as every interface of the API.
 func (c *Client) Services() Services {
 	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
-		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
+		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 
 // Close closes idle connections.

@@ -17,8 +17,8 @@ type VolumeService interface {
 	CreateVolume(ctx context.Context, app cluster.AppName, in CreateVolume) (*VolumeInfo, error)
 	// AttachVolume replaces the replica of a process type by one that has the volume.
 	AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in AttachVolume) (*VolumeInfo, error)
-	// DetachVolume replaces it by one without; the data stays.
-	DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) error
+	// DetachVolume replaces it by one without; the data stays. An empty t means all process types.
+	DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, t cluster.ProcessType) error
 	// DestroyVolume ends a volume and its data for good; confirm repeats its name.
 	DestroyVolume(ctx context.Context, app cluster.AppName, name, confirm cluster.VolumeName) error
 }
@@ -31,7 +31,7 @@ type CreateVolume struct {
 }
 
 // AttachVolume says who gets a volume, and where it is in the container. Process ""
-// is web.
+// is web. A volume that is attached to another process type is shared with it.
 type AttachVolume struct {
 	Process cluster.ProcessType `json:"process,omitempty"`
 	Path    string              `json:"path"`
@@ -43,7 +43,7 @@ type VolumeInfo struct {
 	NodeName string `json:"node_name,omitempty"`
 	NodeGone bool   `json:"node_gone,omitempty"` // removed from the cluster: its data is out of reach
 	NodeDown bool   `json:"node_down,omitempty"`
-	UsedBy   string `json:"used_by,omitempty"`  // "web.1"; empty: no replica
+	UsedBy   string `json:"used_by,omitempty"`  // "web.1" or "web.1, worker.1"; empty: no replica
 	Missing  bool   `json:"missing,omitempty"`  // it was written, and its node reports that the data is not there
 	Service  bool   `json:"service,omitempty"`  // its app is a service
 	AppGone  bool   `json:"app_gone,omitempty"` // destroyed; its volumes stay
@@ -54,6 +54,12 @@ type VolumeInfo struct {
 type createVolumeInput struct {
 	App  cluster.AppName `path:"app" doc:"The app's name"`
 	Body CreateVolume
+}
+
+type detachVolumeInput struct {
+	App     cluster.AppName     `path:"app" doc:"The app's name"`
+	Name    cluster.VolumeName  `path:"volume" doc:"The volume's name"`
+	Process cluster.ProcessType `query:"process" doc:"One of the process types that share the volume; by default all"`
 }
 
 type volumeInput struct {
@@ -95,8 +101,8 @@ func addVolumeRoutes(t *table, s VolumeServices) {
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "detach-volume",
 		summary: "Detach a volume from its process type",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *volumeInput) error {
-		return s.DetachVolume(ctx, in.App, in.Name)
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *detachVolumeInput) error {
+		return s.DetachVolume(ctx, in.App, in.Name, in.Process)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}", name: "destroy-volume",
 		summary: "Destroy a volume and its data",
@@ -131,8 +137,12 @@ func (c *Client) AttachVolume(ctx context.Context, app cluster.AppName, name clu
 }
 
 // DetachVolume implements VolumeService.
-func (c *Client) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "volumes", string(name), "attachment")})
+func (c *Client) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, t cluster.ProcessType) error {
+	query := url.Values{}
+	if t != "" {
+		query.Set("process", string(t))
+	}
+	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "volumes", string(name), "attachment"), query: query})
 }
 
 // DestroyVolume implements VolumeService.

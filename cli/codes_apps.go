@@ -69,7 +69,7 @@ var appCodes = []codeHelp{
 	{"volume_exists volume_limit", "The app already has a volume with this name, or has reached the maximum number of volumes.",
 		"List the volumes: `paas volumes -a APP`"},
 	{"volume_attach volume_single volume_used volume_node",
-		"A volume is stored on one node and can be used by only one replica of one process type at a time.",
+		"A volume is stored on one node and can be used by only one replica of each process type at a time.",
 		"Check where it is attached with `paas volumes -a APP`. For details, see: `paas help volumes`"},
 	{"traffic traffic_changed cache rule rate allow deny",
 		"The traffic rule is unknown or its value is invalid.", "See the valid values: `paas help traffic set`"},

@@ -30,7 +30,7 @@ func verbs() *command.Verb {
 			routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(),
 			oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
 			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(),
-			observe.DrainsVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
+			observe.DrainsVerb(), deploy.RegistryVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
 			install.Verb(), install.UninstallVerb(), host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(),
 			auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),

@@ -133,8 +133,14 @@ func servingImages(st *cluster.State) []cluster.Image {
 			versions = append(versions, x.Release)
 		}
 		for _, v := range versions {
-			if r, err := st.Release(app.Name, v); err == nil && r.Image.Repository != "" && !slices.Contains(all, r.Image) {
-				all = append(all, r.Image)
+			r, err := st.Release(app.Name, v)
+			if err != nil {
+				continue
+			}
+			for _, image := range r.Images() {
+				if image.Repository != "" && !slices.Contains(all, image) {
+					all = append(all, image)
+				}
 			}
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"paas/server/fleet"
 	"paas/server/githost"
 	"paas/server/observe"
+	"paas/server/registries"
 	"paas/server/runs"
 	"paas/server/upgrade"
 )
@@ -62,6 +63,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		domains.Part(),
 		s.git.Part(),
 		deployer.Part(s.git.Checkout),
+		registries.New(p, registries.Config{Check: s.images.CheckLogin}).Part(),
 		manager.Part(),
 		s.fleet.DiskGuard(deployer.StopBuilds, manager.Trim),
 		s.observer.Part(),

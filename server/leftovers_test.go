@@ -50,7 +50,7 @@ func TestNextAppGetsNoDataOfTheFirst(t *testing.T) {
 
 			must(h.client.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/data"}))
 			h.awaitVolume("data", "the replica has the kept volume", inUse)
-			must(nil, maria.DetachVolume(ctx, "blog", "data"))
+			must(nil, maria.DetachVolume(ctx, "blog", "data", ""))
 			must(maria.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/files"}))
 			_, err := maria.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "copy"}, func(api.Progress) {})
 			if !strings.Contains(fmt.Sprint(err), "has no backups") {

@@ -208,18 +208,18 @@ func TestAccess(t *testing.T) {
 // without the role may call "own" routes for their own records.
 const whoMay = `
 viewer cluster: list-alert-targets list-alerts list-certificates list-nodes show-node watch-drain
-viewer any: list-apps follow-changes status list-drains show-cache list-events follow-events metrics get-openapi list-routes get-metrics get-usage list-all-volumes
+viewer any: list-apps follow-changes status list-registry-logins list-drains show-cache list-events follow-events metrics get-openapi list-routes get-metrics get-usage list-all-volumes
 viewer any: prometheus-query prometheus-query-form prometheus-query-range prometheus-query-range-form prometheus-series prometheus-series-form
 viewer any: prometheus-labels prometheus-labels-form prometheus-label-values prometheus-metadata
 viewer any own: create-login-link whoami logout change-password show-device allow-device list-factors start-codes turn-on-codes turn-off-codes renew-recovery-codes start-passkey add-passkey remove-passkey
 viewer app: show-app list-autoscale show-traffic list-builds show-build list-config list-deployments list-domains git-upload-pack-refs git-upload-pack git-lfs-batch git-lfs-download
 viewer app: list-processes list-releases show-release list-access list-volumes get-volume
 developer cluster: create-app create-service
-developer any: add-drain test-drain remove-drain search-logs
+developer any: add-registry-login remove-registry-login add-drain test-drain remove-drain search-logs
 developer app: update-app set-autoscale end-autoscale change-traffic set-maintenance read-build-log read-release-output cancel-build reveal-config export-config change-config deploy watch-deployment cancel-deployment promote-deployment
 developer app: add-domain remove-domain git-receive-pack-refs git-receive-pack git-lfs-upload read-logs scale restart stop settle rollback purge-cache rebuild run exec create-volume attach-volume detach-volume
 viewer app: list-runs
-developer app: start-run stop-run copy connect link unlink scale-service
+developer app: adjust-process start-run stop-run copy connect link unlink scale-service
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
 viewer app: list-backups
 owner cluster: get-backup-storage set-backup-storage remove-backup-storage reveal-backup-key

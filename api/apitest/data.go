@@ -24,12 +24,14 @@ type Data struct {
 	Volumes []api.VolumeInfo
 	Orphans []api.OrphanedVolume
 
-	Alerts       api.AlertList
-	AlertTargets []api.AlertTargetInfo
-	TargetTests  []api.TargetAnswer // the responses of targets to a test message
-	Drains       []api.DrainInfo
-	DrainKey     string         // the signing key of new HTTPS drains
-	DrainState   api.DrainState // the state of new drains
+	Alerts         api.AlertList
+	AlertTargets   []api.AlertTargetInfo
+	TargetTests    []api.TargetAnswer // the responses of targets to a test message
+	RegistryLogins []cluster.RegistryLogin
+
+	Drains     []api.DrainInfo
+	DrainKey   string         // the signing key of new HTTPS drains
+	DrainState api.DrainState // the state of new drains
 
 	Users         []api.UserInfo
 	Tokens        []cluster.Token

@@ -2,6 +2,7 @@ package apitest
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -89,6 +90,12 @@ func (f *Fake) Stop(ctx context.Context, app cluster.AppName, in api.Stop) (*api
 
 func (f *Fake) Restart(ctx context.Context, app cluster.AppName, _ api.Restart) error {
 	return f.record(ctx, "Restart", app)
+}
+
+// AdjustProcess records its input as JSON, and makes no release.
+func (f *Fake) AdjustProcess(ctx context.Context, app cluster.AppName, t cluster.ProcessType, in api.AdjustProcess) (*api.DeployResult, error) {
+	text, _ := json.Marshal(in) // numbers and strings always encode
+	return &api.DeployResult{App: app}, f.record(ctx, "AdjustProcess", app, t, string(text))
 }
 
 // Settle reports the state of each replica once.

@@ -35,7 +35,10 @@ func (f *Fake) AttachVolume(ctx context.Context, app cluster.AppName, name clust
 	return f.volume(ctx, "AttachVolume", app, name, in.Path)
 }
 
-func (f *Fake) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) error {
+func (f *Fake) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, t cluster.ProcessType) error {
+	if t != "" {
+		return f.record(ctx, "DetachVolume", app, name, t)
+	}
 	return f.record(ctx, "DetachVolume", app, name)
 }
 

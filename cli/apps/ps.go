@@ -18,7 +18,7 @@ import (
 
 // PsVerb returns the command "paas ps".
 func PsVerb() *command.Verb {
-	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "list, stop and start replicas",
+	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "list, stop, start and resize replicas",
 		Examples: []string{"paas ps", "paas ps -a blog --json", "paas ps stop worker"},
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list replicas with their node and state", Needs: command.NeedsApp,
@@ -33,6 +33,7 @@ func PsVerb() *command.Verb {
 				Needs:   command.NeedsApp,
 				Changes: true, Flags: command.WaitFlags(), Run: startProcesses,
 				Examples: []string{"paas ps start", "paas ps start worker -a blog"}},
+			resizeVerb(), checkVerb(),
 		}}
 }
 

@@ -43,6 +43,7 @@ func runCommand(ctx context.Context, in *command.Invocation) error {
 	for _, a := range given {
 		env[a.key] = cluster.Redacted(a.value)
 	}
+	noteVolumes(ctx, in)
 	if in.Bool("detach") {
 		return startRun(ctx, in, env)
 	}
@@ -50,6 +51,17 @@ func runCommand(ctx context.Context, in *command.Invocation) error {
 		return in.Client.Run(ctx, mesh.RunRequest{App: in.App, Command: in.Args, TTY: t.TTY, Rows: t.Rows, Cols: t.Cols,
 			Env: env}, t)
 	})
+}
+
+// noteVolumes tells the user that the command will not see the app's volumes.
+func noteVolumes(ctx context.Context, in *command.Invocation) {
+	all, _ := in.Client.Volumes(ctx, in.App) // the command itself reports a failure
+	for _, v := range all {
+		if v.Attached() && !v.Service {
+			in.Out.Notef("Volume %s is not mounted at %s in one-off containers. To use it: paas exec %s -a %s -- COMMAND\n",
+				v.Name, v.Path, v.Process, in.App)
+		}
+	}
 }
 
 // assignment is one value of --env.

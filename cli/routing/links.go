@@ -22,7 +22,7 @@ func LinkVerb() *command.Verb {
 			"Links are one-way, and apps without a link cannot reach either side.",
 		Flags: command.WaitFlags(append(command.AppFlags(), &cli.StringFlag{Name: "as", Usage: "`NAME`: environment variable for the URL"},
 			&cli.BoolFlag{Name: "replace", Usage: "overwrite the variable if it is set"})...),
-		Examples: []string{"paas link blog db", "paas link blog api", "paas link blog archive --as ARCHIVE_URL"}}
+		Examples: []string{"paas link blog db", "paas link blog shop", "paas link blog archive --as ARCHIVE_URL"}}
 }
 
 // UnlinkVerb returns the command "paas unlink".

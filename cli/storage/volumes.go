@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -48,7 +50,8 @@ func attachVerb() *command.Verb {
 	return &command.Verb{Name: "attach", Summary: "attach a volume to a process type", Args: "NAME PATH",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: attachVolume,
 		About: "Replaces the replica with one that has the volume mounted at PATH. The process type is then limited\n" +
-			"to one replica, and each deployment stops the old replica before it starts the new one.",
+			"to one replica, and each deployment stops the old replica before it starts the new one. To share\n" +
+			"a volume between process types, attach it to each; they then run on its node.",
 		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "`TYPE`: process type to attach the volume to", Value: "web"}),
 		Examples: []string{"paas volumes attach data /app/uploads", "paas volumes attach data /var/lib/queue --process worker"}}
 }
@@ -56,7 +59,8 @@ func attachVerb() *command.Verb {
 func detachVerb() *command.Verb {
 	return &command.Verb{Name: "detach", Summary: "detach a volume, keeping its data", Args: "NAME",
 		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: detachVolume,
-		Flags: command.WaitFlags(), Examples: []string{"paas volumes detach data"}}
+		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "`TYPE`: detach a shared volume only from this process type"}),
+		Examples: []string{"paas volumes detach data"}}
 }
 
 func listVolumes(ctx context.Context, in *command.Invocation) error {
@@ -81,7 +85,8 @@ func listVolumes(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, v := range list {
-			rows = append(rows, []string{string(v.App), string(v.Name), attachedTo(&v), v.Path, volumeNode(&v),
+			types, paths := attachmentCells(&v)
+			rows = append(rows, []string{string(v.App), string(v.Name), types, paths, volumeNode(&v),
 				o.State(volumeState(&v))})
 		}
 		o.Table([]string{"APP", "VOLUME", "PROCESS", "PATH", "NODE", "STATE"}, rows)
@@ -92,11 +97,13 @@ func listVolumes(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-func attachedTo(v *api.VolumeInfo) string {
-	if v.Attached() {
-		return string(v.Process)
+// attachmentCells returns the process types of a volume and their paths, separated by commas.
+func attachmentCells(v *api.VolumeInfo) (types, paths string) {
+	types, paths = cmp.Or(string(v.Process), "-"), v.Path
+	for _, a := range v.Shared {
+		types, paths = types+","+string(a.Process), paths+","+a.Path
 	}
-	return "-"
+	return types, paths
 }
 
 // volumeNode is where the data is.
@@ -145,6 +152,9 @@ func showVolume(ctx context.Context, in *command.Invocation) error {
 		if v.Attached() {
 			at = fmt.Sprintf("%s at %s", v.Process, v.Path)
 		}
+		for _, a := range v.Shared {
+			at += fmt.Sprintf(", %s at %s", a.Process, a.Path)
+		}
 		g, word := volumeState(v)
 		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)},
 			{"Attached", at}, {"Node", volumeNode(v)},
@@ -162,40 +172,52 @@ func createVolume(ctx context.Context, in *command.Invocation) error {
 	return in.Print(v, func(o *display.Output) {
 		o.Done("volume %s created", v.Name)
 		o.Next("paas volumes attach " + string(v.Name) + " PATH")
-		o.Notef("  If the image lacks PATH, only root can write to the volume: paas help volumes\n")
 	})
 }
 
 func attachVolume(ctx context.Context, in *command.Invocation) error {
-	v, err := in.Client.AttachVolume(ctx, in.App, cluster.VolumeName(in.Arg(0)),
-		api.AttachVolume{Process: cluster.ProcessType(in.String("process")), Path: in.Arg(1)})
+	t := cmp.Or(cluster.ProcessType(in.String("process")), cluster.ProcessWeb)
+	v, err := in.Client.AttachVolume(ctx, in.App, cluster.VolumeName(in.Arg(0)), api.AttachVolume{Process: t, Path: in.Arg(1)})
 	if err != nil {
 		return err
 	}
-	return remounted(ctx, in, v.Process, v.Name, func(o *display.Output) {
-		o.Done("volume %s mounted at %s in %s", v.Name, v.Path, v.Process)
-		o.Notef("  %s is now limited to one replica; each deployment stops the old one before it starts the new one\n", v.Process)
+	return remounted(ctx, in, []cluster.ProcessType{t}, v.Name, func(o *display.Output) {
+		o.Done("volume %s mounted at %s in %s", v.Name, v.PathFor(t), t)
+		o.Notef("  %s is now limited to one replica; each deployment stops the old one before it starts the new one\n", t)
+		if types, _ := attachmentCells(v); len(v.Shared) > 0 {
+			o.Notef("  The volume is shared: %s run on its node\n", strings.ReplaceAll(types, ",", ", "))
+		}
 	})
 }
 
 func detachVolume(ctx context.Context, in *command.Invocation) error {
+	only := cluster.ProcessType(in.String("process"))
+	if err := only.Validate(); err != nil && in.IsSet("process") {
+		return err
+	}
 	before, err := in.Client.Volume(ctx, in.App, cluster.VolumeName(in.Arg(0)))
 	if err != nil {
 		return err
 	}
-	if err := in.Client.DetachVolume(ctx, in.App, before.Name); err != nil {
+	if err := in.Client.DetachVolume(ctx, in.App, before.Name, only); err != nil {
 		return err
 	}
-	return remounted(ctx, in, before.Process, before.Name, func(o *display.Output) {
+	var types []cluster.ProcessType
+	for _, a := range before.Attachments() {
+		if only == "" || a.Process == only {
+			types = append(types, a.Process)
+		}
+	}
+	return remounted(ctx, in, types, before.Name, func(o *display.Output) {
 		o.Done("volume %s detached; its data is kept", before.Name)
 	})
 }
 
-// remounted waits until the process type runs with its current volumes.
-func remounted(ctx context.Context, in *command.Invocation, t cluster.ProcessType, name cluster.VolumeName,
+// remounted waits until the process types run with their current volumes.
+func remounted(ctx context.Context, in *command.Invocation, types []cluster.ProcessType, name cluster.VolumeName,
 	say func(*display.Output)) error {
-	if !in.Bool("detach") && t != "" {
-		if err := apps.AwaitSettled(ctx, in, []cluster.ProcessType{t}); err != nil {
+	if !in.Bool("detach") && len(types) > 0 {
+		if err := apps.AwaitSettled(ctx, in, types); err != nil {
 			return err
 		}
 	}

@@ -266,7 +266,7 @@ func (a *Backups) fillReplacement(
 
 // nodeForRefill returns the node of another volume of the same process type, else the suitable node with the most room.
 func (a *Backups) nodeForRefill(st *cluster.State, lost *cluster.Volume, release *cluster.Release) (cluster.NodeID, error) {
-	for _, other := range st.AttachedTo(lost.App, lost.Process) {
+	for _, other := range st.Colocated(lost.App, lost.Process) {
 		if lost.Attached() && other.ID != lost.ID && a.connected(other.Node) {
 			return other.Node, nil
 		}

@@ -2,6 +2,7 @@ package databases
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"paas/api"
@@ -55,9 +56,11 @@ func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeIn
 		n, err := st.Node(v.Node)
 		in.NodeGone, in.NodeDown = err != nil, err == nil && n.State == cluster.NodeDown
 	}
-	if a := st.HolderOf(v); a != nil {
-		in.UsedBy = a.Instance()
+	var users []string
+	for _, a := range st.Holders(v) {
+		users = append(users, a.Instance())
 	}
+	in.UsedBy = strings.Join(users, ", ")
 	app, err := st.App(v.App)
 	in.AppGone, in.Service = err != nil || app.Destroying, err == nil && app.Service != nil
 	return in
@@ -128,21 +131,26 @@ func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cl
 
 // AttachVolume implements api.VolumeService.
 func (s *volumeService) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.AttachVolume) (*api.VolumeInfo, error) {
-	if _, _, err := s.FindApp(ctx, app); err != nil {
+	st, _, err := s.FindApp(ctx, app)
+	if err != nil {
 		return nil, err
 	}
 	if in.Process == "" {
 		in.Process = cluster.ProcessWeb
 	}
-	return s.change(ctx, app, name, command.AttachVolume{By: s.By(ctx), App: app, Name: name, Process: in.Process, Path: in.Path})
+	attach := command.AttachVolume{By: s.By(ctx), App: app, Name: name, Process: in.Process, Path: in.Path}
+	if v, err := st.Volume(app, name); err == nil {
+		attach.Share = v.Attached() && v.PathFor(in.Process) == ""
+	}
+	return s.change(ctx, app, name, attach)
 }
 
 // DetachVolume implements api.VolumeService.
-func (s *volumeService) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) error {
+func (s *volumeService) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, t cluster.ProcessType) error {
 	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return err
 	}
-	_, err := s.Store.Propose(ctx, command.DetachVolume{By: s.By(ctx), App: app, Name: name})
+	_, err := s.Store.Propose(ctx, command.DetachVolume{By: s.By(ctx), App: app, Name: name, Process: t})
 	return err
 }
 

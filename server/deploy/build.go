@@ -10,6 +10,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/registries"
 	"paas/store/command"
 )
 
@@ -70,35 +71,45 @@ func (d *Deployer) buildLogged(
 	defer log.Close()
 	lines := &control.LineWriter{Line: r.Line}
 	defer lines.Flush()
-	keys := make(map[string]bool, len(app.Config))
-	for k := range app.Config {
-		keys[k] = true
-	}
-	config, err := d.Unseal(app.Key(), app.Config)
+	req, err := d.buildRequest(j, app, dir)
 	if err != nil {
 		return nil, err
-	}
-	folder := app.Folder
-	if j.appFolder {
-		folder = ""
 	}
 	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, control.PlainLine(text)) } // a log never fails its build
 	if had := d.imageForRestore(ctx, j, app); had != nil {
 		say("----->", had.Reason)
 		return had, nil
 	}
-	result, err := d.images.Build(ctx,
-		builder.Request{App: j.App, Key: app.Key(), Dir: dir, Folder: folder, Image: j.Image, Keys: keys,
-			Config: config, Renew: j.renew, Before: j.serves,
-			Log:  io.MultiWriter(log, lines),
-			Step: func(text string) { say("----->", text); r.Step("%s", text) },
-			Warn: func(text string) { say(" !    ", text); r.Warn(text) },
-		})
+	req.Log = io.MultiWriter(log, lines)
+	req.Step = func(text string) { say("----->", text); r.Step("%s", text) }
+	req.Warn = func(text string) { say(" !    ", text); r.Warn(text) }
+	result, err := d.images.Build(ctx, req)
 	if err != nil {
 		err = buildError(ctx, id, err)
 		say(" !    ", control.ErrorLine(err))
 	}
 	return result, err
+}
+
+// buildRequest returns the builder's request for a job, without its output.
+func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builder.Request, err error) {
+	st := d.Store.State()
+	req = builder.Request{App: j.App, Key: app.Key(), Dir: dir, Image: j.Image, Commit: j.Commit, Keys: map[string]bool{},
+		Renew: j.renew, Before: j.serves, Archs: architectures(st, app), AcceptStale: app.Service != nil}
+	if !j.appFolder {
+		req.Folder = app.Folder
+	}
+	for k := range app.Config {
+		req.Keys[k] = true
+	}
+	for _, l := range app.Links {
+		req.LinkHosts = append(req.LinkHosts, string(l.Host))
+	}
+	if req.Logins, err = registries.LoginsFor(d.Plane, st, app.Name); err != nil {
+		return req, err
+	}
+	req.Config, err = d.Unseal(app.Key(), app.Config)
+	return req, err
 }
 
 // buildError returns the error of a build for the user. If the context has ended, its cause replaces the builder's error.

@@ -266,11 +266,22 @@ func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, ap
 	if err := ctx.Err(); err != nil {
 		return context.Cause(ctx)
 	}
-	if made.Image.Digest == j.serves.Digest {
+	st := d.Store.State()
+	selectImages(made, architectures(st, app))
+	if current, err := st.Release(app.Name, app.Current); err == nil && made.Image.Digest == j.serves.Digest &&
+		slices.Equal(made.Variants, current.Variants) {
 		return nil
 	}
-	if err := d.copies.spread(ctx, r, made.Image); err != nil {
-		return err
+	if app.Service == nil {
+		dropped := applyManualSettings(made, st.ManualSettingsOf(app))
+		for _, w := range slices.Concat(dropped, architectureWarnings(st, made), volumeWarnings(st, app.Name, made)) {
+			r.Warn(w)
+		}
+	}
+	for _, image := range append([]cluster.Image{made.Image}, made.Variants...) {
+		if err := d.copies.spread(ctx, r, image); err != nil {
+			return err
+		}
 	}
 	if j.Prepare != nil {
 		if err := j.Prepare(made.Image); err != nil {
@@ -316,7 +327,7 @@ func (d *Deployer) release(
 		return command.Outcome{}, err
 	}
 	release := command.CreateRelease{By: d.By(ctx), App: j.App, Description: describe(j), Build: id,
-		Commit: j.Commit, Image: made.Image, Processes: made.Processes, Rollout: made.Rollout,
+		Commit: j.Commit, Image: made.Image, Variants: made.Variants, Processes: made.Processes, Rollout: made.Rollout,
 		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.Push, Canary: canary, Pushed: j.Kept, Prebuilt: j.Image}
 	if app.Service != nil {
 		if err := AsService(d.Plane, &release, app, *j.Plan, j.PeerPassword); err != nil {

@@ -233,7 +233,9 @@ func namedImages(st *cluster.State) map[cluster.Image]bool {
 	keep := map[cluster.Image]bool{}
 	for app := range st.Apps() {
 		for rel := range st.Releases(app.Name) {
-			keep[rel.Image] = true
+			for _, image := range rel.Images() {
+				keep[image] = true
+			}
 		}
 	}
 	return keep

@@ -14,6 +14,7 @@ type Images interface {
 	Run(ctx context.Context) error
 	Endpoint() cluster.RegistryEndpoint
 	Build(ctx context.Context, r builder.Request) (*builder.Result, error)
+	CheckLogin(ctx context.Context, l builder.Login) error
 	Trim(ctx context.Context) error
 	ImageStore
 }

@@ -232,7 +232,7 @@ func (r *releaser) request(x *cluster.Deployment) (in *mesh.RunRequest, node clu
 	if !ok {
 		return nil, "", nil, cluster.NotFound("process_type", "%s has no release command", x.Release)
 	}
-	node, end, err = r.oneOffs.Place(st, process, rel.Image.Arch)
+	node, image, end, err := r.oneOffs.PlaceRelease(st, rel, process)
 	if err != nil {
 		return nil, "", nil, err
 	}
@@ -241,7 +241,7 @@ func (r *releaser) request(x *cluster.Deployment) (in *mesh.RunRequest, node clu
 		end()
 		return nil, "", nil, err
 	}
-	a.ID = cluster.AllocationID("release-" + string(x.ID))
+	a.ID, a.Image = cluster.AllocationID("release-"+string(x.ID)), image
 	return &mesh.RunRequest{App: x.App, Command: process.Command, Assignment: a}, node, end, nil
 }
 

@@ -27,6 +27,7 @@ type Assigner struct {
 	marks   cluster.Marks // of state
 	shares  map[cluster.AppName]*share
 	links   map[cluster.AppName]appLinks
+	domains map[cluster.AppName][]cluster.Hostname // for health checks
 	nodes   map[cluster.NodeID]*nodeAssignments
 	table   *cluster.RouteTable
 	routers map[cluster.NodeID]bool
@@ -140,6 +141,9 @@ func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (*mesh
 				return nil, err
 			}
 			one.ID, one.Desired, one.Mounts = x.ID, x.Desired, a.mounts(x)
+			if host, err := a.state.Node(node); err == nil {
+				one.Image, _ = rel.ImageFor(host.Arch)
+			}
 			if s := a.shares[app]; s != nil && s.app.Service != nil && len(x.Mounts) > 0 &&
 				x.Mounts[0].Name == s.app.Service.StandbyVolume() {
 				one.Env[services.StandbyVariable] = "yes"
@@ -161,6 +165,7 @@ func (a *Assigner) mounts(x *cluster.Allocation) []cluster.Mount {
 		if v := a.state.VolumeByID(x.App, m.Volume); v != nil {
 			now := a.state.RefOf(v)
 			mounts[i].Fresh, mounts[i].Born, mounts[i].Database = m.Fresh && now.Fresh, now.Born, now.Database
+			mounts[i].Shared = now.Shared
 		}
 	}
 	return mounts
@@ -194,7 +199,10 @@ func (a *Assigner) OneOff(rel *cluster.Release, t cluster.ProcessType, slot int,
 // assignment returns the assignment of one replica. The platform's variables override the release's config.
 func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
 	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version,
-		Image: rel.Image, Process: process}
+		Image: rel.Image, Process: process, Commit: rel.Commit}
+	if process.Check.Kind == cluster.CheckHTTP {
+		one.Hosts = append(slices.Clone(a.domains[rel.App]), a.state.Settings().Host(rel.App))
+	}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {
 		one.Callers, one.Fenced = links.callers, links.fenced

@@ -27,7 +27,8 @@ func (a *Assigner) refreshLinks() {
 				continue // the other database of a finishing upgrade
 			}
 			from := now[app.Name]
-			from.out = append(from.out, mesh.Link{Link: l, Hosts: a.linkHosts(app, target), Service: target.Service != nil})
+			from.out = append(from.out, mesh.Link{Link: l, Hosts: a.linkHosts(app, target), Service: target.Service != nil,
+				Sleeps: target.Sleeps()})
 			now[app.Name] = from
 			to := now[l.To]
 			to.callers = append(to.callers, app.Name)

@@ -3,6 +3,7 @@ package fleet
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"paas/cluster"
 )
@@ -33,6 +34,9 @@ func (a *Assigner) refresh(st *cluster.State) {
 	if moved || was.Apps != now.Apps || was.Allocations != now.Allocations {
 		a.takeApps(moved)
 		a.refreshLinks()
+	}
+	if first || was.Domains != now.Domains {
+		a.refreshDomains()
 	}
 	if first || was.Volumes != now.Volumes {
 		a.takeVolumes()
@@ -141,6 +145,28 @@ func (a *Assigner) takeVolumes() {
 			n.reassign()
 		}
 	}
+}
+
+// maxCheckHosts limits the domains that a health check tries.
+const maxCheckHosts = 8
+
+// refreshDomains recomputes the domains that serve each app, oldest first, and wakes the nodes of the apps whose domains
+// changed.
+func (a *Assigner) refreshDomains() {
+	now := map[cluster.AppName][]cluster.Hostname{}
+	for _, d := range slices.SortedStableFunc(a.state.Domains(), func(x, y *cluster.Domain) int { return x.CreatedAt.Compare(y.CreatedAt) }) {
+		if d.Redirect == "" && !strings.HasPrefix(string(d.Host), "*") && len(now[d.App]) < maxCheckHosts {
+			now[d.App] = append(now[d.App], d.Host)
+		}
+	}
+	for name, s := range a.shares {
+		if !slices.Equal(a.domains[name], now[name]) {
+			for node := range s.nodes {
+				a.assignmentsOf(node).reassign()
+			}
+		}
+	}
+	a.domains = now
 }
 
 // dropEnvs forgets the configs of releases that are gone.

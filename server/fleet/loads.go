@@ -33,6 +33,7 @@ type Loads struct {
 	replicas map[cluster.AllocationID][]sample[cluster.ReplicaUsage]
 	traffic  map[cluster.AppName][]sample[traffic]
 	waiting  map[cluster.NodeID]waiting
+	called   map[cluster.AppName][]sample[struct{}] // only the newest connection through a link
 	// held has capacity 1: a router holds requests. Sent by RecordWaiting, received by the autoscaler.
 	held chan struct{}
 }
@@ -71,6 +72,7 @@ func (l *Loads) forget() {
 	l.replicas = map[cluster.AllocationID][]sample[cluster.ReplicaUsage]{}
 	l.traffic = map[cluster.AppName][]sample[traffic]{}
 	l.waiting = map[cluster.NodeID]waiting{}
+	l.called = map[cluster.AppName][]sample[struct{}]{}
 }
 
 // Record adds a node's usage report.
@@ -88,6 +90,7 @@ func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 	for _, r := range u.Replicas {
 		l.replicas[r.ID] = appendSample(l.replicas[r.ID], now, u.For, r)
 	}
+	l.recordCalled(u.Called, now)
 	for _, t := range u.Traffic {
 		all := l.traffic[t.App]
 		if len(all) == 0 || now.Sub(all[len(all)-1].at) >= trafficStep {
@@ -145,6 +148,7 @@ func (l *Loads) Sweep(now time.Time) {
 	maps.DeleteFunc(l.busy, func(id cluster.NodeID, _ bool) bool { return l.hosts[id] == nil })
 	drop(l.replicas, now)
 	drop(l.traffic, now)
+	drop(l.called, now)
 }
 
 func drop[K comparable, T any](all map[K][]sample[T], now time.Time) {

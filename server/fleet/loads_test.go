@@ -164,3 +164,19 @@ func TestBusyHostsStayBusyForAWhile(t *testing.T) {
 		}
 	}
 }
+
+func TestConnectionsThroughLinksWakeAnAppAndKeepItAwake(t *testing.T) {
+	l, now := NewLoads(), time.Now()
+	l.Record("a", &cluster.Usage{For: time.Second, Called: []cluster.AppName{"api"}}, now)
+	select {
+	case <-l.Held():
+	default:
+		t.Error("the autoscaler was not notified")
+	}
+	if c := l.Calls("api", now); !c.Waiting || l.Calls("blog", now).Waiting {
+		t.Errorf("at once: %+v", c)
+	}
+	if c := l.Calls("api", now.Add(2*staleTime)); c.Waiting || !c.Last.Equal(now) {
+		t.Errorf("later: %+v", c)
+	}
+}

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -42,6 +43,20 @@ func (o *OneOffs) Place(st *cluster.State, process cluster.Process, arch string)
 			o.ended = make(chan struct{})
 		}
 	}, nil
+}
+
+// PlaceRelease is Place for any node that can run one of a release's images. It also returns that image.
+func (o *OneOffs) PlaceRelease(
+	st *cluster.State, rel *cluster.Release, process cluster.Process,
+) (node cluster.NodeID, image cluster.Image, end func(), first error) {
+	for _, image := range rel.Images() {
+		node, end, err := o.Place(st, process, image.Arch)
+		if err == nil {
+			return node, image, end, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return "", cluster.Image{}, nil, first
 }
 
 // Next returns a channel that is closed when a running process ends; nil if none runs.

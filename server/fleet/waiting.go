@@ -27,7 +27,17 @@ func (l *Loads) RecordWaiting(router cluster.NodeID, apps []cluster.AppName, now
 	wait.Notify(l.held)
 }
 
-// Calls returns whether a router holds requests for an app, and the time of its last request. It ignores requests held
+// recordCalled stores the apps that are in use through links. l.mu must be held.
+func (l *Loads) recordCalled(apps []cluster.AppName, now time.Time) {
+	for _, app := range apps {
+		if recent(l.called[app], now, staleTime) == nil {
+			wait.Notify(l.held) // it may be asleep
+		}
+		l.called[app] = []sample[struct{}]{{at: now}}
+	}
+}
+
+// Calls returns whether a router or link waits for an app, and the time of its last request. It ignores requests held
 // by nodes that have stopped reporting.
 func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.RequestActivity) {
 	l.mu.Lock()
@@ -42,6 +52,12 @@ func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.RequestAc
 		if m.value.requests > 0 || m.value.inFlight > 0 {
 			c.Last = m.at
 			break
+		}
+	}
+	for _, m := range l.called[app] {
+		c.Waiting = c.Waiting || now.Sub(m.at) < staleTime
+		if m.at.After(c.Last) {
+			c.Last = m.at
 		}
 	}
 	return c

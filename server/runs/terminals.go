@@ -67,7 +67,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 			Because("it has no current release").WithHint("deploy it: git push paas main")
 	}
 	process := oneOffProcess(rel)
-	node, end, err := s.oneOffs.Place(st, process, rel.Image.Arch)
+	node, image, end, err := s.oneOffs.PlaceRelease(st, rel, process)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 	if err != nil {
 		return nil, err
 	}
-	a.ID = cluster.AllocationID("run-" + identity.NewID())
+	a.ID, a.Image = cluster.AllocationID("run-"+identity.NewID()), image
 	for key, v := range in.Env {
 		a.Env[key] = v
 	}

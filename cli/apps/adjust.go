@@ -1,0 +1,118 @@
+package apps
+
+import (
+	"context"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/builder/plain"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// adjustAbout describes how both commands relate to releases and paas.toml.
+const adjustAbout = "The change is a new release, without a build. Later deployments keep it, unless paas.toml has the\n" +
+	"same setting, and a rollback undoes it. Before the first release, it is saved for that release."
+
+func resizeVerb() *command.Verb {
+	return &command.Verb{Name: "resize", Summary: "change the memory or CPU of a process type", Args: "TYPE",
+		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: resize, About: adjustAbout,
+		Flags: command.WaitFlags(
+			&cli.StringFlag{Name: "memory", Usage: "`SIZE`: memory limit and reservation of a replica, such as 512M or 2G"},
+			&cli.StringFlag{Name: "cpu", Usage: "`CORES`: CPU reservation of a replica, such as 0.5 or 500m; not a limit"}),
+		Examples: []string{"paas ps resize web --memory 1G --cpu 1"}}
+}
+
+func checkVerb() *command.Verb {
+	return &command.Verb{Name: "check", Summary: "change the health check of a process type", Args: "TYPE",
+		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: adjustCheck, About: adjustAbout,
+		Flags: command.WaitFlags(
+			&cli.StringFlag{Name: "path", Usage: "`PATH`: path of an HTTP health check"},
+			&cli.StringFlag{Name: "kind", Usage: "`KIND`: http, tcp or none"},
+			&cli.DurationFlag{Name: "boot", Usage: "`DURATION`: how long a new replica may take to pass", DefaultText: "unchanged"},
+			&cli.DurationFlag{Name: "interval", Usage: "`DURATION`: time between checks", DefaultText: "unchanged"},
+			&cli.DurationFlag{Name: "check-timeout", Usage: "`DURATION`: time limit of one check", DefaultText: "unchanged"},
+			&cli.IntFlag{Name: "failures", Usage: "`N`: consecutive failures that make a replica unhealthy", DefaultText: "unchanged"}),
+		Examples: []string{"paas ps check web --path /healthz --boot 3m", "paas ps check web --kind tcp"}}
+}
+
+func resize(ctx context.Context, in *command.Invocation) error {
+	var change api.AdjustProcess
+	var ok bool
+	if change.MemoryBytes, ok = plain.ParseBytes(in.String("memory")); in.IsSet("memory") && (!ok || change.MemoryBytes < 8<<20 || change.MemoryBytes > 4<<40) {
+		return cluster.Invalid("process", "--memory %s is not a size from 8M to 4T", plain.Quote(in.String("memory"))).
+			WithHint("write it like 512M or 2G")
+	}
+	if change.CPUMilli, ok = parseCores(in.String("cpu")); in.IsSet("cpu") && !ok {
+		return cluster.Invalid("process", "--cpu %s is not a number of cores", plain.Quote(in.String("cpu"))).
+			WithHint("write it like 2, 0.5 or 500m")
+	}
+	if change == (api.AdjustProcess{}) {
+		return cluster.Invalid("process", "no size was given").WithHint("for example: paas ps resize web --memory 1G")
+	}
+	return adjust(ctx, in, change)
+}
+
+// parseCores converts "0.5" or "500m" to milli-CPU.
+func parseCores(text string) (milli int64, ok bool) {
+	number, inMilli := strings.CutSuffix(text, "m")
+	n, err := strconv.ParseFloat(number, 64)
+	if !inMilli {
+		n *= 1000
+	}
+	if err != nil || !(n >= 1 && n <= 1000_000) {
+		return 0, false
+	}
+	return int64(math.Round(n)), true
+}
+
+func adjustCheck(ctx context.Context, in *command.Invocation) error {
+	c := api.AdjustCheck{Path: in.String("path"), Boot: in.Duration("boot"), Interval: in.Duration("interval"),
+		Timeout: in.Duration("check-timeout"), Failures: in.Int("failures")}
+	if in.IsSet("kind") {
+		if c.Kind = new(cluster.CheckKind); c.Kind.UnmarshalText([]byte(in.String("kind"))) != nil {
+			return cluster.Invalid("process", "health check kind %s is unknown", plain.Quote(in.String("kind"))).WithHint("use http, tcp or none")
+		}
+	}
+	if err := cluster.ValidateCheckPath(c.Path); err != nil && in.IsSet("path") {
+		return err
+	}
+	for _, flag := range []string{"boot", "interval", "check-timeout"} {
+		if d := in.Duration(flag); in.IsSet(flag) && (d <= 0 || d > time.Hour) {
+			return cluster.Invalid("process", "--%s must be a duration of at most 1h", flag).WithHint("write it like 30s or 2m")
+		}
+	}
+	if in.IsSet("failures") && (c.Failures < 1 || c.Failures > 1000) {
+		return cluster.Invalid("process", "--failures must be from 1 to 1000")
+	}
+	if c == (api.AdjustCheck{}) {
+		return cluster.Invalid("process", "no setting was given").WithHint("for example: paas ps check web --path /healthz")
+	}
+	return adjust(ctx, in, api.AdjustProcess{Check: &c})
+}
+
+// adjust sends a change and follows its deployment.
+func adjust(ctx context.Context, in *command.Invocation, change api.AdjustProcess) error {
+	t := cluster.ProcessType(in.Arg(0))
+	if err := t.Validate(); err != nil {
+		return err
+	}
+	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
+		return in.Client.AdjustProcess(ctx, in.App, t, change)
+	})
+	if err != nil {
+		return err
+	}
+	if res.Deployment == "" && !in.Out.JSON && !in.JSONStream() { // nothing changed, or there is no release yet
+		in.Out.Done("the settings of %s are saved; no restart needed", t)
+		return nil
+	}
+	in.Out.Notef("Changing %s and restarting %s … %s\n", t, in.App, display.VersionText(res.Release))
+	return in.Finish(ctx, res)
+}

@@ -1,0 +1,57 @@
+package apps
+
+import (
+	"cmp"
+	"context"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/store/command"
+)
+
+func (s *processService) AdjustProcess(
+	ctx context.Context, name cluster.AppName, t cluster.ProcessType, in api.AdjustProcess,
+) (*api.DeployResult, error) {
+	if err := t.Validate(); err != nil {
+		return nil, err
+	}
+	return s.deployer.Change(ctx, name, "a change of "+string(t), func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		settings := cluster.ManualSettings{MemoryBytes: in.MemoryBytes, CPUMilli: in.CPUMilli}
+		if in.Check != nil {
+			settings.Check = new(adjustCheck(currentCheck(st, app, t), *in.Check))
+		}
+		return command.AdjustProcess{By: s.By(ctx), App: name, Type: t, Settings: settings}, nil
+	})
+}
+
+// currentCheck returns the health check that a process type has, or will probably have in the first release.
+func currentCheck(st *cluster.State, app *cluster.App, t cluster.ProcessType) cluster.Check {
+	if r, err := st.Release(app.Name, app.Current); err == nil {
+		return r.Processes[t].Check
+	}
+	if check := app.Manual[t].Check; check != nil {
+		return *check
+	}
+	if t == cluster.ProcessWeb {
+		return cluster.Check{Kind: cluster.CheckTCP}
+	}
+	return cluster.Check{}
+}
+
+// adjustCheck applies a change to c. The result may be invalid.
+func adjustCheck(c cluster.Check, change api.AdjustCheck) cluster.Check {
+	switch {
+	case change.Kind != nil:
+		c.Kind = *change.Kind
+	case change.Path != "":
+		c.Kind = cluster.CheckHTTP
+	}
+	if c.Kind == cluster.CheckHTTP {
+		c.Path = cmp.Or(change.Path, c.Path, "/")
+	} else {
+		c.Path = change.Path
+	}
+	c.Boot, c.Interval = cmp.Or(change.Boot, c.Boot), cmp.Or(change.Interval, c.Interval)
+	c.Timeout, c.Failures = cmp.Or(change.Timeout, c.Timeout), cmp.Or(change.Failures, c.Failures)
+	return c
+}

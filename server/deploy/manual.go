@@ -1,0 +1,50 @@
+package deploy
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"paas/builder"
+	"paas/cluster"
+)
+
+// applyManualSettings gives a build's processes the settings that were made with paas ps resize and paas ps check. It
+// returns a warning for each that is dropped: the source takes precedence.
+func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cluster.ManualSettings) (warnings []string) {
+	made.Processes = cluster.CloneConfig(made.Processes)
+	for _, t := range slices.Sorted(maps.Keys(manual)) {
+		p, exists := made.Processes[t]
+		if !exists {
+			warnings = append(warnings, fmt.Sprintf("the settings of %s are dropped: the app has no such process type", t))
+			continue
+		}
+		m, declared := manual[t], made.Declared[t]
+		replaced := func(setting string) {
+			warnings = append(warnings, fmt.Sprintf("the %s of %s in the app's source replaces the one that was set by command", setting, t))
+		}
+		if dropDeclared(&m.MemoryBytes, declared.MemoryBytes) {
+			replaced("memory")
+		}
+		if dropDeclared(&m.CPUMilli, declared.CPUMilli) {
+			replaced("CPU")
+		}
+		if m.Check != nil && (declared.Check != nil || p.Port == 0) {
+			if *m.Check != p.Check {
+				replaced("health check")
+			}
+			m.Check = nil
+		}
+		made.Processes[t] = p.With(m)
+	}
+	return warnings
+}
+
+// dropDeclared clears a manual value if one is declared, and reports whether the two differed.
+func dropDeclared(manual *int64, declared int64) (differed bool) {
+	if declared == 0 {
+		return false
+	}
+	differed, *manual = *manual != 0 && *manual != declared, 0
+	return differed
+}

@@ -1,0 +1,80 @@
+package deploy
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"paas/builder"
+	"paas/cluster"
+)
+
+// wantWarnings demands one warning for each part, in order.
+func wantWarnings(t *testing.T, got []string, parts ...string) {
+	t.Helper()
+	if !slices.EqualFunc(got, parts, strings.Contains) {
+		t.Errorf("got warnings %q, want %q", got, parts)
+	}
+}
+
+func TestManualSettingsYieldToTheSource(t *testing.T) {
+	check := &cluster.Check{Kind: cluster.CheckHTTP, Path: "/up"}
+	made := &builder.Result{
+		Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 80, MemoryBytes: 512 << 20}, "worker": {}},
+		Declared:  map[cluster.ProcessType]cluster.ManualSettings{"web": {MemoryBytes: 512 << 20}},
+	}
+	wantWarnings(t, applyManualSettings(made, map[cluster.ProcessType]cluster.ManualSettings{
+		"web": {MemoryBytes: 1 << 30, CPUMilli: 500, Check: check}, "worker": {MemoryBytes: 1 << 30}, "gone": {CPUMilli: 1},
+	}), "settings of gone are dropped", "memory of web")
+	web := made.Processes["web"]
+	if web.MemoryBytes != 512<<20 || web.CPUMilli != 500 || !web.CPUReserved || web.Check != *check || web.Manual.MemoryBytes != 0 {
+		t.Errorf("web: %+v", web)
+	}
+	if worker := made.Processes["worker"]; worker.MemoryBytes != 1<<30 || worker.Manual == nil {
+		t.Errorf("worker: %+v", worker)
+	}
+}
+
+// mixedCluster has two arm64 nodes, an amd64 node, and a riscv64 server without apps.
+func mixedCluster() *cluster.Draft {
+	d := (&cluster.State{}).Draft(1)
+	d.PutSettings(cluster.Settings{FeatureLevel: cluster.FeatureLevel})
+	for id, arch := range map[cluster.NodeID]string{"a": "arm64", "b": "arm64", "c": "amd64", "d": "riscv64"} {
+		d.PutNode(cluster.Node{ID: id, Arch: arch, Apps: id != "d"})
+	}
+	return d
+}
+
+func TestImagesAreChosenForTheNodesThatRunThem(t *testing.T) {
+	d := mixedCluster()
+	app, db := &cluster.App{Name: "blog"}, &cluster.App{Name: "db", Service: &cluster.Service{}}
+	want := func(app *cluster.App, archs ...string) {
+		t.Helper()
+		if got := architectures(d.State(), app); !slices.Equal(got, archs) {
+			t.Errorf("%s: got %q, want %q", app.Name, got, archs)
+		}
+	}
+	want(app, "arm64", "amd64")
+	want(db, "arm64")
+	d.PutVolume(cluster.Volume{ID: "vol-1", App: "db", Node: "c", Process: "postgres"})
+	want(db, "amd64")
+
+	made := &builder.Result{Image: cluster.Image{Arch: "riscv64"}, Variants: []cluster.Image{{Arch: "amd64"}, {Arch: "arm64"}}}
+	selectImages(made, architectures(d.State(), app))
+	if made.Image.Arch != "arm64" || !slices.Equal(made.Variants, []cluster.Image{{Arch: "amd64"}}) {
+		t.Errorf("selected %+v and %+v", made.Image, made.Variants)
+	}
+	wantWarnings(t, architectureWarnings(d.State(), made))
+	wantWarnings(t, architectureWarnings(d.State(), &builder.Result{Method: "node", Image: cluster.Image{Arch: "amd64"}}),
+		"cannot run on 2 arm64 nodes, because it was built on the leader")
+}
+
+func TestDataThatWouldBeLostIsNamed(t *testing.T) {
+	d := mixedCluster()
+	d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Process: "web", Path: "/data"})
+	made := &builder.Result{Volumes: []string{"/data", "/data/deep", "/run"}}
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made), "VOLUME /data/deep")
+	made = &builder.Result{Processes: map[cluster.ProcessType]cluster.Process{cluster.ProcessRelease: {}}}
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made), "the release command runs without volume data")
+	wantWarnings(t, volumeWarnings(d.State(), "shop", made))
+}

@@ -1,0 +1,32 @@
+package deploy
+
+import (
+	"fmt"
+	"slices"
+
+	"paas/builder"
+	"paas/cluster"
+)
+
+// volumeWarnings warns of data that a release would lose: that in an image's VOLUME without a volume, and what the
+// release command writes to the path of a volume.
+func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result) (warnings []string) {
+	var mounted []string
+	for v := range st.VolumesOf(app) {
+		for _, a := range v.Attachments() {
+			mounted = append(mounted, a.Path)
+		}
+		if _, ok := made.Processes[cluster.ProcessRelease]; ok && v.Attached() {
+			warnings = append(warnings, fmt.Sprintf("the release command runs without volume %s, so what it writes to %s is lost; "+
+				"migrate files there, such as SQLite's, in the command of %s", v.Name, v.Path, v.Process))
+		}
+	}
+	for _, path := range made.Volumes {
+		// Docker mounts an anonymous volume at the exact path, even if a volume covers its parent.
+		if !slices.Contains(mounted, path) && cluster.ValidateMountPath(path) == nil {
+			warnings = append(warnings, fmt.Sprintf("the image declares VOLUME %s, whose files are lost at each restart; to keep them: "+
+				"paas volumes create NAME -a %s && paas volumes attach NAME %[1]s -a %[2]s", path, app))
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,5 @@
+// Package registries manages the logins with which builds pull private images.
+//
+// A login belongs to one app or to all. Its password is encrypted in the state, because any server may lead and build.
+// Nodes never see it: they pull from the cluster's own registry.
+package registries
