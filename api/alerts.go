@@ -176,16 +176,17 @@ type AlertTargetInfo struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// SetAlertTarget configures a target. Email uses To and the fields after it; other kinds use URL.
+// SetAlertTarget configures a target. Email uses the fields from To to Password; other kinds use URL.
 type SetAlertTarget struct {
-	Kind cluster.TargetKind `json:"kind" doc:"webhook, slack, alertmanager or email"`
+	Kind cluster.TargetKind `json:"kind" doc:"webhook, slack, teams, alertmanager or email"`
 	URL  cluster.Redacted   `json:"url,omitempty" doc:"An http or https URL"`
 	To   string             `json:"to,omitempty" doc:"Recipient address"`
 	From string             `json:"from,omitempty" doc:"Sender address; defaults to the recipient"`
-	SMTP string             `json:"smtp,omitempty" doc:"SMTP server as HOST:PORT"`
+	SMTP string             `json:"smtp,omitempty" doc:"SMTP server as HOST:PORT, or as smtps://HOST:PORT for implicit TLS"`
 	User string             `json:"user,omitempty" doc:"SMTP user name"`
 	// Password is encrypted at rest, as is the URL.
 	Password cluster.Redacted `json:"password,omitempty"`
+	CA       string           `json:"ca,omitempty" doc:"CA certificates to trust instead of the system's, as PEM"`
 }
 
 // SavedAlertTarget is a target as it was saved.

@@ -86,6 +86,8 @@ type BackupStorageInfo struct {
 	Bucket *cluster.Bucket `json:"bucket,omitempty"`
 	// State is nil until the leader has listed the bucket.
 	State *StateBackup `json:"state,omitempty"`
+	// Warnings name the lifecycle rules that the bucket lacks.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // StateBackup describes the scheduled backups of the cluster state.

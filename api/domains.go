@@ -177,6 +177,8 @@ type DNSAccountInfo struct {
 	Expires     time.Time             `json:"expires,omitzero"`
 	LastError   string                `json:"last_error,omitempty"`
 	NextTry     time.Time             `json:"next_try,omitzero"`
+	// Warning is set by SetDNSAccount if the provider accepted the test record, but DNS did not serve it in time.
+	Warning string `json:"warning,omitempty"`
 }
 
 // AddCertificate holds PEM text: the certificate, its chain and its key, in any order and
@@ -244,7 +246,8 @@ func (c *Client) DNSAccount(ctx context.Context) (*DNSAccountInfo, error) {
 }
 
 func (c *Client) SetDNSAccount(ctx context.Context, in SetDNSAccount) (*DNSAccountInfo, error) {
-	return call[*DNSAccountInfo](ctx, c, request{method: http.MethodPut, path: "/v1/dns-account", in: in})
+	return call[*DNSAccountInfo](ctx, c, request{method: http.MethodPut, path: "/v1/dns-account", in: in,
+		wait: 3 * time.Minute}) // providers apply changes slowly
 }
 
 func (c *Client) RemoveDNSAccount(ctx context.Context) error {

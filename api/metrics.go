@@ -81,6 +81,7 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 		{"query_range", "prometheus-query-range", "Evaluate a PromQL range query"},
 		{"series", "prometheus-series", "Find series"},
 		{"labels", "prometheus-labels", "List labels"},
+		{"query_exemplars", "prometheus-exemplars", "List exemplars; always empty"},
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			name := r.name
@@ -91,12 +92,15 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 				accepts: []string{"application/x-www-form-urlencoded"}, rule: filtered(cluster.RoleViewer)}, serve)
 		}
 	}
-	foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/label/{name}/values",
-		name: "prometheus-label-values", summary: "List a label's values",
-		rule: filtered(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/metadata", name: "prometheus-metadata",
-		summary: "List metric metadata",
-		rule:    filtered(cluster.RoleViewer)}, serve)
+	for _, r := range []struct{ path, name, summary string }{
+		{"label/{name}/values", "prometheus-label-values", "List a label's values"},
+		{"metadata", "prometheus-metadata", "List metric metadata"},
+		{"rules", "prometheus-rules", "List Prometheus rules; always empty"},
+		{"status/buildinfo", "prometheus-buildinfo", "Show the compatible Prometheus version"},
+	} {
+		foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/" + r.path, name: r.name,
+			summary: r.summary, rule: filtered(cluster.RoleViewer)}, serve)
+	}
 }
 
 // UsageService reports the current load of hosts and apps.

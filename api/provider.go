@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// ProviderService configures the OpenID Connect provider through which users sign in.
+// ProviderService configures the identity provider through which users sign in.
 type ProviderService interface {
 	// Provider returns the provider without its secret. If there is none, Issuer is "" but the redirect URLs are set.
 	Provider(ctx context.Context) (*ProviderInfo, error)
@@ -39,6 +39,10 @@ const SignInPath = "/login/provider/answer"
 // SetProvider describes an identity provider; see cluster.Provider.
 type SetProvider struct {
 	Issuer string `json:"issuer"`
+	// GitHub marks Issuer as a GitHub Enterprise server. It is implied for github.com.
+	GitHub bool `json:"github,omitempty"`
+	// Scopes replaces the scopes that are requested in addition to "openid".
+	Scopes []string `json:"scopes,omitempty"`
 	// Name is the display name. It defaults to the issuer's host name.
 	Name     string `json:"name,omitempty"`
 	ClientID string `json:"client_id"`

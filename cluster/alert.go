@@ -36,10 +36,14 @@ const (
 	TargetSlack        TargetKind = "slack"        // {"text": …}, which many chat services accept
 	TargetEmail        TargetKind = "email"        // SMTP
 	TargetAlertmanager TargetKind = "alertmanager" // API version 2
+	TargetTeams        TargetKind = "teams"        // an Adaptive Card, for a workflow of Microsoft Teams
 )
 
 // LevelAlerts is the feature level that introduced alerts.
 const LevelAlerts = 3
+
+// LevelChannelOptions is the feature level that introduced TargetTeams, and smtps:// and private CAs for targets.
+const LevelChannelOptions = 4
 
 const (
 	// maxAlertFor limits AlertRule.For, because each evaluation queries that whole period.
@@ -126,7 +130,7 @@ func (n TargetName) Validate() error {
 
 // Validate checks that k is a known kind.
 func (k TargetKind) Validate() error {
-	kinds := []TargetKind{TargetWebhook, TargetSlack, TargetEmail, TargetAlertmanager}
+	kinds := []TargetKind{TargetWebhook, TargetSlack, TargetEmail, TargetAlertmanager, TargetTeams}
 	if !slices.Contains(kinds, k) {
 		return Invalid("target_kind", "unknown channel kind %s", quote(string(k))).Because("valid values: %v", kinds)
 	}

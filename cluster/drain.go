@@ -129,7 +129,7 @@ type drainScheme struct {
 	protocol DrainProtocol
 	plain    string // the scheme of the connection: tcp, tls, http or https
 	port     string // the default port
-	path     string // the required suffix of the URL's path
+	path     string // the standard endpoint, which is appended to a prefix
 }
 
 // drainSchemes lists the schemes that a target's URL may have.
@@ -153,6 +153,9 @@ type DrainEnd struct {
 	// URL has the scheme of the connection (tcp, tls, http, https), a port, and the path
 	// that the protocol demands.
 	URL *url.URL
+	// Literal is URL with the path as the user gave it, for a destination that responds to URL with 404. It is nil
+	// unless that path may be either a prefix or the endpoint.
+	Literal *url.URL
 }
 
 // End parses the target's URL. Errors do not repeat the URL, which may hold a secret.
@@ -170,8 +173,8 @@ func (t *DrainTarget) End() (*DrainEnd, error) {
 	scheme, ok := drainSchemes[u.Scheme]
 	switch {
 	case !ok:
-		return nil, bad.Because("the scheme must be syslog, syslog+tls, https, otlp+https, loki+https, http, " +
-			"otlp+http or loki+http")
+		return nil, bad.Because("the scheme must be syslog, syslog+tls, https, otlp+https, loki+https, " +
+			"prometheus+https, http, otlp+http, loki+http or prometheus+http")
 	case !validHost(u.Hostname()):
 		return nil, bad.Because("it has no host")
 	case u.Fragment != "" || u.Opaque != "":
@@ -187,11 +190,18 @@ func (t *DrainTarget) End() (*DrainEnd, error) {
 		return nil, bad.Because("the port must be 1 to 65535")
 	}
 	u.Scheme, u.Host = scheme.plain, joinPort(u.Hostname(), port)
-	if !strings.HasSuffix(u.Path, scheme.path) {
-		u = u.JoinPath(scheme.path)
+	end := &DrainEnd{Protocol: scheme.protocol, URL: u}
+	if strings.HasSuffix(u.Path, scheme.path) || scheme.protocol == DrainPrometheus && writePathRE().MatchString(u.Path) {
+		return end, nil
 	}
-	return &DrainEnd{Protocol: scheme.protocol, URL: u}, nil
+	if end.URL = u.JoinPath(scheme.path); strings.Trim(u.Path, "/") != "" {
+		end.Literal = u
+	}
+	return end, nil
 }
+
+// writePathRE matches the remote write endpoints of Mimir, Thanos, InfluxDB and others.
+var writePathRE = Pattern(`/(push|receive|write|remote_write)$`)
 
 func joinPort(host, port string) string {
 	if strings.Contains(host, ":") {

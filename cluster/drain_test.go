@@ -17,6 +17,10 @@ func TestDrainTargetsAreParsed(t *testing.T) {
 		{"otlp+https://otel.example.com/otlp/", "otlp", "https://otel.example.com:443/otlp/v1/logs", "otlp+https://otel.example.com/…"},
 		{"loki+https://loki.example.com/loki/api/v1/push", "loki", "https://loki.example.com:443/loki/api/v1/push",
 			"loki+https://loki.example.com/…"},
+		{"prometheus+http://prom:9090", "prometheus", "http://prom:9090/api/v1/write", "prometheus+http://prom:9090"},
+		{"prometheus+http://prom/prefix", "prometheus", "http://prom:80/prefix/api/v1/write", "prometheus+http://prom/…"},
+		{"prometheus+http://mimir/api/v1/push", "prometheus", "http://mimir:80/api/v1/push", "prometheus+http://mimir/…"},
+		{"prometheus+http://thanos/api/v1/receive", "prometheus", "http://thanos:80/api/v1/receive", "prometheus+http://thanos/…"},
 		{"loki+http://loki:3100?a=b", "loki", "http://loki:3100/loki/api/v1/push?a=b", "loki+http://loki:3100/…"},
 	} {
 		target := DrainTarget{URL: c.url}

@@ -96,3 +96,14 @@ func ValidateQuery(text string) error {
 
 // LogLevels returns the log levels, lowest first.
 func LogLevels() []string { return []string{"debug", "info", "warn", "error"} }
+
+// colorRE matches the escape sequences that set a color or style, or erase the rest of a line.
+var colorRE = Pattern(`\x1b\[[0-9;:]*[mK]`)
+
+// StripColors returns a log line without its color codes.
+func StripColors(text string) string {
+	if strings.IndexByte(text, 0x1b) < 0 {
+		return text
+	}
+	return colorRE().ReplaceAllLiteralString(text, "")
+}

@@ -13,6 +13,7 @@ import (
 const (
 	// maxGroupRoles and maxProviderDomains limit the work of each login.
 	maxGroupRoles, maxProviderDomains = 200, 50
+	maxScopes                         = 20
 	// maxProviderText bounds an address, an ID and a group's name, in bytes.
 	maxProviderText = 500
 	// DefaultProviderSession is the default length of a browser session through the provider. A user who is removed at
@@ -26,8 +27,17 @@ const (
 // to belong to someone else.
 const GoogleIssuer = "https://accounts.google.com"
 
-// Provider is the OpenID Connect identity provider through which users sign in.
+// GitHubURL is the address of GitHub's public service.
+const GitHubURL = "https://github.com"
+
+// LevelProviderOptions is the feature level that introduced Provider.GitHub and Provider.Scopes.
+const LevelProviderOptions = 4
+
+// Provider is the identity provider through which users sign in.
 type Provider struct {
+	// GitHub is set for GitHub and GitHub Enterprise, which use OAuth 2.0 and a REST API instead of OpenID Connect.
+	// Their groups are organizations and teams in lower case: "acme" and "acme/ops".
+	GitHub bool `json:"github,omitempty"`
 	// Issuer is the provider's URL, exactly as the provider reports it. Name is its display name.
 	Issuer string `json:"issuer"`
 	Name   string `json:"name"`
@@ -39,6 +49,8 @@ type Provider struct {
 	// Groups maps the provider's groups to roles. GroupsClaim names the claim that lists a user's groups.
 	Groups      []GroupRole `json:"groups,omitempty"`
 	GroupsClaim string      `json:"groups_claim"`
+	// Scopes replaces the OpenID Connect scopes that are requested in addition to "openid".
+	Scopes []string `json:"scopes,omitempty"`
 	// Default is the minimum cluster-wide role of a user who signs in. If Domains is set, it applies only to email
 	// addresses in those domains.
 	Default Role     `json:"default,omitempty"`
@@ -133,7 +145,39 @@ func (p *Provider) Validate() error {
 		return Invalid("session", "session length %s is out of range", p.Session).Because("it must be 5 minutes to 30 days").
 			WithHint("for example: --session 12h")
 	}
+	if err := p.validateProtocol(); err != nil {
+		return err
+	}
 	return p.validateRoles()
+}
+
+var (
+	// scopeRE matches a scope (RFC 6749, 3.3).
+	scopeRE       = Pattern(`^[!#-\[\]-~]{1,200}$`)
+	gitHubGroupRE = Pattern(`^[a-z0-9_-]+(/[^A-Z /]+)?$`)
+)
+
+// validateProtocol checks the settings that depend on the provider's protocol.
+func (p *Provider) validateProtocol() error {
+	if len(p.Scopes) > maxScopes || slices.ContainsFunc(p.Scopes, func(s string) bool { return !scopeRE().MatchString(s) }) {
+		return Invalid("scopes", "the scopes are not valid").
+			Because("they must be at most %d words of printable ASCII characters", maxScopes).
+			WithHint("for example: --scopes email,profile")
+	}
+	if !p.GitHub {
+		return nil
+	}
+	if len(p.Scopes) > 0 || p.GroupsClaim != "groups" {
+		return Invalid("scopes", "GitHub does not use --scopes or --groups-claim").
+			Because("it is not an OpenID Connect provider").WithHint("omit both flags")
+	}
+	for _, g := range p.Groups {
+		if !gitHubGroupRE().MatchString(g.Group) {
+			return Invalid("group", "%s is not a GitHub organization or team", quote(g.Group)).
+				WithHint("use the names in their URLs: --group acme=viewer --group acme/ops=operator")
+		}
+	}
+	return nil
 }
 
 func (p *Provider) validateRoles() error {
