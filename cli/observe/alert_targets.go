@@ -20,19 +20,26 @@ func alertTargetsVerb() *command.Verb {
 				Needs: command.NeedsServer, Run: listTargets, Examples: []string{"paas alerts targets list"}},
 			{Name: "add", Summary: "add a notification channel", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: addTarget,
-				About: "Specify one of --webhook, --slack, --alertmanager or --email. An existing channel with the same name\n" +
-					"is replaced. A webhook's signing key is shown only once.",
+				About: "Specify one of --webhook, --slack, --teams, --alertmanager or --email. An existing channel with the\n" +
+					"same name is replaced. A webhook's signing key is shown only once.\n" +
+					"For Discord, append /slack to its webhook URL. Chat messages list the alerts that fit into 1,900\n" +
+					"characters. An Alertmanager receives all firing alerts every minute, and drops them after 4 minutes\n" +
+					"without an update.\n" +
+					"Email needs TLS with a valid certificate, except on loopback. Microsoft 365 is retiring SMTP\n" +
+					"passwords: create a relay connector there, and omit --user.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "webhook", Usage: "`URL`: webhook that receives signed JSON"},
 					&cli.StringFlag{Name: "slack",
 						Usage: "`URL`: Slack or Slack-compatible incoming webhook"},
+					&cli.StringFlag{Name: "teams", Usage: "`URL`: webhook of a Microsoft Teams workflow"},
 					&cli.StringFlag{Name: "alertmanager", Usage: "`URL`: Prometheus Alertmanager to send alerts to"},
 					&cli.StringFlag{Name: "email", Usage: "`ADDRESS`: email recipient"},
-					&cli.StringFlag{Name: "smtp", Usage: "`HOST:PORT`: SMTP server; port 465 uses implicit TLS"},
+					&cli.StringFlag{Name: "smtp", Usage: "`HOST:PORT`: SMTP server; port 465 and smtps://HOST:PORT use implicit TLS"},
 					&cli.StringFlag{Name: "from", Usage: "`ADDRESS`: email sender; defaults to the recipient"},
 					&cli.StringFlag{Name: "user", Usage: "`NAME`: SMTP user name"},
 					&cli.StringFlag{Name: "password-file",
 						Usage: "`FILE`: read the SMTP password from the first line of this file; - reads stdin"},
+					&cli.StringFlag{Name: "ca", Usage: "`FILE`: trust only these CA certificates for the channel"},
 				}, Examples: []string{"paas alerts targets add ops --webhook https://alerts.example.com/hook",
 					"paas alerts targets add mail --email ops@example.com --smtp mail.example.com:587 --user paas --password-file pass.txt"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a notification channel", Args: "NAME", Takes: command.One,
@@ -67,8 +74,8 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 func addTarget(ctx context.Context, in *command.Invocation) error {
 	body := api.SetAlertTarget{To: in.String("email"), From: in.String("from"), SMTP: in.String("smtp"), User: in.String("user")}
 	given := 0
-	for _, kind := range []cluster.TargetKind{cluster.TargetWebhook, cluster.TargetSlack, cluster.TargetAlertmanager,
-		cluster.TargetEmail} {
+	for _, kind := range []cluster.TargetKind{cluster.TargetWebhook, cluster.TargetSlack, cluster.TargetTeams,
+		cluster.TargetAlertmanager, cluster.TargetEmail} {
 		if value := in.String(string(kind)); value != "" {
 			given++
 			body.Kind = kind
@@ -79,8 +86,15 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 	}
 	if given != 1 {
 		return cluster.Invalid("target", "cannot add the notification channel").
-			Because("exactly one of --webhook, --slack, --alertmanager and --email is required").
+			Because("exactly one of --webhook, --slack, --teams, --alertmanager and --email is required").
 			WithHint("for example: paas alerts targets add ops --webhook https://alerts.example.com/hook")
+	}
+	if file := in.String("ca"); file != "" {
+		text, err := command.ReadCertificateFile(file)
+		if err != nil {
+			return err
+		}
+		body.CA = string(text)
 	}
 	var err error
 	if body.Password, err = targetPassword(in); err != nil {

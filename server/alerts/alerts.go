@@ -196,8 +196,9 @@ func Firing(st *cluster.State) []cluster.Alert {
 // New returns an Alerter that evaluates rules with m. It starts nothing.
 func New(p *control.Plane, m Querier, peers *control.Peering) *Alerter {
 	return &Alerter{Plane: p, metrics: m, problems: map[cluster.AlertName]string{}, notifier: &notifier{
-		Plane: p, peers: peers, sender: notify.NewSender(nil, p.Guard(true)),
+		Plane: p, peers: peers, sender: notify.NewSender(p.Guard(true)),
 		queue: make(chan scheduler.Notification), retries: map[cluster.TargetName]*retryState{},
+		repeats: map[cluster.TargetName]repeatState{},
 	}}
 }
 
@@ -213,5 +214,5 @@ func (a *Alerter) Part() control.Part {
 
 // Notify sends the notifications that are due.
 func (a *Alerter) Notify(ctx context.Context, now time.Time) {
-	a.notifier.enqueue(ctx, scheduler.PendingNotifications(a.Store.State(), now), now)
+	a.notifier.enqueue(ctx, a.notifier.due(a.Store.State(), now), now)
 }

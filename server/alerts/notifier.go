@@ -35,6 +35,7 @@ type notifier struct {
 
 	mu      sync.Mutex
 	retries map[cluster.TargetName]*retryState // guarded by mu
+	repeats map[cluster.TargetName]repeatState // of Alertmanagers; guarded by mu
 }
 
 // retryState is the delivery and backoff state of one target.
@@ -54,7 +55,7 @@ func (n *notifier) enqueue(ctx context.Context, all []scheduler.Notification, no
 		select {
 		case n.queue <- news:
 		case <-ctx.Done():
-			n.end(news.Target.Name, nil, now)
+			n.end(news.Target, nil, now)
 		}
 	}
 }
@@ -75,16 +76,20 @@ func (n *notifier) begin(name cluster.TargetName, now time.Time) bool {
 	return true
 }
 
-func (n *notifier) end(name cluster.TargetName, err error, now time.Time) {
+func (n *notifier) end(t *cluster.AlertTarget, err error, now time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	w := n.retries[name]
+	w := n.retries[t.Name]
 	if err == nil {
 		*w = retryState{}
 		return
 	}
 	w.busy, w.lastError = false, err.Error()
-	w.until = now.Add(min(alertsEvery<<min(w.failures, 6), maxRetryDelay))
+	longest := maxRetryDelay
+	if t.Kind == cluster.TargetAlertmanager { // its alerts expire without updates
+		longest = notify.RepeatInterval
+	}
+	w.until = now.Add(min(alertsEvery<<min(w.failures, 6), longest))
 	w.failures++
 }
 
@@ -113,21 +118,46 @@ func (n *notifier) Run(ctx context.Context) error {
 
 // deliver sends one notification and records its delivery.
 func (n *notifier) deliver(ctx context.Context, news scheduler.Notification) {
-	st := n.Store.State()
-	_, err := n.send(ctx, news.Target, n.notification(st, news.Begun, news.Ended))
+	sent, err := n.sendPending(ctx, news)
 	if err != nil {
 		n.Log.Warn("failed to send an alert notification; will retry", "target", string(news.Target.Name), "err", err)
-	} else {
+	} else if len(sent.Begun)+len(sent.Ended) > 0 {
 		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
-		for _, a := range news.Begun {
+		for _, a := range sent.Begun {
 			note.Begun = append(note.Begun, a.ID)
 		}
-		for _, a := range news.Ended {
+		for _, a := range sent.Ended {
 			note.Ended = append(note.Ended, a.ID)
 		}
 		n.recordDelivery(ctx, note)
 	}
-	n.end(news.Target.Name, err, time.Now())
+	n.end(news.Target, err, time.Now())
+}
+
+// sendPending sends news and returns the part that the target accepted. A message that may be too large is halved
+// until it fits; the other alerts stay pending.
+func (n *notifier) sendPending(ctx context.Context, news scheduler.Notification) (notify.Notification, error) {
+	ctx, cancel := sendContext(ctx)
+	defer cancel()
+	st := n.Store.State()
+	l := n.notification(st, news.Begun, news.Ended)
+	if news.Target.Kind == cluster.TargetAlertmanager {
+		all := n.withRepeats(st, news.Target.Name, l)
+		_, err := n.send(ctx, news.Target, all)
+		if err == nil {
+			n.recordRepeats(news.Target.Name, all)
+		}
+		return l, err
+	}
+	for {
+		_, err := n.send(ctx, news.Target, l)
+		half := (len(l.Begun) + len(l.Ended)) / 2
+		if half == 0 || !notify.MayBeTooLarge(err) {
+			return l, err
+		}
+		l.Begun = l.Begun[:min(half, len(l.Begun))]
+		l.Ended = l.Ended[:half-len(l.Begun)]
+	}
 }
 
 func (n *notifier) notification(st *cluster.State, begun, ended []*cluster.Alert) notify.Notification {
@@ -135,11 +165,14 @@ func (n *notifier) notification(st *cluster.State, begun, ended []*cluster.Alert
 		Begun: begun, Ended: ended}
 }
 
-// send delivers l within sendTimeout. It ignores the cancellation of ctx, because part of the notification may already
-// have arrived.
+// sendContext returns a context that ends after sendTimeout. It ignores the cancellation of ctx, because part of a
+// notification may already have arrived.
+func sendContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
+}
+
+// send decrypts the address of t and delivers l.
 func (n *notifier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Notification) (string, error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
-	defer cancel()
 	plain, err := n.Sealer.Open(t.Access, TargetPurpose(t.Name))
 	if err != nil {
 		return "", err

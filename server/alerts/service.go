@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -141,7 +142,7 @@ func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, 
 
 func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetName, in api.SetAlertTarget) (*api.SavedAlertTarget, error) {
 	a := notify.Access{URL: in.URL.Reveal(), To: in.To, From: in.From, SMTP: in.SMTP, User: in.User,
-		Password: in.Password.Reveal()}
+		Password: in.Password.Reveal(), CA: in.CA}
 	switch in.Kind {
 	case cluster.TargetWebhook:
 		a.Key = rand.Text()
@@ -151,6 +152,11 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	shown, err := a.Check(in.Kind)
 	if err != nil {
 		return nil, err
+	}
+	newer := in.Kind == cluster.TargetTeams || a.CA != "" || strings.Contains(a.SMTP, "://")
+	if newer && s.Store.State().Settings().FeatureLevel < cluster.LevelChannelOptions {
+		return nil, cluster.Conflict("upgrade", "notification channel %s was not added", name).
+			Because("not all servers support Teams, --ca and smtps:// yet").WithHint("upgrade all servers, then try again")
 	}
 	plain, err := json.Marshal(a)
 	if err != nil {
@@ -209,6 +215,8 @@ func (s alertTargets) TestAlertTargets(ctx context.Context, name cluster.TargetN
 		sending.Go(func() {
 			l, began := s.notification(st, nil, nil), time.Now()
 			l.Test = true
+			ctx, cancel := sendContext(ctx)
+			defer cancel()
 			answer, err := s.send(ctx, t, l)
 			if err != nil {
 				answer = err.Error()

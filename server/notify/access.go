@@ -1,7 +1,8 @@
 package notify
 
 import (
-	"net"
+	"crypto/tls"
+	"crypto/x509"
 	"net/mail"
 	"net/netip"
 	"net/url"
@@ -11,8 +12,8 @@ import (
 	"paas/cluster"
 )
 
-// maxURL limits the length of a URL, in bytes.
-const maxURL = 2000
+// maxURL and maxCA limit the length of a URL and of CA certificates, in bytes.
+const maxURL, maxCA = 2000, 16 << 10
 
 // Access holds the address and credentials of a target. It is stored as encrypted JSON, so fields may only be added.
 type Access struct {
@@ -20,13 +21,25 @@ type Access struct {
 	URL string `json:"url,omitempty"`
 	// Key signs webhook requests.
 	Key string `json:"key,omitempty"`
-	// To and From are e-mail addresses. SMTP is the host:port of the mail server.
+	// To and From are e-mail addresses. SMTP is the mail server; see parseMailServer.
 	To   string `json:"to,omitempty"`
 	From string `json:"from,omitempty"`
 	SMTP string `json:"smtp,omitempty"`
 	// User and Password authenticate to the mail server. Without a User, authentication is skipped.
 	User     string `json:"user,omitempty"`
 	Password string `json:"password,omitempty"`
+	// CA holds the trusted CA certificates as PEM. If empty, the host's roots are used.
+	CA string `json:"ca,omitempty"`
+}
+
+// tlsConfig returns a new configuration that trusts a's CA.
+func (a *Access) tlsConfig() *tls.Config {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if a.CA != "" {
+		config.RootCAs = x509.NewCertPool()
+		config.RootCAs.AppendCertsFromPEM([]byte(a.CA)) // Check has parsed it
+	}
+	return config
 }
 
 var hostRE = cluster.Pattern(`^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9_])?$`)
@@ -36,6 +49,10 @@ var hostRE = cluster.Pattern(`^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9_])?$
 func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 	if err := kind.Validate(); err != nil {
 		return "", err
+	}
+	if a.CA != "" && (len(a.CA) > maxCA || !x509.NewCertPool().AppendCertsFromPEM([]byte(a.CA))) {
+		return "", cluster.Invalid("ca", "the channel's CA certificate is not valid").
+			Because("it must be a PEM certificate of at most %d KiB", maxCA>>10)
 	}
 	if kind == cluster.TargetEmail {
 		return a.checkMail()
@@ -55,6 +72,9 @@ func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 		return "", bad.Because("it has no host")
 	case u.Fragment != "":
 		return "", bad.Because("it must not have a fragment (#)")
+	case a.CA != "" && u.Scheme == "http":
+		return "", cluster.Invalid("ca", "the channel cannot use a CA certificate").Because("its URL does not use TLS").
+			WithHint("use https://")
 	}
 	return u.Scheme + "://" + u.Host, nil
 }
@@ -71,9 +91,9 @@ func (a *Access) checkMail() (shown string, err error) {
 				WithHint("for example: --email ops@example.com")
 		}
 	}
-	host, port, err := net.SplitHostPort(a.SMTP)
-	if err != nil || !validHost(host) || !validPort(port) {
-		return "", cluster.Invalid("smtp", "%.60q is not a valid SMTP server address", a.SMTP).WithHint("for example: --smtp mail.example.com:587")
+	if _, ok := parseMailServer(a.SMTP); !ok {
+		return "", cluster.Invalid("smtp", "%.60q is not a valid SMTP server address", a.SMTP).
+			WithHint("for example: --smtp mail.example.com:587, or smtps://mail.example.com:2465 for implicit TLS")
 	}
 	if a.User == "" && a.Password != "" {
 		return "", cluster.Invalid("user", "a password requires a user name").WithHint("set one with: --user NAME")

@@ -58,12 +58,22 @@ type alertmanagerAlert struct {
 	EndsAt      time.Time         `json:"endsAt"`
 }
 
-// alertmanagerTTL is how long Alertmanager keeps an alert firing without an update. Resolutions are sent explicitly.
-const alertmanagerTTL = 30 * 24 * time.Hour
+// RepeatInterval is how often an Alertmanager must receive all firing alerts, because it keeps them only in memory.
+const RepeatInterval = time.Minute
+
+// alertmanagerTTL is how long Alertmanager keeps an alert firing without an update. Prometheus uses the same factor.
+const alertmanagerTTL = 4 * RepeatInterval
 
 func (n *Notification) alertmanagerAlerts() []alertmanagerAlert {
 	all := []alertmanagerAlert{}
+	seen := map[string]bool{}
 	add := func(a *cluster.Alert, ends time.Time) {
+		// Alertmanager identifies an alert by its labels, so an earlier firing would resolve the current one.
+		key := string(a.Rule) + "/" + string(a.Severity) + "/" + cluster.LabelText(a.Labels)
+		if seen[key] {
+			return
+		}
+		seen[key] = true
 		m := alertmanagerAlert{Labels: map[string]string{}, Annotations: map[string]string{"summary": a.Summary},
 			StartsAt: a.Since, EndsAt: ends}
 		for name, value := range a.Labels { // map order does not matter
@@ -105,18 +115,21 @@ func more(n int) string {
 	return fmt.Sprintf(" (and %d more)", n)
 }
 
-// text returns the plain-text body, with one line for each alert.
-func (n *Notification) text() string {
-	var b strings.Builder
+// text returns the plain-text body.
+func (n *Notification) text() string { return strings.Join(append(n.alertLines(), n.footer()), "\n") }
+
+// alertLines returns one line for each alert.
+func (n *Notification) alertLines() (lines []string) {
 	if n.Test {
-		b.WriteString(testText + "\n")
+		lines = append(lines, testText)
 	}
 	for _, a := range n.Begun {
-		fmt.Fprintf(&b, "%s: %s\n", strings.ToUpper(string(a.Severity)), a.Summary)
+		lines = append(lines, strings.ToUpper(string(a.Severity))+": "+a.Summary)
 	}
 	for _, a := range n.Ended {
-		fmt.Fprintf(&b, "resolved after %s: %s\n", a.Ended.Sub(a.Since).Round(time.Second), a.Summary)
+		lines = append(lines, fmt.Sprintf("resolved after %s: %s", a.Ended.Sub(a.Since).Round(time.Second), a.Summary))
 	}
-	fmt.Fprintf(&b, "cluster %s (%s)", n.Domain, n.Cluster)
-	return b.String()
+	return lines
 }
+
+func (n *Notification) footer() string { return fmt.Sprintf("cluster %s (%s)", n.Domain, n.Cluster) }

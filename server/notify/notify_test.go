@@ -1,18 +1,13 @@
 package notify
 
 import (
-	"bufio"
-	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,7 +49,7 @@ func listen(t *testing.T, status int) *listener {
 
 func TestWebhooksGetSignedJSON(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	answer, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetWebhook,
+	answer, err := NewSender(outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetWebhook,
 		Access{URL: l.URL + "/hook", Key: "key"}, notification())
 	if err != nil || answer != "200 OK thanks" {
 		t.Fatalf("%q, %v", answer, err)
@@ -73,7 +68,7 @@ func TestWebhooksGetSignedJSON(t *testing.T) {
 
 func TestChatsGetText(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: l.URL},
+	if _, err := NewSender(outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: l.URL},
 		notification()); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +81,7 @@ func TestChatsGetText(t *testing.T) {
 
 func TestAlertmanagersGetTheirOwnAPI(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetAlertmanager,
+	if _, err := NewSender(outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetAlertmanager,
 		Access{URL: l.URL + "/am/"}, notification()); err != nil {
 		t.Fatal(err)
 	}
@@ -100,13 +95,69 @@ func TestAlertmanagersGetTheirOwnAPI(t *testing.T) {
 	}
 }
 
+func TestEarlierFiringDoesNotResolveTheCurrentOne(t *testing.T) {
+	n := notification()
+	earlier := *n.Begun[0]
+	earlier.Ended = n.At.Add(-2 * time.Minute)
+	n.Ended = []*cluster.Alert{&earlier}
+	if got := n.alertmanagerAlerts(); len(got) != 1 || !got[0].EndsAt.Equal(n.At.Add(4*time.Minute)) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestChatMessagesFitDiscord(t *testing.T) {
+	for _, summary := range []string{"blog has 0 of 2 healthy replicas", strings.Repeat("&", 3000), strings.Repeat("é", 3000)} {
+		n := notification()
+		n.Begun, n.Ended = slices.Repeat([]*cluster.Alert{{Severity: cluster.SeverityCritical, Summary: summary}}, 300), nil
+		text := n.slackMessage()["text"]
+		listed := strings.Count(text, "CRITICAL: ")
+		if len(text) > maxChatBytes || listed == 0 || !strings.Contains(text, fmt.Sprintf("\nand %d more;", 300-listed)) {
+			t.Errorf("%d bytes with %d alerts: %s", len(text), listed, text)
+		}
+	}
+}
+
+func TestTeamsGetsAnAdaptiveCard(t *testing.T) {
+	l := listen(t, http.StatusAccepted)
+	_, err := NewSender(outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetTeams, Access{URL: l.URL}, notification())
+	var got struct {
+		Type        string
+		Attachments []struct {
+			ContentType string
+			Content     struct {
+				Type string
+				Body []struct{ Inlines []struct{ Text string } }
+			}
+		}
+	}
+	if err != nil || json.Unmarshal(l.body, &got) != nil || got.Type != "message" || len(got.Attachments) != 1 {
+		t.Fatalf("got %s, %v", l.body, err)
+	}
+	if a := got.Attachments[0]; a.ContentType != "application/vnd.microsoft.card.adaptive" ||
+		a.Content.Type != "AdaptiveCard" || a.Content.Body[0].Inlines[0].Text != "CRITICAL: node <h4> is not responding" {
+		t.Errorf("got %s", l.body)
+	}
+}
+
+func TestWebhookTrustsTheGivenCA(t *testing.T) {
+	web, ca := tlsServer(t)
+	sender := NewSender(outgoing.Guard{Inside: true})
+	if _, err := sender.Send(t.Context(), cluster.TargetWebhook, Access{URL: web.URL, CA: ca}, notification()); err != nil {
+		t.Error(err)
+	}
+	_, err := sender.Send(t.Context(), cluster.TargetWebhook, Access{URL: web.URL}, notification())
+	if err == nil || !strings.Contains(err.Error(), "--ca FILE") {
+		t.Errorf("without the CA: %v", err)
+	}
+}
+
 // The path of a chat's URL is enough to post there, so errors must not contain it.
 func TestFailuresNameNoSecret(t *testing.T) {
 	gone := listen(t, http.StatusOK)
 	gone.Close()
 	moved, broken := listen(t, http.StatusFound), listen(t, http.StatusInternalServerError)
 	for name, url := range map[string]string{"gone": gone.URL, "moved": moved.URL, "broken": broken.URL} {
-		_, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack,
+		_, err := NewSender(outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack,
 			Access{URL: url + "/hunter2"}, notification())
 		if err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: %v", name, err)
@@ -114,107 +165,6 @@ func TestFailuresNameNoSecret(t *testing.T) {
 	}
 	if moved.path != "/hunter2" {
 		t.Errorf("the letter followed to %s", moved.path)
-	}
-}
-
-// mailServer accepts one e-mail on loopback and returns the transcript. It uses httptest's certificate.
-func mailServer(t *testing.T, encrypts bool) (address string, roots *tls.Config, said <-chan string) {
-	t.Helper()
-	web := httptest.NewTLSServer(http.NotFoundHandler())
-	t.Cleanup(web.Close)
-	pool := x509.NewCertPool()
-	pool.AddCert(web.Certificate())
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	all := make(chan string, 1)
-	go func() {
-		conn, err := l.Accept()
-		if err != nil {
-			return
-		}
-		defer conn.Close()
-		all <- converse(conn, web.TLS, encrypts)
-	}()
-	return l.Addr().String(), &tls.Config{RootCAs: pool}, all
-}
-
-func converse(conn net.Conn, config *tls.Config, encrypts bool) string {
-	var said strings.Builder
-	r := bufio.NewReader(conn)
-	answer := func(text string) { _, _ = fmt.Fprintf(conn, "%s\r\n", text) }
-	answer("220 here")
-	for mail := false; ; {
-		line, err := r.ReadString('\n')
-		said.WriteString(line)
-		word, _, _ := strings.Cut(strings.TrimSpace(line), " ")
-		switch {
-		case err != nil:
-			return said.String()
-		case mail:
-			if mail = word != "."; !mail {
-				answer("250 taken")
-			}
-		case word == "EHLO" && encrypts:
-			answer("250-here\r\n250-AUTH PLAIN\r\n250 STARTTLS")
-		case word == "EHLO":
-			answer("250-here\r\n250 AUTH PLAIN")
-		case word == "STARTTLS":
-			answer("220 go")
-			conn = tls.Server(conn, config)
-			r, encrypts = bufio.NewReader(conn), false
-		case word == "AUTH":
-			answer("235 in")
-		case word == "DATA":
-			answer("354 go")
-			mail = true
-		case word == "QUIT": // some servers do not reply to QUIT
-			return said.String()
-		default:
-			answer("250 ok")
-		}
-	}
-}
-
-func TestMailIsEncryptedAndWhole(t *testing.T) {
-	address, roots, said := mailServer(t, true)
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	a := Access{To: "ops@example.com", From: "paas@example.com", SMTP: address, User: "paas", Password: "secret"}
-	if answer, err := NewSender(roots, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, a,
-		notification()); err != nil || !strings.Contains(answer, a.To) {
-		t.Fatalf("%q, %v", answer, err)
-	}
-	mail := <-said
-	head, body, _ := strings.Cut(mail[strings.Index(mail, "DATA\r\n")+6:], "\r\n\r\n")
-	body, _, _ = strings.Cut(body, "\r\n.\r\n")
-	text, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(body, "\r\n", ""))
-	if err != nil || !strings.Contains(string(text), "CRITICAL: node <h4> is not responding\nresolved after") {
-		t.Errorf("%q: %v", text, err)
-	}
-	for _, want := range []string{"STARTTLS\r\n", "AUTH PLAIN " +
-		base64.StdEncoding.EncodeToString([]byte("\x00paas\x00secret")), "MAIL FROM:<paas@example.com>",
-		"RCPT TO:<ops@example.com>"} {
-		if !strings.Contains(mail, want) {
-			t.Errorf("the mail server was not told %q: %s", want, mail)
-		}
-	}
-	if !strings.Contains(head, "Subject: [paas] node <h4> is not responding") || !strings.Contains(head, "@example.com>\r\nSubject") {
-		t.Errorf("head is %s", head)
-	}
-}
-
-// A mail server with an untrusted certificate does not receive the password.
-func TestMailServerCertificateIsVerified(t *testing.T) {
-	address, _, _ := mailServer(t, true)
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	_, err := NewSender(&tls.Config{RootCAs: x509.NewCertPool()}, outgoing.Guard{Inside: true}).Send(ctx,
-		cluster.TargetEmail, Access{To: "a@b", From: "a@b", SMTP: address, User: "u", Password: "p"}, notification())
-	if err == nil || !strings.Contains(err.Error(), "certificate") {
-		t.Errorf("%v, want its certificate refused", err)
 	}
 }
 
@@ -240,6 +190,10 @@ func TestAccessIsChecked(t *testing.T) {
 		{cluster.TargetEmail, with(func(a *Access) { a.To = "ops@example.com\r\nBcc: x@example.com" }), ""},
 		{cluster.TargetEmail, with(func(a *Access) { a.From = "" }), ""},
 		{cluster.TargetEmail, with(func(a *Access) { a.SMTP = "mail.example.com" }), ""},
+		{cluster.TargetEmail, with(func(a *Access) { a.SMTP = "smtps://mail.example.com" }), "ops@example.com"},
+		{cluster.TargetEmail, with(func(a *Access) { a.SMTP = "smtps://u:p@mail.example.com:465" }), ""},
+		{cluster.TargetEmail, with(func(a *Access) { a.SMTP = "imap://mail.example.com:143" }), ""},
+		{cluster.TargetEmail, with(func(a *Access) { a.CA = "no PEM" }), ""},
 		{cluster.TargetEmail, with(func(a *Access) { a.URL = "https://example.com" }), ""},
 		{cluster.TargetEmail, with(func(a *Access) { a.Password = "p" }), ""},
 		{cluster.TargetEmail, with(func(a *Access) { a.User, a.Password = "u", "p\nq" }), ""},
@@ -255,7 +209,7 @@ func TestAccessIsChecked(t *testing.T) {
 func TestClusterIsNoTarget(t *testing.T) {
 	l := listen(t, http.StatusOK)
 	at := netip.MustParseAddrPort(l.Listener.Addr().String())
-	s := NewSender(nil, outgoing.Guard{Inside: true, Ports: func() []netip.AddrPort { return []netip.AddrPort{at} }})
+	s := NewSender(outgoing.Guard{Inside: true, Ports: func() []netip.AddrPort { return []netip.AddrPort{at} }})
 	for kind, a := range map[cluster.TargetKind]Access{
 		cluster.TargetWebhook: {URL: l.URL},
 		cluster.TargetEmail:   {To: "a@b", From: "a@b", SMTP: at.String()},

@@ -3,12 +3,10 @@ package notify
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -19,28 +17,13 @@ import (
 )
 
 // Sender sends notifications. It is safe for concurrent use and keeps no idle connections.
-type Sender struct {
-	client *http.Client
-	tls    *tls.Config
-	dialer *net.Dialer
-}
+type Sender struct{ guard outgoing.Guard }
 
 // dialTimeout limits connecting to a target.
 const dialTimeout = 5 * time.Second
 
-// NewSender returns a Sender that connects only to addresses that g allows. It verifies servers with config, or with
-// the system's root CAs if config is nil.
-func NewSender(config *tls.Config, g outgoing.Guard) *Sender {
-	if config == nil {
-		config = &tls.Config{MinVersion: tls.VersionTLS12}
-	}
-	return &Sender{tls: config, dialer: g.Dialer(dialTimeout), client: &http.Client{
-		Transport: g.Transport(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true,
-			ForceAttemptHTTP2: true}, dialTimeout),
-		// Notifications go only to the configured address.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
-}
+// NewSender returns a Sender that connects only to addresses that g allows.
+func NewSender(g outgoing.Guard) *Sender { return &Sender{guard: g} }
 
 // Send sends one notification and returns a summary of the response. Its errors contain no secrets.
 func (s *Sender) Send(ctx context.Context, kind cluster.TargetKind, a Access, l Notification) (answer string, err error) {
@@ -48,43 +31,60 @@ func (s *Sender) Send(ctx context.Context, kind cluster.TargetKind, a Access, l 
 	case cluster.TargetEmail:
 		return s.mail(ctx, a, l)
 	case cluster.TargetSlack:
-		return s.post(ctx, a.URL, "", l.At, map[string]string{"text": slackText(&l)})
+		return s.post(ctx, a, l.At, l.slackMessage())
+	case cluster.TargetTeams:
+		return s.post(ctx, a, l.At, l.teamsMessage())
 	case cluster.TargetAlertmanager:
-		return s.post(ctx, strings.TrimSuffix(a.URL, "/")+"/api/v2/alerts", "", l.At, l.alertmanagerAlerts())
+		a.URL = strings.TrimSuffix(a.URL, "/") + "/api/v2/alerts"
+		return s.post(ctx, a, l.At, l.alertmanagerAlerts())
 	}
-	return s.post(ctx, a.URL, a.Key, l.At, l.webhookBody())
+	return s.post(ctx, a, l.At, l.webhookBody())
 }
 
-// slackText escapes the text, so that Slack does not read a summary as a link or a channel mention.
-func slackText(l *Notification) string {
-	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(l.text())
+// statusError is a response other than 2xx.
+type statusError struct {
+	status int
+	text   string
 }
 
-func (s *Sender) post(ctx context.Context, address, key string, at time.Time, content any) (string, error) {
+func (e *statusError) Error() string { return "it responded with " + e.text }
+
+// MayBeTooLarge reports whether a notification with fewer alerts may succeed after err. Some chats respond to a long
+// message with 400 instead of 413.
+func MayBeTooLarge(err error) bool {
+	e, ok := errors.AsType[*statusError](err)
+	return ok && (e.status == http.StatusBadRequest || e.status == http.StatusRequestEntityTooLarge)
+}
+
+func (s *Sender) post(ctx context.Context, a Access, at time.Time, content any) (string, error) {
 	body, err := json.Marshal(content)
 	if err != nil {
 		return "", fmt.Errorf("encode alerts: %w", err)
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, a.URL, bytes.NewReader(body))
 	if err != nil {
 		return "", errors.New("its URL is not valid")
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "paas")
-	outgoing.Sign(req.Header, key, at, body)
-	resp, err := s.client.Do(req)
+	outgoing.Sign(req.Header, a.Key, at, body)
+	transport := &http.Transport{TLSClientConfig: a.tlsConfig(), DisableKeepAlives: true, ForceAttemptHTTP2: true}
+	client := &http.Client{Transport: s.guard.Transport(transport, dialTimeout),
+		// Notifications go only to the configured address.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	resp, err := client.Do(req)
 	if err != nil {
 		var in *url.Error
 		if errors.As(err, &in) {
 			err = in.Err // without the URL, which may be the secret
 		}
-		return "", err
+		return "", outgoing.Explain(err)
 	}
 	defer resp.Body.Close()
 	said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only the status decides success
 	answer := strings.TrimSpace(resp.Status + " " + outgoing.Excerpt(string(said)))
 	if resp.StatusCode/100 != 2 {
-		return "", fmt.Errorf("it responded with %s", answer)
+		return "", &statusError{resp.StatusCode, answer}
 	}
 	return answer, nil
 }

@@ -1,0 +1,51 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+)
+
+const (
+	// maxChatBytes limits the text of a chat message. Discord refuses more than 2,000 characters.
+	maxChatBytes = 1900
+	// maxChatLine limits the line of one alert before it is escaped, which makes it up to 5 times as long.
+	maxChatLine = 280
+)
+
+// chatLines returns the escaped lines of a chat message. Alerts that do not fit are only counted.
+func (n *Notification) chatLines(escape func(string) string) []string {
+	all := n.alertLines()
+	left := maxChatBytes - len(n.footer()) - len("and 100000 more; list them with: paas alerts\n")
+	var lines []string
+	for i, line := range all {
+		if len(line) > maxChatLine {
+			line = strings.ToValidUTF8(line[:maxChatLine], "") + "…"
+		}
+		line = escape(line)
+		if left -= len(line) + 1; left < 0 {
+			lines = append(lines, fmt.Sprintf("and %d more; list them with: paas alerts", len(all)-i))
+			break
+		}
+		lines = append(lines, line)
+	}
+	return append(lines, n.footer())
+}
+
+// slackMessage escapes the text, so that Slack does not read a summary as a link or a channel mention.
+func (n *Notification) slackMessage() map[string]string {
+	escape := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
+	return map[string]string{"text": strings.Join(n.chatLines(escape), "\n")}
+}
+
+// teamsMessage returns an Adaptive Card, the only body that a Teams workflow posts. A TextRun is not read as Markdown.
+func (n *Notification) teamsMessage() map[string]any {
+	type object = map[string]any
+	var blocks []object
+	for _, line := range n.chatLines(func(line string) string { return line }) {
+		blocks = append(blocks, object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": line}}})
+	}
+	card := object{"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard",
+		"version": "1.2", "body": blocks}
+	return object{"type": "message",
+		"attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "content": card}}}
+}
