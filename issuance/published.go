@@ -11,7 +11,7 @@ import (
 )
 
 // Published reports whether CAs can see a TXT record: all name servers of the zone have it, or resolver (IP:port) has
-// it if that is set. It returns an error if a server did not respond.
+// it if that is set. It returns an error if a server did not respond, and a *DelegationError if name is not in zone.
 func Published(ctx context.Context, resolver, zone, name, value string) (bool, error) {
 	servers := []string{resolver}
 	if resolver == "" {
@@ -33,7 +33,7 @@ func Published(ctx context.Context, resolver, zone, name, value string) (bool, e
 			txt, ok := rr.(*dns.TXT)
 			return ok && strings.Join(txt.Txt, "") == value
 		}) {
-			return false, nil
+			return false, CheckDelegation(response, zone, name)
 		}
 	}
 	return len(servers) > 0, nil

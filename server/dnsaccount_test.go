@@ -109,7 +109,8 @@ func newPublicHost(t *testing.T, acme mesh.ACMESettings) *host {
 func TestDNSAccountsAreVerified(t *testing.T) {
 	t.Parallel()
 	z := startZone(t)
-	h := newPublicHost(t, mesh.ACMESettings{Directory: "https://" + heldport.Address(t) + "/dir", Email: "ops@example.com"}) // nothing listens there
+	h := newPublicHost(t, mesh.ACMESettings{Directory: "https://" + heldport.Address(t) + "/dir", // nothing listens there
+		Email: "ops@example.com", Resolver: z.address})
 	in := api.SetDNSAccount{Provider: cluster.DNSUpdates, KeyID: "paas", Server: z.address, Secret: "d3Jvbmc="}
 	_, err := h.client.SetDNSAccount(t.Context(), in)
 	if e := wantKind(t, err, cluster.KindConflict, "dns_account"); !strings.Contains(e.Reason, z.address) {
@@ -123,7 +124,7 @@ func TestDNSAccountsAreVerified(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a.Provider != cluster.DNSUpdates || len(a.Secret.Box) > 0 || len(a.OrderKey.Box) > 0 {
+	if a.Provider != cluster.DNSUpdates || len(a.Secret.Box) > 0 || len(a.OrderKey.Box) > 0 || a.Warning != "" {
 		t.Errorf("answer: %+v", a)
 	}
 	if records, updates := z.counts(); records != 0 || updates != 2 {

@@ -26,8 +26,11 @@ func dnsAccountVerb() *command.Verb {
 				Needs: command.NeedsServer, Changes: true, Run: setDNSAccount,
 				About: "PROVIDER is one of " + strings.Join(cluster.DNSProviders(), ", ") +
 					".\n" +
-					"The credentials are tested immediately by creating and deleting a record. The secret is stored\n" +
-					"encrypted and never shown.",
+					"The credentials are tested immediately by creating, looking up and deleting a record. The secret is\n" +
+					"stored encrypted and never shown. If _acme-challenge.DOMAIN is delegated by CNAME or NS records,\n" +
+					"the account needs access only to the zone that they point to.\n" +
+					"A Route 53 key needs ListHostedZonesByName, ListResourceRecordSets, ChangeResourceRecordSets and\n" +
+					"GetChange.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "secret", Value: "-",
 						Usage: "`SECRET`: API token, secret access key (route53) or TSIG key (rfc2136); - prompts " +
@@ -87,6 +90,9 @@ func setDNSAccount(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(a, func(o *display.Output) {
 		o.Done("%s accepted a test record; ordering the certificate for %s", a.Provider, a.Host)
+		if a.Warning != "" {
+			o.Warnf("%s", api.OneLine(a.Warning))
+		}
 		o.Next("paas certs dns")
 	})
 }

@@ -15,8 +15,6 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"paas/api/mesh"
-	"paas/issuance"
-	"paas/server/control"
 	"paas/server/zones"
 )
 
@@ -24,7 +22,8 @@ const (
 	// propagationTimeout limits the wait for a TXT record. The CA is asked to validate afterwards in any case, because
 	// the zone's name servers may be unreachable from here.
 	propagationTimeout = 2 * time.Minute
-	propagationPoll    = 2 * time.Second
+	// removalTimeout limits removing a record, which is asynchronous at some providers.
+	removalTimeout = 30 * time.Second
 )
 
 // orderByDNS orders a certificate for host and returns its chain. mine is the ACME account key. If the first CA fails
@@ -107,48 +106,39 @@ type dnsSolver struct {
 	account  zones.Account
 	resolver string
 	log      *slog.Logger
-	zone     string // set by Present
-}
-
-func challengeRecord(c acme.Challenge) zones.Record {
-	return zones.Record{Name: c.DNS01TXTRecordName(), Value: c.DNS01KeyAuthorization()}
+	record   *zones.Challenge // set by Present
 }
 
 // Present writes the record.
 func (s *dnsSolver) Present(ctx context.Context, c acme.Challenge) (err error) {
-	r := challengeRecord(c)
-	if s.zone, err = s.account.Zone(ctx, r.Name); err != nil {
-		return err
-	}
-	return s.account.Add(ctx, s.zone, r)
+	r := zones.Record{Name: c.DNS01TXTRecordName(), Value: c.DNS01KeyAuthorization()}
+	s.record, err = zones.Present(ctx, s.account, s.resolver, r)
+	return err
 }
 
-// Wait returns once the zone's servers have the record.
-func (s *dnsSolver) Wait(ctx context.Context, c acme.Challenge) error {
+// Wait returns once the zone's servers have the record. It fails if the validation certainly would.
+func (s *dnsSolver) Wait(ctx context.Context, _ acme.Challenge) error {
 	bounded, cancel := context.WithTimeout(ctx, propagationTimeout)
 	defer cancel()
-	again := time.NewTicker(propagationPoll)
-	defer again.Stop()
-	for r := challengeRecord(c); ; {
-		there, err := issuance.Published(bounded, s.resolver, s.zone, r.Name, r.Value)
-		if there {
-			return nil
-		}
-		select {
-		case <-again.C:
-		case <-bounded.Done():
-			s.log.Warn("DNS record not seen", "host", r.Name, "err", err)
-			return ctx.Err()
-		}
+	err := s.record.Wait(bounded)
+	if errors.Is(err, zones.ErrNotSeen) {
+		s.log.Warn("DNS record not seen", "host", s.record.Name, "err", err)
+		return ctx.Err()
 	}
+	return err
 }
 
 // CleanUp removes the record.
-func (s *dnsSolver) CleanUp(ctx context.Context, c acme.Challenge) error {
-	if s.zone == "" {
+func (s *dnsSolver) CleanUp(ctx context.Context, _ acme.Challenge) error {
+	if s.record == nil {
 		return nil
 	}
-	ctx, cancel := control.CleanupContext(ctx)
+	return removeRecord(ctx, s.record)
+}
+
+// removeRecord removes a record even if ctx is done.
+func removeRecord(ctx context.Context, c *zones.Challenge) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removalTimeout)
 	defer cancel()
-	return s.account.Remove(ctx, s.zone, challengeRecord(c))
+	return c.Remove(ctx)
 }

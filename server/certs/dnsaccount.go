@@ -1,9 +1,12 @@
 package certs
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
+	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -11,7 +14,6 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
-	"paas/server/control"
 	"paas/server/zones"
 	"paas/store/command"
 )
@@ -95,15 +97,20 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	if a.OrderKey, err = s.newOrderKey(st); err != nil {
 		return nil, err
 	}
-	if err := s.testAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
+	name := challengeLabel + string(st.Settings().Domain)
+	warning, err := s.testAccount(ctx, &a, name)
+	if err != nil {
 		return nil, no.Because("%v", err).
-			WithHint("check that the key can change DNS records of " + issuance.Registered(string(st.Settings().Domain)) +
-				", then set it again")
+			WithHint("check that the key can change the TXT record " + name + ", or its CNAME's target, then set it again")
 	}
 	if _, err := s.Store.Propose(ctx, command.SetDNSAccount{By: s.By(ctx), Account: a}); err != nil {
 		return nil, err
 	}
-	return s.DNSAccount(ctx)
+	info, err := s.DNSAccount(ctx)
+	if err == nil {
+		info.Warning = warning
+	}
+	return info, err
 }
 
 // newOrderKey returns the encrypted ACME account key. It generates a key only if the cluster has no DNS account yet.
@@ -118,23 +125,27 @@ func (m *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	return m.Sealer.Seal(text, orderKeyPurpose)
 }
 
-// testAccount checks the account's permissions by adding and removing a TXT record at name.
-func (s *certificateService) testAccount(ctx context.Context, a *cluster.DNSAccount, name string) error {
+// testTimeout limits the wait for the test record, for which a user is waiting.
+const testTimeout = 10 * time.Second
+
+// testAccount adds a TXT record at name, looks it up and removes it. A record that does not appear in time is only a
+// warning, because some providers take minutes.
+func (s *certificateService) testAccount(ctx context.Context, a *cluster.DNSAccount, name string) (warning string, err error) {
 	account, err := s.zoneAccount(a)
 	if err != nil {
-		return err
+		return "", err
 	}
-	zone, err := account.Zone(ctx, name)
+	record, err := zones.Present(ctx, account, s.cfg.ACME.Resolver, zones.Record{Name: name, Value: "paas-" + rand.Text()})
 	if err != nil {
-		return err
+		return "", err
 	}
-	r := zones.Record{Name: name, Value: "paas-" + rand.Text()}
-	if err := account.Add(ctx, zone, r); err != nil {
-		return err
-	}
-	ctx, cancel := control.CleanupContext(ctx)
+	bounded, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
-	return account.Remove(ctx, zone, r)
+	if err = record.Wait(bounded); errors.Is(err, zones.ErrNotSeen) {
+		warning, err = fmt.Sprintf("the test record %s did not appear in DNS within %s; if the order fails, check that "+
+			"the domain uses this provider's name servers", record.Name, testTimeout), nil
+	}
+	return warning, cmp.Or(err, removeRecord(ctx, record))
 }
 
 func (s *certificateService) RemoveDNSAccount(ctx context.Context) error {

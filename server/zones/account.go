@@ -20,10 +20,14 @@ type Record struct{ Name, Value string }
 type Account interface {
 	// Zone returns the zone that contains name, without a trailing dot. Errors include the provider's message.
 	Zone(ctx context.Context, name string) (string, error)
-	// Add adds r to a zone. Other values of the same name are kept, except at Route 53.
-	Add(ctx context.Context, zone string, r Record) error
+	// Add adds r to a zone and keeps other values of the same name. The Progress is nil unless the provider reports one.
+	Add(ctx context.Context, zone string, r Record) (Progress, error)
+	// Remove removes only the value of r.
 	Remove(ctx context.Context, zone string, r Record) error
 }
+
+// Progress asks a provider whether a change has reached all of its name servers.
+type Progress func(ctx context.Context) (done bool, err error)
 
 // Config configures the connections to DNS providers.
 type Config struct {
@@ -50,7 +54,7 @@ func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, er
 	}
 	switch a.Provider {
 	case cluster.DNSCloudflare:
-		return cloudflare{at("https://api.cloudflare.com/client/v4")}, nil
+		return newCloudflare(at(cloudflareAPI), secret), nil
 	case cluster.DNSDigitalOcean:
 		return digitalOcean{at("https://api.digitalocean.com/v2")}, nil
 	case cluster.DNSHetzner:
@@ -65,15 +69,19 @@ func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, er
 	return nil, fmt.Errorf("unknown provider %.40q", a.Provider)
 }
 
-// parents returns the zones that could contain name, longest first.
-func parents(name string) (all []string) {
-	for {
-		_, rest, ok := strings.Cut(name, ".")
-		if !ok || !strings.Contains(rest, ".") {
-			return all
+// findZone returns the longest of name and its parents for which has reports true. The name itself is a zone if it is
+// delegated by NS records.
+func findZone(name string, has func(zone string) (bool, error)) (string, error) {
+	for zone := name; strings.Contains(zone, "."); _, zone, _ = strings.Cut(zone, ".") {
+		found, err := has(zone)
+		switch {
+		case hasStatus(err, http.StatusNotFound):
+		case zone == name && hasStatus(err, http.StatusBadRequest, http.StatusUnprocessableEntity): // for its underscore
+		case found || err != nil:
+			return zone, err
 		}
-		all, name = append(all, rest), rest
 	}
+	return "", noZone(name)
 }
 
 // noZone returns the error for an account that has no zone for name.

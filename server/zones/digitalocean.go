@@ -10,16 +10,13 @@ import (
 type digitalOcean struct{ apiClient }
 
 func (d digitalOcean) Zone(ctx context.Context, name string) (string, error) {
-	for _, zone := range parents(name) {
-		if err := d.call(ctx, http.MethodGet, "/domains/"+zone, nil, nil); !isNotFound(err) {
-			return zone, err
-		}
-	}
-	return "", noZone(name)
+	return findZone(name, func(zone string) (bool, error) {
+		return true, d.call(ctx, http.MethodGet, "/domains/"+zone, nil, nil)
+	})
 }
 
-func (d digitalOcean) Add(ctx context.Context, zone string, r Record) error {
-	return d.call(ctx, http.MethodPost, "/domains/"+zone+"/records",
+func (d digitalOcean) Add(ctx context.Context, zone string, r Record) (Progress, error) {
+	return nil, d.call(ctx, http.MethodPost, "/domains/"+zone+"/records",
 		map[string]any{"type": "TXT", "name": relativeName(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
 }
 
@@ -35,8 +32,11 @@ func (d digitalOcean) Remove(ctx context.Context, zone string, r Record) error {
 		return err
 	}
 	for _, x := range found.Records {
-		if x.Data == r.Value {
-			return d.call(ctx, http.MethodDelete, fmt.Sprintf("/domains/%s/records/%d", zone, x.ID), nil, nil)
+		if x.Data != r.Value { // a repeated request may have added the value twice
+			continue
+		}
+		if err := d.call(ctx, http.MethodDelete, fmt.Sprintf("/domains/%s/records/%d", zone, x.ID), nil, nil); err != nil {
+			return err
 		}
 	}
 	return nil

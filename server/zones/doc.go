@@ -1,3 +1,4 @@
-// Package zones adds and removes TXT records at DNS providers, for ACME dns-01 challenges. It calls the providers' APIs
-// directly, because it needs only a few requests and their SDKs are large.
+// Package zones adds and removes TXT records at DNS providers, for ACME dns-01 challenges. Every request passes the
+// guard of package outgoing. That rules out lego, which finds zones with its own resolver, and libdns' provider for
+// Route 53, which takes no HTTP client; they would also add 4.4 MB and 3.0 MB to the binary.
 package zones

@@ -9,14 +9,18 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"paas/server/outgoing"
+	"paas/wait"
 )
 
 const (
 	// requestTimeout limits one request to a provider.
 	requestTimeout = 20 * time.Second
+	// maxAttempts limits the attempts of one request. The delays between them add up to 10 s.
+	maxAttempts = 5
 	// maxResponseBytes limits how much of a response body is read.
 	maxResponseBytes = 1 << 20
 )
@@ -31,6 +35,7 @@ type apiClient struct {
 // apiError is an error response of a provider.
 type apiError struct {
 	status  int
+	code    string // Route 53's name for the error
 	message string
 }
 
@@ -41,10 +46,19 @@ func (e *apiError) Error() string {
 	return fmt.Sprintf("the provider responded: %s (HTTP %d)", e.message, e.status)
 }
 
-// isNotFound reports whether err is a 404 response.
-func isNotFound(err error) bool {
-	var no *apiError
-	return errors.As(err, &no) && no.status == http.StatusNotFound
+// hasStatus reports whether err is a response with one of the given status codes.
+func hasStatus(err error, statuses ...int) bool {
+	no, ok := errors.AsType[*apiError](err)
+	return ok && slices.Contains(statuses, no.status)
+}
+
+// isTemporary reports whether a request may succeed if it is repeated. Hetzner responds with 409 or 423 while another
+// change of the zone runs, and Route 53 with 400.
+func isTemporary(err error) bool {
+	no, ok := errors.AsType[*apiError](err)
+	return ok && (no.code == "Throttling" || no.code == "PriorRequestNotComplete") ||
+		hasStatus(err, http.StatusConflict, http.StatusLocked, http.StatusTooManyRequests, http.StatusBadGateway,
+			http.StatusServiceUnavailable, http.StatusGatewayTimeout)
 }
 
 // call sends in as JSON and decodes the response into out. Either may be nil.
@@ -66,7 +80,17 @@ func (c apiClient) call(ctx context.Context, method, path string, in, out any) e
 	return nil
 }
 
+// send returns the body of a successful response. It repeats the request after temporary errors.
 func (c apiClient) send(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
+	for attempt := 1; ; attempt++ {
+		answer, err := c.sendOnce(ctx, method, path, kind, body)
+		if !isTemporary(err) || attempt == maxAttempts || wait.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
+			return answer, err
+		}
+	}
+}
+
+func (c apiClient) sendOnce(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -87,7 +111,11 @@ func (c apiClient) send(ctx context.Context, method, path, kind string, body []b
 		return nil, fmt.Errorf("read the provider's response: %w", err)
 	}
 	if resp.StatusCode >= 300 {
-		return nil, &apiError{resp.StatusCode, outgoing.Excerpt(errorMessage(answer))}
+		var x struct {
+			Code string `xml:"Error>Code"`
+		}
+		_ = xml.Unmarshal(answer, &x) // other providers send JSON
+		return nil, &apiError{resp.StatusCode, x.Code, outgoing.Excerpt(errorMessage(answer))}
 	}
 	return answer, nil
 }
@@ -111,9 +139,10 @@ func errorMessage(answer []byte) string {
 	}
 	var x struct {
 		Message string `xml:"Error>Message"`
+		InBatch string `xml:"Messages>Message"`
 	}
-	if xml.Unmarshal(answer, &x) == nil && x.Message != "" {
-		return x.Message
+	if xml.Unmarshal(answer, &x) == nil && x.Message+x.InBatch != "" {
+		return x.Message + x.InBatch
 	}
 	return string(answer)
 }
