@@ -102,7 +102,11 @@ func providerError(code string) error {
 	if len(code) > 50 || strings.Trim(code, "abcdefghijklmnopqrstuvwxyz_") != "" {
 		return e.Because("the identity provider refused the request")
 	}
-	return e.Because("the identity provider returned: %s", strings.ReplaceAll(code, "_", " "))
+	e = e.Because("the identity provider returned: %s", strings.ReplaceAll(code, "_", " "))
+	if code == "invalid_scope" {
+		return e.WithHint("ask an owner of this cluster to set the provider again with --scopes email,profile")
+	}
+	return e
 }
 
 // signInFailed shows the login page again with the error.
@@ -147,6 +151,12 @@ func setProvider(ctx context.Context, v *visit) (string, error) {
 	in.Issuer, in.Name, in.ClientID, in.ClientSecret = field("issuer"), field("name"), field("client"),
 		cluster.Redacted(field("secret"))
 	in.Domains, in.TrustEmail = strings.Fields(field("domains")), field("trust") != ""
+	in.GitHub = field("github") != ""
+	if in.Issuer == p.Issuer {
+		in.Scopes = p.Scopes
+	} else if in.GitHub || strings.TrimRight(in.Issuer, "/") == cluster.GitHubURL {
+		in.GroupsClaim = "" // it belongs to the previous provider, and the form cannot change it
+	}
 	if err := in.Default.UnmarshalText([]byte(field("default"))); err != nil {
 		return "", err
 	}

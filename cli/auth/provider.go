@@ -15,7 +15,7 @@ import (
 
 func providerVerb() *command.Verb {
 	return &command.Verb{Name: "provider", Summary: "manage SSO through an identity provider",
-		About: "Works with Keycloak, Authentik, Dex, Google, Entra and other OpenID Connect (OIDC) providers.",
+		About: "Works with GitHub, and with Keycloak, Authentik, Dex, Google, Entra and other OpenID Connect (OIDC)\nproviders.",
 		Examples: []string{"paas users provider",
 			"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --default viewer"},
 		Verbs: []*command.Verb{
@@ -25,7 +25,11 @@ func providerVerb() *command.Verb {
 				Needs: command.NeedsServer, Changes: true, Run: setProvider,
 				About: "URL is the issuer or its OpenID configuration URL. Groups are mapped to roles at every sign-in;\n" +
 					"where no group is mapped, manually assigned roles are kept. If you omit --client-secret, the stored\n" +
-					"secret is kept as long as URL and --client-id are unchanged.",
+					"secret is kept as long as URL and --client-id are unchanged.\n" +
+					"For GitHub, create an OAuth app with one redirect URL as its callback URL, and use https://github.com.\n" +
+					"Groups are ORG and ORG/TEAM; an organization that restricts OAuth apps must approve the app. Users\n" +
+					"are matched by any verified email address. GitHub never verifies an address again, so prefer\n" +
+					"--group to --domain.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "client-id", Usage: "`ID`: this cluster's OAuth client ID"},
 					&cli.StringFlag{Name: "client-secret", Usage: "`SECRET`: OAuth client secret; - prompts for it or reads stdin"},
@@ -38,11 +42,15 @@ func providerVerb() *command.Verb {
 					&cli.StringFlag{Name: "name", Usage: "`NAME`: label on the sign-in page; defaults to the provider's host name"},
 					&cli.StringFlag{Name: "groups-claim",
 						Usage: "`CLAIM`: token claim that lists a user's groups; defaults to groups"},
+					&cli.StringFlag{Name: "scopes",
+						Usage: "`LIST`: comma-separated OIDC scopes; defaults to email,profile, plus groups with --group"},
+					&cli.BoolFlag{Name: "github", Usage: "URL is a GitHub Enterprise server"},
 					&cli.BoolFlag{Name: "trust-email",
 						Usage: "treat email addresses as verified even if the provider does not mark them so"},
 					&cli.DurationFlag{Name: "session", Usage: "`DURATION`: lifetime of sessions and tokens obtained through SSO; defaults to 24h"},
 					&cli.StringFlag{Name: "ca", Usage: "`FILE`: trust only these CA certificates for the provider"},
 				}, Examples: []string{"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --group ops=operator --group blog-team=developer@blog",
+					"paas users provider set https://github.com --client-id ID --client-secret - --group acme/ops=operator",
 					"paas users provider set https://accounts.google.com --client-id ID --client-secret - --default viewer --domain example.com"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the identity provider and disable SSO",
 				Needs: command.NeedsServer, Changes: true, Run: removeProvider, Examples: []string{"paas users provider remove"}},
@@ -72,6 +80,9 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 func printProvider(o *display.Output, p *api.ProviderInfo) {
 	rows := [][]string{{"name", api.OneLine(p.Name)}, {"address", api.OneLine(p.Issuer)},
 		{"client ID", api.OneLine(p.ClientID)}}
+	if len(p.Scopes) > 0 {
+		rows = append(rows, []string{"scopes", api.OneLine(strings.Join(p.Scopes, ","))})
+	}
 	for _, g := range p.Groups {
 		rows = append(rows, []string{"group " + api.OneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
 	}
@@ -91,8 +102,9 @@ func printProvider(o *display.Output, p *api.ProviderInfo) {
 
 func setProvider(ctx context.Context, in *command.Invocation) error {
 	body := api.SetProvider{Issuer: in.Arg(0), Name: in.String("name"), ClientID: in.String("client-id"),
-		GroupsClaim: in.String("groups-claim"),
-		Domains:     in.StringSlice("domain"), TrustEmail: in.Bool("trust-email"), Session: in.Duration("session")}
+		GroupsClaim: in.String("groups-claim"), GitHub: in.Bool("github"),
+		Scopes:  strings.Fields(strings.ReplaceAll(in.String("scopes"), ",", " ")),
+		Domains: in.StringSlice("domain"), TrustEmail: in.Bool("trust-email"), Session: in.Duration("session")}
 	if err := cluster.ValidateIssuer(body.Issuer); err != nil {
 		return err
 	}

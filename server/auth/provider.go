@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -64,10 +65,7 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 	if err != nil {
 		return nil, err
 	}
-	p := cluster.Provider{Issuer: in.Issuer, Name: cmp.Or(in.Name, providerName(in.Issuer)), ClientID: in.ClientID,
-		CA: in.CA, Groups: in.Groups, GroupsClaim: cmp.Or(in.GroupsClaim, "groups"),
-		Default: in.Default, Domains: in.Domains, TrustEmail: in.TrustEmail,
-		Session: cmp.Or(in.Session, cluster.DefaultProviderSession)}
+	p := newProvider(in)
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
@@ -79,8 +77,14 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 			return nil, err
 		}
 	}
-	if p.Issuer, err = s.provider.Discover(ctx, p.Issuer, p.CA); err != nil {
-		return nil, err
+	if (p.GitHub || len(p.Scopes) > 0) && st.Settings().FeatureLevel < cluster.LevelProviderOptions {
+		return nil, cluster.Conflict("upgrade", "the identity provider was not set").
+			Because("not all servers support GitHub and --scopes yet").WithHint("upgrade all servers, then try again")
+	}
+	if !p.GitHub {
+		if p.Issuer, err = s.provider.Discover(ctx, p.Issuer, p.CA); err != nil {
+			return nil, err
+		}
 	}
 	if p.Default > cluster.RoleNone && len(p.Domains) == 0 && hasOpenSignup(p.Issuer) {
 		return nil, cluster.Invalid("domains", "the default role requires an email domain").
@@ -96,16 +100,60 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 	case old != nil && old.Issuer == p.Issuer && old.ClientID == p.ClientID:
 		p.ClientSecret = old.ClientSecret
 	}
+	if err := s.checkGitHub(ctx, &p); err != nil {
+		return nil, err
+	}
 	if _, err := s.Store.Propose(ctx, command.SetProvider{By: s.By(ctx), Provider: p}); err != nil {
 		return nil, err
 	}
 	return s.Provider(ctx)
 }
 
+// newProvider returns the settings of in with their defaults, and without the secret.
+func newProvider(in api.SetProvider) cluster.Provider {
+	p := cluster.Provider{Issuer: in.Issuer, ClientID: in.ClientID, CA: in.CA, Groups: slices.Clone(in.Groups),
+		GroupsClaim: cmp.Or(in.GroupsClaim, "groups"), Scopes: in.Scopes, Default: in.Default, Domains: in.Domains,
+		TrustEmail: in.TrustEmail, Session: cmp.Or(in.Session, cluster.DefaultProviderSession)}
+	// GitHub's names are not case-sensitive.
+	if address := strings.ToLower(strings.TrimRight(in.Issuer, "/")); in.GitHub || address == cluster.GitHubURL {
+		p.GitHub, p.Issuer, p.Name = true, address, "GitHub"
+		for i := range p.Groups {
+			p.Groups[i].Group = strings.ToLower(p.Groups[i].Group)
+		}
+	}
+	p.Name = cmp.Or(in.Name, p.Name, providerName(in.Issuer))
+	return p
+}
+
+// checkGitHub tests the credentials of p if it is a GitHub server.
+func (s *userService) checkGitHub(ctx context.Context, p *cluster.Provider) error {
+	if !p.GitHub {
+		return nil
+	}
+	secret, err := s.clientSecret(p)
+	if err != nil {
+		return err
+	}
+	if secret == "" {
+		return cluster.Invalid("client_secret", "GitHub requires a client secret").
+			WithHint("generate one on the OAuth app's page, and pass it: --client-secret -")
+	}
+	return s.provider.CheckGitHub(ctx, p, secret)
+}
+
+// clientSecret decrypts p's client secret; "" if it has none.
+func (s *userService) clientSecret(p *cluster.Provider) (string, error) {
+	if len(p.ClientSecret.Box) == 0 {
+		return "", nil
+	}
+	plain, err := s.Sealer.Open(p.ClientSecret, ProviderPurpose(p.Issuer))
+	return string(plain), err
+}
+
 // hasOpenSignup reports whether anyone can create an account at a provider. cluster.Provider checks for Google itself,
 // because commands in the Raft log depend on that check.
 func hasOpenSignup(issuer string) bool {
-	return issuer == "https://gitlab.com" ||
+	return issuer == "https://gitlab.com" || issuer == cluster.GitHubURL ||
 		issuer == "https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0" // personal Microsoft accounts
 }
 

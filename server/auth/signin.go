@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -76,13 +77,9 @@ func (s *userService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*a
 	if err := q.Check(p, in.State); err != nil {
 		return nil, err
 	}
-	secret := ""
-	if len(p.ClientSecret.Box) > 0 {
-		plain, err := s.Sealer.Open(p.ClientSecret, ProviderPurpose(p.Issuer))
-		if err != nil {
-			return nil, err
-		}
-		secret = string(plain)
+	secret, err := s.clientSecret(p)
+	if err != nil {
+		return nil, err
 	}
 	who, err := s.provider.Finish(ctx, p, secret, &q, in.Code.Reveal())
 	if err != nil {
@@ -96,6 +93,9 @@ func (s *userService) admit(
 	ctx context.Context, st *cluster.State, p *cluster.Provider, who *signin.User, browser string,
 ) (*api.NewToken, error) {
 	account := cluster.ProviderAccount{Issuer: p.Issuer, Subject: who.Subject}
+	if email := chooseEmail(st, p, who); email != "" {
+		who.Email, who.Claimed = email, email
+	}
 	name, had, err := matchUser(st, p, account, who)
 	if err != nil {
 		return nil, err
@@ -122,6 +122,25 @@ func (s *userService) admit(
 		return nil, noRoleError(st, p, who)
 	}
 	return &api.NewToken{Token: effectiveToken(st, made), Text: text}, nil
+}
+
+// chooseEmail returns the verified address that identifies who, or "". The primary address of a GitHub account is often
+// private, so that of an existing user is preferred, and then one in p's domains.
+func chooseEmail(st *cluster.State, p *cluster.Provider, who *signin.User) string {
+	best, bestRank := "", -1
+	for _, email := range append([]string{who.Email}, who.OtherEmails...) {
+		rank := 0
+		if _, err := st.User(cluster.UserName(email)); err == nil {
+			rank += 2
+		}
+		if _, domain, _ := strings.Cut(email, "@"); slices.Contains(p.Domains, domain) {
+			rank++
+		}
+		if email != "" && rank > bestRank {
+			best, bestRank = email, rank
+		}
+	}
+	return best
 }
 
 // matchUser returns the name and previous rights of the user of a provider account. It matches by account, then by

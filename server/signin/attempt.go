@@ -4,7 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -34,12 +37,15 @@ func loginError(format string, args ...any) *cluster.Error {
 
 // Begin starts a login and returns the URL of p's login page, which sends the browser back to redirect.
 func (c *Client) Begin(ctx context.Context, p *cluster.Provider, redirect string) (address string, q *Attempt, err error) {
+	q = &Attempt{Issuer: p.Issuer, Redirect: redirect, State: rand.Text(), Nonce: rand.Text(),
+		Verifier: oauth2.GenerateVerifier()}
+	if p.GitHub {
+		return gitHubConfig(p, "", redirect).AuthCodeURL(q.State, oauth2.S256ChallengeOption(q.Verifier)), q, nil
+	}
 	x, err := c.cachedDiscovery(ctx, p, discoveryInterval)
 	if err != nil {
 		return "", nil, err
 	}
-	q = &Attempt{Issuer: p.Issuer, Redirect: redirect, State: rand.Text(), Nonce: rand.Text(),
-		Verifier: oauth2.GenerateVerifier()}
 	return x.oauthConfig(p, "", redirect).AuthCodeURL(q.State, oidc.Nonce(q.Nonce), oauth2.S256ChallengeOption(q.Verifier)), q, nil
 }
 
@@ -56,28 +62,22 @@ func (a *Attempt) Check(p *cluster.Provider, state string) error {
 
 // Finish exchanges the authorization code of an attempt for the user's identity.
 func (c *Client) Finish(ctx context.Context, p *cluster.Provider, secret string, q *Attempt, code string) (*User, error) {
+	if p.GitHub {
+		return c.finishAtGitHub(ctx, p, secret, q, code)
+	}
 	x, err := c.cachedDiscovery(ctx, p, discoveryMaxAge)
 	if err != nil {
 		return nil, err
 	}
 	ctx = oidc.ClientContext(ctx, x.client)
 	token, err := x.exchange(ctx, p, secret, q, code)
-	var no *oauth2.RetrieveError
-	if errors.As(err, &no) && no.ErrorCode != "" {
-		e := loginError("%s returned %s", p.Name, outgoing.Excerpt(no.ErrorCode+" "+no.ErrorDescription)).
-			Wrap(errors.New(no.ErrorCode))
-		if no.ErrorCode == unknownClient {
-			e = e.WithHint("ask an owner of this cluster to set its client ID and secret again")
-		}
-		return nil, e
-	}
 	if err != nil {
-		return nil, providerError(ctx, p.Name, err)
+		return nil, exchangeError(ctx, p, err)
 	}
 	raw, _ := token.Extra("id_token").(string) // Verify rejects an empty token
 	id, err := x.provider.Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, raw)
 	if err != nil {
-		return nil, loginError("the ID token from %s cannot be verified", p.Name).Wrap(err)
+		return nil, tokenError(p, raw, err)
 	}
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(q.Nonce)) != 1 {
 		return nil, loginError("the response from %s belongs to another sign-in; start again", p.Name)
@@ -87,4 +87,30 @@ func (c *Client) Finish(ctx context.Context, p *cluster.Provider, secret string,
 		return nil, err
 	}
 	return said.user(p, id.Subject)
+}
+
+// exchangeError returns the error for an authorization code that was not exchanged for a token.
+func exchangeError(ctx context.Context, p *cluster.Provider, err error) error {
+	no, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok || no.ErrorCode == "" {
+		return providerError(ctx, p.Name, err)
+	}
+	e := loginError("%s returned %s", p.Name, outgoing.Excerpt(no.ErrorCode+" "+no.ErrorDescription)).
+		Wrap(errors.New(no.ErrorCode))
+	if no.ErrorCode == unknownClient || no.ErrorCode == gitHubUnknownClient {
+		return e.WithHint("ask an owner of this cluster to set its client ID and secret again")
+	}
+	return e
+}
+
+// tokenError returns the error for an ID token that cannot be verified.
+func tokenError(p *cluster.Provider, token string, err error) error {
+	var header struct{ Alg string }
+	first, _, _ := strings.Cut(token, ".")
+	text, _ := base64.RawURLEncoding.DecodeString(first) // Unmarshal rejects a damaged header
+	if json.Unmarshal(text, &header) == nil && !isPublicKeyAlgorithm(header.Alg) {
+		return loginError("the ID token from %s cannot be verified, because its algorithm is %s", p.Name,
+			outgoing.Excerpt(header.Alg)).WithHint(signingKeyHint).Wrap(err)
+	}
+	return loginError("the ID token from %s cannot be verified", p.Name).Wrap(err)
 }

@@ -22,8 +22,10 @@ type User struct {
 	Subject string
 	// Email is "" unless the address is verified. Claimed is the reported address, verified or not.
 	Email, Claimed string
-	Name           string
-	Groups         []string
+	// OtherEmails are the user's further verified addresses.
+	OtherEmails []string
+	Name        string
+	Groups      []string
 }
 
 // claims holds a provider's claims about a user, by name.
@@ -40,18 +42,21 @@ func (d *discovery) claims(ctx context.Context, p *cluster.Provider, id *oidc.ID
 	return said, err
 }
 
-// allClaims returns the claims of the ID token. If the email or groups are missing, it adds the claims of the UserInfo
-// endpoint.
+// allClaims returns the claims of the ID token. If the email, its verification or the groups are missing, it adds the
+// claims of the UserInfo endpoint.
 func (d *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	var said claims
 	if err := id.Claims(&said); err != nil {
 		return nil, loginError("the claims from %s cannot be parsed", p.Name).Wrap(err)
 	}
 	enough := said.text("email") != "" && (len(p.Groups) == 0 || said.lookup(p.GroupsClaim) != nil)
-	if enough || d.provider.UserInfoEndpoint() == "" {
+	if enough && (said["email_verified"] != nil || said.verified(p)) || d.provider.UserInfoEndpoint() == "" {
 		return said, nil
 	}
 	more, err := d.provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
+	if err != nil && enough { // a user who is already linked needs no verified address
+		return said, nil
+	}
 	if err != nil {
 		return nil, providerError(ctx, p.Name, err)
 	}
@@ -59,6 +64,10 @@ func (d *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc
 	if err := more.Claims(&also); err != nil || more.Subject != id.Subject {
 		return nil, loginError("%s returned claims for two different users", p.Name).
 			Wrap(errors.Join(err, errors.New("userinfo has another subject")))
+	}
+	if said.text("email") != "" && !strings.EqualFold(said.text("email"), also.text("email")) {
+		delete(also, "email_verified") // they vouch for another address
+		delete(also, "xms_edov")
 	}
 	for name, value := range also { // map order does not matter
 		if said[name] == nil {

@@ -44,7 +44,7 @@ type discovery struct {
 	client     *http.Client
 	endpoint   oauth2.Endpoint
 	inBody     bool // the provider supports client_secret_post, at least for some clients
-	scopes     []string
+	hasGroups  bool // the provider has the scope "groups", at least for some clients
 	err        error
 	at         time.Time
 }
@@ -104,25 +104,46 @@ func (d *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard
 		return providerError(ctx, name, err)
 	}
 	var more struct {
-		Scopes  []string `json:"scopes_supported"`
-		Methods []string `json:"token_endpoint_auth_methods_supported"`
+		Scopes     []string `json:"scopes_supported"`
+		Methods    []string `json:"token_endpoint_auth_methods_supported"`
+		Algorithms []string `json:"id_token_signing_alg_values_supported"`
 	}
 	if err := d.provider.Claims(&more); err != nil {
 		return providerError(ctx, name, err)
 	}
-	d.endpoint, d.scopes = d.provider.Endpoint(), []string{oidc.ScopeOpenID, oidc.ScopeEmail, oidc.ScopeProfile}
+	d.endpoint, d.hasGroups = d.provider.Endpoint(), slices.Contains(more.Scopes, "groups")
 	d.endpoint.AuthStyle = oauth2.AuthStyleInHeader // the default of the specification
 	d.inBody = slices.Contains(more.Methods, "client_secret_post")
 	if len(more.Methods) > 0 && !slices.Contains(more.Methods, "client_secret_basic") {
 		d.endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
-	if slices.Contains(more.Scopes, "groups") {
-		d.scopes = append(d.scopes, "groups")
+	if len(more.Algorithms) > 0 && !slices.ContainsFunc(more.Algorithms, isPublicKeyAlgorithm) {
+		return cluster.Invalid("issuer", "%s cannot be used", name).
+			Because("it signs ID tokens only with %s", outgoing.Excerpt(strings.Join(more.Algorithms, ", "))).
+			WithHint(signingKeyHint)
 	}
 	if u, err := url.Parse(d.endpoint.AuthURL); err != nil || !cluster.SecureURL(u) || u.Host == "" {
 		return cluster.Invalid("issuer", "%s cannot be used", name).Because("its authorization endpoint does not use HTTPS")
 	}
 	return nil
+}
+
+const signingKeyHint = "give the provider an RSA or EC signing key; in Authentik, select a Signing Key"
+
+// isPublicKeyAlgorithm reports whether a token with this JWS algorithm can be verified with the provider's public keys.
+func isPublicKeyAlgorithm(name string) bool { return name != "none" && !strings.HasPrefix(name, "HS") }
+
+// scopes returns the scopes to request. Keycloak lists the scopes of all clients, and refuses one that this client
+// lacks, so "groups" is requested only if it is needed.
+func (d *discovery) scopes(p *cluster.Provider) []string {
+	all := []string{oidc.ScopeOpenID}
+	if len(p.Scopes) > 0 {
+		return append(all, slices.DeleteFunc(slices.Clone(p.Scopes), func(s string) bool { return s == oidc.ScopeOpenID })...)
+	}
+	if all = append(all, oidc.ScopeEmail, oidc.ScopeProfile); d.hasGroups && len(p.Groups) > 0 {
+		all = append(all, "groups")
+	}
+	return all
 }
 
 // issuerMismatch returns the error for an address whose provider reports a different issuer.
@@ -141,7 +162,8 @@ func issuerMismatch(address, other string) *cluster.Error {
 
 // oauthConfig returns the OAuth configuration of p for a redirect URL.
 func (d *discovery) oauthConfig(p *cluster.Provider, secret, redirect string) *oauth2.Config {
-	f := &oauth2.Config{ClientID: p.ClientID, ClientSecret: secret, Endpoint: d.endpoint, RedirectURL: redirect, Scopes: d.scopes}
+	f := &oauth2.Config{ClientID: p.ClientID, ClientSecret: secret, Endpoint: d.endpoint, RedirectURL: redirect,
+		Scopes: d.scopes(p)}
 	if secret == "" { // basic authentication needs a secret
 		f.Endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}

@@ -4,7 +4,9 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -180,6 +182,53 @@ func TestGoogleVouchesForItsOwnAddresses(t *testing.T) {
 		who, err := claims{"email": email, "email_verified": true, "hd": c.domain}.user(p, "42")
 		if err != nil || (who.Email != "") != c.want {
 			t.Errorf("%s: %+v, %v", email, who, err)
+		}
+	}
+}
+
+func TestGroupsScopeIsRequestedOnlyIfNeeded(t *testing.T) {
+	p, _ := shape{describes: map[string]any{"scopes_supported": []string{"openid", "groups"}}}.serve(t)
+	for want, change := range map[string]func(*cluster.Provider){
+		"openid email profile groups": func(*cluster.Provider) {},
+		"openid email profile":        func(p *cluster.Provider) { p.Groups = nil },
+		"openid email roles":          func(p *cluster.Provider) { p.Scopes = []string{"email", "openid", "roles"} },
+	} {
+		changed := *p
+		change(&changed)
+		address, _, err := New(outgoing.Guard{Inside: true}).Begin(t.Context(), &changed, "https://paas.example.com/answer")
+		if u, _ := url.Parse(address); err != nil || u.Query().Get("scope") != want {
+			t.Errorf("%s, %v, want the scopes %s", address, err, want)
+		}
+	}
+}
+
+// Okta's ID token has the address, and only its UserInfo has email_verified.
+func TestVerificationIsReadFromUserInfo(t *testing.T) {
+	for email, want := range map[string]string{"Maria@example.com": "maria@example.com", "sam@example.com": ""} {
+		who, err := shape{takes: "header", says: map[string]any{"email": "maria@example.com", "groups": []string{"ops"}},
+			more: map[string]any{"sub": "42", "email": email, "email_verified": true}}.signIn(t)
+		if err != nil || who.Email != want {
+			t.Errorf("with %s in UserInfo: %+v, %v", email, who, err)
+		}
+	}
+}
+
+func TestProviderWithoutSigningKeyIsExplained(t *testing.T) {
+	p, _ := shape{describes: map[string]any{"id_token_signing_alg_values_supported": []string{"HS256"}}}.serve(t)
+	_, atSet := New(outgoing.Guard{Inside: true}).Discover(t.Context(), p.Issuer, "")
+	token := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"HS256"}`)) + ".e30.c2ln"
+	for _, err := range []error{atSet, tokenError(p, token, errors.New("unexpected algorithm"))} {
+		if e, ok := errors.AsType[*cluster.Error](err); !ok || !strings.Contains(e.Reason, "HS256") || e.Hint != signingKeyHint {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
+func TestGitHubAPIURL(t *testing.T) {
+	for issuer, want := range map[string]string{"https://github.com": "https://api.github.com",
+		"https://acme.ghe.com": "https://api.acme.ghe.com", "https://git.example.com": "https://git.example.com/api/v3"} {
+		if got := gitHubAPIURL(issuer); got != want {
+			t.Errorf("%s: %s, want %s", issuer, got, want)
 		}
 	}
 }
