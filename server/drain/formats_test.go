@@ -28,7 +28,7 @@ func samples() []Line {
 func TestFormats(t *testing.T) {
 	var syslog strings.Builder
 	for _, l := range samples() {
-		syslog.WriteString(rfc5424(&l) + "\n")
+		syslog.WriteString(strings.Join(rfc5424(&l), "\n") + "\n")
 	}
 	for _, c := range []struct{ name, got, want string }{
 		{"syslog", syslog.String(), `<11>1 2026-01-02T03:04:05.123456Z h1 blog web.1 app [paas@32473 release="v7" level="error" stream="stderr"] no "luck"

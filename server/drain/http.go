@@ -28,8 +28,10 @@ const maxResponseBytes = 64 << 10
 type httpTarget struct {
 	config *cluster.DrainTarget
 	url    *url.URL
-	format format
-	client *http.Client
+	// literal is the URL to try if url does not exist; see cluster.DrainEnd. It is nil once one of them has worked.
+	literal *url.URL
+	format  format
+	client  *http.Client
 }
 
 // format describes one of the protocols over HTTP.
@@ -39,12 +41,14 @@ type format struct {
 	// coding is the Content-Encoding; "" means gzip. headers are added to each request.
 	coding  string
 	headers map[string]string
+	// retriesAll is set if the protocol requires retries after every 5xx response.
+	retriesAll bool
 	// checkResponse inspects the body of a successful response. It may be nil.
 	checkResponse func(body []byte) error
 }
 
 func newHTTPTarget(t *cluster.DrainTarget, end *cluster.DrainEnd, g outgoing.Guard, trust *tls.Config) *httpTarget {
-	return &httpTarget{config: t, url: end.URL, format: formatOf(end.Protocol), client: &http.Client{
+	return &httpTarget{config: t, url: end.URL, literal: end.Literal, format: formatOf(end.Protocol), client: &http.Client{
 		Transport: g.Transport(&http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: dialTimeout, ForceAttemptHTTP2: true,
 			MaxIdleConnsPerHost: 1, IdleConnTimeout: 90 * time.Second, DisableCompression: true}, dialTimeout),
 		// A redirect could send the logs and credentials anywhere.
@@ -61,7 +65,7 @@ func formatOf(p cluster.DrainProtocol) format {
 		return format{media: "application/json", encode: encodeLoki}
 	case cluster.DrainPrometheus:
 		return format{media: "application/x-protobuf", encode: encodeRemoteWrite, coding: "snappy",
-			headers: map[string]string{versionHeader: writeVersion}}
+			headers: map[string]string{versionHeader: writeVersion}, retriesAll: true}
 	}
 	return format{media: "application/x-ndjson", encode: encodeNDJSON}
 }
@@ -82,7 +86,20 @@ func (h *httpTarget) Pack(lines []Line) Payload {
 }
 
 func (h *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
-	req, err := h.request(ctx, p, time.Now())
+	answer, err := h.post(ctx, h.url, p)
+	if no, ok := errors.AsType[*Refusal](err); ok && no.status == http.StatusNotFound && h.literal != nil {
+		if answer, err = h.post(ctx, h.literal, p); err == nil {
+			h.url = h.literal
+		}
+	}
+	if err == nil {
+		h.literal = nil
+	}
+	return answer, err
+}
+
+func (h *httpTarget) post(ctx context.Context, to *url.URL, p Payload) (string, error) {
+	req, err := h.request(ctx, to, p, time.Now())
 	if err != nil {
 		return "", err
 	}
@@ -101,8 +118,9 @@ func (h *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
 	}
 	status := "HTTP " + strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode)
 	answer := strings.TrimSuffix(status+": "+outgoing.Excerpt(string(body)), ": ")
-	if err := responseError(resp, answer); err != nil {
-		return "", err
+	if no := responseError(resp, answer); no != nil {
+		no.Suspect = no.status == http.StatusInternalServerError && !h.format.retriesAll
+		return "", no
 	}
 	if h.format.checkResponse != nil {
 		return answer, h.format.checkResponse(body)
@@ -110,8 +128,8 @@ func (h *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
 	return answer, nil
 }
 
-func (h *httpTarget) request(ctx context.Context, p Payload, now time.Time) (*http.Request, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, h.url.String(), bytes.NewReader(p))
+func (h *httpTarget) request(ctx context.Context, to *url.URL, p Payload, now time.Time) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to.String(), bytes.NewReader(p))
 	if err != nil {
 		return nil, errors.New("create request: the drain URL is not valid") // err would reveal the URL
 	}
@@ -131,11 +149,13 @@ func (h *httpTarget) request(ctx context.Context, p Payload, now time.Time) (*ht
 }
 
 // responseError returns a Refusal for resp, or nil if the target accepted the lines.
-func responseError(resp *http.Response, answer string) error {
-	no := &Refusal{Why: answer}
+func responseError(resp *http.Response, answer string) *Refusal {
+	no := &Refusal{Why: answer, status: resp.StatusCode}
 	switch resp.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
 		no.Final = true // only this batch is at fault
+	case http.StatusNotFound:
+		no.Why += ": check the path of the drain's URL"
 	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
 		if n, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && n > 0 {
 			no.After = time.Duration(min(n, 3600)) * time.Second

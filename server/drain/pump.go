@@ -21,6 +21,8 @@ const (
 	batchInterval = 250 * time.Millisecond
 	// maxRetryDelay is the longest delay between two attempts to reach a target.
 	maxRetryDelay = 30 * time.Second
+	// maxSuspectTries limits the attempts for a batch that may itself cause the error. They take about 90 s.
+	maxSuspectTries = 10
 	// flushTimeout is how long a pump keeps delivering after its context is done.
 	flushTimeout = 3 * time.Second
 )
@@ -130,7 +132,7 @@ func (p *Pump) deliver(ctx context.Context) bool {
 	if len(batch) == 0 {
 		return false
 	}
-	parcel := p.target.Pack(batch)
+	parcel, suspect := p.target.Pack(batch), 0
 	for pause := 250 * time.Millisecond; ; pause = min(2*pause, maxRetryDelay) {
 		_, err := p.target.Send(ctx, parcel)
 		if ctx.Err() != nil && err != nil {
@@ -138,7 +140,10 @@ func (p *Pump) deliver(ctx context.Context) bool {
 		}
 		var no *Refusal
 		refused := errors.As(err, &no)
-		if err == nil || refused && no.Final {
+		if refused && no.Suspect {
+			suspect++
+		}
+		if err == nil || refused && (no.Final || suspect == maxSuspectTries) {
 			p.finishBatch(batch, no)
 			return true
 		}

@@ -42,7 +42,9 @@ func encodeRemoteWrite(lines []Line) []byte {
 		l := &lines[i]
 		for f := 0; f+1 < len(l.Fields); f += 2 {
 			v, err := strconv.ParseFloat(l.Fields[f+1], 64)
-			if err != nil {
+			if l.Fields[f+1] == staleText {
+				v = math.Float64frombits(staleNaN)
+			} else if err != nil {
 				continue // not a metric
 			}
 			out = protowire.AppendTag(out, writeSeries, protowire.BytesType)
@@ -54,17 +56,12 @@ func encodeRemoteWrite(lines []Line) []byte {
 
 // sortedLabels returns the source's labels, the metric name, and any labels within name, as in `name{le="0.1"}`.
 func sortedLabels(source []string, name string) [][2]string {
-	name, own, _ := strings.Cut(strings.TrimSuffix(name, "}"), "{")
+	name, own, _ := cluster.SplitSeries(name) // the nodes write valid names
 	all := [][2]string{{metricLabel, name}}
-	for i := 0; i+1 < len(source); i += 2 {
-		all = append(all, [2]string{source[i], source[i+1]})
-	}
-	for own != "" {
-		var label, value string
-		label, own, _ = strings.Cut(own, `="`)
-		value, own, _ = strings.Cut(own, `"`)
-		own = strings.TrimPrefix(own, ",")
-		all = append(all, [2]string{label, value})
+	for _, pairs := range [][]string{source, own} {
+		for i := 0; i+1 < len(pairs); i += 2 {
+			all = append(all, [2]string{pairs[i], pairs[i+1]})
+		}
 	}
 	slices.SortFunc(all, func(a, b [2]string) int { return strings.Compare(a[0], b[0]) })
 	return all

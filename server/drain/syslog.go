@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"paas/server/outgoing"
 )
@@ -42,10 +43,11 @@ func (s *syslog) Close() {
 func (s *syslog) Pack(lines []Line) Payload {
 	var out []byte
 	for i := range lines {
-		message := rfc5424(&lines[i])
-		out = strconv.AppendInt(out, int64(len(message)), 10)
-		out = append(out, ' ')
-		out = append(out, message...)
+		for _, message := range rfc5424(&lines[i]) {
+			out = strconv.AppendInt(out, int64(len(message)), 10)
+			out = append(out, ' ')
+			out = append(out, message...)
+		}
 	}
 	return out
 }
@@ -140,9 +142,45 @@ var severities = map[string]int{"debug": 7, "info": 6, "warn": 4, "error": 3}
 // userFacility is syslog's facility for user-level messages, multiplied by 8.
 const userFacility = 1 << 3
 
-// rfc5424 formats l as a syslog message. The app is the APP-NAME, the replica the PROCID and the source the MSGID.
-// Other labels become structured data.
-func rfc5424(l *Line) string {
+const (
+	// maxMessageBytes is below rsyslog's default limit of 8,096 bytes. It would parse the rest of a longer message as a
+	// new one, with a header from the app's text.
+	maxMessageBytes = 8000
+	// maxDataBytes limits the structured data, so that each message has room for text.
+	maxDataBytes = 6000
+	// maxValueBytes limits one value of the structured data before it is escaped.
+	maxValueBytes = 2000
+)
+
+// rfc5424 formats l as syslog messages with the same header: one, or several for a long line.
+func rfc5424(l *Line) (messages []string) {
+	header := syslogHeader(l)
+	if l.Text == "" {
+		return []string{header}
+	}
+	for text := l.Text; text != ""; {
+		part := prefix(text, maxMessageBytes-len(header)-1)
+		messages, text = append(messages, header+" "+part), text[len(part):]
+	}
+	return messages
+}
+
+// prefix returns at most n bytes of text, without splitting a character. n must be at least utf8.UTFMax.
+func prefix(text string, n int) string {
+	if len(text) <= n {
+		return text
+	}
+	for end := n; end > n-utf8.UTFMax; end-- {
+		if utf8.RuneStart(text[end]) {
+			return text[:end]
+		}
+	}
+	return text[:n]
+}
+
+// syslogHeader returns a message up to its text. The app is the APP-NAME, the replica the PROCID and the source the
+// MSGID. Other labels become structured data.
+func syslogHeader(l *Line) string {
 	var out strings.Builder
 	severity, ok := severities[l.label("level")]
 	if !ok {
@@ -159,9 +197,6 @@ func rfc5424(l *Line) string {
 	fmt.Fprintf(&out, "<%d>1 %s %s %s %s %s ", userFacility|severity, l.at().Format("2006-01-02T15:04:05.000000Z"),
 		headerField(l.label("node"), 255), headerField(app, 48), headerField(instance, 128), headerField(source, 32))
 	out.WriteString(structuredData(l))
-	if l.Text != "" {
-		out.WriteString(" " + l.Text)
-	}
 	return out.String()
 }
 
@@ -194,8 +229,13 @@ func structuredData(l *Line) string {
 			}
 			return r
 		}, name)
+		if most := min(maxValueBytes, max((maxDataBytes-out.Len())/3, 16)); len(value) > most {
+			value = prefix(value, most) + "…"
+		}
 		value = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `]`, `\]`).Replace(strings.ToValidUTF8(value, "\uFFFD"))
-		out.WriteString(" " + name[:min(len(name), 32)] + `="` + value + `"`)
+		if out.Len() < maxDataBytes {
+			out.WriteString(" " + name[:min(len(name), 32)] + `="` + value + `"`)
+		}
 	})
 	if out.Len() == 0 {
 		return "-"

@@ -38,10 +38,14 @@ type Refusal struct {
 	Why string
 	// Final reports that a retry would fail too, so the lines are lost.
 	Final bool
+	// Suspect reports that the lines may be the cause, so they are retried only maxSuspectTries times.
+	Suspect bool
 	// Lines is the number of rejected lines; 0 means all.
 	Lines int
 	// After is the delay that the target requests before a retry.
 	After time.Duration
+
+	status int // of an HTTP response
 }
 
 func (r *Refusal) Error() string { return r.Why }

@@ -18,7 +18,6 @@ import (
 	"paas/server/control"
 	"paas/server/drain"
 	"paas/store/command"
-	"paas/telemetry"
 )
 
 const (
@@ -37,6 +36,8 @@ type drainService struct {
 	pumps map[cluster.DrainName]*runningDrain // guarded by mu
 	// unusable holds the creation time of each drain already logged as unusable. Only reconcile uses it.
 	unusable map[cluster.DrainName]time.Time
+	// staleness belongs to queueMetrics, which only the leader's collector calls.
+	staleness drain.Staleness
 }
 
 // runningDrain is the pump of a drain. It holds no copy of the record, whose app can be renamed.
@@ -144,30 +145,6 @@ func (s *drainService) queueLogs(streams []cluster.LogStream) {
 			}
 			for _, l := range stream.Lines {
 				lines = append(lines, drain.Line{Labels: stream.Labels, LogEntry: l})
-			}
-		}
-		if len(lines) > 0 {
-			r.pump.Add(lines)
-		}
-	}
-}
-
-// queueMetrics queues samples on each metrics drain whose filter matches.
-func (s *drainService) queueMetrics(moments []telemetry.Moment) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	st := s.Store.State()
-	for _, r := range s.pumps { // map order does not matter
-		d := r.current(st)
-		if d == nil || !d.ReceivesMetrics() {
-			continue
-		}
-		var lines []drain.Line
-		for _, m := range moments {
-			for i := range m.Readings {
-				if d.App == "" || d.App == cluster.AppName(labelOf(m.Readings[i].Labels, "app")) {
-					lines = append(lines, drain.MetricLine(&m.Readings[i], time.UnixMilli(m.At)))
-				}
 			}
 		}
 		if len(lines) > 0 {

@@ -98,10 +98,10 @@ func writeExposition(out io.Writer, all []cluster.SampleSet) error {
 	for _, r := range all {
 		common := labelText(r.Labels)
 		for i, name := range r.Names {
-			name, own, _ := strings.Cut(strings.TrimSuffix(name, "}"), "{")
+			name, own, _ := cluster.SplitSeries(name) // the nodes write valid names
 			labels := common
-			if own != "" {
-				labels = strings.TrimPrefix(common+","+own, ",")
+			if len(own) > 0 {
+				labels = strings.TrimPrefix(common+","+labelText(own), ",")
 			}
 			if labels != "" {
 				labels = "{" + labels + "}"
@@ -141,12 +141,13 @@ func familyOf(name string) string {
 	return name
 }
 
+var labelEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+
 // labelText formats labels in Prometheus' syntax: a="1",b="2".
 func labelText(labels []string) string {
-	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 	var all []string
 	for i := 0; i+1 < len(labels); i += 2 {
-		all = append(all, labels[i]+`="`+escape.Replace(labels[i+1])+`"`)
+		all = append(all, labels[i]+`="`+labelEscapes.Replace(labels[i+1])+`"`)
 	}
 	return strings.Join(all, ",")
 }

@@ -1,0 +1,55 @@
+package observe
+
+import (
+	"slices"
+	"time"
+
+	"paas/cluster"
+	"paas/server/drain"
+	"paas/telemetry"
+)
+
+// queueMetrics queues samples, and the stale markers of ended series, on each metrics drain whose filter matches.
+func (s *drainService) queueMetrics(moments []telemetry.Moment) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	st := s.Store.State()
+	apps := map[*drain.Pump]cluster.AppName{} // "" for a drain of the whole cluster
+	for _, r := range s.pumps {               // map order does not matter
+		if d := r.current(st); d != nil && d.ReceivesMetrics() {
+			apps[r.pump] = d.App
+		}
+	}
+	wanted := func(labels []string) bool {
+		for _, app := range apps {
+			if isOfApp(labels, app) {
+				return true
+			}
+		}
+		return false
+	}
+	var lines []drain.Line
+	for _, m := range moments {
+		for i := range m.Readings {
+			r, at := &m.Readings[i], time.UnixMilli(m.At)
+			if !wanted(r.Labels) {
+				r = &cluster.SampleSet{} // it only advances the time
+			}
+			if s.staleness.Observe(r, at); len(r.Names) > 0 {
+				lines = append(lines, drain.MetricLine(r, at))
+			}
+		}
+	}
+	lines = append(lines, s.staleness.Markers()...)
+	for pump, app := range apps {
+		own := slices.DeleteFunc(slices.Clone(lines), func(l drain.Line) bool { return !isOfApp(l.Labels, app) })
+		if len(own) > 0 {
+			pump.Add(own)
+		}
+	}
+}
+
+// isOfApp reports whether labels belong to app. All labels belong to "".
+func isOfApp(labels []string, app cluster.AppName) bool {
+	return app == "" || app == cluster.AppName(labelOf(labels, "app"))
+}
