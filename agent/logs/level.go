@@ -1,10 +1,15 @@
 package logs
 
-import "strings"
+import (
+	"strings"
 
-// levelOf guesses the level of a line: from a "level" or "severity" field in structured logs, or from an upper-case
-// word near its start. The default is "info".
+	"paas/cluster"
+)
+
+// levelOf guesses the level of a line: from a "level" or "severity" field in structured logs, from a prefix such as
+// "error:", or from an upper-case word near its start. The default is "info".
 func levelOf(text string) string {
+	text = cluster.StripColors(text)
 	for _, key := range []string{"level", "severity", "lvl"} {
 		if i := strings.Index(text, key); i >= 0 && i < 400 {
 			rest := strings.TrimLeft(text[i+len(key):], `": =`)
@@ -14,9 +19,15 @@ func levelOf(text string) string {
 			if l := levelWord(strings.ToLower(rest[:min(8, len(rest))])); l != "" {
 				return l
 			}
+			if l := levelNumber(rest); l != "" && strings.HasSuffix(text[:i+len(key)], `"level`) {
+				return l
+			}
 		}
 	}
 	head := text[:min(100, len(text))]
+	if l := levelPrefix(head); l != "" {
+		return l
+	}
 	for i := 0; i < len(head); i++ {
 		if head[i] < 'A' || head[i] > 'Z' {
 			continue
@@ -34,6 +45,30 @@ func levelOf(text string) string {
 	}
 	return "info"
 }
+
+// levelPrefix reads "error:" or "[error]" at the start of a line or after a timestamp, as winston, nginx and Elixir
+// write them. It returns "" for other lines.
+func levelPrefix(text string) string {
+	text = strings.TrimLeft(text, "0123456789TZ:.,/+-[] ")
+	end := strings.IndexAny(text, ":] ")
+	if end < 0 || text[end] == ' ' {
+		return ""
+	}
+	switch word := strings.ToLower(text[:end]); word {
+	case "error", "fatal", "panic", "crit", "emerg", "warn", "warning", "info", "notice", "debug", "verbose":
+		return levelWord(word)
+	}
+	return ""
+}
+
+// levelNumber maps the numeric level of pino or bunyan at the start of text to its level, or returns "". Monolog's
+// levels have 3 digits, and it also writes their names.
+func levelNumber(text string) string {
+	digits := text[:len(text)-len(strings.TrimLeft(text, "0123456789"))]
+	return numberedLevels[digits]
+}
+
+var numberedLevels = map[string]string{"10": "debug", "20": "debug", "30": "info", "40": "warn", "50": "error", "60": "error"}
 
 func isLetter(b byte) bool { return b|0x20 >= 'a' && b|0x20 <= 'z' || b == '_' }
 

@@ -209,7 +209,7 @@ func followReplicas(ctx context.Context, in *command.Invocation, q cluster.LogSe
 			return in.Client.Logs(ctx,
 				mesh.LogsRequest{App: app, Type: q.Process, Instance: q.Instance, Lines: f.recent,
 					Follow: true}, func(l mesh.LogLine) error {
-					if l.At.Before(since) || !matches.MatchString(l.Text) {
+					if l.At.Before(since) || !matches.MatchString(cluster.StripColors(l.Text)) {
 						return nil
 					}
 					l.App = app

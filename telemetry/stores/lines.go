@@ -33,6 +33,9 @@ const (
 // that changes with each release would create a stream per release.
 var streamLabels = []string{"app", "source", "process", "instance"}
 
+// coloredField holds the original text of a line with color codes. Its _msg is stored without them, for searches.
+const coloredField = "_colored"
+
 // lines is one log database.
 type lines struct {
 	storage *logstorage.Storage
@@ -66,7 +69,11 @@ func (l *lines) add(streams []cluster.LogStream) error {
 			for i := 0; i+1 < len(line.Fields); i += 2 {
 				f = append(f, logstorage.Field{Name: line.Fields[i], Value: line.Fields[i+1]})
 			}
-			f = append(f, logstorage.Field{Name: "_msg", Value: line.Text[:min(len(line.Text), cluster.MaxLogText)]})
+			text := line.Text[:min(len(line.Text), cluster.MaxLogText)]
+			if plain := cluster.StripColors(text); plain != text && plain != "" {
+				f, text = append(f, logstorage.Field{Name: coloredField, Value: text}), plain
+			}
+			f = append(f, logstorage.Field{Name: "_msg", Value: text})
 			l.rows.MustAdd(logstorage.TenantID{}, line.At, f, inStream)
 			if l.rows.NeedFlush() {
 				l.storage.MustAddRows(l.rows)
@@ -176,6 +183,12 @@ func emitter(w io.Writer) func(logRow) error {
 	enc := json.NewEncoder(&buf)
 	enc.SetEscapeHTML(false)
 	return func(f logRow) error {
+		if colored, ok := f[coloredField]; ok {
+			f = maps.Clone(f)
+			if delete(f, coloredField); f["_msg"] == cluster.StripColors(colored) { // a query may have changed it
+				f["_msg"] = colored
+			}
+		}
 		buf.Reset()
 		if err := enc.Encode(f); err != nil {
 			return err

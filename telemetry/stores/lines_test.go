@@ -171,3 +171,18 @@ func TestLinesAreCopied(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchIgnoresColors(t *testing.T) {
+	s, now := open(t, t.TempDir()), time.Now()
+	const colored = "\x1b[31mERROR\x1b[39m \x1b[33m[Main]\x1b[39m stopped"
+	wrote(t, s, stream("blog", "web.1", cluster.LogEntry{At: now.UnixNano(), Text: colored}))
+	for _, q := range []cluster.LogSearch{{Grep: "^ERROR .Main"}, {Query: "ERROR"}, {Query: "ERROR | limit 1"}} {
+		q.Since = now.Add(-time.Minute)
+		if got := texts(t, s, q); len(got) != 1 || got[0] != "web.1: "+colored {
+			t.Errorf("%+v: %q", q, got)
+		}
+	}
+	if got := texts(t, s, cluster.LogSearch{Grep: "31m", Since: now.Add(-time.Minute)}); len(got) > 0 {
+		t.Errorf("a color code is found: %q", got)
+	}
+}

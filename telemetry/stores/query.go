@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -49,6 +50,10 @@ func (s *Stores) registerQueryAPI(m *http.ServeMux) {
 		"/api/v1/labels":      s.labelNames,
 		"/api/v1/metadata":    metadata,
 		"/api/v1/unmeasured":  s.unknownMetrics,
+		// Grafana asks for these too. paas has neither exemplars nor rules in Prometheus' sense.
+		"/api/v1/query_exemplars":  constant(`[]`),
+		"/api/v1/rules":            constant(`{"groups":[]}`),
+		"/api/v1/status/buildinfo": constant(`{"version":"3.0.0"}`),
 	} {
 		m.HandleFunc(pattern, serveEndpoint(q))
 	}
@@ -59,11 +64,35 @@ func (s *Stores) registerQueryAPI(m *http.ServeMux) {
 	})
 }
 
+// constant returns an endpoint that always responds with the given JSON.
+func constant(data string) endpoint {
+	return func(context.Context, url.Values, scope) (any, error) { return json.RawMessage(data), nil }
+}
+
+// limitOf returns the parameter "limit"; 0 means none, and -1 an invalid value.
+func limitOf(form url.Values) int {
+	n, err := strconv.Atoi(cmp.Or(form.Get("limit"), "0"))
+	if err != nil {
+		return -1
+	}
+	return n
+}
+
+// limited returns the first limit results, or all if limit is 0.
+func limited[S ~[]E, E any](all S, limit int) S {
+	if limit > 0 && len(all) > limit {
+		return all[:limit]
+	}
+	return all
+}
+
 func serveEndpoint(q endpoint) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		err := r.ParseForm()
 		if err != nil {
 			err = badQuery{err}
+		} else if limitOf(r.Form) < 0 {
+			err = bad("limit %q is not valid: use a number of results, or 0 for all", r.Form.Get("limit"))
 		}
 		var sc scope
 		if err == nil {
@@ -144,7 +173,7 @@ func (s *Stores) query(ctx context.Context, form url.Values, sc scope) (any, err
 	if err != nil {
 		return nil, badQuery{err}
 	}
-	return run(ctx, q)
+	return run(ctx, q, limitOf(form))
 }
 
 func (s *Stores) queryRange(ctx context.Context, form url.Values, sc scope) (any, error) {
@@ -169,18 +198,27 @@ func (s *Stores) queryRange(ctx context.Context, form url.Values, sc scope) (any
 	if err != nil {
 		return nil, badQuery{err}
 	}
-	return run(ctx, q)
+	return run(ctx, q, limitOf(form))
 }
 
 // run executes q and returns its result already encoded as JSON, because the result's memory is released with the
 // query.
-func run(ctx context.Context, q promql.Query) (any, error) {
+func run(ctx context.Context, q promql.Query, limit int) (any, error) {
 	defer q.Close()
 	res := q.Exec(ctx)
 	if res.Err != nil {
 		return nil, res.Err
 	}
-	data, err := json.Marshal(map[string]any{"resultType": res.Value.Type(), "result": res.Value})
+	switch v := res.Value.(type) {
+	case promql.Vector:
+		res.Value = limited(v, limit)
+	case promql.Matrix:
+		res.Value = limited(v, limit)
+	}
+	data, err := json.Marshal(struct { // some versions of Grafana need the type first
+		Type   parser.ValueType `json:"resultType"`
+		Result parser.Value     `json:"result"`
+	}{res.Value.Type(), res.Value})
 	return json.RawMessage(data), err
 }
 
@@ -240,7 +278,7 @@ func (s *Stores) series(ctx context.Context, form url.Values, sc scope) (any, er
 			return nil, set.Err()
 		}
 	}
-	return out, nil
+	return limited(out, limitOf(form)), nil
 }
 
 func (s *Stores) labelNames(ctx context.Context, form url.Values, sc scope) (any, error) {
@@ -281,7 +319,7 @@ func (s *Stores) collectLabels(
 		}
 	}
 	slices.Sort(out)
-	return slices.Compact(out), nil
+	return limited(slices.Compact(out), limitOf(form)), nil
 }
 
 // metadata describes the platform's metrics.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -171,18 +170,11 @@ func appendNewSeries(app storage.Appender, at int64, r *cluster.SampleSet, i int
 
 // labelsOf combines the common labels with the labels in a metric's name, as in `name{le="0.1"}`.
 func labelsOf(name string, common []string) (labels.Labels, error) {
-	own, rest, has := strings.Cut(name, "{")
-	l := append([]string{model.MetricNameLabel, own}, common...)
-	for has {
-		label, after, ok := strings.Cut(rest, `="`)
-		text, after, closed := strings.Cut(after, `"`)
-		if !ok || !closed {
-			return labels.EmptyLabels(), fmt.Errorf("metric %q has invalid labels", name)
-		}
-		l = append(l, label, text)
-		rest, has = strings.CutPrefix(after, ",")
+	metric, own, ok := cluster.SplitSeries(name)
+	if !ok {
+		return labels.EmptyLabels(), fmt.Errorf("metric %q has invalid labels", name)
 	}
-	return labels.FromStrings(l...), nil
+	return labels.FromStrings(slices.Concat([]string{model.MetricNameLabel, metric}, common, own)...), nil
 }
 
 // sweep marks the series of silent sources as stale. Silence is relative to the newest batch: if no source reports, the

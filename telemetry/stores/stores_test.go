@@ -115,16 +115,16 @@ func TestQueriesMatchPrometheus(t *testing.T) {
 		want string
 	}{
 		"a rate": {"query", url.Values{"query": {`sum by (app) (rate(paas_router_requests_total{code_class="2xx"}[1m]))`}, "time": {now}}, nil,
-			`{"result":[{"metric":{"app":"blog"},"value":[` + now + `,"10"]},{"metric":{"app":"shop"},"value":[` + now +
-				`,"20"]}],"resultType":"vector"}`},
+			`{"resultType":"vector","result":[{"metric":{"app":"blog"},"value":[` + now + `,"10"]},{"metric":{"app":"shop"},"value":[` + now +
+				`,"20"]}]}`},
 		"one app only": {"query", url.Values{"query": {`sum(rate(paas_router_requests_total{code_class="2xx"}[1m])) + sum(rate(paas_router_requests_total{code_class="5xx"}[1m]))`}, "time": {now}}, []string{"blog"},
-			`{"result":[{"metric":{},"value":[` + now + `,"11"]}],"resultType":"vector"}`},
+			`{"resultType":"vector","result":[{"metric":{},"value":[` + now + `,"11"]}]}`},
 		"hosts are for those who see everything": {"query", url.Values{"query": {`paas_node_cpus`}, "time": {now}}, []string{"blog"},
-			`{"result":[],"resultType":"vector"}`},
-		"Grafana's test": {"query", url.Values{"query": {"1+1"}, "time": {now}}, nil, `{"result":[` + now + `,"2"],"resultType":"scalar"}`},
+			`{"resultType":"vector","result":[]}`},
+		"Grafana's test": {"query", url.Values{"query": {"1+1"}, "time": {now}}, nil, `{"resultType":"scalar","result":[` + now + `,"2"]}`},
 		"a range": {"query_range", url.Values{"query": {"paas_node_cpus"}, "start": {fmt.Sprint(w.at(0).Unix())},
 			"end": {fmt.Sprint(w.at(12).Unix())}, "step": {"30s"}}, nil,
-			fmt.Sprintf(`{"result":[{"metric":{"__name__":"paas_node_cpus","node":"one","zone":"a"},"values":[[%d,"2"],[%d,"2"],[%d,"2"]]}],"resultType":"matrix"}`,
+			fmt.Sprintf(`{"resultType":"matrix","result":[{"metric":{"__name__":"paas_node_cpus","node":"one","zone":"a"},"values":[[%d,"2"],[%d,"2"],[%d,"2"]]}]}`,
 				w.at(0).Unix(), w.at(6).Unix(), w.at(12).Unix())},
 		"series": {"series", url.Values{"match[]": {`{app="blog",code_class="5xx"}`}}, nil,
 			`[{"__name__":"paas_router_requests_total","app":"blog","code_class":"5xx","node":"one"}]`},
@@ -356,8 +356,9 @@ func TestLabelsOfMetrics(t *testing.T) {
 		`up`:               `{__name__="up", app="a"}`,
 		`n{le="0.1"}`:      `{__name__="n", app="a", le="0.1"}`,
 		`n{x="1",y="b c"}`: `{__name__="n", app="a", x="1", y="b c"}`,
-		`n{`:               "",
-		`n{x="1`:           "",
+		cluster.JoinSeries("n", []string{"x", `a",b="\`, "y", "\n}"}): `{__name__="n", app="a", x="a\",b=\"\\", y="\n}"}`,
+		`n{`:     "",
+		`n{x="1`: "",
 	} {
 		l, err := labelsOf(name, []string{"app", "a"})
 		if (err != nil) != (want == "") || err == nil && l.String() != want {
