@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -136,103 +134,6 @@ func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *cluster.SampleSe
 		return 0, fmt.Errorf("unexpected status %s", resp.Status)
 	}
 	return parseExposition(io.LimitReader(resp.Body, maxScrape), r, maxAppSeries)
-}
-
-// parseExposition parses the Prometheus text format and adds up to most samples to r. It returns the number of dropped
-// samples, including malformed lines.
-func parseExposition(from io.Reader, r *cluster.SampleSet, most int) (left int, err error) {
-	lines := bufio.NewScanner(from)
-	lines.Buffer(nil, 64<<10)
-	for lines.Scan() {
-		line := strings.TrimSpace(lines.Text())
-		if line == "" || line[0] == '#' {
-			continue
-		}
-		name, value, ok := parseSample(line)
-		if !ok || len(r.Names) >= most || len(name) > maxSeriesName || strings.HasPrefix(name, "paas_") { // reserved for the platform
-			left++
-			continue
-		}
-		r.Add(name, value)
-	}
-	return left, lines.Err()
-}
-
-// parseSample parses `name{label="value"} 1.5 1700000000000`. It ignores the timestamp.
-func parseSample(line string) (name string, value float64, ok bool) {
-	end := strings.IndexAny(line, "{ \t")
-	if end <= 0 || !isMetricName(line[:end]) {
-		return "", 0, false
-	}
-	name, rest := line[:end], strings.TrimSpace(line[end:])
-	if strings.HasPrefix(rest, "{") {
-		labels, after, ok := parseLabels(rest[1:])
-		if !ok {
-			return "", 0, false
-		}
-		if labels != "" {
-			name += "{" + labels + "}"
-		}
-		rest = strings.TrimSpace(after)
-	}
-	number := strings.Fields(rest)
-	if len(number) == 0 {
-		return "", 0, false
-	}
-	value, err := strconv.ParseFloat(number[0], 64)
-	return name, value, err == nil
-}
-
-// parseLabels parses the labels between "{" and "}". It replaces characters that need escaping, and prefixes the
-// platform's own label names with "exported_".
-func parseLabels(text string) (labels, after string, ok bool) {
-	var all []string
-	seen := map[string]bool{}
-	for {
-		text = strings.TrimLeft(text, " \t,")
-		if strings.HasPrefix(text, "}") {
-			return strings.Join(all, ","), text[1:], true
-		}
-		name, rest, found := strings.Cut(text, "=")
-		name, rest = strings.TrimSpace(name), strings.TrimLeft(rest, " \t")
-		if !found || !isMetricName(name) || strings.HasPrefix(name, "__") || !strings.HasPrefix(rest, `"`) {
-			return "", "", false
-		}
-		var value strings.Builder
-		i := 1
-		for ; i < len(rest) && rest[i] != '"'; i++ {
-			switch c := rest[i]; {
-			case c == '\\' && i+1 < len(rest):
-				i++
-				value.WriteByte(map[byte]byte{'n': ' ', '"': '\'', '\\': '/'}[rest[i]])
-			default:
-				value.WriteByte(c)
-			}
-		}
-		if i >= len(rest) {
-			return "", "", false
-		}
-		switch name {
-		case "app", "process", "instance", "release", "node", "zone":
-			name = "exported_" + name
-		}
-		if seen[name] {
-			return "", "", false
-		}
-		seen[name] = true
-		all = append(all, name+`="`+strings.ToValidUTF8(strings.ReplaceAll(value.String(), "\x00", ""), "")+`"`)
-		text = rest[i+1:]
-	}
-}
-
-// isMetricName reports whether s may name a metric or a label.
-func isMetricName(s string) bool {
-	for i, c := range []byte(s) {
-		if !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == ':' || i > 0 && c >= '0' && c <= '9') {
-			return false
-		}
-	}
-	return s != ""
 }
 
 // scrapeTargets returns the running replicas that expose metrics.

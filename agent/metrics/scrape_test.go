@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/prometheus/common/model"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -17,7 +20,7 @@ func TestScraperReadsAppsOwnMetrics(t *testing.T) {
 		case "/metrics":
 			fmt.Fprint(w, `# HELP jobs_total Jobs
 # TYPE jobs_total counter
-jobs_total{queue="mail \"x\" \\ y",app="other"} 12 1700000000000
+jobs_total{queue="mail",app="other"} 12 1700000000000
 jobs_total{ } 3
 temperature	-1.5e3	1700000000000
 paas_node_up 0
@@ -34,8 +37,8 @@ broken{queue="mail 1
 	_, port, _ := strings.Cut(strings.TrimPrefix(app.URL, "http://"), ":")
 	s := newScraper(nil, nil)
 	for where, want := range map[string]string{
-		"/metrics":              "map[jobs_total:3 jobs_total{queue=\"mail 'x' / y\",exported_app=\"other\"}:12 paas_instance_metrics_left_out:3 paas_instance_metrics_read:1 temperature:-1500]",
-		":" + port + "/metrics": "map[jobs_total:3 jobs_total{queue=\"mail 'x' / y\",exported_app=\"other\"}:12 paas_instance_metrics_left_out:3 paas_instance_metrics_read:1 temperature:-1500]",
+		"/metrics":              "map[jobs_total:3 jobs_total{exported_app=\"other\",queue=\"mail\"}:12 paas_instance_metrics_left_out:3 paas_instance_metrics_read:1 temperature:-1500]",
+		":" + port + "/metrics": "map[jobs_total:3 jobs_total{exported_app=\"other\",queue=\"mail\"}:12 paas_instance_metrics_left_out:3 paas_instance_metrics_read:1 temperature:-1500]",
 		"/away":                 "map[paas_instance_metrics_left_out:0 paas_instance_metrics_read:0]",
 		"/nothing":              "map[paas_instance_metrics_left_out:0 paas_instance_metrics_read:0]",
 	} {
@@ -79,10 +82,32 @@ func FuzzParseExposition(f *testing.F) {
 			t.Errorf("%d names, %d values, %v", len(r.Names), len(r.Values), err)
 		}
 		for _, name := range r.Names {
-			if _, labels, has := strings.Cut(name, "{"); has &&
-				(!strings.HasSuffix(labels, `"}`) || strings.ContainsAny(labels, "\x00\n\\")) {
+			metric, labels, ok := cluster.SplitSeries(name)
+			if !ok || !model.LegacyValidation.IsValidMetricName(metric) || cluster.JoinSeries(metric, labels) != name {
 				t.Errorf("%q", name)
 			}
 		}
 	})
+}
+
+func TestLabelValuesAndQuotedNamesAreKept(t *testing.T) {
+	for line, want := range map[string][]string{
+		`jobs{queue="a \"b\",c=\"\\ \n}",x="\\"} 1`:      {"jobs", "queue", "a \"b\",c=\"\\ \n}", "x", `\`},
+		`{"http.requests","http.route"="/é",empty=""} 1`: {"http_requests", "http_route", "/é"},
+		`jobs{a="1",a="2"} 1`:                            nil,
+		`jobs{__name__="paas_node_up"} 1`:                nil,
+		`{"paas.node.up"} 1`:                             nil,
+		`{""} 1`:                                         nil,
+	} {
+		var r cluster.SampleSet
+		var got []string
+		left, err := parseExposition(strings.NewReader(line), &r, 1)
+		for _, name := range r.Names {
+			metric, labels, _ := cluster.SplitSeries(name)
+			got = append([]string{metric}, labels...)
+		}
+		if err != nil || !slices.Equal(got, want) || left+len(r.Names) != 1 {
+			t.Errorf("%s: %q with %d left out, %v; want %q", line, got, left, err, want)
+		}
+	}
 }
