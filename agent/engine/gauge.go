@@ -21,6 +21,7 @@ type Gauge struct {
 	cpu, memory string // cgroup directories
 	quota, io   string // likewise, for Details
 	network     string // path of its net/dev file
+	devices     string // the directory of block devices by number
 	unified     bool   // cgroup v2
 }
 
@@ -32,7 +33,7 @@ func gaugeIn(proc, root string, pid int) (*Gauge, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find the cgroups of process %d: %w", pid, err)
 	}
-	g := &Gauge{network: filepath.Join(proc, strconv.Itoa(pid), "net", "dev")}
+	g := &Gauge{network: filepath.Join(proc, strconv.Itoa(pid), "net", "dev"), devices: "/sys/dev/block"}
 	var unified string
 	for line := range strings.Lines(string(text)) { // "4:cpu,cpuacct:/docker/ID" or "0::/docker/ID"
 		f := strings.SplitN(strings.TrimSpace(line), ":", 3)

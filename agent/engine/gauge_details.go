@@ -30,12 +30,13 @@ func (g *Gauge) Details() Details {
 		d.Throttled = time.Duration(field(contents(g.quota, "cpu.stat"), "throttled_usec")) * time.Microsecond
 		d.LimitBytes = number(contents(g.memory, "memory.max"))
 		d.OOMKills = field(contents(g.memory, "memory.events"), "oom_kill")
-		d.DiskReadBytes, d.DiskWrittenBytes = diskUnified(contents(g.io, "io.stat"))
+		d.DiskReadBytes, d.DiskWrittenBytes = sumDisks(g.devices, diskUnified(contents(g.io, "io.stat")))
 	} else {
 		d.Throttled = time.Duration(field(contents(g.quota, "cpu.stat"), "throttled_time"))
 		d.LimitBytes = field(contents(g.memory, "memory.stat"), "hierarchical_memory_limit")
 		d.OOMKills = field(contents(g.memory, "memory.oom_control"), "oom_kill")
-		d.DiskReadBytes, d.DiskWrittenBytes = diskV1(contents(g.io, "blkio.throttle.io_service_bytes_recursive"))
+		d.DiskReadBytes, d.DiskWrittenBytes = sumDisks(g.devices,
+			diskV1(contents(g.io, "blkio.throttle.io_service_bytes_recursive")))
 	}
 	if d.LimitBytes >= unlimited {
 		d.LimitBytes = 0
@@ -54,35 +55,6 @@ func contents(dir, name string) []byte {
 		return nil
 	}
 	return text
-}
-
-// diskUnified sums up lines like "8:0 rbytes=10 wbytes=20 rios=1 …".
-func diskUnified(text []byte) (read, written int64) {
-	for _, word := range bytes.Fields(text) {
-		if n, ok := bytes.CutPrefix(word, []byte("rbytes=")); ok {
-			read += number(n)
-		} else if n, ok := bytes.CutPrefix(word, []byte("wbytes=")); ok {
-			written += number(n)
-		}
-	}
-	return read, written
-}
-
-// diskV1 sums up cgroup v1 lines like "8:0 Read 10".
-func diskV1(text []byte) (read, written int64) {
-	for line := range bytes.Lines(text) {
-		f := bytes.Fields(line)
-		if len(f) != 3 {
-			continue // the total
-		}
-		switch string(f[1]) {
-		case "Read":
-			read += number(f[2])
-		case "Write":
-			written += number(f[2])
-		}
-	}
-	return read, written
 }
 
 // NetworkBytes sums the received and sent bytes of the interfaces that counts accepts. text is the contents of

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -56,5 +58,33 @@ func write(t *testing.T, path, text string) {
 	}
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// The volume dm-0 is on the mirror md0, which is on partitions of sda and sdb. sdc is a plain disk.
+func TestStackedDisksCountOnce(t *testing.T) {
+	sys := t.TempDir()
+	for dir, device := range map[string]string{"sda": "8:0", "sda/sda2": "8:2", "sdb": "8:16", "sdb/sdb2": "8:18",
+		"sdc": "8:32", "md0": "9:0", "dm-0": "253:0"} {
+		write(t, filepath.Join(sys, dir, "dev"), device+"\n")
+	}
+	write(t, filepath.Join(sys, "sda/sda2/partition"), "2\n")
+	write(t, filepath.Join(sys, "sdb/sdb2/partition"), "2\n")
+	for link, to := range map[string]string{"block/253:0": "dm-0", "block/9:0": "md0", "dm-0/slaves/md0": "md0",
+		"md0/slaves/sda2": "sda/sda2", "md0/slaves/sdb2": "sdb/sdb2"} {
+		link = filepath.Join(sys, link)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(filepath.Join(sys, to), link)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	v1, v2 := "", ""
+	for device, n := range map[string]int{"253:0": 100, "9:0": 100, "8:0": 100, "8:16": 100, "8:32": 7} {
+		v1 += fmt.Sprintf("%s Read %d\n%[1]s Write %[3]d\n%[1]s Total 1\n", device, n, 2*n)
+		v2 += fmt.Sprintf("%s rbytes=%d wbytes=%d rios=1 wios=1\n", device, n, 2*n)
+	}
+	for _, all := range []diskIO{diskV1([]byte(v1 + "Total 9\n")), diskUnified([]byte(v2))} {
+		if read, written := sumDisks(filepath.Join(sys, "block"), all); read != 107 || written != 214 {
+			t.Errorf("%d read and %d written, want 107 and 214", read, written)
+		}
 	}
 }
