@@ -21,7 +21,9 @@ func BackupStorageVerb() *command.Verb {
 				Needs: command.NeedsServer, Run: showBackupStorage, Examples: []string{"paas backup storage show"}},
 			{Name: "set", Summary: "set the bucket that backups are copied to", Args: "URL", Takes: command.One,
 				Needs: command.NeedsServer, Changes: true, Run: setBackupStorage,
-				About:    "URL is https://HOST/BUCKET or https://HOST/BUCKET/PREFIX. Access is tested immediately.",
+				About: "URL is https://HOST/BUCKET or https://HOST/BUCKET/PREFIX. Access is tested immediately.\n" +
+					"paas does not delete old versions of objects or parts of interrupted uploads. Add the lifecycle rules\n" +
+					"NoncurrentVersionExpiration, if the bucket is versioned, and AbortIncompleteMultipartUpload.",
 				Flags:    command.BucketFlags(),
 				Examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "stop copying backups; the bucket's contents are kept",
@@ -49,6 +51,9 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 			{"State", newestStateBackup(storage.State)}})
 		if storage.State != nil && storage.State.Failure != "" {
 			o.Warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
+		}
+		for _, warning := range storage.Warnings {
+			o.Warnf("%s", api.OneLine(warning))
 		}
 		o.Notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")
 	})

@@ -103,9 +103,12 @@ func (b *Bucket) Remove(ctx context.Context, id cluster.ArchiveID, p Piece) erro
 	return b.client.RemoveObject(ctx, b.name, b.key(id, p), minio.RemoveObjectOptions{})
 }
 
+// probeID is the folder of the object that Probe writes.
+const probeID = "probe"
+
 // Probe writes, reads, lists and deletes one object. Its error begins with the step that failed.
 func (b *Bucket) Probe(ctx context.Context) error {
-	const id, text = "probe", "paas tries this bucket"
+	const id, text = probeID, "paas tries this bucket"
 	sum := sha256.New()
 	sum.Write([]byte(text))
 	p := Piece{Kind: Full, Until: time.Now().UnixMilli(), Sum: sumOf(sum)}

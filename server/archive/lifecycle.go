@@ -1,0 +1,81 @@
+package archive
+
+import (
+	"context"
+	"net/http"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+)
+
+const (
+	// warningsTimeout limits Warnings, for which a user is waiting.
+	warningsTimeout = 5 * time.Second
+	// abandonedAfter is the age at which a multipart upload no longer counts as running.
+	abandonedAfter = 24 * time.Hour
+)
+
+// Warnings names the lifecycle rules without which the bucket keeps data that paas has deleted or abandoned. paas
+// deletes no versions itself, because they protect the backups against a stolen key. Checks that the key or the
+// service does not allow are skipped.
+func (b *Bucket) Warnings(ctx context.Context) (all []string) {
+	ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
+	defer cancel()
+	expires, aborts, known := b.lifecycleRules(ctx)
+	if !expires && b.keepsVersions(ctx) {
+		text := "the bucket is versioned, so deleted backups still use storage: add a lifecycle rule that expires " +
+			"noncurrent versions (NoncurrentVersionExpiration)"
+		if !known {
+			text += ", unless it has one; this key cannot read the rules"
+		}
+		all = append(all, text)
+	}
+	if !aborts && b.hasAbandonedUploads(ctx) {
+		all = append(all, "the bucket holds parts of interrupted uploads: add a lifecycle rule that removes them "+
+			"(AbortIncompleteMultipartUpload)")
+	}
+	return all
+}
+
+// lifecycleRules reports whether rules for all of the backups expire old versions and abort uploads.
+func (b *Bucket) lifecycleRules(ctx context.Context) (expires, aborts, known bool) {
+	config, err := b.client.GetBucketLifecycle(ctx, b.name)
+	if err != nil {
+		return false, false, minio.ToErrorResponse(err).StatusCode == http.StatusNotFound
+	}
+	for _, r := range config.Rules {
+		prefix := r.Prefix + r.RuleFilter.Prefix + r.RuleFilter.And.Prefix // at most one is set
+		if r.Status == "Enabled" && strings.HasPrefix(b.folder+"/", prefix) && r.RuleFilter.Tag.IsEmpty() &&
+			len(r.RuleFilter.And.Tags) == 0 {
+			expires = expires || r.NoncurrentVersionExpiration.NoncurrentDays > 0
+			aborts = aborts || r.AbortIncompleteMultipartUpload.DaysAfterInitiation > 0
+		}
+	}
+	return expires, aborts, true
+}
+
+// keepsVersions reports whether versioning is on, or the object that Probe deleted has left a version.
+func (b *Bucket) keepsVersions(ctx context.Context) bool {
+	if config, err := b.client.GetBucketVersioning(ctx, b.name); err == nil {
+		return config.Enabled()
+	}
+	options := minio.ListObjectsOptions{Prefix: path.Join(b.folder, probeID) + "/", WithVersions: true, MaxKeys: 10}
+	for o := range b.client.ListObjectsIter(ctx, b.name, options) {
+		if o.Err != nil || o.IsDeleteMarker {
+			return o.Err == nil
+		}
+	}
+	return false
+}
+
+func (b *Bucket) hasAbandonedUploads(ctx context.Context) bool {
+	list, err := minio.Core{Client: b.client}.ListMultipartUploads(ctx, b.name, b.folder, "", "", "", 100)
+	for _, u := range list.Uploads {
+		if err == nil && time.Since(u.Initiated) > abandonedAfter {
+			return true
+		}
+	}
+	return false
+}
