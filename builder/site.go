@@ -15,6 +15,7 @@ import (
 	"paas/builder/detect"
 	"paas/builder/recipe"
 	"paas/builder/site"
+	"paas/builder/site/convert"
 	"paas/builder/source"
 	"paas/cluster"
 )
@@ -71,8 +72,32 @@ func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
 	}
 	text := recipe.Site(siteFolder, j.settings.Manifest.Build, recipe.Options{SiteServer: base, Finished: !t.Contains(toFinish)})
 	j.out.indented(text)
-	t.Add(generatedName, []byte(text))
+	t.Add(generatedName, []byte(text+j.siteRules(root, ".", dir)))
 	return j.buildAndFinish(ctx, began, buildSpec{context: t, dockerfile: generatedName})
+}
+
+// siteRules converts the rules of netlify.toml and vercel.json in dirs, and reports those without effect. It returns
+// the text to append to the site's Dockerfile.
+func (j *job) siteRules(root *os.Root, dirs ...string) string {
+	rules := convert.Read(root.FS(), dirs...)
+	for _, w := range rules.Warnings {
+		j.warn(w)
+	}
+	if rules.Applied > 0 {
+		j.out.indented(fmt.Sprintf("redirects and headers from %s: %d", strings.Join(rules.Files, " and "), rules.Applied))
+	}
+	return rules.Instruction()
+}
+
+// generatedRules is siteRules for an app with a generated Dockerfile. An app with its own server gets a warning.
+func (j *job) generatedRules(root *os.Root, r *recipe.Recipe) string {
+	if r.Site {
+		return j.siteRules(root, ".")
+	}
+	for _, file := range convert.Read(root.FS(), ".").Files {
+		j.warn("the redirects, rewrites and headers in " + file + " are ignored: they apply only to static sites")
+	}
+	return ""
 }
 
 // staticName names the base image of static sites for a file server. It is one of our own

@@ -48,6 +48,9 @@ var contentTypes = map[string]string{
 }
 
 func contentType(name string) string {
+	if path.Base(name) == "apple-app-site-association" { // Apple requires this type and forbids an extension
+		return "application/json"
+	}
 	ext := strings.ToLower(path.Ext(name))
 	if t, ok := contentTypes[ext]; ok {
 		return t

@@ -2,6 +2,7 @@ package site
 
 import (
 	"io/fs"
+	"net/http"
 	"net/url"
 	"path"
 	"slices"
@@ -127,10 +128,17 @@ func (h *staticHandler) missingPage(urlPath string) string {
 	return page
 }
 
-// singlePage reports whether an unknown path may be a client-side route. Paths with an extension are not: a browser
-// that gets a page instead of a script reports a wrong type, which hides that the file is missing. Paths in .well-known
-// are requested by other programs.
-func singlePage(urlPath string) bool {
-	name, ok := fileName(urlPath)
-	return ok && path.Ext(name) == "" && !withheld(name) && !strings.HasPrefix(name, ".well-known")
+// isRoute reports whether an unknown path may be a client-side route. A path that looks like a file, such as
+// /users/jane.doe, is one only if the browser asks for a page: a page in place of a script would hide that the file is
+// missing. Paths in .well-known are requested by other programs.
+func isRoute(w http.ResponseWriter, r *http.Request) bool {
+	name, ok := fileName(r.URL.Path)
+	switch {
+	case !ok || strings.HasPrefix(name, ".well-known"):
+		return false
+	case path.Ext(name) == "":
+		return !withheld(name)
+	}
+	w.Header().Add("Vary", "Accept")
+	return strings.Contains(r.Header.Get("Accept"), "text/html")
 }

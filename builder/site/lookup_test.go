@@ -105,3 +105,27 @@ func withFiles(files map[string]string, more ...string) map[string]string {
 	}
 	return out
 }
+
+func TestRoutesWithADotServeTheAppToBrowsers(t *testing.T) {
+	files := map[string]string{"index.html": "app", "index.html.gz": "zipped", "config.php": "secret"}
+	h := newStaticHandler(folder(t, files).FS(), slog.New(slog.DiscardHandler))
+	h.fallback = "index.html"
+	for _, path := range []string{"/users/first.last", "/invite/someone@example.com", "/invite/someone@example.pl",
+		"/reset/aaaa.bbbb.cccc", "/map/52.52,13.40", "/docs/v1.2", "/missing.js", "/config.php"} {
+		page := get(h, path, "Accept", "text/html,application/xhtml+xml,*/*;q=0.8")
+		if got, vary := shown(page), page.Header["Vary"]; got != "200 app" || fmt.Sprint(vary) != "[Accept Accept-Encoding]" {
+			t.Errorf("%s as a page: %s, Vary: %q", path, got, vary)
+		}
+		if script := get(h, path, "Accept", "*/*"); script.StatusCode != http.StatusNotFound {
+			t.Errorf("%s as a script: %s", path, shown(script))
+		}
+	}
+}
+
+func TestAppleAppSiteAssociationIsJSON(t *testing.T) {
+	const name = ".well-known/apple-app-site-association"
+	h := newStaticHandler(folder(t, map[string]string{name: "{}"}).FS(), slog.New(slog.DiscardHandler))
+	if resp := get(h, "/"+name); shown(resp) != "200 {}" || resp.Header.Get("Content-Type") != "application/json" {
+		t.Errorf("%s, %v", resp.Status, resp.Header)
+	}
+}

@@ -54,6 +54,9 @@ type ruleLines struct {
 	unused     []Unused
 }
 
+// lineEnds converts the line ends of Windows and of classic Mac OS.
+var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
+
 func (l *ruleLines) read(fsys fs.FS) {
 	f, err := fsys.Open(l.file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -69,9 +72,9 @@ func (l *ruleLines) read(fsys fs.FS) {
 		l.skip("cannot read it: " + err.Error())
 		return
 	}
-	l.text = strings.TrimPrefix(string(data), "\ufeff")
+	l.text = lineEnds.Replace(strings.TrimPrefix(string(data), "\ufeff"))
 	if len(data) > maxRulesBytes {
-		l.text = l.text[:strings.LastIndexByte(l.text[:maxRulesBytes], '\n')+1]
+		l.text = l.text[:strings.LastIndexByte(l.text[:min(len(l.text), maxRulesBytes)], '\n')+1]
 		l.line = strings.Count(l.text, "\n") + 1
 		l.skip("the file exceeds 256 KiB; the remaining lines are ignored too")
 		l.line = 0

@@ -209,3 +209,37 @@ func FuzzHeaders(f *testing.F) {
 		}
 	})
 }
+
+func TestRulesMayHaveAnyLineEnds(t *testing.T) {
+	for _, end := range []string{"\n", "\r\n", "\r"} {
+		files := map[string]string{"index.html": "home", "_redirects": "# old pages" + end + "/home /" + end + "/gone /x 410" + end,
+			"_headers": "/*" + end + "  X-A: b" + end}
+		fsys := folder(t, files).FS()
+		h := newStaticHandler(fsys, slog.New(slog.DiscardHandler))
+		if got, header := shown(get(h, "/home")), get(h, "/").Header.Get("X-A"); got != "301 /" || header != "b" {
+			t.Errorf("%q: %s, X-A: %s", end, got, header)
+		}
+		if _, unused := readRules(fsys); len(unused) != 1 || unused[0].Line != 3 {
+			t.Errorf("%q: %v", end, unused)
+		}
+	}
+}
+
+func TestOwnRulesOverrideImportedRules(t *testing.T) {
+	files := map[string]string{"index.html": "home", "_redirects": "/a /own\n", "_headers": "/*\n  X-A: own\n",
+		"netlify.toml": "secret", "vercel.json": "secret"}
+	h := newStaticHandler(folder(t, files).FS(), slog.New(slog.DiscardHandler))
+	imported := Imported{Redirects: "/a /imported\n/b /imported\n", Headers: "/*\n  X-A: imported\n  X-B: imported\n"}
+	if err := h.rules.addImported(imported.Encode()); err != nil {
+		t.Fatal(err)
+	}
+	const missing = "404 404 page not found"
+	for path, want := range map[string]string{"/a": "301 /own", "/b": "301 /imported", "/netlify.toml": missing, "/vercel.json": missing} {
+		if got := shown(get(h, path)); got != want {
+			t.Errorf("%s: %s, want %s", path, got, want)
+		}
+	}
+	if header := get(h, "/").Header; header.Get("X-A") != "own" || header.Get("X-B") != "imported" {
+		t.Errorf("headers: %v", header)
+	}
+}

@@ -34,7 +34,7 @@ const (
 )
 
 // Fallback is the environment variable that names the page of a single-page app, such as index.html. The page is served
-// for paths without a file, unless the path has an extension or there is a 404.html.
+// for paths without a file, unless there is a 404.html; see isRoute.
 const Fallback = "SITE_FALLBACK"
 
 // Serve serves the files below dir over HTTP until ctx ends, and then finishes the requests in flight. An empty addr
@@ -67,6 +67,9 @@ func serveStatic(ctx context.Context, dir string, ln net.Listener, logger *slog.
 	defer root.Close()
 	handler := newStaticHandler(root.FS(), logger)
 	handler.fallback = os.Getenv(Fallback)
+	if err := handler.rules.addImported(os.Getenv(ImportedVariable)); err != nil {
+		return errors.Join(err, ln.Close())
+	}
 	debug.FreeOSMemory() // release the garbage of startup
 	srv := &http.Server{
 		Handler: handler, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute,
@@ -94,7 +97,7 @@ type staticHandler struct {
 	fsys     fs.FS
 	logger   *slog.Logger
 	rules    rules
-	fallback string // the page for unknown paths without an ending; "" if they are not found
+	fallback string // the page for client-side routes; "" if they are not found
 
 	mu     sync.Mutex
 	known  map[string]fileMeta // by name
@@ -141,7 +144,7 @@ func (h *staticHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case name != "" && h.serve(w, r, name, http.StatusOK):
 	default:
 		page := h.missingPage(r.URL.Path)
-		if page != "" || h.fallback == "" || !singlePage(r.URL.Path) || !h.serve(w, r, h.fallback, http.StatusOK) {
+		if page != "" || h.fallback == "" || !isRoute(w, r) || !h.serve(w, r, h.fallback, http.StatusOK) {
 			h.notFound(w, r, page)
 		}
 	}
@@ -183,7 +186,7 @@ func (h *staticHandler) serve(w http.ResponseWriter, r *http.Request, name strin
 	header.Set("ETag", sent.etag)
 	header.Set("Cache-Control", cacheControl(name))
 	if v.several {
-		header.Set("Vary", "Accept-Encoding")
+		header.Add("Vary", "Accept-Encoding")
 	}
 	if v.encoding != "" {
 		header.Set("Content-Encoding", v.encoding)

@@ -24,7 +24,7 @@ var (
 		"package.json", "package-lock.json", "npm-shrinkwrap.json", "yarn.lock", "pnpm-lock.yaml", "composer.json",
 		"composer.lock", "gemfile", "gemfile.lock",
 		"requirements.txt", "pipfile", "pipfile.lock", "pyproject.toml", "go.mod", "go.sum", "web.config", redirectsFile,
-		headersFile}
+		headersFile, "netlify.toml", "vercel.json"}
 	// copies lists the suffixes that editors, users and builds add to a copy of a file.
 	copies = []string{"~", ".bak", ".old", ".orig", ".save", ".tmp", ".gz", ".br"}
 )
