@@ -1,43 +1,114 @@
 # Test images of the databases. Sourced by scripts/images.
 # shellcheck shell=bash
 
-# make_database TAG USER PACKAGES [INSTRUCTION] makes an image with the user and the programs of
-# the official one. Debian 13 has the versions.
-make_database() {
-  keep "$1" && return
-  make_debian
-  build "$1" <<D
+# Raise the revision with each change of this file, so that machines with older images build them again.
+database_revision=2
+keep_database() {
+  keep "$1" && [ "$(docker image inspect -f '{{index .Config.Labels "paas.test.revision"}}' "$1")" = $database_revision ]
+}
+
+# database_base USER HOME PACKAGES prints the start of a Dockerfile with the user and the programs of an official image.
+# Debian 13 has the versions. LLVM is removed for its size, so Postgres has no JIT. paas replaces the entrypoint.
+database_base() {
+  cat <<D
 FROM debian:bookworm-slim
-RUN echo $2:x:999: >>/etc/group && echo $2:x:999:999::/tmp:/bin/sh >>/etc/passwd \\
+RUN echo $1:x:999: >>/etc/group && echo $1:x:999:999::$2:/bin/sh >>/etc/passwd \\
  && mkdir -p /etc/postgresql-common /usr/share/man/man1 /usr/share/man/man7 && echo create_main_cluster = false >/etc/postgresql-common/createcluster.conf \\
  && sed -i s/bookworm/trixie/ /etc/apt/sources.list && apt-get update -qq \\
- && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq -o Dpkg::Options::=--force-unsafe-io $3 \\
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq -o Dpkg::Options::=--force-unsafe-io tzdata $3 \\
+ && if [ $1 = postgres ]; then localedef -i en_US -f UTF-8 en_US.UTF-8; fi \\
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/lib/mysql/* /var/lib/mariadb/* /usr/lib/*/libLLVM* /usr/lib/*/libz3* /usr/lib/postgresql/*/lib/llvm* /usr/lib/postgresql/*/lib/bitcode \\
-    /usr/share/i18n /usr/share/perl /usr/lib/*/perl
-ENV PATH=/usr/lib/postgresql/17/bin:\$PATH LANG=C.UTF-8
-${4:-}
+    /usr/share/i18n /usr/share/perl /usr/lib/*/perl \\
+ && printf '#!/bin/sh\\nexec "\$@"\\n' >/usr/local/bin/docker-entrypoint.sh && chmod 755 /usr/local/bin/docker-entrypoint.sh \\
+ && install -d -o $1 -g $1 -m 1777 $2
+ENTRYPOINT ["docker-entrypoint.sh"]
+LABEL paas.test.revision=$database_revision
 D
 }
 
-make_postgres() { make_database postgres:17-trixie postgres postgresql-17 'STOPSIGNAL SIGINT'; }
-make_postgres18() { # no release of Debian has it
-  keep postgres:18-trixie && return
-  make_postgres
-  micromamba create -q -y -p "$work/ctx/18" --relocate-prefix /usr/lib/postgresql/18 --override-channels -c conda-forge postgresql=18 >/dev/null
+# postgres_base VERSION PGDATA
+postgres_base() {
+  database_base postgres /var/lib/postgresql "postgresql-17 locales less zstd"
+  cat <<D
+RUN install -d -o postgres -g postgres -m 3777 /run/postgresql
+ENV PG_MAJOR=$1 PGDATA=$2 PATH=/usr/lib/postgresql/$1/bin:\$PATH LANG=en_US.utf8
+STOPSIGNAL SIGINT
+EXPOSE 5432
+CMD ["postgres"]
+D
+}
+
+make_postgres() {
+  keep_database postgres:17-trixie && return
+  make_debian
+  build postgres:17-trixie <<D
+$(postgres_base 17 /var/lib/postgresql/data)
+RUN install -d -o postgres -g postgres -m 1777 /var/lib/postgresql/data
+VOLUME /var/lib/postgresql/data
+D
+}
+
+# No release of Debian has Postgres 18. The official image has PostgreSQL's package source; here a local one offers
+# conda-forge's pgvector under the same package name. It has no PostGIS.
+make_postgres18() {
+  keep_database postgres:18-trixie && return
+  make_debian
+  local root=$work/ctx/18 package=$work/pgvector/usr/lib/postgresql/18
+  micromamba create -q -y -p "$root" --relocate-prefix /usr/lib/postgresql/18 --override-channels -c conda-forge postgresql=18 pgvector >/dev/null
+  mkdir -p "$package/lib" "$package/share/extension" "$work/pgvector/DEBIAN" "$work/ctx/packages"
+  mv "$root"/lib/vector.so "$package/lib"
+  mv "$root"/share/extension/vector* "$package/share/extension"
+  printf '%s\n' "Package: postgresql-18-pgvector" "Version: 1" "Architecture: all" "Maintainer: paas" "Description: pgvector" >"$work/pgvector/DEBIAN/control"
+  dpkg-deb --build "$work/pgvector" "$work/ctx/packages/pgvector.deb" >/dev/null
+  (cd "$work/ctx/packages" && cat "$work/pgvector/DEBIAN/control" - >Packages <<<"Filename: ./pgvector.deb
+Size: $(stat -c %s pgvector.deb)
+SHA256: $(sha256sum pgvector.deb | cut -c-64)")
+  rm -rf "$root/share/zoneinfo"
+  ln -s /usr/share/zoneinfo "$root/share/zoneinfo"
   build postgres:18-trixie <<D
-FROM postgres:17-trixie
+$(postgres_base 18 /var/lib/postgresql/18/docker)
 COPY 18 /usr/lib/postgresql/18
+COPY packages /opt/packages
+RUN rm -r /usr/lib/postgresql/17 && ln -s /usr/lib/postgresql/18/share /usr/share/postgresql/18 \\
+ && echo 'deb [trusted=yes] file:/opt/packages ./' >/etc/apt/sources.list.d/pgdg.list
+VOLUME /var/lib/postgresql
 D
 }
-make_valkey() { make_database valkey/valkey:8 valkey valkey-server; }
+
+valkey_base() {
+  database_base valkey /data valkey-server
+  printf '%s\n' 'WORKDIR /data' 'EXPOSE 6379' 'CMD ["valkey-server"]'
+}
+
+make_valkey() {
+  keep_database valkey/valkey:8 && return
+  make_debian
+  build valkey/valkey:8 <<D
+$(valkey_base)
+RUN ln -s /usr/bin/valkey-* /usr/local/bin/ && rm -r /etc/valkey
+D
+}
+
 make_valkey9() { # no release of Debian has it
-  keep valkey/valkey:9 && return
-  make_valkey
+  keep_database valkey/valkey:9 && return
+  make_debian
   micromamba create -q -y -p "$work/ctx/9" --relocate-prefix /opt/valkey --override-channels -c conda-forge valkey-server=9 >/dev/null
-  build valkey/valkey:9 <<'D'
-FROM valkey/valkey:8
+  build valkey/valkey:9 <<D
+$(valkey_base)
 COPY 9 /opt/valkey
-RUN ln -s /opt/valkey/bin/valkey-* /usr/local/bin/
+RUN ln -s /opt/valkey/bin/valkey-* /usr/local/bin/ && rm -r /etc/valkey
 D
 }
-make_mariadb() { make_database mariadb:11.8 mysql mariadb-server; }
+
+make_mariadb() {
+  keep_database mariadb:11.8 && return
+  make_debian
+  build mariadb:11.8 <<D
+$(database_base mysql /run/mysqld mariadb-server)
+RUN install -d -o mysql -g mysql /var/lib/mysql
+ENV LANG=C.UTF-8
+VOLUME /var/lib/mysql
+EXPOSE 3306
+CMD ["mariadbd"]
+D
+}
