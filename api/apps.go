@@ -54,6 +54,8 @@ type AppInfo struct {
 	Release    *cluster.Release    `json:"release,omitempty"`    // the current one
 	// WriteError says why the primary of a service does not commit writes. It does not count as healthy then.
 	WriteError string `json:"write_error,omitempty"`
+	// Warnings name the databases whose connection limit the replicas of linked apps can exceed. Lists omit them.
+	Warnings []string `json:"warnings,omitempty"`
 	// Last is the newest deployment that has ended.
 	Last *cluster.Deployment `json:"last_deployment,omitempty"`
 }

@@ -13,7 +13,7 @@ import (
 type DatabaseService interface {
 	// CreateService returns when the database accepts connections. If it never starts, nothing is left behind.
 	CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error)
-	// ScaleService restarts a service with another plan. The result has no release if it has that plan.
+	// ScaleService restarts a service with another plan or connection limit. The result has no release if it has those.
 	ScaleService(ctx context.Context, name cluster.AppName, in ScaleService) (*DeployResult, error)
 	// ServiceURL returns the URL with the password, and records an audit event.
 	ServiceURL(ctx context.Context, name cluster.AppName) (*ServiceURL, error)
@@ -22,7 +22,7 @@ type DatabaseService interface {
 	RotatePassword(ctx context.Context, name cluster.AppName, report func(Progress)) (*DeployResult, error)
 	// ChangeStandby returns when the standby is in sync, is removed, or has taken over.
 	ChangeStandby(ctx context.Context, name cluster.AppName, in ChangeStandby, report func(Progress)) (*DeployResult, error)
-	// UpgradeService performs one step of a major version upgrade.
+	// UpgradeService performs one step of a major version upgrade, or restarts the service with further extensions.
 	UpgradeService(ctx context.Context, name cluster.AppName, in UpgradeService, report func(Progress)) (*DeployResult, error)
 }
 
@@ -40,6 +40,9 @@ type CreateService struct {
 	Sync    bool            `json:"sync,omitempty" doc:"Add a synchronous standby"`
 	From    cluster.AppName `json:"from,omitempty" doc:"Database whose backups to restore; determines the kind and version"`
 	To      time.Time       `json:"to,omitzero" required:"false" doc:"Point in time to restore; by default the latest"`
+
+	Extensions  []string `json:"extensions,omitempty" maxItems:"20" doc:"Extensions to install: pgvector, postgis"`
+	Connections int      `json:"connections,omitempty" doc:"Connection limit; by default that of the plan"`
 }
 
 // ServiceURL holds a password.
@@ -58,6 +61,7 @@ const (
 	UpgradeBegin    = "begin"
 	UpgradeSwitch   = "switch"
 	UpgradeFinish   = "finish"
+	UpgradeExtend   = "extend"
 )
 
 // ChangeStandby adds, changes or removes a standby, lets it take over, or pauses automatic failover.
@@ -69,14 +73,17 @@ type ChangeStandby struct {
 
 // UpgradeService copies a service to a new one that replicates it, switches which of the two serves, or separates them.
 type UpgradeService struct {
-	Action  string          `json:"action" enum:"begin,switch,finish"`
+	Action  string          `json:"action" enum:"begin,switch,finish,extend"`
 	Version string          `json:"version,omitempty"`
 	Name    cluster.AppName `json:"name,omitempty" doc:"Name of the new database; defaults to NAME-VERSION"`
+
+	Extensions []string `json:"extensions,omitempty" maxItems:"20" doc:"Extensions to add with the action extend"`
 }
 
-// ScaleService names a plan.
+// ScaleService names a plan, a connection limit, or both.
 type ScaleService struct {
-	Plan string `json:"plan" minLength:"1"`
+	Plan        string `json:"plan,omitempty"`
+	Connections *int   `json:"connections,omitempty" doc:"Connection limit; 0 restores that of the plan"`
 }
 
 type createServiceInput struct{ Body CreateService }
@@ -123,7 +130,7 @@ func addDatabaseRoutes(t *table, s DatabaseService) {
 		})
 	})
 	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/upgrade", name: "upgrade-service",
-		summary: "Run one step of a major version upgrade",
+		summary: "Run one step of a major version upgrade, or add extensions",
 		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *upgradeInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.UpgradeService(ctx, in.App, in.Body, report)
@@ -136,7 +143,7 @@ func addDatabaseRoutes(t *table, s DatabaseService) {
 			return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.CreateService(ctx, in.Body, report) })
 		})
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/plan", name: "scale-service",
-		summary: "Change a database's plan",
+		summary: "Change a database's plan or connection limit",
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleServiceInput) (*DeployResult, error) {
 		return s.ScaleService(ctx, in.App, in.Body)
 	})
@@ -184,6 +191,8 @@ type CreateLink struct {
 	To       cluster.AppName `json:"to"`
 	Variable string          `json:"variable,omitempty"`
 	Replace  bool            `json:"replace,omitempty"`
+
+	Databases []string `json:"databases,omitempty" doc:"For each NAME, create the database app_NAME and set NAME_DATABASE_URL"`
 }
 
 type createLinkInput struct {

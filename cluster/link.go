@@ -16,6 +16,44 @@ type Link struct {
 	Variable string `json:"variable"`
 	// Number selects the address of Host. It is unique among the app's links, from 0 to LinkNumbers-1.
 	Number int `json:"number"`
+	// Databases names additional databases of a service, sorted. The app has their URLs in DatabaseVariable.
+	Databases []string `json:"databases,omitempty"`
+}
+
+// VariablesOf returns the variables of a link that are set in the app's config.
+func (a *App) VariablesOf(l Link) []string {
+	all := []string{l.Variable}
+	for _, name := range l.Databases {
+		all = append(all, DatabaseVariable(name))
+	}
+	return slices.DeleteFunc(all, func(key string) bool { _, set := a.Config[key]; return !set })
+}
+
+// DatabaseVariable returns the config variable of an additional database as Rails names it: QUEUE_DATABASE_URL for
+// queue.
+func DatabaseVariable(name string) string { return strings.ToUpper(name) + "_DATABASE_URL" }
+
+// MaxLinkedDatabases limits Link.Databases.
+const MaxLinkedDatabases = 20
+
+var linkedDatabaseRE = Pattern(`^[a-z][a-z0-9_]{0,39}$`)
+
+// ValidateLinkedDatabases checks the names of a link's additional databases.
+func ValidateLinkedDatabases(names []string) error {
+	if len(names) > MaxLinkedDatabases {
+		return Invalid("link", "too many databases").Because("the limit is %d per link", MaxLinkedDatabases)
+	}
+	for _, name := range names {
+		if !linkedDatabaseRE().MatchString(name) {
+			return Invalid("link", "database name %s is not valid", quote(name)).
+				Because("a name must be at most 40 lowercase letters, digits and underscores, and start with a letter").
+				WithHint("for example: paas link blog db --databases cache,queue,cable")
+		}
+		if err := ValidateConfigKey(DatabaseVariable(name)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 const (

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -15,6 +16,24 @@ type Service struct {
 	Cache bool `json:"cache,omitempty"`
 	// Swapped is set if the second of the two process types is the primary. Each failover toggles it.
 	Swapped bool `json:"swapped,omitempty"`
+	// Extensions are installed on top of the official image, sorted. None is ever removed, because data may need it.
+	Extensions []string `json:"extensions,omitempty"`
+}
+
+// LevelDatabaseOptions is the feature level that introduced Service.Extensions and Link.Databases.
+const LevelDatabaseOptions = 4
+
+var extensionRE = Pattern(`^[a-z][a-z0-9_]{0,39}$`)
+
+// WithExtensions returns s with further extensions. A malformed name is an error of KindInvalid.
+func (s Service) WithExtensions(names ...string) (Service, error) {
+	for _, name := range names {
+		if !extensionRE().MatchString(name) {
+			return s, Invalid("service", "extension name %s is not valid", quote(name))
+		}
+	}
+	s.Extensions = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Extensions, names))))
+	return s, nil
 }
 
 // Login holds the credentials with which apps connect to a service.

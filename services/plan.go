@@ -3,6 +3,8 @@ package services
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,12 +15,20 @@ import (
 type Plan struct {
 	Name        string
 	MemoryBytes int64
+	// Connections is the connection limit; 0 means the default for the memory. See Recipe.WithConnections.
+	Connections int
 }
 
 // DefaultPlan is the plan of a service for which none is chosen.
 const DefaultPlan = "small"
 
-var plans = []Plan{{"tiny", 128 << 20}, {DefaultPlan, 512 << 20}, {"medium", 2 << 30}, {"large", 8 << 30}, {"huge", 32 << 30}}
+var plans = []Plan{
+	{Name: "tiny", MemoryBytes: 128 << 20},
+	{Name: DefaultPlan, MemoryBytes: 512 << 20},
+	{Name: "medium", MemoryBytes: 2 << 30},
+	{Name: "large", MemoryBytes: 8 << 30},
+	{Name: "huge", MemoryBytes: 32 << 30},
+}
 
 // String names the plan and its memory: "small (512 MB)".
 func (p Plan) String() string {
@@ -53,11 +63,11 @@ func FindPlan(name string) (Plan, error) {
 
 // PlanOf returns the plan with which a release of a service runs.
 func PlanOf(s cluster.Service, release *cluster.Release) Plan {
-	memory := release.Processes[s.Process()].MemoryBytes
-	for _, p := range plans {
-		if p.MemoryBytes == memory {
-			return p
-		}
+	process := release.Processes[s.Process()]
+	plan := Plan{Name: "other", MemoryBytes: process.MemoryBytes}
+	if i := slices.IndexFunc(plans, func(p Plan) bool { return p.MemoryBytes == process.MemoryBytes }); i >= 0 {
+		plan = plans[i]
 	}
-	return Plan{"other", memory}
+	plan.Connections, _ = strconv.Atoi(option(process, connectionsOption)) // 0 without the option
+	return plan
 }

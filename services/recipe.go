@@ -38,8 +38,15 @@ type Recipe struct {
 	Port     int
 	// Path is the folder of the data.
 	Path string
-	// Variable is set to URL in linked apps, with {user}, {password} and {host} filled in.
+	// Variable is set to URL in linked apps, with {user}, {password}, {host} and {database} filled in.
 	Variable, URL string
+	// WithoutTLS is appended to the URL of a release whose scripts are from before the recipe served TLS.
+	WithoutTLS string
+	// LimitsConnections is set if the start script applies $connections. Apps cannot use ReservedConnections of them.
+	LimitsConnections   bool
+	ReservedConnections int
+	// Extensions can be installed on top of the official image.
+	Extensions map[string]Extension
 	// Users alternate when the password is rotated. A single user has two passwords during the rotation.
 	Users []string
 	// MemberLogins is set if a standby does not replicate logins from its primary.
@@ -116,10 +123,27 @@ func (r *Recipe) ImageOf(version string) string {
 	return strings.ReplaceAll(r.Image, "{version}", version)
 }
 
-// URLAt returns the URL with which clients reach the service at host.
-func (r *Recipe) URLAt(host cluster.Hostname, user string, password cluster.Redacted) cluster.Redacted {
-	return cluster.Redacted(strings.NewReplacer("{host}", string(host), "{user}", user, "{password}",
-		password.Reveal()).Replace(r.URL))
+// MainDatabase is the database that every SQL service has.
+const MainDatabase = "app"
+
+// LinkedDatabase returns the full name of one of cluster.Link.Databases.
+func LinkedDatabase(name string) string { return MainDatabase + "_" + name }
+
+// Address holds the parts of a URL.
+type Address struct {
+	Host           cluster.Hostname
+	User, Database string
+	Password       cluster.Redacted
+}
+
+// URLAt returns the URL with which clients reach a service that runs p.
+func (r *Recipe) URLAt(p cluster.Process, a Address) cluster.Redacted {
+	url := r.URL
+	if !declares(p, "tls") {
+		url += r.WithoutTLS
+	}
+	return cluster.Redacted(strings.NewReplacer("{host}", string(a.Host), "{user}", a.User, "{password}", a.Password.Reveal(),
+		"{database}", a.Database).Replace(url))
 }
 
 // UserAfter returns the user for the next rotation after user, or the first user for "".
@@ -136,7 +160,7 @@ const (
 
 // Release returns the process table and the rollout of a service.
 func (r *Recipe) Release(s cluster.Service, plan Plan) (map[cluster.ProcessType]cluster.Process, cluster.Rollout) {
-	process := cluster.Process{Command: r.shell(s, supervise, strconv.FormatInt(plan.MemoryBytes>>20, 10)), Port: r.Port,
+	process := cluster.Process{Command: r.shell(s, supervise, r.arguments(s, plan)...), Port: r.Port,
 		MemoryBytes: plan.MemoryBytes,
 		StopGrace:   failover.StopTime, Check: cluster.Check{Kind: cluster.CheckTCP, Boot: copyTime}}
 	processes := map[cluster.ProcessType]cluster.Process{s.Process(): process}
@@ -146,7 +170,35 @@ func (r *Recipe) Release(s cluster.Service, plan Plan) (map[cluster.ProcessType]
 	return processes, cluster.Rollout{Deadline: failover.StopTime + recoveryTime}
 }
 
-// Outdated reports whether a release of a service has the scripts of another version of paas.
+// The options of a release. They are arguments of its command, so that they follow rollbacks and failed rollouts.
+const connectionsOption, extensionsOption = "connections=", "extensions="
+
+// arguments returns the arguments of the supervisor: the memory in MiB, the connection limit, and then the options.
+func (r *Recipe) arguments(s cluster.Service, plan Plan) []string {
+	args := []string{strconv.FormatInt(plan.MemoryBytes>>20, 10)}
+	if r.LimitsConnections {
+		args = append(args, strconv.Itoa(plan.ConnectionLimit()))
+	}
+	if plan.Connections != 0 {
+		args = append(args, connectionsOption+strconv.Itoa(plan.Connections))
+	}
+	if len(s.Extensions) > 0 {
+		args = append(args, extensionsOption+strings.Join(s.Extensions, ","))
+	}
+	return args
+}
+
+// option returns the value of an option of a service's process; "" if it is not set.
+func option(p cluster.Process, name string) string {
+	for _, arg := range p.Command {
+		if value, ok := strings.CutPrefix(arg, name); ok {
+			return value
+		}
+	}
+	return ""
+}
+
+// Outdated reports whether a release of a service has the scripts of another version of paas, or lacks an extension.
 func (r *Recipe) Outdated(s cluster.Service, release *cluster.Release) bool {
 	current, _ := r.Release(s, PlanOf(s, release))
 	return !slices.Equal(current[s.Process()].Command, release.Processes[s.Process()].Command)

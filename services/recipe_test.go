@@ -29,7 +29,8 @@ func TestEveryRecipeMakesAValidRelease(t *testing.T) {
 				t.Errorf("%s has plan %s", s, got)
 			}
 		}
-		if u, err := url.Parse(r.URLAt("db.internal", r.UserAfter(""), "secret").Reveal()); err != nil ||
+		address := Address{Host: "db.internal", User: r.UserAfter(""), Password: "secret", Database: MainDatabase}
+		if u, err := url.Parse(r.URLAt(cluster.Process{}, address).Reveal()); err != nil ||
 			u.Host != "db.internal:"+strconv.Itoa(r.Port) || !strings.HasSuffix(u.User.String(), ":secret") {
 			t.Errorf("%s: URL %v, %v", kind, u, err)
 		}
@@ -72,5 +73,19 @@ func TestReleasesOfOtherVersionsAreRecognized(t *testing.T) {
 	current.Command = []string{"bash", "-c", "start"}
 	if processes[s.Process()] = current; !r.Outdated(s, release) || Yields(current) {
 		t.Error("other scripts count as current")
+	}
+}
+
+func TestTheURLDisablesTLSOnlyForAReleaseWithoutIt(t *testing.T) {
+	r, _ := Find("postgres")
+	s, _ := r.Service("")
+	processes, _ := r.Release(s, plans[0])
+	const want = "postgresql://app:secret@db.internal:5432/app_queue"
+	address := Address{Host: "db.internal", User: "app", Password: "secret", Database: LinkedDatabase("queue")}
+	if got := r.URLAt(processes[s.Process()], address).Reveal(); got != want {
+		t.Errorf("a new release has %s", got)
+	}
+	if got := r.URLAt(cluster.Process{Command: []string{"bash", "-c", "start"}}, address).Reveal(); got != want+"?sslmode=disable" {
+		t.Errorf("an old release has %s", got)
 	}
 }

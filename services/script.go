@@ -20,8 +20,8 @@ type Script string
 const (
 	Logins  Script = "logins"  // makes the lines "USER PASSWORD" of its input the only logins of apps
 	Console Script = "console" // runs the database's own client with its arguments
-	Dump    Script = "dump"    // prints a dump
-	Load    Script = "load"    // loads the file $dump, and refuses a database that is not empty
+	Dump    Script = "dump"    // prints a dump of the database $1; without one, of the main database, and names the others
+	Load    Script = "load"    // loads the file $dump of format $1 into the database $2, which must be empty or new
 	Measure Script = "measure" // prints lines "NAME VALUE" for the metrics paas_service_NAME
 	Queries Script = "queries" // prints the slowest queries, for display
 
@@ -35,6 +35,8 @@ const (
 	// Restore fills an empty volume from its input, the output of Backup and Log. $1 is the moment to stop at, and $2
 	// is "newest" if that is the log's end. If $3 is "check", it checks the data, and its result describes the data.
 	Restore Script = "restore"
+
+	AddDatabases Script = "add_databases" // creates those databases of its arguments that do not exist, for apps
 
 	Commit Script = "commit" // commits a write that changes no data of apps
 
@@ -98,8 +100,11 @@ func (r *Recipe) ProbeCommit(s cluster.Service, limit time.Duration) []string {
 
 // Yields reports whether a primary that runs p gives up its lease when its standby requests that. A process has the
 // scripts of the paas version that created its release.
-func Yields(p cluster.Process) bool {
-	return slices.ContainsFunc(p.Command, func(arg string) bool { return strings.Contains(arg, "\nyields=yes\n") })
+func Yields(p cluster.Process) bool { return declares(p, "yields") }
+
+// declares reports whether the scripts of p have the line FEATURE=yes.
+func declares(p cluster.Process, feature string) bool {
+	return slices.ContainsFunc(p.Command, func(arg string) bool { return strings.Contains(arg, "\n"+feature+"=yes\n") })
 }
 
 var (

@@ -1,6 +1,6 @@
 # The main process of a service's container. It runs the database in the role of the last order, and suspends a
 # primary whose lease has expired. The fence uses only builtins, so it acts first when a paused host resumes.
-memory=$1 child= ending= stopping= confirming= idle= writes= held= suspended= refused=
+memory=$1 connections=${2:-} child= ending= stopping= confirming= idle= writes= held= suspended= refused=
 role= extension=0 mode=sync tick=0
 trap ending=yes INT TERM
 exec 9<> <(:) # reading it only waits

@@ -155,6 +155,7 @@ func setAutoscale(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	in.ShowWarnings(ctx)
 	return in.Print(now, func(o *display.Output) {
 		o.Done("autoscaling enabled for %s: %s", t, now.Autoscale)
 	})

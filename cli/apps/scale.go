@@ -83,6 +83,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	in.ShowWarnings(ctx)
 	if !in.Bool("detach") {
 		if err := AwaitSettled(ctx, in, change.Types()); err != nil {
 			return err

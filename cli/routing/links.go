@@ -3,6 +3,7 @@ package routing
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,10 +20,18 @@ func LinkVerb() *command.Verb {
 		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: linkApp,
 		About: "APP can then reach OTHER at OTHER.internal on the private network. Its URL is set in an environment\n" +
 			"variable, which creates a release: DATABASE_URL or REDIS_URL for a database, OTHER_URL for an app.\n" +
-			"Links are one-way, and apps without a link cannot reach either side.",
+			"Links are one-way, and apps without a link cannot reach either side.\n\n" +
+			"For each NAME, --databases creates the database app_NAME in Postgres or MariaDB, and sets\n" +
+			"NAME_DATABASE_URL. Rails 8 needs cache, queue and cable. paas unlink keeps their data.\n\n" +
+			"Java apps also get JDBC_DATABASE_URL, _USERNAME and _PASSWORD, and the same for SPRING_DATASOURCE,\n" +
+			"except for a group of which they set a variable themselves. JDBC_SOURCE names the variable that\n" +
+			"these are derived from: set it to DATABASE_URL for a Dockerfile, or to off. For .NET, convert\n" +
+			"the URL to Host=OTHER.internal;Database=app;Username=USER;Password=PASSWORD.",
 		Flags: command.WaitFlags(append(command.AppFlags(), &cli.StringFlag{Name: "as", Usage: "`NAME`: environment variable for the URL"},
+			&cli.StringSliceFlag{Name: "databases", Usage: "`NAMES`: additional databases, separated by commas"},
 			&cli.BoolFlag{Name: "replace", Usage: "overwrite the variable if it is set"})...),
-		Examples: []string{"paas link blog db", "paas link blog api", "paas link blog archive --as ARCHIVE_URL"}}
+		Examples: []string{"paas link blog db", "paas link blog api", "paas link blog archive --as ARCHIVE_URL",
+			"paas link blog db --databases cache,queue,cable"}}
 }
 
 // UnlinkVerb returns the command "paas unlink".
@@ -66,12 +75,16 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
+	if err := cluster.ValidateLinkedDatabases(in.StringSlice("databases")); err != nil {
+		return err
+	}
 	to, err := linkEnds(ctx, in)
 	if err != nil {
 		return err
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.Client.Link(ctx, in.App, api.CreateLink{To: to, Variable: in.String("as"), Replace: in.Bool("replace")})
+		return in.Client.Link(ctx, in.App, api.CreateLink{To: to, Variable: in.String("as"), Replace: in.Bool("replace"),
+			Databases: in.StringSlice("databases")})
 	})
 	if err != nil {
 		return err
@@ -81,8 +94,14 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	link, _ := app.LinkTo(to)
-	return finishLink(ctx, in, res,
-		string(in.App)+" can reach "+string(to)+" at "+string(link.Host)+"; the URL is in "+link.Variable)
+	for _, text := range app.Warnings {
+		in.Out.Warnf("%s", text)
+	}
+	where := "the URL is in " + link.Variable
+	if len(link.Databases) > 0 {
+		where = "the URLs are in " + strings.Join(app.VariablesOf(link), ", ")
+	}
+	return finishLink(ctx, in, res, string(in.App)+" can reach "+string(to)+" at "+string(link.Host)+"; "+where)
 }
 
 func unlinkApp(ctx context.Context, in *command.Invocation) error {
@@ -109,18 +128,19 @@ func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppN
 		return err
 	}
 	link, _ := app.LinkTo(to)
-	if _, set := app.Config[link.Variable]; !set {
+	variables := app.VariablesOf(link)
+	if len(variables) == 0 {
 		return nil
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.Client.ChangeConfig(ctx, in.App, api.ChangeConfig{Unset: []string{link.Variable}})
+		return in.Client.ChangeConfig(ctx, in.App, api.ChangeConfig{Unset: variables})
 	})
 	if err != nil || res.Deployment == "" {
 		return err
 	}
 	if err = in.Watch(ctx, res); err != nil {
 		in.Out.Warnf("the link is kept because %s is not yet running without %s; to remove it anyway: paas unlink "+
-			"%[1]s %[3]s --now", in.App, link.Variable, to)
+			"%[1]s %[3]s --now", in.App, strings.Join(variables, ", "), to)
 	}
 	return err
 }

@@ -34,14 +34,15 @@ func ServicesVerb() *command.Verb {
 			{Name: "create", Aliases: []string{"new"}, Summary: "create and start a database", Args: "KIND NAME",
 				Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: createService,
 				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". The default plan is " +
-					services.DefaultPlan + ".",
-				Flags: command.WaitFlags(planFlag(), &cli.StringFlag{Name: "version", Usage: "`VERSION`: major version of the database"},
+					services.DefaultPlan + ".\n\n" + extensionsAbout,
+				Flags: command.WaitFlags(planFlag(), connectionsFlag(), extensionsFlag(),
+					&cli.StringFlag{Name: "version", Usage: "`VERSION`: major version of the database"},
 					&cli.BoolFlag{Name: "standby",
 						Usage: "add a standby in another zone for automatic failover"}, syncFlag(), dataNodeFlag(),
 					&cli.BoolFlag{Name: "cache", Usage: "run Valkey as a cache: evict old keys when full, and skip backups"},
 					&cli.BoolFlag{Name: "reuse", Usage: "reuse the data of a destroyed database with this name"}),
 				Examples: []string{"paas databases create postgres db --version 17 --plan small",
-					"paas databases create valkey cache"}},
+					"paas databases create postgres db --extensions pgvector,postgis", "paas databases create valkey cache"}},
 			{Name: "info", Aliases: []string{"show"}, Summary: "show details of a database", Args: "NAME", Takes: command.One,
 				Needs: command.NeedsServer, Run: onService(showService),
 				Flags:    []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the connection URL, including the password"}},
@@ -50,9 +51,10 @@ func ServicesVerb() *command.Verb {
 			{Name: "logs", Summary: "show a database's logs", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
 				Run:   onService(serviceLogs),
 				Flags: observe.LogsVerb().Flags[:2], Examples: []string{"paas databases logs db -f"}},
-			{Name: "scale", Summary: "change a database's plan and restart it", Args: "NAME", Takes: command.One,
-				Needs: command.NeedsServer, Changes: true, Run: onService(scaleService),
-				Flags: command.WaitFlags(planFlag()), Examples: []string{"paas databases scale db --plan medium"}},
+			{Name: "scale", Summary: "change a database's plan or connection limit", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Changes: true, Run: onService(scaleService), About: scaleAbout,
+				Flags:    command.WaitFlags(planFlag(), connectionsFlag()),
+				Examples: []string{"paas databases scale db --plan medium", "paas databases scale db --connections 150"}},
 			exportServiceVerb(), importServiceVerb(),
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a database, keeping its volume", Args: "NAME",
 				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
@@ -98,7 +100,8 @@ func onService(run func(context.Context, *command.Invocation, service) error) fu
 
 func createService(ctx context.Context, in *command.Invocation) error {
 	wish := api.CreateService{Kind: in.Arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"),
-		Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync")}
+		Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync"),
+		Extensions: in.StringSlice("extensions"), Connections: in.Int("connections")}
 	if in.Bool("detach") && (wish.Standby || wish.Sync) {
 		return cluster.Invalid("standby", "cannot create the database").
 			Because("a standby can be added only after the database has started").WithHint("omit --detach")
@@ -219,7 +222,10 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()},
 			{"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
 			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}},
-			data...))
+			slices.Concat(data, s.optionFields())...))
+		for _, text := range s.Warnings {
+			o.Warnf("%s", text)
+		}
 	})
 }
 
@@ -231,9 +237,11 @@ func (s service) healthFields() (fields [][2]string) {
 			fields = append(fields, [2]string{"Next", fmt.Sprintf("delete keys, or: paas databases scale %s --plan PLAN", s.Name)})
 		}
 	}
-	if s.Release != nil && s.recipe.Outdated(*s.Service, s.Release) {
+	if s.Release != nil && len(services.MissingExtensions(*s.Service, s.Release)) > 0 {
+		fields = append(fields, [2]string{"Image", "lacks an extension; to install it: paas databases upgrade " + string(s.Name)})
+	} else if s.Release != nil && s.recipe.Outdated(*s.Service, s.Release) {
 		fields = append(fields, [2]string{"Scripts",
-			"from another version of paas; to renew them: paas databases upgrade " + string(s.Name)})
+			"from another version of paas, so features may be missing; to renew them: paas databases upgrade " + string(s.Name)})
 	}
 	p := s.Pair
 	if p == nil {
@@ -288,17 +296,23 @@ func serviceLogs(ctx context.Context, in *command.Invocation, _ service) error {
 }
 
 func scaleService(ctx context.Context, in *command.Invocation, s service) error {
-	if in.String("plan") == "" {
-		return cluster.Invalid("plan", "cannot scale %s", s.Name).Because("no plan was specified").
-			WithHint("add --plan with one of: " + services.Plans())
+	wish := api.ScaleService{Plan: in.String("plan")}
+	if in.IsSet("connections") {
+		wish.Connections = new(in.Int("connections"))
+	} else if wish.Plan == "" {
+		return cluster.Invalid("plan", "cannot scale %s", s.Name).Because("no plan or connection limit was specified").
+			WithHint("add --connections, or --plan with one of: " + services.Plans())
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.Client.ScaleService(ctx, s.Name, api.ScaleService{Plan: in.String("plan")})
+		return in.Client.ScaleService(ctx, s.Name, wish)
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		err = in.Finish(ctx, res)
 	}
-	return in.Finish(ctx, res)
+	if err == nil && !in.Bool("detach") {
+		in.ShowWarnings(ctx)
+	}
+	return err
 }
 
 func destroyService(ctx context.Context, in *command.Invocation, s service) error {
@@ -322,7 +336,13 @@ func destroyService(ctx context.Context, in *command.Invocation, s service) erro
 func (s service) createLine() string {
 	line := fmt.Sprintf("paas databases create %s %s --version %s", s.Service.Kind, s.Name, s.Service.Version)
 	if s.Release != nil {
-		line += " --plan " + services.PlanOf(*s.Service, s.Release).Name
+		plan := services.PlanOf(*s.Service, s.Release)
+		if line += " --plan " + plan.Name; plan.Connections != 0 {
+			line += fmt.Sprintf(" --connections %d", plan.Connections)
+		}
+	}
+	if len(s.Service.Extensions) > 0 {
+		line += " --extensions " + strings.Join(s.Service.Extensions, ",")
 	}
 	if s.Service.Cache {
 		line += " --cache"

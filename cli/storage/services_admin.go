@@ -60,14 +60,15 @@ func serviceAdminVerbs() []*command.Verb {
 		{Name: "upgrade", Summary: "upgrade to the latest image or a new major version", Args: "NAME",
 			Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(upgradeService),
 			About: "Without flags, restarts the database on the latest image of its major version, standby first. A\n" +
-				"major upgrade has three steps: --version, --switch and --finish.",
-			Flags: command.TaskFlags(&cli.StringFlag{Name: "version",
+				"major upgrade has three steps: --version, --switch and --finish. The restart also gives a database\n" +
+				"that an older paas created TLS, additional databases and all time zones.\n\n" + extensionsAbout,
+			Flags: command.TaskFlags(extensionsFlag(), &cli.StringFlag{Name: "version",
 				Usage: "`VERSION`: replicate to a new database with this major version"},
 				&cli.StringFlag{Name: "as", Usage: "`NEW`: name of the new database; defaults to NAME-VERSION"},
 				&cli.BoolFlag{Name: api.UpgradeSwitch, Usage: "switch apps to the new database; repeat to switch back"},
 				&cli.BoolFlag{Name: api.UpgradeFinish, Usage: "stop replication between the two databases"}),
 			Examples: []string{"paas databases upgrade db", "paas databases upgrade db --version 18",
-				"paas databases upgrade db --switch"}},
+				"paas databases upgrade db --switch", "paas databases upgrade db --extensions pgvector"}},
 		{Name: "rotate", Summary: "rotate the password and update linked apps", Args: "NAME", Takes: command.One,
 			Needs: command.NeedsServer, Changes: true, Run: onService(rotatePassword),
 			Flags: command.TaskFlags(), Examples: []string{"paas databases rotate db"}},
@@ -122,7 +123,8 @@ func changeStandby(ctx context.Context, in *command.Invocation, s service) error
 }
 
 func upgradeService(ctx context.Context, in *command.Invocation, s service) error {
-	wish := api.UpgradeService{Version: in.String("version"), Name: cluster.AppName(in.String("as"))}
+	wish := api.UpgradeService{Version: in.String("version"), Name: cluster.AppName(in.String("as")),
+		Extensions: in.StringSlice("extensions")}
 	if wish.Version != "" || wish.Name != "" {
 		wish.Action = api.UpgradeBegin
 	}
@@ -134,7 +136,9 @@ func upgradeService(ctx context.Context, in *command.Invocation, s service) erro
 			wish.Action = step
 		}
 	}
-	if wish.Action == "" {
+	if wish.Action == "" && in.IsSet("extensions") {
+		return addExtensions(ctx, in, wish.Extensions)
+	} else if wish.Action == "" {
 		return deploy.Rebuild(ctx, in)
 	}
 	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {

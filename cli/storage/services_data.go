@@ -35,16 +35,18 @@ func exportServiceVerb() *command.Verb {
 	return &command.Verb{Name: "export", Summary: "export a database dump to a new file", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: onService(exportService),
 		About: "The dump is a consistent snapshot, taken while the database keeps running. FILE is created only\n" +
-			"when the dump is complete.",
-		Examples: []string{"paas databases export db db.dump"}}
+			"when the dump is complete. It has one database; if there are others, the command names them.",
+		Flags:    []cli.Flag{databaseFlag()},
+		Examples: []string{"paas databases export db db.dump", "paas databases export db queue.dump --database app_queue"}}
 }
 
 func importServiceVerb() *command.Verb {
 	return &command.Verb{Name: "import", Summary: "import a dump into an empty database", Args: "NAME FILE",
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(importService),
 		About: "FILE is SQL, or a dump in pg_dump's custom or tar format, optionally gzipped. Use - to read stdin.\n" +
-			"The database must have no tables, and a failed import leaves it empty.",
-		Examples: []string{"paas databases import db latest.dump"}}
+			"The database must have no tables, and a failed import leaves it empty. A missing --database is created.",
+		Flags:    []cli.Flag{databaseFlag()},
+		Examples: []string{"paas databases import db latest.dump", "paas databases import db queue.dump --database app_queue"}}
 }
 
 // exec returns the request that runs one of the recipe's scripts in the service's container.
@@ -74,9 +76,13 @@ func transferData(ctx context.Context, in *command.Invocation, request mesh.Exec
 }
 
 func exportService(ctx context.Context, in *command.Invocation, s service) error {
-	name := in.Arg(1)
+	database, err := s.chosenDatabase(in)
+	if err != nil {
+		return err
+	}
+	name, request := in.Arg(1), s.exec(services.Dump, database)
 	if name == "-" {
-		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.Out.Out, "the dump is incomplete")
+		return transferData(ctx, in, request, strings.NewReader(""), in.Out.Out, "the dump is incomplete")
 	}
 	if err := command.ValidatePath("file", name); err != nil {
 		return err
@@ -91,7 +97,7 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()
-	if err := transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), f, unsaved.Message); err != nil {
+	if err := transferData(ctx, in, request, strings.NewReader(""), f, unsaved.Message); err != nil {
 		return err
 	}
 	size, err := f.Seek(0, io.SeekCurrent)
@@ -113,6 +119,10 @@ func importService(ctx context.Context, in *command.Invocation, s service) error
 		return refused.Because("a running %s cannot load a dump", s.Service.Kind).
 			WithHint("pipe commands to it instead: paas databases console " + string(s.Name) + " <FILE")
 	}
+	database, err := s.chosenDatabase(in)
+	if err != nil {
+		return err
+	}
 	source := in.Stdin
 	if in.Arg(1) != "-" {
 		f, err := os.Open(in.Arg(1))
@@ -126,7 +136,11 @@ func importService(ctx context.Context, in *command.Invocation, s service) error
 	if err != nil {
 		return unreadableDump(refused, err)
 	}
-	leftOut, err := loadDump(ctx, in, s, opened, refused)
+	format := "sql"
+	if opened.Archive {
+		format = "archive"
+	}
+	leftOut, err := loadDump(ctx, in, s.exec(services.Load, format, database), opened, refused)
 	if err != nil {
 		return err
 	}
@@ -144,7 +158,9 @@ func importService(ctx context.Context, in *command.Invocation, s service) error
 
 // loadDump sends a dump to the service. The service loads it only if services.InputEnd follows, so only once all of it
 // has passed the checks.
-func loadDump(ctx context.Context, in *command.Invocation, s service, d *dump.Dump, refused *cluster.Error) ([]string, error) {
+func loadDump(
+	ctx context.Context, in *command.Invocation, load mesh.ExecRequest, d *dump.Dump, refused *cluster.Error,
+) ([]string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r, w := io.Pipe()
@@ -158,11 +174,7 @@ func loadDump(ctx context.Context, in *command.Invocation, s service, d *dump.Du
 		}
 		w.CloseWithError(err)
 	}()
-	format := "sql"
-	if d.Archive {
-		format = "archive"
-	}
-	if err := transferData(ctx, in, s.exec(services.Load, format),
+	if err := transferData(ctx, in, load,
 		io.MultiReader(r, strings.NewReader(services.InputEnd)), in.Out.Err, refused.Message); err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}

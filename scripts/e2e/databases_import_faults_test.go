@@ -89,7 +89,8 @@ func TestFaultPostgresImports(t *testing.T) {
 	h.fails("division by zero", "services", "import", "db",
 		h.dumpFile(h.inService("db", "", "pg_dump -U postgres shop")+"select 1/0;\n"))
 	isEmpty("an error after the last COMMIT")
-	h.fails("pgvector", "services", "import", "db", h.dumpFile("create extension vector;\n"))
+	h.fails("--extensions pgvector", "services", "import", "db", h.dumpFile("create extension vector;\n"))
+	h.fails("create role ROLE", "services", "import", "db", h.dumpFile("create table t (); create policy p on t to authenticated;\n"))
 	h.fails("as the superuser", "services", "import", "db", h.dumpFile("create extension dblink;\n"))
 	h.fails("whole Postgres server", "services", "import", "db", h.dumpFile(h.inService("db", "", "pg_dumpall -U postgres")))
 }

@@ -30,6 +30,8 @@ func TestDatabases(t *testing.T) {
 	h.fails("is a postgres database", "scale", "web=2", "-a", "db")
 	contains(t, "the service as JSON", h.must(h.home, "services", "info", "db", "--json"), `"small"`, `"guestbook"`, `"backups"`)
 
+	h.must(h.home, "services", "psql", "db", "--", "postgresql://app:"+h.password("db")+"@127.0.0.1/postgres?sslmode=require",
+		"-c", "create database app_queue", "-c", "set time zone 'Asia/Calcutta'", "-v", "ON_ERROR_STOP=1")
 	h.must(h.home, "services", "backup", "db")
 	h.must(h.home, "services", "scale", "db", "--plan", "tiny")
 	contains(t, "the plan's setting", h.must(h.home, "services", "psql", "db", "--", "-Atc", "show shared_buffers"), "32MB")

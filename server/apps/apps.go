@@ -11,6 +11,7 @@ import (
 	"paas/server/databases"
 	"paas/server/deploy"
 	"paas/server/githost"
+	"paas/services"
 	"paas/store/command"
 )
 
@@ -95,7 +96,9 @@ func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInf
 	if err != nil {
 		return nil, err
 	}
-	return s.info(st, app), nil
+	info := s.info(st, app)
+	info.Warnings = services.ConnectionWarnings(st, name)
+	return info, nil
 }
 
 func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppName) error {

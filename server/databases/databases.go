@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
+	"slices"
 	"sync"
 
 	"paas/api"
@@ -41,14 +43,14 @@ func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send 
 	return s.Deploy(ctx, r, j)
 }
 
-// planNameOf returns the plan of a service; "" if it is gone.
-func planNameOf(st *cluster.State, name cluster.AppName) string {
+// planOf returns the plan of a service; the zero value if it is gone.
+func planOf(st *cluster.State, name cluster.AppName) services.Plan {
 	if app, _, err := serviceIn(st, name); err == nil {
 		if release, err := st.Release(name, app.Current); err == nil {
-			return services.PlanOf(*app.Service, release).Name
+			return services.PlanOf(*app.Service, release)
 		}
 	}
-	return ""
+	return services.Plan{}
 }
 
 // creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
@@ -84,14 +86,17 @@ func (s *Manager) describeService(
 		return create, j, err
 	}
 	plan, err := services.FindPlan(in.Plan)
+	if err == nil {
+		plan, err = recipe.WithConnections(plan, in.Connections)
+	}
 	if err != nil {
 		return create, j, err
 	}
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
 		return create, j, err
 	}
-	j = deploy.Job{App: in.Name, Image: recipe.ImageOf(create.Service.Version), Plan: &plan,
-		Description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
+	j = deploy.ServiceJob(in.Name, recipe, create.Service, plan)
+	j.Description = fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)
 	if create.By = s.By(ctx); twin == nil {
 		create.Login, err = newLogin(s.Deployer.Plane, recipe, "")
 	} else {
@@ -148,6 +153,13 @@ func createCommand(
 	if c.Service, err = recipe.Service(in.Version); err != nil {
 		return c, err
 	}
+	extensions := in.Extensions
+	if in.Reuse {
+		extensions = slices.Concat(extensions, formerExtensions(st, in.Name, c.Service))
+	}
+	if c.Service, err = recipe.WithExtensions(c.Service, extensions); err != nil {
+		return c, err
+	}
 	if c.Service.Cache = in.Cache; !in.Cache {
 		c.Archive = cluster.ArchiveID(identity.NewID())
 	} else if !recipe.Cache {
@@ -174,13 +186,23 @@ func createCommand(
 	return c, cmp.Or(err, deploy.RoomOn(st, in.Name, plan, c.Node))
 }
 
+// formerExtensions returns the extensions of the last service that used the volume of s, as far as its archive is kept.
+func formerExtensions(st *cluster.State, name cluster.AppName, s cluster.Service) []string {
+	for _, x := range slices.Backward(ArchivesOf(st, name)) {
+		if x.Service != nil && x.Volume == s.Volume() {
+			return x.Service.Extensions
+		}
+	}
+	return nil
+}
+
 // unfinished reports whether an earlier creation of the same service was interrupted, as by a leader change.
 func unfinished(st *cluster.State, name cluster.AppName, service cluster.Service) bool {
 	if v, err := st.Volume(name, service.Volume()); err != nil || v.Incomplete || v.Copy != nil {
 		return false
 	}
 	app, err := st.App(name)
-	return err == nil && app.Service != nil && *app.Service == service && app.Current == 0 && st.ActiveDeployment(name) == nil
+	return err == nil && reflect.DeepEqual(app.Service, &service) && app.Current == 0 && st.ActiveDeployment(name) == nil
 }
 
 // undo removes a service whose creation failed, unless its rollout continues. A volume that a container has used stays.
@@ -206,29 +228,4 @@ func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 		_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.By(ctx), App: name, Name: volume.Name})
 	}
 	return err
-}
-
-func (s *Manager) ScaleService(ctx context.Context, name cluster.AppName, in api.ScaleService) (*api.DeployResult, error) {
-	plan, err := services.FindPlan(in.Plan)
-	if err != nil {
-		return nil, err
-	}
-	return s.Change(ctx, name, "a plan change", func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		if err := app.IsService(); err != nil {
-			return nil, err
-		}
-		now, err := st.Release(name, app.Current)
-		if err != nil || services.PlanOf(*app.Service, now) == plan {
-			return nil, err
-		}
-		if err := deploy.RoomFor(st, name, *app.Service, plan); err != nil {
-			return nil, err
-		}
-		next := command.CreateRelease{By: s.By(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
-		err = deploy.AsService(s.Deployer.Plane, &next, app, plan, "")
-		if plan.MemoryBytes < services.PlanOf(*app.Service, now).MemoryBytes {
-			next.Rollout.MinHealthy = plan.FillTime()
-		}
-		return next, err
-	})
 }

@@ -4,19 +4,24 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/deploy"
 	"paas/services"
 	"paas/store/command"
 )
 
 // linkService links apps to other apps and to databases.
-type linkService struct{ *deploy.Deployer }
+type linkService struct {
+	*deploy.Deployer
+	scripts scripts
+}
 
 func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.CreateLink) (*api.DeployResult, error) {
-	if err := in.To.Validate(); err != nil {
+	if err := cmp.Or(in.To.Validate(), cluster.ValidateLinkedDatabases(in.Databases)); err != nil {
 		return nil, err
 	}
 	if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, in.To) { // a link opens all its ports, and shows a service's password
@@ -35,14 +40,94 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 			return nil, err
 		}
 		variable := cmp.Or(in.Variable, link.Variable, usual)
-		config, err := s.Unseal(app.Key(), app.Config)
-		if err != nil || link.Variable == variable && config[variable] == url {
+		urls, err := s.databaseURLs(to, link.Host, slices.Concat(link.Databases, in.Databases))
+		if err != nil {
 			return nil, err
 		}
-		sealed, err := s.Seal(app.Key(), map[string]cluster.Redacted{variable: url})
-		return command.LinkApp{By: s.By(ctx), App: name, To: in.To, Variable: variable, URL: sealed[variable],
-			Replace: in.Replace || config[variable] == url}, err
+		urls[variable] = url
+		change, err := s.linkCommand(app, link, variable, urls, in)
+		if err != nil {
+			return nil, err
+		} else if change == nil {
+			return nil, s.addDatabases(ctx, in) // one may have been dropped
+		}
+		change.By = s.By(ctx)
+		if len(in.Databases) > 0 { // a link that is refused must not leave databases behind
+			_, _, err = command.Apply(st, st.Index()+1, *change)
+			if err = cmp.Or(command.CheckLevel(st, *change), err); err == nil {
+				err = s.addDatabases(ctx, in)
+			}
+		}
+		return *change, err
 	})
+}
+
+// linkCommand returns the command that sets the variables of urls; nil if the link has set them already.
+func (s linkService) linkCommand(
+	app *cluster.App, link cluster.Link, variable string, urls map[string]cluster.Redacted, in api.CreateLink,
+) (*command.LinkApp, error) {
+	config, err := s.Unseal(app.Key(), app.Config)
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := s.Seal(app.Key(), urls)
+	if err != nil {
+		return nil, err
+	}
+	c := &command.LinkApp{App: app.Name, To: in.To, Variable: variable, URL: sealed[variable], Databases: map[string]cluster.Secret{}}
+	unchanged := link.Variable == variable && config[variable] == urls[variable]
+	harmless := config[variable] == urls[variable] // to replace the values
+	for _, name := range slices.Concat(link.Databases, in.Databases) {
+		key := cluster.DatabaseVariable(name)
+		c.Databases[name] = sealed[key]
+		unchanged = unchanged && slices.Contains(link.Databases, name) && config[key] == urls[key]
+		harmless = harmless && (config[key] == "" || config[key] == urls[key])
+	}
+	if c.Replace = in.Replace || harmless; unchanged {
+		return nil, nil
+	}
+	return c, nil
+}
+
+// databaseURLs returns the URLs of additional databases by their variables.
+func (s linkService) databaseURLs(to *cluster.App, host cluster.Hostname, names []string) (map[string]cluster.Redacted, error) {
+	urls := map[string]cluster.Redacted{}
+	if len(names) == 0 {
+		return urls, nil
+	}
+	_, recipe, err := serviceIn(s.Store.State(), to.Name)
+	if err != nil || !recipe.Has(services.AddDatabases) {
+		return nil, cluster.Invalid("link", "the link was not changed").Because("%s is not an SQL database", to.Name).
+			WithHint("omit --databases")
+	}
+	for _, name := range names {
+		url, err := serviceURL(s.Deployer.Plane, to, recipe, host, services.LinkedDatabase(name))
+		if err != nil {
+			return nil, err
+		}
+		urls[cluster.DatabaseVariable(name)] = url
+	}
+	return urls, nil
+}
+
+// addDatabases creates the additional databases that a request names.
+func (s linkService) addDatabases(ctx context.Context, in api.CreateLink) error {
+	if len(in.Databases) == 0 {
+		return nil
+	}
+	const refusal = "the link was not changed"
+	to, err := s.Store.State().App(in.To)
+	if err == nil {
+		err = to.NoUpgrade(refusal)
+	}
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, name := range in.Databases {
+		names = append(names, services.LinkedDatabase(name))
+	}
+	return control.Explain(s.scripts.call(ctx, in.To, services.AddDatabases, names...), refusal, in.To)
 }
 
 // urlOf returns the URL of an app or a service at host, and the variable in which apps usually expect it.
@@ -62,7 +147,7 @@ func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Host
 	if err != nil {
 		return "", "", err
 	}
-	url, err = serviceURL(s.Deployer.Plane, to, recipe, host)
+	url, err = serviceURL(s.Deployer.Plane, to, recipe, host, services.MainDatabase)
 	return recipe.Variable, url, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/services"
 	"paas/store/command"
 	"paas/wait"
@@ -25,10 +26,14 @@ func newLogin(c *control.Plane, recipe *services.Recipe, after string) (cluster.
 	return cluster.Login{User: recipe.UserAfter(after), Password: password}, err
 }
 
-// serviceURL returns the URL of a service at host, with its newest login.
-func serviceURL(c *control.Plane, app *cluster.App, recipe *services.Recipe, host cluster.Hostname) (cluster.Redacted, error) {
+// serviceURL returns the URL of a database of a service at host, with the newest login.
+func serviceURL(
+	c *control.Plane, app *cluster.App, recipe *services.Recipe, host cluster.Hostname, database string,
+) (cluster.Redacted, error) {
 	password, err := c.Sealer.Open(app.Logins[0].Password, LoginPurpose)
-	return recipe.URLAt(host, app.Logins[0].User, cluster.Redacted(password)), err
+	process := deploy.ProcessesOf(c.Store.State(), app.Name, app.Current)[app.Service.Process()]
+	return recipe.URLAt(process,
+		services.Address{Host: host, User: app.Logins[0].User, Password: cluster.Redacted(password), Database: database}), err
 }
 
 func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
@@ -40,7 +45,7 @@ func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.Se
 	if err != nil {
 		return nil, err
 	}
-	url, err := serviceURL(s.Deployer.Plane, app, recipe, name.PrivateHost())
+	url, err := serviceURL(s.Deployer.Plane, app, recipe, name.PrivateHost(), services.MainDatabase)
 	return &api.ServiceURL{URL: url.Reveal()}, err
 }
 

@@ -46,7 +46,7 @@ func (s *Manager) Part() control.Part {
 		},
 		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
 		API: func(all *api.Services) {
-			all.Databases, all.Backups, all.Links = s, a, linkService{s.Deployer}
+			all.Databases, all.Backups, all.Links = s, a, linkService{s.Deployer, s.scripts}
 			all.Volumes = &volumeService{s.Plane, a.volumes}
 		},
 		Metrics: func(*cluster.State) []cluster.SampleSet { return s.readings() },

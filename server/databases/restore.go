@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +21,10 @@ import (
 func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateService) (*api.DeployResult, error) {
 	if err := cmp.Or(in.From.Validate(), in.Name.Validate(), mayDevelop(ctx, "nothing was restored", in.From)); err != nil {
 		return nil, err
+	}
+	if in.Connections != 0 {
+		return nil, cluster.Invalid("plan", "nothing was restored").Because("a restore keeps the connection limit").
+			WithHint("change it afterwards: paas databases scale " + string(in.Name) + " --connections 100")
 	}
 	if _, err := s.Store.State().App(in.Name); err == nil {
 		return nil, cluster.Conflict("service", "nothing was restored").
@@ -38,7 +43,13 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 		return nil, err
 	}
 	was := k.record().Service
-	in.Kind, in.Version, in.Cache, in.Plan = was.Kind, was.Version, was.Cache, cmp.Or(in.Plan, planNameOf(s.Store.State(), in.From))
+	in.Kind, in.Version, in.Cache, in.Extensions = was.Kind, was.Version, was.Cache, slices.Concat(was.Extensions, in.Extensions)
+	source := planOf(s.Store.State(), in.From)
+	if in.Plan = cmp.Or(in.Plan, source.Name); in.Plan == source.Name {
+		in.Connections = source.Connections
+	} else if source.Connections != 0 {
+		r.Warn(fmt.Sprintf("%s gets the connection limit of plan %s, not the %d of %s", in.Name, in.Plan, source.Connections, in.From))
+	}
 	if s.Store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
 		return s.beginRestore(ctx, r, in, backup)
 	}
@@ -135,7 +146,12 @@ func (s *Manager) fillAndRelease(
 	if err != nil {
 		return nil, err
 	}
-	j := deploy.Job{App: v.App, Image: recipe.ImageOf(app.Service.Version), Plan: &plan}
+	if from := s.Store.State().Archive(v.Copy.Archive); from != nil {
+		if source := planOf(s.Store.State(), from.App); source.Name == plan.Name && recipe.LimitsConnections {
+			plan = source // with its connection limit
+		}
+	}
+	j := deploy.ServiceJob(v.App, recipe, *app.Service, plan)
 	j.Description = restoreDescription(s.Store.State().Archive(v.Copy.Archive), v.Copy.Moment)
 	if backup != nil {
 		j.Description = backup.description()

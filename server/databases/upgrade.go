@@ -18,6 +18,13 @@ import (
 func (s *Manager) UpgradeService(
 	ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress),
 ) (*api.DeployResult, error) {
+	if in.Action == api.UpgradeExtend {
+		return s.extend(ctx, control.NewReport(send), name, in.Extensions)
+	}
+	if len(in.Extensions) > 0 { // both databases need them, or the old one could not follow the new one
+		return nil, cluster.Invalid("service", "nothing was changed").Because("a major upgrade cannot add extensions").
+			WithHint("add them separately: paas databases upgrade " + string(name) + " --extensions NAME")
+	}
 	return s.RunTask(ctx, name, send, "the upgrade failed; apps still use the same database",
 		func(r *control.Report) (string, error) {
 			app, recipe, err := serviceIn(s.Store.State(), name)
@@ -51,6 +58,23 @@ func (s *Manager) UpgradeService(
 		})
 }
 
+// extend restarts a service with further extensions.
+func (s *Manager) extend(ctx context.Context, r *control.Report, name cluster.AppName, names []string) (*api.DeployResult, error) {
+	if len(names) == 0 {
+		return nil, cluster.Invalid("service", "no extension was added").Because("none was specified").
+			WithHint("for example: paas databases upgrade " + string(name) + " --extensions pgvector")
+	}
+	app, recipe, err := serviceIn(s.Store.State(), name)
+	if err != nil {
+		return nil, err
+	}
+	service, err := recipe.WithExtensions(*app.Service, names)
+	if err != nil {
+		return nil, err
+	}
+	return s.ExtendService(ctx, r, name, service.Extensions)
+}
+
 func (s *Manager) moveUpgrade(ctx context.Context, name cluster.AppName, from, to cluster.UpgradePhase) error {
 	_, err := s.Store.Propose(ctx, command.MoveUpgrade{By: s.By(ctx), App: name, From: from, To: to})
 	return err
@@ -76,7 +100,8 @@ func (s *Manager) take(ctx context.Context, steps []upgradeStep) error {
 func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (api.CreateService, error) {
 	const refusal = "the upgrade was not started"
 	wish := api.CreateService{Kind: recipe.Kind, Version: in.Version, Standby: app.Pair != nil, Sync: app.Pair != nil && app.Pair.Sync,
-		Name: cmp.Or(in.Name, cluster.AppName(strings.TrimSuffix(string(app.Name), "-"+app.Service.Version)+"-"+in.Version))}
+		Name:       cmp.Or(in.Name, cluster.AppName(strings.TrimSuffix(string(app.Name), "-"+app.Service.Version)+"-"+in.Version)),
+		Extensions: app.Service.Extensions}
 	switch {
 	case !api.ActorFrom(ctx).May(cluster.RoleDeveloper, ""):
 		return wish, cluster.Errorf(cluster.KindForbidden, "link", refusal).
@@ -108,7 +133,8 @@ func (s *Manager) beginUpgrade(
 	old, next, care := app.Name, wish.Name, s.stateOf(app.Name)
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
-	wish.Plan = planNameOf(s.Store.State(), old)
+	plan := planOf(s.Store.State(), old)
+	wish.Plan, wish.Connections = plan.Name, plan.Connections
 	j, err := s.creation(ctx, r, wish, app)
 	if err != nil {
 		return "", err
@@ -121,7 +147,7 @@ func (s *Manager) beginUpgrade(
 		return "", err
 	}
 	r.Step("Copying %s to %s", old, next)
-	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""},
+	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""}, {next, services.Close, ""},
 		{next, services.Subscribe, "copy"}, {old, services.Subscribe, "follow"}}); err != nil {
 		r.Warn(fmt.Sprintf("%s is kept so that you can read its logs; before the next attempt: paas databases "+
 			"destroy %[1]s", next))
@@ -139,7 +165,7 @@ func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
 	r.Step("Waiting for %s to catch up", to)
-	if err := s.scripts.call(ctx, from, services.Drain, "60"); err != nil {
+	if err := s.take(ctx, []upgradeStep{{from, services.Upgradable, ""}, {from, services.Drain, "60"}}); err != nil {
 		return "", err
 	}
 	r.Step("Switching from %s to %s", from, to)

@@ -251,6 +251,9 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 	for _, t := range idleTypes(d.Store.State(), j.App, res.Release, app.Current) {
 		r.Warn(fmt.Sprintf("%s has no replicas yet; start one: paas scale %s=1 -a %s", t, t, j.App))
 	}
+	for _, text := range services.ConnectionWarnings(d.Store.State(), j.App) {
+		r.Warn(text)
+	}
 	return res, nil
 }
 
@@ -263,6 +266,7 @@ func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, ap
 		return err
 	}
 	made.Processes = storableTraffic(d.Store.State(), r, made.Processes)
+	addJDBCDefault(d.Store.State(), r, app, made)
 	if err := ctx.Err(); err != nil {
 		return context.Cause(ctx)
 	}
@@ -319,6 +323,9 @@ func (d *Deployer) release(
 		Commit: j.Commit, Image: made.Image, Processes: made.Processes, Rollout: made.Rollout,
 		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.Push, Canary: canary, Pushed: j.Kept, Prebuilt: j.Image}
 	if app.Service != nil {
+		if app, err = d.Store.State().App(j.App); err != nil { // Keep may have added extensions
+			return command.Outcome{}, err
+		}
 		if err := AsService(d.Plane, &release, app, *j.Plan, j.PeerPassword); err != nil {
 			return command.Outcome{}, err
 		}

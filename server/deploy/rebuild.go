@@ -8,7 +8,6 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/services"
 )
 
 func (s *buildService) Rebuild(
@@ -40,13 +39,10 @@ func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error
 	if err != nil {
 		return Job{}, err
 	}
-	j := Job{App: app.Name, Commit: rel.Commit, Description: "Rebuild of " + rel.Version.String(), renew: since, serves: rel.Image}
 	if app.Service != nil {
-		j.Plan = new(services.PlanOf(*app.Service, rel))
-		if recipe, err := services.Find(app.Service.Kind); err == nil && recipe.Outdated(*app.Service, rel) {
-			j.serves = cluster.Image{} // the same image is released again, with this version's scripts
-		}
+		return serviceRebuildJob(st, app, *app.Service, since)
 	}
+	j := Job{App: app.Name, Commit: rel.Commit, Description: "Rebuild of " + rel.Version.String(), renew: since, serves: rel.Image}
 	switch pushed, prebuilt := keptSource(st, rel); {
 	case prebuilt != "":
 		j.Image = prebuilt

@@ -3,14 +3,22 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
+	"paas/api"
 	"paas/builder"
+	"paas/builder/detect"
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/services"
+	"paas/services/jdbc"
 	"paas/store/command"
 )
 
@@ -38,14 +46,88 @@ func RoomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 		WithHint("choose a smaller one with --plan: " + services.Plans())
 }
 
-// roomForRollback calls RoomFor if a rollback gives a service an earlier plan.
+// roomForRollback calls RoomFor if a rollback gives a service an earlier plan. It also refuses a release that lacks an
+// extension of the current one.
 func roomForRollback(st *cluster.State, c command.Rollback) error {
 	app, _ := st.App(c.App)
 	release, _ := c.Target(st) // applying the command reports the error
 	if release == nil || app.Service == nil {
 		return nil
 	}
+	if current, err := st.Release(c.App, app.Current); err == nil {
+		installed := *app.Service
+		installed.Extensions = services.ExtensionsOf(installed, current)
+		if missing := services.MissingExtensions(installed, release); len(missing) > 0 {
+			return cluster.Conflict("service", "cannot roll back to %s of %s", release.Version, c.App).
+				Because("its image lacks %s, which the data may need", strings.Join(missing, " and ")).
+				WithHint("to change only the plan: paas databases scale " + string(c.App) + " --plan PLAN")
+		}
+	}
 	return RoomFor(st, c.App, *app.Service, services.PlanOf(*app.Service, release))
+}
+
+// ServiceJob returns the job that releases a service: on the official image, or on one that is built from it with the
+// service's extensions.
+func ServiceJob(name cluster.AppName, recipe *services.Recipe, service cluster.Service, plan services.Plan) Job {
+	j := Job{App: name, Plan: &plan}
+	if len(service.Extensions) == 0 {
+		j.Image = recipe.ImageOf(service.Version)
+		return j
+	}
+	j.Unpack = func(_ context.Context, dir string) error {
+		text, err := recipe.Dockerfile(service)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(dir, "Dockerfile"), []byte(text), 0o600)
+	}
+	return j
+}
+
+// ExtendService restarts a service on the latest image of its version, with further extensions. It records them only
+// after their image is built, so a failed build changes nothing.
+func (d *Deployer) ExtendService(
+	ctx context.Context, r *control.Report, name cluster.AppName, extensions []string,
+) (*api.DeployResult, error) {
+	add := command.AddExtensions{App: name, Names: extensions}
+	if err := command.CheckLevel(d.Store.State(), add); err != nil {
+		return nil, err
+	}
+	return d.Deploy(ctx, r, Job{App: name, resolve: func(app *cluster.App) (Job, error) {
+		if err := cmp.Or(app.IsService(), app.NoUpgrade("no extension was added")); err != nil {
+			return Job{}, err
+		}
+		service, err := app.Service.WithExtensions(extensions...)
+		if err != nil {
+			return Job{}, err
+		}
+		j, err := serviceRebuildJob(d.Store.State(), app, service, time.Now())
+		j.Description = "Install " + strings.Join(service.Extensions, ", ")
+		j.Keep = func() error {
+			add.By = d.By(ctx)
+			_, err := d.Store.Propose(ctx, add)
+			return err
+		}
+		return j, err
+	}})
+}
+
+// serviceRebuildJob returns the job that gives app the latest image and this version's scripts for service.
+func serviceRebuildJob(st *cluster.State, app *cluster.App, service cluster.Service, since time.Time) (Job, error) {
+	rel, err := st.Release(app.Name, app.Current)
+	if err != nil {
+		return Job{}, err
+	}
+	recipe, err := services.Find(service.Kind)
+	if err != nil {
+		return Job{}, err
+	}
+	j := ServiceJob(app.Name, recipe, service, services.PlanOf(service, rel))
+	j.Description, j.renew = "Rebuild of "+rel.Version.String(), since
+	if !recipe.Outdated(service, rel) { // otherwise even the same image is released again
+		j.serves = rel.Image
+	}
+	return j, nil
 }
 
 // AsService gives a release the recipe of its service. The first release stores the replication password; "" generates
@@ -63,8 +145,8 @@ func AsService(
 	return err
 }
 
-// imageForRestore returns the newest image of a service's kind and version that the cluster has, if the job restores
-// that service from a backup. A restore must not depend on a registry. It returns nil if the image has to be pulled.
+// imageForRestore returns the newest image of a service's kind, version and extensions that the cluster has, if the job
+// restores that service from a backup. A restore must not depend on a registry. It returns nil if there is no such image.
 func (d *Deployer) imageForRestore(ctx context.Context, j Job, app *cluster.App) *builder.Result {
 	st := d.Store.State()
 	if app.Service == nil {
@@ -84,6 +166,9 @@ func (d *Deployer) imageForRestore(ctx context.Context, j Job, app *cluster.App)
 		if err != nil || other.Service == nil || other.Service.String() != app.Service.String() || r.Image.Arch != node.Arch {
 			continue
 		}
+		if !slices.Equal(services.ExtensionsOf(*other.Service, r), app.Service.Extensions) {
+			continue
+		}
 		if (newest == nil || r.CreatedAt.After(newest.CreatedAt)) && d.images.Ensure(ctx, r.Image) == nil {
 			newest = r
 		}
@@ -91,5 +176,22 @@ func (d *Deployer) imageForRestore(ctx context.Context, j Job, app *cluster.App)
 	if newest == nil {
 		return nil
 	}
-	return &builder.Result{Image: newest.Image, Method: "image", Reason: "the cluster already has " + j.Image}
+	return &builder.Result{Image: newest.Image, Method: "image", Reason: "the cluster already has " + cmp.Or(j.Image, "the image")}
+}
+
+// addJDBCDefault turns the JDBC variables on for a Java app that has not chosen yet. An app that already runs
+// with a database has its own settings, which they would override. Below the feature level, a leader of an older version
+// would restart the replicas without them.
+func addJDBCDefault(st *cluster.State, r *control.Report, app *cluster.App, made *builder.Result) {
+	_, chosen := app.Config[jdbc.Source]
+	_, inManifest := made.Env[jdbc.Source]
+	_, connects := app.Config[jdbc.DefaultSource]
+	if made.Method != string(detect.MethodJava) || chosen || inManifest || connects && app.Current != 0 ||
+		st.Settings().FeatureLevel < cluster.LevelDatabaseOptions {
+		return
+	}
+	made.Env = cluster.CloneConfig(made.Env)
+	made.Env[jdbc.Source] = jdbc.DefaultSource
+	r.Line(fmt.Sprintf("JDBC_DATABASE_* and SPRING_DATASOURCE_* are derived from %s; to turn that off: paas config set %s=off -a %s",
+		jdbc.DefaultSource, jdbc.Source, app.Name))
 }

@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/services"
+	"paas/services/jdbc"
 )
 
 // Assigner computes each node's assignments and the route table. It updates them from the difference between two
@@ -205,6 +206,7 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 		if config, err = a.Unseal(a.state.KeyOf(rel.App), rel.Config); err != nil {
 			return nil, err
 		}
+		maps.Copy(config, jdbc.Variables(config))
 		a.envs[rel] = config
 	}
 	one.Env = maps.Clone(config)

@@ -129,7 +129,7 @@ const (
 func (s *scanner) fill() {
 	if s.filled != "" && s.filled != s.selected {
 		s.fail(&Error{fmt.Sprintf("it contains several databases, %.60q and %.60q, but only one can be imported", s.filled, s.selected),
-			"dump each database separately, and import each into its own paas database"})
+			"dump each database separately, and import each with its own --database"})
 	}
 	s.filled = s.selected
 }

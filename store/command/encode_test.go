@@ -35,6 +35,8 @@ func everyCommand() []Command {
 		SetAutoscale{By: by(1), App: "blog", Of: "web", Policy: &cluster.Autoscale{Min: 1, Max: 9, CPUPercent: 70, P95: time.Second, Schedule: []string{"0 8 * * *=2"}, Query: "jobs", Target: 2.5}}, Rescale{By: by(1), App: "blog", Of: "web", Quantity: 4, Why: "CPU"},
 		LinkApp{By: by(1), App: "blog", To: "db", Variable: "DATABASE_URL", URL: sealed("url")}, UnlinkApp{By: by(1), App: "blog", To: "db"},
 		CreateService{By: by(1), Name: "db", Service: postgres, Path: "/data", Reuse: true},
+		AddExtensions{By: by(1), App: "db", Names: []string{"pgvector"}},
+		LinkApp{By: by(1), App: "blog", To: "db", Databases: set("queue", "url")},
 		SetLogins{By: by(1), App: "db", Logins: []cluster.Login{{User: "app", Password: sealed("p")}}}, SetStandby{By: by(1), App: "db", Node: "n", Sync: true},
 		MovePair{By: by(1), App: "db", Version: 1, Phase: cluster.PairAlone}, BeginUpgrade{By: by(1), App: "db", New: "next"}, MoveUpgrade{By: by(1), App: "db", Switch: true},
 		SetBackupKey{By: by(1), Key: sealed("k")}, SetBucket{By: by(1), Bucket: &cluster.Bucket{URL: "u"}, Secret: sealed("s")}, KeepArchive{By: by(1), ID: "i", Scheduled: true},

@@ -36,6 +36,12 @@ func levelNeeded(c Command) int {
 	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without these fields it would be an admin token
 		level = max(level, cluster.LevelUsers)
 	}
+	if s, ok := c.(CreateService); ok && len(s.Service.Extensions) > 0 {
+		level = max(level, cluster.LevelDatabaseOptions)
+	}
+	if l, ok := c.(LinkApp); ok && len(l.Databases) > 0 {
+		level = max(level, cluster.LevelDatabaseOptions)
+	}
 	return level
 }
 

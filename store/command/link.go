@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"paas/cluster"
@@ -17,6 +18,8 @@ type LinkApp struct {
 	Variable string
 	URL      cluster.Secret
 	Replace  bool
+	// Databases has the URLs of additional databases by their names. They are added to those of an existing link.
+	Databases map[string]cluster.Secret `cbor:",omitempty"`
 }
 
 func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
@@ -37,13 +40,22 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	config := ChangeConfig{By: c.By, App: c.App, Set: map[string]cluster.Secret{c.Variable: c.URL}}
-	if _, set := app.Config[link.Variable]; set && link.Variable != c.Variable {
+	added := slices.Sorted(maps.Keys(c.Databases))
+	for _, name := range added {
+		config.Set[cluster.DatabaseVariable(name)] = c.Databases[name]
+	}
+	_, reused := config.Set[link.Variable]
+	if _, set := app.Config[link.Variable]; set && !reused {
 		config.Unset = []string{link.Variable}
 	}
-	link.Variable = c.Variable
+	link = withoutVariables(link, config.Set)
+	link.Variable, link.Databases = c.Variable, slices.Sorted(slices.Values(slices.Concat(link.Databases, added)))
+	if err := cluster.ValidateLinkedDatabases(link.Databases); err != nil {
+		return Outcome{}, err
+	}
 	others := withoutLink(app.Links, c.To)
-	if i := slices.IndexFunc(others, func(l cluster.Link) bool { return l.Variable == c.Variable }); i >= 0 {
-		others[i].Variable = ""
+	for i := range others {
+		others[i] = withoutVariables(others[i], config.Set)
 	}
 	if app.Links = append(others, link); !exists {
 		app.NextLink = (link.Number + 1) % cluster.LinkNumbers
@@ -81,6 +93,9 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	if _, set := app.Config[c.Variable]; set && link.Variable != c.Variable && !c.Replace {
 		return refused.Because("%s is already set, and its value would be overwritten", c.Variable).WithHint(otherName)
 	}
+	if err := c.checkDatabases(app, link, refused); err != nil {
+		return err
+	}
 	for n := range s.Nodes() {
 		if n.Apps && n.FeatureLevel < cluster.LevelLinks {
 			return refused.Because("node %s runs version %s, which does not support links", n.Name, n.Version).
@@ -90,7 +105,37 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	return nil
 }
 
-// UnlinkApp removes a link, and removes its config variable in a new release.
+// checkDatabases refuses additional databases whose variables are in use.
+func (c LinkApp) checkDatabases(app *cluster.App, link cluster.Link, refused *cluster.Error) error {
+	for _, name := range slices.Sorted(maps.Keys(c.Databases)) {
+		variable := cluster.DatabaseVariable(name)
+		if variable == c.Variable {
+			return refused.Because("%s cannot hold two URLs", variable).WithHint("choose another variable with --as")
+		}
+		if _, set := app.Config[variable]; set && !slices.Contains(link.Databases, name) && !c.Replace {
+			return refused.Because("%s is already set, and its value would be overwritten", variable).
+				WithHint("to replace its value, add --replace")
+		}
+	}
+	return nil
+}
+
+// withoutVariables returns l without the variables that are keys of taken.
+func withoutVariables(l cluster.Link, taken map[string]cluster.Secret) cluster.Link {
+	if _, lost := taken[l.Variable]; lost {
+		l.Variable = ""
+	}
+	var kept []string
+	for _, name := range l.Databases {
+		if _, lost := taken[cluster.DatabaseVariable(name)]; !lost {
+			kept = append(kept, name)
+		}
+	}
+	l.Databases = kept
+	return l
+}
+
+// UnlinkApp removes a link, and removes its config variables in a new release.
 type UnlinkApp struct {
 	By
 	App, To cluster.AppName
@@ -110,10 +155,11 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To),
 		Text: fmt.Sprintf("%s unlinked from %s", c.App, c.To)})
-	if _, set := app.Config[link.Variable]; !set {
+	unset := app.VariablesOf(link)
+	if len(unset) == 0 {
 		return Outcome{}, nil
 	}
-	return ChangeConfig{By: c.By, App: c.App, Unset: []string{link.Variable}}.apply(d)
+	return ChangeConfig{By: c.By, App: c.App, Unset: unset}.apply(d)
 }
 
 // withoutLink returns a copy of links without the one to an app; nil if none is left.

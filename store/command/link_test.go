@@ -1,6 +1,7 @@
 package command
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +19,8 @@ func (g *commands) drawLink() Command {
 		return pick[Command](g.t, "data", SetBackupKey{By: g.by(), Key: sealed("key")},
 			KeepArchive{By: g.by(), ID: archiveID, App: g.app(), Volume: postgres.Volume(), Scheduled: true},
 			NoteRehearsal{By: g.by(), ID: archiveID}, RemoveArchive{By: g.by(), ID: archiveID},
+			AddExtensions{By: g.by(), App: g.app(), Names: []string{pick(g.t, "extension", "pgvector", "postgis", "no name")}},
+			LinkApp{By: g.by(), App: g.app(), To: g.app(), Variable: "A", URL: sealed("url"), Databases: set("queue", "url")},
 			BeginUpgrade{By: g.by(), App: g.app(), New: g.app()},
 			PauseFailover{By: g.by(), App: g.app(), Paused: true}, SetLease{By: g.by(), App: g.app()}, CountLoss{By: g.by(), App: g.app()})
 	case 0:
@@ -71,7 +74,7 @@ func TestLinksOverwriteNothing(t *testing.T) {
 	r.must(link("shop", "SHOP_URL"), link("db", "OLD_URL"))
 	want := []cluster.Link{{To: "shop", Host: "shop.internal", Variable: "SHOP_URL", Number: 1},
 		{To: "db", Host: "db.internal", Variable: "OLD_URL"}}
-	if app := r.app("blog"); !slices.Equal(app.Links, want) || app.Config["DATABASE_URL"].Box != nil {
+	if app := r.app("blog"); !reflect.DeepEqual(app.Links, want) || app.Config["DATABASE_URL"].Box != nil {
 		t.Errorf("after another variable was chosen: %+v", app)
 	}
 }

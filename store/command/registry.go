@@ -112,6 +112,7 @@ const (
 	typeBeginRollingUpgrade
 	typeMoveRollingUpgrade
 	typeCancelRollingUpgrade
+	typeAddExtensions
 	typesEnd // keep last
 )
 
@@ -228,6 +229,7 @@ var registry = [typesEnd]struct {
 	typeBeginRollingUpgrade:  {BeginRollingUpgrade{}, 4},
 	typeMoveRollingUpgrade:   {MoveRollingUpgrade{}, 4},
 	typeCancelRollingUpgrade: {CancelRollingUpgrade{}, 4},
+	typeAddExtensions:        {AddExtensions{}, 4},
 }
 
 // commandTypes is the inverse of registry.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"strings"
 
 	"paas/cluster"
 )
@@ -138,6 +139,41 @@ func (c CreateService) ensureVolume(d *cluster.Draft) error {
 	}
 	_, err := CreateVolume{By: c.By, App: c.Name, Name: name, Node: c.Node}.apply(d)
 	return err
+}
+
+// AddExtensions adds extensions to a service, and to the archive of its backups, whose restores need them. A release
+// with an image that has them has to follow. It is refused during an upgrade, whose other service would lack them.
+type AddExtensions struct {
+	By
+	App   cluster.AppName
+	Names []string
+}
+
+func (c AddExtensions) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveService(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	service, err := app.Service.WithExtensions(c.Names...)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if len(service.Extensions) == len(app.Service.Extensions) {
+		return Outcome{}, errUnchanged
+	}
+	if err := app.NoUpgrade("no extension was added"); err != nil {
+		return Outcome{}, err
+	}
+	app.Service = &service
+	d.PutApp(app)
+	if found := d.State().ArchiveOf(c.App, service.Volume()); found != nil {
+		archive := *found
+		archive.Service = &service
+		d.PutArchive(archive)
+	}
+	c.event(d, cluster.Event{Action: "service.extended", App: c.App,
+		Text: fmt.Sprintf("extensions of %s set to %s", c.App, strings.Join(service.Extensions, ", "))})
+	return Outcome{}, nil
 }
 
 // BeginUpgrade pairs the service App with the service New, which copies App and then replicates from it.

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"paas/cluster"
@@ -62,5 +64,60 @@ func TestARollbackHasTheRotatedPassword(t *testing.T) {
 	r.must(retire, Rollback{By: by(6), App: "blog", To: 1})
 	if got := string(r.app("blog").Config["URL"].Box); got != "new" {
 		t.Errorf("the app has the %s password", got)
+	}
+}
+
+func TestExtensionsReachTheArchiveAndAreNeverRemoved(t *testing.T) {
+	r := withService(t)
+	add := func(names ...string) AddExtensions { return AddExtensions{By: by(3), App: "db", Names: names} }
+	r.refuse(add("no name"), cluster.KindInvalid, "service")
+	r.refuse(AddExtensions{By: by(3), App: "blog", Names: []string{"postgis"}}, cluster.KindConflict, "service")
+	r.must(add("postgis"), add("pgvector"))
+	before := r.state
+	if r.must(add(), add("postgis")); r.state != before {
+		t.Error("an extension that the service has changed the state")
+	}
+	for _, s := range []*cluster.Service{r.app("db").Service, r.state.Archive(archiveID).Service} {
+		if !slices.Equal(s.Extensions, []string{"pgvector", "postgis"}) {
+			t.Errorf("got %v", s.Extensions)
+		}
+	}
+	r.must(CreateService{By: by(4), Name: "next", Service: postgres, Path: "/data"}, BeginUpgrade{By: by(4), App: "db", New: "next"})
+	r.refuse(add("other"), cluster.KindConflict, "service")
+}
+
+func TestALinkOwnsTheVariablesOfItsDatabases(t *testing.T) {
+	r := withNeighbours(t)
+	with := func(c LinkApp, names ...string) LinkApp {
+		c.Databases = map[string]cluster.Secret{}
+		for _, name := range names {
+			c.Databases[name] = sealed("url of " + name)
+		}
+		return c
+	}
+	has := func(want ...string) {
+		t.Helper()
+		if got := slices.Sorted(maps.Keys(r.app("blog").Config)); !slices.Equal(got, want) {
+			t.Errorf("the variables are %v, want %v", got, want)
+		}
+	}
+	db := link("db", "DATABASE_URL")
+	r.refuse(with(db, "No name"), cluster.KindInvalid, "link")
+	r.refuse(with(link("db", "QUEUE_DATABASE_URL"), "queue"), cluster.KindConflict, "link")
+	r.must(with(db, "queue"), with(db, "cache", "queue"), db)
+	has("CACHE_DATABASE_URL", "DATABASE_URL", "QUEUE_DATABASE_URL")
+	shop := with(link("shop", "SHOP_URL"), "queue")
+	r.refuse(shop, cluster.KindConflict, "link")
+	shop.Replace = true
+	r.must(shop, UnlinkApp{By: by(6), App: "blog", To: "db"})
+	has("QUEUE_DATABASE_URL", "SHOP_URL")
+}
+
+func TestDatabaseOptionsNeedTheirLevel(t *testing.T) {
+	extended, _ := postgres.WithExtensions("pgvector")
+	for _, c := range []Command{CreateService{Service: extended}, AddExtensions{}, LinkApp{Databases: set("queue", "url")}} {
+		if got := levelNeeded(c); got != cluster.LevelDatabaseOptions {
+			t.Errorf("%T needs level %d", c, got)
+		}
 	}
 }
