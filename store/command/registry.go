@@ -115,6 +115,7 @@ const (
 	typeSetRegistryLogin
 	typeRemoveRegistryLogin
 	typeAdjustProcess
+	typeAddExtensions
 	typesEnd // keep last
 )
 
@@ -235,6 +236,7 @@ var registry = [typesEnd]struct {
 	typeSetRegistryLogin:    {SetRegistryLogin{}, 4},
 	typeRemoveRegistryLogin: {RemoveRegistryLogin{}, 4},
 	typeAdjustProcess:       {AdjustProcess{}, 4},
+	typeAddExtensions:       {AddExtensions{}, 4},
 }
 
 // commandTypes is the inverse of registry.
