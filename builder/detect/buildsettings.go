@@ -18,6 +18,7 @@ func readBuild(t tomlTable) BuildSettings {
 	b := BuildSettings{
 		Folder: t.folder("folder"), Method: Method(t.text("method")), Dockerfile: t.text("dockerfile"), Target: t.text("target"),
 		Args: readArgs(t), StaticDir: t.text("static_dir"), Image: t.text("image"), Builder: t.text("builder"),
+		Packages: t.packages("packages"),
 	}
 	if methods := schema.Methods(); b.Method != "" && !slices.Contains(methods, string(b.Method)) {
 		hint := "valid methods: " + strings.Join(methods, ", ")

@@ -55,10 +55,11 @@ type BuildSettings struct {
 	Dockerfile string // path in the tree
 	Target     string // stage of the Dockerfile
 	Args       map[string]string
-	StaticDir  string // folder that holds a static site
-	SPA        *bool  // whether unknown paths of a site get its first page; nil for what is usual
-	Image      string // prebuilt image
-	Builder    string // image with Cloud Native Buildpacks
+	StaticDir  string   // folder that holds a static site
+	SPA        *bool    // whether unknown paths of a site get its first page; nil for what is usual
+	Image      string   // prebuilt image
+	Builder    string   // image with Cloud Native Buildpacks
+	Packages   []string // Debian packages for a generated Dockerfile
 }
 
 // ProcessSettings is one entry of [processes] or [process.TYPE].

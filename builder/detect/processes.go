@@ -114,6 +114,9 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 	return p, nil
 }
 
+// ProfileEntrypoint is the entrypoint of generated images that load a .profile before they run a command.
+const ProfileEntrypoint = "/usr/local/bin/with-profile"
+
 // command sets the argument vector and what becomes of the entrypoint.
 func (s Settings) command(p *cluster.Process, t cluster.ProcessType, method Method, img ImageFacts) error {
 	set := s.Manifest.Processes[t]
@@ -140,8 +143,9 @@ func (s Settings) command(p *cluster.Process, t cluster.ProcessType, method Meth
 		p.KeepEntrypoint = len(img.Entrypoint) > 0
 	case EntrypointDefault:
 		// Images that people wrote use ENTRYPOINT for set-up around any command;
-		// those we write have none, but their base image may.
-		p.KeepEntrypoint = len(img.Entrypoint) > 0 && (method == MethodDockerfile || method == MethodImage || method == MethodBuildpacks)
+		// those we write have one only for .profile, but their base image may.
+		p.KeepEntrypoint = len(img.Entrypoint) > 0 && (method == MethodDockerfile || method == MethodImage ||
+			method == MethodBuildpacks || img.Entrypoint[0] == ProfileEntrypoint)
 	}
 	return nil
 }

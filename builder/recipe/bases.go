@@ -1,5 +1,8 @@
 package recipe
 
+// debianImage runs compiled apps. It is the release that the images of Go, Rust and Elixir are based on.
+const debianImage = "debian:trixie-slim"
+
 // bases returns the official images of the chosen release, followed by the language's other releases as fallbacks for a
 // host that cannot reach a registry. With compilers, the build images are full images instead of slim.
 func (r releases) bases(chosen Release, image string, compilers bool) []Base {

@@ -12,12 +12,15 @@ import (
 
 // Choose detects the kind of app in a tree. If several kinds match, it prefers the language of the web command, and
 // then the first kind that has a program. The warning explains how to choose another kind; it is "" if there is no
-// other.
+// other. It also names a setting that the kind does not use.
 func Choose(fsys fs.FS, s detect.Settings, app cluster.AppName) (found detect.Detection, warning string, err error) {
 	if found, err = s.Detect(fsys); err != nil {
 		return found, "", err
 	}
 	kinds := append([]detect.Detection{found}, s.Alternatives(fsys, found)...)
+	if found.Method.Language() == "" && len(s.Manifest.Build.Packages) > 0 {
+		return found, fmt.Sprintf("paas.toml: packages has no effect with method %q, only in a generated Dockerfile", found.Method), nil
+	}
 	if len(kinds) == 1 {
 		return found, "", nil
 	}

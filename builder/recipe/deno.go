@@ -83,7 +83,7 @@ func (a *denoApp) web(task string) []string {
 }
 
 func (a *denoApp) write(d *dockerfile) {
-	d.from(d.Base.Run, "build")
+	d.fromWithPackages(d.Base.Run, "build")
 	d.line("WORKDIR /app")
 	d.line("ENV DENO_DIR=/deno")
 	d.run("mkdir -p /deno")
@@ -101,7 +101,7 @@ func (a *denoApp) write(d *dockerfile) {
 	if a.entry != "" {
 		d.run("deno cache " + a.entry)
 	}
-	d.from(d.Base.Run, "")
+	d.lastStage(d.Base.Run)
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app DENO_DIR=/deno DENO_NO_UPDATE_CHECK=1")

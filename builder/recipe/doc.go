@@ -8,6 +8,9 @@
 // of the same release, so that compiled modules run there. Dependencies are installed before the rest of the source is
 // copied, unless their installation reads it, so a change to the app alone reinstalls nothing.
 //
+// The last stage installs the libraries that ldd finds in the build's binaries. Tables of packages are only for programs,
+// and for libraries that are loaded by name or that the full image lacks.
+//
 // Cache mounts hold downloads. They hold build results only for tools that compare contents: tools that compare times,
 // such as cargo and make, would consider an older commit up to date.
 //

@@ -10,6 +10,7 @@ import (
 // dockerfile accumulates the instructions of a Dockerfile.
 type dockerfile struct {
 	Options
+	system    system
 	text      strings.Builder
 	versioned bool // the stage has CONFIG_VERSION
 }

@@ -198,7 +198,7 @@ var (
 )
 
 func (a *dotnetApp) write(d *dockerfile) {
-	d.from(d.Base.Build, "build")
+	d.fromWithPackages(d.Base.Build, "build")
 	if a.node != nil {
 		a.node.node(d)
 	}
@@ -229,7 +229,7 @@ func (a *dotnetApp) write(d *dockerfile) {
 		d.site("/out/wwwroot", true)
 		return
 	}
-	d.from(d.Base.Run, "")
+	d.lastStage(d.Base.Run)
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app")

@@ -24,8 +24,9 @@ type elixirApp struct {
 	notes   []string
 }
 
+// elixirReleases ends at 1.14: older images link OpenSSL 1.1, which the last stage does not have.
 var elixirReleases = releases{"Elixir", []line{{"1.20", ""}, {"1.19", ""}, {"1.18", ""}, {"1.17", ""}, {"1.16", ""},
-	{"1.15", ""}, {"1.14", ""}, {"1.13", ""}}}
+	{"1.15", ""}, {"1.14", ""}}}
 
 var (
 	mixAppRE      = cluster.Pattern(`(?m)^\s*app:\s*:(\w+)`)
@@ -97,7 +98,7 @@ func elixirConstraint(src source, mix string) constraint {
 }
 
 func (e *elixirApp) write(d *dockerfile) {
-	d.from(d.Base.Build, "build")
+	d.fromWithPackages(d.Base.Build, "build")
 	if e.assets != nil {
 		e.assets.node(d)
 	}
@@ -119,6 +120,7 @@ func (e *elixirApp) write(d *dockerfile) {
 	if e.mix {
 		d.runWithConfig(command)
 		d.from("build", "")
+		d.loadProfiles()
 		d.line("ENV HOME=/tmp PHX_SERVER=true")
 		d.run("chown -R 1000:1000 /src")
 		d.line("USER 1000:1000")
@@ -130,8 +132,9 @@ func (e *elixirApp) write(d *dockerfile) {
 		command += " " + e.release
 	}
 	d.runWithConfig(command + " --path /out")
-	d.from("debian:trixie-slim", "")
-	d.run(packagesStep([]string{"ca-certificates", "libncurses6", "libstdc++6", "openssl"}))
+	d.listLibraries("/out")
+	d.lastStage(debianImage, "ca-certificates")
+	d.installLibraries("build")
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app LANG=C.UTF-8 PHX_SERVER=true")

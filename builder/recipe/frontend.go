@@ -21,6 +21,7 @@ type framework struct {
 	fallback  bool
 	start     string // of a server, if there is no start script
 	adapter   string // a missing package that the build needs to produce a server
+	foreign   string // an adapter that builds for another platform
 	env       string // of the build, such as "A=1 "
 	finish    string // a command that completes the build's output for the server
 	serverEnv string // variables that the server needs, whichever command starts it
@@ -40,7 +41,7 @@ var frameworks = []framework{
 	{dependency: "@astrojs/node", name: "Astro", build: "astro build", start: "node dist/server/entry.mjs",
 		serverEnv: "HOST=0.0.0.0"},
 	{dependency: "@tanstack/react-start", name: "TanStack Start", build: "vite build", start: "node .output/server/index.mjs"},
-	{dependency: "@nestjs/core", name: "NestJS", build: "nest build", start: "node dist/main.js"},
+	{dependency: "@nestjs/core", name: "NestJS", build: "nest build", start: "node dist/main.js", finish: nestMain},
 	{dependency: "astro", name: "Astro", build: "astro build", output: "dist"},
 	{dependency: "gatsby", name: "Gatsby", build: "gatsby build", output: "public"},
 	{dependency: "@docusaurus/core", name: "Docusaurus", build: "docusaurus build", output: "build"},
@@ -62,25 +63,29 @@ var serverPackages = []string{"express", "koa", "fastify", "hono", "@hapi/hapi",
 var (
 	// developmentRE matches start scripts that run a development server. Such a server builds pages on demand, needs
 	// much memory and trusts its visitors.
-	developmentRE = cluster.Pattern(`^(npx )?(react-scripts start|ng serve|vite( dev| serve)?( -.*)?$|next dev|nuxt dev|nuxi dev|astro dev|gatsby develop|expo start|remix dev|react-router dev|vue-cli-service serve|webpack(-dev-server| serve)|parcel( serve)? |docusaurus start|vitepress dev|eleventy --serve|nest start)`)
+	developmentRE = cluster.Pattern(`^((react-scripts|react-app-rewired|craco|expo|docusaurus|nest) start|(ng|vue-cli-service|webpack) serve|` +
+		`(next|nuxt|nuxi|astro|remix|react-router|vitepress|storybook|vinxi|rsbuild|svelte-kit|quasar) dev|gatsby develop|` +
+		`remix vite:dev|webpack-dev-server|live-server|lite-server|parcel (serve|\S+\.html))\b|` +
+		`^(vite( dev| serve)?|next|nuxt|parcel)( -.*)?$|^(@11ty/)?eleventy .*--(serve|watch)\b`)
 	// fileServerRE matches start scripts that only serve the build's output.
-	fileServerRE = cluster.Pattern(`^(npx )?(serve|http-server|vite preview|astro preview|gatsby serve|docusaurus serve|vitepress preview)\b`)
+	fileServerRE = cluster.Pattern(`^(serve|http-server|sirv|vite preview|astro preview|gatsby serve|docusaurus serve|vitepress preview)( |$)`)
 	// outDirRE finds the output folder in the settings of vite, astro and next.
-	outDirRE       = cluster.Pattern(`\b(?:outDir|distDir|buildDirectory)\s*:\s*['"]([^'"]+)['"]`)
-	outDirFlagRE   = cluster.Pattern(`--(?:outDir|output|dist-dir|output-path)[ =]([^\s'"]+)`)
-	exportedNextRE = cluster.Pattern(`\boutput\s*:\s*['"]export['"]`)
-	standaloneRE   = cluster.Pattern(`\boutput\s*:\s*['"]standalone['"]`)
-	noServerRE     = cluster.Pattern(`\bssr\s*:\s*false\b`)
-	staticSvelteRE = cluster.Pattern(`@sveltejs/adapter-static`)
-	lineCommentRE  = cluster.Pattern(`(?m)^\s*//.*$`)
-	kitTwoRE       = cluster.Pattern(`[\^~ >=]2(\.|$|>)`)
-	svelteSpaRE    = cluster.Pattern(`\bfallback\s*:\s*['"]`)
+	outDirRE        = cluster.Pattern(`\b(?:outDir|distDir|buildDirectory)\s*:\s*['"]([^'"]+)['"]`)
+	outDirFlagRE    = cluster.Pattern(`--(?:outDir|output|dist-dir|output-path)[ =]([^\s'"]+)`)
+	exportedNextRE  = cluster.Pattern(`\boutput\s*:\s*['"]export['"]`)
+	standaloneRE    = cluster.Pattern(`\boutput\s*:\s*['"]standalone['"]`)
+	noServerRE      = cluster.Pattern(`\bssr\s*:\s*false\b`)
+	staticSvelteRE  = cluster.Pattern(`@sveltejs/adapter-static`)
+	svelteAdapterRE = cluster.Pattern(`@sveltejs/adapter-[a-z-]+`)
+	lineCommentRE   = cluster.Pattern(`(?m)^\s*//.*$`)
+	kitTwoRE        = cluster.Pattern(`[\^~ >=]2(\.|$|>)`)
+	svelteSpaRE     = cluster.Pattern(`\bfallback\s*:\s*['"]`)
 )
 
 // frameworkOf returns an app's framework, adjusted by the app's settings.
 func frameworkOf(src source, p packageJSON) (f framework, ok bool) {
-	server := slices.ContainsFunc(serverPackages, func(name string) bool { return p.Dependencies[name] != nil })
-	build := p.resolveScript(p.Scripts["build"])
+	server := p.hasServer()
+	build := strings.Join(p.commandsOf(p.Scripts["build"]), "; ")
 	another := build != "" || server || detect.Exists(src, "index.html") // the documentation may accompany an app
 	for _, c := range frameworks {
 		switch {
@@ -123,18 +128,7 @@ func (f framework) configured(src source, p packageJSON) framework {
 			f.output, f.fallback = "build/client", true
 		}
 	case "@sveltejs/kit":
-		if text := config("svelte.config") + config("vite.config"); staticSvelteRE().MatchString(text) {
-			f.output, f.fallback = "build", svelteSpaRE().MatchString(text)
-		} else if p.has("@sveltejs/adapter-auto") {
-			f.env = "GCP_BUILDPACKS=1 " // with it the adapter makes a server for Node
-			if !p.has(svelteAdapter) {
-				f.adapter = svelteAdapter
-				if kit := fmt.Sprint(p.Dependencies["@sveltejs/kit"],
-					p.DevDependencies["@sveltejs/kit"]); kitTwoRE().MatchString(kit) {
-					f.adapter += "@5" // the last adapter for SvelteKit 2
-				}
-			}
-		}
+		f = f.withSvelteAdapter(p, config("svelte.config")+config("vite.config"))
 	case "astro":
 		f.output = outputIn(config("astro.config"), f.output)
 	case "vite":
@@ -148,12 +142,35 @@ func (f framework) configured(src source, p packageJSON) framework {
 	return f
 }
 
+// withSvelteAdapter adjusts f to the adapter that a SvelteKit app's config imports.
+func (f framework) withSvelteAdapter(p packageJSON, config string) framework {
+	const auto = "@sveltejs/adapter-auto"
+	imported := svelteAdapterRE().FindAllString(config, -1)
+	switch {
+	case staticSvelteRE().MatchString(config):
+		f.output, f.fallback = "build", svelteSpaRE().MatchString(config)
+	case len(imported) > 0 && !slices.Contains(imported, auto) && !slices.Contains(imported, svelteAdapter):
+		f.foreign = imported[0]
+	case p.has(auto):
+		f.env = "GCP_BUILDPACKS=1 " // with it the adapter makes a server for Node
+		if !p.has(svelteAdapter) {
+			f.adapter = svelteAdapter
+			if kitTwoRE().MatchString(fmt.Sprint(p.Dependencies["@sveltejs/kit"], p.DevDependencies["@sveltejs/kit"])) {
+				f.adapter += "@5" // the last adapter for SvelteKit 2
+			}
+		}
+	}
+	return f
+}
+
 const (
 	svelteAdapter = "@sveltejs/adapter-node"
 	// svelteHeaders give a SvelteKit app its public origin. Without them it rejects forms.
 	svelteHeaders = "PROTOCOL_HEADER=x-forwarded-proto HOST_HEADER=x-forwarded-host"
 	// nextStandalone starts a Next.js app that was built with output: 'standalone'.
 	nextStandalone = "node .next/standalone/server.js"
+	// nestMain handles TypeScript files in the root, such as prisma.config.ts, which move the output to dist/src.
+	nestMain = "if [ ! -e dist/main.js ] && [ -e dist/src/main.js ]; then ln -s src/main.js dist/main.js; fi"
 	// nextFiles copies the static assets for that server, because the build leaves them out.
 	nextFiles = `for d in public .next/static; do if [ -d $d ] && [ -d .next/standalone ]; then mkdir -p .next/standalone/$d && cp -Ru $d/. .next/standalone/$d; fi; done`
 )

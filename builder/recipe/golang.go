@@ -18,7 +18,8 @@ type goApp struct {
 	modules  []string // folders with a go.mod that the build reads; "." is the root
 	work     bool     // a go.work joins them
 	download bool     // it needs modules that are not in the tree
-	c        bool     // a module is written in C
+	c        bool     // a module is written in C, or the app installs headers
+	headers  []string // Debian packages that those modules compile against
 	mains    []goMain // the main packages to build
 	web      string   // the binary of the web process; "" if the settings define web
 	folders  []string // data folders that are copied with the binaries
@@ -39,15 +40,19 @@ var (
 var goDataDirs = []string{"assets", "config", "configs", "data", "db", "dist", "i18n", "locales", "migrations",
 	"public", "static", "templates", "ui", "views", "web", "www"}
 
-// goModulesInC are popular modules that need a C compiler, and C libraries at run time.
-var goModulesInC = []string{"github.com/mattn/go-sqlite3", "github.com/confluentinc/confluent-kafka-go",
-	"github.com/h2non/bimg", "github.com/davidbyttow/govips", "gopkg.in/gographics/imagick"}
+// goModulesInC are popular modules that need a C compiler, with the headers that the build image lacks.
+var goModulesInC = []struct{ path, headers string }{
+	{"github.com/mattn/go-sqlite3", ""}, {"github.com/confluentinc/confluent-kafka-go", ""},
+	{"github.com/h2non/bimg", "libvips-dev"}, {"gopkg.in/h2non/bimg", "libvips-dev"}, {"github.com/davidbyttow/govips", "libvips-dev"},
+	{"gopkg.in/gographics/imagick", "libmagickwand-dev"},
+}
 
 func planGo(src source) (*Recipe, error) {
 	g, err := readGoModules(src)
 	if err != nil {
 		return nil, err
 	}
+	g.c = g.c || slices.ContainsFunc(src.system.packages, func(name string) bool { return strings.HasSuffix(name, "-dev") })
 	if g.mains, err = g.findMains(src); err != nil {
 		return nil, err
 	}
@@ -64,7 +69,7 @@ func planGo(src source) (*Recipe, error) {
 	if len(g.folders) > 0 {
 		g.notes = append(g.notes, "copied alongside the binary: "+strings.Join(g.folders, ", "))
 	}
-	return &Recipe{Bases: []Base{{Build: "golang:1-bookworm"}}, Notes: g.notes, write: g.write}, nil
+	return &Recipe{Bases: []Base{{Build: "golang:1-trixie"}}, Notes: g.notes, write: g.write}, nil
 }
 
 // readGoModules reads go.mod and go.work, and finds the modules of the tree that they use.
@@ -111,7 +116,11 @@ func (g *goApp) readModule(src source, dir string) error {
 		g.name = moduleName(mod.Module.Mod.Path)
 	}
 	for _, r := range mod.Require {
-		g.c = g.c || slices.ContainsFunc(goModulesInC, func(m string) bool { return strings.HasPrefix(r.Mod.Path, m) })
+		for _, m := range goModulesInC {
+			if strings.HasPrefix(r.Mod.Path, m.path) {
+				g.c, g.headers = true, append(g.headers, strings.Fields(m.headers)...)
+			}
+		}
 	}
 	g.download = g.download || len(mod.Require) > 0
 	for _, r := range mod.Replace {
@@ -243,12 +252,14 @@ func hasData(fsys fs.FS, dir string) bool {
 }
 
 func (g *goApp) write(d *dockerfile) {
-	d.from(d.Base.Build, "build")
+	scratch := !g.c && len(d.system.packages)+len(d.system.profiles) == 0
+	d.fromWithPackages(d.Base.Build, "build", g.headers...)
 	d.line("WORKDIR /src")
 	d.line("ENV CGO_ENABLED=%d GOTOOLCHAIN=auto", map[bool]int{true: 1}[g.c])
-	if !g.c {
+	if scratch {
 		d.run("mkdir -p /out/etc/ssl/certs && install -d -m 1777 /out/tmp && cp /usr/local/go/lib/time/zoneinfo.zip /out/etc/ \\\n" +
-			"    && if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/; fi")
+			"    && if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/; fi \\\n" +
+			"    && install -d -o 65534 -g 65534 /out/app")
 	}
 	if g.download {
 		for _, line := range g.copies() {
@@ -258,21 +269,21 @@ func (g *goApp) write(d *dockerfile) {
 	}
 	d.line("COPY . .")
 	d.install(g.build(), false, "/go/pkg/mod", "/root/.cache/go-build") // downloads modules that were evicted from the cache
-	if g.c {
-		d.from("debian:bookworm-slim", "") // the release that golang:1-bookworm is based on
-		d.line("COPY --from=build /etc/ssl/certs/ /etc/ssl/certs/")
-	} else {
+	if scratch {
 		d.from("scratch", "")
+		d.line("COPY --from=build /out/ /")
+		d.line("ENV PATH=/app/bin ZONEINFO=/etc/zoneinfo.zip")
+	} else {
+		d.listLibraries("/out")
+		d.lastStage(debianImage, "ca-certificates")
+		d.installLibraries("build")
+		d.run("install -d -o 65534 -g 65534 /app")
+		d.line("COPY --from=build /out/app/bin /app/bin")
+		d.line("ENV PATH=/app/bin:$PATH")
 	}
-	d.line("COPY --from=build /out/ /")
 	d.line("WORKDIR /app")
 	for _, dir := range g.folders {
-		d.line("COPY %s/ ./%s/", dir, dir)
-	}
-	if g.c {
-		d.line("ENV PATH=/app/bin:$PATH")
-	} else {
-		d.line("ENV PATH=/app/bin ZONEINFO=/etc/zoneinfo.zip")
+		d.line("COPY --chown=65534:65534 %s/ ./%s/", dir, dir)
 	}
 	d.line("USER 65534:65534")
 	var command []string

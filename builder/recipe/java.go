@@ -19,8 +19,9 @@ type javaApp struct {
 	settings bool   // the tree has Maven's settings.xml
 	module   string // the folder with the program, "." for the root
 	pack     javaPackaging
-	layers   bool   // Spring Boot can split its jar into layers
-	called   string // the output folder from which the app's own commands start programs
+	layers   bool     // Spring Boot can split its jar into layers
+	called   string   // the output folder from which the app's own commands start programs
+	tools    []string // Debian packages that the build needs
 	start    []string
 }
 
@@ -37,13 +38,13 @@ type javaPackaging struct {
 
 var javaPackagings = []javaPackaging{
 	{"Quarkus", cluster.Pattern(`io\.quarkus`), "build -x test", "quarkus-app", "java -jar quarkus-run.jar"},
-	{"Spring Boot", cluster.Pattern(`spring-boot-maven-plugin|org\.springframework\.boot["']\s*\)?(?:\s*version\s*\S+)?\s*(?:\n|$)|libs\.plugins\.spring\.?boot\)\s*(?:\n|$)`), "bootJar", "", "java -jar app.jar"},
+	{"Spring Boot", cluster.Pattern(`spring-boot-maven-plugin|(?:\bid|plugin)[\s(:=]*["']org\.springframework\.boot["']|libs\.plugins\.(?:org\.)?spring(?:framework)?\.?[bB]oot\s*\)`), "bootJar", "", "java -jar app.jar"},
 	{"Ktor", cluster.Pattern(`io\.ktor\.plugin|libs\.plugins\.ktor`), "buildFatJar", "", "java -jar app.jar -port=$PORT"},
 	{"shadow", cluster.Pattern(`com\.gradleup\.shadow|johnrengelman\.shadow|libs\.plugins\.shadow`), "shadowJar", "",
 		"java -jar app.jar"},
 	{"an executable jar",
 		cluster.Pattern(`maven-shade-plugin|maven-assembly-plugin|<mainClass>|micronaut-maven-plugin`), "", "", "java -jar app.jar"},
-	{"application", cluster.Pattern(`(?m)["']application["']|^\s*application\s*$|io\.micronaut\.application`),
+	{"application", cluster.Pattern(`(?m)["'\x60]application["'\x60]|(?:^|[{;])\s*application\s*(?:$|[;}{])|io\.micronaut\.application`),
 		"installDist", "install", "bin/start"},
 }
 
@@ -55,7 +56,7 @@ var javaPorts = []struct{ mark, variable string }{
 var (
 	gradleFiles  = []string{"build.gradle", "build.gradle.kts"}
 	builtJavaRE  = cluster.Pattern(`([\w.-]+/)*(target|build)/`)
-	springRE     = cluster.Pattern(`spring-boot-starter-parent</artifactId>\s*<version>(\d+\.\d+)|org\.springframework\.boot["']\s*\)?\s*version\s*\(?["'](\d+\.\d+)`)
+	springRE     = cluster.Pattern(`spring-boot-starter-parent</artifactId>\s*<version>(\d+\.\d+)|org\.springframework\.boot["']\s*\)?[\s.]*version\s*\(?["'](\d+\.\d+)`)
 	gradleToolRE = cluster.Pattern(`gradle-(\d+\.\d+)`)
 	// javaLevelRE finds the Java version in Maven and Gradle build files.
 	javaLevelRE = cluster.Pattern(`(?:<(?:maven\.compiler\.release|java\.version|jdk\.version|release|maven\.compiler\.target|maven\.compiler\.source)>|JavaLanguageVersion\.of\(|jvmToolchain\(|(?:source|target)Compatibility\s*=\s*(?:JavaVersion\.VERSION_)?["']?)\s*(?:1[._])?(\d+)`)
@@ -68,6 +69,10 @@ func planJava(src source) (*Recipe, error) {
 	j.wrapper = detect.Exists(src, "mvnw") && detect.Exists(src, ".mvn/wrapper/maven-wrapper.properties")
 	if j.gradle {
 		j.wrapper = detect.Exists(src, "gradlew") && detect.Exists(src, "gradle/wrapper/gradle-wrapper.properties")
+	}
+	// Without unzip, Maven's wrapper downloads another archive than the one that the checksum is for.
+	if j.wrapper && !j.gradle && strings.Contains(src.text(".mvn/wrapper/maven-wrapper.properties"), "distributionSha256Sum") {
+		j.tools = []string{"unzip"}
 	}
 	text, err := j.findProgram(src)
 	if err != nil {
@@ -103,16 +108,17 @@ func (j *javaApp) findProgram(src source) (text string, err error) {
 	}
 	root := ""
 	for _, name := range names {
-		root += src.text(name)
+		root += src.buildFile(name)
 	}
 	for _, file := range src.find(2, names...) {
-		text := src.text(file)
+		text := src.buildFile(file)
 		if !slices.Contains(names, path.Base(file)) || !plainPathRE().MatchString(file) ||
 			strings.Contains(text, "<packaging>pom</packaging>") {
 			continue
 		}
+		applied := notAppliedRE().ReplaceAllString(text, "")
 		for _, p := range javaPackagings {
-			if p.mark().MatchString(text) && (p.task != "" || !j.gradle) && (p.folder != "install" || j.gradle) {
+			if p.mark().MatchString(applied) && (p.task != "" || !j.gradle) && (p.folder != "install" || j.gradle) {
 				j.module, j.pack = path.Dir(file), p
 				return text + root, nil
 			}
@@ -135,6 +141,22 @@ func (j *javaApp) findProgram(src source) (text string, err error) {
 	}
 	return "", e.Because("no pom.xml has a mainClass or uses the Spring Boot, Quarkus, Micronaut or maven-shade-plugin plugin").
 		WithHint("add maven-shade-plugin with a mainClass to pom.xml, or add a Dockerfile")
+}
+
+var (
+	// gradleCommentRE matches strings, which may contain // and /*, and comments.
+	gradleCommentRE = cluster.Pattern(`("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|//.*|(?s:/\*.*?\*/)`)
+	xmlCommentRE    = cluster.Pattern(`(?s)<!--.*?-->`)
+	// notAppliedRE matches a Gradle plugin that is declared only for the subprojects.
+	notAppliedRE = cluster.Pattern(`\b(?:id|alias)[\s(]*[\w."'-]+\s*\)?(?:[\s.]*version[\s(]*[^\s;)]+\s*\)?)?[\s.]*apply[\s(]*false`)
+)
+
+// buildFile returns a build file of Maven or Gradle without its comments.
+func (s source) buildFile(name string) string {
+	if path.Ext(name) == ".xml" {
+		return xmlCommentRE().ReplaceAllString(s.text(name), "")
+	}
+	return gradleCommentRE().ReplaceAllString(s.text(name), "$1")
 }
 
 // javaRelease returns the oldest LTS release that is at least the requested version.
@@ -200,7 +222,7 @@ func (j *javaApp) buildImage() string {
 }
 
 func (j *javaApp) write(d *dockerfile) {
-	d.from(d.Base.Build, "build")
+	d.fromWithPackages(d.Base.Build, "build", j.tools...)
 	d.line("WORKDIR /src")
 	if j.gradle {
 		d.line("ENV GRADLE_USER_HOME=/cache")
@@ -214,7 +236,7 @@ func (j *javaApp) write(d *dockerfile) {
 	if j.layers && j.called == "" {
 		d.run("java -Djarmode=tools -jar /out/app.jar extract --destination /layers")
 	}
-	d.from(d.Base.Run, "")
+	d.lastStage(d.Base.Run)
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line(`ENV HOME=/app JAVA_TOOL_OPTIONS="-XX:MaxRAMPercentage=75 -XX:+ExitOnOutOfMemoryError"`)

@@ -25,13 +25,23 @@ type nodeApp struct {
 	start      []string // nil if the settings define web, and for sites
 	site       framework
 	serverEnv  string
+	npmEnv     string   // npm's variables, as arguments of ENV
+	libraries  []string // Debian packages of the last stage
 	notes      []string
+	warnings   []string
+	// runsStart is set if the web command is the start script, without npm.
+	runsStart bool
+	// keepsDevelopment is set if a process needs a package of devDependencies.
+	keepsDevelopment bool
 	// keepsPackages is set if the build writes nothing into node_modules that the app needs.
 	keepsPackages bool
 }
 
 // packageJSON holds the fields of a package.json that affect the build.
 type packageJSON struct {
+	Name            any               `json:"name"`
+	Version         any               `json:"version"`
+	Config          any               `json:"config"`
 	Main            string            `json:"main"`
 	PackageManager  string            `json:"packageManager"`
 	Scripts         map[string]string `json:"scripts"`
@@ -49,18 +59,9 @@ func (p packageJSON) has(name string) bool {
 	return p.Dependencies[name] != nil || p.DevDependencies[name] != nil
 }
 
-// resolveScript returns the command that a script finally runs. It strips leading variable assignments, and resolves
-// calls such as "npm run dev".
-func (p packageJSON) resolveScript(script string) string {
-	for range 3 { // scripts may call each other in a cycle
-		script = assignedRE().ReplaceAllString(script, "")
-		m := callsScriptRE().FindStringSubmatch(script)
-		if m == nil || p.Scripts[m[1]] == "" {
-			break
-		}
-		script = strings.TrimSpace(p.Scripts[m[1]])
-	}
-	return script
+// hasServer reports whether the app depends on an HTTP server library.
+func (p packageJSON) hasServer() bool {
+	return slices.ContainsFunc(serverPackages, func(name string) bool { return p.Dependencies[name] != nil })
 }
 
 // readsTree reports whether the install needs more of the app than package.json and the lock files. Husky is ignored,
@@ -83,12 +84,6 @@ func (p packageJSON) readsTree() bool {
 
 var (
 	localPackageRE = cluster.Pattern(`^(file|link|portal):`)
-	assignedRE     = cluster.Pattern(`^((npx )?cross-env\s+)?([A-Za-z_][A-Za-z0-9_]*=\S*\s+)*`)
-	callsScriptRE  = cluster.Pattern(`^(?:npm run|pnpm(?: run)?|yarn(?: run)?|bun run)\s+([\w:.-]+)$`)
-	nodeFileRE     = cluster.Pattern(`^node\s+(\S+)$`)
-	nodemonRE      = cluster.Pattern(`^(npx )?nodemon\s+(--?[a-z-]+\s+)*([^\s-]\S*)$`)
-	nodeEntries    = []string{"server.js", "index.js", "app.js", "server.mjs", "index.mjs", "app.mjs", "server.ts",
-		"index.ts", "app.ts"}
 	// compilersRE matches build scripts that call only programs which do not modify node_modules.
 	compilersRE = cluster.Pattern(`^((tsc|tsc-alias|tsup|esbuild|(next|nest|vite|astro|react-router) build|remix vite:build)( [\w ./=:-]*)?(&& *|$))+$`)
 	// barePathRE matches paths that need no quoting in a Dockerfile.
@@ -107,11 +102,14 @@ func planNode(src source) (*Recipe, error) {
 	if err := n.planStart(p); err != nil {
 		return nil, err
 	}
+	n.planPrisma(p)
+	n.checkProcesses(p)
+	n.npmEnv = n.npmVariables(p)
 	bases, release, err := nodeBases(src, p, n.install)
 	if err != nil {
 		return nil, err
 	}
-	return &Recipe{Bases: bases, Release: release, Notes: n.notes, Warnings: n.tool.warnings(src, p),
+	return &Recipe{Bases: bases, Release: release, Notes: n.notes, Warnings: append(n.tool.warnings(src, p), n.warnings...),
 		Site: n.site.output != "", write: n.write}, nil
 }
 
@@ -184,65 +182,12 @@ func (n *nodeApp) planInstall(p packageJSON) error {
 	return nil
 }
 
-// planStart decides how the app is built, and whether a program or a folder of files is served.
-func (n *nodeApp) planStart(p packageJSON) error {
-	f, known := frameworkOf(n.src, p)
-	n.build = n.buildCommands(p)
-	script := strings.TrimSpace(p.Scripts["start"])
-	called := p.resolveScript(script)
-	development, files := developmentRE().MatchString(called), fileServerRE().MatchString(called)
-	folder := n.src.settings.Manifest.Build.StaticDir
-	entry := slices.IndexFunc(nodeEntries, func(name string) bool { return detect.Exists(n.src, name) })
-	switch {
-	case n.src.settings.DefinesWeb():
-		f.output, f.build = "", ""
-	case folder != "":
-		if len(n.build) == 0 && !known && !detect.IsDir(n.src, folder) {
-			return detect.Failed("static", "directory %s not found in the source tree", folder).
-				Because("it is set as static_dir in paas.toml, and package.json has no build script to create it")
-		}
-		f.output, f.fallback = folder, f.fallback || !known
-	case script != "" && !development && !files:
-		if f.start == nextStandalone && strings.HasPrefix(script, "next start") {
-			script = f.start
-		}
-		n.start, f.output, f.build = nodeScript(p, script), "", ""
-	case known && f.start != "" && f.output == "":
-		n.start = detect.Argv(f.start)
-	case known || files || development:
-		f.output = cmp.Or(f.output, unknownOutput)
-	case p.Main != "" && detect.Exists(n.src, strings.TrimPrefix(p.Main, "./")):
-		n.start = []string{"node", p.Main}
-	case entry >= 0:
-		n.start = []string{"node", nodeEntries[entry]}
-	case len(n.build) == 0:
-		return n.noStart()
-	default:
-		f.output, f.fallback = unknownOutput, true
-	}
-	n.planBuild(p, f)
-	if f.output == "" {
-		n.serverEnv = f.serverEnv
-		return nil
-	}
-	if f.output != unknownOutput && !barePathRE().MatchString(f.output) {
-		return detect.Failed("static", "cannot serve the output directory %q", f.output).
-			WithHint("use only letters, digits, dots, dashes and underscores in its name")
-	}
-	n.site = f
-	n.notes = append(n.notes, n.explainSite(f, script, development))
-	return nil
-}
-
 // planBuild adds the framework's own steps to the app's build scripts.
 func (n *nodeApp) planBuild(p packageJSON, f framework) {
 	n.keepsPackages = f.adapter == "" && compilersRE().MatchString(p.Scripts["build"]) &&
 		p.Scripts["prebuild"]+p.Scripts["postbuild"]+p.Scripts["heroku-prebuild"]+p.Scripts["heroku-postbuild"] == ""
 	if len(n.build) == 0 && f.build != "" {
-		n.build = []string{"PATH=/app/node_modules/.bin:$PATH " + f.build}
-		if n.tool.name == "yarn" { // yarn may create no node_modules
-			n.build[0] = n.tool.run + f.build
-		}
+		n.build = []string{n.binary(f.build)}
 	}
 	if len(n.build) == 0 {
 		return
@@ -258,29 +203,30 @@ func (n *nodeApp) planBuild(p packageJSON, f framework) {
 	}
 }
 
-// noStart returns the error for an app that can be neither started nor served.
-func (n *nodeApp) noStart() error {
-	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "no start command found").
-		Because("it has no start script, build script or main file, and no server.js, index.js or app.js was found")
-	if len(n.workspaces) > 0 {
-		return e.WithHint("set the app directory: paas apps update --folder " + n.workspaces[0] +
-			"\nor start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) +
-			"\" to the scripts in package.json")
+// planPrisma generates Prisma's client unless a script does. Since version 7 the install no longer generates it.
+func (n *nodeApp) planPrisma(p packageJSON) {
+	text := n.src.text("package.json") + n.src.lockText(n.tool.lock)
+	if n.site.output == "" && (strings.Contains(text, "@prisma/client") || p.has("prisma")) {
+		n.libraries = []string{"ca-certificates", "openssl"} // Prisma chooses its engine by the installed OpenSSL
 	}
-	return e.WithHint("add \"start\" to the scripts in package.json, or a Procfile with the line \"web: node server.js\"")
+	scripts := p.commandsOf("npm run postinstall; npm run prepare; " + strings.Join(n.build, "; "))
+	generates := slices.ContainsFunc(scripts, func(c string) bool { return strings.HasPrefix(c, "prisma generate") })
+	schema := slices.ContainsFunc([]string{"prisma/schema.prisma", "schema.prisma", "prisma.config.ts"},
+		func(name string) bool { return detect.IsFile(n.src, name) }) || detect.IsDir(n.src, "prisma/schema")
+	if generates || !schema || !n.install || !p.has("prisma") {
+		return
+	}
+	// prisma.config.ts may demand the variable, but generating does not connect.
+	n.build = slices.Insert(n.build, 0, `DATABASE_URL="${DATABASE_URL:-postgresql://build}" `+n.binary("prisma generate"))
+	n.keepsPackages = false
 }
 
-// explainSite returns the note that explains why the app is served as a static site.
-func (n *nodeApp) explainSite(f framework, script string, development bool) string {
-	where := "the directory " + f.output
-	if f.output == unknownOutput {
-		where = "the directory with the built index.html"
+// binary returns the shell line that runs a binary of the app's packages.
+func (n *nodeApp) binary(command string) string {
+	if n.tool.name == "yarn" { // yarn may create no node_modules
+		return n.tool.run + command
 	}
-	what := cmp.Or(f.name, "a front end") + ": " + where + " is served as a static site"
-	if development {
-		what += `; the start script "` + script + `" is a development server and is not used`
-	}
-	return what
+	return "PATH=/app/node_modules/.bin:$PATH " + command
 }
 
 // buildCommands returns the commands for the package.json scripts that run between install and start. As on Heroku,
@@ -300,16 +246,4 @@ func existing(p packageJSON, script string) string {
 		return ""
 	}
 	return script
-}
-
-// nodeScript returns the command of the start script. It bypasses npm where possible, because npm does not forward
-// SIGTERM reliably.
-func nodeScript(p packageJSON, script string) []string {
-	if m := nodemonRE().FindStringSubmatch(script); m != nil {
-		return []string{"node", m[3]}
-	}
-	if !nodeFileRE().MatchString(script) && p.Scripts["prestart"]+p.Scripts["poststart"] != "" {
-		return []string{"npm", "start"}
-	}
-	return detect.Argv(script)
 }

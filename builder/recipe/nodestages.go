@@ -21,14 +21,17 @@ func (n *nodeApp) write(d *dockerfile) {
 	if apart && n.keepsPackages && !n.wholeTree && n.site.output == "" {
 		modules, app = "modules", "/out"
 		n.splitStages(d)
-	} else if n.install || len(n.build) > 0 {
+	} else if n.install || len(n.build) > 0 || n.site.output != "" {
 		n.buildStage(d, apart, fromTree)
 	}
 	if n.site.output != "" {
 		n.siteStage(d)
 		return
 	}
-	d.from(d.Base.Run, "")
+	d.lastStage(d.Base.Run, n.libraries...)
+	if n.install {
+		d.installLibraries(modules, "ca-certificates") // Node has its own CA certificates, but native code reads the system's
+	}
 	if n.needsTool() && n.tool.setup != "" {
 		d.run(n.tool.setup)
 	}
@@ -39,7 +42,7 @@ func (n *nodeApp) write(d *dockerfile) {
 		d.line("ENV %s", n.serverEnv)
 	}
 	if apart {
-		d.line("COPY --from=%s /modules ./node_modules", modules)
+		d.line("COPY --from=%s --chown=1000:1000 /modules ./node_modules", modules)
 	}
 	switch {
 	case fromTree || !n.install && len(n.build) == 0:
@@ -47,6 +50,7 @@ func (n *nodeApp) write(d *dockerfile) {
 	default:
 		d.line("COPY --from=build --chown=1000:1000 %s ./", app)
 	}
+	d.line("ENV %s", n.npmEnv)
 	d.line("USER 1000:1000")
 	d.start(n.start)
 }
@@ -62,7 +66,7 @@ func (n *nodeApp) needsTool() bool {
 
 // toolStage begins a stage that has the package manager.
 func (n *nodeApp) toolStage(d *dockerfile, name string) {
-	d.from(d.Base.Build, name)
+	d.fromWithPackages(d.Base.Build, name)
 	if n.tool.env != "" && n.install {
 		d.line("ENV %s", n.tool.env)
 	}
@@ -78,12 +82,12 @@ func (n *nodeApp) splitStages(d *dockerfile) {
 	n.toolStage(d, "packages")
 	n.installStep(d, true, false)
 	d.from("packages", "modules")
-	const move = "mkdir -p node_modules && mv node_modules /modules"
-	if n.develop && n.tool.prune != "" {
-		d.install(n.tool.prune+" && "+move, n.registries, n.tool.cache)
+	if n.prunes() {
+		d.install(n.tool.prune+" && "+moveModules, n.registries, n.tool.cache)
 	} else {
-		d.run(move)
+		d.run(moveModules)
 	}
+	d.listLibraries("/modules")
 	d.from("packages", "build")
 	d.line("COPY . .")
 	const collect = "mkdir /out && tar -cf - --anchored --exclude=./node_modules --exclude=./.next/cache . | tar -xf - -C /out"
@@ -94,7 +98,7 @@ func (n *nodeApp) splitStages(d *dockerfile) {
 // that a change to the app does not invalidate their layer.
 func (n *nodeApp) buildStage(d *dockerfile, apart, onlyModules bool) {
 	n.toolStage(d, "build")
-	all := len(n.build) > 0 || n.site.output != "" || n.wholeTree // development packages are needed
+	all := len(n.build) > 0 || n.site.output != "" || n.wholeTree || n.keepsDevelopment // development packages are needed
 	if n.install {
 		n.installStep(d, all, onlyModules)
 	}
@@ -108,14 +112,24 @@ func (n *nodeApp) buildStage(d *dockerfile, apart, onlyModules bool) {
 	case n.site.output == unknownOutput:
 		d.run(findOutput)
 	case n.site.output != "" || !n.install || onlyModules:
-	case all && n.develop && n.tool.prune != "" && apart:
+	case all && n.prunes() && apart:
 		d.install(n.tool.prune+" && "+moveModules, n.registries, n.tool.cache)
-	case all && n.develop && n.tool.prune != "":
+	case all && n.prunes():
 		d.install(n.tool.prune, n.registries, n.tool.cache)
 	case apart:
 		d.run(moveModules)
 	}
+	switch {
+	case n.site.output != "" || !n.install:
+	case apart:
+		d.listLibraries("/modules", "/app")
+	default:
+		d.listLibraries("/app")
+	}
 }
+
+// prunes reports whether the development packages are removed after the build.
+func (n *nodeApp) prunes() bool { return n.develop && n.tool.prune != "" && !n.keepsDevelopment }
 
 // installStep copies the files that the install reads, and runs it.
 func (n *nodeApp) installStep(d *dockerfile, all, onlyModules bool) {

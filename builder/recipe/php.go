@@ -25,7 +25,11 @@ type phpApp struct {
 	laravel    bool
 	assets     *assets
 	build      []string
+	ini        []string // files with the app's settings for PHP
+	include    string   // a file with the app's settings for Apache
+	pie        bool     // PIE installs extensions, because the image has no pecl
 	notes      []string
+	warnings   []string
 }
 
 // composerPackage holds the fields of a composer.json, or of a package in composer.lock, that affect the build.
@@ -61,6 +65,7 @@ func planPHP(src source) (*Recipe, error) {
 	if err := p.planRoot(src); err != nil {
 		return nil, err
 	}
+	p.planUserINI(src)
 	if p.assets, err = planAssets(src, "."); err != nil {
 		return nil, err
 	}
@@ -69,7 +74,7 @@ func planPHP(src source) (*Recipe, error) {
 	}
 	p.planBuild(main, lock)
 	return &Recipe{Bases: []Base{{Run: "php:" + release.Version + "-apache"}}, Notes: p.notes, Release: release,
-		Secrets: p.secrets(), write: p.write}, nil
+		Warnings: p.warnings, Secrets: p.secrets(), write: p.write}, nil
 }
 
 // readComposer reads composer.json and composer.lock.
@@ -123,10 +128,8 @@ func minorOf(version string) string {
 }
 
 var (
-	// herokuPHPRE finds Heroku's launcher and the folder that it serves.
-	herokuPHPRE = cluster.Pattern(`((?:vendor/bin/)?heroku-php-(?:apache2|nginx))(?:\s+-[A-Za-z]\s+\S+)*(?:\s+([\w./-]+))?`)
-	tildeRE     = cluster.Pattern(`~>?`)
-	pathRepoRE  = cluster.Pattern(`"type"\s*:\s*"path"`)
+	tildeRE    = cluster.Pattern(`~>?`)
+	pathRepoRE = cluster.Pattern(`"type"\s*:\s*"path"`)
 )
 
 func (p *phpApp) planInstall(main composerPackage, lock composerLock) {
@@ -142,14 +145,8 @@ func (p *phpApp) planInstall(main composerPackage, lock composerLock) {
 // planRoot finds the document root, the folder with index.php.
 func (p *phpApp) planRoot(src source) error {
 	p.laravel, p.symfony = detect.Exists(src, "artisan"), detect.Exists(src, "bin/console")
-	for _, command := range src.settings.Commands() {
-		if m := herokuPHPRE().FindStringSubmatch(command); m != nil {
-			p.heroku = m[1]
-			if dir := path.Clean("/" + m[2]); dir != "/" {
-				p.root = dir
-			}
-			return nil
-		}
+	if found, err := p.planLauncher(src); found {
+		return err
 	}
 	for _, dir := range []string{"public", "web", "webroot", "htdocs"} {
 		if detect.Exists(src, dir+"/index.php") {
@@ -220,14 +217,21 @@ func (p *phpApp) apacheSite() string {
 	} else { // the app's settings and packages are inside the document root
 		lines = append(lines, `RedirectMatch 404 "(?i)^/(auth\.json|composer\.(json|lock)|paas\.toml|app\.json|Procfile|vendor/.*\.php)(/|$)"`)
 	}
-	lines = append(lines, "</Directory>", "</VirtualHost>")
-	return "a2enmod rewrite && echo 'Listen ${PORT}' >/etc/apache2/ports.conf && printf '%s\\n' \\\n        '" +
+	lines = append(lines, "</Directory>")
+	if p.include != "" {
+		lines = append(lines, "Include /app/"+p.include)
+	}
+	lines = append(lines, "</VirtualHost>")
+	return "a2enmod expires headers rewrite && echo 'Listen ${PORT}' >/etc/apache2/ports.conf && printf '%s\\n' \\\n        '" +
 		strings.Join(lines, "' \\\n        '") + "' \\\n        >/etc/apache2/sites-available/000-default.conf"
 }
 
 func (p *phpApp) write(d *dockerfile) {
-	d.from(d.Base.Run, "base")
-	if step := extensionsStep(p.extensions); step != "" {
+	d.fromWithPackages(d.Base.Run, "base")
+	if p.pie {
+		d.line("COPY --from=%s /pie /usr/local/bin/", pieImage)
+	}
+	if step := p.extensionsStep(); step != "" {
 		d.run(step)
 	}
 	d.run(`cp "$PHP_INI_DIR/php.ini-production" "$PHP_INI_DIR/php.ini"`)
@@ -243,6 +247,12 @@ func (p *phpApp) write(d *dockerfile) {
 		p.buildStage(d)
 	}
 	d.from("base", "")
+	var command []string // Apache is the image's own command, but a new entrypoint drops it
+	if d.loadProfiles() {
+		command = []string{"apache2-foreground"}
+	}
+	p.copySettings(d)
+	d.run("chown 33:33 /app")
 	if p.composer || p.assets != nil {
 		d.line("COPY --from=build --chown=33:33 /app ./")
 	} else {
@@ -257,7 +267,7 @@ func (p *phpApp) write(d *dockerfile) {
 			" && chmod 755 " + name)
 	}
 	d.line("USER 33:33")
-	d.start(nil) // Apache is the image's own command
+	d.start(command)
 }
 
 func (p *phpApp) buildStage(d *dockerfile) {

@@ -19,7 +19,7 @@ func TestPHPDockerfiles(t *testing.T) {
 			"package.json": `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`, "package-lock.json": "{}"},
 		"php-symfony": {"composer.json": `{"require": {"php": ">=8.4", "ext-iconv": "*", "symfony/asset-mapper": "8.0.*", "doctrine/orm": "^3"}, "scripts": {"post-install-cmd": ["@auto-scripts"]}}`, "symfony.lock": "{}", "bin/console": "", "public/index.php": "",
 			"composer.lock": `{"packages": [], "platform": []}`},
-		"php-heroku": {"composer.json": "{}", "web/index.php": "",
+		"php-heroku": {"composer.json": "{}", "web/index.php": "", "php.ini": "",
 			"Procfile": "web: vendor/bin/heroku-php-apache2 -i php.ini web/\n"},
 		"php-plain-composer": {"composer.json": `{"repositories": [{"type": "path", "url": "lib"}], "require": {"me/lib": "*"}}`, "web/index.php": ""},
 	})

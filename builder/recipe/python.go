@@ -15,7 +15,9 @@ type pythonApp struct {
 	libraries []string // system libraries that the app needs at run time
 	static    bool     // run Django's collectstatic
 	web       []string // nil if the settings define web
+	servers   []string // packages that the app's commands run
 	notes     []string
+	warnings  []string
 }
 
 func planPython(src source) (*Recipe, error) {
@@ -24,26 +26,26 @@ func planPython(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.tool.install == "" {
-		p.notes = append(p.notes, "no dependencies to install")
-	}
-	p.libraries, p.tool.registries = librariesFor(packages), registriesRE().MatchString(packages)
+	packages = pythonCommentRE().ReplaceAllString(packages+src.includedRequirements(), "")
+	locked := src.lockedPackages()
+	p.libraries, p.tool.registries = librariesFor(packages+"\n"+locked), registriesRE().MatchString(packages)
 	if !src.settings.DefinesWeb() {
 		if p.web = pythonWeb(src, packages); p.web == nil {
 			return nil, detect.Failed("python", "no start command found").
-				Because("found no Procfile, no manage.py and none of %s", strings.Join(pythonEntryPoints[:5], ", ")).
+				Because("found no Procfile, no Django project with a wsgi.py and none of %s", strings.Join(pythonEntryPoints[:5], ", ")).
 				WithHint(`add a Procfile with the line "web: gunicorn app:app --bind 0.0.0.0:$PORT"`)
 		}
-		if strings.Contains(strings.Join(p.web, " "), "runserver") {
-			p.notes = append(p.notes, "using Django's development server: add gunicorn to the dependencies for production")
-		}
+	}
+	p.planMissing(src, packages+locked)
+	if p.tool.install == "" {
+		p.notes = append(p.notes, "no dependencies to install")
 	}
 	chosen, err := pythonVersion(src, p.project)
 	if err != nil {
 		return nil, err
 	}
 	return &Recipe{Bases: append(pythonReleases.bases(chosen, "python", p.tool.install != ""), pythonAny(p.tool.install != "")),
-		Release: chosen, Notes: p.notes, Warnings: p.tool.unchecked.warnings(src), write: p.write}, nil
+		Release: chosen, Notes: p.notes, Warnings: append(p.tool.unchecked.warnings(src), p.warnings...), write: p.write}, nil
 }
 
 // pythonAny returns the images tagged "3", a last fallback that a host may have.
@@ -90,10 +92,9 @@ func (p *pythonApp) write(d *dockerfile) {
 	if p.tool.install != "" || p.static {
 		p.buildStage(d)
 	}
-	d.from(d.Base.Run, "")
-	if len(p.libraries) > 0 {
-		d.run("apt-get update && apt-get install -y --no-install-recommends " + strings.Join(p.libraries, " ") +
-			" && rm -rf /var/lib/apt/lists/*")
+	d.lastStage(d.Base.Run, p.libraries...)
+	if p.tool.install != "" {
+		d.installLibraries("build")
 	}
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
@@ -112,7 +113,7 @@ func (p *pythonApp) write(d *dockerfile) {
 }
 
 func (p *pythonApp) buildStage(d *dockerfile) {
-	d.from(d.Base.Build, "build")
+	d.fromWithPackages(d.Base.Build, "build")
 	t := p.tool
 	if t.install != "" {
 		d.run("python3 -m venv /venv")
@@ -126,19 +127,27 @@ func (p *pythonApp) buildStage(d *dockerfile) {
 	if t.install != "" {
 		if len(t.files) > 0 {
 			d.line("COPY %s ./", strings.Join(t.files, " "))
-		} else {
+		} else if !t.standalone {
 			d.line("COPY . .")
 			copied = true
 		}
 		d.install(t.install, t.registries, t.cache)
 	}
-	if (t.project != "" || p.static) && !copied {
-		d.line("COPY . .")
-	}
 	if t.project != "" {
+		if !copied {
+			d.line("COPY . .")
+			copied = true
+		}
 		d.run(t.project, t.cache)
 	}
+	if t.install != "" {
+		p.installServers(d)
+		d.listLibraries("/venv")
+	}
 	if p.static {
+		if !copied {
+			d.line("COPY . .")
+		}
 		// Loading the settings needs a secret key, and the real key may not be set yet.
 		d.runWithConfig(`test -n "$DISABLE_COLLECTSTATIC" || SECRET_KEY="${SECRET_KEY:-only-for-the-build}" python manage.py collectstatic --noinput`)
 	}

@@ -16,6 +16,7 @@ var (
 	fastAPIAppRE      = cluster.Pattern(`(?m)^([A-Za-z_][A-Za-z0-9_]*)\s*(?::[^=\n]*)?=\s*(?:fastapi\.FastAPI|FastAPI|Starlette|Litestar|Quart)\(`)
 	streamlitRE       = cluster.Pattern(`(?m)^(?:import|from)\s+streamlit\b`)
 	gradioRE          = cluster.Pattern(`(?m)^(?:import|from)\s+gradio\b`)
+	ownServerRE       = cluster.Pattern(`(?m)^\s*(?:import|from)\s+(?:hypercorn|granian)\b`)
 	staticRootRE      = cluster.Pattern(`(?m)^\s*STATIC_ROOT\s*=`)
 	pythonEntryPoints = []string{"app.py", "main.py", "server.py", "wsgi.py", "asgi.py", "streamlit_app.py", "app/main.py",
 		"app/__init__.py", "src/main.py", "api/main.py"}
@@ -25,7 +26,7 @@ var (
 func pythonWeb(src source, packages string) []string {
 	has := func(name string) bool { return strings.Contains(strings.ToLower(packages), name) }
 	if manage, ok, err := detect.ReadRaw(src, "manage.py"); err == nil && ok {
-		return djangoWeb(manage, has)
+		return djangoWeb(src, string(manage), has)
 	}
 	for _, file := range pythonEntryPoints {
 		data, ok, err := detect.ReadRaw(src, file)
@@ -33,7 +34,7 @@ func pythonWeb(src source, packages string) []string {
 			continue
 		}
 		module := strings.TrimSuffix(strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."), ".__init__")
-		if command := pythonServer(data, module, file, has); command != "" {
+		if command := pythonServer(string(data), module, file, has); command != "" {
 			return detect.Argv(command)
 		}
 		if path.Base(file) != "__init__.py" {
@@ -43,44 +44,54 @@ func pythonWeb(src source, packages string) []string {
 	return nil
 }
 
-func djangoWeb(manage []byte, has func(string) bool) []string {
-	m := djangoSettingsRE().FindSubmatch(manage)
-	if m == nil {
-		return detect.Argv("python manage.py runserver 0.0.0.0:$PORT")
+// djangoWeb returns nil if it finds no project.
+func djangoWeb(src source, manage string, has func(string) bool) []string {
+	project := firstMatch(djangoSettingsRE(), manage)
+	if project == "" {
+		files, _ := fs.Glob(src, "*/wsgi.py") // the pattern is valid
+		if len(files) == 0 || !envNameRE().MatchString(path.Dir(files[0])) {
+			return nil
+		}
+		project = path.Dir(files[0])
 	}
-	project := string(m[1])
 	switch {
 	case has("uvicorn"):
 		return detect.Argv("uvicorn " + project + ".asgi:application --host 0.0.0.0 --port $PORT --proxy-headers")
 	case has("daphne"):
 		return detect.Argv("daphne -b 0.0.0.0 -p $PORT " + project + ".asgi:application")
-	case has("gunicorn"):
-		return detect.Argv("gunicorn " + project + ".wsgi --bind 0.0.0.0:$PORT")
 	}
-	return detect.Argv("python manage.py runserver 0.0.0.0:$PORT")
+	return detect.Argv(gunicorn(project+".wsgi", has))
 }
 
-// pythonServer returns the web command for the framework that a module uses, or "" if it uses none.
-func pythonServer(data []byte, module, file string, has func(string) bool) string {
-	if m := fastAPIAppRE().FindSubmatch(data); m != nil && (has("uvicorn") || has("fastapi[standard]")) {
-		return "uvicorn " + module + ":" + string(m[1]) + " --host 0.0.0.0 --port $PORT --proxy-headers"
+// gunicorn returns the command that serves a WSGI app. An app that does not list gunicorn was developed on a server with
+// threads, and gets them here too.
+func gunicorn(app string, has func(string) bool) string {
+	command := "gunicorn " + app + " --bind 0.0.0.0:$PORT"
+	if !has("gunicorn") {
+		command += " --threads 8"
 	}
-	app := ""
-	if m := flaskAppRE().FindSubmatch(data); m != nil {
-		app = string(m[1])
-	} else if m := flaskFactoryRE().FindSubmatch(data); m != nil && has("flask") {
-		app = string(m[1]) + "()"
+	return command
+}
+
+// pythonServer returns the web command for the framework that a module uses. It returns "" if the module uses none, or
+// starts another production server itself.
+func pythonServer(text, module, file string, has func(string) bool) string {
+	asgi, app := firstMatch(fastAPIAppRE(), text), firstMatch(flaskAppRE(), text)
+	if factory := firstMatch(flaskFactoryRE(), text); app == "" && factory != "" && (has("flask") || strings.Contains(text, "Flask(")) {
+		app = factory + "()"
 	}
 	switch {
-	case strings.HasSuffix(app, ")") && has("gunicorn"):
-		return "gunicorn '" + module + ":" + app + "' --bind 0.0.0.0:$PORT"
-	case app != "" && has("gunicorn"):
-		return "gunicorn " + module + ":" + app + " --bind 0.0.0.0:$PORT"
-	case app != "" && has("flask"):
-		return "flask --app " + module + " run --host 0.0.0.0 --port $PORT"
-	case streamlitRE().Match(data):
+	case ownServerRE().MatchString(text) && strings.Contains(text, "__main__") && !has("gunicorn") && !has("uvicorn"):
+		return ""
+	case asgi != "":
+		return "uvicorn " + module + ":" + asgi + " --host 0.0.0.0 --port $PORT --proxy-headers"
+	case strings.HasSuffix(app, ")"):
+		return gunicorn("'"+module+":"+app+"'", has)
+	case app != "":
+		return gunicorn(module+":"+app, has)
+	case streamlitRE().MatchString(text):
 		return "streamlit run " + file + " --server.port $PORT --server.address 0.0.0.0 --server.headless true"
-	case gradioRE().Match(data):
+	case gradioRE().MatchString(text):
 		return "GRADIO_SERVER_NAME=0.0.0.0 GRADIO_SERVER_PORT=$PORT python " + file
 	}
 	return ""

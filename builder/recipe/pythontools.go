@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -17,12 +18,17 @@ type pythonTool struct {
 	env     string
 	install string
 	project string // installs the app itself, after the tree was copied; "" if it is no package
+	add     string // installs one more package; "" for pip
 	cache   string
+	// standalone is set if the install reads no file.
+	standalone bool
 	// registries is set if the files name registries, whose passwords are in the app's config.
 	registries bool
 	// unchecked is a lock file that the tool does not compare with the dependencies.
 	unchecked lockKind
 }
+
+func (t pythonTool) adder() string { return cmp.Or(t.add, "pip install") }
 
 // registriesRE finds package indexes that may take a password from a variable.
 var registriesRE = cluster.Pattern(`\$\{|--(extra-)?index-url|\[\[tool\.(uv\.index|poetry\.source|pdm\.source)\]\]`)
@@ -66,7 +72,7 @@ func (p *pythonApp) planInstall(src source) (packages string, err error) {
 	if err != nil {
 		return "", err
 	}
-	packages = text + string(requirements) + src.text("Pipfile")
+	packages = text + "\n" + string(requirements) + "\n" + src.text("Pipfile")
 	for _, lock := range []struct {
 		name string
 		tool func() pythonTool
@@ -115,7 +121,7 @@ func (p pyproject) isPackage() bool {
 
 func (p pyproject) uv() pythonTool {
 	t := pythonTool{files: []string{"pyproject.toml", "uv.lock"}, setup: "python3 -m venv /uv && /uv/bin/pip install uv",
-		cache:   "/root/.cache/uv",
+		cache: "/root/.cache/uv", add: "/uv/bin/uv pip install --python /venv/bin/python",
 		env:     "UV_PROJECT_ENVIRONMENT=/venv UV_LINK_MODE=copy UV_COMPILE_BYTECODE=1 UV_PYTHON_DOWNLOADS=never",
 		install: "/uv/bin/uv sync --locked --no-default-groups --no-install-project"}
 	if p.isPackage() {
@@ -183,14 +189,14 @@ func pipenv(src source) (pythonTool, error) {
 	return t, nil
 }
 
-// pythonLibraries lists the Debian packages that Python packages need at run time, unless a wheel bundles them. The
-// names are valid in Debian 12 and 13.
+// pythonLibraries lists the Debian packages that Python packages call or load by name, or that the build image lacks,
+// so that ldd cannot find them. The names are valid in Debian 12 and 13.
 var pythonLibraries = []struct {
 	name, packages string
 }{
-	{"psycopg2", "libpq5"}, {"psycopg", "libpq5"}, {"mysqlclient", "libmariadb3"}, {"opencv-python", "libgl1 libglib2.0-0"},
+	{"psycopg", "libpq5"}, {"opencv-python", "libgl1 libglib2.0-0"},
 	{"weasyprint", "libpango-1.0-0 libpangoft2-1.0-0"}, {"pdf2image", "poppler-utils"}, {"pydub", "ffmpeg"},
-	{"python-magic", "libmagic1"}, {"pycairo", "libcairo2"},
+	{"python-magic", "libmagic1"},
 }
 
 var pythonNameRE = cluster.Pattern(`(?im)(?:^|["'\s])([a-z0-9][a-z0-9._-]*[a-z0-9])\s*(?:[\[<>=~!;"'\s]|$)`)

@@ -3,6 +3,7 @@ package recipe
 import (
 	"cmp"
 	"io/fs"
+	"slices"
 
 	"paas/builder/detect"
 	"paas/cluster"
@@ -24,7 +25,8 @@ type Recipe struct {
 	// Options.SiteServer.
 	Site bool
 
-	write func(*dockerfile)
+	system system
+	write  func(*dockerfile)
 }
 
 // Base names the language's images.
@@ -56,6 +58,7 @@ type source struct {
 	fs.FS
 	settings detect.Settings
 	app      cluster.AppName
+	system   system
 }
 
 // plans holds the function that plans a build, for each language.
@@ -72,7 +75,32 @@ func For(fsys fs.FS, s detect.Settings, app cluster.AppName, method detect.Metho
 	if plan == nil {
 		return nil, detect.Failed("detect", "cannot generate a Dockerfile for method %s", method).WithHint("add a Dockerfile")
 	}
-	return plan(source{fsys, s, app})
+	src := source{FS: fsys, settings: s, app: app}
+	system, warnings, err := readSystem(src)
+	if err != nil {
+		return nil, err
+	}
+	src.system = system
+	r, err := plan(src)
+	if err != nil {
+		return nil, err
+	}
+	r.system, r.Warnings = system, slices.Concat(r.Warnings, warnings, developmentServers(s))
+	system.explain(r)
+	return r, nil
+}
+
+// developmentServerRE finds the development servers of languages other than Node.
+var developmentServerRE = cluster.Pattern(`manage\.py runserver|\bflask (--?\S+ (\S+ )?)*run\b|fastapi dev\b|artisan serve|\bphp -S|jekyll serve|dotnet watch`)
+
+// developmentServers returns a warning for each of the app's own commands that starts a development server.
+func developmentServers(s detect.Settings) (warnings []string) {
+	for _, line := range s.Commands() {
+		if command := developmentServerRE().FindString(line); command != "" {
+			warnings = append(warnings, developmentWarning(command, "remove it, and paas chooses a production server"))
+		}
+	}
+	return warnings
 }
 
 // Site returns the Dockerfile for a static site in a folder of the context.
@@ -84,7 +112,7 @@ func Site(folder string, b detect.BuildSettings, o Options) string {
 
 // Dockerfile returns the Dockerfile's text.
 func (r *Recipe) Dockerfile(o Options) string {
-	d := &dockerfile{Options: o}
+	d := &dockerfile{Options: o, system: r.system}
 	r.write(d)
 	return d.text.String()
 }

@@ -1,6 +1,8 @@
 package recipe
 
 import (
+	"cmp"
+	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -26,6 +28,7 @@ type rubyApp struct {
 	build     []string // commands after the install
 	start     []string
 	notes     []string
+	warnings  []string
 }
 
 // gems maps the names of an app's gems to their versions. Without a lock file the versions are "".
@@ -48,10 +51,13 @@ var (
 	rubyEntryPoints = []string{"app.rb", "main.rb", "server.rb", "web.rb"}
 )
 
-// gemLibraries are the Debian packages that gems load when the app runs.
-var gemLibraries = []struct{ gem, library string }{
-	{"pg", "libpq5"}, {"mysql2", "libmariadb3"}, {"ruby-vips", "libvips42"}, {"mini_magick", "imagemagick"},
-	{"rmagick", "libmagickwand-6.q16-6"},
+// gemLibraries are the Debian packages that gems call, or load by name, when the app runs.
+var gemLibraries = []struct{ gem, library string }{{"ruby-vips", "libvips42"}, {"mini_magick", "imagemagick"}}
+
+// installJemalloc never fails a build, because the package lists of old images are gone. LD_PRELOAD then loads libc.
+func installJemalloc() string {
+	return packagesStep([]string{"libjemalloc2"}) +
+		" \\\n    || { echo 'continuing without jemalloc'; ln -s /lib/*/libc.so.6 /usr/lib/libjemalloc.so.2; }"
 }
 
 func planRuby(src source) (*Recipe, error) {
@@ -80,7 +86,7 @@ func planRuby(src source) (*Recipe, error) {
 		}
 	}
 	recipe := &Recipe{Bases: []Base{{Build: "ruby:" + r.version, Run: "ruby:" + r.version + "-slim"}}, Notes: r.notes,
-		Release: r.release, Site: r.site != "", write: r.write}
+		Warnings: r.warnings, Release: r.release, Site: r.site != "", write: r.write}
 	if r.site != "" {
 		recipe.Bases[0].Run = "" // the site server needs no Ruby
 	}
@@ -134,12 +140,18 @@ func (r *rubyApp) chooseVersion(src source, gemfile string) (err error) {
 		return err
 	}
 	r.version = r.release.Version
-	if m := exactVersionRE().FindStringSubmatch(demand.text); m != nil {
-		r.version = m[1] + m[2]
-		if m[2] == "" {
-			r.version += ".0" // Bundler reads "3.4" as 3.4.0
-		}
+	m := exactVersionRE().FindStringSubmatch(demand.text)
+	if m == nil {
+		return nil
 	}
+	r.version = m[1] + cmp.Or(m[2], ".0") // Bundler reads "3.4" as 3.4.0
+	fix := `write ruby "~> ` + m[1] + `.0" in the Gemfile`
+	if r.version == "3.4.0" {
+		return detect.FailedAt(demand.file, demand.line, "no image of Ruby 3.4.0 was published").
+			Because("Bundler reads %q as exactly that version", demand.text).WithHint("ask for 3.4.1 or later: " + fix)
+	}
+	r.warnings = append(r.warnings, fmt.Sprintf("%s line %d: the image of exactly Ruby %s gets no security fixes once a newer "+
+		"version is out, not even with paas rebuild: %s", demand.file, demand.line, r.version, fix))
 	return nil
 }
 
@@ -226,8 +238,8 @@ func (r *rubyApp) write(d *dockerfile) {
 		d.site("/app/"+r.site, false)
 		return
 	}
-	d.from(d.Base.Run, "")
-	libraries := []string{"libjemalloc2"}
+	d.listLibraries("/usr/local/bundle", "/app")
+	var libraries []string
 	for _, l := range gemLibraries {
 		if r.gems.any(l.gem) {
 			libraries = append(libraries, l.library)
@@ -236,7 +248,9 @@ func (r *rubyApp) write(d *dockerfile) {
 	if r.node != "" {
 		libraries = append(libraries, "libatomic1")
 	}
-	d.run(packagesStep(libraries))
+	d.lastStage(d.Base.Run, libraries...)
+	d.run(installJemalloc())
+	d.installLibraries("build")
 	r.copyNode(d)
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
@@ -274,10 +288,11 @@ func (r *rubyApp) environment(d *dockerfile) {
 }
 
 func (r *rubyApp) buildStage(d *dockerfile) {
-	d.from(d.Base.Build, "build")
+	var headers []string
 	if r.gems.any("rmagick") {
-		d.run(packagesStep([]string{"libmagickwand-dev"}))
+		headers = []string{"libmagickwand-dev"}
 	}
+	d.fromWithPackages(d.Base.Build, "build", headers...)
 	if r.assets != nil {
 		r.assets.node(d)
 	} else {

@@ -73,7 +73,7 @@ func TestRubyOfTheGemfileIsExact(t *testing.T) {
 	for gemfile, want := range map[string]string{
 		"":                             "ruby:3.3-slim", // .ruby-version has 3.3.1
 		"ruby '3.4.2'\n":               "ruby:3.4.2-slim",
-		"ruby \"3.4\"\n":               "ruby:3.4.0-slim",
+		"ruby \"3.3\"\n":               "ruby:3.3.0-slim",
 		"ruby '~> 3.3.0'\n":            "ruby:3.3-slim",
 		"ruby \">= 3.2\", \"< 3.4\"\n": "ruby:3.3-slim",
 		"ruby file: \".ruby-version\"": "ruby:3.3.1-slim",

@@ -21,7 +21,6 @@ type rustApp struct {
 	offline  bool   // sqlx checks queries against the metadata in the tree
 	called   string // the folder from which the app's own commands start programs
 	headers  []string
-	libs     []string
 	folders  []string
 	start    []string
 	notes    []string
@@ -46,12 +45,8 @@ type cargoManifest struct {
 	} `toml:"workspace"`
 }
 
-// rustLibraries lists the Debian packages that crates need at build time and at run time.
-var rustLibraries = []struct{ crate, build, run string }{
-	{"openssl-sys", "", "libssl3"}, {"pq-sys", "", "libpq5"}, {"mysqlclient-sys", "", "libmariadb3"},
-	{"libsqlite3-sys", "", "libsqlite3-0"},
-	{"prost-build", "protobuf-compiler", ""}, {"bindgen", "libclang-dev", ""},
-}
+// rustTools lists the Debian packages that crates need at build time, and that the full image lacks.
+var rustTools = []struct{ crate, tool string }{{"prost-build", "protobuf-compiler"}, {"bindgen", "libclang-dev"}, {"cmake", "cmake"}}
 
 // rustFolders are folders that web frameworks read at run time.
 var rustFolders = []string{"assets", "config", "dist", "migrations", "public", "static", "templates"}
@@ -75,13 +70,11 @@ func planRust(src source) (*Recipe, error) {
 	if err := r.findPrograms(src, m); err != nil {
 		return nil, err
 	}
-	r.libs = []string{"ca-certificates"}
-	for _, l := range rustLibraries {
-		if strings.Contains(lock, "name = \""+l.crate+"\"\n") {
-			r.headers, r.libs = append(r.headers, l.build), append(r.libs, l.run)
+	for _, t := range rustTools {
+		if strings.Contains(lock, "name = \""+t.crate+"\"\n") {
+			r.headers = append(r.headers, t.tool)
 		}
 	}
-	r.headers, r.libs = slices.DeleteFunc(r.headers, empty), slices.DeleteFunc(r.libs, empty)
 	for _, dir := range rustFolders {
 		if hasData(src, dir) {
 			r.folders = append(r.folders, dir)
@@ -99,8 +92,6 @@ func planRust(src source) (*Recipe, error) {
 	}
 	return &Recipe{Bases: []Base{{Build: "rust:1-trixie"}}, Notes: r.notes, write: r.write}, nil
 }
-
-func empty(s string) bool { return s == "" }
 
 func readCargo(src source, dir string) (m cargoManifest, err error) {
 	name := path.Join(dir, "Cargo.toml")
@@ -207,10 +198,7 @@ func (r *rustApp) web(src source, m cargoManifest) (string, error) {
 }
 
 func (r *rustApp) write(d *dockerfile) {
-	d.from(d.Base.Build, "build")
-	if len(r.headers) > 0 {
-		d.run(packagesStep(r.headers))
-	}
+	d.fromWithPackages(d.Base.Build, "build", r.headers...)
 	d.line("WORKDIR /src")
 	if r.offline {
 		d.line("ENV SQLX_OFFLINE=true")
@@ -221,13 +209,14 @@ func (r *rustApp) write(d *dockerfile) {
 	}
 	d.line("COPY . .")
 	d.runWithConfig(r.build(), "/usr/local/cargo/registry", "/usr/local/cargo/git", "/src/target")
-	d.from("debian:trixie-slim", "")
-	d.run(packagesStep(r.libs))
+	d.listLibraries("/out")
+	d.lastStage(debianImage, "ca-certificates")
+	d.installLibraries("build")
 	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app")
 	if r.called != "" {
-		d.line("COPY --from=build /out/ ./%s/", r.called)
+		d.line("COPY --from=build --chown=1000:1000 /out/ ./%s/", r.called)
 	} else {
 		d.line("COPY --from=build /out/ /usr/local/bin/")
 	}

@@ -32,6 +32,15 @@ func (s source) lockFile(name string) (string, error) {
 	return strings.ReplaceAll(string(data), "\r\n", "\n"), nil
 }
 
+// lockText is like lockFile, for callers that only look for hints. The tool that reads the file reports its problems.
+func (s source) lockText(name string) string {
+	text, err := s.lockFile(name)
+	if err != nil {
+		return ""
+	}
+	return text
+}
+
 // subtree returns the subtree at dir.
 func (s source) subtree(dir string) (source, error) {
 	sub, err := fs.Sub(s.FS, dir)
@@ -93,12 +102,6 @@ func firstMatch(pattern *regexp.Regexp, text string) string {
 		return ""
 	}
 	return m[1]
-}
-
-// packagesStep returns the command that installs Debian packages.
-func packagesStep(names []string) string {
-	return "apt-get update && apt-get install -y --no-install-recommends " + strings.Join(names, " ") +
-		" && rm -rf /var/lib/apt/lists/*"
 }
 
 // skippedFolderRE matches folders of dependencies and build output.

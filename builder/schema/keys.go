@@ -84,6 +84,7 @@ func Build() []Key {
 		{Name: "dockerfile", Type: String, Example: `"docker/Dockerfile"`, Default: "Dockerfile", Doc: "The path of the Dockerfile."},
 		{Name: "target", Type: String, Example: `"production"`, Doc: "The stage of the Dockerfile to build."},
 		{Name: "args", Type: Variables, Example: `{ VERSION = "2" }`, Doc: "Build arguments. Not for secrets."},
+		{Name: "packages", Type: List, Example: `["ffmpeg"]`, Doc: "Debian packages for a generated Dockerfile, as in an Aptfile."},
 		{Name: "static_dir", Type: String, Example: `"public"`, Doc: "The directory to serve as a static site."},
 		{Name: "spa", Type: Boolean, Example: "true", Default: "detected", Doc: "Serve index.html for unknown paths."},
 		{Name: "image", Type: String, Example: `"example/blog:1.2"`, Doc: "A prebuilt image to deploy instead of building."},

@@ -1,0 +1,186 @@
+package recipe
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"paas/builder/detect"
+	"paas/cluster"
+)
+
+var nodeEntries = []string{"server.js", "index.js", "app.js", "server.mjs", "index.mjs", "app.mjs", "server.ts", "index.ts",
+	"app.ts"}
+
+// planStart decides how the app is built, and whether a program or a folder of files is served.
+func (n *nodeApp) planStart(p packageJSON) error {
+	f, known := frameworkOf(n.src, p)
+	n.build = n.buildCommands(p)
+	script := strings.TrimSpace(p.Scripts["start"])
+	commands := p.commandsOf(script)
+	development := slices.ContainsFunc(commands, developmentRE().MatchString)
+	files := len(commands) > 0 && fileServerRE().MatchString(commands[len(commands)-1])
+	entry := n.entry(p)
+	switch folder := n.src.settings.Manifest.Build.StaticDir; {
+	case n.src.settings.DefinesWeb():
+		f.output, f.build, development = "", "", false
+	case folder != "":
+		if len(n.build) == 0 && !known && !detect.IsDir(n.src, folder) {
+			return detect.Failed("static", "directory %s not found in the source tree", folder).
+				Because("it is set as static_dir in paas.toml, and package.json has no build script to create it")
+		}
+		f.output, f.fallback = folder, f.fallback || !known
+	case script != "" && !development && !files:
+		if f.start == nextStandalone && strings.HasPrefix(script, "next start") {
+			script = f.start
+		}
+		n.start, f.output, f.build = n.startScript(p, script), "", ""
+	case known && f.start != "" && f.output == "":
+		if f.foreign != "" {
+			return foreignAdapter(f.foreign)
+		}
+		n.start = detect.Argv(f.start)
+	case files:
+		f = f.servedBy(commands[len(commands)-1])
+	case known || development && !(p.hasServer() && entry != ""):
+		f.output = cmp.Or(f.output, unknownOutput)
+	case entry != "":
+		n.start = []string{"node", entry}
+	case len(n.build) == 0:
+		return n.noStart()
+	case n.buildsServer(p):
+		if !barePathRE().MatchString(p.Main) {
+			return n.noStart()
+		}
+		n.start, f.finish = []string{"node", p.Main}, checkMain(p.Main)
+	default:
+		f.output, f.fallback = unknownOutput, true
+	}
+	if development {
+		n.notes = append(n.notes, `the start script "`+script+`" is a development server and is not used`)
+	}
+	n.planBuild(p, f)
+	return n.planOutput(f)
+}
+
+// planOutput records whether the build's output is a server or a static site.
+func (n *nodeApp) planOutput(f framework) error {
+	where := "the directory " + f.output
+	switch {
+	case f.output == "":
+		n.serverEnv = f.serverEnv
+		return nil
+	case f.output == unknownOutput:
+		where = "the directory with the built index.html"
+	case !barePathRE().MatchString(f.output):
+		return detect.Failed("static", "cannot serve the output directory %q", f.output).
+			WithHint("use only letters, digits, dots, dashes and underscores in its name")
+	}
+	n.site = f
+	n.notes = append(n.notes, cmp.Or(f.name, "a front end")+": "+where+" is served as a static site")
+	return nil
+}
+
+// entry returns the server's file in the source tree, or "".
+func (n *nodeApp) entry(p packageJSON) string {
+	if p.Main != "" && detect.Exists(n.src, strings.TrimPrefix(p.Main, "./")) {
+		return p.Main
+	}
+	if builtFileRE().MatchString(p.Main) && len(n.build) > 0 && n.buildsServer(p) {
+		return "" // index.ts is the source of dist/index.js
+	}
+	if i := slices.IndexFunc(nodeEntries, func(name string) bool { return detect.Exists(n.src, name) }); i >= 0 {
+		return nodeEntries[i]
+	}
+	return ""
+}
+
+var builtFileRE = cluster.Pattern(`^(\./)?(dist|build|lib|out)/`)
+
+// buildsServer reports whether the build of an app without a known framework makes a program, and not pages.
+func (n *nodeApp) buildsServer(p packageJSON) bool {
+	pages := slices.ContainsFunc([]string{".", "src", "public"}, func(dir string) bool {
+		return detect.Exists(n.src, path.Join(dir, "index.html"))
+	})
+	built := builtFileRE().MatchString(p.Main)
+	return p.hasServer() && (built || !pages) || built && !pages && p.has("typescript")
+}
+
+// checkMain returns the command that fails the build if it did not make the main file.
+func checkMain(main string) string {
+	return "{ [ -e " + main + " ] || [ -e " + main + ".js ] || { echo 'the build did not make " + main +
+		`: correct "main" in package.json, or add a start script' >&2; exit 1; }; }`
+}
+
+// foreignAdapter returns the error for a SvelteKit app that is built for another platform.
+func foreignAdapter(name string) error {
+	return detect.Failed("svelte.config.js", "the SvelteKit adapter %s builds no server for Node", name).
+		WithHint("run: npm install --save-dev " + svelteAdapter + "\nimport it in place of " + name + ", commit and push again")
+}
+
+// noStart returns the error for an app that can be neither started nor served.
+func (n *nodeApp) noStart() error {
+	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "no start command found").
+		Because("it has no start script or main file, and no server.js, index.js or app.js was found")
+	if len(n.workspaces) > 0 {
+		return e.WithHint("set the app directory: paas apps update --folder " + n.workspaces[0] +
+			"\nor start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) +
+			"\" to the scripts in package.json")
+	}
+	return e.WithHint("add \"start\" to the scripts in package.json, or a Procfile with the line \"web: node server.js\"")
+}
+
+// startScript returns the command of the start script. It bypasses npm where possible, because npm does not forward
+// SIGTERM reliably.
+func (n *nodeApp) startScript(p packageJSON, script string) []string {
+	if plain := withoutWatcher(script, n.entry(p)); plain != script {
+		n.notes = append(n.notes, `the start script "`+script+`" watches files: running "`+plain+`" instead`)
+		script = plain
+	}
+	if p.Scripts["poststart"] != "" {
+		return []string{"npm", "start"}
+	}
+	n.runsStart = true
+	switch before := p.commandsOf(p.Scripts["prestart"]); {
+	case len(before) == 0:
+	case slices.Equal(before, p.commandsOf(p.Scripts["build"])) && p.Scripts["heroku-postbuild"] == "":
+		n.notes = append(n.notes, "the prestart script only builds the app, so it runs in the build")
+	default:
+		script = "npm run prestart && " + script
+	}
+	return execLast(script)
+}
+
+// execLast is like detect.Argv, but the last command of "a && b" replaces the shell, so that it gets SIGTERM.
+func execLast(line string) []string {
+	i := strings.LastIndex(line, "&&")
+	if i < 0 || strings.ContainsAny(line[:i], "'\"`(){}#\\;|") {
+		return detect.Argv(line)
+	}
+	last := strings.TrimSpace(line[i+2:])
+	if argv := detect.Argv(last); len(argv) == 3 && argv[0] == "/bin/sh" {
+		last = argv[2]
+	} else {
+		last = "exec " + strings.TrimPrefix(last, "exec ")
+	}
+	return []string{"/bin/sh", "-c", line[:i] + "&& " + last}
+}
+
+var (
+	nodemonRE   = cluster.Pattern(`^(?:npx )?nodemon(?:\s+(?:-[ewi] \S+|--(?:ext|watch|ignore) \S+|-[qLV]|--[a-z-]+))*?(?:\s+([^\s-]\S*))?$`)
+	nodeWatchRE = cluster.Pattern(`^(node|(?:npx )?tsx|bun(?: run)?) (?:watch|--watch|--hot) `)
+)
+
+// withoutWatcher returns a start script that does not restart the app when files change. entry is the file that nodemon
+// runs by default.
+func withoutWatcher(script, entry string) string {
+	if m := nodemonRE().FindStringSubmatch(script); m != nil && cmp.Or(m[1], entry) != "" && !strings.Contains(script, "--exec") {
+		file := cmp.Or(m[1], entry)
+		if strings.HasSuffix(file, ".ts") {
+			return "ts-node " + file
+		}
+		return "node " + file
+	}
+	return nodeWatchRE().ReplaceAllString(script, "$1 ")
+}

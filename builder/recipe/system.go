@@ -1,0 +1,106 @@
+package recipe
+
+import (
+	"slices"
+	"strings"
+
+	"paas/builder/detect"
+)
+
+// system is what an app asks of the operating system, in any language.
+type system struct {
+	packages []string // from the Aptfile and paas.toml; installed for the build and for the app
+	profiles []string // .profile and .profile.d, where they exist
+}
+
+// readSystem reads the app's system packages and profile scripts.
+func readSystem(src source) (s system, warnings []string, err error) {
+	if s.packages, warnings, err = src.settings.Packages(src); err != nil {
+		return s, nil, err
+	}
+	if detect.IsFile(src, ".profile") {
+		s.profiles = append(s.profiles, ".profile")
+	}
+	if detect.IsDir(src, ".profile.d") {
+		s.profiles = append(s.profiles, ".profile.d")
+	}
+	return s, warnings, nil
+}
+
+// explain adds the build log's lines about s to a recipe.
+func (s system) explain(r *Recipe) {
+	if len(s.packages) > 0 {
+		r.Notes = append(r.Notes, "system packages: "+strings.Join(s.packages, ", "))
+	}
+	for _, name := range s.profiles {
+		if r.Site {
+			r.Warnings = append(r.Warnings, name+" is ignored because a static site runs no process of the app")
+		} else {
+			r.Notes = append(r.Notes, name+" is loaded before each process starts")
+		}
+	}
+}
+
+// packagesStep returns the command that installs Debian packages.
+func packagesStep(names []string) string {
+	return "apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends " +
+		strings.Join(names, " ") + " && rm -rf /var/lib/apt/lists/*"
+}
+
+// fromWithPackages begins a stage, and installs the given packages and the app's own.
+func (d *dockerfile) fromWithPackages(image, name string, packages ...string) {
+	d.from(image, name)
+	packages = slices.Concat(packages, d.system.packages)
+	if slices.Sort(packages); len(packages) > 0 {
+		d.run(packagesStep(slices.Compact(packages)))
+	}
+}
+
+// lastStage begins the stage that the app runs in. It drops the base image's entrypoint and command: Node's entrypoint
+// takes a mistyped command for a script, and Deno's is a second init.
+func (d *dockerfile) lastStage(image string, packages ...string) {
+	d.fromWithPackages(image, "", packages...)
+	if !d.loadProfiles() {
+		d.line("ENTRYPOINT []")
+	}
+}
+
+// loadProfiles writes an entrypoint that loads the app's profile scripts in Heroku's order. It reports whether the app
+// has any.
+func (d *dockerfile) loadProfiles() bool {
+	if len(d.system.profiles) == 0 {
+		return false
+	}
+	d.run(`printf '%s\n' '#!/bin/bash' 'for f in /app/.profile.d/*.sh /app/.profile; do [ ! -f "$f" ] || . "$f"; done' 'exec "$@"'` +
+		" \\\n    >" + detect.ProfileEntrypoint + " && chmod 755 " + detect.ProfileEntrypoint)
+	for _, name := range d.system.profiles {
+		d.line("COPY %s /app/%[1]s", name)
+	}
+	d.line("ENTRYPOINT %s", jsonArray([]string{detect.ProfileEntrypoint}))
+	return true
+}
+
+// libraryList is the file in which a build stage lists the Debian packages that its binaries link.
+const libraryList = "/runtime-packages"
+
+// listLibraries writes a step that lists the packages of the shared libraries which the binaries in dirs link. Libraries
+// outside /lib and /usr/lib come with the language or the app. A library's package may know it under either prefix.
+func (d *dockerfile) listLibraries(dirs ...string) {
+	d.run("find " + strings.Join(dirs, " ") +
+		` -type f \( -name '*.so' -o -name '*.so.*' -o -name '*.node' -o -perm -u+x \) -print0 \
+    | LC_ALL=C xargs -0r grep -lZ '^.ELF' | xargs -0r ldd 2>/dev/null \
+    | awk '$2 == "=>" && $3 ~ "^(/usr)?/lib/" { print $3 }' | sort -u | xargs -r readlink -f | sed -E 's,^(/usr)?/,*/,' \
+    | xargs -r dpkg-query -S | sed -n 's/^\([^ :,]*\)[:,].*/\1/p' | sort -u >` + libraryList)
+}
+
+// installLibraries writes the steps that install the listed packages which the image lacks. The list rarely changes, so
+// the layer is reused. withAny are packages that are needed as soon as the app has any binary.
+func (d *dockerfile) installLibraries(stage string, withAny ...string) {
+	d.line("COPY --from=%s %s /var/lib/", stage, libraryList)
+	list := "cat /var/lib" + libraryList
+	if len(withAny) > 0 {
+		list = "sed '1i " + strings.Join(withAny, " ") + "' /var/lib" + libraryList
+	}
+	d.run(`set -- $(for p in $(` + list + `); do dpkg-query -Wf '${Status}' $p 2>/dev/null | grep -q ' installed' || echo $p; done) \
+    && if [ $# -gt 0 ]; then ` + packagesStep([]string{`"$@"`}) + "; fi")
+}
