@@ -36,7 +36,7 @@ type benchCase struct {
 }
 
 func benchCases(t *testing.T) []benchCase {
-	const packages = "FROM node:99 AS build\nWORKDIR /app\nCOPY package*.json ./\nRUN CACHE/root/.npm npm ci\nCOPY . .\n"
+	const packages = "FROM node:26 AS build\nWORKDIR /app\nCOPY package*.json ./\nRUN CACHE/root/.npm npm ci\nCOPY . .\n"
 	const logs = "console.log('%s')\n"
 	const express = "require('express')().get('/', (q, s) => s.end('hello')).listen(process.env.PORT)\n"
 	apps := onNewNode(map[string]app{
@@ -48,13 +48,13 @@ func benchCases(t *testing.T) []benchCase {
 			want: "/assets/index-"},
 	})
 	return []benchCase{
-		{"Go", app{image: "golang:1-bookworm", want: "hello 1",
+		{"Go", app{image: "golang:1-trixie", want: "hello 1",
 			files: map[string]string{"go.mod": "module x\n\ngo 1.24\n", "main.go": goServer("", "1")}},
 			"main.go", "func init() { println(%q) }\n", "go.mod", "true", "go build -trimpath -ldflags='-s -w' -o /x .",
-			"FROM golang:1-bookworm AS build\nWORKDIR /src\nCOPY . .\nRUN CACHE/root/.cache/go-build go build -trimpath -ldflags='-s -w' -o /x .\nFROM scratch\nCOPY --from=build /x /x\n"},
+			"FROM golang:1-trixie AS build\nWORKDIR /src\nCOPY . .\nRUN CACHE/root/.cache/go-build go build -trimpath -ldflags='-s -w' -o /x .\nFROM scratch\nCOPY --from=build /x /x\n"},
 		{"Express", apps["express"], "index.js", logs, "package.json", "npm ci", "", packages},
 		{"TypeScript", apps["typescript"], "index.ts", logs, "package.json", "npm ci", "npm run build",
-			packages + "RUN npm run build\nFROM node:99\nWORKDIR /app\nCOPY package*.json ./\nRUN CACHE/root/.npm npm ci --omit=dev\nCOPY --from=build /app/dist dist\n"},
+			packages + "RUN npm run build\nFROM node:26\nWORKDIR /app\nCOPY package*.json ./\nRUN CACHE/root/.npm npm ci --omit=dev\nCOPY --from=build /app/dist dist\n"},
 		{"Vite", apps["vite"], "src/main.jsx", logs, "package.json", "npm ci", "npm run build",
 			packages + "RUN npm run build\nFROM busybox\nCOPY --from=build /app/dist /site\n"},
 		{"Python", app{image: "python:3.99", want: "hello",

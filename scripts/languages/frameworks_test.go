@@ -5,7 +5,7 @@ package languages
 import "testing"
 
 // newNode is the image with Node 26; see scripts/images.
-const newNode = "node:99"
+const newNode = "node:26"
 
 // onNewNode lets apps ask for that image.
 func onNewNode(apps map[string]app) map[string]app {
@@ -13,7 +13,7 @@ func onNewNode(apps map[string]app) map[string]app {
 		if a.files == nil {
 			a.files = map[string]string{}
 		}
-		a.files[".nvmrc"], a.image, a.online = "99\n", newNode, true
+		a.files[".nvmrc"], a.image, a.online = "26\n", newNode, true
 		apps[name] = a
 	}
 	return apps

@@ -58,7 +58,7 @@ func privateModule(t *testing.T) app {
 		at + ".zip": zipped(t, map[string]string{
 			"example.com/lib@v1.0.0/go.mod": mod,
 			"example.com/lib@v1.0.0/lib.go": "package lib\n\nconst Name = \"from a private module\"\n"})}) + "/" + proxyToken
-	return app{image: "golang:1-bookworm", online: true, prepare: "GONOSUMDB=example.com GOPROXY=" + proxy + " go mod tidy",
+	return app{image: "golang:1-trixie", online: true, prepare: "GONOSUMDB=example.com GOPROXY=" + proxy + " go mod tidy",
 		config: map[string]string{"GOPROXY": proxy, "GONOSUMDB": "example.com"}, want: "hello from a private module",
 		files: map[string]string{
 			"go.mod":  "module example.com/x\n\ngo 1.24\n\nrequire example.com/lib v1.0.0\n",

@@ -23,7 +23,7 @@ type outdated struct {
 func outdatedApps(t *testing.T) map[string]outdated {
 	node := func(lock, fix string) outdated {
 		return outdated{app{image: newNode, online: true, prepare: lock + "; rm -rf node_modules", files: map[string]string{
-			".nvmrc": "99", "index.js": "", "package.json": "{\n\"dependencies\": {\n\"ms\": \"2.1.3\"}}"}},
+			".nvmrc": "26", "index.js": "", "package.json": "{\n\"dependencies\": {\n\"ms\": \"2.1.3\"}}"}},
 			"package.json", "2.1.3", "2.0.0", "3", "ms", fix}
 	}
 	python := func(tool string) outdated {

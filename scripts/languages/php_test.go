@@ -15,6 +15,10 @@ func TestDockerPHP(t *testing.T) {
 		"heroku": {want: "hello from web", files: map[string]string{
 			"composer.json": "{}", "web/index.php": "hello from web", "Procfile": "web: vendor/bin/heroku-php-apache2 web/\n",
 		}},
+		"heroku's settings": {want: "256M 40M included", files: map[string]string{"composer.json": "{}",
+			"Procfile": "web: heroku-php-apache2 -C apache.conf -i php.ini public/\n", "php.ini": "memory_limit = 256M\n",
+			"public/.user.ini": "upload_max_filesize = 40M\n", "apache.conf": "SetEnv MARK included\nHeader set X-A b\n",
+			"public/index.php": "<?php echo ini_get('memory_limit'), ' ', ini_get('upload_max_filesize'), ' ', $_SERVER['MARK'];"}},
 		"composer and assets": {path: "/some/page?x=1", want: "hello from Shop\\Page at /some/page?x=1 built",
 			files: map[string]string{
 				"composer.json":    `{"name": "me/shop", "require": {"php": "^8.2"}, "autoload": {"psr-4": {"Shop\\": "src/"}}}`,

@@ -4,8 +4,8 @@ package languages
 
 import "testing"
 
-// version chooses the image whose packages are Debian's: no registry of packages is needed.
-const version = "3.11\n"
+// version chooses the image in which pip finds the frameworks without a registry.
+const version = "3.14\n"
 
 func TestDockerPython(t *testing.T) {
 	testApps(t, map[string]app{
@@ -19,6 +19,10 @@ http.server.HTTPServer(("", int(os.environ["PORT"])), Hello).serve_forever()
 		"flask": {want: "hello from Flask",
 			files: map[string]string{".python-version": version, "requirements.txt": "Flask\ngunicorn\n",
 				"app.py": "from flask import Flask\napp = Flask(__name__)\n\n@app.get('/')\ndef hello():\n    return 'hello from Flask'\n"}},
+		"flask without a server": {want: "hello from gunicorn", files: map[string]string{"requirements.txt": "Flask\n# gunicorn\n",
+			"app.py": "import flask\napp = flask.Flask(__name__)\n\n@app.get('/')\ndef hello():\n    return 'hello from ' + flask.request.environ['SERVER_SOFTWARE']\n"}},
+		"fastapi without a server": {want: "hello from FastAPI", files: map[string]string{"requirements.txt": "fastapi\n",
+			"main.py": "from fastapi import FastAPI\napp = FastAPI()\n\n@app.get('/')\ndef hello():\n    return 'hello from FastAPI'\n"}},
 		"flask factory": {want: "hello from a factory",
 			files: map[string]string{".python-version": version, "requirements.txt": "Flask\ngunicorn\n",
 				"app.py": "from flask import Flask\n\ndef create_app():\n    app = Flask(__name__)\n    app.add_url_rule('/', view_func=lambda: 'hello from a factory')\n    return app\n"}},
@@ -26,8 +30,8 @@ http.server.HTTPServer(("", int(os.environ["PORT"])), Hello).serve_forever()
 			"pyproject.toml": "[project]\nname = \"x\"\nversion = \"1\"\ndependencies = [\"starlette\", \"uvicorn\"]\n",
 			"static/a.css":   "", "migrations/1.sql": "",
 			"app/main.py": "from starlette.applications import Starlette\nfrom starlette.responses import PlainTextResponse\nfrom starlette.routing import Route\n\napp = Starlette(routes=[Route('/', lambda request: PlainTextResponse('hello from Starlette'))])\n"}},
-		"django, static files": {image: "python:3.11",
-			prepare: "django-admin startproject shop . && printf 'STATIC_ROOT = BASE_DIR / \"collected\"\\nALLOWED_HOSTS = [\"*\"]\\n' >>shop/settings.py",
+		"django, static files": {image: "python:3.14",
+			prepare: "pip install -q django && django-admin startproject shop . && printf 'STATIC_ROOT = BASE_DIR / \"collected\"\\nALLOWED_HOSTS = [\"*\"]\\n' >>shop/settings.py",
 			path:    "/admin/login/", want: "Django administration",
 			files: map[string]string{".python-version": version, "requirements.txt": "Django\ngunicorn\n"}},
 		"package in C": {want: "hello from C 42",

@@ -27,10 +27,9 @@ func TestDockerRuby(t *testing.T) {
 			}},
 		"rails": {image: "ruby:3.4", want: "hello from Rails /assets/application-",
 			config: map[string]string{"GREETING": "hello"},
-			prepare: "rails new . --force --skip-git --skip-bundle --skip-javascript --skip-spring --skip-listen --skip-bootsnap --skip-test --skip-system-test\n" +
-				"rm -f .ruby-version; printf 'source \"https://rubygems.org\"\\ngem \"rails\"\\ngem \"sqlite3\"\\ngem \"puma\"\\ngem \"sassc-rails\"\\ngem \"terser\"\\n' >Gemfile\n" + lockGems,
+			prepare: "rails new . --force --skip-git --skip-bundle --skip-javascript --asset-pipeline=propshaft --skip-bootsnap --skip-test --skip-system-test\n" +
+				"rm -f .ruby-version; printf 'source \"https://rubygems.org\"\\ngem \"rails\"\\ngem \"sqlite3\"\\ngem \"puma\"\\ngem \"propshaft\"\\n' >Gemfile\n" + lockGems,
 			files: map[string]string{
-				"package.json":                            `{"engines": {"node": "20"}}`, // which terser calls
 				"config/routes.rb":                        "Rails.application.routes.draw { root \"welcome#index\" }\n",
 				"app/controllers/welcome_controller.rb":   "class WelcomeController < ApplicationController\n  def index\n    render plain: \"#{ENV[\"GREETING\"]} from Rails #{helpers.asset_path(\"application.css\")}\"\n  end\nend\n",
 				"config/initializers/needs_its_config.rb": "raise \"no GREETING\" unless ENV[\"GREETING\"]\n",
