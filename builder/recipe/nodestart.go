@@ -20,7 +20,7 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	script := strings.TrimSpace(p.Scripts["start"])
 	commands := p.commandsOf(script)
 	development := slices.ContainsFunc(commands, developmentRE().MatchString)
-	files := len(commands) > 0 && fileServerRE().MatchString(commands[len(commands)-1])
+	files, beside := p.onlyServesFiles(commands), p.serverBeside(commands)
 	entry := n.entry(p)
 	switch folder := n.src.settings.Manifest.Build.StaticDir; {
 	case n.src.settings.DefinesWeb():
@@ -36,6 +36,8 @@ func (n *nodeApp) planStart(p packageJSON) error {
 			script = f.start
 		}
 		n.start, f.output, f.build = n.startScript(p, script), "", ""
+	case development && beside != "":
+		n.start, f.output, f.build = n.startScript(p, beside), "", ""
 	case known && f.start != "" && f.output == "":
 		if f.foreign != "" {
 			return foreignAdapter(f.foreign)
@@ -57,11 +59,39 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	default:
 		f.output, f.fallback = unknownOutput, true
 	}
-	if development {
-		n.notes = append(n.notes, `the start script "`+script+`" is a development server and is not used`)
-	}
+	n.explainUnused(p, development)
 	n.planBuild(p, f)
 	return n.planOutput(f)
+}
+
+// explainUnused names the scripts that do not run.
+func (n *nodeApp) explainUnused(p packageJSON, development bool) {
+	if development {
+		n.notes = append(n.notes, `the start script "`+p.Scripts["start"]+`" is a development server and is not used`)
+	}
+	if p.Scripts["prestart"] != "" && !n.runsStart && !n.src.settings.DefinesWeb() && !slices.Equal(n.start, []string{"npm", "start"}) {
+		n.warnings = append(n.warnings, "the prestart script does not run because no start script does: move its commands to the "+
+			"build script, or to a release process")
+	}
+}
+
+// onlyServesFiles reports whether the commands end with a file server, and before it do nothing but build the app.
+func (p packageJSON) onlyServesFiles(commands []string) bool {
+	last, build := len(commands)-1, p.commandsOf("npm run build")
+	return last >= 0 && fileServerRE().MatchString(commands[last]) &&
+		!slices.ContainsFunc(commands[:last], func(c string) bool { return !slices.Contains(build, c) })
+}
+
+var runsFileRE = cluster.Pattern(`^(node|nodemon|tsx|ts-node) `)
+
+// serverBeside returns the command that starts the app's own server next to a development server, or "".
+func (p packageJSON) serverBeside(commands []string) string {
+	for _, command := range slices.Backward(commands) {
+		if p.hasServer() && runsFileRE().MatchString(command) {
+			return command
+		}
+	}
+	return ""
 }
 
 // planOutput records whether the build's output is a server or a static site.

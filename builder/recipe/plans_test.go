@@ -69,14 +69,17 @@ func TestNodeStart(t *testing.T) {
 		"own node_modules": {nodeTree(`"start": "node a.js"`, express), []string{"--chown=1000:1000 /modules", "!warning"}},
 		"npm's variables": {nodeTree(`"start": "node a.js"`, `"name": "@a/b", "version": "1.4.0", "config": {"port": 80, "x": "$y\n"}`),
 			[]string{`npm_package_config_port="80"`, `npm_package_name="@a/b" npm_package_version="1.4.0"`, "!config_x"}},
-		"serve -s":         {nodeTree(`"build": "x", "start": "serve -l 80 -s www"`, ""), []string{"/app/www/ /site/", "SITE_FALLBACK"}},
-		"serve, no build":  {nodeTree(`"start": "npx serve@14 ./www"`, ""), []string{"AS build", "/app/www/ /site/", "!SITE_FALLBACK"}},
-		"silent, not spa":  {nodeTree(`"build": "x", "start": "http-server -s www"`, ""), []string{"!SITE_FALLBACK"}},
-		"serverless":       {nodeTree(`"start": "serve-api"`, ""), []string{`CMD ["serve-api"]`}},
-		"nodemon":          {nodeTree(`"start": "nodemon --watch src -e js a.js"`, ""), []string{`CMD ["node", "a.js"]`, "watches files"}},
-		"nodemon, no file": {nodeTree(`"start": "nodemon"`, "", "app.js"), []string{`CMD ["node", "app.js"]`}},
-		"tsx watch":        {nodeTree(`"start": "tsx watch a.ts"`, ""), []string{`CMD ["tsx", "a.ts"]`}},
-		"cycle":            {nodeTree(`"start": "npm run a", "a": "npm start && npm run a"`, ""), []string{"CMD"}},
+		"serve -s":              {nodeTree(`"build": "x", "start": "serve -l 80 -s www"`, ""), []string{"/app/www/ /site/", "SITE_FALLBACK"}},
+		"serve, no build":       {nodeTree(`"start": "npx serve@14 ./www"`, ""), []string{"AS build", "/app/www/ /site/", "!SITE_FALLBACK"}},
+		"silent, not spa":       {nodeTree(`"build": "x", "start": "http-server -s www"`, ""), []string{"!SITE_FALLBACK"}},
+		"serve after a step":    {nodeTree(`"build": "x", "start": "node env.js && serve -s www"`, ""), []string{"&& exec serve -s www"}},
+		"serve after the build": {nodeTree(`"build": "x", "start": "npm run build && serve www"`, ""), []string{"/app/www/ /site/"}},
+		"prestart of a site":    {nodeTree(`"prestart": "x", "start": "serve www"`, ""), []string{"warning: the prestart script does not run"}},
+		"serverless":            {nodeTree(`"start": "serve-api"`, ""), []string{`CMD ["serve-api"]`}},
+		"nodemon":               {nodeTree(`"start": "nodemon --watch src -e js a.js"`, ""), []string{`CMD ["node", "a.js"]`, "watches files"}},
+		"nodemon, no file":      {nodeTree(`"start": "nodemon"`, "", "app.js"), []string{`CMD ["node", "app.js"]`}},
+		"tsx watch":             {nodeTree(`"start": "tsx watch a.ts"`, ""), []string{`CMD ["tsx", "a.ts"]`}},
+		"cycle":                 {nodeTree(`"start": "npm run a", "a": "npm start && npm run a"`, ""), []string{"CMD"}},
 		"prisma": {nodeTree(`"start": "node a.js"`, `"dependencies": {"@prisma/client": "7"}, "devDependencies": {"prisma": "7"}`,
 			"prisma/schema.prisma"), []string{"ca-certificates openssl", "$PATH prisma generate"}},
 		"prisma in a script": {nodeTree(`"start": "node a.js", "build": "npx prisma generate"`, `"dependencies": {"prisma": "7"}`,
@@ -104,8 +107,9 @@ func TestDevelopmentServersAreNotStarted(t *testing.T) {
 	for _, script := range []string{"vite build && node a.js", "parcel build index.html && node a.js", "next start"} {
 		cases[script] = planned{nodeTree(`"start": "`+script+`"`, ""), []string{"!development server"}}
 	}
-	cases["beside a server"] = planned{nodeTree(`"start": "vite & node server.js"`, `"dependencies": {"express": "5"}`, "server.js"),
-		[]string{`CMD ["node", "server.js"]`}}
+	cases["beside a server"] = planned{nodeTree(`"start": "craco start & nodemon api.js"`,
+		`"dependencies": {"express": "5", "react-scripts": "5"}`),
+		[]string{`CMD ["node", "api.js"]`}}
 	cases["Procfile, Node"] = planned{nodeTree(`"start": "vite"`, ""), []string{`warning: a process runs "vite"`}}.
 		with("Procfile", "web: npm start")
 	cases["Procfile, Python"] = planned{tree{"manage.py": "", "Procfile": "web: python manage.py runserver 0:$PORT"},

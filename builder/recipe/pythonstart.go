@@ -26,7 +26,9 @@ var (
 func pythonWeb(src source, packages string) []string {
 	has := func(name string) bool { return strings.Contains(strings.ToLower(packages), name) }
 	if manage, ok, err := detect.ReadRaw(src, "manage.py"); err == nil && ok {
-		return djangoWeb(src, string(manage), has)
+		if command := djangoWeb(src, string(manage), has); command != nil {
+			return command
+		}
 	}
 	for _, file := range pythonEntryPoints {
 		data, ok, err := detect.ReadRaw(src, file)
