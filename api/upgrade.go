@@ -63,7 +63,7 @@ type NodeUpgrade struct {
 type UpgradeStatus struct {
 	cluster.RollingUpgrade
 	Nodes []NodeUpgrade `json:"nodes"`
-	// Waiting says why the next node cannot restart yet.
+	// Waiting is the reason that the next node cannot restart yet.
 	Waiting string `json:"waiting,omitempty"`
 }
 

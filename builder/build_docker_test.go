@@ -128,7 +128,7 @@ func TestDockerGo(t *testing.T) {
 // one that was not there before and that nothing is built on.
 func dangling(t *testing.T, h *harness) {
 	t.Helper()
-	for _, id := range strings.Fields(dockerCommand(t, "images", "-q", "--filter", "dangling=true", "--filter", "since=golang:1-bookworm")) {
+	for _, id := range strings.Fields(dockerCommand(t, "images", "-q", "--filter", "dangling=true", "--filter", "since=golang:1-trixie")) {
 		history, err := exec.Command("docker", "history", "--no-trunc", id).CombinedOutput()
 		if err != nil && !bytes.Contains(history, []byte("No such image")) { // other tests remove theirs meanwhile
 			t.Fatalf("%v: %s", err, history)

@@ -84,8 +84,6 @@ func (j *job) baseOf(ctx context.Context, r *recipe.Recipe) (recipe.Base, error)
 		return base, unknown.Because("image %s was not found locally and cannot be pulled", r.Bases[0].Name())
 	case err != nil:
 		return base, err
-	case unknown != nil && base.Name() != r.Bases[0].Name():
-		j.warn(unknown.Message + ": " + unknown.Hint)
 	}
 	return j.withCompilers(ctx, base)
 }

@@ -185,6 +185,8 @@ var grammars = map[string]func(string) error{
 	"config unset argument 0":       cluster.ValidateConfigKey,
 	"run --env key":                 cluster.ValidateConfigKey,
 	"scale argument 0 type":         func(v string) error { return cluster.ProcessType(v).Validate() },
+	"ps resize argument 0":          func(v string) error { return cluster.ProcessType(v).Validate() },
+	"ps check argument 0":           func(v string) error { return cluster.ProcessType(v).Validate() },
 	"autoscale set argument 0":      func(v string) error { return cluster.ProcessType(v).Validate() },
 	"autoscale explain argument 0":  func(v string) error { return cluster.ProcessType(v).Validate() },
 	"autoscale off argument 0":      func(v string) error { return cluster.ProcessType(v).Validate() },

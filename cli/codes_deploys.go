@@ -57,7 +57,7 @@ var deployCodes = []codeHelp{
 	{"paas.toml Procfile app.json .dockerignore",
 		"The file contains an invalid or unsupported setting. The error message gives the line.",
 		"See the supported settings: `paas help paas.toml`"},
-	{"dockerfile detect compose python go static image",
+	{"dockerfile detect compose python go static image Aptfile svelte.config.js",
 		"paas could not detect how to build the app, or the build file refers to something that does not exist.",
 		"Check the build log with `paas builds log -a APP`. To choose a build method, set method under [build] in paas.toml."},
 	{"push_option tag_for_branch", "The push has an unknown push option, or pushes a tag to the deploy branch.",
@@ -66,7 +66,8 @@ var deployCodes = []codeHelp{
 		"A Git LFS file is missing or too large, or the client requested an unsupported LFS operation.",
 		"Push the files from a clone that has them: git lfs push --all paas"},
 	{"registry registry_login registry_logins registry_password registry_user",
-		"The registry's name or the credentials are invalid, the registry rejected them, or there is no such login.",
+		"The registry's name or the credentials are invalid, the registry rejected them, or there is no such login. " +
+			"From a server: its own registry cannot listen on its port.",
 		"List the logins with `paas registry list`, or see: `paas help registry login`"},
 	{"image_lost", "No server has the release's image. Backups include only the images of current releases.",
 		"Deploy the app again: `paas deploy -a APP`"},

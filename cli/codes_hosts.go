@@ -37,7 +37,7 @@ var hostCodes = []codeHelp{
 	{"running up data store_locked store_damaged not_empty",
 		"The data directory is in use, missing or corrupt, or the server failed to start.",
 		"Check `paas status` and the server's log. To restore from a backup: `paas backup restore FILE --data DIR`"},
-	{"listen registry", "The server cannot listen on an address, because the port is in use or permission was denied.",
+	{"listen", "The server cannot listen on an address, because the port is in use or permission was denied.",
 		"Find the process that uses the port with `paas doctor`, or choose another address: `paas help server`"},
 	{"advertise address", "This node has no address that other nodes can reach.",
 		"Start it with a reachable address: --advertise IP"},

@@ -31,7 +31,7 @@ var userCodes = []codeHelp{
 		"Sign in another way. A passkey works only on the dashboard domain where it was created."},
 	{"ticket form device not_allowed_yet", "The login expired, or has not been approved in a browser yet.",
 		"Start again: `paas login URL`"},
-	{"sign_in account provider issuer client_id client_secret redirect domains session",
+	{"sign_in account provider issuer client_id client_secret scopes redirect domains session",
 		"SSO sign-in failed, or the identity provider is not fully configured.",
 		"An owner can view the settings with `paas users provider`. To change them, see: `paas help users provider set`"},
 	{"no_person key", "This action requires a user, but the token does not belong to one.",

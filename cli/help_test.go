@@ -68,7 +68,7 @@ func TestHelpOpensTheRightPage(t *testing.T) {
 	for words, firstLine := range map[string]string{
 		"env": "Environment variables", "tls": "Domains and TLS", "SSL": "Domains and TLS", "sso": "Single sign-on",
 		"healthcheck": "Health checks", "health check": "Health checks", "upgrade": "Upgrading paas", "api": "HTTP API",
-		"restore": "Backups and restore", "shell": "One-off jobs and shell access", "registry": "Deploy a Docker image",
+		"restore": "Backups and restore", "shell": "One-off jobs and shell access", "registry": "paas registry", "image": "Deploy a Docker image",
 		"dashboard": "Dashboard", "dyno": "Migrating from Heroku", "topics": "Pages of the manual", "rate limit": "Rate limits",
 		"alerts": "paas alerts", "alerts.md": "Alerts", "services": "paas databases", "databases restore": "paas databases restore",
 		"git push": "Deploying with git push", "code env": "error code env", "H-timeout": "error code H-timeout", "7": "exit code 7",

@@ -30,7 +30,7 @@ func isStagingDir(installed, name string) bool {
 	return strings.HasPrefix(name, stagingPrefix(installed))
 }
 
-// PackageOwned reports whether path lies in a directory that belongs to the system's package manager.
+// PackageOwned reports whether path is in a directory that belongs to the system's package manager.
 func PackageOwned(path string) bool {
 	dirs := []string{"/usr/bin/", "/usr/sbin/", "/bin/", "/sbin/", "/nix/store/", "/snap/"}
 	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(path, dir) })

@@ -25,7 +25,7 @@ type UpgradeOrder struct {
 type UpgradeReport struct {
 	// Done is set when the new binary is healthy and installed.
 	Done bool `cbor:"1,keyasint,omitempty"`
-	// Failure says why the node keeps its previous binary.
+	// Failure is the reason that the node keeps its previous binary.
 	Failure string `cbor:"2,keyasint,omitempty"`
 }
 

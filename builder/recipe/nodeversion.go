@@ -26,7 +26,7 @@ func nodeBases(src source, p packageJSON, compilers bool) ([]Base, Release, erro
 	if err != nil {
 		return nil, Release{}, err
 	}
-	return nodeReleases.bases(chosen, "node", compilers), chosen, nil
+	return chosen.bases("node", compilers), chosen, nil
 }
 
 // nodeFile returns the version that the files of version managers name.

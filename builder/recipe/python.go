@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/BurntSushi/toml"
@@ -44,16 +45,17 @@ func planPython(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Recipe{Bases: append(pythonReleases.bases(chosen, "python", p.tool.install != ""), pythonAny(p.tool.install != "")),
+	return &Recipe{Bases: pythonBases(chosen, p.tool.install != ""),
 		Release: chosen, Notes: p.notes, Warnings: append(p.tool.unchecked.warnings(src), p.warnings...), write: p.write}, nil
 }
 
-// pythonAny returns the images tagged "3", a last fallback that a host may have.
-func pythonAny(compilers bool) Base {
-	if compilers {
-		return Base{Build: "python:3", Run: "python:3-slim"}
+// pythonBases returns the images of a release and its fallbacks. Unless the app requires one release, the last are
+// those tagged "3", which a host may have.
+func pythonBases(chosen Release, compilers bool) []Base {
+	if len(chosen.alternatives) > 0 {
+		chosen.alternatives = append(slices.Clone(chosen.alternatives), "3")
 	}
-	return Base{Build: "python:3-slim", Run: "python:3-slim"}
+	return chosen.bases("python", compilers)
 }
 
 // pythonVersion chooses the release from the files that version managers and Heroku read, or else from the range in

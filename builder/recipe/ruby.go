@@ -172,7 +172,7 @@ var assetGems = []string{"jsbundling-rails", "cssbundling-rails", "vite_ruby", "
 // needed if package.json lists only development tools.
 func (r *rubyApp) planNode() {
 	if r.gems.any("execjs") && !r.gems.any("mini_racer") {
-		r.node = nodeReleases.bases(nodeReleases.release(0), "node", false)[0].Run
+		r.node = nodeReleases.release(0).bases("node", false)[0].Run
 		if r.assets != nil {
 			r.node = r.assets.image
 		}

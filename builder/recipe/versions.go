@@ -23,6 +23,8 @@ type Release struct {
 	// Unknown is set for a version that is newer than all known releases. It is the error to return if no image has
 	// that version.
 	Unknown *cluster.Error
+
+	alternatives []string // the other versions that the app allows, best first
 }
 
 // Ended returns a warning if the release no longer gets security fixes. It returns "" if it still does, or if that is
@@ -112,11 +114,17 @@ func (r releases) choose(constraints ...constraint) (Release, error) {
 		}
 	}
 	i := slices.IndexFunc(r.lines, func(l line) bool { return l.fits(all, ends) })
-	return r.release(i), nil
+	chosen := r.release(i)
+	for _, l := range r.lines[i+1:] {
+		if l.fits(all, ends) {
+			chosen.alternatives = append(chosen.alternatives, l.version)
+		}
+	}
+	return chosen, nil
 }
 
 func (r releases) release(i int) Release {
-	return Release{r.language, r.lines[i].version, r.lines[i].ends, r.lines[0].version, nil}
+	return Release{Language: r.language, Version: r.lines[i].version, Ends: r.lines[i].ends, Next: r.lines[0].version}
 }
 
 func (r releases) any(all []*semver.Constraints, ends []*semver.Version) bool {

@@ -35,9 +35,9 @@ func checkVerb() *command.Verb {
 		Flags: command.WaitFlags(
 			&cli.StringFlag{Name: "path", Usage: "`PATH`: path of an HTTP health check"},
 			&cli.StringFlag{Name: "kind", Usage: "`KIND`: http, tcp or none"},
-			&cli.DurationFlag{Name: "boot", Usage: "`DURATION`: how long a new replica may take to pass", DefaultText: "unchanged"},
-			&cli.DurationFlag{Name: "interval", Usage: "`DURATION`: time between checks", DefaultText: "unchanged"},
-			&cli.DurationFlag{Name: "check-timeout", Usage: "`DURATION`: time limit of one check", DefaultText: "unchanged"},
+			&cli.DurationFlag{Name: "boot", Usage: "`DURATION`: how long a new replica may take to pass, such as 2m", DefaultText: "unchanged"},
+			&cli.DurationFlag{Name: "interval", Usage: "`DURATION`: time between checks, such as 10s", DefaultText: "unchanged"},
+			&cli.DurationFlag{Name: "check-timeout", Usage: "`DURATION`: time limit of one check, such as 3s", DefaultText: "unchanged"},
 			&cli.IntFlag{Name: "failures", Usage: "`N`: consecutive failures that make a replica unhealthy", DefaultText: "unchanged"}),
 		Examples: []string{"paas ps check web --path /healthz --boot 3m", "paas ps check web --kind tcp"}}
 }

@@ -13,7 +13,7 @@ func lockFile(f *os.File) error {
 	return windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK, 0, 1, 0, new(windows.Overlapped))
 }
 
-// resized stands in for SIGWINCH, which Windows lacks.
+// resized replaces SIGWINCH, which Windows lacks.
 const resized = syscall.Signal(28)
 
 // notifyResize polls the window size, and sends a signal to t.signals when it changes.

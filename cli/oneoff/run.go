@@ -43,23 +43,31 @@ func runCommand(ctx context.Context, in *command.Invocation) error {
 	for _, a := range given {
 		env[a.key] = cluster.Redacted(a.value)
 	}
-	noteVolumes(ctx, in)
 	if in.Bool("detach") {
-		return startRun(ctx, in, env)
+		if err := startRun(ctx, in, env); err != nil {
+			return err
+		}
+		noteVolumes(ctx, in, "\n")
+		return nil
 	}
 	return AttachTerminal(ctx, in, in.Args, func(ctx context.Context, t *command.Terminal) (int, error) {
+		newline := "\n"
+		if t.TTY { // it is in raw mode
+			newline = "\r\n"
+		}
+		noteVolumes(ctx, in, newline)
 		return in.Client.Run(ctx, mesh.RunRequest{App: in.App, Command: in.Args, TTY: t.TTY, Rows: t.Rows, Cols: t.Cols,
 			Env: env}, t)
 	})
 }
 
 // noteVolumes tells the user that the command will not see the app's volumes.
-func noteVolumes(ctx context.Context, in *command.Invocation) {
+func noteVolumes(ctx context.Context, in *command.Invocation, newline string) {
 	all, _ := in.Client.Volumes(ctx, in.App) // the command itself reports a failure
 	for _, v := range all {
 		if v.Attached() && !v.Service {
-			in.Out.Notef("Volume %s is not mounted at %s in one-off containers. To use it: paas exec %s -a %s -- COMMAND\n",
-				v.Name, v.Path, v.Process, in.App)
+			in.Out.Notef("Volume %s is not mounted at %s in one-off containers. To use it: paas exec %s -a %s -- COMMAND%s",
+				v.Name, v.Path, v.Process, in.App, newline)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // ConsoleFile is a Unix socket in a node's data directory, which only its owner can reach. "paas install" asks the
-// running node there. Whoever can read that directory has the cluster's keys anyway.
+// running node there. A user who can read that directory has the cluster's keys anyway.
 const ConsoleFile = "console.sock"
 
 const consoleTime = 15 * time.Second

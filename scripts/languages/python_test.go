@@ -9,7 +9,7 @@ const version = "3.14\n"
 
 func TestDockerPython(t *testing.T) {
 	testApps(t, map[string]app{
-		"no packages": {want: "hello from Python", files: map[string]string{".python-version": version, "requirements.txt": "", "app.py": `import http.server, os, signal, sys
+		"no packages": {want: "hello from Python", files: map[string]string{"requirements.txt": "", "app.py": `import http.server, os, signal, sys
 signal.signal(signal.SIGTERM, lambda *a: sys.exit(0))
 class Hello(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
