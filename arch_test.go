@@ -67,7 +67,7 @@ var edges = map[string][]string{
 	"github.com/go-webauthn":        {"server"},
 	"github.com/labstack/echo":      {"api"},
 	"github.com/distribution":       {"builder"},
-	"github.com/prometheus":         {"telemetry"},
+	"github.com/prometheus":         {"telemetry", "agent"},
 	"github.com/VictoriaMetrics":    {"telemetry"},
 	"github.com/coreos/go-oidc":     {"server"},
 	"golang.org/x/oauth2":           {"server"},
