@@ -113,3 +113,17 @@ func (g *commands) drawProvider() Command {
 	c.By = g.by()
 	return c
 }
+
+func TestGroupRoleEndsWithItsApp(t *testing.T) {
+	r := withApp(t)
+	r.must(provider(cluster.GroupRole{Group: "blog-team", Role: cluster.RoleDeveloper, App: "blog"}),
+		DestroyApp{By: by(2), Name: "blog"})
+	if _, err := r.state.App("blog"); err == nil {
+		r.must(ApplyPlan{By: by(3), Plan: cluster.Plan{RemoveApps: []cluster.AppName{"blog"}}})
+	}
+	r.must(CreateApp{By: by(4), Name: "blog"}) // of another team
+	rights := r.state.RightsAtSignIn(r.state.Provider(), cluster.Rights{}, []string{"blog-team"}, "maria@example.com")
+	if role := rights.In("blog"); role != cluster.RoleNone {
+		t.Errorf("a member of the destroyed app's group is %s in the new app", role)
+	}
+}
