@@ -107,7 +107,11 @@ func addDrain(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(d)
 	}
-	made := fmt.Sprintf("drain %s forwards the logs of %s to %s", d.Name, drainScope(&d.Drain), d.Address)
+	what := "logs"
+	if d.ReceivesMetrics() {
+		what = "metrics"
+	}
+	made := fmt.Sprintf("drain %s forwards the %s of %s to %s", d.Name, what, drainScope(&d.Drain), d.Address)
 	if d.Key == "" {
 		in.Out.Done("%s", made)
 		in.Out.Next("paas drains test " + string(d.Name))
