@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -88,6 +88,9 @@ explore: ## the properties with new cases, for EXPLORE; what it finds is reprodu
 acme: ## certificates from a real ACME server (Pebble, a Go module) on loopback
 	go test -tags acme -timeout 10m -run 'ACME|AnyRouter' ./router ./server
 
+interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, Postfix, BIND, rsyslog, Prometheus and MinIO; needs root and micromamba
+	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./scripts/interop
+
 # TELLING are the apps of "make languages" that show most in little time.
 TELLING = npm_workspaces|postinstall_reads_the_app|pnpm_workspaces|build_sees_the_config|vite,_react|own_build|no_packages|workspace
 
@@ -130,9 +133,9 @@ TSC = scripts/dashboard/node_modules/.bin/tsc
 STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
 check: ## formatting, vet, the types for all TARGETS, and staticcheck; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
-	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench ./...
+	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop ./...
 	$(FEWER_GCS) nice -n 19 go run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench ./...
+	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop ./...
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 
 FUZZTIME ?= 20s

@@ -68,6 +68,8 @@ var edges = map[string][]string{
 	"github.com/labstack/echo":      {"api"},
 	"github.com/distribution":       {"builder"},
 	"github.com/prometheus":         {"telemetry", "agent"},
+	"github.com/wneessen/go-mail":   {"server"},
+	"github.com/libdns":             {"server"},
 	"github.com/VictoriaMetrics":    {"telemetry"},
 	"github.com/coreos/go-oidc":     {"server"},
 	"golang.org/x/oauth2":           {"server"},

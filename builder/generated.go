@@ -56,6 +56,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 		return nil, err
 	}
 	j.showDockerfile(text(kind))
+	rules := j.generatedRules(root, r)
 	began := time.Now()
 	t, err := source.List(ctx, root, source.Spec{
 		Dir:  ".",
@@ -65,7 +66,8 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 		return nil, err
 	}
 	result, err := j.buildAndFinish(ctx, began, buildSpec{
-		context: t, dockerfile: generatedName, args: j.settings.Manifest.Build.Args, text: text,
+		context: t, dockerfile: generatedName, args: j.settings.Manifest.Build.Args,
+		text:   func(e Engine) string { return text(e) + rules },
 		labels: map[string]string{docker.LabelGenerated: string(j.found.Method)},
 	})
 	if _, failed := errors.AsType[*engineError](err); failed {

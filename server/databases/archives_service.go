@@ -123,7 +123,14 @@ func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, er
 	if err != nil {
 		return nil, err
 	}
-	return &api.BackupStorageInfo{Bucket: cmp.Or(st.BackupSettings(), &cluster.BackupSettings{}).Bucket, State: a.state.Load()}, nil
+	settings := cmp.Or(st.BackupSettings(), &cluster.BackupSettings{})
+	info := &api.BackupStorageInfo{Bucket: settings.Bucket, State: a.state.Load()}
+	if settings.Bucket != nil {
+		if bucket := a.BucketFor(settings); bucket != nil {
+			info.Warnings = bucket.Warnings(ctx)
+		}
+	}
+	return info, nil
 }
 
 func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {

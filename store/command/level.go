@@ -45,6 +45,12 @@ func levelNeeded(c Command) int {
 	if m, ok := c.(MovePair); ok && (m.After != 0 || m.Failover != nil) {
 		level = max(level, cluster.LevelRecovery)
 	}
+	if t, ok := c.(SetAlertTarget); ok && t.Target.Kind == cluster.TargetTeams {
+		level = max(level, cluster.LevelChannelOptions)
+	}
+	if p, ok := c.(SetProvider); ok && (p.Provider.GitHub || len(p.Provider.Scopes) > 0) {
+		level = max(level, cluster.LevelProviderOptions)
+	}
 	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without these fields it would be an admin token
 		level = max(level, cluster.LevelUsers)
 	}

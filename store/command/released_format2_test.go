@@ -26,6 +26,8 @@ var addedSinceFormat2 = map[string]string{
 	"cluster.BackupSettings.restored_at": "only a restore sets it, which leaves this server as the only one",
 	"cluster.App.leftovers":              "Draft and State.LeftoversFor fill it from level 4 on",
 	"cluster.App.named_at":               "RenameApp fills it from level 4 on",
+	"cluster.Provider.github":            "CheckLevel refuses a SetProvider with it below level 4",
+	"cluster.Provider.scopes":            "CheckLevel refuses a SetProvider with them below level 4",
 	"cluster.Pair.failover":              "only a MovePair with one fills it",
 	"cluster.Pair.fence":                 "only SetLease fills it, which has level 4",
 	"cluster.Pair.lease":                 "only SetLease fills it, which has level 4",
