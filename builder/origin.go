@@ -12,6 +12,7 @@ import (
 	"github.com/docker/docker/api/types/versions"
 	"github.com/docker/docker/client"
 
+	"paas/cluster"
 	"paas/docker"
 )
 
@@ -54,6 +55,9 @@ func (e *engine) pulled(ctx context.Context, ref string) (bool, error) {
 	return o.matches(ref, told), nil
 }
 
+// registryPortRE matches the host and port of a reference. containerd records only the host.
+var registryPortRE = cluster.Pattern(`^([^/]+):[0-9]+/`)
+
 // matches reports whether the image came from the repository of ref. In containerd's store even a local name has a
 // digest, so digests are used there only if the engine is too old to report the origin.
 func (o origin) matches(ref string, told bool) bool {
@@ -62,6 +66,9 @@ func (o origin) matches(ref string, told bool) bool {
 		from = nil
 		for _, p := range o.Identity.Pull {
 			from = append(from, p.Repository)
+		}
+		if bare := registryPortRE().ReplaceAllString(ref, "$1/"); slices.Contains(from, repositoryName(bare)) {
+			return true
 		}
 	}
 	return slices.ContainsFunc(from, func(r string) bool { return sameRepository(r, ref) })

@@ -21,7 +21,8 @@ func TestOnlyPulledImagesCountAsPulled(t *testing.T) {
 		"containerd, pulled": {"debian:12",
 			`{"Descriptor":{},"RepoDigests":["debian` + digest +
 				`"],"Identity":{"Pull":[{"Repository":"docker.io/library/debian"}]}}`, true, true},
-		"containerd, loaded": {"debian:12", `{"Descriptor":{},"RepoDigests":["debian` + digest + `"]}`, true, false},
+		"containerd, pulled from a port": {"example.com:5000/base:1", `{"Descriptor":{},"Identity":{"Pull":[{"Repository":"example.com/base"}]}}`, true, true},
+		"containerd, loaded":             {"debian:12", `{"Descriptor":{},"RepoDigests":["debian` + digest + `"]}`, true, false},
 		"containerd, built, then pushed": {"debian:12",
 			`{"Descriptor":{},"RepoDigests":["debian` + digest +
 				`"],"Identity":{"Pull":[{"Repository":"127.0.0.1:7445/apps/blog"}],"Build":[{}]}}`, true, false},

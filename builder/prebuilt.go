@@ -110,11 +110,7 @@ func (j *job) variants(ctx context.Context, ref string, first detect.ImageFacts)
 // pullVariant pulls ref for an architecture that may not be the engine's.
 func (j *job) pullVariant(ctx context.Context, ref, arch string) (detect.ImageFacts, error) {
 	e := j.b.engine
-	if strings.Contains(ref, "@") { // the classic image store refuses a second image under one digest
-		if _, err := e.remove(ctx, ref); err != nil {
-			return detect.ImageFacts{}, err
-		}
-	}
+	j.freeDigest(ctx, ref)
 	facts, err := j.pull(ctx, ref, arch, "")
 	if err != nil || facts.Arch == arch {
 		return facts, err
@@ -132,9 +128,20 @@ func (j *job) pullVariant(ctx context.Context, ref, arch string) (detect.ImageFa
 // restoreName makes ref name its first image again, so that no later build starts from another architecture.
 func (j *job) restoreName(ctx context.Context, ref string, first detect.ImageFacts) {
 	if strings.Contains(ref, "@") {
-		j.untag(ctx, ref)
+		j.freeDigest(ctx, ref)
 	} else if err := j.b.engine.tag(context.WithoutCancel(ctx), first.ID, ref); err != nil {
 		j.b.logger.Warn("image name not restored", "image", ref, "err", err)
+	}
+}
+
+// freeDigest removes a name with a digest from the classic image store, which has only one platform under it.
+// containerd's store has them all, under the digest as their ID.
+func (j *job) freeDigest(ctx context.Context, ref string) {
+	if !strings.Contains(ref, "@") {
+		return
+	}
+	if facts, ok, _ := j.b.engine.facts(ctx, ref); ok && !strings.HasSuffix(ref, facts.ID) { // the next pull reports an error
+		j.untag(ctx, ref)
 	}
 }
 

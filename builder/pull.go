@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/image"
 	"github.com/docker/docker/api/types/registry"
 	"github.com/docker/docker/client"
@@ -42,7 +43,7 @@ var (
 
 func classifyPull(err error) pullFailure {
 	switch text := err.Error(); {
-	case rateLimitedRE().MatchString(text):
+	case errdefs.IsResourceExhausted(err), rateLimitedRE().MatchString(text):
 		return pullRateLimited
 	case noPlatformRE().MatchString(text):
 		return pullNoPlatform
@@ -50,6 +51,8 @@ func classifyPull(err error) pullFailure {
 		return pullDenied
 	case notFoundRE().MatchString(text):
 		return pullNotFound
+	case strings.Contains(text, "error from registry") && !errdefs.IsUnavailable(err): // containerd's store omits the code
+		return pullDenied
 	}
 	return pullUnreachable
 }
