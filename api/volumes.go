@@ -31,10 +31,11 @@ type CreateVolume struct {
 }
 
 // AttachVolume says who gets a volume, and where it is in the container. Process ""
-// is web. A volume that is attached to another process type is shared with it.
+// is web.
 type AttachVolume struct {
 	Process cluster.ProcessType `json:"process,omitempty"`
 	Path    string              `json:"path"`
+	Share   bool                `json:"share,omitempty" doc:"Share the volume with the process types that it is attached to"`
 }
 
 // VolumeInfo is a volume with where it is and who has it.

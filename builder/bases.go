@@ -33,10 +33,19 @@ func isClusterImage(id cluster.ClusterID, registryAddress, ref string) bool {
 	return err == nil && strings.HasPrefix(reference.FamiliarName(named), namesOf(id))
 }
 
-// ofAnother reports whether the engine has ref as an image that was built here
-// for another app: an ID names one as well as its name does.
+// releasedNameRE matches the name of a released image in the engine, and captures its app's key.
+var releasedNameRE = cluster.Pattern(`^127\.0\.0\.1:[0-9]+/apps/([^:@]+)[:@]`)
+
+// ofAnother reports whether an image of the engine belongs to another app: it was built for that app, or the engine has
+// it only to run that app. An ID names such an image as well as its name does.
 func (j *job) ofAnother(facts detect.ImageFacts) bool {
-	return facts.Labels[labelCluster] == string(j.b.config.Cluster) && facts.Labels[labelApp] != "" && facts.Labels[labelApp] != string(j.req.Key)
+	if facts.Labels[labelCluster] == string(j.b.config.Cluster) && facts.Labels[labelApp] != "" {
+		return facts.Labels[labelApp] != string(j.req.Key)
+	}
+	return len(facts.Names) > 0 && !slices.ContainsFunc(facts.Names, func(name string) bool {
+		m := releasedNameRE().FindStringSubmatch(name)
+		return m == nil || m[1] == string(j.req.Key)
+	})
 }
 
 // vetDockerfile refuses a Dockerfile that would make the engine reach where the
@@ -125,7 +134,7 @@ func (b *Builder) missed(ref string, now, since time.Time) error {
 func (j *job) localImage(ctx context.Context, ref string) (detect.ImageFacts, error) {
 	facts, ok, err := j.b.engine.facts(ctx, ref)
 	if ok {
-		ok, err = j.mayUse(facts)
+		ok, err = j.mayUse(ref, facts)
 	}
 	if !ok {
 		return detect.ImageFacts{}, err

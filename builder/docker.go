@@ -118,6 +118,7 @@ func (e *engine) facts(ctx context.Context, ref string, options ...client.ImageI
 		return detect.ImageFacts{}, false, unreachable("inspect image "+ref, err)
 	}
 	facts = detect.ImageFacts{ID: in.ID, Digest: digestIn(in.RepoDigests, ref), Arch: in.Architecture, SizeBytes: in.Size}
+	facts.Names = slices.Concat(in.RepoTags, in.RepoDigests)
 	if in.Config == nil {
 		return facts, true, nil
 	}

@@ -2,6 +2,7 @@ package builder
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -85,14 +86,15 @@ func (j *job) variants(ctx context.Context, ref string, first detect.ImageFacts)
 	if pulled, err := j.b.engine.pulled(ctx, ref); err != nil || !pulled {
 		return nil, err
 	}
-	defer j.restoreName(ctx, ref, first)
+	defer j.freeDigest(ctx, ref)
 	for _, arch := range archs {
 		facts, err := j.pullVariant(ctx, ref, arch)
+		j.restoreTag(ctx, ref, first)
 		if pullFailedWith(err, pullNoPlatform) {
 			continue // the server names the nodes that cannot run the image
 		}
-		if pullFailedWith(err, pullUnreachable) {
-			j.warn(fmt.Sprintf("cannot pull %s for %s: the registry is unreachable", ref, arch))
+		if why, failed := errors.AsType[*pullError](err); failed {
+			j.warn(fmt.Sprintf("cannot pull %s for %s: %s", ref, arch, why))
 			continue
 		}
 		if err != nil {
@@ -125,12 +127,13 @@ func (j *job) pullVariant(ctx context.Context, ref, arch string) (detect.ImageFa
 	return facts, j.pullFailed(ref, &pullError{failure: pullNoPlatform, text: "it is only for " + facts.Arch})
 }
 
-// restoreName makes ref name its first image again, so that no later build starts from another architecture.
-func (j *job) restoreName(ctx context.Context, ref string, first detect.ImageFacts) {
+// restoreTag makes a tag name its first image again, so that no other build starts from another architecture.
+func (j *job) restoreTag(ctx context.Context, ref string, first detect.ImageFacts) {
 	if strings.Contains(ref, "@") {
-		j.freeDigest(ctx, ref)
-	} else if err := j.b.engine.tag(context.WithoutCancel(ctx), first.ID, ref); err != nil {
-		j.b.logger.Warn("image name not restored", "image", ref, "err", err)
+		return
+	}
+	if err := j.b.engine.tag(context.WithoutCancel(ctx), first.ID, ref); err != nil {
+		j.b.logger.Warn("image tag not restored", "image", ref, "err", err)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -21,8 +22,11 @@ type privateImages struct {
 	mu   sync.Mutex // guards the file
 }
 
-// grants maps an image ID to the fingerprints of the logins that have pulled it; "" is an anonymous pull.
+// grants maps an image ID to the fingerprints of the logins that have pulled it; "" is an anonymous pull. It also
+// has a pendingKey for each repository with a pull whose image is not recorded yet.
 type grants map[string][]string
+
+func pendingKey(ref string) string { return "pulling " + repositoryName(ref) }
 
 func (p *privateImages) read() (grants, error) {
 	all := grants{}
@@ -39,31 +43,14 @@ func (p *privateImages) read() (grants, error) {
 	return all, nil
 }
 
-// admits reports whether an image is public, or was pulled with one of the logins.
-func (p *privateImages) admits(id string, fingerprints []string) (bool, error) {
+// update changes the record, and writes it if change returns true.
+func (p *privateImages) update(change func(grants) bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all, err := p.read()
-	granted, private := all[id]
-	return err == nil && (!private || slices.ContainsFunc(granted, func(f string) bool {
-		return f == "" || slices.Contains(fingerprints, f)
-	})), err
-}
-
-// grant records a pull. It forgets the images for which gone is true.
-func (p *privateImages) grant(id, fingerprint string, gone func(id string) bool) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	all, err := p.read()
-	if err != nil || slices.Contains(all[id], fingerprint) || all[id] == nil && fingerprint == "" {
+	if err != nil || !change(all) {
 		return err
 	}
-	for other := range all {
-		if gone(other) {
-			delete(all, other)
-		}
-	}
-	all[id] = append(all[id], fingerprint)
 	data, err := json.Marshal(all)
 	if err != nil {
 		return err
@@ -71,23 +58,66 @@ func (p *privateImages) grant(id, fingerprint string, gone func(id string) bool)
 	return identity.WriteFile(p.file, data)
 }
 
-// mayUse reports whether the app has the right to an image of the engine.
-func (j *job) mayUse(image detect.ImageFacts) (bool, error) {
-	var fingerprints []string
+// mayUse reports whether the engine's image for ref is public, or was pulled with one of the app's logins.
+func (j *job) mayUse(ref string, image detect.ImageFacts) (may bool, err error) {
+	fingerprints := []string{""}
 	for _, l := range j.req.Logins {
 		fingerprints = append(fingerprints, j.b.fingerprint(l))
 	}
-	return j.b.private.admits(image.ID, fingerprints)
+	err = j.b.private.update(func(all grants) bool {
+		granted, private := all[image.ID]
+		_, pending := all[pendingKey(ref)]
+		may = !private && !pending || slices.ContainsFunc(granted, func(f string) bool { return slices.Contains(fingerprints, f) })
+		return false
+	})
+	return may, err
 }
 
-// recordPull records that the app's login for ref, if it has one, has pulled an image. If the app could use the image
-// before, nothing changes: a public image stays public.
-func (j *job) recordPull(ctx context.Context, ref string, image detect.ImageFacts, usableBefore string) error {
-	if isOfficial(ref) || image.ID == usableBefore {
-		return nil
+// guardsPull reports whether a pull of ref may bring a private image.
+func (j *job) guardsPull(ref string) bool { return j.loginFor(ref) != (Login{}) && !isOfficial(ref) }
+
+// beginPull closes the unrecorded images of ref's repository to all apps, in case recordPull never runs. undo is for a
+// pull that the registry has refused.
+func (j *job) beginPull(ref string) (undo func(), err error) {
+	added := false
+	if j.guardsPull(ref) {
+		err = j.b.private.update(func(all grants) bool {
+			_, pending := all[pendingKey(ref)]
+			all[pendingKey(ref)], added = nil, !pending
+			return added
+		})
 	}
-	return j.b.private.grant(image.ID, j.b.fingerprint(j.loginFor(ref)), func(id string) bool {
-		ok, err := j.present(ctx, id)
-		return err == nil && !ok
+	return func() {
+		if added { // a mark that stays only causes a further pull
+			_ = j.b.private.update(func(all grants) bool { delete(all, pendingKey(ref)); return true })
+		}
+	}, err
+}
+
+// recordPull records that the app's login for ref, or an anonymous pull, has fetched an image. If the app could use the
+// image before, it gets no entry: a public image stays public.
+func (j *job) recordPull(ctx context.Context, ref string, image detect.ImageFacts, usableBefore string) error {
+	return j.b.private.update(func(all grants) bool {
+		_, private := all[image.ID]
+		if !j.guardsPull(ref) && !private {
+			return false
+		}
+		fingerprint := ""
+		if j.guardsPull(ref) {
+			fingerprint = j.b.fingerprint(j.loginFor(ref))
+			delete(all, pendingKey(ref))
+		}
+		if image.ID == usableBefore || slices.Contains(all[image.ID], fingerprint) {
+			return true
+		}
+		maps.DeleteFunc(all, func(id string, granted []string) bool {
+			if granted == nil { // a pending pull
+				return false
+			}
+			ok, err := j.present(ctx, id)
+			return err == nil && !ok
+		})
+		all[image.ID] = append(all[image.ID], fingerprint)
+		return true
 	})
 }

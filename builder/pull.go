@@ -115,8 +115,13 @@ func (e *engine) pull(ctx context.Context, ref, arch string, login Login, out *o
 // engine's copy, if the app may use it.
 func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.ImageFacts, error) {
 	j.step("Pulling %s", strings.TrimSuffix(ref+" for "+arch, " for "))
-	err := j.b.engine.pull(ctx, ref, arch, j.loginFor(ref), j.out)
+	undo, err := j.beginPull(ref)
+	if err != nil {
+		return detect.ImageFacts{}, err
+	}
+	err = j.b.engine.pull(ctx, ref, arch, j.loginFor(ref), j.out)
 	if failed, ok := errors.AsType[*pullError](err); ok {
+		undo()
 		if arch == "" {
 			j.b.miss(ref, failed)
 		}

@@ -132,16 +132,34 @@ func TestDockerPrivateImagesNeedTheAppsLogin(t *testing.T) {
 	p.succeeds(Request{App: "blog", Image: ref, Logins: p.login()})
 }
 
+func TestDockerInterruptedPullLeavesAPrivateImageClosed(t *testing.T) {
+	p := newPuller(t)
+	ref, _ := p.push("private/app:1", "one")
+	owner := Request{App: "blog", Image: ref, Logins: p.login()}
+	if _, err := (&job{b: p.Builder, req: owner}).beginPull(ref); err != nil {
+		t.Fatal(err)
+	}
+	p.pullUnrecorded(ref)
+	p.fails(Request{App: "other", Image: ref}, "it is private")
+	p.succeeds(owner)
+	p.fails(Request{App: "other", Image: ref}, "it is private")
+}
+
+// pullUnrecorded pulls as docker login and docker pull would.
+func (p *puller) pullUnrecorded(ref string) {
+	if _, err := p.engine.negotiate(p.t.Context()); err != nil {
+		p.t.Fatal(err)
+	}
+	if err := p.engine.pull(p.t.Context(), ref, "", p.login()[0], newOutput(nil, 0, strings.NewReplacer())); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
 func TestDockerImageThatWasPulledByHandNeedsNoLogin(t *testing.T) {
 	p := newPuller(t)
 	ref, _ := p.push("private/app:1", "one")
-	if _, err := p.engine.negotiate(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := p.engine.pull(t.Context(), ref, "", p.login()[0], newOutput(nil, 0, strings.NewReplacer())); err != nil {
-		t.Fatal(err)
-	}
-	if _, log := p.succeeds(Request{App: "blog", Image: ref}); !strings.Contains(log, "may be outdated") {
+	p.pullUnrecorded(ref)
+	if _, log := p.succeeds(Request{App: "blog", Image: ref, Archs: []string{runtime.GOARCH, "riscv64"}}); !strings.Contains(log, "may be outdated") {
 		t.Errorf("no warning:\n%s", log)
 	}
 }

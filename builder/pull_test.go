@@ -110,3 +110,13 @@ func TestAllImagesOfAGeneratedDockerfileAreRecorded(t *testing.T) {
 		t.Errorf("a missing image: %v", err)
 	}
 }
+
+func TestAnImageThatOnlyRunsAnotherAppIsClosed(t *testing.T) {
+	j := &job{b: &Builder{}, req: Request{Key: "blog"}}
+	for names, want := range map[string]bool{"": false, "127.0.0.1:7445/apps/shop@sha256:1": true,
+		"127.0.0.1:7445/apps/shop:1 redis:8": false, "127.0.0.1:7445/apps/shop:1 127.0.0.1:7445/apps/blog:1": false} {
+		if got := j.ofAnother(detect.ImageFacts{Names: strings.Fields(names)}); got != want {
+			t.Errorf("%q: got %v", names, got)
+		}
+	}
+}

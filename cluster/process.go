@@ -104,7 +104,9 @@ func (p Process) With(m ManualSettings) Process {
 	}
 	p.Manual = new(p.Manual.Merge(m))
 	if m.MemoryBytes != 0 {
-		p.MemoryBytes, p.ReservedBytes = m.MemoryBytes, 0
+		if p.MemoryBytes = m.MemoryBytes; p.ReservedBytes > 0 { // Release.Static relies on it
+			p.ReservedBytes = m.MemoryBytes
+		}
 	}
 	if m.CPUMilli != 0 {
 		p.CPUMilli, p.CPUReserved = m.CPUMilli, true

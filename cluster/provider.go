@@ -171,6 +171,10 @@ func (p *Provider) validateProtocol() error {
 		return Invalid("scopes", "GitHub does not use --scopes or --groups-claim").
 			Because("it is not an OpenID Connect provider").WithHint("omit both flags")
 	}
+	if p.TrustEmail && p.Issuer == GitHubURL {
+		return Invalid("provider", "--trust-email cannot be used with github.com").
+			Because("anyone can enter another person's address there").WithHint("omit the flag")
+	}
 	for _, g := range p.Groups {
 		if !gitHubGroupRE().MatchString(g.Group) {
 			return Invalid("group", "%s is not a GitHub organization or team", quote(g.Group)).

@@ -161,3 +161,12 @@ func TestProvidersAreChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestUnverifiedAddressesOfGitHubAreNeverTrusted(t *testing.T) {
+	for issuer, valid := range map[string]bool{GitHubURL: false, "https://github.example.com": true} {
+		p := Provider{Issuer: issuer, GitHub: true, GroupsClaim: "groups", TrustEmail: true}
+		if err := p.validateProtocol(); (err == nil) != valid {
+			t.Errorf("%s: %v", issuer, err)
+		}
+	}
+}

@@ -41,6 +41,8 @@ type Volume struct {
 	// Resumes is the process type that is stopped for a move into this incomplete volume. It starts again when the
 	// move is finished or rolled back.
 	Resumes ProcessType `json:"resumes,omitempty"`
+	// AlsoResumes are the further types that are stopped, if the volume is shared.
+	AlsoResumes []ProcessType `json:"also_resumes,omitempty"`
 	// Copy is the move, clone or restore that fills it; nil if none is in progress.
 	Copy *VolumeCopy `json:"copy,omitempty"`
 	// Destroyed is set when somebody destroyed it: no name leads to it any more, and

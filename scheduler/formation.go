@@ -33,7 +33,7 @@ type group struct {
 	generation uint64
 	demand     demand
 	volumes    []*cluster.Volume
-	held       bool // somebody who holds one of volumes has not ended
+	held       bool // a replica that excludes g from one of volumes has not ended
 	replicas   []*replica
 	slots      []slot // index 0 is slot 1
 	spread     *spread
@@ -139,6 +139,9 @@ func (v *appView) buildGroups(w *world) {
 			byType[r.a.Type] = g
 		}
 		g.replicas = append(g.replicas, r)
+		if rel := v.releases[r.a.Release]; rel != nil && r.a.Live() && !g.removed { // also in a rollback to a release without it
+			g.stopFirst = g.stopFirst || rel.Processes[g.typ].StopFirst
+		}
 	}
 	for _, g := range byType {
 		v.groups = append(v.groups, g)

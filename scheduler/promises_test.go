@@ -166,8 +166,10 @@ func (s *sim) checkLeast(p *cluster.Plan, gone leaving) {
 // of the wanted replicas run on, or all but one.
 func (s *sim) makesRoom(app *cluster.App, t cluster.ProcessType, p *cluster.Plan, gone leaving) bool {
 	target := s.target(app)
-	if target != nil && target.Processes[t].StopFirst {
-		return true // TestStopFirst has the promises for those
+	for r := range s.state.Releases(app.Name) {
+		if r.Processes[t].StopFirst {
+			return true // TestStopFirstNeverRunsASlotTwice has the promises for those
+		}
 	}
 	for _, x := range p.Place {
 		if x.App == app.Name && x.Type == t {

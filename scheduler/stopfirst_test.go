@@ -49,7 +49,7 @@ func TestStopFirstNeverRunsASlotTwice(t *testing.T) {
 		s.deployStopFirst(app, fine, typ, 100)
 		s.settle()
 		want := cluster.ReleaseVersion(1)
-		switch rapid.IntRange(0, 4).Draw(t, "change") {
+		switch rapid.IntRange(0, 5).Draw(t, "change") {
 		case 0:
 			s.deployStopFirst(app, fine, typ, 100)
 			want = 2
@@ -59,6 +59,9 @@ func TestStopFirstNeverRunsASlotTwice(t *testing.T) {
 			s.restart(app, typ)
 		case 3:
 			s.set("h1", draining)
+		case 5:
+			s.deploy(app, fine, typ)
+			want = 2
 		case 4: // it fits nowhere, so nothing stops
 			s.deployStopFirst(app, fine, typ, 5000)
 			s.watchSlots(app, n)

@@ -23,9 +23,9 @@ type statusError struct {
 func (e *statusError) Error() string { return fmt.Sprintf("GET %s returned %d", e.path, e.status) }
 
 // refusesHost reports whether the status is one with which servers reject a Host header: 400 from Django, 403 from
-// Rails, and 404 or 421 from virtual hosts.
+// Rails, and 401, 404 or 421 from virtual hosts.
 func (e *statusError) refusesHost() bool {
-	return slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMisdirectedRequest}, e.status)
+	return slices.Contains([]int{400, 401, 403, 404, 421}, e.status)
 }
 
 // checkReplica is the real prober.

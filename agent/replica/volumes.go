@@ -43,8 +43,8 @@ func newUsers() *users {
 	return &users{of: map[cluster.AllocationID]user{}, changed: make(chan struct{})}
 }
 
-// take gives volumes to an allocation, all at once, when nobody else has any of
-// them; an error means that ctx ended first.
+// take gives volumes to an allocation, all at once, when no other user excludes
+// it; an error means that ctx ended first.
 func (u *users) take(ctx context.Context, a mesh.Assignment) error {
 	for {
 		u.mu.Lock()

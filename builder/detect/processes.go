@@ -18,6 +18,7 @@ type ImageFacts struct {
 	Entrypoint []string
 	Health     []string // HEALTHCHECK: its command as the engine keeps it; nil without one
 	Ports      []int    // exposed TCP ports, sorted
+	Names      []string // its tags and digests in the engine
 	Volumes    []string // paths of VOLUME, sorted
 	Arch       string
 	SizeBytes  int64

@@ -321,6 +321,9 @@ func keptDataAdvice(app *api.AppInfo, volumes []api.VolumeInfo, backups []api.Ar
 			if v.Attached() && v.Process != cluster.ProcessWeb {
 				attach += " --process " + string(v.Process)
 			}
+			for _, a := range v.Shared {
+				attach += fmt.Sprintf(" && paas volumes attach %s %s -a %s --process %s", v.Name, a.Path, app.Name, a.Process)
+			}
 			lines = append(lines, "  To attach it: "+attach)
 		}
 		if slices.ContainsFunc(backups, func(b api.ArchiveInfo) bool { return b.Volume == v.Name }) {

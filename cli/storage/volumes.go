@@ -51,7 +51,7 @@ func attachVerb() *command.Verb {
 		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: attachVolume,
 		About: "Replaces the replica with one that has the volume mounted at PATH. The process type is then limited\n" +
 			"to one replica, and each deployment stops the old replica before it starts the new one. To share\n" +
-			"a volume between process types, attach it to each; they then run on its node.",
+			"a volume between process types, attach it to each with --process; they then run on its node.",
 		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "`TYPE`: process type to attach the volume to", Value: "web"}),
 		Examples: []string{"paas volumes attach data /app/uploads", "paas volumes attach data /var/lib/queue --process worker"}}
 }
@@ -177,7 +177,12 @@ func createVolume(ctx context.Context, in *command.Invocation) error {
 
 func attachVolume(ctx context.Context, in *command.Invocation) error {
 	t := cmp.Or(cluster.ProcessType(in.String("process")), cluster.ProcessWeb)
-	v, err := in.Client.AttachVolume(ctx, in.App, cluster.VolumeName(in.Arg(0)), api.AttachVolume{Process: t, Path: in.Arg(1)})
+	name, attach := cluster.VolumeName(in.Arg(0)), api.AttachVolume{Process: t, Path: in.Arg(1)}
+	if in.IsSet("process") { // a forgotten flag must not add a second writer
+		before, err := in.Client.Volume(ctx, in.App, name)
+		attach.Share = err == nil && before.Attached() && before.PathFor(t) == "" // otherwise the attach reports the error
+	}
+	v, err := in.Client.AttachVolume(ctx, in.App, name, attach)
 	if err != nil {
 		return err
 	}

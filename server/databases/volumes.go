@@ -131,18 +131,14 @@ func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cl
 
 // AttachVolume implements api.VolumeService.
 func (s *volumeService) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.AttachVolume) (*api.VolumeInfo, error) {
-	st, _, err := s.FindApp(ctx, app)
-	if err != nil {
+	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
 	if in.Process == "" {
 		in.Process = cluster.ProcessWeb
 	}
-	attach := command.AttachVolume{By: s.By(ctx), App: app, Name: name, Process: in.Process, Path: in.Path}
-	if v, err := st.Volume(app, name); err == nil {
-		attach.Share = v.Attached() && v.PathFor(in.Process) == ""
-	}
-	return s.change(ctx, app, name, attach)
+	return s.change(ctx, app, name,
+		command.AttachVolume{By: s.By(ctx), App: app, Name: name, Process: in.Process, Path: in.Path, Share: in.Share})
 }
 
 // DetachVolume implements api.VolumeService.

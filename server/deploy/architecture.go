@@ -46,6 +46,16 @@ func architectures(st *cluster.State, app *cluster.App) []string {
 	return all
 }
 
+// keepVariants adds the current release's images to a build that has one of them again, so that a failed pull does not
+// take an architecture away.
+func keepVariants(made *builder.Result, current *cluster.Release) {
+	if slices.ContainsFunc(current.Images(), func(i cluster.Image) bool { return i.Digest == made.Image.Digest }) {
+		made.Variants = slices.Concat(made.Variants, slices.DeleteFunc(current.Images(), func(i cluster.Image) bool {
+			return i.Arch == made.Image.Arch
+		}))
+	}
+}
+
 // selectImages keeps the images of a build that are for one of archs, in that order. If none is, it changes nothing,
 // and the deployment reports that no node can run the image.
 func selectImages(made *builder.Result, archs []string) {

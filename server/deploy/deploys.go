@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -271,9 +272,11 @@ func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, ap
 		return context.Cause(ctx)
 	}
 	st := d.Store.State()
+	current, _ := st.Release(app.Name, app.Current) // nil before the first release
+	current = cmp.Or(current, &cluster.Release{})
+	keepVariants(made, current)
 	selectImages(made, architectures(st, app))
-	if current, err := st.Release(app.Name, app.Current); err == nil && made.Image.Digest == j.serves.Digest &&
-		slices.Equal(made.Variants, current.Variants) {
+	if made.Image.Digest == j.serves.Digest && slices.Equal(made.Variants, current.Variants) {
 		return nil
 	}
 	if app.Service == nil {

@@ -65,6 +65,11 @@ func TestImagesAreChosenForTheNodesThatRunThem(t *testing.T) {
 		t.Errorf("selected %+v and %+v", made.Image, made.Variants)
 	}
 	wantWarnings(t, architectureWarnings(d.State(), made))
+	intel, arm := cluster.Image{Digest: "1", Arch: "amd64"}, cluster.Image{Digest: "2", Arch: "arm64"}
+	made = &builder.Result{Image: intel}
+	if keepVariants(made, &cluster.Release{Image: arm, Variants: []cluster.Image{intel}}); !slices.Equal(made.Variants, []cluster.Image{arm}) {
+		t.Errorf("after a failed pull for arm64: %+v", made.Variants)
+	}
 	wantWarnings(t, architectureWarnings(d.State(), &builder.Result{Method: "node", Image: cluster.Image{Arch: "amd64"}}),
 		"cannot run on 2 arm64 nodes, because it was built on the leader")
 }

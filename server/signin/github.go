@@ -112,7 +112,7 @@ func (g gitHubAPI) user(ctx context.Context, p *cluster.Provider) (*User, error)
 	who := &User{Subject: strconv.FormatInt(account.ID, 10), Name: account.Name}
 	for _, e := range emails {
 		switch address := strings.ToLower(e.Email); {
-		case e.Primary && (e.Verified || p.TrustEmail):
+		case e.Primary && (e.Verified || p.TrustEmail && p.Issuer != cluster.GitHubURL):
 			who.Claimed, who.Email = address, address
 		case e.Primary:
 			who.Claimed = address

@@ -57,6 +57,7 @@ var addedFields = map[string]string{
 	"cluster.App.pair":                 "only SetStandby fills it, which has level 3",
 	"cluster.App.upgrade":              "only BeginUpgrade fills it, which has level 3",
 	"cluster.Volume.incomplete":        "only commands of level 3 set it",
+	"cluster.Volume.also_resumes":      "only BeginMove sets it, which has level 4",
 	"cluster.Volume.resumes":           "only BeginMove sets it, which has level 4",
 	"cluster.Volume.copy":              "only BeginCopy sets it, which has level 4",
 	"cluster.Mount.born":               "it is set only in what is sent to nodes",

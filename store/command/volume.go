@@ -75,7 +75,7 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		text += fmt.Sprintf("; its data remains on node %s, which has left the cluster", found.Node)
 	default:
 		v := *found
-		v.Destroyed, v.Resumes, v.Copy = true, "", nil
+		v.Destroyed, v.Resumes, v.AlsoResumes, v.Copy = true, "", nil, nil
 		d.PutVolume(v)
 	}
 	if found.Copy != nil {
@@ -147,12 +147,14 @@ func mountable(s *cluster.State, p cluster.Placement) bool {
 	return true
 }
 
-// mount pins the volumes of p's type to its node and returns them as its
-// allocation has them.
+// mount pins the volumes of p's type, and those that sharing ties to them, to its node. It returns the
+// allocation's mounts.
 func mount(d *cluster.Draft, p cluster.Placement) []cluster.Mount {
 	var out []cluster.Mount
 	for _, found := range d.State().AttachedTo(p.App, p.Type) {
 		out = append(out, cluster.Mount{Volume: found.ID, Name: found.Name, Path: found.PathFor(p.Type), Fresh: !found.Written})
+	}
+	for _, found := range d.State().Colocated(p.App, p.Type) {
 		if found.Node == "" {
 			v := *found
 			v.Node = p.Node
@@ -198,6 +200,6 @@ func singleUser(s *cluster.State, app cluster.AppName, t cluster.ProcessType, n 
 	}
 	v := volumes[0]
 	return cluster.Conflict("volume_single", "%s cannot have %d replicas", t, n).
-		Because("volume %s is attached to it, and only one replica can use a volume at a time", v.Name).
+		Because("volume %s is attached to it, which limits it to one replica", v.Name).
 		WithHint(fmt.Sprintf("to run more than one, detach the volume: paas volumes detach %s -a %s", v.Name, app))
 }

@@ -57,7 +57,7 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 	}
 	if c.Process == cluster.ProcessRelease {
 		return cluster.Invalid("process_type", "process release cannot have a volume").Because("it runs alongside the current " +
-			"release, and only one replica can use a volume at a time")
+			"release, on any node")
 	}
 	if err := cluster.ValidateMountPath(c.Path); err != nil {
 		return err
@@ -74,11 +74,11 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 		}
 	}
 	if policy, ok := app.Autoscale[c.Process]; ok && policy.Max > 1 {
-		return refused.Because("autoscaling may give %s up to %d replicas, and only one can use a volume at a time", c.Process, policy.Max).
+		return refused.Because("autoscaling may give %s up to %d replicas, and a volume limits it to one", c.Process, policy.Max).
 			WithHint(fmt.Sprintf("turn off autoscaling first: paas autoscale off %s -a %s", c.Process, c.App))
 	}
 	if n := app.Scaled(c.Process); n > 1 {
-		return refused.Because("%s has %d replicas, and only one can use a volume at a time", c.Process, n).
+		return refused.Because("%s has %d replicas, and a volume limits it to one", c.Process, n).
 			WithHint(fmt.Sprintf("scale it to 1 first: paas scale %s=1 -a %s", c.Process, c.App))
 	}
 	if v.Node != "" {
@@ -105,9 +105,12 @@ func (c AttachVolume) checkSharing(s *cluster.State, app *cluster.App, v *cluste
 	if !v.Attached() {
 		return nil
 	}
-	if !c.Share || app.Service != nil || v.PathFor(c.Process) != "" {
-		return c.refusal().Because("it is attached to %s at %s", v.Process, v.Path).
-			WithHint(fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, c.App))
+	if sharable := app.Service == nil && v.PathFor(c.Process) == ""; !c.Share || !sharable {
+		hint := fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, c.App)
+		if sharable {
+			hint += fmt.Sprintf("\nor share it: paas volumes attach %s %s --process %s -a %s", v.Name, c.Path, c.Process, c.App)
+		}
+		return c.refusal().Because("it is attached to %s at %s", v.Process, v.Path).WithHint(hint)
 	}
 	for other := range s.VolumesOf(c.App) {
 		if other.Copy != nil && other.Copy.Kind == cluster.CopyMove && other.Copy.Source == v.ID {

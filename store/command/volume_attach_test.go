@@ -32,7 +32,6 @@ func TestProcessTypesShareAVolumeOnOneNode(t *testing.T) {
 		t.Errorf("mounted at %q", paths)
 	}
 	r.refuse(Scale{By: by(10), App: "blog", Quantities: map[cluster.ProcessType]int{"worker": 2}}, cluster.KindConflict, "volume_single")
-	r.refuse(BeginMove{By: by(10), App: "blog", Name: "data", To: "data-old", Node: nodeB}, cluster.KindConflict, "volume_used")
 	r.refuse(DetachVolume{By: by(10), App: "blog", Name: "data", Process: "clock"}, cluster.KindNotFound, "process_type")
 
 	r.must(DetachVolume{By: by(11), App: "blog", Name: "data", Process: "web"})
@@ -63,4 +62,25 @@ func TestOlderNodesCannotShareVolumes(t *testing.T) {
 	r.must(attach(4), RegisterNode{By: by(4), Node: cluster.Node{ID: "cccccccccccccccc", Name: "old", Zone: "a", Apps: true,
 		State: cluster.NodeUp, FeatureLevel: cluster.LevelSharedVolumes - 1}})
 	r.refuse(share(5), cluster.KindConflict, "volume_attach")
+}
+
+func TestMoveOfASharedVolumeStopsAndStartsAllItsTypes(t *testing.T) {
+	r := withVolume(t)
+	r.must(attach(4), share(5), BeginMove{By: by(6), App: "blog", Name: "data", To: "data-old", Node: nodeB})
+	if got := r.app("blog").Stopped; !slices.Equal(got, []cluster.ProcessType{"web", "worker"}) {
+		t.Errorf("stopped: %v", got)
+	}
+	r.must(FinishVolume{By: by(7), App: "blog", Name: "data-old", Replaces: "data"})
+	if v := r.volume("data"); v.Node != nodeB || len(v.Attachments()) != 2 || r.volume("data-old").Shared != nil || r.app("blog").Stopped != nil {
+		t.Errorf("after the move: %+v, stopped %v", v, r.app("blog").Stopped)
+	}
+}
+
+func TestFirstPlacementPinsTheVolumesOfAllSharingTypes(t *testing.T) {
+	r := withVolume(t)
+	r.must(CreateVolume{By: by(4), App: "blog", Name: "jobs"}, AttachVolume{By: by(4), App: "blog", Name: "jobs", Process: "worker", Path: "/jobs"},
+		attach(5), share(6), putWeb(7, 1, nodeB))
+	if node := r.volume("jobs").Node; node != nodeB {
+		t.Errorf("the worker's own volume is on %q", node)
+	}
 }

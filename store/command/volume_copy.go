@@ -59,13 +59,8 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	if len(v.Shared) > 0 {
-		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).Because("several process types share it").
-			WithHint(fmt.Sprintf("detach all but one during the move: paas volumes detach %s --process %s -a %s",
-				c.Name, v.Shared[0].Process, c.App))
-	}
 	for other := range d.State().VolumesOf(c.App) {
-		if v.Attached() && other.Resumes == v.Process {
+		if other.Resumes != "" && v.PathFor(other.Resumes) != "" {
 			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).
 				Because("it is already being moved").
 				WithHint("wait for that move; see: paas volumes -a " + string(c.App))
@@ -75,18 +70,26 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	app, err := liveApp(d, c.App)
-	if err != nil || !v.Attached() || app.Current == 0 || app.Stops(v.Process) {
+	var running []cluster.ProcessType
+	for _, a := range v.Attachments() {
+		if app.Current != 0 && !app.Stops(a.Process) {
+			running = append(running, a.Process)
+		}
+	}
+	if err != nil || len(running) == 0 {
 		return Outcome{}, err
 	}
-	changeVolume(d, c.App, c.To, func(to *cluster.Volume) { to.Resumes = v.Process })
-	return Stop{By: c.By, App: c.App, Types: []cluster.ProcessType{v.Process}}.apply(d)
+	changeVolume(d, c.App, c.To, func(to *cluster.Volume) {
+		to.Resumes, to.AlsoResumes = running[0], append(to.AlsoResumes, running[1:]...)
+	})
+	return Stop{By: c.By, App: c.App, Types: running}.apply(d)
 }
 
-// resume starts the process type that was stopped for a move into v.
+// resume starts the process types that were stopped for a move into v.
 func (b By) resume(d *cluster.Draft, v *cluster.Volume) {
 	if v.Resumes != "" {
-		// Stop changes nothing if it fails: the app is gone, or the process type was started meanwhile.
-		_, _ = Stop{By: b, App: v.App, Types: []cluster.ProcessType{v.Resumes}, Start: true}.apply(d)
+		// Stop changes nothing if it fails: the app is gone, or the process types were started meanwhile.
+		_, _ = Stop{By: b, App: v.App, Types: append([]cluster.ProcessType{v.Resumes}, v.AlsoResumes...), Start: true}.apply(d)
 	}
 }
 
@@ -108,7 +111,9 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("volume_exists", "the copy was aborted").
 			Because("another volume is now named %s", c.Name)
 	}
-	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Incomplete, v.Written, v.Resumes = false, true, "" })
+	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) {
+		v.Incomplete, v.Written, v.Resumes, v.AlsoResumes = false, true, "", nil
+	})
 	c.resume(d, v)
 	if c.Replaces == "" {
 		return Outcome{}, nil
@@ -249,7 +254,7 @@ func discard(d *cluster.Draft, found *cluster.Volume) {
 		return
 	}
 	v := *found
-	v.Destroyed, v.Copy, v.Resumes = true, nil, ""
+	v.Destroyed, v.Copy, v.Resumes, v.AlsoResumes = true, nil, "", nil
 	v.SetAttachments()
 	d.PutVolume(v)
 }
