@@ -200,7 +200,11 @@ func TestFaultPostGIS(t *testing.T) {
 	h.must(h.home, "databases", "backup", "db")
 	notes := h.dumpFile("create extension if not exists vector with schema public; create table notes (v public.vector(3));\n")
 	h.fails("--extensions pgvector", "databases", "import", "db", notes)
-	h.must(h.home, "databases", "upgrade", "db", "--extensions", "postgis,pgvector")
+	install := h.command(t.Context(), h.bin, "databases", "upgrade", "db", "--extensions", "postgis,pgvector") // it takes minutes
+	install.Dir, install.Env = h.home, h.env()
+	if said, err := install.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, said)
+	}
 	h.must(h.home, "databases", "import", "db", notes)
 	h.sql("db", `create extension postgis; create table places (at geography); insert into places values ('POINT(0 0)');
 		create index on places using gist (at); insert into spatial_ref_sys (srid, auth_name) values (990000, 'mine')`)
@@ -302,7 +306,7 @@ func TestFaultDatabasesOfAReleasedVersion(t *testing.T) {
 	for kind, sql := range kinds {
 		app := "on-" + kind
 		h.must(h.home, "apps", "create", app, "--no-remote")
-		h.must(h.home, "databases", "backup", kind)
+		h.prints("the backup is stored", "databases", "backup", kind) // once it has restarted
 		contains(t, "the database", h.told("databases", "info", kind), "paas databases upgrade "+kind)
 		h.fails("paas databases upgrade", "link", app, kind, "--databases", "queue")
 		h.must(h.home, "databases", "upgrade", kind)

@@ -248,13 +248,18 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 	if app.Service != nil { // its standby's process type is idle on purpose
 		return res, nil
 	}
-	for _, t := range idleTypes(d.Store.State(), j.App, res.Release, app.Current) {
-		r.Warn(fmt.Sprintf("%s has no replicas yet; start one: paas scale %s=1 -a %s", t, t, j.App))
+	warnAboutReplicas(d.Store.State(), r, app, res.Release)
+	return res, nil
+}
+
+// warnAboutReplicas warns if release v of app has too few replicas to run, or too many for a database.
+func warnAboutReplicas(st *cluster.State, r *control.Report, app *cluster.App, v cluster.ReleaseVersion) {
+	for _, t := range idleTypes(st, app.Name, v, app.Current) {
+		r.Warn(fmt.Sprintf("%s has no replicas yet; start one: paas scale %s=1 -a %s", t, t, app.Name))
 	}
-	for _, text := range services.ConnectionWarnings(d.Store.State(), j.App) {
+	for _, text := range services.ConnectionWarnings(st, app.Name) {
 		r.Warn(text)
 	}
-	return res, nil
 }
 
 // makeRelease builds and creates the release, unless its image serves already. Between the two no release names
