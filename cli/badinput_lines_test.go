@@ -239,6 +239,8 @@ var grammars = map[string]func(string) error{
 	"git-credential argument 0": anything, // git may learn new words: a helper ignores those that it does not know
 	"git-hook argument 0":       anything, // git runs it, with no terminal to say anything on
 	"__complete argument 0":     anything,
+
+	"databases create --connections": func(v string) error { _, err := strconv.ParseUint(v, 0, 8); return err },
 }
 
 func anything(string) error { return nil }
