@@ -143,12 +143,12 @@ func TestFaultPostgresDatabases(t *testing.T) {
 
 	h.sql("db", "create database seventh")
 	h.fails("it has 7 databases", "databases", "upgrade", "db", "--version", "18")
-	h.sql("db", "drop database seventh")
+	h.must(h.home, "databases", "psql", "db", "--", "-c", "drop database seventh", "-c", "drop database imported")
 	h.must(h.home, "databases", "upgrade", "db", "--version", "18")
 	h.fails("the schema cannot change", "databases", "psql", "db", "--", "-d", "app_queue", "-c", "create table more ()")
 	h.fails("--finish", "link", "client", "db", "--databases", "more")
 	h.sql("db", "create database late")
-	h.fails("databases", "databases", "upgrade", "db", "--switch")
+	h.fails("late was created during the upgrade", "databases", "upgrade", "db", "--switch")
 	h.sql("db", "drop database late")
 	for i, version := range []string{"18", "17", "18"} {
 		inEach("insert into jobs (v) values ('[3,4]')")
@@ -228,12 +228,20 @@ func TestFaultPostGIS(t *testing.T) {
 
 	// The test image of Postgres 18 has no package of PostGIS.
 	h.fails("postgis", "databases", "upgrade", "db", "--version", "18")
-	h.must(h.home, "databases", "create", "postgres", "next", "--version", "18", "--plan", "tiny")
-	h.fails("postgis", "databases", "upgrade", "next", "--extensions", "postgis")
-	if info := h.told("databases", "info", "next"); strings.Contains(info, "postgis") {
+}
+
+// TestFaultMissingExtensionPackage asks for PostGIS on Postgres 18, whose test image has no package of it.
+func TestFaultMissingExtensionPackage(t *testing.T) {
+	h := newServiceHost(t)
+	h.must(h.home, "databases", "create", "postgres", "db", "--version", "18", "--plan", "tiny")
+	said, errs, code := h.paas(h.home, "databases", "upgrade", "db", "--extensions", "postgis")
+	if said += errs; code == 0 || !strings.Contains(said, "postgresql-18-postgis-3") || strings.Contains(said, "push again") {
+		t.Errorf("exit %d\n%s", code, said)
+	}
+	if info := h.told("databases", "info", "db"); strings.Contains(info, "postgis") {
 		t.Errorf("a failed build has changed the database:\n%s", info)
 	}
-	works("db", "app")
+	h.equal("the database", h.sql("db", "select 7"), "7")
 }
 
 // TestFaultConnectionsAndJDBC checks the warning about the connection limit, and the variables for Java.

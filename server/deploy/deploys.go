@@ -268,7 +268,7 @@ func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, ap
 	id, made, err := d.build(ctx, r, j, app, dir)
 	res.Build = id
 	if err != nil {
-		return err
+		return explainServiceBuild(j, err)
 	}
 	made.Processes = storableTraffic(d.Store.State(), r, made.Processes)
 	addJDBCDefault(d.Store.State(), r, app, made)

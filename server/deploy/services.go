@@ -3,6 +3,7 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -82,6 +83,15 @@ func ServiceJob(name cluster.AppName, recipe *services.Recipe, service cluster.S
 		return os.WriteFile(filepath.Join(dir, "Dockerfile"), []byte(text), 0o600)
 	}
 	return j
+}
+
+// explainServiceBuild replaces the hint of a failed build, because a service has no source that a user could fix.
+func explainServiceBuild(j Job, err error) error {
+	e, ok := errors.AsType[*cluster.Error](err)
+	if !ok || j.Plan == nil || j.Unpack == nil || e.Kind != cluster.KindBuildFailed || cancelled(err) {
+		return err
+	}
+	return e.WithHint("see the output above; to install extensions, builds must reach apt.postgresql.org and deb.debian.org")
 }
 
 // ExtendService restarts a service on the latest image of its version, with further extensions. It records them only
