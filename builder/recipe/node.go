@@ -211,7 +211,7 @@ func (n *nodeApp) planPrisma(p packageJSON) {
 	}
 	scripts := p.commandsOf("npm run postinstall; npm run prepare; " + strings.Join(n.build, "; "))
 	generates := slices.ContainsFunc(scripts, func(c string) bool { return strings.HasPrefix(c, "prisma generate") })
-	schema := slices.ContainsFunc([]string{"prisma/schema.prisma", "schema.prisma", "prisma.config.ts"},
+	schema := slices.ContainsFunc([]string{"prisma/schema.prisma", "schema.prisma", "prisma.config.ts", "prisma7.config.ts"},
 		func(name string) bool { return detect.IsFile(n.src, name) }) || detect.IsDir(n.src, "prisma/schema")
 	if generates || !schema || !n.install || !p.has("prisma") {
 		return

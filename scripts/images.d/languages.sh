@@ -29,7 +29,7 @@ D
 }
 
 # RubyGems may be out of reach, so both images have Debian's gems. Bundler looks for gems in
-# BUNDLE_PATH alone, so they are linked into it.
+# BUNDLE_PATH alone, so they are linked into it, and Ruby's default gems are registered there.
 make_ruby() {
   keep ruby:3.4 && return
   make_trixie
@@ -40,6 +40,9 @@ RUN to=/usr/local/bundle/ruby/\$(ruby -e 'print RbConfig::CONFIG["ruby_version"]
  && for from in /usr/lib/ruby/gems/* /usr/share/rubygems-integration/* /usr/lib/*/rubygems-integration/* /var/lib/gems/*; do \\
       [ ! -d "\$from" ] || cp -rs --update=none "\$from/." "\$to/"; done \\
  && for spec in "\$to"/specifications/*.gemspec; do mkdir -p "\$to/gems/\$(basename "\$spec" .gemspec)"; done
+RUN cd /usr/local/bundle/ruby/* && ruby -rfileutils -e 'Dir[Gem.default_specifications_dir + "/*"].each { |file| \\
+      spec = Gem::Specification.load(file); spec.extensions = []; FileUtils.mkdir_p("gems/" + spec.full_name); \\
+      to = "specifications/" + spec.spec_name; File.write(to, spec.to_ruby) unless spec.name == "bundler" || File.exist?(to) }'
 ENV BUNDLE_SILENCE_ROOT_WARNING=1 LANG=C.UTF-8 GEM_HOME=/usr/local/bundle BUNDLE_APP_CONFIG=/usr/local/bundle
 CMD ["irb"]
 D

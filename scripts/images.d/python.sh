@@ -23,7 +23,7 @@ import importlib.metadata, re, sys, zipfile
 for dist in importlib.metadata.distributions():
     name = re.sub(r"[-.]", "_", dist.name)
     files = [f for f in dist.files or [] if f.parts[0] != ".." and f.suffix != ".pyc" and f.locate().is_file()]
-    if any(f.name == "WHEEL" for f in files):
+    if dist.read_text("WHEEL"):
         with zipfile.ZipFile(f"{sys.argv[1]}/{name}-{dist.version}-py3-none-any.whl", "w", strict_timestamps=False) as wheel:
             for f in files:
                 if f.name not in ("direct_url.json", "INSTALLER", "REQUESTED"):
@@ -43,11 +43,13 @@ RUN $(apt_install ca-certificates)
 COPY local /usr/local
 CMD ["python3"]
 D
-  make_wheels django flask fastapi-core gunicorn uvicorn setuptools wheel
+  make_wheels django flask fastapi-core gunicorn uvicorn
   build python:3.14 <<'D'
 FROM paas-test/buildpack-deps
 COPY --from=python:3.14-slim /usr/local /usr/local
 COPY wheels /wheels
+RUN apt-get update -qq && apt-get download -qq python3-setuptools-whl && dpkg -x python3-setuptools-whl*.deb /tmp/x \
+ && mv /tmp/x/usr/share/python-wheels/* /wheels && rm -rf /tmp/x python3-setuptools-whl*.deb /var/lib/apt/lists/*
 ENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels PIP_DISABLE_PIP_VERSION_CHECK=1
 CMD ["python3"]
 D

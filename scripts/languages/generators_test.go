@@ -68,7 +68,7 @@ var nuxtStarter = map[string]string{
 const nestWithPrisma = "npx --yes @nestjs/cli@latest new site --skip-install --skip-git -p npm </dev/null" + fromSite + `
 npm install --ignore-scripts @prisma/client @prisma/adapter-pg
 npm install --ignore-scripts --save-dev prisma dotenv
-npx prisma init --datasource-provider postgresql --output ../src/generated/prisma
+npx prisma init --no-skills --datasource-provider postgresql --output ../src/generated/prisma
 grep -q '"type": "module"' package.json || sed -i '/^generator/a moduleFormat = "cjs"' prisma/schema.prisma
 printf 'model Visit {\n  id Int @id @default(autoincrement())\n}\n' >>prisma/schema.prisma
 sed -i -e "1i import { Visits } from './visits.js';" -e 's/controllers: \[/&Visits, /' src/app.module.ts
