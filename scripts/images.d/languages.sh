@@ -43,6 +43,8 @@ RUN to=/usr/local/bundle/ruby/\$(ruby -e 'print RbConfig::CONFIG["ruby_version"]
 RUN cd /usr/local/bundle/ruby/* && ruby -rfileutils -e 'Dir[Gem.default_specifications_dir + "/*"].each { |file| \\
       spec = Gem::Specification.load(file); spec.extensions = []; FileUtils.mkdir_p("gems/" + spec.full_name); \\
       to = "specifications/" + spec.spec_name; File.write(to, spec.to_ruby) unless spec.name == "bundler" || File.exist?(to) }'
+# Debian leaves out the executable of Bootsnap.
+RUN printf '#!/usr/bin/env ruby\nrequire "bootsnap/cli"\nexit Bootsnap::CLI.new(ARGV).run\n' >/usr/local/bin/bootsnap && chmod 755 /usr/local/bin/bootsnap
 ENV BUNDLE_SILENCE_ROOT_WARNING=1 LANG=C.UTF-8 GEM_HOME=/usr/local/bundle BUNDLE_APP_CONFIG=/usr/local/bundle
 CMD ["irb"]
 D

@@ -21,13 +21,20 @@ make_wheels() {
   "$work/wheels/bin/python" - "$work/ctx/wheels" <<'P'
 import importlib.metadata, re, sys, zipfile
 for dist in importlib.metadata.distributions():
-    name = re.sub(r"[-.]", "_", dist.name)
-    files = [f for f in dist.files or [] if f.parts[0] != ".." and f.suffix != ".pyc" and f.locate().is_file()]
+    name = re.sub(r"[-.]", "_", dist.name) + "-" + dist.version
+    root = dist.locate_file("")
     if dist.read_text("WHEEL"):
-        with zipfile.ZipFile(f"{sys.argv[1]}/{name}-{dist.version}-py3-none-any.whl", "w", strict_timestamps=False) as wheel:
-            for f in files:
-                if f.name not in ("direct_url.json", "INSTALLER", "REQUESTED"):
-                    wheel.write(f.locate(), str(f))
+        files = [root / f for f in dist.files if f.parts[0] != ".." and not f.parts[0].endswith(".dist-info")]
+    else:  # setuptools is installed as an egg
+        files = [f for top in dist.read_text("top_level.txt").split() for f in (root / top).rglob("*")] + list(root.glob("distutils*.pth"))
+    with zipfile.ZipFile(f"{sys.argv[1]}/{name}-py3-none-any.whl", "w", strict_timestamps=False) as wheel:
+        for f in files:
+            if f.is_file() and f.suffix != ".pyc":
+                wheel.write(f, f.relative_to(root))
+        for file, text in {"METADATA": dist.read_text("METADATA") or dist.read_text("PKG-INFO"), "RECORD": "",
+                           "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+                           "entry_points.txt": dist.read_text("entry_points.txt") or ""}.items():
+            wheel.writestr(f"{name}.dist-info/{file}", text)
 P
   rm -rf "$work/wheels"
 }
@@ -43,13 +50,11 @@ RUN $(apt_install ca-certificates)
 COPY local /usr/local
 CMD ["python3"]
 D
-  make_wheels django flask fastapi-core gunicorn uvicorn
+  make_wheels django flask fastapi-core gunicorn uvicorn setuptools
   build python:3.14 <<'D'
 FROM paas-test/buildpack-deps
 COPY --from=python:3.14-slim /usr/local /usr/local
 COPY wheels /wheels
-RUN apt-get update -qq && apt-get download -qq python3-setuptools-whl && dpkg -x python3-setuptools-whl*.deb /tmp/x \
- && mv /tmp/x/usr/share/python-wheels/* /wheels && rm -rf /tmp/x python3-setuptools-whl*.deb /var/lib/apt/lists/*
 ENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels PIP_DISABLE_PIP_VERSION_CHECK=1
 CMD ["python3"]
 D
