@@ -66,11 +66,11 @@ func djangoWeb(src source, manage string, has func(string) bool) []string {
 }
 
 // gunicorn returns the command that serves a WSGI app. An app that does not list gunicorn was developed on a server with
-// threads, and gets them here too.
+// threads, and gets them here too. Threaded workers would wait for idle connections before they stop.
 func gunicorn(app string, has func(string) bool) string {
 	command := "gunicorn " + app + " --bind 0.0.0.0:$PORT"
 	if !has("gunicorn") {
-		command += " --threads 8"
+		command += " --threads 8 --keep-alive 0"
 	}
 	return command
 }

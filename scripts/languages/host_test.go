@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,6 +24,8 @@ type host struct {
 	client       *http.Client
 }
 
+var keptVolumeRE = regexp.MustCompile(`docker volume rm (\S+)`)
+
 // startHost starts a host, and purges it when the test ends.
 func startHost(t *testing.T) *host {
 	t.Helper()
@@ -31,7 +34,12 @@ func startHost(t *testing.T) *host {
 		t.Fatal("PAAS_BINARY names no binary; run: make generators")
 	}
 	data, https := filepath.Join(h.home, "data"), freeAddress(t)
-	t.Cleanup(func() { h.run(t, h.home, h.binary, "down", "--purge", "--yes", "--data", data) })
+	t.Cleanup(func() {
+		out := h.run(t, h.home, h.binary, "down", "--purge", "--yes", "--data", data)
+		for _, m := range keptVolumeRE.FindAllStringSubmatch(out, -1) {
+			docker(t, "volume", "rm", m[1])
+		}
+	})
 	h.run(t, h.home, h.binary, "up", "--detach", "--data", data, "--http", freeAddress(t), "--https", https,
 		"--listen", freeAddress(t), "--build-network", "host")
 	pool := x509.NewCertPool()
