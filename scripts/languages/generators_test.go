@@ -51,7 +51,7 @@ func generatedApps() map[string]generated {
 		// Debian has no gems of Hotwire, import maps, RuboCop and Brakeman.
 		"rails": {app: app{image: "ruby:3.3", prepare: railsNew + " --skip-docker" + fromRails, path: "/up", want: "green"}},
 		"rails-dockerfile": {app: app{image: "ruby:3.3", prepare: railsNew + fromRails, path: "/up", want: "green",
-			config: map[string]string{"SECRET_KEY_BASE": strings.Repeat("k", 64)}}},
+			config: map[string]string{"SECRET_KEY_BASE": strings.Repeat("k", 64)}}, needs: "docker.io"},
 	}
 }
 
