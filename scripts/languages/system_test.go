@@ -73,7 +73,7 @@ func TestDockerSystem(t *testing.T) {
 	})
 }
 
-// TestDockerNodeStart covers the ways in which package.json says what to start.
+// TestDockerNodeStart covers the start commands of package.json.
 func TestDockerNodeStart(t *testing.T) {
 	const typed = "import http from 'node:http'\nconst text: string = 'hello from TypeScript'\n" +
 		"http.createServer((q, s) => s.end(text)).listen(process.env.PORT)\nprocess.on('SIGTERM', () => process.exit(0))\n"
