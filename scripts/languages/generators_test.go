@@ -51,7 +51,7 @@ func generatedApps() map[string]generated {
 		// Debian has no gems of Hotwire, import maps, RuboCop and Brakeman.
 		"rails": {app: app{image: "ruby:3.3", prepare: railsNew + " --skip-docker" + fromRails, path: "/up", want: "green"}},
 		"rails-dockerfile": {app: app{image: "ruby:3.3", prepare: railsNew + fromRails, path: "/up", want: "green",
-			config: map[string]string{"SECRET_KEY_BASE": strings.Repeat("k", 64)}}},
+			config: map[string]string{"SECRET_KEY_BASE": strings.Repeat("k", 64)}}, needs: "docker.io"},
 	}
 }
 
@@ -68,7 +68,7 @@ var nuxtStarter = map[string]string{
 const nestWithPrisma = "npx --yes @nestjs/cli@latest new site --skip-install --skip-git -p npm </dev/null" + fromSite + `
 npm install --ignore-scripts @prisma/client @prisma/adapter-pg
 npm install --ignore-scripts --save-dev prisma dotenv
-npx prisma init --datasource-provider postgresql --output ../src/generated/prisma
+npx prisma init --no-skills --datasource-provider postgresql --output ../src/generated/prisma
 grep -q '"type": "module"' package.json || sed -i '/^generator/a moduleFormat = "cjs"' prisma/schema.prisma
 printf 'model Visit {\n  id Int @id @default(autoincrement())\n}\n' >>prisma/schema.prisma
 sed -i -e "1i import { Visits } from './visits.js';" -e 's/controllers: \[/&Visits, /' src/app.module.ts
