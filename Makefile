@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -96,12 +96,17 @@ TELLING = npm_workspaces|postinstall_reads_the_app|pnpm_workspaces|build_sees_th
 
 docker-test: ## tests of the edges, on the real engine
 	go test -tags docker -timeout 20m -run Docker ./agent ./builder
-	go test -tags docker -timeout 20m -run 'Docker(Node|FrontEnds|Python|Go)/($(TELLING))$$' ./scripts/languages
+	go test -tags docker -timeout 20m -run 'Docker(Node|FrontEnds|Python|Go)/($(TELLING))$$|DockerImagesMatch' ./scripts/languages
 	go test -tags docker -timeout 20m -p 1 -run Docker ./cli ./builder/cgroup ./agent/engine # alone: the limits of builds and the firewalls hold for the whole engine
 
 languages: build ## apps of every language that paas writes Dockerfiles for, on base images of Debian's and conda-forge's packages; needs micromamba, takes long
 	@scripts/images all languages
 	PAAS_LANGUAGES_TABLE=1 PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker -count=1 -timeout 90m -v ./scripts/languages
+	go test -tags docker -count=1 -run Docker ./builder/recipe
+
+generators: build ## apps of the frameworks' own generators, deployed with git push; needs micromamba, takes long
+	@scripts/images all postgres newnode django ruby
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,generators -count=1 -timeout 60m -run Generators -v ./scripts/languages
 
 e2e: build ## the whole life of apps, through the command line
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 25m ./scripts/e2e
@@ -133,9 +138,9 @@ TSC = scripts/dashboard/node_modules/.bin/tsc
 STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
 check: ## formatting, vet, the types for all TARGETS, and staticcheck; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
-	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop ./...
+	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop,generators ./...
 	$(FEWER_GCS) nice -n 19 go run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop ./...
+	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop,generators ./...
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 
 FUZZTIME ?= 20s

@@ -152,7 +152,7 @@ func (j *job) pullMissing(ctx context.Context, ref string, err error) (detect.Im
 }
 
 // fetchBase makes sure that the engine has a base image that the app may use. One from a registry is pulled again
-// after baseAge, or when the request says so; one that was built or loaded here is its owner's to renew.
+// after baseAge, or on request; one that was built or loaded locally is never replaced.
 func (j *job) fetchBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
 	local, err := j.localImage(ctx, ref)
 	if err != nil || local.ID == "" {

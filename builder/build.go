@@ -119,14 +119,21 @@ func (j *job) buildFailed(e *engineError) error {
 	}
 	reason := plain.Line(strings.ReplaceAll(plainBuildError(e.text), "\n", "; "))
 	j.out.lineOnce(" !     ", reason)
-	hint := "see the build output above; fix the error, commit and push again"
+	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint(j.buildHint(e)).Wrap(e)
+}
+
+// buildHint returns the advice for a failed build, whose cause may not be in the app.
+func (j *job) buildHint(e *engineError) string {
+	if !stepEndedRE().MatchString(e.text) && strings.Contains(e.text, "docker/dockerfile") {
+		return "Docker cannot pull the image in the Dockerfile's # syntax line; try again later, or remove the line"
+	}
 	for _, host := range j.req.LinkHosts {
 		if strings.Contains(j.out.recent(), host) {
-			hint = "builds cannot connect to linked apps and databases such as " + host +
+			return "builds cannot connect to linked apps and databases such as " + host +
 				"; move that step to the release command: paas help release command"
 		}
 	}
-	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint(hint).Wrap(e)
+	return "see the build output above; fix the error, commit and push again"
 }
 
 func (j *job) run(ctx context.Context) (*Result, error) {

@@ -60,8 +60,8 @@ func (p *pass) makeWay(g *group) {
 	}
 }
 
-// waitForPredecessor is for a slot that stays empty until somebody else ended. That it
-// could not be filled then either is worth telling.
+// waitForPredecessor leaves a slot empty until its old replica has ended. It reports a slot that no node could take even
+// then.
 func (p *pass) waitForPredecessor(v *appView, g *group, slot int) {
 	if reasons := p.world.explain(g); len(reasons) > 0 {
 		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{App: v.app.Name, Type: g.typ, Slot: slot, Reasons: reasons})

@@ -31,7 +31,7 @@ type demand struct {
 	arch     string
 	variants []cluster.Image // the image for further architectures
 	pin      cluster.NodeID  // where the data of its volumes is; "" is anywhere
-	pinned   string          // that, for people
+	pinned   string          // describes pin for users
 	where    []cluster.Constraint
 }
 

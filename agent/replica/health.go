@@ -22,8 +22,8 @@ const (
 	settleTime = time.Second
 )
 
-// prober makes one check of a replica, which runs as p says, at address. An HTTP request
-// names host, or the address if that is "". Its errors are for people.
+// prober runs p's health check once against address. host is the Host header; "" means the address. Its errors are
+// shown to users.
 type prober func(ctx context.Context, p cluster.Process, address string, host cluster.Hostname) error
 
 // probeHosts makes one check. An app may accept only some of its names, so if it refuses one, the others are tried,

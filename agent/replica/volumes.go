@@ -16,8 +16,8 @@ import (
 // The agent's half of a volume's fence. The scheduler places no second replica
 // while the first may be alive; but what its state has forgotten, the replica of an
 // app that was destroyed while this node was cut off, may run here all the same. So
-// nobody starts with a volume before everybody else who has it has ended, except
-// the other process types that share it.
+// a replica starts only after all other users of its volumes have ended, except
+// the process types that share them.
 //
 // The end of a session ends nobody. It looks the same whether this node is cut off
 // or all servers are dead, and then apps have to go on serving; and since the data
