@@ -39,14 +39,10 @@ func (p *phpApp) readArguments(src source, words []string) error {
 					WithHint("use only letters, digits, dots, dashes and underscores in its name")
 			}
 		case len(word) == 2 && strings.Contains("CcFfilp", word[1:]) && len(words) > 1:
-			if err := p.applyFlag(src, word, words[1]); err != nil {
-				return err
-			}
+			p.applyFlag(src, word, words[1])
 			words = words[1:]
 		case len(word) > 2 && strings.Contains("CcFfilp", word[1:2]):
-			if err := p.applyFlag(src, word[:2], word[2:]); err != nil {
-				return err
-			}
+			p.applyFlag(src, word[:2], word[2:])
 		default:
 			p.warnings = append(p.warnings, fmt.Sprintf("%s: %s is ignored", path.Base(p.heroku), word))
 		}
@@ -54,15 +50,13 @@ func (p *phpApp) readArguments(src source, words []string) error {
 	return nil
 }
 
-// applyFlag applies a flag of Heroku's launcher, or warns. It refuses web server settings that it cannot apply, because
-// they may hide files.
-func (p *phpApp) applyFlag(src source, flag, value string) error {
+// applyFlag applies a flag of Heroku's launcher, or warns.
+func (p *phpApp) applyFlag(src source, flag, value string) {
 	what, file := path.Base(p.heroku)+" "+flag+" "+value, path.Clean(value)
 	switch {
 	case flag == "-c" || flag == "-C" && strings.HasSuffix(p.heroku, "nginx"):
-		return detect.Failed(detect.ProcFile, "cannot apply %s", what).
-			Because("paas serves PHP with its own Apache settings, and dropping the file's rules could expose private files").
-			WithHint("move the rules to .htaccess and remove " + flag + " " + value + ", or add a Dockerfile")
+		p.warnings = append(p.warnings, what+" is ignored, so files that it hides may be public: "+
+			"move its rules to .htaccess, or add a Dockerfile")
 	case flag == "-F" || flag == "-f":
 		p.warnings = append(p.warnings, what+" is ignored because PHP runs in Apache, without FPM: put PHP settings in .user.ini")
 	case flag == "-l":
@@ -70,14 +64,12 @@ func (p *phpApp) applyFlag(src source, flag, value string) error {
 	case flag == "-p":
 		p.warnings = append(p.warnings, what+" is ignored: Apache listens on $PORT")
 	case !plainPathRE().MatchString(file) || !detect.IsFile(src, file):
-		return detect.Failed(detect.ProcFile, "cannot apply %s", what).Because("%s is not in the source tree", value).
-			WithHint("commit the file, or remove " + flag + " " + value)
+		p.warnings = append(p.warnings, what+" is ignored: the file is not in the source tree")
 	case flag == "-i":
 		p.ini, p.notes = append(p.ini, file), append(p.notes, file+" is added to PHP's settings")
 	default:
 		p.include, p.notes = file, append(p.notes, file+" is added to Apache's settings")
 	}
-	return nil
 }
 
 // planUserINI applies the .user.ini of the document root to the whole app. Apache's PHP module does not read these

@@ -178,16 +178,14 @@ func TestPHPSettings(t *testing.T) {
 			"COPY php.ini $PHP_INI_DIR/conf.d/zz-app-1.ini\nCOPY public/.user.ini", "warning: public/admin/.user.ini is ignored"}},
 		"named": {app("heroku-php-nginx -v -F fpm.conf -l a.log public"),
 			[]string{"DocumentRoot /app/public", "-v is ignored", "-F fpm.conf is ignored", "-l a.log is ignored", "in place of nginx"}},
-		"8.1": {requires("8.1", `"ext-ftp": "*"`), []string{"$(nproc) opcache\n"}},
+		"rules for nginx": {app("heroku-php-nginx -C a.conf -i php.ini public/"), []string{"-C a.conf is ignored, so files that it hides may be public"}},
+		"whole config":    {app("heroku-php-apache2 -c a.conf"), []string{"-c a.conf is ignored"}},
+		"missing file":    {app("heroku-php-apache2 -i other.ini"), []string{"other.ini is ignored: the file is not in the source tree"}},
+		"8.1":             {requires("8.1", `"ext-ftp": "*"`), []string{"$(nproc) opcache\n"}},
 		"8.4": {requires("8.4", `"ext-ftp": "*", "ext-mbstring": "*", "ext-mongodb": "^1.17", "ext-redis": "*"`),
 			[]string{"$(nproc) ftp \\", "pecl install mongodb-1.21.0 ", "pecl install redis "}},
 		"8.5": {requires("8.5", `"ext-igbinary": "*"`), []string{"pecl install igbinary-3.2.17RC1"}},
 		"8.6": {requires("8.6", `"ext-redis": "*"`), []string{"libonig-dev", "$(nproc) mbstring", "pie install --no-interaction phpredis/phpredis", "!pecl"}},
-	})
-	refusals(t, map[string]refused{
-		"rules for nginx": {app("heroku-php-nginx -C a.conf -i php.ini public/"), []string{"-C a.conf", ".htaccess"}},
-		"whole config":    {app("heroku-php-apache2 -c a.conf"), []string{"-c a.conf"}},
-		"missing file":    {app("heroku-php-apache2 -i other.ini"), []string{"other.ini is not in the source tree"}},
 	})
 }
 
@@ -209,7 +207,7 @@ func TestEveryLanguageGetsSystemPackagesAndProfile(t *testing.T) {
 		r := plan(t, files)
 		stages := strings.Split(r.Dockerfile(Options{Base: r.Bases[0]}), "\nFROM ")
 		last := stages[len(stages)-1]
-		const packages = "ffmpeg jq libvips-dev"
+		const packages = "ffmpeg jq \\\n    $(for p in libvips-dev;"
 		if !strings.Contains(stages[0], packages) || !strings.Contains(last, packages) && name != "php" ||
 			!strings.Contains(last, `ENTRYPOINT ["`+detect.ProfileEntrypoint) || !strings.Contains(last, "\nCMD ") {
 			t.Errorf("%s: %s", name, strings.Join(stages, "\nFROM "))

@@ -10,6 +10,7 @@ import (
 // system is what an app asks of the operating system, in any language.
 type system struct {
 	packages []string // from the Aptfile and paas.toml; installed for the build and for the app
+	optional []string // those of packages that only the Aptfile has
 	profiles []string // .profile and .profile.d, where they exist
 }
 
@@ -18,6 +19,9 @@ func readSystem(src source) (s system, warnings []string, err error) {
 	if s.packages, warnings, err = src.settings.Packages(src); err != nil {
 		return s, nil, err
 	}
+	s.optional = slices.DeleteFunc(slices.Clone(s.packages), func(name string) bool {
+		return slices.Contains(src.settings.Manifest.Build.Packages, name)
+	})
 	if detect.IsFile(src, ".profile") {
 		s.profiles = append(s.profiles, ".profile")
 	}
@@ -50,10 +54,26 @@ func packagesStep(names []string) string {
 // fromWithPackages begins a stage, and installs the given packages and the app's own.
 func (d *dockerfile) fromWithPackages(image, name string, packages ...string) {
 	d.from(image, name)
-	packages = slices.Concat(packages, d.system.packages)
-	if slices.Sort(packages); len(packages) > 0 {
-		d.run(packagesStep(slices.Compact(packages)))
+	packages = slices.Clone(packages)
+	for _, name := range d.system.packages {
+		if !slices.Contains(d.system.optional, name) {
+			packages = append(packages, name)
+		}
 	}
+	slices.Sort(packages)
+	if packages = slices.Compact(packages); len(d.system.optional) > 0 {
+		packages = append(packages, ifAvailable(d.system.optional))
+	}
+	if len(packages) > 0 {
+		d.run(packagesStep(packages))
+	}
+}
+
+// ifAvailable returns a shell expansion with those packages that can be installed, which warns of the others. An Aptfile
+// is written for Heroku's Ubuntu, and the app may not need all of it.
+func ifAvailable(names []string) string {
+	return "\\\n    $(for p in " + strings.Join(names, " ") + `; do apt-get install -s $p >/dev/null 2>&1 && echo $p \
+      || echo "warning: $p of the Aptfile is skipped: the base image has no such package" >&2; done)`
 }
 
 // lastStage begins the stage that the app runs in. It drops the base image's entrypoint and command: Node's entrypoint

@@ -53,7 +53,7 @@ func main() {
 
 // TestDockerSystem covers what apps expect of the system that they run in.
 func TestDockerSystem(t *testing.T) {
-	profile := map[string]string{"Aptfile": "# for JSON\njq\n", ".profile": "export GREETING=\"$FIRST two\"\n",
+	profile := map[string]string{"Aptfile": "# for JSON\njq\nlibjpeg-turbo8\n", ".profile": "export GREETING=\"$FIRST two\"\n",
 		".profile.d/a.sh": "FIRST=one\n"}
 	with := func(files map[string]string) map[string]string { maps.Copy(files, profile); return files }
 	jq := hello("process.env.GREETING + ' ' + require('child_process').execSync('jq -n 1+2')")
