@@ -98,8 +98,8 @@ type Stop struct {
 
 // AdjustProcess changes settings of a process type. Zero fields keep their values.
 type AdjustProcess struct {
-	MemoryBytes int64        `json:"memory_bytes,omitempty" minimum:"0"`
-	CPUMilli    int64        `json:"cpu_milli,omitempty" minimum:"0"`
+	MemoryBytes int64        `json:"memory_bytes,omitempty" minimum:"0" maximum:"4398046511104"`
+	CPUMilli    int64        `json:"cpu_milli,omitempty" minimum:"0" maximum:"1000000"`
 	Check       *AdjustCheck `json:"check,omitempty"`
 }
 
@@ -110,7 +110,7 @@ type AdjustCheck struct {
 	Boot     time.Duration      `json:"boot_ns,omitempty"`
 	Interval time.Duration      `json:"interval_ns,omitempty"`
 	Timeout  time.Duration      `json:"timeout_ns,omitempty"`
-	Failures int                `json:"failures,omitempty"`
+	Failures int                `json:"failures,omitempty" minimum:"0" maximum:"1000"`
 }
 
 type adjustInput struct {

@@ -49,7 +49,7 @@ func (b *Builder) CheckLogin(ctx context.Context, l Login) error {
 		return err
 	}
 	failed = failed.Because("%s", plain.Line(engineText(err)))
-	if classifyPull(err) == pullUnreachable {
+	if failure := classifyPull(err); failure == pullUnreachable || failure == pullNotFound {
 		return failed.WithHint("check the registry's name, and that Docker on the servers can reach it and trusts its certificate")
 	}
 	return failed.WithHint("check the user name and password; many registries need an access token instead of the password")

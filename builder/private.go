@@ -58,12 +58,9 @@ func (p *privateImages) update(change func(grants) bool) error {
 	return identity.WriteFile(p.file, data)
 }
 
-// mayUse reports whether the engine's image for ref is public, or was pulled with one of the app's logins.
+// mayUse reports whether the engine's image for ref is public, or was pulled with the app's login for ref.
 func (j *job) mayUse(ref string, image detect.ImageFacts) (may bool, err error) {
-	fingerprints := []string{""}
-	for _, l := range j.req.Logins {
-		fingerprints = append(fingerprints, j.b.fingerprint(l))
-	}
+	fingerprints := []string{"", j.b.fingerprint(j.loginFor(ref))}
 	err = j.b.private.update(func(all grants) bool {
 		granted, private := all[image.ID]
 		_, pending := all[pendingKey(ref)]

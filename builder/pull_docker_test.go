@@ -118,10 +118,13 @@ func TestDockerPrivateImagesNeedTheAppsLogin(t *testing.T) {
 
 	// The engine has both images now, which must not help another app, with or without the registry.
 	id := dockerCommand(t, "inspect", "-f", "{{.Id}}", ref)
+	elsewhere := p.login()[0]
+	elsewhere.Registry += "/elsewhere"
 	copies := writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY --from=" + tool + " /version /tool\n"})
 	for _, stop := range []func(){func() {}, p.registry.Close} {
 		stop()
-		for _, req := range []Request{{Image: ref}, {Dir: from}, {Dir: copies}, {Image: ref, Logins: []Login{wrong}}} {
+		for _, req := range []Request{{Image: ref}, {Dir: from}, {Dir: copies}, {Image: ref, Logins: []Login{wrong}},
+			{Dir: from, Logins: []Login{elsewhere}}} {
 			req.App = "other"
 			p.fails(req, "image "+p.registry.Host+"/private/")
 		}

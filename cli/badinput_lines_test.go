@@ -102,8 +102,8 @@ var goodLines = map[string][]string{
 	"access": {}, "access list": {}, "access add": {"maria", "--role=viewer"}, "access remove": {"maria"},
 	// The scheme is wrong, so that no line makes a server send anything anywhere.
 	"cache": {}, "cache list": {}, "cache purge": {"/blog/*"},
-	"registry": {}, "registry list": {}, "registry login": {"--username=ci", "registry.example.com"},
-	"registry logout": {"registry.example.com"}, "ps resize": {"--memory=1G", "web"}, "ps check": {"--path=/up", "web"},
+	"registry": {}, "registry list": {}, "registry login": {"registry.example.com", "--username=ci"},
+	"registry logout": {"registry.example.com"}, "ps resize": {"web", "--memory=1G"}, "ps check": {"web", "--path=/up"},
 	"drains": {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"},
 	"drains remove": {"logs"},
 }

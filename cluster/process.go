@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"cmp"
+	"fmt"
+	"strings"
 	"time"
 )
 
@@ -134,3 +136,26 @@ func (s *State) ManualSettingsOf(app *App) map[ProcessType]ManualSettings {
 
 // CommitVariables returns the variables that hold a release's commit: paas's own, Heroku's and Dokku's.
 func CommitVariables() []string { return []string{"PAAS_COMMIT", "SOURCE_VERSION", "GIT_REV"} }
+
+// String describes c with the settings that differ from the defaults: "http /up, boot 2m0s".
+func (c Check) String() string {
+	text := strings.TrimSpace(c.Kind.String() + " " + c.Path)
+	for i, d := range []time.Duration{c.Boot, c.Interval, c.Timeout} {
+		if d != 0 {
+			text += ", " + []string{"boot", "interval", "timeout"}[i] + " " + d.String()
+		}
+	}
+	if c.Failures != 0 {
+		text += fmt.Sprintf(", failures %d", c.Failures)
+	}
+	return text
+}
+
+// Summary describes the settings of p that can be changed by command: "512 MiB, cpu 0.5, check tcp".
+func (p Process) Summary() string {
+	text := fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
+	if p.CPUReserved {
+		text += fmt.Sprintf(", cpu %g", float64(p.CPUMilli)/1000)
+	}
+	return text + ", check " + p.Check.String()
+}

@@ -36,6 +36,15 @@ func Fit(s *cluster.State, app cluster.AppName, quantities map[cluster.ProcessTy
 	return p.plan.Unplaced
 }
 
+// NeverFits returns, node by node, why no node could run a process even if it were empty; nil if one could.
+func NeverFits(s *cluster.State, proc cluster.Process) []string {
+	w := newWorld(s, nil)
+	if d := w.demandOfProcess(proc, ""); w.neverFits(d) {
+		return w.explainEmpty(d)
+	}
+	return nil
+}
+
 // freeExcess gives back what slots that are not wanted any more reserve.
 func (p *pass) freeExcess(v *appView) {
 	for _, g := range v.groups {

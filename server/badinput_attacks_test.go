@@ -67,15 +67,17 @@ var wrong = []string{"null", "true", "0", "-1", "1.5", "1e309", "-92233720368547
 
 // bodies are requests that would work; attacks change one field of one.
 var bodies = map[string]string{
-	"create-app":            `{"name":"extra","deploy_branch":"main"}`,
-	"update-app":            `{"deploy_branch":"trunk","folder":"apps/extra"}`,
-	"rename-app":            `{"name":"renamed"}`,
-	"scale":                 `{"changes":[{"type":"web","quantity":2,"relative":false}]}`,
-	"set-autoscale":         `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
-	"change-traffic":        `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false}`,
-	"set-maintenance":       `{"on":false,"page":"<h1>Back soon</h1>"}`,
-	"restart":               `{"types":["web"]}`,
-	"stop":                  `{"types":["web"],"start":true}`,
+	"create-app":      `{"name":"extra","deploy_branch":"main"}`,
+	"update-app":      `{"deploy_branch":"trunk","folder":"apps/extra"}`,
+	"rename-app":      `{"name":"renamed"}`,
+	"scale":           `{"changes":[{"type":"web","quantity":2,"relative":false}]}`,
+	"set-autoscale":   `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
+	"change-traffic":  `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false}`,
+	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
+	"restart":         `{"types":["web"]}`,
+	"stop":            `{"types":["web"],"start":true}`,
+	"adjust-process": `{"memory_bytes":67108864,"cpu_milli":100,"check":{"kind":"http","path":"/up","boot_ns":1000000000,` +
+		`"interval_ns":1000000000,"timeout_ns":1000000000,"failures":2}}`,
 	"start-run":             `{"command":["ok"],"env":{"LEVEL":"info"}}`,
 	"purge-cache":           `{"paths":["/blog/*"]}`,
 	"change-config":         `{"set":{"KEY":"value"},"unset":["SECRET"]}`,
@@ -91,17 +93,17 @@ var bodies = map[string]string{
 	"backup":                `{"passphrase":"correct horse","images":true}`,
 	"deploy":                `{"image":"busybox:latest","canary":"10%","fresh":false}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
-	"link":                  `{"to":"missing","variable":"API_URL","replace":false}`,
-	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","cache":false,"standby":false,"sync":false,"from":"","to":"2026-01-02T03:04:05Z"}`,
+	"link":                  `{"to":"missing","variable":"API_URL","replace":false,"databases":["queue"]}`,
+	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"from":"","to":"2026-01-02T03:04:05Z"}`,
 	"rotate-password":       `{}`,
 	"change-standby":        `{"action":"off","node":"","accept_loss":false}`,
-	"upgrade-service":       `{"action":"finish","version":"18","name":"next"}`,
+	"upgrade-service":       `{"action":"finish","version":"18","name":"next","extensions":["pgvector"]}`,
 	"back-up-volume":        `{"action":"off"}`,
 	"copy-volume":           `{"action":"clone","name":"copy","node":"","to":"2026-01-02T03:04:05Z"}`,
 	"set-backup-storage":    `{"bucket":{"url":"http://127.0.0.1","key_id":"id","region":"","ca":""},"secret":"hunter2"}`, // without a bucket's name nothing is sent
-	"scale-service":         `{"plan":"tiny"}`,
+	"scale-service":         `{"plan":"tiny","connections":20}`,
 	"create-volume":         `{"name":"data","node":"node-1"}`,
-	"attach-volume":         `{"process":"web","path":"/data"}`,
+	"attach-volume":         `{"process":"web","path":"/data","share":false}`,
 	"adopt-volume":          `{"app":"blog","name":"found","node":"node-1"}`,
 	"accept-volume-loss":    `{"confirm":"data"}`,
 	"update-node":           `{"schedule":"cordoned","set_labels":{"disk":"ssd"},"unset_labels":["old"]}`,
@@ -138,12 +140,14 @@ var bodies = map[string]string{
 	"silence-alerts":     `{"for_ns":3600000000000,"labels":{"node":"h1"},"reason":"the host gets new disks"}`,
 	"test-alert-targets": `{"target":"ops"}`,
 	// Its URL names no host, so that no target is ever there to be told anything.
-	"set-alert-target": `{"kind":"webhook","url":"https://","to":"ops@example.com","from":"ops@example.com","smtp":"mail.example.com:587","user":"paas","password":"secret"}`,
+	"set-alert-target": `{"kind":"webhook","url":"https://","to":"ops@example.com","from":"ops@example.com","smtp":"mail.example.com:587","user":"paas","password":"secret","ca":""}`,
 	// Its address names no host, so that no provider is ever asked anything.
-	"set-provider": `{"issuer":"https://","name":"Example","client_id":"paas","client_secret":"hunter2","ca":"","groups":[{"group":"ops","role":"operator","app":"blog"}],"groups_claim":"groups","default":"viewer","domains":["example.com"],"trust_email":true,"session_ns":3600000000000}`,
+	"set-provider": `{"issuer":"https://","github":false,"scopes":["email"],"name":"Example","client_id":"paas","client_secret":"hunter2","ca":"","groups":[{"group":"ops","role":"operator","app":"blog"}],"groups_claim":"groups","default":"viewer","domains":["example.com"],"trust_email":true,"session_ns":3600000000000}`,
 	// No provider is set, so that none is asked.
 	"begin-sign-in":  `{"redirect":"https://paas.example.com/login/provider/answer"}`,
 	"finish-sign-in": `{"question":"q","code":"c","state":"s","name":"Firefox"}`,
+	// The fake builder rejects this password, and contacts no registry.
+	"add-registry-login": `{"registry":"example.com","app":"blog","username":"ci","password":"wrong"}`,
 	// The scheme is wrong, so that no attack makes the server send anything anywhere.
 	"add-drain": `{"name":"logs","app":"blog","sources":["build"],"url":"none://logs.example.com","headers":{"X-Team":"a"},"ca":""}`,
 }
@@ -253,6 +257,10 @@ func tamed(a *attack) string {
 		return "people may be named so, and passwords are free text"
 	case key == "purge-cache body" && a.value == "json {}", key == "purge-cache body.paths" && a.value == "json []", key == "purge-cache body.paths[0]" && text == "/etc/passwd":
 		return "no path means all, and any path may be an address"
+	case a.name == "adjust-process" && a.field != "body" && (a.value == "json 0" || a.value == "json {}"):
+		return "zero fields keep their values"
+	case key == "adjust-process body.check.path" && (text == "" || a.value == `json ""` || cluster.ValidateCheckPath(text) == nil):
+		return "any path may be checked"
 	case key == "scale body.changes[0].relative" && a.value == "json true":
 		return "it is a truth value"
 	case key == "scale body.changes[0].quantity" && a.value == "json 0":

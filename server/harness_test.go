@@ -389,6 +389,14 @@ func (s *stubImages) Retain(_ context.Context, keep map[cluster.Image]bool) erro
 	return nil
 }
 
+// CheckLogin accepts only the password "right".
+func (*stubImages) CheckLogin(_ context.Context, l builder.Login) error {
+	if l.Password != "right" {
+		return cluster.Conflict("registry_login", "cannot log in to %s", l.Registry).WithHint("check the password")
+	}
+	return nil
+}
+
 // open stands for builder.New.
 func (s *stubImages) open(c builder.Config) (deploy.Images, error) {
 	if s.real != nil {

@@ -211,6 +211,7 @@ viewer cluster: list-alert-targets list-alerts list-certificates list-nodes show
 viewer any: list-apps follow-changes status list-registry-logins list-drains show-cache list-events follow-events metrics get-openapi list-routes get-metrics get-usage list-all-volumes
 viewer any: prometheus-query prometheus-query-form prometheus-query-range prometheus-query-range-form prometheus-series prometheus-series-form
 viewer any: prometheus-labels prometheus-labels-form prometheus-label-values prometheus-metadata
+viewer any: prometheus-exemplars prometheus-exemplars-form prometheus-rules prometheus-buildinfo
 viewer any own: create-login-link whoami logout change-password show-device allow-device list-factors start-codes turn-on-codes turn-off-codes renew-recovery-codes start-passkey add-passkey remove-passkey
 viewer app: show-app list-autoscale show-traffic list-builds show-build list-config list-deployments list-domains git-upload-pack-refs git-upload-pack git-lfs-batch git-lfs-download
 viewer app: list-processes list-releases show-release list-access list-volumes get-volume

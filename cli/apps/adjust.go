@@ -18,7 +18,8 @@ import (
 
 // adjustAbout describes how both commands relate to releases and paas.toml.
 const adjustAbout = "The change is a new release, without a build. Later deployments keep it, unless paas.toml has the\n" +
-	"same setting, and a rollback undoes it. Before the first release, it is saved for that release."
+	"same setting, and a rollback undoes it. Before the first release, it is saved for that release.\n" +
+	"paas ps shows the current settings."
 
 func resizeVerb() *command.Verb {
 	return &command.Verb{Name: "resize", Summary: "change the memory or CPU of a process type", Args: "TYPE",
@@ -84,15 +85,16 @@ func adjustCheck(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	for _, flag := range []string{"boot", "interval", "check-timeout"} {
-		if d := in.Duration(flag); in.IsSet(flag) && (d <= 0 || d > time.Hour) {
-			return cluster.Invalid("process", "--%s must be a duration of at most 1h", flag).WithHint("write it like 30s or 2m")
+		if d := in.Duration(flag); in.IsSet(flag) && (d < 100*time.Millisecond || d > time.Hour) {
+			return cluster.Invalid("process", "--%s must be a duration from 100ms to 1h", flag).WithHint("write it like 30s or 2m")
 		}
 	}
 	if in.IsSet("failures") && (c.Failures < 1 || c.Failures > 1000) {
 		return cluster.Invalid("process", "--failures must be from 1 to 1000")
 	}
 	if c == (api.AdjustCheck{}) {
-		return cluster.Invalid("process", "no setting was given").WithHint("for example: paas ps check web --path /healthz")
+		return cluster.Invalid("process", "no setting was given").
+			WithHint("--timeout limits only the wait; for example: paas ps check web --path /healthz --check-timeout 3s")
 	}
 	return adjust(ctx, in, api.AdjustProcess{Check: &c})
 }

@@ -74,6 +74,11 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 		o.Table(replicaHead, replicaRows(o, list, time.Now()))
 		if o.OutTTY {
 			o.Notef("%s\n", o.ErrStyle.Dim("  scale    "+formation(list)))
+			for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
+				if t != cluster.ProcessRelease {
+					o.Notef("%s\n", o.ErrStyle.Dim(fmt.Sprintf("  %-8s %s", t, api.OneLine(list.Processes[t].Summary()))))
+				}
+			}
 		}
 		if !PrintOperations(o, awaited...) {
 			printStopped(in, list)

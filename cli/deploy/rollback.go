@@ -3,6 +3,8 @@ package deploy
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -90,6 +92,11 @@ func rollbackLines(now, to *cluster.Release) []string {
 		code = "unchanged"
 	}
 	lines = append(lines, "code    "+code)
+	for _, t := range slices.Sorted(maps.Keys(to.Processes)) {
+		if p, ok := now.Processes[t]; ok && p.Summary() != to.Processes[t].Summary() {
+			lines = append(lines, fmt.Sprintf("%-7s %s (now %s)", t, api.OneLine(to.Processes[t].Summary()), api.OneLine(p.Summary())))
+		}
+	}
 	differ := cluster.ConfigDifferences(now.Config, to.Config)
 	if len(differ) == 0 {
 		return append(lines, "config  unchanged")

@@ -3,6 +3,7 @@ package deploy
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"paas/cluster"
 )
@@ -42,5 +43,16 @@ func TestRollbackToAFailedReleaseIsNoQuestion(t *testing.T) {
 		if err := refuseFailed("blog", &cluster.Release{Version: 3, State: state}); err != nil {
 			t.Errorf("a release that is %s: %v", state, err)
 		}
+	}
+}
+
+func TestRollbackShowsChangesOfSizeAndHealthCheck(t *testing.T) {
+	small := cluster.Process{MemoryBytes: 256 << 20}
+	large := small.With(cluster.ManualSettings{MemoryBytes: 1 << 30, CPUMilli: 500,
+		Check: &cluster.Check{Kind: cluster.CheckHTTP, Path: "/up", Boot: time.Minute}})
+	lines := rollbackLines(&cluster.Release{Processes: map[cluster.ProcessType]cluster.Process{"web": large, "worker": small}},
+		&cluster.Release{Processes: map[cluster.ProcessType]cluster.Process{"web": small, "worker": small}})
+	if want := "web     256 MiB, check none (now 1024 MiB, cpu 0.5, check http /up, boot 1m0s)"; len(lines) != 4 || lines[2] != want {
+		t.Errorf("got %q, want %q", lines, want)
 	}
 }

@@ -46,6 +46,7 @@ func TestPrivateImages(t *testing.T) {
 	h.serves("https://shop.localhost/", "first")
 	says("", 1, "it is private", "deploy", "--image", ref, "-a", "other")
 
+	says("", 1, "no node is large enough", "ps", "resize", "web", "--memory", "3T", "-a", "shop")
 	says("", 0, "v2", "ps", "check", "web", "--path", "/index.html", "-a", "shop")
 	push("second")
 	h.must(dir, deploy...)

@@ -3,9 +3,11 @@ package apps
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/store/command"
 )
 
@@ -19,6 +21,10 @@ func (s *processService) AdjustProcess(
 		settings := cluster.ManualSettings{MemoryBytes: in.MemoryBytes, CPUMilli: in.CPUMilli}
 		if in.Check != nil {
 			settings.Check = new(adjustCheck(currentCheck(st, app, t), *in.Check))
+		}
+		if reasons := scheduler.NeverFits(st, cluster.Process{}.With(settings)); reasons != nil {
+			return nil, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "%s was not resized: no node is large enough", t).
+				Because("%s", strings.Join(reasons, "; ")).WithHint("see the nodes' sizes with: paas nodes")
 		}
 		return command.AdjustProcess{By: s.By(ctx), App: name, Type: t, Settings: settings}, nil
 	})

@@ -18,6 +18,9 @@ import (
 func (s *Manager) UpgradeService(
 	ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress),
 ) (*api.DeployResult, error) {
+	if err := name.Validate(); err != nil { // hints repeat it
+		return nil, err
+	}
 	if in.Action == api.UpgradeExtend {
 		return s.extend(ctx, control.NewReport(send), name, in.Extensions)
 	}

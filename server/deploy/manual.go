@@ -21,7 +21,7 @@ func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cl
 		}
 		m, declared := manual[t], made.Declared[t]
 		replaced := func(setting string) {
-			warnings = append(warnings, fmt.Sprintf("the %s of %s in the app's source replaces the one that was set by command", setting, t))
+			warnings = append(warnings, fmt.Sprintf("the %s of %s in paas.toml or app.json replaces the one that was set with paas ps", setting, t))
 		}
 		if dropDeclared(&m.MemoryBytes, declared.MemoryBytes) {
 			replaced("memory")

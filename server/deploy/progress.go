@@ -192,7 +192,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 }
 
 // tellCeded says once for each process type that an old replica ends before the new one
-// starts, because no node has room for both.
+// starts: as it is configured to, or because no node has room for both.
 func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 	app, err := st.App(w.app)
 	if err != nil || x.State != cluster.DeploymentRolling {
@@ -211,7 +211,11 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 			text = fmt.Sprintf("no room for a second replica: stopping %s first; it is down until the new one is "+
 				"healthy", a.Instance())
 		}
-		w.r.Warn(text)
+		if ProcessesOf(st, x.App, x.Release)[a.Type].StopFirst || ProcessesOf(st, x.App, a.Release)[a.Type].StopFirst {
+			w.r.Line(fmt.Sprintf("stopping %s before its successor starts", a.Instance()))
+		} else {
+			w.r.Warn(text)
+		}
 	}
 }
 

@@ -45,6 +45,10 @@ func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
 	next := *current
 	next.Processes = cluster.CloneConfig(current.Processes)
 	next.Processes[c.Type] = current.Processes[c.Type].With(c.Settings)
+	if p := next.Processes[c.Type]; p.Port == 0 && p.Check.Kind != cluster.CheckNone {
+		return Outcome{}, cluster.Invalid("process", "%s cannot have a health check", c.Type).Because("it has no port").
+			WithHint(fmt.Sprintf("set one in paas.toml and deploy: [process.%s] port = 8080", c.Type))
+	}
 	if err := cluster.ValidateProcesses(next.Processes); err != nil {
 		return Outcome{}, err
 	}
@@ -86,7 +90,7 @@ func (c AdjustProcess) describe() string {
 		parts = append(parts, fmt.Sprintf("cpu %g", float64(n)/1000))
 	}
 	if check := c.Settings.Check; check != nil {
-		parts = append(parts, strings.TrimSpace(fmt.Sprintf("health check %s %.60s", check.Kind, check.Path)))
+		parts = append(parts, fmt.Sprintf("health check %.120s", check))
 	}
 	return string(c.Type) + " " + strings.Join(parts, ", ")
 }
