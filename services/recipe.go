@@ -139,12 +139,15 @@ type Address struct {
 // URLAt returns the URL with which clients reach a service that runs p.
 func (r *Recipe) URLAt(p cluster.Process, a Address) cluster.Redacted {
 	url := r.URL
-	if !declares(p, "tls") {
+	if r.LacksTLS(p) {
 		url += r.WithoutTLS
 	}
 	return cluster.Redacted(strings.NewReplacer("{host}", string(a.Host), "{user}", a.User, "{password}", a.Password.Reveal(),
 		"{database}", a.Database).Replace(url))
 }
+
+// LacksTLS reports whether p is from before the recipe served TLS, so that its clients need a URL with WithoutTLS.
+func (r *Recipe) LacksTLS(p cluster.Process) bool { return r.WithoutTLS != "" && !declares(p, "tls") }
 
 // UserAfter returns the user for the next rotation after user, or the first user for "".
 func (r *Recipe) UserAfter(user string) string {

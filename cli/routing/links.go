@@ -22,14 +22,15 @@ func LinkVerb() *command.Verb {
 			"variable, which creates a release: DATABASE_URL or REDIS_URL for a database, OTHER_URL for an app.\n" +
 			"Links are one-way, and apps without a link cannot reach either side.\n\n" +
 			"For each NAME, --databases creates the database app_NAME in Postgres or MariaDB, and sets\n" +
-			"NAME_DATABASE_URL. Rails 8 needs cache, queue and cable. paas unlink keeps their data.\n\n" +
+			"NAME_DATABASE_URL. Rails 8 needs cache, queue and cable. paas unlink keeps their data.\n" +
+			"On an existing link, --databases sets only the missing variables, unless you add --replace.\n\n" +
 			"Java apps also get JDBC_DATABASE_URL, _USERNAME and _PASSWORD, and the same for SPRING_DATASOURCE,\n" +
 			"except for a group of which they set a variable themselves. JDBC_SOURCE names the variable that\n" +
 			"these are derived from: set it to DATABASE_URL for a Dockerfile, or to off. For .NET, convert\n" +
 			"the URL to Host=OTHER.internal;Database=app;Username=USER;Password=PASSWORD.",
 		Flags: command.WaitFlags(append(command.AppFlags(), &cli.StringFlag{Name: "as", Usage: "`NAME`: environment variable for the URL"},
 			&cli.StringSliceFlag{Name: "databases", Usage: "`NAMES`: additional databases, separated by commas"},
-			&cli.BoolFlag{Name: "replace", Usage: "overwrite the variable if it is set"})...),
+			&cli.BoolFlag{Name: "replace", Usage: "overwrite variables that are already set"})...),
 		Examples: []string{"paas link blog db", "paas link blog shop", "paas link blog archive --as ARCHIVE_URL",
 			"paas link blog db --databases cache,queue,cable"}}
 }
@@ -171,5 +172,14 @@ func listLinks(ctx context.Context, in *command.Invocation) error {
 			rows = append(rows, []string{string(l.To), string(l.Host), cmp.Or(l.Variable, "-")})
 		}
 		o.Table([]string{"TO", "HOST", "VARIABLE"}, rows)
+		for _, l := range app.Links {
+			var variables []string
+			for _, name := range l.Databases {
+				variables = append(variables, cluster.DatabaseVariable(name))
+			}
+			if len(variables) > 0 {
+				o.Notef("Additional databases in %s: %s\n", l.To, strings.Join(variables, ", "))
+			}
+		}
 	})
 }

@@ -176,6 +176,7 @@ func TestFaultMariaDBDatabases(t *testing.T) {
 	h.mariaSQL("db", "create table app_queue.jobs as select 1 n")
 	h.must(h.home, "databases", "backup", "db")
 	h.must(h.home, "link", "client", "db", "--databases", "cache") // only the binary log has this one
+	h.checkEditedURLs()
 	h.mariaSQL("db", `create table app_cache.jobs as select 2 n; set time_zone = 'Asia/Calcutta';
 		create event app_cache.nightly on schedule every 1 day disable do do 1`)
 	h.fails("Access denied", "databases", "console", "db", "--", "-e", "create database other")
@@ -208,6 +209,9 @@ func TestFaultPostGIS(t *testing.T) {
 	h.must(h.home, "databases", "import", "db", notes)
 	h.sql("db", `create extension postgis; create table places (at geography); insert into places values ('POINT(0 0)');
 		create index on places using gist (at); insert into spatial_ref_sys (srid, auth_name) values (990000, 'mine')`)
+	h.fails("permission denied", "databases", "psql", "db", "--", "-d", "postgres", "-c", "create database old", "-c", `\c old`,
+		"-c", `create extension postgis version "ANY"`)
+	h.fails("no installation script", "databases", "psql", "db", "--", "-d", "old", "-c", "create extension postgis version unpackaged")
 	works := func(service, database string) {
 		t.Helper()
 		h.equal("PostGIS in "+service, h.sqlIn(service, database, `select round(st_distance(at, 'POINT(1 0)')), '[3,4]'::vector <-> '[0,0]',
@@ -320,7 +324,13 @@ func TestFaultDatabasesOfAReleasedVersion(t *testing.T) {
 		h.must(h.home, "databases", "upgrade", kind)
 		h.must(h.home, "link", app, kind, "--databases", "queue")
 		h.checkSQLFeatures(kind, kind, "25")
+		if kind == "postgres" {
+			h.fails("paas unlink on-postgres postgres", "rollback", "--yes", "-a", kind)
+		}
 		h.equal("the row", sql(kind, "select n from t"), "7")
 		h.must(h.home, "databases", "backup", kind, "--verify")
 	}
+	h.must(h.home, "unlink", "on-postgres", "postgres")
+	h.must(h.home, "rollback", "--yes", "-a", "postgres")
+	contains(t, "the URL after a rollback", h.told("databases", "info", "postgres", "--url"), "/app?sslmode=disable")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -33,6 +34,11 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 		to, err := st.App(in.To)
 		if err != nil {
 			return nil, err
+		}
+		if app.Service != nil && to.Service == nil && len(in.Databases) > 0 {
+			return nil, cluster.Conflict("link", "%s was not linked to %s", name, in.To).
+				Because("%s is a database; only an app can be linked to a database", name).
+				WithHint(fmt.Sprintf("put the app first: paas link %s %s --databases %s", in.To, name, strings.Join(in.Databases, ",")))
 		}
 		link, _ := app.LinkTo(in.To)
 		usual, url, err := s.urlOf(st, to, link.Host)
@@ -70,6 +76,11 @@ func (s linkService) linkCommand(
 	if err != nil {
 		return nil, err
 	}
+	for _, key := range keptVariables(app, link, in) {
+		if _, wanted := urls[key]; wanted && config[key] != "" {
+			urls[key] = config[key]
+		}
+	}
 	sealed, err := s.Seal(app.Key(), urls)
 	if err != nil {
 		return nil, err
@@ -87,6 +98,18 @@ func (s linkService) linkCommand(
 		return nil, nil
 	}
 	return c, nil
+}
+
+// keptVariables returns the variables of an existing link that a request leaves as they are, because users edit them.
+// A request without databases resets the main one.
+func keptVariables(app *cluster.App, link cluster.Link, in api.CreateLink) []string {
+	if in.Replace {
+		return nil
+	}
+	if len(in.Databases) == 0 {
+		link.Variable = ""
+	}
+	return app.VariablesOf(link)
 }
 
 // databaseURLs returns the URLs of additional databases by their variables.

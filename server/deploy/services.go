@@ -48,7 +48,7 @@ func RoomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 }
 
 // roomForRollback calls RoomFor if a rollback gives a service an earlier plan. It also refuses a release that lacks an
-// extension of the current one.
+// extension of the current one, or the TLS that linked apps expect.
 func roomForRollback(st *cluster.State, c command.Rollback) error {
 	app, _ := st.App(c.App)
 	release, _ := c.Target(st) // applying the command reports the error
@@ -63,8 +63,27 @@ func roomForRollback(st *cluster.State, c command.Rollback) error {
 				Because("its image lacks %s, which the data may need", strings.Join(missing, " and ")).
 				WithHint("to change only the plan: paas databases scale " + string(c.App) + " --plan PLAN")
 		}
+		if err := checkKeepsTLS(st, app, current, release); err != nil {
+			return err
+		}
 	}
 	return RoomFor(st, c.App, *app.Service, services.PlanOf(*app.Service, release))
+}
+
+// checkKeepsTLS refuses to take TLS away from a service while apps are linked to it, because their URLs do not disable it.
+func checkKeepsTLS(st *cluster.State, app *cluster.App, current, target *cluster.Release) error {
+	recipe, err := services.Find(app.Service.Kind)
+	if err != nil {
+		return err
+	}
+	process, linked := app.Service.Process(), st.LinkedTo(app.Name)
+	if len(linked) == 0 || recipe.LacksTLS(current.Processes[process]) || !recipe.LacksTLS(target.Processes[process]) {
+		return nil
+	}
+	return cluster.Conflict("service", "cannot roll back to %s of %s", target.Version, app.Name).
+		Because("that release has no TLS, which linked apps such as %s may require", linked[0]).
+		WithHint(fmt.Sprintf("unlink each app, roll back, and link it again: paas unlink %s %s\n"+
+			"to change only the plan: paas databases scale %[2]s --plan PLAN", linked[0], app.Name))
 }
 
 // ServiceJob returns the job that releases a service: on the official image, or on one that is built from it with the
