@@ -86,6 +86,7 @@ func TestFaultUnusualPostgresDatabases(t *testing.T) {
 	h.fails("ALLOW_CONNECTIONS false: old data;", "databases", "upgrade", "db", "--version", "18")
 	h.fails("app_half is invalid", "databases", "import", "db", h.dumpFile("create table t (n int);\n"), "--database", "app_half")
 	contains(t, "the export", h.told("databases", "export", "db", "app.dump"), "--database: old data\n")
+	h.must(h.home, "databases", "backup", "db")
 	contains(t, "the restore test", h.told("databases", "backup", "db", "--verify"), "in 1 table")
 	h.measured("paas_service_size_bytes", "db")
 	h.must(h.home, "databases", "restore", "db", "copy")
