@@ -256,11 +256,9 @@ func (g *goApp) write(d *dockerfile) {
 	d.fromWithPackages(d.Base.Build, "build", g.headers...)
 	d.line("WORKDIR /src")
 	d.line("ENV CGO_ENABLED=%d GOTOOLCHAIN=auto", map[bool]int{true: 1}[g.c])
-	if scratch {
-		d.run("mkdir -p /out/etc/ssl/certs && install -d -m 1777 /out/tmp && cp /usr/local/go/lib/time/zoneinfo.zip /out/etc/ \\\n" +
-			"    && if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/; fi \\\n" +
-			"    && install -d -o 65534 -g 65534 /out/app")
-	}
+	d.run("mkdir -p /out/etc/ssl/certs && install -d -m 1777 /out/tmp && cp /usr/local/go/lib/time/zoneinfo.zip /out/etc/ \\\n" +
+		"    && if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/; fi \\\n" +
+		"    && install -d -o 65534 -g 65534 /out/app")
 	if g.download {
 		for _, line := range g.copies() {
 			d.line("%s", line)
@@ -275,11 +273,12 @@ func (g *goApp) write(d *dockerfile) {
 		d.line("ENV PATH=/app/bin ZONEINFO=/etc/zoneinfo.zip")
 	} else {
 		d.listLibraries("/out")
-		d.lastStage(debianImage, "ca-certificates")
+		d.lastStage(debianImage)
+		d.line("COPY --from=build /out/etc/ /etc/") // Debian's time zones lack legacy names such as US/Eastern
 		d.installLibraries("build")
 		d.run("install -d -o 65534 -g 65534 /app")
 		d.line("COPY --from=build /out/app/bin /app/bin")
-		d.line("ENV PATH=/app/bin:$PATH")
+		d.line("ENV PATH=/app/bin:$PATH ZONEINFO=/etc/zoneinfo.zip")
 	}
 	d.line("WORKDIR /app")
 	for _, dir := range g.folders {

@@ -31,6 +31,8 @@ type nodeApp struct {
 	warnings   []string
 	// runsStart is set if the web command is the start script, without npm.
 	runsStart bool
+	// needsTool is set if a process calls the package manager, which the image may lack.
+	needsTool bool
 	// keepsDevelopment is set if a process needs a package of devDependencies.
 	keepsDevelopment bool
 	// keepsPackages is set if the build writes nothing into node_modules that the app needs.
@@ -104,7 +106,7 @@ func planNode(src source) (*Recipe, error) {
 	}
 	n.planPrisma(p)
 	n.checkProcesses(p)
-	n.npmEnv = n.npmVariables(p)
+	n.npmEnv, n.needsTool = n.npmVariables(p), n.callsTool(p)
 	bases, release, err := nodeBases(src, p, n.install)
 	if err != nil {
 		return nil, err

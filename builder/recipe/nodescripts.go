@@ -50,6 +50,28 @@ func (p packageJSON) commandsOf(line string) []string {
 	return commands
 }
 
+// linesOf returns a shell line and the scripts that it calls, directly or not.
+func (p packageJSON) linesOf(line string) []string {
+	lines := []string{line}
+	for i := 0; i < len(lines) && i < maxCommands; i++ {
+		for _, command := range operatorRE().Split(lines[i], -1) {
+			calls := []string{launcherRE().ReplaceAllString(strings.Join(strings.Fields(command), " "), "")}
+			if runsAllRE().MatchString(calls[0]) {
+				calls = p.scriptsNamed(strings.Fields(calls[0])[1:])
+			}
+			for _, call := range calls {
+				m := callsScriptRE().FindStringSubmatch(call)
+				for _, prefix := range []string{"pre", "", "post"} {
+					if m != nil && !slices.Contains(lines, p.Scripts[prefix+m[1]]) {
+						lines = append(lines, p.Scripts[prefix+m[1]])
+					}
+				}
+			}
+		}
+	}
+	return lines
+}
+
 // scriptsNamed returns calls of the scripts that match the patterns of npm-run-all.
 func (p packageJSON) scriptsNamed(patterns []string) (calls []string) {
 	for _, pattern := range patterns {
@@ -100,11 +122,7 @@ func (n *nodeApp) checkProcesses(p packageJSON) {
 			n.warnings = append(n.warnings, developmentWarning(commands[i], "remove it, and paas serves the app's build"))
 		}
 	}
-	start := n.start
-	if len(start) == 3 && start[0] == "/bin/sh" {
-		start = start[2:]
-	}
-	for _, line := range append(n.src.settings.Commands(), strings.Join(start, " ")) {
+	for _, line := range n.processLines() {
 		if name := p.developmentPackage(line); name != "" && n.install {
 			n.keepsDevelopment = true
 			n.warnings = append(n.warnings, fmt.Sprintf("package.json line %d: keeping all devDependencies because a process "+
@@ -112,6 +130,21 @@ func (n *nodeApp) checkProcesses(p packageJSON) {
 			return
 		}
 	}
+}
+
+// processLines returns the shell lines of the app's processes.
+func (n *nodeApp) processLines() []string {
+	start := n.start
+	if len(start) == 3 && start[0] == "/bin/sh" {
+		start = start[2:]
+	}
+	return append(n.src.settings.Commands(), strings.Join(start, " "))
+}
+
+// callsTool reports whether a process calls the package manager, itself or through a script.
+func (n *nodeApp) callsTool(p packageJSON) bool {
+	text := strings.Join(p.linesOf(strings.Join(n.processLines(), ";")), ";")
+	return slices.Contains(strings.Fields(operatorRE().ReplaceAllString(text, " ")), n.tool.name)
 }
 
 // developmentWarning returns the warning about a development server in the Procfile or paas.toml.

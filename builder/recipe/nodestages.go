@@ -1,8 +1,6 @@
 package recipe
 
-import (
-	"strings"
-)
+import "strings"
 
 // unknownOutput marks an output folder that is searched for after the build.
 const unknownOutput = "?"
@@ -28,11 +26,14 @@ func (n *nodeApp) write(d *dockerfile) {
 		n.siteStage(d)
 		return
 	}
-	d.lastStage(d.Base.Run, n.libraries...)
+	d.lastStage(d.Base.Run)
+	if len(n.libraries) > 0 {
+		d.installMissing(strings.Join(n.libraries, " "))
+	}
 	if n.install {
 		d.installLibraries(modules, "ca-certificates") // Node has its own CA certificates, but native code reads the system's
 	}
-	if n.needsTool() && n.tool.setup != "" {
+	if n.needsTool && n.tool.setup != "" {
 		d.run(n.tool.setup)
 	}
 	d.run(createAppFolder)
@@ -53,15 +54,6 @@ func (n *nodeApp) write(d *dockerfile) {
 	d.line("ENV %s", n.npmEnv)
 	d.line("USER 1000:1000")
 	d.start(n.start)
-}
-
-// needsTool reports whether a process calls the package manager, which the image may lack.
-func (n *nodeApp) needsTool() bool {
-	if n.tool.name == "npm" {
-		return false
-	}
-	lines := append(n.src.settings.Commands(), strings.Join(n.start, " "))
-	return strings.Contains(" "+strings.Join(lines, " "), " "+n.tool.name+" ")
 }
 
 // toolStage begins a stage that has the package manager.

@@ -19,8 +19,7 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	n.build = n.buildCommands(p)
 	script := strings.TrimSpace(p.Scripts["start"])
 	commands := p.commandsOf(script)
-	development := slices.ContainsFunc(commands, developmentRE().MatchString)
-	files, beside := p.onlyServesFiles(commands), p.serverBeside(commands)
+	development, files, parts := p.develops(script), p.onlyServesFiles(commands), n.splitStart(p)
 	entry := n.entry(p)
 	switch folder := n.src.settings.Manifest.Build.StaticDir; {
 	case n.src.settings.DefinesWeb():
@@ -36,8 +35,8 @@ func (n *nodeApp) planStart(p packageJSON) error {
 			script = f.start
 		}
 		n.start, f.output, f.build = n.startScript(p, script), "", ""
-	case development && beside != "":
-		n.start, f.output, f.build = n.startScript(p, beside), "", ""
+	case development && parts.beside != "":
+		n.start, f.output, f.build, n.runsStart = detect.Argv(withoutWatcher(parts.beside, entry)), "", "", true
 	case known && f.start != "" && f.output == "":
 		if f.foreign != "" {
 			return foreignAdapter(f.foreign)
@@ -59,16 +58,17 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	default:
 		f.output, f.fallback = unknownOutput, true
 	}
-	n.explainUnused(p, development)
+	if development {
+		n.replaceDevelopment(p, parts)
+	} else {
+		n.checkPrestart(p)
+	}
 	n.planBuild(p, f)
 	return n.planOutput(f)
 }
 
-// explainUnused names the scripts that do not run.
-func (n *nodeApp) explainUnused(p packageJSON, development bool) {
-	if development {
-		n.notes = append(n.notes, `the start script "`+p.Scripts["start"]+`" is a development server and is not used`)
-	}
+// checkPrestart warns if the prestart script does not run.
+func (n *nodeApp) checkPrestart(p packageJSON) {
 	if p.Scripts["prestart"] != "" && !n.runsStart && !n.src.settings.DefinesWeb() && !slices.Equal(n.start, []string{"npm", "start"}) {
 		n.warnings = append(n.warnings, "the prestart script does not run because no start script does: move its commands to the "+
 			"build script, or to a release process")
@@ -80,18 +80,6 @@ func (p packageJSON) onlyServesFiles(commands []string) bool {
 	last, build := len(commands)-1, p.commandsOf("npm run build")
 	return last >= 0 && fileServerRE().MatchString(commands[last]) &&
 		!slices.ContainsFunc(commands[:last], func(c string) bool { return !slices.Contains(build, c) })
-}
-
-var runsFileRE = cluster.Pattern(`^(node|nodemon|tsx|ts-node) `)
-
-// serverBeside returns the command that starts the app's own server next to a development server, or "".
-func (p packageJSON) serverBeside(commands []string) string {
-	for _, command := range slices.Backward(commands) {
-		if p.hasServer() && runsFileRE().MatchString(command) {
-			return command
-		}
-	}
-	return ""
 }
 
 // planOutput records whether the build's output is a server or a static site.
@@ -174,12 +162,18 @@ func (n *nodeApp) startScript(p packageJSON, script string) []string {
 	n.runsStart = true
 	switch before := p.commandsOf(p.Scripts["prestart"]); {
 	case len(before) == 0:
-	case slices.Equal(before, p.commandsOf(p.Scripts["build"])) && p.Scripts["heroku-postbuild"] == "":
+	case p.repeatsBuild(before):
 		n.notes = append(n.notes, "the prestart script only builds the app, so it runs in the build")
 	default:
 		script = "npm run prestart && " + script
 	}
 	return execLast(script)
+}
+
+// repeatsBuild reports whether commands are those of the build script, with or without prebuild, and the build runs it.
+func (p packageJSON) repeatsBuild(commands []string) bool {
+	return p.Scripts["build"] != "" && p.Scripts["heroku-postbuild"] == "" &&
+		(slices.Equal(commands, p.commandsOf("npm run build")) || slices.Equal(commands, p.commandsOf(p.Scripts["build"])))
 }
 
 // execLast is like detect.Argv, but the last command of "a && b" replaces the shell, so that it gets SIGTERM.

@@ -65,6 +65,8 @@ func (p *phpApp) applyFlag(src source, flag, value string) {
 		p.warnings = append(p.warnings, what+" is ignored: Apache listens on $PORT")
 	case !plainPathRE().MatchString(file) || !detect.IsFile(src, file):
 		p.warnings = append(p.warnings, what+" is ignored: the file is not in the source tree")
+	case src.excludes(file):
+		p.warnings = append(p.warnings, excludedWarning(file))
 	case flag == "-i":
 		p.ini, p.notes = append(p.ini, file), append(p.notes, file+" is added to PHP's settings")
 	default:
@@ -78,6 +80,8 @@ func (p *phpApp) planUserINI(src source) {
 	root := path.Join(".", p.root)
 	for _, file := range src.find(4, ".user.ini") {
 		switch {
+		case file == path.Join(root, ".user.ini") && src.excludes(file):
+			p.warnings = append(p.warnings, excludedWarning(file))
 		case file == path.Join(root, ".user.ini"):
 			p.ini, p.notes = append(p.ini, file), append(p.notes, file+" is added to PHP's settings")
 		case path.Base(file) == ".user.ini":

@@ -1,8 +1,12 @@
 package recipe
 
 import (
+	"io/fs"
 	"slices"
 	"strings"
+
+	"github.com/moby/patternmatcher"
+	"github.com/moby/patternmatcher/ignorefile"
 
 	"paas/builder/detect"
 )
@@ -22,13 +26,33 @@ func readSystem(src source) (s system, warnings []string, err error) {
 	s.optional = slices.DeleteFunc(slices.Clone(s.packages), func(name string) bool {
 		return slices.Contains(src.settings.Manifest.Build.Packages, name)
 	})
-	if detect.IsFile(src, ".profile") {
-		s.profiles = append(s.profiles, ".profile")
-	}
-	if detect.IsDir(src, ".profile.d") {
-		s.profiles = append(s.profiles, ".profile.d")
+	scripts, _ := fs.Glob(src, ".profile.d/*.sh") // the pattern is valid
+	for _, file := range append([]string{".profile"}, scripts...) {
+		switch name, _, _ := strings.Cut(file, "/"); {
+		case !detect.IsFile(src, file):
+		case src.excludes(file):
+			warnings = append(warnings, excludedWarning(file))
+		case !slices.Contains(s.profiles, name):
+			s.profiles = append(s.profiles, name)
+		}
 	}
 	return s, warnings, nil
+}
+
+// excludes reports whether .dockerignore keeps a file out of the build context. An invalid .dockerignore is reported
+// when the context is listed.
+func (s source) excludes(file string) bool {
+	patterns, err := ignorefile.ReadAll(strings.NewReader(s.text(".dockerignore")))
+	if err != nil {
+		return false
+	}
+	excluded, err := patternmatcher.MatchesOrParentMatches(file, patterns)
+	return err == nil && excluded
+}
+
+// excludedWarning returns the warning about a file that would apply if .dockerignore did not exclude it.
+func excludedWarning(file string) string {
+	return file + ` is ignored because .dockerignore excludes it: to use it, add the line "!` + file + `"`
 }
 
 // explain adds the build log's lines about s to a recipe.
@@ -121,6 +145,13 @@ func (d *dockerfile) installLibraries(stage string, withAny ...string) {
 	if len(withAny) > 0 {
 		list = "sed '1i " + strings.Join(withAny, " ") + "' /var/lib" + libraryList
 	}
-	d.run(`set -- $(for p in $(` + list + `); do dpkg-query -Wf '${Status}' $p 2>/dev/null | grep -q ' installed' || echo $p; done) \
-    && if [ $# -gt 0 ]; then ` + packagesStep([]string{`"$@"`}) + "; fi")
+	d.installMissing("$(" + list + ")")
+}
+
+// installMissing writes a step that installs those of the packages which the image lacks. The app did not ask for them
+// and may run without them, so a failure is only a warning: old images have no package archive any more.
+func (d *dockerfile) installMissing(packages string) {
+	d.run(`set -- $(for p in ` + packages + `; do dpkg-query -Wf '${Status}' $p 2>/dev/null | grep -q ' installed' || echo $p; done) \
+    && if [ $# -gt 0 ]; then ` + packagesStep([]string{`"$@"`}) + ` \
+      || echo "warning: cannot install $*: if the app needs them, use a newer version of its language or check the network" >&2; fi`)
 }
