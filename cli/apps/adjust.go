@@ -19,7 +19,7 @@ import (
 // adjustAbout describes how both commands relate to releases and paas.toml.
 const adjustAbout = "The change is a new release, without a build. Later deployments keep it, unless paas.toml has the\n" +
 	"same setting, and a rollback undoes it. Before the first release, it is saved for that release.\n" +
-	"paas ps shows the current settings."
+	"To see the current settings, run: paas ps"
 
 func resizeVerb() *command.Verb {
 	return &command.Verb{Name: "resize", Summary: "change the memory or CPU of a process type", Args: "TYPE",
