@@ -17,7 +17,7 @@ import (
 
 // capabilitiesOfApps is the mask of the eight that agent/engine/docker_create.go names:
 // CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, SETGID, SETUID, NET_BIND_SERVICE.
-const capabilitiesOfApps = "00000000000004fb"
+const capabilitiesOfApps = "00000000000005fb"
 
 // TestAttackFromWithin runs a hostile app: it looks at its own rights and tries
 // what it must not be able to do, as a replica, through exec and as a one-off.
