@@ -19,7 +19,8 @@ type table struct {
 	routes      map[string]*route // by lower-case host, wildcards as they are written
 	wildcards   map[string]*route // by what follows their "*."
 	allocations map[cluster.AllocationID]bool
-	replaced    chan struct{} // closed when a newer table is served
+	restarting  map[cluster.NodeID]bool // other nodes with a planned restart
+	replaced    chan struct{}           // closed when a newer table is served
 }
 
 // route is one host of a table.
@@ -99,7 +100,8 @@ func (r *Router) install(t *cluster.RouteTable) {
 	r.mu.Lock()
 	last, now := r.table.Load(), time.Now()
 	next := &table{source: t, routes: make(map[string]*route, len(t.Routes)), wildcards: map[string]*route{},
-		allocations: make(map[cluster.AllocationID]bool, len(last.allocations)), replaced: make(chan struct{})}
+		allocations: make(map[cluster.AllocationID]bool, len(last.allocations)), replaced: make(chan struct{}),
+		restarting: map[cluster.NodeID]bool{}}
 	for _, rt := range t.Routes {
 		load := r.loadLocked(rt.App, rt.Born)
 		load.rules = access.NewRules(&rt, load.rules, r.passwords)
@@ -109,6 +111,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 		for _, u := range rt.Upstreams {
 			if u.Restarting && u.Node != r.config.Node {
 				n.Wakes = true // requests wait for it if there is no other replica
+				next.restarting[u.Node] = true
 				continue
 			}
 			up := r.replicas.Get(u)
@@ -122,6 +125,11 @@ func (r *Router) install(t *cluster.RouteTable) {
 		next.routes[host] = n
 		if parent, ok := strings.CutPrefix(host, "*."); ok {
 			next.wildcards[parent] = n
+		}
+	}
+	for node := range last.restarting {
+		if !next.restarting[node] {
+			r.replicas.Restarted(node)
 		}
 	}
 	close(r.table.Swap(next).replaced)

@@ -169,6 +169,17 @@ func (s *Set) trust(n *remote) {
 	}
 }
 
+// Restarted lets a node take requests at once after its planned restart. Its watch may have failed during the restart,
+// and would try again only after watchRetry.
+func (s *Set) Restarted(id cluster.NodeID) {
+	s.mu.Lock()
+	n := s.remotes[id]
+	s.mu.Unlock()
+	if n != nil {
+		s.trust(n)
+	}
+}
+
 func (s *Set) upstreamsOn(n *remote) (out []*Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

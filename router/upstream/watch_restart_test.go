@@ -1,0 +1,28 @@
+package upstream
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"net"
+	"testing"
+
+	"paas/cluster"
+)
+
+func TestARestartedNodeIsDialedBeforeItsWatchRetries(t *testing.T) {
+	n := &remote{node: "far", conns: map[*remoteConn]struct{}{}, dials: map[*remoteConn]context.CancelFunc{}}
+	s := &Set{log: slog.New(slog.DiscardHandler), remotes: map[cluster.NodeID]*remote{n.node: n}}
+	dial := func() error {
+		_, err := n.dial(t.Context(), func(context.Context) (net.Conn, error) { return &net.TCPConn{}, nil })
+		return err
+	}
+	s.doubt(n, io.EOF)
+	if n.cut(); dial() == nil {
+		t.Fatal("a lost node was dialed")
+	}
+	s.Restarted("unknown")
+	if s.Restarted(n.node); dial() != nil || n.out.Load() {
+		t.Error("the node is still ejected")
+	}
+}
