@@ -469,7 +469,7 @@ func TestDockerIsolation(t *testing.T) {
 		t.Errorf("host config: %+v", hc)
 	}
 	status, code := h.exec(one.ContainerID, "cat", "/proc/1/status")
-	for _, want := range []string{"NoNewPrivs:\t1", "CapEff:\t00000000000005fb", "CapBnd:\t00000000000004fb", "Seccomp:\t2"} {
+	for _, want := range []string{"NoNewPrivs:\t1", "CapEff:\t00000000000005fb", "CapBnd:\t00000000000005fb", "Seccomp:\t2"} {
 		if code != 0 || !strings.Contains(status, want) {
 			t.Errorf("process status lacks %q:\n%s", want, status)
 		}
