@@ -137,6 +137,7 @@ type Builder struct {
 	active    atomic.Int32  // builds under way
 	binary    binaryHash
 	private   *privateImages
+	retries   packageRetries
 	unlimited sync.Once // says once that steps have no limits
 
 	mu     sync.Mutex
@@ -168,6 +169,7 @@ func New(c Config) (*Builder, error) {
 		return nil, err
 	}
 	b.private = &privateImages{file: filepath.Join(c.Dir, "private-images.json")}
+	b.retries = packageRetries{dir: filepath.Join(c.Dir, "package-retries")}
 	return b, nil
 }
 

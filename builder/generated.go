@@ -37,17 +37,11 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := recipe.Options{Config: len(j.req.Config) > 0, Registries: j.config().registries()}
-	if o.Base, err = j.baseOf(ctx, r); err != nil {
+	o, err := j.recipeOptions(ctx, r)
+	if err != nil {
 		return nil, err
 	}
-	j.secrets = r.Secrets
-	if r.Site {
-		if o.SiteServer, err = j.ensureBase(ctx); err != nil {
-			return nil, err
-		}
-		j.site = true
-	}
+	j.secrets, j.site = r.Secrets, r.Site
 	text := func(e Engine) string {
 		o.Classic = e == EngineClassic
 		return r.Dockerfile(o)
@@ -70,10 +64,28 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 		text:   func(e Engine) string { return text(e) + rules },
 		labels: map[string]string{docker.LabelGenerated: string(j.found.Method)},
 	})
+	if err := j.b.retries.record(j.req.Key, j.out.recent()); err != nil {
+		j.b.logger.Warn("package retry not recorded", "app", j.req.App, "err", err)
+	}
 	if _, failed := errors.AsType[*engineError](err); failed {
 		return nil, cmp.Or(recipe.OutdatedLock(root.FS(), j.out.recent()), err)
 	}
 	return result, err
+}
+
+// recipeOptions fetches a recipe's base images and returns the inputs of its Dockerfile.
+func (j *job) recipeOptions(ctx context.Context, r *recipe.Recipe) (o recipe.Options, err error) {
+	o = recipe.Options{Config: len(j.req.Config) > 0, Registries: j.config().registries()}
+	if o.Retry, err = j.b.retries.token(j.req.Key); err != nil {
+		return o, err
+	}
+	if o.Base, err = j.baseOf(ctx, r); err != nil {
+		return o, err
+	}
+	if r.Site {
+		o.SiteServer, err = j.ensureBase(ctx)
+	}
+	return o, err
 }
 
 // baseOf chooses a recipe's base images. If the requested version has no image, the error names the line that requests

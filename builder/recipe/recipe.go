@@ -51,6 +51,8 @@ type Options struct {
 	SiteServer string
 	// Finished is set if a site has nothing to compress and no rule files.
 	Finished bool
+	// Retry is part of the cache key of the steps that install optional packages; see LacksPackages.
+	Retry string
 }
 
 // source is the tree of one app.

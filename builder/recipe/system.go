@@ -9,6 +9,7 @@ import (
 	"github.com/moby/patternmatcher/ignorefile"
 
 	"paas/builder/detect"
+	"paas/cluster"
 )
 
 // system is what an app asks of the operating system, in any language.
@@ -151,7 +152,16 @@ func (d *dockerfile) installLibraries(stage string, withAny ...string) {
 // installMissing writes a step that installs those of the packages which the image lacks. The app did not ask for them
 // and may run without them, so a failure is only a warning: old images have no package archive any more.
 func (d *dockerfile) installMissing(packages string) {
+	if d.Retry != "" {
+		d.line("ARG PACKAGE_RETRY=%s", d.Retry)
+	}
 	d.run(`set -- $(for p in ` + packages + `; do dpkg-query -Wf '${Status}' $p 2>/dev/null | grep -q ' installed' || echo $p; done) \
     && if [ $# -gt 0 ]; then ` + packagesStep([]string{`"$@"`}) + ` \
       || echo "warning: cannot install $*: if the app needs them, use a newer version of its language or check the network" >&2; fi`)
 }
+
+// lacksPackagesRE matches the warning of installMissing, but not the command that prints it.
+var lacksPackagesRE = cluster.Pattern(`warning: cannot install [a-z0-9]`)
+
+// LacksPackages reports whether the output of a build says that optional packages could not be installed.
+func LacksPackages(output string) bool { return lacksPackagesRE().MatchString(output) }

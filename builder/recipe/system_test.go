@@ -26,8 +26,16 @@ func TestLibrariesAreOptional(t *testing.T) {
 	d.installMissing("libpq5 openssl")
 	cmd := exec.Command("/bin/sh", "-c", strings.TrimPrefix(d.text.String(), "RUN "))
 	cmd.Env = []string{"PATH=" + dir}
-	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "warning: cannot install libpq5 openssl") {
+	out, err := cmd.CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "warning: cannot install libpq5 openssl") {
 		t.Errorf("%v: %s", err, out)
+	}
+	if !LacksPackages(string(out)) || LacksPackages(d.text.String()) {
+		t.Errorf("LacksPackages must match only the output, not the step:\n%s%s", out, d.text.String())
+	}
+	again := dockerfile{Options: Options{Retry: "a1"}}
+	if again.installMissing("libpq5"); !strings.HasPrefix(again.text.String(), "ARG PACKAGE_RETRY=a1\nRUN ") {
+		t.Errorf("the step does not depend on the retry token:\n%s", again.text.String())
 	}
 }
 
