@@ -255,7 +255,8 @@ func (g *goApp) write(d *dockerfile) {
 	scratch := !g.c && len(d.system.packages)+len(d.system.profiles) == 0
 	d.fromWithPackages(d.Base.Build, "build", g.headers...)
 	d.line("WORKDIR /src")
-	d.line("ENV CGO_ENABLED=%d GOTOOLCHAIN=auto", map[bool]int{true: 1}[g.c])
+	// Go finds the zone of TZ in the embedded database, but not in ZONEINFO. That serves apps that set their own GOFLAGS.
+	d.line("ENV CGO_ENABLED=%d GOTOOLCHAIN=auto GOFLAGS=-tags=timetzdata", map[bool]int{true: 1}[g.c])
 	d.run("mkdir -p /out/etc/ssl/certs && install -d -m 1777 /out/tmp && cp /usr/local/go/lib/time/zoneinfo.zip /out/etc/ \\\n" +
 		"    && if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/; fi \\\n" +
 		"    && install -d -o 65534 -g 65534 /out/app")

@@ -61,10 +61,11 @@ func TestDockerSystem(t *testing.T) {
 		"Aptfile and .profile": {want: "hello one two 3", files: with(map[string]string{"package.json": "{}", "index.js": jq})},
 		"Aptfile and .profile, Procfile": {want: "hello one two 3",
 			files: with(map[string]string{"package.json": "{}", "a.js": jq, "Procfile": "web: node a.js\n"})},
-		"Aptfile and .profile, Go": {want: "hello one two <nil> <nil> US/Eastern", files: with(map[string]string{
+		"Aptfile and .profile, Go": {want: "hello one two <nil> <nil> US/Eastern US/Pacific", files: with(map[string]string{
 			"go.mod": "module example.com/x\n\ngo 1.24\n",
 			"main.go": "package main\nimport (\"os/exec\"; \"time\")\n" +
-				goMain(`os.Getenv("GREETING"), " ", os.WriteFile("a", nil, 0o644), exec.Command("jq", "-n", "1").Run(), " ", zone`) +
+				goMain(`os.Getenv("GREETING"), " ", os.WriteFile("a", nil, 0o644), exec.Command("jq", "-n", "1").Run(), " ", zone, " ", time.Local`) +
+				"func init() { os.Setenv(\"TZ\", \"US/Pacific\") }\n" +
 				"var zone, _ = time.LoadLocation(\"US/Eastern\")\n"})},
 		"excluded .profile": {want: "hello undefined", files: map[string]string{".dockerignore": ".*\n", "package.json": "{}",
 			".profile": "export GREETING=one\n", ".profile.d/a.sh": "", "index.js": hello("process.env.GREETING")}},
