@@ -30,8 +30,8 @@ func (t tomlTable) packages(key string) []string {
 	return names
 }
 
-// Packages returns the sorted system packages of paas.toml and the Aptfile, and a warning for each line of the Aptfile
-// that has no effect.
+// Packages returns the sorted system packages of paas.toml and the Aptfile, and a warning for each entry of the
+// Aptfile that has no effect.
 func (s Settings) Packages(fsys fs.FS) (names, warnings []string, err error) {
 	data, _, err := ReadSmall(fsys, AptFile)
 	if err != nil {
@@ -47,7 +47,9 @@ func (s Settings) Packages(fsys fs.FS) (names, warnings []string, err error) {
 		}
 		for _, name := range strings.Fields(line) {
 			if !packageRE().MatchString(name) {
-				return nil, nil, FailedAt(AptFile, i+1, "invalid package name %s", plain.Quote(name)).WithHint(packageHint)
+				warnings = append(warnings, fmt.Sprintf("%s line %d: %s is ignored because it is not a package name; %s",
+					AptFile, i+1, plain.Quote(name), packageHint))
+				continue
 			}
 			names = append(names, name)
 		}

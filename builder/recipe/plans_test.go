@@ -216,9 +216,11 @@ func TestEveryLanguageGetsSystemPackagesAndProfile(t *testing.T) {
 			t.Errorf("%s: warnings %q", name, r.Warnings)
 		}
 	}
+	checkPlans(t, map[string]planned{
+		"shell":  {tree{"index.php": "", "Aptfile": "jq\na;b"}, []string{`Aptfile line 2: "a;b" is ignored`, "for p in jq;"}},
+		"option": {tree{"index.php": "", "Aptfile": "--purge"}, []string{"Aptfile line 1", "!for p in --purge"}},
+	})
 	refusals(t, map[string]refused{
-		"shell":   {tree{"index.php": "", "Aptfile": "jq\na;b"}, []string{"Aptfile line 2", "a;b"}},
-		"option":  {tree{"index.php": "", "Aptfile": "--purge"}, []string{"Aptfile line 1"}},
 		"removal": {tree{"index.php": "", "paas.toml": "[build]\npackages = [\"bash-\"]"}, []string{"paas.toml line 2"}},
 	})
 }
