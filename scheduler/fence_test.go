@@ -31,6 +31,7 @@ type machine struct {
 
 // running is one container.
 type running struct {
+	typ      cluster.ProcessType
 	mounts   []cluster.Mount
 	stopping bool
 }
@@ -75,8 +76,8 @@ func (f *fence) live(m *machine) {
 		}
 	}
 	for _, a := range m.told {
-		if a.Desired != cluster.DesiredStop && !a.Observed.State.Terminal() && m.runs[a.ID] == nil && !m.uses(a.Mounts) {
-			m.runs[a.ID] = &running{mounts: a.Mounts}
+		if a.Desired != cluster.DesiredStop && !a.Observed.State.Terminal() && m.runs[a.ID] == nil && !m.bars(a) {
+			m.runs[a.ID] = &running{typ: a.Type, mounts: a.Mounts}
 			f.mounted(m, a)
 		}
 		if hears {
@@ -88,15 +89,21 @@ func (f *fence) live(m *machine) {
 	}
 }
 
-func (m *machine) uses(mounts []cluster.Mount) bool {
+// users returns the containers that have a volume.
+func (m *machine) users(id cluster.VolumeID) (users []*running) {
 	for _, r := range m.runs {
-		for _, x := range r.mounts {
-			if slices.ContainsFunc(mounts, func(y cluster.Mount) bool { return x.Volume == y.Volume }) {
-				return true
-			}
+		if slices.ContainsFunc(r.mounts, func(x cluster.Mount) bool { return x.Volume == id }) {
+			users = append(users, r)
 		}
 	}
-	return false
+	return users
+}
+
+// bars is the agent's half of the fence: a replica waits for its volumes, unless it shares them with other types.
+func (m *machine) bars(a *cluster.Allocation) bool {
+	return slices.ContainsFunc(a.Mounts, func(x cluster.Mount) bool {
+		return slices.ContainsFunc(m.users(x.Volume), func(r *running) bool { return !x.Shared || r.typ == a.Type })
+	})
 }
 
 // mounted notes where data is, and that it is nowhere else.
@@ -126,7 +133,7 @@ func (f *fence) report(m *machine, id cluster.AllocationID) {
 // rid removes the data of destroyed volumes that nothing uses.
 func (f *fence) rid(m *machine) {
 	for _, v := range f.state.DestroyedOn(m.id) {
-		if !m.uses([]cluster.Mount{{Volume: v.ID}}) {
+		if len(m.users(v.ID)) == 0 {
 			f.change(func(d *cluster.Draft) { d.RemoveVolume(v) })
 		}
 	}
@@ -145,20 +152,37 @@ func (f *fence) judge(m *machine) {
 	})
 }
 
-// alone: a volume has one user, whoever believes what.
-func (f *fence) alone() {
-	users := map[cluster.VolumeID]string{}
+// exclusive checks that two containers have one volume only if they are of different types and one was told to share.
+// That they are on one host follows from the check in mounted.
+func (f *fence) exclusive() {
+	type user struct {
+		id     cluster.AllocationID
+		typ    cluster.ProcessType
+		shared bool
+	}
+	users := map[cluster.VolumeID][]user{}
 	for _, m := range f.hosts {
 		for _, id := range sortedKeys(m.runs) {
 			for _, x := range m.runs[id].mounts {
-				me := fmt.Sprintf("%s on %s", id, m.id)
-				if other := users[x.Volume]; other != "" {
-					f.rt.Fatalf("%s and %s run with volume %s\n%s", other, me, x.Volume, f.dump())
+				me := user{id, m.runs[id].typ, x.Shared}
+				for _, other := range users[x.Volume] {
+					if other.typ == me.typ || !other.shared && !me.shared {
+						f.rt.Fatalf("%s and %s run with volume %s\n%s", other.id, id, x.Volume, f.dump())
+					}
 				}
-				users[x.Volume] = me
+				users[x.Volume] = append(users[x.Volume], me)
 			}
 		}
 	}
+}
+
+// share attaches a volume to the second process type too.
+func (f *fence) share(v *cluster.Volume) {
+	other := map[cluster.ProcessType]cluster.ProcessType{"web": "worker", "worker": "web"}[v.Process]
+	shared := *v
+	shared.SetAttachments(append(v.Attachments(), cluster.Attachment{Process: other, Path: v.Path})...)
+	f.change(func(d *cluster.Draft) { d.PutVolume(shared) })
+	f.restart("blog", other)
 }
 
 // operate is what people do.
@@ -188,6 +212,8 @@ func (f *fence) operate(t *rapid.T) {
 		switch {
 		case err != nil:
 			f.volume("blog", "data", "web")
+		case v.Attached() && len(v.Shared) == 0 && rapid.Bool().Draw(t, "share"):
+			f.share(v)
 		case v.Attached():
 			f.detach("blog", "data")
 		case rapid.Bool().Draw(t, "end it"):
@@ -215,11 +241,9 @@ func (f *fence) destroyVolume(v *cluster.Volume) {
 	})
 }
 
-// TestAVolumeNeverHasTwoUsers: hosts die, are cut off, return, are removed while
-// they run on; whatever the leader believes of them, no two containers ever have one
-// volume, and its data is never sought where it is not. Without the agent's half of
-// the fence (machine.uses, before a start) it fails.
-func TestAVolumeNeverHasTwoUsers(t *testing.T) {
+// Hosts die, are cut off, return, and are removed while they run. Whatever the leader believes, a volume is used only
+// as attached, and only on the host with its data. The test fails without machine.bars.
+func TestVolumesAreFenced(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFence(t)
 		t.Repeat(map[string]func(*rapid.T){
@@ -246,13 +270,13 @@ func TestAVolumeNeverHasTwoUsers(t *testing.T) {
 							f.plan()
 						}
 						f.live(m)
-						f.alone()
+						f.exclusive()
 					}
 					f.acknowledge()
 					f.plan()
 				}
 			},
-			"": func(*rapid.T) { f.alone() },
+			"": func(*rapid.T) { f.exclusive() },
 		})
 	})
 }

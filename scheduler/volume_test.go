@@ -45,9 +45,11 @@ func (s *sim) detach(app cluster.AppName, name cluster.VolumeName) {
 		s.t.Fatal(err)
 	}
 	changed := *v
-	changed.Process = ""
+	changed.SetAttachments()
 	s.change(func(d *cluster.Draft) { d.PutVolume(changed) })
-	s.restart(app, v.Process)
+	for _, a := range v.Attachments() {
+		s.restart(app, a.Process)
+	}
 }
 
 // mount holds a placement to what the store demands of it, and pins its volumes.
@@ -66,7 +68,7 @@ func (s *sim) mount(d *cluster.Draft, x cluster.Placement) []cluster.Mount {
 		pinned := *v
 		pinned.Node = x.Node
 		d.PutVolume(pinned)
-		out = append(out, cluster.Mount{Volume: v.ID, Name: v.Name, Path: v.Path})
+		out = append(out, cluster.Mount{Volume: v.ID, Name: v.Name, Path: v.PathFor(x.Type), Shared: len(v.Shared) > 0})
 	}
 	return out
 }
