@@ -4,6 +4,7 @@ package languages
 
 import (
 	"encoding/json"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 type imageRow struct {
 	Tags, Facts []string
 	Deviations  map[string]string
+	Unchecked   string
 }
 
 // inspected holds the fields of "docker image inspect" that facts refer to.
@@ -100,6 +102,11 @@ func TestDockerImagesMatchTheOfficialOnes(t *testing.T) {
 		}
 		for _, tag := range row.Tags {
 			t.Run(tag, func(t *testing.T) { checkImage(t, tag, row) })
+		}
+		// "make languages" has made a stand-in for every row that can have one.
+		present := func(tag string) bool { _, ok := inspect(t, tag); return ok }
+		if os.Getenv("PAAS_LANGUAGES_TABLE") != "" && row.Unchecked == "" && !slices.ContainsFunc(row.Tags, present) {
+			t.Errorf("the engine has none of %s: make one in scripts/images.d, or set unchecked in the table", row.Tags)
 		}
 	}
 }
