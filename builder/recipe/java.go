@@ -38,7 +38,8 @@ type javaPackaging struct {
 
 var javaPackagings = []javaPackaging{
 	{"Quarkus", cluster.Pattern(`io\.quarkus`), "build -x test", "quarkus-app", "java -jar quarkus-run.jar"},
-	{"Spring Boot", cluster.Pattern(`spring-boot-maven-plugin|(?:\bid|plugin)[\s(:=]*["']org\.springframework\.boot["']|libs\.plugins\.(?:org\.)?spring(?:framework)?\.?[bB]oot\s*\)`), "bootJar", "", "java -jar app.jar"},
+	{"Spring Boot", cluster.Pattern(`spring-boot-maven-plugin|(?:\bid|plugin)[\s(:=]*["']org\.springframework\.boot["']|` +
+		`libs\.plugins\.(?:org\.)?spring(?:framework)?\.?[bB]oot\s*\)`), "bootJar", "", "java -jar app.jar"},
 	{"Ktor", cluster.Pattern(`io\.ktor\.plugin|libs\.plugins\.ktor`), "buildFatJar", "", "java -jar app.jar -port=$PORT"},
 	{"shadow", cluster.Pattern(`com\.gradleup\.shadow|johnrengelman\.shadow|libs\.plugins\.shadow`), "shadowJar", "",
 		"java -jar app.jar"},
@@ -54,13 +55,16 @@ var javaPorts = []struct{ mark, variable string }{
 }
 
 var (
-	gradleFiles  = []string{"build.gradle", "build.gradle.kts"}
-	builtJavaRE  = cluster.Pattern(`([\w.-]+/)*(target|build)/`)
-	springRE     = cluster.Pattern(`spring-boot-starter-parent</artifactId>\s*<version>(\d+\.\d+)|org\.springframework\.boot["']\s*\)?[\s.]*version\s*\(?["'](\d+\.\d+)`)
+	gradleFiles = []string{"build.gradle", "build.gradle.kts"}
+	builtJavaRE = cluster.Pattern(`([\w.-]+/)*(target|build)/`)
+	springRE    = cluster.Pattern(`spring-boot-starter-parent</artifactId>\s*<version>(\d+\.\d+)|` +
+		`org\.springframework\.boot["']\s*\)?[\s.]*version\s*\(?["'](\d+\.\d+)`)
 	gradleToolRE = cluster.Pattern(`gradle-(\d+\.\d+)`)
 	// javaLevelRE finds the Java version in Maven and Gradle build files.
-	javaLevelRE = cluster.Pattern(`(?:<(?:maven\.compiler\.release|java\.version|jdk\.version|release|maven\.compiler\.target|maven\.compiler\.source)>|JavaLanguageVersion\.of\(|jvmToolchain\(|(?:source|target)Compatibility\s*=\s*(?:JavaVersion\.VERSION_)?["']?)\s*(?:1[._])?(\d+)`)
-	javaFileRE  = cluster.Pattern(`(?m)^\s*(?:java\.runtime\.version\s*=|java\s*=)?\s*(?:[a-z]+-)?(?:1\.)?(\d+)`)
+	javaLevelRE = cluster.Pattern(`(?:<(?:maven\.compiler\.release|java\.version|jdk\.version|release|` +
+		`maven\.compiler\.target|maven\.compiler\.source)>|JavaLanguageVersion\.of\(|jvmToolchain\(|` +
+		`(?:source|target)Compatibility\s*=\s*(?:JavaVersion\.VERSION_)?["']?)\s*(?:1[._])?(\d+)`)
+	javaFileRE = cluster.Pattern(`(?m)^\s*(?:java\.runtime\.version\s*=|java\s*=)?\s*(?:[a-z]+-)?(?:1\.)?(\d+)`)
 )
 
 func planJava(src source) (*Recipe, error) {

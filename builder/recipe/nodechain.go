@@ -71,8 +71,8 @@ func (p packageJSON) cleans(line string) bool {
 // developmentScript is a start script that runs a development server, with its prestart script.
 type developmentScript struct {
 	before    []step   // steps before that server, except those of the build
-	variables string   // of that server, or of beside
-	beside    string   // the app's own server, if it runs in parallel
+	variables string   // environment assignments for the server that the app will run
+	beside    string   // the app's own server, if the script runs it in parallel
 	others    []string // commands that cannot be kept
 }
 

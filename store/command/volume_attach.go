@@ -42,7 +42,8 @@ func (c AttachVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	renew(d, app, c.Process)
-	c.event(d, cluster.Event{Action: "volume.attached", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s attached to %s at %s", c.Name, c.Process, c.Path)})
+	c.event(d, cluster.Event{Action: "volume.attached", App: c.App, Target: string(c.Name),
+		Text: fmt.Sprintf("volume %s attached to %s at %s", c.Name, c.Process, c.Path)})
 	return Outcome{}, nil
 }
 
@@ -63,7 +64,8 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 		return err
 	}
 	if v.Incomplete {
-		return refused.Because("a copy into it is in progress or was interrupted").WithHint(fmt.Sprintf("wait, or destroy it: paas volumes destroy %s -a %s", v.Name, c.App))
+		return refused.Because("a copy into it is in progress or was interrupted").
+			WithHint(fmt.Sprintf("wait, or destroy it: paas volumes destroy %s -a %s", v.Name, c.App))
 	}
 	if err := c.checkSharing(s, app, v); err != nil {
 		return err
