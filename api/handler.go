@@ -63,6 +63,7 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 	addConfigRoutes(t, cfg.Services.Config)
 	addReleaseRoutes(t, cfg.Services.Releases)
 	addDeployRoutes(t, cfg.Services.Deploys)
+	addDeliveryRoutes(t, &cfg.Services)
 	addBuildRoutes(t, cfg.Services.Builds)
 	addLogRoutes(t, cfg.Services.Logs)
 	addOutputRoutes(t, cfg.Services.Output)
@@ -101,6 +102,15 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 	e.Use(g.middleware)
 	e.HTTPErrorHandler = func(err error, c echo.Context) { g.fail(c, err) } // the gate leaves it nothing
 	return e, t.routes(), nil
+}
+
+// addDeliveryRoutes adds the routes for continuous delivery.
+func addDeliveryRoutes(t *table, s *Services) {
+	addJobRoutes(t, s.Jobs)
+	addSourceRoutes(t, s.Sources)
+	addGitHubRoutes(t, s.GitHub)
+	addCredentialRoutes(t, s.Credentials)
+	addReviewRoutes(t, s.Reviews)
 }
 
 // addAuthRoutes adds all that is about who may do what, and how they get in.

@@ -49,6 +49,11 @@ type Services struct {
 	Joins        JoinService
 	Cluster      ClusterService
 	Upgrades     ClusterUpgradeService
+	Jobs         JobService
+	Sources      SourceService
+	GitHub       GitHubService
+	Credentials  CredentialService
+	Reviews      ReviewService
 }
 
 // As returns a client that uses another token and shares c's connections. source is the address of the user it acts
@@ -63,7 +68,7 @@ func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why er
 // Services returns the client as every interface of the API.
 func (c *Client) Services() Services {
 	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
-		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
+		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 
 // Close closes idle connections.

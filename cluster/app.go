@@ -57,6 +57,12 @@ type App struct {
 	// NextLink is the first number that a new link tries. Numbers go round, because a replica may
 	// still know the address of a link that was removed.
 	NextLink int `json:"-" cbor:"next_link,omitempty"`
+	// Jobs has the progress of the process types with a schedule.
+	Jobs map[ProcessType]JobState `json:"jobs,omitempty"`
+	// Source is nil unless the app follows a Git repository.
+	Source *Source `json:"source,omitempty"`
+	// Child is nil unless the app is part of a review app or a test run.
+	Child *Child `json:"child,omitempty"`
 	// Generation rises when somebody asks for a restart of a process type;
 	// allocations of a lower generation are replaced one surge at a time.
 	Generation map[ProcessType]uint64 `json:"generation,omitempty"`

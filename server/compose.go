@@ -20,11 +20,19 @@ import (
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
+	"paas/server/githubapp"
 	"paas/server/observe"
 	"paas/server/registries"
 	"paas/server/runs"
 	"paas/server/upgrade"
 )
+
+type features struct {
+	deployer *deploy.Deployer
+	sessions *mesh.SessionServer
+	runner   *runs.Runner
+	github   *githubapp.Manager
+}
 
 // compose builds the features and connects them.
 func (s *Server) compose(c Config, began time.Time) error {
@@ -56,7 +64,16 @@ func (s *Server) compose(c Config, began time.Time) error {
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
 		Order: sessions.Upgrade, WriteBackup: s.layout.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
-	return s.mount(c, sessions, s.join(
+	f := &features{deployer: deployer, sessions: sessions, runner: runner, github: githubapp.New(p)}
+	var more []control.Part
+	for _, compose := range []func(Config, *features) ([]control.Part, error){s.composeJobs, s.composeSources, s.composeAccess} {
+		parts, err := compose(c, f)
+		if err != nil {
+			return err
+		}
+		more = append(more, parts...)
+	}
+	return s.mount(c, sessions, s.join(append([]control.Part{
 		s.clusterPart(s.data.Backups()),
 		s.fleet.Part(),
 		s.auth.Part(),
@@ -72,7 +89,8 @@ func (s *Server) compose(c Config, began time.Time) error {
 		runner.Part(),
 		s.data.Part(),
 		s.upgrades.Part(),
-	))
+		f.github.Part(),
+	}, more...)...))
 }
 
 // composeNodes builds the features that the sessions of agents talk to.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moby/patternmatcher"
+
 	"paas/builder/plain"
 	"paas/builder/schema"
 	"paas/cluster"
@@ -18,7 +20,7 @@ func readBuild(t tomlTable) BuildSettings {
 	b := BuildSettings{
 		Folder: t.folder("folder"), Method: Method(t.text("method")), Dockerfile: t.text("dockerfile"), Target: t.text("target"),
 		Args: readArgs(t), StaticDir: t.text("static_dir"), Image: t.text("image"), Builder: t.text("builder"),
-		Packages: t.packages("packages"),
+		Packages: t.packages("packages"), Watch: t.patterns("watch"),
 	}
 	if methods := schema.Methods(); b.Method != "" && !slices.Contains(methods, string(b.Method)) {
 		hint := "valid methods: " + strings.Join(methods, ", ")
@@ -102,6 +104,17 @@ func readArgs(build tomlTable) map[string]string {
 		}
 	}
 	return args
+}
+
+// patterns reads a list of file patterns in the syntax of .dockerignore.
+func (t tomlTable) patterns(key string) []string {
+	all := t.lines(key, "apps/api")
+	for _, p := range all {
+		if _, err := patternmatcher.New([]string{p}); err != nil || strings.TrimSpace(p) == "" {
+			t.failHint(key, "use the syntax of .dockerignore", "invalid pattern %s", plain.Quote(p))
+		}
+	}
+	return all
 }
 
 // local cleans a path, and rejects it if it leaves the tree.

@@ -63,6 +63,7 @@ type BuildSettings struct {
 	Image      string   // prebuilt image
 	Builder    string   // image with Cloud Native Buildpacks
 	Packages   []string // Debian packages for a generated Dockerfile
+	Watch      []string // patterns of the files whose changes deploy a source, in the syntax of .dockerignore
 }
 
 // ProcessSettings is one entry of [processes] or [process.TYPE].

@@ -85,6 +85,8 @@ func Build() []Key {
 		{Name: "target", Type: String, Example: `"production"`, Doc: "The stage of the Dockerfile to build."},
 		{Name: "args", Type: Variables, Example: `{ VERSION = "2" }`, Doc: "Build arguments. Not for secrets."},
 		{Name: "packages", Type: List, Example: `["ffmpeg"]`, Doc: "Debian packages for a generated Dockerfile, as in an Aptfile."},
+		{Name: "watch", Type: List, Example: `["apps/api", "packages", "!**/*.md"]`, Default: "the app's directory",
+			Doc: "The files whose changes deploy a Git source, as patterns of .dockerignore."},
 		{Name: "static_dir", Type: String, Example: `"public"`, Doc: "The directory to serve as a static site."},
 		{Name: "spa", Type: Boolean, Example: "true", Default: "detected", Doc: "Serve index.html for unknown paths."},
 		{Name: "image", Type: String, Example: `"example/blog:1.2"`, Doc: "A prebuilt image to deploy instead of building."},

@@ -7,10 +7,19 @@ import (
 	"paas/cluster"
 )
 
+// gated is a command with fields that are newer than its type.
+type gated interface {
+	// fieldLevel returns the feature level of the newest field that is set, or 0.
+	fieldLevel() int
+}
+
 // levelNeeded returns the feature level that c requires: the level of its type, or higher if it has fields whose
 // meaning an older server would miss. Downgrade removes the fields that are safe to omit.
 func levelNeeded(c Command) int {
 	level := levelOf(typeOf(c))
+	if g, ok := c.(gated); ok {
+		level = max(level, g.fieldLevel())
+	}
 	if r, ok := c.(CreateRelease); ok {
 		for _, p := range r.Processes { // any of them: order does not matter
 			if p.Protocol != cluster.ProtocolHTTP1 {

@@ -116,6 +116,18 @@ const (
 	typeRemoveRegistryLogin
 	typeAdjustProcess
 	typeAddExtensions
+	typeStartRun
+	typeStopRun
+	typeSetSource
+	typeRemoveSource
+	typeRecordSource
+	typeSetHostKey
+	typeSetGitHubApp
+	typeRemoveGitHubApp
+	typeSetReviews
+	typeCreateChild
+	typeUpdateChild
+	typeDestroyChild
 	typesEnd // keep last
 )
 
@@ -237,6 +249,22 @@ var registry = [typesEnd]struct {
 	typeRemoveRegistryLogin: {RemoveRegistryLogin{}, 4},
 	typeAdjustProcess:       {AdjustProcess{}, 4},
 	typeAddExtensions:       {AddExtensions{}, 4},
+
+	typeStartRun: {StartRun{}, 4},
+	typeStopRun:  {StopRun{}, 4},
+
+	typeSetSource:    {SetSource{}, 4},
+	typeRemoveSource: {RemoveSource{}, 4},
+	typeRecordSource: {RecordSource{}, 4},
+
+	typeSetHostKey:      {SetHostKey{}, 4},
+	typeSetGitHubApp:    {SetGitHubApp{}, 4},
+	typeRemoveGitHubApp: {RemoveGitHubApp{}, 4},
+
+	typeSetReviews:   {SetReviews{}, 4},
+	typeCreateChild:  {CreateChild{}, 4},
+	typeUpdateChild:  {UpdateChild{}, 4},
+	typeDestroyChild: {DestroyChild{}, 4},
 }
 
 // commandTypes is the inverse of registry.

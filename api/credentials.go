@@ -1,0 +1,6 @@
+package api
+
+// CredentialService is not implemented yet.
+type CredentialService interface{}
+
+func addCredentialRoutes(*table, CredentialService) {}

@@ -1,0 +1,6 @@
+package api
+
+// SourceService is not implemented yet.
+type SourceService interface{}
+
+func addSourceRoutes(*table, SourceService) {}

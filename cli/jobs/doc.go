@@ -1,0 +1,2 @@
+// Package jobs has the commands for scheduled jobs.
+package jobs

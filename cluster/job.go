@@ -1,0 +1,4 @@
+package cluster
+
+// JobState is what the scheduler remembers about a job.
+type JobState struct{}

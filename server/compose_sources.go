@@ -1,0 +1,5 @@
+package server
+
+import "paas/server/control"
+
+func (s *Server) composeSources(c Config, f *features) ([]control.Part, error) { return nil, nil }
