@@ -32,6 +32,8 @@ type features struct {
 	sessions *mesh.SessionServer
 	runner   *runs.Runner
 	github   *githubapp.Manager
+	// checkout gets the source of a rebuild.
+	checkout deploy.CheckoutFunc
 }
 
 // compose builds the features and connects them.
@@ -65,6 +67,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		Order: sessions.Upgrade, WriteBackup: s.layout.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
 	f := &features{deployer: deployer, sessions: sessions, runner: runner, github: githubapp.New(p)}
+	f.checkout = s.git.Checkout
 	var more []control.Part
 	for _, compose := range []func(Config, *features) ([]control.Part, error){s.composeJobs, s.composeSources, s.composeAccess} {
 		parts, err := compose(c, f)
@@ -79,7 +82,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.auth.Part(),
 		domains.Part(),
 		s.git.Part(),
-		deployer.Part(s.git.Checkout),
+		deployer.Part(f.checkout),
 		registries.New(p, registries.Config{Check: s.images.CheckLogin}).Part(),
 		manager.Part(),
 		s.fleet.DiskGuard(deployer.StopBuilds, manager.Trim),

@@ -96,6 +96,9 @@ func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builde
 	st := d.Store.State()
 	req = builder.Request{App: j.App, Key: app.Key(), Dir: dir, Image: j.Image, Commit: j.Commit, Keys: map[string]bool{},
 		Renew: j.renew, Before: j.serves, Archs: architectures(st, app), AcceptStale: app.Service != nil}
+	if j.Fresh {
+		req.Renew = time.Now()
+	}
 	if !j.appFolder {
 		req.Folder = app.Folder
 	}

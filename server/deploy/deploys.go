@@ -61,8 +61,10 @@ type Job struct {
 	Canary string
 	// appFolder is set if the source is the app's directory rather than the whole repository.
 	appFolder bool
-	// Kept is set if Commit is in the app's repository.
+	// Kept is set if Commit is in the app's repository or in its Git source.
 	Kept bool
+	// Fresh pulls base images again and builds without the cache.
+	Fresh bool
 	// renew is the time since which base images must have been pulled; see builder.Request.
 	renew time.Time
 	// serves is the current image. A build that produces it again makes no release. The zero value releases any image.
