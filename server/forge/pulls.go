@@ -1,0 +1,81 @@
+package forge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"paas/cluster"
+)
+
+// PullRequest is an open pull request or merge request. Anyone who can open one controls Title, Author and Branch.
+type PullRequest struct {
+	Number                                         int
+	Title, Author, URL, Branch, Commit, BaseBranch string
+	// Ref is the ref of the base repository that points to Commit.
+	Ref string
+}
+
+// PullRequests returns all open pull requests by number, or an error.
+func (c *Client) PullRequests(ctx context.Context) ([]PullRequest, error) {
+	read := c.pulls
+	if c.kind == cluster.ForgeGitLab {
+		read = c.mergeRequests
+	}
+	all, err := read(ctx)
+	if err == nil && len(all) >= pageSize {
+		// A request that closes between two pages shifts another one out of the list, which would then seem closed.
+		var again []PullRequest
+		again, err = read(ctx)
+		all = append(all, again...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list pull requests: %w", err)
+	}
+	byNumber := map[int]PullRequest{}
+	for _, pr := range all {
+		if pr.Number <= 0 {
+			return nil, errors.New("list pull requests: one has no number")
+		}
+		byNumber[pr.Number] = pr
+	}
+	return slices.SortedFunc(maps.Values(byNumber), func(a, b PullRequest) int { return a.Number - b.Number }), nil
+}
+
+// pull is a pull request of GitHub or Gitea.
+type pull struct {
+	Number     int
+	Title      string
+	URL        string `json:"html_url"`
+	User       struct{ Login string }
+	Head, Base struct{ Ref, SHA string }
+}
+
+func (c *Client) pulls(ctx context.Context) (all []PullRequest, err error) {
+	found, err := list(ctx, c, "/pulls?state=open&", array[pull])
+	for _, p := range found {
+		all = append(all, PullRequest{Number: p.Number, Title: p.Title, Author: p.User.Login, URL: p.URL, Branch: p.Head.Ref,
+			Commit: p.Head.SHA, BaseBranch: p.Base.Ref, Ref: fmt.Sprintf("refs/pull/%d/head", p.Number)})
+	}
+	return all, err
+}
+
+type mergeRequest struct {
+	IID        int
+	Title, SHA string
+	URL        string `json:"web_url"`
+	Source     string `json:"source_branch"`
+	Target     string `json:"target_branch"`
+	Author     struct{ Username string }
+}
+
+func (c *Client) mergeRequests(ctx context.Context) (all []PullRequest, err error) {
+	found, err := list(ctx, c, "/merge_requests?state=opened&", array[mergeRequest])
+	for _, m := range found {
+		all = append(all, PullRequest{Number: m.IID, Title: m.Title, Author: m.Author.Username, URL: m.URL, Branch: m.Source,
+			Commit: m.SHA, BaseBranch: m.Target, Ref: fmt.Sprintf("refs/merge-requests/%d/head", m.IID)})
+	}
+	return all, err
+}
