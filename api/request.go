@@ -104,6 +104,9 @@ func (e *entry) open(c echo.Context) error {
 		if err := e.accept(r); err != nil {
 			return err
 		}
+		if e.unlimited {
+			return nil // the route has its own limit
+		}
 		limit = maxPublicBody
 	}
 	r.Body = http.MaxBytesReader(c.Response(), r.Body, limit)

@@ -18,7 +18,7 @@ import (
 // Verb returns the command "paas deploy".
 func Verb() *command.Verb {
 	return &command.Verb{Name: "deploy", Group: command.GroupStart,
-		Summary: "deploy a directory or an image, without git push", Args: "[DIR]", Takes: command.UpToOne,
+		Summary: "deploy a directory, an image or a Git URL", Args: "[DIR]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Run: deploy,
 		About: "Uploads DIR, including uncommitted changes, but without .git and the files in .gitignore and\n" +
 			".paasignore. DIR defaults to the current directory. In a subdirectory of a git repository it\n" +
@@ -26,13 +26,13 @@ func Verb() *command.Verb {
 			"rollout starts; after that, it continues in the background. With --canary, or canary under [deploy]\n" +
 			"in paas.toml, the new release runs alongside the current one for 5 minutes, and is rolled back if it\n" +
 			"has more errors or slower responses.",
-		Flags: command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
+		Flags: append(command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "`TEXT`: release description"},
 			&cli.StringFlag{Name: "canary",
 				Usage: "`PERCENT`: send this share of requests to the new release first, such as 10%; 0 disables the canary"},
-			&cli.BoolFlag{Name: "fresh", Usage: "pull base images again and build without the cache"}),
+			&cli.BoolFlag{Name: "fresh", Usage: "pull base images again and build without the cache"}), gitFlags()...),
 		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%",
-			"paas deploy --image registry.example.com/blog:1.2"}}
+			"paas deploy --image registry.example.com/blog:1.2", "paas deploy --git https://git.example.com/team/shop.git#v1.2"}}
 }
 
 func deploy(ctx context.Context, in *command.Invocation) error {
@@ -50,12 +50,18 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
+	repository, err := gitRequest(in)
+	if err != nil {
+		return err
+	}
 	d := &Rollout{Invocation: in}
 	send := func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		return in.Client.DeployImage(ctx, in.App,
 			api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh")}, report)
 	}
-	if image == "" {
+	if repository != nil {
+		send = sendGit(in, repository)
+	} else if image == "" {
 		cwd, err := os.Getwd()
 		if err != nil {
 			return fmt.Errorf("get the current directory: %w", err)

@@ -1,0 +1,165 @@
+package sources
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/outgoing"
+	"paas/wait"
+)
+
+const (
+	pollInterval = time.Minute
+	// hookedInterval replaces pollInterval while webhook deliveries arrive.
+	hookedInterval = 10 * time.Minute
+	// checkGap merges a burst of deliveries into few checks.
+	checkGap = 200 * time.Millisecond
+)
+
+// follower deploys the commits of one source.
+type follower struct {
+	*Manager
+	id      string
+	tracker *tracker
+	posts   *statusQueue
+}
+
+// follow runs until ctx is done. The timer has its own goroutine, because a pass lasts as long as its deploy.
+func (m *Manager) follow(ctx context.Context, id string) {
+	ctx = control.AsPlatform(ctx)
+	f := &follower{Manager: m, id: id, tracker: m.trackerOf(id), posts: newStatusQueue()}
+	if app := f.app(); app != nil && app.Source.Last != nil && !app.Source.Last.Posted {
+		f.posts.add(*app.Source.Last)
+	}
+	due := make(chan struct{}, 1)
+	var all sync.WaitGroup
+	defer all.Wait()
+	all.Go(func() { f.postStatuses(ctx) })
+	all.Go(func() { f.schedule(ctx, due) })
+	for {
+		select {
+		case <-due:
+			f.pass(ctx)
+			_ = wait.Sleep(ctx, checkGap) // the select sees the end
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// app returns the app that has the source, or nil.
+func (f *follower) app() *cluster.App { return appsBySource(f.Store.State())[f.id] }
+
+// schedule signals due at the start, at each wake-up, and when it is time to poll.
+func (f *follower) schedule(ctx context.Context, due chan<- struct{}) {
+	tick := time.NewTicker(pollInterval)
+	defer tick.Stop()
+	var last time.Time
+	for woken := true; ; {
+		if app := f.app(); app != nil && (woken || !f.settled(app) || time.Since(last) >= hookedInterval) {
+			last = time.Now()
+			wait.Notify(due)
+			f.config.Checked(app.Name)
+		}
+		select {
+		case <-f.tracker.wake:
+			woken = true
+		case <-tick.C:
+			woken = false
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// settled reports whether the source can rely on webhook deliveries, because they arrive and nothing is left to retry.
+func (f *follower) settled(app *cluster.App) bool {
+	activity, hooked := f.tracker.snapshot()
+	last := app.Source.Last
+	return hooked && activity.Error == nil && last != nil && last.State.Ended()
+}
+
+// pass checks the branch and handles its commit. A failure is shown by "paas source", and retried at the next poll.
+func (f *follower) pass(ctx context.Context) {
+	before, _ := f.tracker.snapshot()
+	err := f.advance(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	f.tracker.update(func(a *api.SourceActivity) { a.Error = userError(err) })
+	if app := f.app(); err != nil && before.Error == nil && app != nil {
+		f.Log.Warn("failed to check a source; will retry", "app", string(app.Name), "err", err)
+	}
+}
+
+func (f *follower) advance(ctx context.Context) error {
+	if err := f.resume(ctx); err != nil {
+		return err
+	}
+	app := f.app()
+	if app == nil {
+		return nil
+	}
+	remote, err := f.Open(ctx, app)
+	if err != nil {
+		return err
+	}
+	branch, commit, err := f.check(ctx, app, remote)
+	if err != nil {
+		return err
+	}
+	if now := f.app(); now == nil || settingsDiffer(app, now) { // another pass is due
+		return nil
+	}
+	if last := app.Source.Last; app.Source.Paused || last != nil && last.Commit == commit && last.State.Ended() {
+		return nil
+	}
+	return f.handle(ctx, remote, "refs/heads/"+branch, commit)
+}
+
+// check returns the app's branch and its commit, and notes them as the source's activity.
+func (m *Manager) check(ctx context.Context, app *cluster.App, remote *Remote) (branch, commit string, err error) {
+	select {
+	case m.checks <- struct{}{}:
+		defer func() { <-m.checks }()
+	case <-ctx.Done():
+		return "", "", context.Cause(ctx)
+	}
+	began := time.Now().UTC()
+	refs, err := remote.Refs(ctx)
+	if err == nil {
+		branch, commit, err = findBranch(refs, app.DeployBranch)
+	}
+	t := m.trackerOf(app.Source.ID)
+	t.update(func(a *api.SourceActivity) {
+		if err == nil && a.Head != commit && a.HookAt.Before(a.CheckedAt) {
+			t.hooked = false // no delivery has announced this commit
+		}
+		if a.CheckedAt = began; err == nil {
+			a.Branch, a.Head = branch, commit
+		}
+	})
+	return branch, commit, err
+}
+
+// userError returns err in the form for users, or nil.
+func userError(err error) *cluster.Error {
+	if e, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
+		return e
+	}
+	return cluster.Errorf(cluster.KindInternal, "internal", "internal error").Because("see the server log for details")
+}
+
+// apiError describes a failed request to a forge's API.
+func apiError(err error) error {
+	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
+		return err
+	}
+	return cluster.Conflict(codeUnreachable, "a request to the forge failed").Because("%s", outgoing.Excerpt(err.Error())).
+		WithHint("check the token's permissions, and that the servers can reach the forge").Wrap(err)
+}

@@ -1,0 +1,179 @@
+package sources
+
+import (
+	"context"
+	"os"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/server/git"
+	"paas/wait"
+)
+
+// maxChecks limits the git processes that list branches at one time.
+const maxChecks = 16
+
+// Deployer runs deploys; see deploy.Deployer.
+type Deployer interface {
+	Deploy(context.Context, *control.Report, deploy.Job) (*api.DeployResult, error)
+	Watch(context.Context, *control.Report, cluster.AppName, cluster.DeploymentID) error
+}
+
+// GitHubApp is the cluster's GitHub App; see githubapp.Manager.
+type GitHubApp interface {
+	Token(ctx context.Context, url string) (cluster.Redacted, error)
+	HookSecret() (cluster.Redacted, error)
+}
+
+// Config configures a Manager.
+type Config struct {
+	Deployer Deployer
+	GitHub   GitHubApp
+	// TempDir holds the cache of fetched commits.
+	TempDir string
+	// HTTPSPort is the router's port in the URLs of webhooks.
+	HTTPSPort int
+	// Checked is called at once for each webhook delivery or poll of an app's source, also if the branch has not moved,
+	// the source is paused or a deploy is running. It must not block. It may be nil.
+	Checked func(cluster.AppName)
+}
+
+// Manager follows the sources of all apps, and implements api.SourceService.
+type Manager struct {
+	*control.Plane
+	config Config
+	repos  *git.Repositories
+	checks chan struct{} // a semaphore
+
+	mu       sync.Mutex
+	trackers map[string]*tracker // by source ID
+	// offered has the deploy keys that users were asked to add, by app.
+	offered map[cluster.AppName]offeredKey
+}
+
+// New returns a Manager. It starts nothing.
+func New(p *control.Plane, c Config) *Manager {
+	if c.Checked == nil {
+		c.Checked = func(cluster.AppName) {}
+	}
+	return &Manager{Plane: p, config: c, repos: git.New(c.TempDir, os.DevNull, p.Log), checks: make(chan struct{}, maxChecks),
+		trackers: map[string]*tracker{}, offered: map[cluster.AppName]offeredKey{}}
+}
+
+// Part returns the leader's loop and the API service.
+func (m *Manager) Part() control.Part {
+	return control.Part{
+		Leading: []control.Loop{{Name: "sources", Run: m.run}},
+		API:     func(s *api.Services) { s.Sources = m },
+	}
+}
+
+func newID() string { return identity.NewSecret().Reveal()[:32] }
+
+// tracker holds what the leader knows about a source besides the state.
+type tracker struct {
+	cache *cache
+	// wake asks for a check. It has capacity 1.
+	wake chan struct{}
+
+	mu       sync.Mutex
+	activity api.SourceActivity
+	// hooked is set while webhook deliveries announce the commits.
+	hooked bool
+}
+
+func (t *tracker) update(change func(*api.SourceActivity)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	change(&t.activity)
+}
+
+func (t *tracker) snapshot() (_ api.SourceActivity, hooked bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.activity, t.hooked
+}
+
+func (m *Manager) trackerOf(id string) *tracker {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.trackers[id] == nil {
+		m.trackers[id] = &tracker{cache: m.newCache(id), wake: make(chan struct{}, 1)}
+	}
+	return m.trackers[id]
+}
+
+// forget drops the tracker and the cache of a source.
+func (m *Manager) forget(id string) {
+	m.removeCache(m.trackerOf(id).cache)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.trackers, id)
+}
+
+func (m *Manager) removeCache(c *cache) {
+	if err := control.RemoveTree(c.dir); err != nil {
+		m.Log.Warn("failed to remove a source's cache; will retry at the next start", "err", err)
+	}
+}
+
+// appsBySource returns the apps that have a source, by its ID.
+func appsBySource(st *cluster.State) map[string]*cluster.App {
+	apps := map[string]*cluster.App{}
+	for app := range st.Apps() {
+		if app.Source != nil && !app.Destroying {
+			apps[app.Source.ID] = app
+		}
+	}
+	return apps
+}
+
+// run keeps one follower running for each source.
+func (m *Manager) run(ctx context.Context) error {
+	var all sync.WaitGroup
+	defer all.Wait()
+	type worker struct {
+		app  *cluster.App // its latest record
+		stop context.CancelFunc
+	}
+	workers := map[string]*worker{}
+	for {
+		st := m.Store.State()
+		apps := appsBySource(st)
+		for id, app := range apps {
+			w := workers[id]
+			if w == nil {
+				own, stop := context.WithCancel(ctx)
+				w = &worker{app, stop}
+				workers[id] = w
+				all.Go(func() {
+					m.follow(own, id)
+					m.forget(id)
+				})
+			}
+			if settingsDiffer(w.app, app) {
+				wait.Notify(m.trackerOf(id).wake)
+			}
+			w.app = app
+		}
+		for id, w := range workers {
+			if apps[id] == nil {
+				w.stop()
+				delete(workers, id)
+				all.Go(func() { m.deleteHook(ctx, w.app) })
+			}
+		}
+		if m.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
+			return nil
+		}
+	}
+}
+
+func settingsDiffer(a, b *cluster.App) bool {
+	return a.DeployBranch != b.DeployBranch || a.Source.Paused != b.Source.Paused || !a.Source.UpdatedAt.Equal(b.Source.UpdatedAt)
+}

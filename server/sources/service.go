@@ -1,0 +1,163 @@
+package sources
+
+import (
+	"context"
+	"errors"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/store/command"
+	"paas/wait"
+)
+
+// findSource returns an app that has a source.
+func (m *Manager) findSource(ctx context.Context, name cluster.AppName) (*cluster.App, error) {
+	_, app, err := m.FindApp(ctx, name)
+	if err == nil && app.Source == nil {
+		return nil, command.NoSource(name)
+	}
+	return app, err
+}
+
+func (m *Manager) Source(ctx context.Context, name cluster.AppName) (*api.SourceStatus, error) {
+	app, err := m.findSource(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	s := &api.SourceStatus{App: name, Source: *app.Source, HookURL: m.hookURL(app.Source)}
+	s.Activity, _ = m.trackerOf(app.Source.ID).snapshot()
+	if app.DeployBranch != "" {
+		s.Activity.Branch = app.DeployBranch
+	}
+	if key := app.Source.DeployKey; key != nil {
+		s.HostFingerprint = fingerprint(key.HostKey)
+	}
+	return s, nil
+}
+
+func (m *Manager) CheckSource(ctx context.Context, name cluster.AppName) (*api.SourceStatus, error) {
+	app, err := m.findSource(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	remote, err := m.Open(ctx, app)
+	if err != nil {
+		return nil, err
+	}
+	t := m.trackerOf(app.Source.ID)
+	defer wait.Notify(t.wake)
+	if _, _, err := m.check(ctx, app, remote); err != nil {
+		return nil, err
+	}
+	t.update(func(a *api.SourceActivity) { a.Error = nil })
+	return m.Source(ctx, name)
+}
+
+func (m *Manager) UpdateSource(ctx context.Context, name cluster.AppName, in api.SourceUpdate) (*api.SourceStatus, error) {
+	app, err := m.findSource(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := m.Store.Propose(ctx, command.RecordSource{By: m.By(ctx), App: name, ID: app.Source.ID, Paused: &in.Paused}); err != nil {
+		return nil, err
+	}
+	return m.Source(ctx, name)
+}
+
+func (m *Manager) RemoveSource(ctx context.Context, name cluster.AppName) error {
+	_, err := m.Store.Propose(ctx, command.RemoveSource{By: m.By(ctx), App: name})
+	return err
+}
+
+func (m *Manager) DeployGit(
+	ctx context.Context, name cluster.AppName, in api.DeployGit, send func(api.Progress),
+) (*api.DeployResult, error) {
+	_, app, err := m.FindApp(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkDeploy(app, in); err != nil {
+		return nil, err
+	}
+	s, err := m.draft(ctx, app, in.RepositoryAccess)
+	if err != nil {
+		return nil, err
+	}
+	remote, done, err := m.openDraft(s, app)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	report := control.NewReport(send)
+	report.Step("Fetching %s", s.URL)
+	ref, commit, err := remote.resolve(ctx, in.Ref, app.DeployBranch)
+	if err == nil {
+		err = remote.fetchAll(ctx, ref, commit)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return m.config.Deployer.Deploy(ctx, report, deploy.Job{App: name, Commit: commit, Canary: in.Canary,
+		Description: control.PlainLine(in.Description), Kept: app.Source != nil && app.Source.ID == s.ID,
+		Unpack: func(ctx context.Context, dir string) error { return remote.Unpack(ctx, commit, dir) }})
+}
+
+func checkDeploy(app *cluster.App, in api.DeployGit) error {
+	if _, err := deploy.CanaryRequest(in.Canary, nil); err != nil {
+		return err
+	}
+	if err := deploy.CheckDescription(in.Description); err != nil {
+		return err
+	}
+	return app.NoService("nothing was deployed")
+}
+
+// resolve finds a branch, a tag or a full hash. "" is the app's branch, or else the repository's default branch.
+func (r *Remote) resolve(ctx context.Context, name, appBranch string) (ref, commit string, err error) {
+	if checkCommit(name) == nil {
+		return "", name, nil
+	}
+	refs, err := r.Refs(ctx)
+	if err != nil {
+		return "", "", err
+	}
+	if name == "" && appBranch == "" {
+		if head, err := r.list(ctx, remoteName, "HEAD"); err != nil || head["HEAD"] != "" {
+			return "", head["HEAD"], err
+		}
+	}
+	if name == "" {
+		name, commit, err = findBranch(refs, appBranch)
+		return "refs/heads/" + name, commit, err
+	}
+	for _, ref := range []string{name, "refs/heads/" + name, "refs/tags/" + name} {
+		if refs[ref] != "" {
+			return ref, refs[ref], nil
+		}
+	}
+	return "", "", missingRef(refs, "branch or tag", name).WithHint("after the #, give a branch, a tag or a full commit hash")
+}
+
+// Checkout returns the function with which a rebuild gets its source. It tries pushed, the app's own repository, before
+// the app's source, so that a release that was pushed directly does not depend on a forge.
+func (m *Manager) Checkout(pushed deploy.CheckoutFunc) deploy.CheckoutFunc {
+	return func(ctx context.Context, app *cluster.App, commit, dir string) error {
+		err := pushed(ctx, app, commit, dir)
+		missing := hasCode(err, deploy.CodeSourceNotKept) || cluster.KindOf(err) == cluster.KindUnavailable
+		if !missing || app.Source == nil || ctx.Err() != nil {
+			return err
+		}
+		remote, err := m.Open(ctx, app)
+		if err == nil {
+			err = remote.Unpack(ctx, commit, dir)
+		}
+		if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == codeRef {
+			return cluster.Conflict(deploy.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+				Because("%s no longer has commit %.7s", app.Source.URL, commit).
+				WithHint("deploy the branch again: paas deploy --git " + app.Source.URL + " -a " + string(app.Name))
+		}
+		return err
+	}
+}
