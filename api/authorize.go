@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -30,6 +31,8 @@ type Actor struct {
 	Personal bool `json:"personal,omitempty"`
 	// Invited allows the user to set a password without the old one.
 	Invited bool `json:"invited,omitempty"`
+	// GitOnly marks the holder of an SSH key, who may call only the routes of git and Git LFS.
+	GitOnly bool `json:"-"`
 }
 
 // EffectiveRights returns a's effective rights.
@@ -68,6 +71,9 @@ func ActorFrom(ctx context.Context) Actor {
 func (r *Route) Allow(a Actor, app cluster.AppName) error {
 	once := cluster.Errorf(cluster.KindForbidden, "one_time_token", "permission denied for this token")
 	switch {
+	case a.GitOnly && !strings.HasPrefix(r.Path, "/git/"):
+		return cluster.Errorf(cluster.KindForbidden, "scope", "permission denied for this token").
+			Because("an SSH key gives access only to git").WithHint("log in with: paas login URL")
 	case a.Once && !r.Once:
 		return once.Because("a one-time token can only be used to log in").WithHint("exchange it with: paas login URL")
 	case r.Once && !a.Once:

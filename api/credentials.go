@@ -1,6 +1,121 @@
 package api
 
-// CredentialService is not implemented yet.
-type CredentialService interface{}
+import (
+	"context"
+	"net/http"
+	"time"
 
-func addCredentialRoutes(*table, CredentialService) {}
+	"paas/cluster"
+)
+
+// CredentialService manages CI rules and SSH keys. Both are tokens without a secret, so TokenService lists and revokes
+// them, and its limits on rights and lifetime apply.
+type CredentialService interface {
+	// CreateCIRule stores a rule. It returns KindInvalid if the issuer's keys cannot be fetched.
+	CreateCIRule(ctx context.Context, in CreateCIRule) (*NewCIRule, error)
+	// ExchangeIDToken returns a token for 1 hour if the ID token matches exactly one rule. It returns
+	// KindUnauthenticated if the ID token is invalid or matches none.
+	ExchangeIDToken(ctx context.Context, in IDTokenExchange) (*NewToken, error)
+	// AddSSHKey stores a public key. It returns KindConflict if the key is in use.
+	AddSSHKey(ctx context.Context, in AddSSHKey) (*cluster.Token, error)
+	// SSHAccess returns the host key, and the addresses at which servers accept SSH.
+	SSHAccess(ctx context.Context) (*SSHAccess, error)
+}
+
+// CreateCIRule describes the CI jobs that may log in, and their rights.
+type CreateCIRule struct {
+	Name   string            `json:"name"`
+	Scope  cluster.Scope     `json:"scope"`
+	Apps   []cluster.AppName `json:"apps,omitempty" minItems:"1" doc:"By default all apps"`
+	TTL    time.Duration     `json:"ttl_ns,omitempty" doc:"The rule's lifetime; by default and at most 366 days"`
+	Issuer string            `json:"issuer"`
+	Claims map[string]string `json:"claims" doc:"Required values, including repository_id or project_id; a final * matches any suffix"`
+	CA     string            `json:"ca,omitempty" doc:"The issuer's CA certificates (PEM); by default the server's roots"`
+}
+
+// NewCIRule is a stored rule, with the audience that its ID tokens must have.
+type NewCIRule struct {
+	cluster.Token
+	Audience string `json:"audience"`
+}
+
+// IDTokenExchange is a CI job's request for a token.
+type IDTokenExchange struct {
+	IDToken cluster.Redacted `json:"id_token" doc:"An OpenID Connect ID token with the audience https://DOMAIN"`
+	Rule    string           `json:"rule,omitempty" doc:"The rule's name; required if several rules match"`
+}
+
+// AddSSHKey describes a public key and its rights.
+type AddSSHKey struct {
+	PublicKey string            `json:"public_key" doc:"One line in the format of authorized_keys"`
+	Name      string            `json:"name,omitempty" doc:"By default the key's comment"`
+	ReadOnly  bool              `json:"read_only,omitempty" doc:"Allows fetching, but not pushing"`
+	Apps      []cluster.AppName `json:"apps,omitempty" minItems:"1" doc:"By default all apps of the caller"`
+	TTL       time.Duration     `json:"ttl_ns,omitempty" doc:"By default and at most 366 days"`
+}
+
+// SSHAccess describes how to reach the repositories over SSH, at ssh://git@ADDRESS/git/APP.git.
+type SSHAccess struct {
+	// Servers lists the servers that responded, by name.
+	Servers []SSHServer `json:"servers"`
+	// HostKey is in the format of known_hosts. It and Fingerprint are empty until SSH is first used.
+	HostKey     string `json:"host_key,omitempty"`
+	Fingerprint string `json:"fingerprint,omitempty"`
+}
+
+// SSHServer is one server's SSH listener.
+type SSHServer struct {
+	Name string `json:"name"`
+	// Address is a host:port, or empty if the server runs without --ssh.
+	Address string `json:"address,omitempty"`
+}
+
+// tokenExchangePath is the route that CI jobs call, usually at the cluster's domain.
+const tokenExchangePath = "/v1/token-exchange"
+
+type createCIRuleInput struct{ Body CreateCIRule }
+
+type idTokenExchangeInput struct{ Body IDTokenExchange }
+
+type addSSHKeyInput struct{ Body AddSSHKey }
+
+func addCredentialRoutes(t *table, s CredentialService) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/ci-rules", name: "create-ci-rule",
+		summary: "Allow CI jobs to log in with an OpenID Connect ID token",
+		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createCIRuleInput) (*NewCIRule, error) {
+		return s.CreateCIRule(ctx, in.Body)
+	})
+	handle(t, spec{method: http.MethodPost, path: tokenExchangePath, name: "exchange-id-token",
+		summary: "Exchange a CI job's ID token for a token that lasts 1 hour",
+		rule:    public("the job has no token yet; the body contains a signed ID token")},
+		func(ctx context.Context, in *idTokenExchangeInput) (*NewToken, error) {
+			made, err := s.ExchangeIDToken(ctx, in.Body)
+			return made, t.throttle.guessed(ctx, err)
+		})
+	handle(t, spec{method: http.MethodPost, path: "/v1/ssh-keys", name: "add-ssh-key",
+		summary: "Add an SSH public key for git",
+		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *addSSHKeyInput) (*cluster.Token, error) {
+		return s.AddSSHKey(ctx, in.Body)
+	})
+	handle(t, spec{method: http.MethodGet, path: "/v1/ssh", name: "show-ssh",
+		summary: "Show the SSH addresses and the host key",
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *noInput) (*SSHAccess, error) {
+		return s.SSHAccess(ctx)
+	})
+}
+
+func (c *Client) CreateCIRule(ctx context.Context, in CreateCIRule) (*NewCIRule, error) {
+	return call[*NewCIRule](ctx, c, request{method: http.MethodPost, path: "/v1/ci-rules", in: in})
+}
+
+func (c *Client) ExchangeIDToken(ctx context.Context, in IDTokenExchange) (*NewToken, error) {
+	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: tokenExchangePath, in: in})
+}
+
+func (c *Client) AddSSHKey(ctx context.Context, in AddSSHKey) (*cluster.Token, error) {
+	return call[*cluster.Token](ctx, c, request{method: http.MethodPost, path: "/v1/ssh-keys", in: in})
+}
+
+func (c *Client) SSHAccess(ctx context.Context) (*SSHAccess, error) {
+	return call[*SSHAccess](ctx, c, request{path: "/v1/ssh"})
+}

@@ -262,7 +262,7 @@ func credential(r *http.Request) string {
 // checkOrigin refuses requests that a browser was tricked into: those for a name
 // that is not ours (DNS rebinding) and those that another site's page made.
 func (g *gate) checkOrigin(r *http.Request) error {
-	if !ownHost(hostOnly(r.Host)) && credential(r) == "" && !strings.HasPrefix(r.URL.Path, "/git/") {
+	if !ownHost(hostOnly(r.Host)) && credential(r) == "" && !anyHost(r.URL.Path) {
 		return refuse(http.StatusMisdirectedRequest, cluster.Errorf(cluster.KindForbidden, "host",
 			"this server does not accept that host name").WithHint("use the address that the server was started with"))
 	}
@@ -279,6 +279,12 @@ func (g *gate) checkOrigin(r *http.Request) error {
 		return foreign
 	}
 	return nil
+}
+
+// anyHost reports whether a path is served under every host name, even without a token. Git sends its token only when
+// asked. Webhooks and ID tokens are signed, and arrive at the cluster's domain.
+func anyHost(path string) bool {
+	return strings.HasPrefix(path, "/git/") || strings.HasPrefix(path, "/v1/hooks/") || path == tokenExchangePath
 }
 
 // ownHost reports whether a request for this host, without port and in lower case, may

@@ -146,8 +146,17 @@ func (d *Draft) RemoveVolume(v *Volume) { d.s.volumes = d.s.volumes.del(sequence
 // PutToken stores t.
 func (d *Draft) PutToken(t Token) { d.s.tokens = d.s.tokens.set(t.ID, &t) }
 
-// RemoveToken drops a token.
-func (d *Draft) RemoveToken(id TokenID) { d.s.tokens = d.s.tokens.del(id) }
+// RemoveToken drops a token, and with a CI rule the tokens of its jobs.
+func (d *Draft) RemoveToken(id TokenID) {
+	if rule, ok := d.s.tokens.get(id); ok && rule.CI != nil {
+		for t := range d.State().Tokens() {
+			if t.Rule == id {
+				d.s.tokens = d.s.tokens.del(t.ID)
+			}
+		}
+	}
+	d.s.tokens = d.s.tokens.del(id)
+}
 
 // PutFile stores an entry of the certificate storage.
 func (d *Draft) PutFile(f File) { d.s.files = d.s.files.set(f.Key, &f) }

@@ -91,35 +91,19 @@ func (s *Settings) Host(app AppName) Hostname {
 	return Hostname(string(app) + "." + string(s.Domain))
 }
 
-// Token is an API credential. Only a hash of its secret half is kept.
-type Token struct {
-	ID        TokenID   `json:"id"`
-	Name      string    `json:"name"`
-	Hash      []byte    `json:"-" cbor:"hash"` // SHA-256 of the secret half, which has 256 random bits
-	Scope     Scope     `json:"scope"`
-	Apps      []AppName `json:"apps,omitempty"` // empty means all
-	CreatedAt time.Time `json:"created_at"`
-	CreatedBy string    `json:"created_by"`
-	ExpiresAt time.Time `json:"expires_at,omitzero"` // zero means never
-	// Once makes the token good for a single exchange into a lasting one: the first
-	// admin's one-time login.
-	Once bool `json:"once,omitempty"`
-	// Session says that a browser holds it.
-	Session bool `json:"session,omitempty"`
-	// Until bounds the lasting token that replaces a one-time token; zero: nothing does.
-	Until time.Time `json:"until,omitzero"`
-	// User is the person whose token it is: see State.RightsOf. "" for all others.
-	User UserName `json:"user,omitempty"`
-	// Invited is a person's session, or the one-time token for it, that may choose a
-	// password without knowing the last one.
-	Invited bool `json:"invited,omitempty"`
+// HostKey is the SSH host key that all servers share.
+type HostKey struct {
+	// PublicKey is in the format of authorized_keys.
+	PublicKey string `json:"public_key"`
+	// Seed is the Ed25519 private key of RFC 8032.
+	Seed Secret `json:"seed"`
 }
 
-// Whole reports whether t was made for everything that its person, or an admin, may do.
-func (t *Token) Whole() bool { return t.Scope == ScopeAdmin && len(t.Apps) == 0 }
+// HostKey returns the cluster's SSH host key, or nil before it is first needed.
+func (s *State) HostKey() *HostKey { return s.hostKey }
 
-// Expired reports whether t was good until some moment before at, or until at.
-func (t *Token) Expired(at time.Time) bool { return !t.ExpiresAt.IsZero() && !at.Before(t.ExpiresAt) }
+// PutHostKey replaces the SSH host key.
+func (d *Draft) PutHostKey(k *HostKey) { d.s.hostKey = k }
 
 // Event is one line of the audit: who changed what, when. Every command that
 // changes something a person can see makes one.

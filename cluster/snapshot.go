@@ -41,6 +41,8 @@ type Snapshot struct {
 	Upgrade      *RollingUpgrade `json:"upgrade,omitempty"`
 
 	RegistryLogins []RegistryLogin `json:"registry_logins,omitempty"`
+	HostKey        *HostKey        `json:"host_key,omitempty"`
+	GitHubApp      *GitHubApp      `json:"github_app,omitempty"`
 }
 
 // Snapshot returns s as plain data.
@@ -56,7 +58,7 @@ func (s *State) Snapshot() *Snapshot {
 		AlertRules: values(s.alertRules), Alerts: values(s.alerts), AlertTargets: values(s.alertTargets),
 		Silences: values(s.silences),
 		Provider: s.provider, DNSAccount: s.dnsAccount, Archives: values(s.archives), Backups: s.backups,
-		Upgrade: s.upgrade, RegistryLogins: values(s.registryLogins),
+		Upgrade: s.upgrade, RegistryLogins: values(s.registryLogins), HostKey: s.hostKey, GitHubApp: s.gitHubApp,
 	}
 }
 
@@ -126,6 +128,8 @@ func (d *Draft) restoreIntegrations(p *Snapshot) {
 	for _, l := range p.RegistryLogins {
 		d.PutRegistryLogin(l)
 	}
+	d.PutHostKey(p.HostKey)
+	d.PutGitHubApp(p.GitHubApp)
 }
 
 func (d *Draft) restoreAlerts(p *Snapshot) {

@@ -51,6 +51,8 @@ type State struct {
 	backups    *BackupSettings // nil until they are needed
 	dnsAccount *DNSAccount     // nil without one
 	upgrade    *RollingUpgrade // nil before the first one
+	hostKey    *HostKey        // nil until it is needed
+	gitHubApp  *GitHubApp      // nil without one
 }
 
 // Index is the Raft index of the last command in s.

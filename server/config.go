@@ -26,6 +26,8 @@ type Config struct {
 	Dir string
 	// Listen is the one port between hosts: API, git and sessions. Port 0 picks a free one.
 	Listen string
+	// SSH is the address for git over SSH; "" turns it off.
+	SSH string
 	// Advertise is the IP address that other hosts and people reach the server at;
 	// "" means Listen's, or the host's first one if Listen is for all of them.
 	Advertise string
@@ -150,6 +152,9 @@ var networkRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 
 func (c Config) check() error {
 	if _, err := cluster.ParseAddress("listen", c.Listen); err != nil {
+		return err
+	}
+	if _, err := cluster.ParseAddress("ssh", c.SSH); err != nil && c.SSH != "" {
 		return err
 	}
 	if c.Advertise != "" && net.ParseIP(c.Advertise) == nil {

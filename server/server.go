@@ -32,29 +32,30 @@ import (
 // Server is the control plane of one host.
 type Server struct {
 	*control.Plane
-	trust     *trust
-	node      atomic.Pointer[identity.Node] // renewed while the server runs
-	sans      sans
-	listener  net.Listener
-	dialer    *mesh.Dialer
-	raft      *store.Transport // nil: this server is alone for good
-	peers     *control.Peering
-	images    deploy.Images
-	leader    *leader
-	cfg       Config
-	layout    layout
-	book      *control.AddressBook
-	fleet     *fleet.Fleet
-	auth      *auth.Service
-	observer  *observe.Observer
-	data      *databases.Manager
-	git       *githost.Host
-	upgrades  *upgrade.Manager
-	always    []control.Loop // the features' loops that run on every server
-	front     *front
-	joins     *joinService
-	ready     chan struct{} // closed by Run when it leads and serves, once
-	dismissed chan struct{} // has a place for one signal: Dismiss was called
+	trust       *trust
+	node        atomic.Pointer[identity.Node] // renewed while the server runs
+	sans        sans
+	listener    net.Listener
+	sshListener net.Listener // nil if SSH is off
+	dialer      *mesh.Dialer
+	raft        *store.Transport // nil: this server is alone for good
+	peers       *control.Peering
+	images      deploy.Images
+	leader      *leader
+	cfg         Config
+	layout      layout
+	book        *control.AddressBook
+	fleet       *fleet.Fleet
+	auth        *auth.Service
+	observer    *observe.Observer
+	data        *databases.Manager
+	git         *githost.Host
+	upgrades    *upgrade.Manager
+	always      []control.Loop // the features' loops that run on every server
+	front       *front
+	joins       *joinService
+	ready       chan struct{} // closed by Run when it leads and serves, once
+	dismissed   chan struct{} // has a place for one signal: Dismiss was called
 	// allApplied is closed by Run when this server has what was committed before it.
 	allApplied chan struct{}
 	started    atomic.Bool // Run was called
@@ -300,6 +301,9 @@ func (s *Server) Close() error {
 	var errs []error
 	if s.listener != nil {
 		errs = append(errs, s.listener.Close())
+	}
+	if s.sshListener != nil {
+		errs = append(errs, s.sshListener.Close())
 	}
 	if s.git != nil {
 		errs = append(errs, s.git.Close())

@@ -21,6 +21,11 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	}
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
 		Because("it is unknown, revoked or expired").WithHint("log in with: paas login URL")
+	if t := s.keyOfTicket(bearer); t != nil {
+		a := actorOf(s.Store.State(), t)
+		a.GitOnly = true
+		return a, nil
+	}
 	id, secret, err := identity.ParseToken(bearer)
 	if err != nil {
 		return api.Actor{}, refused
@@ -45,5 +50,8 @@ func actorOf(st *cluster.State, t *cluster.Token) api.Actor {
 	a := api.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(),
 		Invited: t.Invited}
 	a.Scope, a.Apps = rights.Scope()
+	if t.Rule != "" {
+		a.Name += " via " + t.Name
+	}
 	return a
 }

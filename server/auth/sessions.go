@@ -56,7 +56,7 @@ func (s *tokenService) createOneTimeForCaller(ctx context.Context, life time.Dur
 		return nil, err
 	}
 	return s.createOneTime(ctx, cluster.Token{Name: own.Name, Scope: own.Scope, Apps: own.Apps, Until: own.ExpiresAt,
-		User: own.User}, life)
+		User: own.User, Rule: own.Rule}, life)
 }
 
 // createOneTime stores t as a one-time token that expires after life, or at t.Until if that is earlier.

@@ -33,42 +33,54 @@ const (
 type tokenService struct{ *control.Plane }
 
 func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*api.NewToken, error) {
-	if err := checkTokenName(in.Name); err != nil {
+	t, err := s.grant(ctx, in)
+	if err != nil {
 		return nil, err
 	}
+	return s.create(ctx, t)
+}
+
+// grant validates a request for a token, and returns a record that has no more rights or lifetime than the caller.
+func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster.Token, err error) {
+	if err := checkTokenName(in.Name); err != nil {
+		return t, err
+	}
 	if in.Scope == cluster.ScopeNone || in.Scope > cluster.ScopeAdmin {
-		return nil, cluster.Invalid("scope", "the token requires a scope").Because("valid values: read, deploy, admin")
+		return t, cluster.Invalid("scope", "the token requires a scope").Because("valid values: read, deploy, admin")
 	}
 	if in.TTL == 0 {
 		in.TTL = defaultTokenLife
 	}
 	if in.TTL < time.Minute || in.TTL > maxTokenLife {
-		return nil, cluster.Invalid("ttl", "token lifetime %s is out of range", FormatDays(in.TTL)).Because("it must be 1 minute to 366 days").
+		return t, cluster.Invalid("ttl", "token lifetime %s is out of range", FormatDays(in.TTL)).Because("it must be 1 minute to 366 days").
 			WithHint("choose a lifetime in that range: paas token create NAME --ttl 366d")
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {
-		return nil, err
+		return t, err
 	}
 	for _, app := range in.Apps {
 		if _, err := st.App(app); err != nil {
-			return nil, err
+			return t, err
 		}
 	}
 	actor := api.ActorFrom(ctx)
 	if !actor.EffectiveRights().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
-		return nil, cluster.Errorf(cluster.KindForbidden, "scope", "the token was not created").
+		return t, cluster.Errorf(cluster.KindForbidden, "scope", "the token was not created").
 			Because("it would have more permissions than you").
 			WithHint("request a narrower scope: paas token create NAME --scope SCOPE --app APP")
 	}
 	now := time.Now().UTC()
-	t := cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now,
+	t = cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now,
 		CreatedBy: actor.Name, ExpiresAt: now.Add(in.TTL)}
 	// A token must not outlive the token that created it, or the caller could extend its own access.
-	if own, err := st.Token(actor.Token); err == nil && !own.ExpiresAt.IsZero() && own.ExpiresAt.Before(t.ExpiresAt) {
-		t.ExpiresAt = own.ExpiresAt
+	if own, err := st.Token(actor.Token); err == nil {
+		t.Rule = own.Rule
+		if own.Expired(t.ExpiresAt) {
+			t.ExpiresAt = own.ExpiresAt
+		}
 	}
-	return s.create(ctx, t)
+	return t, nil
 }
 
 // FormatDays formats d as "N days" if it is a whole number of days, and like d.String otherwise.
@@ -194,7 +206,7 @@ func (s *tokenService) createFirstLogin(ctx context.Context) (string, error) {
 // ownerCanLogIn reports whether any owner has a valid token, a password or a passkey.
 func ownerCanLogIn(st *cluster.State, now time.Time) bool {
 	for t := range st.Tokens() {
-		if !t.Once && !t.Expired(now) && st.RightsOf(t).Role == cluster.RoleOwner {
+		if !t.Once && !t.Delegated() && !t.Expired(now) && st.RightsOf(t).Role == cluster.RoleOwner {
 			return true
 		}
 	}
@@ -210,7 +222,7 @@ func ownerCanLogIn(st *cluster.State, now time.Time) bool {
 func (s *tokenService) purgeExpired(ctx context.Context) error {
 	for {
 		st := s.Store.State()
-		ids := expiredTokens(st, time.Now().Add(-expiredRetention))
+		ids := expiredTokens(st, time.Now())
 		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelUsers {
 			if _, err := s.Store.Propose(ctx, command.ForgetTokens{By: control.Platform(), IDs: ids}); err != nil && ctx.Err() == nil {
 				s.Log.Warn("failed to delete expired tokens; retrying in 1h", "err", err)
@@ -222,10 +234,10 @@ func (s *tokenService) purgeExpired(ctx context.Context) error {
 	}
 }
 
-// expiredTokens returns up to purgeBatch tokens that had expired at the given time.
-func expiredTokens(st *cluster.State, at time.Time) (ids []cluster.TokenID) {
+// expiredTokens returns up to purgeBatch tokens that are due for deletion. The tokens of CI jobs are not retained.
+func expiredTokens(st *cluster.State, now time.Time) (ids []cluster.TokenID) {
 	for t := range st.Tokens() {
-		if t.Expired(at) && len(ids) < purgeBatch {
+		if (t.Expired(now.Add(-expiredRetention)) || t.Rule != "" && t.Expired(now)) && len(ids) < purgeBatch {
 			ids = append(ids, t.ID)
 		}
 	}

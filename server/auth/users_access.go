@@ -20,7 +20,7 @@ func (s *userService) Access(ctx context.Context, name cluster.AppName) ([]api.A
 }
 
 // accessTo lists the users with access to app, then the tokens without a user, each sorted by name. It omits browser
-// sessions and one-time links, which are logins.
+// sessions, one-time links and the tokens of CI jobs, which are logins.
 func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Access {
 	var people, tokens []api.Access
 	for u := range st.Users() {
@@ -31,7 +31,8 @@ func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Acces
 	}
 	for t := range st.Tokens() {
 		rights := st.RightsOf(t)
-		if role := rights.In(app); role > cluster.RoleNone && t.User == "" && !t.Once && !t.Session && !t.Expired(now) {
+		if role := rights.In(app); role > cluster.RoleNone && t.User == "" && !t.Once && !t.Session &&
+			t.Rule == "" && !t.Expired(now) {
 			tokens = append(tokens, api.Access{Name: t.Name, Role: role, Everywhere: role == rights.Role})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
 	"time"
 
@@ -37,8 +38,10 @@ type lfsBatchResponse struct {
 
 type lfsObject struct {
 	git.Pointer
-	Actions map[string]lfsAction `json:"actions,omitempty"` // empty if no transfer is needed
-	Error   *lfsError            `json:"error,omitempty"`
+	// Authenticated tells git-lfs not to look for credentials.
+	Authenticated bool                 `json:"authenticated,omitempty"`
+	Actions       map[string]lfsAction `json:"actions,omitempty"` // empty if no transfer is needed
+	Error         *lfsError            `json:"error,omitempty"`
 }
 
 type lfsAction struct {
@@ -115,12 +118,18 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 	}
 	out := lfsBatchResponse{Transfer: "basic", Objects: []lfsObject{}}
 	left := int64(git.MaxLFSBytes)
+	header, overSSH := map[string]string{}, api.ActorFrom(r.Context()).GitOnly
+	if overSSH { // git-lfs sends what git-lfs-authenticate returned only to the batch API
+		header["Authorization"] = r.Header.Get("Authorization")
+	}
+	uploadHeader := maps.Clone(header)
+	uploadHeader["Content-Type"] = "application/octet-stream"
 	for _, file := range in.Objects {
 		if !file.Valid() {
 			return cluster.Invalid("objects", "the file list is not valid").Because("an entry has no SHA-256 or no size")
 		}
 		has := git.HasLFS(repo, file.ID) || in.Operation == "download" && g.copies.ensureLFS(r.Context(), app, repo, file.ID)
-		object := lfsObject{Pointer: file}
+		object := lfsObject{Pointer: file, Authenticated: overSSH}
 		switch {
 		case in.Operation == "upload" && has:
 		case in.Operation == "upload":
@@ -128,10 +137,9 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 				return cluster.Invalid("size", "the files were rejected").Because("the limit is %d GiB per push", git.MaxLFSBytes>>30).
 					WithHint("push them in several steps, or store them in a volume")
 			}
-			object.Actions = map[string]lfsAction{"upload": {Href: lfsHref(r, app.Name, file.ID),
-				Header: map[string]string{"Content-Type": "application/octet-stream"}}}
+			object.Actions = map[string]lfsAction{"upload": {Href: lfsHref(r, app.Name, file.ID), Header: uploadHeader}}
 		case has:
-			object.Actions = map[string]lfsAction{"download": {Href: lfsHref(r, app.Name, file.ID)}}
+			object.Actions = map[string]lfsAction{"download": {Href: lfsHref(r, app.Name, file.ID), Header: header}}
 		default:
 			object.Error = &lfsError{Code: http.StatusNotFound,
 				Message: "not found on the server; push it from a work tree that has it: git lfs push --all paas"}

@@ -92,7 +92,7 @@ func (c *Client) fetchDiscovery(ctx context.Context, name, issuer, ca string) *d
 }
 
 func (d *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard) (err error) {
-	if d.client, err = newHTTPClient(d.ca, guard); err != nil {
+	if d.client, err = NewHTTPClient(d.ca, guard); err != nil {
 		return err
 	}
 	d.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, d.client), d.issuer)

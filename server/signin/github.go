@@ -35,8 +35,8 @@ func gitHubConfig(p *cluster.Provider, secret, redirect string) *oauth2.Config {
 			TokenURL: p.Issuer + "/login/oauth/access_token", AuthStyle: oauth2.AuthStyleInParams}}
 }
 
-// gitHubAPIURL returns the root of the REST API for github.com, a subdomain of ghe.com or an Enterprise Server.
-func gitHubAPIURL(issuer string) string {
+// GitHubAPIURL returns the root of the REST API for github.com, a subdomain of ghe.com or an Enterprise Server.
+func GitHubAPIURL(issuer string) string {
 	if host, _ := strings.CutPrefix(issuer, "https://"); issuer == cluster.GitHubURL || strings.HasSuffix(host, ".ghe.com") {
 		return "https://api." + host
 	}
@@ -46,7 +46,7 @@ func gitHubAPIURL(issuer string) string {
 // CheckGitHub checks that p is a GitHub server that knows the client ID and secret. It redeems an invalid code, which
 // GitHub looks at only after the credentials.
 func (c *Client) CheckGitHub(ctx context.Context, p *cluster.Provider, secret string) error {
-	client, err := newHTTPClient(p.CA, c.guard)
+	client, err := NewHTTPClient(p.CA, c.guard)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (c *Client) CheckGitHub(ctx context.Context, p *cluster.Provider, secret st
 
 // finishAtGitHub exchanges the code for a token, with which it reads the user. The token is not kept.
 func (c *Client) finishAtGitHub(ctx context.Context, p *cluster.Provider, secret string, q *Attempt, code string) (*User, error) {
-	client, err := newHTTPClient(p.CA, c.guard)
+	client, err := NewHTTPClient(p.CA, c.guard)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (c *Client) finishAtGitHub(ctx context.Context, p *cluster.Provider, secret
 	if err != nil {
 		return nil, exchangeError(ctx, p, err)
 	}
-	api := gitHubAPI{client, gitHubAPIURL(p.Issuer), token.AccessToken}
+	api := gitHubAPI{client, GitHubAPIURL(p.Issuer), token.AccessToken}
 	who, err := api.user(ctx, p)
 	if err == nil && len(p.Groups) > 0 { // an incomplete list would take roles away, so errors fail the sign-in
 		who.Groups, err = api.groups(ctx)

@@ -22,9 +22,9 @@ const (
 	maxResponseBytes = 1 << 20
 )
 
-// newHTTPClient returns a client for one provider. It follows no redirects, so that the client secret goes only to the
+// NewHTTPClient returns a client for one provider. It follows no redirects, so that the client secret goes only to the
 // endpoints that the provider has published.
-func newHTTPClient(ca string, guard outgoing.Guard) (*http.Client, error) {
+func NewHTTPClient(ca string, guard outgoing.Guard) (*http.Client, error) {
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if ca != "" {
 		trust.RootCAs = x509.NewCertPool()

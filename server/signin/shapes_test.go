@@ -227,7 +227,7 @@ func TestProviderWithoutSigningKeyIsExplained(t *testing.T) {
 func TestGitHubAPIURL(t *testing.T) {
 	for issuer, want := range map[string]string{"https://github.com": "https://api.github.com",
 		"https://acme.ghe.com": "https://api.acme.ghe.com", "https://git.example.com": "https://git.example.com/api/v3"} {
-		if got := gitHubAPIURL(issuer); got != want {
+		if got := GitHubAPIURL(issuer); got != want {
 			t.Errorf("%s: %s, want %s", issuer, got, want)
 		}
 	}

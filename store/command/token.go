@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// CreateToken stores a token's hash.
+// CreateToken stores a token's hash, a CI rule or an SSH key.
 type CreateToken struct {
 	By
 	Token cluster.Token
@@ -18,6 +18,9 @@ func (c CreateToken) apply(d *cluster.Draft) (Outcome, error) {
 	t, err := c.newToken(d.State(), c.Token)
 	if err != nil {
 		return Outcome{}, err
+	}
+	if t.Delegated() {
+		return Outcome{}, c.putDelegated(d, t)
 	}
 	c.replaceOldest(d, &t)
 	d.PutToken(t)
@@ -32,6 +35,13 @@ func (c CreateToken) apply(d *cluster.Draft) (Outcome, error) {
 		c.event(d, cluster.Event{Action: "token.created", Target: string(t.ID), Text: fmt.Sprintf("token %s created with scope %s", t.Name, t.Scope)})
 	}
 	return Outcome{}, nil
+}
+
+func (c CreateToken) fieldLevel() int {
+	if c.Token.Delegated() {
+		return cluster.LevelDelivery
+	}
+	return 0
 }
 
 // maxSessions limits the concurrent browser sessions of a user.
@@ -99,6 +109,7 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	t := c.Token
 	t.Scope, t.Apps, t.Once, t.User, t.Invited = once.Scope, once.Apps, false, once.User, once.Invited && t.Session
+	t.Rule = once.Rule
 	if !once.Until.IsZero() && (t.ExpiresAt.IsZero() || t.ExpiresAt.After(once.Until)) {
 		t.ExpiresAt = once.Until
 	}

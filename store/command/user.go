@@ -220,7 +220,7 @@ func (c ForgetTokens) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		unchanged = nil
 		d.RemoveToken(id)
-		if !t.Once && !t.Session { // its owner may look for it
+		if !t.Once && !t.Session && t.Rule == "" { // its owner may look for it
 			c.event(d, cluster.Event{Action: "token.expired", Target: string(id),
 				Text: "token " + t.Name + " expired and was deleted"})
 		}
