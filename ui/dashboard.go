@@ -91,7 +91,9 @@ func (d *Dashboard) page(pattern string, show func(context.Context, *visit) (*vi
 }
 
 // policy is the Content-Security-Policy. It allows only this server's files, and no inline scripts or styles.
-const policy = "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'; object-src 'none'"
+const policy = "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; " + ownForms + "; object-src 'none'"
+
+const ownForms = "form-action 'self'"
 
 func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()

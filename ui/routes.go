@@ -21,6 +21,7 @@ func (d *Dashboard) clusterRoutes() {
 	d.page("GET /builds", showBuilds)
 	d.page("GET /events", showEvents)
 	d.alertRoutes()
+	d.gitHubRoutes()
 	d.page("GET /drains", showDrains)
 	d.formPage("/drains", addDrain)
 	d.formPage("/drains/{drain}/test", testDrain)

@@ -79,7 +79,7 @@ func (d *Dashboard) showEnter(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	d.renderLogin(w, r, http.StatusOK, loginPage{Title: "Open the dashboard", Token: token})
+	d.renderLogin(w, r, http.StatusOK, loginPage{Title: "Open the dashboard", Token: token, To: r.URL.Query().Get("to")})
 }
 
 // enter exchanges a one-time token for a session.
@@ -95,7 +95,7 @@ func (d *Dashboard) enter(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	d.keepSession(w, r, made)
-	to := "/"
+	to := ownAddress(r.PostFormValue("to"))
 	if made.Invited {
 		to = "/account" // an invited user chooses a password first
 	}

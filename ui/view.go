@@ -33,6 +33,8 @@ type view struct {
 	// Command is the equivalent CLI command, and Request the API path with the same content. Either may be empty.
 	Command, Request string
 	Body             any
+	// formTarget is another origin to which the page may send a form.
+	formTarget string
 }
 
 // link is a navigation entry with an optional note. A link without an address is a separator.
@@ -111,6 +113,9 @@ func (d *Dashboard) render(w http.ResponseWriter, r *http.Request, v *visit, pag
 		f.StaleReason = sentence(v.lost)
 	}
 	v.mu.Unlock()
+	if page.formTarget != "" {
+		w.Header().Set("Content-Security-Policy", strings.Replace(policy, ownForms, ownForms+" "+page.formTarget, 1))
+	}
 	d.send(w, r, page.page, "frame", f, status)
 }
 

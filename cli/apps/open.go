@@ -32,7 +32,7 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 			return in.Out.Object(link)
 		}
 		in.Out.Printf("%s\n", link.URL)
-		return browse(ctx, in, link.URL)
+		return Browse(ctx, in, link.URL)
 	}
 	if err := in.FindApp(ctx); err != nil {
 		return err
@@ -52,11 +52,11 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 	if app.Current == 0 {
 		in.Out.Warnf("%s has not been deployed yet", in.App)
 	}
-	return browse(ctx, in, app.URL)
+	return Browse(ctx, in, app.URL)
 }
 
-// browse opens an address in a browser if there is one and the output is a terminal.
-func browse(ctx context.Context, in *command.Invocation, address string) error {
+// Browse opens an address in a browser if there is one and the output is a terminal.
+func Browse(ctx context.Context, in *command.Invocation, address string) error {
 	candidates := browsers(runtime.GOOS, in.Env)
 	if in.Bool("print") || !in.Out.OutTTY || len(candidates) == 0 {
 		return nil

@@ -28,30 +28,47 @@ func LoginVerb() *command.Verb {
 		Takes: command.One, Run: login,
 		About: "Without --token, prints a URL where you approve the login in a signed-in browser. A one-time token,\n" +
 			"such as the one on the server's console, is exchanged for a long-lived one. The server is verified\n" +
-			"by a publicly trusted certificate or by its CA fingerprint, never by its address alone.",
+			"by a publicly trusted certificate or by its CA fingerprint, never by its address alone.\n" +
+			"\n" +
+			"With --ci, a CI job exchanges its OIDC token for a token that lasts 1 hour; see paas token allow.\n" +
+			"GitHub Actions needs the permission id-token: write, Forgejo needs enable-openid-connect: true, and\n" +
+			"GitLab needs PAAS_ID_TOKEN in id_tokens. If the rule is for one app, the git remote paas is added.\n" +
+			"Without a port and a CA flag, the URL means port 443.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "token", Usage: "`TOKEN`: token from the server's console or paas token create; - reads stdin"},
 			&cli.StringFlag{Name: "ca-fingerprint", Usage: "`SHA256`: fingerprint of the cluster's CA, as sha256:…"},
 			&cli.StringFlag{Name: "ca", Usage: "`FILE`: the cluster's CA certificate (PEM), instead of a fingerprint"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME`: context name; defaults to the server's host name"},
+			&cli.BoolFlag{Name: "ci", Usage: "log in with the OIDC token of a CI job"},
+			&cli.StringFlag{Name: "audience", Usage: "`URL`: with --ci, the cluster's https://DOMAIN, if URL has another host"},
+			&cli.StringFlag{Name: "rule", Usage: "`NAME`: with --ci, the rule to use if several match"},
 		},
 		Examples: []string{"paas login https://192.0.2.10:7443 --ca-fingerprint sha256:… --token paas_…",
-			"paas login https://apps.example.com:443"}}
+			"paas login https://apps.example.com:443", "paas login --ci https://apps.example.com"}}
+}
+
+// loginTarget returns the context to create, without its token and CA.
+func loginTarget(in *command.Invocation, at *url.URL) (*command.Target, error) {
+	if _, err := command.OpenSettings(in.Env); err != nil {
+		return nil, err
+	}
+	t := &command.Target{Name: cmp.Or(in.String("name"), strings.ReplaceAll(at.Hostname(), ":", "-")), Server: at.String()}
+	return t, command.ValidateContextName(t.Name)
 }
 
 func login(ctx context.Context, in *command.Invocation) error {
+	if in.Bool("ci") {
+		return loginFromCI(ctx, in)
+	}
+	if in.IsSet("audience") || in.IsSet("rule") {
+		return cluster.Invalid("arguments", "--audience and --rule require --ci").WithHint("see: paas help login")
+	}
 	at, err := ServerURL(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	if _, err := command.OpenSettings(in.Env); err != nil {
-		return err
-	}
-	t := &command.Target{Name: in.String("name"), Server: at.String()}
-	if t.Name == "" {
-		t.Name = strings.ReplaceAll(at.Hostname(), ":", "-")
-	}
-	if err := command.ValidateContextName(t.Name); err != nil {
+	t, err := loginTarget(in, at)
+	if err != nil {
 		return err
 	}
 	if in.String("token") != "" || in.Bool("no-input") {
@@ -102,7 +119,9 @@ func SaveLogin(ctx context.Context, in *command.Invocation, t *command.Target) (
 }
 
 // ServerURL parses a server's address. A host name such as "paas.example.com" is enough.
-func ServerURL(arg string) (*url.URL, error) {
+func ServerURL(arg string) (*url.URL, error) { return serverURL(arg, "7443") }
+
+func serverURL(arg, defaultPort string) (*url.URL, error) {
 	if !strings.Contains(arg, "://") {
 		arg = "https://" + arg
 	}
@@ -112,7 +131,7 @@ func ServerURL(arg string) (*url.URL, error) {
 			WithHint("use a URL such as https://192.0.2.10:7443")
 	}
 	if u.Port() == "" && u.Scheme == "https" {
-		u.Host = net.JoinHostPort(u.Hostname(), "7443")
+		u.Host = net.JoinHostPort(u.Hostname(), defaultPort)
 	}
 	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
 }

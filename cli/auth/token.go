@@ -31,9 +31,10 @@ func TokenVerb() *command.Verb {
 				},
 				About:    "NAME identifies the token in events. Only the token is written to stdout, so you can pipe it.",
 				Examples: []string{"paas token create ci --app blog", "paas token create --name pager --scope read --ttl 30d"}},
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list API tokens without their secrets",
+			allowVerb(),
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list API tokens, CI rules and SSH keys, without secrets",
 				Needs: command.NeedsServer, Examples: []string{"paas token list"}, Run: listTokens},
-			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke an API token immediately", Args: "ID", Takes: command.One,
+			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke an API token or a CI rule immediately", Args: "ID", Takes: command.One,
 				Needs:    command.NeedsServer,
 				Examples: []string{"paas token revoke 0123456789ab"}, Run: revokeToken},
 		}}
@@ -50,8 +51,8 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 			Because("two names given: %s and %s", api.OneLine(t.Name), api.OneLine(flag)).
 			WithHint("specify only one: paas token create NAME")
 	}
-	if err := t.Scope.UnmarshalText([]byte(in.String("scope"))); err != nil || t.Scope == cluster.ScopeNone {
-		return cluster.Invalid("scope", "unknown scope %q", in.String("scope")).WithHint("use: read, deploy or admin")
+	if t.Scope, err = scopeFlag(in); err != nil {
+		return err
 	}
 	if t.Name == "" && !in.IsSet("scope") {
 		return cluster.Invalid("token_name", "cannot create the token").
@@ -61,9 +62,7 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	if t.Name == "" {
 		t.Name = TokenName(in.Env)
 	}
-	for _, a := range in.StringSlice("app") {
-		t.Apps = append(t.Apps, cluster.AppName(a))
-	}
+	t.Apps = appsFlag(in)
 	in.Header()
 	made, err := in.Client.CreateToken(ctx, t)
 	if err != nil {
@@ -76,6 +75,20 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 		made.ExpiresAt.Local().Format(time.DateTime))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
+}
+
+func scopeFlag(in *command.Invocation) (scope cluster.Scope, _ error) {
+	if err := scope.UnmarshalText([]byte(in.String("scope"))); err != nil || scope == cluster.ScopeNone {
+		return scope, cluster.Invalid("scope", "unknown scope %q", in.String("scope")).WithHint("use: read, deploy or admin")
+	}
+	return scope, nil
+}
+
+func appsFlag(in *command.Invocation) (apps []cluster.AppName) {
+	for _, a := range in.StringSlice("app") {
+		apps = append(apps, cluster.AppName(a))
+	}
+	return apps
 }
 
 // TokenName returns a token name made of the user and the host, for the audit events.
@@ -98,21 +111,39 @@ func listTokens(ctx context.Context, in *command.Invocation) error {
 	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, t := range list {
-			apps, until := "all", o.Terms("never ends")
-			if len(t.Apps) > 0 {
-				apps = display.Join(t.Apps)
-			}
-			if !t.ExpiresAt.IsZero() {
-				until = t.ExpiresAt.Local().Format(time.DateOnly)
-			}
-			scope := t.Scope.String()
-			if t.Once {
-				scope += " (one login)"
-			}
-			rows = append(rows, []string{string(t.ID), t.Name, scope, apps, until, t.CreatedBy})
+			rows = append(rows, []string{string(t.ID), t.Name, t.Scope.String() + kindText(t), appsText(t), expiryText(o, t), t.CreatedBy})
 		}
 		o.Table([]string{"ID", "NAME", "SCOPE", "APPS", "EXPIRES", "BY"}, rows)
 	})
+}
+
+// kindText returns the note after the scope of a token that is not an ordinary one.
+func kindText(t cluster.Token) string {
+	switch {
+	case t.Once:
+		return " (one login)"
+	case t.CI != nil:
+		return " (CI rule)"
+	case t.SSHKey != nil:
+		return " (SSH key)"
+	case t.Rule != "":
+		return " (CI job)"
+	}
+	return ""
+}
+
+func appsText(t cluster.Token) string {
+	if len(t.Apps) == 0 {
+		return "all"
+	}
+	return display.Join(t.Apps)
+}
+
+func expiryText(o *display.Output, t cluster.Token) string {
+	if t.ExpiresAt.IsZero() {
+		return o.Terms("never ends")
+	}
+	return t.ExpiresAt.Local().Format(time.DateOnly)
 }
 
 func revokeToken(ctx context.Context, in *command.Invocation) error {

@@ -210,7 +210,12 @@ func remoteApp(remote, server string) cluster.AppName {
 		return ""
 	}
 	s, err := url.Parse(server)
-	if err != nil || !strings.EqualFold(u.Host, s.Host) || u.Scheme != s.Scheme {
+	if err != nil {
+		return ""
+	}
+	// A context does not know its server's SSH port. A URL without a port is for the host's own sshd.
+	overSSH := u.Scheme == "ssh" && u.User.Username() == "git" && u.Port() != "" && strings.EqualFold(u.Hostname(), s.Hostname())
+	if !overSSH && (!strings.EqualFold(u.Host, s.Host) || u.Scheme != s.Scheme) {
 		return ""
 	}
 	name, ok := strings.CutPrefix(u.Path, strings.TrimSuffix(s.Path, "/")+"/git/")

@@ -32,13 +32,30 @@ func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at str
 	if other := otherRemote(in, command.GitRemotes(ctx, dir)[remote], at); other != "" { // the repository stays as it is
 		return other, nil
 	}
+	servers := []string{at}
+	if strings.HasPrefix(at, "ssh://") { // the SSH server sends Git LFS to its own HTTPS address
+		servers = []string{in.Target.Server}
+		for _, address := range in.Target.Others {
+			servers = append(servers, "https://"+address)
+		}
+	}
+	for _, server := range servers {
+		if err := configureHTTPS(ctx, in, dir, server); err != nil {
+			return "", err
+		}
+	}
+	return "", SetRemote(ctx, dir, remote, at)
+}
+
+// configureHTTPS sets the CA and the credential helper for the server of a URL.
+func configureHTTPS(ctx context.Context, in *command.Invocation, dir, at string) error {
 	base, err := baseURL(at)
 	if err != nil {
-		return "", err
+		return err
 	}
 	helper, err := helperCommand(in)
 	if err != nil {
-		return "", err
+		return err
 	}
 	set := func(key, value string) []string {
 		return []string{"config", "--local", "--replace-all", key, value}
@@ -66,21 +83,21 @@ func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at str
 	}
 	for _, s := range steps {
 		if _, err := command.Git(ctx, dir, s...); err != nil {
-			return "", err
+			return err
 		}
 	}
-	return "", SetRemote(ctx, dir, remote, at)
+	return nil
 }
 
 // otherRemote returns a remote's URL if it points to another app, git host or cluster than at, allowing for a former
-// address of at's server. It returns "" if the remote does not exist.
+// address of at's server and for a change between HTTPS and SSH. It returns "" if the remote does not exist.
 func otherRemote(in *command.Invocation, old, at string) string {
 	if old == "" || old == at {
 		return ""
 	}
 	was, err := url.Parse(old)
 	now, atErr := url.Parse(at)
-	if err != nil || atErr != nil || was.Scheme != now.Scheme || was.Path != now.Path || otherCluster(in, old) {
+	if err != nil || atErr != nil || was.Scheme != now.Scheme && in.Target.RemoteApp(old) == "" || was.Path != now.Path || otherCluster(in, old) {
 		return command.WithoutPassword(old)
 	}
 	return ""

@@ -28,8 +28,10 @@ func GitVerb() *command.Verb {
 			Takes: command.UpToOne, Needs: command.NeedsServer,
 			Flags: []cli.Flag{
 				&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME`: app to add the remote for"},
-				&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME`: git remote to add", Value: "paas"}},
-			Examples: []string{"paas git remote -a blog", "paas git remote -a blog-staging -r staging"}, Run: gitRemote},
+				&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME`: git remote to add", Value: "paas"},
+				&cli.BoolFlag{Name: "ssh", Usage: "use SSH instead of HTTPS; see paas keys add"}},
+			Examples: []string{"paas git remote -a blog", "paas git remote -a blog-staging -r staging", "paas git remote --ssh"},
+			Run:      gitRemote},
 			gitCloneVerb()}}
 }
 
@@ -63,11 +65,18 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	link := LinkRemote
+	if in.Bool("ssh") {
+		link = linkSSHRemote
+		if now := in.Target.RemoteApp(command.GitRemotes(ctx, root)[remote]); now != "" && in.Arg(0) == "" && !in.IsSet("app") {
+			name = now
+		}
+	}
 	app, err := in.Client.App(ctx, name)
 	if err != nil {
 		return err
 	}
-	if err := LinkRemote(ctx, in, root, remote, app); err != nil {
+	if err := link(ctx, in, root, remote, app); err != nil {
 		return err
 	}
 	if in.Out.JSON {
@@ -79,6 +88,29 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 // LinkRemote connects the work tree at root to app and prints the next step.
 func LinkRemote(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
 	app.GitURL = GitURL(in, app.GitURL)
+	return linkURL(ctx, in, root, remote, app)
+}
+
+// linkSSHRemote is LinkRemote with the app's SSH URL.
+func linkSSHRemote(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
+	access, address, err := FindSSH(ctx, in)
+	if err != nil {
+		return err
+	}
+	if in.Target.CAFile != "" { // for Git LFS; the context may know this server under another name
+		if err := configureHTTPS(ctx, in, root, app.GitURL); err != nil {
+			return err
+		}
+	}
+	app.GitURL = SSHURL(address, app.Name)
+	if access.Fingerprint != "" && !in.Out.JSON {
+		in.Out.Notef("The host key is %s.\n", access.Fingerprint)
+	}
+	return linkURL(ctx, in, root, remote, app)
+}
+
+// linkURL connects the work tree at root to app.GitURL.
+func linkURL(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
 	if at := command.GitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !otherCluster(in, at) {
 		if err := SetRemote(ctx, root, remote, presentURL(at, app)); err != nil {
 			return err

@@ -39,6 +39,18 @@ func useHTTP3(in *command.Invocation, addr string) (bool, error) {
 	return false, e
 }
 
+// sshAddress reads --ssh and checks that its port is free. It returns "" if SSH is off.
+func sshAddress(in *command.Invocation) (string, error) {
+	addr := withWildcardHost(in.String("ssh"))
+	if addr == "" {
+		return "", nil
+	}
+	if _, err := cluster.ParseAddress("ssh", addr); err != nil {
+		return "", err
+	}
+	return addr, CheckFree("ssh", addr)
+}
+
 // trustedProxies reads --trust-proxy.
 func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 	return router.ParseProxies(in.StringSlice("trust-proxy"))

@@ -6,6 +6,7 @@ import (
 	"net/mail"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -57,6 +58,13 @@ func checkNodeValue(f service.Flag) error {
 			return cluster.Invalid("advertise", "--advertise is not an IP address").
 				WithHint("use an address that other nodes can reach: --advertise 192.0.2.20")
 		}
+	case "ssh":
+		address := f.Value
+		if strings.HasPrefix(address, ":") {
+			address = "0.0.0.0" + address
+		}
+		_, err := cluster.ParseAddress("ssh", address)
+		return err
 	case "acme-email":
 		if _, err := mail.ParseAddress(f.Value); err != nil {
 			return cluster.Invalid("flag", "--acme-email is not an email address")

@@ -45,6 +45,9 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	if cfg.SSH, err = sshAddress(in); err != nil {
+		return err
+	}
 	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join), checkRestore(in, join)); err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func checkUp(in *command.Invocation, dir string) error {
 	if err != nil {
 		return err
 	}
-	return server.Config{Dir: dir, Listen: in.String("listen"), Domain: domain,
+	return server.Config{Dir: dir, Listen: in.String("listen"), SSH: withWildcardHost(in.String("ssh")), Domain: domain,
 		RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network")}.Validate()
 }
 
@@ -196,7 +196,8 @@ func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *s
 		Binary: exe, Version: in.Version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback,
 		Logger: logger}
 	addTelemetry(in, &cfg)
-	return cfg, nil
+	cfg.SSH, err = sshAddress(in)
+	return cfg, err
 }
 
 // startResult is the status that a background process reports to its parent.

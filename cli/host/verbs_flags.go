@@ -63,6 +63,12 @@ func http3Flag() cli.Flag {
 		EnvVars: []string{"PAAS_HTTP3"}}
 }
 
+// sshFlag returns --ssh. It is off by default, so that an upgrade opens no port and never finds one in use.
+func sshFlag(example string) cli.Flag {
+	return &cli.StringFlag{Name: "ssh", Usage: "`ADDRESS`: also serve git over SSH on this address, such as " + example,
+		EnvVars: []string{"PAAS_SSH"}}
+}
+
 // trustFlag returns the --trust-proxy flag of commands that run a router.
 func trustFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "trust-proxy",

@@ -140,6 +140,9 @@ func (s settings) addresses() []Flag {
 	if s.role() == "server" || s.get("router") == "true" {
 		all = append(all, Flag{"http", cmp.Or(s.get("http"), ":80")}, Flag{"https", cmp.Or(s.get("https"), ":443")})
 	}
+	if address := s.get("ssh"); address != "" && s.role() == "server" {
+		all = append(all, Flag{"ssh", address})
+	}
 	return all
 }
 
