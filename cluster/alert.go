@@ -95,6 +95,10 @@ type AlertTarget struct {
 	Access    Secret    `json:"access"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
+	// Deploys adds a message for each successful deployment. DeploysNotified is the index of the last event that needs
+	// none any more.
+	Deploys         bool   `json:"deploys,omitempty"`
+	DeploysNotified uint64 `json:"-" cbor:"deploys_notified,omitempty"`
 }
 
 // Silence suppresses notifications of new alerts.
@@ -150,6 +154,10 @@ func (t *AlertTarget) Validate() error {
 	}
 	if len(t.Access.Box) == 0 {
 		return Invalid("target", "notification channel %s has no address", t.Name)
+	}
+	if t.Deploys && t.Kind == TargetAlertmanager {
+		return Invalid("target", "notification channel %s cannot get deploy messages", t.Name).
+			Because("Alertmanager accepts only alerts").WithHint("omit --deploys")
 	}
 	return ValidateLine("address", t.Shown)
 }

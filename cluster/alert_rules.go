@@ -34,6 +34,12 @@ var defaultAlertRules = []AlertRule{
 		Summary: "the latest release of {{app}} crashed soon after it went live and was rolled back"},
 	{Name: "release-worse", Severity: SeverityWarning, Query: `time() - paas_app_canary_failure_timestamp_seconds < 3600`,
 		Summary: "the latest release of {{app}} failed as a canary: the previous release is still live"},
+	{Name: "deploy-failed", Severity: SeverityWarning, Query: `paas_app_deploy_failed == 1`,
+		Summary: "the latest deploy of {{app}} failed; see: paas events -a {{app}}"},
+	{Name: "job-failed", Severity: SeverityWarning, Query: `paas_job_failed == 1`,
+		Summary: "the latest run of {{app}}'s job {{process}} failed; see: paas jobs history {{process}} -a {{app}}"},
+	{Name: "job-late", Severity: SeverityWarning, Query: `paas_job_late_seconds / 60 > 10`,
+		Summary: "{{app}}'s job {{process}} is {{value}} minutes late; see: paas jobs -a {{app}}"},
 	{Name: "error-rate", Severity: SeverityCritical, For: 2 * time.Minute,
 		Query: `100 * sum by (app) (rate(paas_router_requests_total{code_class="5xx"}[5m])) / sum by (app) (rate(paas_router_requests_total[5m])) > 5` +
 			` and sum by (app) (increase(paas_router_requests_total{code_class="5xx"}[5m])) >= 10`,
@@ -91,7 +97,7 @@ var defaultAlertRules = []AlertRule{
 var recoveryAlertRules = []AlertName{
 	"backup-failed", "volume-missing", "data-backup-gap", "database-unwritable", "database-failover", "failover-paused",
 	"volume-unwritable",
-	"link-down",
+	"link-down", "deploy-failed", "job-failed", "job-late",
 }
 
 // appMatcherRE finds the matchers of the label app in PromQL. Its groups are the operator and the value.

@@ -25,6 +25,8 @@ type Allocation struct {
 	// Moves is the attempt of the same slot whose place this one takes, for the sake
 	// of the spread alone; "" for all others.
 	Moves AllocationID `json:"moves,omitempty"`
+	// Run is nil for a replica.
+	Run *Run `json:"run,omitempty"`
 
 	// StartedAs is the name that the app had when the replica was placed, if it was renamed since: the
 	// replica's environment says it as long as it runs.
@@ -107,6 +109,9 @@ type Observation struct {
 	// Reason is one line for people about State: "exited with code 1 after 0.8s",
 	// "GET /healthz answered 503". A healthy one says why it last crashed, for an hour.
 	Reason string `json:"reason,omitempty"`
+	// Result and Duration are set for a run that has ended.
+	Result   RunStatus     `json:"result,omitempty"`
+	Duration time.Duration `json:"duration_ns,omitempty"`
 }
 
 // Bad reports whether what o saw cannot serve and is not on its way to: a check
@@ -162,6 +167,9 @@ type Plan struct {
 	Relapses []DeploymentUpdate `json:"relapses,omitempty"`
 	// RemoveApps lists apps being destroyed that have nothing left.
 	RemoveApps []AppName `json:"remove_apps,omitempty"`
+	// Finish lists the runs whose result is to be recorded, and Fires the due times of jobs.
+	Finish []AllocationID `json:"finish,omitempty"`
+	Fires  []Fire         `json:"fires,omitempty"`
 
 	// Unplaced and Next are for the caller and never committed.
 	Unplaced []Unplaced `json:"-" cbor:"-"`
@@ -173,7 +181,7 @@ type Plan struct {
 // Empty reports whether committing p would change nothing.
 func (p *Plan) Empty() bool {
 	return len(p.Place) == 0 && len(p.Drain) == 0 && len(p.Stop) == 0 && len(p.Forget) == 0 &&
-		len(p.Deployments) == 0 && len(p.Relapses) == 0 && len(p.RemoveApps) == 0
+		len(p.Deployments) == 0 && len(p.Relapses) == 0 && len(p.RemoveApps) == 0 && len(p.Finish)+len(p.Fires) == 0
 }
 
 // Waits explains why an app's replicas of release v are not serving yet. It returns one line per reason, prefixed with
@@ -191,7 +199,7 @@ func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
 		names[reason] = append(names[reason], instance)
 	}
 	for _, a := range all {
-		if a.Release == v && a.Desired == DesiredRun {
+		if a.Run == nil && a.Release == v && a.Desired == DesiredRun {
 			add(a.Instance(), a.waitReason())
 		} else if a.Desired != DesiredRun && a.Live() && len(a.Mounts) > 0 {
 			add(a.Instance(), fmt.Sprintf("the %s replica is still stopping and holds volume %s", a.Release, a.Mounts[0].Name))

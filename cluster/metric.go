@@ -71,6 +71,10 @@ const (
 	MetricAppRelease         = "paas_app_release"
 	MetricAppRelapse         = "paas_app_relapse_timestamp_seconds"
 	MetricAppWorse           = "paas_app_canary_failure_timestamp_seconds"
+	MetricAppDeployFailed    = "paas_app_deploy_failed"
+	MetricJobFailed          = "paas_job_failed"
+	MetricJobLate            = "paas_job_late_seconds"
+	MetricJobDuration        = "paas_job_duration_seconds"
 	MetricEvents             = "paas_events_total"
 	MetricBuildTime          = "paas_build_seconds"
 	MetricDeploymentTime     = "paas_deployment_seconds"
@@ -157,6 +161,10 @@ var metrics = []Metric{
 	{MetricAppRelease, "gauge", "Version of the current release"},
 	{MetricAppRelapse, "gauge", "Unix time at which the latest release crashed after going live and was rolled back"},
 	{MetricAppWorse, "gauge", "Unix time at which the latest release failed as a canary"},
+	{MetricAppDeployFailed, "gauge", "1 if a build or deployment has failed since the last successful deployment, else 0"},
+	{MetricJobFailed, "gauge", "1 if the latest run of a job failed, timed out or was lost, else 0"},
+	{MetricJobLate, "gauge", "Time since a job was due without a run starting, in seconds"},
+	{MetricJobDuration, "gauge", "Duration of the latest run of a job, in seconds"},
 	{MetricEvents, "counter", "Events, by action, such as deployment.failed, build.succeeded or scale.changed"},
 	{MetricBuildTime, "gauge", "Duration of the latest build, in seconds"},
 	{MetricDeploymentTime, "gauge", "Duration of the latest deployment from the creation of its release, in seconds"},

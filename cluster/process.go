@@ -42,6 +42,8 @@ type Process struct {
 	StopFirst bool `json:"stop_first,omitempty"`
 	// Manual records which of the settings above were made by command; nil if none.
 	Manual *ManualSettings `json:"manual,omitempty"`
+	// Job is nil unless the type runs on a schedule.
+	Job *Job `json:"job,omitempty"`
 }
 
 // RefusedBy returns the first constraint that n does not meet, or nil.
@@ -156,6 +158,9 @@ func (p Process) Summary() string {
 	text := fmt.Sprintf("%d MiB", p.MemoryBytes>>20)
 	if p.CPUReserved {
 		text += fmt.Sprintf(", cpu %g", float64(p.CPUMilli)/1000)
+	}
+	if p.Job != nil {
+		return text + ", schedule " + p.Job.Cron
 	}
 	return text + ", check " + p.Check.String()
 }

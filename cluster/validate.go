@@ -96,6 +96,9 @@ func ValidateProcesses(m map[ProcessType]Process) error {
 		if err := m[t].validate(t); err != nil {
 			return err
 		}
+		if err := m[t].ValidateJob(t); err != nil {
+			return err
+		}
 	}
 	return nil
 }

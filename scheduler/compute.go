@@ -43,6 +43,7 @@ func Compute(in Input) cluster.Plan {
 		}
 	}
 	p.placeNeeds()
+	p.planJobs()
 	p.rebalance()
 	return p.plan
 }

@@ -24,6 +24,7 @@ var filters = []filter{
 	{"down", func(h *host, _ demand) bool { return h.node.State == cluster.NodeUp }, says("down")},
 	{"cordoned", func(h *host, _ demand) bool { return !h.node.Cordoned }, says("cordoned")},
 	{"draining", func(h *host, _ demand) bool { return !h.node.Draining }, says("draining")},
+	{"too old for jobs", func(h *host, d demand) bool { return h.node.FeatureLevel >= d.level }, says("must be upgraded to run jobs")},
 	{"of another architecture", admitsArch, func(h *host, d demand) string {
 		return fmt.Sprintf("is %s, the image needs %s", h.node.Arch, d.arch)
 	}},

@@ -101,7 +101,7 @@ func StandbyNode(s *cluster.State, proc cluster.Process, arch string, primary *c
 	return "", explainHosts(w.hosts, d, func(*host) string { return "" })
 }
 
-// OneOff is a one-off process that runs on a node. The state knows none.
+// OneOff is a one-off process that runs on a node. The state knows only detached ones.
 type OneOff struct {
 	Node        cluster.NodeID
 	MemoryBytes int64
@@ -115,6 +115,7 @@ type OneOff struct {
 // why, node by node.
 func PickNode(s *cluster.State, proc cluster.Process, arch string, running ...OneOff) (cluster.NodeID, error) {
 	w := newWorld(s, nil)
+	running = slices.Concat(running, w.detached())
 	for _, o := range running {
 		if i, known := w.byID[o.Node]; known {
 			w.hosts[i].reserve(demand{Reservation: cluster.Reservation{MemoryBytes: o.MemoryBytes}})

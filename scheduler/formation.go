@@ -121,8 +121,8 @@ func (p *pass) look(v *appView, a *cluster.Allocation) replica {
 func (v *appView) buildGroups(w *world) {
 	byType := map[cluster.ProcessType]*group{}
 	if v.target != nil {
-		for t := range v.target.Processes {
-			if t == cluster.ProcessRelease {
+		for t, process := range v.target.Processes {
+			if t == cluster.ProcessRelease || process.Job != nil {
 				continue
 			}
 			byType[t] = &group{

@@ -12,7 +12,8 @@ type world struct {
 	state  *cluster.State
 	hosts  []host // by node ID
 	byID   map[cluster.NodeID]int
-	allocs map[cluster.AppName][]*cluster.Allocation // oldest first
+	allocs map[cluster.AppName][]*cluster.Allocation // replicas, oldest first
+	runs   map[cluster.AppName][]*cluster.Allocation // likewise
 	// openZones are the zones of nodes that take new allocations, each once.
 	openZones []string
 }
@@ -33,10 +34,12 @@ type demand struct {
 	pin      cluster.NodeID  // where the data of its volumes is; "" is anywhere
 	pinned   string          // describes pin for users
 	where    []cluster.Constraint
+	level    int // the lowest feature level of a node
 }
 
 func newWorld(s *cluster.State, busy map[cluster.NodeID]bool) *world {
-	w := &world{state: s, byID: map[cluster.NodeID]int{}, allocs: map[cluster.AppName][]*cluster.Allocation{}}
+	w := &world{state: s, byID: map[cluster.NodeID]int{}, allocs: map[cluster.AppName][]*cluster.Allocation{},
+		runs: map[cluster.AppName][]*cluster.Allocation{}}
 	zones := map[string]bool{}
 	for n := range s.Nodes() {
 		w.byID[n.ID] = len(w.hosts)
@@ -56,7 +59,11 @@ func newWorld(s *cluster.State, busy map[cluster.NodeID]bool) *world {
 			app, list = a.App, nil
 			clear(releases)
 		}
-		list = append(list, a)
+		if a.Run == nil {
+			list = append(list, a)
+		} else {
+			w.runs[app] = append(w.runs[app], a)
+		}
 		i, known := w.byID[a.Node]
 		if !known || !a.Live() {
 			continue

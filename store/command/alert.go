@@ -102,6 +102,8 @@ type SetAlertTarget struct {
 	Target cluster.AlertTarget // CreatedAt and CreatedBy are taken from By
 }
 
+func (c SetAlertTarget) fieldLevel() int { return deliveryLevelIf(c.Target.Deploys) }
+
 func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 	t := c.Target
 	if err := t.Validate(); err != nil {
@@ -120,7 +122,10 @@ func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("alert_target", "notification channel %s was not added", t.Name).
 			Because("the limit is %d channels", count).WithHint("remove one: paas alerts targets remove NAME")
 	}
-	t.CreatedAt, t.CreatedBy = c.At, c.Actor
+	t.CreatedAt, t.CreatedBy, t.DeploysNotified = c.At, c.Actor, 0
+	if t.Deploys {
+		t.DeploysNotified = d.State().Index()
+	}
 	d.PutAlertTarget(t)
 	c.event(d, cluster.Event{Action: "alert.target", Target: string(t.Name),
 		Text: fmt.Sprintf("notification channel %s set (%s, %s)", t.Name, t.Kind, t.Shown)})
@@ -226,13 +231,23 @@ type NoteAlertsTold struct {
 	Target cluster.TargetName
 	Begun  []cluster.AlertID `cbor:",omitempty"`
 	Ended  []cluster.AlertID `cbor:",omitempty"`
+	// Deploys is the index of the last deployment event that it received.
+	Deploys uint64 `cbor:",omitempty"`
 }
 
+func (c NoteAlertsTold) fieldLevel() int { return deliveryLevelIf(c.Deploys != 0) }
+
 func (c NoteAlertsTold) apply(d *cluster.Draft) (Outcome, error) {
-	if _, err := d.State().AlertTarget(c.Target); err != nil {
+	found, err := d.State().AlertTarget(c.Target)
+	if err != nil {
 		return Outcome{}, errUnchanged // it was removed meanwhile
 	}
-	changed := false
+	changed := found.Deploys && c.Deploys > found.DeploysNotified
+	if changed {
+		t := *found
+		t.DeploysNotified = c.Deploys
+		d.PutAlertTarget(t)
+	}
 	for _, id := range slices.Concat(c.Begun, c.Ended) {
 		news := cluster.NotifyFiring
 		if slices.Contains(c.Ended, id) {

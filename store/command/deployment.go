@@ -140,6 +140,7 @@ func (b By) settleRelease(d *cluster.Draft, x *cluster.Deployment) {
 	app := *found
 	if x.State == cluster.DeploymentSucceeded {
 		app.Current = x.Release
+		b.adoptJobs(s, &app, found.Current)
 		b.adoptPolicies(d, &app)
 	} else if current, err := s.Release(x.App, app.Current); err == nil {
 		app.Config = cluster.CloneConfig(current.Config)
@@ -279,7 +280,7 @@ func canServeAgain(s *cluster.State, app *cluster.App, at time.Time) bool {
 		return false
 	}
 	troubled := false
-	for a := range s.AllocationsOf(app.Name) {
+	for a := range s.ReplicasOf(app.Name) {
 		if a.Release != r.Version || !r.DecidesTrial(a.Type) || a.Desired != cluster.DesiredRun {
 			continue
 		}
@@ -319,6 +320,7 @@ func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 		failure(cluster.DeploymentFailed, u.Failure)
 	d.PutDeployment(x)
 	app.Current = back.Version
+	b.adoptJobs(s, &app, old.Current)
 	b.adoptPolicies(d, &app)
 	if next := s.ActiveDeployment(x.App); next == nil {
 		app.Config = cluster.CloneConfig(back.Config)

@@ -47,6 +47,9 @@ func follows(last, next cluster.Observation) bool {
 	if next.State > cluster.AllocationFailed || last.State.Terminal() && !next.State.Terminal() {
 		return false
 	}
+	if last.Result != "" { // a run ends once
+		return false
+	}
 	if last.StartedAt.Equal(next.StartedAt) && last.HealthySince.Equal(next.HealthySince) {
 		next.StartedAt, next.HealthySince = last.StartedAt, last.HealthySince
 	}
@@ -56,7 +59,7 @@ func follows(last, next cluster.Observation) bool {
 
 // audit records a replica's end that nobody asked for.
 func (c Observe) audit(d *cluster.Draft, before, after *cluster.Allocation) {
-	if after.Desired != cluster.DesiredRun {
+	if after.Desired != cluster.DesiredRun || after.Run != nil {
 		return
 	}
 	o := &after.Observed

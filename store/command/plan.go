@@ -31,8 +31,9 @@ func (c ApplyPlan) apply(d *cluster.Draft) (Outcome, error) {
 			moved++
 		}
 	}
+	moved += c.finishRuns(d)
 	placed := c.place(d)
-	moved += placed + c.removeApps(d)
+	moved += placed + c.fire(d) + c.removeApps(d)
 	out := Outcome{Rejected: len(c.Plan.Place) - placed}
 	if moved == 0 {
 		return out, errUnchanged
@@ -65,7 +66,7 @@ func (c ApplyPlan) outdated(s *cluster.State, name cluster.AppName) bool {
 	if app.Index > c.Plan.Index {
 		return true
 	}
-	for a := range s.AllocationsOf(name) {
+	for a := range s.ReplicasOf(name) {
 		if a.ObservedIndex > c.Plan.Index && a.Desired == cluster.DesiredRun && a.Observed.Bad() {
 			return true
 		}
@@ -209,7 +210,7 @@ func admissible(s *cluster.State, p cluster.Placement) (cluster.Reservation, boo
 		return cluster.Reservation{}, false
 	}
 	process, ok := r.Processes[p.Type]
-	if !ok || p.Type == cluster.ProcessRelease {
+	if !ok || p.Type == cluster.ProcessRelease || process.Job != nil {
 		return cluster.Reservation{}, false
 	}
 	n, err := s.Node(p.Node)
@@ -219,7 +220,7 @@ func admissible(s *cluster.State, p cluster.Placement) (cluster.Reservation, boo
 	if _, runs := r.ImageFor(n.Arch); !runs || !movable(s, p) || !mountable(s, p) {
 		return cluster.Reservation{}, false
 	}
-	for a := range s.AllocationsOf(p.App) {
+	for a := range s.ReplicasOf(p.App) {
 		if a.Type == p.Type && a.Slot == p.Slot && a.Attempt >= p.Attempt {
 			return cluster.Reservation{}, false
 		}

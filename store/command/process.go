@@ -73,6 +73,10 @@ func checkQuantity(s *cluster.State, app *cluster.App, t cluster.ProcessType, n 
 	if err != nil {
 		return err
 	}
+	if r.Processes[t].Job != nil {
+		return cluster.Invalid("process_type", "process %s cannot be scaled", t).Because("it is a job, which runs on its schedule").
+			WithHint(fmt.Sprintf("run it now: paas jobs run %s -a %s", t, app.Name))
+	}
 	return checkType(app.Name, r, t)
 }
 
@@ -189,6 +193,7 @@ func (c Stop) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Start {
 		e = cluster.Event{Action: "process.started", App: c.App, Text: joinTypes(types) + " started again"}
 		app.Stopped = slices.DeleteFunc(slices.Clone(app.Stopped), func(t cluster.ProcessType) bool { return slices.Contains(types, t) })
+		c.resumeJobs(&app, types)
 	} else {
 		app.Stopped = slices.Sorted(slices.Values(slices.Concat(app.Stopped, types)))
 	}

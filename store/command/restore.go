@@ -3,13 +3,33 @@ package command
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"time"
 
 	"paas/cluster"
 )
 
 // Restore returns the state with which node continues from a backup of s.
 func Restore(s *cluster.State, node cluster.NodeID) *cluster.State {
-	return withNewSequence(withoutUpgrade(withoutCopies(withUnconfirmedPairs(withoutServers(s, node)))), node)
+	return withNewSequence(withoutUpgrade(withoutCopies(withUnconfirmedPairs(withoutServers(withoutRuns(s), node)))), node)
+}
+
+// withoutRuns stops all runs, and makes jobs continue with their next due time. Anything earlier may have run since the
+// backup.
+func withoutRuns(s *cluster.State) *cluster.State {
+	d := s.Draft(s.Index())
+	for found := range s.Allocations() {
+		if a := *found; a.Run != nil {
+			a.Desired = cluster.DesiredStop
+			d.PutAllocation(a)
+		}
+	}
+	for app := range s.Apps() {
+		for t, job := range app.Jobs { // each job once: order does not matter
+			job.LastDue, job.SkippedSince = time.Time{}, time.Time{}
+			putJob(d, app.Name, t, job)
+		}
+	}
+	return d.State()
 }
 
 // withoutUpgrade keeps the restored cluster from continuing an upgrade, which may be the reason for the restore.

@@ -1,0 +1,206 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/cluster"
+	"paas/cluster/cron"
+)
+
+const (
+	// skipAfter is the delay at which MissedFiresSkip drops a due time.
+	skipAfter = 5 * time.Minute
+	// reportDelay is the time that agents get to report their runs to a new leader.
+	reportDelay = 10 * time.Second
+	// abandonMargin is the time that an agent gets to report a run after its timeout and grace period.
+	abandonMargin = time.Minute
+)
+
+// planJobs ends runs and decides about due times. It comes after the replicas, which get free capacity first.
+func (p *pass) planJobs() {
+	schedules := map[cluster.Job]cron.Zoned{}
+	for app := range p.state.Apps() {
+		if app.Destroying {
+			continue
+		}
+		for _, a := range p.world.runs[app.Name] {
+			p.watchRun(app, a)
+		}
+		if app.Child != nil || len(app.Jobs) == 0 {
+			continue
+		}
+		for _, t := range sortedKeys(app.Jobs) {
+			job, err := p.state.Job(app, t)
+			if err != nil || app.Stops(t) {
+				continue
+			}
+			schedule, known := schedules[*job]
+			if !known {
+				if schedule, err = job.Schedule(); err != nil {
+					continue // the API and the alert job-late report it
+				}
+				schedules[*job] = schedule
+			}
+			p.planJob(app, t, job, schedule)
+		}
+	}
+}
+
+// watchRun finishes a run that has ended or is overdue, and stops the run of a stopped job.
+func (p *pass) watchRun(app *cluster.App, a *cluster.Allocation) {
+	node := p.world.node(a.Node)
+	switch {
+	case !a.Live() || node == nil:
+	case a.Run.Abandoned:
+		return
+	case a.Desired == cluster.DesiredStop && node.State == cluster.NodeDown:
+	case a.Desired == cluster.DesiredRun && a.IsJobRun() && app.Stops(a.Type):
+		p.plan.Stop = append(p.plan.Stop, a.ID)
+		return
+	case !p.overdue(a):
+		return
+	}
+	p.plan.Finish = append(p.plan.Finish, a.ID)
+}
+
+// overdue reports whether the agent of a job's run should have reported its end by now.
+func (p *pass) overdue(a *cluster.Allocation) bool {
+	r, err := p.state.Release(a.App, a.Release)
+	if err != nil || !a.IsJobRun() || r.Processes[a.Type].Job == nil {
+		return false
+	}
+	process := r.Processes[a.Type]
+	limit := process.Job.Timeout + orDefault(process.StopGrace, cluster.DefaultStopGrace) + abandonMargin
+	deadline := later(later(p.moved(a), a.HealthyAt).Add(limit), p.leading.Add(reportDelay))
+	p.wake(deadline)
+	return !deadline.After(p.now)
+}
+
+// planJob decides about the latest due time of a job, if that is still open.
+func (p *pass) planJob(app *cluster.App, t cluster.ProcessType, job *cluster.Job, schedule cron.Zoned) {
+	state := app.Jobs[t]
+	f := cluster.Fire{App: app.Name, Type: t, Release: app.Current, Due: schedule.Last(p.now)}
+	p.wake(schedule.Next(p.now))
+	if !f.Due.After(state.LastDue) {
+		return
+	}
+	if !state.LastDue.IsZero() {
+		if f.Node, f.Skipped = p.decide(app, job, f); f.Node == "" && f.Skipped == "" {
+			return
+		}
+		f.Missed = missed(schedule, state.LastDue, f.Due)
+	}
+	p.plan.Fires = append(p.plan.Fires, f)
+}
+
+// decide returns the node for the run of f, or the reason to skip it. With neither, it waits.
+func (p *pass) decide(app *cluster.App, job *cluster.Job, f cluster.Fire) (node cluster.NodeID, skipped string) {
+	if active := p.state.ActiveRuns(app.Name, f.Type); len(active) >= job.MaxRuns() {
+		return "", p.overlap(job, active[0])
+	}
+	if slices.ContainsFunc(p.world.runs[app.Name], func(a *cluster.Allocation) bool { return a.Type == f.Type && !a.Live() }) {
+		return "", "" // this plan records its result, which the next decision depends on
+	}
+	if job.MissedFires == cluster.MissedFiresSkip {
+		deadline := waitingSince(job, app.Jobs[f.Type], f.Due).Add(skipAfter)
+		if p.wake(deadline); !deadline.After(p.now) {
+			return "", "it could not start within 5 minutes"
+		}
+	}
+	node, _ = p.placeRun(app, f.Type)
+	return node, ""
+}
+
+// overlap applies the concurrency policy of a job that is due while a runs. It returns the reason to skip, if any.
+func (p *pass) overlap(job *cluster.Job, a *cluster.Allocation) string {
+	if known := p.leading.Add(reportDelay); known.After(p.now) { // it may have ended while there was no leader
+		p.wake(known)
+		return ""
+	}
+	switch job.Concurrency {
+	case cluster.ConcurrencyQueue:
+		return ""
+	case cluster.ConcurrencyReplace:
+		if n := p.world.node(a.Node); a.Desired == cluster.DesiredRun && n != nil && n.State != cluster.NodeDown {
+			p.plan.Stop = append(p.plan.Stop, a.ID)
+		}
+		return ""
+	}
+	return a.Instance() + " was still running"
+}
+
+// waitingSince returns the time from which a run is late. Waiting for the previous run is no delay.
+func waitingSince(job *cluster.Job, state cluster.JobState, due time.Time) time.Time {
+	waits := job.Concurrency == cluster.ConcurrencyQueue || job.Concurrency == cluster.ConcurrencyReplace
+	if n := len(state.Results); waits && n > 0 && state.Results[n-1].Status != cluster.RunSkipped {
+		return later(due, state.Results[n-1].RecordedAt)
+	}
+	return due
+}
+
+// missed describes the due times between last and due, or returns nil if there are none.
+func missed(schedule cron.Zoned, last, due time.Time) *cluster.RunResult {
+	first := schedule.Next(last)
+	if !first.Before(due) {
+		return nil
+	}
+	reason := "it could not start before the next due time"
+	if final := schedule.Last(due.Add(-time.Second)); final.After(first) {
+		reason = fmt.Sprintf("no run could start from this due time through %s UTC", final.Format("2006-01-02 15:04"))
+	}
+	return &cluster.RunResult{Due: first, Status: cluster.RunSkipped, Reason: reason}
+}
+
+// placeRun reserves the freest node for a run of a job. If there is none, it returns the reasons. It avoids busy nodes,
+// and the node that lost the previous run or could not start it.
+func (p *pass) placeRun(app *cluster.App, t cluster.ProcessType) (cluster.NodeID, []string) {
+	r, err := p.state.Release(app.Name, app.Current)
+	if err != nil {
+		return "", []string{err.Error()}
+	}
+	g := &group{typ: t, demand: p.world.demandOf(r, t)}
+	g.demand.level = cluster.LevelDelivery
+	if p.bind(&appView{app: app}, g); g.held {
+		return "", []string{"its volume is still in use"}
+	}
+	var suspect cluster.NodeID
+	if last := app.Jobs[t].LastOutcome(); last != nil && (last.Status == cluster.RunUnknown || last.StartedAt.IsZero()) {
+		suspect = last.Node
+	}
+	best := cmp.Or(
+		p.world.freest(func(h *host) bool { return refused(h, g.demand) == nil && !h.busy && h.node.ID != suspect }),
+		p.world.freest(func(h *host) bool { return refused(h, g.demand) == nil }))
+	if best == nil {
+		return "", explainHosts(p.world.hosts, g.demand, func(*host) string { return "" })
+	}
+	best.reserve(g.demand)
+	return best.node.ID, nil
+}
+
+// PickJobNode chooses the node for a run of a job. If there is none, the error is of KindUnplaceable and gives the
+// reason for each node.
+func PickJobNode(s *cluster.State, app *cluster.App, t cluster.ProcessType) (cluster.NodeID, error) {
+	p := &pass{state: s, world: newWorld(s, nil)}
+	node, reasons := p.placeRun(app, t)
+	if node == "" {
+		return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node can run job %s", t).
+			Because("%s", strings.Join(reasons, "; ")).WithHint("check the free capacity with: paas nodes")
+	}
+	return node, nil
+}
+
+// detached returns the one-off commands in the state.
+func (w *world) detached() (all []OneOff) {
+	for _, app := range sortedKeys(w.runs) {
+		for _, a := range w.runs[app] {
+			if r, err := w.state.Release(app, a.Release); err == nil && a.Live() && !a.IsJobRun() {
+				all = append(all, OneOff{Node: a.Node, MemoryBytes: r.OneOffProcess().MemoryBytes})
+			}
+		}
+	}
+	return all
+}
