@@ -202,7 +202,7 @@ func (a *Agent) remember() error {
 	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), replica.NewInventory(), images.NewPins(), logs.NewArchive()
 	a.reconciler = replica.New(replica.Config{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint, Board: a.board,
-		Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
+		Save: a.memory.saveObserved, Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
 		TrackProcess: func(id cluster.AllocationID, pid int) { a.meter.Track(id, pid) },
 	}, set)
 	a.disks = a.reconciler.NewDiskCheck()

@@ -187,6 +187,7 @@ type SetAlertTarget struct {
 	// Password is encrypted at rest, as is the URL.
 	Password cluster.Redacted `json:"password,omitempty"`
 	CA       string           `json:"ca,omitempty" doc:"CA certificates to trust instead of the system's, as PEM"`
+	Deploys  bool             `json:"deploys,omitempty" doc:"Also send a message for each successful deployment"`
 }
 
 // SavedAlertTarget is a target as it was saved.

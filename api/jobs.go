@@ -1,6 +1,77 @@
 package api
 
-// JobService is not implemented yet.
-type JobService interface{}
+import (
+	"context"
+	"net/http"
+	"time"
 
-func addJobRoutes(*table, JobService) {}
+	"paas/cluster"
+)
+
+// JobService lists and starts cron jobs. RunService.StopRun stops their runs.
+type JobService interface {
+	// Jobs lists the jobs of the current release, by name.
+	Jobs(ctx context.Context, app cluster.AppName) ([]JobInfo, error)
+	// JobRuns returns a job's last 20 results followed by its unfinished runs, oldest first. An unknown job is
+	// KindNotFound.
+	JobRuns(ctx context.Context, app cluster.AppName, job cluster.ProcessType) ([]JobRun, error)
+	// RunJob starts a run outside the schedule. It is KindConflict if the job is stopped or may not overlap its current
+	// run, and KindUnplaceable if no node has room.
+	RunJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*JobRun, error)
+}
+
+// JobInfo is a job with its progress.
+type JobInfo struct {
+	Name cluster.ProcessType `json:"name"`
+	cluster.Job
+	Command []string `json:"command"`
+	// Next is the next due time; zero if the job is not scheduled.
+	Next time.Time `json:"next,omitzero"`
+	// Stopped is set by paas ps stop.
+	Stopped bool `json:"stopped,omitempty"`
+	// Problem explains why the job is not scheduled, or why a due run has not started.
+	Problem string   `json:"problem,omitempty"`
+	Active  []JobRun `json:"active"`
+	// Last is the latest entry of the history; nil if it is empty.
+	Last *JobRun `json:"last,omitempty"`
+}
+
+// JobRun is a run of a job, or a skipped due time.
+type JobRun struct {
+	cluster.RunResult
+	NodeName string `json:"node_name,omitempty"`
+}
+
+type jobInput struct {
+	App cluster.AppName     `path:"app" doc:"The app's name"`
+	Job cluster.ProcessType `path:"job" doc:"The job's name"`
+}
+
+func addJobRoutes(t *table, s JobService) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/jobs", name: "list-jobs", summary: "List cron jobs",
+		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]JobInfo, error) {
+		return list(s.Jobs(ctx, in.App))
+	})
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/jobs/{job}/runs", name: "list-job-runs",
+		summary: "List the recent runs of a cron job",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *jobInput) ([]JobRun, error) {
+		return list(s.JobRuns(ctx, in.App, in.Job))
+	})
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/jobs/{job}/runs", name: "run-job",
+		summary: "Run a cron job now",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *jobInput) (*JobRun, error) {
+		return s.RunJob(ctx, in.App, in.Job)
+	})
+}
+
+func (c *Client) Jobs(ctx context.Context, app cluster.AppName) ([]JobInfo, error) {
+	return call[[]JobInfo](ctx, c, request{path: appPath(app, "jobs")})
+}
+
+func (c *Client) JobRuns(ctx context.Context, app cluster.AppName, job cluster.ProcessType) ([]JobRun, error) {
+	return call[[]JobRun](ctx, c, request{path: appPath(app, "jobs", string(job), "runs")})
+}
+
+func (c *Client) RunJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*JobRun, error) {
+	return call[*JobRun](ctx, c, request{method: http.MethodPost, path: appPath(app, "jobs", string(job), "runs")})
+}

@@ -198,14 +198,15 @@ func (c *Client) attachOnce(ctx context.Context, path string, in any, t mesh.Ter
 	return code, err
 }
 
-// RunService starts detached one-off commands, and lists and stops all one-off commands. They end when the leader
-// changes.
+// RunService starts detached one-off commands, and lists and stops all one-off commands. Detached commands
+// survive a leader change.
 type RunService interface {
 	// StartRun returns when the command is about to start. Its logs are stored with the app's, under the process type
 	// run.
 	StartRun(ctx context.Context, app cluster.AppName, in StartRun) (*OneOffRun, error)
 	// Runs lists the one-off commands that run now, oldest first.
 	Runs(ctx context.Context, app cluster.AppName) ([]OneOffRun, error)
+	// StopRun stops a one-off command or a run of a cron job.
 	StopRun(ctx context.Context, app cluster.AppName, instance string) error
 }
 

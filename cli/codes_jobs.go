@@ -1,3 +1,12 @@
 package cli
 
-var jobCodes = []codeHelp{}
+var jobCodes = []codeHelp{
+	{"job", "The app's current release has no cron job with this name.", "List the jobs: `paas jobs`"},
+	{"schedule", "A job's cron expression, time zone, policy or timeout is invalid, or the process type cannot be a job.",
+		"Correct paas.toml; see the keys: `paas help paas.toml`"},
+	{"job_running", "The job is still running, and its concurrency policy allows no further run.",
+		"Wait for the run, or stop it: `paas runs stop NAME`"},
+	{"job_stopped", "The job or its app is stopped.", "Resume it: `paas ps start`"},
+	{"job_failed", "The run failed, timed out, was stopped or was lost with its node.", "See its output: `paas logs NAME`"},
+	{"run_outdated", "The app or the node changed while the run was being placed. Nothing was started.", "Try again."},
+}

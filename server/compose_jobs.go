@@ -1,5 +1,10 @@
 package server
 
-import "paas/server/control"
+import (
+	"paas/server/control"
+	"paas/server/jobs"
+)
 
-func (s *Server) composeJobs(c Config, f *features) ([]control.Part, error) { return nil, nil }
+func (s *Server) composeJobs(Config, *features) ([]control.Part, error) {
+	return []control.Part{jobs.New(s.Plane).Part()}, nil
+}

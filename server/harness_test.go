@@ -621,6 +621,10 @@ func (a *stubAgent) reconcile(want []mesh.Assignment) []mesh.Observed {
 
 // play moves a replica on. The caller holds mu.
 func (a *stubAgent) play(r *stubReplica) {
+	if r.a.Run != nil {
+		a.playRun(r)
+		return
+	}
 	verb, arg, _ := strings.Cut(strings.Join(r.a.Process.Command, " "), " ")
 	if r.a.Desired == cluster.DesiredStop && (verb != "linger" || a.open[arg]) {
 		r.obs = cluster.Observation{State: cluster.AllocationStopped, ContainerID: r.obs.ContainerID}

@@ -49,7 +49,7 @@ func showScale(ctx context.Context, v *visit) (*view, error) {
 	}
 	p := &scalePage{App: a, Heading: "Nothing to scale yet", Line: "The first release defines the process types."}
 	for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
-		if t == cluster.ProcessRelease {
+		if t == cluster.ProcessRelease || list.Processes[t].Job != nil {
 			continue
 		}
 		p.Types = append(p.Types, scaledOf(t, list.Processes[t], auto, nodes))

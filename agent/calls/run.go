@@ -34,7 +34,7 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 		if err != nil {
 			return 0, terminalError("run the command", err)
 		}
-		s.Assignment.Process.KeepEntrypoint = usesEntrypoint(in.Assignment.Process, image, in.Command)
+		s.Assignment.Process.KeepEntrypoint = image.UsesEntrypoint(in.Assignment.Process, in.Command)
 	}
 	id, err := c.config.Runtime.Containers.Create(ctx, s)
 	if err != nil {
@@ -91,18 +91,6 @@ func (c *Handler) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 	return engine.Spec{Cluster: c.config.Cluster, Assignment: a,
 		Image:  engine.ImageRef{Registry: c.config.Registry(), Image: a.Image},
 		OneOff: &engine.OneOff{Name: engine.RandomName(), Life: c.config.Life, TTY: in.TTY}}, nil
-}
-
-// usesEntrypoint reports whether a one-off command runs through the image's ENTRYPOINT, like the app's own process.
-// That holds for a script that prepares the environment for any command. It does not for an ENTRYPOINT that is the
-// program itself: one without a CMD, or one named by the command.
-func usesEntrypoint(p cluster.Process, image engine.ImageConfig, command []string) bool {
-	line := len(image.Entrypoint) == 3 && image.Entrypoint[1] == "-c" // the shell form takes no arguments
-	program := len(image.Entrypoint) == 1 && command[0] == image.Entrypoint[0]
-	if len(image.Entrypoint) == 0 || line || program {
-		return false
-	}
-	return p.KeepEntrypoint || image.Entrypoint[0] == cluster.Launcher || len(p.Command) == 0 && len(image.Command) > 0
 }
 
 // ensureImage fetches an image that the engine lacks.

@@ -157,7 +157,7 @@ func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 // oomScore says whom the kernel ends first when the host runs out of memory: a one-off
 // command, which the scheduler may place on a full host, before the replicas.
 func oomScore(s Spec) int {
-	if s.OneOff != nil {
+	if run := s.Assignment.Run; s.OneOff != nil || run != nil && len(run.Command) > 0 {
 		return 500 // of 1000
 	}
 	return 0

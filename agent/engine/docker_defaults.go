@@ -84,3 +84,15 @@ func withDefaultEnv(env []string, s Spec, image ImageConfig, cpus int) []string 
 	}
 	return env
 }
+
+// UsesEntrypoint reports whether a one-off command runs through the image's ENTRYPOINT, like the app's own process.
+// That holds for a script that prepares the environment for any command. It does not for an ENTRYPOINT that is the
+// program itself: one without a CMD, or one named by the command.
+func (c ImageConfig) UsesEntrypoint(p cluster.Process, command []string) bool {
+	line := len(c.Entrypoint) == 3 && c.Entrypoint[1] == "-c" // the shell form takes no arguments
+	program := len(c.Entrypoint) == 1 && command[0] == c.Entrypoint[0]
+	if len(c.Entrypoint) == 0 || line || program {
+		return false
+	}
+	return p.KeepEntrypoint || c.Entrypoint[0] == cluster.Launcher || len(p.Command) == 0 && len(c.Command) > 0
+}

@@ -1,9 +1,8 @@
-package calls
+package engine
 
 import (
 	"testing"
 
-	"paas/agent/engine"
 	"paas/cluster"
 )
 
@@ -11,24 +10,24 @@ func TestCommandsGoThroughEntrypointsThatSetThingsUp(t *testing.T) {
 	script, program := []string{"/entry.sh"}, []string{"/server"}
 	for name, c := range map[string]struct {
 		process cluster.Process
-		image   engine.ImageConfig
+		image   ImageConfig
 		command string
 		want    bool
 	}{
-		"a script around CMD": {image: engine.ImageConfig{Entrypoint: script, Command: []string{"httpd"}}, command: "sh", want: true},
+		"a script around CMD": {image: ImageConfig{Entrypoint: script, Command: []string{"httpd"}}, command: "sh", want: true},
 		"a script around a Procfile": {process: cluster.Process{Command: []string{"httpd"}, KeepEntrypoint: true},
-			image: engine.ImageConfig{Entrypoint: script}, command: "sh", want: true},
+			image: ImageConfig{Entrypoint: script}, command: "sh", want: true},
 		"the process replaces it": {process: cluster.Process{Command: []string{"httpd"}},
-			image: engine.ImageConfig{Entrypoint: script, Command: []string{"x"}}, command: "sh"},
+			image: ImageConfig{Entrypoint: script, Command: []string{"x"}}, command: "sh"},
 		"the launcher of buildpacks": {process: cluster.Process{Command: []string{"/cnb/process/web"}},
-			image: engine.ImageConfig{Entrypoint: []string{cluster.Launcher, "--"}}, command: "sh", want: true},
-		"no entrypoint":                  {image: engine.ImageConfig{Command: []string{"httpd"}}, command: "sh"},
-		"the program itself":             {image: engine.ImageConfig{Entrypoint: program}, command: "sh"},
-		"the program named by a command": {image: engine.ImageConfig{Entrypoint: program, Command: []string{"--port=1"}}, command: "/server"},
-		"a shell line": {image: engine.ImageConfig{Entrypoint: []string{"/bin/sh", "-c", "exec /server"},
+			image: ImageConfig{Entrypoint: []string{cluster.Launcher, "--"}}, command: "sh", want: true},
+		"no entrypoint":                  {image: ImageConfig{Command: []string{"httpd"}}, command: "sh"},
+		"the program itself":             {image: ImageConfig{Entrypoint: program}, command: "sh"},
+		"the program named by a command": {image: ImageConfig{Entrypoint: program, Command: []string{"--port=1"}}, command: "/server"},
+		"a shell line": {image: ImageConfig{Entrypoint: []string{"/bin/sh", "-c", "exec /server"},
 			Command: []string{"x"}}, command: "sh"},
 	} {
-		if got := usesEntrypoint(c.process, c.image, []string{c.command, "-x"}); got != c.want {
+		if got := c.image.UsesEntrypoint(c.process, []string{c.command, "-x"}); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -51,9 +51,11 @@ type Config struct {
 	Registry  func() cluster.RegistryEndpoint // where the engine pulls images
 	Board     *Board                          // receives the observations
 	Inventory *Inventory                      // is refreshed when volumes may have changed; may be nil
-	Pins      *images.Pins
-	Archive   *logs.Archive
-	Logs      *logs.Collector // nil collects no logs
+	// Save writes an observation to disk. A run does not start unless that succeeds.
+	Save    func(mesh.Observed) error
+	Pins    *images.Pins
+	Archive *logs.Archive
+	Logs    *logs.Collector // nil collects no logs
 	// TrackProcess receives the main process of a replica when it starts, and 0 when it ends.
 	TrackProcess func(id cluster.AllocationID, pid int)
 	Logger       *slog.Logger
@@ -63,7 +65,7 @@ type Config struct {
 func New(c Config, set *mesh.AssignmentSet) *Reconciler {
 	return newReconciler(&shared{
 		cluster: c.Cluster, life: c.Life, runtime: c.Runtime, registry: c.Registry, board: c.Board, inventory: c.Inventory,
-		pins: c.Pins, archive: c.Archive, logs: c.Logs, trackProcess: c.TrackProcess, log: c.Logger,
+		save: c.Save, pins: c.Pins, archive: c.Archive, logs: c.Logs, trackProcess: c.TrackProcess, log: c.Logger,
 		probe: checkReplica, listening: listeningPorts, users: newUsers(),
 		starts: make(chan struct{}, startLimit(runtime.NumCPU())),
 	}, set)
@@ -163,7 +165,11 @@ func (m *Reconciler) pass(ctx context.Context) (fresh bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("list containers: %w", err)
 	}
-	for _, a := range diff(m.shared.life, set.Assignments, m.known(), m.unswept(all)) {
+	have := m.known()
+	for _, a := range diff(m.shared.life, set.Assignments, have, m.unswept(all)) {
+		if a.Kind == actionStart && a.Assignment.Run != nil && !fresh && have[a.ID].State < cluster.AllocationStarting {
+			continue // the saved set may be outdated, and name a run that has ended and was forgotten
+		}
 		m.log.Debug("reconcile action", "action", a.Kind, "alloc", a.ID, "container", a.Container)
 		m.act(ctx, a)
 	}

@@ -44,6 +44,7 @@ type shared struct {
 	runtime   engine.Runtime
 	probe     prober
 	board     *Board
+	save      func(mesh.Observed) error
 	archive   *logs.Archive
 	registry  func() cluster.RegistryEndpoint
 	listening func(pid int) []string
@@ -147,6 +148,10 @@ func (r *replica) run(ctx context.Context) {
 		case <-live.Done():
 		}
 	})
+	if r.assignment().Run != nil {
+		r.runOnce(ctx, live)
+		return
+	}
 	for !r.phase.over() {
 		h, log := r.step(ctx, live)
 		if ctx.Err() != nil {

@@ -143,6 +143,16 @@ type Assignment struct {
 	Hosts []cluster.Hostname `cbor:",omitempty"`
 	// Commit is the release's commit; "" if it has none.
 	Commit string `cbor:",omitempty"`
+	// Run is nil for a replica. Only agents of cluster.LevelDelivery get runs.
+	Run *RunSpec `cbor:",omitempty"`
+}
+
+// RunSpec marks an assignment whose container starts at most once.
+type RunSpec struct {
+	// Command is the one-off command; nil for a job.
+	Command []string `cbor:",omitempty"`
+	// Started is set once the node has reported the start, in case it loses its own record.
+	Started bool `cbor:",omitempty"`
 }
 
 // Instance is the assignment's name for people: "web.3".

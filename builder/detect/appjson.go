@@ -24,6 +24,8 @@ type AppJSON struct {
 	Checks    map[cluster.ProcessType]cluster.Check
 	// Warnings are for the pusher: what the file asks for and does not get.
 	Warnings []string
+
+	cron []json.RawMessage
 }
 
 // EnvSpec describes one config variable.
@@ -48,9 +50,9 @@ type appJSONFields struct {
 			PostDeploy string `json:"postdeploy"`
 		} `json:"dokku"`
 	} `json:"scripts"`
-	Buildpacks json.RawMessage `json:"buildpacks"`
-	Addons     json.RawMessage `json:"addons"`
-	Cron       []struct{}      `json:"cron"`
+	Buildpacks json.RawMessage   `json:"buildpacks"`
+	Addons     json.RawMessage   `json:"addons"`
+	Cron       []json.RawMessage `json:"cron"`
 }
 
 // healthCheck is one entry of healthchecks.TYPE; times are in seconds.
@@ -86,7 +88,7 @@ func ParseAppJSON(data []byte) (*AppJSON, error) {
 	if err := json.Unmarshal(data, &f); err != nil {
 		return nil, jsonError(data, err)
 	}
-	a := &AppJSON{}
+	a := &AppJSON{cron: f.Cron}
 	if err := a.readEnv(f.Env); err != nil {
 		return nil, err
 	}
@@ -226,9 +228,6 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 		}
 	}
 	slices.Sort(a.Warnings)
-	if len(f.Cron) > 0 {
-		warn("app.json: cron is not run")
-	}
 	if len(f.Buildpacks) > 2 && string(f.Buildpacks) != "null" {
 		warn("app.json: buildpacks are ignored; to use Cloud Native Buildpacks, set builder = \"heroku/builder:24\" " +
 			"under [build] in paas.toml")

@@ -81,6 +81,7 @@ type ProcessSettings struct {
 	Constraints []cluster.Constraint
 	Autoscale   *cluster.Autoscale
 	Traffic     *cluster.TrafficRules
+	Job         *cluster.Job
 	line        int
 }
 
@@ -274,6 +275,7 @@ func readProcess(t tomlTable, key string) ProcessSettings {
 	if _, there := s.values["traffic"]; there {
 		p.Traffic = readTraffic(s, cluster.ProcessType(key))
 	}
+	p.Job = readJob(s, cluster.ProcessType(key), p)
 	return p
 }
 

@@ -80,8 +80,9 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 	p := cluster.Process{
 		MemoryBytes: cluster.DefaultMemoryBytes, CPUMilli: cluster.DefaultCPUMilli,
 		StopGrace: cluster.DefaultStopGrace, Port: set.Port, Protocol: set.Protocol, Metrics: set.Metrics, Constraints: set.Constraints, Autoscale: set.Autoscale, Traffic: set.Traffic,
+		Job: set.Job,
 	}
-	p.StopFirst = t != cluster.ProcessRelease && (set.StopFirst || s.Manifest.StopFirst)
+	p.StopFirst = t != cluster.ProcessRelease && p.Job == nil && (set.StopFirst || s.Manifest.StopFirst)
 	if method == MethodStatic {
 		p.MemoryBytes, p.ReservedBytes = staticMemoryBytes, staticReservedBytes
 	}

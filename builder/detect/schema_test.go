@@ -18,11 +18,18 @@ var companions = map[string]string{
 	"process.web.autoscale.idle":   "min = 0",
 	"process.web.autoscale.query":  "target = 1",
 	"process.web.autoscale.target": `query = "up"`,
+
+	"process.job.timeout":               `schedule = "@daily"`,
+	"process.job.schedule.timezone":     `cron = "@daily"`,
+	"process.job.schedule.concurrency":  `cron = "@daily"`,
+	"process.job.schedule.missed_fires": `cron = "@daily"`,
 }
 
 func eachKey(table string, keys []schema.Key, f func(table string, k schema.Key)) {
 	for _, k := range keys {
 		switch k.Type {
+		case schema.Shorthand:
+			eachKey("process.job."+k.Name, k.Keys, f)
 		case schema.Table:
 			eachKey(join(table, k.Name), k.Keys, f)
 		case schema.Processes:
@@ -30,6 +37,10 @@ func eachKey(table string, keys []schema.Key, f func(table string, k schema.Key)
 				eachKey("process.web", k.Keys, f)
 			}
 		default:
+			if table == "process.web" && k.Name == "timeout" {
+				f("process.job", k)
+				continue
+			}
 			f(table, k)
 		}
 	}

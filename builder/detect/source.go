@@ -77,6 +77,7 @@ func Read(fsys fs.FS) (Settings, error) {
 		if s.AppJSON, err = ParseAppJSON(data); err != nil {
 			return s, err
 		}
+		s.addCronJobs()
 	}
 	return s, nil
 }

@@ -46,6 +46,8 @@ func (k Key) valueSchema() map[string]any {
 		return m{"type": "object", "additionalProperties": m{"type": []string{"string", "number", "boolean"}}}
 	case Table:
 		return object(k.Keys)
+	case Shorthand:
+		return m{"anyOf": []m{k.Keys[0].valueSchema(), object(k.Keys)}}
 	case Processes:
 		commandOrTable := []m{{"type": "string", "minLength": 1}, {"$ref": "#/definitions/process"}}
 		return m{"type": "object", "additionalProperties": m{"anyOf": commandOrTable}}

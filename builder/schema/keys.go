@@ -26,6 +26,7 @@ const (
 	List      Type = "list of strings"
 	Variables Type = "table of strings"
 	Table     Type = "table"
+	Shorthand Type = "string or table" // the string is the value of the table's first key
 	Processes Type = "table of process types"
 )
 
@@ -34,7 +35,7 @@ type Key struct {
 	Name string
 	Type Type
 	Doc  string
-	// Example is a valid value in TOML. Keys of type Table and Processes have none.
+	// Example is a valid value in TOML. Keys of type Table, Shorthand and Processes have none.
 	Example string
 	// Default describes what applies without the key, if anything does.
 	Default string
@@ -43,7 +44,7 @@ type Key struct {
 	// Min and Max bound an Integer, and MaxDuration bounds a Duration.
 	Min, Max    int
 	MaxDuration time.Duration
-	// Keys are the keys of a Table, or of each process type in Processes.
+	// Keys are the keys of a Table or Shorthand, or of each process type in Processes.
 	Keys []Key
 }
 
@@ -139,6 +140,9 @@ func Process() []Key {
 			Doc: "Conditions on a node's labels, zone, name or arch."},
 		{Name: "autoscale", Type: Table, Keys: Autoscale(), Doc: "Autoscaling, as with paas autoscale set."},
 		{Name: "traffic", Type: Table, Keys: Traffic(), Doc: "Router rules for web, as with paas traffic set."},
+		{Name: "schedule", Type: Shorthand, Keys: Schedule(), Doc: "Makes the process type a cron job. A string is short for cron."},
+		{Name: "timeout", Type: Duration, Example: `"10m"`, Default: Short(cluster.DefaultJobTimeout),
+			MaxDuration: cluster.MaxJobTimeout, Doc: "How long a run of a job can take before it is stopped."},
 	}
 }
 

@@ -66,6 +66,8 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 			}
 			if list.Release == 0 {
 				o.Next("git push paas main")
+			} else if list.Processes[mainType(list)].Job != nil {
+				o.Next("paas jobs -a " + string(list.App))
 			} else {
 				o.Next("paas scale " + string(mainType(list)) + "=1 -a " + string(list.App))
 			}
@@ -90,16 +92,19 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// mainType returns web, or else the first process type that replicas can have.
+// mainType returns web, or else the first process type that replicas can have, or else a job.
 func mainType(list *api.ProcessList) cluster.ProcessType {
+	var job cluster.ProcessType
 	if _, ok := list.Processes[cluster.ProcessWeb]; !ok {
 		for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
-			if t != cluster.ProcessRelease {
+			if list.Processes[t].Job != nil {
+				job = t
+			} else if t != cluster.ProcessRelease {
 				return t
 			}
 		}
 	}
-	return cluster.ProcessWeb
+	return cmp.Or(job, cluster.ProcessWeb)
 }
 
 const webSleeps = "web is scaled to zero until the next request."

@@ -79,7 +79,9 @@ func switchProcesses(ctx context.Context, in *command.Invocation, start bool) er
 // stopped lists the stopped process types, each with the number of replicas that it will have.
 func stopped(list *api.ProcessList) (types []string) {
 	for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
-		if p := list.Processes[t]; p.Stopped {
+		if p := list.Processes[t]; p.Stopped && p.Job != nil {
+			types = append(types, string(t))
+		} else if p.Stopped {
 			types = append(types, fmt.Sprintf("%s=%d", t, p.Quantity))
 		}
 	}

@@ -40,6 +40,7 @@ func alertTargetsVerb() *command.Verb {
 					&cli.StringFlag{Name: "password-file",
 						Usage: "`FILE`: read the SMTP password from the first line of this file; - reads stdin"},
 					&cli.StringFlag{Name: "ca", Usage: "`FILE`: trust only these CA certificates for the channel"},
+					&cli.BoolFlag{Name: "deploys", Usage: "also send a message for each successful deployment"},
 				}, Examples: []string{"paas alerts targets add ops --webhook https://alerts.example.com/hook",
 					"paas alerts targets add mail --email ops@example.com --smtp mail.example.com:587 --user paas --password-file pass.txt"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a notification channel", Args: "NAME", Takes: command.One,
@@ -64,6 +65,9 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"CHANNEL", "KIND", "ADDRESS", "ADDED"}, rows)
 		for _, t := range list {
+			if t.Deploys {
+				o.Notef("%s also gets successful deployments.\n", t.Name)
+			}
 			if t.Problem != "" {
 				o.Warnf("the last notification to %s failed and will be retried: %s", t.Name, api.OneLine(t.Problem))
 			}
@@ -72,7 +76,8 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 }
 
 func addTarget(ctx context.Context, in *command.Invocation) error {
-	body := api.SetAlertTarget{To: in.String("email"), From: in.String("from"), SMTP: in.String("smtp"), User: in.String("user")}
+	body := api.SetAlertTarget{To: in.String("email"), From: in.String("from"), SMTP: in.String("smtp"), User: in.String("user"),
+		Deploys: in.Bool("deploys")}
 	given := 0
 	for _, kind := range []cluster.TargetKind{cluster.TargetWebhook, cluster.TargetSlack, cluster.TargetTeams,
 		cluster.TargetAlertmanager, cluster.TargetEmail} {

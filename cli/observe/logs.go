@@ -61,7 +61,7 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 		}
 		return printLogLine(in.Out, l)
 	}
-	if isSearch(in) || process == oneOffs || process == cluster.ProcessRelease { // these have no replicas to ask
+	if isSearch(in) || hasNoReplicas(ctx, in, process, instance) {
 		q, err := parseSearch(in, process, instance)
 		if err != nil {
 			return err
@@ -94,6 +94,21 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 		hintUnknownType(ctx, in, process, instance)
 	}
 	return endOfLogs(ctx, in, err, lines)
+}
+
+// hasNoReplicas reports whether the subject is a one-off command, the release command or a job. Their containers are
+// short-lived, so their logs come from the log store.
+func hasNoReplicas(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string) bool {
+	name, _, _ := strings.Cut(instance, ".")
+	t := cmp.Or(process, cluster.ProcessType(name))
+	if t == oneOffs || process == cluster.ProcessRelease {
+		return true
+	}
+	if t == "" || t == cluster.ProcessWeb {
+		return false
+	}
+	list, err := in.Client.Processes(ctx, in.App) // the request for the logs reports a failure
+	return err == nil && list.Processes[t].Job != nil
 }
 
 func checkLinesFlag(in *command.Invocation) error {
@@ -167,7 +182,7 @@ func preferType(ctx context.Context, in *command.Invocation) {
 	if err != nil {
 		return // the logs' own request says why
 	}
-	if _, has := list.Formation[t]; !has && in.ShiftApp(ctx) {
+	if _, has := list.Formation[t]; !has && list.Processes[t].Job == nil && in.ShiftApp(ctx) {
 		in.Header()
 	}
 }

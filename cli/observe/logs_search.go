@@ -127,6 +127,11 @@ func hintUnknownType(ctx context.Context, in *command.Invocation, process cluste
 	for t := range list.Formation {
 		known = append(known, string(t))
 	}
+	for t, p := range list.Processes {
+		if p.Job != nil {
+			known = append(known, string(t))
+		}
+	}
 	slices.Sort(known)
 	if slices.Contains(known, string(process)) {
 		return

@@ -19,7 +19,7 @@ func RunsVerb() *command.Verb {
 		Verbs: []*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list running one-off jobs",
 				Needs: command.NeedsApp, Examples: []string{"paas runs list -a blog"}, Run: listRuns},
-			{Name: "stop", Summary: "stop a one-off job", Args: "NAME", Takes: command.One, Needs: command.NeedsApp,
+			{Name: "stop", Summary: "stop a one-off job or a run of a cron job", Args: "NAME", Takes: command.One, Needs: command.NeedsApp,
 				Changes:  true,
 				Examples: []string{"paas runs stop run.4711 -a blog"}, Run: stopRun},
 		}}

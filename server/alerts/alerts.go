@@ -99,6 +99,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 			problems[r.Name] = err.Error()
 			continue
 		}
+		series = withoutChildApps(a.Store.State(), r.Name, series)
 		all = append(all, scheduler.Finding{Rule: r, Step: step, Measured: measured[back], Series: series})
 	}
 	a.mu.Lock()
@@ -209,6 +210,7 @@ func (a *Alerter) Part() control.Part {
 		Always:  []control.Loop{{Name: "alert messages", Run: a.notifier.Run}},
 		Routes:  []control.PeerRoute{control.ServerRoute("POST /alerts/told", a.notifier.serveDelivery)},
 		API:     func(s *api.Services) { s.Alerts, s.AlertTargets = a, alertTargets{a.notifier} },
+		Metrics: deploySamples,
 	}
 }
 

@@ -121,13 +121,16 @@ func (n *notifier) deliver(ctx context.Context, news scheduler.Notification) {
 	sent, err := n.sendPending(ctx, news)
 	if err != nil {
 		n.Log.Warn("failed to send an alert notification; will retry", "target", string(news.Target.Name), "err", err)
-	} else if len(sent.Begun)+len(sent.Ended) > 0 {
+	} else if len(sent.Begun)+len(sent.Ended)+len(sent.Deploys) > 0 {
 		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
 		for _, a := range sent.Begun {
 			note.Begun = append(note.Begun, a.ID)
 		}
 		for _, a := range sent.Ended {
 			note.Ended = append(note.Ended, a.ID)
+		}
+		for _, d := range sent.Deploys {
+			note.Deploys = d.Index
 		}
 		n.recordDelivery(ctx, note)
 	}
@@ -148,6 +151,11 @@ func (n *notifier) sendPending(ctx context.Context, news scheduler.Notification)
 			n.recordRepeats(news.Target.Name, all)
 		}
 		return l, err
+	}
+	if len(l.Begun)+len(l.Ended) == 0 { // alerts come first, in messages of their own
+		if l.Deploys = pendingDeploys(st, news.Target); len(l.Deploys) == 0 {
+			return l, nil
+		}
 	}
 	for {
 		_, err := n.send(ctx, news.Target, l)

@@ -167,7 +167,8 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 		return nil, err
 	}
 	by := s.By(ctx)
-	t := cluster.AlertTarget{Name: name, Kind: in.Kind, Shown: shown, Access: sealed, CreatedAt: by.At, CreatedBy: by.Actor}
+	t := cluster.AlertTarget{Name: name, Kind: in.Kind, Shown: shown, Access: sealed, CreatedAt: by.At, CreatedBy: by.Actor,
+		Deploys: in.Deploys}
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}

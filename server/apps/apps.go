@@ -152,7 +152,7 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 			in.Last = d
 		}
 	}
-	for a := range st.AllocationsOf(app.Name) {
+	for a := range st.ReplicasOf(app.Name) {
 		switch {
 		case a.Desired != cluster.DesiredRun || app.Canary != nil && a.Release == app.Canary.Release: // beside those that are wanted
 		case a.Observed.State == cluster.AllocationHealthy:

@@ -48,6 +48,11 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 				list.Processes[t] = api.ProcessInfo{Process: p}
 				continue
 			}
+			if p.Job != nil {
+				list.Processes[t] = api.ProcessInfo{Process: p, Stopped: app.Stops(t)}
+				delete(list.Formation, t)
+				continue
+			}
 			if app.Service != nil && app.Pair == nil && t == app.Service.Standby() {
 				continue
 			}
@@ -58,7 +63,7 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 	misfits, _ := s.fleet.Unplaced().Of(app.Name)
 	list.Unplaced = fleet.Stranded(st, app.Name, misfits)
 	silent := s.fleet.SilentReplicas()
-	for a := range st.AllocationsOf(app.Name) {
+	for a := range st.ReplicasOf(app.Name) {
 		info := api.AllocationInfo{Allocation: *a, Instance: a.Instance(), NodeName: control.NodeName(st, a.Node)}
 		if n, err := st.Node(a.Node); err == nil {
 			info.Zone = n.Zone

@@ -137,7 +137,7 @@ func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (*mesh
 			if err != nil {
 				rel = &cluster.Release{App: x.App, Version: x.Release} // stopping a replica needs no release
 			}
-			one, err := a.assignment(rel, x.Type, x.Slot, rel.Processes[x.Type])
+			one, err := a.allocationAssignment(rel, x)
 			if err != nil {
 				return nil, err
 			}
@@ -157,6 +157,13 @@ func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (*mesh
 	}
 	n.set = set
 	return set, nil
+}
+
+func (a *Assigner) allocationAssignment(rel *cluster.Release, x *cluster.Allocation) (*mesh.Assignment, error) {
+	if x.Run != nil {
+		return a.runAssignment(rel, x)
+	}
+	return a.assignment(rel, x.Type, x.Slot, rel.Processes[x.Type])
 }
 
 // mounts returns an allocation's mounts with the current state of their volumes.

@@ -126,9 +126,11 @@ func (a *Assigner) distribute(app cluster.AppName, old, now *share) {
 }
 
 // sameAssignments compares what can change: which allocations there are, and what
-// is wanted of them. All else of an allocation is fixed when it is placed.
+// is wanted of them, and whether a run has started. All else of an allocation is fixed when it is placed.
 func sameAssignments(a, b []*cluster.Allocation) bool {
-	return slices.EqualFunc(a, b, func(x, y *cluster.Allocation) bool { return x.ID == y.ID && x.Desired == y.Desired })
+	return slices.EqualFunc(a, b, func(x, y *cluster.Allocation) bool {
+		return x.ID == y.ID && x.Desired == y.Desired && x.Started() == y.Started()
+	})
 }
 
 // takeVolumes takes over which volumes nodes should get rid of.

@@ -103,7 +103,7 @@ func (s *nodeService) detail(st *cluster.State, n *cluster.Node) *api.NodeDetail
 // stays says why a replica does not leave its draining node; nil if it is on its way.
 func (s *nodeService) stays(st *cluster.State, a *cluster.Allocation) []string {
 	switch {
-	case a.Desired != cluster.DesiredRun:
+	case a.Desired != cluster.DesiredRun || a.Run != nil: // a run finishes where it is
 		return nil
 	case len(a.Mounts) > 0:
 		if app, err := st.App(a.App); err == nil && app.Pair != nil &&

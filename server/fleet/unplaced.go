@@ -71,7 +71,7 @@ func (u *Unplaced) whyNot(a *cluster.Allocation) []string {
 // their type. The scheduler moves only a few at a time.
 func Stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) []cluster.Unplaced {
 	out := slices.Clone(list)
-	for a := range st.AllocationsOf(app) {
+	for a := range st.ReplicasOf(app) {
 		n, err := st.Node(a.Node)
 		if err != nil || !n.Draining || a.Desired != cluster.DesiredRun || !a.Live() || len(a.Mounts) > 0 || HasSuccessor(st, a) {
 			continue
@@ -90,7 +90,7 @@ func Stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) [
 
 // HasSuccessor reports whether another replica is starting or running in the slot of a.
 func HasSuccessor(st *cluster.State, a *cluster.Allocation) bool {
-	for o := range st.AllocationsOf(a.App) {
+	for o := range st.ReplicasOf(a.App) {
 		if o.Type == a.Type && o.Slot == a.Slot && o.Attempt > a.Attempt && o.Desired == cluster.DesiredRun && o.Live() {
 			return true
 		}

@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// Notification is one message to a target about alerts that began or resolved.
+// Notification is one message to a target about alerts that began or resolved, or about deployments.
 type Notification struct {
 	Cluster cluster.ClusterID
 	Domain  cluster.Hostname
@@ -16,8 +16,22 @@ type Notification struct {
 	Begun   []*cluster.Alert
 	Ended   []*cluster.Alert
 	// Test marks a notification without alerts that a user sends to check delivery.
-	Test bool
+	Test    bool
+	Deploys []Deploy
 }
+
+// Deploy is a successful deployment.
+type Deploy struct {
+	Index       uint64                 `json:"id"` // of its event
+	App         cluster.AppName        `json:"app"`
+	Release     cluster.ReleaseVersion `json:"release"`
+	Description string                 `json:"description"`
+	Commit      string                 `json:"commit,omitempty"`
+	By          string                 `json:"by"`
+	At          time.Time              `json:"at"`
+}
+
+func (d Deploy) title() string { return fmt.Sprintf("%s %s is live", d.App, d.Release) }
 
 // webhookBody is the JSON body of a webhook request.
 type webhookBody struct {
@@ -26,6 +40,7 @@ type webhookBody struct {
 	Test    bool              `json:"test,omitempty"`
 	Text    string            `json:"text"`
 	Alerts  []webhookAlert    `json:"alerts"`
+	Deploys []Deploy          `json:"deploys,omitempty"`
 }
 
 type webhookAlert struct {
@@ -40,7 +55,8 @@ type webhookAlert struct {
 }
 
 func (n *Notification) webhookBody() webhookBody {
-	h := webhookBody{Cluster: n.Cluster, Domain: n.Domain, Test: n.Test, Text: n.text(), Alerts: []webhookAlert{}}
+	h := webhookBody{Cluster: n.Cluster, Domain: n.Domain, Test: n.Test, Text: n.text(), Alerts: []webhookAlert{},
+		Deploys: n.Deploys}
 	for _, a := range n.Begun {
 		h.Alerts = append(h.Alerts, webhookAlert{a.ID, "firing", a.Rule, a.Severity, a.Summary, a.Labels, a.Since, nil})
 	}
@@ -101,6 +117,9 @@ func (n *Notification) subject() string {
 	if n.Test {
 		return "test notification"
 	}
+	if len(n.Deploys) > 0 {
+		return n.Deploys[0].title() + more(len(n.Deploys)-1)
+	}
 	first := append(append([]*cluster.Alert{}, n.Begun...), n.Ended...)[0]
 	if len(n.Begun) == 0 {
 		return "resolved: " + first.Summary + more(len(n.Ended)-1)
@@ -118,7 +137,7 @@ func more(n int) string {
 // text returns the plain-text body.
 func (n *Notification) text() string { return strings.Join(append(n.alertLines(), n.footer()), "\n") }
 
-// alertLines returns one line for each alert.
+// alertLines returns one line for each alert and deployment.
 func (n *Notification) alertLines() (lines []string) {
 	if n.Test {
 		lines = append(lines, testText)
@@ -128,6 +147,9 @@ func (n *Notification) alertLines() (lines []string) {
 	}
 	for _, a := range n.Ended {
 		lines = append(lines, fmt.Sprintf("resolved after %s: %s", a.Ended.Sub(a.Since).Round(time.Second), a.Summary))
+	}
+	for _, d := range n.Deploys {
+		lines = append(lines, fmt.Sprintf("%s: %s, by %s", d.title(), d.Description, d.By))
 	}
 	return lines
 }

@@ -93,7 +93,7 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.SampleSet {
 	all := []cluster.SampleSet{{Labels: []string{"app", string(app.Name)}}}
 	all[0].Add(cluster.MetricAppRelease, float64(app.Current))
 	addTimes(&all[0], st, app.Name)
-	for a := range st.AllocationsOf(app.Name) {
+	for a := range st.ReplicasOf(app.Name) {
 		if counts[a.Type] == nil {
 			counts[a.Type] = map[cluster.AllocationState]int{}
 		}
@@ -109,8 +109,8 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.SampleSet {
 		r.Add(cluster.MetricInstanceOutOfMemory, cluster.BoolValue(a.Observed.OOM))
 		all = append(all, r)
 	}
-	for t := range release.Processes {
-		if t == cluster.ProcessRelease {
+	for t, p := range release.Processes {
+		if t == cluster.ProcessRelease || p.Job != nil {
 			continue
 		}
 		r := cluster.SampleSet{Labels: []string{"app", string(app.Name), "process", string(t)}}

@@ -23,8 +23,7 @@ import (
 // errRunStopped is the cancellation cause of a one-off command that a user stops.
 var errRunStopped = cluster.Conflict("stopped", "the command was stopped")
 
-// Runner runs and tracks users' one-off commands. They start on the leader and end with its term. It implements
-// api.RunService.
+// Runner runs and tracks users' one-off commands. It implements api.RunService.
 type Runner struct {
 	*terminalService
 	detached chan func(ctx context.Context) // received by Run
@@ -38,7 +37,7 @@ type oneOffRun struct {
 	cancel context.CancelCauseFunc
 }
 
-// Run runs the detached commands until ctx is done.
+// Run runs the commands of startInMemory until ctx is done.
 func (r *Runner) Run(ctx context.Context) error {
 	var g errgroup.Group
 	defer func() { _ = g.Wait() }() // let the commands record their exit
@@ -67,8 +66,9 @@ func (r *Runner) register(ctx context.Context, info api.OneOffRun) (running cont
 	}
 }
 
-func (r *Runner) StartRun(ctx context.Context, app cluster.AppName, in api.StartRun) (*api.OneOffRun, error) {
-	p, err := r.prepare(ctx, mesh.RunRequest{App: app, Command: in.Command, Env: in.Env})
+// startInMemory starts a detached command that ends with the leader's term, for nodes below cluster.LevelDelivery.
+func (r *Runner) startInMemory(ctx context.Context, in mesh.RunRequest) (*api.OneOffRun, error) {
+	p, err := r.prepare(ctx, in)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,8 @@ func (r *Runner) recordExit(ctx context.Context, run *api.OneOffRun, text string
 }
 
 func (r *Runner) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
-	if _, _, err := r.FindApp(ctx, app); err != nil {
+	st, _, err := r.FindApp(ctx, app)
+	if err != nil {
 		return nil, err
 	}
 	r.mu.Lock()
@@ -127,16 +128,31 @@ func (r *Runner) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun
 			out = append(out, x.OneOffRun)
 		}
 	}
+	for _, a := range st.ActiveRuns(app, cluster.ProcessRun) {
+		out = append(out, detachedRun(st, a))
+	}
+	slices.SortStableFunc(out, func(a, b api.OneOffRun) int { return a.StartedAt.Compare(b.StartedAt) })
 	return out, nil
 }
 
 func (r *Runner) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
-	if _, _, err := r.FindApp(ctx, app); err != nil {
+	st, _, err := r.FindApp(ctx, app)
+	if err != nil {
 		return err
+	}
+	var others []string
+	for a := range st.AllocationsOf(app) {
+		if a.Run == nil || !a.Live() || a.Run.Abandoned {
+			continue
+		}
+		if a.Instance() == instance {
+			_, err := r.Store.Propose(ctx, command.StopRun{By: r.By(ctx), ID: a.ID})
+			return err
+		}
+		others = append(others, a.Instance())
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var others []string
 	for _, x := range r.running {
 		if x.App != app {
 			continue

@@ -3,7 +3,6 @@ package runs
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -15,9 +14,6 @@ import (
 	"paas/server/fleet"
 	"paas/store/command"
 )
-
-// processRun is the process type in the names of one-off commands, as in "run.4711".
-const processRun cluster.ProcessType = "run"
 
 // terminalService runs attached commands, file copies and port forwards in containers.
 type terminalService struct {
@@ -54,19 +50,11 @@ type preparedRun struct {
 
 // prepare reserves a node for a command and records its start in the audit log.
 func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *preparedRun, err error) {
-	if err := checkRun(in); err != nil {
-		return nil, err
-	}
-	st, app, err := s.FindApp(ctx, in.App)
+	st, rel, err := s.release(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	rel, err := st.Release(app.Name, app.Current)
-	if err != nil {
-		return nil, cluster.Conflict("no_release", "cannot run a command in app %s", in.App).
-			Because("it has no current release").WithHint("deploy it: git push paas main")
-	}
-	process := oneOffProcess(rel)
+	process := rel.OneOffProcess()
 	node, image, end, err := s.oneOffs.PlaceRelease(st, rel, process)
 	if err != nil {
 		return nil, err
@@ -80,7 +68,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.assign.OneOff(rel, processRun, 1000+rand.IntN(9000), process)
+	a, err := s.assign.OneOff(rel, cluster.ProcessRun, freeNumber(st, rel.App), process)
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +81,23 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 		return nil, err
 	}
 	return &preparedRun{in, s.runInfo(ctx, st, a, node), calls, end}, nil
+}
+
+// release validates a request and returns the release that runs it.
+func (s *terminalService) release(ctx context.Context, in mesh.RunRequest) (*cluster.State, *cluster.Release, error) {
+	if err := checkRun(in); err != nil {
+		return nil, nil, err
+	}
+	st, app, err := s.FindApp(ctx, in.App)
+	if err != nil {
+		return nil, nil, err
+	}
+	rel, err := st.Release(app.Name, app.Current)
+	if err != nil {
+		return nil, nil, cluster.Conflict("no_release", "cannot run a command in app %s", in.App).
+			Because("it has no current release").WithHint("deploy it: git push paas main")
+	}
+	return st, rel, nil
 }
 
 // checkRun validates the arguments and environment of a command.
@@ -131,17 +136,6 @@ func (s *terminalService) audit(ctx context.Context, action, what string, app cl
 	_, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: action, App: app, Target: instance,
 		Text: what + " " + instance})
 	return err
-}
-
-// oneOffProcess returns the app's web process without its port and health check. It keeps the web command, from which
-// the agent decides whether the image's ENTRYPOINT applies to the one-off command.
-func oneOffProcess(rel *cluster.Release) cluster.Process {
-	p := rel.Processes[cluster.ProcessWeb]
-	p.Port, p.Check = 0, cluster.Check{}
-	if p.MemoryBytes == 0 {
-		p.MemoryBytes, p.CPUMilli = cluster.DefaultMemoryBytes, cluster.DefaultCPUMilli
-	}
-	return p
 }
 
 func requireCommand(command []string) error {

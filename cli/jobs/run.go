@@ -1,0 +1,77 @@
+package jobs
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+	"paas/wait"
+)
+
+const (
+	pollInterval = 500 * time.Millisecond
+	// outageLimit is how long the wait for a result survives without a leader.
+	outageLimit = time.Minute
+)
+
+func runJob(ctx context.Context, in *command.Invocation) error {
+	job := cluster.ProcessType(in.Arg(0))
+	if err := job.Validate(); err != nil {
+		return err
+	}
+	run, err := in.Client.RunJob(ctx, in.App, job)
+	if err != nil {
+		return err
+	}
+	logs := fmt.Sprintf("paas logs %s -a %s", run.Instance, in.App)
+	if in.Bool("detach") {
+		return in.Print(run, func(o *display.Output) {
+			o.Done("%s started on %s", run.Instance, run.NodeName)
+			o.Next(logs)
+		})
+	}
+	if !in.Out.JSON {
+		in.Out.Notef("%s started on %s. Follow it with: %s -f\n", run.Instance, run.NodeName, logs)
+	}
+	result, err := awaitResult(ctx, in, job, run.Instance)
+	switch {
+	case ctx.Err() != nil:
+		return display.Interrupted(run.Instance+" keeps running", fmt.Sprintf("stop it: paas runs stop %s -a %s", run.Instance, in.App))
+	case err != nil:
+		return err
+	case result.Status != cluster.RunSucceeded:
+		return &display.CodedError{Code: 1, Err: cluster.Conflict("job_failed", "%s did not succeed", run.Instance).
+			Because("it %s", api.OneLine(result.Reason)).WithHint("see its output: " + logs)}
+	}
+	return in.Print(result, func(o *display.Output) {
+		o.Done("%s succeeded in %s", result.Instance, display.ShortDuration(result.Duration))
+	})
+}
+
+// awaitResult polls the history until the named run has ended.
+func awaitResult(ctx context.Context, in *command.Invocation, job cluster.ProcessType, name string) (*api.JobRun, error) {
+	for reached := time.Now(); ; {
+		list, err := in.Client.JobRuns(ctx, in.App, job)
+		i := slices.IndexFunc(list, func(r api.JobRun) bool { return r.Instance == name })
+		switch {
+		case err != nil && (cluster.KindOf(err) == cluster.KindNotFound || time.Since(reached) > outageLimit):
+			return nil, err
+		case err != nil:
+		case i < 0:
+			return nil, cluster.NotFound("instance", "%s is no longer in the history of job %s", name, job).
+				WithHint(fmt.Sprintf("see its output: paas logs %s -a %s", name, in.App))
+		case list[i].Status != cluster.RunPending && list[i].Status != cluster.RunRunning:
+			return &list[i], nil
+		default:
+			reached = time.Now()
+		}
+		if err := wait.Sleep(ctx, pollInterval); err != nil {
+			return nil, err
+		}
+	}
+}

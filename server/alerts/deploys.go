@@ -1,0 +1,100 @@
+package alerts
+
+import (
+	"slices"
+	"time"
+
+	"paas/cluster"
+	"paas/scheduler"
+	"paas/server/notify"
+)
+
+// maxDeploysPerMessage limits a message; further deployments follow in the next one.
+const maxDeploysPerMessage = 5
+
+// deploySamples returns the metric of the rule deploy-failed.
+func deploySamples(st *cluster.State) (all []cluster.SampleSet) {
+	for app := range st.Apps() {
+		if app.Child == nil && app.Service == nil && !app.Destroying {
+			set := cluster.SampleSet{Labels: []string{"app", string(app.Name)}}
+			set.Add(cluster.MetricAppDeployFailed, cluster.BoolValue(deployFailed(st, app.Name)))
+			all = append(all, set)
+		}
+	}
+	return all
+}
+
+// deployFailed reports whether a build or a deployment has failed since the last successful deployment.
+func deployFailed(st *cluster.State, app cluster.AppName) bool {
+	var succeeded time.Time
+	failed := false
+	for d := range st.Deployments(app) {
+		switch d.State {
+		case cluster.DeploymentSucceeded:
+			succeeded, failed = d.FinishedAt, false
+		case cluster.DeploymentFailed:
+			failed = true
+		}
+	}
+	for b := range st.Builds(app) {
+		failed = failed || b.State == cluster.BuildFailed && !b.FinishedAt.Before(succeeded)
+	}
+	return failed
+}
+
+// pendingDeploys returns the oldest successful deployments that t has yet to receive.
+func pendingDeploys(st *cluster.State, t *cluster.AlertTarget) (all []notify.Deploy) {
+	if !t.Deploys {
+		return nil
+	}
+	for e := range st.EventsSince(t.DeploysNotified) {
+		if e.Action != "deployment.succeeded" {
+			continue
+		}
+		if len(all) >= maxDeploysPerMessage && e.Index > all[len(all)-1].Index { // one plan may end several
+			break
+		}
+		app, err := st.App(st.CurrentName(e.App))
+		if err != nil || app.Child != nil || app.Service != nil || e.At.Before(app.CreatedAt) {
+			continue
+		}
+		for r := range st.Releases(app.Name) {
+			if r.Version.String() == e.Target {
+				all = append(all, notify.Deploy{Index: e.Index, App: app.Name, Release: r.Version,
+					Description: r.Description, Commit: r.Commit, By: r.CreatedBy, At: e.At})
+			}
+		}
+	}
+	return all
+}
+
+// withDeployTargets adds an empty notification for each further target that has pending deployments.
+func withDeployTargets(st *cluster.State, all []scheduler.Notification) []scheduler.Notification {
+	for t := range st.AlertTargets() {
+		listed := slices.ContainsFunc(all, func(n scheduler.Notification) bool { return n.Target.Name == t.Name })
+		if !listed && len(pendingDeploys(st, t)) > 0 {
+			all = append(all, scheduler.Notification{Target: t})
+		}
+	}
+	return all
+}
+
+// withoutChildApps removes the conditions of review apps and test runs from the result of a built-in rule. Rules look
+// back, so it also removes those of destroyed apps, except for volumes, which outlive an app.
+func withoutChildApps(st *cluster.State, rule cluster.AlertName, all []scheduler.Condition) []scheduler.Condition {
+	if own, ok := st.OwnAlertRule(rule); ok && own.Query != "" {
+		return all
+	}
+	return slices.DeleteFunc(all, func(c scheduler.Condition) bool {
+		if name := c.Labels["app"]; name != "" {
+			app, err := st.App(cluster.AppName(name))
+			return err == nil && app.Child != nil || err != nil && c.Labels["volume"] == ""
+		}
+		for app := range st.Apps() {
+			if app.Child != nil && c.Labels["host"] == string(st.Settings().Host(app.Name)) {
+				return true
+			}
+		}
+		return false
+	})
+}
