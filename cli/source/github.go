@@ -8,7 +8,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
 )
@@ -71,7 +70,7 @@ func createGitHubApp(ctx context.Context, in *command.Invocation) error {
 	}
 	in.Out.Notef("Create the App in a browser:\n")
 	in.Out.Printf("%s\n", link.URL)
-	return apps.Browse(ctx, in, link.URL)
+	return in.Browse(ctx, link.URL)
 }
 
 func removeGitHubApp(ctx context.Context, in *command.Invocation) error {
