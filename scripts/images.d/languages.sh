@@ -149,15 +149,15 @@ D
 make_dotnet() {
   local name=mcr.microsoft.com/dotnet
   keep mcr.microsoft.com/dotnet/aspnet:10.0 && return
-  make_debian
+  make_trixie
   forge dotnet-sdk=10 dotnet-aspnetcore=10 dotnet-runtime=10
   build $name/sdk:10.0 <<'D'
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 ENV PATH=/usr/local/lib/dotnet:$PATH DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=true
 COPY local /usr/local
 D
   build $name/aspnet:10.0 <<D
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 ENV DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 ASPNETCORE_HTTP_PORTS=8080
 COPY --from=$name/sdk:10.0 /usr/local/lib/dotnet/dotnet /usr/local/bin/
 COPY --from=$name/sdk:10.0 /usr/local/lib/dotnet/host /usr/local/bin/host
