@@ -33,10 +33,22 @@ type Actor struct {
 	Invited bool `json:"invited,omitempty"`
 	// GitOnly marks the holder of an SSH key, who may call only the routes of git and Git LFS.
 	GitOnly bool `json:"-"`
+	// Parents maps review apps, test apps and their databases to the app whose roles apply to them.
+	Parents map[cluster.AppName]cluster.AppName `json:"-"`
 }
 
-// EffectiveRights returns a's effective rights.
+// EffectiveRights returns a's rights, including those that child apps inherit.
 func (a Actor) EffectiveRights() cluster.Rights {
+	rights := a.grantedRights()
+	for child, parent := range a.Parents {
+		if role := rights.In(parent); role > rights.In(child) {
+			rights = rights.With(child, role)
+		}
+	}
+	return rights
+}
+
+func (a Actor) grantedRights() cluster.Rights {
 	switch {
 	case a.Once:
 		return cluster.Rights{}
@@ -175,7 +187,7 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 // reauthorize checks the rule again. A filtered route chose its content when the request began, so it fails if the
 // caller has lost any right since.
 func (e *entry) reauthorize(began, now Actor, app cluster.AppName) error {
-	if err := e.Allow(now, app); err != nil || !e.Filtered || now.EffectiveRights().Covers(began.EffectiveRights()) {
+	if err := e.Allow(now, app); err != nil || !e.Filtered || now.grantedRights().Covers(began.grantedRights()) {
 		return err
 	}
 	return cluster.Errorf(cluster.KindForbidden, "role", "the stream was closed").

@@ -63,6 +63,8 @@ type App struct {
 	Source *Source `json:"source,omitempty"`
 	// Child is nil unless the app is part of a review app or a test run.
 	Child *Child `json:"child,omitempty"`
+	// Reviews is nil unless review apps are on.
+	Reviews *Reviews `json:"reviews,omitempty"`
 	// Generation rises when somebody asks for a restart of a process type;
 	// allocations of a lower generation are replaced one surge at a time.
 	Generation map[ProcessType]uint64 `json:"generation,omitempty"`
@@ -91,8 +93,11 @@ func (a *App) Quantity(t ProcessType) int {
 // Stops reports whether t was stopped.
 func (a *App) Stops(t ProcessType) bool { return slices.Contains(a.Stopped, t) }
 
-// Scaled returns how many replicas of t the app has while t is not stopped.
+// Scaled returns how many replicas of t the app has while t is not stopped. A job has none.
 func (a *App) Scaled(t ProcessType) int {
+	if _, job := a.Jobs[t]; job {
+		return 0
+	}
 	if n, ok := a.Formation[t]; ok {
 		return n
 	}
@@ -135,6 +140,32 @@ type Release struct {
 	Prebuilt string `json:"prebuilt,omitempty"`
 	// Variants are the same prebuilt image for other architectures than that of Image.
 	Variants []Image `json:"variants,omitempty"`
+	// PromotedFrom is the app that the image was promoted from; "" if it was deployed to this app.
+	PromotedFrom AppName `json:"promoted_from,omitempty"`
+	// Origin is nil for databases, and for releases from before LevelDelivery.
+	Origin *Origin `json:"-" cbor:"origin,omitempty"`
+}
+
+// Origin records what a release's source declared, so that another app can release the image as if it had built it.
+// Its secrets are sealed like the config of the release's app.
+type Origin struct {
+	Method string `json:"method,omitempty"`
+	// Processes are those of the source, without manual settings. Declared are the settings that it states.
+	Processes map[ProcessType]Process        `json:"processes,omitempty"`
+	Declared  map[ProcessType]ManualSettings `json:"declared,omitempty"`
+	Formation map[ProcessType]int            `json:"formation,omitempty"`
+	Canary    *Canary                        `json:"canary,omitempty"`
+	Volumes   []string                       `json:"volumes,omitempty"`
+	// Defaults are the default values of variables. Generated maps variables with a random default to their
+	// generator, and Required lists variables without a default.
+	Defaults  map[string]Secret `json:"defaults,omitempty"`
+	Generated map[string]string `json:"generated,omitempty"`
+	Required  []string          `json:"required,omitempty"`
+	// Args are the build arguments that the config could set. Bundled is set if the build may have embedded public
+	// variables. Embedded has the values that the build got for both.
+	Args     []string          `json:"args,omitempty"`
+	Bundled  bool              `json:"bundled,omitempty"`
+	Embedded map[string]Secret `json:"embedded,omitempty"`
 }
 
 // Images returns the release's image and its variants.

@@ -187,6 +187,8 @@ type Route struct {
 	Redirect Hostname `json:"redirect,omitempty"`
 	// Maintenance says that visitors get a page in place of the app: the table's for App, or the router's.
 	Maintenance bool `json:"maintenance,omitempty"`
+	// NoIndex asks search engines not to index the responses.
+	NoIndex bool `json:"no_index,omitempty"`
 	// Stopped says that the app's web processes were stopped.
 	Stopped bool `json:"stopped,omitempty"`
 	// Wakes says that a replica comes for who waits for one: the app is asleep, or its

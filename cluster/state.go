@@ -241,9 +241,10 @@ func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
 			Stopped: ok && a.Stops(ProcessWeb), Redirect: redirect}
 		rt.Wakes = ok && !rt.Stopped && (a.Sleeps() || len(rt.Upstreams) == 0) && s.wakes(a)
 		rt.Grows = ok && s.grows(a, len(rt.Upstreams))
-		if ok && a.Traffic != nil {
-			rt.Traffic, rt.PasswordHash = a.Traffic, a.Traffic.PasswordHash
+		if root := s.RootOf(a); root != nil && root.Traffic != nil { // a review app is as private as its parent
+			rt.Traffic, rt.PasswordHash = root.Traffic, root.Traffic.PasswordHash
 		}
+		rt.NoIndex = ok && a.IsReview()
 		if ok && a.Maintenance != nil {
 			rt.Maintenance = true
 			t.show(app, a.Maintenance.Page)
@@ -256,7 +257,7 @@ func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
 		t.Routes = append(t.Routes, rt)
 	}
 	for a := range s.apps.all() {
-		if !a.Destroying && a.Service == nil {
+		if !a.Destroying && a.Service == nil && (a.Child == nil || a.IsReview()) {
 			add(s.settings.Host(a.Name), a.Name, "")
 		}
 	}

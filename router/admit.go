@@ -36,7 +36,7 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 			ex.public = ex.authority
 		}
 	}
-	ex.app = rt.load
+	ex.app, ex.noIndex = rt.load, rt.NoIndex
 	if rt.Redirect != "" { // the app's rules apply at the redirect target
 		ex.closed = true
 		return failure{status: http.StatusPermanentRedirect, to: r.address(string(rt.Redirect))}, false

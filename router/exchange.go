@@ -22,6 +22,7 @@ type exchange struct {
 	origin
 	fields       access.Header // that the client sent
 	sticks       bool          // the app wants clients to stay with a replica
+	noIndex      bool          // responses get X-Robots-Tag
 	token        string        // of the replica that the client was at
 	start        time.Time
 	protocol     string               // that the client speaks

@@ -60,6 +60,9 @@ func (s *http1Conn) appendHead(out []byte, h *wire.Head) (head []byte, chunked, 
 		out = append(append(append(out, "Date: "...), s.r.clock.Date()...), "\r\n"...)
 	}
 	out = s.appendAffinity(out, h)
+	if s.ex.noIndex {
+		out = append(out, "X-Robots-Tag: noindex\r\n"...)
+	}
 	keep = s.keepAlive() && !s.unread.Load() // with the body unread, the start of the next request is unknown
 	if upstream.HasBody(h.Status, s.head.Method) && (h.Chunked || h.Length < 0) {
 		if chunked = s.head.Minor == 1; chunked {

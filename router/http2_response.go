@@ -70,6 +70,9 @@ func (st *stream) block(block []byte, h *wire.Head) []byte {
 	if h.Status >= 200 {
 		block = st.appendAffinity(st.appendAltSvc(block), h)
 	}
+	if h.Status >= 200 && st.ex.noIndex {
+		block = wire.AppendPair(block, []byte("x-robots-tag"), []byte("noindex"))
+	}
 	return block
 }
 

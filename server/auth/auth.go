@@ -38,7 +38,24 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	if !identity.TokenMatches(t, secret) || t.Expired(time.Now()) {
 		return api.Actor{}, refused
 	}
-	return actorOf(st, t), nil
+	a := actorOf(st, t)
+	if len(a.EffectiveRights().Apps) > 0 {
+		a.Parents = parents(st)
+	}
+	return a, nil
+}
+
+// parents returns the value for api.Actor.Parents.
+func parents(st *cluster.State) (all map[cluster.AppName]cluster.AppName) {
+	for app := range st.Apps() {
+		if root := st.RootOf(app); root != nil && root != app {
+			if all == nil {
+				all = map[cluster.AppName]cluster.AppName{}
+			}
+			all[app.Name] = root.Name
+		}
+	}
+	return all
 }
 
 // actorOf returns the actor of t with its rights in st.

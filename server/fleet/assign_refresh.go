@@ -204,7 +204,8 @@ func (a *Assigner) takeRoutes() {
 
 func sameRoutes(a, b *cluster.RouteTable) bool {
 	return a.Domain == b.Domain && maps.Equal(a.Pages, b.Pages) && slices.EqualFunc(a.Routes, b.Routes, func(x, y cluster.Route) bool {
-		return x.Host == y.Host && x.App == y.App && x.Born == y.Born && x.Internal == y.Internal && x.Certificate == y.Certificate && x.Ends == y.Ends && x.Idle == y.Idle && x.Stopped == y.Stopped && x.Redirect == y.Redirect && x.Maintenance == y.Maintenance && x.Wakes == y.Wakes && x.Grows == y.Grows && x.Edition == y.Edition && x.Static == y.Static && x.Canary.Same(y.Canary) && cluster.SameTraffic(x.Traffic, y.Traffic) && sameUpstreams(x.Upstreams, y.Upstreams)
+		return x.Host == y.Host && x.App == y.App && x.Born == y.Born && x.Internal == y.Internal && x.Certificate == y.Certificate && x.Ends == y.Ends && x.Idle == y.Idle && x.Stopped == y.Stopped && x.Redirect == y.Redirect && x.Maintenance == y.Maintenance && x.Wakes == y.Wakes && x.Grows == y.Grows && x.Edition == y.Edition && x.Static == y.Static &&
+			x.NoIndex == y.NoIndex && x.Canary.Same(y.Canary) && cluster.SameTraffic(x.Traffic, y.Traffic) && sameUpstreams(x.Upstreams, y.Upstreams)
 	})
 }
 

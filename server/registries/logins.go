@@ -126,8 +126,15 @@ func purpose(r cluster.Registry) string { return "registry/" + string(r) }
 
 // LoginsFor decrypts the logins that an app may use: its own before the cluster's, and longer paths first.
 func LoginsFor(p *control.Plane, st *cluster.State, app cluster.AppName) ([]builder.Login, error) {
+	scopes := []cluster.AppName{app, ""}
+	if a, err := st.App(app); err == nil && a.IsReview() {
+		if !a.Child.Trusted {
+			return nil, nil
+		}
+		scopes = []cluster.AppName{app, a.Child.Parent, ""}
+	}
 	var all []builder.Login
-	for _, scope := range []cluster.AppName{app, ""} {
+	for _, scope := range scopes {
 		for _, l := range slices.SortedFunc(st.RegistryLoginsOf(scope), func(a, b *cluster.RegistryLogin) int {
 			return cmp.Compare(len(b.Registry), len(a.Registry))
 		}) {

@@ -146,30 +146,34 @@ func (c DestroyApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := found.NoUpgrade("the database was not destroyed"); err != nil && found.Upgrade.Phase != cluster.UpgradeEnding {
 		return Outcome{}, err
 	}
-	if x := s.ActiveDeployment(c.Name); x != nil {
-		c.endDeployment(d, *x, cluster.DeploymentCancelled, &cluster.Failure{Code: "cancelled", Message: "the app was destroyed"})
+	c.destroy(d, c.Name)
+	return Outcome{}, nil
+}
+
+// destroy marks an existing app and its children as being destroyed.
+func (b By) destroy(d *cluster.Draft, name cluster.AppName) {
+	s := d.State()
+	if x := s.ActiveDeployment(name); x != nil {
+		b.endDeployment(d, *x, cluster.DeploymentCancelled, &cluster.Failure{Code: "cancelled", Message: "the app was destroyed"})
 	}
-	for b := range s.Builds(c.Name) {
-		if !b.State.Ended() {
-			c.endBuild(d, *b, cluster.BuildCancelled, "the app was destroyed")
+	for x := range s.Builds(name) {
+		if !x.State.Ended() {
+			b.endBuild(d, *x, cluster.BuildCancelled, "the app was destroyed")
 		}
 	}
 	for x := range s.Domains() {
-		if x.App == c.Name {
+		if x.App == name {
 			d.RemoveDomain(x.Host)
 		}
 	}
-	detachAll(d, c.Name)
-	c.endArchives(d, c.Name, "")
-	app, err := d.State().App(c.Name) // again: the end of a deployment changes it
-	if err != nil {
-		return Outcome{}, err
-	}
-	gone := *app
-	gone.Destroying, gone.Links, gone.Pair, gone.Upgrade = true, nil, nil, nil
+	detachAll(d, name)
+	b.endArchives(d, name, "")
+	gone, _ := liveApp(d, name) // read again: the end of a deployment changes it
+	gone.Destroying, gone.Links, gone.Pair, gone.Upgrade, gone.Reviews = true, nil, nil, nil, nil
 	d.PutApp(gone)
-	c.event(d, cluster.Event{Action: "app.destroying", App: c.Name, Target: string(c.Name), Text: fmt.Sprintf("app %s is being destroyed", c.Name)})
-	return Outcome{}, nil
+	b.event(d, cluster.Event{Action: "app.destroying", App: name, Target: string(name), Text: fmt.Sprintf("app %s is being destroyed", name)})
+	dropLinksOfChildren(d, name)
+	b.destroyChildren(d, name, func(*cluster.Child) bool { return true })
 }
 
 // liveApp returns a copy of an app that is not being destroyed. Its maps are

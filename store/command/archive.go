@@ -68,6 +68,9 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	if err := app.NoChild("the volume is not backed up"); err != nil {
+		return Outcome{}, err
+	}
 	if err := app.NoService("the volume is not backed up"); err != nil && c.Volume != app.Service.Volume() {
 		return Outcome{}, err
 	}

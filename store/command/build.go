@@ -78,6 +78,7 @@ func (by By) endBuild(d *cluster.Draft, b cluster.Build, state cluster.BuildStat
 	}
 	d.PutBuild(b)
 	by.event(d, cluster.Event{Action: "build." + state.String(), App: b.App, Target: string(b.ID), Text: text})
+	by.destroyChildren(d, b.App, func(c *cluster.Child) bool { return c.Build == b.ID })
 }
 
 // pruneBuilds keeps the newest keptBuilds and those that run.

@@ -1,23 +1,165 @@
 package command
 
-import "paas/cluster"
+import (
+	"fmt"
+	"maps"
+	"slices"
 
-// SetReviews is not implemented yet.
-type SetReviews struct{ By }
+	"paas/cluster"
+)
 
-func (c SetReviews) apply(*cluster.Draft) (Outcome, error) { return Outcome{}, errUnchanged }
+// CreateChild creates a review app or a test app. It is refused if the review or the build has ended, if the review
+// already has an app, or if the name has ever had data.
+type CreateChild struct {
+	By
+	Name  cluster.AppName
+	Child cluster.Child
+}
 
-// CreateChild is not implemented yet.
-type CreateChild struct{ By }
+func (c CreateChild) apply(d *cluster.Draft) (Outcome, error) {
+	s := d.State()
+	parent, err := liveApp(d, c.Child.Parent)
+	if err != nil {
+		return Outcome{}, err
+	}
+	refused := cluster.Conflict("child_app", "app %s was not created", c.Name)
+	switch b, _ := s.Build(c.Child.Build); {
+	case c.Child.Review == "" && (b == nil || b.App != parent.Name || b.State.Ended()):
+		return Outcome{}, refused.Because("its build has ended")
+	case c.Child.Review == "":
+	case parent.Reviews.Find(c.Child.Review) == nil || c.Child.Build != "":
+		return Outcome{}, refused.Because("its review has ended")
+	case s.ReviewApp(parent.Name, c.Child.Review) != nil:
+		return Outcome{}, refused.Because("its review already has an app")
+	case s.ReviewsNeedCertificates():
+		reviews := *parent.Reviews
+		reviews.Named, parent.Reviews = append(reviews.NamedSince(c.At), c.At), &reviews
+		d.PutApp(parent)
+	}
+	return Outcome{}, c.createChild(d, c.Name, c.Child)
+}
 
-func (c CreateChild) apply(*cluster.Draft) (Outcome, error) { return Outcome{}, errUnchanged }
+// createChild creates an app that belongs to another.
+func (b By) createChild(d *cluster.Draft, name cluster.AppName, child cluster.Child) error {
+	if !d.State().NameUnused(name) {
+		return cluster.Conflict("app_exists", "the name %s is in use", name).WithHint("try again")
+	}
+	if _, err := (CreateApp{By: b, Name: name}).apply(d); err != nil {
+		return err
+	}
+	app, err := liveApp(d, name)
+	if err != nil {
+		return err
+	}
+	// A key of its own keeps the build cache of an untrusted commit away from later apps of the name.
+	app.Child, app.FixedKey = &child, cluster.AppKey(fmt.Sprintf("%s_%d", name, d.State().Index()))
+	if child.Review != "" {
+		app.Autoscale = map[cluster.ProcessType]cluster.Autoscale{
+			cluster.ProcessWeb: {Max: 1, Idle: cluster.ReviewIdle, CPUPercent: cluster.DefaultCPUPercent},
+		}
+	}
+	d.PutApp(app)
+	return nil
+}
 
-// UpdateChild is not implemented yet.
-type UpdateChild struct{ By }
+// ConfigureChild changes a review app or a test app without a release; the next release has the changes.
+type ConfigureChild struct {
+	By
+	App cluster.AppName
+	// Set adds or replaces variables.
+	Set map[string]cluster.Secret
+	// Setup is nil to leave its settings as they are.
+	Setup *ChildSetup
+	// Seeded sets Child.Seeded.
+	Seeded bool
+}
 
-func (c UpdateChild) apply(*cluster.Draft) (Outcome, error) { return Outcome{}, errUnchanged }
+// ChildSetup is what a child derives from its parent. Variables of earlier links and inherited variables that are
+// missing from ConfigureChild.Set are removed.
+type ChildSetup struct {
+	Links     []cluster.Link
+	Inherited []string
+}
 
-// DestroyChild is not implemented yet.
-type DestroyChild struct{ By }
+func (c ConfigureChild) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if app.Child == nil || app.Service != nil {
+		return Outcome{}, cluster.Conflict("child_app", "%s is not a review app or a test app", c.App)
+	}
+	if err := checkSecrets(c.Set); err != nil {
+		return Outcome{}, err
+	}
+	child := *app.Child
+	child.Seeded, app.Child, app.Config = child.Seeded || c.Seeded, &child, cluster.CloneConfig(app.Config)
+	if c.Setup != nil {
+		if err := c.Setup.applyTo(d, &app); err != nil {
+			return Outcome{}, err
+		}
+	}
+	maps.Copy(app.Config, c.Set)
+	d.PutApp(app)
+	return Outcome{}, nil
+}
 
-func (c DestroyChild) apply(*cluster.Draft) (Outcome, error) { return Outcome{}, errUnchanged }
+// applyTo changes app, whose Child and Config must be copies.
+func (s *ChildSetup) applyTo(d *cluster.Draft, app *cluster.App) error {
+	parent, err := liveApp(d, app.Child.Parent)
+	if err != nil {
+		return err
+	}
+	shares := len(s.Inherited) > 0
+	for _, l := range s.Links {
+		to, err := liveApp(d, l.To)
+		if err != nil {
+			return err
+		}
+		shares = shares || to.Child == nil || to.Child.Parent != app.Name
+	}
+	if shares && !app.Child.Trusted {
+		return cluster.Conflict("child_app", "%s cannot have variables or links of %s", app.Name, parent.Name).
+			Because("it is not trusted")
+	}
+	stale := slices.Clone(app.Child.Inherited)
+	for _, l := range app.Links {
+		stale = append(stale, app.VariablesOf(l)...)
+	}
+	for _, key := range stale {
+		delete(app.Config, key)
+	}
+	app.Links, app.Child.Inherited, app.Folder = s.Links, s.Inherited, parent.Folder
+	return nil
+}
+
+// destroyChildren destroys those children of parent for which ended returns true.
+func (b By) destroyChildren(d *cluster.Draft, parent cluster.AppName, ended func(*cluster.Child) bool) {
+	for _, child := range d.State().Children(parent) {
+		if !child.Destroying && ended(child.Child) {
+			b.destroy(d, child.Name)
+		}
+	}
+}
+
+// dropLinksOfChildren removes the links from children to an app that is being destroyed. Their next deployment
+// derives the links again.
+func dropLinksOfChildren(d *cluster.Draft, to cluster.AppName) {
+	for _, name := range d.State().LinkedTo(to) {
+		if from, err := liveApp(d, name); err == nil && from.Child != nil {
+			from.Links = withoutLink(from.Links, to)
+			d.PutApp(from)
+		}
+	}
+}
+
+// removeApp removes a destroyed app. The volumes of a child are destroyed with it.
+func (b By) removeApp(d *cluster.Draft, app *cluster.App) {
+	s := d.State()
+	d.RemoveApp(app.Name)
+	for v := range s.VolumesOf(app.Name) {
+		if app.Child != nil && !v.Destroyed && !s.IsLeftover(v) {
+			_, _ = DestroyVolume{By: b, App: v.App, Name: v.Name}.apply(d) // it is detached, and no allocation is left
+		}
+	}
+}

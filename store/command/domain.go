@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -20,7 +21,7 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	if err := app.NoService("the domain was not added"); err != nil {
+	if err := cmp.Or(app.NoService("the domain was not added"), app.NoChild("the domain was not added")); err != nil {
 		return Outcome{}, err
 	}
 	if err := c.Host.ValidateRoute(); err != nil {

@@ -25,7 +25,7 @@ func levelNeeded(c Command) int {
 			if p.Protocol != cluster.ProtocolHTTP1 {
 				level = max(level, 3)
 			}
-			if p.StopFirst || p.Manual != nil {
+			if p.StopFirst || p.Manual != nil || p.Job != nil {
 				level = max(level, cluster.LevelProcessSettings)
 			}
 		}

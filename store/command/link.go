@@ -31,6 +31,11 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	for _, end := range []*cluster.App{&app, &to} {
+		if err := end.NoChild(fmt.Sprintf("%s was not linked to %s", c.App, c.To)); err != nil {
+			return Outcome{}, err
+		}
+	}
 	if u := to.Upgrade; u != nil && !u.Serves {
 		return Outcome{}, cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).
 			Because("it is only a replication follower of %s", u.Other).WithHint(fmt.Sprintf("link that database instead: paas link %s %s", c.App, u.Other))
@@ -174,7 +179,7 @@ func withoutLink(links []cluster.Link, to cluster.AppName) []cluster.Link {
 func checkNoLinks(s *cluster.State, app cluster.AppName) error {
 	var names []string
 	for _, from := range s.LinkedTo(app) {
-		if from != app {
+		if a, err := s.App(from); err == nil && from != app && a.Child == nil {
 			names = append(names, string(from))
 		}
 	}

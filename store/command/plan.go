@@ -147,7 +147,7 @@ func (c ApplyPlan) removeApps(d *cluster.Draft) int {
 			continue
 		}
 		c.guardLeftovers(d, name)
-		d.RemoveApp(name)
+		c.removeApp(d, app)
 		c.removeAlertRules(d, name)
 		c.event(d, cluster.Event{Action: "app.destroyed", App: name, Target: string(name), Text: fmt.Sprintf("app %s destroyed", name)})
 		removed++

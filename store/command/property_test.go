@@ -53,7 +53,8 @@ func (g *commands) draw() Command {
 	kinds := []func() Command{
 		g.drawApp, g.drawConfig, g.drawRelease, g.drawRelease, g.drawPlan, g.drawPlan, g.drawPlan, g.drawPlan,
 		g.drawObserve, g.drawObserve, g.drawNode, g.drawBuild, g.drawDomain, g.drawToken, g.drawFile, g.drawScale, g.drawStop, g.drawMaintenance, g.drawLink,
-		g.drawVolume, g.drawVolume, g.drawJoin, g.drawRefs, g.drawCertificate, g.drawAutoscale, g.drawTraffic, g.drawDrain, g.drawRegistryLogin, g.drawAdjustment, g.drawAlert, g.drawAlert, g.drawUser, g.drawProvider, g.drawDNSAccount,
+		g.drawVolume, g.drawVolume, g.drawJoin, g.drawRefs, g.drawCertificate, g.drawAutoscale, g.drawTraffic, g.drawDrain, g.drawRegistryLogin,
+		g.drawChild, g.drawAdjustment, g.drawAlert, g.drawAlert, g.drawUser, g.drawProvider, g.drawDNSAccount,
 	}
 	return rapid.SampledFrom(kinds).Draw(g.t, "kind")()
 }

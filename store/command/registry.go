@@ -126,8 +126,9 @@ const (
 	typeRemoveGitHubApp
 	typeSetReviews
 	typeCreateChild
-	typeUpdateChild
-	typeDestroyChild
+	typeConfigureChild
+	typeRecordReviews
+	typeChangeReview
 	typesEnd // keep last
 )
 
@@ -261,10 +262,11 @@ var registry = [typesEnd]struct {
 	typeSetGitHubApp:    {SetGitHubApp{}, 4},
 	typeRemoveGitHubApp: {RemoveGitHubApp{}, 4},
 
-	typeSetReviews:   {SetReviews{}, 4},
-	typeCreateChild:  {CreateChild{}, 4},
-	typeUpdateChild:  {UpdateChild{}, 4},
-	typeDestroyChild: {DestroyChild{}, 4},
+	typeSetReviews:     {SetReviews{}, 4},
+	typeCreateChild:    {CreateChild{}, 4},
+	typeConfigureChild: {ConfigureChild{}, 4},
+	typeRecordReviews:  {RecordReviews{}, 4},
+	typeChangeReview:   {ChangeReview{}, 4},
 }
 
 // commandTypes is the inverse of registry.

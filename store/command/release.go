@@ -22,7 +22,7 @@ type CreateRelease struct {
 	Rollout     cluster.Rollout
 	// DefaultConfig is set for keys that the app does not have yet (app.json env).
 	DefaultConfig map[string]cluster.Secret
-	// DefaultFormation is used for types without a quantity, on the first release only;
+	// DefaultFormation is used for types without a quantity, on the first release or in a review app;
 	// a type with a volume gets one at most.
 	DefaultFormation map[cluster.ProcessType]int
 	// Push is the branch that moves when the deployment succeeds, at the same index;
@@ -36,6 +36,16 @@ type CreateRelease struct {
 	Prebuilt string `cbor:",omitempty"`
 	// Variants are the image for further architectures.
 	Variants []cluster.Image `cbor:",omitempty"`
+	// Origin and PromotedFrom are the release's.
+	Origin       *cluster.Origin `cbor:",omitempty"`
+	PromotedFrom cluster.AppName `cbor:",omitempty"`
+}
+
+func (c CreateRelease) fieldLevel() int {
+	if c.Origin != nil || c.PromotedFrom != "" {
+		return cluster.LevelDelivery
+	}
+	return 0
 }
 
 func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
@@ -56,7 +66,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 			app.Config[key] = value
 		}
 	}
-	if app.Latest == 0 {
+	if app.Latest == 0 || app.IsReview() {
 		app.Formation = cluster.CloneConfig(app.Formation)
 		for t, n := range c.DefaultFormation { // each type once: order does not matter
 			if _, set := app.Formation[t]; !set {
@@ -71,6 +81,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 	return c.startRelease(d, cluster.Release{
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
 		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
+		Origin: c.Origin, PromotedFrom: c.PromotedFrom,
 	}, c.Push, c.Canary)
 }
 

@@ -35,6 +35,7 @@ var addedSinceFormat2 = map[string]string{
 	"cluster.Pair.forced":                "MovePair sets it from level 4 on",
 	"cluster.Pair.seeded":                "MovePair and SetStandby set it from level 4 on",
 	"cluster.Service.extensions":         "CheckLevel refuses a service with one below level 4, and AddExtensions has level 4",
+	"command.CreateService.Parent":       "CheckLevel refuses one below level 4",
 	"cluster.Link.databases":             "only a LinkApp with databases fills it",
 	"command.LinkApp.Databases":          "CheckLevel refuses one below level 4",
 	"command.MovePair.After":             "CheckLevel refuses one below level 4",

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -30,7 +31,7 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := nameFree(d.State(), c.To); err != nil {
 		return Outcome{}, err
 	}
-	if err := app.NoUpgrade("the database was not renamed"); err != nil {
+	if err := cmp.Or(app.NoUpgrade("the database was not renamed"), app.NoChild("nothing was renamed")); err != nil {
 		return Outcome{}, err
 	}
 	if err := noActiveDeployment(d, c.Name); err != nil {

@@ -86,10 +86,34 @@ type CreateService struct {
 	Restore bool
 	// Archive receives its scheduled backups; "" schedules none.
 	Archive cluster.ArchiveID
+	// Parent is the review app or test app that the service belongs to, if any.
+	Parent cluster.AppName `cbor:",omitempty"`
+}
+
+func (c CreateService) fieldLevel() int {
+	if c.Parent != "" {
+		return cluster.LevelDelivery
+	}
+	return 0
+}
+
+func (c CreateService) createApp(d *cluster.Draft) error {
+	if c.Parent == "" {
+		_, err := CreateApp{By: c.By, Name: c.Name}.apply(d)
+		return err
+	}
+	parent, err := liveApp(d, c.Parent)
+	if err != nil {
+		return err
+	}
+	if parent.Child == nil || parent.Service != nil {
+		return cluster.Conflict("child_app", "%s is not a review app or a test app", c.Parent)
+	}
+	return c.createChild(d, c.Name, cluster.Child{Parent: c.Parent})
 }
 
 func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
-	if _, err := (CreateApp{By: c.By, Name: c.Name}).apply(d); err != nil {
+	if err := c.createApp(d); err != nil {
 		return Outcome{}, err
 	}
 	if err := c.ensureVolume(d); err != nil {
@@ -186,7 +210,7 @@ func (c BeginUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	for _, pair := range [][2]cluster.AppName{{c.App, c.New}, {c.New, c.App}} {
 		app, err := liveService(d, pair[0])
 		if err == nil {
-			err = app.NoUpgrade("the upgrade was not started")
+			err = cmp.Or(app.NoUpgrade("the upgrade was not started"), app.NoChild("the upgrade was not started"))
 		}
 		if err != nil {
 			return Outcome{}, err

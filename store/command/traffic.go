@@ -22,6 +22,9 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
+	if err := app.NoChild("the traffic rules were not changed"); err != nil {
+		return Outcome{}, err
+	}
 	var was, now cluster.TrafficRules
 	if app.Traffic != nil {
 		was = *app.Traffic
