@@ -45,6 +45,9 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 	b.active.Add(1)
 	defer b.active.Add(-1)
 	res, err := j.run(limited)
+	if err == nil && req.Test != nil {
+		res.Test, err = j.testImage(limited, res.Image)
+	}
 	if err == nil {
 		return res, nil
 	}
@@ -71,8 +74,11 @@ type job struct {
 	out      *output
 	settings detect.Settings
 	found    detect.Detection
-	secrets  map[string]func() cluster.Redacted // config that the framework of a detected app needs
-	site     bool                               // the image serves the files that the build of a detected app made
+	recipe   *recipe.Recipe // nil unless the Dockerfile is generated
+	options  recipe.Options
+	use      detect.DockerfileUse // of the app's own Dockerfile
+	facts    detect.ImageFacts    // of the finished image
+	site     bool                 // the image serves the files that the build of a detected app made
 	bases    []cluster.Base
 	fetched  []string // images that fetchOnce has fetched
 	phases   map[string]time.Duration
@@ -181,29 +187,35 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 }
 
 func (j *job) ownDockerfile(ctx context.Context, root *os.Root) (*Result, error) {
-	b := j.settings.Manifest.Build
 	began := time.Now()
+	spec, err := j.ownSpec(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	j.warnAboutArgs(j.use)
+	return j.buildAndFinish(ctx, began, spec)
+}
+
+// ownSpec checks the app's own Dockerfile, and returns the build of the stage that paas.toml names.
+func (j *job) ownSpec(ctx context.Context, root *os.Root) (spec buildSpec, err error) {
+	b := j.settings.Manifest.Build
 	text, err := detect.ReadDockerfile(root.FS(), j.found.Dockerfile)
 	if err != nil {
-		return nil, err
+		return spec, err
 	}
-	use, err := j.vetDockerfile(ctx, text)
-	if err != nil {
-		return nil, err
+	if j.use, err = j.vetDockerfile(ctx, text); err != nil {
+		return spec, err
 	}
-	j.warnAboutArgs(use)
-	spec := buildSpec{dockerfile: j.found.Dockerfile, target: b.Target, args: j.config().args(b.Args, use.Args)}
+	spec = buildSpec{dockerfile: j.found.Dockerfile, target: b.Target, args: j.config().args(b.Args, j.use.Args)}
 	for _, name := range cluster.CommitVariables() {
-		_, declared := use.Args[name]
+		_, declared := j.use.Args[name]
 		if _, set := spec.args[name]; declared && !set && j.req.Commit != "" {
 			spec.args = cluster.CloneConfig(spec.args)
 			spec.args[name] = j.req.Commit
 		}
 	}
-	if spec.context, spec.apart, err = j.contextOf(ctx, root, text); err != nil {
-		return nil, err
-	}
-	return j.buildAndFinish(ctx, began, spec)
+	spec.context, spec.apart, err = j.contextOf(ctx, root, text)
+	return spec, err
 }
 
 // contextOf lists what a tree's own Dockerfile gets. apart is its text if .dockerignore
@@ -228,26 +240,40 @@ func (j *job) contextOf(ctx context.Context, root *os.Root, text []byte) (t *sou
 	return t, nil, err
 }
 
-func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) (*Result, error) {
+func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) (res *Result, err error) {
+	s.stages = j.stagesPrefix()
+	err = j.withImage(ctx, began, s, func(facts detect.ImageFacts) (err error) {
+		res, err = j.finish(ctx, facts)
+		return err
+	})
+	return res, err
+}
+
+// stagesPrefix begins the names of the app's images that stay in the engine as a cache.
+func (j *job) stagesPrefix() string {
+	return stagesRepository(j.b.config.Cluster) + ":" + string(j.req.Key) + "."
+}
+
+// withImage builds an image and calls use, which must give it a name to keep it.
+func (j *job) withImage(ctx context.Context, began time.Time, s buildSpec, use func(detect.ImageFacts) error) error {
 	s.labels = cluster.CloneConfig(s.labels)
 	s.labels[labelCluster], s.labels[labelApp] = string(j.b.config.Cluster), string(j.req.Key)
 	s.tag = j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
-	s.stages = stagesRepository(j.b.config.Cluster) + ":" + string(j.req.Key) + "."
 	s.anew = !j.req.Renew.IsZero()
 	j.step("Building (%s in %s)", plain.Bytes(s.context.Bytes()), format.Count(s.context.Len(), "file"))
 	defer j.untag(ctx, s.tag)
 	id, err := j.build(ctx, began, s)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	facts, ok, err := j.b.engine.facts(ctx, id)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if !ok {
-		return nil, fmt.Errorf("image %s disappeared immediately after the build", id)
+		return fmt.Errorf("image %s disappeared immediately after the build", id)
 	}
-	return j.finish(ctx, facts)
+	return use(facts)
 }
 
 // untag takes the build's own name away, also after a cancel: with it goes an

@@ -33,14 +33,13 @@ const (
 var registryNames = []string{"NPM_", "NODE_AUTH_TOKEN", "YARN_", "PIP_", "UV_", "POETRY_", "PDM_", "BUNDLE_",
 	"COMPOSER_AUTH", "GOPRIVATE", "GOPROXY", "GOAUTH", "GIT_CONFIG_", "CARGO_REGISTR", "NUGET_", "MAVEN_"}
 
-// registries reports whether the config gives access to package registries.
-func (c buildConfig) registries() bool {
-	for name := range c {
-		if slices.ContainsFunc(registryNames, func(p string) bool { return strings.HasPrefix(name, p) }) {
-			return true
-		}
-	}
-	return false
+// registries returns the variables that give access to package registries.
+func (c buildConfig) registries() buildConfig {
+	access := maps.Clone(c)
+	maps.DeleteFunc(access, func(name string, _ cluster.Redacted) bool {
+		return !slices.ContainsFunc(registryNames, func(p string) bool { return strings.HasPrefix(name, p) })
+	})
+	return access
 }
 
 // secrets returns the secrets that build steps may mount: the whole config, and each value by name.

@@ -88,6 +88,8 @@ type Request struct {
 	// Before is an image of the app. It is the result if the new one holds the same; the zero
 	// value compares nothing.
 	Before cluster.Image
+	// Test asks for a test image too; nil if no tests will run.
+	Test *TestRequest
 	// Log takes the build's output, whole lines. Nil discards it. It is written to by
 	// one goroutine at a time, but while another calls Step or Warn.
 	Log io.Writer
@@ -116,6 +118,17 @@ type Result struct {
 	// Env holds defaults for config variables that the app does not have yet:
 	// paas.toml [env], app.json, generated secrets.
 	Env map[string]cluster.Redacted
+	// Generated maps the variables of Env with random values to their generators, and Required lists the variables
+	// that the app must have.
+	Generated map[string]string
+	Required  []string
+	// Args are the build arguments that config variables can set, sorted. Bundled is set if the build may have embedded
+	// public variables.
+	Args    []string
+	Bundled bool
+	// Test is nil unless it was requested. Seed is nil unless the source has a seed command for review apps.
+	Test *TestImage
+	Seed *cluster.Process
 	// Formation is app.json's, for a first release.
 	Formation map[cluster.ProcessType]int
 	// DeployBranch is paas.toml's; "" when it says nothing.

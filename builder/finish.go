@@ -3,12 +3,15 @@ package builder
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
 	"paas/builder/detect"
 	"paas/builder/plain"
+	"paas/builder/recipe"
 	"paas/cluster"
 )
 
@@ -46,14 +49,13 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	if hint := s.HealthHint(facts); hint != "" && res.Processes[cluster.ProcessWeb].Port != 0 {
 		j.warn(hint)
 	}
-	if res.Env, err = s.Env(j.req.Keys); err != nil {
+	if err := j.describeConfig(res); err != nil {
 		return nil, err
 	}
-	for key, random := range j.secrets {
-		if res.Env[key] == "" {
-			res.Env[key] = random()
-		}
+	if seed := s.Review().Seed; seed != "" && runs != detect.MethodStatic {
+		res.Seed = new(detect.OneOff(seed, runs, facts))
 	}
+	j.facts = facts
 	began := time.Now()
 	if res.Image, err = j.store(ctx, facts); err != nil {
 		return nil, err
@@ -62,6 +64,33 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	j.phases["push"] = time.Since(began)
 	j.out.linef("       context %s, build %s, push %s", short(j.phases["context"]), short(j.phases["build"]), short(j.phases["push"]))
 	return res, nil
+}
+
+// describeConfig sets the fields of res that are about the app's config.
+func (j *job) describeConfig(res *Result) (err error) {
+	if res.Env, err = j.settings.Env(j.req.Keys); err != nil {
+		return err
+	}
+	generated, required := j.settings.Undefaulted()
+	res.Generated, res.Required = map[string]string{}, required
+	for _, key := range generated {
+		res.Generated[key] = recipe.HexSecret
+	}
+	res.Bundled = j.found.Method == detect.MethodBuildpacks
+	if j.recipe != nil {
+		res.Bundled = j.recipe.Bundles
+		for key, generator := range j.recipe.Secrets {
+			if res.Env[key] == "" {
+				res.Env[key], res.Generated[key] = recipe.NewSecret(generator), generator
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(j.use.Args)) {
+		if _, fixed := j.settings.Manifest.Build.Args[name]; !fixed {
+			res.Args = append(res.Args, name)
+		}
+	}
+	return nil
 }
 
 func short(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }

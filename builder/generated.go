@@ -41,7 +41,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.secrets, j.site = r.Secrets, r.Site
+	j.recipe, j.options, j.site = r, o, r.Site
 	text := func(e Engine) string {
 		o.Classic = e == EngineClassic
 		return r.Dockerfile(o)
@@ -52,10 +52,7 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	j.showDockerfile(text(kind))
 	rules := j.generatedRules(root, r)
 	began := time.Now()
-	t, err := source.List(ctx, root, source.Spec{
-		Dir:  ".",
-		Skip: func(name string) bool { return name == ".git" || name == generatedName },
-	}, j.b.config.Limits.Source)
+	t, err := j.generatedContext(ctx, root)
 	if err != nil {
 		return nil, err
 	}
@@ -73,9 +70,15 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	return result, err
 }
 
+// generatedContext lists the context of a generated Dockerfile.
+func (j *job) generatedContext(ctx context.Context, root *os.Root) (*source.Context, error) {
+	skip := func(name string) bool { return name == ".git" || name == generatedName }
+	return source.List(ctx, root, source.Spec{Dir: ".", Skip: skip}, j.b.config.Limits.Source)
+}
+
 // recipeOptions fetches a recipe's base images and returns the inputs of its Dockerfile.
 func (j *job) recipeOptions(ctx context.Context, r *recipe.Recipe) (o recipe.Options, err error) {
-	o = recipe.Options{Config: len(j.req.Config) > 0, Registries: j.config().registries()}
+	o = recipe.Options{Config: len(j.req.Config) > 0, Registries: len(j.config().registries()) > 0}
 	if o.Retry, err = j.b.retries.token(j.req.Key); err != nil {
 		return o, err
 	}

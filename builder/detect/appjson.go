@@ -22,6 +22,8 @@ type AppJSON struct {
 	Env       map[string]EnvSpec
 	Formation map[cluster.ProcessType]int
 	Checks    map[cluster.ProcessType]cluster.Check
+	Test      TestSettings
+	Review    ReviewSettings
 	// Warnings are for the pusher: what the file asks for and does not get.
 	Warnings []string
 
@@ -44,8 +46,7 @@ type appJSONFields struct {
 	} `json:"formation"`
 	HealthChecks map[string][]healthCheck `json:"healthchecks"`
 	Scripts      struct {
-		PostDeploy string `json:"postdeploy"`
-		Dokku      struct {
+		Dokku struct {
 			PreDeploy  string `json:"predeploy"`
 			PostDeploy string `json:"postdeploy"`
 		} `json:"dokku"`
@@ -112,6 +113,7 @@ func ParseAppJSON(data []byte) (*AppJSON, error) {
 		return nil, err
 	}
 	a.warnScripts(f)
+	a.readEnvironments(data)
 	return a, nil
 }
 
@@ -221,7 +223,7 @@ func plainScalar(v any) []byte {
 func (a *AppJSON) warnScripts(f appJSONFields) {
 	warn := func(format string, args ...any) { a.Warnings = append(a.Warnings, fmt.Sprintf(format, args...)) }
 	for name, script := range map[string]string{
-		"dokku.predeploy": f.Scripts.Dokku.PreDeploy, "dokku.postdeploy": f.Scripts.Dokku.PostDeploy, "postdeploy": f.Scripts.PostDeploy,
+		"dokku.predeploy": f.Scripts.Dokku.PreDeploy, "dokku.postdeploy": f.Scripts.Dokku.PostDeploy,
 	} {
 		if script != "" {
 			warn("app.json: scripts.%s is not run; use a release process to run a command before each deployment", name)
@@ -232,13 +234,16 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 		warn("app.json: buildpacks are ignored; to use Cloud Native Buildpacks, set builder = \"heroku/builder:24\" " +
 			"under [build] in paas.toml")
 	}
-	if names := addonNames(f.Addons); len(names) > 0 {
+	if names := addonPlans(f.Addons); len(names) > 0 {
+		for i := range names {
+			names[i] = plain.Quote(names[i])
+		}
 		warn("app.json: addons are ignored (%s); create a database and link it: paas help databases", strings.Join(names, ", "))
 	}
 }
 
-// addonNames are the services that addons ask for: words, or objects with a plan.
-func addonNames(raw json.RawMessage) []string {
+// addonPlans returns the plans in a list of add-ons, whose entries are strings or objects.
+func addonPlans(raw json.RawMessage) []string {
 	var entries []json.RawMessage
 	if json.Unmarshal(raw, &entries) != nil {
 		return nil // another platform's business, as its other keys are
@@ -254,7 +259,7 @@ func addonNames(raw json.RawMessage) []string {
 			name = object.Plan
 		}
 		if name != "" {
-			names = append(names, plain.Quote(name))
+			names = append(names, name)
 		}
 	}
 	return names

@@ -40,18 +40,19 @@ type DockerfileUse struct {
 	// Args are the build arguments that stages declare. True marks those of the stage that
 	// becomes the image, whose history shows their values.
 	Args map[string]bool
+	// Stages has the names of the stages, in lower case.
+	Stages map[string]bool
 }
 
 // dockerfileReader checks one Dockerfile.
 type dockerfileReader struct {
 	DockerfileRules
 	DockerfileUse
-	lex    *shell.Lex
-	args   map[string]string // known to FROM
-	stages map[string]bool
-	line   int
-	begun  bool // a FROM was read
-	kept   bool // the stage becomes the image, as far as was read
+	lex   *shell.Lex
+	args  map[string]string // known to FROM
+	line  int
+	begun bool // a FROM was read
+	kept  bool // the stage becomes the image, as far as was read
 }
 
 // dockerfileLimit bounds a Dockerfile; real ones have a few kilobytes.
@@ -88,8 +89,8 @@ func (r DockerfileRules) Check(text []byte) (DockerfileUse, error) {
 	if err != nil {
 		return DockerfileUse{}, Failed("dockerfile", "cannot parse %s", r.File).Because("%s", plain.Line(err.Error())).Wrap(err)
 	}
-	d := &dockerfileReader{DockerfileRules: r, lex: shell.NewLex(parsed.EscapeToken), args: platformArgs(), stages: map[string]bool{}}
-	d.DockerfileUse.Args = map[string]bool{}
+	d := &dockerfileReader{DockerfileRules: r, lex: shell.NewLex(parsed.EscapeToken), args: platformArgs()}
+	d.DockerfileUse.Args, d.Stages = map[string]bool{}, map[string]bool{}
 	for _, n := range parsed.AST.Children {
 		d.line = n.StartLine
 		if err := d.instruction(n); err != nil {
@@ -234,13 +235,13 @@ func (d *dockerfileReader) from(words, flags []string) error {
 	if err := d.image(ref); err != nil {
 		return err
 	}
-	if ref != "scratch" && !d.stages[strings.ToLower(ref)] {
+	if ref != "scratch" && !d.Stages[strings.ToLower(ref)] {
 		d.Bases = append(d.Bases, ref)
 	}
 	name := ""
 	if len(words) == 3 && strings.EqualFold(words[1], "as") {
 		name = strings.ToLower(words[2])
-		d.stages[name] = true
+		d.Stages[name] = true
 	}
 	d.kept = d.Target == "" || strings.EqualFold(name, d.Target)
 	if d.Target == "" { // the stages before were not the last one
@@ -336,7 +337,7 @@ func (d *dockerfileReader) source(ref string) error {
 	if err := d.image(ref); err != nil {
 		return err
 	}
-	if _, err := strconv.Atoi(ref); err != nil && !d.stages[strings.ToLower(ref)] {
+	if _, err := strconv.Atoi(ref); err != nil && !d.Stages[strings.ToLower(ref)] {
 		d.Other = append(d.Other, ref)
 	}
 	return nil

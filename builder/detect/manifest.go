@@ -27,6 +27,9 @@ type Manifest struct {
 	// Env holds defaults for config variables, set only while the app has none.
 	Env       map[string]string
 	Processes map[cluster.ProcessType]ProcessSettings
+	// Test is nil without [test].
+	Test   *TestSettings
+	Review ReviewSettings
 }
 
 // Method is a way from source to image.
@@ -122,6 +125,7 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	m.Env = readEnv(root)
 	m.Processes = readProcesses(root)
 	readDeploy(root.table("deploy"), m)
+	m.Test, m.Review = readTest(root), readReview(root.table("review"))
 	if m.Build.Folder != "" {
 		root.rejectOtherKeys(m.Build.Folder)
 	}

@@ -147,12 +147,16 @@ func (s Settings) command(p *cluster.Process, t cluster.ProcessType, method Meth
 	case EntrypointKeep:
 		p.KeepEntrypoint = len(img.Entrypoint) > 0
 	case EntrypointDefault:
-		// Images that people wrote use ENTRYPOINT for set-up around any command;
-		// those we write have one only for .profile, but their base image may.
-		p.KeepEntrypoint = len(img.Entrypoint) > 0 && (method == MethodDockerfile || method == MethodImage ||
-			method == MethodBuildpacks || img.Entrypoint[0] == ProfileEntrypoint)
+		p.KeepEntrypoint = keepsEntrypoint(method, img)
 	}
 	return nil
+}
+
+// keepsEntrypoint reports whether commands are passed to an image's entrypoint by default. Users write entrypoints to
+// prepare any command. A generated image has one only for .profile, but may inherit another from its base image.
+func keepsEntrypoint(method Method, img ImageFacts) bool {
+	return len(img.Entrypoint) > 0 && (method == MethodDockerfile || method == MethodImage ||
+		method == MethodBuildpacks || img.Entrypoint[0] == ProfileEntrypoint)
 }
 
 // port is the only exposed TCP port, else the default.
@@ -190,6 +194,24 @@ func (s Settings) Env(keys map[string]bool) (map[string]cluster.Redacted, error)
 			WithHint("paas config set " + strings.Join(missing, "=… ") + "=…")
 	}
 	return env, nil
+}
+
+// Undefaulted returns the variables of app.json without a fixed default: those that are generated, and those that the
+// user must set. Both are sorted.
+func (s Settings) Undefaulted() (generated, required []string) {
+	if s.AppJSON == nil {
+		return nil, nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(s.AppJSON.Env)) {
+		switch spec := s.AppJSON.Env[key]; {
+		case spec.hasValue || s.Manifest.Env[key] != "":
+		case spec.Generate:
+			generated = append(generated, key)
+		case spec.Required:
+			required = append(required, key)
+		}
+	}
+	return generated, required
 }
 
 // Declared returns the settings of the source that can also be made by command, by process type.

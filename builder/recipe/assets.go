@@ -90,6 +90,17 @@ func (a *assets) installLate(d *dockerfile) {
 // buildWithAssets copies the app unless copied is set, and runs its build commands. If a is not nil, Node's packages
 // are installed for the commands and removed afterwards.
 func (d *dockerfile) buildWithAssets(a *assets, copied bool, commands []string) {
+	d.copyWithAssets(a, copied)
+	for _, command := range commands {
+		d.runWithConfig(command)
+	}
+	if a != nil {
+		d.run("rm -rf node_modules")
+	}
+}
+
+// copyWithAssets copies the app unless copied is set, and installs Node's packages if a is not nil.
+func (d *dockerfile) copyWithAssets(a *assets, copied bool) {
 	if a != nil {
 		a.installEarly(d)
 	}
@@ -98,11 +109,5 @@ func (d *dockerfile) buildWithAssets(a *assets, copied bool, commands []string) 
 	}
 	if a != nil {
 		a.installLate(d)
-	}
-	for _, command := range commands {
-		d.runWithConfig(command)
-	}
-	if a != nil {
-		d.run("rm -rf node_modules")
 	}
 }

@@ -65,7 +65,8 @@ func planDeno(src source) (*Recipe, error) {
 				WithHint(`add to ` + name + `: "tasks": { "start": "deno run -A main.ts" }`)
 		}
 	}
-	return &Recipe{Bases: []Base{{Run: "denoland/deno:2"}}, write: a.write}, nil
+	return &Recipe{Bases: []Base{{Run: "denoland/deno:2"}},
+		Bundles: a.build, write: a.write, test: a.writeTest}, nil
 }
 
 // web returns the web command. Deno.serve takes its address from the environment.

@@ -84,7 +84,8 @@ func planDotnet(src source) (*Recipe, error) {
 	if len(a.files) > maxPackages {
 		a.files = nil
 	}
-	return &Recipe{Bases: []Base{base}, Release: release, Site: a.site, write: a.write}, nil
+	return &Recipe{Bases: []Base{base}, Release: release, Site: a.site,
+		Bundles: a.node != nil, write: a.write, test: a.writeTest}, nil
 }
 
 // choose selects the projects to publish: the projects that the app's commands start, or else the only web server, site

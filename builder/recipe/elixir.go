@@ -6,7 +6,6 @@ import (
 
 	"paas/builder/detect"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // elixirApp is the build plan for a Mix project. The result is a Mix release, which bundles Erlang.
@@ -78,9 +77,10 @@ func planElixir(src source) (*Recipe, error) {
 	if !src.settings.DefinesWeb() {
 		e.start = []string{"bin/" + e.release, "start"}
 	}
-	recipe := &Recipe{Bases: []Base{{Build: "elixir:" + release.Version}}, Notes: e.notes, Release: release, write: e.write}
+	recipe := &Recipe{Bases: []Base{{Build: "elixir:" + release.Version}}, Notes: e.notes, Release: release,
+		Bundles: e.assets != nil, write: e.write, test: e.writeTest}
 	if strings.Contains(mix, "{:phoenix,") {
-		recipe.Secrets = map[string]func() cluster.Redacted{"SECRET_KEY_BASE": identity.NewSecret}
+		recipe.Secrets = map[string]string{"SECRET_KEY_BASE": HexSecret}
 	}
 	return recipe, nil
 }

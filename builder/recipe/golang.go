@@ -69,7 +69,8 @@ func planGo(src source) (*Recipe, error) {
 	if len(g.folders) > 0 {
 		g.notes = append(g.notes, "copied alongside the binary: "+strings.Join(g.folders, ", "))
 	}
-	return &Recipe{Bases: []Base{{Build: "golang:1-trixie"}}, Notes: g.notes, write: g.write}, nil
+	return &Recipe{Bases: []Base{{Build: "golang:1-trixie"}}, Notes: g.notes,
+		write: g.write, test: g.writeTest}, nil
 }
 
 // readGoModules reads go.mod and go.work, and finds the modules of the tree that they use.

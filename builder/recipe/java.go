@@ -101,7 +101,8 @@ func planJava(src source) (*Recipe, error) {
 		notes = append(notes, "using the program in "+j.module)
 	}
 	return &Recipe{Bases: []Base{{Build: j.buildImage(), Run: "eclipse-temurin:" + j.release.Version + "-jre"}},
-		Notes: notes, Release: j.release, write: j.write}, nil
+		Notes: notes, Release: j.release,
+		write: j.write, test: j.writeTest}, nil
 }
 
 // findProgram finds the module that builds a program, and returns the text of its build files.

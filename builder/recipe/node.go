@@ -112,7 +112,8 @@ func planNode(src source) (*Recipe, error) {
 		return nil, err
 	}
 	return &Recipe{Bases: bases, Release: release, Notes: n.notes, Warnings: append(n.tool.warnings(src, p), n.warnings...),
-		Site: n.site.output != "", write: n.write}, nil
+		Site:    n.site.output != "",
+		Bundles: len(n.build) > 0, write: n.write, test: n.writeTest}, nil
 }
 
 func readPackage(src source, name string) (p packageJSON, err error) {

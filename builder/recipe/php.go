@@ -10,7 +10,6 @@ import (
 
 	"paas/builder/detect"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // phpApp is the build plan for a PHP app, which Apache serves.
@@ -74,7 +73,8 @@ func planPHP(src source) (*Recipe, error) {
 	}
 	p.planBuild(main, lock)
 	return &Recipe{Bases: []Base{{Run: "php:" + release.Version + "-apache"}}, Notes: p.notes, Release: release,
-		Warnings: p.warnings, Secrets: p.secrets(), write: p.write}, nil
+		Warnings: p.warnings, Secrets: p.secrets(),
+		Bundles: p.assets != nil, write: p.write, test: p.writeTest}, nil
 }
 
 // readComposer reads composer.json and composer.lock.
@@ -188,12 +188,12 @@ func hasPackage(main composerPackage, lock composerLock, name string) bool {
 	return main.Require[name] != "" || slices.ContainsFunc(lock.Packages, func(p composerPackage) bool { return p.Name == name })
 }
 
-func (p *phpApp) secrets() map[string]func() cluster.Redacted {
+func (p *phpApp) secrets() map[string]string {
 	switch {
 	case p.laravel:
-		return map[string]func() cluster.Redacted{"APP_KEY": laravelKey}
+		return map[string]string{"APP_KEY": laravelSecret}
 	case p.symfony:
-		return map[string]func() cluster.Redacted{"APP_SECRET": identity.NewSecret}
+		return map[string]string{"APP_SECRET": HexSecret}
 	}
 	return nil
 }
@@ -226,7 +226,8 @@ func (p *phpApp) apacheSite() string {
 		strings.Join(lines, "' \\\n        '") + "' \\\n        >/etc/apache2/sites-available/000-default.conf"
 }
 
-func (p *phpApp) write(d *dockerfile) {
+// baseStage writes the stage with PHP's extensions.
+func (p *phpApp) baseStage(d *dockerfile) {
 	d.fromWithPackages(d.Base.Run, "base")
 	if p.pie {
 		d.line("COPY --from=%s /pie /usr/local/bin/", pieImage)
@@ -234,6 +235,10 @@ func (p *phpApp) write(d *dockerfile) {
 	if step := p.extensionsStep(); step != "" {
 		d.run(step)
 	}
+}
+
+func (p *phpApp) write(d *dockerfile) {
+	p.baseStage(d)
 	d.run(`cp "$PHP_INI_DIR/php.ini-production" "$PHP_INI_DIR/php.ini"`)
 	d.run(p.apacheSite())
 	d.line("WORKDIR /app")

@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -38,6 +39,7 @@ func planPython(src source) (*Recipe, error) {
 		}
 	}
 	p.planMissing(src, packages+locked)
+	p.tool.develop = cmp.Or(p.tool.develop, pipDevelop(src))
 	if p.tool.install == "" {
 		p.notes = append(p.notes, "no dependencies to install")
 	}
@@ -46,7 +48,8 @@ func planPython(src source) (*Recipe, error) {
 		return nil, err
 	}
 	return &Recipe{Bases: pythonBases(chosen, p.tool.install != ""),
-		Release: chosen, Notes: p.notes, Warnings: append(p.tool.unchecked.warnings(src), p.warnings...), write: p.write}, nil
+		Release: chosen, Notes: p.notes, Warnings: append(p.tool.unchecked.warnings(src), p.warnings...),
+		write: p.write, test: p.writeTest}, nil
 }
 
 // pythonBases returns the images of a release and its fallbacks. Unless the app requires one release, the last are

@@ -18,6 +18,7 @@ type pythonTool struct {
 	env     string
 	install string
 	project string // installs the app itself, after the tree was copied; "" if it is no package
+	develop string // adds the development dependencies, after the tree was copied; "" for pip
 	add     string // installs one more package; "" for pip
 	cache   string
 	// standalone is set if the install reads no file.
@@ -123,7 +124,8 @@ func (p pyproject) uv() pythonTool {
 	t := pythonTool{files: []string{"pyproject.toml", "uv.lock"}, setup: "python3 -m venv /uv && /uv/bin/pip install uv",
 		cache: "/root/.cache/uv", add: "/uv/bin/uv pip install --python /venv/bin/python",
 		env:     "UV_PROJECT_ENVIRONMENT=/venv UV_LINK_MODE=copy UV_COMPILE_BYTECODE=1 UV_PYTHON_DOWNLOADS=never",
-		install: "/uv/bin/uv sync --locked --no-default-groups --no-install-project"}
+		install: "/uv/bin/uv sync --locked --no-default-groups --no-install-project",
+		develop: "/uv/bin/uv sync --locked --all-extras"}
 	if p.isPackage() {
 		t.project = "/uv/bin/uv sync --locked --no-default-groups --no-editable"
 	}
@@ -133,7 +135,8 @@ func (p pyproject) uv() pythonTool {
 func (p pyproject) poetry() pythonTool {
 	t := pythonTool{files: []string{"pyproject.toml", "poetry.lock"},
 		setup: "python3 -m venv /poetry && /poetry/bin/pip install poetry", cache: "/root/.cache/pypoetry",
-		env: "VIRTUAL_ENV=/venv", install: "/poetry/bin/poetry install --only main --no-root --no-interaction"}
+		env: "VIRTUAL_ENV=/venv", install: "/poetry/bin/poetry install --only main --no-root --no-interaction",
+		develop: "/poetry/bin/poetry install --no-root --no-interaction"}
 	if p.isPackage() {
 		// "poetry init" writes a build system for apps that are no packages, too.
 		t.project = "/poetry/bin/poetry install --only-root --no-interaction || echo 'the app is not installed as a package, and runs from its folder'"
@@ -145,6 +148,7 @@ func (p pyproject) pdm() pythonTool {
 	return pythonTool{files: []string{"pyproject.toml", "pdm.lock"},
 		setup: "python3 -m venv /pdm && /pdm/bin/pip install pdm", cache: "/root/.cache/pdm",
 		env: "VIRTUAL_ENV=/venv PDM_CHECK_UPDATE=0", install: "/pdm/bin/pdm sync --prod --no-self --no-editable",
+		develop:   "/pdm/bin/pdm sync --no-self",
 		unchecked: lockKind{lock: "pdm.lock", manifest: "pyproject.toml", fix: "pdm lock"}}
 }
 
@@ -182,9 +186,10 @@ func pipenv(src source) (pythonTool, error) {
 	case detect.Exists(src, "Pipfile.lock"):
 		t.files = append(t.files, "Pipfile.lock")
 		t.unchecked = lockKind{lock: "Pipfile.lock", manifest: "Pipfile", fix: "pipenv lock"}
+		t.develop = "/pipenv/bin/pipenv requirements --dev >/tmp/requirements.txt && pip install -r /tmp/requirements.txt"
 		t.install = "/pipenv/bin/pipenv requirements >/tmp/requirements.txt && pip install -r /tmp/requirements.txt"
 	default:
-		t.install = "/pipenv/bin/pipenv install --skip-lock"
+		t.install, t.develop = "/pipenv/bin/pipenv install --skip-lock", "/pipenv/bin/pipenv install --dev --skip-lock"
 	}
 	return t, nil
 }

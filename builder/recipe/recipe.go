@@ -7,6 +7,7 @@ import (
 
 	"paas/builder/detect"
 	"paas/cluster"
+	"paas/identity"
 )
 
 // Recipe turns the source of one app into an image.
@@ -19,14 +20,17 @@ type Recipe struct {
 	Warnings []string
 	// Release is the language release that the app runs on, or zero if the recipe does not choose one.
 	Release Release
-	// Secrets generate random values for config variables that the app's framework needs to start.
-	Secrets map[string]func() cluster.Redacted
+	// Secrets maps the config variables that the app's framework needs to start to their generators; see NewSecret.
+	Secrets map[string]string
+	// Bundles is set if the build runs a JavaScript bundler, which may embed public variables.
+	Bundles bool
 	// Site is set if the image serves the build's output and runs no program of the app. Its last stage is based on
 	// Options.SiteServer.
 	Site bool
 
 	system system
 	write  func(*dockerfile)
+	test   func(*dockerfile) // writes the image with the tools and dependencies for tests
 }
 
 // Base names the language's images.
@@ -117,4 +121,18 @@ func (r *Recipe) Dockerfile(o Options) string {
 	d := &dockerfile{Options: o, system: r.system}
 	r.write(d)
 	return d.text.String()
+}
+
+// Generators of random values. Releases store these names.
+const (
+	HexSecret     = "hex"
+	laravelSecret = "laravel"
+)
+
+// NewSecret returns a random value from a generator.
+func NewSecret(generator string) cluster.Redacted {
+	if generator == laravelSecret {
+		return laravelKey()
+	}
+	return identity.NewSecret()
 }

@@ -10,7 +10,6 @@ import (
 
 	"paas/builder/detect"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // rubyApp is the build plan for a Ruby app.
@@ -86,12 +85,13 @@ func planRuby(src source) (*Recipe, error) {
 		}
 	}
 	recipe := &Recipe{Bases: []Base{{Build: "ruby:" + r.version, Run: "ruby:" + r.version + "-slim"}}, Notes: r.notes,
-		Warnings: r.warnings, Release: r.release, Site: r.site != "", write: r.write}
+		Warnings: r.warnings, Release: r.release, Site: r.site != "",
+		Bundles: r.assets != nil, write: r.write, test: r.writeTest}
 	if r.site != "" {
 		recipe.Bases[0].Run = "" // the site server needs no Ruby
 	}
 	if r.rails {
-		recipe.Secrets = map[string]func() cluster.Redacted{"SECRET_KEY_BASE": identity.NewSecret}
+		recipe.Secrets = map[string]string{"SECRET_KEY_BASE": HexSecret}
 	}
 	return recipe, nil
 }
@@ -239,16 +239,7 @@ func (r *rubyApp) write(d *dockerfile) {
 		return
 	}
 	d.listLibraries("/usr/local/bundle", "/app")
-	var libraries []string
-	for _, l := range gemLibraries {
-		if r.gems.any(l.gem) {
-			libraries = append(libraries, l.library)
-		}
-	}
-	if r.node != "" {
-		libraries = append(libraries, "libatomic1")
-	}
-	d.lastStage(d.Base.Run, libraries...)
+	d.lastStage(d.Base.Run, r.libraries()...)
 	d.run(installJemalloc())
 	d.installLibraries("build")
 	r.copyNode(d)
@@ -288,6 +279,14 @@ func (r *rubyApp) environment(d *dockerfile) {
 }
 
 func (r *rubyApp) buildStage(d *dockerfile) {
+	r.toolStage(d)
+	r.environment(d)
+	r.installGems(d)
+	d.buildWithAssets(r.assets, r.wholeTree, r.build)
+}
+
+// toolStage begins the stage with compilers and Node.
+func (r *rubyApp) toolStage(d *dockerfile) {
 	var headers []string
 	if r.gems.any("rmagick") {
 		headers = []string{"libmagickwand-dev"}
@@ -299,7 +298,22 @@ func (r *rubyApp) buildStage(d *dockerfile) {
 		r.copyNode(d)
 	}
 	d.line("WORKDIR /app")
-	r.environment(d)
+}
+
+// libraries returns the system packages that gems load or run, so that ldd cannot find them.
+func (r *rubyApp) libraries() (packages []string) {
+	for _, l := range gemLibraries {
+		if r.gems.any(l.gem) {
+			packages = append(packages, l.library)
+		}
+	}
+	if r.node != "" {
+		packages = append(packages, "libatomic1")
+	}
+	return packages
+}
+
+func (r *rubyApp) installGems(d *dockerfile) {
 	if r.wholeTree {
 		d.line("COPY . .")
 	} else {
@@ -309,5 +323,4 @@ func (r *rubyApp) buildStage(d *dockerfile) {
 		}
 	}
 	d.install("bundle install && rm -rf /usr/local/bundle/ruby/*/cache", false)
-	d.buildWithAssets(r.assets, r.wholeTree, r.build)
 }

@@ -90,7 +90,8 @@ func planRust(src source) (*Recipe, error) {
 			r.start = detect.Argv("env ROCKET_ADDRESS=0.0.0.0 ROCKET_PORT=$PORT " + name)
 		}
 	}
-	return &Recipe{Bases: []Base{{Build: "rust:1-trixie"}}, Notes: r.notes, write: r.write}, nil
+	return &Recipe{Bases: []Base{{Build: "rust:1-trixie"}}, Notes: r.notes,
+		write: r.write, test: r.writeTest}, nil
 }
 
 func readCargo(src source, dir string) (m cargoManifest, err error) {

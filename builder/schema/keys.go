@@ -64,6 +64,8 @@ func Root() []Key {
 		{Name: "deploy_branch", Type: String, Example: `"live"`, Default: "main, master", Doc: "The branch whose pushes deploy."},
 		{Name: "build", Type: Table, Keys: Build(), Doc: "How the image is built."},
 		{Name: "deploy", Type: Table, Keys: Deploy(), Doc: "How a release replaces the previous one."},
+		{Name: "test", Type: Table, Keys: Test(), Doc: "Tests that must pass before a build is released."},
+		{Name: "review", Type: Table, Keys: Review(), Doc: "Settings that apply only to review apps."},
 		{Name: "env", Type: Variables, Example: `{ LOG_LEVEL = "info" }`,
 			Doc: "Defaults for environment variables, set only if the app has no such variable. Not for secrets."},
 		{Name: "processes", Type: Processes, Keys: Process(), Doc: "The same as process, usually with just a command per type."},

@@ -1,0 +1,31 @@
+package schema
+
+import "time"
+
+// Limits of the test step.
+const (
+	DefaultTestBytes = 1 << 30
+	DefaultTestTime  = 20 * time.Minute
+	MaxTestTime      = 2 * time.Hour
+)
+
+// Test returns the keys of [test].
+func Test() []Key {
+	return []Key{
+		{Name: "command", Type: String, Example: `"npm test"`, Doc: "The test command. An empty string turns off the tests of app.json."},
+		{Name: "services", Type: List, Example: `["postgres", "valkey:8"]`, Default: "those that the app is linked to",
+			Doc: "The kinds of temporary databases that the tests get, with optional versions."},
+		{Name: "env", Type: Variables, Example: `{ NODE_ENV = "test" }`, Doc: "Environment variables of the tests. Not for secrets."},
+		{Name: "memory", Type: Size, Example: `"2G"`, Default: "1G", Doc: "The memory limit of the tests."},
+		{Name: "timeout", Type: Duration, Example: `"30m"`, Default: Short(DefaultTestTime), MaxDuration: MaxTestTime,
+			Doc: "How long the tests can run."},
+	}
+}
+
+// Review returns the keys of [review].
+func Review() []Key {
+	return []Key{
+		{Name: "env", Type: Variables, Example: `{ MAIL = "off" }`, Doc: "Environment variables of review apps. Not for secrets."},
+		{Name: "seed", Type: String, Example: `"bin/seed"`, Doc: "A command that runs once, after the first release of a review app."},
+	}
+}
