@@ -43,6 +43,9 @@ type CreateService struct {
 
 	Extensions  []string `json:"extensions,omitempty" maxItems:"20" doc:"Extensions to install: pgvector, postgis"`
 	Connections int      `json:"connections,omitempty" doc:"Connection limit; by default that of the plan"`
+
+	// Parent is the review app or test app that the database belongs to. Only the server sets it.
+	Parent cluster.AppName `json:"-"`
 }
 
 // ServiceURL holds a password.

@@ -52,6 +52,8 @@ type DeploySource struct {
 	AppFolder bool `json:"app_folder,omitempty"`
 	// Fresh asks for base images anew and takes no step of the build from a cache.
 	Fresh bool `json:"fresh,omitempty"`
+	// NoTest skips the test step.
+	NoTest bool `json:"no_test,omitempty"`
 }
 
 // DeployImage is a deploy of a prebuilt image that the engine has or can pull.
@@ -163,6 +165,7 @@ const (
 	canaryHeader      = "Paas-Canary"
 	appFolderHeader   = "Paas-App-Folder"
 	freshHeader       = "Paas-Fresh"
+	noTestHeader      = "Paas-No-Test"
 )
 
 // describeDeploy tells what the two kinds of deploy may hold.
@@ -174,6 +177,7 @@ func describeDeploy(op *huma.Operation, registry huma.Registry) {
 		&huma.Param{Name: canaryHeader, In: "header", Description: "The initial share of requests for a canary, such as 10%", Schema: text},
 		&huma.Param{Name: appFolderHeader, In: "header", Description: "If true, the source tree is the app " +
 			"directory, and the app's folder setting is ignored", Schema: text},
+		&huma.Param{Name: noTestHeader, In: "header", Description: "If true, skip the test step", Schema: text},
 		&huma.Param{Name: freshHeader, In: "header", Description: "If true, pull base images again and build without the cache", Schema: text})
 	op.RequestBody.Content[jsonType].Schema = registry.Schema(reflect.TypeFor[DeployImage](), true, "DeployImage")
 }
@@ -187,6 +191,10 @@ func serveDeploy(c echo.Context, s DeployService) error {
 		return err
 	}
 	fresh, err := truth(r.Header, freshHeader, "fresh")
+	if err != nil {
+		return err
+	}
+	noTest, err := truth(r.Header, noTestHeader, "no_test")
 	if err != nil {
 		return err
 	}
@@ -214,7 +222,8 @@ func serveDeploy(c echo.Context, s DeployService) error {
 		// The client waits for leave to upload, which a first report would withhold.
 		c.Response().Writer.WriteHeader(http.StatusContinue)
 	}
-	in := DeploySource{Archive: r.Body, Commit: r.Header.Get(commitHeader), Description: description, Canary: r.Header.Get(canaryHeader), AppFolder: appFolder, Fresh: fresh}
+	in := DeploySource{Archive: r.Body, Commit: r.Header.Get(commitHeader), Description: description,
+		Canary: r.Header.Get(canaryHeader), AppFolder: appFolder, Fresh: fresh, NoTest: noTest}
 	return serveStream(c, ndjsonForm, func(ctx context.Context, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.DeploySource(ctx, appOf(c), in, report)
@@ -268,6 +277,9 @@ func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in Deplo
 	}
 	if in.AppFolder {
 		h.Set(appFolderHeader, "true")
+	}
+	if in.NoTest {
+		h.Set(noTestHeader, "true")
 	}
 	if in.Fresh {
 		h.Set(freshHeader, "true")

@@ -17,6 +17,10 @@ type ReleaseService interface {
 	Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error)
 	// Rollback makes a new release from an old one; To 0 means the one before.
 	Rollback(ctx context.Context, app cluster.AppName, in Rollback) (*DeployResult, error)
+	// Promote releases the image of another app, with this app's config, and follows the rollout like a deploy. It
+	// needs the developer role in both apps. It returns KindConflict if the image was built with other values than
+	// this app's config has.
+	Promote(ctx context.Context, app cluster.AppName, in Promote, report func(Progress)) (*DeployResult, error)
 	// ReleaseOutput copies to w what the release command of v printed, following it
 	// while it runs. KindNotFound: v has none, or its output is not kept any more.
 	ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error
@@ -27,6 +31,19 @@ type Rollback struct {
 	To cluster.ReleaseVersion `json:"to,omitempty"`
 	// Again tries a release once more that failed.
 	Again bool `json:"again,omitempty"`
+}
+
+// Promote names the release of another app to promote.
+type Promote struct {
+	From    cluster.AppName        `json:"from" doc:"The app whose image to release"`
+	Release cluster.ReleaseVersion `json:"release,omitempty" minimum:"0" doc:"Its release; by default the current one"`
+	Canary  string                 `json:"canary,omitempty" doc:"The initial share of requests for a canary, such as 10%"`
+	Anyway  bool                   `json:"anyway,omitempty" doc:"Accept an image that was built with other config values"`
+}
+
+type promoteInput struct {
+	App  cluster.AppName `path:"app" doc:"The app's name"`
+	Body Promote
 }
 
 type releasesInput struct {
@@ -62,6 +79,10 @@ func addReleaseRoutes(t *table, s ReleaseService) {
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *rollbackInput) (*DeployResult, error) {
 		return s.Rollback(ctx, in.App, in.Body)
 	})
+	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/promote", name: "promote", summary: "Release the image of another app",
+		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *promoteInput, w *streamWriter) error {
+		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.Promote(ctx, in.App, in.Body, report) })
+	})
 }
 
 // Releases implements ReleaseService.
@@ -89,4 +110,8 @@ func limitQuery(limit int) url.Values {
 		return nil
 	}
 	return url.Values{"limit": {strconv.Itoa(limit)}}
+}
+
+func (c *Client) Promote(ctx context.Context, app cluster.AppName, in Promote, report func(Progress)) (*DeployResult, error) {
+	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "promote"), in: in}, report)
 }

@@ -102,6 +102,8 @@ var goodLines = map[string][]string{
 	"access": {}, "access list": {}, "access add": {"maria", "--role=viewer"}, "access remove": {"maria"},
 	// The scheme is wrong, so that no line makes a server send anything anywhere.
 	"cache": {}, "cache list": {}, "cache purge": {"/blog/*"},
+	"promote": {"staging", "blog"}, "reviews": {}, "reviews list": {}, "reviews on": {}, "reviews off": {"--yes"},
+	"reviews create": {"12"}, "reviews approve": {"12", "--commit=4f2c9e1"}, "reviews destroy": {"12", "--yes"},
 	"registry": {}, "registry list": {}, "registry login": {"registry.example.com", "--username=ci"},
 	"registry logout": {"registry.example.com"}, "ps resize": {"web", "--memory=1G"}, "ps check": {"web", "--path=/up"},
 	"drains": {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"},

@@ -13,6 +13,7 @@ import (
 	"paas/cli/jobs"
 	"paas/cli/observe"
 	"paas/cli/oneoff"
+	"paas/cli/reviews"
 	"paas/cli/routing"
 	"paas/cli/source"
 	"paas/cli/storage"
@@ -28,7 +29,7 @@ func verbs() *command.Verb {
 			deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
 			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(),
 			apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(),
-			jobs.Verb(), source.Verb(), auth.KeysVerb(),
+			deploy.PromoteVerb(), reviews.Verb(), jobs.Verb(), source.Verb(), auth.KeysVerb(),
 			routing.DomainsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(),
 			routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(),
 			oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),

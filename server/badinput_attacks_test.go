@@ -147,6 +147,11 @@ var bodies = map[string]string{
 	"begin-sign-in":  `{"redirect":"https://paas.example.com/login/provider/answer"}`,
 	"finish-sign-in": `{"question":"q","code":"c","state":"s","name":"Firefox"}`,
 	// The fake builder rejects this password, and contacts no registry.
+	"promote":            `{"from":"none","release":1,"canary":"10%","anyway":true}`,
+	"set-reviews":        `{"inherit":["NONE"],"max":3,"copy_data":true}`,
+	"deploy-review":      `{"id":"12"}`,
+	"destroy-review":     `{"id":"12"}`,
+	"approve-review":     `{"id":"12","commit":"4f2c9e1"}`,
 	"add-registry-login": `{"registry":"example.com","app":"blog","username":"ci","password":"wrong"}`,
 	// The scheme is wrong, so that no attack makes the server send anything anywhere.
 	"add-drain": `{"name":"logs","app":"blog","sources":["build"],"url":"none://logs.example.com","headers":{"X-Team":"a"},"ca":""}`,
@@ -197,6 +202,8 @@ func tamed(a *attack) string {
 		return "metrics have such labels"
 	case key == "silence-alerts body.labels.node" && (isText && len(text) <= 200 && utf8.ValidString(text) || strings.HasPrefix(a.value, `json "`)):
 		return "labels have any value"
+	case key == "set-reviews body" && a.value == "json {}", key == "set-reviews body.inherit" && a.value == "json []":
+		return "all of it is optional"
 	case key == "set-autoscale body.target" && a.value == "json 1.5":
 		return "a replica may take a part of one"
 	case key == "set-autoscale body.schedule" && a.value == "json []":

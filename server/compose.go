@@ -15,26 +15,17 @@ import (
 	"paas/server/auth"
 	"paas/server/autoscale"
 	"paas/server/certs"
+	"paas/server/children"
 	"paas/server/control"
 	"paas/server/databases"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
-	"paas/server/githubapp"
 	"paas/server/observe"
 	"paas/server/registries"
 	"paas/server/runs"
 	"paas/server/upgrade"
 )
-
-type features struct {
-	deployer *deploy.Deployer
-	sessions *mesh.SessionServer
-	runner   *runs.Runner
-	github   *githubapp.Manager
-	// checkout gets the source of a rebuild.
-	checkout deploy.CheckoutFunc
-}
 
 // compose builds the features and connects them.
 func (s *Server) compose(c Config, began time.Time) error {
@@ -48,7 +39,11 @@ func (s *Server) compose(c Config, began time.Time) error {
 	if err != nil {
 		return err
 	}
-	deployer := deploy.New(p, deploy.Config{Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
+	var temporary *children.Manager // it needs the databases, which need the deployer
+	testApp := func(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error) {
+		return temporary.TestApp(ctx, parent, build, services)
+	}
+	deployer := deploy.New(p, deploy.Config{TestApp: testApp, Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
 		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter})
 	s.git, err = githost.New(p, githost.Config{Deployer: deployer, Peers: s.peers,
 		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket(), Listen: c.listen})
@@ -61,20 +56,15 @@ func (s *Server) compose(c Config, began time.Time) error {
 	s.data = databases.New(p, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
 		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name,
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
+	temporary = children.New(p, s.data)
 	manager := apps.New(p, apps.Config{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
 		Passwords: passwords, Node: sessions.Node})
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
 		Order: sessions.Upgrade, WriteBackup: s.layout.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
-	f := &features{deployer: deployer, sessions: sessions, runner: runner, github: githubapp.New(p)}
-	f.checkout = s.git.Checkout
-	var more []control.Part
-	for _, compose := range []func(Config, *features) ([]control.Part, error){s.composeJobs, s.composeSources, s.composeAccess} {
-		parts, err := compose(c, f)
-		if err != nil {
-			return err
-		}
-		more = append(more, parts...)
+	delivery, checkout, err := s.composeDelivery(c, deployer, temporary)
+	if err != nil {
+		return err
 	}
 	return s.mount(c, sessions, s.join(append([]control.Part{
 		s.clusterPart(s.data.Backups()),
@@ -82,7 +72,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.auth.Part(),
 		domains.Part(),
 		s.git.Part(),
-		deployer.Part(f.checkout),
+		deployer.Part(checkout),
 		registries.New(p, registries.Config{Check: s.images.CheckLogin}).Part(),
 		manager.Part(),
 		s.fleet.DiskGuard(deployer.StopBuilds, manager.Trim),
@@ -92,8 +82,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		runner.Part(),
 		s.data.Part(),
 		s.upgrades.Part(),
-		f.github.Part(),
-	}, more...)...))
+	}, delivery...)...))
 }
 
 // composeNodes builds the features that the sessions of agents talk to.

@@ -60,6 +60,7 @@ type App struct {
 	Traffic     api.TrafficInfo
 	Archives    []api.ArchiveInfo
 	Events      []cluster.Event
+	ReviewList  api.ReviewList
 }
 
 // Variable is an environment variable of an app.

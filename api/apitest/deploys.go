@@ -32,6 +32,10 @@ func (f *Fake) Rollback(ctx context.Context, app cluster.AppName, _ api.Rollback
 	return f.deploy(ctx, "Rollback", app)
 }
 
+func (f *Fake) Promote(ctx context.Context, app cluster.AppName, _ api.Promote, _ func(api.Progress)) (*api.DeployResult, error) {
+	return f.deploy(ctx, "Promote", app)
+}
+
 // ReleaseOutput writes a line like "output of v3".
 func (f *Fake) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
 	_, err := fmt.Fprintf(w, "output of %s\n", v)

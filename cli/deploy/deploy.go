@@ -30,6 +30,7 @@ func Verb() *command.Verb {
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "`TEXT`: release description"},
 			&cli.StringFlag{Name: "canary",
 				Usage: "`PERCENT`: send this share of requests to the new release first, such as 10%; 0 disables the canary"},
+			&cli.BoolFlag{Name: "no-test", Usage: "skip the test step"},
 			&cli.BoolFlag{Name: "fresh", Usage: "pull base images again and build without the cache"}), gitFlags()...),
 		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%",
 			"paas deploy --image registry.example.com/blog:1.2", "paas deploy --git https://git.example.com/team/shop.git#v1.2"}}
@@ -124,7 +125,7 @@ func (d *Rollout) Leave() command.DetachNotice {
 // upload sends the tree while it is read.
 func (d *Rollout) upload(ctx context.Context, tree sourceTree, report func(api.Progress)) (*api.DeployResult, error) {
 	request := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder,
-		Fresh: d.Bool("fresh")}
+		Fresh: d.Bool("fresh"), NoTest: d.Bool("no-test")}
 	if hash, dirty := gitHead(ctx, tree.dir); hash != "" && !dirty {
 		request.Commit = hash
 	}

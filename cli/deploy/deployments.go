@@ -28,6 +28,7 @@ func DeploymentsVerb() *command.Verb {
 				Examples: []string{"paas deployments cancel d-91"}, Run: cancelDeployment},
 			{Name: "promote", Summary: "promote a canary to the current release", Args: "[DEPLOYMENT]",
 				Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
+				About:    "To release the image of another app instead, see: paas promote --help",
 				Examples: []string{"paas deployments promote d-91"}, Run: promoteDeployment},
 		}}
 }

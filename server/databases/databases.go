@@ -149,7 +149,7 @@ func standbyOf(in api.CreateService) string {
 func createCommand(
 	st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan,
 ) (c command.CreateService, err error) {
-	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != ""}
+	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != "", Parent: in.Parent}
 	if c.Service, err = recipe.Service(in.Version); err != nil {
 		return c, err
 	}
@@ -160,10 +160,11 @@ func createCommand(
 	if c.Service, err = recipe.WithExtensions(c.Service, extensions); err != nil {
 		return c, err
 	}
-	if c.Service.Cache = in.Cache; !in.Cache {
-		c.Archive = cluster.ArchiveID(identity.NewID())
-	} else if !recipe.Cache {
+	if c.Service.Cache = in.Cache; in.Cache && !recipe.Cache {
 		return c, cluster.Invalid("service_kind", "%s cannot be a cache", recipe.Kind).WithHint("omit --cache")
+	}
+	if !in.Cache && in.Parent == "" {
+		c.Archive = cluster.ArchiveID(identity.NewID())
 	}
 	if in.Node != "" {
 		if c.Node, err = control.NodeNamed(st, in.Node); err != nil {

@@ -182,3 +182,22 @@ func (s linkService) Unlink(ctx context.Context, name, to cluster.AppName) (*api
 		return command.UnlinkApp{By: s.By(ctx), App: name, To: to}, nil
 	})
 }
+
+// LinkVariables creates the additional databases of a link to a service, and returns the link's variables.
+func (s *Manager) LinkVariables(ctx context.Context, l cluster.Link) (map[string]cluster.Redacted, error) {
+	links, st := linkService{s.Deployer, s.scripts}, s.Store.State()
+	to, err := st.App(l.To)
+	if err != nil {
+		return nil, err
+	}
+	urls, err := links.databaseURLs(to, l.Host, l.Databases)
+	if err != nil {
+		return nil, err
+	}
+	if l.Variable != "" {
+		if _, urls[l.Variable], err = links.urlOf(st, to, l.Host); err != nil {
+			return nil, err
+		}
+	}
+	return urls, links.addDatabases(ctx, api.CreateLink{To: l.To, Databases: l.Databases})
+}

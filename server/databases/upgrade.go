@@ -34,6 +34,8 @@ func (s *Manager) UpgradeService(
 			switch {
 			case err != nil:
 				return "", err
+			case app.Child != nil:
+				return "", app.NoChild("the upgrade was not started")
 			case in.Action == api.UpgradeBegin:
 				return s.beginUpgrade(ctx, r, app, recipe, in)
 			case app.Upgrade == nil:

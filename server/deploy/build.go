@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/builder"
+	"paas/builder/detect"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/registries"
@@ -57,7 +58,10 @@ func (d *Deployer) startBuild(ctx context.Context, j Job) (command.Outcome, erro
 func recordPhases(r *control.Report, result *builder.Result, total time.Duration) {
 	push := result.Phases["push"]
 	r.Phase("push", push)
-	r.Phase("build", max(0, total-push))
+	r.Phase("build", max(0, total-push-result.Phases["test"]))
+	if took, tested := result.Phases["test"]; tested {
+		r.Phase("test", took)
+	}
 }
 
 // buildLogged runs the builder, and sends its output to the build log and to the client.
@@ -76,14 +80,19 @@ func (d *Deployer) buildLogged(
 		return nil, err
 	}
 	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, control.PlainLine(text)) } // a log never fails its build
-	if had := d.imageForRestore(ctx, j, app); had != nil {
+	if had := d.existingImage(ctx, j, app); had != nil {
 		say("----->", had.Reason)
 		return had, nil
 	}
 	req.Log = io.MultiWriter(log, lines)
 	req.Step = func(text string) { say("----->", text); r.Step("%s", text) }
 	req.Warn = func(text string) { say(" !    ", text); r.Warn(text) }
-	result, err := d.images.Build(ctx, req)
+	var result *builder.Result
+	if test := testStep(j, app, dir, req.Warn); test != nil {
+		result, err = d.buildAndTest(ctx, req, app, id, test)
+	} else {
+		result, err = d.images.Build(ctx, req)
+	}
 	if err != nil {
 		err = buildError(ctx, id, err)
 		say(" !    ", control.ErrorLine(err))
@@ -99,9 +108,7 @@ func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builde
 	if j.Fresh {
 		req.Renew = time.Now()
 	}
-	if !j.appFolder {
-		req.Folder = app.Folder
-	}
+	req.Folder = j.folder(app)
 	for k := range app.Config {
 		req.Keys[k] = true
 	}
@@ -113,6 +120,23 @@ func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builde
 	}
 	req.Config, err = d.Unseal(app.Key(), app.Config)
 	return req, err
+}
+
+// folder returns the app's folder in the job's source.
+func (j Job) folder(app *cluster.App) string {
+	if j.appFolder {
+		return ""
+	}
+	return app.Folder
+}
+
+// readSettings returns the settings of a job's source. Invalid settings are empty, and the build reports them.
+func readSettings(j Job, app *cluster.App, dir string) detect.Settings {
+	s, err := builder.ReadSettings(dir, j.folder(app))
+	if err != nil {
+		return detect.Settings{Manifest: &detect.Manifest{}}
+	}
+	return s
 }
 
 // buildError returns the error of a build for the user. If the context has ended, its cause replaces the builder's error.

@@ -1,10 +1,8 @@
 package deploy
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -21,7 +19,7 @@ import (
 
 // Deployer turns source and images into running releases.
 //
-//	queue → receive → StartBuild → build → FinishBuild → CreateRelease → (release command) → rollout
+//	queue → receive → StartBuild → build → (tests) → FinishBuild → CreateRelease → (release command) → rollout
 //
 // Before CreateRelease, a client that disconnects cancels the work, and nothing is left. After it, the deployment
 // continues with or without a client.
@@ -39,6 +37,7 @@ type Deployer struct {
 	tmp       string // holds the sources of running builds
 	releaser  *releaser
 	logCopies *logCopier
+	testApp   TestAppFunc
 
 	mu      sync.Mutex
 	running map[cluster.BuildID]context.CancelCauseFunc // guarded by mu
@@ -59,6 +58,10 @@ type Job struct {
 	Push *cluster.RefMove
 	// Canary is the release's initial share of requests; "" uses paas.toml.
 	Canary string
+	// NoTest skips the test step.
+	NoTest bool
+	// promotion is set in place of Image and Unpack if the image comes from another app.
+	promotion *promotion
 	// appFolder is set if the source is the app's directory rather than the whole repository.
 	appFolder bool
 	// Kept is set if Commit is in the app's repository or in its Git source.
@@ -102,7 +105,7 @@ func (d *Deployer) DeploySource(
 	}
 	return d.Deploy(ctx, control.NewReport(send),
 		Job{App: app, Commit: in.Commit, Description: control.PlainLine(in.Description), Canary: in.Canary,
-			appFolder: in.AppFolder, renew: renewal(in.Fresh),
+			NoTest: in.NoTest, appFolder: in.AppFolder, renew: renewal(in.Fresh),
 			Unpack: func(ctx context.Context, dir string) error {
 				return source.Unpack(ctx, in.Archive, dir, source.Limits{})
 			}})
@@ -236,23 +239,31 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 	defer d.discard(dir)
 
 	res := &api.DeployResult{App: j.App, URL: d.AppURL(st, j.App)}
-	if err := d.makeRelease(ctx, r, j, app, dir, res); err != nil || res.Release == 0 {
+	made, err := d.makeRelease(ctx, r, j, app, dir, res)
+	if err != nil || res.Release == 0 {
 		return res, err
 	}
+	return res, d.rollOut(ctx, r, j, app, made, res)
+}
+
+// rollOut follows the deployment of a job's release, and does what comes after it.
+func (d *Deployer) rollOut(
+	ctx context.Context, r *control.Report, j Job, app *cluster.App, made *builder.Result, res *api.DeployResult,
+) error {
 	if losesWeb(d.Store.State(), j.App, res.Release, app.Current) {
 		r.Warn(fmt.Sprintf("%s has no web process, so %s will stop responding; to undo: paas rollback %s -a %s", res.Release, res.URL, app.Current, j.App))
 	}
-	if err := d.Watch(ctx, r, j.App, res.Deployment); err != nil {
-		return res, err
+	switch err := d.Watch(ctx, r, j.App, res.Deployment); {
+	case err != nil:
+		return err
+	case j.Live != nil:
+		return j.Live()
+	case app.IsReview():
+		return d.seed(ctx, r, j.App, made.Seed)
+	case app.Service == nil: // the standby's process type of a database is idle on purpose
+		warnAboutReplicas(d.Store.State(), r, app, res.Release)
 	}
-	if j.Live != nil {
-		return res, j.Live()
-	}
-	if app.Service != nil { // its standby's process type is idle on purpose
-		return res, nil
-	}
-	warnAboutReplicas(d.Store.State(), r, app, res.Release)
-	return res, nil
+	return nil
 }
 
 // warnAboutReplicas warns if release v of app has too few replicas to run, or too many for a database.
@@ -263,108 +274,4 @@ func warnAboutReplicas(st *cluster.State, r *control.Report, app *cluster.App, v
 	for _, text := range services.ConnectionWarnings(st, app.Name) {
 		r.Warn(text)
 	}
-}
-
-// makeRelease builds and creates the release, unless its image serves already. Between the two no release names
-// the image; the builder keeps what it has just built.
-func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, app *cluster.App, dir string, res *api.DeployResult) error {
-	id, made, err := d.build(ctx, r, j, app, dir)
-	res.Build = id
-	if err != nil {
-		return explainServiceBuild(j, err)
-	}
-	made.Processes = storableTraffic(d.Store.State(), r, made.Processes)
-	addJDBCDefault(d.Store.State(), r, app, made)
-	if err := ctx.Err(); err != nil {
-		return context.Cause(ctx)
-	}
-	st := d.Store.State()
-	current, _ := st.Release(app.Name, app.Current) // nil before the first release
-	current = cmp.Or(current, &cluster.Release{})
-	keepVariants(made, current)
-	selectImages(made, architectures(st, app))
-	if made.Image.Digest == j.serves.Digest && slices.Equal(made.Variants, current.Variants) {
-		return nil
-	}
-	if app.Service == nil {
-		dropped := applyManualSettings(made, st.ManualSettingsOf(app))
-		for _, w := range slices.Concat(dropped, architectureWarnings(st, made), volumeWarnings(st, app.Name, made)) {
-			r.Warn(w)
-		}
-	}
-	for _, image := range append([]cluster.Image{made.Image}, made.Variants...) {
-		if err := d.copies.spread(ctx, r, image); err != nil {
-			return err
-		}
-	}
-	if j.Prepare != nil {
-		if err := j.Prepare(made.Image); err != nil {
-			return err
-		}
-	}
-	if j.Keep != nil {
-		if err := j.Keep(); err != nil {
-			return err
-		}
-	}
-	out, err := d.release(ctx, j, app, id, made)
-	if err != nil {
-		return err
-	}
-	res.Release, res.Deployment = out.Release, out.Deployment
-	return nil
-}
-
-// release proposes the release. The proposal outlives ctx, like the deployment that it starts.
-func (d *Deployer) release(
-	ctx context.Context, j Job, app *cluster.App, id cluster.BuildID, made *builder.Result,
-) (command.Outcome, error) {
-	ctx, cancel := control.CleanupContext(ctx)
-	defer cancel()
-	if b := made.DeployBranch; b != "" && b != app.DeployBranch {
-		if _, err := d.Store.Propose(ctx, command.UpdateApp{By: d.By(ctx), Name: j.App, DeployBranch: &b}); err != nil {
-			return command.Outcome{}, err
-		}
-	}
-	defaults := map[string]cluster.Redacted{}
-	for key, v := range made.Env {
-		if _, has := app.Config[key]; !has {
-			defaults[key] = v
-		}
-	}
-	sealed, err := d.Seal(app.Key(), defaults)
-	if err != nil {
-		return command.Outcome{}, err
-	}
-	canary, err := CanaryRequest(j.Canary, made.Canary)
-	if err != nil {
-		return command.Outcome{}, err
-	}
-	release := command.CreateRelease{By: d.By(ctx), App: j.App, Description: describe(j), Build: id,
-		Commit: j.Commit, Image: made.Image, Variants: made.Variants, Processes: made.Processes, Rollout: made.Rollout,
-		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.Push, Canary: canary, Pushed: j.Kept, Prebuilt: j.Image}
-	if app.Service != nil {
-		if app, err = d.Store.State().App(j.App); err != nil { // Keep may have added extensions
-			return command.Outcome{}, err
-		}
-		if err := AsService(d.Plane, &release, app, *j.Plan, j.PeerPassword); err != nil {
-			return command.Outcome{}, err
-		}
-	}
-	out, err := d.Store.Propose(ctx, release)
-	if err != nil {
-		return out, err
-	}
-	d.Log.Info("release created", "app", string(j.App), "release", out.Release.String(), slog.String("deployment", string(out.Deployment)))
-	return out, nil
-}
-
-func describe(j Job) string {
-	switch {
-	case j.Description != "":
-		return j.Description
-	case j.Commit != "":
-		return "Deploy " + j.Commit[:7]
-	}
-	return "Deploy"
 }

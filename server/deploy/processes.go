@@ -33,10 +33,10 @@ func idleTypes(st *cluster.State, name cluster.AppName, v, before cluster.Releas
 	known := ProcessesOf(st, name, before)
 	var fresh, old []cluster.ProcessType
 	runs := false
-	for t := range ProcessesOf(st, name, v) {
+	for t, p := range ProcessesOf(st, name, v) {
 		switch _, was := known[t]; {
 		case t == cluster.ProcessRelease:
-		case t == cluster.ProcessWeb || app.Scaled(t) > 0: // web is zero only if a user scaled it down
+		case t == cluster.ProcessWeb || app.Scaled(t) > 0 || p.Job != nil: // web is zero only if a user scaled it down
 			runs = true
 		case was:
 			old = append(old, t)
@@ -49,4 +49,16 @@ func idleTypes(st *cluster.State, name cluster.AppName, v, before cluster.Releas
 	}
 	slices.Sort(fresh)
 	return fresh
+}
+
+// withoutJobs removes the jobs from processes while a server does not support them, and returns their names.
+func withoutJobs(st *cluster.State, processes map[cluster.ProcessType]cluster.Process) (removed []cluster.ProcessType) {
+	for t, p := range processes {
+		if p.Job != nil && st.Settings().FeatureLevel < cluster.LevelDelivery {
+			delete(processes, t)
+			removed = append(removed, t)
+		}
+	}
+	slices.Sort(removed)
+	return removed
 }

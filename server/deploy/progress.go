@@ -167,7 +167,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 	if x.State != cluster.DeploymentRolling || w.unplaced.Index() < x.Index {
 		return changed
 	}
-	for a := range st.AllocationsOf(w.app) {
+	for a := range st.ReplicasOf(w.app) {
 		if a.Live() && a.Desired != cluster.DesiredRun {
 			return changed
 		}
@@ -198,7 +198,7 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 	if err != nil || x.State != cluster.DeploymentRolling {
 		return
 	}
-	for a := range st.AllocationsOf(w.app) {
+	for a := range st.ReplicasOf(w.app) {
 		if w.ceded[a.Type] || !cedes(st, x, a) || a.Slot > app.Quantity(a.Type) {
 			continue
 		}
@@ -348,7 +348,7 @@ func hint(app cluster.AppName, f *cluster.Failure) string {
 // instances lists the app's allocations that have not been forgotten.
 func instances(st *cluster.State, app cluster.AppName) []*cluster.Allocation {
 	var out []*cluster.Allocation
-	for a := range st.AllocationsOf(app) {
+	for a := range st.ReplicasOf(app) {
 		out = append(out, a)
 	}
 	return out

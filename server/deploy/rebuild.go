@@ -42,7 +42,13 @@ func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error
 	if app.Service != nil {
 		return serviceRebuildJob(st, app, *app.Service, since)
 	}
-	j := Job{App: app.Name, Commit: rel.Commit, Description: "Rebuild of " + rel.Version.String(), renew: since, serves: rel.Image}
+	if from := rel.PromotedFrom; from != "" {
+		return Job{}, cluster.Conflict(CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+			Because("%s was promoted from %s", rel.Version, from).
+			WithHint(fmt.Sprintf("rebuild that app: paas rebuild -a %s\nthen promote it again: paas promote %[1]s %s", from, app.Name))
+	}
+	j := Job{App: app.Name, Commit: rel.Commit, Description: "Rebuild of " + rel.Version.String(), NoTest: true,
+		renew: since, serves: rel.Image}
 	switch pushed, prebuilt := keptSource(st, rel); {
 	case prebuilt != "":
 		j.Image = prebuilt

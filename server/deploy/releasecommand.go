@@ -154,10 +154,15 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 		return fail(codeReleaseFailed, "the release command was not run: the server cannot write its log")
 	}
 	defer log.Close()
-	in, node, calls, end, err := r.place(ctx, x)
+	rel, err := r.Store.State().Release(x.App, x.Release)
 	if err != nil {
 		return fail(codeReleaseFailed, "the release command was not run: %s", control.ErrorLine(err))
 	}
+	in, node, calls, end, err := r.place(ctx, oneOff{rel, cluster.ProcessRelease, rel.Processes[cluster.ProcessRelease]})
+	if err != nil {
+		return fail(codeReleaseFailed, "the release command was not run: %s", control.ErrorLine(err))
+	}
+	in.Assignment.ID = cluster.AllocationID("release-" + string(x.ID))
 	defer end()
 	code, err := calls.Run(ctx, *in, &control.OutputTerminal{Out: log})
 	f := fail(codeReleaseFailed, "the release command exited with code %d", code)
@@ -171,78 +176,6 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 		return nil
 	}
 	return f
-}
-
-// place finds a node for the command and reaches it. One that does not come back in
-// time is down by then: another one is tried, for nothing was sent to it.
-func (r *releaser) place(ctx context.Context, x *cluster.Deployment) (in *mesh.RunRequest, node cluster.NodeID, calls mesh.NodeCalls, end func(), err error) {
-	for range placeTries {
-		if in, node, end, err = r.requestInTurn(ctx, x); err != nil {
-			return nil, "", nil, nil, err
-		}
-		if calls, err = r.reach(ctx, node); err == nil {
-			return in, node, calls, end, nil
-		}
-		end()
-		if ctx.Err() != nil {
-			break
-		}
-	}
-	return nil, "", nil, nil, err
-}
-
-// reach waits for a node that is up and not connected: after a start of the server
-// or a broken session its agent is on its way.
-func (r *releaser) reach(ctx context.Context, node cluster.NodeID) (mesh.NodeCalls, error) {
-	ctx, cancel := context.WithTimeout(ctx, reachTime)
-	defer cancel()
-	for {
-		calls, err := r.node(node)
-		if err == nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
-			return calls, err
-		}
-	}
-}
-
-// requestInTurn is request, but waits while other one-off processes have the room.
-func (r *releaser) requestInTurn(ctx context.Context, x *cluster.Deployment) (in *mesh.RunRequest, node cluster.NodeID, end func(), err error) {
-	for {
-		ended := r.oneOffs.Next()
-		in, node, end, err = r.request(x)
-		if ended == nil || cluster.KindOf(err) != cluster.KindUnplaceable {
-			return in, node, end, err
-		}
-		select {
-		case <-ended:
-		case <-ctx.Done():
-			return nil, "", nil, err
-		}
-	}
-}
-
-// request is the release process of the deployment's release, on a node that has
-// room for it, which is given back by end.
-func (r *releaser) request(x *cluster.Deployment) (in *mesh.RunRequest, node cluster.NodeID, end func(), err error) {
-	st := r.Store.State()
-	rel, err := st.Release(x.App, x.Release)
-	if err != nil {
-		return nil, "", nil, err
-	}
-	process, ok := rel.Processes[cluster.ProcessRelease]
-	if !ok {
-		return nil, "", nil, cluster.NotFound("process_type", "%s has no release command", x.Release)
-	}
-	node, image, end, err := r.oneOffs.PlaceRelease(st, rel, process)
-	if err != nil {
-		return nil, "", nil, err
-	}
-	a, err := r.assign.OneOff(rel, cluster.ProcessRelease, 1, process)
-	if err != nil {
-		end()
-		return nil, "", nil, err
-	}
-	a.ID, a.Image = cluster.AllocationID("release-"+string(x.ID)), image
-	return &mesh.RunRequest{App: x.App, Command: process.Command, Assignment: a}, node, end, nil
 }
 
 // storableTraffic returns processes without an opt-in to the cache while older servers could not read it.

@@ -169,30 +169,31 @@ func AsService(
 		return err
 	}
 	release.Processes, release.Rollout = recipe.Release(*app.Service, plan)
+	if app.Child != nil { // it has no earlier plan to revert to
+		release.Rollout.MinHealthy = time.Millisecond
+	}
 	release.DefaultConfig, err = c.Seal(app.Key(),
 		map[string]cluster.Redacted{services.PeerPassword: cmp.Or(peerPassword, identity.NewSecret())})
 	return err
 }
 
-// imageForRestore returns the newest image of a service's kind, version and extensions that the cluster has, if the job
-// restores that service from a backup. A restore must not depend on a registry. It returns nil if there is no such image.
-func (d *Deployer) imageForRestore(ctx context.Context, j Job, app *cluster.App) *builder.Result {
+// existingImage returns the newest image of a service's kind, version and extensions that the cluster has, if the job
+// restores that service from a backup or the service is a child. A restore must not depend on a registry, and a child
+// must start quickly. It returns nil if there is no such image.
+func (d *Deployer) existingImage(ctx context.Context, j Job, app *cluster.App) *builder.Result {
 	st := d.Store.State()
 	if app.Service == nil {
 		return nil
 	}
 	v, err := st.Volume(app.Name, app.Service.Volume())
-	if err != nil || !v.Incomplete && v.Copy == nil {
+	if err != nil || !v.Incomplete && v.Copy == nil && (app.Child == nil || app.Current != 0) {
 		return nil
 	}
-	node, err := st.Node(v.Node)
-	if err != nil {
-		return nil
-	}
+	archs := architectures(st, app) // only that of its volume's node, if it has one
 	var newest *cluster.Release
 	for other := range st.Apps() {
 		r, err := st.Release(other.Name, other.Current)
-		if err != nil || other.Service == nil || other.Service.String() != app.Service.String() || r.Image.Arch != node.Arch {
+		if err != nil || other.Service == nil || other.Service.String() != app.Service.String() || !slices.Contains(archs, r.Image.Arch) {
 			continue
 		}
 		if !slices.Equal(services.ExtensionsOf(*other.Service, r), app.Service.Extensions) {

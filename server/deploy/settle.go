@@ -37,7 +37,7 @@ func (s *Deployer) Settle(ctx context.Context, name cluster.AppName, types []clu
 	r := control.NewReport(send)
 	watch := &watcher{Deployer: s, r: r, app: name, told: map[cluster.AllocationID]api.InstanceNews{}}
 	w := &settling{Deployer: s, app: name, types: types, before: map[cluster.AllocationID]bool{}}
-	for a := range s.Store.State().AllocationsOf(name) {
+	for a := range s.Store.State().ReplicasOf(name) {
 		watch.told[a.ID] = control.ReplicaStatus(s.Store.State(), a)
 		w.before[a.ID] = a.Observed.State >= cluster.AllocationHealthy
 	}
@@ -96,7 +96,7 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 		}
 	}
 	spare := spares(st, app.Name)
-	for a := range st.AllocationsOf(app.Name) {
+	for a := range st.ReplicasOf(app.Name) {
 		if !w.counts(a.Type) || spare[a.ID] || a.Desired == cluster.DesiredStop && (!a.Live() || a.Observed.StartedAt.IsZero()) {
 			continue // of the last kind nothing runs: its host could not start it
 		}
@@ -152,7 +152,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 
 // onTheWay reports whether a replica comes up or ends on a node that is there.
 func (w *settling) onTheWay(st *cluster.State) bool {
-	for a := range st.AllocationsOf(w.app) {
+	for a := range st.ReplicasOf(w.app) {
 		if n, err := st.Node(a.Node); err != nil || n.State == cluster.NodeDown || !a.Live() || !w.counts(a.Type) {
 			continue
 		}
@@ -178,7 +178,7 @@ func (w *settling) moves(st *cluster.State, plan *cluster.Plan) bool {
 // not any more.
 func spares(st *cluster.State, app cluster.AppName) map[cluster.AllocationID]bool {
 	spare := map[cluster.AllocationID]bool{}
-	for a := range st.AllocationsOf(app) {
+	for a := range st.ReplicasOf(app) {
 		if a.Moves == "" {
 			continue
 		}

@@ -203,7 +203,8 @@ func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(ap
 		return nil
 	}
 	move := v.deploy.move()
-	_, err = g.deployer.Deploy(ctx, control.NewReport(tell), deploy.Job{App: p.app, Commit: v.deploy.New, Kept: true, Push: &move, Hold: p.hold, Description: v.options.message, Canary: v.options.canary,
+	_, err = g.deployer.Deploy(ctx, control.NewReport(tell), deploy.Job{App: p.app, Commit: v.deploy.New, Kept: true, Push: &move, Hold: p.hold,
+		Description: v.options.message, Canary: v.options.canary, NoTest: v.options.noTest,
 		Keep: func() error {
 			if err := g.keepPush(ctx, app, p.repo, in); err != nil {
 				return err

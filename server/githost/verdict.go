@@ -163,7 +163,10 @@ func deployBranches(app *cluster.App) string {
 }
 
 // deployOptions holds the options of git push -o, which match flags of paas deploy.
-type deployOptions struct{ message, canary string }
+type deployOptions struct {
+	message, canary string
+	noTest          bool
+}
 
 // parsePushOptions parses push options. It refuses unknown ones rather than deploy without them.
 func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cluster.Error) {
@@ -177,9 +180,13 @@ func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cl
 		case "canary":
 			w.canary = value
 			_, err = deploy.CanaryRequest(value, nil)
+		case "no-test":
+			if w.noTest = true; option != key {
+				err = cluster.Invalid("push_option", "push option no-test takes no value").WithHint("use: git push -o no-test paas main")
+			}
 		default:
 			e := cluster.Invalid("push_option", "unknown push option %.60q", control.PlainLine(key)).
-				Because("the options are message=TEXT and canary=PERCENT, as in: git push -o canary=10%% paas %s", "main")
+				Because("the options are message=TEXT, canary=PERCENT and no-test, as in: git push -o canary=10%% paas %s", "main")
 			if cluster.ValidateConfigKey(key) == nil && key == strings.ToUpper(key) {
 				return w, e.WithHint("to set an environment variable: paas config set " + key + "=VALUE -a " + string(app))
 			}

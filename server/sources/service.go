@@ -101,6 +101,7 @@ func (m *Manager) DeployGit(
 	}
 	return m.config.Deployer.Deploy(ctx, report, deploy.Job{App: name, Commit: commit, Canary: in.Canary,
 		Description: control.PlainLine(in.Description), Kept: app.Source != nil && app.Source.ID == s.ID,
+		NoTest: in.NoTest,
 		Unpack: func(ctx context.Context, dir string) error { return remote.Unpack(ctx, commit, dir) }})
 }
 

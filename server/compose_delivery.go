@@ -1,24 +1,40 @@
 package server
 
 import (
+	"context"
 	"net"
 	"net/http"
 
 	"paas/cluster"
+	"paas/server/children"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/githost"
+	"paas/server/githubapp"
 	"paas/server/gitssh"
+	"paas/server/jobs"
+	"paas/server/reviews"
+	"paas/server/sources"
 )
 
-// composeAccess builds CI rules, SSH keys and the SSH server.
-func (s *Server) composeAccess(c Config, _ *features) (_ []control.Part, err error) {
+// composeDelivery builds the features for continuous delivery. checkout gets a pushed commit or one of a Git source.
+func (s *Server) composeDelivery(
+	c Config, deployer *deploy.Deployer, temporary *children.Manager,
+) (parts []control.Part, checkout deploy.CheckoutFunc, err error) {
 	if s.sshListener, err = c.openSSHPort(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	ssh := gitssh.New(s.Plane, gitssh.Config{Listener: s.sshListener, Peers: s.peers, Ticket: s.auth.GitTicket,
 		RepositoryURL: s.lfsRepositoryURL,
 		API:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.front.handler.ServeHTTP(w, r) })})
-	return []control.Part{ssh.Part(), s.auth.CredentialPart(ssh)}, nil
+	github := githubapp.New(s.Plane)
+	var remotes *sources.Manager
+	reviewer := reviews.New(s.Plane, reviews.Config{Checkout: s.git.Checkout, Prepare: temporary.ReviewApp, Deploy: deployer.Deploy,
+		Open: func(ctx context.Context, app *cluster.App) (reviews.Repository, error) { return remotes.Open(ctx, app) }})
+	remotes = sources.New(s.Plane, sources.Config{Deployer: deployer, GitHub: github, TempDir: s.layout.tmp(),
+		HTTPSPort: c.PublicHTTPS, Checked: reviewer.Check})
+	parts = []control.Part{jobs.New(s.Plane).Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh)}
+	return parts, remotes.Checkout(s.git.Checkout), nil
 }
 
 // openSSHPort returns nil if SSH is off.

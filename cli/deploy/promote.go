@@ -1,0 +1,57 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cluster"
+)
+
+// PromoteVerb returns the command "paas promote".
+func PromoteVerb() *command.Verb {
+	return &command.Verb{Name: "promote", Group: command.GroupChange, Summary: "release the image of one app in another",
+		Args: "FROM TO", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: promote,
+		About: "Releases the image of FROM in TO without a build, with the config of TO. The release command runs in TO.\n" +
+			"It requires the developer role in both apps. If the image may contain variables whose values differ in\n" +
+			"TO, such as VITE_API or a build argument, it is refused unless you pass --anyway.\n" +
+			"To end a canary instead, see: paas deployments promote --help",
+		Flags: command.WaitFlags(
+			&cli.StringFlag{Name: "release", Usage: "`VERSION`: the release of FROM; by default the current one"},
+			&cli.StringFlag{Name: "canary",
+				Usage: "`PERCENT`: send this share of requests to the new release first, such as 10%; 0 disables the canary"},
+			&cli.BoolFlag{Name: "anyway", Usage: "accept an image that was built with other values than TO has"}),
+		Examples: []string{"paas promote staging production", "paas promote staging production --release v7 --canary 10%"}}
+}
+
+func promote(ctx context.Context, in *command.Invocation) (err error) {
+	request := api.Promote{From: cluster.AppName(in.Arg(0)), Canary: in.String("canary"), Anyway: in.Bool("anyway")}
+	in.App = cluster.AppName(in.Arg(1))
+	if err := cmp.Or(request.From.Validate(), in.App.Validate()); err != nil {
+		return err
+	}
+	if in.IsSet("release") {
+		if request.Release, err = cluster.ParseReleaseVersion(in.String("release")); err != nil {
+			return err
+		}
+	}
+	if request.Canary != "" {
+		if _, err := cluster.ParsePercent(request.Canary); err != nil {
+			return err
+		}
+	}
+	d, began := &Rollout{Invocation: in}, time.Now()
+	err = in.Follow(ctx, d.Leave, func(ctx context.Context, report func(api.Progress)) error {
+		return d.Run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+			return in.Client.Promote(ctx, in.App, request, report)
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return in.Report(d.Result, time.Since(began))
+}

@@ -1,0 +1,2 @@
+// Package reviews has the commands for review apps.
+package reviews

@@ -1,0 +1,239 @@
+package reviews
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+	"paas/cluster/format"
+)
+
+// Verb returns the command "paas reviews".
+func Verb() *command.Verb {
+	branch := &cli.StringFlag{Name: "branch", Usage: "`BRANCH`: a branch instead of a pull request"}
+	return &command.Verb{Name: "reviews", Aliases: []string{"previews"}, Group: command.GroupChange,
+		Summary: "run an app for each pull request", Examples: []string{"paas reviews", "paas reviews on"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list pull requests and their review apps", Needs: command.NeedsApp,
+				Run: list, Examples: []string{"paas reviews list"}},
+			{Name: "on", Summary: "turn on review apps, or change their settings", Needs: command.NeedsApp, Changes: true, Run: turnOn,
+				About: "Each open pull request of the app's source gets an app with its own empty databases. It sleeps after 30\n" +
+					"minutes without a request, and is destroyed with its data when the pull request closes, or 7 days after\n" +
+					"its last deployment. It has none of the app's variables unless --inherit names them. A link to another\n" +
+					"app leads to that app's review app for the same pull request, or to the app itself if --inherit names\n" +
+					"its variable. Settings that you omit stay as they are.",
+				Flags: []cli.Flag{
+					&cli.StringSliceFlag{Name: "inherit", Usage: "`KEY`: a variable that trusted review apps get; repeat it, or pass none"},
+					&cli.IntFlag{Name: "max", Value: cluster.DefaultMaxReviews, Usage: "`N`: maximum number of review apps"},
+					&cli.BoolFlag{Name: "copy-data", Usage: "start the databases of trusted review apps from the app's latest backups"},
+					&cli.BoolFlag{Name: "no-copy-data", Usage: "start the databases empty, which is the default"}},
+				Examples: []string{"paas reviews on", "paas reviews on --inherit STRIPE_TEST_KEY --max 10"}},
+			{Name: "off", Summary: "turn off review apps, and destroy them with their data", Needs: command.NeedsApp, Changes: true,
+				Flags: []cli.Flag{command.YesFlag()}, Run: turnOff, Examples: []string{"paas reviews off --yes"}},
+			{Name: "create", Aliases: []string{"deploy"}, Summary: "create the review app of a branch, or deploy a pull request again",
+				Args: "[NUMBER]", Takes: command.UpToOne, NumberFirst: true, Needs: command.NeedsApp, Changes: true,
+				About: "The branch is in the app's source, or without one in the repository that you push to. Its review app\n" +
+					"follows it until the branch is deleted.",
+				Flags: []cli.Flag{branch}, Run: create, Examples: []string{"paas reviews create --branch new-prices", "paas reviews create 12"}},
+			{Name: "approve", Summary: "allow one commit of a pull request from a fork", Args: "NUMBER", Takes: command.One,
+				NumberFirst: true, Needs: command.NeedsApp, Changes: true, Run: approve,
+				About: "Read the commit first: it will be built and run on your nodes. It gets no inherited variables, data,\n" +
+					"links or registry logins. Each later commit needs its own approval.",
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "commit", Usage: "`HASH`: the full hash of the commit that you have read"}},
+				Examples: []string{"paas reviews approve 12 --commit 4f2c9e1d8b7a6c5e4f3a2b1c0d9e8f7a6b5c4d3e"}},
+			{Name: "destroy", Aliases: []string{"rm"}, Summary: "destroy a review app with its data", Args: "[NUMBER]",
+				Takes: command.UpToOne, NumberFirst: true, Needs: command.NeedsApp, Changes: true, Run: destroy,
+				About: "An open pull request gets a new review app with its next commit.",
+				Flags: []cli.Flag{branch, command.YesFlag()}, Examples: []string{"paas reviews destroy 12 --yes"}},
+		}}
+}
+
+func list(ctx context.Context, in *command.Invocation) error {
+	all, err := in.Client.Reviews(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	return in.Print(all, func(o *display.Output) { show(o, in.App, all) })
+}
+
+func show(o *display.Output, app cluster.AppName, all *api.ReviewList) {
+	if all.Settings == nil {
+		o.Notef("Review apps are off.\n")
+		o.Next("paas reviews on -a " + string(app))
+		return
+	}
+	var rows [][]string
+	for _, r := range all.Reviews {
+		rows = append(rows, []string{string(r.ID), o.State(glyphs[r.State], string(r.State)), fmt.Sprintf("%.7s", r.Head.Commit),
+			string(r.App), r.URL, api.Excerpt(r.Head.Title, 50)})
+	}
+	if len(rows) == 0 {
+		o.Notef("No open pull requests.\n")
+	} else {
+		o.Table([]string{"REVIEW", "STATE", "COMMIT", "APP", "URL", "TITLE"}, rows)
+	}
+	for _, r := range all.Reviews {
+		explain(o, app, r)
+	}
+	o.Notef("%s\n", describe(*all.Settings))
+	for _, w := range all.Warnings {
+		o.Warnf("%s", api.OneLine(w))
+	}
+}
+
+var glyphs = map[api.ReviewState]display.Glyph{api.ReviewUnapproved: display.Warn, api.ReviewQueued: display.Busy,
+	api.ReviewDeploying: display.Busy, api.ReviewLive: display.Good, api.ReviewFailed: display.Bad,
+	api.ReviewSkipped: display.Idle, api.ReviewRemoved: display.Idle}
+
+// explain prints why a review is not live, and what to do.
+func explain(o *display.Output, app cluster.AppName, r api.ReviewInfo) {
+	if r.Reason == "" {
+		return
+	}
+	o.Notef("%s: %s\n", r.ID.Describe(), api.OneLine(r.Reason))
+	switch {
+	case r.State == api.ReviewUnapproved:
+		o.Next(fmt.Sprintf("paas reviews approve %s --commit %s -a %s", r.ID, r.Head.Commit, app))
+	case r.State == api.ReviewFailed && r.App != "" && r.Result.Build != "":
+		o.Next(fmt.Sprintf("paas builds logs %s -a %s", r.Result.Build, r.App))
+	}
+}
+
+func describe(s cluster.ReviewSettings) string {
+	inherit, data := "no variables", "empty databases"
+	if len(s.Inherit) > 0 {
+		inherit = strings.Join(s.Inherit, ", ")
+	}
+	if s.CopyData {
+		data = "a copy of the app's data"
+	}
+	return fmt.Sprintf("Up to %s, with %s; they inherit %s.", format.Count(cmp.Or(s.Max, cluster.DefaultMaxReviews), "review app"), data, inherit)
+}
+
+func turnOn(ctx context.Context, in *command.Invocation) error {
+	var inherit []string
+	for _, keys := range in.StringSlice("inherit") {
+		inherit = append(inherit, strings.Split(keys, ",")...)
+	}
+	if slices.Equal(inherit, []string{"none"}) {
+		inherit = nil
+	}
+	wanted := cluster.ReviewSettings{Inherit: inherit, Max: in.Int("max"), CopyData: in.Bool("copy-data")}
+	switch err := wanted.Validate(); {
+	case err != nil:
+		return err
+	case wanted.Max == 0:
+		return cluster.Invalid("reviews", "0 is out of range for --max").WithHint("to run none: paas reviews off")
+	case wanted.CopyData && in.Bool("no-copy-data"):
+		return cluster.Invalid("flags", "cannot use both --copy-data and --no-copy-data").WithHint("specify only one")
+	}
+	before, err := in.Client.Reviews(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	if s := before.Settings; s != nil {
+		if !in.IsSet("inherit") {
+			wanted.Inherit = s.Inherit
+		}
+		if !in.IsSet("max") {
+			wanted.Max = s.Max
+		}
+		if !in.IsSet("copy-data") {
+			wanted.CopyData = s.CopyData && !in.Bool("no-copy-data")
+		}
+	}
+	all, err := in.Client.SetReviews(ctx, in.App, wanted)
+	if err != nil {
+		return err
+	}
+	return in.Print(all, func(o *display.Output) {
+		o.Done("review apps are on for %s", in.App)
+		show(o, in.App, all)
+	})
+}
+
+func turnOff(ctx context.Context, in *command.Invocation) error {
+	if err := in.Confirm(ctx, "Destroy all review apps of "+string(in.App)+" with their data?"); err != nil {
+		return err
+	}
+	if err := in.Client.RemoveReviews(ctx, in.App); err != nil {
+		return err
+	}
+	return in.Print(api.ReviewList{Reviews: []api.ReviewInfo{}}, func(o *display.Output) { o.Done("review apps are off for %s", in.App) })
+}
+
+// chosen returns the review that the argument or --branch names.
+func chosen(in *command.Invocation) (api.ReviewRef, error) {
+	id := cluster.ReviewID(strings.TrimPrefix(in.Arg(0), "#"))
+	if in.IsSet("branch") == (id != "") {
+		return api.ReviewRef{}, cluster.Invalid("arguments", "specify either a pull request or --branch").
+			WithHint("list the reviews: paas reviews -a " + string(in.App))
+	}
+	if id == "" {
+		id = cluster.BranchReview(in.String("branch"))
+	}
+	return api.ReviewRef{ID: id}, id.Validate()
+}
+
+func create(ctx context.Context, in *command.Invocation) error {
+	ref, err := chosen(in)
+	if err != nil {
+		return err
+	}
+	r, err := in.Client.DeployReview(ctx, in.App, ref)
+	if err != nil {
+		return err
+	}
+	return showChange(in, r)
+}
+
+func showChange(in *command.Invocation, r *api.ReviewInfo) error {
+	return in.Print(r, func(o *display.Output) {
+		o.Done("the review app of %s is %s", r.ID.Describe(), r.State)
+		if explain(o, in.App, *r); r.Reason == "" {
+			o.Next("paas reviews -a " + string(in.App))
+		}
+	})
+}
+
+func approve(ctx context.Context, in *command.Invocation) error {
+	ref, err := chosen(in)
+	if err != nil {
+		return err
+	}
+	commit := strings.ToLower(in.String("commit"))
+	if commit == "" {
+		return cluster.Invalid("commit", "--commit is required").Because("an approval applies to exactly one commit").
+			WithHint("list the commits: paas reviews -a " + string(in.App))
+	}
+	if err := cluster.ValidateCommit(commit); err != nil {
+		return err
+	}
+	r, err := in.Client.ApproveReview(ctx, in.App, api.ReviewApproval{ID: ref.ID, Commit: commit})
+	if err != nil {
+		return err
+	}
+	return showChange(in, r)
+}
+
+func destroy(ctx context.Context, in *command.Invocation) error {
+	ref, err := chosen(in)
+	if err != nil {
+		return err
+	}
+	if err := in.Confirm(ctx, "Destroy the review app of "+ref.ID.Describe()+" with its data?"); err != nil {
+		return err
+	}
+	if err := in.Client.DestroyReview(ctx, in.App, ref); err != nil {
+		return err
+	}
+	return in.Print(ref, func(o *display.Output) { o.Done("the review app of %s is being destroyed", ref.ID.Describe()) })
+}

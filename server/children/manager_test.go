@@ -1,0 +1,133 @@
+package children
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/control/controltest"
+	"paas/store/command"
+)
+
+// recordedDatabases creates databases in the state only. Their URLs name the service and what it was restored from.
+type recordedDatabases struct{ *control.Plane }
+
+func (d recordedDatabases) CreateService(ctx context.Context, in api.CreateService, _ func(api.Progress)) (*api.DeployResult, error) {
+	c := command.CreateService{By: control.Platform(), Name: in.Name, Path: "/data", Parent: in.Parent,
+		Service: cluster.Service{Kind: in.Kind, Version: in.Version, Port: 1}, Login: cluster.Login{User: string(in.From)}}
+	if in.Parent == "" {
+		c.Archive = "0123456789abcdef"
+	}
+	_, err := d.Store.Propose(ctx, c)
+	return nil, err
+}
+
+func (d recordedDatabases) LinkVariables(_ context.Context, l cluster.Link) (map[string]cluster.Redacted, error) {
+	to, err := d.Store.State().App(l.To)
+	if err != nil {
+		return nil, err
+	}
+	return map[string]cluster.Redacted{l.Variable: cluster.Redacted(fmt.Sprintf("%s:%s<%s", l.To, to.Service.Version, to.Logins[0].User))}, nil
+}
+
+// newShop returns the app shop with two variables, a link to the database db, and a link to the app backend.
+func newShop(t *testing.T) *Manager {
+	p, by := controltest.New(t), control.Platform()
+	databases := recordedDatabases{p}
+	controltest.CreateApp(t, p, "shop")
+	controltest.CreateApp(t, p, "backend")
+	if _, err := databases.CreateService(t.Context(), api.CreateService{Name: "db", Kind: "postgres", Version: "17"}, nil); err != nil {
+		t.Fatal(err)
+	}
+	sealed, err := p.Seal("shop", map[string]cluster.Redacted{"KEY": "test", "SECRET": "live", "DB": "live", "BACKEND": "live"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	controltest.Propose(t, p, command.ChangeConfig{By: by, App: "shop", Set: sealed},
+		command.LinkApp{By: by, App: "shop", To: "db", Variable: "DB", URL: sealed["DB"], Replace: true},
+		command.LinkApp{By: by, App: "shop", To: "backend", Variable: "BACKEND", URL: sealed["BACKEND"], Replace: true})
+	return New(p, databases)
+}
+
+// summary returns an app's variables and the targets of its links.
+func summary(t *testing.T, m *Manager, app *cluster.App, err error) string {
+	t.Helper()
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	config, err := m.Unseal(app.Key(), app.Config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var words []string
+	for _, key := range slices.Sorted(maps.Keys(config)) {
+		words = append(words, key+"="+config[key].Reveal())
+	}
+	for _, l := range app.Links {
+		words = append(words, fmt.Sprintf("%s->%s", l.Host, l.To))
+	}
+	return strings.Join(words, " ")
+}
+
+func TestTestAppsGetOnlyTheirOwnDatabases(t *testing.T) {
+	for _, c := range []struct {
+		services []string
+		want     string
+	}{
+		{nil, "DB=shop-test-db:17< db.internal->shop-test-db"},
+		{[]string{}, ""},
+		{[]string{"postgres:18", "valkey:8"}, "DB=shop-test-db:18< REDIS_URL=shop-test-valkey:8< " +
+			"db.internal->shop-test-db valkey.internal->shop-test-valkey"},
+		{[]string{"mongo"}, `error: unknown database kind "mongo" in the services of [test]`},
+		{[]string{"postgres:9"}, "error: unsupported version of postgres"},
+		{[]string{"postgres:17", "postgres:18"}, "error: postgres 17 and postgres 18 both need the variable DB"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newShop(t)
+			build := controltest.Propose(t, m.Plane, command.StartBuild{By: control.Platform(), App: "shop"}).Build
+			shop, _ := m.Store.State().App("shop")
+			app, err := m.TestApp(t.Context(), shop, build, c.services)
+			if got := summary(t, m, app, err); got != c.want {
+				t.Errorf("%q:\n got %s\nwant %s", c.services, got, c.want)
+			}
+		})
+	}
+}
+
+func TestReviewAppsGetWhatTheirTrustAllows(t *testing.T) {
+	everything := cluster.ReviewSettings{Inherit: []string{"KEY", "BACKEND"}, CopyData: true}
+	for _, c := range []struct {
+		settings cluster.ReviewSettings
+		trusted  bool
+		want     string
+	}{
+		{cluster.ReviewSettings{}, true, "DB=shop-pr-1-db:17< db.internal->shop-pr-1-db"},
+		{everything, false, "DB=shop-pr-1-db:17< db.internal->shop-pr-1-db"},
+		{everything, true, "BACKEND=live DB=shop-pr-1-db:17<db KEY=test backend.internal->backend db.internal->shop-pr-1-db"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m, by := newShop(t), control.Platform()
+			review := cluster.Review{ID: "1", Head: cluster.ReviewHead{Commit: "abcdef1", Trusted: c.trusted}}
+			controltest.Propose(t, m.Plane, command.SetReviews{By: by, App: "shop", Settings: &c.settings},
+				command.RecordReviews{By: by, App: "shop", Heads: map[cluster.ReviewID]cluster.ReviewHead{"1": review.Head}})
+			for range 2 { // the next commit keeps the database
+				app, err := m.ReviewApp(t.Context(), "shop", review)
+				if got := summary(t, m, app, err); got != c.want {
+					t.Errorf("%+v, trusted %v:\n got %s\nwant %s", c.settings, c.trusted, got, c.want)
+				}
+			}
+			controltest.Propose(t, m.Plane, command.UnlinkApp{By: by, App: "shop", To: "db"})
+			app, err := m.ReviewApp(t.Context(), "shop", review)
+			if db, _ := m.Store.State().App("shop-pr-1-db"); strings.Contains(summary(t, m, app, err), "DB") || !db.Destroying {
+				t.Errorf("after the parent's unlink: %s, database destroyed: %v", summary(t, m, app, err), db.Destroying)
+			}
+		})
+	}
+}

@@ -1,0 +1,94 @@
+package deploy
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/control"
+	"paas/wait"
+)
+
+// oneOff is a command that a deploy runs with the image and config of a release.
+type oneOff struct {
+	release *cluster.Release
+	typ     cluster.ProcessType
+	process cluster.Process
+}
+
+// runOnce runs a command, copies its output to out, and returns its exit code.
+func (r *releaser) runOnce(
+	ctx context.Context, rel *cluster.Release, t cluster.ProcessType, p cluster.Process, out io.Writer,
+) (int, error) {
+	in, _, calls, end, err := r.place(ctx, oneOff{rel, t, p})
+	if err != nil {
+		return 0, err
+	}
+	defer end()
+	return calls.Run(ctx, *in, &control.OutputTerminal{Out: out})
+}
+
+// place finds a node for the command and reaches it. One that does not come back in
+// time is down by then: another one is tried, for nothing was sent to it.
+func (r *releaser) place(ctx context.Context, x oneOff) (in *mesh.RunRequest, node cluster.NodeID, calls mesh.NodeCalls, end func(), err error) {
+	for range placeTries {
+		if in, node, end, err = r.requestInTurn(ctx, x); err != nil {
+			return nil, "", nil, nil, err
+		}
+		if calls, err = r.reach(ctx, node); err == nil {
+			return in, node, calls, end, nil
+		}
+		end()
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return nil, "", nil, nil, err
+}
+
+// reach waits for a node that is up and not connected: after a start of the server
+// or a broken session its agent is on its way.
+func (r *releaser) reach(ctx context.Context, node cluster.NodeID) (mesh.NodeCalls, error) {
+	ctx, cancel := context.WithTimeout(ctx, reachTime)
+	defer cancel()
+	for {
+		calls, err := r.node(node)
+		if err == nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
+			return calls, err
+		}
+	}
+}
+
+// requestInTurn is request, but waits while other one-off processes have the room.
+func (r *releaser) requestInTurn(ctx context.Context, x oneOff) (in *mesh.RunRequest, node cluster.NodeID, end func(), err error) {
+	for {
+		ended := r.oneOffs.Next()
+		in, node, end, err = r.request(x)
+		if ended == nil || cluster.KindOf(err) != cluster.KindUnplaceable {
+			return in, node, end, err
+		}
+		select {
+		case <-ended:
+		case <-ctx.Done():
+			return nil, "", nil, err
+		}
+	}
+}
+
+// request returns the command's request, for a node that has room for it. end frees that room.
+func (r *releaser) request(x oneOff) (in *mesh.RunRequest, node cluster.NodeID, end func(), err error) {
+	node, image, end, err := r.oneOffs.PlaceRelease(r.Store.State(), x.release, x.process)
+	if err != nil {
+		return nil, "", nil, err
+	}
+	a, err := r.assign.OneOff(x.release, x.typ, 1, x.process)
+	if err != nil {
+		end()
+		return nil, "", nil, err
+	}
+	a.ID, a.Image = cluster.AllocationID(string(x.typ)+"-"+identity.NewID()), image
+	return &mesh.RunRequest{App: x.release.App, Command: x.process.Command, Assignment: a}, node, end, nil
+}

@@ -1,0 +1,129 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/builder"
+	"paas/builder/detect"
+	"paas/builder/plain"
+	"paas/cluster"
+	"paas/scheduler"
+	"paas/server/control"
+)
+
+// CodeTestsFailed is the error code of a test command that fails or times out.
+const CodeTestsFailed = "build.tests_failed"
+
+// TestAppFunc creates the test app of a running build, and returns it when its databases accept connections. services
+// is detect.TestSettings.Services. The store destroys the app when the build ends.
+type TestAppFunc func(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error)
+
+// testStep returns the tests that a job has to run, or nil.
+func testStep(j Job, app *cluster.App, dir string, warn func(string)) *detect.TestSettings {
+	if dir == "" || app.Service != nil {
+		return nil
+	}
+	test := readSettings(j, app, dir).Test()
+	if test != nil && j.NoTest {
+		warn("the tests are skipped")
+		return nil
+	}
+	return test
+}
+
+// buildAndTest builds the image and runs the tests. Their databases start during the build.
+func (d *Deployer) buildAndTest(
+	ctx context.Context, req builder.Request, app *cluster.App, id cluster.BuildID, test *detect.TestSettings,
+) (made *builder.Result, err error) {
+	here := d.onThisNode()
+	_, noRoom := scheduler.PickNode(d.Store.State(), cluster.Process{MemoryBytes: cluster.DefaultMemoryBytes, Constraints: here}, "")
+	req.Test = &builder.TestRequest{Local: noRoom == nil}
+
+	var testApp *cluster.App
+	var built time.Time
+	g, preparing := errgroup.WithContext(ctx)
+	g.Go(func() (err error) {
+		testApp, err = d.testApp(preparing, app, id, test.Services)
+		return testsDidNotRun(err)
+	})
+	g.Go(func() (err error) {
+		made, err = d.images.Build(preparing, req)
+		built = time.Now()
+		return err
+	})
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	req.Step("Running tests: " + test.Command)
+	for _, l := range testApp.Links {
+		_, _ = fmt.Fprintf(req.Log, "       %s points to the temporary database %s\n", l.Variable, l.To) // a log never fails its build
+	}
+	if made.Test.Image.Repository == "" {
+		made.Test.Process.Constraints = here
+	}
+	if err := d.runTests(ctx, req, testApp, made.Test, test.Timeout); err != nil {
+		return nil, err
+	}
+	made.Phases = cluster.CloneConfig(made.Phases)
+	made.Phases["test"] = time.Since(built)
+	req.Step("Tests passed in " + plain.Duration(made.Phases["test"].Round(100*time.Millisecond)))
+	return made, nil
+}
+
+// onThisNode returns the constraints that select this server's node.
+func (d *Deployer) onThisNode() []cluster.Constraint {
+	return []cluster.Constraint{{Key: "name", Value: control.NodeName(d.Store.State(), d.Self)}}
+}
+
+// runTests runs the test command in a test app, which has no config but the URLs of its databases.
+func (d *Deployer) runTests(
+	ctx context.Context, req builder.Request, app *cluster.App, test *builder.TestImage, timeout time.Duration,
+) error {
+	config, err := d.Seal(app.Key(), test.Env)
+	if err != nil {
+		return err
+	}
+	maps.Copy(config, app.Config)
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	lines := &control.LineWriter{Line: func(line string) { _, _ = io.WriteString(req.Log, "       "+line+"\n") }}
+	rel := &cluster.Release{App: app.Name, Image: test.Image, Commit: req.Commit, Config: config}
+	code, err := d.releaser.runOnce(limited, rel, detect.TestProcess, test.Process, lines)
+	lines.Flush()
+
+	const skip = "\nto deploy without them: git push -o no-test paas main"
+	failed := cluster.Errorf(cluster.KindBuildFailed, CodeTestsFailed, "the tests failed")
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case limited.Err() != nil:
+		return failed.Because("they timed out after %s", plain.Duration(timeout)).
+			WithHint("raise timeout under [test] in paas.toml" + skip)
+	case err != nil:
+		return testsDidNotRun(err)
+	case code == 137:
+		return failed.Because("the command was killed, probably at its memory limit of %s", plain.Bytes(test.Process.MemoryBytes)).
+			WithHint("raise memory under [test] in paas.toml" + skip)
+	case code != 0:
+		return failed.Because("the command exited with code %d", code).WithHint("see their output above, and fix them" + skip)
+	}
+	return nil
+}
+
+// testsDidNotRun turns an error that prevented the tests into a failure of the build.
+func testsDidNotRun(err error) error {
+	e, known := errors.AsType[*cluster.Error](err)
+	if !known || e.Kind == cluster.KindInternal {
+		return err
+	}
+	return cluster.Errorf(cluster.KindBuildFailed, CodeTestsFailed, "the tests did not run").
+		Because("%s", control.ErrorLine(err)).WithHint(cmp.Or(e.Hint, "try again")).Wrap(err)
+}

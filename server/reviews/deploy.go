@@ -1,0 +1,72 @@
+package reviews
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/server/forge"
+)
+
+// retryPause is the time after which a deployment without a result is repeated.
+const retryPause = 30 * time.Second
+
+// deploy deploys the newest commit of a review. It returns an error instead of a result if the commit is not to blame,
+// as when the forge is unreachable or the leader changes.
+func (m *Manager) deploy(ctx context.Context, parent *cluster.App, r api.ReviewInfo) (cluster.ReviewResult, error) {
+	result := cluster.ReviewResult{Commit: r.Head.Commit, Retries: r.Retries}
+	repo, err := m.repository(ctx, parent)
+	if err == nil {
+		err = repo.Fetch(ctx, r.Head.Ref, r.Head.Commit)
+	}
+	if err == nil {
+		result.Skipped, err = skip(ctx, repo, r)
+	}
+	if result.At = time.Now().UTC(); cluster.KindOf(err) == cluster.KindBuildFailed {
+		result.Failure, err = control.ErrorLine(err), nil
+	}
+	if err != nil || result.Skipped || result.Failure != "" {
+		return result, err
+	}
+	app, err := m.config.Prepare(ctx, parent.Name, r.Review)
+	if err == nil {
+		var res *api.DeployResult
+		if res, err = m.config.Deploy(ctx, control.NewReport(nil), job(repo, app.Name, r.Review)); res != nil {
+			result.Build = res.Build
+		}
+	}
+	if result.At = time.Now().UTC(); err == nil {
+		return result, nil
+	}
+	if ctx.Err() != nil || cluster.KindOf(err) == cluster.KindUnavailable {
+		return result, err
+	}
+	result.Failure = control.ErrorLine(err)
+	return result, nil
+}
+
+// skip reports whether a pull request needs no app because it changes no watched file. One that a user has asked for
+// is never skipped.
+func skip(ctx context.Context, repo Repository, r api.ReviewInfo) (bool, error) {
+	number, notPull := strconv.Atoi(string(r.ID))
+	if notPull != nil || r.App != "" || r.Retries != r.Result.Retries {
+		return false, nil
+	}
+	h := r.Head
+	touches, err := repo.Touches(ctx, forge.PullRequest{Number: number, Branch: h.Branch, Commit: h.Commit, BaseBranch: h.Base, Ref: h.Ref})
+	return !touches && err == nil, err
+}
+
+func job(repo Commits, app cluster.AppName, r cluster.Review) deploy.Job {
+	unpack := repo.UnpackUntrusted
+	if r.Head.Trusted {
+		unpack = repo.Unpack
+	}
+	return deploy.Job{App: app, Commit: r.Head.Commit, Description: fmt.Sprintf("Deploy %.7s of %.100s", r.Head.Commit, r.ID.Describe()),
+		Unpack: func(ctx context.Context, dir string) error { return unpack(ctx, r.Head.Commit, dir) }}
+}

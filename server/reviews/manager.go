@@ -1,0 +1,166 @@
+package reviews
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/server/forge"
+	"paas/wait"
+)
+
+// Commits reads the branches and commits of a repository.
+type Commits interface {
+	// Refs maps full ref names to hashes.
+	Refs(ctx context.Context) (map[string]string, error)
+	// Fetch fails unless ref has exactly that commit.
+	Fetch(ctx context.Context, ref, commit string) error
+	Unpack(ctx context.Context, commit, dir string) error
+	// UnpackUntrusted gives no credentials to submodules.
+	UnpackUntrusted(ctx context.Context, commit, dir string) error
+}
+
+// Repository is the source of an app. *sources.Remote is the implementation.
+type Repository interface {
+	Commits
+	// PullRequests returns all open ones, or errors.ErrUnsupported for a plain Git server.
+	PullRequests(ctx context.Context) ([]forge.PullRequest, error)
+	// Touches reports whether a pull request changes watched files of the app.
+	Touches(ctx context.Context, pr forge.PullRequest) (bool, error)
+	PostStatus(ctx context.Context, commit string, s forge.Status) error
+}
+
+// Config configures a Manager.
+type Config struct {
+	// Open returns the source of an app that has one. Other apps use their own repository through Checkout.
+	Open     func(ctx context.Context, app *cluster.App) (Repository, error)
+	Checkout deploy.CheckoutFunc
+	// Prepare returns the app of a review, with its databases and config.
+	Prepare func(ctx context.Context, parent cluster.AppName, r cluster.Review) (*cluster.App, error)
+	Deploy  func(ctx context.Context, r *control.Report, j deploy.Job) (*api.DeployResult, error)
+}
+
+// Manager keeps the review apps of all apps in line with their repositories. It implements api.ReviewService.
+type Manager struct {
+	*control.Plane
+	config Config
+
+	mu       sync.Mutex
+	watchers map[cluster.AppName]*watcher // while this server leads; guarded by mu
+}
+
+// New returns a Manager. It starts nothing.
+func New(p *control.Plane, c Config) *Manager {
+	return &Manager{Plane: p, config: c, watchers: map[cluster.AppName]*watcher{}}
+}
+
+// Part returns the leader's loop and the API service.
+func (m *Manager) Part() control.Part {
+	return control.Part{
+		Leading: []control.Loop{{Name: "review apps", Run: m.Run}},
+		API:     func(s *api.Services) { s.Reviews = m },
+	}
+}
+
+// Check makes the leader read an app's repository soon. It does not block.
+func (m *Manager) Check(app cluster.AppName) {
+	if w := m.watcher(app); w != nil {
+		wait.Notify(w.check)
+	}
+}
+
+func (m *Manager) watcher(app cluster.AppName) *watcher {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.watchers[app]
+}
+
+// Run keeps one watcher running for each app with review apps, until ctx ends.
+func (m *Manager) Run(ctx context.Context) error {
+	var g errgroup.Group
+	defer func() {
+		m.adjust(ctx, &g, &cluster.State{})
+		_ = g.Wait() // watchers return no errors
+	}()
+	for {
+		st := m.Store.State()
+		m.adjust(ctx, &g, st)
+		if m.AwaitChange(ctx, st, time.Hour) != nil {
+			return nil
+		}
+	}
+}
+
+// adjust starts and stops watchers to match st, and wakes those whose app has changed.
+func (m *Manager) adjust(ctx context.Context, g *errgroup.Group, st *cluster.State) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for name, w := range m.watchers {
+		if app, err := st.App(name); err != nil || app.Reviews == nil || app.Born() != w.born {
+			w.stop()
+			delete(m.watchers, name)
+		}
+	}
+	for app := range st.Apps() {
+		if app.Reviews == nil {
+			continue
+		}
+		w := m.watchers[app.Name]
+		if w == nil {
+			w = newWatcher(m, app)
+			running, stop := context.WithCancel(control.AsPlatform(ctx))
+			w.stop, m.watchers[app.Name] = stop, w
+			g.Go(func() error { w.run(running); return nil })
+		}
+		w.notice(st, app)
+	}
+}
+
+// repository returns the app's source, or its own repository if it has none.
+func (m *Manager) repository(ctx context.Context, app *cluster.App) (Repository, error) {
+	if app.Source != nil {
+		return m.config.Open(ctx, app)
+	}
+	return ownRepository{m, app}, nil
+}
+
+// ownRepository is the repository that receives an app's pushes. It has branches only.
+type ownRepository struct {
+	m   *Manager
+	app *cluster.App
+}
+
+func (o ownRepository) Refs(context.Context) (map[string]string, error) {
+	refs := map[string]string{}
+	if repo := o.m.Store.State().Repository(o.app.Name); repo != nil {
+		for _, ref := range repo.Refs {
+			refs[ref.Name] = ref.Hash
+		}
+	}
+	return refs, nil
+}
+
+func (o ownRepository) Unpack(ctx context.Context, commit, dir string) error {
+	return o.m.config.Checkout(ctx, o.app, commit, dir)
+}
+
+func (ownRepository) UnpackUntrusted(context.Context, string, string) error {
+	return errors.ErrUnsupported
+}
+
+func (ownRepository) PullRequests(context.Context) ([]forge.PullRequest, error) {
+	return nil, errors.ErrUnsupported
+}
+
+func (ownRepository) Fetch(context.Context, string, string) error { return nil }
+
+func (ownRepository) Touches(context.Context, forge.PullRequest) (bool, error) { return true, nil }
+
+func (ownRepository) PostStatus(context.Context, string, forge.Status) error { return nil }

@@ -1,0 +1,242 @@
+package reviews
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/forge"
+	"paas/store/command"
+	"paas/wait"
+)
+
+const (
+	// passInterval is the time between passes without news, which retry failures and expire apps.
+	passInterval = time.Minute
+	// readInterval is the longest time between two reads of a repository. The source's loop usually asks earlier.
+	readInterval = 10 * time.Minute
+	// forgeTime limits one read of a repository, and the statuses of one pass.
+	forgeTime = time.Minute
+)
+
+// watcher manages the reviews of one app.
+type watcher struct {
+	*Manager
+	app      cluster.AppName
+	born     int64
+	stop     context.CancelFunc
+	check    chan struct{}          // read the repository
+	changed  chan struct{}          // the state has news
+	seen     [3]uint64              // of the last notice; guarded by Manager.mu
+	problem  atomic.Pointer[string] // why the last read failed; nil if it succeeded
+	retrying sync.Map               // by cluster.ReviewID: why its deployment waits to be repeated
+
+	// These belong to run.
+	deploying map[cluster.ReviewID]*deployment
+	posted    map[cluster.ReviewID]postedStatus
+	workers   sync.WaitGroup
+}
+
+// deployment is a running deployment of a review.
+type deployment struct {
+	cancel context.CancelFunc
+	done   atomic.Bool
+}
+
+type postedStatus struct {
+	commit string
+	status forge.Status
+}
+
+func newWatcher(m *Manager, app *cluster.App) *watcher {
+	return &watcher{Manager: m, app: app.Name, born: app.Born(), check: make(chan struct{}, 1), changed: make(chan struct{}, 1),
+		deploying: map[cluster.ReviewID]*deployment{}, posted: map[cluster.ReviewID]postedStatus{}}
+}
+
+// notice wakes the watcher if the app, its children or its own repository have changed.
+func (w *watcher) notice(st *cluster.State, app *cluster.App) {
+	now := [3]uint64{app.Index}
+	for _, child := range st.Children(app.Name) {
+		now[1] += child.Index
+	}
+	if repo := st.Repository(app.Name); repo != nil && app.Source == nil {
+		now[2] = repo.Index
+	}
+	if now[2] != w.seen[2] {
+		wait.Notify(w.check)
+	} else if now != w.seen {
+		wait.Notify(w.changed)
+	}
+	w.seen = now
+}
+
+func (w *watcher) run(ctx context.Context) {
+	defer w.workers.Wait()
+	var nextRead time.Time
+	for {
+		if !time.Now().Before(nextRead) {
+			nextRead = time.Now().Add(readInterval)
+			if !w.read(ctx) {
+				nextRead = time.Now().Add(passInterval)
+			}
+		}
+		if err := w.pass(ctx); err != nil && ctx.Err() == nil {
+			w.Log.Warn("review apps not updated", "app", string(w.app), "err", err)
+		}
+		select {
+		case <-w.check:
+			nextRead = time.Time{}
+		case <-w.changed:
+		case <-time.After(passInterval):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// read records the repository's pull requests and branches, and reports whether it could.
+func (w *watcher) read(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, forgeTime)
+	defer cancel()
+	err := w.record(ctx, w.app)
+	if err == nil {
+		w.problem.Store(nil)
+	} else if w.problem.Swap(new(control.ErrorLine(err))) == nil && !errors.Is(ctx.Err(), context.Canceled) {
+		w.Log.Warn("pull requests not read", "app", string(w.app), "err", err)
+	}
+	return err == nil
+}
+
+// record reads an app's repository and stores the differences. After any error it stores nothing.
+func (m *Manager) record(ctx context.Context, name cluster.AppName) error {
+	app, err := m.Store.State().App(name) // before the refs, which must be newer than the reviews
+	if err != nil || app.Reviews == nil {
+		return err
+	}
+	repo, err := m.repository(ctx, app)
+	if err != nil {
+		return err
+	}
+	pulls, err := repo.PullRequests(ctx)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	refs, err := repo.Refs(ctx)
+	if err != nil {
+		return err
+	}
+	change := command.RecordReviews{By: control.Platform(), App: name}
+	change.Heads, change.Closed = observe(app.Reviews.Open, refs, pulls)
+	st := m.Store.State()
+	if next, _, err := command.Apply(st, st.Index()+1, change); err != nil || next == st {
+		return err // a poll without news writes no log entry
+	}
+	_, err = m.Store.Propose(ctx, change)
+	return err
+}
+
+// pass starts and cancels deployments, destroys expired apps, and posts statuses.
+func (w *watcher) pass(ctx context.Context) error {
+	maps.DeleteFunc(w.deploying, func(_ cluster.ReviewID, d *deployment) bool { return d.done.Load() })
+	st := w.Store.State() // has the results of the deployments that are done
+	app, err := st.App(w.app)
+	if err != nil {
+		return nil //nolint:nilerr // the watcher is about to be stopped
+	}
+	reviews, wanted := w.list(st, app), map[cluster.ReviewID]bool{}
+	var errs []error
+	for _, r := range reviews {
+		wanted[r.ID] = r.Outdated()
+		if r.State == api.ReviewDeploying && w.deploying[r.ID] == nil {
+			w.start(ctx, app, r)
+		} else if expired(r, time.Now()) {
+			_, err := w.Store.Propose(ctx,
+				command.ChangeReview{By: control.Platform(), App: w.app, ID: r.ID, Action: command.ReviewDestroy})
+			errs = append(errs, err)
+		}
+	}
+	for id, d := range w.deploying {
+		if !wanted[id] {
+			d.cancel()
+		}
+	}
+	maps.DeleteFunc(w.posted, func(id cluster.ReviewID, _ postedStatus) bool { _, open := wanted[id]; return !open })
+	return errors.Join(append(errs, w.postStatuses(ctx, app, reviews, w.posted))...)
+}
+
+// start deploys a review in the background, and records the result.
+func (w *watcher) start(ctx context.Context, app *cluster.App, r api.ReviewInfo) {
+	ctx, cancel := context.WithCancel(ctx)
+	d := &deployment{cancel: cancel}
+	w.deploying[r.ID] = d
+	w.workers.Go(func() {
+		defer cancel()
+		result, err := w.deploy(ctx, app, r)
+		if err == nil {
+			_, err = w.Store.Propose(ctx, command.RecordReviews{By: control.Platform(), App: w.app,
+				Results: map[cluster.ReviewID]cluster.ReviewResult{r.ID: result}})
+		}
+		if err == nil {
+			w.postSuperseded(ctx, r, result)
+		} else if ctx.Err() == nil {
+			w.Log.Warn("review app not deployed", "app", string(w.app), "review", string(r.ID), "err", err)
+			w.Check(w.app) // the commit may have been replaced
+			w.retrying.Store(r.ID, control.ErrorLine(err))
+			_ = wait.Sleep(ctx, retryPause)
+			w.retrying.Delete(r.ID)
+		}
+		d.done.Store(true)
+		wait.Notify(w.changed)
+	})
+}
+
+// postStatuses posts the commit statuses that differ from those in posted, and updates it. A new leader posts each
+// once more.
+func (w *watcher) postStatuses(
+	ctx context.Context, app *cluster.App, reviews []api.ReviewInfo, posted map[cluster.ReviewID]postedStatus,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, forgeTime)
+	defer cancel()
+	for _, r := range reviews {
+		status, ok := statusOf(app.Name, r, w.DashboardURL())
+		next := postedStatus{r.Head.Commit, status}
+		if !ok || posted[r.ID] == next {
+			continue
+		}
+		repo, err := w.repository(ctx, app)
+		if err == nil {
+			err = repo.PostStatus(ctx, r.Head.Commit, status)
+		}
+		if err != nil {
+			return err
+		}
+		posted[r.ID] = next
+	}
+	return nil
+}
+
+// postSuperseded posts the result of a commit that is no longer the newest of its review, so that it does not stay
+// pending. It is not retried, because nothing waits for it.
+func (w *watcher) postSuperseded(ctx context.Context, r api.ReviewInfo, result cluster.ReviewResult) {
+	st := w.Store.State()
+	app, err := st.App(w.app)
+	if err != nil {
+		return
+	}
+	if now := app.Reviews.Find(r.ID); now == nil || now.Head.Commit == result.Commit {
+		return
+	}
+	if child := st.ReviewApp(w.app, r.ID); child != nil {
+		r.App, r.URL = child.Name, w.AppURL(st, child.Name)
+	}
+	r.State, r.Reason = resultState(result, r.App)
+	if err := w.postStatuses(ctx, app, []api.ReviewInfo{r}, map[cluster.ReviewID]postedStatus{}); err != nil {
+		w.Log.Warn("commit status not posted", "app", string(w.app), "err", err)
+	}
+}
