@@ -465,6 +465,10 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 				p.Traffic = &cluster.TrafficRules{Allow: strings.Fields(string(allow))}
 			}
 		}
+		if schedule, err := os.ReadFile(filepath.Join(r.Dir, string(t)+".cron")); err == nil && r.Dir != "" {
+			p.Job = &cluster.Job{Cron: string(schedule), Timezone: "UTC", Concurrency: cluster.ConcurrencyForbid,
+				MissedFires: cluster.MissedFiresOne, Timeout: time.Hour}
+		}
 		out.Processes[t] = p
 	}
 	return out, nil

@@ -197,7 +197,7 @@ func (r *replica) setResult(c engine.Container, stoppedAs cluster.RunStatus) {
 // exitNotFound is the exit code of shells and of Docker's init for a missing program.
 const exitNotFound = 127
 
-// finish collects the logs and reports the result. The container is then unassigned, and the Reconciler removes it.
+// finish collects the logs and reports the result, and only then removes the container.
 func (r *replica) finish(ctx context.Context) {
 	if r.preserve(ctx, r.obs.ContainerID); ctx.Err() != nil {
 		return
@@ -209,6 +209,9 @@ func (r *replica) finish(ctx context.Context) {
 		r.report(cluster.AllocationFailed)
 	} else {
 		r.report(cluster.AllocationStopped)
+	}
+	if id := r.obs.ContainerID; id != "" {
+		_ = r.runtime.Containers.Remove(ctx, id) // on failure, the Reconciler removes it as unassigned
 	}
 }
 

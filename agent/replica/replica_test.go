@@ -29,6 +29,8 @@ type node struct {
 	m    *Reconciler
 	disk map[cluster.AllocationID]mesh.Observed // what board keeps
 	stop func()
+	// diskError is the result of save.
+	diskError error
 
 	mu    sync.Mutex
 	check error  // what checks answer; guarded by mu
@@ -53,6 +55,7 @@ func (n *node) begin(set *mesh.AssignmentSet) {
 	}
 	b := NewBoard(known, n.keep, n.drop)
 	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.Runtime(), probe: n.probe, board: b, archive: logs.NewArchive(),
+		save:      n.save,
 		registry:  func() cluster.RegistryEndpoint { return cluster.RegistryEndpoint{Address: "reg"} },
 		listening: func(int) []string { return []string{"3000"} }, starts: make(chan struct{}, 2), users: newUsers(), pins: images.NewPins(), log: slog.New(slog.DiscardHandler)}, set)
 	ctx, cancel := context.WithCancel(n.t.Context())

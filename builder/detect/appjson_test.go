@@ -63,7 +63,7 @@ func TestAppJSON(t *testing.T) {
 		t.Error(diff)
 	}
 	warnings := strings.Join(a.Warnings, "\n")
-	for _, want := range []string{"PORT is ignored", "liveness", "/again", "only one health check", "scripts.postdeploy is not run", "scripts.dokku.predeploy is not run", "cron", "buildpacks", `"heroku-postgresql", "heroku-redis:mini"`, "command checks are not supported"} {
+	for _, want := range []string{"PORT is ignored", "liveness", "/again", "only one health check", "scripts.postdeploy is not run", "scripts.dokku.predeploy is not run", "buildpacks", `"heroku-postgresql", "heroku-redis:mini"`, "command checks are not supported"} {
 		if !strings.Contains(warnings, want) && want != "/again" {
 			t.Errorf("no warning about %s in:\n%s", want, warnings)
 		}

@@ -57,7 +57,8 @@ var appJSONColumns = map[string]column{
 	"Scripts.Dokku.PostDeploy": text(`{"scripts":{"dokku":{"postdeploy":%s}}}`, always, nil, "null", `""`, `"\ud800"`),
 	"Buildpacks":               text(`{"buildpacks":%s}`, always, nil, anyJSON...),
 	"Addons":                   text(`{"addons":%s}`, always, nil, anyJSON...),
-	"Cron":                     text(`{"cron":%s}`, never, nil, "null", "[]", "[{}]", "[null]"),
+	"Cron": text(`{"cron":%s}`, never, nil, "null", "[]", "[{}]", "[null]", "[[]]", `["a",1,null]`, `[["a"]]`,
+		strings.Repeat("[", 9_000)+strings.Repeat("]", 9_000)), // an unusable entry is a warning
 }
 
 func TestBadInputOfEveryAppJSONField(t *testing.T) {

@@ -101,6 +101,12 @@ var manifestColumns = map[string]column{
 	"Processes.Check.Timeout":  text("[process.web.check]\ntimeout = %s\n", never, nil),
 	"Processes.Check.Failures": text("[process.web.check]\nfailures = %s\n", never, nil),
 
+	"Processes.Job.Cron":        text("[process.tick]\nschedule = %s\n", never, nil),
+	"Processes.Job.Timezone":    text("[process.tick.schedule]\ncron = \"@daily\"\ntimezone = %s\n", never, nil),
+	"Processes.Job.Concurrency": text("[process.tick.schedule]\ncron = \"@daily\"\nconcurrency = %s\n", never, nil),
+	"Processes.Job.MissedFires": text("[process.tick.schedule]\ncron = \"@daily\"\nmissed_fires = %s\n", never, nil),
+	"Processes.Job.Timeout":     text("[process.tick]\nschedule = \"@daily\"\ntimeout = %s\n", never, nil),
+
 	"Processes.Autoscale.Min":            text("[process.web.autoscale]\nmin = %s\n", never, nil, "0"),
 	"Processes.Autoscale.Max":            text("[process.web.autoscale]\nmax = %s\n", never, nil),
 	"Processes.Autoscale.CPUPercent":     text("[process.web.autoscale]\ncpu = %s\n", never, nil),

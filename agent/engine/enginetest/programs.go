@@ -19,6 +19,9 @@ func IgnoreTERM() []string {
 	return []string{"sh", "-c", "trap '' TERM; echo deaf; while :; do sleep 1; done"}
 }
 
+// Succeed returns a command that exits with code 0 after a minute.
+func Succeed() []string { return []string{"sleep", "60"} }
+
 // program describes how the fake simulates a command.
 type program struct {
 	output      []string
@@ -35,6 +38,7 @@ func programs() map[string]program {
 		strings.Join(Sleep(), " "):      {},
 		strings.Join(Crash(), " "):      {ends: true, code: 3, output: []string{"boom"}},
 		strings.Join(IgnoreTERM(), " "): {ignoresTERM: true, output: []string{"deaf"}},
+		strings.Join(Succeed(), " "):    {ends: true, after: time.Minute},
 		"oom":                           {ends: true, after: time.Second, code: 137, oom: true},
 		"child-starves":                 {ends: true, after: time.Second, code: 3, oom: true},
 		"crash-later":                   {ends: true, after: 2 * time.Minute, code: 1, output: []string{"late"}},
