@@ -8,5 +8,6 @@ import (
 func (s *Server) composeSources(c Config, f *features) ([]control.Part, error) {
 	manager := sources.New(s.Plane, sources.Config{Deployer: f.deployer, GitHub: f.github, TempDir: s.layout.tmp(),
 		HTTPSPort: c.PublicHTTPS})
+	f.checkout = manager.Checkout(f.checkout)
 	return []control.Part{manager.Part()}, nil
 }

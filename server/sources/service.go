@@ -99,7 +99,7 @@ func (m *Manager) DeployGit(
 	if err != nil {
 		return nil, err
 	}
-	return m.config.Deployer.Deploy(ctx, report, deploy.Job{App: name, Commit: commit, Canary: in.Canary,
+	return m.config.Deployer.Deploy(ctx, report, deploy.Job{App: name, Commit: commit, Canary: in.Canary, Fresh: in.Fresh,
 		Description: control.PlainLine(in.Description), Kept: app.Source != nil && app.Source.ID == s.ID,
 		Unpack: func(ctx context.Context, dir string) error { return remote.Unpack(ctx, commit, dir) }})
 }
