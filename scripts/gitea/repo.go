@@ -44,6 +44,12 @@ func (r *Repo) Call(method, path string, in, out any) {
 	r.user.Call(method, "/repos/"+r.Name+path, in, out)
 }
 
+// Rename renames the repository, and returns it under its new name. The old URLs redirect.
+func (r *Repo) Rename(name string) *Repo {
+	r.Call(http.MethodPatch, "", object{"name": name}, nil)
+	return r.user.open(r.user.Name + "/" + name)
+}
+
 // AllowRead lets a user read, fork and open pull requests, but not push.
 func (r *Repo) AllowRead(u *User) {
 	r.Call(http.MethodPut, "/collaborators/"+u.Name, object{"permission": "read"}, nil)
