@@ -48,8 +48,8 @@ var deployCodes = []codeHelp{
 		"Pull the latest changes, then push again: git pull --rebase"},
 	{"app_anew", "The app was destroyed and recreated during the push.", "Push again."},
 	{"build build_ended build_state", "The build was not found or has already finished.", "List the builds: `paas builds -a APP`"},
-	{"source_not_kept", "The source of the current release is unavailable: it was deployed from a directory, or its " +
-		"commit no longer exists. Servers store only pushed source.",
+	{"source_not_kept", "The source of the current release is unavailable: it was deployed from a directory or from a " +
+		"repository that the app does not follow, or its commit no longer exists.",
 		"Upload the directory again: `paas deploy --fresh DIR -a APP`"},
 	{"build.cancelled", "The build was cancelled with `paas builds cancel`.", "Deploy again when you are ready."},
 	{"log_away", "The server that stores the build log is not responding, and no other server has a copy.",
@@ -71,7 +71,7 @@ var deployCodes = []codeHelp{
 		"List the logins with `paas registry list`, or see: `paas help registry login`"},
 	{"image_lost", "No server has the release's image. Backups include only the images of current releases.",
 		"Deploy the app again: `paas deploy -a APP`"},
-	{"source.submodule", "The app needs git submodules, whose files are not included in a push.",
+	{"source.submodule", "The app needs git submodules. A push does not include their files, or a Git source could not fetch them.",
 		"Run git submodule update --init --recursive, then deploy the directory: `paas deploy -a APP`"},
 	{"ruby php java dotnet rust elixir deno package.json Gemfile.lock composer.json Cargo.toml",
 		"The project files do not define how to build or start the app, or require something that the generated " +

@@ -24,7 +24,7 @@ import (
 //	hooks/        what git runs before it accepts a push
 //	builds/       logs of builds and release commands
 //	backups/      encrypted backups of services and volumes; the other servers have copies
-//	tmp/          source trees of running builds; emptied at start
+//	tmp/          source trees of running builds, and commits of Git sources; emptied at start
 //	telemetry/    measurements of the cluster; the other servers have copies
 //	upgrade/      the archives of a rolling upgrade, and the backup from before it
 //	hook.sock     where the hooks meet the server

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -190,6 +191,28 @@ func TestSourceRepeatsAnInterruptedBuildButNotItsRollout(t *testing.T) {
 	f.agent.release("gate")
 	f.awaitCommit(commit, cluster.CommitDeployed)
 	f.wantBuilds(commit, 1)
+}
+
+func TestSourceReportsARevokedToken(t *testing.T) {
+	t.Parallel()
+	f := followSource(newHost(t))
+	f.forge.Intercept(func(w http.ResponseWriter, _ *http.Request) bool {
+		w.WriteHeader(http.StatusUnauthorized)
+		return true
+	})
+	commit := f.push(forgetest.Files{"a": "1"})
+	f.await("an event reports it", func() bool {
+		events, _ := f.client.Events(t.Context(), "shop", 10)
+		return slices.ContainsFunc(events, func(e cluster.Event) bool { return e.Action == "source.error" })
+	})
+	if s, err := f.client.Source(t.Context(), "shop"); err != nil || s.Activity.Error.Code != "source_access" {
+		t.Fatalf("got %+v, %v", s, err)
+	}
+	f.forge.Intercept(nil)
+	if s, err := f.client.CheckSource(t.Context(), "shop"); err != nil || s.Activity.Head != commit {
+		t.Fatalf("got %+v, %v", s, err)
+	}
+	f.awaitCommit(commit, cluster.CommitDeployed)
 }
 
 func TestHangingForgeDelaysNoOtherDeploy(t *testing.T) {

@@ -2,6 +2,9 @@ package forge_test
 
 import (
 	"bytes"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -192,6 +195,21 @@ func TestVerify(t *testing.T) {
 	} {
 		if err := forge.Verify(http.Header{c.name: {c.value}}, strings.NewReader(body), secret); err != c.want {
 			t.Errorf("%s: %s: got %v, want %v", c.name, c.value, err, c.want)
+		}
+	}
+}
+
+func TestVerifyAcceptsTheSigningTokenOfGitLab(t *testing.T) {
+	secret := forge.NewSecret()
+	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret.Reveal(), "whsec_"))
+	check(t, err)
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte("7.1700000000.{}"))
+	header := http.Header{"Webhook-Id": {"7"}, "Webhook-Timestamp": {"1700000000"},
+		"Webhook-Signature": {"v1,b2xk v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))}}
+	for body, want := range map[string]error{"{}": nil, "[]": forge.ErrSignature} {
+		if err := forge.Verify(header, strings.NewReader(body), secret); err != want {
+			t.Errorf("%s: got %v, want %v", body, err, want)
 		}
 	}
 }

@@ -2,15 +2,9 @@ package forge
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"paas/cluster"
 )
@@ -50,35 +44,4 @@ func (c *Client) DeleteHook(ctx context.Context, id int64) error {
 		return fmt.Errorf("delete webhook: %w", err)
 	}
 	return nil
-}
-
-// The errors of Verify.
-var (
-	ErrUnsigned  = errors.New("the delivery has no X-Hub-Signature-256, X-Gitea-Signature or X-Gitlab-Token header")
-	ErrSignature = errors.New("the delivery's signature does not match the webhook's secret")
-)
-
-// Verify checks that a webhook delivery was sent with secret. It streams the body, and does not parse it. Errors other
-// than ErrUnsigned and ErrSignature come from body.
-func Verify(header http.Header, body io.Reader, secret cluster.Redacted) error {
-	key := []byte(secret.Reveal())
-	signature := strings.TrimPrefix(header.Get("X-Hub-Signature-256"), "sha256=")
-	for _, name := range []string{"X-Gitea-Signature", "X-Forgejo-Signature"} {
-		if signature == "" {
-			signature = header.Get(name)
-		}
-	}
-	token := header.Get("X-Gitlab-Token")
-	if signature == "" && token == "" {
-		return ErrUnsigned
-	}
-	mac := hmac.New(sha256.New, key)
-	if _, err := io.Copy(mac, body); err != nil {
-		return err
-	}
-	sum, err := hex.DecodeString(signature)
-	if len(key) > 0 && (err == nil && hmac.Equal(sum, mac.Sum(nil)) || hmac.Equal([]byte(token), key)) {
-		return nil
-	}
-	return ErrSignature
 }

@@ -92,8 +92,13 @@ func (f *follower) pass(ctx context.Context) {
 		return
 	}
 	f.tracker.update(func(a *api.SourceActivity) { a.Error = userError(err) })
-	if app := f.app(); err != nil && before.Error == nil && app != nil {
-		f.Log.Warn("failed to check a source; will retry", "app", string(app.Name), "err", err)
+	app := f.app()
+	if err == nil || app == nil || before.Error != nil && before.Error.Code == userError(err).Code {
+		return
+	}
+	f.Log.Warn("failed to check a source; will retry", "app", string(app.Name), "err", err)
+	if hasCode(err, codeAccess) || hasCode(err, codeRef) { // an expired token or a deleted branch needs a user
+		f.Audit(ctx, "source.error", app.Name, "", "%s", api.Excerpt(control.ErrorLine(err), 190))
 	}
 }
 

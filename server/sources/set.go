@@ -11,7 +11,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/control"
 	"paas/server/forge"
 	"paas/server/outgoing"
@@ -103,7 +102,7 @@ func (m *Manager) draft(ctx context.Context, app *cluster.App, in api.Repository
 	s := &cluster.Source{ID: newID(), URL: u.String(), Forge: cluster.ForgeNone}
 	if app.Source != nil && app.Source.URL == s.URL {
 		s = new(*app.Source)
-	} else if s.HookSecret, err = m.Sealer.Seal([]byte(identity.NewSecret().Reveal()), purpose(s, "hook")); err != nil {
+	} else if s.HookSecret, err = m.Sealer.Seal([]byte(forge.NewSecret().Reveal()), purpose(s, "hook")); err != nil {
 		return nil, err
 	}
 	s.Inside = s.Inside || api.ActorFrom(ctx).May(cluster.RoleOwner, "")
