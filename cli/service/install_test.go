@@ -214,6 +214,20 @@ func TestUFWGetsTheRulesThatItLacks(t *testing.T) {
 	}
 }
 
+func TestSSHPortIsOpenedWhenItIsTurnedOn(t *testing.T) {
+	m := newMachine(t)
+	m.programs = append(m.programs, "ufw")
+	m.put("/etc/ufw/ufw.conf", "ENABLED=yes\n")
+	m.put("/etc/ufw/user.rules", userRules)
+	const rule = "ufw allow 2222/tcp comment paas"
+	if m.install(withDomain); slices.Contains(m.ran, rule) {
+		t.Errorf("without --ssh, ran %v", m.ran)
+	}
+	if m.install(Request{Set: []Flag{{"ssh", ":2222"}}}); !slices.Contains(m.ran, rule) {
+		t.Errorf("with --ssh, ran %v", m.ran)
+	}
+}
+
 func TestUninstallKeepsTheStateUnlessItPurges(t *testing.T) {
 	m := newMachine(t)
 	pristine := m.files()

@@ -64,6 +64,7 @@ func pages() map[string]string {
 	return map[string]string{"overview": "/", "cluster": "/cluster", "node": "/nodes/ams-1", "builds": "/builds",
 		"events": "/events", "alerts": "/alerts", "rule": "/alerts/rules/node-down", "rule-new": "/alerts/new",
 		"target": "/alerts/targets/new", "drains": "/drains", "people": "/people", "provider": "/provider", "new": "/new",
+		"github": "/github",
 		"app": "/apps/checkout", "service": "/apps/db", "deploys": "/apps/shop/deploys",
 		"deploy": "/apps/shop/deploys/d-5", "logs": "/apps/shop/logs", "metrics": "/apps/shop/metrics",
 		"releases": "/apps/shop/releases",
