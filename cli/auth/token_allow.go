@@ -58,7 +58,7 @@ func allowCI(ctx context.Context, in *command.Invocation) error {
 	return in.Print(rule, func(o *display.Output) {
 		o.Done("CI rule %s (%s) created; it expires on %s", rule.Name, rule.ID, rule.ExpiresAt.Local().Format(time.DateOnly))
 		o.Notef("  ID tokens must have the audience %s. In the job, run:\n", rule.Audience)
-		o.Next(ciLoginCommand(in.Target, rule.Audience))
+		o.Next(ciLoginCommand(in.Target, rule.Audience) + " --rule " + display.ShellWord(rule.Name))
 	})
 }
 

@@ -43,7 +43,8 @@ func Verb() *command.Verb {
 				Usage: "`NAME`: context of the cluster to join, or the name for that of a new cluster"},
 		}, sharedFlags()...),
 		Examples: []string{"paas install root@203.0.113.10 --domain apps.example.com --acme-email ops@example.com",
-			"paas install root@203.0.113.11 --join server --zone b", "sudo paas install --set host-memory=2G --dry-run"}}
+			"paas install root@203.0.113.11 --join server --zone b", "sudo paas install --set host-memory=2G --dry-run",
+			"paas install root@203.0.113.10 --set ssh=:2222"}}
 }
 
 // UninstallVerb returns the command "paas uninstall".
