@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e delivery faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -111,6 +111,12 @@ generators: build ## apps of the frameworks' own generators, deployed with git p
 e2e: build ## the whole life of apps, through the command line
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 25m ./scripts/e2e
 
+DELIVERY ?= $(shell sed -n 's/^func \(Test[A-Za-z]*\).*/\1/p' scripts/e2e/*_delivery_test.go | paste -sd'|')
+delivery: build ## Git sources, review apps, tests and promotion against real Gitea, with two benchmarks; needs micromamba
+	@scripts/images busybox node postgres
+	gitea=$$(scripts/host gitea) && PAAS_GITEA=$$gitea PAAS_BINARY=$(CURDIR)/bin/paas \
+	  go test -tags e2e,delivery -count=1 -parallel 1 -timeout 40m -run "$(DELIVERY)" -v ./scripts/e2e
+
 dashboard-test: ## the pages of a made-up cluster, in a browser
 	go test -tags e2e -count=1 -timeout 10m ./scripts/dashboard
 
@@ -138,9 +144,9 @@ TSC = scripts/dashboard/node_modules/.bin/tsc
 STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
 check: ## formatting, vet, the types for all TARGETS, and staticcheck; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
-	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop,generators ./...
+	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop,generators,delivery ./...
 	$(FEWER_GCS) nice -n 19 go run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop,generators ./...
+	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop,generators,delivery ./...
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 
 FUZZTIME ?= 20s

@@ -516,7 +516,7 @@ var programs = map[string]string{
 	"telemetry/process.go":               "paas itself, as the process that keeps measurements",
 	"cli/command/git.go":                 "git, in the caller's work tree",
 	"cli/host/detach.go":                 "paas itself, in the background",
-	"cli/apps/open.go":                   "the browser",
+	"cli/command/browser.go":             "the browser",
 	"scripts/crosscheck/main.go":         "go list",
 	"scripts/release/compile.go":         "go, git, ssh-keygen, nFPM, and paas for its man pages",
 	"agent/upgrade/stage.go":             "a new paas binary, for its version",

@@ -62,9 +62,7 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 	addAlertTargetRoutes(t, cfg.Services.AlertTargets)
 	addConfigRoutes(t, cfg.Services.Config)
 	addReleaseRoutes(t, cfg.Services.Releases)
-	addDeployRoutes(t, cfg.Services.Deploys)
 	addDeliveryRoutes(t, &cfg.Services)
-	addBuildRoutes(t, cfg.Services.Builds)
 	addLogRoutes(t, cfg.Services.Logs)
 	addOutputRoutes(t, cfg.Services.Output)
 	addRegistryRoutes(t, cfg.Services.Registries)
@@ -104,8 +102,10 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 	return e, t.routes(), nil
 }
 
-// addDeliveryRoutes adds the routes for continuous delivery.
+// addDeliveryRoutes adds the routes for builds, deploys and their automation.
 func addDeliveryRoutes(t *table, s *Services) {
+	addDeployRoutes(t, s.Deploys)
+	addBuildRoutes(t, s.Builds)
 	addJobRoutes(t, s.Jobs)
 	addSourceRoutes(t, s.Sources)
 	addGitHubRoutes(t, s.GitHub)

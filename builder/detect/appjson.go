@@ -46,7 +46,8 @@ type appJSONFields struct {
 	} `json:"formation"`
 	HealthChecks map[string][]healthCheck `json:"healthchecks"`
 	Scripts      struct {
-		Dokku struct {
+		PostDeploy string `json:"postdeploy"`
+		Dokku      struct {
 			PreDeploy  string `json:"predeploy"`
 			PostDeploy string `json:"postdeploy"`
 		} `json:"dokku"`
@@ -228,6 +229,9 @@ func (a *AppJSON) warnScripts(f appJSONFields) {
 		if script != "" {
 			warn("app.json: scripts.%s is not run; use a release process to run a command before each deployment", name)
 		}
+	}
+	if f.Scripts.PostDeploy != "" {
+		warn("app.json: scripts.postdeploy is not run, except once in each review app")
 	}
 	slices.Sort(a.Warnings)
 	if len(f.Buildpacks) > 2 && string(f.Buildpacks) != "null" {

@@ -73,6 +73,19 @@ var manifestColumns = map[string]column{
 		valid(func(s string) error { _, err := cluster.ParsePercent(s); return err }), nil, "0"),
 	"CanaryTime": text("[deploy]\ncanary = 5\ncanary_time = %s\n", never, nil),
 
+	"Build.Watch": text("[build]\nwatch = %s\n", never, nil, "[]"),
+
+	"Test.Command":     text("[test]\ncommand = %s\n", isCommand, func(m any) any { return m.(*Manifest).Test.Command }),
+	"Test.Skip":        text("[test]\nskip = %s\n", never, nil, "true"),
+	"Test.Services":    text("[test]\nservices = %s\n", never, nil, "[]"),
+	"Test.Env key":     text("[test.env]\n%s = \"x\"\n", valid(cluster.ValidateConfigKey), nil),
+	"Test.Env":         text("[test.env]\nA = %s\n", isConfig, nil, scalars...),
+	"Test.MemoryBytes": text("[test]\nmemory = %s\n", never, nil),
+	"Test.Timeout":     text("[test]\ntimeout = %s\n", never, nil),
+	"Review.Env key":   text("[review.env]\n%s = \"x\"\n", valid(cluster.ValidateConfigKey), nil),
+	"Review.Env":       text("[review.env]\nA = %s\n", isConfig, nil, scalars...),
+	"Review.Seed":      text("[review]\nseed = %s\n", isCommand, func(m any) any { return m.(*Manifest).Review.Seed }),
+
 	"Env key": text("[env]\n%s = \"x\"\n", valid(cluster.ValidateConfigKey), nil),
 	"Env":     text("[env]\nA = %s\n", isConfig, func(m any) any { return m.(*Manifest).Env["A"] }, scalars...),
 

@@ -15,8 +15,9 @@ import (
 
 // TestSettings is [test] of paas.toml, or its counterpart in app.json.
 type TestSettings struct {
-	// Command is "" if the app has no test step.
 	Command string
+	// Skip turns the tests off.
+	Skip bool
 	// Services are database kinds with an optional version, such as postgres:17. If it is nil, the tests get one
 	// database for each that the app is linked to.
 	Services    []string
@@ -41,11 +42,8 @@ func readTest(root tomlTable) *TestSettings {
 	}
 	t := root.table("test")
 	t.only(schema.Test())
-	s := &TestSettings{Command: t.text("command"), Env: readEnv(t), MemoryBytes: t.bytes("memory"),
+	s := &TestSettings{Command: t.text("command"), Skip: t.boolean("skip"), Env: readEnv(t), MemoryBytes: t.bytes("memory"),
 		Timeout: t.duration("timeout", schema.MaxTestTime)}
-	if _, there := t.values["command"]; !there {
-		root.failHint("test", `add command = "npm test", or command = "" to run no tests`, "[test] has no command")
-	}
 	t.checkCommand("command", s.Command)
 	if _, there := t.values["services"]; there {
 		s.Services = append([]string{}, t.lines("services", "postgres")...)
@@ -70,16 +68,31 @@ func readReview(t tomlTable) ReviewSettings {
 
 // Test returns the app's test step with its defaults, or nil if it has none. paas.toml takes precedence over app.json.
 func (s Settings) Test() *TestSettings {
-	found := s.Manifest.Test
-	if found == nil && s.AppJSON != nil {
-		found = &s.AppJSON.Test
+	var t TestSettings
+	if s.AppJSON != nil {
+		t = s.AppJSON.Test
 	}
-	if found == nil || strings.TrimSpace(found.Command) == "" {
+	if own := s.Manifest.Test; own != nil {
+		t.Command, t.Skip, t.MemoryBytes, t.Timeout = cmp.Or(own.Command, t.Command), own.Skip, own.MemoryBytes, own.Timeout
+		if own.Services != nil {
+			t.Services = own.Services
+		}
+		t.Env = cluster.CloneConfig(t.Env)
+		maps.Copy(t.Env, own.Env)
+	}
+	if t.Skip || strings.TrimSpace(t.Command) == "" {
 		return nil
 	}
-	t := *found
 	t.MemoryBytes, t.Timeout = cmp.Or(t.MemoryBytes, schema.DefaultTestBytes), cmp.Or(t.Timeout, schema.DefaultTestTime)
 	return &t
+}
+
+// checkTest refuses a [test] that would run nothing.
+func (s Settings) checkTest() error {
+	if own := s.Manifest.Test; own != nil && !own.Skip && s.Test() == nil {
+		return Failed("test", "paas.toml: [test] has no command").WithHint(`add a line such as: command = "npm test"`)
+	}
+	return nil
 }
 
 // Review returns the settings for review apps. paas.toml takes precedence over app.json.

@@ -27,8 +27,10 @@ func TestTestStepSettings(t *testing.T) {
 		"none":         {},
 		"command":      {manifest: `test = { command = "npm test" }`, want: &TestSettings{Command: "npm test"}},
 		"no databases": {manifest: `test = { command = "a", services = [] }`, want: &TestSettings{Command: "a", Services: []string{}}},
-		"turned off":   {manifest: `test = { command = "" }`, appJSON: heroku},
+		"turned off":   {manifest: `test = { skip = true }`, appJSON: heroku},
 		"script":       {appJSON: `{"scripts": {"test": "npm test"}}`, want: &TestSettings{Command: "npm test"}},
+		"both files": {manifest: `test = { services = ["valkey"] }`, appJSON: `{"scripts": {"test": "a"}}`,
+			want: &TestSettings{Command: "a", Services: []string{"valkey"}}},
 		"Heroku CI": {appJSON: heroku, want: &TestSettings{Command: "(setup) && (rspec)", Services: []string{"postgres", "valkey"},
 			Env: map[string]string{"A": "1"}}},
 		"wrong script":       {appJSON: `{"scripts": {"test": 5}}`, warning: "scripts.test is ignored"},
@@ -58,7 +60,7 @@ func TestTestStepSettings(t *testing.T) {
 
 func TestInvalidTestSettingsNameTheirLine(t *testing.T) {
 	for manifest, want := range map[string]string{
-		"\n[test]\nservices = []":                        "line 2: [test] has no command",
+		"\n[test]\nservices = []":                        "[test] has no command",
 		"[test]\ncommand = 'a'\nservices = ['a', 'a']":   "line 3",
 		"[test]\ncommand = 'a'\n[test.env]\n'1 A' = 'a'": "line 4",
 		"[review]\nsed = 'a'":                            "line 2",
@@ -72,7 +74,7 @@ func TestInvalidTestSettingsNameTheirLine(t *testing.T) {
 
 func TestReviewSettingsOfBothFiles(t *testing.T) {
 	s, err := readFiles(`review = { env = { A = "toml" } }`,
-		`{"scripts": {"postdeploy": {"command": "seed"}}, "environments": {"review": {"env": {"A": "json", "B": "json"}}}}`)
+		`{"environments": {"review": {"scripts": {"postdeploy": {"command": "seed"}}, "env": {"A": "json", "B": "json"}}}}`)
 	want := ReviewSettings{Seed: "seed", Env: map[string]string{"A": "toml", "B": "json"}}
 	if err != nil || !reflect.DeepEqual(s.Review(), want) {
 		t.Errorf("got %+v, %v", s.Review(), err)

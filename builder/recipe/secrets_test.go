@@ -25,8 +25,8 @@ func TestFrameworksGetTheirSecrets(t *testing.T) {
 			t.Errorf("%v: got secrets %q, want %q", c.files, keys, c.key)
 			continue
 		}
-		if c.key != "" && len(secrets[c.key]().Reveal()) != c.bytes {
-			t.Errorf("%s has %d bytes, want %d", c.key, len(secrets[c.key]().Reveal()), c.bytes)
+		if c.key != "" && len(NewSecret(secrets[c.key]).Reveal()) != c.bytes {
+			t.Errorf("%s has %d bytes, want %d", c.key, len(NewSecret(secrets[c.key]).Reveal()), c.bytes)
 		}
 	}
 }

@@ -12,7 +12,8 @@ const (
 // Test returns the keys of [test].
 func Test() []Key {
 	return []Key{
-		{Name: "command", Type: String, Example: `"npm test"`, Doc: "The test command. An empty string turns off the tests of app.json."},
+		{Name: "command", Type: String, Example: `"npm test"`, Default: "scripts.test of app.json", Doc: "The test command."},
+		{Name: "skip", Type: Boolean, Example: "true", Default: "false", Doc: "Run no tests, even if app.json has some."},
 		{Name: "services", Type: List, Example: `["postgres", "valkey:8"]`, Default: "those that the app is linked to",
 			Doc: "The kinds of temporary databases that the tests get, with optional versions."},
 		{Name: "env", Type: Variables, Example: `{ NODE_ENV = "test" }`, Doc: "Environment variables of the tests. Not for secrets."},

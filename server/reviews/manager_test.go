@@ -22,7 +22,11 @@ import (
 	"paas/store/command"
 )
 
-const buildTime = time.Minute
+const (
+	buildTime = 10 * time.Second
+	// settled is enough time for everything that is due. Fake time is not free, because Raft's timers run.
+	settled = 2 * passInterval
+)
 
 // bed is the app shop with review apps, a fake repository, and deployments that only take time.
 type bed struct {
@@ -205,7 +209,7 @@ func TestLifeOfAPullRequest(t *testing.T) {
 		b.wantVariables("shop-pr-12", "KEY")
 		b.push(12, "bbb", false)
 		b.push(12, "bad", false)
-		b.pass(time.Hour) // only the newest commit waited, and its failure is not repeated
+		b.pass(settled) // only the newest commit waited, and its failure is not repeated
 		b.want("12 failed shop-pr-12", "shop-pr-12 aaa", "shop-pr-12 bad")
 		b.wantStatus("aaa", forge.Success)
 		b.wantStatus("bad", forge.Failure)
@@ -215,7 +219,7 @@ func TestLifeOfAPullRequest(t *testing.T) {
 		b.want("12 live shop-pr-12", "shop-pr-12 ccc")
 		b.wantStatus("ccc", forge.Success)
 		index := b.Store.State().Index()
-		if b.pass(time.Hour); b.Store.State().Index() != index {
+		if b.pass(readInterval); b.Store.State().Index() != index {
 			t.Error("the state changed without news")
 		}
 		if app, _ := b.Store.State().App("shop"); strings.ContainsAny(app.Reviews.Open[0].Head.Title, "\x1b\n") {
@@ -239,7 +243,7 @@ func TestForkGetsNothingBeforeItsCommitIsApproved(t *testing.T) {
 
 		b.push(1, "bbb", true) // a fork's branch with the same name as one of the repository
 		b.push(2, "ccc", true)
-		b.pass(time.Hour)
+		b.pass(settled)
 		b.want("1 unapproved shop-pr-1, 2 unapproved")
 		if _, err := b.ApproveReview(t.Context(), "shop", api.ReviewApproval{ID: "1", Commit: hash("bbb")}); err != nil {
 			t.Fatal(err)
@@ -252,7 +256,7 @@ func TestForkGetsNothingBeforeItsCommitIsApproved(t *testing.T) {
 			t.Error("the untrusted commit shares the build cache of the trusted one")
 		}
 		b.push(1, "ddd", true)
-		b.pass(time.Hour)
+		b.pass(settled)
 		b.want("1 unapproved shop-pr-1, 2 unapproved")
 		b.wantStatus("ddd", forge.Pending)
 	})
@@ -265,13 +269,13 @@ func TestUnreachableForgeRemovesNothing(t *testing.T) {
 		b.pass(buildTime)
 		b.push(1, "bbb", false)
 		b.change(func() { b.down = true })
-		b.pass(time.Hour)
+		b.pass(settled)
 		b.want("1 deploying shop-pr-1", "shop-pr-1 aaa")
 		if list, _ := b.Reviews(t.Context(), "shop"); !strings.Contains(strings.Join(list.Warnings, "\n"), "the forge is down") {
 			t.Errorf("warnings: %q", list.Warnings)
 		}
 		b.change(func() { b.down = false })
-		b.pass(2 * buildTime)
+		b.pass(settled)
 		b.want("1 live shop-pr-1", "shop-pr-1 bbb")
 	})
 }
@@ -284,7 +288,7 @@ func TestNextLeaderFinishesADeployment(t *testing.T) {
 		b.stop()
 		b.change(func() { delete(b.pulls, 2) })
 		b.lead()
-		b.pass(2 * buildTime)
+		b.pass(settled)
 		b.want("1 live shop-pr-1", "shop-pr-1 aaa")
 	})
 }
@@ -295,10 +299,15 @@ func TestLimitSkipAndExpiry(t *testing.T) {
 		b.push(1, "d0c", false)
 		b.push(2, "aaa", false)
 		b.push(3, "bbb", false)
-		b.pass(time.Hour)
+		b.pass(settled)
 		b.want("1 skipped, 2 live shop-pr-2, 3 queued", "shop-pr-2 aaa")
 		b.wantStatus("d0c", forge.Success)
-		b.pass(cluster.ReviewLifetime)
+		old := cluster.ReviewResult{Commit: hash("aaa"), At: time.Now().Add(time.Minute - cluster.ReviewLifetime)}
+		controltest.Propose(t, b.Plane, command.RecordReviews{By: control.Platform(), App: "shop",
+			Results: map[cluster.ReviewID]cluster.ReviewResult{"2": old}})
+		b.pass(time.Second)
+		b.want("1 skipped, 2 live shop-pr-2, 3 queued")
+		b.pass(settled)
 		b.want("1 skipped, 2 removed, 3 live shop-pr-3", "shop-pr-3 bbb")
 		b.wantStatus("aaa", forge.Success)
 
@@ -307,7 +316,7 @@ func TestLimitSkipAndExpiry(t *testing.T) {
 		if err := errors.Join(err, again); err != nil {
 			t.Fatal(err)
 		}
-		b.pass(time.Hour)
+		b.pass(settled)
 		b.want("1 live shop-pr-1, 2 removed, 3 removed", "shop-pr-1 d0c")
 	})
 }
@@ -323,7 +332,7 @@ func TestBranchReviewFollowsItsBranch(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.change(func() { b.refs["refs/heads/new/prices"] = hash("bbb") })
-		b.pass(time.Hour)
+		b.pass(settled)
 		b.mu.Lock()
 		b.deployed = slices.DeleteFunc(b.deployed, func(s string) bool { return strings.HasSuffix(s, "aaa") }) // it may have been replaced first
 		b.mu.Unlock()
