@@ -125,6 +125,7 @@ var positional = map[string]string{
 	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume",
 	"volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
 	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run",
+	"jobs run": "job", "jobs history": "job",
 	"exec": "instance", "completion": "shell", "help": "command",
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",
 }
@@ -208,6 +209,11 @@ func namesInApp(ctx context.Context, in *command.Invocation, kind string) (out [
 		list, _ := in.Client.Deployments(ctx, in.App)
 		for _, d := range list {
 			out = append(out, string(d.ID))
+		}
+	case "job":
+		list, _ := in.Client.Jobs(ctx, in.App)
+		for _, j := range list {
+			out = append(out, string(j.Name))
 		}
 	case "run":
 		list, _ := in.Client.Runs(ctx, in.App)
