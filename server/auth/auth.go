@@ -21,6 +21,11 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	}
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
 		Because("it is unknown, revoked or expired").WithHint("log in with: paas login URL")
+	if t := s.keyOfTicket(bearer); t != nil {
+		a := actorOf(s.Store.State(), t)
+		a.GitOnly = true
+		return a, nil
+	}
 	id, secret, err := identity.ParseToken(bearer)
 	if err != nil {
 		return api.Actor{}, refused
@@ -33,7 +38,24 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	if !identity.TokenMatches(t, secret) || t.Expired(time.Now()) {
 		return api.Actor{}, refused
 	}
-	return actorOf(st, t), nil
+	a := actorOf(st, t)
+	if len(a.EffectiveRights().Apps) > 0 {
+		a.Parents = parents(st)
+	}
+	return a, nil
+}
+
+// parents returns the value for api.Actor.Parents.
+func parents(st *cluster.State) (all map[cluster.AppName]cluster.AppName) {
+	for app := range st.Apps() {
+		if root := st.RootOf(app); root != nil && root != app {
+			if all == nil {
+				all = map[cluster.AppName]cluster.AppName{}
+			}
+			all[app.Name] = root.Name
+		}
+	}
+	return all
 }
 
 // actorOf returns the actor of t with its rights in st.
@@ -45,5 +67,8 @@ func actorOf(st *cluster.State, t *cluster.Token) api.Actor {
 	a := api.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(),
 		Invited: t.Invited}
 	a.Scope, a.Apps = rights.Scope()
+	if t.Rule != "" {
+		a.Name += " via " + t.Name
+	}
 	return a
 }

@@ -1,0 +1,61 @@
+package server
+
+import (
+	"context"
+	"net"
+	"net/http"
+
+	"paas/cluster"
+	"paas/server/children"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/server/githost"
+	"paas/server/githubapp"
+	"paas/server/gitssh"
+	"paas/server/jobs"
+	"paas/server/reviews"
+	"paas/server/sources"
+)
+
+// composeDelivery builds the features for continuous delivery. checkout gets a pushed commit or one of a Git source.
+func (s *Server) composeDelivery(
+	c Config, deployer *deploy.Deployer, temporary *children.Manager,
+) (parts []control.Part, checkout deploy.CheckoutFunc, err error) {
+	if s.sshListener, err = c.openSSHPort(); err != nil {
+		return nil, nil, err
+	}
+	ssh := gitssh.New(s.Plane, gitssh.Config{Listener: s.sshListener, Peers: s.peers, Ticket: s.auth.GitTicket,
+		RepositoryURL: s.lfsRepositoryURL,
+		API:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.front.handler.ServeHTTP(w, r) })})
+	github := githubapp.New(s.Plane)
+	var remotes *sources.Manager
+	reviewer := reviews.New(s.Plane, reviews.Config{Checkout: s.git.Checkout, Prepare: temporary.ReviewApp, Deploy: deployer.Deploy,
+		Open: func(ctx context.Context, app *cluster.App) (reviews.Repository, error) { return remotes.Open(ctx, app) }})
+	remotes = sources.New(s.Plane, sources.Config{Deployer: deployer, GitHub: github, TempDir: s.layout.tmp(),
+		HTTPSPort: c.PublicHTTPS, Checked: reviewer.Check})
+	parts = []control.Part{jobs.New(s.Plane).Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh)}
+	return parts, remotes.Checkout(s.git.Checkout), nil
+}
+
+// openSSHPort returns nil if SSH is off.
+func (c Config) openSSHPort() (net.Listener, error) {
+	if c.SSH == "" {
+		return nil, nil
+	}
+	c.Listen = c.SSH
+	l, err := c.openPort()
+	if err != nil {
+		return nil, cluster.Conflict("listen", "the server cannot listen for SSH on %s", c.SSH).Because("%v", err).
+			WithHint("stop the process that uses the port, or choose another address with --ssh").Wrap(err)
+	}
+	return l, nil
+}
+
+// lfsRepositoryURL returns the HTTPS URL to which SSH clients send large files. It prefers the cluster's domain if that
+// has a public certificate, because the holder of a key may not have the internal CA.
+func (s *Server) lfsRepositoryURL(app cluster.AppName) string {
+	if domain := s.Store.State().Settings().Domain; s.cfg.ACME.Directory != "" && !domain.Private() {
+		return s.cfg.webPorts().SecureURL(domain) + githost.PathPrefix + string(app) + ".git"
+	}
+	return s.GitURL(app)
+}
