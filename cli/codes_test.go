@@ -20,8 +20,8 @@ import (
 var codeArgument = map[string]int{"Invalid": 0, "NotFound": 0, "Conflict": 0, "Errorf": 1, "Failed": 0, "FailedAt": 0,
 	"unavailable": 0}
 
-// sourceCodes returns the codes that the source passes to error constructors or assigns to a failure's field.
-func sourceCodes(t *testing.T) map[string]string {
+// codesInSource returns the codes that the source passes to error constructors or assigns to a failure's field.
+func codesInSource(t *testing.T) map[string]string {
 	t.Helper()
 	constants, found, named := map[string]string{}, map[string]string{}, map[string]string{}
 	fset := token.NewFileSet()
@@ -106,7 +106,7 @@ func ofPackage(e ast.Expr, name string) bool {
 }
 
 func TestEveryCodeHasHelp(t *testing.T) {
-	found := sourceCodes(t)
+	found := codesInSource(t)
 	if len(found) < 250 || found["H-timeout"] == "" || found["app_name"] == "" || found["rollout.oom"] == "" {
 		t.Fatalf("only %d codes were found", len(found))
 	}
