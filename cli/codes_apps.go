@@ -36,7 +36,7 @@ var appCodes = []codeHelp{
 		"Check capacity with `paas nodes`. Scale down, or add a node: `paas join create`"},
 	{"autoscaled", "The process type is autoscaled, so its number of replicas must stay within the autoscaling limits.",
 		"Change the limits with `paas autoscale set web --min 2 --max 5`, or disable autoscaling: `paas autoscale off web`"},
-	{"autoscale down_window idle p95 schedule",
+	{"autoscale down_window idle p95",
 		"An autoscaling setting is invalid or conflicts with another one.",
 		"See the valid values: `paas help autoscale set`"},
 	{"command", "The command is missing, is not valid text, or was not found in the image.",

@@ -2,8 +2,8 @@ package cli
 
 var jobCodes = []codeHelp{
 	{"job", "The app's current release has no cron job with this name.", "List the jobs: `paas jobs`"},
-	{"schedule", "A job's cron expression, time zone, policy or timeout is invalid, or the process type cannot be a job.",
-		"Correct paas.toml; see the keys: `paas help paas.toml`"},
+	{"schedule", "The schedule of a cron job or of autoscaling is invalid, or the process type cannot be a job.",
+		"See the valid values: `paas help paas.toml`"},
 	{"job_running", "The job is still running, and its concurrency policy allows no further run.",
 		"Wait for the run, or stop it: `paas runs stop NAME`"},
 	{"job_stopped", "The job or its app is stopped.", "Resume it: `paas ps start`"},
