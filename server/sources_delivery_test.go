@@ -1,0 +1,78 @@
+//go:build delivery
+
+package server
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/scripts/await"
+	"paas/server/forge/forgetest"
+)
+
+func TestDeliveryRepeatsAnInterruptedBuildButNotItsRollout(t *testing.T) {
+	t.Parallel()
+	f := followSource(newHost(t))
+	f.images.building = make(chan string, 2)
+	commit := f.push(forgetest.Files{"build": "wait"})
+	await.Receive(t, "the first build", f.images.building)
+	f.restart()
+	await.Receive(t, "the second build", f.images.building)
+	for b := range f.server.Store.State().Builds("shop") {
+		if !b.State.Ended() {
+			if err := f.client.CancelBuild(t.Context(), "shop", b.ID); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	f.awaitCommit(commit, cluster.CommitFailed)
+
+	commit = f.push(forgetest.Files{"build": "", "Procfile": "web: boot gate\n"})
+	f.await("the rollout starts", func() bool { return f.app().Latest == 2 })
+	f.restart()
+	f.agent.release("gate")
+	f.awaitCommit(commit, cluster.CommitDeployed)
+	f.wantBuilds(commit, 1)
+}
+
+func TestDeliveryFromAHangingForgeDelaysNoOtherDeploy(t *testing.T) {
+	t.Parallel()
+	f := followSource(newHost(t))
+	lib := f.forge.Project("team/lib").Commit("main", forgetest.Files{"a": "1"})
+	hanging := make(chan struct{}, 1)
+	f.forge.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
+		if !strings.Contains(r.URL.Path, "/lib.git/") {
+			return false
+		}
+		hanging <- struct{}{}
+		<-r.Context().Done()
+		return true
+	})
+	f.push(forgetest.Files{"lib": forgetest.Submodule(lib), ".gitmodules": "[submodule \"a\"]\npath = lib\nurl = ../lib.git\n"})
+	await.Receive(t, "the fetch hangs", hanging)
+	f.mustDeploy("shop", map[string]string{"Procfile": "web: ok direct\n"})
+	f.stop() // before the forge, which waits for its requests
+}
+
+func TestDeliveryOf25MBReachesTheLeaderThroughAFollower(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, 2)
+	leader, others := g.leader()
+	f, via := followSource(g[leader]), g[others[0]]
+	commit, body := f.repo.Commit("main", forgetest.Files{"a": "1"}), make([]byte, 25<<20+1)
+	wantKind(t, f.deliver(via, "wrong", nil), cluster.KindUnauthenticated, "hook_signature")
+	if e, ok := errors.AsType[*cluster.Error](f.deliver(via, f.hook.Secret, body)); !ok || !strings.Contains(e.Message, "too large") {
+		t.Errorf("a delivery above the limit: %#v", e)
+	}
+	if err := f.deliver(via, f.hook.Secret, body[1:]); err != nil {
+		t.Fatal(err)
+	}
+	f.awaitCommit(commit, cluster.CommitDeployed)
+	if _, err := via.client.Rebuild(t.Context(), "shop", api.Rebuild{}, nil); err != nil {
+		t.Fatal(err)
+	}
+}
