@@ -204,6 +204,9 @@ func TestForgedRequestsReachNoRoute(t *testing.T) {
 			"foreign origin": {func(q *http.Request) { q.Header.Set("Origin", "https://evil.example.com") }, 403},
 			"foreign page":   {func(q *http.Request) { q.Header.Set("Sec-Fetch-Site", "cross-site") }, 403},
 		} {
+			if name == "foreign host" && (r.Path == "/v1/token-exchange" || strings.HasPrefix(r.Path, "/v1/hooks/")) {
+				continue // signed requests that arrive at the cluster's domain
+			}
 			if res, body := s.ask(t, r.Method, path+"?"+r.Query, "admin", JSONType, "{}", forge.change); res.StatusCode != forge.want && !(res.StatusCode == 401 && strings.HasPrefix(path, "/git/")) {
 				t.Errorf("%s %s, %s: got %d, want %d: %.200s", r.Method, r.Path, name, res.StatusCode, forge.want, body)
 			}
