@@ -20,6 +20,18 @@ var deployCodes = []codeHelp{
 		"Check the node's disk space and its connection to the servers: `paas doctor`"},
 	{"live.crashed", "The release crashed within 30s of going live and was rolled back.",
 		"Check the logs: `paas logs --release VERSION -a APP`"},
+	{"build.tests_failed test no_test", "The app's tests failed or could not run, so nothing was released.",
+		"Read their output with `paas builds logs -a APP`. To deploy without them: `paas deploy --no-test`"},
+	{"promote promote_config", "The target app lacks a required variable, or the image was built with other values than it has.",
+		"Set the variables that the message names, or accept the image: `paas promote FROM TO --anyway`"},
+	{"review reviews", "Review apps are off, their settings are invalid, or the pull request is not open.",
+		"List the settings and the open pull requests: `paas reviews -a APP`"},
+	{"review_commit", "An approval needs the full hash of the newest commit of a pull request from a fork.",
+		"Get the commit and the command from: `paas reviews -a APP`"},
+	{"review.seed", "The seed command of a review app failed. It runs again with the next deployment.",
+		"Check its output: `paas logs -a APP`"},
+	{"child_app", "Review apps, test apps and their databases are temporary. They cannot be renamed, linked, promoted or backed " +
+		"up, and have no domains or traffic rules of their own.", "Change their parent app instead: `paas apps`"},
 	{"release.failed", "The release command failed, so the release was not deployed.",
 		"Check its output: `paas releases output -a APP`"},
 	{"release.interrupted command_begun",
@@ -48,8 +60,8 @@ var deployCodes = []codeHelp{
 		"Pull the latest changes, then push again: git pull --rebase"},
 	{"app_anew", "The app was destroyed and recreated during the push.", "Push again."},
 	{"build build_ended build_state", "The build was not found or has already finished.", "List the builds: `paas builds -a APP`"},
-	{"source_not_kept", "The source of the current release is unavailable: it was deployed from a directory, or its " +
-		"commit no longer exists. Servers store only pushed source.",
+	{"source_not_kept", "The source of the current release is unavailable: it was deployed from a directory or from a " +
+		"repository that the app does not follow, or its commit no longer exists.",
 		"Upload the directory again: `paas deploy --fresh DIR -a APP`"},
 	{"build.cancelled", "The build was cancelled with `paas builds cancel`.", "Deploy again when you are ready."},
 	{"log_away", "The server that stores the build log is not responding, and no other server has a copy.",
@@ -71,7 +83,7 @@ var deployCodes = []codeHelp{
 		"List the logins with `paas registry list`, or see: `paas help registry login`"},
 	{"image_lost", "No server has the release's image. Backups include only the images of current releases.",
 		"Deploy the app again: `paas deploy -a APP`"},
-	{"source.submodule", "The app needs git submodules, whose files are not included in a push.",
+	{"source.submodule", "The app needs git submodules. A push does not include their files, or a Git source could not fetch them.",
 		"Run git submodule update --init --recursive, then deploy the directory: `paas deploy -a APP`"},
 	{"ruby php java dotnet rust elixir deno package.json Gemfile.lock composer.json Cargo.toml",
 		"The project files do not define how to build or start the app, or require something that the generated " +
