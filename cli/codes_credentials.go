@@ -8,7 +8,7 @@ var credentialCodes = []codeHelp{
 		"Compare the reason with the rules in `paas token list --json`. To set up a job, see: `paas help login`"},
 	{"ssh_key ssh_key_exists", "The SSH public key is invalid, unknown, expired or already in use.",
 		"List your keys: `paas keys list`"},
-	{"ssh", "No server accepts SSH, or the SSH command is not one of git's.",
+	{"ssh_server ssh_command", "No server accepts SSH, or the SSH command is not one of git's.",
 		"Start a server with --ssh, then see its address: `paas keys host`"},
 	{"github_app github_installation", "The cluster has no GitHub App or already has one, or the App is not installed on the repository.",
 		"Show the App and its installation page: `paas source github`"},

@@ -179,7 +179,7 @@ func showHostKey(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if access.HostKey == "" {
-		return cluster.NotFound("ssh", "the cluster has no SSH host key yet").WithHint("add the first key: paas keys add")
+		return cluster.NotFound("ssh_server", "the cluster has no SSH host key yet").WithHint("add the first key: paas keys add")
 	}
 	host, port, _ := net.SplitHostPort(address) // made by FindSSH
 	if port != "22" {

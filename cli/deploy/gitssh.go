@@ -28,7 +28,7 @@ func FindSSH(ctx context.Context, in *command.Invocation) (_ *api.SSHAccess, add
 		return nil, "", err
 	}
 	if address = sshAddress(access.Servers, server.Hostname()); address == "" {
-		return nil, "", cluster.Conflict("ssh", "no server accepts SSH").
+		return nil, "", cluster.Conflict("ssh_server", "no server accepts SSH").
 			WithHint("start a server with --ssh, for example: paas install USER@HOST --set ssh=:2222")
 	}
 	return access, address, nil

@@ -22,7 +22,7 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
 		Because("it is unknown, revoked or expired").WithHint("log in with: paas login URL")
 	if t := s.keyOfTicket(bearer); t != nil {
-		a := actorOf(s.Store.State(), t)
+		a := actorWithParents(s.Store.State(), t)
 		a.GitOnly = true
 		return a, nil
 	}
@@ -38,11 +38,16 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	if !identity.TokenMatches(t, secret) || t.Expired(time.Now()) {
 		return api.Actor{}, refused
 	}
+	return actorWithParents(st, t), nil
+}
+
+// actorWithParents is actorOf with the roles that child apps inherit.
+func actorWithParents(st *cluster.State, t *cluster.Token) api.Actor {
 	a := actorOf(st, t)
 	if len(a.EffectiveRights().Apps) > 0 {
 		a.Parents = parents(st)
 	}
-	return a, nil
+	return a
 }
 
 // parents returns the value for api.Actor.Parents.

@@ -54,8 +54,8 @@ func parseCommand(line string) (gitCommand, error) {
 }
 
 func errNoShell() error {
-	return cluster.Errorf(cluster.KindForbidden, "ssh", "your key was accepted, but this server runs only git over SSH").
-		Because("it has no shell").WithHint("for a shell in an app, use: paas exec")
+	return cluster.Errorf(cluster.KindForbidden, "ssh_command", "your key was accepted, but this server runs only git over SSH").
+		Because("it has no shell").WithHint("for a shell in an app, see: paas help exec")
 }
 
 // session is one channel of a connection, which runs at most one command.
