@@ -122,7 +122,7 @@ func (e *elixirApp) write(d *dockerfile) {
 		d.from("build", "")
 		d.loadProfiles()
 		d.line("ENV HOME=/tmp PHX_SERVER=true")
-		d.run("chown -R 1000:1000 /src")
+		d.run("rm -rf /tmp/mix_* && chown -R 1000:1000 /src") // Mix has left lock directories that only root can write
 		d.line("USER 1000:1000")
 		d.start(e.start)
 		return
