@@ -70,7 +70,25 @@ func TestFaultClusterJobsRunOnce(t *testing.T) {
 	if list := f.must(dir, "runs"); !strings.Contains(list, detached.Instance) || countStarts(starts, detached.Instance) != 1 {
 		t.Errorf("%s was started %d times; the list is:\n%s", detached.Instance, countStarts(starts, detached.Instance), list)
 	}
+	f.checkJobAlerts(dir)
 	t.Logf("paas jobs:\n%s%s", f.must(dir, "jobs"), f.must(dir, "jobs", "history", "on-h1"))
+}
+
+// checkJobAlerts pushes a wrong time zone, and waits for the alerts about that and about the run that timed out.
+func (f *fleet) checkJobAlerts(dir string) {
+	f.t.Helper()
+	f.write(dir, "paas.toml", strings.ReplaceAll(drillJobs, "Lord_Howe", "Lord_How"))
+	f.commit(dir, "Misspell the zone")
+	if out, code := f.pushTo(f.leader(), dir, "shop"); code == 0 || !strings.Contains(out, `unknown time zone "Australia/Lord_How"`) {
+		f.t.Errorf("push with a wrong zone: exit %d\n%s", code, out)
+	}
+	f.await("deploy-failed and job-failed fire", 2*time.Minute, func() string {
+		out := f.must(dir, "alerts", "--json")
+		if strings.Contains(out, "deploy of shop failed") && strings.Contains(out, "shop's job hangs failed") {
+			return ""
+		}
+		return out
+	})
 }
 
 func (f *fleet) awaitTime(at time.Time) {
