@@ -8,7 +8,7 @@ import (
 )
 
 func gitSource(id string) cluster.Source {
-	return cluster.Source{ID: strings.Repeat(id, 32), URL: "https://git.example.com/team/blog.git", Forge: cluster.ForgeGitea,
+	return cluster.Source{ID: strings.Repeat(id, 32), URL: "https://git.example.com/team/repo.git", Forge: cluster.ForgeGitea,
 		Token: sealed("token"), HookSecret: sealed("hook")}
 }
 
