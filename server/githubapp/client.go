@@ -87,7 +87,7 @@ func decode(server string, resp *http.Response, result any) error {
 	var problem struct {
 		Message string `json:"message"`
 	}
-	_ = json.NewDecoder(resp.Body).Decode(&problem) // the status says enough
+	_ = json.NewDecoder(resp.Body).Decode(&problem) // the message is optional
 	e := unavailable(server, fmt.Sprintf("status %d %s", resp.StatusCode, problem.Message))
 	if resp.StatusCode == http.StatusUnauthorized {
 		return e.WithHint("check the server's clock, and that the App and its key still exist at GitHub: paas source github")

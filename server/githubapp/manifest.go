@@ -23,7 +23,7 @@ const (
 	statePurpose     = "github-app/state"
 	// maxNameLength is GitHub's limit for an App's name.
 	maxNameLength = 34
-	// unusedHookURL stands in for a private domain: GitHub requires a public URL even for an inactive webhook.
+	// unusedHookURL replaces a private domain, which GitHub may reject. An inactive webhook still requires a URL.
 	unusedHookURL = "https://example.com/unused"
 )
 

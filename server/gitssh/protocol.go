@@ -188,7 +188,7 @@ func deepens(wants []byte) bool {
 	}
 }
 
-// collectHaves returns the client's "have" packets and its final "done". It answers each round with NAK.
+// collectHaves returns the client's "have" packets and its final "done". It sends NAK after each round.
 func collectHaves(client io.ReadWriter) ([]byte, error) {
 	var haves []byte
 	for len(haves) <= maxRequestBytes {
