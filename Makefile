@@ -116,6 +116,7 @@ delivery: build ## Git sources, review apps, tests and promotion against real Gi
 	@scripts/images busybox node postgres
 	gitea=$$(scripts/host gitea) && PAAS_GITEA=$$gitea PAAS_BINARY=$(CURDIR)/bin/paas \
 	  go test -tags e2e,delivery -count=1 -parallel 1 -timeout 40m -run "$(DELIVERY)" -v ./scripts/e2e
+	go test -tags delivery -count=1 -run Delivery ./server
 
 dashboard-test: ## the pages of a made-up cluster, in a browser
 	go test -tags e2e -count=1 -timeout 10m ./scripts/dashboard

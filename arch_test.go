@@ -525,6 +525,8 @@ var programs = map[string]string{
 	"cli/install/ssh.go":                 "ssh",
 	"scripts/peers/load.go":              "h2load, on the proxies that are measured",
 	"scripts/peers/proxies.go":           "other proxies, to be measured",
+	"scripts/gitea/server.go":            "Gitea, for tests",
+	"server/forge/forgetest/repo.go":     "git, on the repositories of tests",
 }
 
 func TestOnlyAFewFilesStartPrograms(t *testing.T) {

@@ -211,6 +211,9 @@ func TestClientReachesEveryService(t *testing.T) {
 		"StartRun blog [a b] map[A:c]": func() error {
 			return second(c.StartRun(ctx, "blog", StartRun{Command: []string{"a", "b"}, Env: map[string]cluster.Redacted{"A": "c"}}))
 		},
+		"Jobs blog":                  func() error { return second(c.Jobs(ctx, "blog")) },
+		"JobRuns blog cleanup":       func() error { return second(c.JobRuns(ctx, "blog", "cleanup")) },
+		"RunJob blog cleanup":        func() error { return second(c.RunJob(ctx, "blog", "cleanup")) },
 		"Runs blog":                  func() error { return second(c.Runs(ctx, "blog")) },
 		"StopRun blog run.1":         func() error { return c.StopRun(ctx, "blog", "run.1") },
 		"SetMaintenance blog":        func() error { return second(c.SetMaintenance(ctx, "blog", SetMaintenance{})) },
@@ -256,7 +259,17 @@ func TestClientReachesEveryService(t *testing.T) {
 		"AddDrain https://a.b?c": func() error { return second(c.AddDrain(ctx, AddDrain{URL: "https://a.b?c"})) },
 		"TestDrain logs":         func() error { return second(c.TestDrain(ctx, "logs")) },
 		"RemoveDrain logs":       func() error { return c.RemoveDrain(ctx, "logs") },
-		"WatchDrain n1":          func() error { return c.WatchDrain(ctx, "n1", nil) },
+		"Source blog":            func() error { return second(c.Source(ctx, "blog")) },
+		"CheckSource blog":       func() error { return second(c.CheckSource(ctx, "blog")) },
+		"RemoveSource blog":      func() error { return c.RemoveSource(ctx, "blog") },
+		"UpdateSource blog true": func() error { return second(c.UpdateSource(ctx, "blog", SourceUpdate{Paused: true})) },
+		"SetSource blog u b t [ci]": func() error {
+			return second(c.SetSource(ctx, "blog", SourceSettings{RepositoryAccess: RepositoryAccess{URL: "u", Token: "t"}, Branch: "b", After: &[]string{"ci"}}))
+		},
+		"DeployGit blog u v1 t": func() error {
+			return second(c.DeployGit(ctx, "blog", DeployGit{RepositoryAccess: RepositoryAccess{URL: "u", Token: "t"}, Ref: "v1"}, nil))
+		},
+		"WatchDrain n1": func() error { return c.WatchDrain(ctx, "n1", nil) },
 	} {
 		if err := call(); err != nil || s.fake.LastCall() != want {
 			t.Errorf("got %q, %v, want %q", s.fake.LastCall(), err, want)

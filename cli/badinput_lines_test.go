@@ -53,6 +53,7 @@ var goodLines = map[string][]string{
 	"volumes attach": {"spare", "/data", "--process=web", "--detach"}, "volumes detach": {"data", "--detach"},
 	"volumes destroy": {"spare", "--confirm=spare"},
 	"run":             {"--", "true"}, "cp": {"file", "web.1:/tmp/"}, "proxy": {"5432"}, "runs": {}, "runs list": {},
+	"jobs": {}, "jobs list": {}, "jobs history": {"cleanup"}, "jobs run": {"cleanup", "--detach"},
 	"runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
 	"nodes": {}, "nodes list": {}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"},
 	"nodes cordon": {"node-1"}, "nodes drain": {"node-1"},
@@ -99,7 +100,12 @@ var goodLines = map[string][]string{
 	// Its address names no host, so that no server asks a provider anything.
 	"users provider": {}, "users provider show": {},
 	"users provider set": {"https://", "--client-id=paas", "--default=viewer"}, "users provider remove": {},
-	"access": {}, "access list": {}, "access add": {"maria", "--role=viewer"}, "access remove": {"maria"},
+	// The issuer names no host and there is no claim, so that no server contacts an issuer.
+	"token allow": {"ci", "--issuer=https://"},
+	"keys":        {}, "keys list": {}, "keys add": {"missing.pub"}, "keys remove": {"laptop"}, "keys host": {},
+	"source github": {}, "source github show": {}, "source github create": {"--url=https://", "--print"},
+	"source github remove": {"--yes"},
+	"access":               {}, "access list": {}, "access add": {"maria", "--role=viewer"}, "access remove": {"maria"},
 	// The scheme is wrong, so that no line makes a server send anything anywhere.
 	"cache": {}, "cache list": {}, "cache purge": {"/blog/*"},
 	"promote": {"staging", "blog"}, "reviews": {}, "reviews list": {}, "reviews on": {}, "reviews off": {"--yes"},
@@ -108,6 +114,9 @@ var goodLines = map[string][]string{
 	"registry logout": {"registry.example.com"}, "ps resize": {"web", "--memory=1G"}, "ps check": {"web", "--path=/up"},
 	"drains": {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"},
 	"drains remove": {"logs"},
+	// The forge is invalid, too, so that no URL is ever fetched.
+	"source set": {"none://git.example.com/a", "--forge=other"},
+	"source":     {}, "source show": {}, "source check": {}, "source pause": {}, "source resume": {}, "source remove": {},
 }
 
 var hostile = clitest.BadInputs()

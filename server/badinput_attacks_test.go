@@ -140,9 +140,16 @@ var bodies = map[string]string{
 	"silence-alerts":     `{"for_ns":3600000000000,"labels":{"node":"h1"},"reason":"the host gets new disks"}`,
 	"test-alert-targets": `{"target":"ops"}`,
 	// Its URL names no host, so that no target is ever there to be told anything.
-	"set-alert-target": `{"kind":"webhook","url":"https://","to":"ops@example.com","from":"ops@example.com","smtp":"mail.example.com:587","user":"paas","password":"secret","ca":""}`,
+	"set-alert-target": `{"kind":"webhook","url":"https://","to":"ops@example.com","from":"ops@example.com","smtp":"mail.example.com:587","user":"paas","password":"secret","ca":"","deploys":false}`,
 	// Its address names no host, so that no provider is ever asked anything.
 	"set-provider": `{"issuer":"https://","github":false,"scopes":["email"],"name":"Example","client_id":"paas","client_secret":"hunter2","ca":"","groups":[{"group":"ops","role":"operator","app":"blog"}],"groups_claim":"groups","default":"viewer","domains":["example.com"],"trust_email":true,"session_ns":3600000000000}`,
+	// The issuer names no host and the repository's ID is missing, so that no attack makes the server contact an issuer.
+	"create-ci-rule":    `{"name":"ci","scope":"deploy","apps":["blog"],"ttl_ns":3600000000000,"issuer":"https://","claims":{"ref":"refs/heads/main"},"ca":""}`,
+	"exchange-id-token": `{"id_token":"hunter2","rule":"ci"}`,
+	"add-ssh-key":       `{"public_key":"hunter2","name":"laptop","read_only":true,"apps":["blog"],"ttl_ns":3600000000000}`,
+	// Neither URL names a host, and no state is valid, so that GitHub is never contacted.
+	"create-github-manifest": `{"url":"https://","organization":"acme","redirect":"https://"}`,
+	"create-github-app":      `{"code":"hunter2","state":"s"}`,
 	// No provider is set, so that none is asked.
 	"begin-sign-in":  `{"redirect":"https://paas.example.com/login/provider/answer"}`,
 	"finish-sign-in": `{"question":"q","code":"c","state":"s","name":"Firefox"}`,
@@ -153,6 +160,12 @@ var bodies = map[string]string{
 	"destroy-review":     `{"id":"12"}`,
 	"approve-review":     `{"id":"12","commit":"4f2c9e1"}`,
 	"add-registry-login": `{"registry":"example.com","app":"blog","username":"ci","password":"wrong"}`,
+	// Both the URL and the token are invalid, so that no single change makes the server connect anywhere.
+	"set-source": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main","forge":"gitea",` +
+		`"github_app":false,"after":["ci"],"no_hook":false}`,
+	"deploy-git": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","ref":"main",` +
+		`"description":"d","canary":"10%","fresh":false,"no_test":false}`,
+	"update-source": `{"paused":true}`,
 	// The scheme is wrong, so that no attack makes the server send anything anywhere.
 	"add-drain": `{"name":"logs","app":"blog","sources":["build"],"url":"none://logs.example.com","headers":{"X-Team":"a"},"ca":""}`,
 }
@@ -280,7 +293,7 @@ func tamed(a *attack) string {
 func (d *description) attacks(method, path, name string) []*attack {
 	op := d.Paths[path][method]
 	base := attack{method: strings.ToUpper(method), path: path, name: name, query: url.Values{}, header: http.Header{}, body: bodies[name],
-		params: map[string]string{"app": "blog", "id": "b-1", "key": "SECRET", "host": "shop.example.com", "version": "1", "type": "web", "name": "node-down", "user": "sam"}}
+		params: map[string]string{"app": "blog", "id": "b-1", "key": "SECRET", "host": "shop.example.com", "version": "1", "type": "web", "job": "cleanup", "name": "node-down", "user": "sam"}}
 	switch name {
 	case "destroy-app":
 		base.query.Set("confirm", "blog")

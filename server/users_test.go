@@ -219,11 +219,14 @@ developer cluster: create-app create-service
 developer any: add-registry-login remove-registry-login add-drain test-drain remove-drain search-logs
 developer app: update-app set-autoscale end-autoscale change-traffic set-maintenance read-build-log read-release-output cancel-build reveal-config export-config change-config deploy watch-deployment cancel-deployment promote-deployment
 developer app: add-domain remove-domain git-receive-pack-refs git-receive-pack git-lfs-upload read-logs scale restart stop settle rollback purge-cache rebuild run exec create-volume attach-volume detach-volume
-viewer app: list-runs list-reviews
+viewer app: list-runs list-jobs list-job-runs list-reviews
 developer app: promote set-reviews remove-reviews deploy-review approve-review destroy-review
-developer app: adjust-process start-run stop-run copy connect link unlink scale-service
+developer app: adjust-process start-run stop-run run-job copy connect link unlink scale-service
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
 viewer app: list-backups
+viewer app: get-source
+developer app: set-source update-source check-source remove-source deploy-git
+none public: receive-hook
 owner cluster: get-backup-storage set-backup-storage remove-backup-storage reveal-backup-key
 operator cluster: set-alert-target remove-alert-target test-alert-targets set-alert-rule check-alert-rule switch-alert-rule remove-alert-rule silence-alerts
 operator cluster: add-certificate remove-certificate show-dns-account set-dns-account remove-dns-account list-joins create-join revoke-join update-node remove-node
@@ -235,6 +238,11 @@ owner cluster: export backup list-users create-user update-user remove-user invi
 owner cluster own: list-tokens create-token revoke-token
 owner app: set-access remove-access
 none public: healthz join check-join create-session finish-session ask-passkey use-passkey start-device get-device-token list-sign-in-ways begin-sign-in finish-sign-in
+none public: exchange-id-token
+owner cluster own: create-ci-rule add-ssh-key
+viewer any own: show-ssh
+developer cluster: show-github-app
+owner cluster: create-github-manifest create-github-app remove-github-app
 none once: login
 `
 

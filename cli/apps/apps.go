@@ -268,6 +268,11 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 		return err // before anybody types a name
 	}
 	warning := "this permanently destroys app " + string(in.App) + " and all its resources"
+	if app.Child != nil {
+		warning += ", including its databases and volumes"
+	} else if app.Reviews != nil {
+		warning += ", including its review apps and their data"
+	}
 	if err := in.ConfirmName(ctx, string(in.App), warning); err != nil {
 		return err
 	}
@@ -298,6 +303,9 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 // adviceOnKeptData returns hints on how to recover or delete the data that remains after app is destroyed. Call it
 // before the destroy, which ends the caller's role in the app.
 func adviceOnKeptData(ctx context.Context, in *command.Invocation, app *api.AppInfo) (lines []string) {
+	if app.Child != nil {
+		return nil // its data is destroyed with it
+	}
 	volumes, err := in.Client.Volumes(ctx, app.Name)
 	if err != nil {
 		return []string{"Its volumes and backups, if any, are kept. List them: paas volumes -a " + string(app.Name)}

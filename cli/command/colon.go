@@ -19,7 +19,7 @@ var OtherNames = map[string]string{
 	"ssh": "exec", "bash": "exec", "console": "exec", "shell": "exec", "enter": "exec", "push": "deploy", "ship": "deploy",
 	"ls": "apps", "rm": "apps destroy", "dashboard": "open --dashboard", "ui": "open --dashboard", "url": "open --print",
 	"tail": "logs -f", "kill": "restart", "reload": "restart",
-	"collaborators": "access", "members": "access", "team": "access", "keys": "login", "ssh-keys": "login",
+	"collaborators": "access", "members": "access", "team": "access", "ssh-keys": "keys",
 	"start": "ps start", "stop": "ps stop", "resume": "ps start", "suspend": "ps stop", "logout": "context remove",
 	"release": "releases",
 	"history": "releases", "activity": "events", "audit": "events", "update": "apps update", "undo": "rollback",
@@ -92,7 +92,7 @@ var OtherFlags = map[string]map[string]string{
 
 // TopicNames maps the names of features that have no command to the help topic that covers them.
 var TopicNames = map[string]string{
-	"cron": "cron", "schedule": "cron", "scheduler": "cron", "jobs": "cron",
+	"cron": "cron", "schedule": "cron", "scheduler": "cron",
 	"addons": "databases", "db": "databases", "valkey": "databases",
 	"postgres": "databases", "postgresql": "databases", "pg": "databases", "mysql": "databases", "mariadb": "databases",
 	"redis": "databases", "mongo": "databases",

@@ -133,7 +133,7 @@ func turnOn(ctx context.Context, in *command.Invocation) error {
 	case wanted.Max == 0:
 		return cluster.Invalid("reviews", "0 is out of range for --max").WithHint("to run none: paas reviews off")
 	case wanted.CopyData && in.Bool("no-copy-data"):
-		return cluster.Invalid("flags", "cannot use both --copy-data and --no-copy-data").WithHint("specify only one")
+		return cluster.Invalid("arguments", "cannot use both --copy-data and --no-copy-data").WithHint("specify only one")
 	}
 	before, err := in.Client.Reviews(ctx, in.App)
 	if err != nil {

@@ -36,6 +36,10 @@ func deployFailed(st *cluster.State, app cluster.AppName) bool {
 			failed = true
 		}
 	}
+	if a, err := st.App(app); err == nil && a.Source != nil && a.Source.Last != nil {
+		last := a.Source.Last // it may have failed before its build
+		failed = failed || last.State == cluster.CommitFailed && last.Build == "" && !last.At.Before(succeeded)
+	}
 	for b := range st.Builds(app) {
 		failed = failed || b.State == cluster.BuildFailed && !b.FinishedAt.Before(succeeded)
 	}

@@ -57,7 +57,7 @@ func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error
 		j.Unpack = func(ctx context.Context, dir string) error { return s.checkout(ctx, app, rel.Commit, dir) }
 	default:
 		return Job{}, cluster.Conflict(CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
-			Because("%s was deployed from a directory, and its source is not stored", rel.Version).
+			Because("%s was deployed from a directory or a Git URL, and its source is not stored", rel.Version).
 			WithHint(fmt.Sprintf("upload the directory again: paas deploy --fresh DIR -a %s", app.Name))
 	}
 	return j, nil

@@ -52,7 +52,7 @@ func warnings(st *cluster.State, app *cluster.App) (all []string) {
 	}
 	if st.ReviewsNeedCertificates() {
 		all = append(all, fmt.Sprintf("without a wildcard certificate, the cluster creates at most %d review apps per week; "+
-			"see: paas help wildcard certificates", cluster.ReviewNamesPerWeek))
+			"see: paas help tls", cluster.ReviewNamesPerWeek))
 	}
 	if len(app.Reviews.Open) >= cluster.MaxReviews {
 		all = append(all, fmt.Sprintf("only the oldest %d pull requests are considered", cluster.MaxReviews))

@@ -13,6 +13,8 @@ import (
 func everyCommand() []Command {
 	branch := "main"
 	return []Command{
+		StartRun{By: by(1), App: "blog", Type: "run", Release: 1, Node: nodeA, Number: 4711, Command: new(sealed("v")), Program: "a command"},
+		StopRun{By: by(1), ID: "a-1"},
 		bootstrapCommand(), CreateApp{By: by(1), Name: "blog", DeployBranch: "main"}, UpdateApp{By: by(1), Name: "blog", DeployBranch: &branch}, UpdateApp{By: by(1), Name: "blog", Folder: &branch}, RenameApp{By: by(1), Name: "blog", To: "weblog"},
 		DestroyApp{By: by(1), Name: "blog"}, ChangeConfig{By: by(1), App: "blog", Set: set("A", "1", "B", "2"), Unset: []string{"C"}},
 		Scale{By: by(1), App: "blog", Quantities: map[cluster.ProcessType]int{"web": 1, "worker": 2}}, Restart{By: by(1), App: "blog", Types: []cluster.ProcessType{"web"}},
@@ -21,6 +23,8 @@ func everyCommand() []Command {
 		observe(1, "a-1", cluster.Observation{State: cluster.AllocationHealthy, StartedAt: epoch}),
 		RegisterNode{By: by(1), Node: cluster.Node{ID: nodeA, Labels: map[string]string{"a": "b"}}}, SetNodeState{By: by(1), ID: nodeA, State: cluster.NodeUp},
 		AddDomain{By: by(1), Host: "a.example.org", App: "blog"}, RemoveDomain{By: by(1), Host: "a.example.org", App: "blog"},
+		SetHostKey{By: by(1), Key: cluster.HostKey{PublicKey: "ssh-ed25519 AAAA", Seed: sealed("seed")}},
+		SetGitHubApp{By: by(1), App: cluster.GitHubApp{ID: 7, PrivateKey: sealed("key")}}, RemoveGitHubApp{By: by(1)},
 		CreateToken{By: by(1), Token: token("000000000001", cluster.ScopeRead)}, ExchangeToken{By: by(1), Once: "000000000001"}, RevokeToken{By: by(1), ID: "000000000001"},
 		PutFile{By: by(1), Key: "a", Value: sealed("v")}, DeleteFile{By: by(1), Key: "a"}, AcquireLock{By: by(1), Name: "a", Holder: "x", TTL: time.Second},
 		ReleaseLock{By: by(1), Name: "a", Holder: "x"}, Audit{By: by(1), Action: "a.b"},
@@ -61,6 +65,8 @@ func everyCommand() []Command {
 		ChangeAlerts{By: by(1), Begun: []cluster.Alert{alert("1", "busy", "h1")}, Ended: []cluster.AlertID{"2"}},
 		NoteAlertsTold{By: by(1), Target: "chat", Begun: []cluster.AlertID{"1"}, Ended: []cluster.AlertID{"2"}}, NoteBackup{By: by(1)},
 		SetRegistryLogin{By: by(1), Login: registryLogin("blog")}, RemoveRegistryLogin{By: by(1), App: "blog", Registry: "example.com"},
+		SetSource{By: by(1), App: "blog", Source: gitSource("a"), Branch: "main"}, RemoveSource{By: by(1), App: "blog"},
+		RecordSource{By: by(1), App: "blog", ID: gitSource("a").ID, Paused: new(true), Last: sourceCommit(1, cluster.CommitFailed)},
 		SetReviews{By: by(1), App: "blog", Settings: &cluster.ReviewSettings{Inherit: []string{"A"}}}, pullRequest("1", 1, true),
 		ChangeReview{By: by(1), App: "blog", ID: "1", Action: ReviewApprove, Commit: testHash(1)},
 		CreateChild{By: by(1), Name: "blog-pr-1", Child: cluster.Child{Parent: "blog", Review: "1"}},

@@ -51,12 +51,20 @@ func (g *commands) processes() map[cluster.ProcessType]cluster.Process {
 
 func (g *commands) draw() Command {
 	kinds := []func() Command{
-		g.drawApp, g.drawConfig, g.drawRelease, g.drawRelease, g.drawPlan, g.drawPlan, g.drawPlan, g.drawPlan,
-		g.drawObserve, g.drawObserve, g.drawNode, g.drawBuild, g.drawDomain, g.drawToken, g.drawFile, g.drawScale, g.drawStop, g.drawMaintenance, g.drawLink,
-		g.drawVolume, g.drawVolume, g.drawJoin, g.drawRefs, g.drawCertificate, g.drawAutoscale, g.drawTraffic, g.drawDrain, g.drawRegistryLogin,
+		g.drawApp, g.drawRun, g.drawConfig, g.drawRelease, g.drawRelease, g.drawPlan, g.drawPlan, g.drawPlan, g.drawPlan,
+		g.drawObserve, g.drawObserve, g.drawNode, g.drawBuild, g.drawDomain, g.drawToken, g.drawCredential, g.drawFile, g.drawScale, g.drawStop, g.drawMaintenance, g.drawLink,
+		g.drawVolume, g.drawVolume, g.drawJoin, g.drawRefs, g.drawCertificate, g.drawAutoscale, g.drawTraffic, g.drawDrain, g.drawRegistryLogin, g.drawSource,
 		g.drawChild, g.drawAdjustment, g.drawAlert, g.drawAlert, g.drawUser, g.drawProvider, g.drawDNSAccount,
 	}
 	return rapid.SampledFrom(kinds).Draw(g.t, "kind")()
+}
+
+func (g *commands) drawRun() Command {
+	if rapid.Bool().Draw(g.t, "stop") {
+		return StopRun{By: g.by(), ID: cluster.AllocationID(g.id("a"))}
+	}
+	return StartRun{By: g.by(), App: g.app(), Type: cluster.ProcessRun, Node: g.node(), Command: new(sealed("v")),
+		Release: cluster.ReleaseVersion(rapid.IntRange(0, 2).Draw(g.t, "release")), Number: rapid.IntRange(0, 2).Draw(g.t, "number")}
 }
 
 func (g *commands) drawApp() Command {
@@ -406,4 +414,12 @@ func checkForward(rt *rapid.T, before, after *cluster.State) {
 			rt.Fatalf("allocation %s went back from %s/%s to %s/%s", a.ID, old.Desired, old.Observed.State, a.Desired, a.Observed.State)
 		}
 	}
+}
+
+func (g *commands) drawSource() Command {
+	s := gitSource(pick(g.t, "id", "a", "b"))
+	commit := sourceCommit(1, pick(g.t, "state", cluster.CommitDeploying, cluster.CommitSkipped))
+	return pick[Command](g.t, "source", SetSource{By: g.by(), App: g.app(), Source: s}, RemoveSource{By: g.by(), App: g.app()},
+		RecordSource{By: g.by(), App: g.app(), ID: s.ID, Last: commit},
+		RecordSource{By: g.by(), App: g.app(), ID: s.ID, Paused: new(true), Posted: commit})
 }

@@ -28,6 +28,19 @@ func releasedLines(list string) iter.Seq[string] {
 // yet to be upgraded stops when it meets a field that it does not know. So each is left
 // out while it is zero, and here is why it is zero as long as such a server may read it.
 var addedFields = map[string]string{
+	"cluster.App.jobs":                   "only a release with a job fills it",
+	"cluster.Process.job":                "CheckLevel refuses a release with it below level 4",
+	"cluster.Allocation.run":             "only StartRun and a plan with fires set it, which have level 4",
+	"cluster.Observation.result":         "only the observation of a run has it",
+	"cluster.Observation.duration_ns":    "only the observation of a run has it",
+	"cluster.Plan.finish":                "CheckLevel refuses a plan with it below level 4",
+	"cluster.Plan.fires":                 "CheckLevel refuses a plan with them below level 4",
+	"cluster.Token.ci":                   "CheckLevel refuses a CreateToken with it below level 4",
+	"cluster.Token.ssh_key":              "CheckLevel refuses a CreateToken with it below level 4",
+	"cluster.Token.rule":                 "CheckLevel refuses a CreateToken with it below level 4",
+	"cluster.Snapshot.host_key":          "only SetHostKey fills it, which has level 4",
+	"cluster.Snapshot.github_app":        "only SetGitHubApp fills it, which has level 4",
+	"cluster.App.source":                 "only SetSource fills it, which has level 4",
 	"cluster.Node.restart":               "only PlanRestart sets it, which has level 4",
 	"cluster.Snapshot.upgrade":           "only BeginRollingUpgrade sets it, which has level 4",
 	"cluster.Snapshot.registry_logins":   "only SetRegistryLogin fills it, which has level 4",
