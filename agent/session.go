@@ -148,10 +148,10 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 		_ = s.Close()
 		return welcomed, fmt.Errorf("server %s belongs to cluster %q", server, got)
 	}
+	a.certificates.session.Store(s) // before welcome reports that the agent is ready
+	defer a.certificates.session.CompareAndSwap(s, nil)
 	a.welcome(s.Welcome())
 	a.inventory.Resend()
-	a.certificates.session.Store(s)
-	defer a.certificates.session.CompareAndSwap(s, nil)
 	a.log.Info("session started", "server", server)
 	welcomed = time.Now()
 	g, ctx := errgroup.WithContext(ctx)
