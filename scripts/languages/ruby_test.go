@@ -15,7 +15,7 @@ func TestDockerRuby(t *testing.T) {
 			"app.rb":    "require \"sinatra\"\n\nget \"/\" do\n  \"hello from Sinatra in #{settings.environment}\"\nend\n",
 		}},
 		"sinatra in one file": {image: "ruby:3.4", prepare: lockGems, want: "hello from one file", files: map[string]string{
-			"Gemfile": "source \"https://rubygems.org\"\n\ngem \"sinatra\"\ngem \"webrick\"\n",
+			"Gemfile": "source \"https://rubygems.org\"\n\ngem \"sinatra\"\ngem \"rackup\"\ngem \"webrick\"\n",
 			"app.rb":  "require \"sinatra\"\n\nget(\"/\") { \"hello from one file\" }\n",
 		}},
 		"sinatra with assets": {image: "ruby:3.4", prepare: lockGems, path: "/app.js", want: "built by Node",
@@ -27,7 +27,7 @@ func TestDockerRuby(t *testing.T) {
 			}},
 		"rails": {image: "ruby:3.4", want: "hello from Rails /assets/application-",
 			config: map[string]string{"GREETING": "hello"},
-			prepare: "rails new . --force --skip-git --skip-bundle --skip-javascript --asset-pipeline=propshaft --skip-bootsnap --skip-test --skip-system-test\n" +
+			prepare: "rails new . --force --skip-docker --skip-git --skip-bundle --skip-javascript --asset-pipeline=propshaft --skip-bootsnap --skip-test --skip-system-test\n" +
 				"rm -f .ruby-version; printf 'source \"https://rubygems.org\"\\ngem \"rails\"\\ngem \"sqlite3\"\\ngem \"puma\"\\ngem \"propshaft\"\\n' >Gemfile\n" + lockGems,
 			files: map[string]string{
 				"config/routes.rb":                        "Rails.application.routes.draw { root \"welcome#index\" }\n",
