@@ -97,7 +97,7 @@ type SourceCommit struct {
 	At time.Time `json:"at"`
 	// Attempts counts the deploys that were started. One that is interrupted is repeated.
 	Attempts int `json:"attempts,omitempty"`
-	// Before is the app's latest release when the first attempt started.
+	// Before is the app's latest release when the last attempt started.
 	Before  ReleaseVersion `json:"-" cbor:"before,omitempty"`
 	Build   BuildID        `json:"build,omitempty"`
 	Release ReleaseVersion `json:"release,omitempty"`

@@ -76,3 +76,22 @@ func TestDeliveryOf25MBReachesTheLeaderThroughAFollower(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestDeliveryOfUnwatchedFilesKeepsARollback(t *testing.T) {
+	t.Parallel()
+	f := followSource(newHost(t))
+	good := f.push(forgetest.Files{"paas.toml": "[build]\nwatch = ['app']\n", "app": "good"})
+	f.awaitCommit(good, cluster.CommitDeployed)
+	f.awaitCommit(f.push(forgetest.Files{"app": "bad"}), cluster.CommitDeployed)
+	res, err := f.client.Rollback(t.Context(), "shop", api.Rollback{})
+	if err == nil {
+		err = f.client.WatchDeployment(t.Context(), "shop", res.Deployment, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{"one", "two"} {
+		f.awaitCommit(f.push(forgetest.Files{"other": text}), cluster.CommitSkipped)
+	}
+	f.awaitCommit(f.push(forgetest.Files{"app": "fixed"}), cluster.CommitDeployed)
+}

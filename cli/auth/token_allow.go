@@ -26,9 +26,9 @@ func allowVerb() *command.Verb {
 			"  Forgejo  issuer https://HOST/api/actions; claims repository_id, ref\n" +
 			"\n" +
 			"The repository's numeric ID is required; on GitHub, gh api repos/OWNER/NAME --jq .id prints it. A value\n" +
-			"that ends with * is a prefix. Jobs that can run the code of a fork are refused unless the rule has\n" +
-			"the claim event_name=pull_request_target or pipeline_source=merge_request_event. GitHub Enterprise\n" +
-			"Server's issuer is https://HOST/_services/token.",
+			"that ends with * is a prefix. Jobs that strangers can start are refused unless the rule names their\n" +
+			"event: event_name=pull_request_target, workflow_run or issue_comment, or\n" +
+			"pipeline_source=merge_request_event. GitHub Enterprise Server's issuer is https://HOST/_services/token.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "issuer", Usage: "`URL`: OIDC issuer of the CI system"},
 			&cli.StringSliceFlag{Name: "claim", Usage: "`NAME=VALUE`: claim that the ID token must have; repeatable"},

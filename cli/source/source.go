@@ -17,7 +17,8 @@ const aboutSet = "Deploys the branch now, and then each new commit. paas first c
 	"webhook's URL and secret. It polls every minute, or every 10 minutes while webhook deliveries arrive.\n" +
 	"For the URL that the app already follows, the settings that you omit are kept.\n\n" +
 	"The token needs to read the repository. For commit statuses and the webhook it needs write:repository\n" +
-	"on Gitea and Forgejo, the api scope on GitLab, and write access to commit statuses and webhooks on GitHub.\n" +
+	"on Gitea and Forgejo, the api scope and the Maintainer role on GitLab, and write access to commit\n" +
+	"statuses and webhooks on GitHub.\n" +
 	"Submodules on the same server get the token, and others do not. A token of the GitHub App reads only\n" +
 	"the repository itself. Git LFS files stay pointers. Only owners can use a Git server on a paas server.\n\n" +
 	"For an ssh:// URL, the first attempt fails and prints a deploy key: add it to the repository and run the\n" +
@@ -47,7 +48,8 @@ func Verb() *command.Verb {
 			{Name: "resume", Summary: "deploy new commits again", Needs: command.NeedsApp, Changes: true,
 				Run: update(api.SourceUpdate{}, "resumed"), Examples: []string{"paas source resume -a blog"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the Git source", Needs: command.NeedsApp, Changes: true,
-				Run: remove, About: "Deletes the stored credentials and the webhook that paas created. The app keeps running.",
+				Run: remove, About: "Deletes the stored credentials and the webhook that paas created. The app keeps running. Review\n" +
+					"apps of pull requests stay until they expire, and those of the source's branches are destroyed.",
 				Examples: []string{"paas source remove -a blog"}},
 			githubVerb(),
 		}}

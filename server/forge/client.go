@@ -54,8 +54,8 @@ func apiURL(kind cluster.Forge, repository *url.URL) string {
 	return origin + "/api/v3/repos" + name
 }
 
-// checkRedirect follows the redirects of a renamed repository, but keeps the token on its host. A write that a redirect
-// has turned into a GET would seem to succeed, so it is repeated as it was.
+// checkRedirect follows the redirects of a repository that was renamed on GitHub or Gitea, but keeps the token on its
+// host. A write that a redirect has turned into a GET would seem to succeed, so it is repeated as it was.
 func checkRedirect(r *http.Request, via []*http.Request) error {
 	switch first := via[0]; {
 	case r.URL.Scheme != first.URL.Scheme || r.URL.Host != first.URL.Host:
@@ -154,7 +154,8 @@ func (c *Client) responseError(resp *http.Response) *Error {
 		message = strings.ReplaceAll(message, c.token.Reveal(), c.token.String())
 	}
 	return &Error{Status: resp.StatusCode, Message: message, RateLimited: resp.StatusCode == http.StatusTooManyRequests ||
-		resp.Header.Get("Retry-After") != "" || resp.Header.Get("X-RateLimit-Remaining") == "0"}
+		resp.Header.Get("Retry-After") != "" || resp.Header.Get("X-RateLimit-Remaining") == "0" ||
+		strings.Contains(message, "rate limit")} // GitHub's secondary limits may set no header
 }
 
 // list returns the items of all pages, or an error. path ends in "?" or "&". items extracts them from a page.

@@ -122,11 +122,12 @@ func TestStatusesArePostedAndRead(t *testing.T) {
 
 func TestGitHubCheckRunsOfOneNameMustAllPass(t *testing.T) {
 	f := newFixture(t, cluster.ForgeGitHub)
-	for _, run := range [][2]string{{"a", "success"}, {"a", "skipped"}, {"b", ""}, {"b", "success"}, {"c", "timed_out"}, {"c", ""}} {
+	for _, run := range [][2]string{{"a", "success"}, {"a", "neutral"}, {"d", "skipped"}, {"b", ""}, {"b", "success"}, {"c", "timed_out"}, {"c", ""}} {
 		f.project.AddCheckRun("abc", run[0], run[1])
 	}
-	got, err := f.Checks(t.Context(), "abc", []string{"a", "b", "c"})
-	if err != nil || !maps.Equal(got, map[string]forge.State{"a": forge.Success, "b": forge.Pending, "c": forge.Failure}) {
+	got, err := f.Checks(t.Context(), "abc", []string{"a", "b", "c", "d"})
+	want := map[string]forge.State{"a": forge.Success, "b": forge.Pending, "c": forge.Failure, "d": forge.Failure}
+	if err != nil || !maps.Equal(got, want) {
 		t.Fatalf("got %v, %v", got, err)
 	}
 }

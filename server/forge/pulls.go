@@ -73,6 +73,11 @@ type mergeRequest struct {
 
 func (c *Client) mergeRequests(ctx context.Context) (all []PullRequest, err error) {
 	found, err := list(ctx, c, "/merge_requests?state=opened&", array[mergeRequest])
+	if err == nil { // a request is locked during a merge, which can fail
+		var locked []mergeRequest
+		locked, err = list(ctx, c, "/merge_requests?state=locked&", array[mergeRequest])
+		found = append(found, locked...)
+	}
 	for _, m := range found {
 		all = append(all, PullRequest{Number: m.IID, Title: m.Title, Author: m.Author.Username, URL: m.URL, Branch: m.Source,
 			Commit: m.SHA, BaseBranch: m.Target, Ref: fmt.Sprintf("refs/merge-requests/%d/head", m.IID)})

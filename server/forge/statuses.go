@@ -54,8 +54,10 @@ type check struct {
 
 func (c check) state() State {
 	switch cmp.Or(c.Conclusion, c.State, c.Status) {
-	case "success", "neutral", "skipped": // as for the required checks of a protected branch
+	case "success", "neutral":
 		return Success
+	case "skipped": // as when an earlier job has failed
+		return Failure
 	case "failure", "failed", "error", "warning", "cancelled", "canceled", "timed_out", "action_required", "stale":
 		return Failure
 	}

@@ -121,10 +121,12 @@ func (t *Token) CheckValidity(audience string, now time.Time) error {
 }
 
 // untrustedEvents are the claims of jobs that strangers can start, but that look like jobs of the repository's own
-// branch. GitHub gives pull_request_target the ref of the base branch. GitLab before 18.2.2 gives a fork's merge
+// branch. GitHub gives these events the ref of the base or default branch. GitLab before 18.2.2 gives a fork's merge
 // request the ID of the target project, with the fork's branch as its ref.
 var untrustedEvents = [][2]string{
 	{"event_name", "pull_request_target"},
+	{"event_name", "workflow_run"},
+	{"event_name", "issue_comment"},
 	{"pipeline_source", "merge_request_event"},
 	{"pipeline_source", "external_pull_request_event"},
 }

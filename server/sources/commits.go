@@ -18,6 +18,9 @@ import (
 // maxAttempts limits the deploys of a commit that end without a result, in case the commit itself is the cause.
 const maxAttempts = 5
 
+// retryDelay is the wait after the first attempt that failed temporarily. It doubles with each further one.
+const retryDelay = 30 * time.Second
+
 // handle takes a commit that has no result yet as far as it can go now.
 func (f *follower) handle(ctx context.Context, remote *Remote, ref, commit string) error {
 	app := f.app()
@@ -39,12 +42,21 @@ func (f *follower) handle(ctx context.Context, remote *Remote, ref, commit strin
 	if c.Attempts >= maxAttempts {
 		return f.record(ctx, c, cluster.CommitFailed, fmt.Sprintf("its deploy was interrupted %d times", c.Attempts))
 	}
-	changed, err := remote.changes(ctx, serving, ref, commit)
+	if c.State == cluster.CommitDeploying && c.Reason != "" && time.Since(c.At) < retryDelay<<max(c.Attempts-1, 0) {
+		return nil // the next poll tries again; the attempt's own status triggers a webhook at once
+	}
+	base := serving
+	changed, err := remote.changes(ctx, base, ref, commit)
+	if last := app.Source.Last; err == nil && changed && last != nil && last.Commit != serving && last.Commit != commit &&
+		(last.State == cluster.CommitDeployed || last.State == cluster.CommitSkipped) {
+		base = last.Commit // a commit to another app's files must not undo a rollback
+		changed, err = remote.changes(ctx, base, ref, commit)
+	}
 	if err != nil {
 		return f.fail(ctx, attempted(c, app), err)
 	}
 	if !changed {
-		return f.record(ctx, c, cluster.CommitSkipped, fmt.Sprintf("no watched file differs from %s (%.7s)", app.Current, serving))
+		return f.record(ctx, c, cluster.CommitSkipped, fmt.Sprintf("no watched file differs from commit %.7s", base))
 	}
 	state, reason, err := remote.awaited(ctx, commit, app.Source.After)
 	if err != nil {
@@ -79,7 +91,7 @@ func (r *Remote) awaited(ctx context.Context, commit string, names []string) (_ 
 	for _, name := range names {
 		switch states[name] {
 		case forge.Failure:
-			return cluster.CommitBlocked, "CI check " + name + " failed", nil
+			return cluster.CommitBlocked, "CI check " + name + " failed or was skipped", nil
 		case forge.Pending:
 			open = append(open, name)
 		case "":

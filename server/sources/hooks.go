@@ -2,10 +2,13 @@ package sources
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"paas/api"
@@ -23,7 +26,8 @@ func (m *Manager) ReceiveHook(_ context.Context, id string, header http.Header, 
 	if err != nil {
 		return err
 	}
-	err = forge.Verify(header, body, secret)
+	start := &prefixWriter{}
+	err = forge.Verify(header, io.TeeReader(body, start), secret)
 	now := time.Now().UTC()
 	if errors.Is(err, forge.ErrSignature) || errors.Is(err, forge.ErrUnsigned) {
 		for _, id := range ids {
@@ -38,12 +42,43 @@ func (m *Manager) ReceiveHook(_ context.Context, id string, header http.Header, 
 	if err != nil {
 		return cluster.Invalid("body", "the request could not be read").Wrap(err)
 	}
+	if id == githubHook {
+		ids = ofRepository(m.Store.State(), ids, start.data)
+	}
 	for _, id := range ids {
 		t := m.trackerOf(id)
 		t.update(func(a *api.SourceActivity) { a.HookAt, t.hooked = now, true })
 		wait.Notify(t.wake)
 	}
 	return nil
+}
+
+// prefixWriter keeps the first maxParsedBytes that are written to it.
+type prefixWriter struct{ data []byte }
+
+const maxParsedBytes = 256 << 10
+
+func (w *prefixWriter) Write(p []byte) (int, error) {
+	w.data = append(w.data, p[:min(len(p), maxParsedBytes-len(w.data))]...)
+	return len(p), nil
+}
+
+// ofRepository returns those sources of the GitHub App that a delivery is about, or all if its body is cut off or names
+// no repository. Waking all for each event would use up the App's rate limit. A renamed repository is still polled.
+func ofRepository(st *cluster.State, ids []string, body []byte) []string {
+	var event struct {
+		Repository struct {
+			Name string `json:"full_name"`
+		}
+	}
+	if json.Unmarshal(body, &event) != nil || event.Repository.Name == "" {
+		return ids
+	}
+	apps := appsBySource(st)
+	return slices.DeleteFunc(ids, func(id string) bool {
+		return apps[id] == nil ||
+			!strings.HasSuffix(strings.TrimSuffix(strings.ToLower(apps[id].Source.URL), ".git"), "/"+strings.ToLower(event.Repository.Name))
+	})
 }
 
 // hookTargets returns the IDs of the sources that a webhook wakes, and its secret.

@@ -3,11 +3,14 @@ package sources
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/git"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -93,16 +96,40 @@ func (m *Manager) DeployGit(
 	report := control.NewReport(send)
 	report.Step("Fetching %s", s.URL)
 	ref, commit, err := remote.resolve(ctx, in.Ref, app.DeployBranch)
-	if err == nil {
+	if err != nil {
+		return nil, err
+	}
+	j := deploy.Job{App: name, Commit: commit, Canary: in.Canary, Fresh: in.Fresh, NoTest: in.NoTest,
+		Description: control.PlainLine(in.Description), Kept: app.Source != nil && app.Source.ID == s.ID}
+	unpack := remote.Unpack
+	if j.Kept && in.Token == "" && hasSubmodules(ctx, remote, ref, commit) && !onBranch(ctx, remote, commit) {
+		// A hash can name a fork's commit, whose submodules could read any repository with the stored credentials.
+		unpack, j.Kept = remote.UnpackUntrusted, false
+		err = remote.Fetch(ctx, ref, commit)
+	} else {
 		err = remote.fetchAll(ctx, ref, commit)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return m.config.Deployer.Deploy(ctx, report, deploy.Job{App: name, Commit: commit, Canary: in.Canary, Fresh: in.Fresh,
-		Description: control.PlainLine(in.Description), Kept: app.Source != nil && app.Source.ID == s.ID,
-		NoTest: in.NoTest,
-		Unpack: func(ctx context.Context, dir string) error { return remote.Unpack(ctx, commit, dir) }})
+	j.Unpack = func(ctx context.Context, dir string) error { return unpack(ctx, commit, dir) }
+	return m.config.Deployer.Deploy(ctx, report, j)
+}
+
+// hasSubmodules reports whether a commit has submodules, and true when in doubt.
+func hasSubmodules(ctx context.Context, r *Remote, ref, commit string) bool {
+	var modules []git.Module
+	err := r.cache.with(ctx, r.endpoint, ref, commit, func(c *clone) (err error) {
+		modules, err = c.repos.Modules(ctx, c.path, commit, nil)
+		return err
+	})
+	return err != nil || len(modules) > 0
+}
+
+// onBranch reports whether a branch or tag points to a commit.
+func onBranch(ctx context.Context, r *Remote, commit string) bool {
+	refs, _ := r.Refs(ctx) // without them the commit is not trusted
+	return slices.Contains(slices.Collect(maps.Values(refs)), commit)
 }
 
 func checkDeploy(app *cluster.App, in api.DeployGit) error {

@@ -1,6 +1,7 @@
 package sources
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -183,8 +184,11 @@ func (m *Manager) verify(
 	if e.token != nil && e.url.Scheme == "http" {
 		out.Warnings = append(out.Warnings, "the token is sent unencrypted; use an https:// URL if the server has one")
 	}
-	// A known forge stays until the token changes, so that an outage of its API cannot turn it into a plain server.
-	if known := s.Forge != cluster.ForgeNone && in.Token == "" && in.Forge == ""; !known {
+	// A known forge stays until --forge names another, so that an outage of its API cannot turn it into a plain server.
+	if known := s.Forge != cluster.ForgeNone; !known || in.Token != "" || in.Forge != "" {
+		if known {
+			in.Forge = cmp.Or(in.Forge, s.Forge)
+		}
 		var warning string
 		if s.Forge, warning, err = detectForge(ctx, e, in.Forge); err != nil {
 			return a, err

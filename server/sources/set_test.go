@@ -3,6 +3,7 @@ package sources
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/forge/forgetest"
+	"paas/store/command"
 )
 
 func newManager(t *testing.T) (*Manager, context.Context) {
@@ -105,5 +107,35 @@ func TestTokenWithoutTheRightToCreateHooksGetsTheSecret(t *testing.T) {
 	setup, err = m.SetSource(owner, "shop", s)
 	if err != nil || len(setup.Source.Token.Box) != 0 || setup.HookSecret != "" || !strings.HasSuffix(setup.HookURL, "/v1/hooks/github") {
 		t.Fatalf("with the App: got %+v, %v", setup, err)
+	}
+}
+
+func TestNewTokenDoesNotTurnAForgeIntoAPlainServer(t *testing.T) {
+	t.Parallel()
+	m, owner := newManager(t)
+	p := forgetest.New(t, cluster.ForgeGitLab).Project("team/shop")
+	p.Commit("main", forgetest.Files{"a": "1"})
+	first, err := m.SetSource(owner, "shop", settings(p.URL, forgetest.Token))
+	check(t, err)
+	app, _ := m.Store.State().App("shop")
+	source := *app.Source
+	source.Forge = cluster.ForgeGitHub // its API responds with 404 here
+	controltest.Propose(t, m.Plane, command.SetSource{By: control.Platform(), App: "shop", Source: source})
+	_, err = m.SetSource(owner, "shop", settings(first.Source.URL, forgetest.Token))
+	wantCode(t, err, codeUnreachable, "404")
+}
+
+func TestDeliveryOfTheGitHubAppWakesOnlyItsRepository(t *testing.T) {
+	st := (&cluster.Snapshot{Apps: []cluster.App{
+		{Name: "blog", Source: &cluster.Source{ID: "1", URL: "https://git.example.com/team/blog"}},
+		{Name: "shop", Source: &cluster.Source{ID: "2", URL: "https://git.example.com/Team/shop.git"}},
+	}}).State()
+	for body, want := range map[string][]string{
+		`{"repository": {"full_name": "team/Shop"}}`: {"2"}, `{"repository": {"full_name": "am/shop"}}`: {},
+		`{"repository": {"full_na`: {"1", "2"}, `{"zen": "a ping"}`: {"1", "2"},
+	} {
+		if got := ofRepository(st, []string{"1", "2"}, []byte(body)); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", body, got, want)
+		}
 	}
 }

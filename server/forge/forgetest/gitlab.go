@@ -27,6 +27,9 @@ func (s *Server) addGitLabRoutes() {
 }
 
 func gitlabMergeRequests(p *Project, w http.ResponseWriter, r *http.Request) (int, any) {
+	if r.URL.Query().Get("state") == "locked" {
+		return http.StatusOK, []object{}
+	}
 	if !slices.Contains([]string{"", "opened", "all"}, r.URL.Query().Get("state")) {
 		return http.StatusBadRequest, object{"error": "state does not have a valid value"}
 	}
