@@ -204,9 +204,6 @@ func TestForgedRequestsReachNoRoute(t *testing.T) {
 			"foreign origin": {func(q *http.Request) { q.Header.Set("Origin", "https://evil.example.com") }, 403},
 			"foreign page":   {func(q *http.Request) { q.Header.Set("Sec-Fetch-Site", "cross-site") }, 403},
 		} {
-			if name == "foreign host" && strings.HasPrefix(path, HookPath) {
-				continue // forges use the cluster's domain, and sign their deliveries
-			}
 			if name == "foreign host" && (r.Path == "/v1/token-exchange" || strings.HasPrefix(r.Path, "/v1/hooks/")) {
 				continue // signed requests that arrive at the cluster's domain
 			}
@@ -223,7 +220,9 @@ func TestRoutesTakeNoPrivileges(t *testing.T) {
 	s := newServer(t)
 	asked := 0
 	for _, r := range s.routes {
-		if r.Method == http.MethodGet || r.Method == http.MethodDelete || strings.HasPrefix(r.Path, "/git/") || r.Once || strings.HasPrefix(r.Path, HookPath) || r.Name == "check-source" || strings.HasSuffix(r.Path, "/cancel") || strings.HasSuffix(r.Path, "/promote") || strings.HasSuffix(r.Path, "/test") {
+		if r.Method == http.MethodGet || r.Method == http.MethodDelete || strings.HasPrefix(r.Path, "/git/") || r.Once || strings.HasPrefix(r.Path, HookPath) ||
+			slices.Contains([]string{"check-source", "run-job", "promote-deployment"}, r.Name) ||
+			strings.HasSuffix(r.Path, "/cancel") || strings.HasSuffix(r.Path, "/test") {
 			continue
 		}
 		path := strings.NewReplacer("{app}", "blog", "{id}", "x-1", "{key}", "KEY", "{host}", "a.example.com", "{version}", "1").Replace(r.Path)

@@ -30,11 +30,15 @@ type TestImage struct {
 	Env map[string]cluster.Redacted
 }
 
-// testImage returns the image for the tests: a generated one, the stage "test" of the app's Dockerfile, or else the
-// released image. Its build gets the test variables, and of the app's config only the access to package registries.
+// testImage returns the image for the tests: a generated one, the stage "test" of the app's Dockerfile, or else its
+// final stage. Its build gets the test variables, and of the app's config only the access to package registries. The
+// released image serves if no config has gone into it. The result is nil if the tests cannot run.
 func (j *job) testImage(ctx context.Context, released cluster.Image) (*TestImage, error) {
 	settings := j.settings.Test()
-	if j.found.Method == detect.MethodStatic {
+	if j.found.Method == detect.MethodStatic && j.settings.Manifest.Test == nil {
+		j.warn("app.json: scripts.test is not run, because the image of a static site has no programs")
+		return nil, nil
+	} else if j.found.Method == detect.MethodStatic {
 		return nil, detect.Failed("test", "a static site without a build cannot have tests").
 			Because("its image has no shell or other program").WithHint("remove [test], or add a package.json or a Dockerfile")
 	}
@@ -44,7 +48,7 @@ func (j *job) testImage(ctx context.Context, released cluster.Image) (*TestImage
 	}
 	test := &TestImage{Image: released, Env: env}
 	facts := j.facts
-	if j.recipe != nil || j.use.Stages[testStage] {
+	if j.recipe != nil || j.use.Stages[testStage] || len(j.config().args(nil, j.use.Args)) > 0 { // ENV may have copied an ARG
 		j.step("Preparing the test image")
 		if test.Image, facts, err = j.forTests(env).buildTestImage(ctx); err != nil {
 			return nil, err
@@ -76,10 +80,12 @@ func (j *job) testEnv(settings *detect.TestSettings) (map[string]cluster.Redacte
 	return env, nil
 }
 
-// forTests returns a copy of j that builds the test stage with the fixed values of env.
+// forTests returns a copy of j that builds the test image with the fixed values of env.
 func (j *job) forTests(env map[string]cluster.Redacted) *job {
 	t, manifest := *j, *j.settings.Manifest
-	manifest.Build.Target, t.settings.Manifest, t.phases = testStage, &manifest, map[string]time.Duration{}
+	if t.settings.Manifest, t.phases = &manifest, map[string]time.Duration{}; j.use.Stages[testStage] {
+		manifest.Build.Target = testStage
+	}
 	t.req.Config = cluster.CloneConfig(j.config().registries())
 	for key, value := range env {
 		if detect.Public(key) || j.settings.Test().Env[key] != "" { // random values would defeat the cache

@@ -150,6 +150,11 @@ func (r ReviewSettings) Validate() error {
 	return nil
 }
 
+// RevokedBy reports whether next takes a variable or the data away from review apps.
+func (r ReviewSettings) RevokedBy(next ReviewSettings) bool {
+	return r.CopyData && !next.CopyData || slices.ContainsFunc(r.Inherit, func(key string) bool { return !slices.Contains(next.Inherit, key) })
+}
+
 // Reviews holds the review settings of an app and its open reviews.
 type Reviews struct {
 	ReviewSettings

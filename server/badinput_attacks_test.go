@@ -253,7 +253,8 @@ func tamed(a *attack) string {
 		return "so are descriptions"
 	case key == "deploy header Paas-Canary" && text == "", key == "deploy body.canary" && (text == "" || a.value == `json ""`):
 		return "then paas.toml says whether there is a canary"
-	case (key == "deploy header Paas-App-Folder" || key == "deploy header Paas-Fresh") && (strings.TrimSpace(text) == "" || text == "true"):
+	case (key == "deploy header Paas-App-Folder" || key == "deploy header Paas-Fresh" || key == "deploy header Paas-No-Test") &&
+		(strings.TrimSpace(text) == "" || text == "true"):
 		return "it is true or absent"
 	case key == "deploy header Paas-Commit" && text == "":
 		return "not every tree has a commit"

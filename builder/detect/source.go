@@ -79,7 +79,7 @@ func Read(fsys fs.FS) (Settings, error) {
 		}
 		s.addCronJobs()
 	}
-	return s, nil
+	return s, s.checkTest()
 }
 
 // ReadManifest returns the raw paas.toml of a tree, in any spelling of its name. ok is false if there is none.

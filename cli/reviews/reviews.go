@@ -29,12 +29,14 @@ func Verb() *command.Verb {
 					"minutes without a request, and is destroyed with its data when the pull request closes, or 7 days after\n" +
 					"its last deployment. It has none of the app's variables unless --inherit names them. A link to another\n" +
 					"app leads to that app's review app for the same pull request, or to the app itself if --inherit names\n" +
-					"its variable. Settings that you omit stay as they are.",
+					"its variable. Settings that you omit stay as they are. Removing a variable from --inherit, or\n" +
+					"--no-copy-data, destroys the review apps that had access and creates them again.",
 				Flags: []cli.Flag{
 					&cli.StringSliceFlag{Name: "inherit", Usage: "`KEY`: a variable that trusted review apps get; repeat it, or pass none"},
 					&cli.IntFlag{Name: "max", Value: cluster.DefaultMaxReviews, Usage: "`N`: maximum number of review apps"},
 					&cli.BoolFlag{Name: "copy-data", Usage: "start the databases of trusted review apps from the app's latest backups"},
-					&cli.BoolFlag{Name: "no-copy-data", Usage: "start the databases empty, which is the default"}},
+					&cli.BoolFlag{Name: "no-copy-data", Usage: "start the databases empty, which is the default"},
+					command.YesFlag()},
 				Examples: []string{"paas reviews on", "paas reviews on --inherit STRIPE_TEST_KEY --max 10"}},
 			{Name: "off", Summary: "turn off review apps, and destroy them with their data", Needs: command.NeedsApp, Changes: true,
 				Flags: []cli.Flag{command.YesFlag()}, Run: turnOff, Examples: []string{"paas reviews off --yes"}},
@@ -150,6 +152,9 @@ func turnOn(ctx context.Context, in *command.Invocation) error {
 			wanted.CopyData = s.CopyData && !in.Bool("no-copy-data")
 		}
 	}
+	if err := confirmRevocation(ctx, in, before, wanted); err != nil {
+		return err
+	}
 	all, err := in.Client.SetReviews(ctx, in.App, wanted)
 	if err != nil {
 		return err
@@ -158,6 +163,15 @@ func turnOn(ctx context.Context, in *command.Invocation) error {
 		o.Done("review apps are on for %s", in.App)
 		show(o, in.App, all)
 	})
+}
+
+// confirmRevocation asks before a change of the settings that replaces existing review apps.
+func confirmRevocation(ctx context.Context, in *command.Invocation, before *api.ReviewList, wanted cluster.ReviewSettings) error {
+	exists := slices.ContainsFunc(before.Reviews, func(r api.ReviewInfo) bool { return r.App != "" })
+	if !exists || before.Settings == nil || !before.Settings.RevokedBy(wanted) {
+		return nil
+	}
+	return in.Confirm(ctx, "Review apps lose access to a variable or to the data. Destroy them with their data, and create them again?")
 }
 
 func turnOff(ctx context.Context, in *command.Invocation) error {

@@ -13,11 +13,11 @@ import (
 
 // pipelineApp serves its commit's page and its variables. Its tests are the script "check".
 var pipelineApp = map[string]string{
-	"Dockerfile": "FROM busybox AS test\nCOPY check /\n\nFROM busybox\nARG MODE\nCOPY start page /\nCMD [\"sh\", \"/start\"]\n",
+	"Dockerfile": "FROM busybox\nARG MODE\nENV MODE=$MODE\nCOPY check start page /\nCMD [\"sh\", \"/start\"]\n",
 	"start": "mkdir /tmp/www && echo \"$(cat /page) stage=$STAGE key=$KEY mail=$MAIL token=$TOKEN\" >/tmp/www/index.html\n" +
 		"exec httpd -f -p $PORT -h /tmp/www\n",
 	"page":     "first",
-	"check":    "echo \"checked with CI=$CI stage=$STAGE zone=$ZONE\"\n",
+	"check":    "echo \"checked with CI=$CI stage=$STAGE mode=$MODE zone=$ZONE\"\n",
 	"app.json": `{"env": {"TOKEN": {"generator": "secret"}}}`,
 	"paas.toml": "[test]\ncommand = 'sh /check'\nenv = { ZONE = 'test' }\n[review]\nseed = 'echo seeded'\nenv = { MAIL = 'off' }\n" +
 		"[deploy]\nrelease = 'echo migrating $STAGE'\n",
@@ -51,16 +51,17 @@ func TestTestStepPromotionAndBranchReview(t *testing.T) {
 	h.commit(dir, "First")
 	h.must(dir, "apps", "create", "staging")
 	h.must(dir, "config", "set", "STAGE=staging", "KEY=shared", "MODE=debug")
-	contains(t, "push", h.push(dir), "checked with CI=true stage= zone=test", "Tests passed", "migrating staging")
+	contains(t, "push", h.push(dir), "checked with CI=true stage= mode= zone=test", "Tests passed", "migrating staging")
 
-	h.write(dir, "check", "echo 3 examples failed; exit 3")
+	h.write(dir, "Dockerfile", "FROM busybox AS test\nCOPY failing /check\n"+pipelineApp["Dockerfile"])
+	h.write(dir, "failing", "echo 3 examples failed; exit 3")
 	h.write(dir, "page", "second")
 	if out, errs, code := h.paas(dir, "deploy"); code != 9 || !strings.Contains(out+errs, "3 examples failed") {
 		t.Errorf("deploy with failing tests: exit %d\n%s%s", code, out, errs)
 	}
 	contains(t, "build log", h.must(dir, "builds", "logs"), "3 examples failed", "exited with code 3")
 	h.serves("https://staging.localhost/", "first stage=staging")
-	h.git(dir, "checkout", "check")
+	h.git(dir, "checkout", "Dockerfile")
 
 	h.must(dir, "apps", "create", "production", "--no-remote")
 	h.must(dir, "config", "set", "STAGE=production", "-a", "production")

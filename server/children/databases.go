@@ -73,11 +73,13 @@ func testDatabases(st *cluster.State, app *cluster.App, names []string) ([]datab
 
 // ensureDatabase returns the name of a child's running database. With copyData, a new one is restored from the backups
 // of the original, if there are any.
-func (m *Manager) ensureDatabase(ctx context.Context, child *cluster.App, d database, copyData bool) (cluster.AppName, error) {
+func (m *Manager) ensureDatabase(
+	ctx context.Context, child *cluster.App, d database, copyData bool,
+) (name cluster.AppName, restored bool, err error) {
 	st := m.Store.State()
 	if l, linked := linkAt(child, d.link.Host); linked {
 		if to, err := st.App(l.To); err == nil && !to.Destroying && to.Service != nil && to.Service.Kind == d.service.Kind {
-			return l.To, nil
+			return l.To, false, nil
 		}
 	}
 	in := api.CreateService{Parent: child.Name, Kind: d.service.Kind, Version: d.service.Version, Plan: childPlan,
@@ -88,10 +90,8 @@ func (m *Manager) ensureDatabase(ctx context.Context, child *cluster.App, d data
 	var release func()
 	in.Name, release = m.reserveName(child.Name, strings.TrimSuffix(string(d.link.Host), ".internal"))
 	defer release()
-	if _, err := m.databases.CreateService(ctx, in, nil); err != nil {
-		return "", err
-	}
-	return in.Name, nil
+	_, err = m.databases.CreateService(ctx, in, nil)
+	return in.Name, in.From != "", err
 }
 
 func linkAt(app *cluster.App, host cluster.Hostname) (cluster.Link, bool) {

@@ -78,18 +78,19 @@ func (m *Manager) TestApp(ctx context.Context, parent *cluster.App, build cluste
 type setup struct {
 	command.ChildSetup
 	config map[string]cluster.Redacted
-	// copyData restores new databases from backups.
-	copyData bool
+	// copyData restores new databases from backups, and restored is set if one had a backup.
+	copyData, restored bool
 }
 
 // addDatabases starts the missing databases of a child at the same time, and adds them all to s.
 func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, wanted []database) error {
 	links, urls := make([]cluster.Link, len(wanted)), make([]map[string]cluster.Redacted, len(wanted))
+	restored := make([]bool, len(wanted))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, d := range wanted {
 		g.Go(func() (err error) {
 			links[i] = d.link
-			if links[i].To, err = m.ensureDatabase(ctx, app, d, s.copyData); err == nil {
+			if links[i].To, restored[i], err = m.ensureDatabase(ctx, app, d, s.copyData); err == nil {
 				urls[i], err = m.databases.LinkVariables(ctx, links[i])
 			}
 			return err
@@ -101,7 +102,7 @@ func (m *Manager) addDatabases(ctx context.Context, s *setup, app *cluster.App, 
 	for _, variables := range urls {
 		maps.Copy(s.config, variables)
 	}
-	s.Links = append(s.Links, links...)
+	s.Links, s.restored = append(s.Links, links...), slices.Contains(restored, true)
 	return nil
 }
 
@@ -111,7 +112,7 @@ func (m *Manager) configure(ctx context.Context, app *cluster.App, s setup) (*cl
 	if err != nil {
 		return nil, err
 	}
-	change := command.ConfigureChild{By: m.By(ctx), App: app.Name, Set: sealed, Setup: &s.ChildSetup, Seeded: s.copyData}
+	change := command.ConfigureChild{By: m.By(ctx), App: app.Name, Set: sealed, Setup: &s.ChildSetup, Seeded: s.restored}
 	if _, err := m.Store.Propose(ctx, change); err != nil {
 		return nil, err
 	}

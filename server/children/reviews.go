@@ -29,7 +29,7 @@ func (m *Manager) ReviewApp(ctx context.Context, parent cluster.AppName, review 
 	}
 	s, wanted := setup{config: map[string]cluster.Redacted{}}, linkedDatabases(st, from)
 	if app.Child.Trusted && from.Reviews != nil {
-		s.copyData = from.Reviews.CopyData && len(wanted) > 0
+		s.copyData = from.Reviews.CopyData
 		if err := m.inherit(ctx, &s, from, review.ID); err != nil {
 			return nil, err
 		}

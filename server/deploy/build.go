@@ -88,7 +88,7 @@ func (d *Deployer) buildLogged(
 	req.Step = func(text string) { say("----->", text); r.Step("%s", text) }
 	req.Warn = func(text string) { say(" !    ", text); r.Warn(text) }
 	var result *builder.Result
-	if test := testStep(j, app, dir, req.Warn); test != nil {
+	if test := testStep(d.Store.State(), j, app, dir, req.Warn); test != nil {
 		result, err = d.buildAndTest(ctx, req, app, id, test)
 	} else {
 		result, err = d.images.Build(ctx, req)

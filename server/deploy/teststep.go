@@ -14,6 +14,7 @@ import (
 	"paas/builder"
 	"paas/builder/detect"
 	"paas/builder/plain"
+	"paas/builder/schema"
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
@@ -27,16 +28,33 @@ const CodeTestsFailed = "build.tests_failed"
 type TestAppFunc func(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error)
 
 // testStep returns the tests that a job has to run, or nil.
-func testStep(j Job, app *cluster.App, dir string, warn func(string)) *detect.TestSettings {
+func testStep(st *cluster.State, j Job, app *cluster.App, dir string, warn func(string)) *detect.TestSettings {
 	if dir == "" || app.Service != nil {
 		return nil
 	}
-	test := readSettings(j, app, dir).Test()
-	if test != nil && j.NoTest {
+	settings := readSettings(j, app, dir)
+	test := settings.Test()
+	switch {
+	case test == nil:
+	case j.NoTest:
 		warn("the tests are skipped")
+		return nil
+	case settings.Manifest.Test == nil && st.Settings().FeatureLevel < cluster.LevelDelivery: // older versions deploy it
+		warn("the tests of app.json are skipped until all servers are upgraded")
 		return nil
 	}
 	return test
+}
+
+// limitReviewTests gives the tests of an untrusted review app no more memory than the default or its parent's web process.
+func limitReviewTests(st *cluster.State, app *cluster.App, p *cluster.Process) {
+	limit := int64(schema.DefaultTestBytes)
+	if root := st.RootOf(app); root != nil {
+		if current, err := st.Release(root.Name, root.Current); err == nil {
+			limit = max(limit, current.Processes[cluster.ProcessWeb].MemoryBytes)
+		}
+	}
+	p.MemoryBytes = min(p.MemoryBytes, limit)
 }
 
 // buildAndTest builds the image and runs the tests. Their databases start during the build.
@@ -59,8 +77,11 @@ func (d *Deployer) buildAndTest(
 		built = time.Now()
 		return err
 	})
-	if err := g.Wait(); err != nil {
-		return nil, err
+	if err := g.Wait(); err != nil || made.Test == nil {
+		return made, err
+	}
+	if app.IsReview() && !app.Child.Trusted {
+		limitReviewTests(d.Store.State(), app, &made.Test.Process)
 	}
 	req.Step("Running tests: " + test.Command)
 	for _, l := range testApp.Links {

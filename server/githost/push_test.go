@@ -77,7 +77,9 @@ func TestPushOptionsAreFlagsOfDeploy(t *testing.T) {
 		refused string // what the refusal says; "" if there is none
 	}{
 		{nil, deployOptions{}, ""},
-		{[]string{"message=Fix the = sign", "canary=10%"}, deployOptions{"Fix the = sign", "10%"}, ""},
+		{[]string{"message=Fix the = sign", "canary=10%"}, deployOptions{message: "Fix the = sign", canary: "10%"}, ""},
+		{[]string{"no-test"}, deployOptions{noTest: true}, ""},
+		{[]string{"no-test=false"}, deployOptions{}, "takes no value"},
 		{[]string{"canary=much"}, deployOptions{}, "much"},
 		{[]string{"message=" + strings.Repeat("x", 201)}, deployOptions{}, "200 bytes"},
 		{[]string{"API_KEY=hunter2"}, deployOptions{}, "paas config set API_KEY=VALUE -a blog"},

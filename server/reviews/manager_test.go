@@ -1,6 +1,7 @@
 package reviews
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,7 @@ type bed struct {
 	pulls    map[int]forge.PullRequest
 	refs     map[string]string
 	down     bool
+	plain    bool                   // the server has no API
 	statuses map[string]forge.State // by commit
 	deployed []string               // "APP COMMIT", with "untrusted" if submodules got no credentials
 }
@@ -177,8 +179,13 @@ func (b *bed) Refs(context.Context) (refs map[string]string, err error) {
 }
 
 func (b *bed) PullRequests(context.Context) (all []forge.PullRequest, err error) {
-	err = b.use(func() { all = slices.Collect(maps.Values(b.pulls)) })
-	return all, err
+	var unsupported error
+	err = b.use(func() {
+		if all = slices.Collect(maps.Values(b.pulls)); b.plain {
+			all, unsupported = nil, errors.ErrUnsupported
+		}
+	})
+	return all, cmp.Or(err, unsupported)
 }
 
 func (b *bed) Fetch(context.Context, string, string) error { return b.use(func() {}) }
@@ -196,7 +203,11 @@ func (b *bed) Touches(_ context.Context, pr forge.PullRequest) (bool, error) {
 	return pr.Commit != hash("d0c"), nil
 }
 
+// PostStatus refuses the commit "404".
 func (b *bed) PostStatus(_ context.Context, commit string, s forge.Status) error {
+	if commit == hash("404") {
+		return &forge.Error{Status: 404}
+	}
 	return b.use(func() { b.statuses[commit] = s.State })
 }
 
@@ -277,6 +288,8 @@ func TestUnreachableForgeRemovesNothing(t *testing.T) {
 		b.change(func() { b.down = false })
 		b.pass(settled)
 		b.want("1 live shop-pr-1", "shop-pr-1 bbb")
+		b.change(func() { b.plain = true })
+		b.want("1 live shop-pr-1")
 	})
 }
 
@@ -356,4 +369,14 @@ func TestCertificatesLimitNewReviewApps(t *testing.T) {
 			t.Errorf("%s: %s and %s", domain, got[0].State, got[1].State)
 		}
 	}
+}
+
+func TestRefusedStatusDelaysNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed(t, cluster.ReviewSettings{})
+		b.push(1, "404", true)
+		b.push(2, "aaa", false)
+		b.pass(buildTime)
+		b.wantStatus("aaa", forge.Success)
+	})
 }

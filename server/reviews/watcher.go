@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -124,7 +125,8 @@ func (m *Manager) record(ctx context.Context, name cluster.AppName) error {
 		return err
 	}
 	pulls, err := repo.PullRequests(ctx)
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+	unlisted := errors.Is(err, errors.ErrUnsupported)
+	if err != nil && !unlisted {
 		return err
 	}
 	refs, err := repo.Refs(ctx)
@@ -134,6 +136,10 @@ func (m *Manager) record(ctx context.Context, name cluster.AppName) error {
 	change := command.RecordReviews{By: control.Platform(), App: name}
 	change.Heads, change.Closed = observe(app.Reviews.Open, refs, pulls)
 	st := m.Store.State()
+	change.Closed = slices.DeleteFunc(change.Closed, func(id cluster.ReviewID) bool {
+		_, branch := id.Branch()
+		return unlisted && !branch && st.ReviewApp(name, id) != nil // it may still be open, so its app is left to expire
+	})
 	if next, _, err := command.Apply(st, st.Index()+1, change); err != nil || next == st {
 		return err // a poll without news writes no log entry
 	}
@@ -203,6 +209,7 @@ func (w *watcher) postStatuses(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, forgeTime)
 	defer cancel()
+	var errs []error
 	for _, r := range reviews {
 		status, ok := statusOf(app.Name, r, w.DashboardURL())
 		next := postedStatus{r.Head.Commit, status}
@@ -213,12 +220,12 @@ func (w *watcher) postStatuses(
 		if err == nil {
 			err = repo.PostStatus(ctx, r.Head.Commit, status)
 		}
-		if err != nil {
-			return err
+		if err == nil || forge.Refused(err) { // GitLab refuses statuses for the commits of forks
+			posted[r.ID] = next
 		}
-		posted[r.ID] = next
+		errs = append(errs, err)
 	}
-	return nil
+	return errors.Join(errs...)
 }
 
 // postSuperseded posts the result of a commit that is no longer the newest of its review, so that it does not stay

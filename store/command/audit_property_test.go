@@ -58,7 +58,7 @@ func keepsScale(s *cluster.State, c Command) bool {
 	}
 	app, err := s.App(scale.App)
 	for t, n := range scale.Quantities {
-		if err != nil || app.Quantity(t) != n {
+		if err != nil || app.Scaled(t) != n {
 			return false
 		}
 	}

@@ -183,6 +183,10 @@ func TestApprovalIsForOneWholeCommit(t *testing.T) {
 	if r.must(pullRequest("1", 2, false)); allowed() {
 		t.Error("the approval applies to the next commit")
 	}
+	r.must(ChangeReview{By: by(9), App: "blog", ID: "1", Action: ReviewDestroy}, approve(testHash(2)))
+	if !r.app("blog").Reviews.Find("1").Outdated() {
+		t.Error("an approval after the app has expired deploys nothing")
+	}
 }
 
 func TestReviewSettingsAreChecked(t *testing.T) {
@@ -197,5 +201,11 @@ func TestReviewSettingsAreChecked(t *testing.T) {
 	r.must(on(cluster.ReviewSettings{Inherit: []string{"KEY"}}))
 	if r.app("blog").Reviews.Find("1").Retries != 1 {
 		t.Error("the review app is not deployed with the new variables")
+	}
+	if r.app("blog-pr-1").Destroying {
+		t.Error("a further variable has destroyed the review app")
+	}
+	if r.must(on(cluster.ReviewSettings{})); !r.app("blog-pr-1-db").Destroying || r.app("blog").Reviews.Find("1").Retries != 2 {
+		t.Error("the review app that had the variable is not replaced")
 	}
 }

@@ -12,7 +12,8 @@ import (
 )
 
 // SetReviews turns review apps on or changes their settings. Without settings it turns them off and destroys them. A
-// change of the inherited variables deploys the existing review apps again.
+// change of the inherited variables deploys the trusted review apps again. If they may no longer have a variable or the
+// data, they are destroyed first, because their releases and databases would keep it.
 type SetReviews struct {
 	By
 	App      cluster.AppName
@@ -38,9 +39,11 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, errUnchanged
 		}
 	}
+	revoked := reviews.RevokedBy(settings)
 	reviews.Open = slices.Clone(reviews.Open)
 	for i, r := range reviews.Open {
-		if !slices.Equal(reviews.Inherit, settings.Inherit) && d.State().ReviewApp(c.App, r.ID) != nil {
+		child := d.State().ReviewApp(c.App, r.ID)
+		if child != nil && child.Child.Trusted && (revoked || !slices.Equal(reviews.Inherit, settings.Inherit)) {
 			reviews.Open[i].Retries++
 		}
 	}
@@ -54,6 +57,7 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 		text += "; they get a copy of the data"
 	}
 	c.event(d, cluster.Event{Action: "reviews.on", App: c.App, Text: text})
+	c.destroyChildren(d, c.App, func(child *cluster.Child) bool { return revoked && child.Trusted })
 	return Outcome{}, nil
 }
 
@@ -211,7 +215,9 @@ func (c ChangeReview) apply(d *cluster.Draft) (Outcome, error) {
 		if err := c.checkApproval(r); err != nil {
 			return Outcome{}, err
 		}
-		r.Approved = c.Commit
+		if r.Approved = c.Commit; !r.Outdated() { // its earlier app was destroyed
+			r.Retries++
+		}
 		e.Action, e.Text = "review.approved", fmt.Sprintf("commit %s of %s approved", c.Commit, c.ID.Describe())
 	case ReviewDestroy:
 		r.Result = cluster.ReviewResult{Commit: r.Head.Commit, Retries: r.Retries, At: c.At}
