@@ -19,6 +19,7 @@ func fakeData() *apitest.Data {
 	volume := api.VolumeInfo{NodeName: "node-1", UsedBy: "web.1", Volume: cluster.Volume{ID: "vol-7", App: "blog",
 		Name: "data", Node: "0000000000000001", Process: "web", Path: "/data", CreatedAt: born, CreatedBy: "maria"}}
 	blog := blogApp()
+	blog.ReviewList = blogReviews()
 	d := &apitest.Data{Now: born, Apps: []apitest.App{blog}, NewApp: newApp, Events: blog.Events,
 		Status: api.ClusterStatus{ID: "feedfeedfeedfeed", Domain: "localhost", Version: "test", Leader: "node-1",
 			Index: 42, Servers: 1, HTTPPort: 8080, HTTPSPort: 8443, EdgeCA: "PEM of the edge\n"},
@@ -113,4 +114,13 @@ func blogApp() apitest.App {
 	a.Events = []cluster.Event{{Index: 7, At: born, Actor: "maria", Action: "app.created", App: "blog",
 		Text: "app blog created"}}
 	return a
+}
+
+func blogReviews() api.ReviewList {
+	return api.ReviewList{Settings: &cluster.ReviewSettings{Inherit: []string{"STRIPE_TEST_KEY"}}, Reviews: []api.ReviewInfo{
+		{State: api.ReviewLive, App: "blog-pr-12", URL: "https://blog-pr-12.example.com",
+			Review: cluster.Review{ID: "12", Head: cluster.ReviewHead{Commit: "4f2c9e1d8b7a", Title: "New prices"}}},
+		{State: api.ReviewUnapproved, Reason: "it is from a fork", Review: cluster.Review{ID: "13",
+			Head: cluster.ReviewHead{Commit: "9e1f4f2c9e1d8b7a6c5e4f3a2b1c0d9e8f7a6b5c", Title: "Red\x1b[31m"}}},
+	}}
 }
