@@ -73,6 +73,11 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(app)
 	}
+	if c := app.Child; app.IsReview() {
+		in.Out.Notef("%s is the review app of %s of %s; see: paas reviews -a %[3]s\n", app.Name, c.Review.Describe(), c.Parent)
+	} else if c != nil {
+		in.Out.Notef("%s is temporary, and belongs to %s.\n", app.Name, c.Parent)
+	}
 	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return err

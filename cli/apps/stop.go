@@ -67,12 +67,15 @@ func switchProcesses(ctx context.Context, in *command.Invocation, start bool) er
 		if len(in.Args) > 0 {
 			what = strings.Join(in.Args, ", ") + " of " + what
 		}
-		if change.Start {
+		if change.Start && len(types) == 1 && list.Processes[types[0]].Job != nil {
+			o.Done("%s runs on its schedule again", what)
+			return
+		} else if change.Start {
 			o.Done("%s started: %s  %s", what, formation(list), took)
 			return
 		}
 		o.Done("%s stopped  %s", what, took)
-		o.Next("paas ps start -a " + string(in.App))
+		o.Next(strings.Join(slices.Concat([]string{"paas ps start"}, in.Args, []string{"-a", string(in.App)}), " "))
 	})
 }
 

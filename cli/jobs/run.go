@@ -59,6 +59,7 @@ func awaitResult(ctx context.Context, in *command.Invocation, job cluster.Proces
 		list, err := in.Client.JobRuns(ctx, in.App, job)
 		i := slices.IndexFunc(list, func(r api.JobRun) bool { return r.Instance == name })
 		switch {
+		case cluster.KindOf(err) == cluster.KindNotFound && followRename(ctx, in):
 		case err != nil && (cluster.KindOf(err) == cluster.KindNotFound || time.Since(reached) > outageLimit):
 			return nil, err
 		case err != nil:
@@ -74,4 +75,14 @@ func awaitResult(ctx context.Context, in *command.Invocation, job cluster.Proces
 			return nil, err
 		}
 	}
+}
+
+// followRename selects the app that had the selected name before, and reports whether there is one.
+func followRename(ctx context.Context, in *command.Invocation) bool {
+	apps, _ := in.Client.Apps(ctx) // the caller has a better error
+	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return slices.Contains(a.FormerNames, in.App) })
+	if i >= 0 {
+		in.App = apps[i].Name
+	}
+	return i >= 0
 }

@@ -3,6 +3,7 @@ package reviews
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,7 +42,7 @@ func Verb() *command.Verb {
 			{Name: "off", Summary: "turn off review apps, and destroy them with their data", Needs: command.NeedsApp, Changes: true,
 				Flags: []cli.Flag{command.YesFlag()}, Run: turnOff, Examples: []string{"paas reviews off --yes"}},
 			{Name: "create", Aliases: []string{"deploy"}, Summary: "create the review app of a branch, or deploy a pull request again",
-				Args: "[NUMBER]", Takes: command.UpToOne, NumberFirst: true, Needs: command.NeedsApp, Changes: true,
+				Args: "[NUMBER]", Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
 				About: "The branch is in the app's source, or without one in the repository that you push to. Its review app\n" +
 					"follows it until the branch is deleted.",
 				Flags: []cli.Flag{branch}, Run: create, Examples: []string{"paas reviews create --branch new-prices", "paas reviews create 12"}},
@@ -52,7 +53,7 @@ func Verb() *command.Verb {
 				Flags:    []cli.Flag{&cli.StringFlag{Name: "commit", Usage: "`HASH`: the full hash of the commit that you have read"}},
 				Examples: []string{"paas reviews approve 12 --commit 4f2c9e1d8b7a6c5e4f3a2b1c0d9e8f7a6b5c4d3e"}},
 			{Name: "destroy", Aliases: []string{"rm"}, Summary: "destroy a review app with its data", Args: "[NUMBER]",
-				Takes: command.UpToOne, NumberFirst: true, Needs: command.NeedsApp, Changes: true, Run: destroy,
+				Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true, Run: destroy,
 				About: "An open pull request gets a new review app with its next commit.",
 				Flags: []cli.Flag{branch, command.YesFlag()}, Examples: []string{"paas reviews destroy 12 --yes"}},
 		}}
@@ -194,7 +195,11 @@ func chosen(in *command.Invocation) (api.ReviewRef, error) {
 	if id == "" {
 		id = cluster.BranchReview(in.String("branch"))
 	}
-	return api.ReviewRef{ID: id}, id.Validate()
+	err := id.Validate()
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == "review" {
+		err = e.WithHint("name a branch with --branch, or list the reviews: paas reviews -a " + string(in.App))
+	}
+	return api.ReviewRef{ID: id}, err
 }
 
 func create(ctx context.Context, in *command.Invocation) error {

@@ -112,6 +112,9 @@ func set(ctx context.Context, in *command.Invocation) error {
 			o.Notef("paas polls every minute. To deploy sooner, add a webhook for pushes and pull requests with this URL and secret.\n")
 		}
 		o.Fields(pairs)
+		if setup.Source.Last == nil {
+			o.Notef("Its newest commit is deployed in the background.\n")
+		}
 		o.Next("paas source -a " + string(in.App))
 	})
 }

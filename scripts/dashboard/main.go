@@ -65,7 +65,7 @@ func pages() map[string]string {
 		"events": "/events", "alerts": "/alerts", "rule": "/alerts/rules/node-down", "rule-new": "/alerts/new",
 		"target": "/alerts/targets/new", "drains": "/drains", "people": "/people", "provider": "/provider", "new": "/new",
 		"github": "/github",
-		"app": "/apps/checkout", "service": "/apps/db", "deploys": "/apps/shop/deploys",
+		"app":    "/apps/checkout", "service": "/apps/db", "deploys": "/apps/shop/deploys",
 		"deploy": "/apps/shop/deploys/d-5", "logs": "/apps/shop/logs", "metrics": "/apps/shop/metrics",
 		"releases": "/apps/shop/releases",
 		"rollback": "/apps/shop/releases/v1/back", "config": "/apps/shop/config", "scale": "/apps/shop/scale",

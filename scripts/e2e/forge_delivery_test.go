@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -68,7 +67,7 @@ func (d *delivery) sourceOf(app string) (status api.SourceStatus) {
 func (d *delivery) awaitCommit(app, commit string, state cluster.CommitState) cluster.SourceCommit {
 	d.t.Helper()
 	var last *cluster.SourceCommit
-	d.await(fmt.Sprintf("commit %.7s of %s is %s", commit, app, state), 90*time.Second, func() string {
+	d.await(fmt.Sprintf("commit %.7s of %s is %s", commit, app, state), deployTime, func() string {
 		status := d.sourceOf(app)
 		if last = status.Source.Last; last != nil && last.Commit == commit && last.State == state {
 			return ""
@@ -84,7 +83,7 @@ func (d *delivery) awaitCommit(app, commit string, state cluster.CommitState) cl
 // awaitStatus waits until a commit status in Gitea has a state.
 func (d *delivery) awaitStatus(repo *gitea.Repo, commit, context string, state forge.State) (status forge.Status) {
 	d.t.Helper()
-	d.await(fmt.Sprintf("status %s of %.7s is %s", context, commit, state), time.Minute, func() string {
+	d.await(fmt.Sprintf("status %s of %.7s is %s", context, commit, state), deployTime, func() string {
 		if status = repo.Status(commit, context); status.State != state {
 			return fmt.Sprintf("%+v", status)
 		}

@@ -11,6 +11,9 @@ import (
 	"paas/api"
 )
 
+// deployTime limits a deployment that builds and stores a Node image, and runs tests with a database.
+const deployTime = 4 * time.Minute
+
 // pipelineApp serves its commit's page and its variables. Its tests are the script "check".
 var pipelineApp = map[string]string{
 	"Dockerfile": "FROM busybox\nARG MODE\nENV MODE=$MODE\nCOPY check start page /\nCMD [\"sh\", \"/start\"]\n",
@@ -93,7 +96,7 @@ func TestTestStepPromotionAndBranchReview(t *testing.T) {
 // awaitReview waits for a state of a review of the app in dir.
 func (h *host) awaitReview(dir, id string, want api.ReviewState, flags ...string) (found api.ReviewInfo) {
 	h.t.Helper()
-	h.await(fmt.Sprintf("review %s is %s", id, want), 2*time.Minute, func() string {
+	h.await(fmt.Sprintf("review %s is %s", id, want), deployTime, func() string {
 		var list api.ReviewList
 		h.into(&list, dir, append([]string{"reviews"}, flags...)...)
 		for _, found = range list.Reviews {

@@ -3,6 +3,7 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,8 +29,14 @@ type promotion struct {
 func (s *releaseService) Promote(
 	ctx context.Context, to cluster.AppName, in api.Promote, send func(api.Progress),
 ) (*api.DeployResult, error) {
-	if err := cmp.Or(in.From.Validate(), api.ActorFrom(ctx).Need(cluster.RoleDeveloper, in.From)); err != nil {
+	if err := in.From.Validate(); err != nil {
 		return nil, err
+	}
+	actor := api.ActorFrom(ctx)
+	if denied, ok := errors.AsType[*cluster.Error](actor.Need(cluster.RoleDeveloper, in.From)); ok && actor.User == "" {
+		return nil, denied.WithHint(fmt.Sprintf("ask an owner for a token for both apps: paas token create NAME --app %s --app %s", in.From, to))
+	} else if ok {
+		return nil, denied
 	}
 	if _, err := CanaryRequest(in.Canary, nil); err != nil {
 		return nil, err

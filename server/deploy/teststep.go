@@ -120,7 +120,7 @@ func (d *Deployer) runTests(
 	code, err := d.releaser.runOnce(limited, rel, detect.TestProcess, test.Process, lines)
 	lines.Flush()
 
-	const skip = "\nto deploy without them: git push -o no-test paas main"
+	const skip = "\nto skip them, push with -o no-test, or run: paas deploy --no-test"
 	failed := cluster.Errorf(cluster.KindBuildFailed, CodeTestsFailed, "the tests failed")
 	switch {
 	case ctx.Err() != nil:

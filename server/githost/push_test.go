@@ -27,6 +27,8 @@ func TestJudge(t *testing.T) {
 		{"main", usual, []refUpdate{up("refs/heads/main")}, "refs/heads/main", "", 0},
 		{"master", usual, []refUpdate{up("refs/heads/master")}, "refs/heads/master", "", 0},
 		{"another branch", usual, []refUpdate{up("refs/heads/feature/x")}, "", "", 2},
+		{"a branch with a review app", &cluster.App{Name: "blog", Reviews: &cluster.Reviews{Open: []cluster.Review{{ID: "branch:x"}}}},
+			[]refUpdate{up("refs/heads/x")}, "", "", 1},
 		{"a tag called main beside the branch", usual, []refUpdate{up("refs/tags/main")}, "", "", 2},
 		{"a new tag that git calls main", usual, []refUpdate{{Old: zero, New: b, Name: "refs/tags/master"}}, "", "tag_for_branch", 0},
 		{"a new tag called main with the branch", usual,

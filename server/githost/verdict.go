@@ -71,6 +71,8 @@ func decidePush(app *cluster.App, record *cluster.Repository, updates []refUpdat
 			v.deploy = &updates[i]
 		case app.Deploys(branch):
 			store("", "Branch %s is stored, not deployed: a push deploys only one branch", control.PlainLine(branch))
+		case app.Source == nil && app.Reviews.Find(cluster.BranchReview(branch)) != nil:
+			store("", "Branch %s is being deployed to its review app; see: paas reviews -a %s", control.PlainLine(branch), app.Name)
 		default:
 			store(sourceOf(branch, u.New), "Branch %s is stored, not deployed: %s deploys from %s", control.PlainLine(branch),
 				app.Name, deployBranches(app))
