@@ -143,9 +143,14 @@ func (a app) checkResponse(t *testing.T, b *builder.Builder, id cluster.ClusterI
 	defer docker(t, "rm", "-f", name)
 	ip := docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", name)
 	url := "http://" + net.JoinHostPort(ip, fmt.Sprint(web.Port)) + "/" + strings.TrimPrefix(a.path, "/")
+	request, err := http.NewRequest(http.MethodGet, url, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("X-Forwarded-Proto", "https") // as the router does; Rails redirects other requests
 	got := ""
 	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); <-time.After(100 * time.Millisecond) {
-		resp, err := http.Get(url)
+		resp, err := http.DefaultClient.Do(request)
 		if err != nil {
 			continue
 		}
