@@ -25,7 +25,10 @@ import (
 func TestListeners(t *testing.T) {
 	t.Parallel()
 	t.Run("up", func(t *testing.T) {
-		h := newHost(t)
+		h := placeHost(t)
+		h.flags = []string{"--ssh", freeAddr(t)}
+		t.Cleanup(h.purge)
+		h.start()
 		onlyDocumented(t, h)
 		dir := h.repo("probe")
 		h.must(dir, "apps", "create", "open")
@@ -60,6 +63,9 @@ func documented(t *testing.T, h *host) []string {
 	if slices.Contains(h.cmd.Args, "--http3") {
 		known["--https/udp"] = "udp " + h.httpsAddr
 	}
+	if i := slices.Index(h.cmd.Args, "--ssh"); i >= 0 {
+		known["--ssh"] = "tcp " + h.cmd.Args[i+1]
+	}
 	if slices.Contains(h.cmd.Args, "server") { // paas up has none
 		known["DATA/console.sock"] = "unix console.sock"
 	}
@@ -77,8 +83,8 @@ func documented(t *testing.T, h *host) []string {
 		}
 		cell, _, _ := strings.Cut(line[1:], "|")
 		for _, name := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(cell, -1) {
-			if optional := name[1] == "--https/udp" || name[1] == "DATA/console.sock"; name[1] == calls ||
-				optional && known[name[1]] == "" {
+			optional := slices.Contains([]string{"--https/udp", "--ssh", "DATA/console.sock"}, name[1])
+			if name[1] == calls || optional && known[name[1]] == "" {
 				continue
 			}
 			if known[name[1]] == "" {
