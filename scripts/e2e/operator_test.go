@@ -163,7 +163,13 @@ func besideTheOriginal(t *testing.T, h *host, file, pass string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := h.containers("ops")
+	var before string
+	h.await("the previous release's container is removed", 30*time.Second, func() string { // a deployment ends before that
+		if before = h.containers("ops"); strings.Count(before, "\n") != 1 {
+			return "containers:\n" + before
+		}
+		return ""
+	})
 	_, said, code = h.paas(h.home, "down", "--purge", "--yes", "--data", copied)
 	contains(t, "purge of a copy", said, "containers, network and images are kept", h.data)
 	if after := h.containers("ops"); code != 0 || before == "" || after != before {
