@@ -65,6 +65,10 @@ type App struct {
 	Child *Child `json:"child,omitempty"`
 	// Reviews is nil unless review apps are on.
 	Reviews *Reviews `json:"reviews,omitempty"`
+	// Project is nil unless a Compose file declares the app.
+	Project *ProjectMember `json:"project,omitempty"`
+	// Ports are the app's public TCP ports, sorted.
+	Ports []PublicPort `json:"ports,omitempty"`
 	// Generation rises when somebody asks for a restart of a process type;
 	// allocations of a lower generation are replaced one surge at a time.
 	Generation map[ProcessType]uint64 `json:"generation,omitempty"`
@@ -142,6 +146,8 @@ type Release struct {
 	Variants []Image `json:"variants,omitempty"`
 	// PromotedFrom is the app that the image was promoted from; "" if it was deployed to this app.
 	PromotedFrom AppName `json:"promoted_from,omitempty"`
+	// Files are copied into each container, sorted by path.
+	Files []ReleaseFile `json:"files,omitempty"`
 	// Origin is nil for databases, and for releases from before LevelDelivery.
 	Origin *Origin `json:"-" cbor:"origin,omitempty"`
 }
@@ -282,6 +288,8 @@ type Domain struct {
 	CreatedBy string    `json:"created_by"`
 	// Redirect is another host of the app that visitors are sent to; "" lets the app answer.
 	Redirect Hostname `json:"redirect,omitempty"`
+	// Port is the port of the web process that gets the requests; 0 means Process.Port.
+	Port int `json:"port,omitempty"`
 }
 
 // Private reports whether no public certificate authority would sign h:

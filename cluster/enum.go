@@ -175,9 +175,13 @@ const (
 	CheckNone CheckKind = iota // running is healthy (process types without a port)
 	CheckTCP                   // a connection to $PORT succeeds, and is greeted if Protocol is h2c: the default of web
 	CheckHTTP                  // GET Path on $PORT answers 200–399
+	// CheckCommand runs Command in the container, and passes if it exits with 0.
+	CheckCommand
+	// CheckImage is the image's HEALTHCHECK. Without one it is CheckTCP, or CheckNone if the process has no port.
+	CheckImage
 )
 
-var checkKindNames = []string{"none", "tcp", "http"}
+var checkKindNames = []string{"none", "tcp", "http", "command", "image"}
 
 func (s CheckKind) String() string               { return enumName(checkKindNames, s) }
 func (s CheckKind) MarshalText() ([]byte, error) { return []byte(s.String()), nil }

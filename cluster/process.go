@@ -44,6 +44,8 @@ type Process struct {
 	Manual *ManualSettings `json:"manual,omitempty"`
 	// Job is nil unless the type runs on a schedule.
 	Job *Job `json:"job,omitempty"`
+	// Container is nil if all of its options have their defaults.
+	Container *Container `json:"container,omitempty"`
 }
 
 // RefusedBy returns the first constraint that n does not meet, or nil.
@@ -66,6 +68,8 @@ type Check struct {
 	Timeout  time.Duration `json:"timeout_ns,omitempty"`  // of one attempt; 0 means DefaultCheckTimeout
 	// Failures in a row that make a healthy replica unhealthy; 0 means DefaultCheckFailures.
 	Failures int `json:"failures,omitempty"`
+	// Command is the argument vector of a CheckCommand.
+	Command []string `json:"command,omitempty"`
 }
 
 // Defaults of a process. Heroku's: 60 s to boot (R10), 30 s from SIGTERM to

@@ -12,6 +12,8 @@ const LevelSharedVolumes = 4
 type Attachment struct {
 	Process ProcessType `json:"process"`
 	Path    string      `json:"path"`
+	// Guest is the app of Process if that is not the volume's own app.
+	Guest AppName `json:"guest,omitempty"`
 }
 
 // Attached reports whether v is attached to a process type.
@@ -22,7 +24,7 @@ func (v *Volume) Attachments() []Attachment {
 	if !v.Attached() {
 		return nil
 	}
-	return append([]Attachment{{v.Process, v.Path}}, v.Shared...)
+	return append([]Attachment{{Process: v.Process, Path: v.Path}}, v.Shared...)
 }
 
 // SetAttachments replaces the attachments of v. Without any, it detaches v.

@@ -3,6 +3,7 @@ package deploy
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"paas/builder"
@@ -30,7 +31,7 @@ func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cl
 			replaced("CPU")
 		}
 		if m.Check != nil && (declared.Check != nil || p.Port == 0) {
-			if *m.Check != p.Check {
+			if !reflect.DeepEqual(*m.Check, p.Check) {
 				replaced("health check")
 			}
 			m.Check = nil

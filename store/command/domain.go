@@ -14,6 +14,7 @@ type AddDomain struct {
 	Host     cluster.Hostname
 	App      cluster.AppName
 	Redirect cluster.Hostname `cbor:",omitempty"`
+	Port     int              `cbor:",omitempty"`
 }
 
 func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {

@@ -129,6 +129,8 @@ const (
 	typeConfigureChild
 	typeRecordReviews
 	typeChangeReview
+	typeJoinProject
+	typeSetPorts
 	typesEnd // keep last
 )
 
@@ -267,6 +269,9 @@ var registry = [typesEnd]struct {
 	typeConfigureChild: {ConfigureChild{}, 4},
 	typeRecordReviews:  {RecordReviews{}, 4},
 	typeChangeReview:   {ChangeReview{}, 4},
+
+	typeJoinProject: {JoinProject{}, 4},
+	typeSetPorts:    {SetPorts{}, 4},
 }
 
 // commandTypes is the inverse of registry.

@@ -39,10 +39,12 @@ type CreateRelease struct {
 	// Origin and PromotedFrom are the release's.
 	Origin       *cluster.Origin `cbor:",omitempty"`
 	PromotedFrom cluster.AppName `cbor:",omitempty"`
+	// Files are the release's.
+	Files []cluster.ReleaseFile `cbor:",omitempty"`
 }
 
 func (c CreateRelease) fieldLevel() int {
-	if c.Origin != nil || c.PromotedFrom != "" {
+	if c.Origin != nil || c.PromotedFrom != "" || len(c.Files) > 0 {
 		return cluster.LevelDelivery
 	}
 	return 0
@@ -81,7 +83,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 	return c.startRelease(d, cluster.Release{
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
 		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
-		Origin: c.Origin, PromotedFrom: c.PromotedFrom,
+		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files,
 	}, c.Push, c.Canary)
 }
 

@@ -18,6 +18,8 @@ type AttachVolume struct {
 	Path    string
 	// Share adds Process to the types that the volume is attached to.
 	Share bool `cbor:",omitempty"`
+	// Guest is the app of Process, if that is another service of App's project.
+	Guest cluster.AppName `cbor:",omitempty"`
 }
 
 func (c AttachVolume) apply(d *cluster.Draft) (Outcome, error) {
@@ -164,6 +166,8 @@ type DetachVolume struct {
 	Name cluster.VolumeName
 	// Process selects one of the types that share the volume; "" means all.
 	Process cluster.ProcessType `cbor:",omitempty"`
+	// Guest is the app of Process, if that is not App.
+	Guest cluster.AppName `cbor:",omitempty"`
 }
 
 func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
