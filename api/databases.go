@@ -46,6 +46,8 @@ type CreateService struct {
 
 	// Parent is the review app or test app that the database belongs to. Only the server sets it.
 	Parent cluster.AppName `json:"-"`
+	// Project is the Compose service that the database is. Only the server sets it.
+	Project *cluster.ProjectMember `json:"-"`
 }
 
 // ServiceURL holds a password.

@@ -63,6 +63,8 @@ type DeployImage struct {
 	Canary string `json:"canary,omitempty"`
 	// Fresh pulls the image also if the engine has one of that name.
 	Fresh bool `json:"fresh,omitempty"`
+	// Config changes the app's config in the same release.
+	Config *ChangeConfig `json:"config,omitempty"`
 }
 
 // DeployResult names what a change made; zero fields were not made.

@@ -144,7 +144,7 @@ func (j *job) buildHint(e *engineError) string {
 
 func (j *job) run(ctx context.Context) (*Result, error) {
 	if j.req.Dir == "" {
-		j.settings = detect.Settings{Manifest: &detect.Manifest{}}
+		j.settings = j.req.Service.settings()
 		j.found = detect.Detection{Method: detect.MethodImage, Reason: j.req.Image}
 		j.step("%s", j.found.Headline())
 		return j.prebuilt(ctx, j.req.Image)
@@ -154,7 +154,7 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	defer root.Close()
-	if j.settings, err = detect.Read(root.FS()); err != nil {
+	if j.settings, err = j.req.Service.read(root); err != nil {
 		return nil, err
 	}
 	if _, err := j.settings.Env(j.req.Keys); err != nil {

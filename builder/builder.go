@@ -88,6 +88,8 @@ type Request struct {
 	// Before is an image of the app. It is the result if the new one holds the same; the zero
 	// value compares nothing.
 	Before cluster.Image
+	// Service is nil unless a Compose file declares the app.
+	Service *Service
 	// Test asks for a test image too; nil if no tests will run.
 	Test *TestRequest
 	// Log takes the build's output, whole lines. Nil discards it. It is written to by

@@ -148,6 +148,10 @@ type Release struct {
 	PromotedFrom AppName `json:"promoted_from,omitempty"`
 	// Files are copied into each container, sorted by path.
 	Files []ReleaseFile `json:"files,omitempty"`
+	// Declaration is nil unless a Compose file states the release's processes.
+	Declaration *Declaration `json:"-" cbor:"declaration,omitempty"`
+	// SourceDigest identifies the files and build options of a Compose service that was built; "" for other releases.
+	SourceDigest string `json:"-" cbor:"source_digest,omitempty"`
 	// Origin is nil for databases, and for releases from before LevelDelivery.
 	Origin *Origin `json:"-" cbor:"origin,omitempty"`
 }

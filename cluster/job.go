@@ -22,7 +22,7 @@ const (
 	MaxConcurrentRuns = 10
 )
 
-// Concurrency says what happens if a job is due while it runs.
+// Concurrency is the policy for a job that is due while it runs.
 type Concurrency string
 
 const (
@@ -32,7 +32,7 @@ const (
 	ConcurrencyReplace Concurrency = "replace" // the old run is stopped first
 )
 
-// MissedFires says what happens to due times that pass without a leader or a free node.
+// MissedFires is the policy for due times that pass without a leader or a free node.
 type MissedFires string
 
 const (
@@ -42,7 +42,7 @@ const (
 
 // Job makes a process type a cron job. It has runs instead of replicas.
 type Job struct {
-	Cron        string      `json:"cron"`
+	Cron        string      `json:"cron"`     // "" if the job only runs on request
 	Timezone    string      `json:"timezone"` // IANA name
 	Concurrency Concurrency `json:"concurrency"`
 	MissedFires MissedFires `json:"missed_fires"`
@@ -55,7 +55,7 @@ var zoneRE = Pattern(`^[A-Z][A-Za-z0-9_+-]{0,30}(/[A-Za-z0-9_+-]{1,30}){0,2}$`)
 
 // Validate checks j without reading the zone database, which may differ between servers.
 func (j *Job) Validate() error {
-	if _, err := cron.ParseIn(j.Cron, time.UTC); err != nil || len(j.Cron) > maxLine {
+	if _, err := cron.ParseIn(j.Cron, time.UTC); j.Cron != "" && err != nil || len(j.Cron) > maxLine {
 		return Invalid("schedule", "cron expression %s is not valid", quote(j.Cron)).
 			Because("%s", cmp.Or(err, fmt.Errorf("it is longer than %d bytes", maxLine))).
 			WithHint(`write it like "30 2 * * *" or "@daily"`)
@@ -79,7 +79,7 @@ func (j *Job) unknownZone() error {
 		WithHint(`write it like "Europe/Berlin" or "UTC"`)
 }
 
-// Schedule returns the due times of a valid job. It reads the zone database, so commands must not call it.
+// Schedule returns the due times of a valid job that has Cron. It reads the zone database, so commands must not call it.
 func (j *Job) Schedule() (cron.Zoned, error) {
 	zone, err := time.LoadLocation(j.Timezone)
 	if err != nil {

@@ -1,10 +1,39 @@
 package cluster
 
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
 // ProjectName is the name of a Compose project.
 type ProjectName string
 
-// ProcessMain is the process type of a Compose service that is not public.
-const ProcessMain ProcessType = "main"
+const (
+	// ProcessMain is the process type of a Compose service that is not public.
+	ProcessMain ProcessType = "main"
+	// MaxServices limits the services of a project, each of which may be linked to all others.
+	MaxServices = MaxLinks
+	// maxAliases limits ProjectMember.Aliases.
+	maxAliases = 20
+)
+
+var (
+	projectNameRE = Pattern(`^[a-z0-9][a-z0-9_-]{0,62}$`)
+	serviceNameRE = Pattern(`^[a-zA-Z0-9._-]{1,63}$`)
+	aliasRE       = Pattern(`^[a-z0-9_][a-z0-9_-]{0,62}(\.[a-z0-9_][a-z0-9_-]{0,62}){0,3}$`)
+)
+
+// Validate checks n against the rules of the Compose Specification.
+func (n ProjectName) Validate() error {
+	if !projectNameRE().MatchString(string(n)) {
+		return Invalid("project", "project name %s is not valid", quote(string(n))).
+			Because("a name must be at most 63 lowercase letters, digits, dashes and underscores").
+			WithHint("choose another: paas plan -p NAME")
+	}
+	return nil
+}
 
 // ProjectMember makes an app a service of a Compose project.
 type ProjectMember struct {
@@ -12,9 +41,147 @@ type ProjectMember struct {
 	Service string      `json:"service"`
 	// Aliases are the host names at which the project's apps reach this one, sorted. They may contain underscores.
 	Aliases []string `json:"aliases,omitempty"`
+	// Owned is what the file has set.
+	Owned Owned `json:"-" cbor:"owned"`
+	// Generated holds the random values that the service uses, by variable. They are not part of App.Config, which a
+	// failed deployment reverts: a database may have been initialized with one by then.
+	Generated map[string]Secret `json:"-" cbor:"generated,omitempty"`
 }
+
+// Owned lists the settings of an app that a Compose file has made. They are removed when they leave the file, while
+// those that were made by command stay. All lists are sorted.
+type Owned struct {
+	Keys    []string   `json:"keys,omitempty"`
+	Domains []Hostname `json:"domains,omitempty"`
+	// Links are identified by Link.Host, which survives a rename.
+	Links []Hostname `json:"links,omitempty"`
+	Ports []int      `json:"ports,omitempty"`
+	// Mounts are the paths at which the app mounts volumes. Volumes are the app's own volumes, which other services
+	// find by name. A volume stays in the list when it leaves the file, because its data stays too.
+	Mounts    []string      `json:"mounts,omitempty"`
+	Volumes   []VolumeName  `json:"volumes,omitempty"`
+	Autoscale []ProcessType `json:"autoscale,omitempty"`
+}
+
+// Validate checks the names of m.
+func (m *ProjectMember) Validate() error {
+	if err := m.Name.Validate(); err != nil {
+		return err
+	}
+	if !serviceNameRE().MatchString(m.Service) {
+		return Invalid("project", "service name %s is not valid", quote(m.Service)).
+			Because("a name must be at most 63 letters, digits, dots, dashes and underscores")
+	}
+	if len(m.Aliases) > maxAliases {
+		return Invalid("project", "service %s has %d host names", m.Service, len(m.Aliases)).Because("the limit is %d", maxAliases)
+	}
+	for _, alias := range m.Aliases {
+		if !ValidAlias(alias) {
+			return Invalid("project", "host name %s of service %s is not valid", quote(alias), m.Service)
+		}
+	}
+	return nil
+}
+
+// ValidAlias reports whether name can be one of ProjectMember.Aliases.
+func ValidAlias(name string) bool { return aliasRE().MatchString(name) && name != "localhost" }
 
 // SameProject reports whether a and b are services of one project.
 func (a *App) SameProject(b *App) bool {
 	return a.Project != nil && b.Project != nil && a.Project.Name == b.Project.Name
+}
+
+// Members returns the apps of a project by service name, without those that are being destroyed.
+func (s *State) Members(name ProjectName) map[string]*App {
+	members := map[string]*App{}
+	for a := range s.Apps() {
+		if a.Project != nil && a.Project.Name == name && !a.Destroying {
+			members[a.Project.Service] = a
+		}
+	}
+	return members
+}
+
+// Defaults of a Compose service. Few files name a memory limit, so they expect none, and first starts often migrate.
+const (
+	ServiceMemoryBytes   = 2 << 30
+	ServiceReservedBytes = 128 << 20
+	ServiceBootLimit     = 5 * time.Minute
+	ServiceFirstRestarts = 3
+	// serviceFetchTime is what a deployment may take in addition to the boot limit.
+	serviceFetchTime = DefaultProgress - DefaultBootLimit
+)
+
+// Declaration holds the settings that a Compose file states for a release. Later releases keep it, however their image
+// is deployed.
+type Declaration struct {
+	// Processes has the service's process type, and the release command if there is one. Zero fields get defaults.
+	Processes map[ProcessType]Process `json:"processes"`
+	Rollout   Rollout                 `json:"rollout,omitzero"`
+	Canary    *Canary                 `json:"canary,omitempty"`
+	// Once makes paas apply run the job for each new release.
+	Once bool `json:"once,omitempty"`
+}
+
+// Type returns the process type of the service: web or main.
+func (d *Declaration) Type() ProcessType {
+	if _, public := d.Processes[ProcessWeb]; public {
+		return ProcessWeb
+	}
+	return ProcessMain
+}
+
+// Resolve fills in the defaults. base is the web process of the image or its source, and memoryBytes the default limit.
+func (d *Declaration) Resolve(base Process, memoryBytes int64) (map[ProcessType]Process, Rollout) {
+	all, rollout := maps.Clone(d.Processes), d.Rollout
+	for t, p := range all { // each type once: order does not matter
+		if len(p.Command) == 0 {
+			p.Command, p.KeepEntrypoint = base.Command, base.KeepEntrypoint
+		}
+		if t == ProcessWeb {
+			p.Port = cmp.Or(p.Port, base.Port, DefaultPort)
+		}
+		p.MemoryBytes = cmp.Or(p.MemoryBytes, max(memoryBytes, p.ReservedBytes))
+		p.ReservedBytes = min(cmp.Or(p.ReservedBytes, ServiceReservedBytes), p.MemoryBytes)
+		p.CPUMilli, p.StopGrace = cmp.Or(p.CPUMilli, DefaultCPUMilli), cmp.Or(p.StopGrace, DefaultStopGrace)
+		if p.Check.Kind != CheckNone {
+			p.Check.Boot = cmp.Or(p.Check.Boot, ServiceBootLimit)
+		}
+		all[t] = p
+	}
+	if boot := all[d.Type()].Check.Boot; rollout.Deadline == 0 && boot > DefaultBootLimit {
+		rollout.Deadline = boot + serviceFetchTime
+	}
+	return all, rollout
+}
+
+// Stated returns the settings of d that take precedence over manual ones.
+func (d *Declaration) Stated() map[ProcessType]ManualSettings {
+	all := map[ProcessType]ManualSettings{}
+	for t, p := range d.Processes { // each type once: order does not matter
+		m := ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli}
+		if p.Check.Kind != CheckImage {
+			m.Check = &p.Check
+		}
+		all[t] = m
+	}
+	return all
+}
+
+// ServiceMemory returns the memory limit of a Compose service that states none: ServiceMemoryBytes, or half of the
+// largest node. A service keeps its limit when nodes come and go. current may be nil.
+func (s *State) ServiceMemory(current *Release) int64 {
+	if current != nil && current.Declaration != nil {
+		t := current.Declaration.Type()
+		if p := current.Processes[t]; current.Declaration.Processes[t].MemoryBytes == 0 && (p.Manual == nil || p.Manual.MemoryBytes == 0) {
+			return p.MemoryBytes
+		}
+	}
+	halves := []int64{DefaultMemoryBytes}
+	for n := range s.Nodes() {
+		if n.Apps {
+			halves = append(halves, n.MemoryBytes/2&^(1<<20-1))
+		}
+	}
+	return min(ServiceMemoryBytes, slices.Max(halves))
 }

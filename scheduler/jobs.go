@@ -35,7 +35,7 @@ func (p *pass) planJobs() {
 		}
 		for _, t := range sortedKeys(app.Jobs) {
 			job, err := p.state.Job(app, t)
-			if err != nil || app.Stops(t) {
+			if err != nil || app.Stops(t) || job.Cron == "" {
 				continue
 			}
 			schedule, known := schedules[*job]

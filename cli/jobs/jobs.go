@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -57,7 +58,7 @@ func listJobs(ctx context.Context, in *command.Invocation) error {
 			if j.Stopped {
 				next = "stopped"
 			}
-			rows = append(rows, []string{string(j.Name), api.OneLine(j.Cron), api.OneLine(j.Timezone), last, due, next})
+			rows = append(rows, []string{string(j.Name), api.OneLine(cmp.Or(j.Cron, "manual")), api.OneLine(j.Timezone), last, due, next})
 		}
 		o.Table([]string{"JOB", "SCHEDULE", "ZONE", "STATUS", "LAST", "NEXT"}, rows)
 		for _, j := range list {

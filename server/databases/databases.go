@@ -149,7 +149,8 @@ func standbyOf(in api.CreateService) string {
 func createCommand(
 	st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan,
 ) (c command.CreateService, err error) {
-	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != "", Parent: in.Parent}
+	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != "", Parent: in.Parent,
+		Project: in.Project}
 	if c.Service, err = recipe.Service(in.Version); err != nil {
 		return c, err
 	}

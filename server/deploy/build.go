@@ -104,12 +104,15 @@ func (d *Deployer) buildLogged(
 func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builder.Request, err error) {
 	st := d.Store.State()
 	req = builder.Request{App: j.App, Key: app.Key(), Dir: dir, Image: j.Image, Commit: j.Commit, Keys: map[string]bool{},
-		Renew: j.renew, Before: j.serves, Archs: architectures(st, app), AcceptStale: app.Service != nil}
+		Renew: j.renew, Before: j.serves, Archs: architectures(st, app), AcceptStale: app.Service != nil, Service: j.Override.Build}
 	if j.Fresh {
 		req.Renew = time.Now()
 	}
 	req.Folder = j.folder(app)
 	for k := range app.Config {
+		req.Keys[k] = true
+	}
+	for k := range j.Override.Config.Set {
 		req.Keys[k] = true
 	}
 	for _, l := range app.Links {
@@ -118,7 +121,7 @@ func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builde
 	if req.Logins, err = registries.LoginsFor(d.Plane, st, app.Name); err != nil {
 		return req, err
 	}
-	req.Config, err = d.Unseal(app.Key(), app.Config)
+	req.Config, err = d.configFor(j, app)
 	return req, err
 }
 

@@ -60,6 +60,8 @@ type Job struct {
 	Canary string
 	// NoTest skips the test step.
 	NoTest bool
+	// Override is what the release changes besides the image.
+	Override Override
 	// promotion is set in place of Image and Unpack if the image comes from another app.
 	promotion *promotion
 	// appFolder is set if the source is the app's directory rather than the whole repository.
@@ -128,8 +130,14 @@ func (d *Deployer) DeployImage(
 	if _, err := CanaryRequest(in.Canary, nil); err != nil {
 		return nil, err
 	}
-	return d.Deploy(ctx, control.NewReport(send),
-		Job{App: app, Image: in.Image, Description: "Deploy " + in.Image, Canary: in.Canary, renew: renewal(in.Fresh)})
+	j := Job{App: app, Image: in.Image, Description: "Deploy " + in.Image, Canary: in.Canary, renew: renewal(in.Fresh)}
+	if in.Config != nil {
+		j.Override.Config = *in.Config
+	}
+	if err := CheckConfig(j.Override.Config); err != nil {
+		return nil, err
+	}
+	return d.Deploy(ctx, control.NewReport(send), j)
 }
 
 // renewal returns the time since which the base images of a deploy must have been renewed.
@@ -230,6 +238,9 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 		}
 	}
 	if err := app.NoService("nothing was deployed"); err != nil && j.Plan == nil {
+		return nil, err
+	}
+	if j, err = j.withOverride(st, app); err != nil {
 		return nil, err
 	}
 	dir, err := d.receive(ctx, r, j)

@@ -68,18 +68,21 @@ func (d *Deployer) buildJob(
 	if id, made, err = d.build(ctx, r, j, app, dir); err != nil {
 		return id, nil, nil, err
 	}
-	config, err := d.Unseal(app.Key(), app.Config)
+	config, err := d.configFor(j, app)
 	return id, made, embeddedValues(config, made.Args, made.Bundled), err
 }
 
 // adapt changes a build's result to suit the app and the cluster. It returns false if there is nothing to release.
 func adapt(st *cluster.State, r *control.Report, j Job, app *cluster.App, made *builder.Result) bool {
+	current, _ := st.Release(app.Name, app.Current) // nil before the first release
+	if j.Override.Declaration != nil {
+		Declare(st, j.Override.Declaration, current, made)
+	}
 	made.Processes = cluster.CloneConfig(storableTraffic(st, r, made.Processes))
 	for _, t := range withoutJobs(st, made.Processes) {
 		r.Warn(fmt.Sprintf("job %s is not scheduled, because not all servers support jobs; deploy again after the upgrade", t))
 	}
 	addJDBCDefault(st, r, app, made)
-	current, _ := st.Release(app.Name, app.Current) // nil before the first release
 	current = cmp.Or(current, &cluster.Release{})
 	keepVariants(made, current)
 	selectImages(made, architectures(st, app))
@@ -128,6 +131,9 @@ func (d *Deployer) release(
 		Commit: j.Commit, Image: made.Image, Variants: made.Variants, Processes: made.Processes, Rollout: made.Rollout,
 		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.Push, Canary: canary, Pushed: j.Kept, Prebuilt: j.Image,
 		Origin: origin}
+	if err := j.Override.addTo(d.Plane, app, &release); err != nil {
+		return command.Outcome{}, err
+	}
 	if j.promotion != nil {
 		release.PromotedFrom = j.promotion.from
 	}

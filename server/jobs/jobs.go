@@ -59,6 +59,7 @@ func describe(st *cluster.State, app *cluster.App, t cluster.ProcessType, p clus
 		info.Last = new(jobRun(st, state.Results[n-1]))
 	}
 	switch schedule, err := p.Job.Schedule(); {
+	case p.Job.Cron == "":
 	case err != nil:
 		info.Problem = control.ErrorLine(err)
 	case app.Child != nil:

@@ -30,7 +30,7 @@ func samples(st *cluster.State, now time.Time) (all []cluster.SampleSet) {
 
 // dueSince returns the first due time after which no run has started, or now if there is none.
 func dueSince(job *cluster.Job, state cluster.JobState, active []*cluster.Allocation, now time.Time) time.Time {
-	if state.LastDue.IsZero() {
+	if state.LastDue.IsZero() || job.Cron == "" {
 		return now
 	}
 	since := state.LastDue // if this server does not know the zone, the job never runs

@@ -131,6 +131,7 @@ const (
 	typeChangeReview
 	typeJoinProject
 	typeSetPorts
+	typeArrangeService
 	typesEnd // keep last
 )
 
@@ -270,8 +271,9 @@ var registry = [typesEnd]struct {
 	typeRecordReviews:  {RecordReviews{}, 4},
 	typeChangeReview:   {ChangeReview{}, 4},
 
-	typeJoinProject: {JoinProject{}, 4},
-	typeSetPorts:    {SetPorts{}, 4},
+	typeJoinProject:    {JoinProject{}, 4},
+	typeSetPorts:       {SetPorts{}, 4},
+	typeArrangeService: {ArrangeService{}, 4},
 }
 
 // commandTypes is the inverse of registry.

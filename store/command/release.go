@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,10 +42,19 @@ type CreateRelease struct {
 	PromotedFrom cluster.AppName `cbor:",omitempty"`
 	// Files are the release's.
 	Files []cluster.ReleaseFile `cbor:",omitempty"`
+	// Declaration and SourceDigest are the release's.
+	Declaration  *cluster.Declaration `cbor:",omitempty"`
+	SourceDigest string               `cbor:",omitempty"`
+	// SetConfig and UnsetConfig change the app's config in the same release.
+	SetConfig   map[string]cluster.Secret `cbor:",omitempty"`
+	UnsetConfig []string                  `cbor:",omitempty"`
+	// IfLatest refuses the release unless it is the app's latest release number; nil accepts any.
+	IfLatest *cluster.ReleaseVersion `cbor:",omitempty"`
 }
 
 func (c CreateRelease) fieldLevel() int {
-	if c.Origin != nil || c.PromotedFrom != "" || len(c.Files) > 0 {
+	if c.Origin != nil || c.PromotedFrom != "" || len(c.Files) > 0 || c.Declaration != nil || c.SourceDigest != "" ||
+		len(c.SetConfig)+len(c.UnsetConfig) > 0 || c.IfLatest != nil {
 		return cluster.LevelDelivery
 	}
 	return 0
@@ -62,7 +72,9 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.check(d.State()); err != nil {
 		return Outcome{}, err
 	}
-	app.Config = cluster.CloneConfig(app.Config)
+	if err := cmp.Or(CheckLatest(&app, c.IfLatest), c.changeConfig(d, &app)); err != nil {
+		return Outcome{}, err
+	}
 	for key, value := range c.DefaultConfig { // each key once: order does not matter
 		if _, set := app.Config[key]; !set {
 			app.Config[key] = value
@@ -83,8 +95,35 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 	return c.startRelease(d, cluster.Release{
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
 		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
-		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files,
+		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files, Declaration: c.Declaration, SourceDigest: c.SourceDigest,
 	}, c.Push, c.Canary)
+}
+
+// CheckLatest returns a KindConflict error unless latest is nil or the number of the app's latest release.
+func CheckLatest(app *cluster.App, latest *cluster.ReleaseVersion) error {
+	if latest == nil || *latest == app.Latest {
+		return nil
+	}
+	return cluster.Conflict("plan_stale", "app %s has changed since the plan was made", app.Name).
+		Because("its latest release is now %s", app.Latest).WithHint("review the new plan: paas plan")
+}
+
+// changeConfig gives app a copy of its config with SetConfig and UnsetConfig applied.
+func (c CreateRelease) changeConfig(d *cluster.Draft, app *cluster.App) error {
+	change, old := ChangeConfig{By: c.By, App: c.App, Set: c.SetConfig, Unset: c.UnsetConfig}, app.Config
+	app.Config = cluster.CloneConfig(old)
+	if len(change.Set)+len(change.Unset) == 0 {
+		return nil
+	}
+	if err := change.check(app); err != nil {
+		return err
+	}
+	maps.Copy(app.Config, change.Set)
+	for _, key := range change.Unset {
+		delete(app.Config, key)
+	}
+	change.audit(d, old)
+	return nil
 }
 
 // check validates everything that the builder and the user gave.

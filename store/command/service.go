@@ -88,10 +88,12 @@ type CreateService struct {
 	Archive cluster.ArchiveID
 	// Parent is the review app or test app that the service belongs to, if any.
 	Parent cluster.AppName `cbor:",omitempty"`
+	// Project makes the database a service of a Compose project.
+	Project *cluster.ProjectMember `cbor:",omitempty"`
 }
 
 func (c CreateService) fieldLevel() int {
-	if c.Parent != "" {
+	if c.Parent != "" || c.Project != nil {
 		return cluster.LevelDelivery
 	}
 	return 0
@@ -129,6 +131,11 @@ func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := (AttachVolume{By: c.By, App: c.Name, Name: c.Service.Volume(), Process: c.Service.Process(),
 		Path: c.Path}).apply(d); err != nil {
 		return Outcome{}, err
+	}
+	if c.Project != nil {
+		if err := applyNested(d, JoinProject{By: c.By, App: c.Name, Member: *c.Project}); err != nil {
+			return Outcome{}, err
+		}
 	}
 	if standby, err := d.State().Volume(c.Name, c.Service.StandbyVolume()); err == nil && c.Reuse {
 		d.HandOver(standby)

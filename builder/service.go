@@ -1,0 +1,49 @@
+package builder
+
+import (
+	"fmt"
+	"os"
+
+	"paas/builder/detect"
+	"paas/cluster"
+)
+
+// inlineDockerfile is the name under which Service.Inline is added to the source.
+const inlineDockerfile = ".inline.Dockerfile"
+
+// Service holds the build options of a Compose service.
+type Service struct {
+	// Dockerfile is a path in the source, and Inline the text of a Dockerfile. Without both, the source is built like
+	// that of any app.
+	Dockerfile, Inline string
+	Target             string
+	Args               map[string]string
+	// HasCommand accepts an image without a command.
+	HasCommand bool
+}
+
+// settings returns the settings of a build that reads no paas.toml, Procfile or app.json. s may be nil.
+func (s *Service) settings() detect.Settings {
+	m := &detect.Manifest{}
+	if s != nil && s.HasCommand {
+		m.Processes = map[cluster.ProcessType]detect.ProcessSettings{cluster.ProcessWeb: {Command: "true"}} // never run
+	}
+	return detect.Settings{Manifest: m}
+}
+
+// read returns the settings for a source tree. s may be nil.
+func (s *Service) read(root *os.Root) (detect.Settings, error) {
+	if s == nil || s.Dockerfile == "" && s.Inline == "" {
+		return detect.Read(root.FS())
+	}
+	settings := s.settings()
+	build := &settings.Manifest.Build
+	*build = detect.BuildSettings{Method: detect.MethodDockerfile, Dockerfile: s.Dockerfile, Target: s.Target, Args: s.Args}
+	if s.Inline != "" {
+		build.Dockerfile = inlineDockerfile
+		if err := root.WriteFile(inlineDockerfile, []byte(s.Inline), 0o644); err != nil {
+			return settings, fmt.Errorf("write the inline Dockerfile: %w", err)
+		}
+	}
+	return settings, nil
+}
