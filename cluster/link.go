@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"hash/crc32"
 	"maps"
 	"net/netip"
 	"slices"
@@ -12,7 +13,7 @@ type Link struct {
 	To AppName `json:"to"`
 	// Host is the name that the containers connect to. It does not change when To is renamed.
 	Host Hostname `json:"host"`
-	// Variable is the config variable that holds the URL; "" if another link took it over.
+	// Variable is the config variable that holds the URL; "" if another link took it over, or a project made the link.
 	Variable string `json:"variable"`
 	// Number selects the address of Host. It is unique among the app's links, from 0 to LinkNumbers-1.
 	Number int `json:"number"`
@@ -86,10 +87,22 @@ func (a *App) LinkTo(to AppName) (l Link, exists bool) {
 		return a.Links[i], true
 	}
 	l = Link{To: to, Host: to.PrivateHost(), Number: a.NextLink}
+	if a.Project != nil { // a service that is destroyed and created again keeps its address in running containers
+		l.Number = int(crc32.ChecksumIEEE([]byte(to)) % LinkNumbers)
+	}
 	for slices.ContainsFunc(a.Links, func(other Link) bool { return other.Number == l.Number }) {
 		l.Number = (l.Number + 1) % LinkNumbers
 	}
 	return l, false
+}
+
+// OwnLink returns the link of a project's service to itself, which is not stored. Its jobs and one-off commands
+// reach its replicas through it.
+func OwnLink(app AppName) Link { return Link{To: app, Host: app.PrivateHost(), Number: LinkNumbers} }
+
+// ProjectLink reports whether l, a link from a to another app, exists only because both are services of one project.
+func (a *App) ProjectLink(l Link, to *App) bool {
+	return a.SameProject(to) && l.Variable == "" && len(l.Databases) == 0
 }
 
 // PrivateHost returns the name at which new links reach the app.
@@ -100,8 +113,8 @@ func URLVariable(app AppName) string {
 	return strings.ToUpper(strings.ReplaceAll(string(app), "-", "_")) + "_URL"
 }
 
-// LinkedProcess returns the process type that links connect to: web, or else the first type with a port. It returns ""
-// if there is none.
+// LinkedProcess returns the process type that links connect to: web, or else the first type with a port, or else
+// ProcessMain. It returns "" if there is none.
 func (r *Release) LinkedProcess() ProcessType {
 	if r.Processes[ProcessWeb].Port > 0 {
 		return ProcessWeb
@@ -111,7 +124,23 @@ func (r *Release) LinkedProcess() ProcessType {
 			return t
 		}
 	}
+	if p, ok := r.Processes[ProcessMain]; ok && p.Job == nil {
+		return ProcessMain
+	}
 	return ""
+}
+
+// AcceptsLinks reports whether x, an allocation of app, is meant to take the connections of links and public ports.
+// It ignores health, which each node tracks without a server.
+func (s *State) AcceptsLinks(app *App, x *Allocation) bool {
+	if x.Desired != DesiredRun {
+		return false
+	}
+	if app.Service != nil {
+		return x.Type == app.Service.Process()
+	}
+	rel, ok := s.releases.get(releaseKey(app.Name, x.Release))
+	return ok && x.Type == rel.LinkedProcess()
 }
 
 // LinkedTo returns the apps that have a link to the given app, sorted.
@@ -125,8 +154,17 @@ func (s *State) LinkedTo(to AppName) []AppName {
 	return from
 }
 
-// MoveLinks points all links to from at to. Their hosts and addresses do not change.
+// MoveLinks points all links to from at to. Their hosts and addresses do not change. If both apps exist, as in an
+// upgrade of a database, they also swap their project membership and public ports.
 func (d *Draft) MoveLinks(from, to AppName) {
+	if old, ok := d.s.apps.get(from); ok && (old.Project != nil || len(old.Ports) > 0) {
+		if next, ok := d.s.apps.get(to); ok {
+			a, b := *old, *next
+			a.Project, b.Project, a.Ports, b.Ports = b.Project, a.Project, b.Ports, a.Ports
+			d.PutApp(a)
+			d.PutApp(b)
+		}
+	}
 	for found := range d.State().Apps() {
 		if i := slices.IndexFunc(found.Links, func(l Link) bool { return l.To == from }); i >= 0 {
 			a := *found

@@ -147,6 +147,8 @@ type RouteTable struct {
 	Routes []Route `json:"routes"`
 	// Pages holds the HTML pages of apps that have one of their own for maintenance.
 	Pages map[AppName]string `json:"pages,omitempty"`
+	// Ports is sorted by public port.
+	Ports []PortRoute `json:"ports,omitempty"`
 }
 
 // show gives visitors of app its own page; "" changes nothing.
@@ -166,6 +168,8 @@ type Route struct {
 	Host      Hostname   `json:"host"`
 	App       AppName    `json:"app"`
 	Upstreams []Upstream `json:"upstreams,omitempty"` // sorted by allocation; empty: no healthy replica
+	// Port is Domain.Port. The addresses of Upstreams have it already.
+	Port int `json:"port,omitempty"`
 	// Born is App.Born; 0 if an older server sent the route.
 	Born int64 `json:"born,omitempty"`
 	// Edition is that of the app's current release, whose answers may be in caches while no replica runs; 0: none.
@@ -232,6 +236,8 @@ type RouterStatus struct {
 	// Waiting are the apps of which the router holds requests until a replica serves,
 	// sorted.
 	Waiting []AppName `json:"waiting,omitempty"`
+	// Unbound has the reason for each public port on which the router cannot listen.
+	Unbound map[int]string `json:"unbound,omitempty"`
 }
 
 // ParseAddress checks that s is IP:port or host:port with a port in range.

@@ -232,13 +232,13 @@ func (s *State) Routes() *RouteTable { return s.RoutesTo(s.Upstreams) }
 
 // RoutesTo is Routes for who knows the upstreams of apps already.
 func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
-	t := &RouteTable{Index: s.index, Domain: s.settings.Domain}
+	t := &RouteTable{Index: s.index, Domain: s.settings.Domain, Ports: s.portRoutes()}
 	uploaded := s.Coverage()
-	add := func(h Hostname, app AppName, redirect Hostname) {
+	add := func(h Hostname, app AppName, redirect Hostname, port int) {
 		a, ok := s.apps.get(app)
 		idle := ok && (a.Current == 0 || a.Quantity(ProcessWeb) == 0)
-		rt := Route{Host: h, App: app, Upstreams: upstreams(app), Internal: h.Private() || h.Wildcard(), Idle: idle,
-			Stopped: ok && a.Stops(ProcessWeb), Redirect: redirect}
+		rt := Route{Host: h, App: app, Upstreams: atPort(upstreams(app), port), Port: port,
+			Internal: h.Private() || h.Wildcard(), Idle: idle, Stopped: ok && a.Stops(ProcessWeb), Redirect: redirect}
 		rt.Wakes = ok && !rt.Stopped && (a.Sleeps() || len(rt.Upstreams) == 0) && s.wakes(a)
 		rt.Grows = ok && s.grows(a, len(rt.Upstreams))
 		if root := s.RootOf(a); root != nil && root.Traffic != nil { // a review app is as private as its parent
@@ -258,11 +258,11 @@ func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
 	}
 	for a := range s.apps.all() {
 		if !a.Destroying && a.Service == nil && (a.Child == nil || a.IsReview()) {
-			add(s.settings.Host(a.Name), a.Name, "")
+			add(s.settings.Host(a.Name), a.Name, "", 0)
 		}
 	}
 	for d := range s.domains.all() {
-		add(d.Host, d.App, d.Redirect)
+		add(d.Host, d.App, d.Redirect, d.Port)
 	}
 	if own, ok := s.ownRoute(); ok {
 		t.Routes = append(t.Routes, own)

@@ -142,11 +142,11 @@ func (b By) destroyChildren(d *cluster.Draft, parent cluster.AppName, ended func
 	}
 }
 
-// dropLinksOfChildren removes the links from children to an app that is being destroyed. Their next deployment
-// derives the links again.
+// dropLinksOfChildren removes the links from children, and from the services of its project, to an app that is being
+// destroyed.
 func dropLinksOfChildren(d *cluster.Draft, to cluster.AppName) {
 	for _, name := range d.State().LinkedTo(to) {
-		if from, err := liveApp(d, name); err == nil && from.Child != nil {
+		if from, err := liveApp(d, name); err == nil && endsWithTarget(d.State(), &from, to) {
 			from.Links = withoutLink(from.Links, to)
 			d.PutApp(from)
 		}

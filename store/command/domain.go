@@ -8,13 +8,21 @@ import (
 	"paas/cluster"
 )
 
-// AddDomain routes a host name to an app, or redirects it to another host name of the app.
+// AddDomain routes a host name to an app, or redirects it to another host name of the app. For a host name
+// that the app has already, it only changes Port.
 type AddDomain struct {
 	By
 	Host     cluster.Hostname
 	App      cluster.AppName
 	Redirect cluster.Hostname `cbor:",omitempty"`
 	Port     int              `cbor:",omitempty"`
+}
+
+func (c AddDomain) fieldLevel() int {
+	if c.Port != 0 {
+		return cluster.LevelProjects
+	}
+	return 0
 }
 
 func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
@@ -25,8 +33,12 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	if err := cmp.Or(app.NoService("the domain was not added"), app.NoChild("the domain was not added")); err != nil {
 		return Outcome{}, err
 	}
-	if err := c.Host.ValidateRoute(); err != nil {
+	if err := cmp.Or(c.Host.ValidateRoute(), c.checkPort(d.State())); err != nil {
 		return Outcome{}, err
+	}
+	if x, err := d.State().Domain(c.Host); err == nil && x.App == c.App && x.Redirect == c.Redirect &&
+		(x.Port != 0 || c.Port != 0) {
+		return c.changePort(d, *x)
 	}
 	if err := c.checkFree(d.State()); err != nil {
 		return Outcome{}, err
@@ -39,13 +51,42 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 			Because("a wildcard domain requires an uploaded certificate that covers it").
 			WithHint("upload one first: paas certs add cert.pem key.pem")
 	}
-	d.PutDomain(cluster.Domain{Host: c.Host, App: c.App, CreatedAt: c.At, CreatedBy: c.Actor, Redirect: c.Redirect})
-	text := fmt.Sprintf("%s routed to app %s", c.Host, c.App)
-	if c.Redirect != "" {
-		text = fmt.Sprintf("%s redirects to %s", c.Host, c.Redirect)
-	}
-	c.event(d, cluster.Event{Action: "domain.added", App: c.App, Target: string(c.Host), Text: text})
+	d.PutDomain(cluster.Domain{Host: c.Host, App: c.App, CreatedAt: c.At, CreatedBy: c.Actor, Redirect: c.Redirect,
+		Port: c.Port})
+	c.event(d, cluster.Event{Action: "domain.added", App: c.App, Target: string(c.Host), Text: c.text()})
 	return Outcome{}, nil
+}
+
+func (c AddDomain) text() string {
+	switch {
+	case c.Redirect != "":
+		return fmt.Sprintf("%s redirects to %s", c.Host, c.Redirect)
+	case c.Port != 0:
+		return fmt.Sprintf("%s routed to port %d of app %s", c.Host, c.Port, c.App)
+	}
+	return fmt.Sprintf("%s routed to app %s", c.Host, c.App)
+}
+
+func (c AddDomain) changePort(d *cluster.Draft, x cluster.Domain) (Outcome, error) {
+	if x.Port == c.Port {
+		return Outcome{}, errUnchanged
+	}
+	x.Port = c.Port
+	d.PutDomain(x)
+	c.event(d, cluster.Event{Action: "domain.changed", App: c.App, Target: string(c.Host), Text: c.text()})
+	return Outcome{}, nil
+}
+
+func (c AddDomain) checkPort(s *cluster.State) error {
+	if c.Port == 0 {
+		return nil
+	}
+	if c.Redirect != "" {
+		return cluster.Invalid("port", "domain %s cannot have both a redirect and a port", c.Host).
+			WithHint("omit one of them")
+	}
+	return cmp.Or(cluster.ValidatePort(c.Port),
+		s.RequireProjects(cluster.Conflict("upgrade", "domain %s cannot have a port yet", c.Host)))
 }
 
 // checkRedirect checks that Redirect is a host name that the app itself serves. That prevents redirect loops, and lets

@@ -140,7 +140,8 @@ func withoutVariables(l cluster.Link, taken map[string]cluster.Secret) cluster.L
 	return l
 }
 
-// UnlinkApp removes a link, and removes its config variables in a new release.
+// UnlinkApp removes a link, and removes its config variables in a new release. Between services of a project, a link
+// with variables only loses them.
 type UnlinkApp struct {
 	By
 	App, To cluster.AppName
@@ -157,9 +158,13 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 			WithHint("list its links: paas links -a " + string(c.App))
 	}
 	app.Links = withoutLink(app.Links, c.To)
+	text := fmt.Sprintf("%s unlinked from %s", c.App, c.To)
+	if to, err := d.State().App(c.To); err == nil && app.SameProject(to) && !app.ProjectLink(link, to) {
+		app.Links = append(app.Links, cluster.Link{To: link.To, Host: link.Host, Number: link.Number})
+		text = fmt.Sprintf("the link from %s to %s no longer sets variables", c.App, c.To)
+	}
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To),
-		Text: fmt.Sprintf("%s unlinked from %s", c.App, c.To)})
+	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To), Text: text})
 	unset := app.VariablesOf(link)
 	if len(unset) == 0 {
 		return Outcome{}, nil
@@ -175,11 +180,19 @@ func withoutLink(links []cluster.Link, to cluster.AppName) []cluster.Link {
 	return nil
 }
 
+// endsWithTarget reports whether the link from one app to another is removed when that one is destroyed. A child
+// derives its links again at its next deployment.
+func endsWithTarget(s *cluster.State, from *cluster.App, to cluster.AppName) bool {
+	link, _ := from.LinkTo(to)
+	target, err := s.App(to)
+	return from.Child != nil || err == nil && from.ProjectLink(link, target)
+}
+
 // checkNoLinks returns an error if other apps are linked to app, which then cannot be destroyed.
 func checkNoLinks(s *cluster.State, app cluster.AppName) error {
 	var names []string
 	for _, from := range s.LinkedTo(app) {
-		if a, err := s.App(from); err == nil && from != app && a.Child == nil {
+		if a, err := s.App(from); err == nil && from != app && !endsWithTarget(s, a, app) {
 			names = append(names, string(from))
 		}
 	}
