@@ -33,9 +33,13 @@ func (a *Agent) newGateway() *gateway.Gateway {
 // healthy returns the address of a replica on this node, and whether it is healthy and confirmed to run there.
 func (a *Agent) healthy(ctx context.Context, id cluster.AllocationID) (netip.AddrPort, bool) {
 	seen, _ := a.board.Get(id)
+	if seen.Observation.State != cluster.AllocationHealthy {
+		return netip.AddrPort{}, false
+	}
 	address, err := netip.ParseAddrPort(seen.Observation.Address)
-	if err != nil || seen.Observation.State != cluster.AllocationHealthy {
-		return address, false
+	if err != nil { // its process has no port
+		ip, ok := a.origins.Locate(ctx, id)
+		return netip.AddrPortFrom(ip, 0), ok
 	}
 	return address, a.origins.Confirm(ctx, cluster.Upstream{Allocation: id, Address: seen.Observation.Address}) == nil
 }

@@ -61,7 +61,9 @@ func ConnectionWarnings(st *cluster.State, name cluster.AppName) (warnings []str
 	}
 	names := []cluster.AppName{name}
 	for _, link := range app.Links {
-		names = append(names, link.To)
+		if to, err := st.App(link.To); err == nil && !app.ProjectLink(link, to) {
+			names = append(names, link.To)
+		}
 	}
 	for _, name := range names {
 		if text := connectionWarning(st, name); text != "" {
@@ -83,7 +85,7 @@ func connectionWarning(st *cluster.State, name cluster.AppName) string {
 	}
 	replicas := 0
 	for app := range st.Apps() {
-		if _, linked := app.LinkTo(name); linked {
+		if link, linked := app.LinkTo(name); linked && !app.ProjectLink(link, db) { // most services do not use it
 			replicas += mostReplicas(st, app)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/api/mesh"
+	"paas/cluster"
 )
 
 // callers caches which container has which address. Docker reassigns an address only when a container starts, so each
@@ -73,6 +74,9 @@ func (w watchedContainers) Create(ctx context.Context, s engine.Spec) (string, e
 		return w.Containers.Create(ctx, s)
 	}
 	if err := w.g.open(ctx); err != nil {
+		if links := s.Assignment.Links; len(links) == 1 && links[0].Number == cluster.OwnLink(links[0].To).Number {
+			return w.Containers.Create(ctx, s) // a project of one service also runs without root; Run logs the error
+		}
 		return "", err
 	}
 	s.Resolvers = w.g.containerResolvers()

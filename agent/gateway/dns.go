@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"paas/api/mesh"
 	"paas/cluster"
 )
 
@@ -115,16 +117,32 @@ func (g *Gateway) resolve(ctx context.Context, network string, question *dns.Msg
 	return new(dns.Msg).SetRcode(question, dns.RcodeServerFailure)
 }
 
-// addressOf returns the address of name if it is a link of the container at from.
+// addressOf returns the address of name if it belongs to a link of the container at from.
 func (g *Gateway) addressOf(ctx context.Context, name string, from netip.Addr) (netip.Addr, bool) {
-	if !strings.HasSuffix(name, ".internal.") {
-		return netip.Addr{}, false
+	name = strings.TrimSuffix(name, ".")
+	isAlias := func(l mesh.Link) bool { return slices.Contains(l.Aliases, name) }
+	if !strings.HasSuffix(name, ".internal") && !g.anyLink(isAlias) {
+		return netip.Addr{}, false // other names must not wait for Docker, which identifies the caller
 	}
 	caller, _ := g.caller(ctx, from) // an unknown container has no links
 	for _, l := range caller.Links {
-		if string(l.Host)+"." == name {
+		switch {
+		case isAlias(l) && caller.IsSelf(l):
+			return from, true
+		case isAlias(l) || string(l.Host) == name:
 			return l.Address(), true
 		}
 	}
 	return netip.Addr{}, false
+}
+
+// anyLink reports whether a container of this host has a link that matches.
+func (g *Gateway) anyLink(match func(mesh.Link) bool) bool {
+	has := func(a mesh.Assignment) bool { return slices.ContainsFunc(a.Links, match) }
+	if slices.ContainsFunc(g.config.Assignments(), has) {
+		return true
+	}
+	g.callers.mu.Lock()
+	defer g.callers.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(g.callers.oneOffs)), has)
 }

@@ -9,5 +9,7 @@
 // copies the bytes. For a database on the same host the kernel forwards them instead (shortcuts.go), unless the
 // database has a standby.
 //
+// Within a project, a link also has the target's aliases. A replica's own aliases resolve to its own address.
+//
 // The gateway opens no port until a container on its host has a link.
 package gateway

@@ -33,7 +33,8 @@ type Config struct {
 	Container func(cluster.AllocationID) string
 	// Assignments returns the host's assignments. The gateway does not modify them.
 	Assignments func() []mesh.Assignment
-	// Healthy returns the address of a replica on this host, and whether the replica is healthy.
+	// Healthy returns the address of a replica on this host, and whether the replica is healthy. The port is 0
+	// if its process has none.
 	Healthy func(context.Context, cluster.AllocationID) (netip.AddrPort, bool)
 	// Call requests a connection from another host's gateway, which handles it with Connect and Accept.
 	Call func(context.Context, cluster.NodeID, Call) (*tls.Conn, error)

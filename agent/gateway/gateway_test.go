@@ -86,11 +86,11 @@ func TestOnlyLinkedAppsReachReplicasThatServe(t *testing.T) {
 		desired cluster.DesiredState
 		ill, ok bool
 	}{
-		"linked":          {call: Call{"blog", "db", 80}, desired: cluster.DesiredRun, ok: true},
-		"not linked":      {call: Call{"shop", "db", 80}, desired: cluster.DesiredRun},
-		"the other way":   {call: Call{"db", "blog", 80}, desired: cluster.DesiredRun},
-		"about to stop":   {call: Call{"blog", "db", 80}, desired: cluster.DesiredDrain},
-		"fails its check": {call: Call{"blog", "db", 80}, desired: cluster.DesiredRun, ill: true},
+		"linked":          {call: Call{From: "blog", To: "db", Port: 80}, desired: cluster.DesiredRun, ok: true},
+		"not linked":      {call: Call{From: "shop", To: "db", Port: 80}, desired: cluster.DesiredRun},
+		"the other way":   {call: Call{From: "db", To: "blog", Port: 80}, desired: cluster.DesiredRun},
+		"about to stop":   {call: Call{From: "blog", To: "db", Port: 80}, desired: cluster.DesiredDrain},
+		"fails its check": {call: Call{From: "blog", To: "db", Port: 80}, desired: cluster.DesiredRun, ill: true},
 	} {
 		g := New(Config{
 			Assignments: func() []mesh.Assignment {

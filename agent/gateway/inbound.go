@@ -21,6 +21,8 @@ type Call struct {
 	From cluster.AppName `cbor:"1,keyasint"`
 	To   cluster.AppName `cbor:"2,keyasint"`
 	Port uint16          `cbor:"3,keyasint"`
+	// Exact is mesh.Link.Exact.
+	Exact bool `cbor:"4,keyasint,omitempty"`
 }
 
 // Connect opens a connection to a healthy replica of this host, if the caller is linked to its app.
@@ -46,7 +48,7 @@ func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.
 				continue
 			}
 			address, ok := g.config.Healthy(ctx, a.ID)
-			if call.Port != cluster.LinkedWebPort {
+			if call.Port != cluster.LinkedWebPort || call.Exact || address.Port() == 0 {
 				address = netip.AddrPortFrom(address.Addr(), call.Port)
 			}
 			if ok && !yield(a.ID, address) {

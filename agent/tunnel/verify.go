@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"sync"
 
 	"paas/agent/engine"
@@ -23,8 +24,14 @@ type Verifier struct {
 	seen map[cluster.AllocationID]place // where a replica was found by this process
 }
 
-// place is a container at an address.
-type place struct{ container, address string }
+// place is a container at an IP address.
+type place struct{ container, ip string }
+
+// hostOf returns the host of an address, or "".
+func hostOf(address string) string {
+	host, _, _ := net.SplitHostPort(address) // "" on error
+	return host
+}
 
 // NewVerifier returns a Verifier. observed returns the node's latest observation of an allocation.
 func NewVerifier(
@@ -47,8 +54,8 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	if !ok || last.Observation.ContainerID == "" {
 		return notThere(u)
 	}
-	now := place{last.Observation.ContainerID, u.Address}
-	if known == now && last.Observation.Address == u.Address {
+	now := place{last.Observation.ContainerID, hostOf(u.Address)}
+	if known == now && hostOf(last.Observation.Address) == now.ip {
 		return nil
 	}
 	c, err := o.inspect(ctx, last.Observation.ContainerID)
@@ -58,8 +65,7 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	if err != nil {
 		return nil
 	}
-	host, _, err := net.SplitHostPort(u.Address)
-	if err != nil || !c.Running || c.Allocation != u.Allocation || c.IP != host {
+	if now.ip == "" || !c.Running || c.Allocation != u.Allocation || c.IP != now.ip {
 		return notThere(u)
 	}
 	o.mu.Lock()
@@ -70,11 +76,38 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 
 // ConfirmRemote is confirm for another host, whose word for the address counts for
 // nothing: it has to be the one that this node itself found, engine or no engine.
+// The port may differ, because a domain can have its own.
 func (o *Verifier) ConfirmRemote(ctx context.Context, u cluster.Upstream) error {
-	if last, ok := o.observed(u.Allocation); !ok || last.Observation.Address != u.Address {
+	if last, ok := o.observed(u.Allocation); !ok || hostOf(u.Address) == "" ||
+		hostOf(last.Observation.Address) != hostOf(u.Address) {
 		return notThere(u)
 	}
 	return o.Confirm(ctx, u)
+}
+
+// Locate returns the IP address of a running replica that reports none, because its process has no port. It asks the
+// engine once per container.
+func (o *Verifier) Locate(ctx context.Context, id cluster.AllocationID) (netip.Addr, bool) {
+	o.mu.Lock()
+	known := o.seen[id]
+	o.mu.Unlock()
+	last, _ := o.observed(id)
+	container := last.Observation.ContainerID
+	if container == "" {
+		return netip.Addr{}, false
+	}
+	if known.container != container {
+		c, err := o.inspect(ctx, container)
+		if err != nil || !c.Running || c.Allocation != id || c.IP == "" {
+			return netip.Addr{}, false
+		}
+		known = place{container, c.IP}
+		o.mu.Lock()
+		o.seen[id] = known
+		o.mu.Unlock()
+	}
+	ip, err := netip.ParseAddr(known.ip)
+	return ip, err == nil
 }
 
 // Forget drops what is known of an allocation that is gone.

@@ -88,3 +88,31 @@ func (all observations) get(id cluster.AllocationID) (mesh.Observed, bool) {
 	o, ok := all[id]
 	return o, ok
 }
+
+func TestAReplicaWithoutAPortIsLocatedOncePerContainer(t *testing.T) {
+	b, asked := observations{}, 0
+	known := map[string]engine.Container{"c1": {Allocation: "a-1", Running: true, IP: "172.18.0.2"},
+		"c2": {Allocation: "a-1", Running: true, IP: "172.18.0.3"}, "c3": {Allocation: "a-1", IP: "172.18.0.4"}}
+	o := NewVerifier(b.get, func(_ context.Context, id string) (engine.Container, error) { asked++; return known[id], nil })
+	for _, container := range []string{"", "c1", "c1", "c2", "c3"} {
+		b["a-1"] = mesh.Observed{Observation: cluster.Observation{ContainerID: container}}
+		if ip, ok := o.Locate(t.Context(), "a-1"); ok != known[container].Running || ok && ip.String() != known[container].IP {
+			t.Errorf("container %q: got %v, %t", container, ip, ok)
+		}
+	}
+	if asked != 3 {
+		t.Errorf("the engine was asked %d times about 3 containers", asked)
+	}
+}
+
+func TestRoutersMayChooseThePortButNotTheAddress(t *testing.T) {
+	b := observations{"a-1": {Observation: cluster.Observation{ContainerID: "c1", Address: "172.18.0.2:8080"}}}
+	o := NewVerifier(b.get, func(context.Context, string) (engine.Container, error) {
+		return engine.Container{}, errors.New("no response")
+	})
+	for address, want := range map[string]bool{"172.18.0.2:8080": true, "172.18.0.2:9000": true, "172.18.0.3:8080": false, "": false} {
+		if err := o.ConfirmRemote(t.Context(), cluster.Upstream{Allocation: "a-1", Address: address}); (err == nil) != want {
+			t.Errorf("%q: %v", address, err)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package routing
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -119,7 +120,13 @@ func unlinkApp(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	return finishLink(ctx, in, res, string(in.App)+" unlinked from "+string(to))
+	text := string(in.App) + " unlinked from " + string(to)
+	if app, err := in.Client.App(ctx, in.App); err == nil && app.Project != nil { // the link has changed either way
+		if _, kept := app.LinkTo(to); kept {
+			text = fmt.Sprintf("variables removed; %s still reaches %s, because both are in project %s", in.App, to, app.Project.Name)
+		}
+	}
+	return finishLink(ctx, in, res, text)
 }
 
 // releaseWithout deploys a release without the link's variable, so that removing the link fails no request.
@@ -161,6 +168,10 @@ func listLinks(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	aliases, err := projectAliases(ctx, in, &app.App)
+	if err != nil {
+		return err
+	}
 	return in.Print(append([]cluster.Link{}, app.Links...), func(o *display.Output) {
 		if len(app.Links) == 0 {
 			o.Notef("No links.\n")
@@ -172,6 +183,10 @@ func listLinks(ctx context.Context, in *command.Invocation) error {
 			rows = append(rows, []string{string(l.To), string(l.Host), cmp.Or(l.Variable, "-")})
 		}
 		o.Table([]string{"TO", "HOST", "VARIABLE"}, rows)
+		if len(aliases) > 0 {
+			o.Notef("Project %s links its services to each other. They also have these names:\n  %s\n",
+				app.Project.Name, strings.Join(aliases, "\n  "))
+		}
 		for _, l := range app.Links {
 			var variables []string
 			for _, name := range l.Databases {
@@ -182,4 +197,18 @@ func listLinks(ctx context.Context, in *command.Invocation) error {
 			}
 		}
 	})
+}
+
+// projectAliases returns a line with the aliases of each service of its project that app is linked to.
+func projectAliases(ctx context.Context, in *command.Invocation, app *cluster.App) (lines []string, err error) {
+	if app.Project == nil {
+		return nil, nil
+	}
+	all, err := in.Client.Apps(ctx)
+	for _, other := range all {
+		if _, linked := app.LinkTo(other.Name); linked && app.SameProject(&other.App) && len(other.Project.Aliases) > 0 {
+			lines = append(lines, fmt.Sprintf("%s: %s", other.Name, strings.Join(other.Project.Aliases, ", ")))
+		}
+	}
+	return lines, err
 }

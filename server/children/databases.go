@@ -23,11 +23,12 @@ type database struct {
 	original cluster.AppName
 }
 
-// linkedDatabases returns one database for each that an app is linked to.
+// linkedDatabases returns one database for each that an app is linked to. A child is not part of the app's project,
+// so links that only the project made do not count.
 func linkedDatabases(st *cluster.State, app *cluster.App) []database {
 	var all []database
 	for _, l := range app.Links {
-		if to, err := st.App(l.To); err == nil && to.Service != nil {
+		if to, err := st.App(l.To); err == nil && to.Service != nil && !app.ProjectLink(l, to) {
 			all = append(all, database{link: l, service: *to.Service, original: l.To})
 		}
 	}

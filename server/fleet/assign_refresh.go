@@ -44,7 +44,8 @@ func (a *Assigner) refresh(st *cluster.State) {
 	if was.Releases != now.Releases {
 		a.dropEnvs()
 	}
-	if moved || was.Apps != now.Apps || was.Allocations != now.Allocations || was.Domains != now.Domains || was.Certificates != now.Certificates || was.DNSAccount != now.DNSAccount || a.table.Domain != st.Settings().Domain {
+	if moved || was.Apps != now.Apps || was.Allocations != now.Allocations || was.Domains != now.Domains ||
+		was.Certificates != now.Certificates || was.DNSAccount != now.DNSAccount || a.table.Domain != st.Settings().Domain {
 		a.takeRoutes()
 	}
 }
@@ -157,7 +158,7 @@ const maxCheckHosts = 8
 func (a *Assigner) refreshDomains() {
 	now := map[cluster.AppName][]cluster.Hostname{}
 	for _, d := range slices.SortedStableFunc(a.state.Domains(), func(x, y *cluster.Domain) int { return x.CreatedAt.Compare(y.CreatedAt) }) {
-		if d.Redirect == "" && !strings.HasPrefix(string(d.Host), "*") && len(now[d.App]) < maxCheckHosts {
+		if d.Redirect == "" && d.Port == 0 && !strings.HasPrefix(string(d.Host), "*") && len(now[d.App]) < maxCheckHosts {
 			now[d.App] = append(now[d.App], d.Host)
 		}
 	}
@@ -203,13 +204,19 @@ func (a *Assigner) takeRoutes() {
 }
 
 func sameRoutes(a, b *cluster.RouteTable) bool {
-	return a.Domain == b.Domain && maps.Equal(a.Pages, b.Pages) && slices.EqualFunc(a.Routes, b.Routes, func(x, y cluster.Route) bool {
-		return x.Host == y.Host && x.App == y.App && x.Born == y.Born && x.Internal == y.Internal && x.Certificate == y.Certificate && x.Ends == y.Ends && x.Idle == y.Idle && x.Stopped == y.Stopped && x.Redirect == y.Redirect && x.Maintenance == y.Maintenance && x.Wakes == y.Wakes && x.Grows == y.Grows && x.Edition == y.Edition && x.Static == y.Static &&
-			x.NoIndex == y.NoIndex && x.Canary.Same(y.Canary) && cluster.SameTraffic(x.Traffic, y.Traffic) && sameUpstreams(x.Upstreams, y.Upstreams)
-	})
+	return a.Domain == b.Domain && maps.Equal(a.Pages, b.Pages) && slices.EqualFunc(a.Routes, b.Routes, sameRoute) &&
+		slices.EqualFunc(a.Ports, b.Ports, cluster.PortRoute.Equal)
 }
 
-// sameUpstreams knows at once that a list is the same as itself.
-func sameUpstreams(a, b []cluster.Upstream) bool {
+func sameRoute(x, y cluster.Route) bool {
+	return x.Host == y.Host && x.App == y.App && x.Port == y.Port && x.Born == y.Born && x.Internal == y.Internal &&
+		x.Certificate == y.Certificate && x.Ends == y.Ends && x.Idle == y.Idle && x.Stopped == y.Stopped &&
+		x.Redirect == y.Redirect && x.Maintenance == y.Maintenance && x.Wakes == y.Wakes && x.Grows == y.Grows &&
+		x.Edition == y.Edition && x.Static == y.Static && x.NoIndex == y.NoIndex && x.Canary.Same(y.Canary) &&
+		cluster.SameTraffic(x.Traffic, y.Traffic) && sameSlice(x.Upstreams, y.Upstreams)
+}
+
+// sameSlice is slices.Equal, but takes constant time for a slice and itself.
+func sameSlice[T comparable](a, b []T) bool {
 	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0] || slices.Equal(a, b))
 }

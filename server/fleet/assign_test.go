@@ -89,6 +89,9 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 					t.Fatalf("routers never acknowledge what the scheduler waits for: the table is of %d, the state of %d", got.Routes.Index, st.Index())
 				}
 			}
+			if diff := cmp.Diff(st.Routes().Ports, old.Routes(st).Ports); diff != "" {
+				t.Fatalf("ports (-state +assigner):\n%s", diff)
+			}
 			if diff := cmp.Diff(st.Routes().Routes, old.Routes(st).Routes); diff != "" {
 				t.Fatalf("routes (-state +assigner):\n%s", diff)
 			}
@@ -131,7 +134,9 @@ func writeSomething(t *rapid.T, d *cluster.Draft, nodes []cluster.NodeID) {
 		d.PutRelease(cluster.Release{App: app, Version: 1, Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 80}}})
 		return
 	}
-	switch rapid.IntRange(0, 9).Draw(t, "what") {
+	switch rapid.IntRange(0, 12).Draw(t, "what") {
+	case 10, 11, 12:
+		writeNetwork(t, d, *known)
 	case 0:
 		d.PutNode(cluster.Node{ID: node, Router: n > 2, Zone: fmt.Sprint(n % 2)})
 	case 1:
@@ -145,7 +150,7 @@ func writeSomething(t *rapid.T, d *cluster.Draft, nodes []cluster.NodeID) {
 	case 5:
 		d.PutVolume(cluster.Volume{ID: cluster.VolumeID(fmt.Sprintf("v-%d", n)), App: app, Node: node, Destroyed: n%2 == 0})
 	case 6:
-		d.PutDomain(cluster.Domain{Host: cluster.Hostname(fmt.Sprintf("d%d.example.com", n)), App: app})
+		d.PutDomain(cluster.Domain{Host: cluster.Hostname(fmt.Sprintf("d%d.example.com", n)), App: app, Port: n / 3 * 9000})
 	default:
 		writeAllocation(t, d, known, node)
 	}
