@@ -104,6 +104,28 @@ func (a *Agent) dialUpstream(ctx context.Context, u cluster.Upstream) (net.Conn,
 	return d.DialContext(ctx, "tcp", u.Address)
 }
 
+// dialPort connects a client of a public TCP port to a healthy replica of app on a node.
+func (a *Agent) dialPort(ctx context.Context, node cluster.NodeID, app cluster.AppName, port int) (net.Conn, error) {
+	if node != a.config.Node().ID {
+		return a.tunnelDialer.Public(ctx, node, app, uint16(port))
+	}
+	if a.gateway == nil {
+		return nil, engine.ErrNoApps
+	}
+	return a.gateway.ConnectPublic(ctx, app, uint16(port))
+}
+
+// called returns the apps that scale to zero and were used through links or public ports since the last call.
+func (a *Agent) called() (apps []cluster.AppName) {
+	if a.gateway != nil {
+		apps = a.gateway.Called()
+	}
+	if a.router != nil {
+		apps = append(apps, a.router.Called()...)
+	}
+	return apps
+}
+
 // ServeTunnel connects another host's router, which dialed this host's port with
 // mesh.ALPNTunnel, to a container of this node. It owns conn, and returns when one of
 // the two ends it or ctx ends.
@@ -118,7 +140,7 @@ func (a *Agent) routerConfig() router.Config {
 		HTTP: r.HTTP, HTTPS: r.HTTPS, HTTPSPort: r.HTTPSPort, HTTP3: r.HTTP3, Listen: r.Listen,
 		Trusted: r.Trusted, PlainLoopback: r.PlainLoopback,
 		Node: c.Node().ID, Zone: c.Zone, Dir: filepath.Join(c.Dir, "router"), Certificates: a.certificates,
-		Dial: a.dialUpstream, Probe: a.tunnelDialer.Probe, Logger: c.Logger,
+		Dial: a.dialUpstream, DialPort: a.dialPort, Probe: a.tunnelDialer.Probe, Logger: c.Logger,
 		Limits:     router.Limits{InFlight: router.InFlightFor(memory)},
 		CacheBytes: router.CacheFor(memory), CacheDiskBytes: router.CacheDiskFor(c.Dir),
 	}

@@ -77,9 +77,10 @@ func postLogs(ctx context.Context, client *http.Client, server cluster.NodeID, l
 
 // newMeter returns the meter of the host, its replicas and its router.
 func (a *Agent) newMeter() *metrics.Meter {
-	c := metrics.Config{Assignment: a.reconciler.Assignment, Observed: a.board.Snapshot, Spaces: a.space.last}
+	c := metrics.Config{Assignment: a.reconciler.Assignment, Observed: a.board.Snapshot, Spaces: a.space.last,
+		Called: a.called}
 	if a.gateway != nil {
-		c.Sources, c.Called = append(c.Sources, a.gateway.Samples), a.gateway.Called
+		c.Sources = append(c.Sources, a.gateway.Samples)
 	}
 	c.Sources = append(c.Sources, a.disks.Samples)
 	if a.router != nil {

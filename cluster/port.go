@@ -164,7 +164,6 @@ func (s *State) portRoutes() (routes []PortRoute) {
 	return routes
 }
 
-
 // RequireProjects returns refusal with a reason if a node that runs apps or a router is below LevelProjects.
 func (s *State) RequireProjects(refusal *Error) error {
 	for n := range s.nodes.all() {

@@ -19,6 +19,7 @@
 //	access    address lists, rate limits, basic authentication, trusted proxies
 //	cache     decides which responses are cacheable, and stores them
 //	upstream  balancing, connections to replicas, ejection
+//	tcp       public TCP ports
 //	certs     obtains and serves certificates
 //	statedir  the files that survive a restart
 //

@@ -20,6 +20,7 @@ import (
 	"paas/router/certs"
 	"paas/router/socket"
 	"paas/router/statedir"
+	"paas/router/tcp"
 	"paas/router/upstream"
 	"paas/router/wire"
 	"paas/wait"
@@ -49,6 +50,8 @@ type Config struct {
 	// Dial connects to a replica; nil dials its address over TCP.
 	// An error that is its host's and not its own is a *HostError.
 	Dial func(ctx context.Context, u cluster.Upstream) (net.Conn, error)
+	// DialPort connects the clients of public TCP ports to replicas; nil refuses them.
+	DialPort tcp.DialFunc
 	// Probe connects to another host such that each byte comes back; nil: other
 	// hosts are not watched, and judged by their replicas only.
 	Probe func(ctx context.Context, node cluster.NodeID) (net.Conn, error)
@@ -82,6 +85,7 @@ type Router struct {
 	compressors   compressors
 	passwords     *identity.Passwords
 	cache         *responseCache
+	ports         *tcp.Proxy
 
 	table   atomic.Pointer[table] // never nil
 	changed chan struct{}         // capacity 1; sent by whoever changes Status, never closed
@@ -152,9 +156,25 @@ func newRouter(c Config) *Router {
 		Table: func() certs.Table { return r.table.Load() },
 		Addrs: func() (net.Addr, net.Addr) { return r.HTTPAddr(), r.HTTPSAddr() },
 	})
-	r.cache = newResponseCache(&r.config, r.log)
+	r.cache, r.ports = newResponseCache(&r.config, r.log), r.newPorts()
 	return r
 }
+
+// newPorts returns the proxy for public TCP ports, which listens on the same IP address as HTTPS.
+func (r *Router) newPorts() *tcp.Proxy {
+	host, _, _ := net.SplitHostPort(r.config.HTTPS) // New fails on a bad address
+	dial := r.config.DialPort
+	if dial == nil {
+		dial = func(context.Context, cluster.NodeID, cluster.AppName, int) (net.Conn, error) {
+			return nil, errors.ErrUnsupported
+		}
+	}
+	return tcp.New(tcp.Config{Host: host, Node: r.config.Node, Zone: r.config.Zone, Dial: dial,
+		MaxConns: r.limits.InFlight, Changed: func() { wait.Notify(r.changed) }, Logger: r.log})
+}
+
+// Called returns the apps that scale to zero and had a connection to a public TCP port since the last call.
+func (r *Router) Called() []cluster.AppName { return r.ports.Called() }
 
 // Run serves until ctx ends. It returns when every request was answered or cut
 // and all that it started has ended.
@@ -165,6 +185,7 @@ func (r *Router) Run(ctx context.Context) error {
 	g.Go(func() error { return r.keep(ctx) })
 	g.Go(func() error { return r.runDiskCache(ctx) })
 	g.Go(func() error { return r.replicas.Run(ctx) })
+	g.Go(func() error { return r.ports.Run(ctx) })
 	g.Go(func() error { return r.serve(ctx, r.plain, r.secure) })
 	err := g.Wait()
 	r.replicas.CloseIdle()

@@ -132,6 +132,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 			r.replicas.Restarted(node)
 		}
 	}
+	r.ports.SetRoutes(t.Ports)
 	close(r.table.Swap(next).replaced)
 	r.replicas.RetireUnlisted()
 	r.cache.store.Retain(next.liveScopes())
@@ -199,7 +200,7 @@ func (r *Router) Status() cluster.RouterStatus {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t := r.table.Load()
-	s := cluster.RouterStatus{Node: r.config.Node, Index: t.source.Index}
+	s := cluster.RouterStatus{Node: r.config.Node, Index: t.source.Index, Unbound: r.ports.Unbound()}
 	now := time.Now()
 	for u := range r.replicas.All() {
 		if since, mute := u.Silent(now); mute {

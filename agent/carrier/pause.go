@@ -1,6 +1,7 @@
 package carrier
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -92,16 +93,46 @@ func (r *fencedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// Conn is a TCP connection that can stop sending and still receive.
+type Conn interface {
+	net.Conn
+	CloseWrite() error
+	SetLinger(seconds int) error
+}
+
+// Fence wraps a connection to a database that has a standby, for callers that copy the bytes themselves. Reads are
+// held as for Order.Fenced. The result must be closed.
+func Fence(db *net.TCPConn) Conn {
+	ctx, cancel := context.WithCancel(context.Background())
+	pauses := new(pauseDetector)
+	go pauses.run(ctx.Done())
+	return fencedConn{db, newFencedReader(db, pauses, func() error { return probeDatabase(ctx, db) }), cancel}
+}
+
+type fencedConn struct {
+	Conn
+	reader *fencedReader
+	cancel context.CancelFunc
+}
+
+func (c fencedConn) Read(p []byte) (int, error) { return c.reader.Read(p) }
+
+func (c fencedConn) Close() error {
+	c.cancel()
+	return c.Conn.Close()
+}
+
 var errDatabaseEnded = errors.New("the database has stopped")
 
 // probeDatabase waits until the server behind db handles a new connection. The kernel accepts connections for a
 // suspended server too, but only a running one closes them.
-func probeDatabase(db *net.TCPConn) error {
-	conn, err := net.DialTimeout("tcp", db.RemoteAddr().String(), probeTimeout)
+func probeDatabase(ctx context.Context, db *net.TCPConn) error {
+	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", db.RemoteAddr().String())
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	if err := errors.Join(conn.SetDeadline(time.Now().Add(probeTimeout)), conn.(*net.TCPConn).CloseWrite()); err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func TestProbeSucceedsOnlyIfTheSameServerRuns(t *testing.T) {
 			}
 			defer db.Close()
 			session, result := accept(), make(chan error, 1)
-			go func() { result <- probeDatabase(db) }()
+			go func() { result <- probeDatabase(t.Context(), db) }()
 			probe := accept()
 			if c.restarted {
 				_ = session.Close()

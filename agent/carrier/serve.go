@@ -115,9 +115,9 @@ func carry(o Order, container, other *net.TCPConn, pauses *pauseDetector) {
 	}
 	switch {
 	case o.Fenced && o.Inbound:
-		near = newFencedReader(container, pauses, func() error { return probeDatabase(container) })
+		near = newFencedReader(container, pauses, func() error { return probeDatabase(context.Background(), container) })
 	case o.Fenced:
-		far = newFencedReader(other, pauses, func() error { return probeDatabase(other) })
+		far = newFencedReader(other, pauses, func() error { return probeDatabase(context.Background(), other) })
 	}
 	var back sync.WaitGroup
 	defer back.Wait()

@@ -38,6 +38,19 @@ func (g *Gateway) Connect(ctx context.Context, call Call) (*net.TCPConn, error) 
 	return nil, last
 }
 
+// ConnectPublic opens a connection for a client of a router, if port is the target of one of app's public ports.
+func (g *Gateway) ConnectPublic(ctx context.Context, app cluster.AppName, port uint16) (carrier.Conn, error) {
+	call := Call{From: cluster.PublicCaller(int(port)), To: app, Port: port, Exact: true}
+	conn, err := g.Connect(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	if g.isFenced(call) {
+		return carrier.Fence(conn), nil
+	}
+	return conn, nil
+}
+
 // replicasFor yields this host's healthy replicas that may serve a call, with their addresses, in random order.
 func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.AllocationID, netip.AddrPort] {
 	return func(yield func(cluster.AllocationID, netip.AddrPort) bool) {

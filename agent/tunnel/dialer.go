@@ -87,7 +87,20 @@ func (r Dialer) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Co
 
 // Link opens a tunnel for a link.
 func (r Dialer) Link(ctx context.Context, id cluster.NodeID, call gateway.Call) (*tls.Conn, error) {
-	conn, status, err := r.open(ctx, id, preface{Version: linkVersion, Link: &call})
+	return r.call(ctx, id, linkVersion, call)
+}
+
+// Public connects a client of a public port to a healthy replica of app on another host.
+func (r Dialer) Public(ctx context.Context, id cluster.NodeID, app cluster.AppName, port uint16) (net.Conn, error) {
+	conn, err := r.call(ctx, id, publicVersion, gateway.Call{To: app, Port: port})
+	if err != nil {
+		return nil, err
+	}
+	return conn, nil
+}
+
+func (r Dialer) call(ctx context.Context, id cluster.NodeID, version uint8, call gateway.Call) (*tls.Conn, error) {
+	conn, status, err := r.open(ctx, id, preface{Version: version, Link: &call})
 	if err != nil {
 		return nil, err
 	}

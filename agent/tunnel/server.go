@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"paas/agent/carrier"
+	"paas/agent/engine"
 	"paas/agent/gateway"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -47,6 +49,7 @@ type Server struct {
 	confirm func(context.Context, cluster.Upstream) error
 	gateway *gateway.Gateway // answers for links; nil on a node without apps
 	slots   chan struct{}    // one for each open tunnel
+	public  chan struct{}    // the same for public ports, whose clients must not displace HTTP
 	buffers sync.Pool        // of *[]byte
 	log     *slog.Logger
 
@@ -61,7 +64,7 @@ type Config struct {
 	// Confirm returns an error unless the replica runs at the requested address.
 	Confirm func(context.Context, cluster.Upstream) error
 	Gateway *gateway.Gateway // serves links; nil on a node without apps
-	MaxOpen int              // limit on open tunnels to replicas
+	MaxOpen int              // limit on open tunnels for HTTP, and again for public ports
 	Logger  *slog.Logger
 }
 
@@ -69,6 +72,7 @@ type Config struct {
 func NewServer(c Config) *Server {
 	return &Server{
 		member: c.Member, confirm: c.Confirm, gateway: c.Gateway, slots: make(chan struct{}, c.MaxOpen), log: c.Logger,
+		public:  make(chan struct{}, c.MaxOpen),
 		buffers: sync.Pool{New: func() any { b := make([]byte, tunnelBuffer); return &b }},
 		open:    map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{},
 	}
@@ -89,7 +93,7 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 		t.log.Debug("tunnel without a preface", "node", string(peer.ID), "err", err)
 		return
 	}
-	if p.Link != nil {
+	if p.Version == linkVersion {
 		t.serveLink(ctx, conn, *p.Link)
 		return
 	}
@@ -97,10 +101,8 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 	if container != nil {
 		defer func() {
 			_ = container.Close() // it ended, or the tunnel did
-			<-t.slots
+			<-t.slotsFor(p)
 		}()
-	}
-	if container != nil {
 		resetOnClose(conn.NetConn(), true) // before the router can send a request
 	}
 	if err := answer(conn, status); err != nil || status != tunnelOpen {
@@ -140,31 +142,53 @@ func (t *Server) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID)
 
 // connect does what a preface asks for. Without a container the status says why, or
 // that none was asked for; with one a slot is taken.
-func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnelStatus, *net.TCPConn) {
+func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnelStatus, carrier.Conn) {
 	if m, ok := t.member(peer.ID); peer.Role != identity.RoleServer && !(ok && m.Router) {
 		t.log.Warn("tunnel refused: the node has no router", "node", string(peer.ID))
 		return tunnelForbidden, nil
 	}
-	if p.Allocation == "" {
+	if p.Allocation == "" && p.Link == nil {
 		return tunnelOpen, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, containerTime)
 	defer cancel()
-	if t.confirm(ctx, cluster.Upstream{Allocation: p.Allocation, Instance: p.Instance, Address: p.Address}) != nil {
+	if p.Link == nil &&
+		t.confirm(ctx, cluster.Upstream{Allocation: p.Allocation, Instance: p.Instance, Address: p.Address}) != nil {
 		return tunnelNotThere, nil
 	}
 	select {
-	case t.slots <- struct{}{}:
+	case t.slotsFor(p) <- struct{}{}:
 	default:
 		return tunnelFull, nil
 	}
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", p.Address)
+	conn, err := t.dial(ctx, p)
 	if err != nil {
-		<-t.slots
+		<-t.slotsFor(p)
 		return tunnelRefused, nil
 	}
-	return tunnelOpen, conn.(*net.TCPConn)
+	return tunnelOpen, conn
+}
+
+func (t *Server) slotsFor(p preface) chan struct{} {
+	if p.Version == publicVersion {
+		return t.public
+	}
+	return t.slots
+}
+
+// dial connects to the container that a preface asks for.
+func (t *Server) dial(ctx context.Context, p preface) (carrier.Conn, error) {
+	if p.Version == publicVersion {
+		if t.gateway == nil {
+			return nil, engine.ErrNoApps
+		}
+		return t.gateway.ConnectPublic(ctx, p.Link.To, p.Link.Port)
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", p.Address)
+	if err != nil {
+		return nil, err
+	}
+	return conn.(*net.TCPConn), nil
 }
 
 // answer sends a status.
@@ -206,7 +230,7 @@ func (t *Server) end(peer cluster.NodeID) {
 
 // splice copies both ways until both sides have ended, or one broke. A side that
 // says that it will send no more is still sent to.
-func (t *Server) splice(ctx context.Context, near *tls.Conn, container *net.TCPConn) {
+func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.Conn) {
 	raw := near.NetConn()
 	broken := func() { // both see a reset, as they would without the tunnel
 		reset(raw)
@@ -255,7 +279,7 @@ func resetOnClose(conn net.Conn, on bool) {
 	if on {
 		linger = 0
 	}
-	if tcp, ok := conn.(*net.TCPConn); ok {
+	if tcp, ok := conn.(carrier.Conn); ok {
 		_ = tcp.SetLinger(linger) // fails only on a closed connection
 	}
 }

@@ -16,6 +16,8 @@ const (
 	tunnelVersion = 1
 	// linkVersion is that of prefaces with a Link, which hosts without a gateway thus refuse.
 	linkVersion = 2
+	// publicVersion is that of prefaces whose Link comes from a public port. Only its To and Port are used.
+	publicVersion = 3
 	// prefaceLimit bounds a preface: an ID, a name and an address.
 	prefaceLimit = 512
 )
@@ -66,7 +68,7 @@ func readPreface(r io.Reader) (preface, error) {
 }
 
 func (p preface) validate() error {
-	if p.Version == linkVersion && p.Link != nil {
+	if (p.Version == linkVersion || p.Version == publicVersion) && p.Link != nil {
 		return nil
 	}
 	if p.Version != tunnelVersion || p.Link != nil {

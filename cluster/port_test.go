@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+)
+
+func FuzzParsePortMapping(f *testing.F) {
+	for _, seed := range []string{"5432", "2222:22", "0", "65536", "1:2:3", ":", "22/udp", "+1"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		public, target, err := ParsePortMapping(text)
+		if err != nil {
+			return
+		}
+		if ValidatePort(public) != nil || target != 0 && ValidatePort(target) != nil {
+			t.Fatalf("%q gives %d and %d", text, public, target)
+		}
+		if p, q, err := ParsePortMapping(fmt.Sprintf("%d:%d", public, target)); target != 0 && (err != nil || p != public || q != target) {
+			t.Fatalf("%q does not survive printing", text)
+		}
+	})
+}
+
+func TestAPublicPortIsClosedByDefault(t *testing.T) {
+	for _, c := range []struct {
+		allow  []string
+		client string
+		want   bool
+	}{
+		{nil, "192.0.2.1", false},
+		{[]string{"0.0.0.0/0"}, "::ffff:192.0.2.1", true},
+		{[]string{"0.0.0.0/0"}, "2001:db8::1", false},
+		{[]string{"::/0"}, "192.0.2.1", false},
+		{[]string{"fe80::/10"}, "fe80::1%eth0", true},
+	} {
+		if got := (PublicPort{Allow: c.allow}).Admits(netip.MustParseAddr(c.client)); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
+func TestADomainWithAPortRoutesToThatPortOfEachReplica(t *testing.T) {
+	d := (&State{}).Draft(1)
+	d.PutSettings(Settings{Domain: "localhost"})
+	d.PutApp(App{Name: "blog"})
+	d.PutDomain(Domain{Host: "admin.example.com", App: "blog", Port: 9000})
+	d.PutDomain(Domain{Host: "same.example.com", App: "blog", Port: 8080})
+	own := Upstream{Address: "172.18.0.2:8080", Protocol: ProtocolH2C}
+	shared := []Upstream{own}
+	var got []Upstream
+	for _, rt := range d.State().RoutesTo(func(AppName) []Upstream { return shared }).Routes {
+		got = append(got, rt.Upstreams...)
+	}
+	if want := []Upstream{{Address: "172.18.0.2:9000"}, own, own}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
