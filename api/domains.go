@@ -22,6 +22,8 @@ type AddDomain struct {
 	Host cluster.Hostname `json:"host"`
 	// Redirect is another host name of the app, which visitors are sent to.
 	Redirect cluster.Hostname `json:"redirect,omitempty" doc:"Another domain of the app to redirect to, keeping the path and query"`
+	// Port changes in place if the app has the domain already.
+	Port int `json:"port,omitempty" doc:"The port of the web process that gets the requests; by default its own"`
 }
 
 // DomainInfo is a routed host name.

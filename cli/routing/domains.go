@@ -27,9 +27,12 @@ func DomainsVerb() *command.Verb {
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's domains and their certificates", Needs: command.NeedsApp,
 				Examples: []string{"paas domains list"}, Run: listDomains},
 			{Name: "add", Summary: "add a domain to an app", Args: "DOMAIN", Takes: command.One,
-				Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: redirectFlag(),
+				Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: domainFlags(),
+				About: "With --port, requests go to that port of the web replicas, over HTTP/1.1. The health check does not\n" +
+					"cover it. APP-PORT under the apps' domain is available for this. Add a domain again to change its port;\n" +
+					"responses in the cache stay until they expire or are purged.",
 				Examples: []string{"paas domains add shop.example.com",
-					"paas domains add www.shop.example --redirect shop.example"}},
+					"paas domains add www.shop.example --redirect shop.example", "paas domains add admin.shop.example --port 9000"}},
 			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a domain from an app", Args: "DOMAIN", Takes: command.One,
 				Needs: command.NeedsApp, Changes: true, Run: removeDomain,
 				Examples: []string{"paas domains remove shop.example.com"}},
@@ -58,6 +61,9 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 		o.Table([]string{"DOMAIN", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "RENEWS"}, rows)
 		unseen := false
 		for _, d := range list {
+			if d.Port != 0 {
+				o.Notef("%s %s\n", d.Host, routeText(&d))
+			}
 			if astray := d.Astray(); astray != "" && !strings.Contains(d.Missing, d.Record) {
 				o.Warnf("%s %s", d.Host, astray)
 			}
@@ -136,7 +142,10 @@ func addDomain(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	d, err := in.Client.AddDomain(ctx, in.App, api.AddDomain{Host: host, Redirect: redirect})
+	if err := cluster.ValidatePort(in.Int("port")); err != nil && in.IsSet("port") {
+		return err
+	}
+	d, err := in.Client.AddDomain(ctx, in.App, api.AddDomain{Host: host, Redirect: redirect, Port: in.Int("port")})
 	if err != nil {
 		return err
 	}
@@ -211,9 +220,10 @@ func removeDomain(ctx context.Context, in *command.Invocation) error {
 	return in.Print(api.AddDomain{Host: host}, func(o *display.Output) { o.Done("domain %s removed", host) })
 }
 
-func redirectFlag() []cli.Flag {
+func domainFlags() []cli.Flag {
 	return []cli.Flag{&cli.StringFlag{Name: "redirect",
-		Usage: "`DOMAIN`: redirect (308) to this domain of the app, keeping the path and query"}}
+		Usage: "`DOMAIN`: redirect (308) to this domain of the app, keeping the path and query"},
+		&cli.IntFlag{Name: "port", Usage: "`PORT`: send requests to this port of the web process instead of its own"}}
 }
 
 // redirectTarget parses --redirect. It returns "" if the app itself serves the domain.
@@ -229,6 +239,9 @@ func redirectTarget(in *command.Invocation) (cluster.Hostname, error) {
 func routeText(d *api.DomainInfo) string {
 	if d.Redirect != "" {
 		return "redirects to " + string(d.Redirect)
+	}
+	if d.Port != 0 {
+		return fmt.Sprintf("is routed to port %d of %s", d.Port, d.App)
 	}
 	return "is routed to " + string(d.App)
 }

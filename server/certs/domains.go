@@ -75,12 +75,19 @@ func (s *domainService) AddDomain(ctx context.Context, name cluster.AppName, in 
 	if err != nil {
 		return nil, err
 	}
-	// One label under the apps' domain is, or may become, another app's own name.
+	// One label under the apps' domain is, or may become, another app's own name. APP-PORT is the exception: no
+	// app can get that name while the domain exists.
 	label, under := strings.CutSuffix(string(host), "."+string(st.Settings().Domain))
-	if host == st.Settings().Domain || (under && !strings.Contains(label, ".")) {
+	forPort := in.Port > 0 && host == st.Settings().PortHost(name, in.Port)
+	if d, err := st.Domain(host); err == nil && d.App == name {
+		forPort = true // only its port can change
+	}
+	if host == st.Settings().Domain || under && !strings.Contains(label, ".") && !forPort {
 		return nil, reserved(st, name, host, label)
 	}
-	if _, err := s.Store.Propose(ctx, command.AddDomain{By: s.By(ctx), Host: host, App: name, Redirect: cmp.Or(written(in.Redirect), in.Redirect)}); err != nil {
+	add := command.AddDomain{By: s.By(ctx), Host: host, App: name, Port: in.Port,
+		Redirect: cmp.Or(written(in.Redirect), in.Redirect)}
+	if _, err := s.Store.Propose(ctx, add); err != nil {
 		return nil, err
 	}
 	st = s.Store.State()
