@@ -21,6 +21,8 @@ type Call struct {
 	From cluster.AppName `cbor:"1,keyasint"`
 	To   cluster.AppName `cbor:"2,keyasint"`
 	Port uint16          `cbor:"3,keyasint"`
+	// Exact is mesh.Link.Exact.
+	Exact bool `cbor:"4,keyasint,omitempty"`
 }
 
 // Connect opens a connection to a healthy replica of this host, if the caller is linked to its app.
@@ -36,6 +38,19 @@ func (g *Gateway) Connect(ctx context.Context, call Call) (*net.TCPConn, error) 
 	return nil, last
 }
 
+// ConnectPublic opens a connection for a client of a router, if port is the target of one of app's public ports.
+func (g *Gateway) ConnectPublic(ctx context.Context, app cluster.AppName, port uint16) (carrier.Conn, error) {
+	call := Call{From: cluster.PublicCaller(int(port)), To: app, Port: port, Exact: true}
+	conn, err := g.Connect(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	if g.isFenced(call) {
+		return carrier.Fence(conn), nil
+	}
+	return conn, nil
+}
+
 // replicasFor yields this host's healthy replicas that may serve a call, with their addresses, in random order.
 func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.AllocationID, netip.AddrPort] {
 	return func(yield func(cluster.AllocationID, netip.AddrPort) bool) {
@@ -46,7 +61,7 @@ func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.
 				continue
 			}
 			address, ok := g.config.Healthy(ctx, a.ID)
-			if call.Port != cluster.LinkedWebPort {
+			if call.Port != cluster.LinkedWebPort || call.Exact || address.Port() == 0 {
 				address = netip.AddrPortFrom(address.Addr(), call.Port)
 			}
 			if ok && !yield(a.ID, address) {
