@@ -238,8 +238,8 @@ func (s *State) CopyObstacle(v *Volume) error {
 		return failed.Because("the node of volume %s was removed", source.Name)
 	}
 	for _, a := range source.Attachments() {
-		if v.Copy.Kind == CopyMove && app.Current != 0 && !app.Stops(a.Process) {
-			return failed.Because("%s was started and may modify the data", a.Process).WithHint("retry the move")
+		if app, ok := s.apps.get(source.AppOf(a)); ok && v.Copy.Kind == CopyMove && app.Current != 0 && !app.Stops(a.Process) {
+			return failed.Because("%s was started and may modify the data", a).WithHint("retry the move")
 		}
 	}
 	return nil

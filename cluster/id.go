@@ -61,7 +61,7 @@ const (
 var (
 	appNameRE     = Pattern(`^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$`)
 	processTypeRE = Pattern(`^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
-	configKeyRE   = Pattern(`^[A-Za-z_][A-Za-z0-9_]{0,127}$`)
+	configKeyRE   = Pattern(`^[A-Za-z_]([A-Za-z0-9_.-]{0,126}[A-Za-z0-9_])?$`)
 	hostLabelRE   = Pattern(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 	labelRE       = Pattern(`^[a-z0-9]([a-z0-9_.-]{0,61}[a-z0-9])?$`)
 	versionRE     = Pattern(`^v?[1-9][0-9]{0,9}$`)
@@ -135,7 +135,8 @@ func (h Hostname) Validate() error {
 func ValidateConfigKey(key string) error {
 	if !configKeyRE().MatchString(key) {
 		return Invalid("config_key", "variable name %s is not valid", quote(key)).
-			Because("a name must be at most 128 letters, digits and underscores, and must not start with a digit").
+			Because("a name must be at most 128 letters, digits and underscores, may have '.' and '-' inside, " +
+				"and must not start with a digit").
 			WithHint("for example: paas config set LOG_LEVEL=debug")
 	}
 	if ReservedConfigKey(key) {
@@ -144,6 +145,9 @@ func ValidateConfigKey(key string) error {
 	}
 	return nil
 }
+
+// IsShellName reports whether a valid config key is also the name of a shell variable. Other keys need LevelProjects.
+func IsShellName(key string) bool { return !strings.ContainsAny(key, ".-") }
 
 // ReservedConfigKey reports whether the platform sets a key itself: PORT and PAAS_*.
 func ReservedConfigKey(key string) bool {

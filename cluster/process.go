@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -71,6 +72,15 @@ type Check struct {
 	// Command is the argument vector of a CheckCommand.
 	Command []string `json:"command,omitempty"`
 }
+
+// Equal reports whether c and o have the same settings.
+func (c Check) Equal(o Check) bool {
+	return c.Kind == o.Kind && c.Path == o.Path && c.Boot == o.Boot && c.Interval == o.Interval &&
+		c.Timeout == o.Timeout && c.Failures == o.Failures && slices.Equal(c.Command, o.Command)
+}
+
+// NeedsPort reports whether c connects to the process's port.
+func (c Check) NeedsPort() bool { return c.Kind == CheckTCP || c.Kind == CheckHTTP }
 
 // Defaults of a process. Heroku's: 60 s to boot (R10), 30 s from SIGTERM to
 // SIGKILL (R12). Port 8080 is Fly's and most images'.

@@ -153,6 +153,9 @@ func (p Process) validate(t ProcessType) error {
 			return bad("its command contains a NUL byte")
 		}
 	}
+	if err := p.Container.Validate(); err != nil {
+		return err
+	}
 	return p.Check.validate(p.Port, bad)
 }
 
@@ -173,12 +176,18 @@ func (c Check) validate(port int, bad func(string, ...any) error) error {
 	switch {
 	case int(c.Kind) >= len(checkKindNames):
 		return bad("its health check type is unknown")
-	case c.Kind != CheckNone && port == 0:
+	case c.NeedsPort() && port == 0:
 		return bad("its %s health check requires a port", c.Kind)
 	case c.Kind == CheckHTTP && !validPath(c.Path):
 		return bad("health check path %s must start with / and contain no spaces", quote(c.Path))
 	case c.Kind != CheckHTTP && c.Path != "":
 		return bad("only an http health check can have a path")
+	case c.Kind == CheckCommand && (len(c.Command) == 0 || c.Command[0] == ""):
+		return bad("its command health check requires a command")
+	case c.Kind != CheckCommand && len(c.Command) > 0:
+		return bad("only a command health check can have a command")
+	case strings.ContainsRune(strings.Join(c.Command, ""), 0):
+		return bad("its health check command contains a NUL byte")
 	case c.Failures < 0:
 		return bad("health check failure threshold %d is out of range", c.Failures)
 	}

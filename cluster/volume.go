@@ -25,14 +25,16 @@ type Volume struct {
 	Name VolumeName `json:"name"`
 	// Node has the data, or will; "" until the first replica is placed.
 	Node NodeID `json:"node,omitempty"`
-	// Process is the type it is attached to, "" if to none; Path is where its replica
+	// Process is the type of App that it is attached to, "" if to none; Path is where its replica
 	// finds it.
 	Process   ProcessType `json:"process,omitempty"`
 	Path      string      `json:"path,omitempty"`
 	CreatedAt time.Time   `json:"created_at"`
 	CreatedBy string      `json:"created_by"`
-	// Shared lists further process types that mount the volume at the same time as Process.
+	// Shared lists further process types that mount the volume at the same time as Process, including all guests.
 	Shared []Attachment `json:"shared,omitempty"`
+	// Guests are the other apps that mount the volume or have mounted it, sorted. Their replicas may still hold it.
+	Guests []AppName `json:"-" cbor:"guests,omitempty"`
 	// Written says that a replica had it mounted once. From then on a node without
 	// its data must not begin with an empty directory in its place.
 	Written bool `json:"written,omitempty"`
@@ -43,6 +45,8 @@ type Volume struct {
 	Resumes ProcessType `json:"resumes,omitempty"`
 	// AlsoResumes are the further types that are stopped, if the volume is shared.
 	AlsoResumes []ProcessType `json:"also_resumes,omitempty"`
+	// GuestsResume are the process types of guests that are stopped for that move.
+	GuestsResume []Attachment `json:"guests_resume,omitempty"`
 	// Copy is the move, clone or restore that fills it; nil if none is in progress.
 	Copy *VolumeCopy `json:"copy,omitempty"`
 	// Destroyed is set when somebody destroyed it: no name leads to it any more, and
@@ -68,6 +72,8 @@ type Mount struct {
 	Database bool  `json:"-" cbor:"database,omitempty"`
 	// Shared lets replicas of other process types use the volume at the same time. It is set only in messages to nodes.
 	Shared bool `json:"-" cbor:"shared,omitempty"`
+	// Owner is the app of a volume that has guests. It is set only in messages to nodes.
+	Owner AppName `json:"-" cbor:"owner,omitempty"`
 }
 
 // Holds reports whether a has the volume mounted, or will.
@@ -82,13 +88,25 @@ const (
 	maxMountPath = 255
 )
 
-// closedPaths are what no volume may cover, nor lie in: what the kernel and the
-// engine put into a container, and what programs are started from.
-var closedPaths = []string{"/proc", "/sys", "/dev", "/etc", "/run", "/var/run", "/boot", "/bin", "/sbin", "/lib", "/lib32", "/lib64",
-	"/usr/bin", "/usr/sbin", "/usr/lib", "/usr/local/bin", "/usr/local/lib", "/usr/local/sbin"}
+// kernelPaths are mounted by the kernel and engineFiles by Docker. Nothing may be mounted at or below them.
+var (
+	kernelPaths = []string{"/proc", "/sys", "/dev"}
+	engineFiles = []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"}
+)
+
+// programPaths are the directories of programs, which are closed like kernelPaths.
+var programPaths = []string{"/boot", "/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"}
+
+// systemPaths cannot be a volume. Their subdirectories can, from LevelProjects on.
+var systemPaths = []string{"/etc", "/run", "/var/run", "/lib", "/lib32", "/lib64", "/usr/lib", "/usr/local/lib"}
 
 // coveredPaths hold so much of an image that it would not start any more.
 var coveredPaths = []string{"/", "/usr", "/usr/local", "/usr/share", "/var", "/var/lib"}
+
+// InSystemPath reports whether p is below a directory in which volumes need LevelProjects.
+func InSystemPath(p string) bool {
+	return slices.ContainsFunc(systemPaths, func(dir string) bool { return WithinPath(p, dir) })
+}
 
 // Validate reports why n cannot be a volume's name.
 func (n VolumeName) Validate() error {
@@ -119,12 +137,12 @@ func ValidateMountPath(p string) error {
 		return bad("it is longer than %d bytes", maxMountPath)
 	case p != "/" && !mountPathRE().MatchString(p), path.Clean(p) != p:
 		return bad("it must start with / and contain only letters, digits, '.', '_' and '-' between slashes")
-	case slices.Contains(coveredPaths, p):
+	case slices.Contains(coveredPaths, p), slices.Contains(systemPaths, p):
 		return bad("a volume there would hide the image's own files")
 	}
-	for _, closed := range closedPaths {
-		if p == closed || strings.HasPrefix(p, closed+"/") {
-			return bad("%s is a system directory of the container", closed)
+	for _, closed := range slices.Concat(kernelPaths, engineFiles, programPaths) {
+		if WithinPath(p, closed) {
+			return bad("%s is a system path of the container", closed)
 		}
 	}
 	return nil
@@ -165,10 +183,8 @@ func (s *State) DestroyedOn(node NodeID) []*Volume {
 // in a Mount dates from the placement, and a failover swaps names.
 func (s *State) MountedVolume(a *Allocation) *Volume {
 	m := a.Mounts[0]
-	for v := range s.VolumesOf(a.App) {
-		if v.ID == m.Volume {
-			return v
-		}
+	if v := s.VolumeMountedBy(a.App, m.Volume); v != nil {
+		return v
 	}
 	return &Volume{ID: m.Volume, App: a.App, Name: m.Name, Node: a.Node, Process: a.Type}
 }
@@ -279,8 +295,12 @@ func (v *Volume) Born() int64 {
 func (s *State) RefOf(v *Volume) VolumeRef {
 	app, _ := s.apps.get(v.App)
 	database := app != nil && app.Service != nil
-	return VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(),
+	ref := VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(),
 		Database: database, Shared: len(v.Shared) > 0}}
+	if len(v.Guests) > 0 {
+		ref.Owner = v.App
+	}
+	return ref
 }
 
 // VolumeByID returns the record of an app's volume, or nil.

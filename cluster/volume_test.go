@@ -6,13 +6,14 @@ import (
 )
 
 func TestMountPaths(t *testing.T) {
-	for _, p := range []string{"/data", "/var/lib/postgresql/data", "/usr/share/elasticsearch/data", "/app/.cache", "/etcetera", "/home", "/root/-x", "/..data"} {
+	for _, p := range []string{"/data", "/var/lib/postgresql/data", "/usr/share/elasticsearch/data", "/app/.cache", "/etcetera", "/home", "/root/-x", "/..data",
+		"/etc/gitea", "/etc/nginx/conf.d", "/run/postgresql", "/var/run/x", "/usr/local/etc/x", "/usr/src/app", "/lib/x", "/tmp"} {
 		if err := ValidateMountPath(p); err != nil {
 			t.Errorf("%s: %v", p, err)
 		}
 	}
 	for _, p := range []string{"", "/", "data", "./data", "/data/", "/a//b", "/a/../b", "/..", "/.", "/a/.", "//", "/a b", "/a:ro", "/a,readonly", "/a\x00b", "/a\nb",
-		"/\u0430", "/proc", "/proc/1", "/sys/fs", "/dev/shm", "/etc", "/etc/passwd", "/run/secrets", "/var/run/docker.sock", "/bin", "/lib/x", "/usr", "/usr/bin", "/usr/local",
+		"/\u0430", "/proc", "/proc/1", "/sys/fs", "/dev/shm", "/etc", "/etc/hosts", "/run", "/var/run", "/bin", "/lib", "/usr/bin/x", "/usr", "/usr/bin", "/usr/local",
 		"/var", "/var/lib", "/" + strings.Repeat("a", 255), `/a\b`, "/$HOME", "/*"} {
 		if err := ValidateMountPath(p); KindOf(err) != KindInvalid {
 			t.Errorf("%q: %v, want it refused", p, err)
@@ -32,7 +33,7 @@ func FuzzMountPath(f *testing.F) {
 				t.Fatalf("%q was taken", p)
 			}
 		}
-		for _, closed := range []string{"/proc", "/sys", "/dev", "/etc"} {
+		for _, closed := range []string{"/proc", "/sys", "/dev", "/bin"} {
 			if !strings.HasPrefix(p, "/") || p == closed || strings.HasPrefix(p, closed+"/") || strings.ContainsAny(p, ":,\x00\n ") {
 				t.Fatalf("%q was taken", p)
 			}

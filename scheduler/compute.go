@@ -63,6 +63,8 @@ type pass struct {
 	restless []restless
 	moving   map[int]int
 	plan     cluster.Plan
+	// pins are the nodes that this plan gives to volumes without one.
+	pins map[*cluster.Volume]cluster.NodeID
 }
 
 // reconcile decides one app: first what is on its way out, then what should

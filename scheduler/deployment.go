@@ -41,7 +41,7 @@ func (p *pass) convict(v *appView) bool {
 		if r.a.Release != v.rolling.Release || !r.running() || r.lost() {
 			continue
 		}
-		if code := evidence(&r.a.Observed); code != "" && !p.nodesFault(v, r) {
+		if code := evidence(&r.a.Observed); code != "" && !v.mayRestart(r, code) && !p.nodesFault(v, r) {
 			p.fail(v, p.failure(r, code))
 			return true
 		}
@@ -57,6 +57,24 @@ func (p *pass) convict(v *appView) bool {
 		}
 	}
 	return false
+}
+
+// mayRestart reports whether r's crashes are within the number that its process has in an app's first deployment.
+func (v *appView) mayRestart(r *replica, code string) bool {
+	c := v.target.Processes[r.a.Type].Container
+	return code == codeCrashed && v.rolling.From == 0 && c != nil && !r.dead() && max(1, r.a.Observed.Restarts) <= c.FirstRestarts
+}
+
+// rolloutPatience returns how long the rollout of r may make no progress. Unless the release sets a deadline, a process
+// with container options gets its whole boot limit, and a minute to start.
+func rolloutPatience(r *cluster.Release) time.Duration {
+	patience := r.Rollout.Patience()
+	for _, p := range r.Processes {
+		if p.Container != nil && r.Rollout.Deadline == 0 {
+			patience = max(patience, p.Check.Boot+r.Rollout.MinHealthy+time.Minute)
+		}
+	}
+	return patience
 }
 
 // evidence reads an observation of a new release's replica; "" is innocent. An
@@ -136,7 +154,7 @@ func (p *pass) await(v *appView) {
 		p.update(v, cluster.DeploymentUnknown, nil)
 		return
 	}
-	deadline := p.patience(p.lastProgress(v), v.target.Rollout.Patience())
+	deadline := p.patience(p.lastProgress(v), rolloutPatience(v.target))
 	if deadline.After(p.now) {
 		p.wake(deadline)
 		return

@@ -31,6 +31,7 @@ type machine struct {
 
 // running is one container.
 type running struct {
+	app      cluster.AppName
 	typ      cluster.ProcessType
 	mounts   []cluster.Mount
 	stopping bool
@@ -44,6 +45,7 @@ func newFence(rt *rapid.T) *fence {
 	f.app("blog", formation{"web": 1, "worker": 1})
 	f.volume("blog", "data", rapid.SampledFrom([]cluster.ProcessType{"web", "worker"}).Draw(rt, "to"))
 	f.deploy("blog", fine, "web", "worker")
+	f.deploy(f.app("cron", formation{"web": 1}), fine, "web")
 	return f
 }
 
@@ -77,7 +79,7 @@ func (f *fence) live(m *machine) {
 	}
 	for _, a := range m.told {
 		if a.Desired != cluster.DesiredStop && !a.Observed.State.Terminal() && m.runs[a.ID] == nil && !m.bars(a) {
-			m.runs[a.ID] = &running{typ: a.Type, mounts: a.Mounts}
+			m.runs[a.ID] = &running{app: a.App, typ: a.Type, mounts: a.Mounts}
 			f.mounted(m, a)
 		}
 		if hears {
@@ -102,7 +104,9 @@ func (m *machine) users(id cluster.VolumeID) (users []*running) {
 // bars is the agent's half of the fence: a replica waits for its volumes, unless it shares them with other types.
 func (m *machine) bars(a *cluster.Allocation) bool {
 	return slices.ContainsFunc(a.Mounts, func(x cluster.Mount) bool {
-		return slices.ContainsFunc(m.users(x.Volume), func(r *running) bool { return !x.Shared || r.typ == a.Type })
+		return slices.ContainsFunc(m.users(x.Volume), func(r *running) bool {
+			return !x.Shared || r.typ == a.Type && (x.Owner == "" || r.app == a.App)
+		})
 	})
 }
 
@@ -157,14 +161,14 @@ func (f *fence) judge(m *machine) {
 func (f *fence) exclusive() {
 	type user struct {
 		id     cluster.AllocationID
-		typ    cluster.ProcessType
+		typ    string
 		shared bool
 	}
 	users := map[cluster.VolumeID][]user{}
 	for _, m := range f.hosts {
 		for _, id := range sortedKeys(m.runs) {
 			for _, x := range m.runs[id].mounts {
-				me := user{id, m.runs[id].typ, x.Shared}
+				me := user{id, fmt.Sprint(m.runs[id].app, "/", m.runs[id].typ), x.Shared}
 				for _, other := range users[x.Volume] {
 					if other.typ == me.typ || !other.shared && !me.shared {
 						f.rt.Fatalf("%s and %s run with volume %s\n%s", other.id, id, x.Volume, f.dump())
@@ -198,6 +202,7 @@ func (f *fence) operate(t *rapid.T) {
 	v, err := f.state.Volume("blog", "data")
 	switch rapid.SampledFrom([]string{"restart", "deploy", "volume", "volume", "destroy"}).Draw(t, "what") {
 	case "restart":
+		f.restart("cron", "web")
 		f.restart("blog", rapid.SampledFrom([]cluster.ProcessType{"web", "worker"}).Draw(t, "type"))
 	case "deploy":
 		if f.state.ActiveDeployment("blog") == nil {
@@ -214,6 +219,8 @@ func (f *fence) operate(t *rapid.T) {
 			f.volume("blog", "data", "web")
 		case v.Attached() && len(v.Shared) == 0 && rapid.Bool().Draw(t, "share"):
 			f.share(v)
+		case v.Attached() && v.PathIn("cron", "web") == "" && rapid.Bool().Draw(t, "lend"):
+			f.lend(v, "cron")
 		case v.Attached():
 			f.detach("blog", "data")
 		case rapid.Bool().Draw(t, "end it"):

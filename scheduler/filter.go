@@ -25,6 +25,8 @@ var filters = []filter{
 	{"cordoned", func(h *host, _ demand) bool { return !h.node.Cordoned }, says("cordoned")},
 	{"draining", func(h *host, _ demand) bool { return !h.node.Draining }, says("draining")},
 	{"too old for jobs", func(h *host, d demand) bool { return h.node.FeatureLevel >= d.level }, says("must be upgraded to run jobs")},
+	{"too old for its options", func(h *host, d demand) bool { return h.node.FeatureLevel >= d.options },
+		says("must be upgraded for container options, files and command checks")},
 	{"of another architecture", admitsArch, func(h *host, d demand) string {
 		return fmt.Sprintf("is %s, the image needs %s", h.node.Arch, d.arch)
 	}},

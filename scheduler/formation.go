@@ -34,9 +34,11 @@ type group struct {
 	demand     demand
 	volumes    []*cluster.Volume
 	held       bool // a replica that excludes g from one of volumes has not ended
-	replicas   []*replica
-	slots      []slot // index 0 is slot 1
-	spread     *spread
+	// hostsGuests is set if the placement decides the node of a volume that other apps mount too.
+	hostsGuests bool
+	replicas    []*replica
+	slots       []slot // index 0 is slot 1
+	spread      *spread
 	// balking are the nodes on which replicas do not get a container: see balked.
 	balking map[cluster.NodeID]bool
 }

@@ -30,6 +30,7 @@ func (p *pass) placeNeeds() {
 	stuck := map[*group][]string{}
 	for i := range p.needs {
 		n := &p.needs[i]
+		p.followPins(n.group)
 		reasons, full := stuck[n.group]
 		host := p.world.inPlace(n)
 		if !full && (host < 0 || p.world.overfills(n.group, host)) {
@@ -57,6 +58,7 @@ func (p *pass) placeNeeds() {
 func (p *pass) place(n *need, host int) {
 	n.group.placed++
 	p.world.take(n.group, host)
+	p.pinVolumes(n.group, p.world.hosts[host].node.ID)
 	p.plan.Place = append(p.plan.Place, cluster.Placement{
 		App: n.app, Type: n.group.typ, Slot: n.slot, Attempt: n.attempt, Release: n.release,
 		Generation: n.group.generation, Node: p.world.hosts[host].node.ID,
@@ -106,11 +108,15 @@ func (w *world) choose(g *group) int {
 // order of node IDs.
 func (w *world) better(g *group, a, b int) bool {
 	x, y := &w.hosts[a], &w.hosts[b]
+	memory := cmp.Compare(x.freeMemory(), y.freeMemory())
+	if g.hostsGuests { // they have to fit next to it
+		memory = -memory
+	}
 	return cmp.Or(
 		compareBool(g.balking[x.node.ID], g.balking[y.node.ID]),
 		compareBool(x.busy, y.busy),
 		cmp.Compare(g.spread.onHost[a], g.spread.onHost[b]),
-		cmp.Compare(x.freeMemory(), y.freeMemory()),
+		memory,
 		cmp.Compare(x.freeCPU(), y.freeCPU()),
 	) < 0
 }

@@ -20,8 +20,33 @@ func (p *pass) bind(v *appView, g *group) {
 		if x.Node != "" && g.demand.pin == "" {
 			g.demand.pin, g.demand.pinned = x.Node, p.pinText(x)
 		}
-		if p.state.HeldAgainst(x, g.typ) {
+		g.hostsGuests = g.hostsGuests || x.Node == "" && len(x.Guests) > 0
+		if p.state.HeldAgainst(x, v.app.Name, g.typ) {
 			g.held = true
+		}
+	}
+}
+
+// pinVolumes records that a replica of g is placed on a node. The store will pin the volumes that are tied to it there.
+func (p *pass) pinVolumes(g *group, node cluster.NodeID) {
+	for _, own := range g.volumes {
+		if own.Node != "" {
+			continue
+		}
+		if p.pins == nil {
+			p.pins = map[*cluster.Volume]cluster.NodeID{}
+		}
+		for _, v := range p.state.ColocatedWith(own) {
+			p.pins[v] = node
+		}
+	}
+}
+
+// followPins restricts g to the node that an earlier placement of this plan has given to its volumes.
+func (p *pass) followPins(g *group) {
+	for _, v := range g.volumes {
+		if node := p.pins[v]; node != "" && g.demand.pin == "" {
+			g.demand.pin, g.demand.pinned = node, fmt.Sprintf("volume %s is on %s", v.Name, p.world.nodeName(node))
 		}
 	}
 }

@@ -48,7 +48,7 @@ func (s *sim) detach(app cluster.AppName, name cluster.VolumeName) {
 	changed.SetAttachments()
 	s.change(func(d *cluster.Draft) { d.PutVolume(changed) })
 	for _, a := range v.Attachments() {
-		s.restart(app, a.Process)
+		s.restart(v.AppOf(a), a.Process)
 	}
 }
 
@@ -58,7 +58,7 @@ func (s *sim) mount(d *cluster.Draft, x cluster.Placement) []cluster.Mount {
 	var out []cluster.Mount
 	for _, v := range d.State().AttachedTo(x.App, x.Type) {
 		for _, a := range d.State().Holders(v) {
-			if a.Type == x.Type || v.PathFor(a.Type) == "" {
+			if a.App == x.App && a.Type == x.Type || v.PathIn(a.App, a.Type) == "" {
 				s.t.Fatalf("%s.%d placed while %s of %s holds its volume\n%s", x.Type, x.Slot, a.ID, a.Instance(), s.dump())
 			}
 		}
@@ -68,7 +68,8 @@ func (s *sim) mount(d *cluster.Draft, x cluster.Placement) []cluster.Mount {
 		pinned := *v
 		pinned.Node = x.Node
 		d.PutVolume(pinned)
-		out = append(out, cluster.Mount{Volume: v.ID, Name: v.Name, Path: v.PathFor(x.Type), Shared: len(v.Shared) > 0})
+		out = append(out, cluster.Mount{Volume: v.ID, Name: v.Name, Path: v.PathIn(x.App, x.Type), Shared: len(v.Shared) > 0,
+			Owner: d.State().RefOf(v).Owner})
 	}
 	return out
 }
@@ -269,5 +270,33 @@ func TestProcessTypesThatShareAVolumeRunOnItsNode(t *testing.T) {
 	s.settle()
 	if got := s.deployment(second).State; got != cluster.DeploymentSucceeded || s.where(app)[v.Node] != 2 || len(s.state.Holders(v)) != 2 {
 		t.Errorf("deployment %s\n%s", got, s.dump())
+	}
+}
+
+// lend attaches a volume to the web process of another app.
+func (s *sim) lend(v *cluster.Volume, guest cluster.AppName) {
+	lent := *v
+	lent.SetAttachments(append(v.Attachments(), cluster.Attachment{Process: "web", Path: "/in", Guest: guest})...)
+	s.change(func(d *cluster.Draft) { d.PutVolume(lent) })
+	s.setApp(guest, func(a *cluster.App) { a.Project = &cluster.ProjectMember{Name: "shop"} })
+	s.restart(guest, "web")
+}
+
+func TestAVolumeWithGuestsStartsOnANodeWithRoomForThem(t *testing.T) {
+	s := newSim(t)
+	s.node("small", "a", memory(150))
+	large := s.node("large", "a", memory(250))
+	s.node("medium", "a", memory(190))
+	s.volume(s.app("blog", formation{"web": 1}), "data", "web")
+	v, _ := s.state.Volume("blog", "data")
+	s.lend(v, s.app("cron", formation{"web": 1}))
+	for range 2 {
+		ids := []cluster.DeploymentID{s.deploy("blog", fine, "web"), s.deploy("cron", fine, "web")}
+		s.settle()
+		for _, id := range ids {
+			if x := s.deployment(id); x.State != cluster.DeploymentSucceeded || s.where(x.App)[large] != 1 {
+				t.Fatalf("deployment of %s %s\n%s", x.App, x.State, s.dump())
+			}
+		}
 	}
 }

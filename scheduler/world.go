@@ -34,7 +34,8 @@ type demand struct {
 	pin      cluster.NodeID  // where the data of its volumes is; "" is anywhere
 	pinned   string          // describes pin for users
 	where    []cluster.Constraint
-	level    int // the lowest feature level of a node
+	level    int // the lowest feature level of a node, for runs
+	options  int // likewise, for container options and files
 }
 
 func newWorld(s *cluster.State, busy map[cluster.NodeID]bool) *world {
@@ -109,11 +110,11 @@ func (w *world) demandOf(r *cluster.Release, t cluster.ProcessType) demand {
 		return demand{}
 	}
 	d := w.demandOfProcess(r.Processes[t], r.Image.Arch)
-	d.variants = r.Variants
+	d.variants, d.options = r.Variants, r.NodeLevel(t)
 	return d
 }
 
 // demandOfProcess returns what one replica of proc needs, with an image of arch.
 func (w *world) demandOfProcess(proc cluster.Process, arch string) demand {
-	return demand{Reservation: w.state.Settings().Reserves(proc), arch: arch, where: proc.Constraints}
+	return demand{Reservation: w.state.Settings().Reserves(proc), arch: arch, where: proc.Constraints, options: proc.NodeLevel()}
 }

@@ -98,6 +98,9 @@ func exportConfig(ctx context.Context, in *command.Invocation) error {
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		b.WriteString("export " + key + "=" + exported(values[key]) + "\n")
+		if !cluster.IsShellName(key) {
+			in.Out.Warnf("%s is not a valid name in a shell; paas config import can read it", key)
+		}
 		if strings.Contains(values[key], "\r\n") {
 			in.Out.Warnf("%s contains CRLF line endings, which paas config import converts to LF; use --json to keep them", key)
 		}

@@ -18,7 +18,7 @@ func LeftBehind(v *api.VolumeInfo, node string) string {
 	}
 	return fmt.Sprintf("%s of app %s is down: its volume %s is unavailable, on the disk of %s\n"+
 		"    to run it on another node without that data: %s",
-		v.Process, v.App, v.Name, node, giveUpAdvice(v))
+		v.FirstAttachment().Process, v.AppOf(v.FirstAttachment()), v.Name, node, giveUpAdvice(v))
 }
 
 // giveUpAdvice is the command that continues without a volume whose node was removed. A service cannot detach one.
@@ -52,7 +52,7 @@ func CheckVolumes(all []api.VolumeInfo) (out []display.Finding) {
 			out = append(out, display.Finding{Check: "volumes", State: "broken",
 				Hint: "rejoin the node, or run without that data: " + giveUpAdvice(&v),
 				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which was removed from the cluster",
-					v.Process, v.App, v.Name, v.NodeName)})
+					v.FirstAttachment().Process, v.AppOf(v.FirstAttachment()), v.Name, v.NodeName)})
 		}
 		if v.Missing {
 			out = append(out, display.Finding{Check: "volumes", State: "broken", Hint: RecoveryOptions(&v),

@@ -65,7 +65,7 @@ func runCommand(ctx context.Context, in *command.Invocation) error {
 func noteVolumes(ctx context.Context, in *command.Invocation, newline string) {
 	all, _ := in.Client.Volumes(ctx, in.App) // the command itself reports a failure
 	for _, v := range all {
-		if v.Attached() && !v.Service {
+		if v.Process != "" && !v.Service {
 			in.Out.Notef("Volume %s is not mounted at %s in one-off containers. To use it: paas exec %s -a %s -- COMMAND%s",
 				v.Name, v.Path, v.Process, in.App, newline)
 		}

@@ -99,11 +99,10 @@ func listVolumes(ctx context.Context, in *command.Invocation) error {
 
 // attachmentCells returns the process types of a volume and their paths, separated by commas.
 func attachmentCells(v *api.VolumeInfo) (types, paths string) {
-	types, paths = cmp.Or(string(v.Process), "-"), v.Path
-	for _, a := range v.Shared {
-		types, paths = types+","+string(a.Process), paths+","+a.Path
+	for _, a := range v.Attachments() {
+		types, paths = types+","+a.String(), paths+","+a.Path
 	}
-	return types, paths
+	return cmp.Or(strings.TrimPrefix(types, ","), "-"), strings.TrimPrefix(paths, ",")
 }
 
 // volumeNode is where the data is.
@@ -148,13 +147,11 @@ func showVolume(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(v, func(o *display.Output) {
-		at := "nothing"
-		if v.Attached() {
-			at = fmt.Sprintf("%s at %s", v.Process, v.Path)
+		var mounts []string
+		for _, a := range v.Attachments() {
+			mounts = append(mounts, fmt.Sprintf("%s at %s", a, a.Path))
 		}
-		for _, a := range v.Shared {
-			at += fmt.Sprintf(", %s at %s", a.Process, a.Path)
-		}
+		at := cmp.Or(strings.Join(mounts, ", "), "nothing")
 		g, word := volumeState(v)
 		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)},
 			{"Attached", at}, {"Node", volumeNode(v)},
@@ -209,7 +206,7 @@ func detachVolume(ctx context.Context, in *command.Invocation) error {
 	}
 	var types []cluster.ProcessType
 	for _, a := range before.Attachments() {
-		if only == "" || a.Process == only {
+		if a.Guest == "" && (only == "" || a.Process == only) {
 			types = append(types, a.Process)
 		}
 	}

@@ -89,7 +89,7 @@ func volumeRefusals(t *testing.T, h *host, dir string) {
 		}
 	}
 	h.must(dir, "volumes", "create", "etc")
-	if _, errs, code := h.paas(dir, "volumes", "attach", "etc", "/etc/x", "--detach"); code != 2 {
+	if _, errs, code := h.paas(dir, "volumes", "attach", "etc", "/etc", "--detach"); code != 2 {
 		t.Errorf("a volume in /etc: exit %d\n%s", code, errs)
 	}
 	h.must(dir, "volumes", "destroy", "etc", "--confirm", "etc")

@@ -57,6 +57,9 @@ func adjustCheck(c cluster.Check, change api.AdjustCheck) cluster.Check {
 	} else {
 		c.Path = change.Path
 	}
+	if c.Kind != cluster.CheckCommand {
+		c.Command = nil
+	}
 	c.Boot, c.Interval = cmp.Or(change.Boot, c.Boot), cmp.Or(change.Interval, c.Interval)
 	c.Timeout, c.Failures = cmp.Or(change.Timeout, c.Timeout), cmp.Or(change.Failures, c.Failures)
 	return c

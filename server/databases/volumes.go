@@ -58,6 +58,10 @@ func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeIn
 	}
 	var users []string
 	for _, a := range st.Holders(v) {
+		if a.App != v.App {
+			users = append(users, string(a.App)+"/"+a.Instance())
+			continue
+		}
 		users = append(users, a.Instance())
 	}
 	in.UsedBy = strings.Join(users, ", ")

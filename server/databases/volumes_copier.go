@@ -273,7 +273,7 @@ func (a *Backups) awaitUnused(ctx context.Context, r *control.Report, v *cluster
 			return nil
 		}
 		if !reported {
-			r.Step("Stopping %s", source.Process)
+			r.Step("Stopping %s", source.FirstAttachment())
 		}
 		if err := cmp.Or(a.absentNode(st, v.Node, source), a.AwaitChange(ctx, st, time.Second)); err != nil {
 			return err

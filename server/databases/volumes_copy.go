@@ -108,7 +108,7 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 		return nil, err
 	case !v.Written:
 		return nil, fmt.Errorf("volume %s has no data yet", volume)
-	case action == api.CopyMove && v.Attached() && len(st.Colocated(name, v.Process)) > 1:
+	case action == api.CopyMove && len(st.ColocatedWith(v)) > 1:
 		return nil, cluster.Conflict("volume_used", "volume %s was not moved", volume).
 			Because("its process types have other volumes, which must be on the same node").
 			WithHint("detach them, move each one, and attach them again")
@@ -141,9 +141,9 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 	if node == "" || node == v.Node {
 		return refused.Because("it is already on %s, and no other node was given", control.NodeName(st, v.Node))
 	}
-	if app, err := st.App(v.App); err == nil && v.Attached() {
-		for _, a := range v.Attachments() {
-			if reasons := scheduler.NoRoomFor(st, "", deploy.ProcessesOf(st, v.App, app.Current)[a.Process], node); reasons != nil {
+	for _, a := range v.Attachments() {
+		if app, err := st.App(v.AppOf(a)); err == nil {
+			if reasons := scheduler.NoRoomFor(st, "", deploy.ProcessesOf(st, app.Name, app.Current)[a.Process], node); reasons != nil {
 				return refused.Because("%s", strings.Join(reasons, "; "))
 			}
 		}

@@ -143,6 +143,9 @@ func (c DestroyApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := checkNoLinks(s, c.Name); err != nil {
 		return Outcome{}, err
 	}
+	if err := checkNoGuests(s, c.Name); err != nil {
+		return Outcome{}, err
+	}
 	if err := found.NoUpgrade("the database was not destroyed"); err != nil && found.Upgrade.Phase != cluster.UpgradeEnding {
 		return Outcome{}, err
 	}

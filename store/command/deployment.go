@@ -37,6 +37,9 @@ func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefM
 	if err != nil {
 		return Outcome{}, err
 	}
+	if err := r.ValidateFilePlacement(); err != nil {
+		return Outcome{}, err
+	}
 	app := *found
 	app.Latest++
 	if app.Asleep() { // to see whether the release starts

@@ -2,6 +2,8 @@ package command
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -20,6 +22,7 @@ func levelNeeded(c Command) int {
 	if g, ok := c.(gated); ok {
 		level = max(level, g.fieldLevel())
 	}
+	level = max(level, projectLevel(c))
 	if r, ok := c.(CreateRelease); ok {
 		for _, p := range r.Processes { // any of them: order does not matter
 			if p.Protocol != cluster.ProtocolHTTP1 {
@@ -68,6 +71,34 @@ func levelNeeded(c Command) int {
 	}
 	if l, ok := c.(LinkApp); ok && len(l.Databases) > 0 {
 		level = max(level, cluster.LevelDatabaseOptions)
+	}
+	return level
+}
+
+// projectLevel returns cluster.LevelProjects if c has container options, a guest, or a variable that is not a shell name.
+func projectLevel(c Command) (level int) {
+	var keys []string
+	switch c := c.(type) {
+	case CreateRelease:
+		keys = slices.Collect(maps.Keys(c.DefaultConfig))
+		for _, p := range c.Processes { // any of them: order does not matter
+			level = max(level, p.NodeLevel())
+		}
+	case ChangeConfig:
+		keys = slices.Collect(maps.Keys(c.Set))
+	case LinkApp:
+		keys = []string{c.Variable}
+	case AttachVolume:
+		if c.Guest != "" {
+			return cluster.LevelProjects
+		}
+	case DetachVolume:
+		if c.Guest != "" {
+			return cluster.LevelProjects
+		}
+	}
+	if slices.ContainsFunc(keys, func(key string) bool { return !cluster.IsShellName(key) }) {
+		return cluster.LevelProjects
 	}
 	return level
 }

@@ -148,6 +148,7 @@ func (c ApplyPlan) removeApps(d *cluster.Draft) int {
 		}
 		c.guardLeftovers(d, name)
 		c.removeApp(d, app)
+		d.RenameGuest(name, "")
 		c.removeAlertRules(d, name)
 		c.event(d, cluster.Event{Action: "app.destroyed", App: name, Target: string(name), Text: fmt.Sprintf("app %s destroyed", name)})
 		removed++
@@ -214,7 +215,7 @@ func admissible(s *cluster.State, p cluster.Placement) (cluster.Reservation, boo
 		return cluster.Reservation{}, false
 	}
 	n, err := s.Node(p.Node)
-	if err != nil || !n.Schedulable() || process.RefusedBy(n) != nil {
+	if err != nil || !n.Schedulable() || process.RefusedBy(n) != nil || n.FeatureLevel < r.NodeLevel(p.Type) {
 		return cluster.Reservation{}, false
 	}
 	if _, runs := r.ImageFor(n.Arch); !runs || !movable(s, p) || !mountable(s, p) {

@@ -51,6 +51,7 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 	c.dropTokens(d, c.To)
 	c.endAlerts(d, c.To)
 	d.RenameApp(app, c.To, c.At)
+	d.RenameGuest(c.Name, c.To)
 	c.event(d, cluster.Event{Action: "app.renamed", App: c.To, Target: string(c.To),
 		Text:   fmt.Sprintf("app %s renamed to %s", c.Name, c.To),
 		Before: string(c.Name), After: string(c.To)})

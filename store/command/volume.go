@@ -75,12 +75,13 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		text += fmt.Sprintf("; its data remains on node %s, which has left the cluster", found.Node)
 	default:
 		v := *found
-		v.Destroyed, v.Resumes, v.AlsoResumes, v.Copy = true, "", nil, nil
+		v.Destroyed, v.Copy = true, nil
+		v.ClearResumes()
 		d.PutVolume(v)
 	}
 	if found.Copy != nil {
 		c.recordCopyFailed(d, found, "the destination volume was destroyed")
-	} else if found.Resumes != "" {
+	} else if found.Resuming() {
 		text = fmt.Sprintf("the move into volume %s was rolled back", found.Name)
 	}
 	c.event(d, cluster.Event{Action: "volume.destroyed", App: c.App, Target: string(c.Name), Text: text})
@@ -92,7 +93,8 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 func destroyable(s *cluster.State, v *cluster.Volume) error {
 	refused := cluster.Conflict("volume_used", "volume %s was not destroyed", v.Name)
 	if v.Attached() {
-		return refused.Because("it is attached to %s at %s", v.Process, v.Path).
+		first := v.FirstAttachment()
+		return refused.Because("it is attached to %s at %s", first, first.Path).
 			WithHint(fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, v.App))
 	}
 	a := s.HolderOf(v)
@@ -104,10 +106,10 @@ func destroyable(s *cluster.State, v *cluster.Volume) error {
 	case err != nil:
 		return nil
 	case n.State != cluster.NodeDown:
-		return refused.Because("%s is still using it", a.Instance()).WithHint("try again when it has stopped; see: paas ps -a " + string(v.App))
+		return refused.Because("%s is still using it", a.Instance()).WithHint("try again when it has stopped; see: paas ps -a " + string(a.App))
 	case a.Desired != cluster.DesiredStop:
 		return refused.Because("%s on node %s, which is down, may still be using it", a.Instance(), n.Name).
-			WithHint(fmt.Sprintf("stop it first: paas scale %s=0 -a %s", a.Type, v.App))
+			WithHint(fmt.Sprintf("stop it first: paas scale %s=0 -a %s", a.Type, a.App))
 	}
 	return nil // the node stops it before it removes the data
 }
@@ -140,7 +142,7 @@ func (c ForgetVolumes) apply(d *cluster.Draft) (Outcome, error) {
 // data of its volumes is there or nowhere yet, and nobody else may be writing to it.
 func mountable(s *cluster.State, p cluster.Placement) bool {
 	for _, v := range s.AttachedTo(p.App, p.Type) {
-		if v.Node != "" && v.Node != p.Node || s.HeldAgainst(v, p.Type) {
+		if v.Node != "" && v.Node != p.Node || s.HeldAgainst(v, p.App, p.Type) {
 			return false
 		}
 	}
@@ -151,8 +153,8 @@ func mountable(s *cluster.State, p cluster.Placement) bool {
 // allocation's mounts.
 func mount(d *cluster.Draft, p cluster.Placement) []cluster.Mount {
 	var out []cluster.Mount
-	for _, found := range d.State().AttachedTo(p.App, p.Type) {
-		out = append(out, cluster.Mount{Volume: found.ID, Name: found.Name, Path: found.PathFor(p.Type), Fresh: !found.Written})
+	for _, m := range d.State().MountsOf(p.App, p.Type) {
+		out = append(out, cluster.Mount{Volume: m.Volume.ID, Name: m.Volume.Name, Path: m.Path, Fresh: !m.Volume.Written})
 	}
 	for _, found := range d.State().Colocated(p.App, p.Type) {
 		if found.Node == "" {
@@ -169,8 +171,8 @@ func written(d *cluster.Draft, a *cluster.Allocation) {
 	if len(a.Mounts) == 0 || a.Observed.ContainerID == "" {
 		return
 	}
-	for found := range d.State().VolumesOf(a.App) {
-		if !found.Written && a.Holds(found.ID) {
+	for _, m := range a.Mounts {
+		if found := d.State().VolumeMountedBy(a.App, m.Volume); found != nil && !found.Written {
 			v := *found
 			v.Written = true
 			d.PutVolume(v)
@@ -178,15 +180,29 @@ func written(d *cluster.Draft, a *cluster.Allocation) {
 	}
 }
 
-// detachAll leaves an app's volumes to nobody.
+// detachAll detaches an app's volumes, and detaches the app from those of other apps.
 func detachAll(d *cluster.Draft, app cluster.AppName) {
-	for found := range d.State().VolumesOf(app) {
-		if found.Attached() {
+	for found := range d.State().Volumes() {
+		all := found.Attachments()
+		kept := slices.DeleteFunc(found.Attachments(), func(a cluster.Attachment) bool { return found.App == app || a.Guest == app })
+		if len(kept) < len(all) {
 			v := *found
-			v.SetAttachments()
+			v.SetAttachments(kept...)
 			d.PutVolume(v)
 		}
 	}
+}
+
+// checkNoGuests refuses to destroy an app while other apps mount one of its volumes.
+func checkNoGuests(s *cluster.State, app cluster.AppName) error {
+	for v := range s.VolumesOf(app) {
+		if i := slices.IndexFunc(v.Shared, func(a cluster.Attachment) bool { return a.Guest != "" }); i >= 0 {
+			return cluster.Conflict("volume_used", "app %s was not destroyed", app).
+				Because("app %s mounts its volume %s", v.Shared[i].Guest, v.Name).
+				WithHint("destroy that app first, or detach the volume: " + cluster.DetachAdvice(app, v.Name))
+		}
+	}
+	return nil
 }
 
 // singleUser refuses a quantity that a process type with a volume cannot have.
@@ -201,5 +217,5 @@ func singleUser(s *cluster.State, app cluster.AppName, t cluster.ProcessType, n 
 	v := volumes[0]
 	return cluster.Conflict("volume_single", "%s cannot have %d replicas", t, n).
 		Because("volume %s is attached to it, which limits it to one replica", v.Name).
-		WithHint(fmt.Sprintf("to run more than one, detach the volume: paas volumes detach %s -a %s", v.Name, app))
+		WithHint(fmt.Sprintf("to run more than one, detach the volume: paas volumes detach %s -a %s", v.Name, v.App))
 }

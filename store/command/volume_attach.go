@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -31,25 +32,51 @@ func (c AttachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	if slices.Contains(found.Attachments(), cluster.Attachment{Process: c.Process, Path: c.Path}) {
+	if c.Guest == c.App {
+		c.Guest = ""
+	}
+	if slices.Contains(found.Attachments(), c.attachment()) {
 		return Outcome{}, errUnchanged
+	}
+	if c.Guest != "" {
+		if app, err = c.guestOf(d, &app); err != nil {
+			return Outcome{}, err
+		}
 	}
 	if err := c.check(d.State(), &app, found); err != nil {
 		return Outcome{}, err
 	}
 	v := *found
-	v.SetAttachments(append(v.Attachments(), cluster.Attachment{Process: c.Process, Path: c.Path})...)
+	v.SetAttachments(append(v.Attachments(), c.attachment())...)
 	d.PutVolume(v)
 	if err := c.colocate(d); err != nil {
 		return Outcome{}, err
 	}
 	renew(d, app, c.Process)
 	c.event(d, cluster.Event{Action: "volume.attached", App: c.App, Target: string(c.Name),
-		Text: fmt.Sprintf("volume %s attached to %s at %s", c.Name, c.Process, c.Path)})
+		Text: fmt.Sprintf("volume %s attached to %s at %s", c.Name, c.attachment(), c.Path)})
 	return Outcome{}, nil
 }
 
-// check refuses what could not run.
+func (c AttachVolume) attachment() cluster.Attachment {
+	return cluster.Attachment{Process: c.Process, Path: c.Path, Guest: c.Guest}
+}
+
+// guestOf returns the guest, which has to be in the project of the volume's app.
+func (c AttachVolume) guestOf(d *cluster.Draft, owner *cluster.App) (cluster.App, error) {
+	guest, err := liveApp(d, c.Guest)
+	switch {
+	case err != nil:
+		return guest, err
+	case !owner.SameProject(&guest):
+		return guest, c.refusal().Because("apps %s and %s are not services of the same project", c.App, c.Guest)
+	case owner.Service != nil || guest.Service != nil:
+		return guest, c.refusal().Because("a database cannot share a volume")
+	}
+	return guest, nil
+}
+
+// check refuses what could not run. app is the app of c.Process.
 func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volume) error {
 	if err := app.NoService("the volume was not attached"); err != nil && v.Name != app.Service.Volume() {
 		return err
@@ -72,18 +99,19 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 	if err := c.checkSharing(s, app, v); err != nil {
 		return err
 	}
-	if r, err := s.Release(c.App, app.Current); err == nil {
-		if err := checkType(c.App, r, c.Process); err != nil {
+	anyType := c.Share && app.Project != nil // the next release of a service may have another type
+	if r, err := s.Release(app.Name, app.Current); err == nil && !anyType {
+		if err := checkType(app.Name, r, c.Process); err != nil {
 			return err
 		}
 	}
 	if policy, ok := app.Autoscale[c.Process]; ok && policy.Max > 1 {
 		return refused.Because("autoscaling may give %s up to %d replicas, and a volume limits it to one", c.Process, policy.Max).
-			WithHint(fmt.Sprintf("turn off autoscaling first: paas autoscale off %s -a %s", c.Process, c.App))
+			WithHint(fmt.Sprintf("turn off autoscaling first: paas autoscale off %s -a %s", c.Process, app.Name))
 	}
 	if n := app.Scaled(c.Process); n > 1 {
 		return refused.Because("%s has %d replicas, and a volume limits it to one", c.Process, n).
-			WithHint(fmt.Sprintf("scale it to 1 first: paas scale %s=1 -a %s", c.Process, c.App))
+			WithHint(fmt.Sprintf("scale it to 1 first: paas scale %s=1 -a %s", c.Process, app.Name))
 	}
 	if v.Node != "" {
 		if _, err := s.Node(v.Node); err != nil {
@@ -91,9 +119,19 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 				WithHint(fmt.Sprintf("rejoin that node, or destroy the volume: paas volumes destroy %s -a %s", v.Name, c.App))
 		}
 	}
-	for _, o := range s.AttachedTo(c.App, c.Process) {
-		if at := o.PathFor(c.Process); cluster.WithinPath(at, c.Path) || cluster.WithinPath(c.Path, at) {
-			return refused.Because("volume %s is mounted at %s, and one would hide the other", o.Name, at).
+	return c.checkPath(s, app.Name)
+}
+
+// checkPath refuses a path that is in use. Older servers also refuse nested volumes and those in system directories.
+func (c AttachVolume) checkPath(s *cluster.State, app cluster.AppName) error {
+	old := s.Settings().FeatureLevel < cluster.LevelProjects
+	if old && cluster.InSystemPath(c.Path) {
+		return cluster.Invalid("path", "path %q is not valid", c.Path).
+			Because("it is in a system directory, which not all servers support").WithHint("upgrade all servers, then try again")
+	}
+	for _, m := range s.MountsOf(app, c.Process) {
+		if m.Path == c.Path || old && (cluster.WithinPath(m.Path, c.Path) || cluster.WithinPath(c.Path, m.Path)) {
+			return c.refusal().Because("volume %s is mounted at %s, and one would hide the other", m.Volume.Name, m.Path).
 				WithHint("choose a path that does not overlap it")
 		}
 	}
@@ -101,20 +139,22 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 }
 
 func (c AttachVolume) refusal() *cluster.Error {
-	return cluster.Conflict("volume_attach", "volume %s cannot be attached to %s", c.Name, c.Process)
+	return cluster.Conflict("volume_attach", "volume %s cannot be attached to %s", c.Name, c.attachment())
 }
 
-// checkSharing refuses a volume that is attached already, unless a further process type may mount it.
+// checkSharing refuses a volume that is attached already, unless a further process type may mount it. A
+// service of a project may also mount it at a further path.
 func (c AttachVolume) checkSharing(s *cluster.State, app *cluster.App, v *cluster.Volume) error {
-	if !v.Attached() {
+	if !v.Attached() && c.Guest == "" {
 		return nil
 	}
-	if sharable := app.Service == nil && v.PathFor(c.Process) == ""; !c.Share || !sharable {
+	sharable := app.Service == nil && (app.Project != nil || v.PathFor(c.Process) == "")
+	if first := v.FirstAttachment(); v.Attached() && (!c.Share || !sharable) {
 		hint := fmt.Sprintf("detach it first: paas volumes detach %s -a %s", v.Name, c.App)
-		if sharable {
+		if sharable && v.PathFor(c.Process) == "" && c.Guest == "" {
 			hint += fmt.Sprintf("\nor share it: paas volumes attach %s %s --process %s -a %s", v.Name, c.Path, c.Process, c.App)
 		}
-		return c.refusal().Because("it is attached to %s at %s", v.Process, v.Path).WithHint(hint)
+		return c.refusal().Because("it is attached to %s at %s", first, first.Path).WithHint(hint)
 	}
 	for other := range s.VolumesOf(c.App) {
 		if other.Copy != nil && other.Copy.Kind == cluster.CopyMove && other.Copy.Source == v.ID {
@@ -133,7 +173,7 @@ func (c AttachVolume) checkSharing(s *cluster.State, app *cluster.App, v *cluste
 // colocate refuses volumes that have to be on one node and are not. If some are shared, it assigns the unused ones to
 // the node of the others; otherwise the first process type to start could take them elsewhere.
 func (c AttachVolume) colocate(d *cluster.Draft) error {
-	all := d.State().Colocated(c.App, c.Process)
+	all := d.State().Colocated(cmp.Or(c.Guest, c.App), c.Process)
 	shared := slices.ContainsFunc(all, func(v *cluster.Volume) bool { return len(v.Shared) > 0 })
 	i := slices.IndexFunc(all, func(v *cluster.Volume) bool { return v.Node != "" && (shared || v.Name == c.Name) })
 	if i < 0 {
@@ -145,7 +185,7 @@ func (c AttachVolume) colocate(d *cluster.Draft) error {
 			return c.refusal().Because("volumes %s and %s are on different nodes, and a replica runs on one node", all[i].Name, v.Name).
 				WithHint(fmt.Sprintf("list their nodes with: paas volumes -a %s", c.App))
 		case v.Node == "" && shared:
-			changeVolume(d, c.App, v.Name, func(v *cluster.Volume) { v.Node = all[i].Node })
+			changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Node = all[i].Node })
 		}
 	}
 	return nil
@@ -166,7 +206,7 @@ type DetachVolume struct {
 	Name cluster.VolumeName
 	// Process selects one of the types that share the volume; "" means all.
 	Process cluster.ProcessType `cbor:",omitempty"`
-	// Guest is the app of Process, if that is not App.
+	// Guest is the app of Process, if that is not App. Without Process it selects all types of that app.
 	Guest cluster.AppName `cbor:",omitempty"`
 }
 
@@ -182,8 +222,12 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if !found.Attached() {
 		return Outcome{}, errUnchanged
 	}
-	if c.Process != "" && found.PathFor(c.Process) == "" {
-		return Outcome{}, cluster.NotFound("process_type", "volume %s is not attached to %.60q", c.Name, c.Process).
+	if c.Guest == c.App {
+		c.Guest = ""
+	}
+	if !slices.ContainsFunc(found.Attachments(), c.selects) {
+		selected := cluster.Attachment{Process: c.Process, Guest: c.Guest}
+		return Outcome{}, cluster.NotFound("process_type", "volume %s is not attached to %.60q", c.Name, selected.String()).
 			WithHint(fmt.Sprintf("see: paas volumes info %s -a %s", c.Name, c.App))
 	}
 	if app.Service != nil {
@@ -198,13 +242,15 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	var kept []cluster.Attachment
 	var detached []cluster.ProcessType
 	for _, a := range found.Attachments() {
-		if c.Process != "" && a.Process != c.Process {
+		if !c.selects(a) {
 			kept = append(kept, a)
 			continue
 		}
-		detached = append(detached, a.Process)
-		app, _ = liveApp(d, c.App)
-		renew(d, app, a.Process)
+		if name := cluster.ProcessType(a.String()); !slices.Contains(detached, name) {
+			detached = append(detached, name)
+			app, _ = liveApp(d, found.AppOf(a)) // an app that is being destroyed has no attachments
+			renew(d, app, a.Process)
+		}
 	}
 	v := *found
 	v.SetAttachments(kept...)
@@ -212,4 +258,12 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	c.event(d, cluster.Event{Action: "volume.detached", App: c.App, Target: string(c.Name),
 		Text: fmt.Sprintf("volume %s detached from %s; its data is kept", c.Name, joinTypes(detached))})
 	return Outcome{}, nil
+}
+
+// selects reports whether c removes a.
+func (c DetachVolume) selects(a cluster.Attachment) bool {
+	if c.Process == "" {
+		return c.Guest == "" || a.Guest == c.Guest
+	}
+	return a.Process == c.Process && a.Guest == c.Guest
 }

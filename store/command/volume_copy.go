@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -60,7 +61,8 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	for other := range d.State().VolumesOf(c.App) {
-		if other.Resumes != "" && v.PathFor(other.Resumes) != "" {
+		stopsGuest := slices.ContainsFunc(other.GuestsResume, func(a cluster.Attachment) bool { return slices.Contains(v.Shared, a) })
+		if stopsGuest || other.Resumes != "" && v.PathFor(other.Resumes) != "" {
 			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).
 				Because("it is already being moved").
 				WithHint("wait for that move; see: paas volumes -a " + string(c.App))
@@ -69,10 +71,13 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := (BeginVolume{By: c.By, App: c.App, Name: c.To, Node: c.Node}).apply(d); err != nil {
 		return Outcome{}, err
 	}
+	if err := c.stopGuests(d, v); err != nil {
+		return Outcome{}, err
+	}
 	app, err := liveApp(d, c.App)
 	var running []cluster.ProcessType
 	for _, a := range v.Attachments() {
-		if app.Current != 0 && !app.Stops(a.Process) {
+		if a.Guest == "" && app.Current != 0 && !app.Stops(a.Process) && !slices.Contains(running, a.Process) {
 			running = append(running, a.Process)
 		}
 	}
@@ -85,8 +90,26 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 	return Stop{By: c.By, App: c.App, Types: running}.apply(d)
 }
 
+// stopGuests stops the process types of other apps that mount v, and records them in the target of the move.
+func (c BeginMove) stopGuests(d *cluster.Draft, v *cluster.Volume) error {
+	for _, a := range v.Shared {
+		guest, err := d.State().App(v.AppOf(a))
+		if a.Guest == "" || err != nil || guest.Current == 0 || guest.Stops(a.Process) {
+			continue
+		}
+		if _, err := (Stop{By: c.By, App: a.Guest, Types: []cluster.ProcessType{a.Process}}).apply(d); err != nil {
+			return err
+		}
+		changeVolume(d, c.App, c.To, func(to *cluster.Volume) { to.GuestsResume = append(slices.Clone(to.GuestsResume), a) })
+	}
+	return nil
+}
+
 // resume starts the process types that were stopped for a move into v.
 func (b By) resume(d *cluster.Draft, v *cluster.Volume) {
+	for _, a := range v.GuestsResume {
+		_, _ = Stop{By: b, App: a.Guest, Types: []cluster.ProcessType{a.Process}, Start: true}.apply(d) // as below
+	}
 	if v.Resumes != "" {
 		// Stop changes nothing if it fails: the app is gone, or the process types were started meanwhile.
 		_, _ = Stop{By: b, App: v.App, Types: append([]cluster.ProcessType{v.Resumes}, v.AlsoResumes...), Start: true}.apply(d)
@@ -112,7 +135,8 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 			Because("another volume is now named %s", c.Name)
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) {
-		v.Incomplete, v.Written, v.Resumes, v.AlsoResumes = false, true, "", nil
+		v.Incomplete, v.Written = false, true
+		v.ClearResumes()
 	})
 	c.resume(d, v)
 	if c.Replaces == "" {
@@ -254,7 +278,8 @@ func discard(d *cluster.Draft, found *cluster.Volume) {
 		return
 	}
 	v := *found
-	v.Destroyed, v.Copy, v.Resumes, v.AlsoResumes = true, nil, "", nil
+	v.Destroyed, v.Copy = true, nil
+	v.ClearResumes()
 	v.SetAttachments()
 	d.PutVolume(v)
 }

@@ -61,7 +61,7 @@ func checkNoOtherWriter(s *cluster.State, v *cluster.Volume, to *cluster.Node) e
 	if err != nil || to.Succeeds(from) {
 		return err
 	}
-	hint := fmt.Sprintf("stop it first: paas ps stop %s -a %s", a.Type, v.App)
+	hint := fmt.Sprintf("stop it first: paas ps stop %s -a %s", a.Type, a.App)
 	if from.State == cluster.NodeDown {
 		hint = fmt.Sprintf("start that node, or remove it: paas nodes remove %s --force", from.ID)
 	}
@@ -71,9 +71,11 @@ func checkNoOtherWriter(s *cluster.State, v *cluster.Volume, to *cluster.Node) e
 
 // dropHolders removes the allocations that have v mounted. An agent stops containers that are not assigned to it.
 func dropHolders(d *cluster.Draft, v *cluster.Volume) {
-	for a := range d.State().AllocationsOf(v.App) {
-		if a.Holds(v.ID) {
-			d.RemoveAllocation(a)
+	for _, app := range append([]cluster.AppName{v.App}, v.Guests...) {
+		for a := range d.State().AllocationsOf(app) {
+			if a.Holds(v.ID) {
+				d.RemoveAllocation(a)
+			}
 		}
 	}
 }
@@ -199,8 +201,8 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	if err := checkReplaceable(&app, lost, node); err != nil {
 		return Outcome{}, err
 	}
-	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: lost.Name, Process: lost.Process, Path: lost.Path,
-		Shared: lost.Shared, CreatedAt: c.At, CreatedBy: c.Actor}
+	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: lost.Name, CreatedAt: c.At, CreatedBy: c.Actor}
+	v.SetAttachments(lost.Attachments()...)
 	if gone == nil {
 		v.Node = node.ID
 	}

@@ -61,10 +61,10 @@ func TestVolumesAreRefusedWhereTheyCannotWork(t *testing.T) {
 		{AttachVolume{Name: "data", Process: "nope", Path: "/data"}, cluster.KindNotFound, "process_type"},
 		{AttachVolume{Name: "data", Process: "release", Path: "/data"}, cluster.KindInvalid, "process_type"},
 		{AttachVolume{Name: "data", Process: "W", Path: "/data"}, cluster.KindInvalid, "process_type"},
-		{AttachVolume{Name: "data", Process: "web", Path: "/etc/x"}, cluster.KindInvalid, "path"},
-		{AttachVolume{Name: "on-a", Process: "web", Path: "/data"}, cluster.KindConflict, "volume_attach"},         // attached elsewhere
-		{AttachVolume{Name: "on-b", Process: "worker", Path: "/more"}, cluster.KindConflict, "volume_attach"},      // on another node
-		{AttachVolume{Name: "data", Process: "worker", Path: "/data/deep"}, cluster.KindConflict, "volume_attach"}, // hidden
+		{AttachVolume{Name: "data", Process: "web", Path: "/etc"}, cluster.KindInvalid, "path"},
+		{AttachVolume{Name: "on-a", Process: "web", Path: "/data"}, cluster.KindConflict, "volume_attach"},    // attached elsewhere
+		{AttachVolume{Name: "on-b", Process: "worker", Path: "/more"}, cluster.KindConflict, "volume_attach"}, // on another node
+		{AttachVolume{Name: "data", Process: "worker", Path: "/data"}, cluster.KindConflict, "volume_attach"}, // hidden
 	} {
 		c.what.By, c.what.App = by(7), "blog"
 		r.refuse(c.what, c.kind, c.code)
