@@ -24,12 +24,6 @@ const minCPUShares = 2
 // billionths of one.
 const keepNanoCPUs = 250_000_000
 
-// capabilities are what images that start as root and drop their rights need
-// (su-exec, nginx, postgres); CAP_NET_BIND_SERVICE is for port 80 inside the
-// container, and SETPCAP for images that drop capabilities themselves (redis). Docker's
-// other defaults are gone: raw sockets, device nodes, chroot, audit writes, file capabilities.
-var capabilities = []string{"CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETGID", "SETPCAP", "SETUID"}
-
 // Create implements Containers.
 func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
 	if err := d.negotiate(ctx); err != nil {
@@ -67,7 +61,13 @@ func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
 		d.gives.Store(nil) // after a restart on a smaller machine it may refuse what it gave before
 		return id, d.engineError(err)
 	}
-	return id, d.ownNewVolumes(ctx, id, s, image.User)
+	if c := s.Assignment.Process.Container; c != nil && c.User != "" {
+		image.User = c.User
+	}
+	if err := d.ownNewVolumes(ctx, id, s, image.User); err != nil {
+		return id, err
+	}
+	return id, d.copyReleaseFiles(ctx, id, s)
 }
 
 func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string, image ImageConfig) (string, error) {
@@ -80,6 +80,8 @@ func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string, image
 		h.ExtraHosts = append(h.ExtraHosts, string(l.Host)+":"+l.Address().String())
 	}
 	h.DNS = s.Resolvers
+	applyOptions(c, h, s)
+	mountFileDirs(h, s)
 	res, err := d.client().ContainerCreate(ctx, c, h, &network.NetworkingConfig{}, nil, s.name())
 	return res.ID, err
 }
@@ -101,7 +103,10 @@ func (d *Docker) removeNamed(ctx context.Context, name string) error {
 // made from a user's text.
 func containerConfig(s Spec) *dockercontainer.Config {
 	p := s.Assignment.Process
-	command, env := stoppable(p.Command, s.env())
+	command, env := Expand(p.Command, s.Assignment.Env), s.env()
+	if adaptsCommand(p) {
+		command, env = stoppable(command, env)
+	}
 	c := &dockercontainer.Config{
 		Image:  s.Image.String(),
 		Env:    env,
@@ -123,8 +128,8 @@ func containerConfig(s Spec) *dockercontainer.Config {
 	return c
 }
 
-// hostConfig is what it may do. It depends on nothing that a user says but the two
-// resource figures and the paths of volumes, and on what the engine gives: no
+// hostConfig is what it may do. Apart from applyOptions, it depends on nothing that a user
+// says but the two resource figures and the paths of volumes, and on what the engine gives: no
 // privileges, files of the host, host namespaces, devices or published ports exist
 // here to be asked for.
 func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
@@ -137,7 +142,7 @@ func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 		NetworkMode:   dockercontainer.NetworkMode(networkName(s.Cluster)),
 		RestartPolicy: dockercontainer.RestartPolicy{Name: dockercontainer.RestartPolicyDisabled},
 		CapDrop:       []string{"ALL"},
-		CapAdd:        capabilities,
+		CapAdd:        cluster.DefaultCapabilities(),
 		SecurityOpt:   []string{"no-new-privileges"},
 		IpcMode:       dockercontainer.IPCModePrivate,
 		Init:          &g.init,

@@ -54,7 +54,7 @@ func (c ImageConfig) stopSignalFor(p cluster.Process) string {
 		command = c.argv(p)
 	}
 	winch := slices.Contains([]string{"SIGWINCH", "WINCH", "28"}, strings.ToUpper(c.StopSignal))
-	if !winch || len(p.Command) == 0 && !c.Generated || slices.ContainsFunc(command, apacheRE().MatchString) {
+	if !winch || !adaptsCommand(p) || len(p.Command) == 0 && !c.Generated || slices.ContainsFunc(command, apacheRE().MatchString) {
 		return ""
 	}
 	return "SIGTERM"

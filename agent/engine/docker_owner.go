@@ -29,7 +29,7 @@ func (d *Docker) ownNewVolumes(ctx context.Context, id string, s Spec, user stri
 	for _, m := range s.Assignment.Mounts {
 		dir, empty, err := d.statDir(ctx, id, m.Path)
 		if err == nil && dir.Uid == 0 && (empty || m.Fresh) {
-			err = d.chownDir(ctx, id, dir, owner)
+			err = d.chownDir(ctx, id, s, dir, owner)
 		}
 		if err != nil {
 			return fmt.Errorf("give volume %s to user %s: %w", m.Name, user, err)
@@ -59,15 +59,19 @@ func (d *Docker) statDir(ctx context.Context, id, at string) (dir *tar.Header, e
 }
 
 // chownDir changes the owner of a directory by extracting it over itself, which needs no access to Docker's files.
-func (d *Docker) chownDir(ctx context.Context, id string, dir *tar.Header, owner fileOwner) error {
+func (d *Docker) chownDir(ctx context.Context, id string, s Spec, dir *tar.Header, owner fileOwner) error {
+	into, name := path.Dir(dir.Name), path.Base(dir.Name)+"/"
+	if o := s.Assignment.Process.Container; o != nil && o.ReadOnly { // Docker then extracts only inside a volume
+		into, name = dir.Name, "/"
+	}
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
-	err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: path.Base(dir.Name) + "/", Mode: dir.Mode, ModTime: dir.ModTime,
+	err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name, Mode: dir.Mode, ModTime: dir.ModTime,
 		Uid: owner.uid, Gid: owner.gid})
 	if err := errors.Join(err, w.Close()); err != nil {
 		return err
 	}
-	return d.engineError(d.client().CopyToContainer(ctx, id, path.Dir(dir.Name), &archive, dockercontainer.CopyToContainerOptions{}))
+	return d.engineError(d.client().CopyToContainer(ctx, id, into, &archive, dockercontainer.CopyToContainerOptions{}))
 }
 
 // ownerOf resolves a USER with the container's /etc/passwd and /etc/group. An unknown name resolves to root; Docker

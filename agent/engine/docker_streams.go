@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -182,11 +183,30 @@ func (d *Docker) Logs(ctx context.Context, id string, q LogQuery, line func(LogE
 	defer func() { _ = body.Close() }() // read to its end, or given up
 	out, errs := &entryWriter{since: q.Since, line: line}, &entryWriter{since: q.Since, stderr: true, line: line}
 	if in.Config.Tty {
-		_, err = io.Copy(out, body)
+		err = copyLines(out, body)
 	} else {
 		_, err = stdcopy.StdCopy(out, errs, body)
 	}
 	return d.engineError(err)
+}
+
+// copyLines writes each line with one Write, because the log of a container with a terminal has no frames. It drops
+// the rest of a line that is far longer than MaxLogText.
+func copyLines(to io.Writer, from io.Reader) error {
+	lines := bufio.NewReaderSize(from, 2*MaxLogText)
+	for rest := false; ; {
+		line, more, err := lines.ReadLine()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil && !rest {
+			_, err = to.Write(line)
+		}
+		if err != nil {
+			return err
+		}
+		rest = more
+	}
 }
 
 // entryWriter gets one whole entry per Write: the engine sends each as a frame

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ func volumeMounts(s Spec) []mount.Mount {
 // because Docker lost it or its disk is not mounted. It returns the Docker name, which stays the same when the app is
 // renamed.
 func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (name string, err error) {
+	s.Assignment.App = cmp.Or(m.Owner, s.Assignment.App) // a guest may be the first to use it
 	if m.Fresh && m.Shared {
 		select {
 		case d.volume <- struct{}{}:

@@ -67,6 +67,8 @@ type ImageConfig struct {
 	User                string
 	StopSignal          string
 	Generated           bool // it was built from a generated Dockerfile
+	// Health is the image's HEALTHCHECK as a cluster.CheckCommand, or the zero Check.
+	Health cluster.Check
 }
 
 // Containers are the cluster's containers on this engine. Methods that take an

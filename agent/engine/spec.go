@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 
+	"paas/api/mesh"
 	"paas/cluster"
 )
 
@@ -29,8 +30,11 @@ func (s Spec) Hash() string {
 		MemoryBytes int64
 		CPUMilli    int64
 		Env         []string
-		Mounts      []string `json:",omitempty"` // replicas without volumes keep the hash that they had
-	}{cluster.Image{Repository: a.Image.Repository, Digest: a.Image.Digest}, p.Command, p.KeepEntrypoint, p.Port, p.MemoryBytes, p.CPUMilli, s.env(), mounts})
+		Mounts      []string           `json:",omitempty"` // replicas without volumes keep the hash that they had
+		Container   *cluster.Container `json:",omitempty"`
+		Files       []mesh.File        `json:",omitempty"`
+	}{cluster.Image{Repository: a.Image.Repository, Digest: a.Image.Digest}, p.Command, p.KeepEntrypoint, p.Port,
+		p.MemoryBytes, p.CPUMilli, s.env(), mounts, p.Container, a.Files})
 	if err != nil {
 		panic("agent: hash of plain data: " + err.Error()) // strings and numbers always encode
 	}

@@ -36,10 +36,10 @@ func portOf(address string) int {
 
 // reportBoot publishes why a booting replica is not healthy yet. If the replica listens on another port that its image
 // exposes, checks and requests switch to that port.
-func (r *replica) reportBoot(ctx context.Context, last error) {
+func (r *replica) reportBoot(ctx context.Context, c cluster.Check, last error) {
 	reason := last.Error()
 	var answer *statusError
-	if listening := r.listening(r.pid); !errors.As(last, &answer) && !r.onPort(listening) {
+	if listening := r.listening(r.pid); c.NeedsPort() && !errors.As(last, &answer) && !r.onPort(listening) {
 		if port := r.exposed(ctx, listening); port != 0 {
 			r.log.Info("replica listens on another port, which its image exposes", "port", port)
 			r.elsewhere = port

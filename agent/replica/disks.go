@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 
 	"paas/agent/diskcheck"
@@ -31,7 +32,7 @@ func (m *Reconciler) plainVolumes() (all []cluster.VolumeRef) {
 	for _, a := range m.set.Assignments {
 		for _, mount := range a.Mounts {
 			if a.Desired != cluster.DesiredStop && !mount.Database {
-				all = append(all, cluster.VolumeRef{App: a.App, Mount: mount})
+				all = append(all, cluster.VolumeRef{App: cmp.Or(mount.Owner, a.App), Mount: mount})
 			}
 		}
 	}

@@ -53,8 +53,11 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	defer cancel() // first, so that the probe ends
-	process, begun := r.checked(), time.Now()
-	check := process.Check
+	process, err := r.checked(live)
+	if err != nil {
+		return r.retry(live, "inspect image", err)
+	}
+	check, begun, probe := process.Check, time.Now(), r.proberFor(live, process)
 	results := make(chan error, 1) // at most one probe runs
 	timer := time.NewTimer(r.firstWait(check))
 	defer timer.Stop()
@@ -62,8 +65,7 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 	defer limit.Stop()
 	calm := r.crash.expiry(r.phase)
 	defer calm.Stop()
-	var last error
-	told := begun
+	last, told := error(nil), begun
 	for {
 		select {
 		case <-live.Done():
@@ -76,18 +78,18 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 			if check.Kind == cluster.CheckNone {
 				return checkPassed, nil
 			}
-			address, hosts := r.obs.Address, r.assignment().Hosts
+			o := r.obs
 			probes.Go(func() {
 				once, cancel := context.WithTimeout(ctx, cmp.Or(check.Timeout, cluster.DefaultCheckTimeout))
 				defer cancel()
-				results <- r.probeHosts(once, process, address, hosts)
+				results <- probe(once, o)
 			})
 		case last = <-results:
 			if h := r.judge(check, last); h != nothing {
 				return h, r.evidence(live, h)
 			}
 			if r.phase == phaseStarting && time.Since(told) >= bootReportDelay {
-				r.reportBoot(live, last)
+				r.reportBoot(live, check, last)
 				told = time.Now()
 			}
 			timer.Reset(r.nextWait(check, time.Since(begun)))
@@ -101,13 +103,40 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 	}
 }
 
-// checked is the process with its check; one without a port has nothing to be asked.
-func (r *replica) checked() cluster.Process {
-	p := r.assignment().Process
-	if p.Port == 0 {
+// proberFor returns the function that checks the replica once in its current phase. Calls must not overlap.
+func (r *replica) proberFor(ctx context.Context, p cluster.Process) func(context.Context, cluster.Observation) error {
+	if p.Check.Kind == cluster.CheckCommand {
+		return r.newCommandCheck(ctx, p.Check).run
+	}
+	return func(ctx context.Context, o cluster.Observation) error {
+		return r.probeHosts(ctx, p, o.Address, r.assignment().Hosts)
+	}
+}
+
+// checked returns the process with the check that applies to it, which is never CheckImage.
+func (r *replica) checked(ctx context.Context) (cluster.Process, error) {
+	a := r.assignment()
+	p := a.Process
+	p.Check.Command = engine.Expand(p.Check.Command, a.Env)
+	if p.Check.Kind == cluster.CheckImage {
+		image, err := r.runtime.Images.Config(ctx, r.spec().Image)
+		if err != nil && !errors.Is(err, engine.ErrNoImage) {
+			return p, err
+		}
+		p.Check = withImageCheck(p.Check, image.Health)
+	}
+	if p.Port == 0 && p.Check.NeedsPort() {
 		p.Check.Kind = cluster.CheckNone
 	}
-	return p
+	return p, nil
+}
+
+// withImageCheck returns the image's check with the settings of c, or a TCP check if the image has none.
+func withImageCheck(c, image cluster.Check) cluster.Check {
+	return cluster.Check{Kind: cmp.Or(image.Kind, cluster.CheckTCP), Command: image.Command,
+		Boot:     max(cmp.Or(c.Boot, cluster.DefaultBootLimit), image.Boot),
+		Interval: cmp.Or(c.Interval, image.Interval), Timeout: cmp.Or(c.Timeout, image.Timeout),
+		Failures: cmp.Or(c.Failures, image.Failures)}
 }
 
 // firstWait is the time to the first check in the current phase; a replica that
@@ -151,7 +180,7 @@ func (r *replica) judge(c cluster.Check, err error) happening {
 	case err == nil:
 		r.failures = 0
 		return nothing
-	case r.phase == phaseStarting:
+	case r.phase == phaseStarting, errors.Is(err, errNotChecked):
 		return nothing
 	}
 	r.failures++
@@ -203,7 +232,10 @@ func (r *replica) bootReason(c cluster.Check, last error) string {
 		return fmt.Sprintf("%s for %gs", answer, limit.Seconds())
 	}
 	listening := r.listening(r.pid)
-	if last != nil && r.onPort(listening) {
+	if c.Kind == cluster.CheckCommand && last == nil {
+		last = errors.New("its health check command did not finish")
+	}
+	if last != nil && (c.Kind == cluster.CheckCommand || r.onPort(listening)) {
 		return fmt.Sprintf("was not healthy within %gs: %s", limit.Seconds(), last)
 	}
 	return cluster.NotListening(r.port(), limit, listening)

@@ -167,7 +167,7 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 
 // refused records that a container did not start. Waiting for a missing volume counts as one failure.
 func (r *replica) refused(c engine.Container, err error) happening {
-	reason := "cannot start: " + oneLine(err.Error())
+	reason := "cannot start: " + oneLine(r.maskReferences(err.Error()))
 	if errors.Is(err, engine.ErrNoVolume) {
 		r.backoff = min(r.backoff, volumeRetry)
 		if r.phase == phaseBackoff && r.obs.Reason == reason {

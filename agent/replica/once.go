@@ -123,7 +123,7 @@ func (r *replica) prepareRun(ctx, live context.Context, s *engine.Spec) error {
 }
 
 func (r *replica) notStarted(live context.Context, err error) {
-	r.obs.Result, r.obs.Reason = cluster.RunFailed, "did not run: "+oneLine(err.Error())
+	r.obs.Result, r.obs.Reason = cluster.RunFailed, "did not run: "+oneLine(r.maskReferences(err.Error()))
 	if live.Err() != nil {
 		r.obs.Result, r.obs.Reason = cluster.RunStopped, "was stopped"
 	}

@@ -72,14 +72,14 @@ func New(c Config, set *mesh.AssignmentSet) *Reconciler {
 }
 
 func newReconciler(s *shared, set *mesh.AssignmentSet) *Reconciler {
-	return &Reconciler{shared: s, log: s.log, dirty: make(chan struct{}, 1), set: set,
+	return &Reconciler{shared: s, log: s.log, dirty: make(chan struct{}, 1), set: set.WithFiles(),
 		replicas: map[cluster.AllocationID]*replica{}, sweeping: map[string]chan struct{}{}, removals: newRemovals()}
 }
 
 // Assign replaces the node's assignments.
 func (m *Reconciler) Assign(set *mesh.AssignmentSet) {
 	m.mu.Lock()
-	m.set, m.fresh = set, true
+	m.set, m.fresh = set.WithFiles(), true
 	m.mu.Unlock()
 	wait.Notify(m.dirty)
 }
@@ -165,6 +165,7 @@ func (m *Reconciler) pass(ctx context.Context) (fresh bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("list containers: %w", err)
 	}
+	m.updateSharing(set)
 	have := m.known()
 	for _, a := range diff(m.shared.life, set.Assignments, have, m.unswept(all)) {
 		if a.Kind == actionStart && a.Assignment.Run != nil && !fresh && have[a.ID].State < cluster.AllocationStarting {

@@ -31,6 +31,8 @@ type node struct {
 	stop func()
 	// diskError is the result of save.
 	diskError error
+	terminals engine.Terminals
+	ports     []string // that replicas listen on
 
 	mu    sync.Mutex
 	check error  // what checks answer; guarded by mu
@@ -41,7 +43,8 @@ type node struct {
 }
 
 func newNode(t *testing.T) *node {
-	n := &node{t: t, fake: enginetest.New(), disk: map[cluster.AllocationID]mesh.Observed{}, begun: time.Now()}
+	n := &node{t: t, fake: enginetest.New(), disk: map[cluster.AllocationID]mesh.Observed{}, begun: time.Now(),
+		ports: []string{"3000"}}
 	n.fake.Images["sha256:present"] = true
 	return n
 }
@@ -57,7 +60,8 @@ func (n *node) begin(set *mesh.AssignmentSet) {
 	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.Runtime(), probe: n.probe, board: b, archive: logs.NewArchive(),
 		save:      n.save,
 		registry:  func() cluster.RegistryEndpoint { return cluster.RegistryEndpoint{Address: "reg"} },
-		listening: func(int) []string { return []string{"3000"} }, starts: make(chan struct{}, 2), users: newUsers(), pins: images.NewPins(), log: slog.New(slog.DiscardHandler)}, set)
+		listening: func(int) []string { return n.ports }, starts: make(chan struct{}, 2), users: newUsers(), pins: images.NewPins(), log: slog.New(slog.DiscardHandler)}, set)
+	n.m.shared.runtime.Terminals = n.terminals
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = n.m.Watch(ctx) })

@@ -35,6 +35,7 @@ type users struct {
 
 // user is a replica that has volumes.
 type user struct {
+	born    int64 // identifies its app
 	process cluster.ProcessType
 	mounts  []cluster.Mount
 }
@@ -51,7 +52,7 @@ func (u *users) take(ctx context.Context, a mesh.Assignment) error {
 		_, has := u.of[a.ID] // it keeps a volume that was shared when it took it
 		free := has || !u.bars(a)
 		if free && len(a.Mounts) > 0 {
-			u.of[a.ID] = user{a.Type, a.Mounts}
+			u.of[a.ID] = user{a.Born, a.Type, a.Mounts}
 		}
 		changed := u.changed
 		u.mu.Unlock()
@@ -69,16 +70,33 @@ func (u *users) take(ctx context.Context, a mesh.Assignment) error {
 // bars reports whether a user has to end before a may start. u.mu must be held.
 func (u *users) bars(a mesh.Assignment) bool {
 	for _, other := range u.of {
-		if excludes(a, other.process, (&cluster.Allocation{Mounts: other.mounts}).Holds) {
+		if excludes(a, other.born == a.Born, other.process, (&cluster.Allocation{Mounts: other.mounts}).Holds) {
 			return true
 		}
 	}
 	return false
 }
 
-// excludes reports whether a cannot run next to a replica of type t that has the given volumes.
-func excludes(a mesh.Assignment, t cluster.ProcessType, has func(cluster.VolumeID) bool) bool {
-	return slices.ContainsFunc(a.Mounts, func(m cluster.Mount) bool { return has(m.Volume) && (!m.Shared || t == a.Type) })
+// excludes reports whether a cannot run next to a replica of type t that has the given volumes. Its app
+// matters only for a volume with guests, because a container keeps its app's former name.
+func excludes(a mesh.Assignment, sameApp bool, t cluster.ProcessType, has func(cluster.VolumeID) bool) bool {
+	return slices.ContainsFunc(a.Mounts, func(m cluster.Mount) bool {
+		return has(m.Volume) && (!m.Shared || t == a.Type && (m.Owner == "" || sameApp))
+	})
+}
+
+// updateSharing tells the replicas which of their volumes are shared now. Otherwise one that restarts would stop the
+// process types that were attached after it was placed.
+func (m *Reconciler) updateSharing(set *mesh.AssignmentSet) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, a := range set.Assignments {
+		if r := m.replicas[a.ID]; r != nil && len(a.Mounts) > 0 {
+			r.mu.Lock()
+			r.want.Mounts = a.Mounts
+			r.mu.Unlock()
+		}
+	}
 }
 
 // release gives back what an allocation has.
@@ -111,7 +129,8 @@ func (r *replica) evict(ctx context.Context, a mesh.Assignment) error {
 	}
 	for _, c := range all {
 		t, _, _ := strings.Cut(c.Instance, ".")
-		if !c.Running || !excludes(a, cluster.ProcessType(t), func(v cluster.VolumeID) bool { return slices.Contains(c.Volumes, v) }) {
+		has := func(v cluster.VolumeID) bool { return slices.Contains(c.Volumes, v) }
+		if !c.Running || !excludes(a, c.App == a.App, cluster.ProcessType(t), has) {
 			continue
 		}
 		r.log.Warn("stopping a container that uses the same volume", "container", c.ID, "other", c.Allocation)

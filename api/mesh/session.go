@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -145,6 +146,56 @@ type Assignment struct {
 	Commit string `cbor:",omitempty"`
 	// Run is nil for a replica. Only agents of cluster.LevelDelivery get runs.
 	Run *RunSpec `cbor:",omitempty"`
+	// Files are copied into the container before it starts. Only agents of cluster.LevelProjects get them.
+	Files []File `cbor:",omitempty"`
+	// SameFiles replaces Files in a set in which an earlier assignment has the same release; see AssignmentSet.Add.
+	SameFiles bool `cbor:",omitempty"`
+}
+
+// File is a decrypted cluster.ReleaseFile.
+type File struct {
+	Path     string
+	Mode     uint32
+	UID, GID int
+	Content  FileContent
+}
+
+// FileContent is the secret content of a file. It prints like a cluster.Redacted, but need not be text.
+type FileContent []byte
+
+func (FileContent) String() string   { return cluster.Redacted("").String() }
+func (FileContent) GoString() string { return cluster.Redacted("").GoString() }
+
+// Add appends an assignment. The files of a release are sent only once, however many replicas it has.
+func (s *AssignmentSet) Add(a Assignment) {
+	if len(a.Files) > 0 && s.filesOf(&a) != nil {
+		a.Files, a.SameFiles = nil, true
+	}
+	s.Assignments = append(s.Assignments, a)
+}
+
+// WithFiles returns a set in which each assignment has its own Files. It does not modify s, which may be nil.
+func (s *AssignmentSet) WithFiles() *AssignmentSet {
+	if s == nil || !slices.ContainsFunc(s.Assignments, func(a Assignment) bool { return a.SameFiles }) {
+		return s
+	}
+	all := *s
+	all.Assignments = slices.Clone(s.Assignments)
+	for i := range all.Assignments {
+		if a := &all.Assignments[i]; a.SameFiles {
+			a.Files, a.SameFiles = s.filesOf(a), false
+		}
+	}
+	return &all
+}
+
+func (s *AssignmentSet) filesOf(a *Assignment) []File {
+	for i := range s.Assignments {
+		if o := &s.Assignments[i]; len(o.Files) > 0 && o.App == a.App && o.Release == a.Release {
+			return o.Files
+		}
+	}
+	return nil
 }
 
 // RunSpec marks an assignment whose container starts at most once.

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	// maxMessage bounds one message of a session: the full set of a large node.
-	maxMessage = 16 << 20
+	// maxMessage bounds one message of a session: the full set of a large node, which includes up to
+	// cluster.MaxFileBytes for each release on it.
+	maxMessage = 256 << 20
 	// sessionOpening is how long Hello and Welcome may take.
 	sessionOpening = 10 * time.Second
 	// sessionPing: with the heartbeat interval before it, a dead other side is

@@ -3,6 +3,7 @@ package fleet
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -36,6 +37,8 @@ type Assigner struct {
 	roster *cluster.Roster
 	// envs caches the decrypted config of the releases in use. Releases are immutable, so the pointer is the key.
 	envs map[*cluster.Release]map[string]cluster.Redacted
+	// files caches their decrypted files, as long as envs has the release.
+	files map[*cluster.Release][]mesh.File
 }
 
 // nodeAssignments is the desired state of one node.
@@ -49,7 +52,7 @@ type nodeAssignments struct {
 // NewAssigner returns an Assigner that has seen no state yet.
 func NewAssigner(c *control.Plane) *Assigner {
 	return &Assigner{Plane: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*nodeAssignments{},
-		envs: map[*cluster.Release]map[string]cluster.Redacted{}}
+		envs: map[*cluster.Release]map[string]cluster.Redacted{}, files: map[*cluster.Release][]mesh.File{}}
 }
 
 // Run keeps the assignments of nodes up to date until ctx ends.
@@ -152,7 +155,7 @@ func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (*mesh
 			if x.StartedAs != "" { // a changed environment would replace the container
 				one.Env["PAAS_APP"] = cluster.Redacted(x.StartedAs)
 			}
-			set.Assignments = append(set.Assignments, *one)
+			set.Add(*one)
 		}
 	}
 	n.set = set
@@ -170,10 +173,10 @@ func (a *Assigner) allocationAssignment(rel *cluster.Release, x *cluster.Allocat
 func (a *Assigner) mounts(x *cluster.Allocation) []cluster.Mount {
 	mounts := slices.Clone(x.Mounts)
 	for i, m := range mounts {
-		if v := a.state.VolumeByID(x.App, m.Volume); v != nil {
+		if v := a.state.VolumeMountedBy(x.App, m.Volume); v != nil {
 			now := a.state.RefOf(v)
 			mounts[i].Fresh, mounts[i].Born, mounts[i].Database = m.Fresh && now.Fresh, now.Born, now.Database
-			mounts[i].Shared = now.Shared
+			mounts[i].Shared, mounts[i].Owner = now.Shared, now.Owner
 		}
 	}
 	return mounts
@@ -186,7 +189,7 @@ func (a *Assigner) writtenSince(x mesh.Assignment) bool {
 		if !m.Fresh {
 			return false
 		}
-		v := a.state.VolumeByID(x.App, m.Volume)
+		v := a.state.VolumeMountedBy(x.App, m.Volume)
 		return v != nil && v.Written
 	})
 }
@@ -233,5 +236,22 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 	for k, v := range ours {
 		one.Env[k] = cluster.Redacted(v)
 	}
-	return one, nil
+	return one, a.addFiles(one, rel)
+}
+
+// addFiles gives an assignment the decrypted files of its release.
+func (a *Assigner) addFiles(one *mesh.Assignment, rel *cluster.Release) error {
+	if one.Files = a.files[rel]; one.Files != nil || len(rel.Files) == 0 {
+		return nil
+	}
+	for _, f := range rel.Files {
+		content, err := a.Sealer.Open(f.Content, control.ConfigPurpose(a.state.KeyOf(rel.App), f.Path))
+		if err != nil {
+			return fmt.Errorf("decrypt file %s of app %s: %w", f.Path, rel.App, err)
+		}
+		one.Files = append(one.Files, mesh.File{Path: f.Path, Mode: f.Mode, UID: f.UID, GID: f.GID, Content: content})
+	}
+	maps.DeleteFunc(a.files, func(r *cluster.Release, _ []mesh.File) bool { return a.envs[r] == nil })
+	a.files[rel] = one.Files
+	return nil
 }

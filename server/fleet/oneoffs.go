@@ -49,6 +49,9 @@ func (o *OneOffs) Place(st *cluster.State, process cluster.Process, arch string)
 func (o *OneOffs) PlaceRelease(
 	st *cluster.State, rel *cluster.Release, process cluster.Process,
 ) (node cluster.NodeID, image cluster.Image, end func(), first error) {
+	if len(rel.Files) > 0 && process.Container == nil {
+		process.Container = &cluster.Container{} // selects the nodes that also support files
+	}
 	for _, image := range rel.Images() {
 		node, end, err := o.Place(st, process, image.Arch)
 		if err == nil {

@@ -1,0 +1,152 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/agent/engine"
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+const (
+	// checkOutputBytes is how much of a check's output is kept for masking, and checkExcerpt how much is reported.
+	checkOutputBytes = 4 << 10
+	checkExcerpt     = 200
+	// minMaskedLength is the length from which the value of any variable is masked in that output.
+	minMaskedLength = 6
+	// setupTime is how long a check has to pass in a new container that does not listen yet; see commandCheck.setup.
+	setupTime = 10 * time.Second
+	// cleanupTime limits the calls to Docker after a check has timed out.
+	cleanupTime = 2 * time.Second
+)
+
+var (
+	// errNotChecked means that the check says nothing about the replica.
+	errNotChecked = errors.New("its health check cannot run while the container is paused or Docker is down")
+	errSettingUp  = errors.New("its health check passes, but it does not listen on a port yet")
+)
+
+// commandCheck runs a health check in a replica's container.
+type commandCheck struct {
+	r       *replica
+	command []string // expanded, so it may contain secrets
+	pid     int
+	// setup is how long passes are ignored while nothing listens. In their first start, images of databases run a
+	// temporary server without a network, which passes their usual checks.
+	setup        time.Duration
+	passingSince time.Time
+}
+
+func (r *replica) newCommandCheck(ctx context.Context, check cluster.Check) *commandCheck {
+	c, a := &commandCheck{r: r, command: check.Command, pid: r.pid}, r.assignment()
+	if r.phase == phaseStarting && (a.Release == 1 || len(a.Mounts) > 0) {
+		if image, err := r.runtime.Images.Config(ctx, r.spec().Image); err == nil && len(image.Ports) > 0 {
+			c.setup = min(setupTime, cmp.Or(check.Boot, cluster.DefaultBootLimit)/2)
+		}
+	}
+	return c
+}
+
+// run checks once. Its errors are shown to users.
+func (c *commandCheck) run(ctx context.Context, o cluster.Observation) error {
+	if err := c.exec(ctx, o.ContainerID); err != nil {
+		c.passingSince = time.Time{}
+		return err
+	}
+	if c.passingSince.IsZero() {
+		c.passingSince = time.Now()
+	}
+	reachable := func(port string) bool { return !strings.HasPrefix(port, "localhost:") }
+	if time.Since(c.passingSince) < c.setup && !slices.ContainsFunc(c.r.listening(c.pid), reachable) {
+		return errSettingUp
+	}
+	return nil
+}
+
+func (c *commandCheck) exec(ctx context.Context, container string) error {
+	var output headWriter
+	code := 0
+	s, err := c.r.runtime.Terminals.Exec(ctx, container, mesh.ExecRequest{Command: c.command})
+	if err == nil {
+		_ = s.Close() // it gets no input
+		if err = cmp.Or(s.Output(&output, &output), ctx.Err()); err == nil {
+			code, err = s.Exit(ctx)
+		}
+	}
+	switch {
+	case err == nil && code == 0:
+		return nil
+	case err == nil:
+		return fmt.Errorf("its health check exited with code %d%s", code, c.excerpt(string(output)))
+	}
+	timedOut := ctx.Err() != nil
+	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTime)
+	defer cancel()
+	if s != nil {
+		_ = s.Signal(late, "KILL") // best effort, as for paas exec
+	}
+	if now, unknown := c.r.runtime.Containers.Inspect(late, container); now.Frozen || errors.Is(unknown, engine.ErrDown) {
+		return errNotChecked
+	}
+	if timedOut {
+		return fmt.Errorf("its health check did not finish in time%s", c.excerpt(string(output)))
+	}
+	return fmt.Errorf("its health check could not run%s", c.excerpt(err.Error()))
+}
+
+// excerpt returns ": " and the start of a check's output, or "". The text becomes part of the state, so the values of
+// the replica's variables are masked.
+func (c *commandCheck) excerpt(output string) string {
+	env := c.r.assignment().Env
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(env)), func(name string) bool {
+		return len(env[name]) < minMaskedLength || cluster.ReservedConfigKey(name)
+	})
+	output = strings.Join(strings.Fields(mask(output, env, append(names, c.r.references()...))), " ")
+	if output == "" {
+		return ""
+	}
+	return ": " + api.Excerpt(output, checkExcerpt)
+}
+
+// references returns the variables that the replica's commands refer to.
+func (r *replica) references() []string {
+	a := r.assignment()
+	words := slices.Concat(a.Process.Command, a.Process.Check.Command)
+	if a.Run != nil {
+		words = append(words, a.Run.Command...)
+	}
+	return cluster.References(strings.Join(words, " "))
+}
+
+// maskReferences masks the referenced values in an error of Docker, which may quote the command.
+func (r *replica) maskReferences(text string) string {
+	return mask(text, r.assignment().Env, r.references())
+}
+
+// mask replaces the values of the named variables in text, the longest first.
+func mask(text string, env map[string]cluster.Redacted, names []string) string {
+	slices.SortFunc(names, func(a, b string) int { return len(env[b]) - len(env[a]) })
+	var pairs []string
+	for _, name := range names {
+		if value := env[name]; value != "" {
+			pairs = append(pairs, value.Reveal(), value.String())
+		}
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+// headWriter keeps the first checkOutputBytes that are written to it.
+type headWriter []byte
+
+func (w *headWriter) Write(p []byte) (int, error) {
+	*w = append(*w, p[:min(len(p), checkOutputBytes-len(*w))]...)
+	return len(p), nil
+}
