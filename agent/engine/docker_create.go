@@ -76,9 +76,7 @@ func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string, image
 	c.StopSignal = image.stopSignalFor(s.Assignment.Process)
 	c.Env = withDefaultEnv(c.Env, s, image, g.cpus)
 	h.ExtraHosts = []string{docker.HostName + ":" + host}
-	for _, l := range s.Assignment.Links { // so that these names resolve while the agent restarts
-		h.ExtraHosts = append(h.ExtraHosts, string(l.Host)+":"+l.Address().String())
-	}
+	h.ExtraHosts = append(h.ExtraHosts, s.Assignment.HostEntries()...)
 	h.DNS = s.Resolvers
 	applyOptions(c, h, s)
 	mountFileDirs(h, s)
