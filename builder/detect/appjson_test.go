@@ -93,7 +93,7 @@ func TestAppJSONRefuses(t *testing.T) {
 		"not JSON":          {"web: x", "line 1"},
 		"env array":         {`{"env": {"A": []}}`, "env.A"},
 		"env value object":  {`{"env": {"A": {"value": {}}}}`, "env.A"},
-		"env key":           {`{"env": {"A-B": "x"}}`, "A-B"},
+		"env key":           {`{"env": {"A+B": "x"}}`, "A+B"},
 		"negative quantity": {`{"formation": {"web": {"quantity": -1}}}`, "formation.web"},
 		"formation type":    {`{"formation": {"Web": {"quantity": 1}}}`, "did you mean web?"},
 		"check path":        {`{"healthchecks": {"web": [{"path": "up"}]}}`, "start with /"},

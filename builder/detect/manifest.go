@@ -78,6 +78,8 @@ type ProcessSettings struct {
 	CPUMilli    int64
 	StopGrace   time.Duration
 	StopFirst   bool
+	NoInit      bool
+	User        string
 	Protocol    cluster.Protocol
 	Metrics     string // where replicas offer metrics of their own
 	Check       *cluster.Check
@@ -261,6 +263,9 @@ func readProcess(t tomlTable, key string) ProcessSettings {
 		Constraints: s.constraints("constraints"), StopFirst: s.boolean("stop_first"), line: line,
 	}
 	s.checkCommand("command", p.Command)
+	_, hasInit := s.values["init"]
+	p.NoInit, p.User = hasInit && !s.boolean("init"), s.text("user")
+	s.check("user", (&cluster.Container{User: p.User}).Validate())
 	if p.Entrypoint != "" && p.Entrypoint != EntrypointKeep && p.Entrypoint != EntrypointReplace {
 		s.failHint("entrypoint", "use \"keep\" or \"replace\"", "unknown entrypoint %s", plain.Quote(string(p.Entrypoint)))
 	}
@@ -289,14 +294,19 @@ func readCheck(t tomlTable) *cluster.Check {
 		Path: t.text("path"), Boot: t.duration("boot", time.Hour), Interval: t.duration("interval", time.Hour),
 		Timeout: t.duration("timeout", time.Hour), Failures: t.integer("failures", 1, 1000),
 	}
-	kind := t.text("kind")
+	kind, command := t.text("kind"), t.text("command")
+	if t.checkCommand("command", command); strings.TrimSpace(command) != "" {
+		c.Command = Argv(command)
+	}
 	switch {
+	case kind == "" && command != "":
+		c.Kind = cluster.CheckCommand
 	case kind == "" && c.Path != "":
 		c.Kind = cluster.CheckHTTP
 	case kind == "":
 		c.Kind = cluster.CheckTCP
 	case c.Kind.UnmarshalText([]byte(kind)) != nil:
-		t.failHint("kind", "use \"http\", \"tcp\" or \"none\"", "unknown health check kind %s", plain.Quote(kind))
+		t.failHint("kind", `use "http", "tcp", "command", "image" or "none"`, "unknown health check kind %s", plain.Quote(kind))
 	}
 	if c.Kind == cluster.CheckHTTP && c.Path == "" {
 		c.Path = "/"
@@ -307,6 +317,12 @@ func readCheck(t tomlTable) *cluster.Check {
 	}
 	if c.Path != "" && c.Kind != cluster.CheckHTTP {
 		t.failHint("path", "set kind = \"http\", or remove the path", "a %s health check cannot have a path", c.Kind)
+	}
+	if c.Kind == cluster.CheckCommand && (len(c.Command) == 0 || c.Command[0] == "") {
+		t.failHint("command", `write it as command = "bin/healthcheck"`, "a command health check needs a command")
+	}
+	if c.Kind != cluster.CheckCommand && command != "" {
+		t.failHint("command", `set kind = "command", or remove the command`, "a %s health check cannot have a command", c.Kind)
 	}
 	return c
 }

@@ -95,6 +95,9 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 	if set.StopGrace > 0 {
 		p.StopGrace = set.StopGrace
 	}
+	if set.NoInit || set.User != "" {
+		p.Container = &cluster.Container{NoInit: set.NoInit, User: set.User, AdaptCommand: true}
+	}
 	if err := s.command(&p, t, method, img); err != nil {
 		return p, err
 	}
@@ -112,7 +115,7 @@ func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) 
 	if set.Check != nil {
 		p.Check = *set.Check
 	}
-	if p.Check.Kind != cluster.CheckNone && p.Port == 0 {
+	if p.Check.NeedsPort() && p.Port == 0 {
 		return p, Failed("processes", "process %q has a health check but no port", string(t)).
 			WithHint("set its port in paas.toml: [process." + string(t) + "] port = 8080")
 	}

@@ -144,3 +144,15 @@ func TestSurgeZeroStopsOldReplicasFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestManifestSetsContainerOptionsAndCommandChecks(t *testing.T) {
+	m, err := ParseManifest([]byte("[process.worker]\ncommand = \"work\"\ninit = false\nuser = \"app\"\ncheck = { command = \"alive -q\" }\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := Settings{Manifest: m}.process("worker", MethodDockerfile, ImageFacts{})
+	if err != nil || !p.Container.NoInit || p.Container.User != "app" ||
+		!p.Check.Equal(cluster.Check{Kind: cluster.CheckCommand, Command: []string{"alive", "-q"}}) {
+		t.Errorf("%+v, %v", p, err)
+	}
+}

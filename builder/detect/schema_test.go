@@ -12,12 +12,13 @@ import (
 
 // companions are lines without which a key, or a key with a certain value, is not valid.
 var companions = map[string]string{
-	`build.method="image"`:         `image = "blog"`,
-	`build.method="buildpacks"`:    `builder = "builder"`,
-	"deploy.canary_time":           "canary = 10",
-	"process.web.autoscale.idle":   "min = 0",
-	"process.web.autoscale.query":  "target = 1",
-	"process.web.autoscale.target": `query = "up"`,
+	`build.method="image"`:             `image = "blog"`,
+	`build.method="buildpacks"`:        `builder = "builder"`,
+	`process.web.check.kind="command"`: `command = "true"`,
+	"deploy.canary_time":               "canary = 10",
+	"process.web.autoscale.idle":       "min = 0",
+	"process.web.autoscale.query":      "target = 1",
+	"process.web.autoscale.target":     `query = "up"`,
 
 	"process.job.timeout":               `schedule = "@daily"`,
 	"process.job.schedule.timezone":     `cron = "@daily"`,

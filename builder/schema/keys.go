@@ -133,11 +133,14 @@ func Process() []Key {
 			Doc: "The time between SIGTERM and SIGKILL."},
 		{Name: "stop_first", Type: Boolean, Example: "true",
 			Doc: "Stop each replica before its successor starts, for bots and clocks that must not run twice."},
+		{Name: "init", Type: Boolean, Example: "false", Default: "true, unless the image has its own",
+			Doc: "Run an init program as process 1, which forwards signals and reaps zombies."},
+		{Name: "user", Type: String, Example: `"1000:1000"`, Default: "the image's USER", Doc: "The user and group, by name or ID."},
 		{Name: "protocol", Type: String, Example: `"h2c"`, Default: "http1", Values: []string{"http1", "h2c"},
 			Doc: "The protocol from the router to the app. gRPC works with both."},
 		{Name: "metrics", Type: String, Example: `"/metrics"`, Doc: "The path, or :PORT/PATH, of the app's Prometheus metrics."},
 		{Name: "check", Type: Table, Keys: Check(),
-			Doc: "The health check, which needs a port. Without it, web gets a TCP check, and other types get none."},
+			Doc: "The health check. Without it, web gets a TCP check, and other types get none."},
 		{Name: "constraints", Type: List, Example: `["disk=ssd", "zone!=c"]`,
 			Doc: "Conditions on a node's labels, zone, name or arch."},
 		{Name: "autoscale", Type: Table, Keys: Autoscale(), Doc: "Autoscaling, as with paas autoscale set."},
@@ -151,8 +154,10 @@ func Process() []Key {
 // Check returns the keys of [process.TYPE.check].
 func Check() []Key {
 	return []Key{
-		{Name: "kind", Type: String, Example: `"http"`, Default: "http with a path, else tcp",
-			Values: []string{"http", "tcp", "none"}, Doc: "The kind of health check."},
+		{Name: "kind", Type: String, Example: `"http"`, Default: "http with a path, command with a command, else tcp",
+			Values: []string{"http", "tcp", "command", "image", "none"},
+			Doc:    "The kind of health check. http and tcp need a port, and image is the image's HEALTHCHECK."},
+		{Name: "command", Type: String, Example: `"bin/healthcheck"`, Doc: "A command that runs in the replica, and passes if it exits with 0."},
 		{Name: "path", Type: String, Example: `"/healthz"`, Default: "/", Doc: "The path of an HTTP check."},
 		{Name: "boot", Type: Duration, Example: `"2m"`, Default: Short(cluster.DefaultBootLimit), MaxDuration: time.Hour,
 			Doc: "How long a new replica can take to pass."},
