@@ -45,7 +45,7 @@ var appCodes = []codeHelp{
 	{"config env dotenv", "An environment variable is not in the form KEY=VALUE. Files must have one variable per line.",
 		"For example: `paas config set LOG_LEVEL=debug`"},
 	{"config_key", "The environment variable is not set, or its name is invalid or reserved. Names consist of " +
-		"uppercase letters, digits and underscores.",
+		"letters, digits and underscores, and may have dots and dashes inside.",
 		"List the variables: `paas config -a APP`"},
 	{"config_value", "The value is too large or is not valid text.",
 		"Encode binary values, and decode them in the app: base64 < FILE"},

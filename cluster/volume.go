@@ -94,8 +94,9 @@ var (
 	engineFiles = []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"}
 )
 
-// programPaths are the directories of programs, which are closed like kernelPaths.
-var programPaths = []string{"/boot", "/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"}
+// programPaths are what programs need to start. They are closed to volumes, but not to files.
+var programPaths = []string{"/boot", "/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin",
+	"/etc/passwd", "/etc/group", "/etc/shadow"}
 
 // systemPaths cannot be a volume. Their subdirectories can, from LevelProjects on.
 var systemPaths = []string{"/etc", "/run", "/var/run", "/lib", "/lib32", "/lib64", "/usr/lib", "/usr/local/lib"}

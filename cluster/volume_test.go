@@ -13,7 +13,7 @@ func TestMountPaths(t *testing.T) {
 		}
 	}
 	for _, p := range []string{"", "/", "data", "./data", "/data/", "/a//b", "/a/../b", "/..", "/.", "/a/.", "//", "/a b", "/a:ro", "/a,readonly", "/a\x00b", "/a\nb",
-		"/\u0430", "/proc", "/proc/1", "/sys/fs", "/dev/shm", "/etc", "/etc/hosts", "/run", "/var/run", "/bin", "/lib", "/usr/bin/x", "/usr", "/usr/bin", "/usr/local",
+		"/\u0430", "/proc", "/proc/1", "/sys/fs", "/dev/shm", "/etc", "/etc/hosts", "/etc/passwd", "/run", "/var/run", "/bin", "/lib", "/usr/bin/x", "/usr", "/usr/bin", "/usr/local",
 		"/var", "/var/lib", "/" + strings.Repeat("a", 255), `/a\b`, "/$HOME", "/*"} {
 		if err := ValidateMountPath(p); KindOf(err) != KindInvalid {
 			t.Errorf("%q: %v, want it refused", p, err)

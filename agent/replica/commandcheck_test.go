@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/agent/engine"
@@ -126,6 +127,7 @@ func TestAGuestOfTheSameTypeOutlivesARestartOfTheOwner(t *testing.T) {
 		guest.App, guest.Born, guest.Mounts = "cron", 7, owner.Mounts
 		n.m.Assign(enginetest.SetOf(owner, guest))
 		time.Sleep(3 * time.Minute)
+		synctest.Wait()
 		first, _ := n.m.shared.board.Get("a-1")
 		second, _ := n.m.shared.board.Get("a-2")
 		if first.Observation.Restarts != 1 || second.Observation.State != cluster.AllocationHealthy || second.Observation.ContainerID != "c2" {

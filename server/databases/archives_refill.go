@@ -266,8 +266,8 @@ func (a *Backups) fillReplacement(
 
 // nodeForRefill returns the node of another volume of the same process type, else the suitable node with the most room.
 func (a *Backups) nodeForRefill(st *cluster.State, lost *cluster.Volume, release *cluster.Release) (cluster.NodeID, error) {
-	for _, other := range st.Colocated(lost.App, lost.Process) {
-		if lost.Attached() && other.ID != lost.ID && a.connected(other.Node) {
+	for _, other := range st.ColocatedWith(lost) {
+		if other.ID != lost.ID && a.connected(other.Node) {
 			return other.Node, nil
 		}
 	}

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"fmt"
+
 	"pgregory.net/rapid"
 
 	"paas/cluster"
@@ -12,7 +14,7 @@ func (g *commands) volume() cluster.VolumeName {
 
 func (g *commands) drawVolume() Command {
 	app, name := g.app(), g.volume()
-	switch rapid.IntRange(0, 13).Draw(g.t, "volume command") {
+	switch rapid.IntRange(0, 16).Draw(g.t, "volume command") {
 	case 0:
 		return CreateVolume{By: g.by(), App: app, Name: name, Node: pick(g.t, "pin", "", nodeA, nodeB)}
 	case 1, 2, 3:
@@ -27,6 +29,12 @@ func (g *commands) drawVolume() Command {
 			Volumes: []cluster.VolumeID{cluster.VolumeID(g.id("vol")), cluster.VolumeID(g.id("vol"))}}
 	case 7, 8, 9:
 		return g.drawVolumeRecovery(app, name)
+	case 14:
+		return JoinProject{By: g.by(), App: app, Member: cluster.ProjectMember{Name: "shop", Service: "any"}}
+	case 15:
+		return AttachVolume{By: g.by(), App: app, Name: name, Guest: g.app(), Process: g.typ(), Path: "/in", Share: true}
+	case 16:
+		return DetachVolume{By: g.by(), App: app, Name: name, Guest: g.app()}
 	case 12, 13:
 		return g.drawCopy(app, name)
 	}
@@ -65,24 +73,30 @@ func (g *commands) drawVolumeRecovery(app cluster.AppName, name cluster.VolumeNa
 	return RollBackCopy{By: g.by(), App: app, ID: id}
 }
 
-// checkVolumes: a volume has one user at a time, where its data is; it stays where
+// checkVolumes: a volume has one user of each process type at a time, where its data is; it stays where
 // it is; and only the commands that name exactly it end it.
 func checkVolumes(rt *rapid.T, before, after *cluster.State, c Command) {
-	users := map[cluster.VolumeID]cluster.AllocationID{}
+	users := map[string]cluster.AllocationID{}
 	for a := range after.Allocations() {
 		if !a.Live() {
 			continue
 		}
 		for _, m := range a.Mounts {
-			if other, used := users[m.Volume]; used {
+			key := fmt.Sprint(m.Volume, "/", a.App, "/", a.Type)
+			if other, used := users[key]; used && other != a.ID {
 				rt.Fatalf("%T: %s and %s hold volume %s", c, other, a.ID, m.Volume)
 			}
-			users[m.Volume] = a.ID
+			users[key] = a.ID
 		}
 	}
 	for v := range after.Volumes() {
 		if a := after.HolderOf(v); a != nil && a.Node != v.Node {
 			rt.Fatalf("%T: volume %s is on %s, its user on %s", c, v.ID, v.Node, a.Node)
+		}
+		for _, a := range v.Shared {
+			if guest, err := after.App(v.AppOf(a)); err != nil || guest.Destroying {
+				rt.Fatalf("%T: volume %s is attached to %s, whose app is gone", c, v.ID, a)
+			}
 		}
 		if v.Attached() && v.Destroyed {
 			rt.Fatalf("%T: volume %s is attached and destroyed", c, v.ID)
