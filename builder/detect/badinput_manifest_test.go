@@ -105,11 +105,11 @@ var manifestColumns = map[string]column{
 	"Processes.Constraints.Value": {file: "[process.web]\nconstraints = [%s]\n",
 		quote: func(s string) string { return jsonText("disk=" + s) }, raw: []string{""},
 		may: func(s string) bool { return cluster.ValidateLabel("value", strings.TrimSpace(s)) == nil }},
-	"Processes.Check.Kind":    text("[process.web.check]\nkind = %s\n", oneOf("http", "tcp", "image", "none"), nil),
+	"Processes.Check.Kind": text("[process.web.check]\nkind = %s\n", oneOf("http", "tcp", "image", "none"), nil),
 	"Processes.Check.Command": text("[process.web.check]\ncommand = %s\n", func(s string) bool {
 		return isCommand(s) && strings.TrimSpace(s) != ""
 	}, nil),
-	"Processes.NoInit":        text("[process.web]\ninit = %s\n", never, nil, "true"),
+	"Processes.NoInit": text("[process.web]\ninit = %s\n", never, nil, "true"),
 	"Processes.User": text("[process.web]\nuser = %s\n", func(s string) bool { return s != "" && (&cluster.Container{User: s}).Validate() == nil },
 		func(m any) any { return processOf(m).User }),
 	"Processes.Check.Path": text("[process.web.check]\npath = %s\n", valid(cluster.ValidateCheckPath), func(m any) any {
