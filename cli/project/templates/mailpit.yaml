@@ -1,0 +1,18 @@
+# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a mailpit-web
+# SMTP is private. To send from an app to port 1025: paas link APP mailpit-web
+x-paas:
+  description: "Mail catcher for development and staging"
+
+services:
+  web:
+    image: axllent/mailpit:v1.30.1
+    ports: ["8025"]
+    expose: ["1025"]
+    environment:
+      MP_DATABASE: /data/mailpit.db
+      MP_UI_AUTH: admin:${SERVICE_PASSWORD_ADMIN}
+      MP_DISABLE_VERSION_CHECK: "true"
+    volumes: ["data:/data"]
+
+volumes:
+  data:

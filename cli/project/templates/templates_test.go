@@ -1,0 +1,44 @@
+package templates
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"paas/cluster"
+)
+
+func TestTemplatesHavePinnedImagesAndGeneratedSecrets(t *testing.T) {
+	image, pinned := regexp.MustCompile(`(?m)^    image: (.*)$`), regexp.MustCompile(`^[a-z0-9/-]+:v?[0-9]`)
+	secret := regexp.MustCompile(`(?mi)^      \w*(?:password|passwd|secret|token|_key|_auth): (.*)$`)
+	for _, template := range All() {
+		text := string(template.Compose)
+		if template.Description == "" || strings.Contains(template.Description+template.Tested, "\n") {
+			t.Errorf("%s: description %q, tested %q", template.Name, template.Description, template.Tested)
+		}
+		for _, want := range []string{"\n  web:\n", "${SERVICE_PASSWORD_ADMIN}", "SERVICE_PASSWORD_ADMIN -a " + template.Name + "-"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s lacks %q", template.Name, want)
+			}
+		}
+		for _, m := range image.FindAllStringSubmatch(text, -1) {
+			if !pinned.MatchString(m[1]) {
+				t.Errorf("%s: image %s has no version, or names a registry", template.Name, m[1])
+			}
+		}
+		for _, m := range secret.FindAllStringSubmatch(text, -1) {
+			if !strings.Contains(m[1], "${SERVICE_") {
+				t.Errorf("%s has a fixed secret: %s", template.Name, m[0])
+			}
+		}
+	}
+}
+
+func TestFindSuggestsASimilarName(t *testing.T) {
+	if found, err := Find("gitea"); err != nil || !strings.HasPrefix(found.Description, "Git hosting") {
+		t.Errorf("Find(gitea) = %q, %v", found.Description, err)
+	}
+	if _, err := Find("gitae"); cluster.KindOf(err) != cluster.KindNotFound || !strings.Contains(err.Error(), "nearest: gitea") {
+		t.Errorf("Find(gitae): %v", err)
+	}
+}

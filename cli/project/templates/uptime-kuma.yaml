@@ -1,0 +1,34 @@
+# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a uptime-kuma-setup
+# Ping monitors do not work, because containers get no raw sockets.
+x-paas:
+  description: "Uptime monitoring and status pages"
+
+services:
+  web:
+    image: louislam/uptime-kuma:2.5.9
+    ports: ["3001"]
+    environment:
+      UPTIME_KUMA_DB_TYPE: sqlite
+    volumes: ["data:/app/data"]
+  # Creates the first user, which the first visitor would otherwise do.
+  setup:
+    image: louislam/uptime-kuma:2.5.9
+    restart: "no"
+    depends_on: [web]
+    environment:
+      ADMIN_PASSWORD: ${SERVICE_PASSWORD_ADMIN}
+    command:
+      - node
+      - -e
+      - |
+        const finish = (code, message) => { console.log(message); process.exit(code); };
+        const socket = require("socket.io-client").io("http://web:3001");
+        setTimeout(finish, 120000, 1, "Uptime Kuma did not respond; open it and create the first user now");
+        const poll = setInterval(() => socket.connected && socket.emit("needSetup", needed => {
+          clearInterval(poll);
+          if (!needed) finish(0, "Uptime Kuma has a user already");
+          socket.emit("setup", "admin", process.env.ADMIN_PASSWORD, result => finish(result.ok ? 0 : 1, result.msg));
+        }), 1000);
+
+volumes:
+  data:
