@@ -1,0 +1,124 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/services"
+)
+
+type serviceModel struct {
+	Name       cluster.AppName `tfsdk:"name"`
+	Kind       types.String    `tfsdk:"kind"`
+	Version    types.String    `tfsdk:"version"`
+	Plan       types.String    `tfsdk:"plan"`
+	Standby    *string         `tfsdk:"standby"`
+	Extensions []string        `tfsdk:"extensions"`
+	ReuseData  *bool           `tfsdk:"reuse_data"`
+}
+
+func newService() resource.Resource {
+	return &paasResource[serviceModel]{name: "paas_service", importID: []string{"name"},
+		plan: planService, apply: applyService, read: readService,
+		delete: func(ctx context.Context, s *session, m serviceModel) error { return s.destroy(ctx, m.Name) },
+		schema: schema.Schema{Description: "A managed database. A destroy keeps its data.", Attributes: map[string]schema.Attribute{
+			"name":       required("A new name renames the database."),
+			"kind":       required("postgres, valkey or mariadb. It cannot be changed."),
+			"version":    sticky(optional("The major version. Change it with paas databases upgrade.")),
+			"plan":       sticky(optional("One of " + services.Plans() + ". A change restarts the database.")),
+			"standby":    optional("async or sync; by default there is none."),
+			"extensions": schema.SetAttribute{Optional: true, ElementType: types.StringType, Description: "pgvector or postgis."},
+			"reuse_data": schema.BoolAttribute{Optional: true, Description: "Start with the data of a destroyed database of this name."},
+		}}}
+}
+
+func planService(c change[serviceModel]) error {
+	m := c.config
+	_, errKind := services.Find(m.Kind.ValueString())
+	_, errPlan := services.FindPlan(m.Plan.ValueString())
+	if err := cmp.Or(m.Name.Validate(), errKind, errPlan); err != nil {
+		return err
+	}
+	if m.Standby != nil && *m.Standby != api.StandbyAsync && *m.Standby != api.StandbySync {
+		return invalid("standby must be async or sync").WithHint("for no standby, leave it out")
+	}
+	switch old := c.old; {
+	case old == nil:
+	case !m.Kind.Equal(old.Kind):
+		return invalid("the kind of %s cannot be changed", old.Name).Because("it is %s", old.Kind).
+			WithHint("add another paas_service, and move the data")
+	case !c.planned.Version.Equal(old.Version):
+		return invalid("the version of %s cannot be changed here", old.Name).Because("it is %s", old.Version).
+			WithHint("upgrade it, then update the configuration: paas databases upgrade " + string(old.Name) + " --help")
+	case slices.ContainsFunc(old.Extensions, func(name string) bool { return !slices.Contains(m.Extensions, name) }):
+		return invalid("no extension of %s can be removed", old.Name).Because("its data may need %q", old.Extensions)
+	}
+	return nil
+}
+
+func applyService(ctx context.Context, s *session, c change[serviceModel]) (err error) {
+	m := c.planned
+	if c.old != nil {
+		err = s.updateService(ctx, *c.old, *m)
+	} else {
+		_, err = s.CreateService(ctx, api.CreateService{Name: m.Name, Kind: m.Kind.ValueString(), Version: m.Version.ValueString(),
+			Plan: m.Plan.ValueString(), Standby: m.Standby != nil, Sync: value(m.Standby) == api.StandbySync,
+			Extensions: m.Extensions, Reuse: value(m.ReuseData)}, s.progress)
+	}
+	if err != nil {
+		return err
+	}
+	live := *m
+	if err := readService(ctx, s, &live); err != nil {
+		return err
+	}
+	m.Version, m.Plan = live.Version, live.Plan
+	return nil
+}
+
+func (s *session) updateService(ctx context.Context, old, m serviceModel) error {
+	_, err := s.rename(ctx, old.Name, m.Name)
+	if err == nil && len(m.Extensions) > len(old.Extensions) {
+		_, err = s.UpgradeService(ctx, m.Name, api.UpgradeService{Action: api.UpgradeExtend, Extensions: m.Extensions}, s.progress)
+	}
+	if err == nil && !m.Plan.Equal(old.Plan) {
+		err = s.await(ctx, func() (*api.DeployResult, error) {
+			return s.ScaleService(ctx, m.Name, api.ScaleService{Plan: m.Plan.ValueString()})
+		})
+	}
+	if err == nil && value(m.Standby) != value(old.Standby) {
+		_, err = s.ChangeStandby(ctx, m.Name, api.ChangeStandby{Action: cmp.Or(value(m.Standby), api.StandbyOff)}, s.progress)
+	}
+	return err
+}
+
+func readService(ctx context.Context, s *session, m *serviceModel) error {
+	app, err := s.find(ctx, m.Name)
+	if err != nil {
+		return err
+	}
+	if app.Service == nil {
+		return invalid("%s is not a database", app.Name).WithHint("use the resource paas_app")
+	}
+	m.Name, m.Kind, m.Version = app.Name, types.StringValue(app.Service.Kind), types.StringValue(app.Service.Version)
+	m.Plan = types.StringValue(services.PlanOf(*app.Service, new(value(app.Release))).Name)
+	if len(m.Extensions)+len(app.Service.Extensions) > 0 {
+		m.Extensions = app.Service.Extensions
+	}
+	switch {
+	case app.Pair == nil:
+		m.Standby = nil
+	case app.Pair.Sync:
+		m.Standby = new(api.StandbySync)
+	default:
+		m.Standby = new(api.StandbyAsync)
+	}
+	return nil
+}
