@@ -31,6 +31,8 @@ func prepareJoin(ctx context.Context, in *command.Invocation, r *service.Request
 		token, err := identity.ParseJoinString(text)
 		r.JoinToken, r.Cluster = text, token.Fingerprint
 		return j, err
+	case r.DryRun && len(in.ContextNames()) == 0 && !in.IsSet("context") && in.Env("PAAS_SERVER") == "":
+		return j, nil // a new host knows no cluster, and a dry run needs no token
 	}
 	if in.Target, err = in.FindTarget(); err != nil {
 		return nil, err

@@ -53,7 +53,7 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 		e := service.ClosedPort(r.PublicName, port, closed[port])
 		return e.WithHint("paas is installed and running; to finish, run this command again after you\n" + e.Hint)
 	}
-	if n.Token != "" {
+	if n.Token != "" && !r.NoLogin { // an older paas on the host ignores NoLogin
 		if err := login(ctx, in, r, n, &s); err != nil {
 			e := display.AsError(err)
 			return e.WithHint(strings.TrimSpace(e.Hint + "\npaas is installed and running; to log in, run this command again"))

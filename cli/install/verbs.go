@@ -39,6 +39,7 @@ func Verb() *command.Verb {
 			&cli.StringSliceFlag{Name: "unset", Usage: "`FLAG`: remove a flag of an earlier run; repeatable"},
 			&cli.StringSliceFlag{Name: "release-key", Usage: "`FILE`: also accept upgrades signed with this public key; repeatable"},
 			&cli.StringSliceFlag{Name: "skip-check", Usage: "`CHECK`: skip a check: dns, ports or disk; repeatable"},
+			&cli.BoolFlag{Name: "no-login", Usage: "do not log in to the host's cluster"},
 			&cli.StringFlag{Name: "context", Aliases: []string{"c"},
 				Usage: "`NAME`: context of the cluster to join, or the name for that of a new cluster"},
 		}, sharedFlags()...),
@@ -92,7 +93,7 @@ func checkTransport(in *command.Invocation) error {
 // readRequest builds the request of "paas install" from its flags.
 func readRequest(in *command.Invocation) (*service.Request, error) {
 	r := &service.Request{Join: in.String("join"), Unset: in.StringSlice("unset"), Skip: in.StringSlice("skip-check"),
-		DryRun: in.Bool("dry-run")}
+		DryRun: in.Bool("dry-run"), NoLogin: in.Bool("no-login")}
 	if in.IsSet("join") && r.Join != "server" && r.Join != "agent" {
 		return nil, cluster.Invalid("role", "--join must be server or agent").WithHint("pass a join token in PAAS_JOIN")
 	}

@@ -236,7 +236,7 @@ func (in *installation) runsBinary(ctx context.Context) bool {
 // describeNode asks the running node about itself, and for a login if the client needs one.
 func (in *installation) describeNode(ctx context.Context) (*Node, error) {
 	n, err := in.Console(ctx, in.path(in.next.dataDir()), ConsoleQuery{})
-	if err != nil || n.CA == "" || in.request.Join != "" {
+	if err != nil || n.CA == "" || in.request.Join != "" || in.request.NoLogin {
 		return n, err
 	}
 	if fingerprint, err := identity.Fingerprint(n.CA); err != nil || slices.Contains(in.request.LoggedIn, fingerprint) {

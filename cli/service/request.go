@@ -27,6 +27,8 @@ type Request struct {
 	Filtered map[string]string `json:"filtered,omitempty"`
 	// LoggedIn lists the CA fingerprints of the clusters to which the client is logged in.
 	LoggedIn []string `json:"logged_in,omitempty"`
+	// NoLogin asks for no login, whatever LoggedIn has.
+	NoLogin bool `json:"no_login,omitempty"`
 	// Skip lists checks to leave out.
 	Skip []string `json:"skip,omitempty"`
 
