@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -73,6 +74,9 @@ func (j *job) run(out string, targets []string) (err error) {
 		if err := j.buildTarget(target{goos, goarch}, manuals); err != nil {
 			return fmt.Errorf("%s: %w", text, err)
 		}
+		if err := j.buildProvider(target{goos, goarch}); err != nil {
+			return fmt.Errorf("%s: Terraform provider: %w", text, err)
+		}
 	}
 	if err := j.writeInstaller("scripts/install.sh"); err != nil {
 		return err
@@ -114,7 +118,7 @@ func (j *job) buildTarget(t target, manuals []file) error {
 	if err != nil {
 		return err
 	}
-	notices, err := thirdPartyNotices(t)
+	notices, err := thirdPartyNotices(t, ".")
 	if err != nil {
 		return err
 	}
@@ -122,10 +126,7 @@ func (j *job) buildTarget(t target, manuals []file) error {
 	if err != nil {
 		return err
 	}
-	files := append([]file{binary, {name: noticesFile, data: notices}}, manuals...)
-	if license, err := os.ReadFile("LICENSE"); err == nil { // the owner may not have chosen one
-		files = append(files, file{name: "LICENSE", data: license})
-	}
+	files := slices.Concat([]file{binary, {name: noticesFile, data: notices}}, manuals, licenseFiles())
 	pack := tarGz
 	if t.goos == "windows" {
 		pack = zipped
@@ -139,6 +140,15 @@ func (j *job) buildTarget(t target, manuals []file) error {
 		return err
 	}
 	return j.buildPackages(t, files)
+}
+
+// licenseFiles returns the project's license, if the owner has chosen one.
+func licenseFiles() []file {
+	license, err := os.ReadFile("LICENSE")
+	if err != nil {
+		return nil
+	}
+	return []file{{name: "LICENSE", data: license}}
 }
 
 func (j *job) name(t target, extension string) string {

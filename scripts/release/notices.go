@@ -19,11 +19,12 @@ const noticesFile = "THIRD_PARTY_NOTICES"
 
 var noticeName = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents|unlicense)([._-].*)?$`)
 
-// thirdPartyNotices returns the license and notice files of Go and of every module in a platform's binary. It includes
+// thirdPartyNotices returns the license and notice files of Go and of every module in the program in dir. It includes
 // those of subdirectories with imported packages, where modules keep the licenses of code that they have copied.
-func thirdPartyNotices(t target) ([]byte, error) {
-	const format = "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}\t{{$.Dir}}\n{{end}}{{end}}"
-	listed, err := output(t.env(), "go", "list", "-deps", "-f", format, ".")
+func thirdPartyNotices(t target, dir string) ([]byte, error) {
+	const format = `{{with .Module}}{{if not (or .Main (eq .Path "paas"))}}` +
+		"{{.Path}} {{.Version}}\t{{.Dir}}\t{{$.Dir}}\n{{end}}{{end}}"
+	listed, err := output(t.env(), "go", "-C", dir, "list", "-deps", "-f", format, ".")
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"archive/zip"
 	"bytes"
 	"debug/buildinfo"
 	"encoding/json"
@@ -120,5 +121,20 @@ func TestPackageVersionsBeginWithANumber(t *testing.T) {
 		if got := (&job{version: version, time: time.Unix(1e9, 0).UTC()}).packageVersion(); got != want {
 			t.Errorf("%s: %s, want %s", version, got, want)
 		}
+	}
+}
+
+func TestProviderArchiveIsAMirrorThatNodesIgnore(t *testing.T) {
+	for version, dir := range map[string]string{"v1.2.0": "1.2.0", "v1.2.0-3-gabc1234": "1.2.0-3-gabc1234", "abc1234": "0.0.0-20010909014640.gabc1234"} {
+		j := &job{version: version, dir: t.TempDir(), time: time.Unix(1e9, 0).UTC()}
+		must(0, j.writeProvider(target{"windows", "amd64"}, []byte("program"), nil))(t)
+		name := "paas-terraform_" + version + "_windows_amd64.zip"
+		archive := must(zip.OpenReader(filepath.Join(j.dir, name)))(t)
+		defer archive.Close()
+		if want := "paas.local/paas/paas/" + dir + "/windows_amd64/terraform-provider-paas_v" + dir + ".exe"; archive.File[0].Name != want {
+			t.Errorf("the archive has %s, want %s", archive.File[0].Name, want)
+		}
+		sum := strings.Repeat("0", 64) + "  "
+		must(release.ParseManifest(sum + name + "\n" + sum + release.ArchiveName(version, "windows", "amd64") + "\n"))(t)
 	}
 }
