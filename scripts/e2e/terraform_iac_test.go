@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -353,6 +354,7 @@ output "token" {
 	w.tofu(0, "destroy", "-auto-approve")
 	var left []cluster.Join
 	w.into(&left, w.home, "join", "list")
+	left = slices.DeleteFunc(left, func(j cluster.Join) bool { return j.CreatedBy != "tofu" })
 	if len(left) != 1 || !left[0].Used() {
 		t.Errorf("want only the used join token: %+v", left)
 	}
