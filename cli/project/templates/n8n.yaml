@@ -5,7 +5,7 @@ x-paas:
 
 services:
   web:
-    image: n8nio/n8n:2.41.3
+    image: n8nio/n8n:2.41.1
     ports: ["5678"]
     depends_on: [db]
     init: true

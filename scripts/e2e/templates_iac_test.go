@@ -1,0 +1,162 @@
+//go:build e2e && iac
+
+package e2e
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cli/project/templates"
+)
+
+// exchange is a request to a template's app. In its body, PASSWORD stands for the admin's password.
+type exchange struct{ method, path, body string }
+
+// templateUse describes how an admin stores the text "kept" in a template's app.
+type templateUse struct {
+	// holder is the service that has the password. Without a login, requests use basic authentication.
+	holder             string
+	login, write, read exchange
+}
+
+var templateUses = map[string]templateUse{
+	"ghost": {holder: "setup",
+		login: exchange{"POST", "/ghost/api/admin/session/", `{"username": "admin@example.com", "password": "PASSWORD"}`},
+		write: exchange{"POST", "/ghost/api/admin/posts/", `{"posts": [{"title": "kept"}]}`},
+		read:  exchange{"GET", "/ghost/api/admin/posts/", ""}},
+	"gitea": {holder: "web",
+		write: exchange{"POST", "/api/v1/user/repos", `{"name": "kept", "auto_init": true, "readme": "Default"}`},
+		read:  exchange{"GET", "/api/v1/repos/admin/kept/raw/README.md", ""}},
+	"mailpit": {holder: "web",
+		write: exchange{"POST", "/api/v1/send", `{"From": {"Email": "a@example.com"}, "To": [{"Email": "b@example.com"}], "Subject": "kept"}`},
+		read:  exchange{"GET", "/api/v1/messages", ""}},
+	"miniflux": {holder: "web",
+		write: exchange{"POST", "/v1/categories", `{"title": "kept"}`},
+		read:  exchange{"GET", "/v1/categories", ""}},
+	"n8n": {holder: "web",
+		login: exchange{"POST", "/rest/login", `{"emailOrLdapLoginId": "admin@example.com", "password": "PASSWORD"}`},
+		write: exchange{"POST", "/rest/tags", `{"name": "kept"}`},
+		read:  exchange{"GET", "/rest/tags", ""}},
+	"verdaccio": {holder: "web",
+		write: exchange{"PUT", "/kept", `{"name": "kept", "dist-tags": {"latest": "1.0.0"}, "versions": {"1.0.0": {"name": "kept",
+			"version": "1.0.0", "dist": {"tarball": "http://localhost/kept/-/kept-1.0.0.tgz"}}},
+			"_attachments": {"kept-1.0.0.tgz": {"data": "a2VwdA==", "length": 4}}}`},
+		read: exchange{"GET", "/kept/-/kept-1.0.0.tgz", ""}},
+	"wordpress": {holder: "web",
+		write: exchange{"POST", "/xmlrpc.php", wordpressCall("wp.newPost",
+			"<param><value><struct><member><name>post_title</name><value>kept</value></member></struct></value></param>")},
+		read: exchange{"POST", "/xmlrpc.php", wordpressCall("wp.getPosts", "")}},
+}
+
+func wordpressCall(method, more string) string {
+	return "<methodCall><methodName>" + method + "</methodName><params><param><value>1</value></param>" +
+		"<param><value>admin</value></param><param><value>PASSWORD</value></param>" + more + "</params></methodCall>"
+}
+
+// TestTemplates runs on a host of the test bed, from which the programs cannot call their makers.
+func TestTemplates(t *testing.T) {
+	b, h := newBed(t, "templates", "1", ""), placeHost(t)
+	h.on = b.command("exec", "1")
+	h.dial = func(ctx context.Context, addr string) (net.Conn, error) { return b.dial(ctx, "1", addr) }
+	t.Cleanup(h.purge)
+	h.start()
+	for _, template := range templates.All() {
+		t.Run(template.Name, func(sub *testing.T) {
+			h.t = sub
+			defer func() { h.t = t }()
+			h.must(h.home, "plan", "--template", template.Name)
+			use, runs := templateUses[template.Name]
+			if runs != (template.Tested != "") {
+				sub.Errorf("the test runs it: %t, but it is marked as tested with %q", runs, template.Tested)
+			}
+			if !runs {
+				sub.Skip("planned only: no package has its software")
+			}
+			b.must(sub, append([]string{"load"}, imagesOf(template)...)...)
+			use.run(h, template.Name)
+		})
+	}
+}
+
+// imagesOf returns a template's images, with the tag that a managed Postgres runs.
+func imagesOf(template templates.Template) (images []string) {
+	for _, m := range regexp.MustCompile(`(?m)^    image: (.*)$`).FindAllSubmatch(template.Compose, -1) {
+		images = append(images, strings.Replace(string(m[1]), "postgres:17", "postgres:17-trixie", 1))
+	}
+	return images
+}
+
+func (u templateUse) run(h *host, name string) {
+	apply := h.command(context.Background(), h.bin, "apply", "--template", name, "--yes") // may take longer than h.run allows
+	apply.Dir, apply.Env = h.home, h.env()
+	defer func() {
+		if h.t.Failed() {
+			out, errs, _ := h.paas(h.home, "logs", "-a", name+"-web")
+			h.t.Log(tail(out+errs, 40))
+		}
+		h.paas(h.home, "scale", "-a", name+"-web", "web=0")
+	}()
+	if out, err := apply.CombinedOutput(); err != nil {
+		h.t.Fatalf("paas apply: %v\n%s", err, out)
+	}
+	h.must(h.home, "plan", "--template", name, "--exit-code")
+	var app api.AppInfo
+	h.into(&app, h.home, "apps", "info", "-a", name+"-web")
+	password := strings.TrimSpace(h.must(h.home, "config", "get", "SERVICE_PASSWORD_ADMIN", "-a", name+"-"+u.holder))
+	if code, body := u.do(h, app.URL, "not-the-password", u.write); code != 401 && code != 403 && code != 422 &&
+		!strings.Contains(body, "Incorrect username or password") {
+		h.t.Errorf("a wrong password got %d %.300s", code, body)
+	}
+	if code, body := u.do(h, app.URL, password, u.write); code/100 != 2 {
+		h.t.Fatalf("%s: %d %.500s", u.write.path, code, body)
+	}
+	before := h.containers(name + "-web")
+	h.must(h.home, "restart", "-a", name+"-web")
+	h.await("a new container has the data", 2*time.Minute, func() string {
+		if h.containers(name+"-web") == before {
+			return "the old container still runs"
+		}
+		if code, body := u.do(h, app.URL, password, u.read); code != 200 || !strings.Contains(body, "kept") {
+			return http.StatusText(code) + ": " + body
+		}
+		return ""
+	})
+}
+
+// do logs in and sends a request. It returns the first response that is not a success, or else the last.
+func (u templateUse) do(h *host, url, password string, request exchange) (code int, body string) {
+	client := *h.client
+	client.Jar, _ = cookiejar.New(nil) // fails only for options
+	for _, e := range []exchange{u.login, request} {
+		if e.method == "" {
+			continue
+		}
+		req, err := http.NewRequest(e.method, url+e.path, strings.NewReader(strings.ReplaceAll(e.body, "PASSWORD", password)))
+		if err != nil {
+			h.t.Fatal(err)
+		}
+		req.Header.Set("Content-Type", "application/json")
+		req.Header.Set("Origin", url)
+		if u.login.method == "" {
+			req.SetBasicAuth("admin", password)
+		}
+		resp, err := client.Do(req)
+		if err != nil {
+			return 0, err.Error()
+		}
+		text, _ := io.ReadAll(resp.Body) // a part is enough for the caller to fail
+		_ = resp.Body.Close()
+		if code, body = resp.StatusCode, string(text); code/100 != 2 {
+			break
+		}
+	}
+	return code, body
+}
