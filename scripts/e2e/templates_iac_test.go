@@ -22,35 +22,34 @@ type exchange struct{ method, path, body string }
 
 // templateUse describes how an admin stores the text "kept" in a template's app.
 type templateUse struct {
-	// holder is the service that has the password. Without a login, requests use basic authentication.
-	holder             string
+	// Without a login, requests use basic authentication.
 	login, write, read exchange
 }
 
 var templateUses = map[string]templateUse{
-	"ghost": {holder: "setup",
+	"ghost": {
 		login: exchange{"POST", "/ghost/api/admin/session/", `{"username": "admin@example.com", "password": "PASSWORD"}`},
 		write: exchange{"POST", "/ghost/api/admin/posts/", `{"posts": [{"title": "kept"}]}`},
 		read:  exchange{"GET", "/ghost/api/admin/posts/", ""}},
-	"gitea": {holder: "web",
+	"gitea": {
 		write: exchange{"POST", "/api/v1/user/repos", `{"name": "kept", "auto_init": true, "readme": "Default"}`},
 		read:  exchange{"GET", "/api/v1/repos/admin/kept/raw/README.md", ""}},
-	"mailpit": {holder: "web",
+	"mailpit": {
 		write: exchange{"POST", "/api/v1/send", `{"From": {"Email": "a@example.com"}, "To": [{"Email": "b@example.com"}], "Subject": "kept"}`},
 		read:  exchange{"GET", "/api/v1/messages", ""}},
-	"miniflux": {holder: "web",
+	"miniflux": {
 		write: exchange{"POST", "/v1/categories", `{"title": "kept"}`},
 		read:  exchange{"GET", "/v1/categories", ""}},
-	"n8n": {holder: "web",
+	"n8n": {
 		login: exchange{"POST", "/rest/login", `{"emailOrLdapLoginId": "admin@example.com", "password": "PASSWORD"}`},
 		write: exchange{"POST", "/rest/tags", `{"name": "kept"}`},
 		read:  exchange{"GET", "/rest/tags", ""}},
-	"verdaccio": {holder: "web",
+	"verdaccio": {
 		write: exchange{"PUT", "/kept", `{"name": "kept", "dist-tags": {"latest": "1.0.0"}, "versions": {"1.0.0": {"name": "kept",
 			"version": "1.0.0", "dist": {"tarball": "http://localhost/kept/-/kept-1.0.0.tgz"}}},
 			"_attachments": {"kept-1.0.0.tgz": {"data": "a2VwdA==", "length": 4}}}`},
 		read: exchange{"GET", "/kept/-/kept-1.0.0.tgz", ""}},
-	"wordpress": {holder: "web",
+	"wordpress": {
 		write: exchange{"POST", "/xmlrpc.php", wordpressCall("wp.newPost",
 			"<param><value><struct><member><name>post_title</name><value>kept</value></member></struct></value></param>")},
 		read: exchange{"POST", "/xmlrpc.php", wordpressCall("wp.getPosts", "")}},
@@ -81,7 +80,7 @@ func TestTemplates(t *testing.T) {
 				sub.Skip("planned only: no package has its software")
 			}
 			b.must(sub, append([]string{"load"}, imagesOf(template)...)...)
-			use.run(h, template.Name)
+			use.run(h, template)
 		})
 	}
 }
@@ -94,13 +93,14 @@ func imagesOf(template templates.Template) (images []string) {
 	return images
 }
 
-func (u templateUse) run(h *host, name string) {
+func (u templateUse) run(h *host, template templates.Template) {
+	name := template.Name
 	apply := h.command(context.Background(), h.bin, "apply", "--template", name, "--yes") // may take longer than h.run allows
 	apply.Dir, apply.Env = h.home, h.env()
 	defer func() {
 		if h.t.Failed() {
 			out, errs, _ := h.paas(h.home, "logs", "-a", name+"-web")
-			h.t.Log(tail(out+errs, 40))
+			h.t.Log(tail(out+errs, 15))
 		}
 		h.paas(h.home, "scale", "-a", name+"-web", "web=0")
 	}()
@@ -110,7 +110,8 @@ func (u templateUse) run(h *host, name string) {
 	h.must(h.home, "plan", "--template", name, "--exit-code")
 	var app api.AppInfo
 	h.into(&app, h.home, "apps", "info", "-a", name+"-web")
-	password := strings.TrimSpace(h.must(h.home, "config", "get", "SERVICE_PASSWORD_ADMIN", "-a", name+"-"+u.holder))
+	hint := strings.Fields(regexp.MustCompile(`config get .*`).FindString(string(template.Compose)))
+	password := strings.TrimPrefix(strings.TrimSpace(h.must(h.home, hint...)), "admin:")
 	if code, body := u.do(h, app.URL, "not-the-password", u.write); code != 401 && code != 403 && code != 422 &&
 		!strings.Contains(body, "Incorrect username or password") {
 		h.t.Errorf("a wrong password got %d %.300s", code, body)
@@ -133,7 +134,8 @@ func (u templateUse) run(h *host, name string) {
 
 // do logs in and sends a request. It returns the first response that is not a success, or else the last.
 func (u templateUse) do(h *host, url, password string, request exchange) (code int, body string) {
-	client := *h.client
+	client := http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return h.dial(ctx, h.httpAddr) }}}
 	client.Jar, _ = cookiejar.New(nil) // fails only for options
 	for _, e := range []exchange{u.login, request} {
 		if e.method == "" {

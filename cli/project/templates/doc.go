@@ -1,8 +1,8 @@
 // Package templates holds the Compose files of "paas apply --template".
 //
-// Each has the public service "web". Its first administrator has the generated password SERVICE_PASSWORD_ADMIN, so a
-// new installation neither has a known password nor lets the first visitor choose one. Where the software takes no
-// password from its environment, a service that runs once sets it as soon as web responds.
+// Each has the public service "web". Its first administrator gets a generated password, and the comment at the top,
+// which paas apply prints, shows how to read it. Where the software takes no password from its environment, a service
+// that runs once sets it as soon as web responds.
 //
 // The top-level key x-paas has the description and, if "make templates" runs the template, the software that it runs.
 package templates

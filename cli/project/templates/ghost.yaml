@@ -1,8 +1,9 @@
 # Sign in at /ghost as admin@example.com, or as ADMIN_EMAIL.
-# The password: paas config get SERVICE_PASSWORD_ADMIN -a ghost-setup
+# The password: paas config get ADMIN_PASSWORD -a ghost-setup
 # Ghost supports only MySQL 8, so the database is a service with a volume, not a managed MariaDB.
 x-paas:
   description: "Blog and newsletter, with MySQL"
+  tested: "Ghost 6.65.0 from npm, MySQL 8 from conda-forge"
 
 services:
   web:
@@ -12,6 +13,7 @@ services:
       mysql: {condition: service_healthy}
     environment:
       url: ${SERVICE_URL_WEB}
+      logging__transports: '["stdout"]'
       database__client: mysql
       database__connection__host: mysql
       database__connection__database: ghost

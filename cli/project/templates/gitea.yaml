@@ -1,7 +1,8 @@
-# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a gitea-web
+# Sign in as admin. The password: paas config get ADMIN_PASSWORD -a gitea-web
 # Git works over HTTPS. Registration and SSH are off.
 x-paas:
   description: "Git hosting with issues and pull requests, with Postgres"
+  tested: "Gitea 1.25.5 from conda-forge"
 
 services:
   web:

@@ -1,4 +1,4 @@
-# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a grafana-web
+# Sign in as admin. The password: paas config get GF_SECURITY_ADMIN_PASSWORD -a grafana-web
 x-paas:
   description: "Dashboards for metrics and logs"
 

@@ -1,4 +1,4 @@
-# Sign in at /admin as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a listmonk-web
+# Sign in at /admin as admin. The password: paas config get LISTMONK_ADMIN_PASSWORD -a listmonk-web
 # Then set the root URL and an SMTP server in the settings.
 x-paas:
   description: "Newsletters and mailing lists, with Postgres"

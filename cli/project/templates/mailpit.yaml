@@ -1,7 +1,8 @@
-# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a mailpit-web
+# The user and password to sign in: paas config get MP_UI_AUTH -a mailpit-web
 # SMTP is private. To send from an app to port 1025: paas link APP mailpit-web
 x-paas:
   description: "Mail catcher for development and staging"
+  tested: "Mailpit 1.30.1 from conda-forge"
 
 services:
   web:

@@ -1,6 +1,7 @@
-# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a miniflux-web
+# Sign in as admin. The password: paas config get ADMIN_PASSWORD -a miniflux-web
 x-paas:
   description: "Feed reader, with Postgres"
+  tested: "Miniflux 2.3.6 from its Go module"
 
 services:
   web:

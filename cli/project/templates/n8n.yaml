@@ -1,7 +1,8 @@
-# Sign in as admin@example.com, or as ADMIN_EMAIL. The password: paas config get SERVICE_PASSWORD_ADMIN -a n8n-web
+# Sign in as admin@example.com, or as ADMIN_EMAIL. The password: paas config get ADMIN_PASSWORD -a n8n-web
 # n8n resets its owner to these values at each start.
 x-paas:
   description: "Workflow automation, with Postgres"
+  tested: "n8n 2.41.1 from npm"
 
 services:
   web:

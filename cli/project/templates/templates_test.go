@@ -16,10 +16,9 @@ func TestTemplatesHavePinnedImagesAndGeneratedSecrets(t *testing.T) {
 		if template.Description == "" || strings.Contains(template.Description+template.Tested, "\n") {
 			t.Errorf("%s: description %q, tested %q", template.Name, template.Description, template.Tested)
 		}
-		for _, want := range []string{"\n  web:\n", "${SERVICE_PASSWORD_ADMIN}", "SERVICE_PASSWORD_ADMIN -a " + template.Name + "-"} {
-			if !strings.Contains(text, want) {
-				t.Errorf("%s lacks %q", template.Name, want)
-			}
+		hint := regexp.MustCompile(`paas config get (\w+) -a ` + template.Name + `-`).FindStringSubmatch(text)
+		if hint == nil || !regexp.MustCompile(` `+hint[1]+`: .*\{SERVICE_PASSWORD_ADMIN\}`).MatchString(text) {
+			t.Errorf("%s does not show how to get its password: %q", template.Name, hint)
 		}
 		for _, m := range image.FindAllStringSubmatch(text, -1) {
 			if !pinned.MatchString(m[1]) {

@@ -1,4 +1,4 @@
-# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a umami-setup
+# Sign in as admin. The password: paas config get ADMIN_PASSWORD -a umami-setup
 x-paas:
   description: "Web analytics, with Postgres"
 

@@ -1,4 +1,4 @@
-# Sign in as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a uptime-kuma-setup
+# Sign in as admin. The password: paas config get ADMIN_PASSWORD -a uptime-kuma-setup
 # Ping monitors do not work, because containers get no raw sockets.
 x-paas:
   description: "Uptime monitoring and status pages"

@@ -1,4 +1,4 @@
-# Registration is off: invite users at /admin. The token: paas config get SERVICE_PASSWORD_ADMIN -a vaultwarden-web
+# Registration is off: invite users at /admin. The token: paas config get ADMIN_TOKEN -a vaultwarden-web
 x-paas:
   description: "Password manager for Bitwarden clients"
 

@@ -1,7 +1,8 @@
-# Run "npm login" as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a verdaccio-web
+# Run "npm login" as admin. The password: paas config get ADMIN_PASSWORD -a verdaccio-web
 # Every package needs a login, registration is off, and no public registry is proxied.
 x-paas:
   description: "Private npm registry"
+  tested: "Verdaccio 6.10.4 from npm"
 
 services:
   web:

@@ -1,6 +1,7 @@
-# Sign in at /wp-admin as admin. The password: paas config get SERVICE_PASSWORD_ADMIN -a wordpress-web
+# Sign in at /wp-admin as admin. The password: paas config get ADMIN_PASSWORD -a wordpress-web
 x-paas:
   description: "Blog and content management, with MariaDB"
+  tested: "WordPress 6.8 from Debian"
 
 services:
   web:
