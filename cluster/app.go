@@ -150,6 +150,9 @@ type Release struct {
 	Files []ReleaseFile `json:"files,omitempty"`
 	// Declaration is nil unless a Compose file states the release's processes.
 	Declaration *Declaration `json:"-" cbor:"declaration,omitempty"`
+	// Mounts are those that the release had when a later release of a Compose service changed them. They are restored
+	// with it. If it is nil, the release has the app's present mounts.
+	Mounts *MountSet `json:"-" cbor:"mounts,omitempty"`
 	// SourceDigest identifies the files and build options of a Compose service that was built; "" for other releases.
 	SourceDigest string `json:"-" cbor:"source_digest,omitempty"`
 	// Origin is nil for databases, and for releases from before LevelDelivery.

@@ -34,6 +34,8 @@ type Container struct {
 	ExtraHosts []string `json:"extra_hosts,omitempty"`
 	// Capabilities are granted in addition to DefaultCapabilities. Only OptionalCapabilities are allowed.
 	Capabilities []string `json:"capabilities,omitempty"`
+	// PortVariable is the value of PORT if that is not Process.Port.
+	PortVariable uint16 `json:"port_variable,omitempty"`
 	// FirstRestarts is the number of crashes that a replica may have in an app's first deployment.
 	FirstRestarts int `json:"first_restarts,omitempty"`
 	// AdaptCommand keeps the adjustments of a process without options: a shell forwards the stop signal, and Apache's

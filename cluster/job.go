@@ -242,10 +242,10 @@ func (s *State) Job(app *App, t ProcessType) (*Job, error) {
 		WithHint("list them with: paas jobs -a " + string(app.Name))
 }
 
-// OneOffProcess returns the web process without its port and health check. It keeps the web command, from which the
+// OneOffProcess returns MainProcess without its port and health check. It keeps the command, from which the
 // agent decides whether the image's ENTRYPOINT applies to a one-off command.
 func (r *Release) OneOffProcess() Process {
-	p := r.Processes[ProcessWeb]
+	p := r.MainProcess()
 	p.Port, p.Check = 0, Check{}
 	if p.MemoryBytes == 0 {
 		p.MemoryBytes, p.CPUMilli = DefaultMemoryBytes, DefaultCPUMilli

@@ -41,6 +41,8 @@ type ProjectMember struct {
 	Service string      `json:"service"`
 	// Aliases are the host names at which the project's apps reach this one, sorted. They may contain underscores.
 	Aliases []string `json:"aliases,omitempty"`
+	// DependsOn lists the services that paas apply releases first, sorted.
+	DependsOn []string `json:"depends_on,omitempty"`
 	// Owned is what the file has set.
 	Owned Owned `json:"-" cbor:"owned"`
 	// Generated holds the random values that the service uses, by variable. They are not part of App.Config, which a
@@ -68,12 +70,15 @@ func (m *ProjectMember) Validate() error {
 	if err := m.Name.Validate(); err != nil {
 		return err
 	}
-	if !serviceNameRE().MatchString(m.Service) {
-		return Invalid("project", "service name %s is not valid", quote(m.Service)).
-			Because("a name must be at most 63 letters, digits, dots, dashes and underscores")
+	for _, name := range append([]string{m.Service}, m.DependsOn...) {
+		if !serviceNameRE().MatchString(name) {
+			return Invalid("project", "service name %s is not valid", quote(name)).
+				Because("a name must be at most 63 letters, digits, dots, dashes and underscores")
+		}
 	}
-	if len(m.Aliases) > maxAliases {
-		return Invalid("project", "service %s has %d host names", m.Service, len(m.Aliases)).Because("the limit is %d", maxAliases)
+	if len(m.Aliases) > maxAliases || len(m.DependsOn) > MaxServices {
+		return Invalid("project", "service %s has too many host names or dependencies", m.Service).
+			Because("the limits are %d and %d", maxAliases, MaxServices)
 	}
 	for _, alias := range m.Aliases {
 		if !ValidAlias(alias) {
@@ -119,6 +124,10 @@ type Declaration struct {
 	Processes map[ProcessType]Process `json:"processes"`
 	Rollout   Rollout                 `json:"rollout,omitzero"`
 	Canary    *Canary                 `json:"canary,omitempty"`
+	// Keys and Mounts are the config variables and the mount paths that the file sets. A rollback restores them, and
+	// the next apply must know that they came from the file.
+	Keys   []string `json:"keys,omitempty"`
+	Mounts []string `json:"mounts,omitempty"`
 	// Once makes paas apply run the job for each new release.
 	Once bool `json:"once,omitempty"`
 }
@@ -184,4 +193,29 @@ func (s *State) ServiceMemory(current *Release) int64 {
 		}
 	}
 	return min(ServiceMemoryBytes, slices.Max(halves))
+}
+
+// MountSet is the complete list of an app's mounts, including those of other services' volumes.
+type MountSet struct {
+	All []ServiceMount `json:"all,omitempty"`
+}
+
+// ServiceMount is one entry of a MountSet.
+type ServiceMount struct {
+	Volume  VolumeID    `json:"volume"`
+	Process ProcessType `json:"process"`
+	Path    string      `json:"path"`
+}
+
+// MountSetOf returns the mounts that an app has now.
+func (s *State) MountSetOf(app AppName) *MountSet {
+	set := &MountSet{}
+	for v := range s.Volumes() {
+		for _, a := range v.Attachments() {
+			if v.AppOf(a) == app && !v.Destroyed {
+				set.All = append(set.All, ServiceMount{v.ID, a.Process, a.Path})
+			}
+		}
+	}
+	return set
 }

@@ -26,6 +26,7 @@ func (p *pass) retire(v *appView, g *group) {
 		p.stopFirst(g)
 	}
 	if g.removed && v.rolling != nil && !v.complete() {
+		p.yieldVolumes(g)
 		return // an old type serves until the new release stands
 	}
 	p.retireSurplus(g)

@@ -31,8 +31,14 @@ func noActiveDeployment(d *cluster.Draft, app cluster.AppName) error {
 
 // startRelease makes r the app's next release, with the app's config, and starts its deployment. The pushed branch
 // moves when the deployment succeeds. The caller sets r's App, Image, Processes, Rollout and description. Without a
-// requested canary, the release is rolled out immediately.
+// requested canary, the release is rolled out immediately. If r has Mounts, they replace the app's.
 func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefMove, wish *cluster.Canary) (Outcome, error) {
+	if mounts := r.Mounts; mounts != nil {
+		r.Mounts = nil
+		if err := b.switchMounts(d, r.App, 0, mounts.All); err != nil {
+			return Outcome{}, err
+		}
+	}
 	found, err := d.State().App(r.App)
 	if err != nil {
 		return Outcome{}, err
@@ -108,6 +114,7 @@ func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.
 	d.PutDeployment(x)
 	b.endCanary(d, &x)
 	b.settleRelease(d, &x)
+	b.revertMounts(d, x.App)
 	e := cluster.Event{Action: "deployment." + state.String(), App: x.App, Target: x.Release.String(),
 		Text: fmt.Sprintf("%s is live", x.Release)}
 	if x.Failure != nil {
@@ -333,6 +340,7 @@ func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 		d.PutDeployment(n)
 	}
 	d.PutApp(app)
+	b.revertMounts(d, x.App)
 	b.event(d, cluster.Event{Action: "deployment.failed", App: x.App, Target: x.Release.String(),
 		Text: fmt.Sprintf("%s %s: %s; rolled back to %s", x.Release, x.FailureText(), x.Failure.Message, x.From)})
 	return true

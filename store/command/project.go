@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
 	"paas/cluster"
 )
@@ -27,7 +28,13 @@ type JoinProject struct {
 
 func (c JoinProject) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Create {
-		if _, err := (CreateApp{By: c.By, Name: c.App}).apply(d); err != nil {
+		create := CreateApp{By: c.By, Name: c.App}
+		for _, other := range d.State().Members(c.Member.Name) { // nodes tell apps apart by App.Born; order does not matter
+			if !other.CreatedAt.Before(create.At) {
+				create.At = other.CreatedAt.Add(time.Nanosecond)
+			}
+		}
+		if _, err := create.apply(d); err != nil {
 			return Outcome{}, err
 		}
 	}
@@ -71,13 +78,7 @@ func (c JoinProject) check(s *cluster.State, app *cluster.App) error {
 	if other := s.Members(c.Member.Name)[c.Member.Service]; other != nil {
 		return refused.Because("app %s is that service", other.Name)
 	}
-	for n := range s.Nodes() {
-		if n.Apps && n.FeatureLevel < cluster.LevelProjects {
-			return refused.Because("node %s runs version %s, which does not support projects", n.Name, n.Version).
-				WithHint("upgrade " + n.Name + ", then try again")
-		}
-	}
-	return nil
+	return s.RequireProjects(refused)
 }
 
 // link changes the links of app. Only links with a variable get an event, because a project has many without.
@@ -134,17 +135,14 @@ func (c JoinProject) checkLink(d *cluster.Draft, app *cluster.App, link cluster.
 	return nil
 }
 
-// ArrangeService changes the mounts and replica counts of a project's app in one step, so that no replica starts with
-// only some of its volumes. The types need not be part of the current release.
+// ArrangeService changes the replica counts of a project's app, and then its mounts, in one step. The types need not
+// be part of the current release.
 type ArrangeService struct {
 	By
-	App cluster.AppName
-	// From is set if the service's process type changes to To. From is scaled to 0, and its mounts move to To.
-	From, To cluster.ProcessType `cbor:",omitempty"`
-	// Detach and Attach need no By.
-	Detach     []DetachVolume              `cbor:",omitempty"`
-	Attach     []AttachVolume              `cbor:",omitempty"`
+	App        cluster.AppName
 	Quantities map[cluster.ProcessType]int `cbor:",omitempty"`
+	// Mounts is nil if they stay.
+	Mounts *cluster.MountSet `cbor:",omitempty"`
 }
 
 func (c ArrangeService) apply(d *cluster.Draft) (Outcome, error) {
@@ -155,51 +153,16 @@ func (c ArrangeService) apply(d *cluster.Draft) (Outcome, error) {
 	if app.Project == nil || app.Service != nil {
 		return Outcome{}, cluster.Conflict("project", "%s was not changed", c.App).Because("it is not an app of a project")
 	}
-	if c.From != "" {
-		if err := c.retype(d, app); err != nil {
-			return Outcome{}, err
-		}
-	}
-	for _, detach := range c.Detach {
-		detach.By = c.By
-		if err := applyNested(d, detach); err != nil {
-			return Outcome{}, err
-		}
-	}
-	if err := c.scale(d); err != nil {
+	if err := c.scale(d); err != nil || c.Mounts == nil {
 		return Outcome{}, err
 	}
-	return Outcome{}, c.attach(d)
+	return Outcome{}, c.setMounts(d, c.App, c.Mounts.All)
 }
 
 // applyNested applies a command as a part of another.
 func applyNested(d *cluster.Draft, c Command) error {
 	if _, err := c.apply(d); err != errUnchanged {
 		return err
-	}
-	return nil
-}
-
-func (c ArrangeService) retype(d *cluster.Draft, app cluster.App) error {
-	if err := cmp.Or(c.From.Validate(), c.To.Validate()); err != nil {
-		return err
-	}
-	app.Formation, app.Autoscale = cluster.CloneConfig(app.Formation), maps.Clone(app.Autoscale)
-	app.Formation[c.From], app.Formation[c.To] = 0, 1
-	delete(app.Autoscale, c.From)
-	delete(app.Autoscale, c.To)
-	d.PutApp(app)
-	members := d.State().Members(app.Project.Name)
-	for _, service := range slices.Sorted(maps.Keys(members)) {
-		for _, v := range slices.Collect(d.State().VolumesOf(members[service].Name)) {
-			all := v.Attachments()
-			for i, a := range all {
-				if cmp.Or(a.Guest, v.App) == c.App && a.Process == c.From {
-					all[i].Process = c.To
-					changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.SetAttachments(all...) })
-				}
-			}
-		}
 	}
 	return nil
 }
@@ -224,24 +187,6 @@ func (c ArrangeService) scale(d *cluster.Draft) error {
 	d.PutApp(app)
 	if len(changes) > 0 {
 		c.event(d, cluster.Event{Action: "scale.changed", App: c.App, Text: list(changes)})
-	}
-	return nil
-}
-
-// attach hides the current release meanwhile, because AttachVolume accepts only the types that it has.
-func (c ArrangeService) attach(d *cluster.Draft) error {
-	setCurrent := func(v cluster.ReleaseVersion) (old cluster.ReleaseVersion) {
-		app, _ := liveApp(d, c.App) // apply has found it
-		old, app.Current = app.Current, v
-		d.PutApp(app)
-		return old
-	}
-	defer setCurrent(setCurrent(0))
-	for _, attach := range c.Attach {
-		attach.By = c.By
-		if err := applyNested(d, attach); err != nil {
-			return err
-		}
 	}
 	return nil
 }

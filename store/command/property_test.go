@@ -235,8 +235,13 @@ func (g *commands) drawBuild() Command {
 
 func (g *commands) drawDomain() Command {
 	host := pick[cluster.Hostname](g.t, "host", "a.example.org", "*.example.org", "blog.apps.example.com", "new.apps.example.com")
-	if rapid.Bool().Draw(g.t, "add") {
-		return AddDomain{By: g.by(), App: g.app(), Host: host}
+	switch rapid.IntRange(0, 5).Draw(g.t, "domain") {
+	case 0:
+		open := openPort(g.app(), pick(g.t, "port", 22, 2222, 5432), 5432, pick(g.t, "allow", "::/0", "nobody"))
+		open.By = g.by()
+		return pick(g.t, "ports", open, SetPorts{By: open.By, App: open.App})
+	case 1, 2, 3:
+		return AddDomain{By: g.by(), App: g.app(), Host: host, Port: pick(g.t, "port", 0, 0, 9000)}
 	}
 	return RemoveDomain{By: g.by(), App: g.app(), Host: host}
 }

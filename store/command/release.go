@@ -48,13 +48,15 @@ type CreateRelease struct {
 	// SetConfig and UnsetConfig change the app's config in the same release.
 	SetConfig   map[string]cluster.Secret `cbor:",omitempty"`
 	UnsetConfig []string                  `cbor:",omitempty"`
+	// Mounts replace those of a Compose service; nil keeps them.
+	Mounts *cluster.MountSet `cbor:",omitempty"`
 	// IfLatest refuses the release unless it is the app's latest release number; nil accepts any.
 	IfLatest *cluster.ReleaseVersion `cbor:",omitempty"`
 }
 
 func (c CreateRelease) fieldLevel() int {
 	if c.Origin != nil || c.PromotedFrom != "" || len(c.Files) > 0 || c.Declaration != nil || c.SourceDigest != "" ||
-		len(c.SetConfig)+len(c.UnsetConfig) > 0 || c.IfLatest != nil {
+		len(c.SetConfig)+len(c.UnsetConfig) > 0 || c.IfLatest != nil || c.Mounts != nil {
 		return cluster.LevelDelivery
 	}
 	return 0
@@ -96,6 +98,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
 		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
 		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files, Declaration: c.Declaration, SourceDigest: c.SourceDigest,
+		Mounts: c.Mounts,
 	}, c.Push, c.Canary)
 }
 
@@ -131,6 +134,7 @@ func (c CreateRelease) check(s *cluster.State) error {
 	for _, err := range []error{
 		cluster.ValidateLine("description", c.Description), cluster.ValidateCommit(c.Commit), c.Image.Validate(),
 		cluster.ValidateProcesses(c.Processes), c.Rollout.Validate(), c.checkCanary(), checkSecrets(c.DefaultConfig), c.checkPush(s),
+		cluster.ValidateFiles(c.Files),
 	} {
 		if err != nil {
 			return err
@@ -211,6 +215,9 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	app.Config = cluster.CloneConfig(old.Config)
 	d.PutApp(app)
 	next := *old
+	if old.Mounts != nil {
+		next.Mounts = &cluster.MountSet{All: restoredMounts(d.State(), old)}
+	}
 	next.RollbackOf, next.Description = old.Version, fmt.Sprintf("Rollback to %s", old.Version)
 	return c.startRelease(d, next, nil, nil)
 }

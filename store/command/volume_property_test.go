@@ -14,7 +14,7 @@ func (g *commands) volume() cluster.VolumeName {
 
 func (g *commands) drawVolume() Command {
 	app, name := g.app(), g.volume()
-	switch rapid.IntRange(0, 16).Draw(g.t, "volume command") {
+	switch rapid.IntRange(0, 18).Draw(g.t, "volume command") {
 	case 0:
 		return CreateVolume{By: g.by(), App: app, Name: name, Node: pick(g.t, "pin", "", nodeA, nodeB)}
 	case 1, 2, 3:
@@ -35,10 +35,24 @@ func (g *commands) drawVolume() Command {
 		return AttachVolume{By: g.by(), App: app, Name: name, Guest: g.app(), Process: g.typ(), Path: "/in", Share: true}
 	case 16:
 		return DetachVolume{By: g.by(), App: app, Name: name, Guest: g.app()}
+	case 17:
+		return ArrangeService{By: g.by(), App: app, Mounts: g.mounts(),
+			Quantities: map[cluster.ProcessType]int{g.typ(): rapid.IntRange(0, 2).Draw(g.t, "n")}}
+	case 18:
+		return CreateRelease{By: g.by(), App: app, Description: "Apply", Image: testImage, Processes: g.processes(), Mounts: g.mounts()}
 	case 12, 13:
 		return g.drawCopy(app, name)
 	}
 	return CreateVolume{By: g.by(), App: app, Name: name}
+}
+
+func (g *commands) mounts() *cluster.MountSet {
+	set := &cluster.MountSet{}
+	for range rapid.IntRange(0, 2).Draw(g.t, "mounts") {
+		set.All = append(set.All, cluster.ServiceMount{Volume: cluster.VolumeID(g.id("vol")), Process: g.typ(),
+			Path: pick(g.t, "path", "/data", "/logs", "/etc")})
+	}
+	return set
 }
 
 func (g *commands) drawCopy(app cluster.AppName, name cluster.VolumeName) Command {
