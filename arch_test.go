@@ -60,6 +60,7 @@ var edges = map[string][]string{
 	"github.com/hashicorp/raft":     {"store"},
 	"go.etcd.io/bbolt":              {"store", "agent"},
 	"github.com/caddyserver":        {"router"},
+	"github.com/compose-spec":       {"cli"},
 	"github.com/quic-go":            {"router"},
 	"github.com/urfave/cli":         {"cli"},
 	"github.com/danielgtaylor/huma": {"api"},

@@ -107,6 +107,7 @@ func addDeliveryRoutes(t *table, s *Services) {
 	addDeployRoutes(t, s.Deploys)
 	addBuildRoutes(t, s.Builds)
 	addJobRoutes(t, s.Jobs)
+	addProjectRoutes(t, s.Projects)
 	addSourceRoutes(t, s.Sources)
 	addGitHubRoutes(t, s.GitHub)
 	addCredentialRoutes(t, s.Credentials)
@@ -266,6 +267,7 @@ func addGitRoutes(t *table, git http.Handler) {
 func addDataRoutes(t *table, s Services) {
 	addVolumeRoutes(t, s.Volumes)
 	addLinkRoutes(t, s.Links)
+	addPortRoutes(t, s.Ports)
 	addDatabaseRoutes(t, s.Databases)
 	addBackupRoutes(t, s.Backups, s.Volumes)
 }

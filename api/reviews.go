@@ -31,7 +31,7 @@ type ReviewList struct {
 	Warnings []string                `json:"warnings,omitempty"`
 }
 
-// ReviewState says what a review has or waits for.
+// ReviewState is the status of a review app.
 type ReviewState string
 
 // The states of a review.

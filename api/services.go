@@ -29,6 +29,7 @@ type Services struct {
 	Terminals    TerminalService
 	Runs         RunService
 	Domains      DomainService
+	Ports        PortService
 	Certificates CertificateService
 	Volumes      VolumeServices
 	Links        LinkService
@@ -54,6 +55,7 @@ type Services struct {
 	GitHub       GitHubService
 	Credentials  CredentialService
 	Reviews      ReviewService
+	Projects     ComposeService
 }
 
 // As returns a client that uses another token and shares c's connections. source is the address of the user it acts
@@ -67,8 +69,8 @@ func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why er
 
 // Services returns the client as every interface of the API.
 func (c *Client) Services() Services {
-	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
-		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
+	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
+		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 
 // Close closes idle connections.

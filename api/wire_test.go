@@ -211,19 +211,24 @@ func TestClientReachesEveryService(t *testing.T) {
 		"StartRun blog [a b] map[A:c]": func() error {
 			return second(c.StartRun(ctx, "blog", StartRun{Command: []string{"a", "b"}, Env: map[string]cluster.Redacted{"A": "c"}}))
 		},
-		"Jobs blog":                  func() error { return second(c.Jobs(ctx, "blog")) },
-		"JobRuns blog cleanup":       func() error { return second(c.JobRuns(ctx, "blog", "cleanup")) },
-		"RunJob blog cleanup":        func() error { return second(c.RunJob(ctx, "blog", "cleanup")) },
-		"Runs blog":                  func() error { return second(c.Runs(ctx, "blog")) },
-		"StopRun blog run.1":         func() error { return c.StopRun(ctx, "blog", "run.1") },
-		"SetMaintenance blog":        func() error { return second(c.SetMaintenance(ctx, "blog", SetMaintenance{})) },
-		"ConfigValues blog":          func() error { return second(c.ConfigValues(ctx, "blog")) },
-		"Stop blog":                  func() error { return second(c.Stop(ctx, "blog", Stop{})) },
-		"DNSAccount":                 func() error { return second(c.DNSAccount(ctx)) },
-		"SetDNSAccount hetzner s":    func() error { return second(c.SetDNSAccount(ctx, SetDNSAccount{Provider: "hetzner", Secret: "s"})) },
-		"RemoveDNSAccount":           func() error { return c.RemoveDNSAccount(ctx) },
-		"Domains blog":               func() error { return second(c.Domains(ctx, "blog")) },
-		"AddDomain blog a.b c.d":     func() error { return second(c.AddDomain(ctx, "blog", AddDomain{Host: "a.b", Redirect: "c.d"})) },
+		"Jobs blog":               func() error { return second(c.Jobs(ctx, "blog")) },
+		"JobRuns blog cleanup":    func() error { return second(c.JobRuns(ctx, "blog", "cleanup")) },
+		"RunJob blog cleanup":     func() error { return second(c.RunJob(ctx, "blog", "cleanup")) },
+		"Runs blog":               func() error { return second(c.Runs(ctx, "blog")) },
+		"StopRun blog run.1":      func() error { return c.StopRun(ctx, "blog", "run.1") },
+		"SetMaintenance blog":     func() error { return second(c.SetMaintenance(ctx, "blog", SetMaintenance{})) },
+		"ConfigValues blog":       func() error { return second(c.ConfigValues(ctx, "blog")) },
+		"Stop blog":               func() error { return second(c.Stop(ctx, "blog", Stop{})) },
+		"DNSAccount":              func() error { return second(c.DNSAccount(ctx)) },
+		"SetDNSAccount hetzner s": func() error { return second(c.SetDNSAccount(ctx, SetDNSAccount{Provider: "hetzner", Secret: "s"})) },
+		"RemoveDNSAccount":        func() error { return c.RemoveDNSAccount(ctx) },
+		"Domains blog":            func() error { return second(c.Domains(ctx, "blog")) },
+		"AddDomain blog a.b c.d":  func() error { return second(c.AddDomain(ctx, "blog", AddDomain{Host: "a.b", Redirect: "c.d"})) },
+		"Ports blog":              func() error { return second(c.Ports(ctx, "blog")) },
+		"OpenPort blog 2222 22 [::/0]": func() error {
+			return second(c.OpenPort(ctx, "blog", 2222, OpenPort{Target: 22, Allow: []string{"::/0"}}))
+		},
+		"ClosePort blog 2222":        func() error { return c.ClosePort(ctx, "blog", 2222) },
 		"RemoveDomain blog a.b":      func() error { return c.RemoveDomain(ctx, "blog", "a.b") },
 		"Volumes ":                   func() error { return second(c.Volumes(ctx, "")) },
 		"Volumes blog":               func() error { return second(c.Volumes(ctx, "blog")) },
@@ -268,6 +273,12 @@ func TestClientReachesEveryService(t *testing.T) {
 		},
 		"DeployGit blog u v1 t": func() error {
 			return second(c.DeployGit(ctx, "blog", DeployGit{RepositoryAccess: RepositoryAccess{URL: "u", Token: "t"}, Ref: "v1"}, nil))
+		},
+		"PlanProject shop":         func() error { return second(c.PlanProject(ctx, Project{Name: "shop"})) },
+		"PrepareProject shop 0a":   func() error { return second(c.PrepareProject(ctx, Project{Name: "shop", IfPlan: "0a"}, nil)) },
+		"ExportProject shop [a b]": func() error { return second(c.ExportProject(ctx, "shop", []cluster.AppName{"a", "b"})) },
+		"ApplyService blog web": func() error {
+			return second(c.ApplyService(ctx, "blog", ApplyService{Service: ProjectService{Name: "web"}, Source: strings.NewReader("x")}, nil))
 		},
 		"WatchDrain n1": func() error { return c.WatchDrain(ctx, "n1", nil) },
 	} {

@@ -49,6 +49,7 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 		res.Test, err = j.testImage(limited, res.Image)
 	}
 	if err == nil {
+		res.clearCommand()
 		return res, nil
 	}
 	if ctx.Err() != nil {

@@ -52,10 +52,13 @@ func (c buildConfig) secrets() session.Attachable {
 	return secretsprovider.FromMap(all)
 }
 
-// script returns the config as shell assignments.
+// script returns the config as shell assignments, without the names that a shell cannot set.
 func (c buildConfig) script() string {
 	var lines strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(c)) {
+		if !cluster.IsShellName(name) {
+			continue
+		}
 		lines.WriteString(name + "='" + strings.ReplaceAll(c[name].Reveal(), "'", `'\''`) + "'\n")
 	}
 	return lines.String()

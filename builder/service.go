@@ -3,13 +3,18 @@ package builder
 import (
 	"fmt"
 	"os"
+	"slices"
 
 	"paas/builder/detect"
 	"paas/cluster"
 )
 
-// inlineDockerfile is the name under which Service.Inline is added to the source.
-const inlineDockerfile = ".inline.Dockerfile"
+const (
+	// inlineDockerfile is the name under which Service.Inline is added to the source.
+	inlineDockerfile = ".inline.Dockerfile"
+	// noCommand stands in for the command of a Compose service during its build.
+	noCommand = "command-of-the-compose-file"
+)
 
 // Service holds the build options of a Compose service.
 type Service struct {
@@ -26,7 +31,7 @@ type Service struct {
 func (s *Service) settings() detect.Settings {
 	m := &detect.Manifest{}
 	if s != nil && s.HasCommand {
-		m.Processes = map[cluster.ProcessType]detect.ProcessSettings{cluster.ProcessWeb: {Command: "true"}} // never run
+		m.Processes = map[cluster.ProcessType]detect.ProcessSettings{cluster.ProcessWeb: {Command: noCommand}}
 	}
 	return detect.Settings{Manifest: m}
 }
@@ -46,4 +51,12 @@ func (s *Service) read(root *os.Root) (detect.Settings, error) {
 		}
 	}
 	return settings, nil
+}
+
+// clearCommand removes noCommand from a result, so that a service that loses its command runs the image's.
+func (r *Result) clearCommand() {
+	if web := r.Processes[cluster.ProcessWeb]; slices.Equal(web.Command, []string{noCommand}) {
+		web.Command, web.KeepEntrypoint = nil, false
+		r.Processes[cluster.ProcessWeb] = web
+	}
 }

@@ -88,10 +88,11 @@ var bodies = map[string]string{
 	"start-device":          `{"name":"laptop"}`,
 	"get-device-token":      `{"secret":"hunter2"}`,
 	"allow-device":          `{}`,
-	"add-domain":            `{"host":"other.example.com","redirect":"blog.localhost"}`,
+	"add-domain":            `{"host":"other.example.com","redirect":"blog.localhost","port":0}`,
+	"open-port":             `{"target":22,"allow":["192.0.2.0/24"]}`,
 	"rollback":              `{"to":1,"again":true}`,
 	"backup":                `{"passphrase":"correct horse","images":true}`,
-	"deploy":                `{"image":"busybox:latest","canary":"10%","fresh":false}`,
+	"deploy":                `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
 	"link":                  `{"to":"missing","variable":"API_URL","replace":false,"databases":["queue"]}`,
 	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"from":"","to":"2026-01-02T03:04:05Z"}`,
@@ -229,6 +230,8 @@ func tamed(a *attack) string {
 		return "images may be named so"
 	case (key == "change-config body.unset" || key == "restart body.types" || key == "stop body.types") && a.value == "json []", key == "change-config body.set" && a.value == "json {}":
 		return "documented as none"
+	case (key == "open-port body.target" || key == "add-domain body.port") && a.value == "json 0":
+		return "documented as the default"
 	case key == "add-domain body.redirect" && (text == "" || a.value == `json ""`):
 		return "the app itself answers"
 	case key == "set-maintenance body.on" && a.value == "json true", key == "set-maintenance body.page" && (text == "" || a.value == `json ""` || cluster.ValidatePage(text) == nil):
@@ -282,6 +285,10 @@ func tamed(a *attack) string {
 		return "zero fields keep their values"
 	case key == "adjust-process body.check.path" && (text == "" || a.value == `json ""` || cluster.ValidateCheckPath(text) == nil):
 		return "any path may be checked"
+	case key == "deploy body.config" && a.value == "json {}", key == "deploy body.config.unset" && a.value == "json []":
+		return "no change of the config"
+	case key == "export-project query project" && text == "", key == "export-project query project" && cluster.ProjectName(text).Validate() == nil:
+		return "projects may be named so"
 	case key == "scale body.changes[0].relative" && a.value == "json true":
 		return "it is a truth value"
 	case key == "scale body.changes[0].quantity" && a.value == "json 0":
@@ -294,7 +301,7 @@ func tamed(a *attack) string {
 func (d *description) attacks(method, path, name string) []*attack {
 	op := d.Paths[path][method]
 	base := attack{method: strings.ToUpper(method), path: path, name: name, query: url.Values{}, header: http.Header{}, body: bodies[name],
-		params: map[string]string{"app": "blog", "id": "b-1", "key": "SECRET", "host": "shop.example.com", "version": "1", "type": "web", "job": "cleanup", "name": "node-down", "user": "sam"}}
+		params: map[string]string{"app": "blog", "id": "b-1", "key": "SECRET", "host": "shop.example.com", "version": "1", "type": "web", "job": "cleanup", "name": "node-down", "user": "sam", "port": "2222"}}
 	switch name {
 	case "destroy-app":
 		base.query.Set("confirm", "blog")

@@ -162,6 +162,9 @@ func TestBadInputChangesNothing(t *testing.T) {
 		if strings.HasPrefix(route.Path, "/git/") || strings.HasPrefix(route.Path, "/prometheus/") || route.Path == "/metrics" || route.Public {
 			continue
 		}
+		if route.Name == "plan-project" || route.Name == "prepare-project" {
+			continue // a plan with refusals is a success; see TestBadProjectsAreRefusedWithoutAPanic
+		}
 		t.Run(route.Name, func(t *testing.T) {
 			if d.Paths[route.Path][strings.ToLower(route.Method)].OperationID != route.Name {
 				t.Fatalf("%s %s is not described", route.Method, route.Path)

@@ -82,7 +82,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		runner.Part(),
 		s.data.Part(),
 		s.upgrades.Part(),
-	}, delivery...)...))
+	}, append(s.composeProjects(c, deployer), delivery...)...)...))
 }
 
 // composeNodes builds the features that the sessions of agents talk to.

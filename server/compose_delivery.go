@@ -12,7 +12,6 @@ import (
 	"paas/server/githost"
 	"paas/server/githubapp"
 	"paas/server/gitssh"
-	"paas/server/jobs"
 	"paas/server/reviews"
 	"paas/server/sources"
 )
@@ -33,7 +32,7 @@ func (s *Server) composeDelivery(
 		Open: func(ctx context.Context, app *cluster.App) (reviews.Repository, error) { return remotes.Open(ctx, app) }})
 	remotes = sources.New(s.Plane, sources.Config{Deployer: deployer, GitHub: github, TempDir: s.layout.tmp(),
 		HTTPSPort: c.PublicHTTPS, Checked: reviewer.Check})
-	parts = []control.Part{jobs.New(s.Plane).Part(), github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh)}
+	parts = []control.Part{github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh)}
 	return parts, remotes.Checkout(s.git.Checkout), nil
 }
 

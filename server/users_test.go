@@ -216,14 +216,18 @@ viewer any own: create-login-link whoami logout change-password show-device allo
 viewer app: show-app list-autoscale show-traffic list-builds show-build list-config list-deployments list-domains git-upload-pack-refs git-upload-pack git-lfs-batch git-lfs-download
 viewer app: list-processes list-releases show-release list-access list-volumes get-volume
 developer cluster: create-app create-service
+developer any: plan-project prepare-project
+viewer any: export-project
 developer any: add-registry-login remove-registry-login add-drain test-drain remove-drain search-logs
 developer app: update-app set-autoscale end-autoscale change-traffic set-maintenance read-build-log read-release-output cancel-build reveal-config export-config change-config deploy watch-deployment cancel-deployment promote-deployment
 developer app: add-domain remove-domain git-receive-pack-refs git-receive-pack git-lfs-upload read-logs scale restart stop settle rollback purge-cache rebuild run exec create-volume attach-volume detach-volume
 viewer app: list-runs list-jobs list-job-runs list-reviews
-developer app: promote set-reviews remove-reviews deploy-review approve-review destroy-review
+developer app: apply-service promote set-reviews remove-reviews deploy-review approve-review destroy-review
 developer app: adjust-process start-run stop-run run-job copy connect link unlink scale-service
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
-viewer app: list-backups
+viewer app: list-backups list-ports
+developer app: close-port
+operator app: open-port
 viewer app: get-source
 developer app: set-source update-source check-source remove-source deploy-git
 none public: receive-hook

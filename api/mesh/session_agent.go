@@ -82,7 +82,7 @@ func (s *AgentSession) greet(ctx context.Context, h Hello) error {
 	if err != nil {
 		return fmt.Errorf("open session: %w", err)
 	}
-	s.control = &streamWire{conn: st}
+	s.control = &streamWire{conn: st, readLimit: maxAssignments}
 	ctx, cancel := context.WithTimeout(ctx, sessionOpening)
 	defer cancel()
 	if err := s.control.WriteMessage(ctx, message{Hello: &h}); err != nil {

@@ -136,7 +136,7 @@ func (s *SessionServer) greet(ctx context.Context, mux *yamux.Session, node clus
 	if err != nil {
 		return nil, Hello{}, fmt.Errorf("wait for hello: %w", err)
 	}
-	control := &streamWire{conn: st}
+	control := &streamWire{conn: st, writeLimit: maxAssignments}
 	var m message
 	if err := control.ReadMessage(ctx, &m); err != nil {
 		return nil, Hello{}, fmt.Errorf("wait for hello: %w", err)

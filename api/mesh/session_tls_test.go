@@ -129,15 +129,15 @@ func FuzzSessionMessage(f *testing.F) {
 	f.Add([]byte{0, 0xff, 0xff, 0xff, 0x9b, 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, wire []byte) {
 		var m message
-		if readMessage(strings.NewReader(string(wire)), &m) == nil {
+		if readMessage(strings.NewReader(string(wire)), maxMessage, &m) == nil {
 			if _, err := Marshal(m); err != nil {
 				t.Errorf("%x does not survive: %v", wire, err)
 			}
 		}
 		var q callRequest
-		_ = readMessage(strings.NewReader(string(wire)), &q)
+		_ = readMessage(strings.NewReader(string(wire)), maxMessage, &q)
 		var r callReply
-		if readMessage(strings.NewReader(string(wire)), &r) == nil {
+		if readMessage(strings.NewReader(string(wire)), maxMessage, &r) == nil {
 			_ = r.Error.err()
 		}
 	})

@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -18,9 +19,10 @@ import (
 )
 
 const (
-	// maxMessage bounds one message of a session: the full set of a large node, which includes up to
-	// cluster.MaxFileBytes for each release on it.
-	maxMessage = 256 << 20
+	// maxMessage bounds one message of a session. maxAssignments applies instead to the control messages of a server,
+	// which include up to cluster.MaxFileBytes for each release on the node.
+	maxMessage     = 16 << 20
+	maxAssignments = 256 << 20
 	// sessionOpening is how long Hello and Welcome may take.
 	sessionOpening = 10 * time.Second
 	// sessionPing: with the heartbeat interval before it, a dead other side is
@@ -79,7 +81,9 @@ type streamWire struct {
 	conn net.Conn
 	// lease ends a read that gets nothing for so long; 0 means never.
 	lease time.Duration
-	mu    sync.Mutex // one write at a time
+	// readLimit and writeLimit replace maxMessage unless they are 0.
+	readLimit, writeLimit int
+	mu                    sync.Mutex // one write at a time
 }
 
 // Read gives every read of the stream the whole lease: bytes are signs of life.
@@ -96,7 +100,7 @@ func (s *streamWire) Read(p []byte) (int, error) {
 func (s *streamWire) ReadMessage(ctx context.Context, v any) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.conn.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
-	if err := readMessage(s, v); err != nil {
+	if err := readMessage(s, cmp.Or(s.readLimit, maxMessage), v); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -111,7 +115,7 @@ func (s *streamWire) WriteMessage(ctx context.Context, v any) error {
 	if err != nil {
 		return err
 	}
-	if len(body) > maxMessage {
+	if len(body) > cmp.Or(s.writeLimit, maxMessage) {
 		return fmt.Errorf("message of %d bytes is too large", len(body))
 	}
 	s.mu.Lock()
@@ -129,13 +133,13 @@ func (s *streamWire) WriteMessage(ctx context.Context, v any) error {
 
 // readMessage reads one message. It takes memory as bytes arrive, not as the
 // other side claims.
-func readMessage(r io.Reader, v any) error {
+func readMessage(r io.Reader, limit int, v any) error {
 	var prefix [4]byte
 	if _, err := io.ReadFull(r, prefix[:]); err != nil {
 		return err
 	}
 	size := binary.BigEndian.Uint32(prefix[:])
-	if size > maxMessage {
+	if int64(size) > int64(limit) {
 		return fmt.Errorf("message of %d bytes is too large", size)
 	}
 	var body bytes.Buffer

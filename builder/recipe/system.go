@@ -163,5 +163,5 @@ func (d *dockerfile) installMissing(packages string) {
 // lacksPackagesRE matches the warning of installMissing, but not the command that prints it.
 var lacksPackagesRE = cluster.Pattern(`warning: cannot install [a-z0-9]`)
 
-// LacksPackages reports whether the output of a build says that optional packages could not be installed.
+// LacksPackages reports whether a build's output shows that optional packages could not be installed.
 func LacksPackages(output string) bool { return lacksPackagesRE().MatchString(output) }

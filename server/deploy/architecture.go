@@ -32,7 +32,7 @@ func architectures(st *cluster.State, app *cluster.App) []string {
 	if r, err := st.Release(app.Name, app.Current); err == nil {
 		rank[r.Image.Arch] = 1
 	}
-	for v := range st.VolumesOf(app.Name) {
+	for _, v := range slices.AppendSeq(guestVolumes(st, app.Name), st.VolumesOf(app.Name)) {
 		if n, err := st.Node(v.Node); err == nil && v.Attached() {
 			rank[n.Arch] = 2
 		}

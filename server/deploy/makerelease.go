@@ -76,6 +76,9 @@ func (d *Deployer) buildJob(
 func adapt(st *cluster.State, r *control.Report, j Job, app *cluster.App, made *builder.Result) bool {
 	current, _ := st.Release(app.Name, app.Current) // nil before the first release
 	if j.Override.Declaration != nil {
+		if j.Override.IfLatest == nil && len(made.Processes) > 1 {
+			r.Warn("the app is a Compose service, so its file defines its processes; the others of the source are ignored")
+		}
 		Declare(st, j.Override.Declaration, current, made)
 	}
 	made.Processes = cluster.CloneConfig(storableTraffic(st, r, made.Processes))
@@ -96,7 +99,7 @@ func adapt(st *cluster.State, r *control.Report, j Job, app *cluster.App, made *
 		fitReview(st, app, made)
 	}
 	dropped := applyManualSettings(made, st.ManualSettingsOf(app))
-	for _, w := range slices.Concat(dropped, architectureWarnings(st, made), volumeWarnings(st, app.Name, made)) {
+	for _, w := range slices.Concat(dropped, architectureWarnings(st, made), volumeWarnings(st, app.Name, made, j.Override.Mounts)) {
 		r.Warn(w)
 	}
 	return true

@@ -21,7 +21,8 @@ type Override struct {
 	// Build has the build options of a Compose service, and SourceDigest identifies them and the source.
 	Build        *builder.Service
 	SourceDigest string
-	// IfLatest is that of command.CreateRelease.
+	// Mounts and IfLatest are those of command.CreateRelease.
+	Mounts   *cluster.MountSet
 	IfLatest *cluster.ReleaseVersion
 	// Pull pulls the image, or the base images, again. IfNewer makes no release if that yields the current image.
 	Pull, IfNewer bool
@@ -41,6 +42,12 @@ func CheckConfig(c api.ChangeConfig) error {
 // however its image is deployed.
 func (j Job) withOverride(st *cluster.State, app *cluster.App) (Job, error) {
 	o := &j.Override
+	for _, key := range o.Config.Unset { // before the build
+		if _, set := app.Config[key]; !set {
+			return j, cluster.NotFound("config_key", "app %s has no environment variable %.60q", app.Name, key).
+				WithHint("list them with: paas config -a " + string(app.Name))
+		}
+	}
 	if o.Pull {
 		j.renew = renewal(true)
 	}
@@ -94,7 +101,7 @@ func Redeclare(p *control.Plane, st *cluster.State, app *cluster.App, o Override
 // addTo sets the fields of a release that come from o.
 func (o Override) addTo(p *control.Plane, app *cluster.App, c *command.CreateRelease) (err error) {
 	c.Declaration, c.Files, c.SourceDigest, c.IfLatest = o.Declaration, o.Files, o.SourceDigest, o.IfLatest
-	c.UnsetConfig = o.Config.Unset
+	c.UnsetConfig, c.Mounts = o.Config.Unset, o.Mounts
 	if len(o.Config.Set) > 0 {
 		c.SetConfig, err = p.Seal(app.Key(), o.Config.Set)
 	}

@@ -27,7 +27,7 @@ func TestManualSettingsYieldToTheSource(t *testing.T) {
 		"web": {MemoryBytes: 1 << 30, CPUMilli: 500, Check: check}, "worker": {MemoryBytes: 1 << 30}, "gone": {CPUMilli: 1},
 	}), "settings of gone are dropped", "memory of web")
 	web := made.Processes["web"]
-	if web.MemoryBytes != 512<<20 || web.CPUMilli != 500 || !web.CPUReserved || web.Check != *check || web.Manual.MemoryBytes != 0 {
+	if web.MemoryBytes != 512<<20 || web.CPUMilli != 500 || !web.CPUReserved || !web.Check.Equal(*check) || web.Manual.MemoryBytes != 0 {
 		t.Errorf("web: %+v", web)
 	}
 	if worker := made.Processes["worker"]; worker.MemoryBytes != 1<<30 || worker.Manual == nil {
@@ -78,8 +78,8 @@ func TestDataThatWouldBeLostIsNamed(t *testing.T) {
 	d := mixedCluster()
 	d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Process: "web", Path: "/data"})
 	made := &builder.Result{Volumes: []string{"/data", "/data/deep", "/run"}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made), "VOLUME /data/deep")
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, nil), "VOLUME /data/deep")
 	made = &builder.Result{Processes: map[cluster.ProcessType]cluster.Process{cluster.ProcessRelease: {}}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made), "the release command runs without volume data")
-	wantWarnings(t, volumeWarnings(d.State(), "shop", made))
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, nil), "the release command runs without volume data")
+	wantWarnings(t, volumeWarnings(d.State(), "shop", made, nil))
 }

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,12 +10,17 @@ import (
 )
 
 // volumeWarnings warns of data that a release would lose: that in an image's VOLUME without a volume, and what the
-// release command writes to the path of a volume.
-func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result) (warnings []string) {
+// release command writes to the path of a volume. next is nil unless the release changes the mounts.
+func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result, next *cluster.MountSet) (warnings []string) {
 	var mounted []string
-	for v := range st.VolumesOf(app) {
+	for _, m := range cmp.Or(next, &cluster.MountSet{}).All {
+		mounted = append(mounted, m.Path)
+	}
+	for _, v := range slices.AppendSeq(guestVolumes(st, app), st.VolumesOf(app)) {
 		for _, a := range v.Attachments() {
-			mounted = append(mounted, a.Path)
+			if cmp.Or(a.Guest, v.App) == app {
+				mounted = append(mounted, a.Path)
+			}
 		}
 		if _, ok := made.Processes[cluster.ProcessRelease]; ok && v.Attached() {
 			warnings = append(warnings, fmt.Sprintf("the release command runs without volume %s, so what it writes to %s is lost; "+
@@ -29,4 +35,10 @@ func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result
 		}
 	}
 	return warnings
+}
+
+// guestVolumes returns the volumes of other services that a Compose service mounts.
+func guestVolumes(st *cluster.State, app cluster.AppName) []*cluster.Volume {
+	all := slices.Concat(st.AttachedTo(app, cluster.ProcessWeb), st.AttachedTo(app, cluster.ProcessMain))
+	return slices.DeleteFunc(all, func(v *cluster.Volume) bool { return v.App == app })
 }

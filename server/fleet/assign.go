@@ -233,6 +233,9 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 	if process.Port > 0 {
 		ours["PORT"] = strconv.Itoa(process.Port)
 	}
+	if c := process.Container; c != nil && c.PortVariable != 0 {
+		ours["PORT"] = strconv.Itoa(int(c.PortVariable))
+	}
 	for k, v := range ours {
 		one.Env[k] = cluster.Redacted(v)
 	}

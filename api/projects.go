@@ -1,0 +1,182 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"reflect"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/labstack/echo/v4"
+
+	"paas/cluster"
+)
+
+// ComposeService plans, applies and exports Compose projects. Except for exports, the caller must be a developer in
+// every app of the project. Each step compares the request with the state, so an interrupted apply can be repeated.
+type ComposeService interface {
+	// PlanProject changes nothing. What cannot be applied is listed in the plan, and is not an error.
+	PlanProject(ctx context.Context, in Project) (*ProjectPlan, error)
+	// PrepareProject makes all changes of the plan that need no release of an app: apps, databases, generated values,
+	// links, volumes, replica counts, domains and ports. It is KindConflict if the plan is not Project.IfPlan, and
+	// changes nothing if the plan has refusals.
+	PrepareProject(ctx context.Context, in Project, report func(Progress)) (*DeployResult, error)
+	// ApplyService makes at most one release, waits for its rollout, and runs the service if it runs once.
+	ApplyService(ctx context.Context, app cluster.AppName, in ApplyService, report func(Progress)) (*DeployResult, error)
+	// ExportProject describes a project, or apps. With neither, it describes the apps that are in no project.
+	ExportProject(ctx context.Context, project cluster.ProjectName, apps []cluster.AppName) (*ProjectExport, error)
+}
+
+const (
+	// maxProjectBody limits a project with its files.
+	maxProjectBody = 32 << 20
+	formType       = "multipart/form-data"
+)
+
+type exportInput struct {
+	Project cluster.ProjectName `query:"project" doc:"The project's name"`
+	Apps    []cluster.AppName   `query:"app,explode" maxItems:"200" doc:"The apps to describe"`
+}
+
+func addProjectRoutes(t *table, s ComposeService) {
+	lines := map[string]*huma.Response{"200": {Description: ndjsonForm.describe, Content: map[string]*huma.MediaType{ndjsonForm.mediaType: {}}}}
+	plan := map[string]*huma.Response{"200": {Description: "The plan", Content: map[string]*huma.MediaType{jsonType: {
+		Schema: t.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[ProjectPlan](), true, "ProjectPlan")}}}}
+	raw(t, projectSpec("plan", "Compare a Compose project with the cluster"), plan, func(c echo.Context) error {
+		var in Project
+		if err := decodeProject(c.Request().Body, &in); err != nil {
+			return err
+		}
+		out, err := s.PlanProject(c.Request().Context(), in)
+		if err != nil {
+			return err
+		}
+		return c.JSON(http.StatusOK, out)
+	})
+	raw(t, projectSpec("prepare", "Create the apps, databases, volumes, links and domains of a project"), lines, func(c echo.Context) error {
+		var in Project
+		if err := decodeProject(c.Request().Body, &in); err != nil {
+			return err
+		}
+		return serveStream(c, ndjsonForm, func(ctx context.Context, w *streamWriter) error {
+			return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.PrepareProject(ctx, in, report) })
+		})
+	})
+	raw(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/apply", name: "apply-service",
+		summary: "Release a service of a project (parts: service, as JSON: ApplyService; source, an optional gzipped tar)",
+		accepts: []string{formType}, unlimited: true, rule: onApp(cluster.RoleDeveloper),
+		describe: func(_ *huma.Operation, r huma.Registry) {
+			r.Schema(reflect.TypeFor[ApplyService](), true, "ApplyService")
+		}},
+		lines, func(c echo.Context) error { return serveApply(c, s) })
+	handle(t, spec{method: http.MethodGet, path: "/v1/projects/export", name: "export-project",
+		summary: "Describe apps as a Compose project", rule: filtered(cluster.RoleViewer)},
+		func(ctx context.Context, in *exportInput) (*ProjectExport, error) {
+			return s.ExportProject(ctx, in.Project, in.Apps)
+		})
+}
+
+// projectSpec describes a route whose body is a Project. The service checks the roles in its apps.
+func projectSpec(verb, summary string) spec {
+	return spec{method: http.MethodPost, path: "/v1/projects/" + verb, name: verb + "-project", summary: summary,
+		accepts: []string{jsonType}, unlimited: true, rule: filtered(cluster.RoleDeveloper),
+		describe: func(op *huma.Operation, r huma.Registry) {
+			op.RequestBody.Content[jsonType].Schema = r.Schema(reflect.TypeFor[Project](), true, "Project")
+		}}
+}
+
+// decodeProject reads exactly one JSON value. Errors do not quote the body, which has secrets.
+func decodeProject(r io.Reader, into any) error {
+	body := &io.LimitedReader{R: r, N: maxProjectBody}
+	d := json.NewDecoder(body)
+	d.DisallowUnknownFields()
+	err := d.Decode(into)
+	if err == nil {
+		if _, more := d.Token(); more != io.EOF {
+			err = errors.New("more than one value")
+		}
+	}
+	switch {
+	case body.N == 0:
+		return cluster.Invalid("body", "the project is too large").Because("the limit is %d MiB", maxProjectBody>>20)
+	case err != nil:
+		return cluster.Invalid("body", "invalid request").Because("the body is not a project of this version of paas").
+			WithHint("compare the versions of the CLI and the server: paas version").Wrap(err)
+	}
+	return nil
+}
+
+func serveApply(c echo.Context, s ComposeService) error {
+	r := c.Request()
+	if r.ProtoMajor == 1 { // an unread source would be taken for the next request
+		c.Response().Header().Set("Connection", "close")
+	}
+	var part *multipart.Part
+	parts, err := r.MultipartReader()
+	if err == nil {
+		part, err = parts.NextPart()
+	}
+	if err != nil || part.FormName() != "service" {
+		return cluster.Invalid("body", "invalid request").Because("the body must be %s, starting with the part service", formType).Wrap(err)
+	}
+	var in ApplyService
+	if err := decodeProject(part, &in); err != nil {
+		return err
+	}
+	switch part, err = parts.NextPart(); {
+	case err == nil && part.FormName() == "source":
+		in.Source = part
+	case err != io.EOF:
+		return cluster.Invalid("body", "invalid request").Because("only the part source may follow service").Wrap(err)
+	}
+	return serveStream(c, ndjsonForm, func(ctx context.Context, w *streamWriter) error {
+		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.ApplyService(ctx, appOf(c), in, report) })
+	})
+}
+
+func (c *Client) PlanProject(ctx context.Context, in Project) (*ProjectPlan, error) {
+	return call[*ProjectPlan](ctx, c, request{method: http.MethodPost, path: "/v1/projects/plan", in: in})
+}
+
+func (c *Client) PrepareProject(ctx context.Context, in Project, report func(Progress)) (*DeployResult, error) {
+	return c.progress(ctx, request{method: http.MethodPost, path: "/v1/projects/prepare", in: in}, report)
+}
+
+func (c *Client) ApplyService(ctx context.Context, app cluster.AppName, in ApplyService, report func(Progress)) (*DeployResult, error) {
+	r, w := io.Pipe()
+	defer r.Close() // ends the writer if the server does not read the source
+	form := multipart.NewWriter(w)
+	go func() { w.CloseWithError(writeApply(form, in)) }()
+	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "apply"), upload: r, media: form.FormDataContentType()}, report)
+}
+
+func writeApply(form *multipart.Writer, in ApplyService) error {
+	part, err := form.CreateFormField("service")
+	if err == nil {
+		err = json.NewEncoder(part).Encode(in)
+	}
+	if err == nil && in.Source != nil {
+		if part, err = form.CreateFormFile("source", "source.tar.gz"); err == nil {
+			_, err = io.Copy(part, in.Source)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return form.Close()
+}
+
+func (c *Client) ExportProject(ctx context.Context, project cluster.ProjectName, apps []cluster.AppName) (*ProjectExport, error) {
+	query := url.Values{}
+	if project != "" {
+		query.Set("project", string(project))
+	}
+	for _, app := range apps {
+		query.Add("app", string(app))
+	}
+	return call[*ProjectExport](ctx, c, request{path: "/v1/projects/export", query: query})
+}

@@ -1,0 +1,235 @@
+package api
+
+import (
+	"io"
+
+	"paas/cluster"
+)
+
+// Project is the desired state of a Compose project. The CLI translates the file, so that a server never reads YAML.
+type Project struct {
+	Name     cluster.ProjectName `json:"name"`
+	Services []ProjectService    `json:"services"`
+	// Skipped names services of the file that are left as they are.
+	Skipped []string `json:"skipped,omitempty"`
+	// Prune plans to destroy the services that are not in the file, and Pull to look for newer images.
+	Prune bool `json:"prune,omitempty"`
+	Pull  bool `json:"pull,omitempty"`
+	// IfPlan is the ID of the plan that the user has accepted; "" accepts any.
+	IfPlan string `json:"if_plan,omitempty"`
+}
+
+// ProjectService is one service of a Project. At most one of Image, Build and Database is set. Without any, the app
+// keeps its image.
+type ProjectService struct {
+	Name string `json:"name"`
+	// App is the name of the app, unless the service exists already. Adopt accepts an existing app of that name.
+	App   cluster.AppName `json:"app"`
+	Adopt bool            `json:"adopt,omitempty"`
+
+	Image    string           `json:"image,omitempty"`
+	Build    *ServiceBuild    `json:"build,omitempty"`
+	Database *ServiceDatabase `json:"database,omitempty"`
+	// Declaration is nil if the app's own source defines its processes.
+	Declaration *cluster.Declaration `json:"declaration,omitempty"`
+	// Replicas omits the process types whose count the file leaves open.
+	Replicas  map[cluster.ProcessType]int               `json:"replicas,omitempty"`
+	Autoscale map[cluster.ProcessType]cluster.Autoscale `json:"autoscale,omitempty"`
+
+	// Env and Files may contain a cluster.Reference to each of Variables.
+	Env       map[string]cluster.Redacted `json:"env,omitempty"`
+	Files     []ServiceFile               `json:"files,omitempty"`
+	Variables map[string]ServiceVariable  `json:"variables,omitempty"`
+	Mounts    []ServiceMount              `json:"mounts,omitempty"`
+
+	// Services that share one of Networks, or of which one depends on the other, reach each other at their Aliases.
+	Networks  []string      `json:"networks,omitempty"`
+	Aliases   []string      `json:"aliases,omitempty"`
+	DependsOn []string      `json:"depends_on,omitempty"`
+	Links     []ServiceLink `json:"links,omitempty"`
+	// A domain without a host stands for the default host name of its port.
+	Domains []AddDomain          `json:"domains,omitempty"`
+	Ports   []cluster.PublicPort `json:"ports,omitempty"`
+}
+
+// ServiceBuild describes the build of a service.
+type ServiceBuild struct {
+	// Digest identifies the source and the other fields. A build is due when it changes.
+	Digest string `json:"digest"`
+	// Dockerfile is a path in the source, and Inline the text of a Dockerfile. Without both, the language is detected.
+	Dockerfile string                      `json:"dockerfile,omitempty"`
+	Inline     string                      `json:"inline,omitempty"`
+	Target     string                      `json:"target,omitempty"`
+	Args       map[string]cluster.Redacted `json:"args,omitempty"`
+}
+
+// ServiceDatabase makes a service a managed database. Empty fields have the default, or keep the current value.
+type ServiceDatabase struct {
+	Kind       string   `json:"kind"`
+	Version    string   `json:"version,omitempty"`
+	Plan       string   `json:"plan,omitempty"`
+	Standby    string   `json:"standby,omitempty" enum:"async,sync,off"`
+	Cache      bool     `json:"cache,omitempty"`
+	Extensions []string `json:"extensions,omitempty"`
+	// Reuse starts a new database on the data that an earlier one of its name has left.
+	Reuse bool `json:"reuse,omitempty"`
+}
+
+// ServiceFile is a cluster.ReleaseFile in plain text.
+type ServiceFile struct {
+	Path    string `json:"path"`
+	Mode    uint32 `json:"mode"`
+	UID     int    `json:"uid,omitempty"`
+	GID     int    `json:"gid,omitempty"`
+	Content []byte `json:"content,omitempty"`
+}
+
+// ServiceMount mounts a volume of the project.
+type ServiceMount struct {
+	Volume cluster.VolumeName `json:"volume"`
+	Path   string             `json:"path"`
+	// Process is only needed for a service without a declaration.
+	Process cluster.ProcessType `json:"process,omitempty"`
+	// Owner is the service whose app has the volume. By default it is the one that has it already, or else its first
+	// user.
+	Owner string `json:"owner,omitempty"`
+}
+
+// ServiceLink is a link with a variable, or to an app outside the project.
+type ServiceLink struct {
+	// To is a service of the project, or else an app.
+	To string `json:"to"`
+	// Variable gets the URL. With Default, it is the usual variable for the target, unless Env has that.
+	Variable string `json:"variable,omitempty"`
+	Default  bool   `json:"default,omitempty"`
+}
+
+// VariableKind is the origin of a value that only the server knows.
+type VariableKind string
+
+const (
+	// The first five are random, and generated once per project.
+	VariableLowercase    VariableKind = "lowercase"    // Length lowercase letters
+	VariableAlphanumeric VariableKind = "alphanumeric" // Length letters and digits
+	VariableHex          VariableKind = "hex"          // Length digits
+	VariableBase64       VariableKind = "base64"       // Length bytes
+	VariableUUID         VariableKind = "uuid"
+
+	VariableURL      VariableKind = "url"      // of Service at Host, or at the default host name of Port
+	VariableHost     VariableKind = "host"     // likewise
+	VariableDatabase VariableKind = "database" // Part of the URL of the managed database Service
+	VariableUnset    VariableKind = "unset"    // an entry or file that contains it keeps its current value
+)
+
+// ServiceVariable describes a value that only the server knows.
+type ServiceVariable struct {
+	Kind   VariableKind `json:"kind"`
+	Length int          `json:"length,omitempty"`
+	// Value replaces a random value. It is stored too, so that a later apply without it does not generate another.
+	Value   cluster.Redacted `json:"value,omitempty"`
+	Service string           `json:"service,omitempty"`
+	Host    cluster.Hostname `json:"host,omitempty"`
+	Port    int              `json:"port,omitempty"`
+	Part    string           `json:"part,omitempty" enum:"url,host,port,user,password,name"`
+}
+
+// ApplyService releases one service of a prepared project.
+type ApplyService struct {
+	Project cluster.ProjectName `json:"project"`
+	Service ProjectService      `json:"service"`
+	// Skipped and Pull are those of the Project.
+	Skipped []string `json:"skipped,omitempty"`
+	Pull    bool     `json:"pull,omitempty"`
+	// IfRelease is ServicePlan.Latest. The request is a conflict if the app has a later release.
+	IfRelease cluster.ReleaseVersion `json:"if_release"`
+	// Source is the gzipped tar of the build context; nil unless ServicePlan.NeedsSource.
+	Source io.Reader `json:"-"`
+}
+
+// ProjectPlan is the difference between a Project and the cluster. It contains no values of variables or files.
+type ProjectPlan struct {
+	// ID changes with the plan, and with each release of its apps.
+	ID       string              `json:"id"`
+	Project  cluster.ProjectName `json:"project"`
+	Services []ServicePlan       `json:"services"`
+	Notes    []PlanNote          `json:"notes,omitempty"`
+	// Refusals prevent the plan from being applied.
+	Refusals []PlanNote `json:"refusals,omitempty"`
+	// Verdict is nil if there are refusals.
+	Verdict *PlanVerdict `json:"verdict,omitempty"`
+}
+
+// Changed reports whether applying p would change anything.
+func (p *ProjectPlan) Changed() bool {
+	for _, s := range p.Services {
+		if s.Action != ActionKeep && s.Action != ActionOrphan {
+			return true
+		}
+	}
+	return false
+}
+
+// PlanAction is what happens to a service.
+type PlanAction string
+
+const (
+	ActionCreate  PlanAction = "create"
+	ActionUpdate  PlanAction = "update"
+	ActionKeep    PlanAction = "keep"
+	ActionDestroy PlanAction = "destroy"
+	ActionOrphan  PlanAction = "orphan" // it is not in the file, and is kept
+)
+
+// ServicePlan lists the changes of one service.
+type ServicePlan struct {
+	Service string          `json:"service"`
+	App     cluster.AppName `json:"app"`
+	Action  PlanAction      `json:"action"`
+	Changes []PlanChange    `json:"changes,omitempty"`
+	// Public lists the addresses that become reachable from outside. URL is set if the service has a web process.
+	Public []string `json:"public,omitempty"`
+	URL    string   `json:"url,omitempty"`
+	// Restart is set if running replicas are replaced, and Downtime if they stop before their successors start.
+	Restart  bool `json:"restart,omitempty"`
+	Downtime bool `json:"downtime,omitempty"`
+	// Pending is set if the service needs an ApplyService request, and NeedsSource if that must carry the source.
+	Pending     bool                   `json:"pending,omitempty"`
+	NeedsSource bool                   `json:"needs_source,omitempty"`
+	Latest      cluster.ReleaseVersion `json:"latest"`
+}
+
+// PlanChange is one change of a service.
+type PlanChange struct {
+	Op      string `json:"op" enum:"add,change,remove"`
+	Subject string `json:"subject"` // "image", "env", "volume"
+	Text    string `json:"text"`
+}
+
+// PlanNote is a remark about, or a refusal of, a key of a service. Only the CLI knows File and Line.
+type PlanNote struct {
+	Service string `json:"service,omitempty"`
+	Key     string `json:"key,omitempty"` // "environment.TOKEN"
+	File    string `json:"file,omitempty"`
+	Line    int    `json:"line,omitempty"`
+	Text    string `json:"text"`
+	Hint    string `json:"hint,omitempty"`
+}
+
+// PlanVerdict is the scheduler's result for the planned state.
+type PlanVerdict struct {
+	// Unplaced lists the replicas for which no node has room.
+	Unplaced []cluster.Unplaced `json:"unplaced,omitempty"`
+	// Tolerates is the largest unit whose loss the project survives, except for Pinned: "zone", "node" or "nothing".
+	Tolerates string `json:"tolerates"`
+	// Limit explains why it does not survive the loss of a larger unit.
+	Limit string `json:"limit,omitempty"`
+	// Pinned lists the services that are down while the node with their volume is.
+	Pinned []string `json:"pinned,omitempty"`
+}
+
+// ProjectExport describes existing apps as a project. Values of variables and files are omitted.
+type ProjectExport struct {
+	Project Project `json:"project"`
+	// Notes name the settings and projects that it omits.
+	Notes []string `json:"notes,omitempty"`
+}

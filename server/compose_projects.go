@@ -1,0 +1,24 @@
+package server
+
+import (
+	"strconv"
+
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/server/jobs"
+	"paas/server/ports"
+	"paas/server/projects"
+)
+
+// composeProjects builds Compose projects, and the features that they use: jobs and public TCP ports.
+func (s *Server) composeProjects(c Config, deployer *deploy.Deployer) []control.Part {
+	scheduled := jobs.New(s.Plane)
+	public := ports.New(s.Plane, ports.Config{Routers: s.fleet.RouterStatuses, Routes: s.fleet.Assigner().Routes,
+		Own: func() []string {
+			return []string{s.listener.Addr().String(), c.SSH, s.Registry().Address,
+				":" + strconv.Itoa(c.PublicHTTP), ":" + strconv.Itoa(c.PublicHTTPS)}
+		}})
+	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.data, Jobs: scheduled,
+		CheckPort: public.CheckOwn, URL: c.webPorts().URL})
+	return []control.Part{scheduled.Part(), public.Part(), manager.Part()}
+}

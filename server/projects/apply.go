@@ -1,0 +1,151 @@
+package projects
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/builder/source"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/store/command"
+)
+
+func (m *Manager) ApplyService(
+	ctx context.Context, name cluster.AppName, in api.ApplyService, send func(api.Progress),
+) (*api.DeployResult, error) {
+	r := control.NewReport(send)
+	res, err := m.applyService(ctx, r, name, in)
+	if err != nil {
+		e := m.config.Deployer.Classify(ctx, name, err)
+		r.Failed(e, deploy.LogOf(err))
+		return res, e
+	}
+	text := string(name) + " is up to date"
+	if res.Release != 0 {
+		text = fmt.Sprintf("%s %s is live", name, res.Release)
+	}
+	r.Done(text, res)
+	return res, nil
+}
+
+func (m *Manager) applyService(ctx context.Context, r *control.Report, name cluster.AppName, in api.ApplyService) (*api.DeployResult, error) {
+	if _, _, err := m.FindApp(ctx, name); err != nil {
+		return nil, err
+	}
+	leave, err := m.config.Deployer.Turn(ctx, r, name, "an apply by "+m.By(ctx).Actor)
+	if err != nil {
+		return nil, err
+	}
+	leave() // the release waits for the turn again, and IfRelease catches a concurrent one
+	p, err := m.begin(ctx, api.Project{Name: in.Project, Services: []api.ProjectService{in.Service},
+		Skipped: in.Skipped, Pull: in.Pull}, r)
+	if err != nil {
+		return nil, err
+	}
+	s := p.services[0]
+	app := p.st.Members(in.Project)[s.Name]
+	if app == nil || app.Name != name || app.Service != nil || s.Database != nil {
+		return nil, cluster.Conflict("plan_stale", "app %s is not service %s of project %s", name, s.Name, in.Project).
+			WithHint("review the new plan: paas plan")
+	}
+	if err := command.CheckLatest(app, &in.IfRelease); err != nil {
+		return nil, err
+	}
+	if err := p.resolveMounts(s); err != nil {
+		return nil, err
+	}
+	res, err := p.release(ctx, s, in)
+	if err != nil {
+		return res, err
+	}
+	if p.st = m.Store.State(); p.app(s) == nil || p.app(s).Project == nil {
+		return res, cluster.Conflict("destroying", "app %s was destroyed or renamed meanwhile", name)
+	}
+	if err := p.finish(s); err != nil || !p.runIsDue(s) {
+		return res, err
+	}
+	return res, p.runOnce(ctx, s)
+}
+
+// release makes the service's release if one is due, and waits for its rollout.
+func (p *pass) release(ctx context.Context, s *service, in api.ApplyService) (*api.DeployResult, error) {
+	d, name := p.config.Deployer, s.plan.App
+	u, err := p.compare(s)
+	if err != nil || !u.newImage && !u.changed {
+		return &api.DeployResult{App: name}, err
+	}
+	u.IfLatest, u.release.IfLatest = &in.IfRelease, &in.IfRelease
+	if !u.newImage {
+		res, err := d.Change(ctx, name, "an apply", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
+			p.by = p.By(ctx)
+			return p.commandFor(s, u), command.CheckLatest(app, u.IfLatest)
+		})
+		if err != nil || res.Deployment == "" {
+			return res, err
+		}
+		return res, d.Watch(ctx, p.report, name, res.Deployment)
+	}
+	j := deploy.Job{App: name, Image: s.Image, Description: s.description(), NoTest: true, Override: u.Override}
+	if s.Build != nil {
+		if in.Source == nil {
+			return nil, cluster.Conflict("plan_stale", "%s must be built, but the request has no source", name).
+				WithHint("review the new plan: paas plan")
+		}
+		j.Unpack = func(ctx context.Context, dir string) error {
+			return source.Unpack(ctx, in.Source, dir, source.Limits{})
+		}
+	}
+	defer func() { p.by = p.By(ctx) }() // the build took time
+	return d.RunJob(ctx, p.report, j)
+}
+
+// runIsDue reports whether a service that runs once has not yet succeeded with its current release.
+func (p *pass) runIsDue(s *service) bool {
+	app := p.app(s)
+	return s.Declaration != nil && s.Declaration.Once &&
+		!slices.ContainsFunc(app.Jobs[s.processType()].Results, func(r cluster.RunResult) bool {
+			return r.Release == app.Current && r.Status == cluster.RunSucceeded
+		})
+}
+
+// runOnce runs a service and waits for its result. A run that an interrupted apply has left is awaited instead.
+func (p *pass) runOnce(ctx context.Context, s *service) error {
+	name, t := s.plan.App, s.processType()
+	if len(p.st.ActiveRuns(name, t)) > 0 {
+		p.report.Step("Waiting for the run of %s that is in progress", s.Name)
+	}
+	err := p.Until(ctx, func(st *cluster.State) (bool, error) {
+		p.st = st
+		for a := range st.AllocationsOf(name) { // a run is in the history only once its allocation is gone
+			if a.IsJobRun() && !a.Run.Abandoned {
+				return false, nil
+			}
+		}
+		_, err := st.App(name)
+		return true, err
+	})
+	if err != nil || !p.runIsDue(s) {
+		return err
+	}
+	run, err := p.config.Jobs.RunJob(ctx, name, t)
+	if err != nil {
+		return err
+	}
+	p.report.Step("Running %s on %s", s.Name, run.NodeName)
+	return p.Until(ctx, func(st *cluster.State) (bool, error) {
+		app, err := st.App(name)
+		if err != nil {
+			return false, err
+		}
+		results := app.Jobs[t].Results
+		i := slices.IndexFunc(results, func(r cluster.RunResult) bool { return r.Instance == run.Instance })
+		if i >= 0 && results[i].Status != cluster.RunSucceeded {
+			return false, cluster.Errorf(cluster.KindRolloutFailed, "job_failed", "service %s did not succeed", s.Name).
+				Because("it %s", results[i].Reason).WithHint(fmt.Sprintf("see its output: paas logs %s -a %s", run.Instance, name))
+		}
+		return i >= 0, nil
+	})
+}

@@ -1,0 +1,145 @@
+package projects
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/deploy"
+	"paas/services"
+)
+
+// ensureDatabase creates a managed database, or changes its plan and standby.
+func (p *pass) ensureDatabase(ctx context.Context, s *service) error {
+	if s.Database == nil {
+		return nil
+	}
+	defer func() {
+		if p.report != nil {
+			p.st = p.Store.State()
+		}
+	}()
+	if x := p.st.ActiveDeployment(s.plan.App); x != nil { // left by an interrupted apply
+		if err := p.config.Deployer.Watch(ctx, p.report, x.App, x.ID); err != nil {
+			return err
+		}
+		p.st = p.Store.State()
+	}
+	if p.current(s) == nil {
+		return p.createDatabase(ctx, s)
+	}
+	if err := checkDatabase(p.app(s), s.Database); err != nil {
+		return err
+	}
+	if err := p.scaleDatabase(ctx, s); err != nil {
+		return err
+	}
+	was, want := standbyOf(p.app(s)), s.Database.Standby
+	if want == "" || want == was {
+		return nil
+	}
+	if !slices.Contains([]string{api.StandbyAsync, api.StandbySync, api.StandbyOff}, want) {
+		return cluster.Invalid("project", "unknown standby mode %.20q", want).Because("valid values: async, sync, off")
+	}
+	if s.record(change, "standby", "%s → %s", was, want); p.report == nil {
+		return nil
+	}
+	_, err := p.config.Databases.ChangeStandby(ctx, s.plan.App, api.ChangeStandby{Action: want}, p.forward)
+	return err
+}
+
+// forward passes on the progress of a part of the apply, without its end.
+func (p *pass) forward(progress api.Progress) {
+	if progress.Kind != api.ProgressDone {
+		p.report.Send(progress)
+	}
+}
+
+func standbyOf(app *cluster.App) string {
+	switch {
+	case app.Pair == nil:
+		return api.StandbyOff
+	case app.Pair.Sync:
+		return api.StandbySync
+	}
+	return api.StandbyAsync
+}
+
+func (p *pass) createDatabase(ctx context.Context, s *service) error {
+	db := s.Database
+	in := api.CreateService{Name: s.plan.App, Kind: db.Kind, Version: db.Version, Plan: db.Plan, Cache: db.Cache,
+		Extensions: db.Extensions, Standby: db.Standby == api.StandbyAsync, Sync: db.Standby == api.StandbySync, Project: new(p.member(s))}
+	if recipe, err := services.Find(db.Kind); err == nil && p.app(s) == nil {
+		service, _ := recipe.Service(db.Version) // DraftService reports a wrong version
+		if left, err := p.st.Volume(in.Name, service.Volume()); err == nil {
+			if in.Reuse = db.Reuse || !left.Written; !in.Reuse { // an interrupted creation leaves an empty volume
+				return cluster.Conflict("volume_exists", "an earlier database %s has left its data in volume %s", in.Name, left.Name).
+					WithHint(fmt.Sprintf("to keep that data, add reuse: true to x-paas.managed\nor destroy it: paas volumes destroy %s -a %s", left.Name, in.Name))
+			}
+		}
+	}
+	if p.report != nil {
+		p.report.Step("Creating database %s", in.Name)
+		_, err := p.config.Databases.CreateService(ctx, in, p.forward)
+		return err
+	}
+	create, release, err := p.config.Databases.DraftService(ctx, in)
+	if err != nil {
+		return err
+	}
+	text := fmt.Sprintf("%s, plan %s", create.Service, cmp.Or(db.Plan, services.DefaultPlan))
+	if in.Standby || in.Sync {
+		text += ", " + db.Standby + " standby"
+	}
+	if s.record(add, "database", "%s", text); p.app(s) == nil {
+		if err := p.do(create); err != nil {
+			return err
+		}
+	}
+	release.Image = placeholder()
+	err = p.do(release)
+	p.serve(s)
+	return err
+}
+
+// checkDatabase refuses the changes that need a migration of the data.
+func checkDatabase(app *cluster.App, want *api.ServiceDatabase) error {
+	have := app.Service
+	refused := cluster.Conflict("project", "database %s cannot be changed", app.Name)
+	missing := slices.DeleteFunc(slices.Clone(want.Extensions), func(name string) bool { return slices.Contains(have.Extensions, name) })
+	switch {
+	case want.Kind != have.Kind || want.Cache != have.Cache:
+		return refused.Because("it is %s, and its kind and cache mode are fixed", have).WithHint("add a service with another name")
+	case want.Version != "" && want.Version != have.Version:
+		return refused.Because("it is %s, and the file names version %.20s", have, want.Version).
+			WithHint(fmt.Sprintf("name version %s in the file, or upgrade it first: paas databases upgrade %s", have.Version, app.Name))
+	case len(missing) > 0:
+		return refused.Because("it lacks %.100s", strings.Join(missing, " and ")).WithHint("add extensions first: paas databases upgrade --help")
+	}
+	return nil
+}
+
+func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
+	app := p.app(s)
+	was := services.PlanOf(*app.Service, p.current(s))
+	if s.Database.Plan == "" || s.Database.Plan == was.Name {
+		return nil
+	}
+	plan, err := services.FindPlan(s.Database.Plan)
+	if err != nil {
+		return err
+	}
+	s.record(change, "plan", "%s → %s", was.Name, plan.Name)
+	if s.plan.Restart, s.plan.Downtime = true, app.Pair == nil; p.report == nil {
+		return deploy.RoomFor(p.st, app.Name, *app.Service, plan)
+	}
+	res, err := p.config.Databases.ScaleService(ctx, app.Name, api.ScaleService{Plan: plan.Name})
+	if err != nil || res.Deployment == "" {
+		return err
+	}
+	return p.config.Deployer.Watch(ctx, p.report, app.Name, res.Deployment)
+}

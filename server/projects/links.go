@@ -1,0 +1,137 @@
+package projects
+
+import (
+	"cmp"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/services"
+)
+
+// link is a resolved api.ServiceLink.
+type link struct {
+	to       *cluster.App
+	host     cluster.Hostname
+	variable string
+}
+
+// links resolves the links that the file states for a service. An explicit variable precedes a default one.
+func (p *pass) links(s *service) (all []link, err error) {
+	taken := func(variable string) bool {
+		_, set := s.Env[variable]
+		return set || slices.ContainsFunc(all, func(l link) bool { return l.variable == variable }) ||
+			slices.ContainsFunc(s.Links, func(l api.ServiceLink) bool { return l.Variable == variable })
+	}
+	app := p.app(s)
+	for _, l := range s.Links {
+		name := cmp.Or(p.apps[l.To], cluster.AppName(l.To))
+		if other := p.service(l.To); other != nil && other.refused || p.apps[l.To] == "" && slices.Contains(p.project.Skipped, l.To) {
+			continue
+		}
+		if err := p.actor.Need(cluster.RoleDeveloper, name); err != nil && p.apps[l.To] == "" {
+			return nil, err
+		}
+		to, err := p.st.App(name)
+		if err != nil {
+			return nil, err
+		}
+		if _, set := s.Env[l.Variable]; set {
+			return nil, cluster.Invalid("link", "%s is set twice", l.Variable).Because("it is in environment, and the variable of a link")
+		}
+		existing, _ := app.LinkTo(name)
+		if l.Default {
+			l.Variable = defaultVariable(to, existing, s, taken)
+		}
+		all = append(all, link{to, existing.Host, l.Variable})
+	}
+	return all, nil
+}
+
+// defaultVariable returns the variable of a link for which the file names none; "" if the file sets that variable
+// itself. A link keeps its variable, so that a second database does not take it over.
+func defaultVariable(to *cluster.App, existing cluster.Link, s *service, taken func(string) bool) string {
+	usual := cluster.URLVariable(to.Name)
+	if to.Service != nil {
+		if recipe, err := services.Find(to.Service.Kind); err == nil {
+			usual = recipe.Variable
+		}
+	}
+	if _, set := s.Env[usual]; set {
+		return ""
+	}
+	for _, variable := range []string{existing.Variable, usual, cluster.URLVariable(cluster.AppName(to.Name))} {
+		if variable != "" && !taken(variable) {
+			return variable
+		}
+	}
+	return ""
+}
+
+// connect returns the apps to which a service must have a link, and those to which it must not.
+func (p *pass) connect(s *service, stated []link) (links, unlinks []cluster.AppName) {
+	app := p.app(s)
+	wanted := map[cluster.AppName]bool{}
+	for _, l := range stated {
+		wanted[l.to.Name] = true
+		links = append(links, l.to.Name)
+	}
+	linked := map[cluster.AppName]cluster.Link{}
+	for _, l := range app.Links {
+		linked[l.To] = l
+	}
+	for _, other := range p.services {
+		l, exists := linked[other.plan.App]
+		switch {
+		case other == s || other.refused || s.Database != nil || wanted[other.plan.App]:
+		case reaches(s, other):
+			links = append(links, other.plan.App)
+		case exists && l.Variable == "" && len(app.VariablesOf(l)) == 0:
+			unlinks = append(unlinks, other.plan.App)
+			s.record(remove, "link", "%s", other.Name)
+		}
+	}
+	for _, name := range s.DependsOn {
+		if to := p.apps[name]; to != "" && s.Database == nil && !wanted[to] && slices.Contains(p.project.Skipped, name) {
+			if r, _ := p.st.App(to); r != nil && len(r.Jobs) == 0 {
+				links = append(links, to)
+			}
+		}
+	}
+	for _, to := range links {
+		_, exists := linked[to]
+		_, err := p.before.App(to)
+		if !exists && err == nil && (s.plan.Action != api.ActionCreate || wanted[to]) { // a new service is shown itself
+			s.record(add, "link", "%s", to)
+		}
+	}
+	return links, unlinks
+}
+
+// reaches reports whether the containers of one service may connect to another. Nothing connects to a job.
+func reaches(from, to *service) bool {
+	return !to.isJob() && (slices.Contains(from.DependsOn, to.Name) ||
+		slices.ContainsFunc(from.Networks, func(n string) bool { return slices.Contains(to.Networks, n) }))
+}
+
+// finishLinks returns the variables of the service's links, and the links that have left the file. Those to services
+// of the project only lose their variable, because connect decides about them.
+func (p *pass) finishLinks(s *service, stated []link) (variables map[cluster.AppName]string, unlinks []cluster.AppName) {
+	app := p.app(s)
+	variables = map[cluster.AppName]string{}
+	for _, l := range app.Links {
+		i := slices.IndexFunc(stated, func(o link) bool { return o.to.Name == l.To })
+		_, overridden := s.Env[l.Variable]
+		to, _ := p.st.App(l.To)
+		switch owned := slices.Contains(app.Project.Owned.Links, l.Host); {
+		case i >= 0:
+			variables[l.To] = stated[i].variable
+		case owned && to != nil && !app.SameProject(to):
+			unlinks = append(unlinks, l.To)
+			s.record(remove, "link", "%s", l.To)
+		case owned, overridden, l.Variable != "" && slices.ContainsFunc(stated, func(o link) bool { return o.variable == l.Variable }):
+			variables[l.To] = ""
+		}
+	}
+	return variables, unlinks
+}

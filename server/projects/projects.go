@@ -1,0 +1,174 @@
+package projects
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/store/command"
+)
+
+// cleanupTime limits awaitCleanup. It is below the time for which a client waits for a response.
+const cleanupTime = 20 * time.Second
+
+// Databases manages the databases of projects.
+type Databases interface {
+	CreateService(ctx context.Context, in api.CreateService, report func(api.Progress)) (*api.DeployResult, error)
+	ScaleService(ctx context.Context, name cluster.AppName, in api.ScaleService) (*api.DeployResult, error)
+	ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby, report func(api.Progress)) (*api.DeployResult, error)
+	DraftService(ctx context.Context, in api.CreateService) (command.CreateService, command.CreateRelease, error)
+	LinkURL(st *cluster.State, to *cluster.App, host cluster.Hostname) (variable string, url cluster.Redacted, err error)
+}
+
+// Jobs starts the services that run once.
+type Jobs interface {
+	RunJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*api.JobRun, error)
+}
+
+// Config configures a Manager.
+type Config struct {
+	Deployer  *deploy.Deployer
+	Databases Databases
+	Jobs      Jobs
+	// CheckPort refuses a public TCP port that the server listens on.
+	CheckPort func(cluster.PublicPort) error
+	// URL returns the public URL of a host name.
+	URL func(cluster.Hostname) string
+}
+
+// Manager implements api.ComposeService.
+type Manager struct {
+	*control.Plane
+	config Config
+	// preparations admits one request per project, so that two never generate different values for a variable.
+	preparations *deploy.Queue
+}
+
+// New returns a Manager. It starts nothing.
+func New(p *control.Plane, c Config) *Manager {
+	return &Manager{Plane: p, config: c, preparations: deploy.NewQueue()}
+}
+
+// Part returns the API service of projects.
+func (m *Manager) Part() control.Part {
+	return control.Part{API: func(all *api.Services) { all.Projects = m }}
+}
+
+func (m *Manager) PlanProject(ctx context.Context, in api.Project) (*api.ProjectPlan, error) {
+	if err := in.Name.Validate(); err != nil {
+		return nil, err
+	}
+	m.awaitCleanup(ctx, in)
+	return m.plan(ctx, in)
+}
+
+// awaitCleanup waits a little for what an interrupted apply is still undoing, so that the next one can start at once.
+func (m *Manager) awaitCleanup(ctx context.Context, in api.Project) {
+	ctx, cancel := context.WithTimeout(ctx, cleanupTime)
+	defer cancel()
+	if leave, err := m.preparations.Enter(ctx, cluster.AppName(in.Name), "a plan", func(string) {}); err == nil {
+		leave()
+	}
+	_ = m.Until(ctx, func(st *cluster.State) (bool, error) { // the plan refuses an app that is still there
+		return !slices.ContainsFunc(in.Services, func(s api.ProjectService) bool {
+			app, err := st.App(s.App)
+			return err == nil && app.Destroying
+		}), nil
+	})
+}
+
+func (m *Manager) plan(ctx context.Context, in api.Project) (*api.ProjectPlan, error) {
+	p, err := m.begin(ctx, in, nil)
+	if err != nil {
+		return nil, err
+	}
+	p.settleDeployments()
+	p.prepare(ctx)
+	p.each("", p.planRelease)
+	p.listOrphans()
+	plan := p.result()
+	if len(plan.Refusals) == 0 {
+		plan.Verdict = p.verdict()
+	}
+	return plan, nil
+}
+
+func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(api.Progress)) (*api.DeployResult, error) {
+	if err := in.Name.Validate(); err != nil {
+		return nil, err
+	}
+	r := control.NewReport(send)
+	leave, err := m.preparations.Enter(ctx, cluster.AppName(in.Name), "an apply by "+m.By(ctx).Actor,
+		func(ahead string) { r.Step("Waiting for %s", ahead) })
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	plan, err := m.plan(ctx, in)
+	if err == nil {
+		err = applicable(plan, in.IfPlan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p, err := m.begin(ctx, in, r)
+	if err != nil {
+		return nil, err
+	}
+	p.prepare(ctx)
+	for i, s := range p.services {
+		if !plan.Services[i].Pending {
+			p.try(s, "", p.finish)
+		}
+	}
+	return &api.DeployResult{}, p.failure
+}
+
+// applicable returns the reason why a plan cannot be applied.
+func applicable(plan *api.ProjectPlan, id string) error {
+	const refusal = "nothing was applied"
+	switch {
+	case id != "" && id != plan.ID:
+		return cluster.Conflict("plan_stale", refusal).Because("the cluster or the file has changed since plan %.20s", id).
+			WithHint("review the new plan: paas plan")
+	case len(plan.Refusals) > 0:
+		first := plan.Refusals[0]
+		return cluster.Invalid("plan_refused", refusal).Because("%s: %s", first.Service, first.Text).
+			WithHint(cmp.Or(first.Hint, "see all refusals: paas plan"))
+	case len(plan.Verdict.Unplaced) > 0:
+		first := plan.Verdict.Unplaced[0]
+		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", refusal).
+			Because("no node has room for %s.%d of %s", first.Type, first.Slot, first.App).
+			WithHint("lower its memory reservation, or add a node: paas join create")
+	}
+	return nil
+}
+
+// result returns the plan that a pass has made.
+func (p *pass) result() *api.ProjectPlan {
+	plan := &api.ProjectPlan{Project: p.project.Name, Notes: p.notes, Refusals: p.refusals}
+	id := sha256.New()
+	for _, s := range p.services {
+		if s.plan.Action == api.ActionKeep && len(s.plan.Changes) > 0 {
+			s.plan.Action = api.ActionUpdate
+		}
+		plan.Services = append(plan.Services, s.plan)
+	}
+	plan.Services = append(plan.Services, p.orphans...)
+	for _, s := range plan.Services {
+		// A rollout or a run that an interrupted apply has left may end at any moment, which makes no plan stale.
+		changes := slices.DeleteFunc(slices.Clone(s.Changes), func(c api.PlanChange) bool { return c.Subject == "wait" || c.Subject == "run" })
+		_, _ = fmt.Fprintf(id, "%s %s %d %d %t %q %q\n", s.Service, s.App, p.before.BornOf(s.App), s.Latest,
+			s.Action == api.ActionDestroy, changes, s.Public) // a hash never fails
+	}
+	plan.ID = hex.EncodeToString(id.Sum(nil)[:6])
+	return plan
+}

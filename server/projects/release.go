@@ -1,0 +1,281 @@
+package projects
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/builder"
+	"paas/cluster"
+	"paas/server/deploy"
+	"paas/store/command"
+)
+
+// update is the difference between a service and its current release.
+type update struct {
+	deploy.Override
+	// newImage is set if an image must be pulled or built, and changed if anything else differs.
+	newImage, changed bool
+	// release has the update with the current image.
+	release command.CreateRelease
+}
+
+// placeholder stands in a plan for an image that does not exist yet.
+func placeholder() cluster.Image {
+	return cluster.Image{Repository: "planned", Digest: "sha256:" + strings.Repeat("0", 64)}
+}
+
+// planRelease plans all that ApplyService does.
+func (p *pass) planRelease(s *service) error {
+	if s.Database != nil {
+		return p.finish(s)
+	}
+	current := p.current(s)
+	u, err := p.compare(s)
+	if err != nil {
+		return err
+	}
+	if u.newImage || u.changed {
+		s.plan.Pending, s.plan.NeedsSource = true, s.plan.NeedsSource || u.newImage && s.Build != nil
+		if err := p.do(p.commandFor(s, u)); err != nil {
+			return err
+		}
+		p.serve(s)
+		if current != nil && !s.isJob() {
+			s.plan.Restart, s.plan.Downtime = true, s.plan.Downtime || stopsFirst(p.st, p.current(s))
+		}
+	}
+	if p.runIsDue(s) {
+		s.plan.Pending = true
+		s.record(add, "run", "once, until it exits")
+	}
+	if _, public := deploy.ProcessesOf(p.st, s.plan.App, p.app(s).Current)[cluster.ProcessWeb]; public {
+		s.plan.URL = p.AppURL(p.st, s.plan.App)
+		if _, was := cmp.Or(current, &cluster.Release{}).Processes[cluster.ProcessWeb]; !was {
+			s.plan.Public = slices.Insert(s.plan.Public, 0, s.plan.URL)
+		}
+	}
+	return p.finish(s)
+}
+
+// stopsFirst reports whether a release replaces a replica only after it has stopped.
+func stopsFirst(st *cluster.State, r *cluster.Release) bool {
+	for t, process := range r.Processes {
+		if process.Job == nil && (process.StopFirst || len(st.AttachedTo(r.App, t)) > 0) {
+			return true
+		}
+	}
+	return false
+}
+
+// commandFor returns the command that makes an update without a build.
+func (p *pass) commandFor(s *service, u *update) command.Command {
+	if !u.newImage && p.current(s) == nil {
+		return command.ChangeConfig{By: p.by, App: s.plan.App, Set: u.release.SetConfig, Unset: u.release.UnsetConfig}
+	}
+	c := u.release
+	if c.By, c.Description = p.by, s.description(); u.newImage {
+		c.Image, c.Variants = placeholder(), nil
+	}
+	return c
+}
+
+// description returns the description of a release, from the subjects of its changes.
+func (s *service) description() string {
+	var subjects []string
+	for _, c := range s.plan.Changes {
+		if !slices.Contains(subjects, c.Subject) {
+			subjects = append(subjects, c.Subject)
+		}
+	}
+	return fmt.Sprintf("Apply %.180s", strings.Join(subjects, ", "))
+}
+
+// compare finds the update of a service, and records its changes.
+func (p *pass) compare(s *service) (*update, error) {
+	app, current := p.app(s), p.current(s)
+	u := &update{Override: deploy.Override{Declaration: s.Declaration}}
+	if err := p.compareImage(s, u); err != nil {
+		return nil, err
+	}
+	recorded := len(s.plan.Changes)
+	values, err := p.values(s)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.compareConfig(s, values, u); err != nil {
+		return nil, err
+	}
+	if s.Declaration != nil {
+		if u.Files, err = p.compareFiles(s, values); err != nil {
+			return nil, err
+		}
+	}
+	if p.followsRelease(s) {
+		if u.Mounts, err = p.compareMounts(s); err != nil {
+			return nil, at("volumes", err)
+		}
+	}
+	var warnings []string
+	if u.release, warnings, err = deploy.Redeclare(p.Plane, p.st, app, u.Override); err != nil {
+		return nil, err
+	}
+	if s.Declaration != nil {
+		s.compareProcesses(current, u.release)
+		for _, w := range warnings {
+			p.note(s, "", "", "%s", strings.Replace(w, "paas.toml or app.json", "the file", 1))
+		}
+	}
+	u.changed = len(s.plan.Changes) > recorded
+	u.IfNewer = u.IfNewer && !u.changed
+	return u, nil
+}
+
+func (p *pass) compareImage(s *service, u *update) error {
+	current := p.current(s)
+	op, was := change, cmp.Or(current, &cluster.Release{})
+	if current == nil {
+		op = add
+	}
+	switch {
+	case s.Image != "" && was.Prebuilt != s.Image:
+		if err := cluster.ValidateImageRef(s.Image); err != nil {
+			return at("image", err)
+		}
+		s.record(op, "image", "%s", strings.TrimPrefix(was.Prebuilt+" → "+s.Image, " → "))
+	case s.Build != nil && was.SourceDigest != s.Build.Digest:
+		s.record(op, "build", "source %.12s", s.Build.Digest)
+	case p.project.Pull && (s.Image != "" || s.Build != nil):
+		u.IfNewer = true
+		s.record(change, "image", "pull again, and release if it is newer")
+	case current == nil && s.Declaration != nil:
+		return cluster.Conflict("no_release", "the service has no image to keep").WithHint("give it image or build, and remove x-paas.code")
+	case current == nil:
+		p.note(s, "x-paas.code", "deploy it: paas deploy -a "+string(s.plan.App), "the app has no code yet")
+		return nil
+	default:
+		return nil
+	}
+	u.newImage, u.Pull = true, p.project.Pull
+	if b := s.Build; b != nil {
+		u.SourceDigest = fmt.Sprintf("%.64s", b.Digest)
+		u.Build = &builder.Service{Dockerfile: b.Dockerfile, Inline: b.Inline, Target: b.Target, Args: map[string]string{}}
+		for name, value := range b.Args {
+			u.Build.Args[name] = value.Reveal()
+		}
+	}
+	return nil
+}
+
+// compareConfig finds the variables to set, and those to remove because they have left the file.
+func (p *pass) compareConfig(s *service, values map[string]cluster.Redacted, u *update) error {
+	app := p.app(s)
+	have, err := p.Unseal(app.Key(), app.Config)
+	if err != nil {
+		return err
+	}
+	want, err := p.wantedConfig(s, values, have)
+	if err != nil {
+		return err
+	}
+	keys, owned := map[string][]string{}, app.Project.Owned.Keys
+	if current := p.current(s); current != nil && current.Declaration != nil {
+		owned = sorted(owned, current.Declaration.Keys)
+	}
+	if s.Declaration != nil {
+		u.Declaration = new(*s.Declaration)
+		u.Declaration.Keys, u.Declaration.Mounts = slices.Sorted(maps.Keys(want)), p.owned(s, nil).Mounts
+	}
+	u.Config.Set = map[string]cluster.Redacted{}
+	for _, key := range sorted(owned, slices.Collect(maps.Keys(want))) {
+		old, had := have[key]
+		switch value, wanted := want[key]; {
+		case wanted && !had:
+			u.Config.Set[key], keys[add] = value, append(keys[add], key)
+		case wanted && old != value:
+			u.Config.Set[key], keys[change] = value, append(keys[change], key)
+		case had && !wanted:
+			u.Config.Unset, keys[remove] = append(u.Config.Unset, key), append(keys[remove], key)
+		}
+	}
+	s.recordAll("env", keys)
+	return nil
+}
+
+// recordAll records one change per operation.
+func (s *service) recordAll(subject string, names map[string][]string) {
+	for _, op := range []string{add, change, remove} {
+		if len(names[op]) > 0 {
+			s.record(op, subject, "%s", strings.Join(names[op], ", "))
+		}
+	}
+}
+
+// wantedConfig returns the variables of the file and of its links. A link's URL is set once, because users edit it.
+func (p *pass) wantedConfig(s *service, values, have map[string]cluster.Redacted) (map[string]cluster.Redacted, error) {
+	want := map[string]cluster.Redacted{}
+	var refusals []error
+	for _, key := range slices.Sorted(maps.Keys(s.Env)) {
+		old, had := have[key]
+		value, err := s.expand(s.Env[key].Reveal(), values, old, had)
+		if refs := cluster.References(s.Env[key].Reveal()); had && s.usesUnset(refs) && s.Env[key].Reveal() != cluster.Reference(refs[0]) {
+			p.note(s, "environment."+key, "", "keeps its whole current value, because a variable in it is not set")
+		}
+		if err == nil {
+			err = deploy.CheckConfig(api.ChangeConfig{Set: map[string]cluster.Redacted{key: value}})
+		}
+		want[key], refusals = value, append(refusals, at("environment."+key, err))
+	}
+	links, err := p.links(s)
+	for _, l := range links {
+		existing, _ := p.app(s).LinkTo(l.to.Name)
+		old, had := have[l.variable]
+		elsewhere := strings.Contains(old.Reveal(), ".internal") && !strings.Contains(old.Reveal(), string(l.host)) // as after a rollback
+		if had && existing.Variable == l.variable && !elsewhere {
+			want[l.variable] = old
+		} else if l.variable != "" && err == nil {
+			_, want[l.variable], err = p.config.Databases.LinkURL(p.st, l.to, l.host)
+		}
+	}
+	return want, errors.Join(append(refusals, err)...)
+}
+
+// compareFiles returns the files of the next release.
+func (p *pass) compareFiles(s *service, values map[string]cluster.Redacted) (files []cluster.ReleaseFile, err error) {
+	key, old, names := p.app(s).Key(), map[string]cluster.ReleaseFile{}, map[string][]string{}
+	for _, f := range cmp.Or(p.current(s), &cluster.Release{}).Files {
+		old[f.Path] = f
+	}
+	for _, f := range slices.SortedFunc(slices.Values(s.Files), func(a, b api.ServiceFile) int { return cmp.Compare(a.Path, b.Path) }) {
+		was, had := old[f.Path]
+		delete(old, f.Path)
+		op, plain := add, map[string]cluster.Redacted{}
+		if had {
+			op = change
+			if plain, err = p.Unseal(key, map[string]cluster.Secret{f.Path: was.Content}); err != nil {
+				return nil, err
+			}
+		}
+		content, err := s.expand(string(f.Content), values, plain[f.Path], had)
+		if err != nil {
+			return nil, at("configs", err)
+		}
+		if had && content == plain[f.Path] && f.Mode == was.Mode && f.UID == was.UID && f.GID == was.GID {
+			files = append(files, was)
+			continue
+		}
+		sealed, err := p.Seal(key, map[string]cluster.Redacted{f.Path: content})
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, cluster.ReleaseFile{Path: f.Path, Mode: f.Mode, UID: f.UID, GID: f.GID, Content: sealed[f.Path]})
+		names[op] = append(names[op], f.Path)
+	}
+	names[remove] = slices.Sorted(maps.Keys(old))
+	s.recordAll("files", names)
+	return files, at("volumes", cluster.ValidateFiles(files))
+}

@@ -1,0 +1,127 @@
+package projects
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/store/command"
+)
+
+// hostOf returns the host of a domain, which is the default one if the file names none.
+func (p *pass) hostOf(app cluster.AppName, d api.AddDomain) cluster.Hostname {
+	settings := p.st.Settings()
+	switch {
+	case d.Host != "":
+		return d.Host
+	case d.Port != 0:
+		return settings.PortHost(app, d.Port)
+	}
+	return settings.Host(app)
+}
+
+// domains returns the domains that a service needs in addition to its default one, with redirects last.
+func (p *pass) domains(s *service) (all []api.AddDomain) {
+	for _, d := range s.Domains {
+		if d.Host = p.hostOf(s.plan.App, d); d.Host != p.st.Settings().Host(s.plan.App) {
+			all = append(all, d)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b api.AddDomain) int { return cmp.Compare(a.Redirect, b.Redirect) })
+	return all
+}
+
+// withdraw removes the domains and ports that have left the service, so that another service can take them.
+func (p *pass) withdraw(s *service) error {
+	app, wanted := p.app(s), p.domains(s)
+	var gone []*cluster.Domain
+	for _, host := range app.Project.Owned.Domains {
+		i := slices.IndexFunc(wanted, func(w api.AddDomain) bool { return w.Host == host })
+		if d, err := p.st.Domain(host); err == nil && d.App == app.Name && (i < 0 || wanted[i].Redirect != d.Redirect) {
+			gone = append(gone, d)
+		}
+	}
+	slices.SortStableFunc(gone, func(a, b *cluster.Domain) int { return cmp.Compare(b.Redirect, a.Redirect) })
+	for _, d := range gone {
+		s.record(remove, "domain", "%s", d.Host)
+		if err := p.do(command.RemoveDomain{By: p.by, App: app.Name, Host: d.Host}); err != nil {
+			return err
+		}
+	}
+	kept := slices.DeleteFunc(slices.Clone(app.Ports), func(port cluster.PublicPort) bool {
+		closed := slices.Contains(app.Project.Owned.Ports, port.Public) && indexOfPort(s.Ports, port) < 0
+		if closed {
+			s.record(remove, "tcp port", "%d", port.Public)
+		}
+		return closed
+	})
+	if len(kept) == len(app.Ports) {
+		return nil
+	}
+	return p.do(command.SetPorts{By: p.by, App: app.Name, Ports: kept})
+}
+
+func indexOfPort(ports []cluster.PublicPort, port cluster.PublicPort) int {
+	return slices.IndexFunc(ports, func(o cluster.PublicPort) bool { return o.Public == port.Public })
+}
+
+func (p *pass) addDomains(s *service) error {
+	settings := p.st.Settings()
+	for _, d := range p.domains(s) {
+		op := add
+		if old, err := p.st.Domain(d.Host); err == nil && old.App == s.plan.App {
+			if op = change; old.Port == d.Port && old.Redirect == d.Redirect {
+				continue
+			}
+		}
+		label, below := strings.CutSuffix(string(d.Host), "."+string(settings.Domain))
+		if op == add && (d.Host == settings.Domain || below && !strings.Contains(label, ".") && d.Host != settings.PortHost(s.plan.App, d.Port)) {
+			return cluster.Conflict("domain_reserved", "domain %s is reserved", d.Host).
+				Because("names directly under %s belong to apps", settings.Domain).WithHint("name the app instead, with x-paas.app")
+		}
+		if err := p.do(command.AddDomain{By: p.by, App: s.plan.App, Host: d.Host, Redirect: d.Redirect, Port: d.Port}); err != nil {
+			return err
+		}
+		text := string(d.Host)
+		if d.Port != 0 {
+			text += fmt.Sprintf(" → port %d", d.Port)
+		} else if d.Redirect != "" {
+			text += " redirects to " + string(d.Redirect)
+		}
+		s.record(op, "domain", "%s", text)
+		s.plan.Public = append(s.plan.Public, p.config.URL(d.Host))
+	}
+	return nil
+}
+
+func (p *pass) openPorts(s *service) error {
+	wanted, err := cluster.NormalizePorts(s.Ports)
+	if err != nil {
+		return err
+	}
+	app := p.app(s)
+	all := slices.Clone(app.Ports)
+	for _, port := range wanted {
+		op, i := add, indexOfPort(all, port)
+		if i < 0 {
+			if err := p.config.CheckPort(port); err != nil {
+				return err
+			}
+			all = append(all, port)
+		} else if op, all[i] = change, port; cluster.SamePorts(app.Ports[i:i+1], all[i:i+1]) {
+			continue
+		}
+		s.record(op, "tcp port", "%d → %d", port.Public, port.Target)
+		s.plan.Public = append(s.plan.Public, fmt.Sprintf("tcp port %d, for %s", port.Public, strings.Join(port.Allow, ", ")))
+	}
+	if cluster.SamePorts(all, app.Ports) {
+		return nil
+	}
+	if err := p.actor.Need(cluster.RoleOperator, ""); err != nil { // the port is taken on every router
+		return err
+	}
+	return p.do(command.SetPorts{By: p.by, App: app.Name, Ports: all})
+}

@@ -1,0 +1,186 @@
+package projects
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/scheduler"
+	"paas/server/control"
+	"paas/store/command"
+)
+
+const (
+	// maxRounds bounds the passes of the scheduler until it places nothing more.
+	maxRounds = 10
+	// maxNodeTrials bounds the nodes whose loss is tried, largest first. Each trial is a pass over the whole cluster.
+	maxNodeTrials = 5
+)
+
+// verdict runs the scheduler on the planned state, and again without each zone and without the largest nodes.
+func (p *pass) verdict() *api.PlanVerdict {
+	v := &api.PlanVerdict{Tolerates: "nothing"}
+	d := p.st.Draft(p.st.Index() + 1)
+	for _, s := range p.services {
+		if len(mounted(p.st, p.app(s))) > 0 && !s.isJob() || s.Database != nil && !p.hasStandby(s) {
+			v.Pinned = append(v.Pinned, s.Name)
+		}
+		for a := range p.st.ReplicasOf(s.plan.App) {
+			if s.plan.Restart || a.Slot > p.app(s).Quantity(a.Type) {
+				d.RemoveAllocation(a)
+			}
+		}
+	}
+	for _, o := range p.orphans {
+		for a := range p.st.AllocationsOf(o.App) {
+			if o.Action == api.ActionDestroy {
+				d.RemoveAllocation(a)
+			}
+		}
+	}
+	st, unplaced := p.place(d.State())
+	if v.Unplaced = slices.DeleteFunc(unplaced, p.unaffected); len(v.Unplaced) > 0 {
+		return v
+	}
+	nodes := slices.DeleteFunc(slices.Collect(st.Nodes()), func(n *cluster.Node) bool { return n.State == cluster.NodeDown })
+	if v.Limit = p.loseZones(st, nodes); v.Limit == "" {
+		v.Tolerates = "zone"
+	} else if why := p.loseNodes(st, nodes); why == "" {
+		v.Tolerates = "node"
+	} else {
+		v.Limit = why
+	}
+	return v
+}
+
+func (p *pass) hasStandby(s *service) bool {
+	return cmp.Or(s.Database.Standby, standbyOf(p.app(s))) != api.StandbyOff
+}
+
+// unaffected reports whether a replica lacks a node regardless of the plan, such as one whose volume's node is down.
+func (p *pass) unaffected(u cluster.Unplaced) bool {
+	return !slices.ContainsFunc(p.services, func(s *service) bool { return s.plan.App == u.App && len(s.plan.Changes) > 0 })
+}
+
+// place returns st with all replicas placed that fit, and the replicas of the project that do not.
+func (p *pass) place(st *cluster.State) (*cluster.State, []cluster.Unplaced) {
+	var plan cluster.Plan
+	for range maxRounds {
+		if plan = scheduler.Compute(scheduler.Input{State: st, Now: p.by.At, LeadingSince: p.by.At}); len(plan.Place) == 0 {
+			break
+		}
+		st, _, _ = command.Apply(st, st.Index()+1, command.ApplyPlan{By: p.by, Plan: cluster.Plan{Index: plan.Index, Place: plan.Place}})
+	}
+	return st, slices.DeleteFunc(plan.Unplaced, func(u cluster.Unplaced) bool {
+		return !slices.ContainsFunc(p.services, func(s *service) bool { return s.plan.App == u.App })
+	})
+}
+
+// loseZones returns why the project does not survive the loss of some zone, or "".
+func (p *pass) loseZones(st *cluster.State, nodes []*cluster.Node) string {
+	zones := map[string][]*cluster.Node{}
+	for _, n := range nodes {
+		zones[n.Zone] = append(zones[n.Zone], n)
+	}
+	if len(zones) < 2 {
+		return "the cluster has one zone"
+	}
+	for _, zone := range slices.Sorted(maps.Keys(zones)) {
+		if why := p.lose(st, nodes, zones[zone]); why != "" {
+			return fmt.Sprintf("without zone %s, %s", zone, why)
+		}
+	}
+	return ""
+}
+
+// loseNodes returns why the project does not survive the loss of some node, or "".
+func (p *pass) loseNodes(st *cluster.State, nodes []*cluster.Node) string {
+	if len(nodes) < 2 {
+		return "the cluster has one node"
+	}
+	nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b *cluster.Node) int { return cmp.Compare(b.MemoryBytes, a.MemoryBytes) })
+	for i, n := range nodes {
+		why := lacksRoles(st, nodes, nodes[i:i+1])
+		if why == "" && (i < maxNodeTrials || p.constrainedTo(st, n)) {
+			why = p.lose(st, nodes, nodes[i:i+1])
+		}
+		if why != "" {
+			return fmt.Sprintf("without node %s, %s", control.NodeName(st, n.ID), why)
+		}
+	}
+	return ""
+}
+
+// constrainedTo reports whether n runs a replica of the project that not every node may take.
+func (p *pass) constrainedTo(st *cluster.State, n *cluster.Node) bool {
+	for _, s := range p.services {
+		for a := range st.ReplicasOf(s.plan.App) {
+			if r := p.current(s); a.Node == n.ID && r != nil && len(r.Processes[a.Type].Constraints) > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// lacksRoles returns why the cluster stops working if it loses some of the nodes that are up, or "".
+func lacksRoles(st *cluster.State, up, lost []*cluster.Node) string {
+	servers, left, routers := 0, 0, 0
+	for n := range st.Nodes() {
+		if n.Server {
+			servers++
+		}
+	}
+	for _, n := range up {
+		if slices.Contains(lost, n) {
+			continue
+		}
+		if n.Server {
+			left++
+		}
+		if n.Router {
+			routers++
+		}
+	}
+	switch {
+	case left <= servers/2:
+		return "the servers have no quorum"
+	case routers == 0:
+		return "no router is left"
+	}
+	return ""
+}
+
+// lose returns why the project does not recover from the loss of nodes, or "". Replicas with volumes do not count.
+func (p *pass) lose(st *cluster.State, up, lost []*cluster.Node) string {
+	if why := lacksRoles(st, up, lost); why != "" {
+		return why
+	}
+	d, gone := st.Draft(st.Index()+1), map[cluster.NodeID]bool{}
+	for _, n := range lost {
+		gone[n.ID] = true
+		d.RemoveNode(n.ID)
+	}
+	for app := range st.Apps() {
+		for a := range st.AllocationsOf(app.Name) {
+			if gone[a.Node] {
+				d.RemoveAllocation(a)
+			}
+		}
+	}
+	_, unplaced := p.place(d.State())
+	var names []string
+	for _, u := range unplaced {
+		if app, err := st.App(u.App); err == nil && app.Service == nil && len(st.AttachedTo(u.App, u.Type)) == 0 {
+			names = append(names, app.Project.Service)
+		}
+	}
+	if names = sorted(names); len(names) == 0 {
+		return ""
+	}
+	return "no node has room for " + strings.Join(names, ", ")
+}

@@ -1,0 +1,236 @@
+package projects
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/store/command"
+)
+
+// mount is a volume at a path of a process type.
+type mount struct {
+	owner   cluster.AppName
+	volume  cluster.VolumeName
+	process cluster.ProcessType
+	path    string
+}
+
+func (p *pass) resolveMounts(s *service) error {
+	for _, m := range s.Mounts {
+		owner, known := p.apps[m.Owner]
+		if m.Owner == "" {
+			owner = p.ownerOf(m.Volume)
+		} else if !known {
+			return cluster.NotFound("project", "volume %s belongs to service %.60q, which does not exist", m.Volume, m.Owner)
+		}
+		if other := p.service(m.Owner); other == nil || !other.refused {
+			s.mounts = append(s.mounts, mount{owner, m.Volume, cmp.Or(m.Process, s.processType()), m.Path})
+		}
+	}
+	return nil
+}
+
+// ownerOf returns the app that has a volume of the file. An existing volume always wins, or a change of the file could
+// replace it with an empty one.
+func (p *pass) ownerOf(volume cluster.VolumeName) cluster.AppName {
+	exists := func(app cluster.AppName) bool { _, err := p.st.Volume(app, volume); return err == nil }
+	for _, name := range slices.Sorted(maps.Values(p.apps)) {
+		if app, _ := p.st.App(name); app != nil && app.Project != nil && app.Project.Name == p.project.Name &&
+			slices.Contains(app.Project.Owned.Volumes, volume) && exists(name) {
+			return name
+		}
+	}
+	users := slices.DeleteFunc(slices.Clone(p.services), func(s *service) bool {
+		return s.refused || !slices.ContainsFunc(s.Mounts, func(m api.ServiceMount) bool { return m.Volume == volume && m.Owner == "" })
+	})
+	hasIt := slices.IndexFunc(users, func(s *service) bool { return exists(s.plan.App) })
+	if hasIt >= 0 {
+		return users[hasIt].plan.App
+	}
+	return users[max(0, slices.IndexFunc(users, func(s *service) bool { return !s.isJob() }))].plan.App
+}
+
+func (p *pass) createVolumes(s *service) error {
+	for _, m := range s.mounts {
+		if _, err := p.st.Volume(m.owner, m.volume); err == nil {
+			continue
+		}
+		if err := p.do(command.CreateVolume{By: p.by, App: m.owner, Name: m.volume}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mounted returns the mounts that an app has.
+func mounted(st *cluster.State, app *cluster.App, types ...cluster.ProcessType) (all []mount) {
+	if r, err := st.Release(app.Name, app.Current); err == nil {
+		types = slices.AppendSeq(types, maps.Keys(r.Processes))
+	}
+	for _, t := range sorted(types, []cluster.ProcessType{cluster.ProcessWeb, cluster.ProcessMain}) {
+		for _, m := range st.MountsOf(app.Name, t) {
+			all = append(all, mount{owner: m.Volume.App, volume: m.Volume.Name, process: t, path: m.Path})
+		}
+	}
+	return all
+}
+
+// followsRelease reports whether the service's mounts change with its release, which can then restore them.
+func (p *pass) followsRelease(s *service) bool { return s.Declaration != nil && p.current(s) != nil }
+
+// arrange changes the replica counts that the present mounts allow, and the mounts that no release carries.
+func (p *pass) arrange(s *service) (err error) {
+	if s.Database != nil {
+		return nil
+	}
+	c := command.ArrangeService{By: p.by, App: s.plan.App, Quantities: p.quantities(s)}
+	maps.DeleteFunc(c.Quantities, func(t cluster.ProcessType, n int) bool { return n > 1 && len(p.st.AttachedTo(c.App, t)) > 0 })
+	s.recordQuantities(p.app(s), p.current(s), c.Quantities)
+	if !p.followsRelease(s) {
+		if c.Mounts, err = p.compareMounts(s); err != nil {
+			return err
+		}
+		s.plan.Restart = c.Mounts != nil && p.current(s) != nil
+	}
+	if c.Mounts == nil && len(c.Quantities) == 0 {
+		return nil
+	}
+	return p.do(c)
+}
+
+// scale changes the replica counts that arrange has left, because a volume was still attached.
+func (p *pass) scale(s *service) error {
+	c := command.ArrangeService{By: p.by, App: s.plan.App, Quantities: p.quantities(s)}
+	if s.recordQuantities(p.app(s), p.current(s), c.Quantities); len(c.Quantities) == 0 {
+		return nil
+	}
+	return p.do(c)
+}
+
+// compareMounts returns the mounts that the service must have, or nil if it has them. Those that were made by command
+// stay, and move to the service's process type if that changes.
+func (p *pass) compareMounts(s *service) (*cluster.MountSet, error) {
+	var types []cluster.ProcessType
+	for _, m := range s.mounts {
+		types = append(types, m.process)
+	}
+	have, want, changes := mounted(p.st, p.app(s), types...), slices.Clone(s.mounts), len(s.plan.Changes)
+	owned := p.app(s).Project.Owned.Mounts
+	if current := p.current(s); current != nil && current.Declaration != nil {
+		owned = sorted(owned, current.Declaration.Mounts)
+	}
+	for i, m := range have {
+		if t := s.processType(); s.Declaration != nil && m.process != t {
+			s.record(change, "volume", "%s moves from %s to %s", m.volume, m.process, t)
+			m.process, have[i].process = t, t
+		}
+		replaced := slices.ContainsFunc(s.mounts, func(o mount) bool { return o.process == m.process && o.path == m.path })
+		switch {
+		case slices.Contains(s.mounts, m):
+		case !replaced && !slices.Contains(owned, m.path):
+			want = append(want, m)
+		default:
+			if err := p.checkNotShadowed(s, m); err != nil {
+				return nil, err
+			}
+			s.record(remove, "volume", "%s at %s; its data is kept", m.volume, m.path)
+		}
+	}
+	set := &cluster.MountSet{}
+	for _, m := range want {
+		v, err := p.st.Volume(m.owner, m.volume)
+		if !slices.Contains(have, m) && err == nil {
+			err = p.checkNewMount(s, m)
+			s.record(add, "volume", "%s at %s%s", m.volume, m.path, p.describe(s, m))
+		}
+		if err != nil {
+			return nil, err
+		}
+		set.All = append(set.All, cluster.ServiceMount{Volume: v.ID, Process: m.process, Path: m.path})
+	}
+	if len(s.plan.Changes) == changes {
+		return nil, nil
+	}
+	s.plan.Downtime = len(have) > 0 && !s.isJob() && p.current(s) != nil
+	return set, nil
+}
+
+// checkNewMount refuses the volume of a service that has left the file. If that was renamed, both would write to it.
+func (p *pass) checkNewMount(s *service, m mount) error {
+	owner, err := p.st.App(m.owner)
+	if err != nil || owner.Project == nil || p.report != nil { // an apply has passed its plan
+		return err
+	}
+	if old := owner.Project.Service; p.service(old) == nil && !slices.Contains(p.project.Skipped, old) {
+		return cluster.Conflict("project", "volume %s belongs to service %s, which is not in the file", m.volume, old).
+			WithHint(fmt.Sprintf("if %s is its new name, add x-paas: {app: %s}; or else choose another volume name", s.Name, m.owner))
+	}
+	for v := range p.before.Volumes() {
+		if _, gone := p.before.App(v.App); gone != nil && v.Written && !v.Destroyed && v.Name == m.volume && v.App != m.owner &&
+			strings.HasPrefix(string(v.App), string(p.project.Name)+"-") {
+			p.note(s, "volumes", fmt.Sprintf("to use that data, add x-paas: {app: %s}", v.App), "the destroyed app %s has left a volume %s", v.App, v.Name)
+		}
+	}
+	return nil
+}
+
+// checkNotShadowed refuses to replace a volume with files. That happens by accident when a mounted directory, which was
+// empty, fills up on the user's machine.
+func (p *pass) checkNotShadowed(s *service, m mount) error {
+	v, err := p.st.Volume(m.owner, m.volume)
+	if err != nil || !v.Written || !slices.ContainsFunc(s.Files, func(f api.ServiceFile) bool { return cluster.WithinPath(f.Path, m.path) }) {
+		return nil
+	}
+	return cluster.Conflict("project", "local files would replace volume %s at %s", m.volume, m.path).Because("the volume has data").
+		WithHint(fmt.Sprintf("to keep it, mount %s:%s; to use the files, detach it first: paas volumes detach %[1]s -a %[3]s",
+			m.volume, m.path, m.owner))
+}
+
+// describe tells where the data of a new mount comes from.
+func (p *pass) describe(s *service, m mount) string {
+	text := ", empty"
+	if v, err := p.before.Volume(m.owner, m.volume); err == nil && v.Written {
+		text = ", with its existing data"
+	}
+	if m.owner != s.plan.App {
+		text += ", shared with " + string(m.owner)
+	}
+	return text
+}
+
+// quantities returns the replica counts that must change. A count that the file leaves open stays as it is, and an
+// autoscaler's is no difference.
+func (p *pass) quantities(s *service) map[cluster.ProcessType]int {
+	app, wanted := p.app(s), cluster.CloneConfig(s.Replicas)
+	current := cmp.Or(p.current(s), &cluster.Release{})
+	if old, runs := current.Processes[s.processType()]; s.Declaration != nil && !s.isJob() && (!runs || old.Job != nil) {
+		if _, stated := wanted[s.processType()]; !stated {
+			wanted[s.processType()] = 1
+		}
+	}
+	maps.DeleteFunc(wanted, func(t cluster.ProcessType, want int) bool {
+		_, autoscaled := app.Autoscale[t]
+		_, stays := s.Autoscale[t]
+		old, runs := current.Processes[t]
+		n, set := app.Formation[t]
+		return autoscaled && (stays || !slices.Contains(app.Project.Owned.Autoscale, t)) || set && n == want ||
+			runs && old.Job == nil && app.Scaled(t) == want
+	})
+	return wanted
+}
+
+// recordQuantities records new replica counts. current may be nil.
+func (s *service) recordQuantities(app *cluster.App, current *cluster.Release, counts map[cluster.ProcessType]int) {
+	for _, t := range slices.Sorted(maps.Keys(counts)) {
+		if _, runs := cmp.Or(current, &cluster.Release{}).Processes[t]; runs {
+			s.record(change, "replicas", "%s: %d → %d", t, app.Scaled(t), counts[t])
+		} else if counts[t] != 1 {
+			s.record(add, "replicas", "%s: %d", t, counts[t])
+		}
+	}
+}
