@@ -47,6 +47,7 @@ var goodLines = map[string][]string{
 	"traffic show": {}, "traffic set": {"--rate=20/s"}, "traffic unset": {"rate"},
 	"restart": {"web", "--detach"}, "rollback": {"v1", "--yes"}, "rebuild": {"--detach"},
 	"domains": {}, "domains list": {}, "domains add": {"other.example.com"}, "domains remove": {"shop.example.com"},
+	"ports": {}, "ports list": {}, "ports open": {"2222:22", "--allow=192.0.2.0/24"}, "ports close": {"2222"},
 	"certs": {}, "certs list": {}, "certs add": {"cert.pem", "key.pem"}, "certs remove": {"0123456789ab"},
 	"certs dns": {}, "certs dns show": {}, "certs dns set": {"cloudflare", "--secret=hunter2"}, "certs dns remove": {},
 	"volumes": {}, "volumes list": {}, "volumes info": {"data"}, "volumes create": {"extra"},
@@ -108,6 +109,7 @@ var goodLines = map[string][]string{
 	"access":               {}, "access list": {}, "access add": {"maria", "--role=viewer"}, "access remove": {"maria"},
 	// The scheme is wrong, so that no line makes a server send anything anywhere.
 	"cache": {}, "cache list": {}, "cache purge": {"/blog/*"},
+	"plan": {"--file=missing.yaml"}, "apply": {"--file=missing.yaml", "--yes"}, "export": {"missing"}, "templates": {"gitea"},
 	"promote": {"staging", "blog"}, "reviews": {}, "reviews list": {}, "reviews on": {}, "reviews off": {"--yes"},
 	"reviews create": {"12"}, "reviews approve": {"12", "--commit=4f2c9e1"}, "reviews destroy": {"12", "--yes"},
 	"registry": {}, "registry list": {}, "registry login": {"registry.example.com", "--username=ci"},
@@ -215,6 +217,7 @@ var grammars = map[string]func(string) error{
 	"volumes attach argument 1":     cluster.ValidateMountPath,
 	"volumes attach --process":      func(v string) error { return cluster.ProcessType(v).Validate() },
 	"domains add argument 0":        isHost,
+	"domains add --port":            func(v string) error { _, err := strconv.ParseUint(v, 0, 16); return err },
 	"domains remove argument 0":     isHost,
 	"users invite argument 0":       func(v string) error { return cluster.UserName(v).Validate() },
 	"users invite --full-name":      func(v string) error { return cluster.ValidateLine("name", v) },

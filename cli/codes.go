@@ -19,8 +19,8 @@ type codeHelp struct {
 // allCodes returns the help for all codes. It is written for readers who have only the code, without the error's more
 // specific message.
 func allCodes() []codeHelp {
-	return slices.Concat(requestCodes, deployCodes, appCodes, userCodes, hostCodes, jobCodes, sourceCodes, credentialCodes,
-		valueCodes)
+	return slices.Concat(requestCodes, deployCodes, appCodes, userCodes, hostCodes, jobCodes, sourceCodes, credentialCodes, portCodes,
+		projectCodes, valueCodes)
 }
 
 // codePage returns the help for an error code or exit code, or "" if there is none.

@@ -13,6 +13,7 @@ import (
 	"paas/cli/jobs"
 	"paas/cli/observe"
 	"paas/cli/oneoff"
+	"paas/cli/project"
 	"paas/cli/reviews"
 	"paas/cli/routing"
 	"paas/cli/source"
@@ -29,8 +30,9 @@ func verbs() *command.Verb {
 			deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
 			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(),
 			apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(),
+			project.PlanVerb(), project.ApplyVerb(), project.ExportVerb(), project.TemplatesVerb(),
 			deploy.PromoteVerb(), reviews.Verb(), jobs.Verb(), source.Verb(), auth.KeysVerb(),
-			routing.DomainsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(),
+			routing.DomainsVerb(), routing.PortsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(),
 			routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(),
 			oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
 			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(),

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"paas/cluster"
 )
 
@@ -102,48 +100,12 @@ func TestTheSearchForAppsIsBounded(t *testing.T) {
 	}
 }
 
-func TestComposeErrorHasDeployCommands(t *testing.T) {
-	for name, c := range map[string]struct {
-		file, text string
-		want       []string
-	}{
-		"services": {"docker-compose.yml", `
-x-common: &common
-  restart: always
-services:
-  backend:
-    <<: *common
-    build: ./api
-    ports: ["80:8080"]
-  my_worker:
-    build: {context: jobs, dockerfile: Dockerfile.prod, args: {A: 1}}
-  db:
-    image: postgres:16
-  odd:
-    image: ${IMAGE:-x}
-`, []string{
-			"paas apps create backend --no-remote && paas deploy api -a backend",
-			"paas apps create db --no-remote && paas deploy --image postgres:16 -a db",
-			`paas apps create my-worker --no-remote && paas deploy jobs -a my-worker  # jobs/paas.toml needs: [build] dockerfile = "Dockerfile.prod"`,
-			"paas apps create odd --no-remote && paas deploy --image IMAGE -a odd",
-		}},
-		"root": {"compose.yaml", "services: {web: {build: .}}", []string{"paas apps create web --no-remote && paas deploy . -a web"}},
-		"outside": {"compose.yaml", "services: {web: {build: ../../x}}",
-			[]string{"paas apps create web --no-remote && paas deploy DIR -a web"}},
-		"cannot be read": {"compose.yml", "services: [",
-			[]string{"for each service: paas apps create NAME --no-remote && paas deploy DIR -a NAME"}},
-		"a bomb": {"compose.yml", "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b]\nd: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c]\ne: &e [*d,*d,*d,*d,*d,*d,*d,*d,*d]\nf: &f [*e,*e,*e,*e,*e,*e,*e,*e,*e]\nservices: {web: {build: {args: [*f,*f,*f,*f,*f,*f,*f,*f,*f]}}}",
-			nil},
-	} {
-		t.Run(name, func(t *testing.T) {
-			_, err := Detect(mapFS(map[string]string{c.file: c.text}))
-			refusal(t, err, c.file, "each Compose service is a separate app")
-			if c.want != nil {
-				if diff := cmp.Diff(strings.Join(c.want, "\n"), hintOf(err)); diff != "" {
-					t.Error(diff)
-				}
-			}
-		})
+func TestAComposeFileLeadsToApply(t *testing.T) {
+	for _, name := range ComposeFiles() {
+		_, err := Detect(mapFS(map[string]string{name: "services: {}"}))
+		if refusal(t, err, name, "each Compose service is a separate app"); !strings.HasSuffix(hintOf(err), "paas apply") {
+			t.Errorf("%s: the hint is %q", name, hintOf(err))
+		}
 	}
 	if _, err := Detect(mapFS(map[string]string{"docker-compose.yml": "services: {}", "Dockerfile": ""})); err != nil {
 		t.Errorf("a tree with a Dockerfile, too: %v", err)

@@ -14,6 +14,7 @@ var topics = []struct{ names, ref string }{
 	{"backups", "backups.md"},
 	{"buildpacks buildpack", "builds.md#buildpacks"},
 	{"cluster ha", "cluster.md"},
+	{"compose docker-compose iac", "compose.md"},
 	{"cron schedule scheduler", "jobs.md"},
 	{"databases addons db postgres postgresql pg mysql mariadb redis valkey mongo", "databases.md"},
 	{"env envs vars secrets", "environment-variables.md"},
@@ -32,10 +33,12 @@ var topics = []struct{ names, ref string }{
 	{"shell ssh", "processes.md#one-off-jobs-and-shell-access"},
 	{"sources gitlab gitea forgejo webhook webhooks monorepo", "sources.md"},
 	{"sso oidc", "users.md#single-sign-on-sso-with-openid-connect-oidc"},
+	{"terraform opentofu tofu ansible", "terraform.md"},
 	{"tests test", "pipelines.md#test-step"},
 	{"tls ssl https acme letsencrypt", "domains-and-tls.md"},
 	{"upgrade update", "upgrading.md"},
 	{"volumes storage", "volumes.md"},
+	{"x-paas", "compose.md#x-paas"},
 }
 
 // commandRefs maps commands to the sections that explain them.
@@ -50,6 +53,7 @@ var commandRefs = []struct{ names, ref string }{
 	{"certs domains trust", "domains-and-tls.md"},
 	{"cluster nodes join agent", "cluster.md"},
 	{"config", "environment-variables.md"},
+	{"ports", "router.md#public-tcp-ports"},
 	{"context", "cli.md#contexts"},
 	{"databases", "databases.md"},
 	{"deploy deployments releases rollback git registry", "deploying.md"},
@@ -59,6 +63,7 @@ var commandRefs = []struct{ names, ref string }{
 	{"link links unlink", "private-networking.md"},
 	{"logs metrics top events drains", "logs-and-metrics.md"},
 	{"maintenance traffic", "router.md"},
+	{"plan apply export templates", "compose.md"},
 	{"promote", "pipelines.md#promote-from-staging-to-production"},
 	{"reviews", "review-apps.md"},
 	{"ps run runs exec cp proxy", "processes.md"},

@@ -135,7 +135,7 @@ require_once ABSPATH . 'wp-settings.php';
 S
   build wordpress:7.1-apache <<D
 FROM debian:trixie-slim
-RUN $(apt_install wordpress wordpress-theme-twentytwentyfive apache2 libapache2-mod-php php-cli php-mysql)
+RUN $(apt_install wordpress wordpress-theme-twentytwentyfive apache2 libapache2-mod-php php-cli php-mysql php-xml)
 COPY root /
 RUN rm /var/www/html/index.html && find /usr/share/wordpress /var/lib/wordpress -xtype l -delete && rm -f /usr/share/wordpress/.htaccess \
  && cp -RL /usr/share/wordpress /usr/src/ && mv /usr/src/wp-config.php /usr/src/wordpress/ \

@@ -1,0 +1,345 @@
+package compose
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"paas/builder/plain"
+	"paas/cluster"
+)
+
+const (
+	// maxDocumentBytes limits a Compose or env file. maxNodes limits its values, and maxExpandedBytes their size, after
+	// aliases are expanded.
+	maxDocumentBytes = 4 << 20
+	maxNodes         = 100_000
+	maxExpandedBytes = 32 << 20
+	maxDocuments     = 100
+)
+
+// document is a parsed YAML file. The loader keeps no positions, so notes look them up here.
+type document struct {
+	path  string
+	text  string
+	roots []*yaml.Node
+}
+
+func invalid(format string, args ...any) *cluster.Error {
+	return cluster.Invalid("compose", format, args...)
+}
+
+// readFile returns up to limit bytes of a regular file, and whether that is all.
+func readFile(path string, limit int) (data []byte, whole bool, err error) {
+	if info, err := os.Stat(path); err != nil {
+		return nil, false, err
+	} else if !info.Mode().IsRegular() { // opening a pipe would block
+		return nil, false, errors.New("it is not a regular file")
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, false, err
+	}
+	defer f.Close()
+	data, err = io.ReadAll(io.LimitReader(f, int64(limit)+1))
+	return data, len(data) <= limit, err
+}
+
+// readText returns the text of a file in any of the encodings that editors save.
+func (l *loader) readText(path string) (string, error) {
+	data, virtual := l.virtual[path]
+	if !virtual {
+		var whole bool
+		var err error
+		switch data, whole, err = readFile(path, maxDocumentBytes); {
+		case errors.Is(err, os.ErrNotExist):
+			return "", cluster.NotFound("compose", "file %s not found", l.shown(path))
+		case err != nil:
+			return "", invalid("cannot read %s", l.shown(path)).Because("%v", err)
+		case !whole:
+			return "", invalid("%s is too large", l.shown(path)).Because("the limit is %d MiB", maxDocumentBytes>>20)
+		}
+	}
+	text, err := plain.Text(data)
+	if err != nil {
+		return "", invalid("cannot read %s", l.shown(path)).Because("%v", err).WithHint("save it as UTF-8")
+	}
+	return text, nil
+}
+
+// shown returns a path as the user would type it.
+func (l *loader) shown(path string) string {
+	if rel, err := filepath.Rel(l.Dir, path); err == nil {
+		return filepath.ToSlash(rel)
+	}
+	return path
+}
+
+// parse reads a file and those that it includes or extends, and refuses one that expands without bound.
+func (l *loader) parse(path string) (*document, error) {
+	if i := slices.IndexFunc(l.documents, func(d *document) bool { return d.path == path }); i >= 0 {
+		return l.documents[i], nil
+	}
+	text, err := l.readText(path)
+	if err != nil {
+		return nil, err
+	}
+	if len(l.documents) == maxDocuments {
+		return nil, invalid("the project has more than %d files", maxDocuments)
+	}
+	d := &document{path: path, text: text}
+	l.documents = append(l.documents, d)
+	sizes := map[*yaml.Node]size{}
+	var total size
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
+		var n yaml.Node
+		if err := decoder.Decode(&n); err == io.EOF {
+			break
+		} else if err != nil {
+			return nil, invalid("%s is not valid YAML", l.shown(path)).Because("%s", strings.TrimPrefix(err.Error(), "yaml: "))
+		}
+		if total = total.add(expandedSize(&n, sizes)); total.exceeded() {
+			return nil, invalid("%s is too complex", l.shown(path)).
+				Because("its aliases refer to themselves, or expand to more than %d values or %d MiB", maxNodes, maxExpandedBytes>>20).
+				WithHint("use fewer nested anchors")
+		}
+		d.roots = append(d.roots, n.Content...)
+	}
+	for _, other := range d.references() {
+		if _, err := l.parse(resolve(filepath.Dir(path), other)); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
+			return nil, err // the loader resolves the path itself, and reports a missing file
+		}
+	}
+	return d, nil
+}
+
+func resolve(dir, path string) string {
+	if filepath.IsAbs(path) {
+		return filepath.Clean(path)
+	}
+	return filepath.Join(dir, path)
+}
+
+type size struct{ nodes, bytes int }
+
+func (s size) add(o size) size { return size{s.nodes + o.nodes, s.bytes + o.bytes} }
+func (s size) exceeded() bool  { return s.nodes > maxNodes || s.bytes > maxExpandedBytes }
+
+// expandedSize measures n with its aliases expanded, in linear time. It stops counting at the limit.
+func expandedSize(n *yaml.Node, known map[*yaml.Node]size) size {
+	if n.Alias != nil {
+		n = n.Alias
+	}
+	if s, ok := known[n]; ok {
+		return s
+	}
+	known[n] = size{nodes: maxNodes + 1} // a cycle finds this
+	s := size{1, len(n.Value)}
+	for _, child := range n.Content {
+		if s = s.add(expandedSize(child, known)); s.exceeded() {
+			break
+		}
+	}
+	known[n] = s
+	return s
+}
+
+// entry is a key of a mapping with its value.
+type entry struct{ key, value *yaml.Node }
+
+// entries returns the entries of a mapping, its own before those that it merges. n may be nil.
+func entries(n *yaml.Node) (all []entry) {
+	if n = target(n); n == nil || n.Kind != yaml.MappingNode {
+		return nil
+	}
+	var merged []entry
+	for pair := range slices.Chunk(n.Content, 2) {
+		if pair[0].Value != "<<" {
+			all = append(all, entry{pair[0], target(pair[1])})
+			continue
+		}
+		for _, m := range items(pair[1]) {
+			merged = append(merged, entries(m)...)
+		}
+	}
+	return append(all, merged...)
+}
+
+func target(n *yaml.Node) *yaml.Node {
+	if n != nil && n.Alias != nil {
+		return n.Alias
+	}
+	return n
+}
+
+// items returns the items of a sequence, or else n itself.
+func items(n *yaml.Node) []*yaml.Node {
+	switch n = target(n); {
+	case n == nil:
+		return nil
+	case n.Kind == yaml.SequenceNode:
+		return n.Content
+	}
+	return []*yaml.Node{n}
+}
+
+// child follows keys from n. It returns nil if one is missing.
+func child(n *yaml.Node, keys ...string) *yaml.Node {
+	for _, key := range keys {
+		all := entries(n)
+		i := slices.IndexFunc(all, func(e entry) bool { return e.key.Value == key })
+		if i < 0 {
+			return nil
+		}
+		n = all[i].value
+	}
+	return n
+}
+
+// services returns the services and jobs of d.
+func (d *document) services() (all []entry) {
+	for _, root := range d.roots {
+		all = slices.Concat(all, entries(child(root, "services")), entries(child(root, "jobs")))
+	}
+	return all
+}
+
+// references returns the files that d includes or extends.
+func (d *document) references() (paths []string) {
+	var nodes []*yaml.Node
+	for _, root := range d.roots {
+		for _, include := range items(child(root, "include")) {
+			nodes = append(append(nodes, include), items(child(include, "path"))...)
+		}
+	}
+	for _, s := range d.services() {
+		nodes = append(nodes, items(child(s.value, "extends", "file"))...)
+	}
+	for _, n := range nodes {
+		if n = target(n); n.Kind == yaml.ScalarNode && n.Value != "" {
+			paths = append(paths, n.Value)
+		}
+	}
+	return paths
+}
+
+// content returns the text for the loader. The keys that Coolify adds become extensions, which the schema accepts.
+func (d *document) content() ([]byte, error) {
+	renamed := false
+	for _, s := range d.services() {
+		all := entries(s.value)
+		for _, volume := range items(child(s.value, "volumes")) {
+			all = append(all, entries(volume)...)
+		}
+		for _, e := range all {
+			if slices.Contains(strings.Fields("exclude_from_hc content mode is_directory isDirectory"), e.key.Value) {
+				e.key.Value, renamed = "x-"+e.key.Value, true
+				e.value.Value = strings.ReplaceAll(e.value.Value, "$", "$$") // content is literal
+			}
+		}
+	}
+	if !renamed {
+		return []byte(d.text), nil
+	}
+	var b bytes.Buffer
+	encoder := yaml.NewEncoder(&b)
+	for _, root := range d.roots {
+		if err := encoder.Encode(root); err != nil {
+			return nil, invalid("cannot read %s", d.path).Because("%v", err)
+		}
+	}
+	return b.Bytes(), encoder.Close()
+}
+
+// definition is a place that defines keys of a service.
+type definition struct {
+	entry
+	path string
+}
+
+// definitions returns the definitions of a service and of those that it extends, each before those that it overrides.
+func (l *loader) definitions(service string) (all []definition) {
+	for seen := []string{}; service != "" && !slices.Contains(seen, service); {
+		seen = append(seen, service)
+		name := service
+		service = ""
+		for _, d := range slices.Backward(l.documents) {
+			for _, s := range d.services() {
+				if s.key.Value != name {
+					continue
+				}
+				all = append(all, definition{s, d.path})
+				for _, base := range []*yaml.Node{child(s.value, "extends"), child(s.value, "extends", "service")} {
+					if base != nil && base.Value != "" {
+						service = base.Value
+					}
+				}
+			}
+		}
+	}
+	return all
+}
+
+// locate returns the position of a service's key, such as "deploy.replicas", or of the nearest enclosing key. In a
+// list, it returns the item that contains the rest of the key.
+func (l *loader) locate(service, key string) (file string, line int) {
+	best := -1
+	for _, d := range l.definitions(service) {
+		if n, depth := descend(d.entry, key); depth > best {
+			file, line, best = l.shown(d.path), n.Line, depth
+		}
+	}
+	return file, line
+}
+
+// descend returns the deepest node below e that matches the start of key.
+func descend(e entry, key string) (n *yaml.Node, depth int) {
+	if key == "" {
+		return e.key, 0
+	}
+	for _, c := range entries(e.value) {
+		if rest, ok := strings.CutPrefix(key+".", c.key.Value+"."); ok {
+			n, depth := descend(c, strings.TrimSuffix(rest, "."))
+			return n, depth + 1
+		}
+	}
+	if e.value.Kind == yaml.SequenceNode {
+		for _, item := range e.value.Content {
+			if mentions(item, key) {
+				return item, 1
+			}
+		}
+	}
+	return e.key, 0
+}
+
+func mentions(n *yaml.Node, text string) bool {
+	return strings.Contains(n.Value, text) || slices.ContainsFunc(target(n).Content, func(c *yaml.Node) bool { return mentions(c, text) })
+}
+
+// search returns the service and the key in which a variable is used, and its position.
+func (l *loader) search(variable string) (service, key, file string, line int) {
+	uses := func(text string) bool { return slices.Contains(plainVariables(text), variable) }
+	for _, d := range l.documents {
+		lines := strings.Split(d.text, "\n")
+		i := slices.IndexFunc(lines, func(s string) bool { return uses(s) && !strings.HasPrefix(strings.TrimSpace(s), "#") })
+		if i < 0 {
+			continue
+		}
+		for _, s := range d.services() {
+			for _, e := range entries(s.value) {
+				if e.key.Line <= i+1 && mentions(e.value, variable) {
+					service, key = s.key.Value, e.key.Value
+				}
+			}
+		}
+		return service, key, l.shown(d.path), i + 1
+	}
+	return "", "", "", 0
+}

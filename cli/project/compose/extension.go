@@ -1,0 +1,266 @@
+package compose
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+
+	"paas/api"
+	"paas/builder/detect"
+	"paas/builder/schema"
+	"paas/cluster"
+	"paas/services"
+)
+
+// The values of x-paas.code. Without it, image or build provides the code.
+const (
+	pushedCode = "push" // the app's own source defines its image and processes
+	keptCode   = "keep" // the app keeps its image, and the file defines its process
+)
+
+// extension is the key x-paas of a service.
+type extension struct {
+	App  cluster.AppName `json:"app"`
+	Code string          `json:"code"`
+	// Public is nil if the service's ports decide.
+	Public  *bool              `json:"public"`
+	Domains []domain           `json:"domains"`
+	TCP     []tcpPort          `json:"tcp"`
+	Links   map[string]*string `json:"links"`
+	Managed *managed           `json:"managed"`
+	// Processes has replicas, autoscale and volumes for the process types of pushed code.
+	Processes map[cluster.ProcessType]pushedProcess `json:"processes"`
+
+	// settings holds the keys that paas.toml has too.
+	settings map[string]any
+}
+
+const extensionKeys = "app code public domains tcp links managed processes"
+
+type domain struct {
+	Host     cluster.Hostname `json:"host"`
+	Port     int              `json:"port"`
+	Redirect cluster.Hostname `json:"redirect"`
+}
+
+// UnmarshalJSON accepts a host name alone.
+func (d *domain) UnmarshalJSON(data []byte) error {
+	type fields domain
+	if data[0] == '"' {
+		return json.Unmarshal(data, &d.Host)
+	}
+	return decodeJSON(data, (*fields)(d))
+}
+
+type tcpPort struct {
+	Port  json.RawMessage `json:"port"` // 5432 or "2222:22"
+	Allow []string        `json:"allow"`
+}
+
+type managed struct {
+	Kind       string          `json:"kind"`
+	Version    json.RawMessage `json:"version"`
+	Plan       string          `json:"plan"`
+	Standby    json.RawMessage `json:"standby"`
+	Cache      bool            `json:"cache"`
+	Extensions []string        `json:"extensions"`
+	Reuse      bool            `json:"reuse"`
+	off        bool
+}
+
+// UnmarshalJSON accepts a boolean too.
+func (m *managed) UnmarshalJSON(data []byte) error {
+	type fields managed
+	if text := string(data); text == "true" || text == "false" {
+		m.off = text == "false"
+		return nil
+	}
+	return decodeJSON(data, (*fields)(m))
+}
+
+type pushedProcess struct {
+	Replicas  *int           `json:"replicas"`
+	Autoscale map[string]any `json:"autoscale"`
+	Volumes   []string       `json:"volumes"` // "NAME:/PATH"
+}
+
+// scalar returns a JSON string, number or boolean as text.
+func scalar(raw json.RawMessage) string { return strings.Trim(string(raw), `"`) }
+
+func decodeJSON(data []byte, into any) error {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.DisallowUnknownFields()
+	return d.Decode(into)
+}
+
+// decode converts a value of the file to a struct, and refuses unknown keys.
+func decode(value, into any) error {
+	data, err := json.Marshal(value)
+	if err == nil {
+		err = decodeJSON(data, into)
+	}
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return invalid("%s cannot be a %s", cmp.Or(wrong.Field, "it"), wrong.Value).WithHint("see the keys: paas help x-paas")
+	} else if err != nil {
+		return invalid("%s", strings.Replace(err.Error(), "json: unknown field", "unknown key", 1)).WithHint("see the keys: paas help x-paas")
+	}
+	return nil
+}
+
+func (s *service) readExtension() {
+	all, isMapping := s.keys["x-paas"].(map[string]any)
+	if !isMapping && s.keys["x-paas"] != nil {
+		s.refuse("x-paas", "see the keys: paas help x-paas", "it must be a mapping")
+	}
+	shared := slices.Concat(schema.Names(schema.Process()), schema.Names(schema.Deploy()))
+	s.ext.settings = map[string]any{}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		switch {
+		case among(extensionKeys, key):
+			s.accept("x-paas."+key, decode(map[string]any{key: all[key]}, &s.ext))
+		case among("command entrypoint init user", key):
+			s.refuse("x-paas."+key, "move it out of x-paas", "Compose has its own key %s", key)
+		case slices.Contains(shared, key):
+			s.ext.settings[key] = all[key]
+		default:
+			hint := "see the keys: paas help x-paas"
+			if near := cluster.Nearest(key, append(shared, strings.Fields(extensionKeys)...)); len(near) > 0 {
+				hint = "did you mean " + strings.Join(near, " or ") + "?"
+			}
+			s.refuse("x-paas."+key, hint, "unknown key")
+		}
+	}
+	if s.ext.App != "" && s.accept("x-paas.app", s.ext.App.Validate()) {
+		s.out.App, s.out.Adopt = s.ext.App, true
+	}
+	if !slices.Contains([]string{"", pushedCode, keptCode}, s.ext.Code) {
+		s.refuse("x-paas.code", "", "it must be %s or %s", pushedCode, keptCode)
+	}
+	for _, to := range slices.Sorted(maps.Keys(s.ext.Links)) {
+		variable := s.ext.Links[to]
+		s.out.Links = append(s.out.Links, api.ServiceLink{To: to, Variable: *cmp.Or(variable, new(string)), Default: variable == nil})
+	}
+	s.readManaged()
+}
+
+// databaseOf returns the kind and version of managed database that can replace an image, and its extensions.
+func databaseOf(image string) (db api.ServiceDatabase) {
+	image, _, _ = strings.Cut(image, "@")
+	name, tag, _ := strings.Cut(path.Base(image), ":")
+	db.Kind = map[string]string{"postgres": "postgres", "postgis": "postgres", "pgvector": "postgres", "mariadb": "mariadb",
+		"mysql": "mariadb", "valkey": "valkey", "redis": "valkey"}[name]
+	if name == "postgis" || name == "pgvector" {
+		db.Extensions = []string{name}
+	}
+	recipe, err := services.Find(db.Kind)
+	if err != nil || name == "mysql" || name == "redis" {
+		return db
+	}
+	db.Version = versionRE().FindString(tag)
+	for _, v := range recipe.Versions {
+		if strings.HasPrefix(db.Version+".", v+".") || strings.HasPrefix(v, db.Version+".") {
+			db.Version = v
+			break
+		}
+	}
+	return db
+}
+
+var versionRE = cluster.Pattern(`[0-9]+(\.[0-9]+)?`)
+
+func (s *service) readManaged() {
+	db, m := databaseOf(s.Image), s.ext.Managed
+	if m == nil && db.Kind != "" && s.Build == nil && s.Entrypoint == nil {
+		s.note("image", "add x-paas: {managed: true}; see: paas help x-paas", "a managed %s would have backups and failover", db.Kind)
+	}
+	if m == nil || m.off {
+		return
+	}
+	if m.Kind == "" && db.Kind != "" && db.Extensions == nil && !strings.HasPrefix(path.Base(s.Image), db.Kind) {
+		s.note("image", "", "the managed database is %s, which is compatible", db.Kind)
+	}
+	db.Kind, db.Version, db.Plan, db.Cache = cmp.Or(m.Kind, db.Kind), cmp.Or(scalar(m.Version), db.Version), m.Plan, m.Cache
+	db.Extensions, db.Reuse = append(db.Extensions, m.Extensions...), m.Reuse
+	mode, known := map[string]string{"": "", "true": api.StandbyAsync, "async": api.StandbyAsync, "sync": api.StandbySync,
+		"false": api.StandbyOff, "off": api.StandbyOff}[scalar(m.Standby)]
+	db.Standby, s.out.Database = mode, &db
+	switch {
+	case db.Kind == "":
+		s.refuse("x-paas.managed", "set its kind to one of: "+strings.Join(services.Kinds(), ", "), "the image is not a known database")
+	case !known:
+		s.refuse("x-paas.managed.standby", "", "it must be true, false or sync")
+	case len(s.ext.settings)+len(s.ext.Domains)+len(s.ext.Links)+len(s.ext.Processes) > 0 || s.ext.Code != "" || s.ext.Public != nil:
+		s.refuse("x-paas", "remove the others", "a managed database has only the keys app, managed and tcp")
+	}
+}
+
+// manifest reads settings with the parser of paas.toml. It returns empty settings if it refuses them.
+func (s *service) manifest(key string, t cluster.ProcessType, settings map[string]any) *detect.Manifest {
+	process, deploy := map[string]any{}, map[string]any{}
+	for name, value := range settings {
+		if slices.Contains(schema.Names(schema.Deploy()), name) {
+			deploy[name] = value
+		} else {
+			process[name] = value
+		}
+	}
+	if len(settings) == 0 {
+		return &detect.Manifest{}
+	}
+	text, err := toml.Marshal(map[string]any{"process": map[string]any{string(t): process}, "deploy": deploy})
+	var m *detect.Manifest
+	if err == nil {
+		m, err = detect.ParseManifest(text)
+	}
+	if e, ours := errors.AsType[*cluster.Error](err); ours {
+		message := strings.NewReplacer("process."+string(t)+".", "", "deploy.", "").Replace(tomlPlaceRE().ReplaceAllString(e.Message, ""))
+		for _, name := range slices.Sorted(maps.Keys(settings)) {
+			if strings.Contains(message, name) || len(settings) == 1 {
+				key += "." + name
+				break
+			}
+		}
+		s.accept(key, invalid("%s", message).Because("%s", e.Reason).WithHint("see the values: paas help paas.toml"))
+	} else {
+		s.accept(key, err)
+	}
+	return cmp.Or(m, &detect.Manifest{})
+}
+
+var tomlPlaceRE = cluster.Pattern(`^paas\.toml( line [0-9]+)?: `)
+
+// readPushedProcesses translates x-paas.processes.
+func (s *service) readPushedProcesses() {
+	if len(s.ext.settings) > 0 {
+		s.refuse("x-paas", "move them to the app's paas.toml", "pushed code defines its own settings: %s",
+			strings.Join(slices.Sorted(maps.Keys(s.ext.settings)), ", "))
+	}
+	for _, t := range slices.Sorted(maps.Keys(s.ext.Processes)) {
+		p, key := s.ext.Processes[t], "x-paas.processes."+string(t)
+		if p.Replicas != nil {
+			s.out.Replicas[t] = *p.Replicas
+		}
+		if p.Autoscale != nil {
+			for name, value := range p.Autoscale {
+				if n, ok := value.(float64); ok && n == math.Trunc(n) { // JSON has no integers
+					p.Autoscale[name] = int64(n)
+				}
+			}
+			if policy := s.manifest(key, t, map[string]any{"autoscale": p.Autoscale}).Processes[t].Autoscale; policy != nil {
+				s.out.Autoscale[t] = *policy
+			}
+		}
+		for _, volume := range p.Volumes {
+			name, path, _ := strings.Cut(volume, ":")
+			s.mountVolume(key+".volumes", name, path, t)
+		}
+	}
+}

@@ -1,0 +1,293 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	composeloader "github.com/compose-spec/compose-go/v2/loader"
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/sirupsen/logrus"
+
+	"paas/api"
+	"paas/builder/detect"
+	"paas/cluster"
+)
+
+// Options selects the files of a project.
+type Options struct {
+	// Dir is the absolute path of the current directory.
+	Dir string
+	// Files are merged in order. Without any, the usual file in Dir is read, unless Content is set.
+	Files   []string
+	Content []byte
+	// EnvFiles replace the project's .env.
+	EnvFiles []string
+	// Name replaces the project's name. DefaultName replaces that of its directory.
+	Name, DefaultName string
+	Profiles, Skip    []string
+	// Lookup reads the environment.
+	Lookup func(name string) (string, bool)
+}
+
+// Result is a translated project.
+type Result struct {
+	Project api.Project
+	// Notes name what is ignored or changed. The project must not be applied if there are Refusals.
+	Notes, Refusals []api.PlanNote
+	// Contexts has the build directory of each service with a build.
+	Contexts map[string]string
+
+	loader *loader
+}
+
+// Locate adds the file and line to a note from the server.
+func (r *Result) Locate(n api.PlanNote) api.PlanNote {
+	if n.File == "" && n.Service != "" {
+		n.File, n.Line = r.loader.locate(n.Service, n.Key)
+	}
+	return n
+}
+
+// loader is one call of Load.
+type loader struct {
+	Options
+	Result
+	// root is the project's directory, and documents are its files.
+	root      string
+	documents []*document
+	// virtual holds the files that are not on disk, by absolute path.
+	virtual map[string][]byte
+	// env has the variables of env files and templates, and defaults those of shareDefaults.
+	env, defaults map[string]string
+	// variables describes the placeholders. secrets has the values of the variables in use that look secret.
+	variables map[string]api.ServiceVariable
+	secrets   map[string]string
+	// routes are the public ports that a template declares.
+	routes []route
+	// templateEnv is the .env of a Dokploy template; nil without one.
+	templateEnv map[string]string
+
+	model    *types.Project
+	services []*service
+	// volumes maps the name of each volume to its source in the file, to find collisions.
+	volumes map[cluster.VolumeName]string
+	digests map[string][]byte
+}
+
+// Load reads and translates a project. It returns an error if the files cannot be read as a Compose project.
+func Load(ctx context.Context, o Options) (*Result, error) {
+	logrus.SetOutput(io.Discard) // compose-go warns of what the notes cover
+	l := &loader{Options: o, virtual: map[string][]byte{}, env: map[string]string{}, defaults: map[string]string{},
+		variables: map[string]api.ServiceVariable{}, secrets: map[string]string{}, volumes: map[cluster.VolumeName]string{},
+		digests: map[string][]byte{}}
+	l.Contexts, l.Result.loader = map[string]string{}, l
+	details, err := l.read()
+	if err != nil {
+		return nil, err
+	}
+	keys, err := l.load(ctx, details)
+	if err != nil {
+		return l.explain(err)
+	}
+	l.Project.Name = cluster.ProjectName(l.model.Name)
+	if err := cmp.Or(l.Project.Name.Validate(), l.selectServices(keys)); err != nil {
+		return nil, err
+	}
+	l.translate(ctx)
+	l.reviewTopLevel()
+	return &l.Result, ctx.Err()
+}
+
+// read parses the Compose files, the env files and a template's settings.
+func (l *loader) read() (details types.ConfigDetails, err error) {
+	paths, err := l.findFiles()
+	if err != nil {
+		return details, err
+	}
+	l.root = filepath.Dir(paths[0])
+	details = types.ConfigDetails{WorkingDir: l.root, Environment: types.Mapping{}}
+	for _, path := range paths {
+		d, err := l.parse(path)
+		if err != nil {
+			return details, err
+		}
+		l.shareDefaults(d)
+		content, err := d.content()
+		if err != nil {
+			return details, err
+		}
+		details.ConfigFiles = append(details.ConfigFiles, types.ConfigFile{Filename: path, Content: content})
+	}
+	if err := l.readDokploy(); err != nil {
+		return details, err
+	}
+	files := l.EnvFiles
+	if path := filepath.Join(l.root, ".env"); len(files) == 0 && isFile(path) {
+		files = []string{path}
+	}
+	for _, path := range files {
+		env, err := l.readEnv(resolve(l.Dir, path), nil)
+		if err != nil {
+			return details, err
+		}
+		maps.Copy(l.env, env)
+	}
+	return details, nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
+}
+
+func (l *loader) findFiles() (paths []string, err error) {
+	if l.Content != nil {
+		path := filepath.Join(l.Dir, l.DefaultName+".yaml")
+		l.virtual[path], paths = l.Content, []string{path}
+	}
+	for _, name := range l.Files {
+		paths = append(paths, resolve(l.Dir, name))
+	}
+	if len(paths) > 0 {
+		return paths, nil
+	}
+	names := detect.ComposeFiles()
+	i := slices.IndexFunc(names, func(name string) bool { return isFile(filepath.Join(l.Dir, name)) })
+	if i < 0 {
+		return nil, cluster.NotFound("compose", "no Compose file found").Because("%s has no compose.yaml or docker-compose.yml", l.Dir).
+			WithHint("name one: paas plan -f FILE\nor start from a template: paas templates")
+	}
+	for _, name := range names {
+		if override := strings.Replace(name, ".", ".override.", 1); isFile(filepath.Join(l.Dir, override)) {
+			l.Notes = append(l.Notes, api.PlanNote{File: override, Text: "ignored, because it is usually for development",
+				Hint: fmt.Sprintf("to merge it: paas plan -f %s -f %s", names[i], override)})
+		}
+	}
+	return []string{filepath.Join(l.Dir, names[i])}, nil
+}
+
+// load runs compose-go. It returns the keys that each service has in the file, which its structs do not tell.
+func (l *loader) load(ctx context.Context, details types.ConfigDetails) (keys map[string]map[string]any, err error) {
+	defer func() {
+		if p := recover(); p != nil { // it asserts the types of values that its schema has not checked yet
+			err = fmt.Errorf("a key has a value of the wrong type (%v)", p)
+		}
+	}()
+	name, _ := l.lookup("COMPOSE_PROJECT_NAME")
+	name = cmp.Or(l.Name, name)
+	if name != "" {
+		if err := cluster.ProjectName(name).Validate(); err != nil {
+			return nil, err
+		}
+	}
+	var used *composeloader.Options
+	configure := func(o *composeloader.Options) {
+		o.SetProjectName(cmp.Or(name, composeloader.NormalizeProjectName(cmp.Or(l.DefaultName, filepath.Base(l.root))), "project"), name != "")
+		o.SkipConsistencyCheck, o.SkipNormalization, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true, true
+		o.ResolvePaths = false // an absolute path is a host path, a relative one is not
+		o.Interpolate.Substitute, o.Profiles, used = l.substitute, l.Profiles, o
+	}
+	dict, err := composeloader.LoadModelWithContext(ctx, details, configure)
+	if err != nil {
+		return nil, err
+	}
+	keys = map[string]map[string]any{}
+	for _, section := range []string{"services", "jobs"} {
+		all, _ := dict[section].(map[string]any)
+		for name, s := range all {
+			settings, _ := s.(map[string]any)
+			keys[name] = maps.Clone(settings)
+		}
+	}
+	l.model, err = composeloader.ModelToProject(dict, used, details)
+	return keys, err
+}
+
+// explain turns an error of compose-go into the result of Load. Unset variables are its usual cause.
+func (l *loader) explain(err error) (*Result, error) {
+	if e, ours := err.(*cluster.Error); ours {
+		return nil, e
+	}
+	text := strings.ReplaceAll(err.Error(), l.Dir+string(filepath.Separator), "")
+	for _, name := range slices.Sorted(maps.Keys(l.variables)) {
+		n := unsetNote(name)
+		n.Service, n.Key, n.File, n.Line = l.search(name)
+		if l.variables[name].Kind == api.VariableUnset && (n.Key != "environment" || strings.Contains(text, name)) {
+			l.Refusals = append(l.Refusals, n)
+		}
+	}
+	if len(l.Refusals) > 0 {
+		return &l.Result, nil
+	}
+	for _, value := range l.secrets {
+		text = strings.ReplaceAll(text, value, cluster.Redacted(value).String())
+	}
+	where := l.shown(l.documents[0].path)
+	if m := keyInErrorRE().FindStringSubmatch(text); m != nil {
+		key := strings.TrimPrefix(m[2]+"."+m[3], ".")
+		if file, line := l.locate(m[1], key); line > 0 {
+			where = fmt.Sprintf("%s line %d", file, line)
+		}
+	}
+	return nil, invalid("%s is not valid Compose", where).Because("%s", strings.Join(strings.Fields(text), " ")).
+		WithHint("see what paas reads: paas help compose")
+}
+
+var keyInErrorRE = cluster.Pattern(`services[.\[]([\w-]+)\]?\.?([\w.]*)(?: additional properties '([\w-]+)')?`)
+
+func unsetNote(name string) api.PlanNote {
+	return api.PlanNote{Text: "variable " + name + " is not set",
+		Hint: fmt.Sprintf("set it in .env or the environment, or give it a default: ${%s:-VALUE}", name)}
+}
+
+// selectServices lists the services and jobs to translate.
+func (l *loader) selectServices(keys map[string]map[string]any) error {
+	l.Project.Skipped = slices.Clone(l.Skip)
+	for _, name := range l.Skip {
+		if _, exists := keys[name]; !exists {
+			return cluster.NotFound("compose", "cannot skip service %.60q", name).
+				Because("the file has only %s", strings.Join(slices.Sorted(maps.Keys(keys)), ", "))
+		}
+	}
+	services, jobs := l.model.AllServices(), l.model.AllJobs()
+	for _, name := range slices.Sorted(maps.Keys(keys)) {
+		s := &service{loader: l, keys: keys[name]}
+		s.name, s.ServiceConfig = name, services[name]
+		if job, isJob := jobs[name]; isJob {
+			s.ServiceConfig = types.ServiceConfig{ContainerSpec: job.ContainerSpec, WorkloadSpec: job.WorkloadSpec, Extensions: job.Extensions}
+			s.triggers = cmp.Or(job.Triggers, &types.TriggerConfig{})
+		}
+		_, disabled := l.model.DisabledServices[name]
+		if _, job := l.model.DisabledJobs[name]; (disabled || job) && !slices.Contains(l.Skip, name) {
+			s.note("profiles", "to include it: paas plan --profile NAME", "skipped, because its profile is not active")
+			l.Project.Skipped = append(l.Project.Skipped, name)
+		}
+		s.skipped = slices.Contains(l.Project.Skipped, name)
+		l.services = append(l.services, s)
+	}
+	if !slices.ContainsFunc(l.services, func(s *service) bool { return !s.skipped }) {
+		return invalid("%s has no services to apply", l.shown(l.documents[0].path)).WithHint("see an example: paas help compose")
+	}
+	return nil
+}
+
+// slug returns a valid name for an app or a volume. A long name is cut, and stays unique through a hash.
+func slug(name string) string {
+	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+	s := strings.Join(words, "-")
+	if s == "" || s[0] < 'a' {
+		s = strings.TrimSuffix("x"+s, "-")
+	}
+	if sum := sha256.Sum256([]byte(name)); len(s) > 40 {
+		return fmt.Sprintf("%s-%x", strings.TrimSuffix(s[:33], "-"), sum[:3])
+	}
+	return s
+}

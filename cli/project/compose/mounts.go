@@ -1,0 +1,275 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"paas/api"
+	"paas/builder/plain"
+	"paas/cluster"
+)
+
+const (
+	// clockFiles are host files that only set the time zone.
+	clockFiles = "/etc/localtime /etc/timezone /usr/share/zoneinfo"
+	// fileExtensions mark a missing mount as a forgotten file, rather than a directory for data.
+	fileExtensions = ".cfg .cnf .conf .crt .env .ini .js .json .key .pem .php .properties .py .sh .sql .toml .txt .xml .yaml .yml"
+)
+
+// dataFileRE matches the files of databases, whose directory must be a volume.
+var dataFileRE = cluster.Pattern(`\.(db|sqlite3?|rdb|aof|wt|mdb)$|^(PG_VERSION|ibdata1)$`)
+
+// errData reports a directory that holds data rather than configuration.
+var errData = errors.New("the directory holds data")
+
+// readMounts translates volumes, tmpfs, configs and secrets.
+func (s *service) readMounts() {
+	var development []string
+	for _, v := range slices.SortedStableFunc(slices.Values(s.Volumes), func(a, b types.ServiceVolumeConfig) int { return cmp.Compare(a.Target, b.Target) }) {
+		key := "volumes:" + strings.TrimSuffix(v.Target, "/")
+		v.Target = path.Clean(v.Target)
+		switch {
+		case cluster.References(v.Source+v.Target) != nil: // reviewKeys has refused it
+		case v.Type == types.VolumeTypeTmpfs:
+			s.mountTmpfs(key, v.Target, int64(cmp.Or(v.Tmpfs, &types.ServiceVolumeTmpfs{}).Size))
+		case v.Type == types.VolumeTypeBind && s.isSource(v.Source):
+			development = append(development, v.Target)
+			s.note(key, "", "the mount of %s is ignored, because the image is built from it", v.Source)
+		case v.Type == types.VolumeTypeBind:
+			s.mountPath(key, v)
+		case v.Type != types.VolumeTypeVolume || v.Volume != nil && v.Volume.Subpath != "":
+			s.refuse(key, "mount a whole named volume", "this kind of mount is not supported")
+		case v.Source == "" && slices.ContainsFunc(development, func(dir string) bool { return cluster.WithinPath(v.Target, dir) }):
+			s.note(key, "", "%s is ignored, like the mount around it", v.Target)
+		default:
+			s.mountVolume(key, cmp.Or(v.Source, s.name+v.Target), v.Target, "")
+			if v.ReadOnly {
+				s.note(key, "", "volumes are always writable")
+			}
+		}
+	}
+	if s.out.Declaration == nil {
+		return
+	}
+	for _, entry := range s.Tmpfs {
+		target, options, _ := strings.Cut(entry, ":")
+		_, size, _ := strings.Cut(options, "size=")
+		size, _, _ = strings.Cut(size, ",")
+		bytes, _ := plain.ParseBytes(size) // 0 if there is none
+		s.mountTmpfs("tmpfs:"+target, path.Clean(target), bytes)
+	}
+	for _, c := range s.ServiceConfig.Configs {
+		object, declared := s.model.Configs[c.Source]
+		s.mountObject("configs", types.FileReferenceConfig(c), types.FileObjectConfig(object), declared)
+	}
+	for _, c := range s.Secrets {
+		object, declared := s.model.Secrets[c.Source]
+		s.mountObject("secrets", types.FileReferenceConfig(c), types.FileObjectConfig(object), declared)
+	}
+	s.reviewFilesInVolumes()
+}
+
+// reviewFilesInVolumes notes the files that are written into a volume, where Docker would only cover them.
+func (s *service) reviewFilesInVolumes() {
+	for _, m := range s.out.Mounts {
+		if i := slices.IndexFunc(s.out.Files, func(f api.ServiceFile) bool { return cluster.WithinPath(f.Path, m.Path) }); i >= 0 {
+			s.note("volumes:"+m.Path, "", "%s overwrites that file in volume %s at each start, and all users of the volume can read it",
+				s.out.Files[i].Path, m.Volume)
+		}
+	}
+}
+
+// isSource reports whether a mounted path is the service's build context, or contains it.
+func (s *service) isSource(source string) bool {
+	dir, builds := s.Contexts[s.name]
+	rel, err := filepath.Rel(resolve(s.root, source), dir)
+	return builds && err == nil && filepath.IsLocal(rel) && s.inProject(source)
+}
+
+// inProject reports whether a path belongs to the project rather than to the host.
+func (s *service) inProject(source string) bool {
+	rel, err := filepath.Rel(s.root, source)
+	rooted := filepath.IsAbs(source) || strings.HasPrefix(source, "/") || strings.HasPrefix(source, "~")
+	return !rooted || err == nil && filepath.IsLocal(rel)
+}
+
+func (s *service) mountTmpfs(key, target string, bytes int64) {
+	if s.out.Declaration == nil {
+		s.refuse(key, "remove it", "pushed code cannot have a tmpfs")
+	} else if target == "/dev/shm" {
+		s.process.Container.ShmBytes = cmp.Or(bytes, s.process.Container.ShmBytes)
+	} else if s.accept(key, cluster.ValidateTmpfsPath(target)) {
+		s.process.Container.Tmpfs = append(s.process.Container.Tmpfs, cluster.Tmpfs{Path: target, SizeBytes: bytes})
+	}
+}
+
+// mountVolume mounts a volume of the project. source is its name in the file, or a local path.
+func (s *service) mountVolume(key, source, target string, t cluster.ProcessType) {
+	config := s.model.Volumes[source]
+	var pinned struct {
+		Service string             `json:"service"`
+		Name    cluster.VolumeName `json:"name"`
+	}
+	if !s.accept(key, cmp.Or(decode(config.Extensions["x-paas"], &pinned), cluster.ValidateMountPath(target))) {
+		return
+	}
+	source = cmp.Or(config.Name, source)
+	name := cmp.Or(pinned.Name, cluster.VolumeName(slug(source)))
+	switch other, taken := s.volumes[name]; {
+	case len(config.DriverOpts) > 0 || config.Driver != "" && config.Driver != "local":
+		s.refuse(key, "remove driver and driver_opts from the volume", "volume %s needs access to the host", source)
+		return
+	case pinned.Service != "":
+	case taken && other != source:
+		s.refuse(key, "rename one of the two", "%s and %s would both be volume %s", other, source, name)
+	case !taken && bool(config.External):
+		s.note(key, "copy its data into the volume; see: paas help cp", "volume %s is external, but paas creates its own", source)
+	}
+	if pinned.Service == "" {
+		s.volumes[name] = source
+	}
+	s.out.Mounts = append(s.out.Mounts, api.ServiceMount{Volume: name, Path: target, Process: t, Owner: pinned.Service})
+}
+
+// mountPath translates the mount of a local path. Configuration becomes files of the release, and data a volume.
+func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
+	local := resolve(s.root, v.Source)
+	if content, inline := v.Extensions["x-content"].(string); inline {
+		mode, _ := strconv.ParseUint(fmt.Sprint(v.Extensions["x-mode"]), 8, 32) // 0 if there is none
+		s.addFile(key, v.Target, []byte(content), uint32(mode))
+		return
+	}
+	switch {
+	case among(clockFiles, path.Clean(v.Source)):
+		s.note(key, "set the variable TZ", "the host's time zone is ignored")
+		return
+	case strings.HasSuffix(v.Source, ".sock"):
+		s.refuse(key, "leave the service out: paas plan --skip "+s.name, "the socket %s needs access to the host", v.Source)
+		return
+	case !s.inProject(v.Source):
+		s.refuse(key, "use a named volume for data, or a path in the project for config files", "the path %s needs access to the host", v.Source)
+		return
+	}
+	files, err := s.localFiles(local)
+	isFile := len(files) == 1 && files[0].Path == "."
+	switch {
+	case errors.Is(err, errData) && (v.ReadOnly || isFile):
+		s.refuse(key, "copy it into the image, or into a volume; see: paas help cp", "%s is too large for config files, or holds a database", v.Source)
+	case err != nil && !errors.Is(err, errData):
+		s.accept(key, err)
+	case len(files) == 0 && among(fileExtensions, path.Ext(v.Target)) && v.Extensions["x-is_directory"] == nil:
+		s.refuse(key, "create it, or remove the mount", "file %s not found", v.Source)
+	case err != nil || len(files) == 0:
+		rel, _ := filepath.Rel(s.root, local) // both are absolute
+		s.mountVolume(key, "./"+filepath.ToSlash(rel), v.Target, "")
+		s.note(key, "to fill it: paas cp --help", "%s becomes a volume, which starts empty", v.Source)
+	default:
+		for _, f := range files {
+			s.addFile(key, path.Join(v.Target, f.Path), f.Content, f.Mode)
+		}
+		if !v.ReadOnly {
+			s.note(key, "for data, use a named volume; for config files, add :ro", "%s is copied into each container, and changes there are lost", v.Source)
+		}
+	}
+}
+
+// localFiles returns the files at or below a path, with relative paths. It returns errData for a directory that is too
+// large, or that a database or another user writes to.
+func (s *service) localFiles(root string) (files []api.ServiceFile, err error) {
+	for _, name := range slices.Sorted(maps.Keys(s.virtual)) {
+		if rel, err := filepath.Rel(root, name); err == nil && filepath.IsLocal(rel) {
+			files = append(files, api.ServiceFile{Path: filepath.ToSlash(rel), Content: s.virtual[name]})
+		}
+	}
+	if root, err = filepath.EvalSymlinks(root); len(files) > 0 || errors.Is(err, fs.ErrNotExist) {
+		return files, nil
+	} else if err != nil {
+		return nil, err
+	}
+	left := cluster.MaxFileBytes
+	err = filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || among(".gitkeep .keep .gitignore .DS_Store", d.Name()) && name != root {
+			return err
+		}
+		rel, _ := filepath.Rel(root, name) // name is below root
+		info, err := os.Lstat(name)
+		if err == nil && !info.Mode().IsRegular() { // a link could lead to any file of the user
+			return invalid("%s is a link or a special file", s.shown(name)).WithHint("replace it with a regular file")
+		}
+		content, whole, err := readFile(name, left)
+		if err != nil {
+			return err
+		}
+		left -= len(content)
+		files = append(files, api.ServiceFile{Path: filepath.ToSlash(rel), Content: content, Mode: uint32(info.Mode() & 0o100)})
+		if !whole || len(files) > cluster.MaxFiles || dataFileRE().MatchString(d.Name()) {
+			return errData
+		}
+		return nil
+	})
+	if errors.Is(err, fs.ErrPermission) && !isFile(root) {
+		err = errData
+	}
+	return files, err
+}
+
+// addFile adds a file that every user of the container can read, because its owner there is not the local one.
+func (s *service) addFile(key, target string, content []byte, mode uint32) {
+	f := api.ServiceFile{Path: target, Mode: 0o644, Content: content}
+	if mode&0o100 != 0 || strings.HasPrefix(string(content), "#!") {
+		f.Mode = 0o755
+	}
+	s.putFile(key, f)
+}
+
+// putFile adds a file. It replaces one that an enclosing mount has at its path.
+func (s *service) putFile(key string, f api.ServiceFile) {
+	if s.out.Declaration == nil {
+		s.refuse(key, "add the file to the app's source", "pushed code cannot have mounted files")
+	} else if s.accept(key, cluster.ValidateFilePath(f.Path)) {
+		s.out.Files = append(slices.DeleteFunc(s.out.Files, func(o api.ServiceFile) bool { return o.Path == f.Path }), f)
+	}
+}
+
+// mountObject translates an entry of configs or secrets.
+func (s *service) mountObject(section string, ref types.FileReferenceConfig, object types.FileObjectConfig, declared bool) {
+	key := section + ":" + ref.Source
+	f := api.ServiceFile{Path: cmp.Or(ref.Target, ref.Source), Mode: uint32(*cmp.Or(ref.Mode, new(types.FileMode(0o444)))), Content: []byte(object.Content)}
+	if !path.IsAbs(f.Path) {
+		f.Path = path.Join(map[string]string{"configs": "/", "secrets": "/run/secrets"}[section], f.Path)
+	}
+	uid, errUID := strconv.Atoi(cmp.Or(ref.UID, "0"))
+	gid, errGID := strconv.Atoi(cmp.Or(ref.GID, "0"))
+	switch f.UID, f.GID, f.Path = uid, gid, path.Clean(f.Path); {
+	case !declared || bool(object.External):
+		s.refuse(key, "define it with file, environment or content", "%s is not defined in the file", ref.Source)
+		return
+	case errUID != nil || errGID != nil:
+		s.refuse(key, "", "uid and gid must be numbers")
+	case object.Environment != "":
+		value, ok := s.lookup(object.Environment)
+		if !ok {
+			value, _ = s.lookup(unsetPrefix + object.Environment)
+		}
+		f.Content = []byte(value)
+	case object.File != "":
+		content, whole, err := readFile(resolve(s.root, object.File), cluster.MaxFileBytes)
+		if f.Content = content; errors.Is(err, fs.ErrNotExist) {
+			s.refuse(key, "", "file %s not found", object.File)
+		} else if s.accept(key, err) && !whole {
+			s.refuse(key, "", "%s is larger than %d MiB", object.File, cluster.MaxFileBytes>>20)
+		}
+	}
+	s.putFile(key, f)
+}

@@ -1,0 +1,120 @@
+package project
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cli/display"
+)
+
+var marks = map[string]string{"add": "+", "create": "+", "change": "~", "update": "~", "remove": "-", "destroy": "-", "orphan": "?"}
+
+// printPlan prints a plan, the verdict last. Its texts come from a file, so they are made printable.
+func printPlan(o *display.Output, plan *api.ProjectPlan) {
+	line := func(format string, args ...any) { o.Printf("%s\n", display.Visible(fmt.Sprintf(format, args...))) }
+	printNotes(line, "Notes:", plan.Notes)
+	if printNotes(line, "Refused:", plan.Refusals); len(plan.Refusals) > 0 {
+		return
+	}
+	counts := map[api.PlanAction]int{}
+	var public []string
+	for _, s := range plan.Services {
+		if counts[s.Action]++; s.Action == api.ActionKeep {
+			continue
+		}
+		line("%s %s (app %s): %s", marks[string(s.Action)], s.Service, s.App, headline(s))
+		for _, c := range s.Changes {
+			line("    %s %-12s %s", marks[c.Op], c.Subject, c.Text)
+		}
+		for _, address := range s.Public {
+			public = append(public, fmt.Sprintf("  %s → %s", address, s.Service))
+		}
+	}
+	if len(public) > 0 {
+		line("")
+		for _, text := range slices.Insert(public, 0, "Becomes public:") {
+			line("%s", text)
+		}
+	}
+	if counts[api.ActionKeep] < len(plan.Services) {
+		line("")
+	}
+	if plan.Changed() {
+		line("Plan %s for project %s: %d to create, %d to update, %d to destroy, %d unchanged.", plan.ID, plan.Project,
+			counts[api.ActionCreate], counts[api.ActionUpdate], counts[api.ActionDestroy], counts[api.ActionKeep])
+	} else {
+		line("No changes: project %s matches the file.", plan.Project)
+	}
+	if v := plan.Verdict; v != nil {
+		for _, u := range v.Unplaced {
+			line("No room for %s.%d of %s: %s", u.Type, u.Slot, u.App, strings.Join(u.Reasons, "; "))
+		}
+		line("%s", verdict(v))
+	}
+}
+
+func headline(s api.ServicePlan) string {
+	switch {
+	case s.Action == api.ActionOrphan:
+		return "not in the file; kept unless you pass --prune"
+	case s.Downtime:
+		return "update, restart with downtime"
+	case s.Restart:
+		return "update, rolling restart"
+	}
+	return string(s.Action)
+}
+
+func verdict(v *api.PlanVerdict) string {
+	except := ""
+	if len(v.Pinned) > 0 {
+		except = ", except " + strings.Join(v.Pinned, ", ") + " (volume)"
+	}
+	switch {
+	case len(v.Unplaced) > 0:
+		return "Does not fit."
+	case v.Tolerates == "zone":
+		return "Fits. Survives the loss of any node or zone" + except + "."
+	case v.Tolerates == "node":
+		return fmt.Sprintf("Fits. Survives the loss of any node%s, but not of a zone: %s.", except, v.Limit)
+	}
+	return "Fits. Does not survive the loss of a node: " + v.Limit + "."
+}
+
+// printNotes prints each remark once, with all the places that it applies to.
+func printNotes(line func(string, ...any), title string, notes []api.PlanNote) {
+	if len(notes) == 0 {
+		return
+	}
+	line("%s", title)
+	for notes = slices.Clone(notes); len(notes) > 0; {
+		first := notes[0]
+		var others []string
+		notes = slices.DeleteFunc(notes, func(n api.PlanNote) bool {
+			same := n.Key == first.Key && n.Text == first.Text && n.Hint == first.Hint
+			if same && n.Service != first.Service && !slices.Contains(others, n.Service) {
+				others = append(others, n.Service)
+			}
+			return same
+		})
+		if len(others) > 0 {
+			first.Text += " (also in " + strings.Join(others, ", ") + ")"
+		}
+		if line("  %s: %s", place(first), first.Text); first.Hint != "" {
+			for hint := range strings.SplitSeq(first.Hint, "\n") {
+				line("      %s", hint)
+			}
+		}
+	}
+	line("")
+}
+
+// place returns where a note applies: "compose.yaml:12: web: volumes".
+func place(n api.PlanNote) string {
+	if n.Line > 0 {
+		n.File += fmt.Sprint(":", n.Line)
+	}
+	return strings.Join(slices.DeleteFunc([]string{n.File, n.Service, n.Key}, func(s string) bool { return s == "" }), ": ")
+}

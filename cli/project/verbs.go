@@ -1,0 +1,64 @@
+package project
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
+)
+
+func fileFlags(own ...cli.Flag) []cli.Flag {
+	return append([]cli.Flag{
+		&cli.StringSliceFlag{Name: "file", Aliases: []string{"f"}, Usage: "`FILE`: a Compose file; repeat it to merge several (default: compose.yaml)"},
+		&cli.StringFlag{Name: "project", Aliases: []string{"p"}, Usage: "`NAME`: the project's name; by default name in the file, or its directory"},
+		&cli.StringFlag{Name: "template", Usage: "`NAME`: start from one of paas templates; --file is merged over it"},
+		&cli.StringSliceFlag{Name: "env-file", Usage: "`FILE`: read variables from this file instead of .env"},
+		&cli.StringSliceFlag{Name: "profile", Usage: "`NAME`: include the services of this profile"},
+		&cli.StringSliceFlag{Name: "skip", Usage: "`SERVICE`: leave this service as it is, such as a proxy or an updater"},
+		&cli.BoolFlag{Name: "prune", Usage: "destroy the project's services that are not in the file; their volumes are kept"},
+		&cli.BoolFlag{Name: "pull", Usage: "pull images and base images again, and release those that are newer"},
+	}, own...)
+}
+
+// PlanVerb returns the command "paas plan".
+func PlanVerb() *command.Verb {
+	return &command.Verb{Name: "plan", Group: command.GroupChange, Summary: "show what applying a Compose file would change",
+		Needs: command.NeedsServer, Run: showPlan,
+		About: "Lists what becomes public, what is created, changed, restarted, ignored or refused, whether it fits,\n" +
+			"and whether it survives the loss of a node or zone. It changes nothing, and shows no values of\n" +
+			"variables or files. See also: paas help compose",
+		Flags:    fileFlags(&cli.BoolFlag{Name: "exit-code", Usage: "exit with 10 if there are changes"}),
+		Examples: []string{"paas plan", "paas plan -f compose.yaml -f production.yaml --exit-code", "paas plan --template gitea"}}
+}
+
+// ApplyVerb returns the command "paas apply".
+func ApplyVerb() *command.Verb {
+	return &command.Verb{Name: "apply", Group: command.GroupChange, Summary: "deploy the services of a Compose file",
+		Needs: command.NeedsServer, Run: apply,
+		About: "Shows the plan and asks. Then it creates apps, databases, volumes, links and domains, and makes one\n" +
+			"release for each changed app, in the order of depends_on. A release that fails is rolled back, and\n" +
+			"the services that depend on it are left as they are. After a failure or an interruption, run it again.",
+		Flags: fileFlags(command.YesFlag(),
+			&cli.StringFlag{Name: "plan", Usage: "`ID`: apply only if the plan still has this ID, as paas plan has shown it"}),
+		Examples: []string{"paas apply", "paas apply --yes --prune", "paas apply --template gitea -p code"}}
+}
+
+// ExportVerb returns the command "paas export".
+func ExportVerb() *command.Verb {
+	return &command.Verb{Name: "export", Group: command.GroupChange, Summary: "describe apps as a Compose file",
+		Args: "[APP...]", Takes: command.Arity{Max: -1}, Needs: command.NeedsServer, Run: export,
+		About: "Writes a project, the named apps, or all apps that are in no project. Values of variables and files\n" +
+			"are not exported: each is a ${VARIABLE} that keeps the app's value while it is unset. Apps whose code\n" +
+			"was pushed are marked, and paas apply leaves their code alone.",
+		Flags: []cli.Flag{&cli.StringFlag{Name: "project", Aliases: []string{"p"}, Usage: "`NAME`: the project to export, or the name for the exported apps"},
+			&cli.StringSliceFlag{Name: "app", Aliases: []string{"a"}, Usage: "`APP`: an app to export; repeat it for several"}},
+		Examples: []string{"paas export", "paas export -p shop", "paas export blog blog-db"}}
+}
+
+// TemplatesVerb returns the command "paas templates".
+func TemplatesVerb() *command.Verb {
+	return &command.Verb{Name: "templates", Group: command.GroupStart, Summary: "list Compose files for popular software",
+		Args: "[NAME]", Takes: command.UpToOne, Run: showTemplates,
+		About: "Without NAME, lists the templates, and what each was tested with. With NAME, prints its Compose file,\n" +
+			"which you can save and edit. Deploy one with: paas apply --template NAME",
+		Examples: []string{"paas templates", "paas templates gitea"}}
+}
