@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e delivery faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -118,6 +118,23 @@ delivery: build ## Git sources, review apps, tests and promotion against real Gi
 	  go test -tags e2e,delivery -count=1 -parallel 1 -timeout 40m -run "$(DELIVERY)" -v ./scripts/e2e
 	go test -tags delivery -count=1 -run Delivery ./server
 
+IAC_TEST = PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,iac -count=1 -timeout 60m -v ./scripts/e2e -run
+PROVIDER ?= $(CURDIR)/bin/terraform-provider-paas
+terraform: build ## the Terraform provider with real OpenTofu; PROVIDER=ARCHIVE tests that of a release; needs root and micromamba
+	@scripts/images busybox valkey postgres
+	go -C terraform vet .
+	go -C terraform build -o ../bin/terraform-provider-paas .
+	tofu=$$(scripts/host tofu) && PAAS_TOFU=$$tofu PAAS_PROVIDER=$(abspath $(PROVIDER)) $(IAC_TEST) TestTerraform
+
+ansible: build ## the Ansible role on 4 hosts of the test bed, with a stand-in for systemd; needs root
+	@scripts/host ansible
+	$(MAKE) --no-print-directory build BINARY=bin/paas-next VERSION=$(VERSION)-next
+	PAAS_NEXT_BINARY=$(CURDIR)/bin/paas-next $(IAC_TEST) TestAnsible
+
+templates: build ## the templates whose software Debian, conda-forge, npm or Go has; needs root and micromamba, takes long
+	@scripts/host templates
+	$(IAC_TEST) TestTemplates
+
 dashboard-test: ## the pages of a made-up cluster, in a browser
 	go test -tags e2e -count=1 -timeout 10m ./scripts/dashboard
 
@@ -145,9 +162,9 @@ TSC = scripts/dashboard/node_modules/.bin/tsc
 STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
 check: ## formatting, vet, the types for all TARGETS, and staticcheck; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
-	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop,generators,delivery ./...
+	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
 	$(FEWER_GCS) nice -n 19 go run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop,generators,delivery ./...
+	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 
 FUZZTIME ?= 20s
