@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,7 +27,7 @@ func (c ChangeConfig) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	if err := c.check(&app); err != nil {
+	if err := cmp.Or(c.check(&app), checkKeyLevel(d.State(), c.Set)); err != nil {
 		return Outcome{}, err
 	}
 	if err := noActiveDeployment(d, c.App); err != nil {
@@ -91,6 +92,21 @@ func checkSecrets(m map[string]cluster.Secret) error {
 		if len(m[key].Box) > maxSecretBytes {
 			return cluster.Invalid("config_value", "value of %s is too large", key).
 				Because("the limit is %d bytes", cluster.MaxConfigValueBytes)
+		}
+	}
+	return nil
+}
+
+// checkKeyLevel refuses the names that servers below LevelProjects refuse. CheckLevel is not enough: an older leader
+// proposes LinkApp with any name, and every server must reach the same result, also when it replays the log.
+func checkKeyLevel(s *cluster.State, m map[string]cluster.Secret) error {
+	if s.Settings().FeatureLevel >= cluster.LevelProjects {
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		if !cluster.IsShellName(key) {
+			return cluster.Invalid("config_key", "variable name %.60q is not valid", key).
+				Because("not all servers support '.' and '-' in names").WithHint("upgrade all servers, then try again")
 		}
 	}
 	return nil

@@ -49,3 +49,17 @@ func TestAnUpgradeMovesAliasesAndPortsToTheNewDatabase(t *testing.T) {
 		t.Errorf("old %+v, new %+v", old, next)
 	}
 }
+
+func TestNamesThatOlderServersRefuseAreRefusedWhenApplied(t *testing.T) {
+	r := withNeighbours(t)
+	current := r.state
+	d, settings := r.state.Draft(r.state.Index()), *r.state.Settings()
+	settings.FeatureLevel = cluster.LevelProjects - 1
+	d.PutSettings(settings)
+	r.state = d.State()
+	r.refuse(link("db", "db.url"), cluster.KindInvalid, "config_key")
+	r.refuse(ChangeConfig{By: by(5), App: "blog", Set: map[string]cluster.Secret{"a-b": sealed("x")}}, cluster.KindInvalid, "config_key")
+	r.must(link("db", "DB_URL"))
+	r.state = current
+	r.must(link("db", "db.url"))
+}
