@@ -50,8 +50,8 @@ func addPortRoutes(t *table, s PortService) {
 		return list(s.Ports(ctx, in.App))
 	})
 	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/ports/{port}", name: "open-port",
-		summary: "Open a public TCP port for a list of addresses",
-		rule:    onApp(cluster.RoleOperator)}, func(ctx context.Context, in *openPortInput) (*PortInfo, error) {
+		summary: "Open a public TCP port for a list of addresses", clusterResource: true,
+		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *openPortInput) (*PortInfo, error) {
 		return s.OpenPort(ctx, in.App, in.Port, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/ports/{port}", name: "close-port",

@@ -89,7 +89,7 @@ func once() rule { return func(r *Route) { r.Once = true } }
 func public(reason string) rule { return func(r *Route) { r.Public, r.Reason = true, reason } }
 
 // check reports what makes r no valid line of the table.
-func (r *Route) check() error {
+func (r *Route) check(s spec) error {
 	kinds := 0
 	for _, is := range []bool{r.Role > cluster.RoleNone, r.Once, r.Public} {
 		if is {
@@ -102,7 +102,7 @@ func (r *Route) check() error {
 		return fmt.Errorf("route %s %s: it needs exactly one rule", r.Method, r.Path)
 	case r.Public && r.Reason == "":
 		return fmt.Errorf("route %s %s: public without a reason", r.Method, r.Path)
-	case hasApp != r.App:
+	case hasApp != (r.App || s.clusterResource):
 		return fmt.Errorf("route %s %s: a path with {app} and a rule on the app go together", r.Method, r.Path)
 	case r.Name == "" || r.Summary == "":
 		return fmt.Errorf("route %s %s: no name or no summary", r.Method, r.Path)
@@ -112,6 +112,10 @@ func (r *Route) check() error {
 
 // spec is a route being registered.
 type spec struct {
+	// clusterResource allows a cluster-wide rule on a path with {app}, because the route takes a resource that all apps
+	// share.
+	clusterResource bool
+
 	method, path string
 	query        string
 	name         string // operation ID
@@ -150,7 +154,7 @@ func (t *table) add(s spec) {
 		return
 	}
 	s.rule(&r)
-	if err := r.check(); err != nil {
+	if err := r.check(s); err != nil {
 		t.errs = append(t.errs, err)
 		return
 	}

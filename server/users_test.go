@@ -227,7 +227,7 @@ developer app: adjust-process start-run stop-run run-job copy connect link unlin
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
 viewer app: list-backups list-ports
 developer app: close-port
-operator app: open-port
+operator cluster: open-port
 viewer app: get-source
 developer app: set-source update-source check-source remove-source deploy-git
 none public: receive-hook

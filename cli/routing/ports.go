@@ -25,7 +25,8 @@ func PortsVerb() *command.Verb {
 				About: "Every router listens on PORT, at the address of its HTTPS listener, and forwards connections to port\n" +
 					"TARGET of a healthy replica: of the process that links connect to, or of a database's primary. TARGET\n" +
 					"defaults to a database's own port, or else to PORT. For an open port, the command replaces the target\n" +
-					"and the allowed addresses, and resets connections that no longer match. It needs the operator role.\n\n" +
+					"and the allowed addresses, and resets connections that no longer match. It needs the cluster-wide\n" +
+					"operator role, because all apps share the routers' ports.\n\n" +
 					"paas adds no TLS or authentication, and traffic rules and maintenance mode do not apply. --allow is\n" +
 					"checked against the TCP peer, so behind a load balancer it sees only that. The app sees a node's\n" +
 					"address as its client. One address can hold a quarter of an app's connections, which are limited to\n" +
