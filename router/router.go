@@ -170,7 +170,8 @@ func (r *Router) newPorts() *tcp.Proxy {
 		}
 	}
 	return tcp.New(tcp.Config{Host: host, Node: r.config.Node, Zone: r.config.Zone, Dial: dial,
-		MaxConns: r.limits.InFlight, Changed: func() { wait.Notify(r.changed) }, Logger: r.log})
+		MaxConns: 2 * r.limits.InFlight, // one app gets half
+		Changed:  func() { wait.Notify(r.changed) }, Logger: r.log})
 }
 
 // Called returns the apps that scale to zero and had a connection to a public TCP port since the last call.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"io"
+	"net"
 	"net/netip"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 func TestRoutersReachOnlyThePublicPortsOfAnApp(t *testing.T) {
@@ -50,4 +52,39 @@ func TestRoutersReachOnlyThePublicPortsOfAnApp(t *testing.T) {
 	e.members[nearNode] = cluster.Member{ID: nearNode}
 	e.mu.Unlock()
 	refused("git", open.Port())
+}
+
+func TestOneAppsPublicConnectionsLeaveRoomForOthers(t *testing.T) {
+	e := newTwoEnds(t, identity.RoleAgent, 4)
+	at := netip.MustParseAddrPort(listenAs(t, echoAll))
+	callers := []cluster.AppName{cluster.PublicCaller(int(at.Port()))}
+	e.far.gateway = gateway.New(gateway.Config{
+		Assignments: func() []mesh.Assignment {
+			return []mesh.Assignment{{App: "busy", Desired: cluster.DesiredRun, Callers: callers},
+				{App: "quiet", Desired: cluster.DesiredRun, Callers: callers}}
+		},
+		Healthy: func(context.Context, cluster.AllocationID) (netip.AddrPort, bool) { return at, true },
+	})
+	var open []net.Conn
+	keep := func(conn net.Conn, err error) bool {
+		if err == nil {
+			open = append(open, conn)
+			t.Cleanup(func() { _ = conn.Close() })
+		}
+		return err == nil
+	}
+	public := func(app cluster.AppName) bool { return keep(e.Public(t.Context(), farNode, app, at.Port())) }
+	for range 4 {
+		public("busy")
+	}
+	if len(open) != 2 || !public("quiet") {
+		t.Fatalf("%d tunnels are open, want 2 of one app and 1 of another", len(open))
+	}
+	for range 4 {
+		if !keep(e.Upstream(t.Context(), e.replica("a-1", at.String()))) {
+			t.Fatal("public connections displace HTTP")
+		}
+	}
+	_ = open[0].Close()
+	await.True(t, "a free tunnel", func() bool { return public("busy") })
 }

@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/router/tcp"
 )
 
 const (
@@ -49,7 +50,7 @@ type Server struct {
 	confirm func(context.Context, cluster.Upstream) error
 	gateway *gateway.Gateway // answers for links; nil on a node without apps
 	slots   chan struct{}    // one for each open tunnel
-	public  chan struct{}    // the same for public ports, whose clients must not displace HTTP
+	public  *tcp.Limiter     // of the tunnels for public ports, which must not displace HTTP or other apps
 	buffers sync.Pool        // of *[]byte
 	log     *slog.Logger
 
@@ -72,7 +73,7 @@ type Config struct {
 func NewServer(c Config) *Server {
 	return &Server{
 		member: c.Member, confirm: c.Confirm, gateway: c.Gateway, slots: make(chan struct{}, c.MaxOpen), log: c.Logger,
-		public:  make(chan struct{}, c.MaxOpen),
+		public:  tcp.NewLimiter(c.MaxOpen),
 		buffers: sync.Pool{New: func() any { b := make([]byte, tunnelBuffer); return &b }},
 		open:    map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{},
 	}
@@ -101,7 +102,7 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 	if container != nil {
 		defer func() {
 			_ = container.Close() // it ended, or the tunnel did
-			<-t.slotsFor(p)
+			t.release(p)
 		}()
 		resetOnClose(conn.NetConn(), true) // before the router can send a request
 	}
@@ -156,24 +157,36 @@ func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnel
 		t.confirm(ctx, cluster.Upstream{Allocation: p.Allocation, Instance: p.Instance, Address: p.Address}) != nil {
 		return tunnelNotThere, nil
 	}
-	select {
-	case t.slotsFor(p) <- struct{}{}:
-	default:
+	if !t.acquire(p) {
 		return tunnelFull, nil
 	}
 	conn, err := t.dial(ctx, p)
 	if err != nil {
-		<-t.slotsFor(p)
+		t.release(p)
 		return tunnelRefused, nil
 	}
 	return tunnelOpen, conn
 }
 
-func (t *Server) slotsFor(p preface) chan struct{} {
+// acquire counts the tunnel that p requests, and reports false if its limit is reached.
+func (t *Server) acquire(p preface) bool {
 	if p.Version == publicVersion {
-		return t.public
+		return t.public.Acquire(p.Link.To)
 	}
-	return t.slots
+	select {
+	case t.slots <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+func (t *Server) release(p preface) {
+	if p.Version == publicVersion {
+		t.public.Release(p.Link.To)
+	} else {
+		<-t.slots
+	}
 }
 
 // dial connects to the container that a preface asks for.
@@ -279,8 +292,8 @@ func resetOnClose(conn net.Conn, on bool) {
 	if on {
 		linger = 0
 	}
-	if tcp, ok := conn.(carrier.Conn); ok {
-		_ = tcp.SetLinger(linger) // fails only on a closed connection
+	if socket, ok := conn.(carrier.Conn); ok {
+		_ = socket.SetLinger(linger) // fails only on a closed connection
 	}
 }
 

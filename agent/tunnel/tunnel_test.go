@@ -104,7 +104,7 @@ func newTwoEnds(t testing.TB, role identity.Role, most int) *twoEnds {
 			t.Error(err)
 		}
 		e.port.Wait()
-		if len(e.far.slots)+len(e.far.public) != 0 || len(e.far.open) != 0 {
+		if len(e.far.slots) != 0 || len(e.far.open) != 0 {
 			t.Errorf("%d slots and %d peers are left", len(e.far.slots), len(e.far.open))
 		}
 	})

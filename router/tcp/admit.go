@@ -18,16 +18,16 @@ type connection struct {
 	cancel       context.CancelFunc
 }
 
-// quota identifies a count of connections: those of an app from a network, or from all if that is the zero Prefix.
+// quota identifies the connections of one client to an app.
 type quota struct {
 	app     cluster.AppName
 	network netip.Prefix
 }
 
-// quotas returns the two counts that include c. An IPv6 client usually has a whole /64.
-func (c *connection) quotas() (app, client quota) {
+// quota returns the count that includes c. An IPv6 client usually has a whole /64.
+func (c *connection) quota() quota {
 	network, _ := c.client.Prefix(min(64, c.client.BitLen())) // the length is in range
-	return quota{app: c.app}, quota{c.app, network}
+	return quota{c.app, network}
 }
 
 // accept serves a client in a goroutine, or resets it.
@@ -59,13 +59,11 @@ func (p *Proxy) enter(c *connection) bool {
 	defer p.mu.Unlock()
 	route := p.routes[c.port]
 	c.app, c.target = route.App, route.Target
-	app, client := c.quotas()
-	if !p.allows(c) || p.counts[app] >= p.config.MaxConns || p.counts[client] >= max(1, p.config.MaxConns/4) {
+	if !p.allows(c) || p.counts[c.quota()] >= max(1, p.config.MaxConns/8) || !p.limiter.Acquire(c.app) {
 		return false
 	}
 	p.conns[c] = struct{}{}
-	p.counts[app]++
-	p.counts[client]++
+	p.counts[c.quota()]++
 	if route.Sleeps {
 		p.called[c.app] = true
 	}
@@ -77,11 +75,10 @@ func (p *Proxy) leave(c *connection) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.conns, c)
-	app, client := c.quotas()
-	for _, q := range []quota{app, client} {
-		if p.counts[q]--; p.counts[q] == 0 {
-			delete(p.counts, q)
-		}
+	p.limiter.Release(c.app)
+	q := c.quota()
+	if p.counts[q]--; p.counts[q] == 0 {
+		delete(p.counts, q)
 	}
 }
 

@@ -32,7 +32,7 @@ type Config struct {
 	Node cluster.NodeID
 	Zone string
 	Dial DialFunc
-	// MaxConns limits the connections of one app. One client address may have a quarter of them.
+	// MaxConns limits the connections of all ports, as in Limiter. One client address may have 1/8 of them per app.
 	MaxConns int
 	// Listen is nil for net.Listen.
 	Listen func(network, address string) (net.Listener, error)
@@ -43,9 +43,10 @@ type Config struct {
 
 // Proxy serves public ports. It is safe for concurrent use.
 type Proxy struct {
-	config Config
-	retry  chan struct{} // wakes Run when a port is unbound
-	work   sync.WaitGroup
+	config  Config
+	retry   chan struct{} // wakes Run when a port is unbound
+	work    sync.WaitGroup
+	limiter *Limiter
 
 	mu        sync.Mutex
 	running   bool
@@ -62,8 +63,9 @@ func New(c Config) *Proxy {
 	if c.Listen == nil {
 		c.Listen = net.Listen
 	}
-	return &Proxy{config: c, retry: make(chan struct{}, 1), listeners: map[int]net.Listener{},
-		conns: map[*connection]struct{}{}, counts: map[quota]int{}, called: map[cluster.AppName]bool{}}
+	return &Proxy{config: c, retry: make(chan struct{}, 1), limiter: NewLimiter(c.MaxConns),
+		listeners: map[int]net.Listener{}, conns: map[*connection]struct{}{},
+		counts: map[quota]int{}, called: map[cluster.AppName]bool{}}
 }
 
 // Run serves until ctx ends, and then resets all connections.

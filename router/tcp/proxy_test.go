@@ -61,7 +61,7 @@ func newBench(t *testing.T, maxConns int) *bench {
 	go func() { done <- b.Run(ctx) }()
 	t.Cleanup(func() {
 		cancel()
-		if err := <-done; err != nil || len(b.conns)+len(b.counts)+len(b.listeners) > 0 {
+		if err := <-done; err != nil || len(b.conns)+len(b.counts)+len(b.limiter.open)+len(b.listeners) > 0 {
 			t.Errorf("after Run: %v, %v, %v, %v", err, b.conns, b.counts, b.listeners)
 		}
 		replicas.Wait()
@@ -187,8 +187,8 @@ func TestFailoverResetsTheClientsOfTheOldPrimary(t *testing.T) {
 	b.reach("127.0.0.1", "away")
 }
 
-func TestOneClientGetsAQuarterOfTheConnections(t *testing.T) {
-	b := newBench(t, 4)
+func TestOneClientGetsAQuarterOfAnAppsConnections(t *testing.T) {
+	b := newBench(t, 8)
 	b.set(route("127.0.0.0/8", here))
 	first := b.reach("127.0.0.1", "here")
 	b.reach("127.0.0.1", "")
