@@ -20,6 +20,15 @@ const (
 	bootCheckLimit = time.Second
 	// settleTime is how long a replica without a port must run to be healthy.
 	settleTime = time.Second
+
+	// minCommandTime is the shortest interval and timeout of a command check, each run of which is a Docker exec.
+	minCommandTime = time.Second
+	// maxFailures is the limit of paas.toml and of Compose files.
+	maxFailures = 1000
+	// The upper limits of an image's HEALTHCHECK. The interval and the start period are limited as in paas.toml.
+	maxImageWait     = time.Hour
+	maxImageTimeout  = 5 * time.Minute
+	maxImageFailures = 100
 )
 
 // prober runs p's health check once against address. host is the Host header; "" means the address. Its errors are
@@ -123,10 +132,13 @@ func (r *replica) checked(ctx context.Context) (cluster.Process, error) {
 		if err != nil && !errors.Is(err, engine.ErrNoImage) {
 			return p, err
 		}
-		p.Check = withImageCheck(p.Check, image.Health)
+		p.Check = withImageCheck(p.Check, clampImageCheck(image.Health))
 	}
 	if p.Port == 0 && p.Check.NeedsPort() {
 		p.Check.Kind = cluster.CheckNone
+	}
+	if p.Check.Kind == cluster.CheckCommand {
+		p.Check = clampCommandCheck(p.Check)
 	}
 	return p, nil
 }
@@ -137,6 +149,21 @@ func withImageCheck(c, image cluster.Check) cluster.Check {
 		Boot:     max(cmp.Or(c.Boot, cluster.DefaultBootLimit), image.Boot),
 		Interval: cmp.Or(c.Interval, image.Interval), Timeout: cmp.Or(c.Timeout, image.Timeout),
 		Failures: cmp.Or(c.Failures, image.Failures)}
+}
+
+// clampImageCheck limits the settings of a HEALTHCHECK, which nothing has validated. Negative ones become defaults.
+func clampImageCheck(c cluster.Check) cluster.Check {
+	c.Boot, c.Interval = min(max(c.Boot, 0), maxImageWait), min(max(c.Interval, 0), maxImageWait)
+	c.Timeout, c.Failures = min(max(c.Timeout, 0), maxImageTimeout), min(max(c.Failures, 0), maxImageFailures)
+	return c
+}
+
+// clampCommandCheck applies the limits that cluster.Check's validation does not have.
+func clampCommandCheck(c cluster.Check) cluster.Check {
+	c.Interval = max(cmp.Or(c.Interval, cluster.DefaultCheckInterval), minCommandTime)
+	c.Timeout = max(cmp.Or(c.Timeout, cluster.DefaultCheckTimeout), minCommandTime)
+	c.Failures = min(c.Failures, maxFailures)
+	return c
 }
 
 // firstWait is the time to the first check in the current phase; a replica that

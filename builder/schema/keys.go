@@ -162,9 +162,9 @@ func Check() []Key {
 		{Name: "boot", Type: Duration, Example: `"2m"`, Default: Short(cluster.DefaultBootLimit), MaxDuration: time.Hour,
 			Doc: "How long a new replica can take to pass."},
 		{Name: "interval", Type: Duration, Example: `"10s"`, Default: Short(cluster.DefaultCheckInterval), MaxDuration: time.Hour,
-			Doc: "The time between checks."},
+			Doc: "The time between checks; at least 1s for a command."},
 		{Name: "timeout", Type: Duration, Example: `"2s"`, Default: Short(cluster.DefaultCheckTimeout), MaxDuration: time.Hour,
-			Doc: "The timeout of each check."},
+			Doc: "The timeout of each check; at least 1s for a command."},
 		{Name: "failures", Type: Integer, Example: "5", Default: strconv.Itoa(cluster.DefaultCheckFailures), Min: 1, Max: 1000,
 			Doc: "The number of consecutive failures that make a replica unhealthy."},
 	}
