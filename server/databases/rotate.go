@@ -1,6 +1,7 @@
 package databases
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -50,16 +51,26 @@ func (s *Manager) retireLogin(ctx context.Context, r *control.Report, name clust
 	if err != nil {
 		return err
 	}
+	if err := checkFiles(s.Deployer.Plane, s.Store.State(), name, change); err != nil {
+		return err
+	}
 	for _, from := range s.Store.State().LinkedTo(name) {
 		r.Step("Updating %s with the new password", from)
-		if err := s.replaceLogin(ctx, r, from, change); err != nil {
+		if err := s.replaceLogin(ctx, r, from, name, change); err != nil {
 			return err
 		}
 	}
 	st := s.Store.State()
 	renewed, err := renewedValues(s.Deployer.Plane, st, st.LinkedTo(name), change)
+	if err = cmp.Or(err, checkFiles(s.Deployer.Plane, st, name, change)); err != nil { // an app may have been rolled back
+		return err
+	}
+	warnings, err := rollbackWarnings(s.Deployer.Plane, st, name, change)
 	if err != nil {
 		return err
+	}
+	for _, w := range warnings {
+		r.Warn(w)
 	}
 	return s.setLogins(ctx, name, []cluster.Login{next}, renewed)
 }
@@ -73,11 +84,13 @@ func (s *Manager) setLogins(ctx context.Context, name cluster.AppName, logins []
 
 // replaceLogin releases an app with the new login in every URL of its config that has the old one. Users may have
 // changed or copied the link's URL.
-func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name cluster.AppName, change loginChange) error {
+func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name, database cluster.AppName, change loginChange) error {
 	res, err := s.Change(ctx, name, "a password rotation", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		config, err := s.Unseal(app.Key(), app.Config)
 		for key, value := range config {
-			if change.misses(value) {
+			if change.misses(value) && app.Project != nil {
+				return nil, stalePassword(database, app, "variable "+key)
+			} else if change.misses(value) {
 				return nil, fmt.Errorf("%s of %s contains the password outside a URL; get the user and password from "+
 					"paas databases info --url", key, name)
 			}
@@ -158,6 +171,10 @@ func (l loginChange) in(config map[string]cluster.Redacted) map[string]cluster.R
 
 // misses reports whether a value holds the old password without its user.
 func (l loginChange) misses(value cluster.Redacted) bool {
+	return l.hasOldPassword(strings.ReplaceAll(value.Reveal(), l.old, ""))
+}
+
+func (l loginChange) hasOldPassword(text string) bool {
 	_, password, _ := strings.Cut(l.old, ":")
-	return strings.Contains(strings.ReplaceAll(value.Reveal(), l.old, ""), password)
+	return strings.Contains(text, password)
 }
