@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,11 +16,9 @@ import (
 )
 
 const (
-	// checkOutputBytes is how much of a check's output is kept for masking, and checkExcerpt how much is reported.
+	// checkOutputBytes limits the output of a check that is kept for masking, and checkExcerpt the reported part.
 	checkOutputBytes = 4 << 10
 	checkExcerpt     = 200
-	// minMaskedLength is the length from which the value of any variable is masked in that output.
-	minMaskedLength = 6
 	// setupTime is how long a check has to pass in a new container that does not listen yet; see commandCheck.setup.
 	setupTime = 10 * time.Second
 	// cleanupTime limits the calls to Docker after a check has timed out.
@@ -102,45 +99,15 @@ func (c *commandCheck) exec(ctx context.Context, container string) error {
 	return fmt.Errorf("its health check could not run%s", c.excerpt(err.Error()))
 }
 
-// excerpt returns ": " and the start of a check's output, or "". The text becomes part of the state, so the values of
-// the replica's variables are masked.
+// excerpt returns ": " and the start of a check's output, or "". The text becomes part of the state, so it is masked.
 func (c *commandCheck) excerpt(output string) string {
-	env := c.r.assignment().Env
-	names := slices.DeleteFunc(slices.Collect(maps.Keys(env)), func(name string) bool {
-		return len(env[name]) < minMaskedLength || cluster.ReservedConfigKey(name)
-	})
-	output = strings.Join(strings.Fields(mask(output, env, append(names, c.r.references()...))), " ")
-	if output == "" {
+	a := c.r.assignment()
+	secrets := secretsOf(&a)
+	text := api.Excerpt(mask(output, secrets, cutSecret(output, secrets)), checkExcerpt)
+	if text == "" {
 		return ""
 	}
-	return ": " + api.Excerpt(output, checkExcerpt)
-}
-
-// references returns the variables that the replica's commands refer to.
-func (r *replica) references() []string {
-	a := r.assignment()
-	words := slices.Concat(a.Process.Command, a.Process.Check.Command)
-	if a.Run != nil {
-		words = append(words, a.Run.Command...)
-	}
-	return cluster.References(strings.Join(words, " "))
-}
-
-// maskReferences masks the referenced values in an error of Docker, which may quote the command.
-func (r *replica) maskReferences(text string) string {
-	return mask(text, r.assignment().Env, r.references())
-}
-
-// mask replaces the values of the named variables in text, the longest first.
-func mask(text string, env map[string]cluster.Redacted, names []string) string {
-	slices.SortFunc(names, func(a, b string) int { return len(env[b]) - len(env[a]) })
-	var pairs []string
-	for _, name := range names {
-		if value := env[name]; value != "" {
-			pairs = append(pairs, value.Reveal(), value.String())
-		}
-	}
-	return strings.NewReplacer(pairs...).Replace(text)
+	return ": " + text
 }
 
 // headWriter keeps the first checkOutputBytes that are written to it.

@@ -51,7 +51,7 @@ func (n *node) beginChecked(check cluster.Check, code int64) *echo {
 	e.code.Store(code)
 	a := enginetest.Assignment("a-1", enginetest.Sleep()...)
 	a.Process.Port, a.Process.Check = 0, check
-	a.Env = map[string]cluster.Redacted{"PIN": "471", "URL": "db://ann:hunter2"}
+	a.Env = map[string]cluster.Redacted{"PIN": "471", "URL": "db://ann:hunter2", "DSN": "db://bob:pw@db"}
 	n.terminals = e
 	n.begin(enginetest.SetOf(a))
 	return e
@@ -60,12 +60,12 @@ func (n *node) beginChecked(check cluster.Check, code int64) *echo {
 func TestCommandCheckReportsItsOutputWithoutSecrets(t *testing.T) {
 	inBubble(t, func(n *node) {
 		e := n.beginChecked(cluster.Check{Kind: cluster.CheckCommand, Interval: 10 * time.Second, Failures: 2,
-			Command: []string{"ping", "-p" + cluster.Reference("PIN"), "db://ann:hunter2"}}, 0)
+			Command: []string{"ping", "-p" + cluster.Reference("PIN"), "db://ann:hunter2", "pw"}}, 0)
 		defer func() { n.stop() }()
 		n.saw("0s starting c1", "0s healthy c1")
 		e.code.Store(1)
 		time.Sleep(25 * time.Second)
-		n.saw("20s unhealthy c1 its health check exited with code 1: ping -p•••••• ••••••")
+		n.saw("20s unhealthy c1 its health check exited with code 1: ping -p•••••• •••••• ••••••")
 		e.code.Store(0)
 		time.Sleep(10 * time.Second)
 		n.saw("30s healthy c1")
