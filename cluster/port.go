@@ -107,11 +107,6 @@ func (p PublicPort) normalizedAllow() ([]string, error) {
 	return ParsePrefixes("allow", p.Allow)
 }
 
-// Admits reports whether Allow includes client.
-func (p PublicPort) Admits(client netip.Addr) bool {
-	return len(p.Allow) > 0 && TrafficRules{Allow: p.Allow}.Admits(client.WithZone(""))
-}
-
 // PublicCaller returns the name under which routers connect to a container's port. No app can have that name.
 func PublicCaller(target int) AppName { return AppName(":" + strconv.Itoa(target)) }
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"testing"
 )
@@ -23,24 +22,6 @@ func FuzzParsePortMapping(f *testing.F) {
 			t.Fatalf("%q does not survive printing", text)
 		}
 	})
-}
-
-func TestAPublicPortIsClosedByDefault(t *testing.T) {
-	for _, c := range []struct {
-		allow  []string
-		client string
-		want   bool
-	}{
-		{nil, "192.0.2.1", false},
-		{[]string{"0.0.0.0/0"}, "::ffff:192.0.2.1", true},
-		{[]string{"0.0.0.0/0"}, "2001:db8::1", false},
-		{[]string{"::/0"}, "192.0.2.1", false},
-		{[]string{"fe80::/10"}, "fe80::1%eth0", true},
-	} {
-		if got := (PublicPort{Allow: c.allow}).Admits(netip.MustParseAddr(c.client)); got != c.want {
-			t.Errorf("%+v: got %t", c, got)
-		}
-	}
 }
 
 func TestADomainWithAPortRoutesToThatPortOfEachReplica(t *testing.T) {

@@ -50,12 +50,18 @@ type Proxy struct {
 
 	mu        sync.Mutex
 	running   bool
-	routes    map[int]cluster.PortRoute
+	routes    map[int]portRoute
 	listeners map[int]net.Listener
 	unbound   map[int]string
 	conns     map[*connection]struct{}
 	counts    map[quota]int
 	called    map[cluster.AppName]bool // since the last call of Called
+}
+
+// portRoute is a route with its parsed allowlist.
+type portRoute struct {
+	cluster.PortRoute
+	allowed allowlist
 }
 
 // New returns a Proxy. It listens only during Run.
@@ -89,9 +95,9 @@ func (p *Proxy) Run(ctx context.Context) error {
 // SetRoutes replaces the routes. When it returns, the listeners and Unbound match them, and the connections that they
 // do not allow are being reset.
 func (p *Proxy) SetRoutes(routes []cluster.PortRoute) {
-	byPort := make(map[int]cluster.PortRoute, len(routes))
+	byPort := make(map[int]portRoute, len(routes))
 	for _, r := range routes {
-		byPort[r.Public] = r
+		byPort[r.Public] = portRoute{r, parseAllowlist(r.Allow)}
 	}
 	p.update(func() { p.routes = byPort })
 }
