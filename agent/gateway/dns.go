@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"errors"
-	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -121,7 +120,7 @@ func (g *Gateway) resolve(ctx context.Context, network string, question *dns.Msg
 func (g *Gateway) addressOf(ctx context.Context, name string, from netip.Addr) (netip.Addr, bool) {
 	name = strings.TrimSuffix(name, ".")
 	isAlias := func(l mesh.Link) bool { return slices.Contains(l.Aliases, name) }
-	if !strings.HasSuffix(name, ".internal") && !g.anyLink(isAlias) {
+	if !strings.HasSuffix(name, ".internal") && !g.aliases.has(g.config.Assignments(), name) && !g.oneOffHasLink(isAlias) {
 		return netip.Addr{}, false // other names must not wait for Docker, which identifies the caller
 	}
 	caller, _ := g.caller(ctx, from) // an unknown container has no links
@@ -136,13 +135,38 @@ func (g *Gateway) addressOf(ctx context.Context, name string, from netip.Addr) (
 	return netip.Addr{}, false
 }
 
-// anyLink reports whether a container of this host has a link that matches.
-func (g *Gateway) anyLink(match func(mesh.Link) bool) bool {
-	has := func(a mesh.Assignment) bool { return slices.ContainsFunc(a.Links, match) }
-	if slices.ContainsFunc(g.config.Assignments(), has) {
-		return true
-	}
+// oneOffHasLink reports whether a one-off command on this host has a link that matches.
+func (g *Gateway) oneOffHasLink(match func(mesh.Link) bool) bool {
 	g.callers.mu.Lock()
 	defer g.callers.mu.Unlock()
-	return slices.ContainsFunc(slices.Collect(maps.Values(g.callers.oneOffs)), has)
+	for _, a := range g.callers.oneOffs {
+		if slices.ContainsFunc(a.Links, match) {
+			return true
+		}
+	}
+	return false
+}
+
+// aliasIndex caches the aliases of all links of a host, which are up to 40,000 for one project.
+type aliasIndex struct {
+	mu    sync.Mutex
+	of    []mesh.Assignment // the source of names
+	names map[string]bool
+}
+
+// has reports whether a link of the assignments has an alias. It builds the index again for each new slice.
+func (x *aliasIndex) has(all []mesh.Assignment, alias string) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if len(all) != len(x.of) || len(all) > 0 && &all[0] != &x.of[0] {
+		x.of, x.names = all, map[string]bool{}
+		for i := range all {
+			for _, l := range all[i].Links {
+				for _, name := range l.Aliases {
+					x.names[name] = true
+				}
+			}
+		}
+	}
+	return x.names[alias]
 }

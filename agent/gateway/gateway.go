@@ -31,7 +31,7 @@ type Config struct {
 	Shortcut func([]engine.Shortcut) error
 	// Container returns the container of a replica of this host; "" if it has none.
 	Container func(cluster.AllocationID) string
-	// Assignments returns the host's assignments. The gateway does not modify them.
+	// Assignments returns the host's assignments. They are immutable: a change returns a new slice.
 	Assignments func() []mesh.Assignment
 	// Healthy returns the address of a replica on this host, and whether the replica is healthy. The port is 0
 	// if its process has none.
@@ -64,6 +64,7 @@ type Network interface {
 type Gateway struct {
 	config    Config
 	callers   callers
+	aliases   aliasIndex
 	shortcuts shortcuts
 	outages   outages
 	activity  activity

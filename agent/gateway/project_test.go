@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"testing"
@@ -40,6 +41,7 @@ func TestAliasesResolveOnlyWithinTheProject(t *testing.T) {
 	expect("job", "web.", "198.19.255.250")
 	expect("other", "db.", outside)
 	expect("replica", "cache.", outside)
+	all = slices.Clone(all)
 	all[2].Links = append(links, mesh.Link{Link: cluster.Link{To: "shop-cache", Number: 5}, Aliases: []string{"cache"}})
 	expect("replica", "cache.", "198.19.255.15")
 
@@ -85,6 +87,22 @@ func TestOnlyASingleServiceStartsWithoutTheGateway(t *testing.T) {
 		_, err := g.Watch(&oneAddress{}).Create(t.Context(), engine.Spec{Assignment: mesh.Assignment{App: "web", Links: links}})
 		if (err == nil) != (len(links) == 1) {
 			t.Errorf("with %d links: %v", len(links), err)
+		}
+	}
+}
+
+// BenchmarkExternalName measures the search for an alias on a node that runs all 200 services of a project.
+func BenchmarkExternalName(b *testing.B) {
+	all := make([]mesh.Assignment, 200)
+	for i := range all {
+		for to := range all {
+			all[i].Links = append(all[i].Links, mesh.Link{Aliases: []string{fmt.Sprint("service-", to)}})
+		}
+	}
+	g := New(Config{Assignments: func() []mesh.Assignment { return all }})
+	for b.Loop() {
+		if _, found := g.addressOf(b.Context(), "example.com.", netip.Addr{}); found {
+			b.Fatal("an external name is an alias")
 		}
 	}
 }
