@@ -60,6 +60,29 @@ type AppInfo struct {
 	Last *cluster.Deployment `json:"last_deployment,omitempty"`
 }
 
+// Private reports whether the app is a service of a project that has no web process, so that nothing serves URL.
+func (a *AppInfo) Private() bool {
+	if a.Project == nil || a.Service != nil || a.Release == nil {
+		return false
+	}
+	_, web := a.Release.Processes[cluster.ProcessWeb]
+	return !web
+}
+
+// OnlyJobs reports whether the current release has jobs, and no process type that runs replicas.
+func (a *AppInfo) OnlyJobs() (only bool) {
+	if a.Release == nil {
+		return false
+	}
+	for t, p := range a.Release.Processes {
+		if p.Job == nil && t != cluster.ProcessRelease {
+			return false
+		}
+		only = only || p.Job != nil
+	}
+	return only
+}
+
 type createAppInput struct{ Body CreateApp }
 
 type updateAppInput struct {

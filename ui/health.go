@@ -89,6 +89,8 @@ func healthOf(a *api.AppInfo, t traffic) health {
 		return health{off, "scaled to zero, wakes on request", "", time.Time{}}
 	case stopped(a):
 		return health{off, "stopped", "It has no replicas until it is started.", time.Time{}}
+	case a.Wanted == 0 && a.OnlyJobs():
+		return health{off, "job", "", time.Time{}}
 	case a.Wanted == 0:
 		return health{off, "scaled to 0", "", time.Time{}}
 	}

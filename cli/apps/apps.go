@@ -90,7 +90,7 @@ func listApps(ctx context.Context, in *command.Invocation) error {
 		var rows [][]string
 		for _, a := range apps {
 			rows = append(rows, []string{string(a.Name), o.State(AppState(&a)), display.VersionText(a.Current),
-				fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
+				fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), address(&a)})
 		}
 		o.Table([]string{"APP", "STATE", "RELEASE", "HEALTHY", "URL"}, rows)
 	})
@@ -111,6 +111,8 @@ func AppState(a *api.AppInfo) (display.Glyph, string) {
 		return display.Idle, "asleep"
 	case a.Wanted == 0 && len(a.Stopped) > 0:
 		return display.Idle, "stopped"
+	case a.Wanted == 0 && a.OnlyJobs():
+		return display.Idle, "job"
 	case a.Wanted == 0:
 		return display.Idle, "scaled to zero"
 	case a.WriteError != "":
@@ -135,9 +137,9 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(a, func(o *display.Output) {
 		g, word := AppState(a)
-		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL},
+		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", address(a)},
 			{"Git", deploy.GitURL(in, a.GitURL)},
-			{"Domains", display.Join(a.Domains)}, {"Release", display.VersionText(a.Current)},
+			{"Domains", domains(a)}, {"Release", display.VersionText(a.Current)},
 			{"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
 			{"Deploys", deployBranch(a.DeployBranch)},
 			{"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}

@@ -46,10 +46,10 @@ func renameApp(ctx context.Context, in *command.Invocation) error {
 	app.GitURL = deploy.GitURL(in, app.GitURL)
 	led := updateRemotes(ctx, in, old, app)
 	return in.Print(app, func(o *display.Output) {
-		o.Done("App %s renamed to %s  %s", in.App, app.Name, app.URL)
+		o.Done("App %s renamed to %s  %s", in.App, app.Name, address(app))
 		if app.Service != nil {
 			o.Notef("Linked apps keep using the existing address.\n")
-		} else {
+		} else if !app.Private() {
 			o.Notef("%s is no longer served.\n", old.URL)
 		}
 		for _, remote := range led {

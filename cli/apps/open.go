@@ -43,6 +43,11 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 		return cluster.Conflict("service", "%s has no web page", app.Name).Because("it is a %s database", app.Service.Kind).
 			WithHint("open a console: paas databases console " + string(app.Name))
 	}
+	if app.Private() {
+		return cluster.Conflict("service", "%s has no web page", app.Name).
+			Because("it is a private service of project %s", app.Project.Name).
+			WithHint("publish an HTTP port in the Compose file, then run: paas apply")
+	}
 	if in.Out.JSON {
 		return in.Out.Object(app)
 	}

@@ -84,12 +84,12 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	}
 	o := in.Out
 	g, word := AppState(app)
-	o.Printf("%s  %s  %s  %s\n", o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(o.State(g, word)), releaseText(app), app.URL)
+	o.Printf("%s  %s  %s  %s\n", o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(o.State(g, word)), releaseText(app), address(app))
 	if len(list.Allocations) > 0 {
 		o.Table(replicaHead, replicaRows(o, list, time.Now()))
 	}
 	if o.OutTTY {
-		o.Fields([][2]string{{"  scale", formation(list)}, {"  domains", display.Join(app.Domains)}})
+		o.Fields([][2]string{{"  scale", formation(list)}, {"  domains", domains(app)}})
 	}
 	routing.WarnMaintenance(in, list)
 	printStopped(in, list)
