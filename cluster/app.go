@@ -22,28 +22,26 @@ type App struct {
 
 	// DeployBranch is the branch whose pushes deploy; "" means main and master.
 	DeployBranch string `json:"deploy_branch,omitempty"`
-	// Folder of the source tree that the app lies in; "" means what the tree's paas.toml
-	// says, else its root.
+	// Folder is the app's directory in the source tree; "" means the setting in the tree's paas.toml, or else its root.
 	Folder string `json:"folder,omitempty"`
-	// Config is what the next release will carry. When a deployment fails it goes
-	// back to the serving release's config.
+	// Config has the variables of the next release. A failed deployment reverts it to the config of the current
+	// release.
 	Config map[string]Secret `json:"config,omitempty"`
-	// Formation is how many replicas of each process type are wanted. A type that
-	// is missing gets 1 if it is web, else 0.
+	// Formation is the desired number of replicas per process type. The default is 1 for web, and 0 for other types.
 	Formation map[ProcessType]int `json:"formation,omitempty"`
 	// Stopped lists the process types that have no replicas until they are started, sorted. Formation keeps
 	// their numbers.
 	Stopped []ProcessType `json:"stopped,omitempty"`
 	// Manual holds process settings that were made before the first release; see State.ManualSettingsOf.
 	Manual map[ProcessType]ManualSettings `json:"manual,omitempty"`
-	// Autoscale says for process types how their load decides the number in Formation.
+	// Autoscale has the rules by which load sets the numbers in Formation.
 	Autoscale map[ProcessType]Autoscale `json:"autoscale,omitempty"`
-	// Traffic says which requests reach the app; nil: all do.
+	// Traffic restricts the requests that reach the app; nil allows all.
 	Traffic *TrafficRules `json:"traffic,omitempty"`
-	// OwnTraffic are the rules that people set by command, without the password, while those of the current
-	// release's paas.toml are in Traffic; nil when the release has none.
+	// OwnTraffic has the rules that were set by command, without the password, while Traffic includes those of the
+	// current release's paas.toml. It is nil if the release has none.
 	OwnTraffic *TrafficRules `json:"-" cbor:"own_traffic,omitempty"`
-	// Maintenance keeps visitors out while replicas go on; nil: the app is open.
+	// Maintenance is nil unless the app is in maintenance mode. Its replicas keep running.
 	Maintenance *Maintenance `json:"maintenance,omitempty"`
 	// Service is nil unless the app is a database that paas sets up.
 	Service *Service `json:"service,omitempty"`
@@ -69,8 +67,8 @@ type App struct {
 	Project *ProjectMember `json:"project,omitempty"`
 	// Ports are the app's public TCP ports, sorted.
 	Ports []PublicPort `json:"ports,omitempty"`
-	// Generation rises when somebody asks for a restart of a process type;
-	// allocations of a lower generation are replaced one surge at a time.
+	// Generation is incremented by each restart of a process type. Allocations of a lower generation are replaced one
+	// surge at a time.
 	Generation map[ProcessType]uint64 `json:"generation,omitempty"`
 
 	// Current is the release that serves; 0 before the first success.
@@ -138,7 +136,7 @@ type Release struct {
 	Processes   map[ProcessType]Process `json:"processes"`
 	RollbackOf  ReleaseVersion          `json:"rollback_of,omitempty"`
 	Rollout     Rollout                 `json:"rollout"`
-	// Pushed says that the app's repository has Commit, and that the release was built of it.
+	// Pushed is set if the release was built from Commit in the app's repository.
 	Pushed bool `json:"pushed,omitempty"`
 	// Prebuilt is the reference of the image that was deployed as it is; "" if source was built.
 	Prebuilt string `json:"prebuilt,omitempty"`
@@ -192,16 +190,15 @@ func (r *Release) ImageFor(arch string) (Image, bool) {
 	return r.Image, r.Image.Arch == "" || arch == "" || r.Image.Arch == arch
 }
 
-// Rollout is how a release replaces the one before it.
+// Rollout configures how a release replaces the previous one.
 type Rollout struct {
-	// Surge is how many replicas of a type may exist beyond its quantity; 0 means
-	// the larger of 1 and a quarter of the quantity.
+	// Surge limits the replicas of a type beyond its quantity; 0 means 1/4 of the quantity, and at least 1.
 	Surge int `json:"surge,omitempty"`
-	// MinHealthy is how long a new replica stays healthy before an old one
-	// drains; 0 means DefaultMinHealthy.
+	// MinHealthy is the time for which a new replica must be healthy before an old one drains; 0 means
+	// DefaultMinHealthy.
 	MinHealthy time.Duration `json:"min_healthy_ns,omitempty"`
-	// Deadline without any progress fails the deployment, counted beside MinHealthy;
-	// 0 means DefaultProgress.
+	// Deadline is the time without progress, in addition to MinHealthy, after which the deployment fails; 0 means
+	// DefaultProgress.
 	Deadline time.Duration `json:"deadline_ns,omitempty"`
 	// Drain bounds how long a drained replica may finish its requests; 0 means DefaultDrain.
 	Drain time.Duration `json:"drain_ns,omitempty"`
@@ -224,8 +221,8 @@ func (r Rollout) SurgeOf(quantity int) int {
 	return max(1, (quantity+3)/4)
 }
 
-// Patience is how long a rollout may be without any progress. A replica that has to be
-// healthy for ten minutes is not late after three.
+// Patience returns the time for which a rollout may make no progress. It includes MinHealthy, because waiting for that
+// is not a delay.
 func (r Rollout) Patience() time.Duration {
 	if r.Deadline > 0 {
 		return r.Deadline + r.MinHealthy
@@ -245,7 +242,7 @@ type Build struct {
 	CreatedAt  time.Time  `json:"created_at"`
 	CreatedBy  string     `json:"created_by"`
 	FinishedAt time.Time  `json:"finished_at,omitzero"`
-	Failure    string     `json:"failure,omitempty"` // one line for people
+	Failure    string     `json:"failure,omitempty"` // one line for users
 	Node       NodeID     `json:"node"`              // where its log lies
 	// Bases are the images that it began with, in the order of the Dockerfile. A static site has none.
 	Bases []Base `json:"bases,omitempty"`
@@ -263,14 +260,14 @@ type Deployment struct {
 	ProgressAt time.Time       `json:"progress_at"` // last step forward; the deadline counts from here
 	FinishedAt time.Time       `json:"finished_at,omitzero"`
 	Failure    *Failure        `json:"failure,omitempty"`
-	// Returns says that From did well when the deployment began. It serves again if Release
-	// does not stay up: see State.OnTrial.
+	// Returns is set if From was healthy when the deployment began. It is restored if Release does not stay up; see
+	// State.OnTrial.
 	Returns bool `json:"returns,omitempty"`
-	// Push is what a git push asked for: the branch moves when the deployment succeeds.
+	// Push is the branch update of a git push. It is applied when the deployment succeeds.
 	Push *RefMove `json:"push,omitempty"`
-	// Canary says how its canary went, or why it had none although one was asked for.
+	// Canary describes the result of its canary, or why a requested canary was skipped.
 	Canary string `json:"canary,omitempty"`
-	// CommandAt is when the release command was begun, which is done once; zero before.
+	// CommandAt is the start time of the release command, which runs only once; zero until then.
 	CommandAt time.Time `json:"command_at,omitzero"`
 	// Index is the Raft index of the last change.
 	Index uint64 `json:"index"`
@@ -287,13 +284,13 @@ type Failure struct {
 	ExitCode   int          `json:"exit_code,omitempty"`
 }
 
-// Domain routes one host name to an app, beside NAME.DOMAIN.
+// Domain routes one host name to an app, in addition to NAME.DOMAIN.
 type Domain struct {
 	Host      Hostname  `json:"host"`
 	App       AppName   `json:"app"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
-	// Redirect is another host of the app that visitors are sent to; "" lets the app answer.
+	// Redirect is another host name of the app to which requests are redirected; "" routes them to the app.
 	Redirect Hostname `json:"redirect,omitempty"`
 	// Port is the port of the web process that gets the requests; 0 means Process.Port.
 	Port int `json:"port,omitempty"`

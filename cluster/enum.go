@@ -24,7 +24,7 @@ func enumParse[T ~uint8](what string, names []string, v *T, text []byte) error {
 	return Invalid("enum", "unknown %s %s", what, quote(string(text))).Because("valid values: %s", strings.Join(names, ", "))
 }
 
-// ReleaseState says what became of a release.
+// ReleaseState is the outcome of a release.
 type ReleaseState uint8
 
 const (
@@ -42,7 +42,7 @@ func (s *ReleaseState) UnmarshalText(b []byte) error {
 	return enumParse("release state", releaseStateNames, s, b)
 }
 
-// BuildState says how far a build is. It only moves forward.
+// BuildState is the progress of a build. It only moves forward.
 type BuildState uint8
 
 const (
@@ -64,7 +64,7 @@ func (s *BuildState) UnmarshalText(b []byte) error {
 // Ended reports whether the build will not change any more.
 func (s BuildState) Ended() bool { return s >= BuildSucceeded }
 
-// DeploymentState says how far a deployment is. It only moves forward.
+// DeploymentState is the progress of a deployment. It only moves forward.
 type DeploymentState uint8
 
 const (
@@ -84,11 +84,11 @@ func (s *DeploymentState) UnmarshalText(b []byte) error {
 	return enumParse("deployment state", deploymentStateNames, s, b)
 }
 
-// Ended reports whether the deployment has come to its end. One that succeeded still fails
-// if its release does not stay up: see State.OnTrial.
+// Ended reports whether the deployment has finished. A successful one still fails if its release does not stay up; see
+// State.OnTrial.
 func (s DeploymentState) Ended() bool { return s >= DeploymentSucceeded }
 
-// DesiredState is what the scheduler wants of an allocation. It only moves forward.
+// DesiredState is the scheduler's target state for an allocation. It only moves forward.
 type DesiredState uint8
 
 const (
@@ -106,13 +106,13 @@ func (s *DesiredState) UnmarshalText(b []byte) error {
 	return enumParse("desired state", desiredNames, s, b)
 }
 
-// AllocationState is what the agent sees of an allocation.
+// AllocationState is the state of an allocation as the agent observes it.
 type AllocationState uint8
 
 const (
 	AllocationPending   AllocationState = iota // not yet seen by the agent
 	AllocationPulling                          // fetching the image
-	AllocationStarting                         // its container runs or starts anew, its check has not passed yet
+	AllocationStarting                         // its container is running or restarting, and its health check has not passed yet
 	AllocationHealthy                          // its check passes
 	AllocationUnhealthy                        // its check fails: it passed before, or the boot limit ran out
 	AllocationBackoff                          // it exited; the agent waits before it starts it again
@@ -150,7 +150,7 @@ func (s *NodeState) UnmarshalText(b []byte) error {
 	return enumParse("node state", nodeStateNames, s, b)
 }
 
-// NodeSchedule is what an operator allows on a node.
+// NodeSchedule is a node's scheduling mode, which operators set.
 type NodeSchedule uint8
 
 const (
@@ -168,13 +168,13 @@ func (s *NodeSchedule) UnmarshalText(b []byte) error {
 	return enumParse("node schedule", nodeScheduleNames, s, b)
 }
 
-// CheckKind says how a replica's health is seen.
+// CheckKind is the type of a health check.
 type CheckKind uint8
 
 const (
 	CheckNone CheckKind = iota // running is healthy (process types without a port)
 	CheckTCP                   // a connection to $PORT succeeds, and is greeted if Protocol is h2c: the default of web
-	CheckHTTP                  // GET Path on $PORT answers 200–399
+	CheckHTTP                  // GET Path on $PORT responds with 200–399
 	// CheckCommand runs Command in the container, and passes if it exits with 0.
 	CheckCommand
 	// CheckImage is the image's HEALTHCHECK. Without one it is CheckTCP, or CheckNone if the process has no port.
@@ -189,7 +189,7 @@ func (s *CheckKind) UnmarshalText(b []byte) error {
 	return enumParse("check kind", checkKindNames, s, b)
 }
 
-// Protocol is what a process understands on its port.
+// Protocol is the protocol of a process's port.
 type Protocol uint8
 
 const (

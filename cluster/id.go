@@ -28,7 +28,7 @@ type (
 	AllocationID string
 	// VolumeID is "vol-" and a cluster-wide sequence number. It is never used again.
 	VolumeID string
-	// VolumeName names a volume among those of its app.
+	// VolumeName is the name of a volume, unique within its app.
 	VolumeName string
 	// TokenID is the public half of an API token: 12 lower-case hex digits.
 	TokenID string
@@ -169,7 +169,7 @@ func ValidateConfigValue(key, value string) error {
 		return Invalid("config_value", "value of %s contains a NUL byte", key).Because("environment variables cannot contain NUL").
 			WithHint("encode it, and decode it in the app: base64 < FILE")
 	}
-	if !utf8.ValidString(value) { // JSON would put another character in its place, and nobody be told
+	if !utf8.ValidString(value) { // JSON would silently replace the invalid bytes
 		return Invalid("config_value", "value of %s is not text", key).Because("it is not valid UTF-8").
 			WithHint("encode it, and decode it in the app: base64 < FILE")
 	}
@@ -216,7 +216,7 @@ func (id NodeID) Validate() error {
 	return nil
 }
 
-// quote shows s to people: quoted, without control characters, at most 60 characters.
+// quote formats s for messages: quoted, without control characters, at most 60 characters.
 func quote(s string) string {
 	if len(s) > 60 {
 		s = s[:57] + "…"
@@ -228,8 +228,7 @@ func quote(s string) string {
 // engine. Agents make it, before anything is on it.
 func (id ClusterID) Network() string { return "paas-" + string(id[:min(8, len(id))]) }
 
-// CompareNames orders names as people do: numbers in them by their value, so that h2
-// comes before h10. It is 0 for the same name only.
+// CompareNames compares names in natural order, so that h2 comes before h10. It returns 0 only for equal names.
 func CompareNames(a, b string) int {
 	x, y := a, b
 	for x != "" && y != "" {

@@ -10,17 +10,17 @@ import (
 // Node is one host.
 type Node struct {
 	ID        NodeID    `json:"id"`
-	Name      string    `json:"name"` // host name, for people
+	Name      string    `json:"name"` // host name, for display
 	Zone      string    `json:"zone"`
 	CreatedAt time.Time `json:"created_at"`
 
-	// Server, Router and Apps say what the host does. Apps is false with --no-apps.
+	// Server, Router and Apps are the node's roles. Apps is false with --no-apps.
 	Server bool `json:"server,omitempty"`
 	Router bool `json:"router,omitempty"`
 	Apps   bool `json:"apps"`
 
-	// Cordoned keeps new allocations away; Draining also moves away those it has.
-	// Operators write both, and OperatorLabels, which go before Labels of the same key.
+	// Cordoned prevents new allocations, and Draining also moves existing ones. Operators write both, and
+	// OperatorLabels, which override Labels of the same key.
 	Cordoned       bool              `json:"cordoned,omitempty"`
 	Draining       bool              `json:"draining,omitempty"`
 	OperatorLabels map[string]string `json:"operator_labels,omitempty"`
@@ -32,7 +32,7 @@ type Node struct {
 	// Restart is set during a planned restart of paas on the node.
 	Restart *PlannedRestart `json:"restart,omitempty"`
 
-	// What follows is reported by the node's agent when its session begins.
+	// The node's agent reports the following fields when its session begins.
 	Address       string            `json:"address"` // host:port of the port between hosts
 	Labels        map[string]string `json:"labels,omitempty"`
 	Arch          string            `json:"arch"` // GOARCH
@@ -43,7 +43,7 @@ type Node struct {
 	CPUMilli      int64             `json:"cpu_milli"`
 }
 
-// Schedule is what operators allow on n.
+// Schedule returns the scheduling mode of n.
 func (n *Node) Schedule() NodeSchedule {
 	switch {
 	case n.Draining:
@@ -67,8 +67,7 @@ const FeatureLevel = 4
 // scheduled backups of the state, and failover settings.
 const LevelRecovery = 4
 
-// Settings is what the whole cluster shares. It is written once at bootstrap;
-// only operators change it later.
+// Settings are the cluster-wide settings. They are written at bootstrap, and only operators change them later.
 type Settings struct {
 	ID        ClusterID `json:"id"`
 	Domain    Hostname  `json:"domain"` // apps live at NAME.DOMAIN; "localhost" is allowed here
@@ -82,7 +81,7 @@ type Settings struct {
 	// FeatureLevel gates new command types: it rises only when all servers know them.
 	// 0 means 1.
 	FeatureLevel int `json:"feature_level"`
-	// BackedUpAt is when the newest backup was made; zero without one.
+	// BackedUpAt is the time of the newest backup; zero without one.
 	BackedUpAt time.Time `json:"backed_up_at,omitzero"`
 }
 
@@ -105,8 +104,7 @@ func (s *State) HostKey() *HostKey { return s.hostKey }
 // PutHostKey replaces the SSH host key.
 func (d *Draft) PutHostKey(k *HostKey) { d.s.hostKey = k }
 
-// Event is one line of the audit: who changed what, when. Every command that
-// changes something a person can see makes one.
+// Event is an entry of the audit log. Every command that makes a change visible to users records one.
 type Event struct {
 	Index  uint64    `json:"index"` // Raft index: the SSE event id
 	At     time.Time `json:"at"`
@@ -114,12 +112,12 @@ type Event struct {
 	Action string    `json:"action"` // "app.created", "release.created", "deployment.failed", "config.set", …
 	App    AppName   `json:"app,omitempty"`
 	Target string    `json:"target,omitempty"` // "v7", "web.3", "shop.example.com"
-	Text   string    `json:"text"`             // one line for people; never a secret
-	// Before and After are what was changed, where a few words say it.
+	Text   string    `json:"text"`             // one line for users; never a secret
+	// Before and After are the old and the new value, if they are short.
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
-	// Source is the address that asked for the change, and Request the ID of that request,
-	// which its answer and the log name; "" if no request did.
+	// Source is the client's address, and Request the ID of its request, as in the response and the log. Both are "" if
+	// no request caused the change.
 	Source  string `json:"source,omitempty"`
 	Request string `json:"request,omitempty"`
 }
@@ -138,7 +136,7 @@ type Lock struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// RouteTable is what routers serve: a pure function of a State.
+// RouteTable is the configuration of the routers: a pure function of a State.
 type RouteTable struct {
 	Index uint64 `json:"index"`
 	// Domain is the cluster's own; "" in tables of older servers.
@@ -172,34 +170,32 @@ type Route struct {
 	Port int `json:"port,omitempty"`
 	// Born is App.Born; 0 if an older server sent the route.
 	Born int64 `json:"born,omitempty"`
-	// Edition is that of the app's current release, whose answers may be in caches while no replica runs; 0: none.
+	// Edition identifies the app's current release, whose responses may be cached while no replica runs; 0 means none.
 	Edition int64 `json:"edition,omitempty"`
-	// Static says that only static sites answer, so that routers cache their files without an opt-in.
+	// Static is set if all upstreams are static sites. Routers then cache their files without an opt-in.
 	Static bool `json:"static,omitempty"`
 	// Internal asks for a certificate of the cluster's own edge CA instead of ACME.
 	Internal bool `json:"internal"`
 	// Certificate is the uploaded one to serve; "": the router gets one itself.
 	Certificate CertificateID `json:"certificate,omitempty"`
-	// Ends says that nothing renews Certificate: the router gets one itself, and serves this one until it ends.
+	// Ends is set if nothing renews Certificate. The router obtains its own, and serves this one until it expires.
 	Ends bool `json:"ends,omitempty"`
 	// Traffic are the app's rules, and PasswordHash belongs to their User; nil: none.
 	Traffic      *TrafficRules `json:"traffic,omitempty"`
 	PasswordHash string        `json:"password_hash,omitempty"`
-	// Idle says that no web replica is wanted: scaled to zero, or never deployed.
+	// Idle is set if no web replica is desired: the app is scaled to zero, or was never deployed.
 	Idle bool `json:"idle,omitempty"`
-	// Redirect is the host that visitors are sent to; "" lets App answer.
+	// Redirect is the host name to which requests are redirected; "" routes them to App.
 	Redirect Hostname `json:"redirect,omitempty"`
-	// Maintenance says that visitors get a page in place of the app: the table's for App, or the router's.
+	// Maintenance is set if requests get a maintenance page: the table's page for App, or else the router's default.
 	Maintenance bool `json:"maintenance,omitempty"`
 	// NoIndex asks search engines not to index the responses.
 	NoIndex bool `json:"no_index,omitempty"`
-	// Stopped says that the app's web processes were stopped.
+	// Stopped is set if the app's web processes were stopped.
 	Stopped bool `json:"stopped,omitempty"`
-	// Wakes says that a replica comes for who waits for one: the app is asleep, or its
-	// replicas are starting.
+	// Wakes is set if a waiting request will get a replica: the app is asleep, or its replicas are starting.
 	Wakes bool `json:"wakes,omitempty"`
-	// Grows says that more replicas than serve now are wanted, and some of them are starting: who waits
-	// a moment may be answered sooner.
+	// Grows is set if additional replicas are starting, so that a request may be served sooner if it waits briefly.
 	Grows bool `json:"grows,omitempty"`
 	// Canary is the part of Upstreams that get a fixed share of the requests; nil without one.
 	Canary *RouteCanary `json:"canary,omitempty"`
@@ -213,16 +209,15 @@ type Upstream struct {
 	Zone       string       `json:"zone"`
 	Address    string       `json:"address"` // host:port on Node
 	Protocol   Protocol     `json:"protocol,omitempty"`
-	// Edition is that of the release that runs there; 0: unknown, as in tables of older servers.
+	// Edition identifies the replica's release; 0 means unknown, as in tables of older servers.
 	Edition int64 `json:"edition,omitempty"`
-	// Server says that it is no replica but the API and the dashboard of the server on Node.
+	// Server is set if the upstream is the API and the dashboard of the server on Node, not a replica.
 	Server bool `json:"server,omitempty"`
 	// Restarting is set while paas restarts on Node. The replica runs, but routers on other nodes cannot reach it.
 	Restarting bool `json:"restarting,omitempty"`
 }
 
-// RouterStatus is what one router last acknowledged. It lives in the leader's
-// memory, never in Raft.
+// RouterStatus is a router's latest acknowledgement. It is kept in the leader's memory, never in Raft.
 type RouterStatus struct {
 	Node NodeID `json:"node"`
 	// Index of the table that every new request meets.
@@ -230,8 +225,8 @@ type RouterStatus struct {
 	// InFlight counts requests and upgraded connections per allocation that is in
 	// no table any more but still has some.
 	InFlight map[AllocationID]int `json:"in_flight,omitempty"`
-	// Silent is since when allocations of that table that take connections owe an
-	// answer to anything. The router asks them only when there is no other.
+	// Silent has the time since which each of these allocations has accepted connections but sent no response. The
+	// router uses them only if there is no other.
 	Silent map[AllocationID]time.Time `json:"silent,omitempty"`
 	// Waiting are the apps of which the router holds requests until a replica serves,
 	// sorted.
@@ -249,12 +244,11 @@ func ParseAddress(field, s string) (netip.AddrPort, error) {
 	return ap, nil
 }
 
-// MinNodePrefix is how many digits of a node's ID name it, if no other begins so.
+// MinNodePrefix is the minimum length of a unique ID prefix that identifies a node.
 const MinNodePrefix = 4
 
-// FindNode returns the node that a person means: by its ID, its name, or the
-// beginning of its ID. A name that several have, or a beginning, is refused with
-// the list of those it may be.
+// FindNode returns a node by its ID, its name, or a prefix of its ID. The error for an ambiguous name or prefix lists
+// the candidates.
 func (s *State) FindNode(ref string) (*Node, error) {
 	if n, ok := s.nodes.get(NodeID(ref)); ok {
 		return n, nil

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Process is how one process type runs.
+// Process has the settings of one process type.
 type Process struct {
-	// Command is the argument vector; empty means the image's own command. What
-	// needs a shell is ["/bin/sh", "-c", "…"], run inside the container only.
+	// Command is the argument vector; empty means the image's own command. A shell command is ["/bin/sh", "-c", "…"],
+	// and runs only inside the container.
 	Command []string `json:"command,omitempty"`
 	// KeepEntrypoint passes Command as arguments to the image's ENTRYPOINT;
 	// otherwise the entrypoint is replaced.
@@ -19,15 +19,15 @@ type Process struct {
 	Port           int           `json:"port,omitempty"` // $PORT; 0 for types that listen on nothing
 	Check          Check         `json:"check"`
 	MemoryBytes    int64         `json:"memory_bytes"`  // reserved, and the limit
-	CPUMilli       int64         `json:"cpu_milli"`     // weight when processors are short; the cap is the host's, the same for all
+	CPUMilli       int64         `json:"cpu_milli"`     // weight under CPU contention; the cap depends on the node, and is the same for all
 	StopGrace      time.Duration `json:"stop_grace_ns"` // SIGTERM to SIGKILL; 0 means DefaultStopGrace
-	// CPUReserved says that a node keeps CPUMilli free for each replica: the app asked
-	// for it. See Settings.Reserves for releases that do not say it.
+	// CPUReserved is set if a node reserves CPUMilli for each replica: the app asked
+	// for it. See Settings.Reserves for releases without it.
 	CPUReserved bool `json:"cpu_reserved,omitempty"`
-	// ReservedBytes of MemoryBytes are what a node keeps free for each replica; 0 means
-	// all. The rest is for moments, and for files in the kernel's cache.
+	// ReservedBytes is the part of MemoryBytes that a node reserves for each replica; 0 means all. The rest is for
+	// bursts and the page cache.
 	ReservedBytes int64 `json:"reserved_bytes,omitempty"`
-	// Protocol is how routers and health checks speak to Port.
+	// Protocol is used by routers and health checks to connect to Port.
 	Protocol Protocol `json:"protocol,omitempty"`
 	// Metrics is where each replica offers metrics of its own, in Prometheus' text format:
 	// "/metrics" on Port, or ":9100/metrics". "" means nowhere.

@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// State is one consistent view of the cluster at one Raft index. The zero State
-// is an empty cluster that was not bootstrapped. All methods are safe for
-// concurrent use; what they return is shared and must not be changed.
+// State is one consistent view of the cluster at one Raft index. The zero State is an empty cluster that was not
+// bootstrapped. All methods are safe for concurrent use; their results are shared and must not be modified.
 type State struct {
 	index    uint64
 	sequence uint64 // last number given to a build, deployment or allocation
@@ -42,7 +41,7 @@ type State struct {
 
 	registryLogins table[string, RegistryLogin] // app "/" registry
 
-	alertRules   table[AlertName, AlertRule] // what operators said, see AlertRules
+	alertRules   table[AlertName, AlertRule] // set by operators; see AlertRules
 	alerts       table[AlertID, Alert]
 	alertTargets table[TargetName, AlertTarget]
 	silences     table[string, Silence] // rule "/" labels
@@ -61,7 +60,7 @@ func (s *State) Index() uint64 { return s.index }
 // Bootstrapped reports whether the cluster has its settings.
 func (s *State) Bootstrapped() bool { return s.settings.ID != "" }
 
-// Settings returns what the whole cluster shares.
+// Settings returns the cluster-wide settings.
 func (s *State) Settings() *Settings { return &s.settings }
 
 // App returns an app, or an Error of KindNotFound that names the nearest ones.
@@ -227,10 +226,10 @@ func (s *State) Lock(name string) (*Lock, bool) { return s.locks.get(name) }
 // Locks yields all leases of the certificate storage.
 func (s *State) Locks() iter.Seq[*Lock] { return s.locks.all() }
 
-// Routes computes what routers serve at this state.
+// Routes computes the route table of this state.
 func (s *State) Routes() *RouteTable { return s.RoutesTo(s.Upstreams) }
 
-// RoutesTo is Routes for who knows the upstreams of apps already.
+// RoutesTo is like Routes, for callers that already have the upstreams of apps.
 func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
 	t := &RouteTable{Index: s.index, Domain: s.settings.Domain, Ports: s.portRoutes()}
 	uploaded := s.Coverage()
@@ -291,9 +290,8 @@ func (s *State) ownRoute() (Route, bool) {
 	return rt, len(rt.Upstreams) > 0
 }
 
-// wakes reports whether who waits for a replica of a gets one soon: a sleeps when it has
-// nothing to do, or a replica of the release that served before is about to start, as after
-// a newer one was taken back. One that crashed as it started may never serve.
+// wakes reports whether a request that waits for a replica of a will get one soon: a scales to zero, or a replica of
+// the current release is about to start, as after a rollback. One that crashed at startup may never serve.
 func (s *State) wakes(a *App) bool {
 	soon := a.Sleeps()
 	for x := range s.AllocationsOf(a.Name) {

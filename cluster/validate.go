@@ -27,7 +27,7 @@ const (
 	maxWait = 24 * time.Hour
 	// maxFileKey bounds the keys of the certificate storage.
 	maxFileKey = 512
-	// maxLine bounds what a person gives a name or a description.
+	// maxLine limits the length of a name or a description.
 	maxLine = 200
 )
 
@@ -199,7 +199,7 @@ func (c Check) validate(port int, bad func(string, ...any) error) error {
 	return nil
 }
 
-// ValidateCheckPath reports why s cannot be what an http check asks for.
+// ValidateCheckPath reports why s cannot be the path of an HTTP check.
 func ValidateCheckPath(s string) error {
 	if !validPath(s) {
 		return Invalid("check_path", "health check path %s is not valid", quote(s)).

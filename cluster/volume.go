@@ -8,16 +8,13 @@ import (
 	"time"
 )
 
-// Volume is a directory of an app that outlives its replicas: on one node, for the
-// process types that it is attached to, each with at most one replica. It outlives its app,
-// too: it goes only when somebody destroys exactly this volume.
+// Volume is a persistent directory of an app on one node. Each process type that it is attached to has at most one
+// replica. It outlives its app, and is removed only when it is destroyed explicitly.
 //
-// Its data never moves: a move makes another volume. Node is set once, at its creation or by the first
-// placement, and changes only if another node turns out to have the data: a replica with a volume can be started
-// nowhere else. That is its fence. A node that is cut off goes on serving from its
-// volume as it does without any (serving does not depend on the control plane), for
-// no replacement is placed while one allocation that holds the volume may be alive
-// on a member of the cluster.
+// Its data never moves: a move creates another volume. Node is set once, at creation or by the first placement, and
+// changes only if another node turns out to have the data. A replica with a volume cannot start elsewhere, which fences
+// the volume. A partitioned node keeps serving from its volume (serving does not depend on the control plane), because
+// no replacement is placed while an allocation that holds the volume may be alive on a member of the cluster.
 type Volume struct {
 	// ID is never used again: the next volume of the same name is another one.
 	ID   VolumeID   `json:"id"`
@@ -35,10 +32,10 @@ type Volume struct {
 	Shared []Attachment `json:"shared,omitempty"`
 	// Guests are the other apps that mount the volume or have mounted it, sorted. Their replicas may still hold it.
 	Guests []AppName `json:"-" cbor:"guests,omitempty"`
-	// Written says that a replica had it mounted once. From then on a node without
-	// its data must not begin with an empty directory in its place.
+	// Written is set once a replica has mounted it. From then on, a node without its data must not create an empty
+	// directory in its place.
 	Written bool `json:"written,omitempty"`
-	// Incomplete says that data is being copied into it, or that the copy broke off. No replica gets it.
+	// Incomplete is set while data is being copied into it, or if the copy was interrupted. No replica mounts it.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Resumes is the process type that is stopped for a move into this incomplete volume. It starts again when the
 	// move is finished or rolled back.
@@ -49,8 +46,8 @@ type Volume struct {
 	GuestsResume []Attachment `json:"guests_resume,omitempty"`
 	// Copy is the move, clone or restore that fills it; nil if none is in progress.
 	Copy *VolumeCopy `json:"copy,omitempty"`
-	// Destroyed is set when somebody destroyed it: no name leads to it any more, and
-	// its record goes when its node says that the data is gone.
+	// Destroyed is set once it was destroyed. It can no longer be found by name, and its record is removed when its
+	// node reports that the data is deleted.
 	Destroyed bool `json:"destroyed,omitempty"`
 }
 
@@ -64,7 +61,7 @@ type Mount struct {
 	Volume VolumeID   `json:"volume"`
 	Name   VolumeName `json:"name"`
 	Path   string     `json:"path"`
-	// Fresh says that no replica had the volume before: the node may make it.
+	// Fresh is set if no replica has mounted the volume before, so that the node may create it.
 	Fresh bool `json:"fresh,omitempty"`
 	// Born is Volume.Born, and Database marks the volume of a service. Both are set only in messages to
 	// nodes, and are zero if an older server sent it.
@@ -94,7 +91,7 @@ var (
 	engineFiles = []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"}
 )
 
-// programPaths are what programs need to start. They are closed to volumes, but not to files.
+// programPaths are the directories that programs need to start. They may contain release files, but not volumes.
 var programPaths = []string{"/boot", "/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin",
 	"/etc/passwd", "/etc/group", "/etc/shadow"}
 

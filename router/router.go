@@ -26,7 +26,7 @@ import (
 	"paas/wait"
 )
 
-// Config is what a Router is made of.
+// Config configures a Router.
 type Config struct {
 	HTTP, HTTPS string // listen addresses
 	// Listen returns a *net.TCPListener for each of them; nil means net.Listen.
@@ -34,13 +34,13 @@ type Config struct {
 	// HTTPSPort is the port that clients see, for redirects and X-Forwarded-Port;
 	// 0 means the HTTPS listener's.
 	HTTPSPort int
-	// HTTP3 answers over HTTP/3 as well, on the UDP port of the HTTPS listener's number.
+	// HTTP3 also serves HTTP/3, on the UDP port with the number of the HTTPS listener.
 	HTTP3 bool
 	// Trusted are the proxies in front of the router; none means that every client's
 	// address is the one it connects from.
 	Trusted access.Proxies
-	// PlainLoopback answers private names on the plain port, too, on connections that never leave
-	// this host: browsers trust them without a certificate. Without it they are sent to HTTPS.
+	// PlainLoopback also serves private names over plain HTTP on loopback connections, which browsers trust without a
+	// certificate. Without it they are redirected to HTTPS.
 	PlainLoopback bool
 	Node          cluster.NodeID
 	Zone          string // replicas of the same zone are preferred
@@ -55,14 +55,14 @@ type Config struct {
 	// Probe connects to another host such that each byte comes back; nil: other
 	// hosts are not watched, and judged by their replicas only.
 	Probe func(ctx context.Context, node cluster.NodeID) (net.Conn, error)
-	ACME  certs.ACMEConfig // zero means what SetACME was last given
+	ACME  certs.ACMEConfig // zero means the last value passed to SetACME
 	// Lookup resolves public host names, and Visit connects to where they lead, before
 	// certificates are ordered for them; nil: the system's resolver, and TCP.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	Visit  func(ctx context.Context, network, address string) (net.Conn, error)
 	Limits Limits
-	// CacheBytes of memory hold answers for all clients (8 MB; see CacheFor), and CacheDiskBytes of
-	// Dir's disk copies of them; 0: none there.
+	// CacheBytes is the size of the shared cache in memory (8 MB; see CacheFor), and CacheDiskBytes its size on disk in
+	// Dir; 0 disables the disk cache.
 	CacheBytes, CacheDiskBytes int64
 	Logger                     *slog.Logger // nil discards
 }
@@ -88,7 +88,7 @@ type Router struct {
 	ports         *tcp.Proxy
 
 	table   atomic.Pointer[table] // never nil
-	changed chan struct{}         // capacity 1; sent by whoever changes Status, never closed
+	changed chan struct{}         // capacity 1; signals a change of Status, never closed
 	unsaved chan struct{}         // capacity 1; sent by SetTable and SetACME, never closed
 
 	mu    sync.Mutex

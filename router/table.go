@@ -17,7 +17,7 @@ import (
 type table struct {
 	source      *cluster.RouteTable
 	routes      map[string]*route // by lower-case host, wildcards as they are written
-	wildcards   map[string]*route // by what follows their "*."
+	wildcards   map[string]*route // by the suffix after "*."
 	allocations map[cluster.AllocationID]bool
 	restarting  map[cluster.NodeID]bool // other nodes with a planned restart
 	replaced    chan struct{}           // closed when a newer table is served
@@ -31,7 +31,7 @@ type route struct {
 	// rules are the app's, shared likewise; nil passes all requests on.
 	rules  *access.Rules
 	sticky map[string]*upstream.Replica // by badge
-	// editions are whose answers the cache may give.
+	// editions are those whose cached responses may be served.
 	editions editions
 	canary   *canary // nil without one
 	page     string  // of the app's own, for visitors during maintenance; "" is the router's
@@ -53,8 +53,7 @@ func (rt *route) grown(old *route, now time.Time) time.Time {
 	return now
 }
 
-// route finds the route of a lower-case host: its own, else that of the wildcard one label
-// above, else nil.
+// route returns the route of a lower-case host name, or else that of its wildcard, or else nil.
 func (t *table) route(host string) *route {
 	if rt := t.routes[host]; rt != nil || len(t.wildcards) == 0 {
 		return rt
@@ -83,11 +82,9 @@ var (
 	errFull      = errors.New("no replica has a free slot yet")
 )
 
-// SetTable replaces what is served. When it returns no new request goes to a
-// replica outside t, Status reports t's index and what is still in flight on the
-// replicas that left, and connections that have nothing to do with the change
-// noticed nothing. Whether t is newer than the table before is the caller's
-// knowledge: t is installed whatever its index.
+// SetTable replaces the route table. When it returns, no new request goes to a replica outside t, and Status reports
+// t's index and the requests in flight on removed replicas. Unrelated connections are not affected. t is installed
+// whatever its index, so the caller must ensure that it is newer.
 func (r *Router) SetTable(t *cluster.RouteTable) {
 	if t == nil {
 		return
@@ -143,13 +140,13 @@ func (r *Router) install(t *cluster.RouteTable) {
 	wait.Notify(r.changed)
 }
 
-// any returns a replica that is not in skip, or an error that says why there is none.
+// any returns a replica that is not in skip, or an error with the reason why there is none.
 func (rt *route) any(skip []*upstream.Replica, now time.Time) (*upstream.Replica, error) {
 	u := rt.pick(skip, now)
 	switch {
 	case u != nil:
 		return u, nil
-	case rt.Wakes && (len(skip) == 0 || rt.pool.Empty()): // what was skipped is gone, and the next one on its way
+	case rt.Wakes && (len(skip) == 0 || rt.pool.Empty()): // the skipped replicas are gone, and the next one is starting
 		return nil, errAsleep
 	case rt.Idle:
 		return nil, errIdleApp
@@ -157,8 +154,8 @@ func (rt *route) any(skip []*upstream.Replica, now time.Time) (*upstream.Replica
 	return nil, errNoReplica
 }
 
-// free is any while no more replicas start. While they do, full ones are left out: what they have would
-// wait there although the next replica could take it.
+// free is like any, but skips full replicas while more are starting. A request would otherwise queue there, although
+// the next replica could serve it.
 func (rt *route) free(skip []*upstream.Replica, now time.Time) (*upstream.Replica, error) {
 	u, err := rt.any(skip, now)
 	if !rt.Grows || err != nil || now.Sub(rt.growing) >= growTime || u.Unavailable(now) || !u.Full() {
@@ -189,13 +186,12 @@ func (r *Router) choose(host string, skip []*upstream.Replica, pick func(*route,
 	}
 }
 
-// Table is what is served; an empty table before the first.
+// Table returns the current route table, which is empty until the first SetTable.
 func (r *Router) Table() *cluster.RouteTable { return r.table.Load().source }
 
-// Status is what the control plane needs to know before it stops a replica: if
-// Index is that of a table without it, or newer, and InFlight does not name it,
-// this router will never send it another request. Silent tells people which
-// replicas take requests and answer none.
+// Status tells the control plane when it can stop a replica: if Index is at least that of a table without the replica,
+// and InFlight does not list it, this router will never send it another request. Silent lists the replicas that accept
+// requests but do not respond.
 func (r *Router) Status() cluster.RouterStatus {
 	r.mu.Lock()
 	defer r.mu.Unlock()

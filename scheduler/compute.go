@@ -9,11 +9,11 @@ import (
 // Input is all that a decision depends on.
 type Input struct {
 	State *cluster.State
-	// Routers is what each router last acknowledged. A router that is up and
-	// missing here has acknowledged nothing yet.
+	// Routers has each router's latest acknowledgement. A router that is up and missing here has acknowledged nothing
+	// yet.
 	Routers map[cluster.NodeID]cluster.RouterStatus
-	// Fetched is when more of a replica's image arrived last. One that is missing was
-	// not heard to fetch anything.
+	// Fetched has the time of the latest progress of each replica's image pull. Replicas that reported none are
+	// missing.
 	Fetched map[cluster.AllocationID]time.Time
 	// Comparisons hold the counts of routers for apps with a canary.
 	Comparisons map[cluster.AppName]cluster.Comparison
@@ -22,14 +22,13 @@ type Input struct {
 	Busy map[cluster.NodeID]bool
 	// Now is the caller's clock.
 	Now time.Time
-	// LeadingSince is when who asks began to lead. Time before it is nobody's delay:
-	// no progress could be made, and no router be heard. Zero counts all time.
+	// LeadingSince is the time at which the caller became the leader. Earlier time does not count towards deadlines,
+	// because no progress could be made or reported. Zero counts all time.
 	LeadingSince time.Time
 }
 
-// Compute decides what should change. It may be called from any goroutine and
-// as often as one likes: it keeps nothing, and the plan for a settled world is
-// empty. Plan.Next is set only when time alone would change the answer.
+// Compute returns the changes that the cluster needs. It is a pure function and safe for concurrent use. The plan for a
+// settled cluster is empty. Plan.Next is set only if the passing of time would change the result.
 func Compute(in Input) cluster.Plan {
 	p := &pass{
 		state: in.State, fetched: in.Fetched, comparisons: in.Comparisons, now: in.Now, leading: in.LeadingSince, world: newWorld(in.State, in.Busy), acks: readAcks(in),
@@ -48,7 +47,7 @@ func Compute(in Input) cluster.Plan {
 	return p.plan
 }
 
-// pass is one Compute under way.
+// pass is the state of one call of Compute.
 type pass struct {
 	state       *cluster.State
 	fetched     map[cluster.AllocationID]time.Time
@@ -67,8 +66,7 @@ type pass struct {
 	pins map[*cluster.Volume]cluster.NodeID
 }
 
-// reconcile decides one app: first what is on its way out, then what should
-// run, then what that means for its deployment.
+// reconcile plans one app: first the replicas to stop, then those to start, and then its deployment.
 func (p *pass) reconcile(app *cluster.App) {
 	if app.Canary != nil && p.planCanary(app) {
 		return
@@ -90,12 +88,10 @@ func (p *pass) reconcile(app *cluster.App) {
 	p.watchMoves(v)
 }
 
-// moved is when a last got nearer to its container, by the leader's clock: it was
-// created, or more of its image arrived.
+// moved returns the time of a's latest progress, by the leader's clock: its creation, or progress of its image pull.
 func (p *pass) moved(a *cluster.Allocation) time.Time { return later(a.CreatedAt, p.fetched[a.ID]) }
 
-// patience is when something that began at t has lasted for d of the time in which
-// there was a leader.
+// patience returns the deadline that is d after t, not counting the time before the leader was elected.
 func (p *pass) patience(t time.Time, d time.Duration) time.Time {
 	if t.Before(p.leading) {
 		t = p.leading
@@ -110,8 +106,7 @@ func (p *pass) wake(t time.Time) {
 	}
 }
 
-// drain takes r out of service the gentle way: replicas that routers may know
-// are drained first, all others are told to stop.
+// drain takes r out of service gracefully: a replica that routers may know is drained first, and any other is stopped.
 func (p *pass) drain(r *replica) {
 	if r.a.Type == cluster.ProcessWeb && !r.lost() && r.mayServe() {
 		r.leaving = true

@@ -29,9 +29,8 @@ func (v *appView) complete() bool {
 	return true
 }
 
-// convict fails a rolling deployment on evidence: a replica of its release that
-// exited, was given up or does not pass its check; or one that no node of the
-// cluster could run even if it were empty.
+// convict fails a rolling deployment if a replica of its release exited, was given up or fails its health check, or if
+// no node of the cluster could run one even when empty.
 func (p *pass) convict(v *appView) bool {
 	if v.rolling == nil {
 		return false
@@ -77,9 +76,8 @@ func rolloutPatience(r *cluster.Release) time.Duration {
 	return patience
 }
 
-// evidence reads an observation of a new release's replica; "" is innocent. An
-// exit is tried again by the agent; what it gives up on either never started, or
-// started and did not pass its check within the boot limit.
+// evidence returns the failure code for an observation of a new release's replica, or "". The agent retries after an
+// exit. A replica that it gives up on either never started, or did not pass its check within the boot limit.
 func evidence(o *cluster.Observation) string {
 	gone := o.State.Terminal()
 	switch {
@@ -97,7 +95,7 @@ func evidence(o *cluster.Observation) string {
 	return ""
 }
 
-// failure is the evidence for people.
+// failure describes the failure of r for users.
 func (p *pass) failure(r *replica, code string) *cluster.Failure {
 	why := r.a.Observed.Reason
 	if why == "" {
@@ -129,9 +127,8 @@ func (p *pass) update(v *appView, s cluster.DeploymentState, f *cluster.Failure)
 	p.plan.Deployments = append(p.plan.Deployments, cluster.DeploymentUpdate{ID: v.rolling.ID, State: s, Failure: f})
 }
 
-// conclude ends a rolling deployment, records its progress, or waits for its
-// deadline. What is done comes before what is late: a leader that was away for
-// an hour must not fail a deployment that succeeded meanwhile.
+// conclude ends a rolling deployment, records its progress, or waits for its deadline. Completion is checked before the
+// deadline: a leader that was down for an hour must not fail a deployment that succeeded meanwhile.
 func (p *pass) conclude(v *appView) {
 	if v.rolling == nil {
 		return
@@ -162,8 +159,8 @@ func (p *pass) await(v *appView) {
 	p.fail(v, p.late(v))
 }
 
-// lastProgress is when the rolling deployment got on last: a replica became ready, or more
-// of the image arrived for one.
+// lastProgress returns the time of the rolling deployment's latest progress: a replica became ready, or an image pull
+// advanced.
 func (p *pass) lastProgress(v *appView) time.Time {
 	last := v.rolling.ProgressAt
 	for i := range v.replicas {
@@ -219,7 +216,7 @@ func (p *pass) progressed(v *appView) bool {
 	return false
 }
 
-// late says what a deployment without progress was waiting for.
+// late returns the failure of a deployment that missed its deadline, with the cause of the wait.
 func (p *pass) late(v *appView) *cluster.Failure {
 	for _, g := range v.groups {
 		for i := range g.slots {

@@ -11,13 +11,13 @@ import (
 	"paas/cluster"
 )
 
-// fence is a cluster whose hosts go on by themselves: what runs on one that is cut
-// off, or that the leader believes to be down, is a fact that no state knows.
+// fence simulates a cluster with autonomous nodes. The state does not know the containers of a node that is
+// partitioned, or that the leader considers down.
 type fence struct {
 	*sim
 	rt    *rapid.T
 	hosts []*machine
-	where map[cluster.VolumeID]*machine // who has the data
+	where map[cluster.VolumeID]*machine // the node that has the data
 }
 
 // machine is one host with its agent.
@@ -56,8 +56,8 @@ func (f *fence) join() {
 
 func (f *fence) some() *machine { return rapid.SampledFrom(f.hosts).Draw(f.rt, "host") }
 
-// live lets a host do what it can: it hears what it should have, ends what it should
-// not, and starts what nothing with the same volume bars.
+// live runs one step of a node: it receives its assignments, stops surplus containers, and starts those that no
+// container with the same volume blocks.
 func (f *fence) live(m *machine) {
 	if !m.alive {
 		return
@@ -120,7 +120,7 @@ func (f *fence) mounted(m *machine, a *cluster.Allocation) {
 	}
 }
 
-// report says what became of an allocation.
+// report records the observed state of an allocation.
 func (f *fence) report(m *machine, id cluster.AllocationID) {
 	a, err := f.state.Allocation(id)
 	if err != nil || a.Observed.State.Terminal() {
@@ -189,7 +189,7 @@ func (f *fence) share(v *cluster.Volume) {
 	f.restart("blog", other)
 }
 
-// operate is what people do.
+// operate simulates an operator's action.
 func (f *fence) operate(t *rapid.T) {
 	if _, err := f.state.App("blog"); err != nil {
 		f.app("blog", formation{"web": 1, "worker": 1})

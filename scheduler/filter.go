@@ -8,16 +8,14 @@ import (
 	"paas/cluster"
 )
 
-// filter is one reason why a replica may not go to a host. Each can explain
-// itself: what said no is what answers "why not?".
+// filter is one reason why a replica cannot be placed on a host, with its explanation for users.
 type filter struct {
 	name    string // for a summary of many hosts: "12 short of memory"
 	admits  func(h *host, d demand) bool
 	explain func(h *host, d demand) string // only after admits said no
 }
 
-// filters in the order in which they are asked: what an operator did or has to
-// repair comes before what is merely full.
+// filters are applied in this order: causes that an operator made or must repair come before a lack of capacity.
 var filters = []filter{
 	{"without its volume", func(h *host, d demand) bool { return d.pin == "" || d.pin == h.node.ID }, func(_ *host, d demand) string { return d.pinned }},
 	{"without apps", func(h *host, _ demand) bool { return h.node.Apps }, says("runs no apps")},
@@ -60,7 +58,7 @@ func admitsArch(h *host, d demand) bool {
 		slices.ContainsFunc(d.variants, func(v cluster.Image) bool { return v.Arch == h.node.Arch })
 }
 
-// refused returns the first filter that says no, or nil.
+// refused returns the first filter that rejects h, or nil.
 func refused(h *host, d demand) *filter {
 	for i := range filters {
 		if !filters[i].admits(h, d) {
@@ -70,8 +68,7 @@ func refused(h *host, d demand) *filter {
 	return nil
 }
 
-// asEmpty is h with nothing reserved on it, up and open to all: what is left to
-// refuse is what no waiting can cure.
+// asEmpty returns h as if it were up, schedulable and without reservations. Any remaining refusal is permanent.
 func (h *host) asEmpty() host {
 	n := *h.node
 	n.State, n.Cordoned, n.Draining = cluster.NodeUp, false, false
@@ -95,7 +92,7 @@ func (w *world) neverFits(d demand) bool {
 	return hosts > 0
 }
 
-// explainEmpty says why each host refuses d for ever.
+// explainEmpty returns the reason why each host refuses d permanently.
 func (w *world) explainEmpty(d demand) []string {
 	empty := make([]host, 0, len(w.hosts))
 	for i := range w.hosts {
@@ -104,11 +101,11 @@ func (w *world) explainEmpty(d demand) []string {
 	return explainHosts(empty, d, func(*host) string { return "" })
 }
 
-// maxReasons is how many hosts are named one by one; more are summed up by zone.
+// maxReasons limits the hosts that are listed individually; more are summarized by zone.
 const maxReasons = 8
 
-// explainHosts says why each host refuses d; also is asked about those that do
-// not. It is empty if one would take it.
+// explainHosts returns the reason why each host refuses d, and calls also for hosts that pass the filters. The result
+// is empty if a host accepts d.
 func explainHosts(hosts []host, d demand, also func(*host) string) []string {
 	if len(hosts) == 0 {
 		return []string{"the cluster has no nodes"}
@@ -138,7 +135,7 @@ func explainHosts(hosts []host, d demand, also func(*host) string) []string {
 	return reasons
 }
 
-// name names a host for people.
+// name returns the host's display name.
 func (h *host) name() string {
 	if h.node.Name != "" {
 		return h.node.Name
@@ -196,7 +193,7 @@ func (z zoneSums) text(d demand) []string {
 	return out
 }
 
-// bytesText shows memory as people ask for it.
+// bytesText formats an amount of memory in the units that users write.
 func bytesText(n int64) string {
 	const mib, gib = 1 << 20, 1 << 30
 	n = max(0, n)

@@ -13,7 +13,7 @@ type appView struct {
 	app *cluster.App
 	// rolling is the deployment that is replacing replicas, or nil.
 	rolling *cluster.Deployment
-	// canaryOnly says that the view is of the app's canary alone.
+	// canaryOnly is set if the view covers only the app's canary.
 	canaryOnly bool
 	// target is the release that should run; nil means none.
 	target   *cluster.Release
@@ -46,12 +46,12 @@ type group struct {
 // slot is one wanted place in the formation.
 type slot struct {
 	keeper  *replica // the up-to-date replica that holds the slot
-	cover   *replica // another live one that serves meanwhile
+	cover   *replica // another live replica that serves in the meantime
 	last    *replica // the highest attempt
 	attempt int      // of last
 }
 
-// replica is an allocation with what this pass knows about it.
+// replica is an allocation with the facts that this pass has derived for it.
 type replica struct {
 	a       *cluster.Allocation
 	node    *cluster.Node // nil when it is gone for good
@@ -77,8 +77,7 @@ func (p *pass) view(app *cluster.App) (*appView, bool) {
 	return v, p.populate(v, version)
 }
 
-// populate looks at v's replicas, of which those of release version should run. It is false if that
-// is missing.
+// populate fills in v's replicas, for the target release version. It returns false if that release is missing.
 func (p *pass) populate(v *appView, version cluster.ReleaseVersion) bool {
 	v.releases = map[cluster.ReleaseVersion]*cluster.Release{}
 	if version != 0 {
@@ -151,7 +150,7 @@ func (v *appView) buildGroups(w *world) {
 	slices.SortFunc(v.groups, func(a, b *group) int { return cmp.Compare(a.typ, b.typ) })
 }
 
-// fillSlots finds who holds and who covers each wanted slot.
+// fillSlots finds the keeper and the cover of each desired slot.
 func (g *group) fillSlots() {
 	g.slots = make([]slot, g.wanted)
 	for _, r := range g.replicas {
@@ -193,8 +192,8 @@ func (g *group) slot(r *replica) *slot {
 	return &g.slots[r.a.Slot-1]
 }
 
-// satisfied reports whether every wanted slot has a ready, up-to-date replica.
-// One that a node drain will move later counts.
+// satisfied reports whether every desired slot has a ready, up-to-date replica. That includes one that a node drain
+// will move later.
 func (g *group) satisfied() bool {
 	missing := len(g.slots)
 	if missing == 0 {
@@ -232,14 +231,14 @@ func (r *replica) evicted() bool {
 // sound reports whether r may keep its slot.
 func (r *replica) sound() bool { return r.fresh && r.present() && !r.evicted() && !r.ailing() }
 
-// ailing reports whether r runs but should be replaced, as its agent says. A member of a pair does not
-// listen while it waits for its role or copies data, and a replacement would only start that over.
+// ailing reports whether r is running, but its agent asks for a replacement. A member of a pair does not listen while
+// it waits for its role or copies data, and a replacement would only start that over.
 func (r *replica) ailing() bool { return r.a.Observed.Ailing && !r.paired }
 
 // healthy reports whether r's check passes.
 func (r *replica) healthy() bool { return r.a.Observed.State == cluster.AllocationHealthy }
 
-// up reports whether r runs and can be asked, whatever its check says.
+// up reports whether r is running and can get requests, regardless of its health check.
 func (r *replica) up() bool {
 	s := r.a.Observed.State
 	return r.present() && (s == cluster.AllocationHealthy || s == cluster.AllocationUnhealthy)
@@ -254,8 +253,8 @@ func (r *replica) mayServe() bool {
 	return false
 }
 
-// betterThan prefers what serves, then what is nearer to serving, then what was made
-// to take the other's place, then the older.
+// betterThan prefers a serving replica, then the one that is closer to serving, then the other's replacement, then the
+// older one.
 func (r *replica) betterThan(o *replica) bool {
 	if r.ready != o.ready {
 		return r.ready

@@ -16,13 +16,12 @@ type need struct {
 	slot    int
 	attempt int
 	last    *replica  // the attempt before; nil if none
-	cover   *replica  // who serves the slot meanwhile; nil if nobody
+	cover   *replica  // serves the slot in the meantime; may be nil
 	since   time.Time // when the slot lost its replica
 }
 
-// placeNeeds finds a node for each need: slots whose replica made room for the next one
-// first, then others that are empty, the oldest before the others, then replacements of
-// what still runs.
+// placeNeeds finds a node for each need. Slots whose replica was stopped to make room come first, then other empty
+// slots, oldest first, and then replacements of running replicas.
 func (p *pass) placeNeeds() {
 	slices.SortStableFunc(p.needs, func(a, b need) int {
 		return cmp.Or(compareBool(b.ceded(), a.ceded()), compareBool(a.cover != nil, b.cover != nil), a.since.Compare(b.since))
@@ -65,7 +64,7 @@ func (p *pass) place(n *need, host int) {
 	})
 }
 
-// take reserves what one replica of g needs on a host.
+// take reserves the resources for one replica of g on a host.
 func (w *world) take(g *group, host int) {
 	w.hosts[host].reserve(g.demand)
 	w.spreadFor(g).add(w, host)
@@ -85,10 +84,8 @@ func (w *world) overfills(g *group, host int) bool {
 	return s.refuses(w.hosts[host].node.Zone, s.least())
 }
 
-// choose returns the index of the best host for one more replica of g, or -1:
-// filters, then the zone rule, then host spread, then the fullest host that
-// still has room. One that balks, or has too much to do, is taken only if there is no
-// other.
+// choose returns the index of the best host for one more replica of g, or -1: filters, then the zone rule, then host
+// spread, then the fullest host that still has room. A host that is busy or in g.balking is the last resort.
 func (w *world) choose(g *group) int {
 	least := w.spreadFor(g).least()
 	best := -1
@@ -121,8 +118,7 @@ func (w *world) better(g *group, a, b int) bool {
 	) < 0
 }
 
-// explain says, host by host or zone by zone, why one more replica of g fits
-// nowhere. It is empty if one would.
+// explain returns the reasons, by host or by zone, why one more replica of g does not fit. It is empty if one fits.
 func (w *world) explain(g *group) []string {
 	least := w.spreadFor(g).least()
 	return explainHosts(w.hosts, g.demand, func(h *host) string {

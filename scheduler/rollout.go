@@ -15,7 +15,7 @@ const (
 	maxRetry = time.Minute
 )
 
-// retire ends what is no longer wanted, as far as what serves allows it.
+// retire stops replicas that are no longer desired, as far as availability allows.
 func (p *pass) retire(v *appView, g *group) {
 	p.retireLost(g)
 	p.retireFailed(g)
@@ -49,16 +49,15 @@ func (p *pass) retireLost(g *group) {
 	}
 }
 
-// retireFailed stops at once what a failed release left unhealthy, and what its
-// agent gave up on and is replaced.
+// retireFailed immediately stops the unhealthy replicas of a failed release, and replaced ones that their agent gave up
+// on.
 func (p *pass) retireFailed(g *group) {
 	for _, r := range g.replicas {
 		if !r.running() || r.lost() {
 			continue
 		}
 		s := g.slot(r)
-		// What the replacement of an ailing one came to has to be seen until the next
-		// is due: see tooSoon.
+		// The result of replacing an ailing replica must stay visible until the next attempt is due; see tooSoon.
 		pausing := s != nil && s.last == r && s.cover != nil && s.cover.ailing()
 		replaced := s == nil || s.keeper != nil || s.cover != nil
 		over := r.dead() && !pausing && (replaced || s.last != r) || r.stuck && replaced
@@ -68,10 +67,9 @@ func (p *pass) retireFailed(g *group) {
 	}
 }
 
-// retireSurplus ends old, excess, moved and doubled replicas. Two rules hold:
-// one that is ready goes only if enough ready ones remain, and one that is not
-// goes only if a ready up-to-date one stands in for it and, should it run
-// already, enough others run too.
+// retireSurplus stops old, excess, moved and duplicate replicas. A ready replica stops only if enough ready ones
+// remain. Any other stops only if a ready, up-to-date one replaces it and, if it is running, enough others are running
+// too.
 func (p *pass) retireSurplus(g *group) {
 	ready, fresh := 0, 0
 	var old []*replica
@@ -121,9 +119,8 @@ func (p *pass) awaitReady(g *group) {
 	}
 }
 
-// retireOrder: what does not serve first, and of that what does not even run;
-// then the highest excess slots, then slot by slot, those of a failed release
-// before others.
+// retireOrder sorts the replicas that do not serve first, beginning with those that are not running; then the highest
+// excess slots; then by slot, with those of a failed release first.
 func (g *group) retireOrder(a, b *replica) int {
 	class := func(r *replica) int {
 		switch excess := g.slot(r) == nil; {
@@ -154,11 +151,10 @@ func (g *group) replaceable(r *replica) bool {
 	})
 }
 
-// spares reports whether r may end for what runs: it is ready, of which others
-// keep count, it does not run itself, something else ends it anyway, or enough
-// others run. Whoever runs can be asked before time and routers make it ready. A
-// node that drains is no reason to end one that does well before another does in
-// its slot: time makes it ready, and then its successor has to be, too.
+// spares reports whether enough replicas keep running if r stops. That holds if r is ready (ready replicas are counted
+// separately), is not running, must stop anyway, or enough others are running. A running replica can get requests
+// before it counts as ready. A node drain does not stop a healthy replica until another one in its slot is healthy: it
+// would become ready over time, and then its successor must be ready too.
 func (g *group) spares(r *replica) bool {
 	if r.evicted() && r.healthy() && !r.ready && r.fresh && !r.failed {
 		return g.slot(r) == nil || slices.ContainsFunc(g.replicas, func(o *replica) bool {
@@ -168,8 +164,8 @@ func (g *group) spares(r *replica) bool {
 	return r.ready || !r.up() || r.doomed() || g.upBeside(r) >= g.least()
 }
 
-// upBeside is how many others than r can be asked and will be there: one that is
-// ready ends only for another.
+// upBeside counts the replicas other than r that can get requests and will remain. A ready one stops only for a
+// replacement.
 func (g *group) upBeside(r *replica) int {
 	n := 0
 	for _, o := range g.replicas {
@@ -184,14 +180,14 @@ func (g *group) upBeside(r *replica) int {
 // release failed, or it has to leave its node.
 func (r *replica) doomed() bool { return r.failed || r.evicted() }
 
-// least is how many replicas run at any time, whatever their checks say, if so
-// many ran before. The only one has to go sometimes, to make room for another.
+// least returns the minimum number of running replicas, regardless of their health checks, if so many ran before. A
+// single replica must sometimes stop to make room for the next.
 func (g *group) least() int {
 	return max(0, min(cluster.LeastServing(g.wanted), g.wanted-1))
 }
 
-// worthless reports whether nobody misses r, which is not ready: it is in
-// excess, or it has to leave its node and its successor exists.
+// worthless reports whether r, which is not ready, is unneeded: it is in excess, or it must leave its node and its
+// successor exists.
 func (g *group) worthless(r *replica) bool {
 	s := g.slot(r)
 	return s == nil || (r.evicted() && !r.healthy() && s.keeper != nil)
@@ -250,7 +246,7 @@ func retryAfter(attempt int) time.Duration {
 	return min(maxRetry, minRetry<<max(0, attempt-1))
 }
 
-// emptySince is when a slot lost its replica: the oldest need is met first.
+// emptySince returns the time at which a slot lost its replica. The oldest need is met first.
 func (p *pass) emptySince(s *slot) time.Time {
 	switch {
 	case s.last == nil:

@@ -8,10 +8,9 @@ import (
 	"paas/cluster"
 )
 
-// A process type with volumes runs where their data is, once: its replica ends
-// before the next one starts. Who holds a volume holds it until its agent says that
-// nothing of it is left, whatever its node's state; only a node that is no member
-// any more is not waited for, for nothing can be placed on its data.
+// A process type with volumes has one replica, on the node with their data, which stops before the next one starts. An
+// allocation holds its volumes until its agent reports that its containers are gone, regardless of the node's state.
+// Only a removed node is not waited for, because nothing can be placed on its data.
 
 // bind finds the volumes of g, and who has to end before a replica of g may start.
 func (p *pass) bind(v *appView, g *group) {
@@ -51,7 +50,7 @@ func (p *pass) followPins(g *group) {
 	}
 }
 
-// pinText says where a volume is, for hosts that are elsewhere.
+// pinText describes the location of a volume, as the reason why other hosts are refused.
 func (p *pass) pinText(v *cluster.Volume) string {
 	text := fmt.Sprintf("volume %s is on %s", v.Name, p.world.nodeName(v.Node))
 	switch n := p.world.node(v.Node); {
@@ -71,8 +70,8 @@ func (r *replica) bars(g *group) bool {
 	return slices.ContainsFunc(g.volumes, func(v *cluster.Volume) bool { return r.a.Holds(v.ID) })
 }
 
-// makeWay ends the old replica that bars the next one, if that finds its place:
-// else the old one goes on serving.
+// makeWay stops the old replica that blocks the next one, if the next one can be placed. Otherwise the old one keeps
+// serving.
 func (p *pass) makeWay(g *group) {
 	for _, r := range g.replicas {
 		s := g.slot(r)

@@ -25,7 +25,7 @@ func (s *sim) volume(app cluster.AppName, name cluster.VolumeName, to cluster.Pr
 	return id
 }
 
-// attach and detach do what the store's commands do.
+// attach and detach imitate the store's commands.
 func (s *sim) attach(app cluster.AppName, name cluster.VolumeName, to cluster.ProcessType) {
 	s.t.Helper()
 	v, err := s.state.Volume(app, name)
@@ -52,7 +52,7 @@ func (s *sim) detach(app cluster.AppName, name cluster.VolumeName) {
 	}
 }
 
-// mount holds a placement to what the store demands of it, and pins its volumes.
+// mount checks a placement as the store does, and pins its volumes.
 func (s *sim) mount(d *cluster.Draft, x cluster.Placement) []cluster.Mount {
 	s.t.Helper()
 	var out []cluster.Mount
@@ -244,7 +244,7 @@ func (c *chaos) volumeActions(t *rapid.T) {
 	}
 }
 
-// most is how many replicas a may have of a type.
+// most returns the maximum number of replicas of a type in a.
 func (c *chaos) most(a *cluster.App, t cluster.ProcessType, n int) int {
 	if len(c.state.AttachedTo(a.Name, t)) > 0 {
 		return min(1, n)

@@ -6,8 +6,7 @@ import (
 	"paas/cluster"
 )
 
-// world is the state, indexed once per pass: hosts with what is reserved on
-// them, allocations by app.
+// world is the state, indexed once per pass: hosts with their reservations, and allocations by app.
 type world struct {
 	state  *cluster.State
 	hosts  []host // by node ID
@@ -18,7 +17,7 @@ type world struct {
 	openZones []string
 }
 
-// host is a node and what is reserved on it, this pass's placements included.
+// host is a node with its reservations, including this pass's placements.
 type host struct {
 	node     *cluster.Node
 	reserved cluster.Reservation
@@ -26,7 +25,7 @@ type host struct {
 	busy     bool      // it has too much to do
 }
 
-// demand is what one replica needs of a host.
+// demand has the requirements of one replica.
 type demand struct {
 	cluster.Reservation
 	arch     string
@@ -91,7 +90,7 @@ func (w *world) node(id cluster.NodeID) *cluster.Node {
 	return nil
 }
 
-// nodeName names a node for people.
+// nodeName returns a node's display name.
 func (w *world) nodeName(id cluster.NodeID) string {
 	if n := w.node(id); n != nil && n.Name != "" {
 		return n.Name
@@ -104,7 +103,7 @@ func (h *host) release(d demand)  { h.reserved = h.reserved.Sub(d.Reservation) }
 func (h *host) freeMemory() int64 { return h.node.MemoryBytes - h.reserved.MemoryBytes }
 func (h *host) freeCPU() int64    { return h.node.CPUMilli - h.reserved.CPUMilli }
 
-// demandOf returns what a replica of type t needs; nothing if r is gone.
+// demandOf returns the requirements of a replica of type t; the zero demand if r is gone.
 func (w *world) demandOf(r *cluster.Release, t cluster.ProcessType) demand {
 	if r == nil {
 		return demand{}
@@ -114,7 +113,7 @@ func (w *world) demandOf(r *cluster.Release, t cluster.ProcessType) demand {
 	return d
 }
 
-// demandOfProcess returns what one replica of proc needs, with an image of arch.
+// demandOfProcess returns the requirements of one replica of proc, with an image for arch.
 func (w *world) demandOfProcess(proc cluster.Process, arch string) demand {
 	return demand{Reservation: w.state.Settings().Reserves(proc), arch: arch, where: proc.Constraints, options: proc.NodeLevel()}
 }

@@ -20,8 +20,7 @@ func pidsLimit(memoryBytes int64) int64 { return min(max(4*(memoryBytes>>20), 10
 // minCPUShares is the kernel's lower bound of a weight.
 const minCPUShares = 2
 
-// keepNanoCPUs is what of a host's processors one container alone never gets, in
-// billionths of one.
+// keepNanoCPUs is the part of a host's CPUs that no single container can use, in billionths of a core.
 const keepNanoCPUs = 250_000_000
 
 // Create implements Containers.
@@ -58,7 +57,7 @@ func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
 		id, err = d.create(ctx, s, g, host, image)
 	}
 	if err != nil {
-		d.gives.Store(nil) // after a restart on a smaller machine it may refuse what it gave before
+		d.gives.Store(nil) // after a restart on a smaller machine, Docker may refuse limits that it accepted before
 		return id, d.engineError(err)
 	}
 	if c := s.Assignment.Process.Container; c != nil && c.User != "" {
@@ -96,9 +95,8 @@ func (d *Docker) removeNamed(ctx context.Context, name string) error {
 	return d.Remove(ctx, in.ID)
 }
 
-// containerConfig is what runs. Only values that cluster's Validate methods
-// accepted reach it, and they reach it as data: no option of the engine is ever
-// made from a user's text.
+// containerConfig returns the image, command and environment of a container. Its inputs have passed cluster's Validate
+// methods, and are passed as data: no Docker option is ever parsed from a user's text.
 func containerConfig(s Spec) *dockercontainer.Config {
 	p := s.Assignment.Process
 	command, env := Expand(p.Command, s.Assignment.Env), s.env()
@@ -109,7 +107,7 @@ func containerConfig(s Spec) *dockercontainer.Config {
 		Image:  s.Image.String(),
 		Env:    env,
 		Labels: s.labels(),
-		// Ours is the only health check: an image's own would run beside it for nothing.
+		// The agent runs health checks itself, so Docker's would be redundant.
 		Healthcheck: &dockercontainer.HealthConfig{Test: []string{"NONE"}},
 	}
 	switch {
@@ -126,10 +124,9 @@ func containerConfig(s Spec) *dockercontainer.Config {
 	return c
 }
 
-// hostConfig is what it may do. Apart from applyOptions, it depends on nothing that a user
-// says but the two resource figures and the paths of volumes, and on what the engine gives: no
-// privileges, files of the host, host namespaces, devices or published ports exist
-// here to be asked for.
+// hostConfig returns the limits and permissions of a container. Apart from applyOptions, it depends only on the two
+// resource figures, the paths of volumes, and Docker's features. Users cannot request privileges, host files, host
+// namespaces, devices or published ports.
 func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 	p := s.Assignment.Process
 	memory := p.MemoryBytes
@@ -157,8 +154,8 @@ func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 	}
 }
 
-// oomScore says whom the kernel ends first when the host runs out of memory: a one-off
-// command, which the scheduler may place on a full host, before the replicas.
+// oomScore makes the kernel's OOM killer choose one-off commands before replicas, because the scheduler may place them
+// on a full host.
 func oomScore(s Spec) int {
 	if run := s.Assignment.Run; s.OneOff != nil || run != nil && len(run.Command) > 0 {
 		return 500 // of 1000
@@ -166,10 +163,9 @@ func oomScore(s Spec) int {
 	return 0
 }
 
-// nanoCPUs is the cap of one container on a host with so many processors, in
-// billionths of one; 0 is none. Below the cap only weights count, so that what is
-// idle can be had, but a quarter of a processor stays for the others, the router
-// and the engine among them, whatever one container does.
+// nanoCPUs returns the CPU cap of one container on a host with cpus cores, in billionths of a core; 0 means none. Below
+// the cap only weights apply, so that idle CPU is usable. 0.25 cores always remain for the other processes, including
+// the router and Docker.
 func nanoCPUs(cpus int) int64 {
 	return max(0, int64(cpus)*1e9-keepNanoCPUs)
 }

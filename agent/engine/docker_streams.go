@@ -23,8 +23,7 @@ import (
 // DefaultTerm describes a terminal whose kind the caller does not name.
 const DefaultTerm = "TERM=xterm-256color"
 
-// dockerStream is a hijacked connection with what differs between a container
-// and a command inside one.
+// dockerStream is a hijacked connection, with the operations that differ between a container and an exec.
 type dockerStream struct {
 	conn   types.HijackedResponse
 	tty    bool
@@ -33,7 +32,7 @@ type dockerStream struct {
 	exit   func(ctx context.Context) (int, error)
 }
 
-// newStream closes conn when ctx ends: that is how whoever reads it wakes.
+// newStream closes conn when ctx ends, which unblocks its reader.
 func newStream(ctx context.Context, conn types.HijackedResponse, tty bool) *dockerStream {
 	context.AfterFunc(ctx, conn.Close)
 	return &dockerStream{conn: conn, tty: tty}
@@ -232,8 +231,7 @@ func (w *entryWriter) Write(p []byte) (int, error) {
 // of this size.
 const MaxLogText = 16 << 10
 
-// parseLogEntry reads what the engine sends of one line: a timestamp, a space
-// and the text.
+// parseLogEntry parses one log line from Docker: a timestamp, a space and the text.
 func parseLogEntry(raw string, e LogEntry) (LogEntry, error) {
 	stamp, text, _ := strings.Cut(raw, " ")
 	at, err := time.Parse(time.RFC3339Nano, stamp)

@@ -15,14 +15,14 @@ import (
 	"paas/cluster"
 )
 
-// What the agent asks of a container engine. docker*.go is the one
-// implementation; tests have another, and the same contract test runs on both.
+// These are the agent's interfaces to a container engine. docker*.go implements them. Tests have a fake, and the same
+// contract test runs on both.
 
 // Errors that a runtime gives, wrapped; everything else is the engine's own text.
 var (
 	// ErrNoContainer: the container does not exist, or is not the cluster's.
 	ErrNoContainer = errors.New("no such container")
-	// ErrDown: the engine cannot be reached. What it last said may still be true.
+	// ErrDown means that the engine is unreachable. The last known state may still be true.
 	ErrDown = errors.New("cannot reach Docker")
 	// ErrNoImage: neither the engine nor the registry has the image, for good.
 	ErrNoImage = errors.New("no such image")
@@ -30,7 +30,7 @@ var (
 	ErrNoVolume = errors.New("its data is not on this node")
 )
 
-// Runtime is an engine, by what it is asked for.
+// Runtime groups the interfaces of an engine.
 type Runtime struct {
 	Images     Images
 	Containers Containers
@@ -46,20 +46,19 @@ type Runtime struct {
 type Images interface {
 	// Has reports whether the engine has the image, so that no registry is needed.
 	Has(ctx context.Context, ref ImageRef) (bool, error)
-	// Config is what the image says of itself.
+	// Config returns the image's configuration.
 	Config(ctx context.Context, ref ImageRef) (ImageConfig, error)
-	// Fetch gets the image from its registry; ErrNoImage when that says it has none. It
-	// calls progress whenever more of the image has arrived, and gives up when nothing
-	// has for pullStallTimeout.
+	// Fetch pulls the image from its registry, and returns ErrNoImage if the registry does not have it. It calls
+	// progress whenever data arrives, and gives up after pullStallTimeout without any.
 	Fetch(ctx context.Context, ref ImageRef, progress func()) error
 	// Names are all names by digest that images with the cluster's label have.
 	Names(ctx context.Context) ([]string, error)
-	// Drop takes a name away, with the last one the image. One that is gone is gone;
-	// what a container has stays.
+	// Drop removes a name, and with the last name the image. A missing image is not an error. An image that a container
+	// uses is kept.
 	Drop(ctx context.Context, name string) (gone bool, err error)
 }
 
-// ImageConfig is what an image says of how it wants to run.
+// ImageConfig has the run settings of an image.
 type ImageConfig struct {
 	Entrypoint, Command []string // ENTRYPOINT and CMD
 	Ports               []int    // EXPOSE, TCP only, sorted
@@ -71,29 +70,26 @@ type ImageConfig struct {
 	Health cluster.Check
 }
 
-// Containers are the cluster's containers on this engine. Methods that take an
-// ID refuse, with ErrNoContainer, what does not bear the cluster's label.
+// Containers manages the cluster's containers on this engine. Methods that take an ID return ErrNoContainer for a
+// container without the cluster's label.
 type Containers interface {
 	List(ctx context.Context) ([]Container, error)
 	Inspect(ctx context.Context, id string) (Container, error)
-	// Create makes a container and its place in the cluster's network. A leftover of
-	// the same name is removed first. Its volumes are made if they are fresh; one that
-	// is not there, or has lost its data, is ErrNoVolume.
+	// Create creates a container in the cluster's network. It first removes a leftover with the same name, and creates
+	// fresh volumes. It returns ErrNoVolume if another volume is missing or has lost its data.
 	Create(ctx context.Context, s Spec) (id string, err error)
 	Start(ctx context.Context, id string) error
-	// Stop sends the stop signal, after grace SIGKILL, and returns when the container
-	// ended. One that has ended is no error.
+	// Stop sends the stop signal, and SIGKILL after grace. It returns when the container has exited. A stopped
+	// container is not an error.
 	Stop(ctx context.Context, id string, grace time.Duration) error
-	// Remove kills and removes the container with its anonymous volumes. One that is
-	// gone is no error.
+	// Remove kills and removes the container with its anonymous volumes. A missing container is not an error.
 	Remove(ctx context.Context, id string) error
 }
 
-// Volumes are the cluster's volumes on this engine. What does not bear its label is
-// not touched.
+// Volumes manages the cluster's volumes on this engine. It ignores volumes without the cluster's label.
 type Volumes interface {
-	// DestroyVolume removes a volume with its data. One that is gone is no error; one
-	// that a container has, running or not, is.
+	// DestroyVolume removes a volume with its data. A missing volume is not an error. It fails if a container uses the
+	// volume, even a stopped one.
 	DestroyVolume(ctx context.Context, ref cluster.VolumeRef) error
 	// ListVolumes returns all volumes in a fixed order, and updates their marks. The list is nil only if the engine
 	// could not be asked. An error next to a list is about a mark.
@@ -102,7 +98,7 @@ type Volumes interface {
 
 // VolumeData reaches the files of volumes. It needs root on the engine's host.
 type VolumeData interface {
-	// VolumeDir returns the folder of a volume. It makes one that is Fresh.
+	// VolumeDir returns the directory of a volume, and creates the volume if it is Fresh.
 	VolumeDir(ctx context.Context, app cluster.AppName, m cluster.Mount) (string, error)
 	// Freeze stops all processes of a container until Thaw.
 	Freeze(ctx context.Context, id string) error
@@ -112,8 +108,8 @@ type VolumeData interface {
 // Engine is the engine itself.
 type Engine interface {
 	Info(ctx context.Context) (Info, error)
-	// Watch calls news for what happens to the cluster's containers until ctx ends
-	// or the engine goes. It calls connected once, when nothing can be missed any more.
+	// Watch calls news for each event of the cluster's containers, until ctx ends or the engine disconnects. It calls
+	// connected once, when the subscription is active.
 	Watch(ctx context.Context, connected func(), news func(Event)) error
 }
 
@@ -128,7 +124,7 @@ type Terminals interface {
 // Stream is an attached command. It is closed when the context that it was made
 // with ends.
 type Stream interface {
-	io.WriteCloser // the command's input; Close is its end
+	io.WriteCloser // the command's stdin; Close sends EOF
 	// Output copies what the command prints until it ends. A TTY has no stderr.
 	Output(stdout, stderr io.Writer) error
 	Resize(ctx context.Context, rows, cols uint16) error
@@ -138,15 +134,15 @@ type Stream interface {
 	Exit(ctx context.Context) (int, error)
 }
 
-// Files copies files of running containers as tar, without a program of the image. What
-// is not there is ErrNoPath.
+// Files copies files of running containers as tar archives, without a program from the image. Its methods return
+// ErrNoPath for a missing path.
 type Files interface {
 	// CopyIn makes a copy in the folder to, or under that name in the folder above.
 	CopyIn(ctx context.Context, id, to string, from io.Reader) error
 	CopyOut(ctx context.Context, id, from string, to io.Writer) error
 }
 
-// LogSource reads what containers printed.
+// LogSource reads the logs of containers.
 type LogSource interface {
 	// Logs calls line for each line kept, in order, then, with Follow, until the
 	// container ends.
@@ -167,7 +163,7 @@ type LogEntry struct {
 	Text   string
 }
 
-// Info is what the agent reports of its engine.
+// Info describes the engine in the agent's reports.
 type Info struct {
 	Version     string
 	Arch        string // GOARCH
@@ -176,26 +172,26 @@ type Info struct {
 	Root        string // directory of images, containers and their logs
 }
 
-// Event says that something happened to a container: look again.
+// Event signals that a container has changed, and should be inspected again.
 type Event struct {
 	Container  string
 	Allocation cluster.AllocationID
 	OOM        bool
-	Killed     bool // somebody had the engine end it
+	Killed     bool // it was killed through the engine
 }
 
-// Container is what the engine says of one of the cluster's containers.
+// Container is the engine's view of one of the cluster's containers.
 type Container struct {
 	ID         string
 	Allocation cluster.AllocationID
 	App        cluster.AppName
 	Instance   string // "web.3"
-	Spec       string // Spec.Hash of what it was made from
+	Spec       string // Spec.Hash at its creation
 	Volumes    []cluster.VolumeID
 	OneOff     string // for a one-off command, the agent's life that it belongs to
-	Image      string // the name that it was made from
+	Image      string // the image name at its creation
 
-	// What follows is only filled by Inspect, but for Running.
+	// Only Inspect sets the following fields, except Running.
 	Running    bool
 	Created    bool // never started
 	Frozen     bool
@@ -214,8 +210,8 @@ type ImageRef struct {
 	Image    cluster.Image
 }
 
-// String is the reference that the engine understands. An image without a
-// repository is one that only this engine has: its digest is then its ID.
+// String returns the reference in the engine's format. An image without a repository is local to this engine, and its
+// digest is its ID.
 func (r ImageRef) String() string {
 	if r.Image.Repository == "" {
 		return r.Image.Digest
@@ -231,13 +227,13 @@ type Spec struct {
 	OneOff     *OneOff  // nil for replicas
 	Resolvers  []string // addresses of its name servers; nil means the engine's
 
-	volumes map[cluster.VolumeID]string // what the engine calls them, as far as they were found
+	volumes map[cluster.VolumeID]string // the engine's names of the volumes that were found
 }
 
 // OneOff describes the container of a one-off command, whose caller waits for it.
 type OneOff struct {
 	Name string // makes the container's name unique
-	Life string // of the agent: what an earlier one left is removed
+	Life string // identifies the agent's run; leftovers of earlier runs are removed
 	TTY  bool
 }
 
@@ -260,7 +256,7 @@ func (s Spec) env() []string {
 	return env
 }
 
-// StopGrace is how long a process has from SIGTERM to SIGKILL.
+// StopGrace returns the time that a process has between SIGTERM and SIGKILL.
 func StopGrace(p cluster.Process) time.Duration {
 	if p.StopGrace > 0 {
 		return p.StopGrace
@@ -282,7 +278,7 @@ const (
 	labelVolume     = "paas.volume"  // of a volume: its ID
 	labelVolumes    = "paas.volumes" // of a container: those that it has
 	labelBorn       = "paas.born"    // of a volume: cluster.Volume.Born
-	labelName       = "paas.name"    // of a volume: for people
+	labelName       = "paas.name"    // of a volume; informational
 )
 
 // labels are the container's.
@@ -310,7 +306,7 @@ func (s Spec) labels() map[string]string {
 	return l
 }
 
-// volumeName is what the engine calls a volume: readable, and of one volume for ever.
+// volumeName returns the engine's name for a volume. It is readable, and never reused.
 func (s Spec) volumeName(m cluster.Mount) string {
 	if name := s.volumes[m.Volume]; name != "" {
 		return name

@@ -10,12 +10,10 @@ import (
 	"paas/cluster"
 )
 
-// hash identifies what a container was made from: a running container whose
-// hash is the assignment's can be adopted as it is. What a container is not made
-// from (desired state, health check, grace) is not in it, and neither is the
-// registry's address, which may change under a running container. What paas itself
-// decides (capabilities, caps on processes and processors) is not in it either: an
-// upgrade adopts what runs, and only new containers are as the new version says.
+// Hash identifies the inputs of a container. A running container with the assignment's hash can be adopted as it is.
+// The hash omits settings that do not affect the container (desired state, health check, grace period), and the
+// registry's address, which may change while it runs. It also omits paas's own defaults (capabilities, process and CPU
+// caps), so that an upgrade adopts running containers, and only new ones get the new defaults.
 func (s Spec) Hash() string {
 	a, p := s.Assignment, s.Assignment.Process
 	var mounts []string

@@ -19,14 +19,15 @@ const (
 	// checkOutputBytes limits the output of a check that is kept for masking, and checkExcerpt the reported part.
 	checkOutputBytes = 4 << 10
 	checkExcerpt     = 200
-	// setupTime is how long a check has to pass in a new container that does not listen yet; see commandCheck.setup.
+	// setupTime is the time for which a check must pass in a new container that does not listen yet; see
+	// commandCheck.setup.
 	setupTime = 10 * time.Second
 	// cleanupTime limits the calls to Docker after a check has timed out.
 	cleanupTime = 2 * time.Second
 )
 
 var (
-	// errNotChecked means that the check says nothing about the replica.
+	// errNotChecked means that the check did not run, and counts as neither a pass nor a failure.
 	errNotChecked = errors.New("its health check cannot run while the container is paused or Docker is down")
 	errSettingUp  = errors.New("its health check passes, but it does not listen on a port yet")
 )
@@ -36,7 +37,7 @@ type commandCheck struct {
 	r       *replica
 	command []string // expanded, so it may contain secrets
 	pid     int
-	// setup is how long passes are ignored while nothing listens. In their first start, images of databases run a
+	// setup is the time for which passes are ignored while nothing listens. At their first start, database images run a
 	// temporary server without a network, which passes their usual checks.
 	setup        time.Duration
 	passingSince time.Time

@@ -14,8 +14,7 @@ import (
 )
 
 const (
-	// While a replica boots it is checked often: what has just begun to listen
-	// should serve at once.
+	// A starting replica is checked often, so that it serves as soon as it listens.
 	bootCheckFirst = 100 * time.Millisecond
 	bootCheckLimit = time.Second
 	// settleTime is how long a replica without a port must run to be healthy.
@@ -222,7 +221,7 @@ func (r *replica) judge(c cluster.Check, err error) happening {
 	return nothing
 }
 
-// evidence is what goes with h.
+// evidence returns the log lines to report with h.
 func (r *replica) evidence(ctx context.Context, h happening) []string {
 	if h == checkPassed {
 		return nil

@@ -24,7 +24,7 @@ func (r *replica) begin(ctx, live context.Context) (happening, []string) {
 	if r.found == "" {
 		if r.obs.ContainerID != "" {
 			r.obs.Reason = ""
-			return endedOutside, nil // paas down removed it, or who cleared the host
+			return endedOutside, nil // removed by paas down, or by a cleanup of the host
 		}
 		return r.launch(ctx, live)
 	}
@@ -42,8 +42,7 @@ func (r *replica) begin(ctx, live context.Context) (happening, []string) {
 	return r.adopt(ctx, live, c)
 }
 
-// adopt takes c as it is if it was made from what is wanted: a running replica
-// is not restarted because its agent was.
+// adopt keeps c if it matches the assignment, so that a restart of the agent does not restart replicas.
 func (r *replica) adopt(ctx, live context.Context, c engine.Container) (happening, []string) {
 	known, last := r.obs.ContainerID == c.ID, r.obs.State
 	if known {
@@ -79,8 +78,8 @@ func (r *replica) adopt(ctx, live context.Context, c engine.Container) (happenin
 	return containerStarted, nil
 }
 
-// fetch gets the image. What the registry does not have is hopeless; everything
-// else is tried again a few times, for a registry may be starting too.
+// fetch pulls the image. A missing image is a permanent failure. Other errors are retried a few times, because the
+// registry may be starting too.
 func (r *replica) fetch(ctx, live context.Context) (happening, []string) {
 	ref := r.spec().Image
 	release, err := r.pins.Hold(live, ref)
@@ -196,7 +195,7 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 	return r.runtime.Containers.Inspect(ctx, id)
 }
 
-// see takes from c what is reported of a running container.
+// see copies the reported fields of a running container from c.
 func (r *replica) see(c engine.Container) {
 	r.obs.ContainerID, r.obs.StartedAt, r.pid = c.ID, c.StartedAt.UTC(), c.PID
 	r.trackProcess(r.assignment().ID, r.pid)
@@ -207,8 +206,7 @@ func (r *replica) see(c engine.Container) {
 	}
 }
 
-// end removes the container of a replica that is given up; what it printed can
-// still be read.
+// end removes the container of a replica that is given up. Its logs remain readable.
 func (r *replica) end(ctx context.Context) (happening, []string) {
 	id := r.obs.ContainerID
 	err := patiently(ctx, func() error {
@@ -249,7 +247,7 @@ func (r *replica) vanish(ctx context.Context) (happening, []string) {
 	return endedAsWanted, nil
 }
 
-// discard stops and removes one container, keeping what it printed.
+// discard stops and removes one container, and keeps its logs.
 func (r *replica) discard(ctx context.Context, id string, grace time.Duration) error {
 	err := patiently(ctx, func() error { return r.runtime.Containers.Stop(ctx, id, grace) })
 	if errors.Is(err, engine.ErrNoContainer) {
@@ -287,9 +285,8 @@ func (r *replica) tail(ctx context.Context, id string) []string {
 	return out
 }
 
-// exitedAs reports how c ended. What somebody stopped, the engine when it stops
-// among them, and what ended while nobody watched, a shutdown of the host, is not
-// the app's doing.
+// exitedAs reports how c exited. An external stop, including Docker's shutdown, and an unobserved exit, as in a
+// shutdown of the host, do not count as crashes.
 func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, []string) {
 	ran := c.FinishedAt.Sub(c.StartedAt)
 	r.obs.ContainerID, r.obs.StartedAt = c.ID, c.StartedAt.UTC()
@@ -319,7 +316,7 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 // exitKilled is the exit code after SIGKILL, also of a shell whose program it ended.
 const exitKilled = 137
 
-// retry says what did not work and waits; the phase stays.
+// retry reports a failed action and waits. The phase does not change.
 func (r *replica) retry(live context.Context, what string, err error) (happening, []string) {
 	if live.Err() == nil {
 		r.log.Warn("replica step failed", "step", what, "phase", r.phase, "err", err)
@@ -328,7 +325,7 @@ func (r *replica) retry(live context.Context, what string, err error) (happening
 	return nothing, nil
 }
 
-// span shows a duration to people: "0.8s", "42s", "3m7s".
+// span formats a duration for users: "0.8s", "42s", "3m7s".
 func span(d time.Duration) string {
 	if d < 10*time.Second {
 		return fmt.Sprintf("%.1fs", max(0, d).Seconds())

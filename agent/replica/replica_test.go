@@ -27,7 +27,7 @@ type node struct {
 	t    *testing.T
 	fake *enginetest.Fake
 	m    *Reconciler
-	disk map[cluster.AllocationID]mesh.Observed // what board keeps
+	disk map[cluster.AllocationID]mesh.Observed // the board's persistent state
 	stop func()
 	// diskError is the result of save.
 	diskError error
@@ -35,7 +35,7 @@ type node struct {
 	ports     []string // that replicas listen on
 
 	mu    sync.Mutex
-	check error  // what checks answer; guarded by mu
+	check error  // the result of health checks; guarded by mu
 	ask   prober // instead of check; nil without
 	begun time.Time
 	seen  []string        // guarded by mu
@@ -49,7 +49,7 @@ func newNode(t *testing.T) *node {
 	return n
 }
 
-// begin starts an agent's life with what the disk holds.
+// begin starts an agent with the state on the disk.
 func (n *node) begin(set *mesh.AssignmentSet) {
 	n.t.Helper()
 	var known []mesh.Observed
@@ -250,8 +250,7 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 	}
 }
 
-// However long the engine was away, and the pause between tries with it: once it
-// is back, what was assigned meanwhile starts at once.
+// After an outage of Docker, new assignments start immediately, however long the backoff has become.
 func TestAnEngineThatIsBackIsUsedAtOnce(t *testing.T) {
 	inBubble(t, func(n *node) {
 		n.fake.SetDown()
@@ -276,7 +275,7 @@ func TestSlowBootIsHealthyAtOnceWhenItListens(t *testing.T) {
 	})
 }
 
-// at finds the news that ends in what between two times, as it was recorded.
+// at returns the recorded observation that ends in what, between two times.
 func (n *node) at(from, to time.Duration, what string) string {
 	n.t.Helper()
 	synctest.Wait()
@@ -291,7 +290,7 @@ func (n *node) at(from, to time.Duration, what string) string {
 	return fmt.Sprintf("%q between %s and %s", what, from, to)
 }
 
-// Whether a replica may be ended is for the scheduler to say, who sees the others.
+// The scheduler decides whether a replica may be stopped, because it sees all replicas.
 func TestFailingChecksAskForAReplacement(t *testing.T) {
 	inBubble(t, func(n *node) {
 		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
@@ -407,7 +406,7 @@ func TestAgentRestartWithoutMemoryAdopts(t *testing.T) {
 		n.begin(nil)
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
-		n.saw() // nothing was told: nothing is touched
+		n.saw() // without assignments, nothing changes
 		n.m.Assign(set)
 		n.saw("3m1s starting c1", "3m1s healthy c1")
 	})
@@ -430,8 +429,8 @@ func TestExitWhileTheAgentWasAway(t *testing.T) {
 	})
 }
 
-// What somebody stops, what ends while nobody watches, and what is gone at the
-// start is not the app's doing: it is not counted, nor is what was before it.
+// External stops, unobserved exits, and containers that are missing at startup do not count as crashes, and they reset
+// the count.
 func TestEndsOfThePlatformAreNotCounted(t *testing.T) {
 	inBubble(t, func(n *node) {
 		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
@@ -469,8 +468,8 @@ func TestEndsOfThePlatformAreNotCounted(t *testing.T) {
 	})
 }
 
-// After paas down and up, and after a restart of the host, a replica is reported as
-// starting until its new container answers, and nothing waits before that container starts.
+// After paas down and up, and after a restart of the host, a replica is reported as starting until its new container
+// responds. That container starts without a delay.
 func TestReplicasReturnAtOnceAfterARestart(t *testing.T) {
 	for name, end := range map[string]func(n *node){
 		"paas down": func(n *node) { _ = n.fake.Remove(t.Context(), "c1") },
@@ -505,8 +504,7 @@ func TestReplicasReturnAtOnceAfterARestart(t *testing.T) {
 	}
 }
 
-// What ends a replica from outside may do so all the time: only the first end in a minute
-// leads to a start at once.
+// External stops may repeat, so only the first in a minute is followed by an immediate start.
 func TestRepeatedEndsFromOutsideWait(t *testing.T) {
 	inBubble(t, func(n *node) {
 		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))

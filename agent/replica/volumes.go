@@ -13,18 +13,15 @@ import (
 	"paas/wait"
 )
 
-// The agent's half of a volume's fence. The scheduler places no second replica
-// while the first may be alive; but what its state has forgotten, the replica of an
-// app that was destroyed while this node was cut off, may run here all the same. So
-// a replica starts only after all other users of its volumes have ended, except
-// the process types that share them.
+// This is the agent's part of volume fencing. The scheduler places no second replica while the first may be alive. But
+// a replica that is no longer in its state may still run here, such as that of an app that was destroyed while this
+// node was partitioned. So a replica starts only after all other users of its volumes have stopped, except the process
+// types that share them.
 //
-// The end of a session ends nobody. It looks the same whether this node is cut off
-// or all servers are dead, and then apps have to go on serving; and since the data
-// is here and never moves, no replacement can have been started elsewhere. Only who
-// is told that this node was removed ends what it runs (Reconciler.Fence): the
-// cluster has given its work to somebody else, and a worker that goes on here takes
-// jobs twice.
+// The end of a session stops no replica. It looks the same whether this node is partitioned or all servers are down,
+// and then apps must keep serving. Since the data is here and never moves, no replacement can have started elsewhere.
+// Replicas stop only when the agent learns that its node was removed (Reconciler.Fence): the cluster has reassigned its
+// work, and a worker that kept running here would process jobs twice.
 
 // users says who has which volume on this node. It is safe for concurrent use.
 type users struct {
@@ -99,7 +96,7 @@ func (m *Reconciler) updateSharing(set *mesh.AssignmentSet) {
 	}
 }
 
-// release gives back what an allocation has.
+// release frees the volumes that an allocation holds.
 func (u *users) release(id cluster.AllocationID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -141,9 +138,8 @@ func (r *replica) evict(ctx context.Context, a mesh.Assignment) error {
 	return nil
 }
 
-// Fence ends everything, for this node is no member of the cluster any more. Volumes
-// keep their data. The set that is left is what the agent has from now on; nil if
-// nothing has to end.
+// Fence stops all replicas, because this node was removed from the cluster. Volumes keep their data. It returns the
+// agent's new assignment set, or nil if nothing has to stop.
 func (m *Reconciler) Fence() *mesh.AssignmentSet {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -152,7 +148,7 @@ func (m *Reconciler) Fence() *mesh.AssignmentSet {
 	}
 	left := *m.set
 	left.Assignments = slices.Clone(m.set.Assignments)
-	left.Destroyed = nil // nobody may ask for it any more
+	left.Destroyed = nil // a removed node accepts no requests to destroy volumes
 	ends := 0
 	for i := range left.Assignments {
 		if a := &left.Assignments[i]; a.Desired != cluster.DesiredStop {
@@ -180,8 +176,8 @@ func newRemovals() *removals {
 	return &removals{busy: map[cluster.VolumeID]bool{}, gone: map[cluster.VolumeID]bool{}}
 }
 
-// begin reports whether id is to be removed now. A new set is a new question: who
-// asked may not have heard the last answer.
+// begin reports whether id should be removed now. Each new set repeats the removal, because the server may have missed
+// the last result.
 func (e *removals) begin(set *mesh.AssignmentSet, id cluster.VolumeID) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -196,7 +192,7 @@ func (e *removals) begin(set *mesh.AssignmentSet, id cluster.VolumeID) bool {
 	return true
 }
 
-// end is what became of a removal that set asked for.
+// end records the result of a removal that set requested.
 func (e *removals) end(set *mesh.AssignmentSet, id cluster.VolumeID, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

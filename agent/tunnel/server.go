@@ -24,19 +24,17 @@ const (
 	prefaceTime = 5 * time.Second
 	// containerTime bounds the connection to a container of this host.
 	containerTime = time.Second
-	// echoSilence is how long a near end that watches this host may say nothing. It
-	// speaks four times a second; after ten it has no power any more, and nobody else
-	// would ever tell its tunnels.
+	// echoSilence is the timeout of a router's probe, which sends 4 times per second. After it the router's node counts
+	// as dead, and its tunnels are closed, which nothing else would do.
 	echoSilence = 10 * time.Second
-	// tunnelBuffer is what one direction is copied through: a whole record of TLS.
+	// tunnelBuffer is the buffer size per direction: one TLS record.
 	tunnelBuffer = 16 << 10
-	// perTunnel is what one takes of this process, at most
-	// (TestTunnelsAreCheap).
+	// perTunnel is the maximum memory of one tunnel (TestTunnelsAreCheap).
 	perTunnel = 100 << 10
 )
 
-// MaxOpenFor is how many tunnels may be open at once, so that they stay within an
-// eighth of the machine's memory: 655 on 512 MB, at most 16,384.
+// MaxOpenFor returns the limit on open tunnels that keeps them within 1/8 of the machine's memory: 655 on 512 MB, at
+// most 16,384.
 func MaxOpenFor(memoryBytes int64) int {
 	return int(min(16384, max(256, memoryBytes/8/perTunnel)))
 }
@@ -44,11 +42,11 @@ func MaxOpenFor(memoryBytes int64) int {
 // Server is the far end: it connects routers of other hosts to containers of this
 // one. It is safe for concurrent use.
 type Server struct {
-	// member returns what is known of a node: only routers are let in.
+	// member looks up a node. Only routers are admitted.
 	member func(cluster.NodeID) (cluster.Member, bool)
 	// confirm refuses replicas that are not where the near end believes.
 	confirm func(context.Context, cluster.Upstream) error
-	gateway *gateway.Gateway // answers for links; nil on a node without apps
+	gateway *gateway.Gateway // serves links; nil on a node without apps
 	slots   chan struct{}    // one for each open tunnel
 	public  *tcp.Limiter     // of the tunnels for public ports, which must not displace HTTP or other apps
 	buffers sync.Pool        // of *[]byte
@@ -89,7 +87,7 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 	p, err := readPreface(conn)
 	if err != nil {
 		if cluster.KindOf(err) == cluster.KindInvalid {
-			_ = answer(conn, tunnelMalformed) // it is told why, if it is there
+			_ = answer(conn, tunnelMalformed) // best effort
 		}
 		t.log.Debug("tunnel without a preface", "node", string(peer.ID), "err", err)
 		return
@@ -107,7 +105,7 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 		resetOnClose(conn.NetConn(), true) // before the router can send a request
 	}
 	if err := answer(conn, status); err != nil || status != tunnelOpen {
-		_ = conn.CloseWrite() // with what was said
+		_ = conn.CloseWrite() // flushes the status
 		return
 	}
 	_ = conn.SetDeadline(time.Time{}) // as above
@@ -122,7 +120,7 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 // context ends with the tunnel.
 func (t *Server) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(ctx, func() { _ = conn.NetConn().Close() }) // whoever waits for it wakes up
+	stop := context.AfterFunc(ctx, func() { _ = conn.NetConn().Close() }) // unblocks reads and writes
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.open[peer] == nil {
@@ -141,8 +139,8 @@ func (t *Server) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID)
 	}
 }
 
-// connect does what a preface asks for. Without a container the status says why, or
-// that none was asked for; with one a slot is taken.
+// connect handles a preface. If it returns a connection, it has acquired a slot. Otherwise the status is the reason, or
+// tunnelOpen for a probe.
 func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnelStatus, carrier.Conn) {
 	if m, ok := t.member(peer.ID); peer.Role != identity.RoleServer && !(ok && m.Router) {
 		t.log.Warn("tunnel refused: the node has no router", "node", string(peer.ID))
@@ -210,9 +208,8 @@ func answer(conn *tls.Conn, s tunnelStatus) error {
 	return err
 }
 
-// echo sends back what the near end sends, byte for byte: so it learns within a
-// moment that this host is gone. When the near end falls silent instead of leaving,
-// it is gone itself, and with it all its tunnels.
+// echo sends back each byte, so that the router notices quickly when this host is down. If the router stops sending
+// without closing the connection, it is down itself, and all its tunnels are closed.
 func (t *Server) echo(conn *tls.Conn, peer cluster.NodeID) {
 	var one [1]byte
 	for {
@@ -241,8 +238,7 @@ func (t *Server) end(peer cluster.NodeID) {
 	}
 }
 
-// splice copies both ways until both sides have ended, or one broke. A side that
-// says that it will send no more is still sent to.
+// splice copies both ways until both sides have finished, or one fails. It supports half-close.
 func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.Conn) {
 	raw := near.NetConn()
 	broken := func() { // both see a reset, as they would without the tunnel
@@ -257,8 +253,7 @@ func (t *Server) splice(ctx context.Context, near *tls.Conn, container carrier.C
 			broken()
 			return
 		}
-		// TLS's end was said: nothing follows but the connection's own, by which the near
-		// end says that it does not listen either.
+		// After TLS close_notify only the TCP close can follow, which means that the router has stopped reading too.
 		_, _ = raw.Read(make([]byte, 1))
 		_ = container.Close()
 	})
@@ -297,7 +292,7 @@ func resetOnClose(conn net.Conn, on bool) {
 	}
 }
 
-// serveLink answers a tunnel that another host's gateway opened.
+// serveLink serves a tunnel that another host's gateway opened.
 func (t *Server) serveLink(ctx context.Context, conn *tls.Conn, call gateway.Call) {
 	if t.gateway == nil {
 		_ = answer(conn, tunnelNotThere) // the caller tries another host either way

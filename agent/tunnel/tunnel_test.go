@@ -144,7 +144,7 @@ func echoAll(c *net.TCPConn) {
 
 func TestTunnelCarriesBothWaysAndHalfClose(t *testing.T) {
 	e := newTwoEnds(t, identity.RoleAgent, 10)
-	// The app answers only when it has all: half-close must reach it, and the answer us.
+	// The app responds only after EOF, so the half-close must reach it, and its response must still arrive.
 	up := e.replica("a-1", listenAs(t, func(c *net.TCPConn) {
 		all, _ := io.ReadAll(c)
 		_, _ = c.Write(all)
@@ -320,7 +320,7 @@ func TestEchoAnswersAndItsSilenceEndsTunnels(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	e.far.end(nearNode) // what its silence leads to
+	e.far.end(nearNode) // as after a timeout of its probe
 	if _, err := conn.Read(make([]byte, 1)); err == nil {
 		t.Error("a tunnel outlived its router")
 	}

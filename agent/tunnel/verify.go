@@ -41,11 +41,10 @@ func NewVerifier(
 	return &Verifier{inspect: inspect, observed: observed, seen: map[cluster.AllocationID]place{}}
 }
 
-// Confirm refuses, with KindUnavailable, an upstream that is not where its route
-// says. It asks the engine once per replica and address, and again when the
-// replica has ended since: the engine gives the address away at once, and the next
-// table may be seconds off on a slow disk. An engine that does not answer refuses
-// nothing: its containers may well serve without it.
+// Confirm returns KindUnavailable for an upstream that is not at the address in its route. It asks Docker once per
+// replica and address, and again if the replica has exited since: Docker reuses the address immediately, and the next
+// table may take seconds on a slow disk. If Docker does not respond, the upstream is accepted, because containers can
+// serve without it.
 func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	o.mu.Lock()
 	known := o.seen[u.Allocation]
@@ -74,9 +73,8 @@ func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	return nil
 }
 
-// ConfirmRemote is confirm for another host, whose word for the address counts for
-// nothing: it has to be the one that this node itself found, engine or no engine.
-// The port may differ, because a domain can have its own.
+// ConfirmRemote is Confirm for a request from another host, whose address is not trusted: it must be the one that this
+// node observed, even if Docker is down. The port may differ, because a domain can have its own.
 func (o *Verifier) ConfirmRemote(ctx context.Context, u cluster.Upstream) error {
 	if last, ok := o.observed(u.Allocation); !ok || hostOf(u.Address) == "" ||
 		hostOf(last.Observation.Address) != hostOf(u.Address) {
@@ -110,7 +108,7 @@ func (o *Verifier) Locate(ctx context.Context, id cluster.AllocationID) (netip.A
 	return ip, err == nil
 }
 
-// Forget drops what is known of an allocation that is gone.
+// Forget removes the cached address of an allocation that is gone.
 func (o *Verifier) Forget(id cluster.AllocationID) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -14,17 +14,16 @@ import (
 const (
 	// tunnelVersion is of the preface: another one is refused.
 	tunnelVersion = 1
-	// linkVersion is that of prefaces with a Link, which hosts without a gateway thus refuse.
+	// linkVersion marks prefaces with a Link, so that hosts without a gateway refuse them.
 	linkVersion = 2
-	// publicVersion is that of prefaces whose Link comes from a public port. Only its To and Port are used.
+	// publicVersion marks prefaces whose Link comes from a public port. Only its To and Port are used.
 	publicVersion = 3
 	// prefaceLimit bounds a preface: an ID, a name and an address.
 	prefaceLimit = 512
 )
 
-// preface is the first thing that the near end of a tunnel says: which replica it
-// wants, and where it believes that to be. Without an Allocation it wants none, but
-// to have each byte sent back: see Server.echo.
+// preface is the first message of a tunnel, with the requested replica and its expected address. Without an Allocation
+// it requests an echo; see Server.echo.
 type preface struct {
 	Version    uint8                `cbor:"1,keyasint"`
 	Allocation cluster.AllocationID `cbor:"2,keyasint,omitempty"`
@@ -46,7 +45,7 @@ func (p preface) write(w io.Writer) error {
 	return err
 }
 
-// readPreface reads what write sent, and not a byte more.
+// readPreface reads exactly one preface.
 func readPreface(r io.Reader) (preface, error) {
 	var head [2]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -81,15 +80,14 @@ func (p preface) validate() error {
 	return err
 }
 
-// tunnelStatus is the one byte that the far end answers a preface with. The zero
-// tunnelStatus is no answer.
+// tunnelStatus is the one-byte response to a preface. The zero value is never sent.
 type tunnelStatus uint8
 
 const (
-	tunnelOpen      tunnelStatus = iota + 1 // what follows comes from the container
+	tunnelOpen      tunnelStatus = iota + 1 // the container's data follows
 	tunnelNotThere                          // the replica does not run at that address
 	tunnelRefused                           // its container took no connection
-	tunnelForbidden                         // the near end is nobody who may ask
+	tunnelForbidden                         // the caller is not authorized
 	tunnelFull                              // this host has as many tunnels as it can bear
 	tunnelMalformed                         // the preface was not understood
 )

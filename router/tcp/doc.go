@@ -4,5 +4,5 @@
 // node that has a healthy replica. That node chooses the replica, so a route has no addresses.
 //
 // Unlike links, these connections do not go to the carrier process, and end when paas restarts. A carrier outlives its
-// agent, and nobody could close its connections when a port or an address is no longer allowed.
+// agent, so its connections could not be closed when a port or an address is no longer allowed.
 package tcp

@@ -14,7 +14,7 @@ import (
 	"paas/wait"
 )
 
-// The times are those of links.
+// The timeouts are the same as for links.
 const (
 	// waitTime limits how long a connection waits for a healthy replica, and wakeTime for one of an app that scales
 	// to zero.
