@@ -22,6 +22,9 @@ const (
 	fillLimit, lateLimit = 11 * time.Hour, 12*time.Hour - 10*time.Minute
 	// fillRetryDelay is the delay after a failed attempt to fill a gap.
 	fillRetryDelay = 5 * time.Second
+	// lineLag covers the time for which a line is in transit, or only in the memory of a store, where no search finds it
+	// and a crash loses it.
+	lineLag = 10 * time.Second
 	// maxGaps limits the list of gaps. Further gaps extend the last one.
 	maxGaps = 100
 )
@@ -107,6 +110,11 @@ func (c *collector) markFilled(part gap) {
 // copyGap copies samples from every other server, and lines from the first server that has any. It succeeds without
 // copying if there is no other server.
 func (c *collector) copyGap(ctx context.Context, g gap) error {
+	if g.lines {
+		if err := wait.Sleep(ctx, lineLag-max(0, time.Since(time.UnixMilli(g.to)))); err != nil {
+			return err
+		}
+	}
 	var errs []error
 	var samples, lines int64
 	asked := 0
@@ -116,7 +124,7 @@ func (c *collector) copyGap(ctx context.Context, g gap) error {
 		}
 		n, err := c.copySamples(ctx, id, g)
 		if err == nil && g.lines && lines == 0 {
-			lines, err = c.copyLines(ctx, id, g)
+			lines, err = c.copyLines(ctx, id, gap{from: g.from - lineLag.Milliseconds(), to: g.to}) // searches omit duplicates
 		}
 		if err != nil {
 			errs = append(errs, err)
