@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/api"
@@ -295,6 +296,7 @@ func TestMountsFollowTheRelease(t *testing.T) {
 		wantRunning := func(want string) {
 			t.Helper()
 			time.Sleep(time.Minute)
+			synctest.Wait()
 			var got []string
 			for a := range h.server.Store.State().ReplicasOf("shop-db") {
 				if got = append(got, string(a.Type)); a.Observed.State != cluster.AllocationHealthy {

@@ -128,10 +128,11 @@ func (f *fleet) checkExport() {
 	file := f.must(dir, "export")
 	f.write(dir, "compose.yaml", file)
 	f.must(dir, "plan", "--exit-code")
-	if _, err := exec.LookPath("docker-compose"); err != nil {
-		f.t.Skip("the rest of this drill needs docker-compose 2 or later")
+	compose, err := exec.Command("../host", "compose").Output()
+	if err != nil {
+		f.t.Skipf("the rest of this drill needs micromamba, to install Docker Compose: %v", err)
 	}
-	if _, errs, code := f.run(dir, "", "docker-compose", "config", "--quiet"); code != 0 {
+	if _, errs, code := f.run(dir, "", strings.TrimSpace(string(compose)), "config", "--quiet"); code != 0 {
 		f.t.Errorf("Docker Compose refuses the export: %s\n%s", errs, file)
 	}
 }
