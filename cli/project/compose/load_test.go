@@ -102,6 +102,7 @@ func TestKeysAreTranslatedNotedOrRefused(t *testing.T) {
 		"entrypoint: [sh, -c]\ncommand: [x]":                                            {"command:[sh,-c,x]", "!keep_entrypoint"},
 		"healthcheck: {test: 'true', retries: 9, start_period: 10m}":                    {"kind:command,boot_ns:660000000000", "failures:9,command:[/bin/sh,-c,true]"},
 		"healthcheck: {disable: true}":                                                  {"kind:none"},
+		"healthcheck: {test: x, interval: 100ms}":                                       {"note", "raised to 1s"},
 		"x-paas: {check: {path: /up}, public: true}":                                    {"kind:http,path:/up"},
 		"deploy: {replicas: 3, resources: {limits: {memory: 1g, cpus: '2'}}}":           {"replicas:{main:3}", "memory_bytes:1073741824", "limits.cpus: ignored"},
 		"x-paas: {autoscale: {max: 4}, release: bin/migrate, domains: [A.example.com]}": {"autoscale:{web:{min:1,max:4", "release:{command:[bin/migrate]", "host:a.example.com"},

@@ -175,6 +175,9 @@ func (s *service) check(stated *cluster.Check) cluster.Check {
 	if h := s.HealthCheck; h != nil {
 		duration := func(d *types.Duration) time.Duration { return time.Duration(*cmp.Or(d, new(types.Duration))) }
 		c.Interval, c.Timeout, c.Failures = duration(h.Interval), cmp.Or(duration(h.Timeout), checkTimeout), int(min(*cmp.Or(h.Retries, new(uint64)), 1000))
+		if c.Timeout < time.Second || c.Interval > 0 && c.Interval < time.Second {
+			s.note("healthcheck", "", "an interval or timeout below 1s is raised to 1s")
+		}
 		if start := duration(h.StartPeriod); start > cluster.ServiceBootLimit-time.Minute {
 			c.Boot = start + time.Minute
 		}
