@@ -317,6 +317,9 @@ func TestMountsFollowTheRelease(t *testing.T) {
 			t.Fatal("a crash was applied")
 		}
 		wantRunning("main data /old")
+		if app, err := h.client.App(t.Context(), "shop-db"); err != nil || app.URL != "shop-db.internal" {
+			t.Errorf("a private service: %+v, %v", app, err)
+		}
 		h.wantNoChanges(first)
 		h.apply(second)
 		wantRunning("web data /new")

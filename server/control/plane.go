@@ -160,10 +160,15 @@ func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), CleanupTime)
 }
 
-// AppURL returns an app's URL. For a database, it returns the private host:port without a scheme.
+// AppURL returns an app's URL. For a database, it returns the private host:port without a scheme, and for a private
+// service of a project its private host name.
 func (p *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 	if a, err := st.App(app); err == nil && a.Service != nil {
 		return fmt.Sprintf("%s:%d", app.PrivateHost(), a.Service.Port)
+	} else if err == nil && a.Project != nil {
+		if r, err := st.Release(app, a.Current); err == nil && r.Declaration != nil && r.Declaration.Type() != cluster.ProcessWeb {
+			return string(app.PrivateHost())
+		}
 	}
 	return p.config.WebPorts.URL(st.Settings().Host(app))
 }
