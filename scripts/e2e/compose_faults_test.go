@@ -10,7 +10,7 @@ import (
 )
 
 // composeShop has a web app, a worker, Postgres, Valkey, a migration and a config file. The worker writes to both
-// databases, and calls the web app by its service name.
+// databases, calls the web app by its service name, and shares Valkey's volume.
 const composeShop = `
 name: shop
 services:
@@ -30,8 +30,9 @@ services:
         while sleep 1; do
           exec 3<>/dev/tcp/cache/6379 && printf 'AUTH ${SERVICE_PASSWORD_CACHE}\r\nINCR n\r\nQUIT\r\n' >&3 && n=$$(grep -a ^: <&3 | tr -dc 0-9)
           exec 4<>/dev/tcp/web/8080 && printf 'GET / HTTP/1.0\r\n\r\n' >&4 && page=$$(tail -n1 <&4)
-          psql "$$DATABASE_URL" -Atc "insert into seen values ($$n, '$$page') returning 'saw ' || page"
+          [ -d /cache/appendonlydir ] && psql "$$DATABASE_URL" -Atc "insert into seen values ($$n, '$$page') returning 'saw ' || page"
         done
+    volumes: [cache:/cache]
     depends_on: {db: {condition: service_healthy}, cache: {condition: service_healthy}, web: {condition: service_healthy}}
   migrate:
     image: postgres:17-trixie
@@ -61,7 +62,7 @@ func TestFaultComposeProject(t *testing.T) {
 	f.write(dir, "Dockerfile", "FROM busybox:latest\nCMD [\"sh\", \"-c\", \"trap exit TERM; httpd -f -p 8080 -h /www & wait\"]\n")
 	plan := f.must(dir, "plan")
 	t.Log(plan)
-	contains(t, "the plan", plan, "5 to create", "Survives the loss of any node or zone, except cache, db (volume).")
+	contains(t, "the plan", plan, "5 to create", "Survives the loss of any node or zone, except cache, db, worker (volume).")
 
 	kills := f.applyWithKills(dir, func(round int) time.Duration { return time.Duration(rng.IntN(1500<<(round/3))) * time.Millisecond })
 	f.must(dir, "plan", "--exit-code")
