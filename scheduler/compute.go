@@ -79,6 +79,9 @@ func (p *pass) reconcile(app *cluster.App) {
 	if p.convict(v) || p.rollBackCrashed(v) {
 		return // the next pass sees a failed release and reverts it
 	}
+	if v.target != nil && v.target.Mounts != nil && p.state.ActiveDeployment(app.Name) != nil {
+		return // a release command is running, and a replacement would get the next release's mounts
+	}
 	for _, g := range v.groups {
 		p.retire(v, g)
 		p.want(v, g)

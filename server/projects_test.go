@@ -340,6 +340,35 @@ func TestMountsFollowTheRelease(t *testing.T) {
 	})
 }
 
+func TestAVolumeChangesServicesInTwoApplies(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.apply("services: {a: {image: x, volumes: [data:/data]}}")
+		const handed = "services: {a: {image: x}, b: {image: x, volumes: [data:/data]}}"
+		h.wantPlan(handed, "volume data is still attached to service a")
+		h.apply("services: {a: {image: x}}")
+		h.apply(handed)
+	})
+}
+
+func TestReplicasKeepTheirMountsWhileAReleaseCommandRuns(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.apply("services: {a: {image: x, volumes: [data:/old]}}")
+		p, done := h.translate("services: {a: {image: x, volumes: [data:/new], x-paas: {release: [hang]}}}"), make(chan error)
+		go func() { done <- h.applySteps(p, 1000) }()
+		time.Sleep(time.Minute)
+		st := h.server.Store.State()
+		all := slices.Collect(st.ReplicasOf("shop-a"))
+		if len(all) != 1 || all[0].Desired != cluster.DesiredRun || all[0].Mounts[0].Path != "/old" {
+			t.Errorf("replicas: %+v", all)
+		}
+		if err := h.client.CancelDeployment(t.Context(), "shop-a", st.ActiveDeployment("shop-a").ID); err != nil || <-done == nil {
+			t.Errorf("cancel: %v", err)
+		}
+	})
+}
+
 func TestAGivenOrExistingPasswordIsNeverReplaced(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

@@ -160,7 +160,8 @@ func (p *pass) compareMounts(s *service) (*cluster.MountSet, error) {
 	return set, nil
 }
 
-// checkNewMount refuses the volume of a service that has left the file. If that was renamed, both would write to it.
+// checkNewMount refuses the volume of a service that has left the file, or that gives it up in the same apply. Both
+// services could then write to it.
 func (p *pass) checkNewMount(s *service, m mount) error {
 	owner, err := p.st.App(m.owner)
 	if err != nil || owner.Project == nil || p.report != nil { // an apply has passed its plan
@@ -170,6 +171,10 @@ func (p *pass) checkNewMount(s *service, m mount) error {
 		return cluster.Conflict("project", "volume %s belongs to service %s, which is not in the file", m.volume, old).
 			WithHint(fmt.Sprintf("if %s is its new name, add x-paas: {app: %s}; or else choose another volume name", s.Name, m.owner))
 	}
+	if other := p.releasing(s, m); other != nil {
+		return cluster.Conflict("project", "volume %s is still attached to service %s", m.volume, other.Name).
+			WithHint(fmt.Sprintf("remove it from %s in one apply, and add it to %s in the next", other.Name, s.Name))
+	}
 	for v := range p.before.Volumes() {
 		if _, gone := p.before.App(v.App); gone != nil && v.Written && !v.Destroyed && v.Name == m.volume && v.App != m.owner &&
 			strings.HasPrefix(string(v.App), string(p.project.Name)+"-") {
@@ -177,6 +182,30 @@ func (p *pass) checkNewMount(s *service, m mount) error {
 		}
 	}
 	return nil
+}
+
+// releasing returns another service that has the volume of m now, but not in the file, or nil. It returns nil if s has
+// the volume too.
+func (p *pass) releasing(s *service, m mount) (found *service) {
+	v, err := p.before.Volume(m.owner, m.volume)
+	if err != nil {
+		return nil
+	}
+	same := func(o mount) bool { return o.owner == m.owner && o.volume == m.volume }
+	for _, other := range p.services {
+		for _, a := range v.Attachments() {
+			app, err := p.before.App(v.AppOf(a))
+			switch {
+			case err != nil || app.Name != other.plan.App:
+			case other == s:
+				return nil
+			case !other.refused && app.Project != nil && slices.Contains(app.Project.Owned.Mounts, a.Path) &&
+				!slices.ContainsFunc(other.mounts, same):
+				found = other
+			}
+		}
+	}
+	return found
 }
 
 // checkNotShadowed refuses to replace a volume with files. That happens by accident when a mounted directory, which was

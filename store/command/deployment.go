@@ -223,6 +223,8 @@ func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *clu
 		return nil, "no web replica is running to compare it with"
 	case len(s.AttachedTo(app.Name, cluster.ProcessWeb)) > 0:
 		return nil, "the web process has a volume, which only one replica can use at a time"
+	case current.Mounts != nil:
+		return nil, "the release changes the app's volumes"
 	case r.Processes[cluster.ProcessWeb].StopFirst:
 		return nil, "the web process stops before its successor starts"
 	}

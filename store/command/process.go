@@ -202,5 +202,8 @@ func (c Stop) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.PutApp(app)
 	c.event(d, e)
+	if c.Start {
+		return Outcome{}, c.restoreCurrentMounts(d, c.App)
+	}
 	return Outcome{}, nil
 }

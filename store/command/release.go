@@ -215,8 +215,8 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	app.Config = cluster.CloneConfig(old.Config)
 	d.PutApp(app)
 	next := *old
-	if old.Mounts != nil {
-		next.Mounts = &cluster.MountSet{All: restoredMounts(d.State(), old)}
+	if next.Mounts, err = restoredMounts(d.State(), old); err != nil {
+		return Outcome{}, err
 	}
 	next.RollbackOf, next.Description = old.Version, fmt.Sprintf("Rollback to %s", old.Version)
 	return c.startRelease(d, next, nil, nil)
@@ -235,6 +235,9 @@ func (c Rollback) again(d *cluster.Draft, app *cluster.App) (Outcome, error) {
 	app.Config = cluster.CloneConfig(old.Config)
 	d.PutApp(*app)
 	next := *old
+	if next.Mounts, err = restoredMounts(d.State(), old); err != nil {
+		return Outcome{}, err
+	}
 	next.RollbackOf, next.Description = 0, fmt.Sprintf("Try %s again", old.Version)
 	return c.startRelease(d, next, nil, nil)
 }

@@ -141,6 +141,9 @@ func (c ForgetVolumes) apply(d *cluster.Draft) (Outcome, error) {
 // mountable reports whether a replica of p's type may be placed on p's node: the
 // data of its volumes is there or nowhere yet, and nobody else may be writing to it.
 func mountable(s *cluster.State, p cluster.Placement) bool {
+	if r, err := s.Release(p.App, p.Release); err == nil && r.Mounts != nil {
+		return false // the app has the mounts of another release
+	}
 	for _, v := range s.AttachedTo(p.App, p.Type) {
 		if v.Node != "" && v.Node != p.Node || s.HeldAgainst(v, p.App, p.Type) {
 			return false

@@ -24,6 +24,15 @@ type AttachVolume struct {
 }
 
 func (c AttachVolume) apply(d *cluster.Draft) (Outcome, error) {
+	out, err := c.attach(d)
+	if v, missing := d.State().Volume(c.App, c.Name); err == nil && missing == nil {
+		// The user has chosen this data for the path, such as a restored backup, and a rollback keeps it.
+		replaceRecordedMounts(d, cmp.Or(c.Guest, c.App), v.ID, func(m cluster.ServiceMount) bool { return m.Path == c.Path })
+	}
+	return out, err
+}
+
+func (c AttachVolume) attach(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {
 		return Outcome{}, err

@@ -152,6 +152,7 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.SetAttachments(old.Attachments()...) })
 	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.SetAttachments() })
+	succeedVolume(d, old, v.ID)
 	c.event(d, cluster.Event{Action: "volume.moved", App: c.App, Target: string(old.Name),
 		Text: fmt.Sprintf("volume %s moved; its old data is kept in volume %s", old.Name, c.Name)})
 	return Outcome{}, swapNames(d, c.App, c.Name, c.Replaces)

@@ -209,6 +209,7 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	dropHolders(d, lost)
 	d.RemoveVolume(lost)
 	d.PutVolume(v)
+	succeedVolume(d, lost, v.ID)
 	if app.Pair != nil && v.Name == app.Service.Volume() { // the empty primary has to accept its order
 		app.Pair = app.Pair.Renewed(c.At)
 		app.Pair.Seeded = false
