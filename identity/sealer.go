@@ -2,11 +2,13 @@ package identity
 
 import (
 	"crypto/cipher"
+	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -22,6 +24,8 @@ import (
 type Sealer struct {
 	id   string
 	aead cipher.AEAD
+	// macKey is derived from the sealing key.
+	macKey [sha256.Size]byte
 }
 
 // NewSealKey draws a cluster's sealing key: 32 bytes.
@@ -38,7 +42,7 @@ func NewSealer(key []byte) (*Sealer, error) {
 		return nil, fmt.Errorf("create cipher: %w", err)
 	}
 	sum := sha256.Sum256(append([]byte("paas seal key id\x00"), key...))
-	return &Sealer{id: hex.EncodeToString(sum[:8]), aead: aead}, nil
+	return &Sealer{id: hex.EncodeToString(sum[:8]), aead: aead, macKey: sha256.Sum256(append([]byte("paas mac key\x00"), key...))}, nil
 }
 
 // LoadOrCreateSealKey reads the key file at path, or draws a key and writes it
@@ -96,6 +100,9 @@ func (s *Sealer) Open(sec cluster.Secret, purpose string) ([]byte, error) {
 	}
 	return plain, nil
 }
+
+// NewMAC returns a hash keyed with the cluster's key, whose sum does not help to guess the secrets written to it.
+func (s *Sealer) NewMAC() hash.Hash { return hmac.New(sha256.New, s.macKey[:]) }
 
 // KeyID names the sealing key without revealing it.
 func (s *Sealer) KeyID() string { return s.id }

@@ -3,8 +3,8 @@ package projects
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -155,7 +155,8 @@ func applicable(plan *api.ProjectPlan, id string) error {
 // result returns the plan that a pass has made.
 func (p *pass) result() *api.ProjectPlan {
 	plan := &api.ProjectPlan{Project: p.project.Name, Notes: p.notes, Refusals: p.refusals}
-	id := sha256.New()
+	id := p.Sealer.NewMAC()
+	_ = json.NewEncoder(id).Encode(p.project.Services) // they were decoded from JSON; the changes omit their values
 	for _, s := range p.services {
 		if s.plan.Action == api.ActionKeep && len(s.plan.Changes) > 0 {
 			s.plan.Action = api.ActionUpdate
