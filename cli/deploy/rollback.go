@@ -97,22 +97,37 @@ func rollbackLines(now, to *cluster.Release) []string {
 			lines = append(lines, fmt.Sprintf("%-7s %s (now %s)", t, api.OneLine(to.Processes[t].Summary()), api.OneLine(p.Summary())))
 		}
 	}
+	for _, d := range cluster.ConfigDifferences(filesOf(now), filesOf(to)) {
+		lines = append(lines, "file    "+describeDifference(d))
+	}
 	differ := cluster.ConfigDifferences(now.Config, to.Config)
 	if len(differ) == 0 {
 		return append(lines, "config  unchanged")
 	}
 	head := "config  "
 	for _, d := range differ {
-		text := "~ " + d.Key + " reverted"
-		switch {
-		case !d.Has:
-			text = "- " + d.Key + " removed"
-		case !d.Had:
-			text = "+ " + d.Key + " restored"
-		}
-		lines, head = append(lines, head+text), "        "
+		lines, head = append(lines, head+describeDifference(d)), "        "
 	}
 	return lines
+}
+
+func describeDifference(d cluster.ConfigDifference) string {
+	switch {
+	case !d.Has:
+		return "- " + d.Key + " removed"
+	case !d.Had:
+		return "+ " + d.Key + " restored"
+	}
+	return "~ " + d.Key + " reverted"
+}
+
+// filesOf returns the encrypted contents of a release's files, by path.
+func filesOf(r *cluster.Release) map[string]cluster.Secret {
+	files := map[string]cluster.Secret{}
+	for _, f := range r.Files {
+		files[f.Path] = f.Content
+	}
+	return files
 }
 
 // tryAgain starts a release that failed.
