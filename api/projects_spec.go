@@ -93,6 +93,8 @@ type ServiceMount struct {
 	// Owner is the service whose app has the volume. By default it is the one that has it already, or else its first
 	// user.
 	Owner string `json:"owner,omitempty"`
+	// Anonymous is set if the file gives the volume no name. The volume that the app has at Path then replaces Volume.
+	Anonymous bool `json:"anonymous,omitempty"`
 }
 
 // ServiceLink is a link with a variable, or to an app outside the project.

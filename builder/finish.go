@@ -46,7 +46,7 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	if s.Manifest.Build.SPA != nil && runs != detect.MethodStatic {
 		j.warn("paas.toml: spa has no effect because the app is not a static site")
 	}
-	if hint := s.HealthHint(facts); hint != "" && res.Processes[cluster.ProcessWeb].Port != 0 {
+	if hint := s.HealthHint(facts); hint != "" && res.Processes[cluster.ProcessWeb].Port != 0 && j.req.Service == nil {
 		j.warn(hint)
 	}
 	if err := j.describeConfig(res); err != nil {

@@ -340,6 +340,49 @@ func TestMountsFollowTheRelease(t *testing.T) {
 	})
 }
 
+func TestAPlanIDCoversTheValuesOfTheFile(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		const file = "services: {a: {image: x, environment: {V: one}}}"
+		reviewed, _ := h.plan(h.translate(file))
+		edited := h.translate(strings.Replace(file, "one", "two", 1))
+		edited.IfPlan = reviewed.ID
+		if _, err := h.client.PrepareProject(t.Context(), edited, nil); cluster.KindOf(err) != cluster.KindConflict {
+			t.Errorf("got %v, want a conflict", err)
+		}
+	})
+}
+
+func TestRenamingAndPruningTellWhatHappensToData(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		const settings = "image: x, volumes: [/data], environment: {P: $SERVICE_PASSWORD_A}"
+		h.apply("services: {a: {" + settings + "}, b: {image: x}}")
+		renamed := "services: {c: {x-paas: {app: shop-a}, " + settings + "}, b: {image: x}}"
+		h.wantPlan(renamed, "!subject:volume")
+		h.apply(renamed)
+		pruned := h.translate("services: {b: {image: x}}")
+		pruned.Prune = true
+		if _, got := h.plan(pruned); !strings.Contains(got, "SERVICE_PASSWORD_A is lost") {
+			t.Errorf("the plan: %s", got)
+		}
+	})
+}
+
+func TestTheOwnerOfASharedVolumeCanStayWithoutReplicas(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		const guest = "b: {image: x, volumes: [data:/data]}"
+		h.apply("services: {a: {image: x, volumes: [data:/data]}, " + guest + "}")
+		pruned := h.translate("services: {" + guest + "}")
+		pruned.Prune = true
+		if _, got := h.plan(pruned); !strings.Contains(got, "keep it in the file with deploy.replicas: 0") {
+			t.Errorf("the plan: %s", got)
+		}
+		h.apply("services: {a: {image: x, deploy: {replicas: 0}}, " + guest + "}")
+	})
+}
+
 func TestAVolumeChangesServicesInTwoApplies(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

@@ -168,8 +168,8 @@ func (a *applier) reporter(name string) func(api.Progress) {
 			text = fmt.Sprintf("  %s on %s: %s", p.Instance.Name, p.Instance.Node, strings.TrimSuffix(p.Instance.Word()+": "+p.Instance.Reason, ": "))
 		case p.Kind == api.ProgressFailed:
 			text = "failed: " + cmp.Or(p.Error, &cluster.Error{Message: p.Text}).Message
-		case p.Kind == api.ProgressWaiting: // it repeats the replica's state
-			return
+		case p.Kind == api.ProgressWaiting:
+			text = "  " + strings.ReplaceAll(text, "\n", "; ")
 		case p.Kind == api.ProgressWarning:
 			text = "warning: " + text
 		case p.Kind == api.ProgressLine:
@@ -196,6 +196,6 @@ func (a *applier) printResult(o *display.Output) {
 		}
 	}
 	if name := a.String("template"); name != "" {
-		o.Notef("%s", strings.ReplaceAll(firstSteps(name), " -a "+name+"-", " -a "+string(plan.Project)+"-"))
+		o.Notef("%s", strings.ReplaceAll(firstSteps(name), " "+name+"-", " "+string(plan.Project)+"-"))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -91,6 +92,7 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 	if err != nil {
 		return err
 	}
+	p.noteRenamedDatabase(s)
 	text := fmt.Sprintf("%s, plan %s", create.Service, cmp.Or(db.Plan, services.DefaultPlan))
 	if in.Standby || in.Sync {
 		text += ", " + db.Standby + " standby"
@@ -104,6 +106,18 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 	err = p.do(release)
 	p.serve(s)
 	return err
+}
+
+// noteRenamedDatabase points out that a new database is empty, if one of its kind has left the file.
+func (p *pass) noteRenamedDatabase(s *service) {
+	for _, name := range slices.Sorted(maps.Keys(p.apps)) {
+		old, err := p.st.App(p.apps[name])
+		if err == nil && old.Service != nil && old.Service.Kind == s.Database.Kind && p.service(name) == nil &&
+			!slices.Contains(p.project.Skipped, name) {
+			p.note(s, "x-paas.managed", fmt.Sprintf("if it is the new name of %s, add x-paas: {app: %s}", name, old.Name),
+				"the database starts empty, without the data of %s", name)
+		}
+	}
 }
 
 // checkDatabase refuses the changes that need a migration of the data.

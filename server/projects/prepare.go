@@ -3,6 +3,7 @@ package projects
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -195,7 +196,11 @@ func (p *pass) prune() {
 		for v := range p.st.VolumesOf(o.App) {
 			o.Changes = append(o.Changes, api.PlanChange{Op: remove, Subject: "volume", Text: string(v.Name) + " is detached; its data is kept"})
 		}
+		o.Changes = append(o.Changes, p.lostSecrets(o.App)...)
 		err := p.do(command.DestroyApp{By: p.by, Name: o.App})
+		if e, ours := errors.AsType[*cluster.Error](err); ours && e.Code == "volume_used" {
+			return e.WithHint(fmt.Sprintf("%s owns the volume, so keep it in the file with deploy.replicas: 0", o.Service))
+		}
 		if err == nil {
 			p.orphans = append(p.orphans, o)
 		}

@@ -151,6 +151,21 @@ func (p *pass) checkNoOldData(name string) error {
 	return nil
 }
 
+// lostSecrets lists the generated values that are destroyed with an app, although the data of its volumes may need them.
+func (p *pass) lostSecrets(name cluster.AppName) (lost []api.PlanChange) {
+	app, err := p.st.App(name)
+	if err != nil || !slices.ContainsFunc(slices.Collect(p.st.VolumesOf(name)), func(v *cluster.Volume) bool { return v.Written }) {
+		return nil
+	}
+	for _, variable := range slices.Sorted(maps.Keys(app.Project.Generated)) {
+		if !slices.ContainsFunc(p.services, func(s *service) bool { _, uses := s.Variables[variable]; return uses }) {
+			lost = append(lost, api.PlanChange{Op: remove, Subject: "secret",
+				Text: fmt.Sprintf("%s is lost, and the data may need it; save it first: paas config export -a %s", variable, name)})
+		}
+	}
+	return lost
+}
+
 // values returns the values of a service's variables, except those that are unset.
 func (p *pass) values(s *service) (map[string]cluster.Redacted, error) {
 	app := p.app(s)

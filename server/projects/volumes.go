@@ -21,7 +21,12 @@ type mount struct {
 }
 
 func (p *pass) resolveMounts(s *service) error {
+	have := mounted(p.st, p.app(s))
 	for _, m := range s.Mounts {
+		if i := slices.IndexFunc(have, func(o mount) bool { return o.path == m.Path && o.owner == s.plan.App }); m.Anonymous && i >= 0 {
+			s.mounts = append(s.mounts, mount{s.plan.App, have[i].volume, cmp.Or(m.Process, s.processType()), m.Path})
+			continue
+		}
 		owner, known := p.apps[m.Owner]
 		if m.Owner == "" {
 			owner = p.ownerOf(m.Volume)
@@ -169,7 +174,8 @@ func (p *pass) checkNewMount(s *service, m mount) error {
 	}
 	if old := owner.Project.Service; p.service(old) == nil && !slices.Contains(p.project.Skipped, old) {
 		return cluster.Conflict("project", "volume %s belongs to service %s, which is not in the file", m.volume, old).
-			WithHint(fmt.Sprintf("if %s is its new name, add x-paas: {app: %s}; or else choose another volume name", s.Name, m.owner))
+			WithHint(fmt.Sprintf("if %s is its new name, add x-paas: {app: %s}\nor keep %s in the file, with deploy.replicas: 0\n"+
+				"or choose another volume name", s.Name, m.owner, old))
 	}
 	if other := p.releasing(s, m); other != nil {
 		return cluster.Conflict("project", "volume %s is still attached to service %s", m.volume, other.Name).

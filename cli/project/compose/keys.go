@@ -90,6 +90,8 @@ func (s *service) reviewKey(key string, value any) {
 	switch {
 	case key == "x-paas":
 		s.checkPlaceholders(key, text)
+	case among("x-pass x-pas x-passs x-paaas x-PaaS x-Paas", key):
+		s.note(key, "did you mean x-paas?", "ignored")
 	case strings.HasPrefix(key, "x-") || strings.Contains(key, ".x-"), value == nil, value == false, text == "[]":
 	case among(hostKeys, key), among(namespaceKeys, key) && !among("private shareable none", text):
 		s.refuse(key, "remove it, or leave the service out: paas plan --skip "+s.name, "it needs access to the host")

@@ -230,6 +230,7 @@ func (l *loader) explain(err error) (*Result, error) {
 	for _, value := range l.secrets {
 		text = strings.ReplaceAll(text, value, cluster.Redacted(value).String())
 	}
+	text = strings.ReplaceAll(text, " false schema", " is an unknown key")
 	where := l.shown(l.documents[0].path)
 	if m := keyInErrorRE().FindStringSubmatch(text); m != nil {
 		key := strings.TrimPrefix(m[2]+"."+m[3], ".")
@@ -258,6 +259,14 @@ func (l *loader) selectServices(keys map[string]map[string]any) error {
 		}
 	}
 	services, jobs := l.model.AllServices(), l.model.AllJobs()
+	for _, profile := range l.Profiles {
+		if profile != "*" && !slices.ContainsFunc(slices.Collect(maps.Values(keys)), func(s map[string]any) bool {
+			profiles, _ := s["profiles"].([]any)
+			return slices.Contains(profiles, any(profile))
+		}) {
+			return cluster.NotFound("compose", "no service has profile %.60q", profile)
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(keys)) {
 		s := &service{loader: l, keys: keys[name]}
 		s.name, s.ServiceConfig = name, services[name]

@@ -48,12 +48,17 @@ func (s *service) readMounts() {
 			s.note(key, "", "the mount of %s is ignored, because the image is built from it", v.Source)
 		case v.Type == types.VolumeTypeBind:
 			s.mountPath(key, v)
-		case v.Type != types.VolumeTypeVolume || v.Volume != nil && v.Volume.Subpath != "":
-			s.refuse(key, "mount a whole named volume", "this kind of mount is not supported")
+		case v.Type != types.VolumeTypeVolume:
+			s.refuse(key, "mount a named volume", "a mount of type %.20s is not supported", v.Type)
+		case v.Volume != nil && v.Volume.Subpath != "":
+			s.refuse(key, "mount the whole volume", "subpath is not supported")
 		case v.Source == "" && slices.ContainsFunc(development, func(dir string) bool { return cluster.WithinPath(v.Target, dir) }):
 			s.note(key, "", "%s is ignored, like the mount around it", v.Target)
 		default:
-			s.mountVolume(key, cmp.Or(v.Source, s.name+v.Target), v.Target, "")
+			n := len(s.out.Mounts)
+			if s.mountVolume(key, cmp.Or(v.Source, s.name+v.Target), v.Target, ""); len(s.out.Mounts) > n {
+				s.out.Mounts[n].Anonymous = v.Source == ""
+			}
 			if v.ReadOnly {
 				s.note(key, "", "volumes are always writable")
 			}

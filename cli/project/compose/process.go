@@ -63,8 +63,10 @@ func (s *service) readProcess() {
 	s.readCommand()
 	s.readResources(set)
 	if s.process.Job == nil {
-		s.process.Port = cmp.Or(cmp.Or(s.public...), set.Port, s.envPort)
-		if t == cluster.ProcessMain && s.process.Port == 0 && s.HealthCheck == nil {
+		s.process.Port = cmp.Or(cmp.Or(s.public...), set.Port)
+		if t == cluster.ProcessWeb {
+			s.process.Port = cmp.Or(s.process.Port, s.envPort) // a worker may share PORT with web, and not listen
+		} else if s.process.Port == 0 && s.HealthCheck == nil {
 			s.process.Port = s.privatePort() // so that dependent services wait until it listens
 		}
 		s.process.Check = s.check(set.Check)

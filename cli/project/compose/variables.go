@@ -133,11 +133,13 @@ func (l *loader) readEnv(path string, earlier map[string]string) (map[string]str
 	if err != nil {
 		return nil, err
 	}
+	unset := map[string]bool{}
 	env, err := dotenv.UnmarshalWithLookup(text, func(name string) (string, bool) {
 		if value, ok := l.lookup(name); ok {
 			return value, true
 		}
 		value, ok := earlier[name]
+		unset[name] = !ok
 		return value, ok
 	})
 	if err != nil { // its text may quote a value
@@ -146,6 +148,17 @@ func (l *loader) readEnv(path string, earlier map[string]string) (map[string]str
 			where = "a quote or a variable"
 		}
 		return nil, invalid("%s is not a valid env file", l.shown(path)).Because("%s is malformed", where).WithHint("write each line as KEY=value")
+	}
+	for i, line := range strings.Split(text, "\n") {
+		_, value, _ := strings.Cut(line, "=")
+		if strings.HasPrefix(strings.TrimSpace(line), "#") || strings.HasPrefix(strings.TrimSpace(value), "'") {
+			continue
+		}
+		if slices.ContainsFunc(plainVariables(value), func(name string) bool { _, own := env[name]; return unset[name] && !own }) {
+			// The name is not shown, because it may be a part of a password.
+			return nil, invalid("%s line %d uses a variable that is not set", l.shown(path), i+1).
+				WithHint("set the variable, or put the value in single quotes to keep its $")
+		}
 	}
 	return env, nil
 }
