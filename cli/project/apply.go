@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"paas/api"
 	"paas/builder/source"
@@ -18,8 +19,12 @@ import (
 	"paas/cluster"
 )
 
-// maxParallel limits the services that are released at the same time.
-const maxParallel = 4
+const (
+	// maxParallel limits the services that are released at the same time.
+	maxParallel = 4
+	// longWait is the time without progress after which apply prints what a service is waiting for.
+	longWait = 10 * time.Second
+)
 
 // result is the JSON output of paas apply.
 type result struct {
@@ -161,7 +166,16 @@ func (a *applier) reporter(name string) func(api.Progress) {
 	for _, s := range a.result.Plan.Services {
 		width = max(width, len(s.Service))
 	}
+	printLine := func(text string) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.Out.Notef("%-*s | %s\n", width, name, display.PlainText(text))
+	}
+	var waiting *time.Timer
 	return func(p api.Progress) {
+		if waiting != nil {
+			waiting.Stop()
+		}
 		text := p.Text
 		switch {
 		case p.Kind == api.ProgressInstance && p.Instance != nil:
@@ -169,7 +183,10 @@ func (a *applier) reporter(name string) func(api.Progress) {
 		case p.Kind == api.ProgressFailed:
 			text = "failed: " + cmp.Or(p.Error, &cluster.Error{Message: p.Text}).Message
 		case p.Kind == api.ProgressWaiting:
-			text = "  " + strings.ReplaceAll(text, "\n", "; ")
+			if text != "" {
+				waiting = time.AfterFunc(longWait, func() { printLine("  " + strings.ReplaceAll(text, "\n", "; ")) })
+			}
+			return
 		case p.Kind == api.ProgressWarning:
 			text = "warning: " + text
 		case p.Kind == api.ProgressLine:
@@ -178,9 +195,7 @@ func (a *applier) reporter(name string) func(api.Progress) {
 		if strings.TrimSpace(text) == "" || p.Kind == api.ProgressDone && p.Result != nil && p.Result.App == "" {
 			return
 		}
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.Out.Notef("%-*s | %s\n", width, name, display.PlainText(text))
+		printLine(text)
 	}
 }
 
