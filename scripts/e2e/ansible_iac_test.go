@@ -155,6 +155,7 @@ func TestAnsibleInstallsAndUpgradesACluster(t *testing.T) {
 	}
 	p.upgrade(next)
 	p.refusals(next)
+	p.lostDisks(next)
 }
 
 // upgrade rolls out a binary and a setting while an app gets requests at each server.
@@ -233,16 +234,27 @@ func (p *playbook) load(ca string) (stop func()) {
 	}
 }
 
-func (p *playbook) refusals(binary string) {
-	refuses := func(want string, args ...string) {
-		p.t.Helper()
-		if out, changed, err := p.run(binary, args...); err == nil || changed != nil || !strings.Contains(out, want) {
-			p.t.Errorf("want a refusal with %q, but it changed %v: %v\n%s", want, changed, err, tail(out, 30))
-		}
+func (p *playbook) refuses(want, binary string, args ...string) string {
+	p.t.Helper()
+	out, changed, err := p.run(binary, args...)
+	if err == nil || changed != nil || !strings.Contains(out, want) {
+		p.t.Errorf("want a refusal with %q, but it changed %v: %v\n%s", want, changed, err, tail(out, 30))
 	}
-	refuses("no-such-flag", "--limit", "h2", "-e", `{"paas_settings": {"no-such-flag": 1}}`)
+	return out
+}
 
-	p.bed.must(p.t, "kill", "3")
+// stop does what "systemctl stop paas" would: it ends the stand-in for systemd, and paas.
+func (p *playbook) stop(host string) {
+	p.on(host, "sh", "-ec", `cd /run/systemd; pid=$(cat pid)
+		kill $(ps -o ppid= -p "$pid") "$pid"
+		while [ -e "/proc/$pid/exe" ]; do sleep 0.1; done
+		rm pid notify`)
+}
+
+func (p *playbook) refusals(binary string) {
+	p.refuses("no-such-flag", binary, "--limit", "h2", "-e", `{"paas_settings": {"no-such-flag": 1}}`)
+
+	p.stop("3")
 	await.Within(p.t, "h3 is down", 2*time.Minute, func() string {
 		out, _ := exec.Command("env", p.bed.command("exec", "1", "env", "-i", "HOME=/root", "/usr/local/bin/paas", "nodes")...).Output()
 		if !strings.Contains(string(out), "down") {
@@ -250,12 +262,18 @@ func (p *playbook) refusals(binary string) {
 		}
 		return ""
 	})
-	refuses("Wait until the other servers are up", "--limit", "h2", "-e", `{"paas_zone": "d", "paas_wait_seconds": 4}`)
+	p.refuses("Wait until the other servers are up", binary, "--limit", "h2", "-e", `{"paas_zone": "d", "paas_wait_seconds": 4}`)
+}
 
-	p.on("1", "rm", "/etc/systemd/system/paas.service")
-	inventory := strings.Replace(fmt.Sprintf(ansibleInventory, p.dir), "h3 ", "#", 1)
-	if err := os.WriteFile(filepath.Join(p.dir, "inventory"), []byte(inventory), 0o644); err != nil {
-		p.t.Fatal(err)
-	}
-	refuses("would create a new cluster", "--limit", "h1")
+// lostDisks empties the data directories of the stopped h3, and then of the first server. Their units stay.
+func (p *playbook) lostDisks(binary string) {
+	const wipe = `rm -r "$HOST_DATA"/lib/paas/*`
+	p.on("3", "sh", "-c", wipe)
+	p.paas("nodes", "remove", "h3", "--force", "--yes")
+	p.changes("h3", binary, "--limit", "h3", "-e", "paas_wait_seconds=60")
+	contains(p.t, "the servers", p.paas("status", "--json"), `"h3"`)
+
+	p.stop("1")
+	p.on("1", "sh", "-c", wipe)
+	p.refuses("would create a new cluster, but h2, h3", binary, "--limit", "h1")
 }

@@ -10,13 +10,17 @@
       Set paas_binary to a Linux binary of paas on this machine, and paas_domain to the cluster's domain.
       paas_role must be server or agent, and the first server cannot be an agent.
 
-- name: Look for the service
-  ansible.builtin.stat: {path: "{{ paas_unit }}", get_checksum: false, get_mime: false, get_attributes: false}
-  register: paas_unit_file
+- name: Look for the node's identity
+  ansible.builtin.command:
+    argv: [sh, -es, "{{ paas_settings.data | default('') }}"]
+    stdin: "{{ paas_find_identity }}"
+  check_mode: false
+  changed_when: false
+  register: paas_identity
 
 - name: Check that no cluster exists yet
   ansible.builtin.include_tasks: new_cluster.yml
-  when: paas_is_first and not paas_unit_file.stat.exists
+  when: paas_is_first and not paas_is_node
 
 - name: Read the checksum of the installed binary
   ansible.builtin.stat: {path: "{{ paas_installed_binary }}", checksum_algorithm: sha256, get_mime: false, get_attributes: false}

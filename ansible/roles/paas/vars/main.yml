@@ -1,8 +1,18 @@
 paas_installed_binary: /usr/local/bin/paas
-paas_unit: /etc/systemd/system/paas.service
 paas_is_first: "{{ inventory_hostname == paas_first_server }}"
-paas_joins: "{{ not paas_is_first and not paas_unit_file.stat.exists }}"
+paas_is_node: "{{ paas_identity.stdout | length > 0 }}"
+paas_joins: "{{ not paas_is_first and not paas_is_node }}"
 paas_result: "{{ paas_joined if paas_joins else paas_installed }}"
+
+# Prints the path of the node's identity, if the host has one. The unit proves nothing: it outlives a lost data disk.
+# The data directory is $1, or else that of the installed settings.
+paas_find_identity: |
+  dir=$1 settings=/etc/paas/server.env
+  if [ -z "$dir" ] && [ -e $settings ]; then
+    dir=$(sed -nE 's/^PAAS_FLAGS=(.*[ "])?--?data[= ]+([^ "]+).*/\2/p' $settings | tail -n 1)
+  fi
+  file=${dir:-/var/lib/paas}/node/node.pem
+  if [ -e "$file" ]; then echo "$file"; fi
 
 # A list in paas_settings repeats its flag.
 paas_install_command: >-
