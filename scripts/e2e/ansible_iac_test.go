@@ -275,5 +275,11 @@ func (p *playbook) lostDisks(binary string) {
 
 	p.stop("1")
 	p.on("1", "sh", "-c", wipe)
-	p.refuses("would create a new cluster, but h2, h3", binary, "--limit", "h1")
+	p.refuses("Set paas_first_server to h2 or h3", binary, "--limit", "h1")
+
+	oneServer := strings.NewReplacer("h2 ", "#", "h3 ", "#").Replace(fmt.Sprintf(ansibleInventory, p.dir))
+	if err := os.WriteFile(filepath.Join(p.dir, "inventory"), []byte(oneServer), 0o644); err != nil {
+		p.t.Fatal(err)
+	}
+	contains(p.t, "with only an agent left", p.refuses("there is one already, on h4.", binary), "paas server --restore")
 }
