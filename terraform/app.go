@@ -30,7 +30,7 @@ type appModel struct {
 }
 
 func newApp() resource.Resource {
-	return &paasResource[appModel]{name: "paas_app", importID: []string{"name"},
+	return &paasResource[appModel]{name: "paas_app", importID: []string{"name"}, tracker: "fingerprints",
 		plan: planApp, apply: applyApp, read: readApp,
 		delete: func(ctx context.Context, s *session, m appModel) error { return s.destroy(ctx, m.Name) },
 		schema: schema.Schema{Description: "An app. It owns only the keys that it names.", Attributes: map[string]schema.Attribute{

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"paas/api"
 	"paas/cluster"
@@ -40,6 +41,8 @@ type paasResource[M any] struct {
 
 	// plan validates a change without the API, and may fill in computed attributes.
 	plan func(change[M]) error
+	// tracker is a computed map that changes when a write-only value is sent; "" if there is none.
+	tracker string
 	// apply creates or updates. If a create fails after session.created was set, the resource is tainted.
 	apply  func(context.Context, *session, change[M]) error
 	read   func(context.Context, *session, *M) error
@@ -60,9 +63,15 @@ func (r *paasResource[M]) Configure(_ context.Context, req resource.ConfigureReq
 	r.client, _ = req.ProviderData.(*api.Client) // nil until the provider's configuration is known
 }
 
-// ModifyPlan skips a configuration with unknown values. Terraform plans again when they are known, before it applies.
+// ModifyPlan cannot check a configuration with unknown values. Terraform plans again when they are known, before it applies.
 func (r *paasResource[M]) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
-	if req.Plan.Raw.IsNull() || !req.Config.Raw.IsFullyKnown() {
+	if req.Plan.Raw.IsNull() {
+		return
+	}
+	if !req.Config.Raw.IsFullyKnown() {
+		if r.tracker != "" { // an unknown write-only value is no change by itself, so there would be no second plan
+			resp.Diagnostics.Append(resp.Plan.SetAttribute(ctx, path.Root(r.tracker), types.MapUnknown(types.StringType))...)
+		}
 		return
 	}
 	c := change[M]{planned: new(M)}

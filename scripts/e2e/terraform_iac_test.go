@@ -359,3 +359,22 @@ output "token" {
 		t.Errorf("want only the used join token: %+v", left)
 	}
 }
+
+func TestTerraformSendsASecretThatThePlanDoesNotKnow(t *testing.T) {
+	w := newWorkspace(t, newHost(t))
+	w.apply(`resource "paas_app" "site" { name = "site" }`)
+	const config = `resource "terraform_data" "key" { input = %q }
+resource "paas_app" "site" {
+  name    = "site"
+  secrets = { KEY = terraform_data.key.output }
+}
+`
+	for _, key := range []string{"first", "second"} { // the second is not sent without a new version
+		w.write(w.dir, "main.tf", fmt.Sprintf(config, key))
+		w.tofu(0, "apply", "-auto-approve")
+		if got := strings.TrimSpace(w.must(w.home, "config", "get", "KEY", "-a", "site")); got != "first" {
+			t.Errorf("KEY = %q after the input %q", got, key)
+		}
+		w.tofu(0, "plan", "-detailed-exitcode")
+	}
+}
