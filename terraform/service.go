@@ -3,7 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
@@ -71,6 +73,11 @@ func applyService(ctx context.Context, s *session, c change[serviceModel]) (err 
 		_, err = s.CreateService(ctx, api.CreateService{Name: m.Name, Kind: m.Kind.ValueString(), Version: m.Version.ValueString(),
 			Plan: m.Plan.ValueString(), Standby: m.Standby != nil, Sync: value(m.Standby) == api.StandbySync,
 			Extensions: m.Extensions, Reuse: value(m.ReuseData)}, s.progress)
+		defer func() {
+			if err != nil {
+				s.suggestImport(ctx, m.Name)
+			}
+		}()
 	}
 	if err != nil {
 		return err
@@ -81,6 +88,17 @@ func applyService(ctx context.Context, s *session, c change[serviceModel]) (err 
 	}
 	m.Version, m.Plan = live.Version, live.Plan
 	return nil
+}
+
+// suggestImport warns if a database exists although its creation has failed. It stays out of the state, because there it
+// would be tainted, and the next apply would destroy it.
+func (s *session) suggestImport(ctx context.Context, name cluster.AppName) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second) // also after an interrupt
+	defer cancel()
+	if app, err := s.App(ctx, name); err == nil && app.Service != nil {
+		s.diags.AddWarning(fmt.Sprintf("database %s exists, but is not in the state", name),
+			fmt.Sprintf("To manage it, import it with the NAME of this resource, and apply again: tofu import paas_service.NAME %s", name))
+	}
 }
 
 func (s *session) updateService(ctx context.Context, old, m serviceModel) error {

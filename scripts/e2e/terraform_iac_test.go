@@ -159,13 +159,19 @@ func (s *shop) edit(oldNew ...string) string {
 	return s.apply(s.config)
 }
 
-func TestTerraformManagesACluster(t *testing.T) {
+// newDatabaseHost returns a host whose volumes are removed after the test. A purge keeps them.
+func newDatabaseHost(t *testing.T) *host {
 	var id string
-	t.Cleanup(func() { // a purge keeps volumes
+	t.Cleanup(func() {
 		_ = exec.Command("sh", "-c", `docker volume ls -qf "label=paas.cluster=$1" | xargs -r docker volume rm`, "sh", id).Run()
 	})
-	s := &shop{workspace: newWorkspace(t, newHost(t)), config: shopConfig}
-	id = s.cluster()
+	h := newHost(t)
+	id = h.cluster()
+	return h
+}
+
+func TestTerraformManagesACluster(t *testing.T) {
+	s := &shop{workspace: newWorkspace(t, newDatabaseHost(t)), config: shopConfig}
 	first, second := s.image(httpdDockerfile("one")), s.image(httpdDockerfile("two"))
 	out := s.edit("IMAGE", first)
 	s.serves("https://store.test/", "one hello first-secret")
@@ -377,4 +383,23 @@ resource "paas_app" "site" {
 		}
 		w.tofu(0, "plan", "-detailed-exitcode")
 	}
+}
+
+func TestTerraformShowsHowToImportAHalfCreatedDatabase(t *testing.T) {
+	w := newWorkspace(t, newDatabaseHost(t))
+	const config = "resource \"paas_service\" \"main\" {\n name = \"db\"\n kind = \"postgres\"\n reuse_data = %t\n standby = %s\n}\n"
+	const hint = "tofu import paas_service.NAME db"
+	w.write(w.dir, "main.tf", fmt.Sprintf(config, false, `"async"`))
+	if out := w.tofu(1, "apply", "-auto-approve"); !strings.Contains(out, "no node has room") || strings.Contains(out, hint) {
+		t.Errorf("want a refusal that leaves nothing to import: %s", out)
+	}
+	w.apply(fmt.Sprintf(config, false, "null"))
+	w.tofu(0, "destroy", "-auto-approve")
+
+	// With reused data, a node for the standby is chosen only when the primary runs.
+	w.write(w.dir, "main.tf", fmt.Sprintf(config, true, `"async"`))
+	contains(t, "a failed standby", w.tofu(1, "apply", "-auto-approve"), "no node has room", hint)
+	contains(t, "the next apply", w.tofu(1, "apply", "-auto-approve"), "already exists", hint)
+	w.tofu(0, "import", "paas_service.main", "db")
+	contains(t, "after the import", w.apply(fmt.Sprintf(config, true, "null")), "0 added", "0 destroyed")
 }
