@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/cookiejar"
+	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -24,10 +25,13 @@ type exchange struct{ method, path, body string }
 type templateUse struct {
 	// Without a login, requests use basic authentication.
 	login, write, read exchange
+	// setup is the path of a page that lets a visitor become the owner, and open is its text while it does.
+	setup, open string
 }
 
 var templateUses = map[string]templateUse{
 	"ghost": {
+		setup: "/ghost/api/admin/authentication/setup/", open: `"status":false`,
 		login: exchange{"POST", "/ghost/api/admin/session/", `{"username": "admin@example.com", "password": "PASSWORD"}`},
 		write: exchange{"POST", "/ghost/api/admin/posts/", `{"posts": [{"title": "kept"}]}`},
 		read:  exchange{"GET", "/ghost/api/admin/posts/", ""}},
@@ -104,7 +108,9 @@ func (u templateUse) run(h *host, template templates.Template) {
 		}
 		h.paas(h.home, "scale", "-a", name+"-web", "web=0")
 	}()
-	if out, err := apply.CombinedOutput(); err != nil {
+	stop := u.watchSetup(h, "http://"+name+"-web.localhost")
+	out, err := apply.CombinedOutput()
+	if stop(); err != nil {
 		h.t.Fatalf("paas apply: %v\n%s", err, out)
 	}
 	h.must(h.home, "plan", "--template", name, "--exit-code")
@@ -130,6 +136,27 @@ func (u templateUse) run(h *host, template templates.Template) {
 		}
 		return ""
 	})
+}
+
+// watchSetup visits the setup page until stop is called, which fails the test if the page was ever open.
+func (u templateUse) watchSetup(h *host, url string) (stop func()) {
+	if u.setup == "" {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(h.t.Context())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for tick, last := time.Tick(100*time.Millisecond), false; !last; <-tick {
+			last = ctx.Err() != nil
+			code, body := templateUse{}.do(h, url, "", exchange{"GET", u.setup, ""})
+			if strings.Contains(body, u.open) || last && code != http.StatusOK {
+				h.t.Errorf("a visitor of the setup page got %d %.300s", code, body)
+				return
+			}
+		}
+	}()
+	return func() { cancel(); <-done }
 }
 
 // do logs in and sends a request. It returns the first response that is not a success, or else the last.
@@ -161,4 +188,80 @@ func (u templateUse) do(h *host, url, password string, request exchange) (code i
 		}
 	}
 	return code, body
+}
+
+// setupStandIn is an image with what the setup jobs of Umami and Uptime Kuma use of these programs. A visitor owns it at
+// first, and after GET /claim; GET /reset makes it new. Its socket.io-client makes a request of each event.
+const setupStandIn = `FROM paas-test/node24
+WORKDIR /app
+COPY server.js .
+COPY client.js node_modules/socket.io-client/index.js
+USER 1001
+CMD ["node", "server.js"]
+`
+
+const setupStandInServer = `let password = "visitor";
+const serve = async (req, res) => {
+  const body = JSON.parse(Buffer.concat(await req.toArray()).toString() || "{}");
+  const routes = {
+    "/claim": () => password = "visitor",
+    "/reset": () => password = "umami",
+    "/password": () => password,
+    "/api/auth/login": () => body.password === password ? {token: "t"} : res.statusCode = 401,
+    "/api/me/password": () => password = body.newPassword,
+    "/needSetup": () => password === "umami",
+    "/setup": () => ({ok: true, msg: (password = body[1], "added")}),
+  };
+  res.end(JSON.stringify(routes[req.url]?.() ?? null));
+};
+for (const port of [3000, 3001]) require("node:http").createServer(serve).listen(port);
+`
+
+const setupStandInClient = `exports.io = url => ({connected: true, emit(event, ...args) {
+  const respond = args.pop();
+  fetch(url + "/" + event, {method: "POST", body: JSON.stringify(args)}).then(r => r.json()).then(respond);
+}});
+`
+
+// TestTemplatesNoticeAnotherOwner runs the setup jobs against a stand-in. It does not show that the real programs work.
+func TestTemplatesNoticeAnotherOwner(t *testing.T) {
+	const image = "paas-test/setup-stand-in:1"
+	t.Cleanup(func() { _ = exec.Command("docker", "rmi", image).Run() })
+	h, source := newDatabaseHost(t), t.TempDir()
+	h.write(source, "Dockerfile", setupStandIn)
+	h.write(source, "server.js", setupStandInServer)
+	h.write(source, "client.js", setupStandInClient)
+	if out, errs, code := h.run(source, "", "env", "DOCKER_BUILDKIT=0", "docker", "build", "-q", "-t", image, "."); code != 0 {
+		t.Fatal(out, errs)
+	}
+	for _, name := range []string{"umami", "uptime-kuma"} {
+		dir, url := t.TempDir(), "https://"+name+"-web.localhost"
+		file := regexp.MustCompile(`image: \w+/`+name+`:.*`).ReplaceAllString(h.must(dir, "templates", name), "image: "+image)
+		file = "name: " + name + "\n" + file
+		h.write(dir, "compose.yaml", file)
+		for range 2 {
+			out, errs, code := h.paas(dir, "apply", "--yes")
+			hint := regexp.MustCompile(`logs \S+ -a \S+`).FindString(errs)
+			if code == 0 || hint == "" {
+				t.Fatalf("%s with another owner: exit %d\n%s%s", name, code, out, errs)
+			}
+			h.await("the log has the cause", 20*time.Second, func() string {
+				if out, errs, _ := h.paas(dir, strings.Fields(hint)...); !strings.Contains(out, "Someone else has") {
+					return "paas " + hint + ": " + out + errs
+				}
+				return ""
+			})
+		}
+		h.serves(url+"/reset", "umami")
+		h.must(dir, "apply", "--yes")
+		h.serves(url+"/password", strings.TrimSpace(h.must(dir, "config", "get", "ADMIN_PASSWORD", "-a", name+"-setup")))
+
+		h.serves(url+"/claim", "visitor") // as after a change of the password
+		h.write(dir, "compose.yaml", strings.Replace(file, "      ADMIN_PASSWORD:", "      RELEASE: next\n      ADMIN_PASSWORD:", 1))
+		before := h.must(dir, "jobs", "list", "--json", "-a", name+"-setup")
+		h.must(dir, "apply", "--yes")
+		if after := h.must(dir, "jobs", "list", "--json", "-a", name+"-setup"); after == before {
+			t.Errorf("the job of %s did not run for the new release: %s", name, after)
+		}
+	}
 }

@@ -1,4 +1,5 @@
 # Sign in as admin. The password: paas config get ADMIN_PASSWORD -a umami-setup
+# Until the service setup has run, anyone can sign in with Umami's default password.
 x-paas:
   description: "Web analytics, with Postgres"
 
@@ -10,7 +11,8 @@ services:
     environment:
       APP_SECRET: ${SERVICE_PASSWORD_64_SECRET}
       DISABLE_TELEMETRY: "1"
-  # Replaces the default password that Umami's first migration sets.
+  # Replaces the default password that Umami's first migration sets, and fails if a visitor was faster.
+  # Its volume records the success, so that you can change the password later.
   setup:
     image: umamisoftware/umami:3.4.1
     restart: "no"
@@ -22,18 +24,29 @@ services:
       - --input-type=module
       - -e
       - |
+        import {existsSync, writeFileSync} from "node:fs";
+        if (existsSync("/setup/done")) process.exit(0);
+        const password = process.env.ADMIN_PASSWORD;
         const post = (path, body, headers) => fetch("http://web:3000/api/" + path,
           {method: "POST", headers: {"Content-Type": "application/json", ...headers}, body: JSON.stringify(body)});
         let response = await post("auth/login", {username: "admin", password: "umami"});
-        if (response.status === 401) {
-          console.log("the default password is changed already");
-        } else {
-          if (response.ok) {
-            const headers = {Authorization: "Bearer " + (await response.json()).token};
-            response = await post("me/password", {currentPassword: "umami", newPassword: process.env.ADMIN_PASSWORD}, headers);
+        if (response.ok) {
+          const headers = {Authorization: "Bearer " + (await response.json()).token};
+          response = await post("me/password", {currentPassword: "umami", newPassword: password}, headers);
+        } else if (response.status === 401) {
+          response = await post("auth/login", {username: "admin", password}); // an earlier run may have been interrupted
+          if (response.status === 401) {
+            console.error("Someone else has changed the password of admin. Destroy the database and its volume, and apply again.");
+            console.error("If it was you, remove the service setup from the file.");
+            process.exit(1);
           }
-          if (!response.ok) throw new Error("change the default password of admin now: " + await response.text());
         }
+        if (!response.ok) throw new Error("change the default password of admin now: " + await response.text());
+        writeFileSync("/setup/done", "");
+    volumes: ["setup:/setup"]
   db:
     image: postgres:17
     x-paas: {managed: {plan: small}}
+
+volumes:
+  setup:

@@ -10,7 +10,8 @@ services:
     environment:
       UPTIME_KUMA_DB_TYPE: sqlite
     volumes: ["data:/app/data"]
-  # Creates the first user, which the first visitor would otherwise do.
+  # Creates the first user, which the first visitor would otherwise do, and fails if a visitor was faster.
+  # Its volume records the success for later releases.
   setup:
     image: louislam/uptime-kuma:2.5.9
     restart: "no"
@@ -22,13 +23,21 @@ services:
       - -e
       - |
         const finish = (code, message) => { console.log(message); process.exit(code); };
+        const fs = require("node:fs");
+        if (fs.existsSync("/setup/done")) finish(0, "Uptime Kuma is set up already");
         const socket = require("socket.io-client").io("http://web:3001");
         setTimeout(finish, 120000, 1, "Uptime Kuma did not respond; open it and create the first user now");
         const poll = setInterval(() => socket.connected && socket.emit("needSetup", needed => {
           clearInterval(poll);
-          if (!needed) finish(0, "Uptime Kuma has a user already");
-          socket.emit("setup", "admin", process.env.ADMIN_PASSWORD, result => finish(result.ok ? 0 : 1, result.msg));
+          if (!needed) finish(1, "Someone else has created the first user. Destroy web and its volume, and apply again.\n" +
+            "If it was you, remove the service setup from the file.");
+          socket.emit("setup", "admin", process.env.ADMIN_PASSWORD, result => {
+            if (result.ok) fs.writeFileSync("/setup/done", "");
+            finish(result.ok ? 0 : 1, result.msg);
+          });
         }), 1000);
+    volumes: ["setup:/setup"]
 
 volumes:
   data:
+  setup:
