@@ -70,7 +70,7 @@ func healthOf(a *api.AppInfo, t traffic) health {
 	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep():
 		return health{broken, "not responding", fmt.Sprintf("None of its %s is healthy.", replicas(a.Wanted)), time.Time{}}
 	case t.errorShare() >= lossShare && t.Errors >= lossRate:
-		return health{broken, "requests failing", fmt.Sprintf("%s of its requests are failing.", percent(t.errorShare())), time.Time{}}
+		return health{broken, requestsFailing, fmt.Sprintf("%s of its requests are failing.", percent(t.errorShare())), time.Time{}}
 	case a.Canary != nil:
 		return health{changing, a.Canary.String(), a.Canary.String() + canaryTime(a), time.Time{}}
 	case a.Deployment != nil:
@@ -171,3 +171,6 @@ func cellsOf(healthy, wanted int, c condition) cells {
 	}
 	return out
 }
+
+// requestsFailing is the note of an app with a high error rate.
+const requestsFailing = "requests failing"

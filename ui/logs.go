@@ -8,16 +8,13 @@ import (
 	"html/template"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/cluster/format"
 	"paas/wait"
 )
 
@@ -27,59 +24,6 @@ const (
 	// linesSaved bounds a download.
 	linesSaved = 1_000_000
 )
-
-// logSearch holds the search parameters in the page's URL.
-type logSearch struct {
-	Words, Level, Process, Since string
-	At                           string // the line that a link points to
-}
-
-func logSearchOf(q url.Values) logSearch {
-	return logSearch{Words: strings.TrimSpace(q.Get("q")), Level: q.Get("level"), Process: q.Get("process"),
-		Since: cmp.Or(q.Get("since"), "1h"), At: q.Get("at")}
-}
-
-// spans are the time ranges that the page offers.
-var spans = []struct {
-	Value, Name string
-	d           time.Duration
-}{{"15m", "Last 15 minutes", 15 * time.Minute}, {"1h", "Last hour", time.Hour}, {"24h", "Last day", 24 * time.Hour},
-	{"168h", "Last week", 7 * 24 * time.Hour}}
-
-func spanOf(value string) time.Duration {
-	for _, s := range spans {
-		if s.Value == value {
-			return s.d
-		}
-	}
-	return time.Hour
-}
-
-// search converts s to an API request.
-func (s logSearch) search(app cluster.AppName, now time.Time, last int) cluster.LogSearch {
-	q := cluster.LogSearch{Apps: []cluster.AppName{app}, Sources: []cluster.LogSource{cluster.LogSourceApp},
-		Level: s.Level, Query: s.Words, Since: now.Add(-spanOf(s.Since)), Last: last}
-	if process, _, one := strings.Cut(s.Process, "."); one {
-		q.Instance = s.Process
-	} else {
-		q.Process = cluster.ProcessType(process)
-	}
-	if at, err := time.Parse(time.RFC3339Nano, s.At); err == nil { // show the context of a line
-		q.Since, q.Until = at.Add(-time.Minute), at.Add(time.Minute)
-	}
-	return q
-}
-
-// query encodes s as a URL query.
-func (s logSearch) query() string {
-	q := url.Values{}
-	for k, v := range map[string]string{"q": s.Words, "level": s.Level, "process": s.Process, "since": s.Since, "at": s.At} {
-		if v != "" {
-			q.Set(k, v)
-		}
-	}
-	return q.Encode()
-}
 
 type logsPage struct {
 	App       *api.AppInfo
@@ -91,29 +35,8 @@ type logsPage struct {
 	Download  string
 	Whole     bool // all lines that match are there
 	Kept      bool // the servers store logs
-}
-
-// logRow is a line as the page shows it.
-type logRow struct {
-	ID, Clock, Millis string
-	Class, Level      string // of the icon
-	Source, Text      string
-	Address           string // shows the line's context
-	Here              bool
-	Left              int // the number of lines dropped here
-}
-
-func rowOfLine(l mesh.LogLine, at string) logRow {
-	r := logRow{ID: l.At.UTC().Format(time.RFC3339Nano), Clock: l.At.UTC().Format("15:04:05"),
-		Millis: l.At.UTC().Format(".000"), Source: cmp.Or(l.Instance, l.Source), Text: api.PlainText(l.Text)}
-	switch l.Level {
-	case "error", "fatal":
-		r.Class, r.Level = "e", "error"
-	case "warn", "warning":
-		r.Class, r.Level = "w", "warning"
-	}
-	r.Address, r.Here = "/apps/"+string(l.App)+"/logs?"+url.Values{"at": {r.ID}}.Encode(), r.ID == at
-	return r
+	// Problem tells why the search was refused.
+	Problem *cluster.Error
 }
 
 func showLogs(ctx context.Context, v *visit) (*view, error) {
@@ -134,33 +57,34 @@ func showLogs(ctx context.Context, v *visit) (*view, error) {
 	if s.Process != "" && !slices.Contains(p.Processes, s.Process) {
 		p.Processes = append(p.Processes, s.Process)
 	}
-	err = v.api.SearchOutput(ctx, s.search(a.Name, v.now, linesShown), func(l mesh.LogLine) error {
-		l.App = a.Name
-		p.Lines = append(p.Lines, rowOfLine(l, s.At))
+	add := func(l mesh.LogLine) error {
+		if l.App = a.Name; len(p.Lines) < linesShown { // a query with pipes is not limited
+			p.Lines = append(p.Lines, rowOfLine(l, s.At))
+		}
 		return nil
-	})
+	}
+	q, err := s.search(a.Name, v.now, linesShown)
+	if err == nil {
+		err = v.api.SearchOutput(ctx, q, add)
+	}
 	if cluster.KindOf(err) == cluster.KindUnavailable || isNotFound(err) { // the servers store no logs: read the replicas' own
 		p.Kept, err = false, v.api.Logs(ctx, mesh.LogsRequest{App: a.Name, Lines: linesShown}, func(l mesh.LogLine) error {
 			l.App = a.Name
-			p.Lines = append(p.Lines, rowOfLine(l, s.At))
+			p.Lines = append(p.Lines[max(0, len(p.Lines)-linesShown+1):], rowOfLine(l, s.At))
 			return nil
 		})
 	}
-	if err != nil {
+	if e, ours := errors.AsType[*cluster.Error](err); ours && e.Kind == cluster.KindInvalid {
+		p.Problem = e
+	} else if err != nil {
 		return nil, err
 	}
 	p.Whole = len(p.Lines) < linesShown
-	if s.At == "" {
+	if computed := len(p.Lines) > 0 && p.Lines[0].ID == ""; s.At == "" && p.Problem == nil && !computed {
 		p.Follow = fmt.Sprintf("/apps/%s/logs/follow?%s", a.Name, s.query())
 	}
 	page := v.appView(a, "logs", "Logs", "/logs")
-	page.Command = fmt.Sprintf("paas logs -a %s --since %s", a.Name, s.Since)
-	if s.Words != "" {
-		page.Command += " --query " + format.ShellQuote(s.Words)
-	}
-	if s.Level != "" {
-		page.Command += " --level " + format.ShellQuote(s.Level)
-	}
+	page.Command = logsCommand(q, s.Since)
 	page.Request, page.Body = "/v1/apps/"+string(a.Name)+"/logs", p
 	return page, nil
 }
@@ -176,8 +100,13 @@ func (d *Dashboard) saveLogs(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	app, s := cluster.AppName(r.PathValue("app")), logSearchOf(r.URL.Query())
+	q, err := s.search(app, v.now, linesSaved)
+	if err != nil {
+		d.fail(w, r, v, err)
+		return
+	}
 	begun := false
-	err = v.api.SearchOutput(r.Context(), s.search(app, v.now, linesSaved), func(l mesh.LogLine) error {
+	err = v.api.SearchOutput(r.Context(), q, func(l mesh.LogLine) error {
 		if !begun {
 			begun = true
 			w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -220,6 +149,11 @@ func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	app, s := cluster.AppName(r.PathValue("app")), logSearchOf(r.URL.Query())
+	q, err := s.search(app, v.now, 0) // all lines, so that the feed can count the dropped ones
+	if err != nil {
+		http.Error(w, "the search is not valid", http.StatusUnprocessableEntity)
+		return
+	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	since, _ := time.Parse(time.RFC3339Nano, r.URL.Query().Get("after")) // zero: everything new
 	ctx, cancel := context.WithCancel(r.Context())
@@ -237,16 +171,10 @@ func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 		}
 		return nil
 	}
-	if s.Words == "" && s.Level == "" {
-		q := mesh.LogsRequest{App: app, Follow: true, Lines: linesShown}
-		if process, _, one := strings.Cut(s.Process, "."); one {
-			q.Instance = s.Process
-		} else {
-			q.Type = cluster.ProcessType(process)
-		}
-		err = v.api.Logs(ctx, q, send)
+	if s.needsStore() {
+		err = v.followSearch(ctx, q, since, send)
 	} else {
-		err = v.followSearch(ctx, s.search(app, v.now, 0), since, send) // all lines, so that the feed can count the dropped ones
+		err = v.api.Logs(ctx, mesh.LogsRequest{App: app, Follow: true, Lines: linesShown, Instance: q.Instance, Type: q.Process}, send)
 	}
 	close(f.more)
 	writing.Wait()

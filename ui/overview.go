@@ -82,8 +82,15 @@ func overview(ctx context.Context, v *visit) (*view, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
+	p := overviewOf(&f, v.now)
+	for i, item := range p.Attention {
+		if item.requestsFail && v.may("read-logs", cluster.AppName(item.Name)) {
+			failed := logSearch{Source: string(cluster.LogSourceRouter), Level: "error"}
+			p.Attention[i].Action, p.Attention[i].ActionAddress = "View failed requests", item.Address+"/logs?"+failed.query()
+		}
+	}
 	page := &view{page: "overview", Title: "Overview", Here: "/", Rail: v.rail(), Command: "paas status --cluster",
-		Request: "/v1/status", Body: overviewOf(&f, v.now)}
+		Request: "/v1/status", Body: p}
 	if len(f.apps) == 0 && v.seesCluster() {
 		page.page, page.Title, page.Command = "empty", "Welcome", ""
 		page.Body = &firstSteps{Domain: string(v.status.Domain)}
@@ -130,6 +137,10 @@ type attentionItem struct {
 	Name, Address string
 	Text, Action  string
 	Since         time.Time
+	// ActionAddress replaces Address for the button.
+	ActionAddress string
+	// requestsFail is set if the problem is the app's error rate.
+	requestsFail bool
 }
 
 // zone is a row of nodes that fail together.
@@ -183,7 +194,7 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 		p.Apps = append(p.Apps, row)
 		if j.Condition == broken || j.Condition == degraded || j.Condition == changing && j.Sentence != "" {
 			n := attentionItem{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name),
-				Text: j.Sentence, Since: j.Since,
+				Text: j.Sentence, Since: j.Since, requestsFail: j.Note == requestsFailing,
 				Action: map[condition]string{broken: "View details", degraded: "View details", changing: "Watch"}[j.Condition]}
 			if a.Maintenance != nil {
 				n.Action = "View app"

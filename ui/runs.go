@@ -66,7 +66,7 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 		for i := range p.Rows {
 			r := &p.Rows[i]
 			r.Output = fmt.Sprintf("/apps/%s/logs?%s", a.Name,
-				url.Values{"process": {string(oneOffs)}, "q": {"instance:=" + strconv.Quote(r.Name)},
+				url.Values{"process": {string(oneOffs)}, "mode": {modeLogsQL}, "q": {"instance:=" + strconv.Quote(r.Name)},
 					"since": {spanBack(r.Began, v.now)}}.Encode())
 			if r.Began.Before(since) {
 				since = r.Began

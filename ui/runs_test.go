@@ -35,7 +35,7 @@ func TestFinishedRunsShowTheirResult(t *testing.T) {
 	for _, r := range rows {
 		got += fmt.Sprintf("%s %s: %s; %s", r.Name, r.Condition, r.Word, r.Text)
 		for _, l := range r.Lines {
-			got += " [" + l.Text + "]"
+			got += " [" + l.Spans[0].Text + "]"
 		}
 		got += "\n"
 	}

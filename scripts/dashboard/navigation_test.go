@@ -44,7 +44,7 @@ func TestPagesChangeInPlace(t *testing.T) {
 	look("after two keys", "/apps/accounts/logs Logs Logs BODY 0 1")
 	do(t, s.tab, chromedp.SendKeys(chromedp.CSS("input[name=q]"), "bank"+kb.Enter),
 		chromedp.WaitReady(chromedp.CSS("input[name=q][value=bank]")))
-	look("after a search", "/apps/accounts/logs?q=bank&since=1h&level=&process= Logs Logs BODY 0 1")
+	look("after a search", "/apps/accounts/logs?q=bank&since=1h&mode=&source=&level=&process=&release=&field= Logs Logs BODY 0 1")
 	arrive(`document.querySelector(".mark").click()`)
 	look("after the mark", "/ Overview Overview BODY 0 1")
 	evaluate[int](s, `navigation.navigate("/events"), stop(), 0`)

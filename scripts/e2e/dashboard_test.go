@@ -147,6 +147,8 @@ func TestDashboard(t *testing.T) {
 		}
 	})
 
+	b.checkLogSearch(h, origin)
+
 	t.Run("a command line logs in with the browser", func(t *testing.T) {
 		ca, err := filepath.Glob(filepath.Join(h.home, "ca", "*.pem"))
 		if err != nil || len(ca) != 1 {

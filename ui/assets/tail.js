@@ -1,6 +1,6 @@
 // Lists that grow at their end: logs of apps and of builds. Lines come as a stream and are
 // added once a frame. A tab that nobody looks at reads nothing, and goes on after its last
-// line when somebody does.
+// line when somebody does. While the user reads older lines of an app's log, new ones are held back.
 
 import { localTimes } from './clock.js'
 import { onPages, parse } from './page.js'
@@ -17,6 +17,7 @@ onPages((left) => {
 function tail(list, left) {
   const most = Number(list.dataset.lines), rows = 'rows' in list.dataset
   const button = document.getElementById('pause'), missed = document.getElementById('missed')
+  const scroller = document.getElementById('tail'), latest = document.getElementById('latest')
   /** @type {string[]} */
   let waiting = []
   let paused = false, planned = false, gone = false, skipped = 0
@@ -30,10 +31,11 @@ function tail(list, left) {
   /** @param {Element} line */
   const keyOf = (line) => line.id + line.textContent
   const atEnd = () => list.getBoundingClientRect().bottom < innerHeight + 80
+  const scrolledUp = () => scroller !== null && scroller.scrollTop < -8 // a reversed column counts from its end
   const draw = () => {
     planned = false
-    if (paused || !waiting.length) return
-    const follow = atEnd()
+    if (paused || scrolledUp() || !waiting.length) return
+    const follow = !scroller && atEnd()
     const page = parse(rows ? waiting.slice(-most).join('') : '')
     localTimes(page)
     const lines = rows ? [...page.body.children].filter((l) => !had.has(keyOf(l))) : waiting.slice(-most).map(plain)
@@ -41,6 +43,7 @@ function tail(list, left) {
     for (let over = list.children.length + lines.length - most; over > 0 && list.firstElementChild; over--) list.firstElementChild.remove()
     list.append(...lines)
     if (follow) list.lastElementChild?.scrollIntoView({ block: 'end' })
+    scroller?.scrollTo({ top: 0 })
   }
   const plan = () => {
     if (paused && missed) missed.textContent = `${skipped.toLocaleString('en-GB')} new lines while paused`
@@ -94,6 +97,15 @@ function tail(list, left) {
     button.hidden = false
     button.addEventListener('click', turn)
   }
+  scroller?.addEventListener('scroll', () => {
+    if (latest) latest.hidden = !scrolledUp()
+    plan()
+  })
+  latest?.addEventListener('click', () => {
+    if (paused) turn()
+    scroller?.scrollTo({ top: 0 })
+    list.focus({ preventScroll: true })
+  })
   document.addEventListener('keydown', (e) => {
     if (e.key !== ' ' || !button || !(e.target instanceof Element) || e.target.matches('input, textarea, select, button, a')) return
     e.preventDefault()
