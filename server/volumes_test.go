@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/api"
@@ -238,6 +239,7 @@ func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, 
 		n, err := st.Node(node.ID)
 		return err == nil && n.State == cluster.NodeUp && st.Settings().FeatureLevel >= cluster.LevelRecovery
 	})
+	synctest.Wait() // a node is up just before its session accepts calls
 	return h, h.awaitVolume("data", "is used", inUse), other
 }
 
