@@ -42,7 +42,7 @@ func NewSealer(key []byte) (*Sealer, error) {
 		return nil, fmt.Errorf("create cipher: %w", err)
 	}
 	sum := sha256.Sum256(append([]byte("paas seal key id\x00"), key...))
-	return &Sealer{id: hex.EncodeToString(sum[:8]), aead: aead, macKey: sha256.Sum256(append([]byte("paas mac key\x00"), key...))}, nil
+	return &Sealer{id: hex.EncodeToString(sum[:8]), aead: aead, macKey: sha256.Sum256(append([]byte("mac key of paas\x00"), key...))}, nil
 }
 
 // LoadOrCreateSealKey reads the key file at path, or draws a key and writes it
