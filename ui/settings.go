@@ -2,7 +2,6 @@ package ui
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -72,13 +71,34 @@ func destroyApp(ctx context.Context, v *visit) (string, error) {
 	if err := v.checkTypedName(string(app)); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, changeWait)
+	return "/", beginDestroy(ctx, v.api, app)
+}
+
+// appDestroyer is the part of the API that beginDestroy uses.
+type appDestroyer interface {
+	App(ctx context.Context, name cluster.AppName) (*api.AppInfo, error)
+	DestroyApp(ctx context.Context, name, confirm cluster.AppName) error
+}
+
+// beginDestroy destroys an app. It returns when the server has refused, has finished, or will finish by itself. Before
+// the server decides, it may take a database's last backup.
+func beginDestroy(ctx context.Context, c appDestroyer, app cluster.AppName) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	err := v.api.DestroyApp(ctx, app, app)
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = nil // it continues, and the overview shows it
+	done := make(chan error, 1)
+	go func() { done <- c.DestroyApp(ctx, app, app) }()
+	tick := time.NewTicker(changeWait)
+	defer tick.Stop()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-tick.C:
+			if a, err := c.App(ctx, app); err == nil && a.Destroying {
+				return nil
+			}
+		}
 	}
-	return "/", err
 }
 
 func showNewApp(_ context.Context, v *visit) (*view, error) {
