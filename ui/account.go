@@ -19,6 +19,7 @@ type accountPage struct {
 	Factors *api.Factors // nil for a token without a user
 	// PasskeyURL is an address of the dashboard at which passkeys work; "" if they work at the current one.
 	PasskeyURL string
+	Tokens     []tokenRow
 }
 
 // showAccount shows the signed-in user's own settings.
@@ -31,6 +32,9 @@ func showAccount(ctx context.Context, v *visit) (*view, error) {
 			return nil, err
 		}
 		p.Factors = f
+		if p.Tokens, err = v.ownTokens(ctx); ignoreForbidden(err) != nil {
+			return nil, err
+		}
 		if !hasHostName(v.request) {
 			p.PasskeyURL = namedAddress(v.request, v.status.Domain)
 		}

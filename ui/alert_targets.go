@@ -15,6 +15,7 @@ type outcome struct {
 	Heading, Line string
 	Key           string // verifies signatures; may be empty
 	Password      string // just generated; may be empty
+	Value         string // of a config variable; may be empty
 	Results       []testResult
 	// Test is the address of a form that sends a test; "" offers none.
 	Test string

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -218,6 +217,25 @@ func scheduleNode(ctx context.Context, v *visit) (string, error) {
 	return "/nodes/" + node, err
 }
 
+func askDrainNode(ctx context.Context, v *visit) (*view, error) {
+	n, err := v.api.Node(ctx, v.request.PathValue("node"))
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.api.Nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	at := "/nodes/" + n.Name
+	c := &confirmation{Question: "Drain " + n.Name + "?",
+		Text:   []string{"Its replicas move to other nodes, except those with a volume. It gets no new ones until you uncordon it."},
+		Action: at + "/schedule", Fields: map[string]string{"schedule": "draining"}, Button: "Drain", Keep: "Cancel", Back: at}
+	if !slices.ContainsFunc(all, func(o api.NodeInfo) bool { return o.ID != n.ID && o.Schedulable() }) {
+		c.Warning, c.Risky = "No other node can run replicas, so deployments and config changes will fail.", true
+	}
+	return confirm(v.clusterView("", n.Name, "/cluster"), c, "paas nodes drain "+n.Name), nil
+}
+
 func askRemoveNode(ctx context.Context, v *visit) (*view, error) {
 	n, err := v.api.Node(ctx, v.request.PathValue("node"))
 	if err != nil {
@@ -305,60 +323,4 @@ func showBuilds(ctx context.Context, v *visit) (*view, error) {
 	page := v.clusterView("builds", "Builds", "/builds")
 	page.Command, page.Body = "paas builds -a APP", p
 	return page, nil
-}
-
-type palettePage struct {
-	App   cluster.AppName // the open app; "" on cluster-wide pages
-	Here  []link          // its pages
-	Apps  []api.AppInfo
-	Nodes []api.NodeInfo
-	Pages []link // cluster-wide pages; the notes are keyboard shortcuts
-}
-
-// shortcutOf returns the keyboard shortcut of a page, or "".
-func shortcutOf(address string) string {
-	switch address {
-	case "/":
-		return "g o"
-	case "/cluster":
-		return "g c"
-	case "/people":
-		return "g p"
-	}
-	return ""
-}
-
-// paletteLinks lists an app's pages and their most wanted sections.
-func (v *visit) paletteLinks(a *api.AppInfo) (all []link) {
-	for _, l := range v.appRail(a) {
-		if l.Address != "" {
-			all = append(all, link{Address: l.Address, Name: string(a.Name) + ": " + strings.ToLower(l.Name)})
-		}
-	}
-	if a.Maintenance == nil && v.may("set-maintenance", a.Name) {
-		all = append(all, link{Address: "/apps/" + string(a.Name) + "/maintenance", Name: string(a.Name) + ": maintenance"})
-	}
-	return append(all, link{Address: "/apps/" + string(a.Name) + "/settings#traffic-h", Name: string(a.Name) + ": access control"})
-}
-
-// showPalette lists the destinations of the command palette.
-func showPalette(ctx context.Context, v *visit) (*view, error) {
-	p := &palettePage{}
-	var err error
-	if p.Apps, err = v.api.Apps(ctx); err != nil {
-		return nil, err
-	}
-	if p.Nodes, err = v.api.Nodes(ctx); ignoreForbidden(err) != nil {
-		return nil, err
-	}
-	if app := cluster.AppName(v.request.URL.Query().Get("app")); app != "" {
-		if a, err := v.api.App(ctx, app); err == nil { // otherwise it is gone, or hidden from this user
-			p.App, p.Here = app, v.paletteLinks(a)
-		}
-	}
-	for _, l := range v.rail() {
-		l.Note = shortcutOf(l.Address)
-		p.Pages = append(p.Pages, l)
-	}
-	return &view{page: "palette", Title: "Search", Here: "/", Body: p}, nil
 }

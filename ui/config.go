@@ -53,12 +53,12 @@ func (v *visit) configView(ctx context.Context, wait api.ChangeConfig, problem e
 		return nil, err
 	}
 	p := &configPage{App: a, Heading: "Environment variables",
-		Line: "Values can be replaced here but are never shown. All changes on this page create a single release."}
+		Line: "Values are hidden until you reveal them. All changes on this page create a single release."}
 	if a.Current == 0 {
-		p.Line = "Values can be replaced here but are never shown. They apply from the first release."
+		p.Line = "Values are hidden until you reveal them. They apply from the first release."
 	}
 	if !v.may("change-config", a.Name) {
-		p.Line = v.requiredRole("change-config") + " can change them. The dashboard never shows their values."
+		p.Line = v.requiredRole("change-config") + " can read and change them."
 	}
 	if n := len(wait.Set) + len(wait.Unset); n > 0 {
 		p.Heading = capital(count(n, "pending change", "pending changes"))

@@ -34,11 +34,6 @@ type userRow struct {
 	Me    bool
 }
 
-type tokenRow struct {
-	cluster.Token
-	Here bool // this browser holds it
-}
-
 // rightsScope describes where rights apply: "whole cluster", "blog, shop".
 func rightsScope(r cluster.Rights) string {
 	apps := slices.Sorted(maps.Keys(r.Apps))
@@ -171,10 +166,6 @@ func askRemoveUser(_ context.Context, v *visit) (*view, error) {
 
 func removeUser(ctx context.Context, v *visit) (string, error) {
 	return "/people", v.api.RemoveUser(ctx, cluster.UserName(v.request.PathValue("user")))
-}
-
-func revokeToken(ctx context.Context, v *visit) (string, error) {
-	return "/people", v.api.RevokeToken(ctx, cluster.TokenID(v.request.PathValue("token")))
 }
 
 type accessPage struct {

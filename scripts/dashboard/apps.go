@@ -48,7 +48,8 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 	a.Events = append([]cluster.Event{released}, m.pastRuns(name)...)
 	d.Apps, d.Events = append(d.Apps, a), append(d.Events, released)
 	d.Volumes = append(d.Volumes, api.VolumeInfo{NodeName: d.Nodes[0].Name, UsedBy: "web.1",
-		Volume: cluster.Volume{ID: "v-1", App: name, Name: "uploads", Process: "web", Path: "/data", CreatedAt: m.now}})
+		Volume: cluster.Volume{ID: "v-1", App: name, Name: "uploads", Process: "web", Path: "/data", CreatedAt: m.now}},
+		api.VolumeInfo{NodeName: d.Nodes[0].Name, Volume: cluster.Volume{ID: "v-2", App: name, Name: "archive", CreatedAt: m.now}})
 	for k, x := range a.Allocations {
 		d.Usage.Replicas = append(d.Usage.Replicas, api.ReplicaUsageNow{App: name, Instance: x.Instance,
 			Node: x.NodeName, CPUMilli: int64(100 + k*37%400), MemoryBytes: int64(200+k*13%200) << 20,

@@ -61,7 +61,7 @@ func (m *fakeCluster) addUsers() {
 		user("a.very.long.name.of.a.person@partner.example.com", "Maximiliane Oberhuber-Schönfelder", rightsOf(kim))}
 	d.Tokens = []cluster.Token{{ID: "000000000000", Name: "Firefox on Linux", Scope: cluster.ScopeAdmin, Session: true,
 		CreatedBy: "console", ExpiresAt: m.now.Add(20 * 24 * time.Hour)},
-		{ID: "000000000001", Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"},
+		{ID: "000000000001", Name: "ci", User: me, Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"},
 			CreatedBy: "console", ExpiresAt: m.now.Add(80 * 24 * time.Hour)}}
 	d.SecondFactor = &api.SecondFactor{Ticket: "ticket", User: me, ExpiresAt: m.now.Add(5 * time.Minute)}
 	d.Factors = map[cluster.UserName]api.Factors{kim: {ProviderOnly: true},

@@ -120,6 +120,9 @@ func TestDashboard(t *testing.T) {
 	b.shows("3 of 3 replicas healthy", 60*time.Second)
 
 	h.must(dir, "config", "set", "GREETING=hello", "-a", "shop")
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/config/GREETING/reveal"), chromedp.Click(chromedp.CSS(".confirm button")))
+	b.shows("hello", 10*time.Second)
+	contains(t, "the audit log", h.must(dir, "events", "--json", "-a", "shop"), "config.revealed")
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/releases"))
 	b.press("Roll back…")
 	b.press("Roll back to v1")

@@ -118,7 +118,8 @@ function search() {
   const words = find instanceof HTMLInputElement ? find.value.toLowerCase().split(/\s+/) : []
   const links = [...(found?.querySelectorAll('a') ?? [])]
   for (const a of links) {
-    a.hidden = !words.every((w) => a.textContent?.toLowerCase().includes(w))
+    const text = `${a.textContent} ${a.dataset.words ?? ''}`.toLowerCase()
+    a.hidden = !words.every((w) => text.includes(w))
     a.classList.remove('on')
   }
   const first = links.find((a) => !a.hidden)

@@ -1,0 +1,68 @@
+//go:build e2e
+
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"paas/scripts/await"
+)
+
+// Each action opens a dialog, and calls the API only after the confirmation.
+func TestActionsAskFirst(t *testing.T) {
+	s := newSite(t, 1, 4, 8)
+	for _, c := range []struct{ page, link, asks, call, then string }{
+		{"/account", "/revoke", "Revoke ci?", "RevokeToken 000000000001", "Tokens"},
+		{"/nodes/ams-1", "/drain", "No other node can run replicas", "UpdateNode ams-1 draining", "ams-1"},
+		{"/apps/shop/volumes", "/detach", "/data in web", "DetachVolume shop uploads", "Attach a volume"},
+		{"/apps/shop/config", "/LOG_LEVEL/reveal", "audit log", "ConfigValue shop LOG_LEVEL", "LOG_LEVEL"},
+	} {
+		called := func() bool {
+			return slices.ContainsFunc(s.Calls(), func(call string) bool { return strings.HasPrefix(call, c.call) })
+		}
+		s.open(c.page, "light", 1280)
+		do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS(`main a[href$="`+c.link+`"]`)),
+			chromedp.WaitReady(chromedp.CSS("dialog[open] form.confirm")))
+		if text := evaluate[string](s, `document.querySelector("dialog[open]").innerText`); !strings.Contains(text, c.asks) || called() {
+			t.Errorf("%s: called %t, and the dialog says:\n%s", c.link, called(), text)
+		}
+		do(t, s.tab, chromedp.Click(chromedp.CSS("dialog[open] button.btn")),
+			chromedp.WaitReady(fmt.Sprintf(`//body[not(.//form[@class="confirm"])]//main[contains(., %q)]`, c.then)))
+		if !called() {
+			t.Errorf("no call %q in %q", c.call, s.Calls())
+		}
+	}
+	s.checkAccessibility("revealed value")
+	s.fits("revealed value")
+}
+
+func TestADetachedVolumeCanBeAttached(t *testing.T) {
+	s := newSite(t, 1, 4, 8)
+	s.open("/apps/shop/volumes", "light", 1280)
+	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[action$="/attach"] [name=path]`), "/old"),
+		chromedp.Click(chromedp.CSS(`[action$="/attach"] button`)))
+	await.True(t, "the call", func() bool { return slices.Contains(s.Calls(), "AttachVolume shop archive /old") })
+}
+
+func TestThePaletteFindsSynonyms(t *testing.T) {
+	s := newSite(t, 1, 4, 8)
+	s.open("/apps/shop", "light", 1280)
+	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS(`[data-open=palette]`)),
+		chromedp.WaitReady(chromedp.CSS("#found a")))
+	for word, want := range map[string]string{"env": "/apps/shop/config", "rollback": "/apps/shop/releases",
+		"ssl": "/apps/shop/domains", "token": "/people", "create": "/new", "restart": "/apps/shop/restart"} {
+		got := evaluate[string](s, fmt.Sprintf(`(f => {
+			f.value = %q
+			f.dispatchEvent(new Event("input", {bubbles: true}))
+			return document.querySelector("#found a.on")?.pathname ?? ""
+		})(document.querySelector("#palette input"))`, word))
+		if got != want {
+			t.Errorf("%s leads to %q, want %s", word, got, want)
+		}
+	}
+}
