@@ -46,7 +46,7 @@ func (b *tab) checkLogSearch(h *host, origin string) {
 		"release=v2":                           "",
 		"source=router&field=status%3D404":     "GET /missing 404",
 		"mode=logsql&q=" + url.QueryEscape("order | count() n"): "n=2",
-		"mode=logsql&q=" + url.QueryEscape("("):                 "Invalid query",
+		"mode=logsql&q=" + url.QueryEscape("("):                 "The search failed: invalid query",
 		"field=order":                                           "The field filter is not valid",
 	} {
 		b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes-web/logs?"+query), chromedp.WaitReady(chromedp.CSS("input[name=q]")))

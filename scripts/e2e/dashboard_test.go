@@ -150,8 +150,6 @@ func TestDashboard(t *testing.T) {
 		}
 	})
 
-	b.checkLogSearch(h, origin)
-
 	t.Run("a command line logs in with the browser", func(t *testing.T) {
 		ca, err := filepath.Glob(filepath.Join(h.home, "ca", "*.pem"))
 		if err != nil || len(ca) != 1 {
@@ -200,6 +198,8 @@ func TestDashboard(t *testing.T) {
 		h.must(h.home, "users", "remove", "maria")
 		t.Logf("the browser of somebody who was removed noticed it after %v", other.shows("Email or user name", 10*time.Second))
 	})
+
+	b.checkLogSearch(h, origin)
 
 	var tokens []struct {
 		ID      string `json:"id"`
