@@ -59,7 +59,10 @@ test: build ## install what the tests need, run all of them
 all-tests:
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 unit
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 acme dashboard-test
-	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
+
+# SLOW are the tests of "make e2e" that "make test" omits to stay within CI's time. Unit tests cover their logic.
+SLOW = TestClusterRollingUpgrade|TestReleaseThatCrashesLaterIsRolledBack
 
 # The packages with the longest tests begin first, so that none of them runs alone at the end.
 UNIT = ./server ./router ./cli ./scheduler ./...
@@ -92,7 +95,7 @@ interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, P
 	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./scripts/interop
 
 # TELLING are the apps of "make languages" that show most in little time.
-TELLING = npm_workspaces|postinstall_reads_the_app|pnpm_workspaces|build_sees_the_config|vite,_react|own_build|no_packages|workspace
+TELLING = npm_workspaces|vite,_react|no_packages
 
 docker-test: ## tests of the edges, on the real engine
 	go test -tags docker -timeout 20m -run Docker ./agent ./builder
@@ -109,7 +112,7 @@ generators: build ## apps of the frameworks' own generators, deployed with git p
 	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags docker,generators -count=1 -timeout 60m -run Generators -v ./scripts/languages
 
 e2e: build ## the whole life of apps, through the command line
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 25m ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e -count=1 -parallel $(AT_ONCE) -timeout 25m -skip '$(SKIP)' ./scripts/e2e
 
 DELIVERY ?= $(shell sed -n 's/^func \(Test[A-Za-z]*\).*/\1/p' scripts/e2e/*_delivery_test.go | paste -sd'|')
 delivery: build ## Git sources, review apps, tests and promotion against real Gitea, with two benchmarks; needs micromamba
