@@ -62,6 +62,8 @@ func TestSuggestedCommandsParse(t *testing.T) {
 		})
 	})
 	pages, _ := filepath.Glob("../ui/pages/*.html")
+	features, _ := filepath.Glob("../ui/*/pages/*.html")
+	pages = append(pages, features...)
 	for _, page := range pages {
 		text, err := os.ReadFile(page)
 		if err != nil {

@@ -13,6 +13,11 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/chart"
+	"paas/ui/health"
+	"paas/ui/humanize"
+	"paas/ui/logs"
+	"paas/ui/web"
 )
 
 const (
@@ -38,25 +43,14 @@ type clusterFacts struct {
 // trafficSeries is the traffic of each app.
 type trafficSeries struct{ rates, errors, delays []api.Series }
 
-// ignoreForbidden drops the error of a part that the user may not see.
-func ignoreForbidden(err error) error {
-	if cluster.KindOf(err) == cluster.KindForbidden {
-		return nil
-	}
-	return err
-}
-
-// ignoreMetricsError drops any error of a metrics query, because pages work without charts.
-func ignoreMetricsError(error) error { return nil }
-
-func overview(ctx context.Context, v *visit) (*view, error) {
-	f := clusterFacts{start: v.now.Add(-hour).Truncate(sparkStep)}
+func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
+	f := clusterFacts{start: v.Now.Add(-hour).Truncate(sparkStep)}
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() (err error) { f.apps, err = v.api.Apps(ctx); return err })
-	g.Go(func() (err error) { f.nodes, err = v.api.Nodes(ctx); return ignoreForbidden(err) })
-	g.Go(func() (err error) { f.events, err = v.api.Events(ctx, "", eventsShown); return err })
-	g.Go(func() (err error) { f.usage, err = v.api.Usage(ctx, ""); return ignoreMetricsError(err) })
-	latest := v.now.Truncate(cluster.SampleInterval)
+	g.Go(func() (err error) { f.apps, err = v.API.Apps(ctx); return err })
+	g.Go(func() (err error) { f.nodes, err = v.API.Nodes(ctx); return web.IgnoreForbidden(err) })
+	g.Go(func() (err error) { f.events, err = v.API.Events(ctx, "", eventsShown); return err })
+	g.Go(func() (err error) { f.usage, err = v.API.Usage(ctx, ""); return web.IgnoreMetricsError(err) })
+	latest := v.Now.Truncate(cluster.SampleInterval)
 	for _, q := range []struct {
 		past, now *[]api.Series
 		query     string
@@ -67,59 +61,35 @@ func overview(ctx context.Context, v *visit) (*view, error) {
 			`histogram_quantile(0.95, sum by (app, le) (rate(paas_router_request_duration_seconds_bucket[WINDOW])))`},
 	} {
 		g.Go(func() (err error) {
-			*q.past, err = v.metrics(ctx,
+			*q.past, err = v.Metrics(ctx,
 				api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", "5m"), Start: f.start,
 					End: f.start.Add(hour), Step: sparkStep})
-			return ignoreMetricsError(err)
+			return web.IgnoreMetricsError(err)
 		})
 		g.Go(func() (err error) {
-			*q.now, err = v.metrics(ctx,
+			*q.now, err = v.Metrics(ctx,
 				api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", nowWindow), Start: latest, End: latest,
 					Step: sparkStep})
-			return ignoreMetricsError(err)
+			return web.IgnoreMetricsError(err)
 		})
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	p := overviewOf(&f, v.now)
+	p := overviewOf(&f, v.Now)
 	for i, item := range p.Attention {
-		if item.requestsFail && v.may("read-logs", cluster.AppName(item.Name)) {
-			failed := logSearch{Source: string(cluster.LogSourceRouter), Level: "error"}
-			p.Attention[i].Action, p.Attention[i].ActionAddress = "View failed requests", item.Address+"/logs?"+failed.query()
+		if item.requestsFail && v.May("read-logs", cluster.AppName(item.Name)) {
+			failed := logs.Search{Source: string(cluster.LogSourceRouter), Level: "error"}
+			p.Attention[i].Action, p.Attention[i].ActionAddress = "View failed requests", item.Address+"/logs?"+failed.Query()
 		}
 	}
-	page := &view{page: "overview", Title: "Overview", Here: "/", Rail: v.rail(), Command: "paas status --cluster",
+	page := &web.View{Template: "overview", Title: "Overview", Here: "/", Rail: v.Rail(), Command: "paas status --cluster",
 		Request: "/v1/status", Body: p}
-	if len(f.apps) == 0 && v.seesCluster() {
-		page.page, page.Title, page.Command = "empty", "Welcome", ""
-		page.Body = &firstSteps{Domain: string(v.status.Domain)}
+	if len(f.apps) == 0 && v.SeesCluster() {
+		page.Template, page.Title, page.Command = "empty", "Welcome", ""
+		page.Body = &firstSteps{Domain: string(v.Status.Domain)}
 	}
 	return page, nil
-}
-
-// rail lists the cluster-wide pages that the user may see.
-func (v *visit) rail() []link {
-	rail := []link{{Address: "/", Name: "Overview"}}
-	if v.status == nil || !v.seesCluster() {
-		return append(rail, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"},
-			link{Address: "/account", Name: "Account"})
-	}
-	s := v.status
-	nodes := link{Address: "/cluster", Name: "Cluster", Note: count(s.Nodes, "node", "nodes")}
-	if s.NodesUp < s.Nodes {
-		nodes.Note = fmt.Sprintf("%d of %d nodes", s.NodesUp, s.Nodes)
-	}
-	alerts := link{Address: "/alerts", Name: "Alerts"}
-	if n := len(s.Alerts); n > 0 {
-		alerts.Note = fmt.Sprintf("%d firing", n)
-	}
-	people := link{Address: "/people", Name: "Users"}
-	if !v.may("list-users", "") {
-		people = link{Address: "/account", Name: "Account"}
-	}
-	return append(rail, nodes, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"}, alerts,
-		link{Address: "/drains", Name: "Log drains"}, people)
 }
 
 // overviewPage is the first page of the dashboard.
@@ -133,7 +103,7 @@ type overviewPage struct {
 
 // attentionItem is a problem that needs the user's attention.
 type attentionItem struct {
-	Condition     condition
+	Condition     health.Condition
 	Name, Address string
 	Text, Action  string
 	Since         time.Time
@@ -147,18 +117,18 @@ type attentionItem struct {
 type zone struct {
 	Name           string
 	Up, Nodes      int
-	Cells          cells
+	Cells          health.Cells
 	Used, Reserved int // percent of the memory
 }
 
 // appRow is an app in the list.
 type appRow struct {
 	Name                         cluster.AppName
-	Condition                    condition
+	Condition                    health.Condition
 	Word, Note                   string
-	Cells                        cells
+	Cells                        health.Cells
 	Rate, P95, Errors            string
-	Rates, Latencies, ErrorRates spark
+	Rates, Latencies, ErrorRates chart.Spark
 	HighErrorRate                bool
 	Release                      cluster.ReleaseVersion
 	At                           time.Time
@@ -173,29 +143,29 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 	for i := range f.apps {
 		a := &f.apps[i]
 		t := traffics[a.Name]
-		j := healthOf(a, t)
-		row := appRow{Name: a.Name, Condition: j.Condition, Word: j.Condition.word(), Note: j.Note,
-			Cells: cellsOf(a.Healthy, a.Wanted, j.Condition),
-			Rate:  "–", P95: "–", Errors: "–", Release: a.Current, HighErrorRate: t.errorShare() >= lossShare}
+		j := health.Of(a, t)
+		row := appRow{Name: a.Name, Condition: j.Condition, Word: j.Condition.Word(), Note: j.Note,
+			Cells: health.CellsOf(a.Healthy, a.Wanted, j.Condition),
+			Rate:  "–", P95: "–", Errors: "–", Release: a.Current, HighErrorRate: t.ErrorShare() >= health.LossShare}
 		if values := rates[a.Name]; values != nil {
-			row.Rate, row.Rates = rate(t.Rate), sparkOf(values, 0)
-			row.Errors = percent(t.errorShare())
+			row.Rate, row.Rates = humanize.Rate(t.Rate), chart.SparkOf(values, 0)
+			row.Errors = humanize.Percent(t.ErrorShare())
 			if t.P95 > 0 {
-				row.P95 = delay(t.P95)
+				row.P95 = humanize.Delay(t.P95)
 			}
-			row.Latencies = sparkOf(delays[a.Name], 0)
+			row.Latencies = chart.SparkOf(delays[a.Name], 0)
 			if slices.ContainsFunc(mishaps[a.Name], func(v float64) bool { return v > 0 }) {
-				row.ErrorRates = sparkOf(mishaps[a.Name], 0)
+				row.ErrorRates = chart.SparkOf(mishaps[a.Name], 0)
 			}
 		}
 		if a.Release != nil {
 			row.At, row.By = a.Release.CreatedAt, a.Release.CreatedBy
 		}
 		p.Apps = append(p.Apps, row)
-		if j.Condition == broken || j.Condition == degraded || j.Condition == changing && j.Sentence != "" {
+		if j.Condition == health.Broken || j.Condition == health.Degraded || j.Condition == health.Changing && j.Sentence != "" {
 			n := attentionItem{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name),
-				Text: j.Sentence, Since: j.Since, requestsFail: j.Note == requestsFailing,
-				Action: map[condition]string{broken: "View details", degraded: "View details", changing: "Watch"}[j.Condition]}
+				Text: j.Sentence, Since: j.Since, requestsFail: j.Note == health.RequestsFailing,
+				Action: map[health.Condition]string{health.Broken: "View details", health.Degraded: "View details", health.Changing: "Watch"}[j.Condition]}
 			if a.Maintenance != nil {
 				n.Action = "View app"
 			}
@@ -205,14 +175,14 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 	for i := range f.nodes {
 		if n := &f.nodes[i]; n.State == cluster.NodeDown {
 			p.Attention = append(p.Attention,
-				attentionItem{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "View node",
+				attentionItem{Condition: health.Broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "View node",
 					Since: n.StateAt,
 					Text:  "Node down. Its replicas are rescheduled to other nodes."})
 		}
 	}
-	slices.SortStableFunc(p.Attention, func(a, b attentionItem) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
+	slices.SortStableFunc(p.Attention, func(a, b attentionItem) int { return cmp.Compare(a.Condition.Urgency(), b.Condition.Urgency()) })
 	slices.SortStableFunc(p.Apps, func(a, b appRow) int {
-		return cmp.Or(cmp.Compare(min(2, a.Condition.urgency()), min(2, b.Condition.urgency())),
+		return cmp.Or(cmp.Compare(min(2, a.Condition.Urgency()), min(2, b.Condition.Urgency())),
 			cluster.CompareNames(string(a.Name), string(b.Name)))
 	})
 	p.Heading, p.Line = p.headline(f)
@@ -223,13 +193,13 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 	apps, nodes, idle := 0, 0, 0
 	for _, a := range p.Apps {
-		if a.Condition == off {
+		if a.Condition == health.Off {
 			idle++
 		}
 	}
 	for _, n := range p.Attention {
 		switch {
-		case n.Condition == changing:
+		case n.Condition == health.Changing:
 		case len(n.Address) > 6 && n.Address[:6] == "/apps/":
 			apps++
 		default:
@@ -239,11 +209,11 @@ func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 	rest := len(p.Apps) - apps - idle
 	switch {
 	case apps > 0 && nodes > 0:
-		heading = fmt.Sprintf("%s and %s need attention", capital(count(apps, "app", "apps")), count(nodes, "node", "nodes"))
+		heading = fmt.Sprintf("%s and %s need attention", humanize.Capital(humanize.Count(apps, "app", "apps")), humanize.Count(nodes, "node", "nodes"))
 	case apps > 0:
-		heading = capital(count(apps, "app needs attention", "apps need attention"))
+		heading = humanize.Capital(humanize.Count(apps, "app needs attention", "apps need attention"))
 	case nodes > 0:
-		heading = capital(count(nodes, "node needs attention", "nodes need attention"))
+		heading = humanize.Capital(humanize.Count(nodes, "node needs attention", "nodes need attention"))
 	case len(p.Apps) == 0:
 		return "You have no apps yet", "Ask an owner for access to an app."
 	case len(p.Apps) == 1:
@@ -258,22 +228,22 @@ func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 	case rest == 0:
 		heading = "No apps are running"
 	case idle > 0:
-		heading = capital(count(rest, "app is healthy", "apps are healthy"))
+		heading = humanize.Capital(humanize.Count(rest, "app is healthy", "apps are healthy"))
 	default:
 		heading = fmt.Sprintf("All %d apps are healthy", len(p.Apps))
 	}
 	switch {
 	case apps == 0 && rest > 0:
-		line = capital(replicas(healthyOf(f.apps))) + " running."
+		line = humanize.Capital(humanize.Replicas(healthyOf(f.apps))) + " running."
 	case rest > 0 && idle > 0:
-		line = capital(count(rest, "app is healthy", "apps are healthy")) + "."
+		line = humanize.Capital(humanize.Count(rest, "app is healthy", "apps are healthy")) + "."
 	case rest == 1:
 		line = "The other app is healthy."
 	case rest > 1:
 		line = fmt.Sprintf("The other %d apps are healthy.", rest)
 	}
 	if idle > 0 {
-		line = strings.TrimSpace(line + " " + capital(count(idle, "app has no replicas", "apps have no replicas")) + ".")
+		line = strings.TrimSpace(line + " " + humanize.Capital(humanize.Count(idle, "app has no replicas", "apps have no replicas")) + ".")
 	}
 	return heading, line
 }
@@ -286,21 +256,21 @@ func healthyOf(apps []api.AppInfo) (n int) {
 }
 
 // trafficOf returns each app's newest values.
-func trafficOf(f *trafficSeries) map[cluster.AppName]traffic {
-	out := map[cluster.AppName]traffic{}
+func trafficOf(f *trafficSeries) map[cluster.AppName]health.Traffic {
+	out := map[cluster.AppName]health.Traffic{}
 	for _, s := range f.rates {
 		t := out[cluster.AppName(s.Labels["app"])]
-		t.Rate = newest(s)
+		t.Rate = chart.Newest(s)
 		out[cluster.AppName(s.Labels["app"])] = t
 	}
 	for _, s := range f.errors {
 		t := out[cluster.AppName(s.Labels["app"])]
-		t.Errors = newest(s)
+		t.Errors = chart.Newest(s)
 		out[cluster.AppName(s.Labels["app"])] = t
 	}
 	for _, s := range f.delays {
 		t := out[cluster.AppName(s.Labels["app"])]
-		if v := newest(s); v > 0 && !math.IsNaN(v) {
+		if v := chart.Newest(s); v > 0 && !math.IsNaN(v) {
 			t.P95 = time.Duration(v * float64(time.Second))
 		}
 		out[cluster.AppName(s.Labels["app"])] = t
@@ -308,18 +278,11 @@ func trafficOf(f *trafficSeries) map[cluster.AppName]traffic {
 	return out
 }
 
-func newest(s api.Series) float64 {
-	if len(s.Points) == 0 {
-		return 0
-	}
-	return s.Points[len(s.Points)-1].Value
-}
-
 // byApp returns the values of each app's small chart.
 func byApp(all []api.Series, start time.Time) map[cluster.AppName][]float64 {
 	out := map[cluster.AppName][]float64{}
 	for _, s := range all {
-		out[cluster.AppName(s.Labels["app"])] = valuesOf(s, start, sparkStep, sparkPoints)
+		out[cluster.AppName(s.Labels["app"])] = chart.ValuesOf(s, start, sparkStep, sparkPoints)
 	}
 	return out
 }
@@ -342,13 +305,13 @@ func zonesOf(nodes []api.NodeInfo, usage *api.Usage) []zone {
 			all[n.Zone], sums[n.Zone] = z, s
 		}
 		z.Nodes++
-		shape := condition("")
+		shape := health.Condition("")
 		if n.State == cluster.NodeUp {
 			z.Up++
 			s.total, s.reserved = s.total+n.MemoryBytes, s.reserved+n.ReservedBytes
 			s.used += int64(used[n.Name] * float64(n.MemoryBytes))
 		} else {
-			shape = broken
+			shape = health.Broken
 		}
 		z.Cells.Each = append(z.Cells.Each, shape)
 	}

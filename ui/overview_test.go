@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/chart"
 )
 
 // An app whose only request failed long ago is healthy now. The charts still show the failure.
@@ -22,11 +23,34 @@ func TestOldFailuresAreOnlyInCharts(t *testing.T) {
 	if row := overviewOf(&f, now).Apps[0]; row.Errors != "0" || row.HighErrorRate || row.ErrorRates.Line == "" {
 		t.Errorf("the list says %+v", row)
 	}
-	times := timeAxisOf(now, hour)
-	if c := chartOf("Response time, p95", " ms", "hot", at(nil, 5*time.Minute, 20), times); c.Now != "" || c.Line == "" {
+	times := chart.AxisOf(now, hour)
+	if c := chart.Of("Response time, p95", " ms", "hot", at(nil, 5*time.Minute, 20), times); c.Now != "" || c.Line == "" {
 		t.Errorf("the chart of something that was measured 5 min ago says %q now", c.Now)
 	}
-	if c := chartOf("Response time, p95", " ms", "hot", at(nil, times.step, 20), times); c.Now != "20 ms" {
+	if c := chart.Of("Response time, p95", " ms", "hot", at(nil, times.Step, 20), times); c.Now != "20 ms" {
 		t.Errorf("the chart says %q now, want 20 ms", c.Now)
+	}
+}
+
+func TestOverviewListsProblems(t *testing.T) {
+	well := api.AppInfo{App: cluster.App{Name: "blog", Current: 1}, Healthy: 1, Wanted: 1}
+	down := api.AppInfo{App: cluster.App{Name: "shop", Current: 1}, Wanted: 1}
+	idle := api.AppInfo{App: cluster.App{Name: "mail", Current: 1, Stopped: []cluster.ProcessType{"web"}}}
+	up := api.NodeInfo{Node: cluster.Node{Name: "a", Zone: "x", State: cluster.NodeUp}}
+	gone := api.NodeInfo{Node: cluster.Node{Name: "b", Zone: "x", State: cluster.NodeDown}}
+	for want, f := range map[string]clusterFacts{
+		"blog is healthy":                  {apps: []api.AppInfo{well}, nodes: []api.NodeInfo{up}},
+		"You have no apps yet":             {},
+		"All 2 apps are healthy":           {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up}},
+		"mail: stopped":                    {apps: []api.AppInfo{idle}, nodes: []api.NodeInfo{up}},
+		"1 app is healthy":                 {apps: []api.AppInfo{well, idle}, nodes: []api.NodeInfo{up}},
+		"No apps are running":              {apps: []api.AppInfo{idle, idle}, nodes: []api.NodeInfo{up}},
+		"1 app needs attention":            {apps: []api.AppInfo{well, down}, nodes: []api.NodeInfo{up}},
+		"1 node needs attention":           {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up, gone}},
+		"2 apps and 1 node need attention": {apps: []api.AppInfo{well, down, down}, nodes: []api.NodeInfo{up, gone}},
+	} {
+		if got := overviewOf(&f, time.Now()); got.Heading != want {
+			t.Errorf("got %q, want %q", got.Heading, want)
+		}
 	}
 }

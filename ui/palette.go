@@ -2,19 +2,19 @@ package ui
 
 import (
 	"context"
-	"path"
 	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/web"
 )
 
 type palettePage struct {
 	App   cluster.AppName // the open app; "" on cluster-wide pages
-	Here  []link          // its pages
+	Here  []web.Link      // its pages
 	Apps  []api.AppInfo
 	Nodes []api.NodeInfo
-	Pages []link // cluster-wide pages; the notes are keyboard shortcuts
+	Pages []web.Link // cluster-wide pages; the notes are keyboard shortcuts
 }
 
 // shortcutOf returns the keyboard shortcut of a page, or "".
@@ -30,66 +30,44 @@ func shortcutOf(address string) string {
 	return ""
 }
 
-// paletteLinks lists an app's pages and their most wanted sections.
-func (v *visit) paletteLinks(a *api.AppInfo) (all []link) {
-	for _, l := range v.appRail(a) {
-		if l.Address != "" {
-			all = append(all, link{Address: l.Address, Name: string(a.Name) + ": " + strings.ToLower(l.Name)})
-		}
-	}
-	if a.Maintenance == nil && v.may("set-maintenance", a.Name) {
-		all = append(all, link{Address: "/apps/" + string(a.Name) + "/maintenance", Name: string(a.Name) + ": maintenance"})
-	}
-	if a.Current != 0 && v.may("restart", a.Name) {
-		all = append(all, link{Address: "/apps/" + string(a.Name) + "/restart", Name: string(a.Name) + ": restart"})
-	}
-	return append(all, link{Address: "/apps/" + string(a.Name) + "/settings#traffic-h", Name: string(a.Name) + ": access control"})
-}
-
 // showPalette lists the destinations of the command palette.
-func showPalette(ctx context.Context, v *visit) (*view, error) {
+func showPalette(ctx context.Context, v *web.Visit) (*web.View, error) {
 	p := &palettePage{}
 	var err error
-	if p.Apps, err = v.api.Apps(ctx); err != nil {
+	if p.Apps, err = v.API.Apps(ctx); err != nil {
 		return nil, err
 	}
-	if p.Nodes, err = v.api.Nodes(ctx); ignoreForbidden(err) != nil {
+	if p.Nodes, err = v.API.Nodes(ctx); web.IgnoreForbidden(err) != nil {
 		return nil, err
 	}
-	if app := cluster.AppName(v.request.URL.Query().Get("app")); app != "" {
-		if a, err := v.api.App(ctx, app); err == nil { // otherwise it is gone, or hidden from this user
-			p.App, p.Here = app, v.paletteLinks(a)
+	if app := cluster.AppName(v.Request.URL.Query().Get("app")); app != "" {
+		if a, err := v.API.App(ctx, app); err == nil { // otherwise it is gone, or hidden from this user
+			p.App, p.Here = app, paletteLinks(v, a)
 		}
 	}
-	for _, l := range v.rail() {
+	for _, l := range v.Rail() {
 		l.Note = shortcutOf(l.Address)
 		p.Pages = append(p.Pages, l)
 	}
-	if v.may("create-app", "") {
-		p.Pages = append(p.Pages, link{Address: "/new", Name: "New app"})
+	if v.May("create-app", "") {
+		p.Pages = append(p.Pages, web.Link{Address: "/new", Name: "New app"})
 	}
-	p.Pages = append(p.Pages, link{Address: "/account", Name: "Account"})
-	return &view{page: "palette", Title: "Search", Here: "/", Body: p}, nil
+	p.Pages = append(p.Pages, web.Link{Address: "/account", Name: "Account"})
+	return &web.View{Template: "palette", Title: "Search", Here: "/", Body: p}, nil
 }
 
-// synonyms are the other words for which the palette finds a page, by the last element of its path.
-var synonyms = map[string]string{
-	"config":   "env environment variables secrets",
-	"releases": "rollback roll back revert versions history",
-	"domains":  "ssl tls https certificates dns hostnames",
-	"scale":    "replicas dynos instances autoscale",
-	"terminal": "shell console ssh exec",
-	"volumes":  "disks storage persistent",
-	"metrics":  "cpu memory charts monitoring",
-	"settings": "rename delete destroy branch",
-	"access":   "collaborators permissions roles",
-	"cluster":  "nodes servers hosts zones",
-	"people":   "people team members invite roles sso tokens",
-	"events":   "audit log activity",
-	"alerts":   "notifications slack webhooks email",
-	"account":  "password passkeys 2fa totp api tokens sessions sign out",
-	"new":      "create add",
+// paletteLinks lists an app's pages and their most wanted sections.
+func paletteLinks(v *web.Visit, a *api.AppInfo) (all []web.Link) {
+	for _, l := range v.AppRail(a) {
+		if l.Address != "" {
+			all = append(all, web.Link{Address: l.Address, Name: string(a.Name) + ": " + strings.ToLower(l.Name)})
+		}
+	}
+	if a.Maintenance == nil && v.May("set-maintenance", a.Name) {
+		all = append(all, web.Link{Address: "/apps/" + string(a.Name) + "/maintenance", Name: string(a.Name) + ": maintenance"})
+	}
+	if a.Current != 0 && v.May("restart", a.Name) {
+		all = append(all, web.Link{Address: "/apps/" + string(a.Name) + "/restart", Name: string(a.Name) + ": restart"})
+	}
+	return append(all, web.Link{Address: "/apps/" + string(a.Name) + "/settings#traffic-h", Name: string(a.Name) + ": access control"})
 }
-
-// Synonyms returns the other words for which the palette finds l.
-func (l link) Synonyms() string { return synonyms[path.Base(l.Address)] }

@@ -22,7 +22,7 @@ func TestPagesUseExistingRoutes(t *testing.T) {
 		known[r.Name] = true
 	}
 	asked := 0
-	for _, name := range regexp.MustCompile(`(?:\.(?:May|MayIn|Who) |v\.(?:may|need|requiredRole)\(|needs\()"([^"]+)"`).FindAllStringSubmatch(source(t), -1) {
+	for _, name := range regexp.MustCompile(`(?:\.(?:May|MayIn|RequiredRole) |v\.(?:May|RequiredRole)\(|Needs\()"([^"]+)"`).FindAllStringSubmatch(source(t), -1) {
 		asked++
 		if !known[name[1]] {
 			t.Errorf("the API has no route %s", name[1])
@@ -35,7 +35,7 @@ func TestPagesUseExistingRoutes(t *testing.T) {
 
 // source returns the text of the package and its templates.
 func source(t *testing.T) (all string) {
-	for _, files := range []string{"*.go", "pages/*.html"} {
+	for _, files := range []string{"*.go", "pages/*.html", "*/*.go", "*/pages/*.html"} {
 		names, err := fs.Glob(os.DirFS("."), files)
 		if err != nil {
 			t.Fatal(err)

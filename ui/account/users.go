@@ -1,0 +1,225 @@
+package account
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+// roles returns the roles that a form offers, the lowest first.
+func roles() []cluster.Role {
+	return []cluster.Role{cluster.RoleViewer, cluster.RoleDeveloper, cluster.RoleOperator, cluster.RoleOwner}
+}
+
+type usersPage struct {
+	Heading, Line string
+	Users         []userRow
+	Tokens        []tokenRow
+	Roles         []cluster.Role
+	Apps          []cluster.AppName
+	Link          *api.LoginLink // of a user that was just invited
+	Name          cluster.UserName
+}
+
+// userRow is a row in the list of users.
+type userRow struct {
+	api.UserInfo
+	Title string // the full name, or the name
+	For   string
+	Me    bool
+}
+
+// rightsScope describes where rights apply: "whole cluster", "blog, shop".
+func rightsScope(r cluster.Rights) string {
+	apps := slices.Sorted(maps.Keys(r.Apps))
+	if r.Role != cluster.RoleNone && len(apps) == 0 {
+		return "whole cluster"
+	}
+	var parts []string
+	if r.Role != cluster.RoleNone {
+		parts = append(parts, "whole cluster")
+	}
+	for _, app := range apps {
+		parts = append(parts, fmt.Sprintf("%s as %s", app, r.Apps[app]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func showUsers(ctx context.Context, v *web.Visit) (*web.View, error) {
+	p, err := loadUsers(ctx, v)
+	if cluster.KindOf(err) == cluster.KindForbidden {
+		return showAccount(ctx, v) // only owners manage users
+	}
+	if err != nil {
+		return nil, err
+	}
+	return usersView(v, p)
+}
+
+// invite creates a user if needed, and shows the invitation link once.
+func invite(ctx context.Context, v *web.Visit) (*web.View, error) {
+	name := cluster.UserName(strings.ToLower(strings.TrimSpace(v.Request.PostFormValue("name"))))
+	if v.Request.PostFormValue("role") != "" { // otherwise the user exists already
+		role, apps, err := rightsOf(v)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := v.API.CreateUser(ctx,
+			api.CreateUser{Name: name, FullName: v.Request.PostFormValue("full"), Role: role, Apps: apps}); err != nil {
+			return nil, err
+		}
+	}
+	link, err := v.API.InviteUser(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return linkView(ctx, v, name, link)
+}
+
+func changeUser(ctx context.Context, v *web.Visit) (string, error) {
+	var role cluster.Role
+	if err := role.UnmarshalText([]byte(v.Request.PostFormValue("role"))); err != nil {
+		return "", err
+	}
+	_, err := v.API.UpdateUser(ctx, cluster.UserName(v.Request.PathValue("user")), api.UpdateUser{Role: &role})
+	return "/people", err
+}
+
+func askRemoveUser(_ context.Context, v *web.Visit) (*web.View, error) {
+	name := v.Request.PathValue("user")
+	return web.Confirm(v.ClusterView("", "Users", "/people"),
+		&web.Confirmation{Question: "Remove " + name + "?",
+			Text:   []string{"This revokes all of the user's sessions and tokens. Resources they created are kept."},
+			Action: "/people/" + name + "/remove", Button: "Remove", Keep: "Cancel", Back: "/people", Risky: true},
+		"paas users remove "+name), nil
+}
+
+func removeUser(ctx context.Context, v *web.Visit) (string, error) {
+	return "/people", v.API.RemoveUser(ctx, cluster.UserName(v.Request.PathValue("user")))
+}
+
+type accessPage struct {
+	App    *api.AppInfo
+	Access []api.Access
+	Roles  []cluster.Role
+}
+
+func showAccess(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.API.Access(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	page := v.AppView(a, "access", "Access", "/access")
+	page.Command, page.Request, page.Body = "paas access -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/access",
+		&accessPage{a, all, roles()}
+	return page, nil
+}
+
+func setAccess(ctx context.Context, v *web.Visit) (string, error) {
+	app, name := cluster.AppName(v.Request.PathValue("app")),
+		cluster.UserName(strings.ToLower(strings.TrimSpace(v.Request.PostFormValue("name"))))
+	to := fmt.Sprintf("/apps/%s/access", app)
+	if v.Request.PostFormValue("remove") != "" {
+		return to, v.API.RemoveAccess(ctx, app, name)
+	}
+	var role cluster.Role
+	if err := role.UnmarshalText([]byte(v.Request.PostFormValue("role"))); err != nil {
+		return "", err
+	}
+	_, err := v.API.SetAccess(ctx, app, name, api.SetAccess{Role: role})
+	return to, err
+}
+
+func askResetLogin(_ context.Context, v *web.Visit) (*web.View, error) {
+	name := v.Request.PathValue("user")
+	return web.Confirm(v.ClusterView("", "Users", "/people"), &web.Confirmation{Question: "Reset the credentials of " + name + "?",
+		Text: []string{"This removes the user's password, two-factor authentication and passkeys, and signs them " +
+			"out of all browsers. You get a link to send them, so that they can choose a new password."},
+		Action: "/people/" + name + "/reset", Button: "Reset credentials", Keep: "Cancel", Back: "/people", Risky: true},
+		"paas users reset-login "+name), nil
+}
+
+func resetLogin(ctx context.Context, v *web.Visit) (*web.View, error) {
+	name := cluster.UserName(v.Request.PathValue("user"))
+	link, err := v.API.ResetLogin(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return linkView(ctx, v, name, link)
+}
+
+func usersView(v *web.Visit, p *usersPage) (*web.View, error) {
+	page := v.ClusterView("people", "Users", "/people")
+	page.Command, page.Request, page.Body = "paas users", "/v1/users", p
+	return page, nil
+}
+
+// loadUsers fetches the users and tokens.
+func loadUsers(ctx context.Context, v *web.Visit) (*usersPage, error) {
+	p := &usersPage{Roles: roles(), Heading: "No other users yet",
+		Line: "Invite your team. Each user gets a role for the whole cluster or for specific apps."}
+	users, err := v.API.Users(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range users {
+		u := &users[i]
+		x := userRow{UserInfo: *u, Title: u.FullName, For: rightsScope(u.Rights), Me: u.Name == v.Actor.User}
+		if x.Title == "" {
+			x.Title = string(u.Name)
+		}
+		p.Users = append(p.Users, x)
+	}
+	tokens, err := v.API.Tokens(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tokens {
+		p.Tokens = append(p.Tokens, tokenRow{t, t.ID == v.Actor.Token})
+	}
+	apps, err := v.API.Apps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range apps {
+		p.Apps = append(p.Apps, apps[i].Name)
+	}
+	if n := len(p.Users); n > 0 {
+		p.Heading = humanize.Capital(humanize.Count(n, "user", "users")) + ", " + humanize.Count(len(p.Tokens), "token", "tokens")
+		p.Line = "Role changes take effect immediately, including for users who are signed in."
+	}
+	return p, nil
+}
+
+// rightsOf reads a role from a form, for one app or for everything.
+func rightsOf(v *web.Visit) (cluster.Role, map[cluster.AppName]cluster.Role, error) {
+	var role cluster.Role
+	if err := role.UnmarshalText([]byte(v.Request.PostFormValue("role"))); err != nil {
+		return 0, nil, err
+	}
+	if app := cluster.AppName(v.Request.PostFormValue("app")); app != "" {
+		return cluster.RoleNone, map[cluster.AppName]cluster.Role{app: role}, nil
+	}
+	return role, nil, nil
+}
+
+// linkView returns the list of users with the invitation link of one.
+func linkView(ctx context.Context, v *web.Visit, name cluster.UserName, link *api.LoginLink) (*web.View, error) {
+	p, err := loadUsers(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	p.Link, p.Name = link, name
+	return usersView(v, p)
+}

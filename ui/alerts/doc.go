@@ -1,0 +1,2 @@
+// Package alerts has the pages for alerts, their rules and notification channels.
+package alerts

@@ -1,0 +1,31 @@
+package apps
+
+import (
+	"fmt"
+	"testing"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/web"
+)
+
+func TestLongListsShowProblemsFirst(t *testing.T) {
+	list := func(n int) *api.ProcessList {
+		l := &api.ProcessList{}
+		for i := range n {
+			a := api.AllocationInfo{Instance: fmt.Sprintf("web.%d", i+1),
+				Allocation: cluster.Allocation{Desired: cluster.DesiredRun,
+					Observed: cluster.Observation{State: cluster.AllocationHealthy}}}
+			if i == n-1 {
+				a.Observed.State = cluster.AllocationBackoff
+			}
+			l.Allocations = append(l.Allocations, a)
+		}
+		return l
+	}
+	for n, want := range map[int]string{web.RowsShown: "web.1", web.RowsShown + 1: "web.31"} {
+		if rows, _ := replicaRows(list(n), nil); rows[0].Name != want {
+			t.Errorf("%d replicas begin with %s, want %s", n, rows[0].Name, want)
+		}
+	}
+}

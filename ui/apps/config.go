@@ -1,0 +1,247 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/cluster/dotenv"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+// The form has spareRows empty rows for new keys. More keys fit into a .env file.
+const spareRows = 3
+
+// configPage is one form for all changes, which are made together.
+type configPage struct {
+	App           *api.AppInfo
+	Heading, Line string
+	Keys          []configRow
+	Added         []configRow // new keys, and empty rows for more
+	Problem       string      // why the entered changes are invalid
+	Env           string      // a .env file that does not parse
+}
+
+// configRow is a key with the value entered for it.
+type configRow struct {
+	api.ConfigKey
+	Value   string
+	Removed bool
+}
+
+func showConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
+	return configView(ctx, v, api.ChangeConfig{}, nil)
+}
+
+// moreConfig returns from the preview to the form, with the pending changes filled in.
+func moreConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
+	in, err := configChange(v)
+	return configView(ctx, v, in, err)
+}
+
+// fill puts changes into the rows of the form.
+func (p *configPage) fill(keys []api.ConfigKey, wait api.ChangeConfig) {
+	added := maps.Clone(wait.Set)
+	for _, k := range keys {
+		p.Keys = append(p.Keys, configRow{k, wait.Set[k.Key].Reveal(), slices.Contains(wait.Unset, k.Key)})
+		if added[k.Key] != "" { // an empty value needs a row of its own, because here it means no change
+			delete(added, k.Key)
+		}
+	}
+	for _, k := range slices.Sorted(maps.Keys(added)) {
+		p.Added = append(p.Added, configRow{ConfigKey: api.ConfigKey{Key: k}, Value: added[k].Reveal()})
+	}
+	p.Added = append(p.Added, make([]configRow, spareRows)...)
+}
+
+// Prefixes of the form fields that hold a key's value. An empty field means no change with setPrefix, and an empty
+// value with putPrefix.
+const setPrefix, putPrefix = "set.", "put."
+
+// dotenvError returns the error of parsing a .env file.
+func dotenvError(text string) error {
+	_, _, err := dotenv.Parse(text)
+	return err
+}
+
+// checkChange validates the keys and values of a config change.
+func checkChange(in api.ChangeConfig) error {
+	for _, k := range slices.Sorted(maps.Keys(in.Set)) {
+		if k == "" {
+			return cluster.Invalid("config", "a value has no variable name").WithHint("enter a name for it")
+		}
+		if err := cluster.ValidateConfigKey(k); err != nil {
+			return err
+		}
+		if err := cluster.ValidateConfigValue(k, in.Set[k].Reveal()); err != nil {
+			return err
+		}
+		if slices.Contains(in.Unset, k) {
+			return cluster.Invalid("config", "%s is both set and removed", k).WithHint("choose one")
+		}
+	}
+	if len(in.Set)+len(in.Unset) == 0 {
+		return cluster.Invalid("config", "no changes to apply").WithHint("enter a value, or select a variable to remove")
+	}
+	return nil
+}
+
+// askConfig previews the changes of a form. The values travel in hidden fields, and are not stored until they are
+// applied.
+func askConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	in, err := configChange(v)
+	if err != nil {
+		return configView(ctx, v, in, err)
+	}
+	list, err := v.API.Config(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	at := "/apps/" + string(a.Name) + "/config"
+	lines := configLines(in, list.Keys)
+	c := &web.Confirmation{Question: humanize.Capital(humanize.Count(len(lines), "variable will change", "variables will change")),
+		Changes: []web.Changes{{Title: "Environment variables of " + string(a.Name), Lines: lines}}, Action: at, Again: at + "/more",
+		Fields: map[string]string{"unset": strings.Join(in.Unset, " ")}, Button: "Apply", Keep: "Cancel", Back: at}
+	for k, value := range in.Set {
+		c.Fields[putPrefix+k] = value.Reveal()
+	}
+	if a.Current != 0 {
+		c.Button = "Apply and deploy"
+		c.Text = []string{fmt.Sprintf("This creates one release, %s, and replaces %s one at a time with no downtime. "+
+			"Unchanged values are ignored.",
+			a.Latest+1, humanize.Replicas(a.Wanted))}
+	} else {
+		c.Text = []string{"Nothing restarts. The changes apply from the first release."}
+	}
+	if _, left, err := dotenv.Parse(v.Request.PostForm.Get("env")); err == nil && len(left) > 0 {
+		c.Text = append(c.Text, "Skipped because paas sets them: "+strings.Join(left, ", ")+".")
+	}
+	return web.Confirm(v.AppView(a, "", "Config", "/config"), c, configCommand(a.Name, in)), nil
+}
+
+// configLines describes a config change without revealing values.
+func configLines(in api.ChangeConfig, keys []api.ConfigKey) []web.Change {
+	var lines []web.Change
+	for _, k := range slices.Sorted(maps.Keys(in.Set)) {
+		text := "an empty value"
+		if n := len([]rune(in.Set[k].Reveal())); n > 0 {
+			text = "a value of " + humanize.Count(n, "character", "characters")
+		}
+		if slices.ContainsFunc(keys, func(x api.ConfigKey) bool { return x.Key == k }) {
+			lines = append(lines, web.Change{Sign: "~", Name: k, Text: "set to " + text})
+		} else {
+			lines = append(lines, web.Change{Sign: "+", Name: k, Text: "added with " + text})
+		}
+	}
+	for _, k := range in.Unset {
+		lines = append(lines, web.Change{Sign: "−", Name: k, Text: "removed"})
+	}
+	return lines
+}
+
+// configCommand returns the equivalent CLI command, with placeholders for values.
+func configCommand(app cluster.AppName, in api.ChangeConfig) string {
+	var all []string
+	switch keys := slices.Sorted(maps.Keys(in.Set)); len(keys) {
+	case 0:
+	case 1, 2, 3:
+		all = append(all, fmt.Sprintf("paas config set %s=VALUE -a %s", strings.Join(keys, "=VALUE "), app))
+	default:
+		all = append(all, fmt.Sprintf("paas config import .env -a %s", app))
+	}
+	if len(in.Unset) > 0 {
+		all = append(all, fmt.Sprintf("paas config unset %s -a %s", strings.Join(in.Unset, " "), app))
+	}
+	return strings.Join(all, " && ")
+}
+
+func changeConfig(ctx context.Context, v *web.Visit) (string, error) {
+	in, err := configChange(v)
+	if err != nil {
+		return "", err
+	}
+	app := cluster.AppName(v.Request.PathValue("app"))
+	res, err := v.API.ChangeConfig(ctx, app, in)
+	if err != nil {
+		return "", err
+	}
+	if res.Deployment != "" {
+		return fmt.Sprintf("/apps/%s/deploys/%s", app, res.Deployment), nil
+	}
+	return fmt.Sprintf("/apps/%s/config", app), nil
+}
+
+// configView returns the config page with pending changes in its form, and their validation error if any.
+func configView(ctx context.Context, v *web.Visit, wait api.ChangeConfig, problem error) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list, err := v.API.Config(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	p := &configPage{App: a, Heading: "Environment variables",
+		Line: "Values are hidden until you reveal them. All changes on this page create a single release."}
+	if a.Current == 0 {
+		p.Line = "Values are hidden until you reveal them. They apply from the first release."
+	}
+	if !v.May("change-config", a.Name) {
+		p.Line = v.RequiredRole("change-config") + " can read and change them."
+	}
+	if n := len(wait.Set) + len(wait.Unset); n > 0 {
+		p.Heading = humanize.Capital(humanize.Count(n, "pending change", "pending changes"))
+	}
+	if problem != nil {
+		p.Heading, p.Problem = "No changes were applied", humanize.Sentence(problem)
+		if text := v.Request.PostForm.Get("env"); dotenvError(text) != nil {
+			p.Env = text
+		}
+	}
+	p.fill(list.Keys, wait)
+	page := v.AppView(a, "config", "Config", "/config")
+	page.Command, page.Request, page.Body = "paas config -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/config", p
+	return page, nil
+}
+
+// configChange reads a form's changes, even if it returns an error: a .env file, new values by key, rows with a name
+// and a value, and keys to remove. Later items in this list override earlier ones.
+func configChange(v *web.Visit) (api.ChangeConfig, error) {
+	in, form := api.ChangeConfig{Set: map[string]cluster.Redacted{}}, v.Request.PostForm
+	file, _, err := dotenv.Parse(form.Get("env")) // an empty one has no keys
+	for k, value := range file {
+		in.Set[k] = cluster.Redacted(value)
+	}
+	text := func(s string) cluster.Redacted { return cluster.Redacted(strings.ReplaceAll(s, "\r\n", "\n")) } // browsers send CRLF
+	for field, values := range form {                                                                        // each key once: order does not matter
+		if k, ok := strings.CutPrefix(field, setPrefix); ok && values[0] != "" {
+			in.Set[k] = text(values[0])
+		} else if k, ok := strings.CutPrefix(field, putPrefix); ok {
+			in.Set[k] = text(values[0])
+		}
+	}
+	for i, k := range form["name"] {
+		switch k = strings.TrimSpace(k); {
+		case k != "" && i < len(form["value"]):
+			in.Set[k] = text(form["value"][i])
+		case i < len(form["value"]) && form["value"][i] != "":
+			in.Set[""] = text(form["value"][i])
+		}
+	}
+	for _, words := range form["unset"] {
+		in.Unset = append(in.Unset, strings.Fields(words)...)
+	}
+	if err == nil {
+		err = checkChange(in)
+	}
+	return in, err
+}

@@ -1,0 +1,2 @@
+// Package apps has an app's overview, metrics, config and settings pages.
+package apps

@@ -1,0 +1,39 @@
+package apps
+
+import (
+	"embed"
+
+	"paas/ui/web"
+)
+
+//go:embed pages
+var pages embed.FS
+
+// Register adds the pages to s.
+func Register(s *web.Site) {
+	s.AddTemplates(pages)
+	s.Page("/apps/{app}", showApp)
+	s.Page("/apps/{app}/restart", web.Needs("restart", askRestart))
+	s.Action("/apps/{app}/restart", restart)
+	s.Page("/apps/{app}/stop", web.Needs("stop", askStop))
+	s.Action("/apps/{app}/stop", stop)
+	s.Action("/apps/{app}/start", start)
+	s.Page("/apps/{app}/maintenance", web.Needs("set-maintenance", askMaintenance))
+	s.Action("/apps/{app}/maintenance", beginMaintenance)
+	s.Action("/apps/{app}/maintenance/end", endMaintenance)
+	s.Page("/apps/{app}/metrics", showMetrics)
+	s.Page("/apps/{app}/config", showConfig)
+	s.FormPage("/apps/{app}/config/more", moreConfig)
+	s.FormPage("/apps/{app}/config/check", askConfig)
+	s.Action("/apps/{app}/config", changeConfig)
+	s.Page("/apps/{app}/config/{variable}/reveal", web.Needs("reveal-config", askRevealConfig))
+	s.FormPage("/apps/{app}/config/{variable}/reveal", revealConfig)
+	s.Page("/apps/{app}/settings", showSettings)
+	s.Action("/apps/{app}/settings", changeSettings)
+	s.Action("/apps/{app}/rename", renameApp)
+	s.Action("/apps/{app}/traffic", changeTraffic)
+	s.FormPage("/apps/{app}/traffic/password", makePassword)
+	s.Action("/apps/{app}/traffic/open", endPassword)
+	s.Page("/apps/{app}/destroy", web.Needs("destroy-app", askDestroyApp))
+	s.Action("/apps/{app}/destroy", destroyApp)
+}

@@ -1,0 +1,104 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+type settingsPage struct {
+	App     *api.AppInfo
+	Traffic *api.TrafficInfo
+}
+
+func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	rules, err := v.API.Traffic(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	page := v.AppView(a, "settings", "Settings", "/settings")
+	page.Command, page.Request, page.Body = "paas apps info -a "+string(a.Name), "/v1/apps/"+string(a.Name),
+		&settingsPage{a, rules}
+	return page, nil
+}
+
+func changeSettings(ctx context.Context, v *web.Visit) (string, error) {
+	branch := strings.TrimSpace(v.Request.PostFormValue("branch"))
+	in := api.UpdateApp{DeployBranch: &branch}
+	if v.Request.PostForm.Has("folder") { // pages of an earlier version have no such field
+		folder := strings.TrimSpace(v.Request.PostFormValue("folder"))
+		in.Folder = &folder
+	}
+	_, err := v.API.UpdateApp(ctx, v.AppName(), in)
+	return settings(v), err
+}
+
+func renameApp(ctx context.Context, v *web.Visit) (string, error) {
+	app := v.Request.PathValue("app")
+	a, err := v.API.RenameApp(ctx, cluster.AppName(app), api.RenameApp{Name: cluster.AppName(v.Request.PostFormValue("name"))})
+	if err != nil {
+		return fmt.Sprintf("/apps/%s/settings", app), err
+	}
+	return fmt.Sprintf("/apps/%s/settings", a.Name), nil
+}
+
+func askDestroyApp(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	at := "/apps/" + string(a.Name)
+	return web.Confirm(v.AppView(a, "", "Settings", "/settings"), &web.Confirmation{Question: "Delete " + string(a.Name) + "?",
+		Text: []string{humanize.ItsReplicas(a.Wanted, "stops", "stop") +
+			", and its releases, config and repository are permanently deleted. Its volumes are kept."},
+		Action: at + "/destroy", Name: string(a.Name), Button: "Delete", Keep: "Cancel", Back: at +
+			"/settings", Risky: true}, fmt.Sprintf("paas apps destroy -a %s", a.Name)), nil
+}
+
+func destroyApp(ctx context.Context, v *web.Visit) (string, error) {
+	app := cluster.AppName(v.Request.PathValue("app"))
+	if err := v.CheckTypedName(string(app)); err != nil {
+		return "", err
+	}
+	return "/", beginDestroy(ctx, v.API, app)
+}
+
+// appDestroyer is the part of the API that beginDestroy uses.
+type appDestroyer interface {
+	App(ctx context.Context, name cluster.AppName) (*api.AppInfo, error)
+	DestroyApp(ctx context.Context, name, confirm cluster.AppName) error
+}
+
+// beginDestroy destroys an app. It returns when the server has refused, has finished, or will finish by itself. Before
+// the server decides, it may take a database's last backup.
+func beginDestroy(ctx context.Context, c appDestroyer, app cluster.AppName) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- c.DestroyApp(ctx, app, app) }()
+	tick := time.NewTicker(web.ChangeWait)
+	defer tick.Stop()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-tick.C:
+			if a, err := c.App(ctx, app); err == nil && a.Destroying {
+				return nil
+			}
+		}
+	}
+}
+
+// settings returns the URL of the app's settings.
+func settings(v *web.Visit) string { return fmt.Sprintf("/apps/%s/settings", v.AppName()) }

@@ -1,0 +1,71 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"paas/api"
+	"paas/ui/web"
+)
+
+// changeTraffic sets all rules but the password, which has forms of its own.
+func changeTraffic(ctx context.Context, v *web.Visit) (string, error) {
+	words := func(name string) *[]string {
+		list := strings.FieldsFunc(v.Request.PostFormValue(name), func(r rune) bool {
+			return r == ',' || r == ' ' || r == '\n' || r == '\r'
+		})
+		return &list
+	}
+	rate, sticky := strings.TrimSpace(v.Request.PostFormValue("rate")), v.Request.PostFormValue("sticky") != ""
+	_, err := v.API.ChangeTraffic(ctx, v.AppName(),
+		api.ChangeTraffic{Allow: words("allow"), Deny: words("deny"), Rate: &rate, Sticky: &sticky})
+	return settings(v), err
+}
+
+// makePassword protects the app with a generated password, which the page shows once.
+func makePassword(ctx context.Context, v *web.Visit) (*web.View, error) {
+	user := v.Request.PostFormValue("user")
+	info, err := v.API.ChangeTraffic(ctx, v.AppName(), api.ChangeTraffic{User: &user})
+	if err != nil {
+		return nil, err
+	}
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	o := &web.Outcome{Heading: string(a.Name) + " now requires basic auth",
+		Line: "The user name is " + info.User + ".", Password: info.Password.Reveal(), Back: settings(v)}
+	return web.OutcomeView(v.AppView(a, "settings", "Settings", "/settings"), o,
+		fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
+}
+
+// endPassword removes the app's password.
+func endPassword(ctx context.Context, v *web.Visit) (string, error) {
+	_, err := v.API.ChangeTraffic(ctx, v.AppName(), api.ChangeTraffic{User: new(string)})
+	return settings(v), err
+}
+
+func askMaintenance(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	at := "/apps/" + string(a.Name)
+	return web.Confirm(v.AppView(a, "", "Maintenance", ""), &web.Confirmation{Question: "Turn on maintenance mode for " + string(a.Name) + "?",
+		Text: []string{"Visitors see a maintenance page until you turn it off. Replicas keep running, and you can " +
+			"still deploy."},
+		Long:   &web.LongField{Name: "page", Label: "Custom HTML page (optional)", Placeholder: "<!doctype html>"},
+		Action: at + "/maintenance", Button: "Turn on maintenance mode", Keep: "Cancel", Back: at},
+		"paas maintenance on -a "+string(a.Name)), nil
+}
+
+func beginMaintenance(ctx context.Context, v *web.Visit) (string, error) {
+	_, err := v.API.SetMaintenance(ctx, v.AppName(), api.SetMaintenance{On: true, Page: v.Request.PostFormValue("page")})
+	return "/apps/" + string(v.AppName()), err
+}
+
+func endMaintenance(ctx context.Context, v *web.Visit) (string, error) {
+	_, err := v.API.SetMaintenance(ctx, v.AppName(), api.SetMaintenance{})
+	return "/apps/" + string(v.AppName()), err
+}

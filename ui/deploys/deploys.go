@@ -1,0 +1,357 @@
+package deploys
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/chart"
+	"paas/ui/health"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+// deploy joins a build, the resulting release and its rollout. Any of them may be missing.
+type deploy struct {
+	ID      string // of the deployment, or of the build if there is none
+	Build   *cluster.Build
+	Rollout *cluster.Deployment
+	Release *cluster.Release
+}
+
+func (d *deploy) begun() time.Time {
+	if d.Build != nil {
+		return d.Build.CreatedAt
+	}
+	return d.Rollout.CreatedAt
+}
+
+// ended returns the end time, or zero while the deploy is in progress.
+func (d *deploy) ended() time.Time {
+	if d.Rollout != nil {
+		return d.Rollout.FinishedAt
+	}
+	return d.Build.FinishedAt
+}
+
+// state returns the deploy's condition and its label.
+func (d *deploy) state() (health.Condition, string) {
+	if d.Rollout == nil {
+		switch d.Build.State {
+		case cluster.BuildRunning:
+			return health.Changing, "building"
+		case cluster.BuildCancelled:
+			return health.Off, "cancelled"
+		case cluster.BuildFailed:
+			return health.Broken, "build failed"
+		}
+		return health.Healthy, "built"
+	}
+	switch d.Rollout.State {
+	case cluster.DeploymentSucceeded:
+		return health.Healthy, "succeeded"
+	case cluster.DeploymentFailed:
+		return health.Broken, "failed"
+	case cluster.DeploymentCancelled:
+		return health.Off, "cancelled"
+	case cluster.DeploymentReleasing:
+		return health.Changing, "running release command"
+	}
+	return health.Changing, "rolling out"
+}
+
+// deploysOf joins an app's builds and deployments, the newest first.
+func deploysOf(builds []cluster.Build, rollouts []cluster.Deployment, releases []cluster.Release) []deploy {
+	byID := map[cluster.BuildID]*cluster.Build{}
+	for i := range builds {
+		byID[builds[i].ID] = &builds[i]
+	}
+	byVersion := map[cluster.ReleaseVersion]*cluster.Release{}
+	for i := range releases {
+		byVersion[releases[i].Version] = &releases[i]
+	}
+	// Releases that change the configuration keep the image, and so the build, of an earlier
+	// one: a build belongs to the first rollout after it.
+	slices.SortFunc(rollouts, func(a, b cluster.Deployment) int { return a.CreatedAt.Compare(b.CreatedAt) })
+	var out []deploy
+	for i := range rollouts {
+		r := byVersion[rollouts[i].Release]
+		d := deploy{ID: string(rollouts[i].ID), Rollout: &rollouts[i], Release: r}
+		if r != nil && r.Build != "" && r.RollbackOf == 0 {
+			if b := byID[r.Build]; b != nil && !b.FinishedAt.After(rollouts[i].CreatedAt) &&
+				rollouts[i].CreatedAt.Sub(b.FinishedAt) < time.Minute {
+				d.Build = b
+				delete(byID, r.Build)
+			}
+		}
+		out = append(out, d)
+	}
+	for _, b := range byID { // sorted below
+		out = append(out, deploy{ID: string(b.ID), Build: b})
+	}
+	slices.SortFunc(out, func(a, b deploy) int { return cmp.Or(b.begun().Compare(a.begun()), strings.Compare(b.ID, a.ID)) })
+	return out
+}
+
+// deployRow is a deploy in the list.
+type deployRow struct {
+	ID        string
+	Condition health.Condition
+	Word      string
+	Text, By  string
+	Release   string
+	At        time.Time
+	Took      string
+}
+
+type deploysPage struct {
+	App           *api.AppInfo
+	Heading, Line string
+	Rows          []deployRow
+}
+
+func rowOf(d *deploy, now time.Time) deployRow {
+	r := deployRow{ID: d.ID, At: d.begun()}
+	r.Condition, r.Word = d.state()
+	switch {
+	case d.Release != nil:
+		r.Text, r.By, r.Release = d.Release.Description, d.Release.CreatedBy, d.Release.Version.String()
+	case d.Build != nil:
+		r.Text, r.By = "Build of "+humanize.ShortCommit(d.Build.Commit), d.Build.CreatedBy
+	default:
+		r.Release = d.Rollout.Release.String()
+	}
+	if end := d.ended(); !end.IsZero() {
+		r.Took = humanize.Elapsed(end.Sub(d.begun()))
+	} else {
+		r.Took = humanize.Elapsed(now.Sub(d.begun())) + " so far"
+	}
+	return r
+}
+
+func showDeploys(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := deploys(ctx, v, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	p := &deploysPage{App: a, Heading: "No deployments yet", Line: "Push to create the first one."}
+	for i := range all {
+		p.Rows = append(p.Rows, rowOf(&all[i], v.Now))
+	}
+	if len(p.Rows) > 0 {
+		r := p.Rows[0]
+		p.Heading = fmt.Sprintf("Latest deployment: %s", r.Word)
+		p.Line = fmt.Sprintf("%s, by %s, %s ago.", r.Text, r.By, humanize.Ago(r.At, v.Now))
+	}
+	page := v.AppView(a, "deploys", "Deployments", "/deploys")
+	page.Command, page.Request, page.Body = "paas deployments -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/deployments", p
+	return page, nil
+}
+
+type deployPage struct {
+	App           *api.AppInfo
+	Row           deployRow
+	Heading, Line string
+	Method        string
+	Axis          []chart.Tick
+	Now           string // position of the current time, as a percentage; "" when finished
+	Bars          []bar
+	Replicas      int // counts the bars of replicas, which come last
+	Log           []string
+	Unread        string // why the log is missing, if the server that has it does not respond
+	Follow        string // the URL of a log that is still being written
+	Cancel        bool
+	Promote       bool // it is a canary
+	Failure       string
+}
+
+// logShown bounds the lines of a build's log that a page has.
+const logShown = 2000
+
+func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := deploys(ctx, v, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	id := v.Request.PathValue("id")
+	i := slices.IndexFunc(all, func(d deploy) bool { return d.ID == id || d.Build != nil && string(d.Build.ID) == id })
+	if i < 0 {
+		return nil, cluster.NotFound("deployment", "deployment not found").WithHint("see the Deployments page")
+	}
+	d := &all[i]
+	list, err := v.API.Processes(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	p := deployPageOf(a, d, list, v.Now)
+	at := fmt.Sprintf("/apps/%s/deploys/%s", a.Name, d.ID)
+	if d.Build != nil {
+		if d.Build.State == cluster.BuildRunning {
+			p.Follow = at + "/log"
+		} else if p.Log, err = buildLog(ctx, v, d.Build); cluster.KindOf(err) == cluster.KindUnavailable {
+			p.Unread = humanize.Sentence(err)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	page := v.AppView(a, "deploy", p.Row.Word, "/deploys")
+	page.Command, page.Request, page.Body = "paas deployments -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/deployments", p
+	return page, nil
+}
+
+// followBuild streams a build's log as plain text.
+func (h handler) followBuild(w http.ResponseWriter, r *http.Request) {
+	v, err := h.Authenticate(r)
+	if err == nil {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		err = v.API.BuildLog(r.Context(), cluster.AppName(r.PathValue("app")), cluster.BuildID(r.PathValue("id")), flushWriter{w})
+	}
+	if err != nil && r.Context().Err() == nil {
+		panic(http.ErrAbortHandler) // the script resumes after a broken connection
+	}
+}
+
+// flushWriter flushes after every write.
+type flushWriter struct{ w http.ResponseWriter }
+
+func (f flushWriter) Write(p []byte) (int, error) {
+	n, err := f.w.Write(p)
+	if err == nil {
+		err = http.NewResponseController(f.w).Flush()
+	}
+	return n, err
+}
+
+func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Time) *deployPage {
+	p := &deployPage{App: a, Row: rowOf(d, now)}
+	p.Cancel = d.ended().IsZero()
+	if d.Build != nil {
+		p.Method = d.Build.Reason
+	}
+	ready := 0
+	if d.Rollout != nil {
+		for i := range list.Allocations {
+			x := &list.Allocations[i]
+			if x.Release == d.Rollout.Release && x.Desired == cluster.DesiredRun &&
+				x.Observed.State == cluster.AllocationHealthy {
+				ready++
+			}
+		}
+	}
+	name := cmp.Or(p.Row.Release, "This build")
+	switch p.Row.Condition {
+	case health.Healthy:
+		p.Heading, p.Line = name+" is live", "It took "+p.Row.Took+"."
+		if d.Rollout == nil {
+			p.Heading = "Image built"
+		} else if a.Current != d.Rollout.Release {
+			p.Heading = name + " was deployed and later replaced"
+		}
+	case health.Broken:
+		p.Heading, p.Line = "The build failed", "The previous release keeps running."
+		if d.Rollout != nil {
+			p.Heading = name + " " + d.Rollout.FailureText()
+		}
+	case health.Changing:
+		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, humanize.Replicas(a.Wanted)),
+			"The previous release handles requests until each new replica is healthy."
+		if d.Rollout == nil {
+			p.Heading, p.Line = "Building", "The rollout starts after the build."
+		}
+	default:
+		p.Heading, p.Line = name+" was cancelled", "The previous release keeps running."
+	}
+	if d.Rollout != nil && d.Rollout.Failure != nil {
+		p.Failure = api.PlainText(d.Rollout.Failure.Message)
+	} else if d.Build != nil {
+		p.Failure = api.PlainText(d.Build.Failure)
+	}
+	p.describeCanary(a, d)
+	p.draw(d, list, now)
+	return p
+}
+
+// deployAgain retries a failed release.
+func deployAgain(ctx context.Context, v *web.Visit) (string, error) {
+	app := cluster.AppName(v.Request.PathValue("app"))
+	version, err := releaseOf(v.Request.PostFormValue("release"))
+	if err != nil {
+		return "", err
+	}
+	res, err := v.API.Rollback(ctx, app, api.Rollback{To: version, Again: true})
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("/apps/%s/deploys/%s", app, res.Deployment), nil
+}
+
+func cancelDeploy(ctx context.Context, v *web.Visit) (string, error) {
+	app, id := cluster.AppName(v.Request.PathValue("app")), v.Request.PathValue("id")
+	to := fmt.Sprintf("/apps/%s/deploys/%s", app, id)
+	if strings.HasPrefix(id, "b-") {
+		return to, v.API.CancelBuild(ctx, app, cluster.BuildID(id))
+	}
+	return to, v.API.CancelDeployment(ctx, app, cluster.DeploymentID(id))
+}
+
+// describeCanary adds the state or the result of a canary to the page.
+func (p *deployPage) describeCanary(a *api.AppInfo, d *deploy) {
+	switch {
+	case d.Rollout == nil:
+	case a.Canary != nil && a.Canary.Release == d.Rollout.Release:
+		p.Promote = true
+		p.Heading, p.Line = a.Canary.String(), a.Canary.String()+health.CanaryTime(a)
+	case d.Rollout.Canary != "":
+		p.Line += " Canary: " + api.PlainText(d.Rollout.Canary) + "."
+	}
+}
+
+// promoteDeploy promotes a canary immediately.
+func promoteDeploy(ctx context.Context, v *web.Visit) (string, error) {
+	app, id := cluster.AppName(v.Request.PathValue("app")), v.Request.PathValue("id")
+	return fmt.Sprintf("/apps/%s/deploys/%s", app, id), v.API.PromoteDeployment(ctx, app, cluster.DeploymentID(id))
+}
+
+// deploys fetches the inputs of deploysOf and joins them.
+func deploys(ctx context.Context, v *web.Visit, app cluster.AppName) ([]deploy, error) {
+	var builds []cluster.Build
+	var rollouts []cluster.Deployment
+	var releases []cluster.Release
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() (err error) { builds, err = v.API.Builds(ctx, app); return err })
+	g.Go(func() (err error) { rollouts, err = v.API.Deployments(ctx, app); return err })
+	g.Go(func() (err error) { releases, err = v.API.Releases(ctx, app, releasesAll); return err })
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	return deploysOf(builds, rollouts, releases), nil
+}
+
+// buildLog returns the last lines of a finished build's log. A deleted log is empty.
+func buildLog(ctx context.Context, v *web.Visit, b *cluster.Build) ([]string, error) {
+	var text strings.Builder
+	if err := v.API.BuildLog(ctx, b.App, b.ID, &text); web.IgnoreForbidden(err) != nil && !web.IsNotFound(err) {
+		return nil, err
+	}
+	if text.Len() == 0 {
+		return nil, nil // deleted, or the user lacks the developer role
+	}
+	lines := strings.Split(strings.TrimRight(text.String(), "\n"), "\n")
+	return lines[max(0, len(lines)-logShown):], nil
+}

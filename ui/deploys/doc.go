@@ -1,0 +1,2 @@
+// Package deploys has the pages for builds, deployments and releases.
+package deploys

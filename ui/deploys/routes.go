@@ -1,0 +1,29 @@
+package deploys
+
+import (
+	"embed"
+
+	"paas/ui/web"
+)
+
+//go:embed pages
+var pages embed.FS
+
+// handler serves the routes whose response is not a page of a signed-in user.
+type handler struct{ *web.Site }
+
+// Register adds the pages to s.
+func Register(s *web.Site) {
+	s.AddTemplates(pages)
+	h := handler{s}
+	s.Page("/builds", showBuilds)
+	s.Page("/apps/{app}/deploys", showDeploys)
+	s.Page("/apps/{app}/deploys/{id}", showDeploy)
+	s.Action("/apps/{app}/deploys/{id}/cancel", cancelDeploy)
+	s.Action("/apps/{app}/deploys/{id}/promote", promoteDeploy)
+	s.Action("/apps/{app}/again", deployAgain)
+	s.Handle("GET /apps/{app}/deploys/{id}/log", h.followBuild)
+	s.Page("/apps/{app}/releases", showReleases)
+	s.Page("/apps/{app}/releases/{release}/back", web.Needs("rollback", askRollback))
+	s.Action("/apps/{app}/releases/{release}/back", rollBack)
+}

@@ -1,0 +1,2 @@
+// Package domains has the pages for domains, ports and certificates.
+package domains

@@ -1,0 +1,42 @@
+package ui
+
+import (
+	"context"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/web"
+)
+
+type eventsPage struct {
+	App    cluster.AppName
+	Apps   []api.AppInfo
+	Events []cluster.Event
+	More   bool
+}
+
+const eventsListed, eventsAll = 100, 1000
+
+func showEvents(ctx context.Context, v *web.Visit) (*web.View, error) {
+	var err error
+	p := &eventsPage{App: cluster.AppName(v.Request.URL.Query().Get("app"))}
+	limit := eventsListed
+	if v.Request.URL.Query().Has("all") {
+		limit = eventsAll
+	}
+	if p.Events, err = v.API.Events(ctx, p.App, limit); err != nil {
+		return nil, err
+	}
+	if p.Apps, err = v.API.Apps(ctx); err != nil {
+		return nil, err
+	}
+	p.More = len(p.Events) == eventsListed
+	slices.Reverse(p.Events)
+	page := v.ClusterView("events", "Events", "/events")
+	page.Command, page.Request, page.Body = "paas events", "/v1/events", p
+	if p.App != "" {
+		page.Command, page.Request = page.Command+" -a "+string(p.App), page.Request+"?app="+string(p.App)
+	}
+	return page, nil
+}

@@ -1,0 +1,2 @@
+// Package humanize formats numbers, durations and errors for the dashboard.
+package humanize

@@ -1,0 +1,2 @@
+// Package logs has the pages for logs, requests and log drains.
+package logs

@@ -1,0 +1,2 @@
+// Package nodes has the pages for the cluster, its nodes and its upgrade.
+package nodes

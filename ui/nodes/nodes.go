@@ -1,0 +1,256 @@
+package nodes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/health"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+type clusterPage struct {
+	Heading, Line string
+	Status        *api.ClusterStatus
+	Facts         []fact
+	Zones         []nodeZone
+	Apps          []cluster.AppName
+	Shown         cluster.AppName
+}
+
+type fact struct{ Name, Text string }
+
+type nodeZone struct {
+	Name  string
+	Nodes []nodeCard
+}
+
+// nodeCard is a node on the cluster map. Shares are percentages.
+type nodeCard struct {
+	api.NodeInfo
+	Condition      health.Condition
+	Word           string
+	Alone          bool // below the node's name and state
+	MemoryUsed     int
+	MemoryReserved int
+	CPUUsed        int
+	Disk           int
+	Chosen         []replicaGroup // replicas of the selected app
+	Replicas       []replicaGroup // all others
+}
+
+// replicasShown limits the replicas that a node card lists. Longer lists are folded, to keep the other nodes in view.
+const replicasShown = 12
+
+// Folded reports whether the card shows the number of replicas instead of their names.
+func (c nodeCard) Folded() bool { return len(c.Replicas) > replicasShown }
+
+// replicaGroup holds the replicas of one process type on a node.
+type replicaGroup struct {
+	App   cluster.AppName
+	Name  string
+	State health.Condition // "" is healthy
+}
+
+func showCluster(ctx context.Context, v *web.Visit) (*web.View, error) {
+	var nodes []api.NodeInfo
+	var apps []api.AppInfo
+	var usage *api.Usage
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() (err error) { nodes, err = v.API.Nodes(ctx); return err })
+	g.Go(func() (err error) { apps, err = v.API.Apps(ctx); return err })
+	g.Go(func() (err error) { usage, err = v.API.Usage(ctx, ""); return web.IgnoreMetricsError(err) })
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	p := &clusterPage{Status: v.Status, Shown: cluster.AppName(v.Request.URL.Query().Get("app"))}
+	for i := range apps {
+		p.Apps = append(p.Apps, apps[i].Name)
+	}
+	p.groupByZone(nodes, usage, v.Now)
+	p.headline(nodes)
+	page := v.ClusterView("cluster", "Cluster", "/cluster")
+	page.Command, page.Request, page.Body = "paas nodes", "/v1/nodes", p
+	return page, nil
+}
+
+// groupByZone puts nodes into their zones.
+func (p *clusterPage) groupByZone(nodes []api.NodeInfo, usage *api.Usage, now time.Time) {
+	hosts, running := map[string]api.HostUsage{}, map[string][]api.ReplicaUsageNow{}
+	if usage != nil {
+		for _, h := range usage.Hosts {
+			hosts[h.Name] = h
+		}
+		for _, r := range usage.Replicas {
+			running[r.Node] = append(running[r.Node], r)
+		}
+	}
+	zones := map[string]*nodeZone{}
+	for i := range nodes {
+		n := cardOf(&nodes[i], hosts, now)
+		for _, r := range running[n.Name] {
+			list := &n.Replicas
+			if r.App == p.Shown {
+				list = &n.Chosen
+			}
+			*list = append(*list, replicaGroup{App: r.App, Name: string(r.App) + "." + r.Instance})
+		}
+		for _, list := range [][]replicaGroup{n.Chosen, n.Replicas} {
+			slices.SortFunc(list, func(a, b replicaGroup) int { return cluster.CompareNames(a.Name, b.Name) })
+		}
+		z := zones[n.Zone]
+		if z == nil {
+			z = &nodeZone{Name: n.Zone}
+			zones[n.Zone] = z
+		}
+		z.Nodes = append(z.Nodes, n)
+	}
+	for _, z := range zones { // sorted below
+		slices.SortFunc(z.Nodes, func(a, b nodeCard) int { return cluster.CompareNames(a.Name, b.Name) })
+		p.Zones = append(p.Zones, *z)
+	}
+	slices.SortFunc(p.Zones, func(a, b nodeZone) int { return cluster.CompareNames(a.Name, b.Name) })
+}
+
+func cardOf(n *api.NodeInfo, hosts map[string]api.HostUsage, now time.Time) nodeCard {
+	c := nodeCard{NodeInfo: *n, Condition: health.Healthy, Word: "up"}
+	switch {
+	case n.State != cluster.NodeUp:
+		c.Condition, c.Word = health.Broken, "down for "+humanize.Ago(n.StateAt, now)
+	case n.Draining:
+		c.Condition, c.Word = health.Changing, "draining"
+	case n.Cordoned:
+		c.Condition, c.Word = health.Degraded, "cordoned"
+	}
+	if h, ok := hosts[n.Name]; ok {
+		c.MemoryUsed, c.CPUUsed = int(h.MemoryPercent), int(h.CPUPercent)
+	}
+	if n.MemoryBytes > 0 {
+		c.MemoryReserved = int(n.ReservedBytes * 100 / n.MemoryBytes)
+	}
+	for _, s := range n.Space {
+		c.Disk = max(c.Disk, s.Percent())
+	}
+	return c
+}
+
+func (p *clusterPage) headline(nodes []api.NodeInfo) {
+	s := p.Status
+	var down []string
+	replicas := 0
+	for i := range nodes {
+		replicas += nodes[i].Allocations
+		if nodes[i].State != cluster.NodeUp {
+			down = append(down, nodes[i].Name)
+		}
+	}
+	p.Heading, p.Line = "1 node is up", "To add more nodes, run: paas join create"
+	switch {
+	case len(down) == 1:
+		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up. %s is down.", s.NodesUp, s.Nodes, down[0]),
+			"Its replicas are rescheduled to other nodes."
+	case len(down) > 1:
+		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up", s.NodesUp, s.Nodes),
+			"Replicas of the nodes that are down are rescheduled."
+	case s.Nodes > 1:
+		p.Heading, p.Line = fmt.Sprintf("All %d nodes are up", s.Nodes),
+			fmt.Sprintf("%s in %s.", humanize.Capital(humanize.Count(s.Nodes, "node", "nodes")), humanize.Count(len(p.Zones), "zone", "zones"))
+	}
+	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)},
+		{"Servers", fmt.Sprintf("%d, leader: %s", s.Servers, cmp.Or(s.Leader, "none"))}, {"Version", s.Version},
+		{"App domains", "APP." + string(s.Domain)}}
+}
+
+type nodePage struct {
+	Node     *api.NodeDetail
+	Card     nodeCard
+	Replicas []nodeReplica
+}
+
+type nodeReplica struct {
+	api.NodeReplica
+	Condition health.Condition
+	Word      string
+}
+
+func showNode(ctx context.Context, v *web.Visit) (*web.View, error) {
+	var n *api.NodeDetail
+	var usage *api.Usage
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() (err error) { n, err = v.API.Node(ctx, v.Request.PathValue("node")); return err })
+	g.Go(func() (err error) { usage, err = v.API.Usage(ctx, ""); return web.IgnoreMetricsError(err) })
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	hosts := map[string]api.HostUsage{}
+	if usage != nil {
+		for _, h := range usage.Hosts {
+			hosts[h.Name] = h
+		}
+	}
+	p := &nodePage{Node: n, Card: cardOf(&n.NodeInfo, hosts, v.Now)}
+	p.Card.Alone = true
+	for _, r := range n.Replicas {
+		p.Replicas = append(p.Replicas, nodeReplica{r, health.OfReplica(&r.AllocationInfo), health.ReplicaState(&r.AllocationInfo)})
+	}
+	page := v.ClusterView("node", n.Name, "/cluster")
+	page.Command, page.Request, page.Body = "paas nodes info "+n.Name, "/v1/nodes/"+n.Name, p
+	return page, nil
+}
+
+func scheduleNode(ctx context.Context, v *web.Visit) (string, error) {
+	node := v.Request.PathValue("node")
+	var to cluster.NodeSchedule
+	if err := to.UnmarshalText([]byte(v.Request.PostFormValue("schedule"))); err != nil {
+		return "", err
+	}
+	_, err := v.API.UpdateNode(ctx, node, api.UpdateNode{Schedule: to})
+	return "/nodes/" + node, err
+}
+
+func askDrainNode(ctx context.Context, v *web.Visit) (*web.View, error) {
+	n, err := v.API.Node(ctx, v.Request.PathValue("node"))
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.API.Nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	at := "/nodes/" + n.Name
+	c := &web.Confirmation{Question: "Drain " + n.Name + "?",
+		Text:   []string{"Its replicas move to other nodes, except those with a volume. It gets no new ones until you uncordon it."},
+		Action: at + "/schedule", Fields: map[string]string{"schedule": "draining"}, Button: "Drain", Keep: "Cancel", Back: at}
+	if !slices.ContainsFunc(all, func(o api.NodeInfo) bool { return o.ID != n.ID && o.Schedulable() }) {
+		c.Warning, c.Risky = "No other node can run replicas, so deployments and config changes will fail.", true
+	}
+	return web.Confirm(v.ClusterView("", n.Name, "/cluster"), c, "paas nodes drain "+n.Name), nil
+}
+
+func askRemoveNode(ctx context.Context, v *web.Visit) (*web.View, error) {
+	n, err := v.API.Node(ctx, v.Request.PathValue("node"))
+	if err != nil {
+		return nil, err
+	}
+	at := "/nodes/" + n.Name
+	return web.Confirm(v.ClusterView("", n.Name, "/cluster"), &web.Confirmation{Question: "Remove " + n.Name + " from the cluster?",
+		Text:   []string{"The node must be down or drained. Rejoining requires a new join token."},
+		Action: at + "/remove", Name: n.Name, Button: "Remove", Keep: "Cancel", Back: at, Risky: true},
+		"paas nodes remove "+n.Name), nil
+}
+
+func removeNode(ctx context.Context, v *web.Visit) (string, error) {
+	node := v.Request.PathValue("node")
+	if err := v.CheckTypedName(node); err != nil {
+		return "", err
+	}
+	_, err := v.API.RemoveNode(ctx, node, api.RemoveNode{})
+	return "/cluster", err
+}

@@ -1,0 +1,21 @@
+package nodes
+
+import (
+	"embed"
+
+	"paas/ui/web"
+)
+
+//go:embed pages
+var pages embed.FS
+
+// Register adds the pages to s.
+func Register(s *web.Site) {
+	s.AddTemplates(pages)
+	s.Page("/cluster", showCluster)
+	s.Page("/nodes/{node}", showNode)
+	s.Page("/nodes/{node}/drain", web.Needs("update-node", askDrainNode))
+	s.Action("/nodes/{node}/schedule", scheduleNode)
+	s.Page("/nodes/{node}/remove", web.Needs("remove-node", askRemoveNode))
+	s.Action("/nodes/{node}/remove", removeNode)
+}

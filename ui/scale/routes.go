@@ -1,0 +1,18 @@
+package scale
+
+import (
+	"embed"
+
+	"paas/ui/web"
+)
+
+//go:embed pages
+var pages embed.FS
+
+// Register adds the pages to s.
+func Register(s *web.Site) {
+	s.AddTemplates(pages)
+	s.Page("/apps/{app}/scale", showScale)
+	s.Action("/apps/{app}/scale", scale)
+	s.Action("/apps/{app}/autoscale", autoscale)
+}

@@ -1,0 +1,136 @@
+package scale
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/chart"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+type scalePage struct {
+	App           *api.AppInfo
+	Heading, Line string
+	Types         []scaledProcess
+}
+
+// scaledProcess is a process type with how many replicas it has and may have.
+type scaledProcess struct {
+	Type     cluster.ProcessType
+	Quantity int
+	Size     string
+	Room     string // "" if the visitor may not see the nodes
+	Max      int    // of the slider
+	Fits     string // per cent of the slider
+	Now      string
+	Auto     *api.AutoscaleInfo // nil if scaled manually
+	Stopped  bool               // Quantity replicas start when it is resumed
+}
+
+func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var list *api.ProcessList
+	var auto []api.AutoscaleInfo
+	var nodes []api.NodeInfo
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() (err error) { list, err = v.API.Processes(ctx, a.Name); return err })
+	g.Go(func() (err error) { auto, err = v.API.Autoscales(ctx, a.Name); return err })
+	g.Go(func() (err error) { nodes, err = v.API.Nodes(ctx); return web.IgnoreForbidden(err) })
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	p := &scalePage{App: a, Heading: "Nothing to scale yet", Line: "The first release defines the process types."}
+	for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
+		if t == cluster.ProcessRelease || list.Processes[t].Job != nil {
+			continue
+		}
+		p.Types = append(p.Types, scaledOf(t, list.Processes[t], auto, nodes))
+	}
+	if len(p.Types) > 0 {
+		p.Heading, p.Line = humanize.Capital(humanize.Replicas(a.Wanted)),
+			"Changes take effect immediately, with no downtime."
+		if !v.May("scale", a.Name) {
+			p.Line = v.RequiredRole("scale") + " can change this."
+		}
+	}
+	page := v.AppView(a, "scale", "Scale", "/scale")
+	page.Command, page.Request, page.Body = "paas ps -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/processes", p
+	return page, nil
+}
+
+func scaledOf(t cluster.ProcessType, info api.ProcessInfo, auto []api.AutoscaleInfo, nodes []api.NodeInfo) scaledProcess {
+	s := scaledProcess{Type: t, Quantity: info.Quantity, Stopped: info.Stopped, Size: humanize.Bytes(info.MemoryBytes) + " of memory each"}
+	if r := info.ReservedBytes; r > 0 && r != info.MemoryBytes {
+		s.Size = fmt.Sprintf("up to %s of memory each, %s reserved", humanize.Bytes(info.MemoryBytes), humanize.Bytes(r))
+	}
+	for i := range auto {
+		if auto[i].Type == t {
+			s.Auto = &auto[i]
+		}
+	}
+	room := roomFor(&info.Process, nodes)
+	s.Max = min(cluster.MaxReplicas, max(10, 2*info.Quantity, min(info.Quantity+room, 50)))
+	if len(nodes) > 0 {
+		s.Room = fmt.Sprintf("The cluster has capacity for %d more.", room)
+		if room == 0 {
+			s.Room = "No capacity for more replicas: all nodes are full."
+		}
+		s.Fits = chart.Coordinate(min(100, float64(info.Quantity+room)/float64(s.Max)*100)) + "%"
+	}
+	s.Now = chart.Coordinate(float64(info.Quantity)/float64(s.Max)*100) + "%"
+	return s
+}
+
+// roomFor counts the further replicas of a process that fit into the memory of all nodes.
+func roomFor(p *cluster.Process, nodes []api.NodeInfo) int {
+	need, room := max(p.MemoryBytes, 1), 0
+	if p.ReservedBytes > 0 {
+		need = p.ReservedBytes
+	}
+	for i := range nodes {
+		if n := &nodes[i]; n.Schedulable() && p.RefusedBy(&n.Node) == nil {
+			room += int(max(0, n.MemoryBytes-n.ReservedBytes) / need)
+		}
+	}
+	return room
+}
+
+func scale(ctx context.Context, v *web.Visit) (string, error) {
+	app := cluster.AppName(v.Request.PathValue("app"))
+	n, err := strconv.Atoi(v.Request.PostFormValue("quantity"))
+	if err != nil {
+		return "", cluster.Invalid("quantity", "nothing was changed").Because("the replica count must be a number")
+	}
+	_, err = v.API.Scale(ctx, app,
+		api.Scale{Changes: []api.ScaleChange{{Type: cluster.ProcessType(v.Request.PostFormValue("type")), Quantity: n}}})
+	return fmt.Sprintf("/apps/%s/scale", app), err
+}
+
+func autoscale(ctx context.Context, v *web.Visit) (string, error) {
+	app, t := cluster.AppName(v.Request.PathValue("app")), cluster.ProcessType(v.Request.PostFormValue("type"))
+	to := fmt.Sprintf("/apps/%s/scale", app)
+	if v.Request.PostFormValue("on") == "" {
+		return to, v.API.EndAutoscale(ctx, app, t)
+	}
+	policy := cluster.Autoscale{}
+	for name, field := range map[string]*int{"min": &policy.Min, "max": &policy.Max, "cpu": &policy.CPUPercent} {
+		n, err := strconv.Atoi(v.Request.PostFormValue(name))
+		if err != nil {
+			return "", cluster.Invalid(name, "autoscaling was not changed").Because("%s must be a number", name)
+		}
+		*field = n
+	}
+	_, err := v.API.SetAutoscale(ctx, app, t, policy)
+	return to, err
+}

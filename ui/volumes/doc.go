@@ -1,0 +1,2 @@
+// Package volumes has the pages for volumes.
+package volumes

@@ -1,0 +1,22 @@
+package volumes
+
+import (
+	"embed"
+
+	"paas/ui/web"
+)
+
+//go:embed pages
+var pages embed.FS
+
+// Register adds the pages to s.
+func Register(s *web.Site) {
+	s.AddTemplates(pages)
+	s.Page("/apps/{app}/volumes", showVolumes)
+	s.Action("/apps/{app}/volumes", addVolume)
+	s.Action("/apps/{app}/volumes/attach", attachVolume)
+	s.Page("/apps/{app}/volumes/{volume}/detach", web.Needs("detach-volume", askDetachVolume))
+	s.Action("/apps/{app}/volumes/{volume}/detach", detachVolume)
+	s.Page("/apps/{app}/volumes/{volume}/destroy", web.Needs("destroy-volume", askDestroyVolume))
+	s.Action("/apps/{app}/volumes/{volume}/destroy", destroyVolume)
+}

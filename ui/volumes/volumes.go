@@ -1,0 +1,100 @@
+package volumes
+
+import (
+	"context"
+	"fmt"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/web"
+)
+
+type volumesPage struct {
+	App     *api.AppInfo
+	Volumes []api.VolumeInfo
+	// Detached are the volumes that can be attached.
+	Detached []cluster.VolumeName
+}
+
+func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.API.Volumes(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	p := &volumesPage{App: a, Volumes: all}
+	for _, volume := range all {
+		if !volume.Attached() && a.Service == nil {
+			p.Detached = append(p.Detached, volume.Name)
+		}
+	}
+	page := v.AppView(a, "volumes", "Volumes", "/volumes")
+	page.Command, page.Request, page.Body = "paas volumes -a "+string(a.Name), "/v1/volumes?app="+string(a.Name), p
+	return page, nil
+}
+
+// addVolume creates a volume and attaches it to a process type.
+func addVolume(ctx context.Context, v *web.Visit) (string, error) {
+	app, name := cluster.AppName(v.Request.PathValue("app")), cluster.VolumeName(v.Request.PostFormValue("name"))
+	if _, err := v.API.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict { // it may remain from an interrupted attempt
+		return "", err
+	}
+	return attachVolume(ctx, v)
+}
+
+func attachVolume(ctx context.Context, v *web.Visit) (string, error) {
+	app, name := v.AppName(), cluster.VolumeName(v.Request.PostFormValue("name"))
+	_, err := v.API.AttachVolume(ctx, app, name,
+		api.AttachVolume{Process: cluster.ProcessType(v.Request.PostFormValue("process")), Path: v.Request.PostFormValue("path")})
+	return fmt.Sprintf("/apps/%s/volumes", app), err
+}
+
+func askDetachVolume(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	volume, err := v.API.Volume(ctx, a.Name, cluster.VolumeName(v.Request.PathValue("volume")))
+	if err != nil {
+		return nil, err
+	}
+	mounts := web.Changes{Title: "Mounts"}
+	for _, m := range volume.Attachments() {
+		mounts.Lines = append(mounts.Lines, web.Change{Sign: "−", Name: m.Path, Text: "in " + m.String()})
+	}
+	name, at := string(volume.Name), "/apps/"+string(a.Name)+"/volumes"
+	return web.Confirm(v.AppView(a, "", "Volumes", "/volumes"),
+		&web.Confirmation{Question: "Detach volume " + name + "?", Changes: []web.Changes{mounts},
+			Text:   []string{"Its data is kept. The replicas restart without it, and what they then write to its path is not kept."},
+			Action: at + "/" + name + "/detach", Button: "Detach", Keep: "Cancel", Back: at, Risky: true},
+		fmt.Sprintf("paas volumes detach %s -a %s", name, a.Name)), nil
+}
+
+func detachVolume(ctx context.Context, v *web.Visit) (string, error) {
+	app := v.AppName()
+	return fmt.Sprintf("/apps/%s/volumes", app), v.API.DetachVolume(ctx, app, cluster.VolumeName(v.Request.PathValue("volume")), "")
+}
+
+func askDestroyVolume(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	name, at := v.Request.PathValue("volume"), "/apps/"+string(a.Name)+"/volumes"
+	return web.Confirm(v.AppView(a, "", "Volumes", "/volumes"),
+		&web.Confirmation{Question: "Delete volume " + name + "?",
+			Text:   []string{"Its data is permanently deleted. This cannot be undone."},
+			Action: at + "/" + name + "/destroy", Name: name, Button: "Delete", Keep: "Cancel", Back: at, Risky: true},
+		fmt.Sprintf("paas volumes destroy %s -a %s", name, a.Name)), nil
+}
+
+func destroyVolume(ctx context.Context, v *web.Visit) (string, error) {
+	app, name := cluster.AppName(v.Request.PathValue("app")), cluster.VolumeName(v.Request.PathValue("volume"))
+	if err := v.CheckTypedName(string(name)); err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("/apps/%s/volumes", app), v.API.DestroyVolume(ctx, app, name, name)
+}

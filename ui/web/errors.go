@@ -1,0 +1,85 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/humanize"
+)
+
+// CodeOf returns the code of an API error, or "".
+func CodeOf(err error) string {
+	var e *cluster.Error
+	if errors.As(err, &e) {
+		return e.Code
+	}
+	return ""
+}
+
+// advice formats an error with its hint, unless the hint is for the CLI.
+func advice(e *cluster.Error) string {
+	if e.Hint == "" || strings.Contains(e.Hint, "paas ") || strings.Contains(e.Hint, "--") {
+		return humanize.Sentence(e)
+	}
+	return humanize.Sentence(e) + " " + humanize.Capital(e.Hint) + "."
+}
+
+// IsNotFound reports whether err has KindNotFound.
+func IsNotFound(err error) bool { return cluster.KindOf(err) == cluster.KindNotFound }
+
+// IgnoreForbidden drops the error of a part that the user may not see.
+func IgnoreForbidden(err error) error {
+	if cluster.KindOf(err) == cluster.KindForbidden {
+		return nil
+	}
+	return err
+}
+
+// IgnoreMetricsError drops any error of a metrics query, because pages work without charts.
+func IgnoreMetricsError(error) error { return nil }
+
+// noPage handles unknown URLs.
+func noPage(context.Context, *Visit) (*View, error) {
+	return nil, cluster.NotFound("page", "page not found").WithHint("go to the Overview page")
+}
+
+// problem is the content of an error page.
+type problem struct {
+	Message, Reason, Hint string
+	Back                  string // the page nearest to a form's address; "" after other requests
+}
+
+// Fail shows an error, next to the form if one was submitted, or redirects to the login page.
+func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error) {
+	if errors.Is(err, ErrLoggedOut) || cluster.KindOf(err) == cluster.KindUnauthenticated {
+		http.Redirect(w, r, loginFor(r), http.StatusSeeOther)
+		return
+	}
+	if r.Context().Err() != nil {
+		return // the browser has navigated away
+	}
+	if s.redisplayForm(w, r, err) {
+		return
+	}
+	p := problem{Message: "Cannot show this page", Reason: "see the server's log for details"}
+	var e *cluster.Error
+	if errors.As(err, &e) {
+		p = problem{Message: e.Message, Reason: e.Reason, Hint: e.Hint}
+	} else {
+		s.Log.Error("cannot build page", "path", r.URL.Path, "err", err)
+	}
+	if r.Method == http.MethodPost {
+		p.Back = cmp.Or(s.pageAbove(&http.Request{Method: http.MethodGet, URL: r.URL}), (&url.URL{Path: r.URL.Path}).String())
+	}
+	page := &View{Template: "problem", Title: humanize.Capital(p.Message), Body: p}
+	if v.Actor != nil {
+		page.Rail = v.Rail()
+	}
+	s.render(w, r, v, page, api.StatusOf(cluster.KindOf(err)))
+}

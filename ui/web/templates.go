@@ -1,0 +1,76 @@
+package web
+
+import (
+	"embed"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/ui/humanize"
+)
+
+//go:embed pages
+var pageFiles embed.FS
+
+// loadPages parses each page together with the frame, the shared parts and the parts of its own feature.
+func loadPages(files *assets, sources []fs.FS) (map[string]*template.Template, error) {
+	const parts = "pages/parts.html"
+	shared, err := template.New("shared").Funcs(functions(files)).ParseFS(pageFiles, "pages/frame.html", "pages/shared.html")
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]*template.Template{}
+	for _, source := range sources {
+		names, err := fs.Glob(source, "pages/*.html")
+		if err != nil {
+			return nil, err
+		}
+		var common []string
+		if slices.Contains(names, parts) {
+			common = append(common, parts)
+		}
+		for _, file := range names {
+			name := strings.TrimSuffix(path.Base(file), ".html")
+			if name == "frame" || name == "shared" || file == parts {
+				continue
+			}
+			if all[name] != nil {
+				return nil, fmt.Errorf("two templates are named %s", name)
+			}
+			t, err := shared.Clone()
+			if err != nil {
+				return nil, err
+			}
+			if all[name], err = t.ParseFS(source, append(common, file)...); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return all, nil
+}
+
+// Part returns a template that pages/shared.html defines.
+func (s *Site) Part(name string) *template.Template { return s.pages["problem"].Lookup(name) }
+
+// functions returns the functions of the templates.
+func functions(files *assets) template.FuncMap {
+	return template.FuncMap{
+		"asset":    func(name string) string { return files.addresses[name] },
+		"ago":      func(t time.Time) string { return humanize.Ago(t, time.Now()) },
+		"span":     humanize.Span,
+		"grouped":  humanize.Grouped,
+		"until":    func(t time.Time) string { return humanize.Span(time.Until(t).Round(time.Minute)) },
+		"clock":    func(t time.Time) string { return t.UTC().Format("15:04") },
+		"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
+		"bytes":    humanize.Bytes,
+		"capital":  humanize.Capital,
+		"short":    humanize.ShortCommit,
+		"initials": humanize.Initials,
+
+		"join": func(words []string) string { return strings.Join(words, ", ") },
+	}
+}

@@ -1,0 +1,94 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/humanize"
+)
+
+// View is a page before its frame is added.
+type View struct {
+	Template string // the template's name
+	Title    string
+	// App is "" on pages about the whole cluster.
+	App cluster.AppName
+	// Here is the URL of the rail's entry that this page belongs to.
+	Here string
+	// Rail is the side navigation.
+	Rail []Link
+	// Command is the equivalent CLI command, and Request the API path with the same content. Either may be empty.
+	Command, Request string
+	Body             any
+	// FormTarget is another origin to which the page may send a form.
+	FormTarget string
+}
+
+// frame is the data of every page's template.
+type frame struct {
+	*View
+	visit       *Visit
+	Me          *api.Actor
+	Theme       string
+	Key         string // of forms, see formKey
+	StaleReason string // why the page may be stale; "" when it is not
+	// Index is the Raft index that the page shows at least.
+	Index uint64
+	// FormResponse is set if the page is the response to a form, so that its URL alone does not reproduce it.
+	FormResponse bool
+}
+
+// Topic names the app whose changes make the browser fetch the page again; "*" is any change.
+func (f frame) Topic() string { return cmp.Or(string(f.App), "*") }
+
+// render sends a page. It buffers the page, so that a template error sends nothing partial.
+func (s *Site) render(w http.ResponseWriter, r *http.Request, v *Visit, page *View, status int) {
+	f := frame{View: page, visit: v, Me: v.Actor, Theme: ThemeOf(r), Key: formKey(v.session), FormResponse: r.Method != http.MethodGet}
+	if v.Status != nil {
+		f.Index = v.Status.Index
+	}
+	v.mu.Lock()
+	if v.lost != nil {
+		f.StaleReason = humanize.Sentence(v.lost)
+	}
+	v.mu.Unlock()
+	if page.FormTarget != "" {
+		w.Header().Set("Content-Security-Policy", strings.Replace(policy, ownForms, ownForms+" "+page.FormTarget, 1))
+	}
+	s.Send(w, r, page.Template, "frame", f, status)
+}
+
+func (s *Site) Send(w http.ResponseWriter, r *http.Request, page, part string, data any, status int) {
+	var body bytes.Buffer
+	if err := s.pages[page].ExecuteTemplate(&body, part, data); err != nil {
+		s.Log.Error("cannot render page", "page", page, "err", err)
+		http.Error(w, "Cannot show this page. See the server's log for details.", http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = w.Write(body.Bytes()) // fails only if the browser has left
+}
+
+// May reports whether the user may call a route, for the app that the page is about.
+func (f frame) May(route string) bool { return f.visit.May(route, f.App) }
+
+// MayIn reports the same for another app.
+func (f frame) MayIn(route string, app cluster.AppName) bool { return f.visit.May(route, app) }
+
+// MayDrain reports whether the user may handle drains of an app; "" means the whole cluster.
+func (f frame) MayDrain(app cluster.AppName) bool { return f.Me.NeedDrain(app) == nil }
+
+// RequiredRole returns the lowest role that may call a route, in the plural.
+func (f frame) RequiredRole(route string) string { return f.visit.RequiredRole(route) }
+
+// DrainRole returns the lowest role that may manage the drains of an app, in the plural.
+func (f frame) DrainRole(app cluster.AppName) string { return rolePlural(api.DrainRole(app)) }
+
+// RowsShown limits the rows of a long list that a page shows at first. The style sheet and the
+// template "rest" have the same number.
+const RowsShown = 30

@@ -1,0 +1,96 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/humanize"
+)
+
+// Visit is one request of a signed-in user.
+type Visit struct {
+	Request *http.Request
+	API     *api.Client
+	Actor   *api.Actor
+	routes  map[string]*api.Route
+	session cluster.Redacted
+	Now     time.Time
+	// Status is the cluster's status from before the page's other requests.
+	Status *api.ClusterStatus
+
+	queries *queryCache
+
+	mu sync.Mutex
+	// lost is the error of a request that found no leader; the page may then be stale. Guarded by mu.
+	lost error
+}
+
+// ErrLoggedOut causes a redirect to the login page.
+var ErrLoggedOut = errors.New("no session")
+
+// Authenticate verifies the session of r. It returns a Visit even with an error, which Fail takes.
+func (s *Site) Authenticate(r *http.Request) (*Visit, error) {
+	v := &Visit{Request: r, routes: s.routes, session: s.sessionOf(r), Now: time.Now(), queries: &s.queries}
+	if v.session == "" {
+		return v, ErrLoggedOut
+	}
+	v.API = s.API.As(v.session, r.RemoteAddr, func(why error) {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		v.lost = why
+	})
+	g, ctx := errgroup.WithContext(r.Context())
+	g.Go(func() (err error) { v.Actor, err = v.API.Whoami(ctx); return err })
+	g.Go(func() (err error) { v.Status, err = v.API.Status(ctx); return err })
+	err := g.Wait()
+	if cluster.KindOf(err) == cluster.KindUnauthenticated {
+		return v, ErrLoggedOut
+	}
+	return v, err
+}
+
+// AppName returns the name of the app in the URL.
+func (v *Visit) AppName() cluster.AppName { return cluster.AppName(v.Request.PathValue("app")) }
+
+// App returns the app that the address names.
+func (v *Visit) App(ctx context.Context) (*api.AppInfo, error) {
+	return v.API.App(ctx, cluster.AppName(v.Request.PathValue("app")))
+}
+
+// need returns the API's error if the user may not call the named route for app.
+func (v *Visit) need(route string, app cluster.AppName) error {
+	r := v.routes[route]
+	if r == nil {
+		return fmt.Errorf("the API has no route %s", route)
+	}
+	return r.Allow(*v.Actor, app)
+}
+
+// May reports whether the user may call a route.
+func (v *Visit) May(route string, app cluster.AppName) bool { return v.need(route, app) == nil }
+
+// SeesCluster reports whether the user may view the whole cluster.
+func (v *Visit) SeesCluster() bool { return v.May("list-nodes", "") }
+
+// Needs restricts show to users that may call a route, so that no one fills in a form that the API would reject.
+func Needs(route string, show PageFunc) PageFunc {
+	return func(ctx context.Context, v *Visit) (*View, error) {
+		if err := v.need(route, cluster.AppName(v.Request.PathValue("app"))); err != nil {
+			return nil, err
+		}
+		return show(ctx, v)
+	}
+}
+
+// RequiredRole returns the lowest role that may call a route, in the plural: "Developers".
+func (v *Visit) RequiredRole(route string) string { return rolePlural(v.routes[route].Role) }
+
+func rolePlural(role cluster.Role) string { return humanize.Capital(role.String()) + "s" }

@@ -1,0 +1,2 @@
+// Package webtest helps to test the handlers of forms.
+package webtest
