@@ -6,7 +6,7 @@ import (
 	"paas/cluster"
 )
 
-// Project is the desired state of a Compose project. The CLI translates the file, so that a server never reads YAML.
+// Project is the desired state of a Compose project. Clients translate the file, so the API takes no YAML.
 type Project struct {
 	Name     cluster.ProjectName `json:"name"`
 	Services []ProjectService    `json:"services"`
@@ -207,7 +207,7 @@ type PlanChange struct {
 	Text    string `json:"text"`
 }
 
-// PlanNote is a remark about, or a refusal of, a key of a service. Only the CLI knows File and Line.
+// PlanNote is a remark about, or a refusal of, a key of a service. Only the client knows File and Line.
 type PlanNote struct {
 	Service string `json:"service,omitempty"`
 	Key     string `json:"key,omitempty"` // "environment.TOKEN"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/cli/project/compose"
 	"paas/cluster"
+	"paas/spec/compose"
 )
 
 const shopFile = `

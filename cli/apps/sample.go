@@ -2,7 +2,6 @@ package apps
 
 import (
 	"context"
-	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,10 +11,8 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/spec/sample"
 )
-
-//go:embed sample
-var sampleFiles embed.FS
 
 // SampleVerb returns the command "paas sample".
 func SampleVerb() *command.Verb {
@@ -35,14 +32,10 @@ func writeSample(ctx context.Context, in *command.Invocation) error {
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return cluster.Invalid("folder", "cannot create %s", name).Because("%v", err)
 	}
-	files, err := fs.Sub(sampleFiles, "sample")
-	if err != nil {
-		return err
-	}
 	if err := os.MkdirAll(name, 0o755); err != nil {
 		return cluster.Invalid("folder", "cannot create %s", name).Because("%v", err)
 	}
-	if err := copyFiles(name, files); err != nil {
+	if err := copyFiles(name, sample.Files()); err != nil {
 		return fmt.Errorf("write the sample: %w", err)
 	}
 	if err := commitSample(ctx, name); err != nil {

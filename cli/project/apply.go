@@ -5,26 +5,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"paas/api"
-	"paas/builder/source"
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/cli/project/compose"
 	"paas/cluster"
+	"paas/spec"
+	"paas/spec/templates"
 )
 
-const (
-	// maxParallel limits the services that are released at the same time.
-	maxParallel = 4
-	// longWait is the time without progress after which apply prints what a service is waiting for.
-	longWait = 10 * time.Second
-)
+// longWait is the time without progress after which apply prints what a service is waiting for.
+const longWait = 10 * time.Second
 
 // result is the JSON output of paas apply.
 type result struct {
@@ -36,10 +30,10 @@ type result struct {
 // applier is one run of paas apply.
 type applier struct {
 	*command.Invocation
-	file *compose.Result
+	result result
 
-	mu     sync.Mutex
-	result result // guarded by mu
+	mu   sync.Mutex          // serializes the output
+	logs map[string][]string // the last lines of each failed service; guarded by mu
 }
 
 func apply(ctx context.Context, in *command.Invocation) error {
@@ -50,7 +44,7 @@ func apply(ctx context.Context, in *command.Invocation) error {
 	if !in.Out.JSON {
 		printPlan(in.Out, plan)
 	}
-	if err := refusal(plan); err != nil {
+	if err := spec.Refusal(plan); err != nil {
 		return err
 	}
 	if id := in.String("plan"); in.IsSet("plan") && id != plan.ID {
@@ -62,8 +56,12 @@ func apply(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	a := &applier{Invocation: in, file: file, result: result{plan, map[string]cluster.ReleaseVersion{}}}
-	if err := a.run(ctx); ctx.Err() != nil {
+	a := &applier{Invocation: in, result: result{Plan: plan}, logs: map[string][]string{}}
+	a.result.Releases, err = spec.Apply(ctx, in.Client, file, plan, a.reporter)
+	if failed, ok := errors.AsType[*spec.ServiceError](err); ok {
+		err = &display.LogError{Err: failed.Err, Log: a.logs[failed.Service]}
+	}
+	if ctx.Err() != nil {
 		return display.Interrupted("the project is partly applied; rollouts that have started continue", "finish it: "+in.RetryLine())
 	} else if err != nil {
 		return err
@@ -71,98 +69,9 @@ func apply(ctx context.Context, in *command.Invocation) error {
 	return in.Print(a.result, a.printResult)
 }
 
-// run also prepares a plan without changes, which adopts the apps of an exported file.
-func (a *applier) run(ctx context.Context) error {
-	project := a.file.Project
-	project.IfPlan = a.result.Plan.ID
-	if _, err := a.Client.PrepareProject(ctx, project, a.reporter(string(project.Name))); err != nil {
-		return err
-	}
-	if err := a.releaseAll(ctx); err != nil {
-		return err
-	}
-	for _, s := range a.result.Plan.Services {
-		if s.Action != api.ActionDestroy {
-			continue
-		}
-		if err := a.Client.DestroyApp(ctx, s.App, s.App); err != nil {
-			return err
-		}
-		a.reporter(s.Service)(api.Progress{Kind: api.ProgressDone, Text: string(s.App) + " is destroyed; its volumes are kept"})
-	}
-	return nil
-}
-
-// releaseAll releases each service after those that it depends on. After a failure it starts no more, and waits for
-// those under way.
-func (a *applier) releaseAll(ctx context.Context) error {
-	services := a.file.Project.Services
-	done := map[string]chan struct{}{}
-	for _, s := range services {
-		done[s.Name] = make(chan struct{})
-	}
-	slots := make(chan struct{}, maxParallel)
-	failed, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	var all sync.WaitGroup
-	for _, s := range services {
-		all.Go(func() {
-			defer close(done[s.Name])
-			for _, name := range s.DependsOn {
-				if c, applied := done[name]; applied {
-					<-c
-				}
-			}
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			if failed.Err() != nil {
-				return
-			}
-			if err := a.release(ctx, s); err != nil {
-				fail(err)
-			}
-		})
-	}
-	all.Wait()
-	return context.Cause(failed)
-}
-
-func (a *applier) release(ctx context.Context, s api.ProjectService) error {
-	plans := a.result.Plan.Services
-	i := slices.IndexFunc(plans, func(p api.ServicePlan) bool { return p.Service == s.Name })
-	if i < 0 || !plans[i].Pending {
-		return nil
-	}
-	request := api.ApplyService{Project: a.file.Project.Name, Service: s, Skipped: a.file.Project.Skipped,
-		Pull: a.file.Project.Pull, IfRelease: plans[i].Latest}
-	if plans[i].NeedsSource {
-		r, w := io.Pipe()
-		defer r.Close()
-		go func() { w.CloseWithError(source.Archive(ctx, a.file.Contexts[s.Name], w)) }()
-		request.Source = r
-	}
-	var log []string
-	report := a.reporter(s.Name)
-	res, err := a.Client.ApplyService(ctx, plans[i].App, request, func(p api.Progress) {
-		if report(p); p.Kind == api.ProgressFailed {
-			log = p.Log
-		}
-	})
-	if e, ours := errors.AsType[*cluster.Error](err); ours {
-		named := *e
-		named.Message = "service " + s.Name + ": " + strings.TrimPrefix(e.Message, "service "+s.Name+" ")
-		return &display.LogError{Err: &named, Log: log}
-	}
-	if a.mu.Lock(); err == nil && res != nil && res.Release != 0 {
-		a.result.Releases[s.Name] = res.Release
-	}
-	a.mu.Unlock()
-	return err
-}
-
 // reporter returns a function that prints progress on lines that start with name, because services run in parallel.
 func (a *applier) reporter(name string) func(api.Progress) {
-	width := len(a.file.Project.Name)
+	width := len(a.result.Plan.Project)
 	for _, s := range a.result.Plan.Services {
 		width = max(width, len(s.Service))
 	}
@@ -181,6 +90,9 @@ func (a *applier) reporter(name string) func(api.Progress) {
 		case p.Kind == api.ProgressInstance && p.Instance != nil:
 			text = fmt.Sprintf("  %s on %s: %s", p.Instance.Name, p.Instance.Node, strings.TrimSuffix(p.Instance.Word()+": "+p.Instance.Reason, ": "))
 		case p.Kind == api.ProgressFailed:
+			a.mu.Lock()
+			a.logs[name] = p.Log
+			a.mu.Unlock()
 			text = "failed: " + cmp.Or(p.Error, &cluster.Error{Message: p.Text}).Message
 		case p.Kind == api.ProgressWaiting:
 			if text != "" {
@@ -210,7 +122,9 @@ func (a *applier) printResult(o *display.Output) {
 			o.Printf("  %s: %s\n", s.Service, s.URL)
 		}
 	}
-	if name := a.String("template"); name != "" {
-		o.Notef("%s", strings.ReplaceAll(firstSteps(name), " "+name+"-", " "+string(plan.Project)+"-"))
+	if t, err := templates.Find(a.String("template")); err == nil {
+		for _, line := range t.FirstSteps(plan.Project) {
+			o.Notef("  %s\n", line)
+		}
 	}
 }

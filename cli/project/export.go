@@ -7,8 +7,8 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/cli/project/compose"
 	"paas/cluster"
+	"paas/spec/compose"
 )
 
 func export(ctx context.Context, in *command.Invocation) error {

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/cli/project/compose"
-	"paas/cli/project/templates"
-	"paas/cluster"
+	"paas/spec"
+	"paas/spec/compose"
+	"paas/spec/templates"
 )
 
 // load translates the files that the command line selects.
@@ -41,44 +40,13 @@ func load(ctx context.Context, in *command.Invocation) (*compose.Result, error) 
 	return file, err
 }
 
-// makePlan returns the plan with the notes of the translation. A file with refusals is not sent to the server.
 func makePlan(ctx context.Context, in *command.Invocation) (*compose.Result, *api.ProjectPlan, error) {
 	file, err := load(ctx, in)
 	if err != nil {
 		return nil, nil, err
 	}
-	plan := &api.ProjectPlan{Project: file.Project.Name, Services: []api.ServicePlan{}}
-	if len(file.Refusals) == 0 {
-		if plan, err = in.Client.PlanProject(ctx, file.Project); err != nil {
-			return nil, nil, err
-		}
-	}
-	plan.Notes, plan.Refusals = slices.Concat(file.Notes, plan.Notes), slices.Concat(file.Refusals, plan.Refusals)
-	for _, notes := range [][]api.PlanNote{plan.Notes, plan.Refusals} {
-		for i, n := range notes {
-			notes[i] = file.Locate(n)
-		}
-	}
-	return file, plan, nil
-}
-
-// refusal returns the error for a plan that cannot be applied, or nil.
-func refusal(plan *api.ProjectPlan) error {
-	const message = "the project cannot be applied"
-	switch {
-	case len(plan.Refusals) > 0:
-		first, more := plan.Refusals[0], ""
-		if n := len(plan.Refusals) - 1; n > 0 {
-			more = fmt.Sprintf(" (and %d more)", n)
-		}
-		return cluster.Invalid("plan_refused", message).Because("%s: %s%s", place(first), first.Text, more).WithHint(first.Hint)
-	case plan.Verdict != nil && len(plan.Verdict.Unplaced) > 0:
-		first := plan.Verdict.Unplaced[0]
-		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", message).
-			Because("no node has room for %s.%d of %s", first.Type, first.Slot, first.App).
-			WithHint("lower its memory reservation, or add a node: paas join create")
-	}
-	return nil
+	plan, err := spec.Plan(ctx, in.Client, file)
+	return file, plan, err
 }
 
 func showPlan(ctx context.Context, in *command.Invocation) error {
@@ -89,7 +57,7 @@ func showPlan(ctx context.Context, in *command.Invocation) error {
 	if err := in.Print(plan, func(o *display.Output) { printPlan(o, plan) }); err != nil {
 		return err
 	}
-	if err := refusal(plan); err != nil && in.Out.JSON { // the plan is the one object of the output
+	if err := spec.Refusal(plan); err != nil && in.Out.JSON { // the plan is the one object of the output
 		return display.ExitStatus(display.ExitCode(err))
 	} else if err != nil {
 		return err

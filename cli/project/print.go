@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cli/display"
+	"paas/spec"
 )
 
 var marks = map[string]string{"add": "+", "create": "+", "change": "~", "update": "~", "remove": "-", "destroy": "-", "orphan": "?"}
@@ -51,7 +52,7 @@ func printPlan(o *display.Output, plan *api.ProjectPlan) {
 		for _, u := range v.Unplaced {
 			line("No room for %s.%d of %s: %s", u.Type, u.Slot, u.App, strings.Join(u.Reasons, "; "))
 		}
-		line("%s", verdict(v))
+		line("%s", spec.Verdict(v))
 	}
 }
 
@@ -65,22 +66,6 @@ func headline(s api.ServicePlan) string {
 		return "update, rolling restart"
 	}
 	return string(s.Action)
-}
-
-func verdict(v *api.PlanVerdict) string {
-	except := ""
-	if len(v.Pinned) > 0 {
-		except = ", except " + strings.Join(v.Pinned, ", ") + " (volume)"
-	}
-	switch {
-	case len(v.Unplaced) > 0:
-		return "Does not fit."
-	case v.Tolerates == "zone":
-		return "Fits. Survives the loss of any node or zone" + except + "."
-	case v.Tolerates == "node":
-		return fmt.Sprintf("Fits. Survives the loss of any node%s, but not of a zone: %s.", except, v.Limit)
-	}
-	return "Fits. Does not survive the loss of a node: " + v.Limit + "."
 }
 
 // printNotes prints each remark once, with all the places that it applies to.
@@ -102,19 +87,11 @@ func printNotes(line func(string, ...any), title string, notes []api.PlanNote) {
 		if len(others) > 0 {
 			first.Text += " (also in " + strings.Join(others, ", ") + ")"
 		}
-		if line("  %s: %s", place(first), first.Text); first.Hint != "" {
+		if line("  %s: %s", spec.Place(first), first.Text); first.Hint != "" {
 			for hint := range strings.SplitSeq(first.Hint, "\n") {
 				line("      %s", hint)
 			}
 		}
 	}
 	line("")
-}
-
-// place returns where a note applies: "compose.yaml:12: web: volumes".
-func place(n api.PlanNote) string {
-	if n.Line > 0 {
-		n.File += fmt.Sprint(":", n.Line)
-	}
-	return strings.Join(slices.DeleteFunc([]string{n.File, n.Service, n.Key}, func(s string) bool { return s == "" }), ": ")
 }

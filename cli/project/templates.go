@@ -3,11 +3,10 @@ package project
 import (
 	"cmp"
 	"context"
-	"strings"
 
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/cli/project/templates"
+	"paas/spec/templates"
 )
 
 // templateInfo is the JSON output of paas templates.
@@ -37,17 +36,4 @@ func showTemplates(_ context.Context, in *command.Invocation) error {
 		o.Table([]string{"NAME", "DESCRIPTION", "TESTED WITH"}, rows)
 		o.Next("paas apply --template NAME")
 	})
-}
-
-// firstSteps returns the comment at the top of a template, which explains how to sign in.
-func firstSteps(name string) (text string) {
-	t, _ := templates.Find(name) // it was applied
-	for line := range strings.Lines(string(t.Compose)) {
-		rest, comment := strings.CutPrefix(line, "#")
-		if !comment {
-			break
-		}
-		text += " " + rest
-	}
-	return text
 }

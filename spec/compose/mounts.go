@@ -197,6 +197,9 @@ func (s *service) localFiles(root string) (files []api.ServiceFile, err error) {
 			files = append(files, api.ServiceFile{Path: filepath.ToSlash(rel), Content: s.virtual[name]})
 		}
 	}
+	if s.isolated {
+		return files, nil
+	}
 	if root, err = filepath.EvalSymlinks(root); len(files) > 0 || errors.Is(err, fs.ErrNotExist) {
 		return files, nil
 	} else if err != nil {
@@ -212,7 +215,7 @@ func (s *service) localFiles(root string) (files []api.ServiceFile, err error) {
 		if err == nil && !info.Mode().IsRegular() { // a link could lead to any file of the user
 			return invalid("%s is a link or a special file", s.shown(name)).WithHint("replace it with a regular file")
 		}
-		content, whole, err := readFile(name, left)
+		content, whole, err := s.readFile(name, left)
 		if err != nil {
 			return err
 		}
@@ -269,7 +272,7 @@ func (s *service) mountObject(section string, ref types.FileReferenceConfig, obj
 		}
 		f.Content = []byte(value)
 	case object.File != "":
-		content, whole, err := readFile(resolve(s.root, object.File), cluster.MaxFileBytes)
+		content, whole, err := s.readFile(resolve(s.root, object.File), cluster.MaxFileBytes)
 		if f.Content = content; errors.Is(err, fs.ErrNotExist) {
 			s.refuse(key, "", "file %s not found", object.File)
 		} else if s.accept(key, err) && !whole {

@@ -36,7 +36,10 @@ func invalid(format string, args ...any) *cluster.Error {
 }
 
 // readFile returns up to limit bytes of a regular file, and whether that is all.
-func readFile(path string, limit int) (data []byte, whole bool, err error) {
+func (l *loader) readFile(path string, limit int) (data []byte, whole bool, err error) {
+	if l.isolated {
+		return nil, false, os.ErrNotExist
+	}
 	if info, err := os.Stat(path); err != nil {
 		return nil, false, err
 	} else if !info.Mode().IsRegular() { // opening a pipe would block
@@ -57,7 +60,7 @@ func (l *loader) readText(path string) (string, error) {
 	if !virtual {
 		var whole bool
 		var err error
-		switch data, whole, err = readFile(path, maxDocumentBytes); {
+		switch data, whole, err = l.readFile(path, maxDocumentBytes); {
 		case errors.Is(err, os.ErrNotExist):
 			return "", cluster.NotFound("compose", "file %s not found", l.shown(path))
 		case err != nil:
@@ -110,6 +113,9 @@ func (l *loader) parse(path string) (*document, error) {
 				WithHint("use fewer nested anchors")
 		}
 		d.roots = append(d.roots, n.Content...)
+	}
+	if l.isolated && slices.ContainsFunc(d.roots, func(root *yaml.Node) bool { return child(root, "include") != nil }) {
+		return nil, errOtherFiles()
 	}
 	for _, other := range d.references() {
 		if _, err := l.parse(resolve(filepath.Dir(path), other)); err != nil && cluster.KindOf(err) != cluster.KindNotFound {

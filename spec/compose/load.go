@@ -35,6 +35,11 @@ type Options struct {
 	Profiles, Skip    []string
 	// Lookup reads the environment.
 	Lookup func(name string) (string, bool)
+
+	// isolated is set if no file may be read from the disk.
+	isolated bool
+	// dotenv is the text of the .env file of an isolated project.
+	dotenv []byte
 }
 
 // Result is a translated project.
@@ -88,6 +93,9 @@ func Load(ctx context.Context, o Options) (*Result, error) {
 	l := &loader{Options: o, virtual: map[string][]byte{}, env: map[string]string{}, defaults: map[string]string{},
 		variables: map[string]api.ServiceVariable{}, secrets: map[string]string{}, volumes: map[cluster.VolumeName]string{},
 		digests: map[string][]byte{}}
+	if o.isolated {
+		l.virtual[filepath.Join(o.Dir, ".env")] = o.dotenv
+	}
 	l.Contexts, l.Result.loader = map[string]string{}, l
 	details, err := l.read()
 	if err != nil {
@@ -130,7 +138,7 @@ func (l *loader) read() (details types.ConfigDetails, err error) {
 		return details, err
 	}
 	files := l.EnvFiles
-	if path := filepath.Join(l.root, ".env"); len(files) == 0 && isFile(path) {
+	if path := filepath.Join(l.root, ".env"); len(files) == 0 && (l.isolated || isFile(path)) {
 		files = []string{path}
 	}
 	for _, path := range files {
@@ -192,6 +200,10 @@ func (l *loader) load(ctx context.Context, details types.ConfigDetails) (keys ma
 	configure := func(o *composeloader.Options) {
 		o.SetProjectName(cmp.Or(name, composeloader.NormalizeProjectName(cmp.Or(l.DefaultName, filepath.Base(l.root))), "project"), name != "")
 		o.SkipConsistencyCheck, o.SkipNormalization, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true, true
+		if l.isolated {
+			o.ResourceLoaders = slices.Insert(o.ResourceLoaders, 0, composeloader.ResourceLoader(noFiles{}))
+		}
+		o.SkipInclude = l.isolated
 		o.ResolvePaths = false // an absolute path is a host path, a relative one is not
 		o.Interpolate.Substitute, o.Profiles, used = l.substitute, l.Profiles, o
 	}

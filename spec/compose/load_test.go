@@ -10,8 +10,8 @@ import (
 	"unicode/utf16"
 
 	"paas/api"
-	"paas/cli/project/templates"
 	"paas/cluster"
+	"paas/spec/templates"
 )
 
 type files map[string]string

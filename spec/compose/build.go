@@ -36,6 +36,9 @@ func (s *service) readImage(ctx context.Context) {
 	case build == nil:
 		s.out.Image = s.Image
 		return
+	case s.isolated:
+		s.refuse("build", "name an image instead, or run paas apply in the project's directory", "a build needs the project's files")
+		return
 	}
 	dir := resolve(s.root, cmp.Or(build.Context, "."))
 	if info, err := os.Stat(dir); strings.Contains(build.Context, "://") || strings.HasPrefix(build.Context, "git@") {

@@ -1,0 +1,127 @@
+package spec
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"paas/api"
+	"paas/builder/source"
+	"paas/cluster"
+	"paas/spec/compose"
+)
+
+// maxParallel limits the services that are released at the same time.
+const maxParallel = 4
+
+// ServiceError is the failure of one service.
+type ServiceError struct {
+	Service string
+	// Err names the service in its message.
+	Err *cluster.Error
+}
+
+func (e *ServiceError) Error() string { return e.Err.Error() }
+func (e *ServiceError) Unwrap() error { return e.Err }
+
+// applier is one call of Apply.
+type applier struct {
+	client   *api.Client
+	file     *compose.Result
+	plan     *api.ProjectPlan
+	reporter func(name string) func(api.Progress)
+
+	mu       sync.Mutex
+	releases map[string]cluster.ReleaseVersion // guarded by mu
+}
+
+// Apply carries out the plan of a file, and returns the new release of each service that got one. reporter returns the
+// receiver of the progress of a service, or of the project; services run concurrently. A plan without changes is applied
+// too, which adopts the apps of an exported file.
+func Apply(
+	ctx context.Context, c *api.Client, file *compose.Result, plan *api.ProjectPlan, reporter func(name string) func(api.Progress),
+) (map[string]cluster.ReleaseVersion, error) {
+	a := &applier{client: c, file: file, plan: plan, reporter: reporter, releases: map[string]cluster.ReleaseVersion{}}
+	project := file.Project
+	project.IfPlan = plan.ID
+	if _, err := c.PrepareProject(ctx, project, reporter(string(project.Name))); err != nil {
+		return a.releases, err
+	}
+	if err := a.releaseAll(ctx); err != nil {
+		return a.releases, err
+	}
+	for _, s := range plan.Services {
+		if s.Action != api.ActionDestroy {
+			continue
+		}
+		if err := c.DestroyApp(ctx, s.App, s.App); err != nil {
+			return a.releases, err
+		}
+		reporter(s.Service)(api.Progress{Kind: api.ProgressDone, Text: string(s.App) + " is destroyed; its volumes are kept"})
+	}
+	return a.releases, nil
+}
+
+// releaseAll releases each service after those that it depends on. After a failure it starts no more, and waits for
+// those in progress.
+func (a *applier) releaseAll(ctx context.Context) error {
+	services := a.file.Project.Services
+	done := map[string]chan struct{}{}
+	for _, s := range services {
+		done[s.Name] = make(chan struct{})
+	}
+	slots := make(chan struct{}, maxParallel)
+	failed, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var all sync.WaitGroup
+	for _, s := range services {
+		all.Go(func() {
+			defer close(done[s.Name])
+			for _, name := range s.DependsOn {
+				if c, applied := done[name]; applied {
+					<-c
+				}
+			}
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			if failed.Err() != nil {
+				return
+			}
+			if err := a.release(ctx, s); err != nil {
+				fail(err)
+			}
+		})
+	}
+	all.Wait()
+	return context.Cause(failed)
+}
+
+func (a *applier) release(ctx context.Context, s api.ProjectService) error {
+	plans := a.plan.Services
+	i := slices.IndexFunc(plans, func(p api.ServicePlan) bool { return p.Service == s.Name })
+	if i < 0 || !plans[i].Pending {
+		return nil
+	}
+	request := api.ApplyService{Project: a.file.Project.Name, Service: s, Skipped: a.file.Project.Skipped,
+		Pull: a.file.Project.Pull, IfRelease: plans[i].Latest}
+	if dir, builds := a.file.Contexts[s.Name]; builds && plans[i].NeedsSource {
+		r, w := io.Pipe()
+		defer r.Close()
+		go func() { w.CloseWithError(source.Archive(ctx, dir, w)) }()
+		request.Source = r
+	}
+	res, err := a.client.ApplyService(ctx, plans[i].App, request, a.reporter(s.Name))
+	if e, ours := errors.AsType[*cluster.Error](err); ours {
+		named := *e
+		named.Message = "service " + s.Name + ": " + strings.TrimPrefix(e.Message, "service "+s.Name+" ")
+		return &ServiceError{Service: s.Name, Err: &named}
+	}
+	if a.mu.Lock(); err == nil && res != nil && res.Release != 0 {
+		a.releases[s.Name] = res.Release
+	}
+	a.mu.Unlock()
+	return err
+}

@@ -1,0 +1,25 @@
+package compose
+
+import (
+	"context"
+	"path/filepath"
+)
+
+// LoadText translates a project that consists of one Compose file and the text of a .env file. It reads neither the
+// disk nor the environment, so a server can call it with the input of a user. name may be "" if the file has one.
+func LoadText(ctx context.Context, name string, content, dotenv []byte) (*Result, error) {
+	return Load(ctx, Options{Dir: string(filepath.Separator) + "project", Content: append([]byte{}, content...), Name: name,
+		DefaultName: "compose", Lookup: func(string) (string, bool) { return "", false }, isolated: true, dotenv: dotenv})
+}
+
+// noFiles keeps compose-go from reading the files that a project extends.
+type noFiles struct{}
+
+func (noFiles) Accept(string) bool                           { return true }
+func (noFiles) Dir(string) string                            { return "" }
+func (noFiles) Load(context.Context, string) (string, error) { return "", errOtherFiles() }
+
+func errOtherFiles() error {
+	return invalid("the Compose file includes or extends other files").
+		WithHint("merge them into one file, or run paas apply in the project's directory")
+}

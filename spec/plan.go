@@ -1,0 +1,73 @@
+package spec
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/spec/compose"
+)
+
+// Plan returns the plan of a file, with the notes of its translation. A file with refusals is not sent to the server.
+func Plan(ctx context.Context, c *api.Client, file *compose.Result) (plan *api.ProjectPlan, err error) {
+	plan = &api.ProjectPlan{Project: file.Project.Name, Services: []api.ServicePlan{}}
+	if len(file.Refusals) == 0 {
+		if plan, err = c.PlanProject(ctx, file.Project); err != nil {
+			return nil, err
+		}
+	}
+	plan.Notes, plan.Refusals = slices.Concat(file.Notes, plan.Notes), slices.Concat(file.Refusals, plan.Refusals)
+	for _, notes := range [][]api.PlanNote{plan.Notes, plan.Refusals} {
+		for i, n := range notes {
+			notes[i] = file.Locate(n)
+		}
+	}
+	return plan, nil
+}
+
+// Refusal returns the error for a plan that cannot be applied, or nil.
+func Refusal(plan *api.ProjectPlan) error {
+	const message = "the project cannot be applied"
+	switch {
+	case len(plan.Refusals) > 0:
+		first, more := plan.Refusals[0], ""
+		if n := len(plan.Refusals) - 1; n > 0 {
+			more = fmt.Sprintf(" (and %d more)", n)
+		}
+		return cluster.Invalid("plan_refused", message).Because("%s: %s%s", Place(first), first.Text, more).WithHint(first.Hint)
+	case plan.Verdict != nil && len(plan.Verdict.Unplaced) > 0:
+		first := plan.Verdict.Unplaced[0]
+		return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", message).
+			Because("no node has room for %s.%d of %s", first.Type, first.Slot, first.App).
+			WithHint("lower its memory reservation, or add a node: paas join create")
+	}
+	return nil
+}
+
+// Verdict says whether a project fits, and which failures it survives.
+func Verdict(v *api.PlanVerdict) string {
+	except := ""
+	if len(v.Pinned) > 0 {
+		except = ", except " + strings.Join(v.Pinned, ", ") + " (volume)"
+	}
+	switch {
+	case len(v.Unplaced) > 0:
+		return "Does not fit."
+	case v.Tolerates == "zone":
+		return "Fits. Survives the loss of any node or zone" + except + "."
+	case v.Tolerates == "node":
+		return fmt.Sprintf("Fits. Survives the loss of any node%s, but not of a zone: %s.", except, v.Limit)
+	}
+	return "Fits. Does not survive the loss of a node: " + v.Limit + "."
+}
+
+// Place returns where a note applies: "compose.yaml:12: web: volumes".
+func Place(n api.PlanNote) string {
+	if n.Line > 0 {
+		n.File += fmt.Sprint(":", n.Line)
+	}
+	return strings.Join(slices.DeleteFunc([]string{n.File, n.Service, n.Key}, func(s string) bool { return s == "" }), ": ")
+}

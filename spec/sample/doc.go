@@ -1,0 +1,2 @@
+// Package sample has a static site for a first deployment. It builds without a base image or network access.
+package sample
