@@ -56,6 +56,8 @@ type AppInfo struct {
 	WriteError string `json:"write_error,omitempty"`
 	// Warnings name the databases whose connection limit the replicas of linked apps can exceed. Lists omit them.
 	Warnings []string `json:"warnings,omitempty"`
+	// Build is the newest build while it runs, or if it has failed and no release was made since.
+	Build *cluster.Build `json:"build,omitempty"`
 	// Last is the newest deployment that has ended.
 	Last *cluster.Deployment `json:"last_deployment,omitempty"`
 }

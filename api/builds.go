@@ -24,6 +24,9 @@ type BuildService interface {
 	Rebuild(ctx context.Context, app cluster.AppName, in Rebuild, report func(Progress)) (*DeployResult, error)
 }
 
+// CodeSourceNotKept is the error code for a release that cannot be rebuilt.
+const CodeSourceNotKept = "source_not_kept"
+
 // Rebuild says how new base images have to be.
 type Rebuild struct {
 	// Since spares registries when many apps are rebuilt: what one was asked for since then is

@@ -24,13 +24,14 @@ type CredentialService interface {
 
 // CreateCIRule describes the CI jobs that may log in, and their rights.
 type CreateCIRule struct {
-	Name   string            `json:"name"`
-	Scope  cluster.Scope     `json:"scope"`
-	Apps   []cluster.AppName `json:"apps,omitempty" minItems:"1" doc:"By default all apps"`
-	TTL    time.Duration     `json:"ttl_ns,omitempty" doc:"The rule's lifetime; by default and at most 366 days"`
-	Issuer string            `json:"issuer"`
-	Claims map[string]string `json:"claims" doc:"Required values, including repository_id or project_id; a final * matches any suffix"`
-	CA     string            `json:"ca,omitempty" doc:"The issuer's CA certificates (PEM); by default the server's roots"`
+	Name     string            `json:"name"`
+	Scope    cluster.Scope     `json:"scope"`
+	Apps     []cluster.AppName `json:"apps,omitempty" minItems:"1" doc:"By default all apps"`
+	TTL      time.Duration     `json:"ttl_ns,omitempty" doc:"The rule's lifetime; by default and at most 366 days"`
+	Issuer   string            `json:"issuer"`
+	Claims   map[string]string `json:"claims" doc:"Required values, including repository_id or project_id; a final * matches any suffix"`
+	CA       string            `json:"ca,omitempty" doc:"The issuer's CA certificates (PEM); by default the server's roots"`
+	Password cluster.Redacted  `json:"password,omitempty" doc:"The caller's password; with it, the result may outlive the caller's session"`
 }
 
 // NewCIRule is a stored rule, with the audience that its ID tokens must have.
@@ -52,6 +53,7 @@ type AddSSHKey struct {
 	ReadOnly  bool              `json:"read_only,omitempty" doc:"Allows fetching, but not pushing"`
 	Apps      []cluster.AppName `json:"apps,omitempty" minItems:"1" doc:"By default all apps of the caller"`
 	TTL       time.Duration     `json:"ttl_ns,omitempty" doc:"By default and at most 366 days"`
+	Password  cluster.Redacted  `json:"password,omitempty" doc:"The caller's password; with it, the result may outlive the caller's session"`
 }
 
 // SSHAccess describes how to reach the repositories over SSH, at ssh://git@ADDRESS/git/APP.git.
@@ -83,7 +85,7 @@ func addCredentialRoutes(t *table, s CredentialService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/ci-rules", name: "create-ci-rule",
 		summary: "Allow CI jobs to log in with an OpenID Connect ID token",
 		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createCIRuleInput) (*NewCIRule, error) {
-		return s.CreateCIRule(ctx, in.Body)
+		return guessPassword(ctx, t.throttle, in.Body.Password, func() (*NewCIRule, error) { return s.CreateCIRule(ctx, in.Body) })
 	})
 	handle(t, spec{method: http.MethodPost, path: tokenExchangePath, name: "exchange-id-token",
 		summary: "Exchange a CI job's ID token for a token that lasts 1 hour",
@@ -95,7 +97,7 @@ func addCredentialRoutes(t *table, s CredentialService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/ssh-keys", name: "add-ssh-key",
 		summary: "Add an SSH public key for git",
 		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *addSSHKeyInput) (*cluster.Token, error) {
-		return s.AddSSHKey(ctx, in.Body)
+		return guessPassword(ctx, t.throttle, in.Body.Password, func() (*cluster.Token, error) { return s.AddSSHKey(ctx, in.Body) })
 	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/ssh", name: "show-ssh",
 		summary: "Show the SSH addresses and the host key",

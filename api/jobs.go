@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// JobService lists and starts cron jobs. RunService.StopRun stops their runs.
+// JobService lists, changes and starts cron jobs. RunService.StopRun stops their runs.
 type JobService interface {
 	// Jobs lists the jobs of the current release, by name.
 	Jobs(ctx context.Context, app cluster.AppName) ([]JobInfo, error)
@@ -18,6 +18,20 @@ type JobService interface {
 	// RunJob starts a run outside the schedule. It is KindConflict if the job is stopped or may not overlap its current
 	// run, and KindUnplaceable if no node has room.
 	RunJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*JobRun, error)
+	// SetJob adds or replaces a job in a new release. Later releases keep it, unless their source has a process type of
+	// that name. It is KindConflict before the first release, and for a process type of the source.
+	SetJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType, in SetJob) (*DeployResult, error)
+	// RemoveJob removes a job that SetJob added, in a new release.
+	RemoveJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*DeployResult, error)
+}
+
+// SetJob describes a job. Omitted fields have their defaults.
+type SetJob struct {
+	Command     string              `json:"command" minLength:"1" maxLength:"4096" doc:"A command line, as in a Procfile"`
+	Cron        string              `json:"cron" minLength:"1" doc:"A cron expression, such as 30 2 * * * or @daily"`
+	Timezone    string              `json:"timezone,omitempty" doc:"An IANA time zone; by default UTC"`
+	Concurrency cluster.Concurrency `json:"concurrency,omitempty" doc:"forbid (default), queue, allow or replace"`
+	Timeout     time.Duration       `json:"timeout_ns,omitempty" doc:"By default 1 hour"`
 }
 
 // JobInfo is a job with its progress.
@@ -25,6 +39,8 @@ type JobInfo struct {
 	Name cluster.ProcessType `json:"name"`
 	cluster.Job
 	Command []string `json:"command"`
+	// Line is the command line of a job that SetJob added; "" for a job of the app's source.
+	Line string `json:"line,omitempty"`
 	// Next is the next due time; zero if the job is not scheduled.
 	Next time.Time `json:"next,omitzero"`
 	// Stopped is set by paas ps stop.
@@ -47,6 +63,12 @@ type jobInput struct {
 	Job cluster.ProcessType `path:"job" doc:"The job's name"`
 }
 
+type setJobInput struct {
+	App  cluster.AppName     `path:"app" doc:"The app's name"`
+	Job  cluster.ProcessType `path:"job" doc:"The job's name"`
+	Body SetJob
+}
+
 func addJobRoutes(t *table, s JobService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/jobs", name: "list-jobs", summary: "List cron jobs",
 		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]JobInfo, error) {
@@ -62,6 +84,14 @@ func addJobRoutes(t *table, s JobService) {
 		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *jobInput) (*JobRun, error) {
 		return s.RunJob(ctx, in.App, in.Job)
 	})
+	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/jobs/{job}", name: "set-job", summary: "Add or replace a cron job",
+		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setJobInput) (*DeployResult, error) {
+		return s.SetJob(ctx, in.App, in.Job, in.Body)
+	})
+	handle(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/jobs/{job}", name: "remove-job", summary: "Remove a cron job",
+		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *jobInput) (*DeployResult, error) {
+		return s.RemoveJob(ctx, in.App, in.Job)
+	})
 }
 
 func (c *Client) Jobs(ctx context.Context, app cluster.AppName) ([]JobInfo, error) {
@@ -74,4 +104,12 @@ func (c *Client) JobRuns(ctx context.Context, app cluster.AppName, job cluster.P
 
 func (c *Client) RunJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*JobRun, error) {
 	return call[*JobRun](ctx, c, request{method: http.MethodPost, path: appPath(app, "jobs", string(job), "runs")})
+}
+
+func (c *Client) SetJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType, in SetJob) (*DeployResult, error) {
+	return call[*DeployResult](ctx, c, request{method: http.MethodPut, path: appPath(app, "jobs", string(job)), in: in})
+}
+
+func (c *Client) RemoveJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*DeployResult, error) {
+	return call[*DeployResult](ctx, c, request{method: http.MethodDelete, path: appPath(app, "jobs", string(job))})
 }

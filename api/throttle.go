@@ -163,6 +163,18 @@ func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, t
 	return out, err
 }
 
+// guessPassword is guess for a request in which the caller's password is optional.
+func guessPassword[T any](ctx context.Context, t *throttle, password cluster.Redacted, try func() (T, error)) (out T, err error) {
+	if password == "" {
+		return try()
+	}
+	err = t.guess(ctx, ActorFrom(ctx).User, func() (err error) {
+		out, err = try()
+		return err
+	})
+	return out, err
+}
+
 // limit runs try unless one of the buckets is empty. Only wrong guesses are charged.
 func (t *throttle) limit(costs map[string]rate, try func() error) error {
 	if wait := t.takeAll(costs, time.Now()); wait > 0 {

@@ -221,7 +221,8 @@ func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name clu
 // TokenService creates and revokes API tokens. Cluster owners manage all tokens, other users their own.
 type TokenService interface {
 	// CreateToken returns the token's text, which is never shown again. The token cannot exceed the caller's rights,
-	// and belongs to the caller's user.
+	// and belongs to the caller's user. It expires with the caller's token at the latest, unless the user gives their
+	// password; a wrong one is KindForbidden with CodeWrongPassword.
 	CreateToken(ctx context.Context, in CreateToken) (*NewToken, error)
 	Tokens(ctx context.Context) ([]cluster.Token, error)
 	RevokeToken(ctx context.Context, id cluster.TokenID) error
@@ -235,7 +236,8 @@ type CreateToken struct {
 	// all.
 	Apps []cluster.AppName `json:"apps,omitempty" minItems:"1"`
 	// TTL 0 means 90 days; at most 366 days.
-	TTL time.Duration `json:"ttl_ns,omitempty"`
+	TTL      time.Duration    `json:"ttl_ns,omitempty"`
+	Password cluster.Redacted `json:"password,omitempty" doc:"The caller's password; with it, the result may outlive the caller's session"`
 }
 
 // NewToken is a token with its text: "paas_ID_SECRET".
@@ -259,7 +261,7 @@ func addTokenRoutes(t *table, s TokenService) {
 	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token",
 		summary: "Create a token; it is shown once",
 		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
-		return s.CreateToken(ctx, in.Body)
+		return guessPassword(ctx, t.throttle, in.Body.Password, func() (*NewToken, error) { return s.CreateToken(ctx, in.Body) })
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/tokens/{id}", name: "revoke-token", summary: "Revoke a token",
 		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *tokenInput) error { return s.RevokeToken(ctx, in.ID) })

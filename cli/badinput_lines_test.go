@@ -12,10 +12,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/auth"
 	"paas/cli/clitest"
 	"paas/cli/command"
-	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -274,7 +274,7 @@ func isShare(v string) error {
 }
 
 func isHost(v string) error {
-	h, err := routing.ParseHost(v)
+	h, err := api.ParseHost(v)
 	if err != nil {
 		return err
 	}

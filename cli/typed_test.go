@@ -10,9 +10,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -195,13 +195,13 @@ func TestHostNamesAsTheyAreAtHand(t *testing.T) {
 		"https://MÜLLER.example/": "xn--mller-kva.example", "*.müller.example": "*.xn--mller-kva.example",
 		"xn--mller-kva.example": "xn--mller-kva.example",
 	} {
-		if got, err := routing.ParseHost(text); got != want || err != nil {
+		if got, err := api.ParseHost(text); got != want || err != nil {
 			t.Errorf("%q is %q (%v), want %q", text, got, err, want)
 		}
 	}
 	for _, bad := range []string{"https://shop.example.com/blog", "https://shop.example.com:8443",
 		"ftp://shop.example.com", "https://", "https://a:b@shop.example.com", "shop.example.com/?a=b", "blog\u202e.example", " ", "."} {
-		if got, err := routing.ParseHost(bad); display.ExitCode(err) != display.ExitUsage {
+		if got, err := api.ParseHost(bad); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q was read as %q", bad, got)
 		}
 	}

@@ -142,6 +142,8 @@ type Release struct {
 	Prebuilt string `json:"prebuilt,omitempty"`
 	// Variants are the same prebuilt image for other architectures than that of Image.
 	Variants []Image `json:"variants,omitempty"`
+	// CommitInfo describes Commit; nil if it is unknown.
+	CommitInfo *CommitInfo `json:"commit_info,omitempty"`
 	// PromotedFrom is the app that the image was promoted from; "" if it was deployed to this app.
 	PromotedFrom AppName `json:"promoted_from,omitempty"`
 	// Files are copied into each container, sorted by path.
@@ -155,6 +157,12 @@ type Release struct {
 	SourceDigest string `json:"-" cbor:"source_digest,omitempty"`
 	// Origin is nil for databases, and for releases from before LevelDelivery.
 	Origin *Origin `json:"-" cbor:"origin,omitempty"`
+}
+
+// CommitInfo has the first line of a commit's message, and the name of its author.
+type CommitInfo struct {
+	Subject string `json:"subject"`
+	Author  string `json:"author"`
 }
 
 // Origin records what a release's source declared, so that another app can release the image as if it had built it.

@@ -186,7 +186,7 @@ func (r *Release) MainProcess() Process {
 	}
 	var first ProcessType
 	for t, other := range r.Processes { // the lowest name wins: order does not matter
-		service := other.Container != nil && !other.Container.AdaptCommand && t != ProcessRelease
+		service := other.Container != nil && !other.Container.AdaptCommand && t != ProcessRelease && other.ManualJob() == nil
 		if service && first != ProcessMain && (t == ProcessMain || first == "" || t < first) {
 			first, p = t, other
 		}

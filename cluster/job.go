@@ -50,6 +50,29 @@ type Job struct {
 	Timeout time.Duration `json:"timeout_ns"`
 }
 
+// ManualJob is a job that was added by command, and that the app's source does not have. It runs like a one-off command.
+type ManualJob struct {
+	Job Job `json:"job"`
+	// Line is the command as the user typed it, and Command its argument vector.
+	Line    string   `json:"line"`
+	Command []string `json:"command"`
+}
+
+// ManualJob returns nil unless p is a job that was added by command.
+func (p Process) ManualJob() *ManualJob {
+	if p.Manual == nil {
+		return nil
+	}
+	return p.Manual.Job
+}
+
+// JobProcess returns the process to which the settings of a ManualJob apply.
+func (r *Release) JobProcess() Process {
+	main := r.OneOffProcess()
+	return Process{MemoryBytes: main.MemoryBytes, CPUMilli: main.CPUMilli, StopGrace: main.StopGrace,
+		Constraints: main.Constraints, Container: main.Container}
+}
+
 // zoneRE matches IANA zone names, and none of the host's own files such as "localtime".
 var zoneRE = Pattern(`^[A-Z][A-Za-z0-9_+-]{0,30}(/[A-Za-z0-9_+-]{1,30}){0,2}$`)
 

@@ -104,6 +104,8 @@ type ManualSettings struct {
 	MemoryBytes int64  `json:"memory_bytes,omitempty"`
 	CPUMilli    int64  `json:"cpu_milli,omitempty"`
 	Check       *Check `json:"check,omitempty"`
+	// Job is set if the process type is a job that was added by command.
+	Job *ManualJob `json:"job,omitempty"`
 }
 
 // Merge returns m with the settings that newer has. m may be nil.
@@ -112,7 +114,7 @@ func (m *ManualSettings) Merge(newer ManualSettings) ManualSettings {
 		return newer
 	}
 	return ManualSettings{MemoryBytes: cmp.Or(newer.MemoryBytes, m.MemoryBytes), CPUMilli: cmp.Or(newer.CPUMilli, m.CPUMilli),
-		Check: cmp.Or(newer.Check, m.Check)}
+		Check: cmp.Or(newer.Check, m.Check), Job: cmp.Or(newer.Job, m.Job)}
 }
 
 // With returns p with the settings of m, which it adds to p.Manual.
@@ -131,6 +133,9 @@ func (p Process) With(m ManualSettings) Process {
 	}
 	if m.Check != nil {
 		p.Check = *m.Check
+	}
+	if m.Job != nil {
+		p.Command, p.Job = m.Job.Command, new(m.Job.Job)
 	}
 	return p
 }

@@ -78,6 +78,7 @@ var bodies = map[string]string{
 	"stop":            `{"types":["web"],"start":true}`,
 	"adjust-process": `{"memory_bytes":67108864,"cpu_milli":100,"check":{"kind":"http","path":"/up","boot_ns":1000000000,` +
 		`"interval_ns":1000000000,"timeout_ns":1000000000,"failures":2}}`,
+	"set-job":               `{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}`,
 	"start-run":             `{"command":["ok"],"env":{"LEVEL":"info"}}`,
 	"purge-cache":           `{"paths":["/blog/*"]}`,
 	"change-config":         `{"set":{"KEY":"value"},"unset":["SECRET"]}`,

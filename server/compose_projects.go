@@ -12,7 +12,7 @@ import (
 
 // composeProjects builds Compose projects, and the features that they use: jobs and public TCP ports.
 func (s *Server) composeProjects(c Config, deployer *deploy.Deployer) []control.Part {
-	scheduled := jobs.New(s.Plane)
+	scheduled := jobs.New(s.Plane, deployer)
 	public := ports.New(s.Plane, ports.Config{Routers: s.fleet.RouterStatuses, Routes: s.fleet.Assigner().Routes,
 		Own: func() []string {
 			return []string{s.listener.Addr().String(), c.SSH, s.Registry().Address,

@@ -7,7 +7,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/deploy"
 )
 
 // rebuild rebuilds an app, and returns its progress messages.
@@ -112,7 +111,7 @@ func TestRebuildNeedsTheSource(t *testing.T) {
 		}
 		refused("no_release", "git push paas main")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		refused(deploy.CodeSourceNotKept, "paas deploy --fresh DIR -a blog")
+		refused(api.CodeSourceNotKept, "paas deploy --fresh DIR -a blog")
 		if builds, err := h.client.Builds(t.Context(), "blog"); err != nil || len(builds) != 1 {
 			t.Errorf("a refusal began a build: %+v %v", builds, err)
 		}

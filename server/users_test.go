@@ -223,7 +223,7 @@ developer app: update-app set-autoscale end-autoscale change-traffic set-mainten
 developer app: add-domain remove-domain git-receive-pack-refs git-receive-pack git-lfs-upload read-logs scale restart stop settle rollback purge-cache rebuild run exec create-volume attach-volume detach-volume
 viewer app: list-runs list-jobs list-job-runs list-reviews
 developer app: apply-service promote set-reviews remove-reviews deploy-review approve-review destroy-review
-developer app: adjust-process start-run stop-run run-job copy connect link unlink scale-service
+developer app: adjust-process start-run stop-run run-job set-job remove-job copy connect link unlink scale-service
 developer app: reveal-service-url rotate-password change-standby upgrade-service back-up-volume copy-volume
 viewer app: list-backups list-ports
 developer app: close-port

@@ -71,3 +71,6 @@ func PlanOf(s cluster.Service, release *cluster.Release) Plan {
 	plan.Connections, _ = strconv.Atoi(option(process, connectionsOption)) // 0 without the option
 	return plan
 }
+
+// AllPlans returns the plans, the smallest first.
+func AllPlans() []Plan { return slices.Clone(plans) }

@@ -34,3 +34,13 @@ func (f *Fake) jobRun(job cluster.ProcessType) api.JobRun {
 	return api.JobRun{NodeName: "h1", RunResult: cluster.RunResult{Instance: string(job) + ".1", Due: f.Snapshot().Now,
 		Status: cluster.RunSucceeded, Reason: "exited with code 0", Release: 1, Duration: time.Second}}
 }
+
+func (f *Fake) SetJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType, in api.SetJob) (*api.DeployResult, error) {
+	_, err := f.readApp(ctx, "SetJob", app, job, in)
+	return &api.DeployResult{App: app}, err
+}
+
+func (f *Fake) RemoveJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*api.DeployResult, error) {
+	_, err := f.readApp(ctx, "RemoveJob", app, job)
+	return &api.DeployResult{App: app}, err
+}

@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"paas/agent"
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
-	"paas/cli/routing"
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/format"
@@ -222,7 +222,7 @@ func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) 
 	if err != nil {
 		return fail(err)
 	}
-	domain, err := routing.ParseHost(in.String("domain"))
+	domain, err := api.ParseHost(in.String("domain"))
 	if err != nil {
 		return fail(err)
 	}

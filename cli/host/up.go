@@ -18,7 +18,6 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/oneoff"
-	"paas/cli/routing"
 	"paas/cluster"
 	"paas/server"
 )
@@ -60,7 +59,7 @@ func checkUp(in *command.Invocation, dir string) error {
 	if _, err := trustedProxies(in); err != nil {
 		return err
 	}
-	domain, err := routing.ParseHost(in.String("domain"))
+	domain, err := api.ParseHost(in.String("domain"))
 	if err != nil {
 		return err
 	}
@@ -92,7 +91,7 @@ func upHere(ctx context.Context, in *command.Invocation, dir string, news *ready
 			return err
 		}
 	}
-	domain, err := routing.ParseHost(in.String("domain"))
+	domain, err := api.ParseHost(in.String("domain"))
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"paas/cli/command"
 	"paas/cli/dist"
 	"paas/cli/host"
-	"paas/cli/routing"
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/identity/release"
@@ -149,7 +148,7 @@ func readSettings(in *command.Invocation) (flags []service.Flag, err error) {
 	for i := 0; i < len(flags) && err == nil; i++ {
 		if f := &flags[i]; f.Name == "domain" {
 			var domain cluster.Hostname
-			domain, err = routing.ParseHost(f.Value)
+			domain, err = api.ParseHost(f.Value)
 			f.Value = strings.TrimPrefix(string(domain), "*.")
 		}
 		if err == nil {

@@ -16,8 +16,8 @@ import (
 
 // Verb returns "paas jobs".
 func Verb() *command.Verb {
-	return &command.Verb{Name: "jobs", Group: command.GroupLook, Summary: "list and run cron jobs", Needs: command.NeedsApp,
-		About: "A job is a process type with a schedule in paas.toml, or a cron entry in app.json. It never runs twice for\n" +
+	return &command.Verb{Name: "jobs", Group: command.GroupLook, Summary: "list, add and run cron jobs", Needs: command.NeedsApp,
+		About: "A job comes from paas jobs set, a schedule in paas.toml, or a cron entry in app.json. It never runs twice for\n" +
 			"one due time. When clocks go forward, a skipped time runs at the change; when they go back, a repeated\n" +
 			"time runs only the first time. A schedule for every hour follows the clock instead.\n" +
 			"If a run's node is lost, the run counts as running until its timeout. Its result is then unknown, and it\n" +
@@ -33,6 +33,7 @@ func Verb() *command.Verb {
 					"is not affected.",
 				Flags:    []cli.Flag{&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "do not wait for the result"}},
 				Examples: []string{"paas jobs run cleanup -a blog"}, Run: runJob},
+			setVerb(), removeVerb(),
 		}}
 }
 
@@ -43,7 +44,7 @@ func listJobs(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.Notef("No cron jobs. Add a schedule to a process type in paas.toml.\n")
+			o.Notef("No cron jobs. Add a schedule to a process type in paas.toml, or use paas jobs set.\n")
 			return
 		}
 		var rows [][]string

@@ -134,7 +134,7 @@ func nextTry(at, now time.Time) string {
 }
 
 func addDomain(ctx context.Context, in *command.Invocation) error {
-	host, err := ParseHost(in.Arg(0))
+	host, err := api.ParseHost(in.Arg(0))
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func acmeNote(d *api.DomainInfo) string {
 }
 
 func removeDomain(ctx context.Context, in *command.Invocation) error {
-	host, err := ParseHost(in.Arg(0))
+	host, err := api.ParseHost(in.Arg(0))
 	if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func redirectTarget(in *command.Invocation) (cluster.Hostname, error) {
 	if in.String("redirect") == "" {
 		return "", nil
 	}
-	host, err := ParseHost(in.String("redirect"))
+	host, err := api.ParseHost(in.String("redirect"))
 	return cmp.Or(host, cluster.Hostname(in.String("redirect"))), err
 }
 

@@ -152,6 +152,7 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 			in.Last = d
 		}
 	}
+	in.Build = openBuild(st, app)
 	for a := range st.ReplicasOf(app.Name) {
 		switch {
 		case a.Desired != cluster.DesiredRun || app.Canary != nil && a.Release == app.Canary.Release: // beside those that are wanted
@@ -197,4 +198,19 @@ func pick(words []string) string { return words[rand.IntN(len(words))] }
 
 func digits() string {
 	return strconv.Itoa(100 + rand.IntN(900))
+}
+
+// openBuild returns the value of AppInfo.Build.
+func openBuild(st *cluster.State, app *cluster.App) (newest *cluster.Build) {
+	for b := range st.Builds(app.Name) {
+		newest = b
+	}
+	if newest == nil || newest.State == cluster.BuildRunning {
+		return newest
+	}
+	latest, err := st.Release(app.Name, app.Latest)
+	if newest.State != cluster.BuildFailed || err == nil && latest.CreatedAt.After(newest.CreatedAt) {
+		return nil
+	}
+	return newest
 }

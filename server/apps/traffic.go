@@ -63,6 +63,11 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	if err := changeRules(&info.TrafficRules, &in); err != nil {
 		return nil, err
 	}
+	if app.Service != nil && !onlyRemoves(in) {
+		return nil, cluster.Conflict("service", "the rules were not changed").
+			Because("%s is a database, and its connections do not pass the router", name).
+			WithHint("only linked apps and the addresses that a public port allows can connect; see: paas help ports")
+	}
 	early := info.Cached && st.Settings().FeatureLevel < cluster.LevelRecovery
 	if early {
 		info.Cached = false
@@ -84,6 +89,14 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 		info.Notes = append(info.Notes, deploy.CacheTooEarly+"run this command again afterwards")
 	}
 	return info, nil
+}
+
+// onlyRemoves reports whether a change sets no rule. Earlier versions accepted rules for databases.
+func onlyRemoves(in api.ChangeTraffic) bool {
+	text := func(s *string) bool { return s == nil || *s == "" }
+	list := func(l *[]string) bool { return l == nil || len(*l) == 0 }
+	off := func(b *bool) bool { return b == nil || !*b }
+	return text(in.User) && in.Password == "" && text(in.Rate) && list(in.Allow) && list(in.Deny) && off(in.Sticky) && off(in.CacheAll)
 }
 
 // notesOn returns warnings about surprising effects of changed rules.

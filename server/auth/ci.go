@@ -59,7 +59,7 @@ func (s *credentialService) CreateCIRule(ctx context.Context, in api.CreateCIRul
 	if err := rule.Validate(); err != nil {
 		return nil, err
 	}
-	t, err := s.grantDelegated(ctx, api.CreateToken{Name: in.Name, Scope: in.Scope, Apps: in.Apps, TTL: in.TTL})
+	t, err := s.grantDelegated(ctx, api.CreateToken{Name: in.Name, Scope: in.Scope, Apps: in.Apps, TTL: in.TTL, Password: in.Password})
 	if err != nil {
 		return nil, err
 	}

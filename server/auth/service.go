@@ -25,7 +25,7 @@ type Service struct{ users *userService }
 // New returns a Service. It starts nothing.
 func New(p *control.Plane, c Config) *Service {
 	return &Service{&userService{
-		tokenService: &tokenService{p}, passwords: c.Passwords, provider: signin.New(p.Guard(true)), httpsPort: c.HTTPSPort,
+		tokenService: &tokenService{Plane: p, passwords: c.Passwords}, provider: signin.New(p.Guard(true)), httpsPort: c.HTTPSPort,
 	}}
 }
 

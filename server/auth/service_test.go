@@ -13,7 +13,7 @@ import (
 )
 
 func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
-	s := &tokenService{controltest.New(t)}
+	s := &tokenService{Plane: controltest.New(t)}
 	controltest.CreateApp(t, s.Plane, "blog")
 	controltest.CreateApp(t, s.Plane, "shop")
 	caller := api.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}
@@ -70,7 +70,7 @@ func TestExpiredTokensAreListedForAWhile(t *testing.T) {
 
 func TestWaitingLoginsAreBounded(t *testing.T) {
 	t.Parallel()
-	d := &deviceService{tokenService: &tokenService{controltest.New(t)}, all: map[string]*device{}}
+	d := &deviceService{tokenService: &tokenService{Plane: controltest.New(t)}, all: map[string]*device{}}
 	var first string
 	for i := range maxDevices + 10 {
 		x, err := d.StartDevice(t.Context(), api.StartDevice{Name: "x"})

@@ -40,7 +40,8 @@ func (s *credentialService) AddSSHKey(ctx context.Context, in api.AddSSHKey) (*c
 		actor.Rights = &cluster.Rights{Role: scope.Role()}
 		granting = api.WithActor(ctx, actor)
 	}
-	t, err := s.grantDelegated(granting, api.CreateToken{Name: cmp.Or(in.Name, comment), Scope: scope, Apps: in.Apps, TTL: in.TTL})
+	t, err := s.grantDelegated(granting, api.CreateToken{Name: cmp.Or(in.Name, comment), Scope: scope, Apps: in.Apps, TTL: in.TTL,
+		Password: in.Password})
 	if err != nil {
 		return nil, err
 	}

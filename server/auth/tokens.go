@@ -30,7 +30,10 @@ const (
 )
 
 // tokenService manages API tokens, and the sessions that need no password.
-type tokenService struct{ *control.Plane }
+type tokenService struct {
+	*control.Plane
+	passwords *identity.Passwords
+}
 
 func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*api.NewToken, error) {
 	t, err := s.grant(ctx, in)
@@ -40,7 +43,7 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 	return s.create(ctx, t)
 }
 
-// grant validates a request for a token, and returns a record that has no more rights or lifetime than the caller.
+// grant validates a request for a token, and returns a record that has no more rights than the caller.
 func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster.Token, err error) {
 	if err := checkTokenName(in.Name); err != nil {
 		return t, err
@@ -73,6 +76,9 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 	now := time.Now().UTC()
 	t = cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now,
 		CreatedBy: actor.Name, ExpiresAt: now.Add(in.TTL)}
+	if in.Password != "" {
+		return t, s.confirmCaller(ctx, st, in.Password)
+	}
 	// A token must not outlive the token that created it, or the caller could extend its own access.
 	if own, err := st.Token(actor.Token); err == nil {
 		t.Rule = own.Rule
@@ -81,6 +87,17 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 		}
 	}
 	return t, nil
+}
+
+// confirmCaller returns an error unless the caller is a user's own login, and password is theirs.
+func (s *tokenService) confirmCaller(ctx context.Context, st *cluster.State, password cluster.Redacted) error {
+	const message = "nothing was created"
+	actor := api.ActorFrom(ctx)
+	u, err := st.User(actor.User)
+	if err != nil || !actor.Personal || u.Password == "" {
+		return cluster.Errorf(cluster.KindForbidden, "scope", message).Because("this login has no password").WithHint("omit the password")
+	}
+	return s.checkPassword(ctx, u, password, message)
 }
 
 // FormatDays formats d as "N days" if it is a whole number of days, and like d.String otherwise.

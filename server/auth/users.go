@@ -18,7 +18,6 @@ const inviteLife = 7 * 24 * time.Hour
 // tokenService, it implements api.SessionService.
 type userService struct {
 	*tokenService
-	passwords *identity.Passwords
 	provider  *signin.Client
 	httpsPort int // of the router
 }
@@ -187,7 +186,7 @@ func providerOnly(u *cluster.User, actor api.Actor) bool {
 }
 
 // checkPassword returns an error with the given message unless password is u's.
-func (s *userService) checkPassword(ctx context.Context, u *cluster.User, password cluster.Redacted, message string) error {
+func (s *tokenService) checkPassword(ctx context.Context, u *cluster.User, password cluster.Redacted, message string) error {
 	right, err := s.passwords.Matches(ctx, u.Password, password)
 	if err != nil || right {
 		return err

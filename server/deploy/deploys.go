@@ -50,7 +50,9 @@ type Job struct {
 	Commit      string // full hash, or ""
 	Description string // of the release; "" generates one
 	Image       string
-	Unpack      func(ctx context.Context, dir string) error
+	// CommitInfo describes Commit; nil if it is unknown.
+	CommitInfo *cluster.CommitInfo
+	Unpack     func(ctx context.Context, dir string) error
 	// Hold takes over the app's turn, in order to release it after the deploy. If it is nil, the turn ends with the
 	// deploy.
 	Hold func(leave func())

@@ -137,6 +137,9 @@ func (d *Deployer) release(
 	if err := j.Override.addTo(d.Plane, app, &release); err != nil {
 		return command.Outcome{}, err
 	}
+	if d.Store.State().Settings().FeatureLevel >= cluster.LevelDelivery {
+		release.CommitInfo = j.CommitInfo
+	}
 	if j.promotion != nil {
 		release.PromotedFrom = j.promotion.from
 	}

@@ -10,17 +10,23 @@ import (
 	"paas/cluster"
 )
 
-// applyManualSettings gives a build's processes the settings that were made with paas ps resize and paas ps check. It
+// applyManualSettings gives a build's processes the settings that were made with paas ps and paas jobs. It
 // returns a warning for each that is dropped: the source takes precedence.
 func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cluster.ManualSettings) (warnings []string) {
 	made.Processes = cluster.CloneConfig(made.Processes)
 	for _, t := range slices.Sorted(maps.Keys(manual)) {
 		p, exists := made.Processes[t]
-		if !exists {
+		m, declared := manual[t], made.Declared[t]
+		switch {
+		case m.Job != nil && exists && p.ManualJob() == nil:
+			warnings = append(warnings, fmt.Sprintf("the process type %s of the source replaces the job that was added with paas jobs", t))
+			continue
+		case m.Job != nil:
+			p = (&cluster.Release{Processes: made.Processes}).JobProcess()
+		case !exists:
 			warnings = append(warnings, fmt.Sprintf("the settings of %s are dropped: the app has no such process type", t))
 			continue
 		}
-		m, declared := manual[t], made.Declared[t]
 		replaced := func(setting string) {
 			warnings = append(warnings, fmt.Sprintf("the %s of %s in paas.toml or app.json replaces the one that was set with paas ps", setting, t))
 		}

@@ -80,7 +80,8 @@ func Redeclare(p *control.Plane, st *cluster.State, app *cluster.App, o Override
 	current, _ := st.Release(app.Name, app.Current) // nil before the first release
 	r := cmp.Or(current, &cluster.Release{})
 	c := command.CreateRelease{App: app.Name, Commit: r.Commit, Image: r.Image, Variants: r.Variants, Processes: r.Processes,
-		Rollout: r.Rollout, Pushed: r.Pushed, Prebuilt: r.Prebuilt, Origin: r.Origin, PromotedFrom: r.PromotedFrom}
+		Rollout: r.Rollout, Pushed: r.Pushed, Prebuilt: r.Prebuilt, Origin: r.Origin, PromotedFrom: r.PromotedFrom,
+		CommitInfo: r.CommitInfo}
 	var warnings []string
 	if o.Declaration == nil {
 		o.Declaration, o.Files = r.Declaration, r.Files

@@ -113,7 +113,8 @@ func (d *Deployer) promotionJob(
 	if err := checkPromotedConfig(r, app.Name, config, p, in.Anyway); err != nil {
 		return Job{}, err
 	}
-	return Job{App: app.Name, Commit: rel.Commit, Description: "Promote " + p.title, Canary: in.Canary, promotion: p}, nil
+	return Job{App: app.Name, Commit: rel.Commit, CommitInfo: rel.CommitInfo, Description: "Promote " + p.title,
+		Canary: in.Canary, promotion: p}, nil
 }
 
 // checkPromotedConfig refuses an app whose config lacks required variables, or differs from the values in the image.

@@ -43,12 +43,12 @@ func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error
 		return serviceRebuildJob(st, app, *app.Service, since)
 	}
 	if from := rel.PromotedFrom; from != "" {
-		return Job{}, cluster.Conflict(CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+		return Job{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s was promoted from %s", rel.Version, from).
 			WithHint(fmt.Sprintf("rebuild that app: paas rebuild -a %s\nthen promote it again: paas promote %[1]s %s", from, app.Name))
 	}
 	j := Job{App: app.Name, Commit: rel.Commit, Description: "Rebuild of " + rel.Version.String(), NoTest: true,
-		renew: since, serves: rel.Image}
+		CommitInfo: rel.CommitInfo, renew: since, serves: rel.Image}
 	switch pushed, prebuilt := keptSource(st, rel); {
 	case prebuilt != "":
 		j.Image = prebuilt
@@ -56,15 +56,12 @@ func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error
 		j.Kept = true
 		j.Unpack = func(ctx context.Context, dir string) error { return s.checkout(ctx, app, rel.Commit, dir) }
 	default:
-		return Job{}, cluster.Conflict(CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+		return Job{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s was deployed from a directory or a Git URL, and its source is not stored", rel.Version).
 			WithHint(fmt.Sprintf("upload the directory again: paas deploy --fresh DIR -a %s", app.Name))
 	}
 	return j, nil
 }
-
-// CodeSourceNotKept is the error code for an app whose source no server has.
-const CodeSourceNotKept = "source_not_kept"
 
 // keptSource reports whether the source of a release is in the app's repository, or returns the prebuilt image that it
 // was deployed from. Older versions did not record that; their build and deployment show it while they are kept.

@@ -37,6 +37,11 @@ func (a *Assigner) runAssignment(rel *cluster.Release, x *cluster.Allocation) (*
 	if !x.IsJobRun() {
 		process = rel.OneOffProcess()
 	}
+	manual := process.ManualJob()
+	if manual != nil { // the node decides on the entrypoint as it does for a one-off command
+		main := rel.MainProcess()
+		process.Command, process.KeepEntrypoint = main.Command, main.KeepEntrypoint
+	}
 	one, err := a.assignment(rel, x.Type, x.Slot, process)
 	if err != nil {
 		return nil, err
@@ -44,6 +49,9 @@ func (a *Assigner) runAssignment(rel *cluster.Release, x *cluster.Allocation) (*
 	one.Run = &mesh.RunSpec{Started: x.Started()}
 	if x.IsJobRun() {
 		one.Env["PAAS_DUE"] = cluster.Redacted(x.Run.Due.UTC().Format(time.RFC3339))
+		if manual != nil {
+			one.Run.Command = manual.Command
+		}
 		return one, nil
 	}
 	plain, err := a.Sealer.Open(*x.Run.Command, commandPurpose(a.state.KeyOf(x.App)))

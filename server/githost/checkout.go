@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"paas/api"
 	"paas/cluster"
-	"paas/server/deploy"
 )
 
 // Checkout fills dir with a commit that was deployed before.
@@ -17,7 +17,7 @@ func (g *Host) Checkout(ctx context.Context, app *cluster.App, commit, dir strin
 	err = g.copies.ensureCommit(ctx, app, repo, commit)
 	switch {
 	case errors.Is(err, errLost):
-		return cluster.Conflict(deploy.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+		return cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("its repository no longer has commit %.7s", commit).
 			WithHint("push the commit to deploy: git push paas main")
 	case ctx.Err() != nil:

@@ -205,6 +205,7 @@ func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(ap
 	move := v.deploy.move()
 	_, err = g.deployer.Deploy(ctx, control.NewReport(tell), deploy.Job{App: p.app, Commit: v.deploy.New, Kept: true, Push: &move, Hold: p.hold,
 		Description: v.options.message, Canary: v.options.canary, NoTest: v.options.noTest,
+		CommitInfo: g.repos.Describe(ctx, p.repo, v.deploy.New, env),
 		Keep: func() error {
 			if err := g.keepPush(ctx, app, p.repo, in); err != nil {
 				return err

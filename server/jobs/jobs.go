@@ -17,11 +17,12 @@ import (
 // Service implements api.JobService.
 type Service struct {
 	*control.Plane
+	releaser Releaser
 	starting sync.Mutex // serializes the choice of a run's number and node
 }
 
 // New returns a Service. It starts nothing.
-func New(p *control.Plane) *Service { return &Service{Plane: p} }
+func New(p *control.Plane, r Releaser) *Service { return &Service{Plane: p, releaser: r} }
 
 // Part returns the API service and the metrics of jobs.
 func (s *Service) Part() control.Part {
@@ -52,6 +53,9 @@ func (s *Service) Jobs(ctx context.Context, name cluster.AppName) ([]api.JobInfo
 func describe(st *cluster.State, app *cluster.App, t cluster.ProcessType, p cluster.Process, now time.Time) api.JobInfo {
 	state := app.Jobs[t]
 	info := api.JobInfo{Name: t, Job: *p.Job, Command: p.Command, Stopped: app.Stops(t), Active: []api.JobRun{}}
+	if manual := p.ManualJob(); manual != nil {
+		info.Line = manual.Line
+	}
 	for _, a := range st.ActiveRuns(app.Name, t) {
 		info.Active = append(info.Active, jobRun(st, a.Result()))
 	}

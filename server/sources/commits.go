@@ -112,7 +112,8 @@ func (f *follower) deploy(ctx context.Context, app *cluster.App, remote *Remote,
 		return f.fail(ctx, c, err)
 	}
 	res, err := f.config.Deployer.Deploy(ctx, control.NewReport(nil), deploy.Job{App: app.Name, Commit: c.Commit, Kept: true,
-		Unpack: func(ctx context.Context, dir string) error { return remote.Unpack(ctx, c.Commit, dir) }})
+		CommitInfo: remote.Describe(ctx, c.Commit),
+		Unpack:     func(ctx context.Context, dir string) error { return remote.Unpack(ctx, c.Commit, dir) }})
 	if res != nil {
 		c.Build, c.Release = res.Build, res.Release
 	}

@@ -112,6 +112,7 @@ func (m *Manager) DeployGit(
 	if err != nil {
 		return nil, err
 	}
+	j.CommitInfo = remote.Describe(ctx, commit)
 	j.Unpack = func(ctx context.Context, dir string) error { return unpack(ctx, commit, dir) }
 	return m.config.Deployer.Deploy(ctx, report, j)
 }
@@ -173,7 +174,7 @@ func (r *Remote) resolve(ctx context.Context, name, appBranch string) (ref, comm
 func (m *Manager) Checkout(pushed deploy.CheckoutFunc) deploy.CheckoutFunc {
 	return func(ctx context.Context, app *cluster.App, commit, dir string) error {
 		err := pushed(ctx, app, commit, dir)
-		missing := hasCode(err, deploy.CodeSourceNotKept) || cluster.KindOf(err) == cluster.KindUnavailable
+		missing := hasCode(err, api.CodeSourceNotKept) || cluster.KindOf(err) == cluster.KindUnavailable
 		if !missing || app.Source == nil || ctx.Err() != nil {
 			return err
 		}
@@ -182,7 +183,7 @@ func (m *Manager) Checkout(pushed deploy.CheckoutFunc) deploy.CheckoutFunc {
 			err = remote.Unpack(ctx, commit, dir)
 		}
 		if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == codeRef {
-			return cluster.Conflict(deploy.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+			return cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 				Because("%s no longer has commit %.7s", app.Source.URL, commit).
 				WithHint("deploy the branch again: paas deploy --git " + app.Source.URL + " -a " + string(app.Name))
 		}

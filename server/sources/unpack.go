@@ -33,6 +33,15 @@ func (r *Remote) UnpackUntrusted(ctx context.Context, commit, dir string) error 
 	return unpack(ctx, &treeWalk{Remote: r}, commit, dir)
 }
 
+// Describe returns the subject and the author of a commit, or nil if it cannot be read.
+func (r *Remote) Describe(ctx context.Context, commit string) (info *cluster.CommitInfo) {
+	_ = r.cache.with(ctx, r.endpoint, "", commit, func(c *clone) error { // Unpack reports the error
+		info = c.repos.Describe(ctx, c.path, commit, nil)
+		return nil
+	})
+	return info
+}
+
 // fetchAll fetches a commit and its submodules. Unpack runs during the app's turn, where a slow server would delay
 // other deploys.
 func (r *Remote) fetchAll(ctx context.Context, ref, commit string) error {

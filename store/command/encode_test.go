@@ -74,6 +74,7 @@ func everyCommand() []Command {
 		ChangeReview{By: by(1), App: "blog", ID: "1", Action: ReviewApprove, Commit: testHash(1)},
 		CreateChild{By: by(1), Name: "blog-pr-1", Child: cluster.Child{Parent: "blog", Review: "1"}},
 		ConfigureChild{By: by(1), App: "blog-pr-1", Set: set("A", "a"), Setup: &ChildSetup{Inherited: []string{"A"}}},
+		setJob(1, "cleanup", "@daily"),
 		AdjustProcess{By: by(1), App: "blog", Type: "web", Settings: cluster.ManualSettings{MemoryBytes: 1 << 30}},
 		AddDrain{By: by(1), Drain: drain("logs", "blog")}, RemoveDrain{By: by(1), Name: "logs"},
 		with("maria", cluster.RoleOperator), inApp(1, "maria", "blog", cluster.RoleOwner), RemoveUser{By: by(1), Name: "maria"},

@@ -26,7 +26,7 @@ func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("service", "%s was not changed", c.App).Because("it is a database").
 			WithHint("change its plan instead; see: paas help databases")
 	}
-	if c.Settings == (cluster.ManualSettings{}) {
+	if c.Settings == (cluster.ManualSettings{}) || c.Settings.Job != nil {
 		return Outcome{}, cluster.Invalid("process", "no setting to change").WithHint("for example: paas ps resize web --memory 1G")
 	}
 	if err := noActiveDeployment(d, c.App); err != nil {

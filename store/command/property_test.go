@@ -137,6 +137,10 @@ func (g *commands) drawRegistryLogin() Command {
 }
 
 func (g *commands) drawAdjustment() Command {
+	if pick(g.t, "job", false, true) {
+		job := setJob(0, "", pick(g.t, "cron", "@daily", "never")).Job
+		return SetJob{By: g.by(), App: g.app(), Name: pick(g.t, "name", "cleanup", g.typ()), Job: pick(g.t, "set", job, nil)}
+	}
 	return AdjustProcess{By: g.by(), App: g.app(), Type: g.typ(), Settings: cluster.ManualSettings{
 		MemoryBytes: pick[int64](g.t, "memory", 0, 1, 200<<20), Check: pick(g.t, "check", nil, &cluster.Check{Kind: cluster.CheckTCP})}}
 }

@@ -132,6 +132,7 @@ const (
 	typeJoinProject
 	typeSetPorts
 	typeArrangeService
+	typeSetJob
 	typesEnd // keep last
 )
 
@@ -274,6 +275,8 @@ var registry = [typesEnd]struct {
 	typeJoinProject:    {JoinProject{}, 4},
 	typeSetPorts:       {SetPorts{}, 4},
 	typeArrangeService: {ArrangeService{}, 4},
+
+	typeSetJob: {SetJob{}, 4},
 }
 
 // commandTypes is the inverse of registry.

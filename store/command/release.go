@@ -40,6 +40,8 @@ type CreateRelease struct {
 	// Origin and PromotedFrom are the release's.
 	Origin       *cluster.Origin `cbor:",omitempty"`
 	PromotedFrom cluster.AppName `cbor:",omitempty"`
+	// CommitInfo is the release's.
+	CommitInfo *cluster.CommitInfo `cbor:",omitempty"`
 	// Files are the release's.
 	Files []cluster.ReleaseFile `cbor:",omitempty"`
 	// Declaration and SourceDigest are the release's.
@@ -56,7 +58,7 @@ type CreateRelease struct {
 
 func (c CreateRelease) fieldLevel() int {
 	if c.Origin != nil || c.PromotedFrom != "" || len(c.Files) > 0 || c.Declaration != nil || c.SourceDigest != "" ||
-		len(c.SetConfig)+len(c.UnsetConfig) > 0 || c.IfLatest != nil || c.Mounts != nil {
+		len(c.SetConfig)+len(c.UnsetConfig) > 0 || c.IfLatest != nil || c.Mounts != nil || c.CommitInfo != nil {
 		return cluster.LevelDelivery
 	}
 	return 0
@@ -98,7 +100,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
 		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
 		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files, Declaration: c.Declaration, SourceDigest: c.SourceDigest,
-		Mounts: c.Mounts,
+		Mounts: c.Mounts, CommitInfo: c.CommitInfo,
 	}, c.Push, c.Canary)
 }
 

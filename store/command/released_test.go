@@ -73,6 +73,8 @@ var addedFields = map[string]string{
 	"cluster.Release.promoted_from":      "CheckLevel refuses a release with it below level 4",
 	"command.CreateRelease.Origin":       "CheckLevel refuses a release with it below level 4",
 	"command.CreateRelease.PromotedFrom": "CheckLevel refuses a release with it below level 4",
+	"cluster.Release.commit_info":        "CheckLevel refuses a release with it below level 4",
+	"command.CreateRelease.CommitInfo":   "CheckLevel refuses a release with it below level 4",
 	"cluster.App.manual":                 "only AdjustProcess fills it, which has level 4",
 	"cluster.Process.manual":             "CheckLevel refuses a release with it below level 4",
 	"cluster.Process.stop_first":         "CheckLevel refuses a release with it below level 4",

@@ -1,0 +1,26 @@
+package git
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+// Describe returns the subject and the author of a commit, shortened to a line each. env gives access to objects in
+// quarantine. It returns nil if git cannot read the commit, which a deploy of it then reports.
+func (r *Repositories) Describe(ctx context.Context, repo, commit string, env []string) *cluster.CommitInfo {
+	cmd := r.Command(ctx, append([]string{"GIT_DIR=" + repo}, env...), "log", "-1", "--no-show-signature", "--encoding=UTF-8",
+		"--format=%<(100,trunc)%an%n%<(200,trunc)%s", commit, "--")
+	var out strings.Builder
+	if cmd.Stdout = &out; Run(ctx, cmd) != nil {
+		return nil
+	}
+	line := func(text string) string { // characters without width do not count for git
+		return strings.TrimSpace(fmt.Sprintf("%.200s", api.OneLine(strings.TrimSpace(strings.ToValidUTF8(text, "")))))
+	}
+	author, subject, _ := strings.Cut(out.String(), "\n")
+	return &cluster.CommitInfo{Subject: line(subject), Author: line(author)}
+}
