@@ -6,7 +6,9 @@ import (
 	"paas/ui/account"
 	"paas/ui/alerts"
 	"paas/ui/apps"
+	"paas/ui/backups"
 	"paas/ui/create"
+	"paas/ui/databases"
 	"paas/ui/deploys"
 	"paas/ui/domains"
 	"paas/ui/jobs"
@@ -27,9 +29,9 @@ type Config = web.Config
 
 // New returns the dashboard with all of its features.
 func New(c Config) (*web.Site, error) {
-	return web.New(c, register, account.Register, alerts.Register, apps.Register, create.Register, deploys.Register,
-		domains.Register, jobs.Register, logs.Register, nodes.Register, scale.Register, sources.Register, terminal.Register,
-		volumes.Register)
+	return web.New(c, register, account.Register, alerts.Register, apps.Register, backups.Register, create.Register,
+		databases.Register, deploys.Register, domains.Register, jobs.Register, logs.Register, nodes.Register, scale.Register,
+		sources.Register, terminal.Register, volumes.Register)
 }
 
 // register adds the pages that span all features.

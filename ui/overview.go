@@ -16,7 +16,6 @@ import (
 	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/humanize"
-	"paas/ui/logs"
 	"paas/ui/web"
 )
 
@@ -79,15 +78,13 @@ func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
 	p := overviewOf(&f, v.Now)
 	for i, item := range p.Attention {
 		if item.requestsFail && v.May("read-logs", cluster.AppName(item.Name)) {
-			failed := logs.Search{Source: string(cluster.LogSourceRouter), Level: "error"}
-			p.Attention[i].Action, p.Attention[i].ActionAddress = "View failed requests", item.Address+"/logs?"+failed.Query()
+			p.Attention[i].Action, p.Attention[i].ActionAddress = "View failed requests", item.Address+"/requests?status=5xx"
 		}
 	}
 	page := &web.View{Template: "overview", Title: "Overview", Here: "/", Rail: v.Rail(), Command: "paas status --cluster",
 		Request: "/v1/status", Body: p}
 	if len(f.apps) == 0 && v.SeesCluster() {
 		page.Template, page.Title, page.Command = "empty", "Welcome", ""
-		page.Body = &firstSteps{Domain: string(v.Status.Domain)}
 	}
 	return page, nil
 }
@@ -129,6 +126,7 @@ type appRow struct {
 	Cells                        health.Cells
 	Rate, P95, Errors            string
 	Rates, Latencies, ErrorRates chart.Spark
+	Service                      *cluster.Service // nil unless it is a database
 	HighErrorRate                bool
 	Release                      cluster.ReleaseVersion
 	At                           time.Time
@@ -144,7 +142,7 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 		a := &f.apps[i]
 		t := traffics[a.Name]
 		j := health.Of(a, t)
-		row := appRow{Name: a.Name, Condition: j.Condition, Word: j.Condition.Word(), Note: j.Note,
+		row := appRow{Name: a.Name, Service: a.Service, Condition: j.Condition, Word: j.Condition.Word(), Note: j.Note,
 			Cells: health.CellsOf(a.Healthy, a.Wanted, j.Condition),
 			Rate:  "–", P95: "–", Errors: "–", Release: a.Current, HighErrorRate: t.ErrorShare() >= health.LossShare}
 		if values := rates[a.Name]; values != nil {
@@ -189,12 +187,14 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 	return p
 }
 
-// headline returns the page's heading and the line below it.
-func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
-	apps, nodes, idle := 0, 0, 0
+// count returns the numbers of apps and nodes that need attention, of apps without replicas, and of healthy apps.
+func (p *overviewPage) count() (apps, nodes, idle, rest int) {
 	for _, a := range p.Apps {
-		if a.Condition == health.Off {
+		switch a.Condition {
+		case health.Off:
 			idle++
+		case health.Healthy:
+			rest++
 		}
 	}
 	for _, n := range p.Attention {
@@ -206,7 +206,13 @@ func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 			nodes++
 		}
 	}
-	rest := len(p.Apps) - apps - idle
+	return apps, nodes, idle, rest
+}
+
+// headline returns the page's heading and the line below it.
+func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
+	apps, nodes, idle, rest := p.count()
+	changing := len(p.Apps) - apps - idle - rest
 	switch {
 	case apps > 0 && nodes > 0:
 		heading = fmt.Sprintf("%s and %s need attention", humanize.Capital(humanize.Count(apps, "app", "apps")), humanize.Count(nodes, "node", "nodes"))
@@ -218,13 +224,15 @@ func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 		return "You have no apps yet", "Ask an owner for access to an app."
 	case len(p.Apps) == 1:
 		heading, line = string(p.Apps[0].Name)+" is healthy", "It is the only app so far."
-		if idle > 0 {
+		if rest == 0 {
 			heading = fmt.Sprintf("%s: %s", p.Apps[0].Name, p.Apps[0].Note)
 		}
 		if len(f.nodes) == 0 { // the visitor may not see the cluster
 			line = "It is the only app you have access to."
 		}
 		return heading, line
+	case changing > 0:
+		heading = humanize.Capital(humanize.Count(changing, "app is changing", "apps are changing"))
 	case rest == 0:
 		heading = "No apps are running"
 	case idle > 0:
@@ -235,7 +243,7 @@ func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 	switch {
 	case apps == 0 && rest > 0:
 		line = humanize.Capital(humanize.Replicas(healthyOf(f.apps))) + " running."
-	case rest > 0 && idle > 0:
+	case rest > 0 && idle+changing > 0:
 		line = humanize.Capital(humanize.Count(rest, "app is healthy", "apps are healthy")) + "."
 	case rest == 1:
 		line = "The other app is healthy."
@@ -329,6 +337,3 @@ func zonesOf(nodes []api.NodeInfo, usage *api.Usage) []zone {
 	slices.SortFunc(out, func(a, b zone) int { return cluster.CompareNames(a.Name, b.Name) })
 	return out
 }
-
-// firstSteps are the commands that bring the first app online.
-type firstSteps struct{ Domain string }

@@ -24,10 +24,10 @@ func TestOldFailuresAreOnlyInCharts(t *testing.T) {
 		t.Errorf("the list says %+v", row)
 	}
 	times := chart.AxisOf(now, hour)
-	if c := chart.Of("Response time, p95", " ms", "hot", at(nil, 5*time.Minute, 20), times); c.Now != "" || c.Line == "" {
+	if c := chart.Of(chart.Metric{Title: "Response time, p95", Unit: " ms", Class: "hot"}, at(nil, 5*time.Minute, 20), times); c.Now != "" || c.Line == "" {
 		t.Errorf("the chart of something that was measured 5 min ago says %q now", c.Now)
 	}
-	if c := chart.Of("Response time, p95", " ms", "hot", at(nil, times.Step, 20), times); c.Now != "20 ms" {
+	if c := chart.Of(chart.Metric{Title: "Response time, p95", Unit: " ms", Class: "hot"}, at(nil, times.Step, 20), times); c.Now != "20 ms" {
 		t.Errorf("the chart says %q now, want 20 ms", c.Now)
 	}
 }

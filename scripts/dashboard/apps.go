@@ -25,6 +25,7 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 			Replicas: 4, Why: "CPU is at 55%, the target is 60%"}}
 		a.Traffic.TrafficRules = cluster.TrafficRules{User: "staging", Deny: []string{"192.0.2.0/24", "2001:db8::/32"},
 			Rate: cluster.Rate{Requests: 20, Per: time.Second}, Sticky: true}
+		m.addSource(&a)
 	case 1: // the newest release does not start
 		a.Info.Latest++
 		a.Info.Last = &cluster.Deployment{ID: "d-9", App: name, Release: a.Info.Latest, From: version,
@@ -34,6 +35,13 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 	case 3: // a rollout is in progress
 		a.Info.Deployment = &cluster.Deployment{ID: "d-12", App: name, Release: version,
 			State: cluster.DeploymentRolling, CreatedAt: m.now.Add(-40 * time.Second)}
+	case 4, 5: // a build runs, or has failed
+		b := a.Builds[0]
+		b.ID, b.State, b.CreatedAt, b.FinishedAt = "b-0", cluster.BuildRunning, m.now.Add(-time.Minute), time.Time{}
+		if i == 5 {
+			b.State, b.FinishedAt, b.Failure = cluster.BuildFailed, m.now, "step 3 exited with code 1"
+		}
+		a.Info.Build, a.Builds, a.BuildLogs[b.ID] = &b, append([]cluster.Build{b}, a.Builds...), a.BuildLogs[a.Builds[0].ID]
 	case 8:
 		a.Info.Stopped = []cluster.ProcessType{"web", "worker"}
 	case 9:
@@ -67,6 +75,7 @@ func (m *fakeCluster) newApp(i, replicas int) apitest.App {
 	r := &cluster.Release{App: name, Version: version, CreatedAt: m.now.Add(-time.Duration(i+1) * 5 * time.Hour),
 		CreatedBy: "ci", Description: m.note(version),
 		State: cluster.ReleaseSucceeded, Commit: "4f2c9e1b2d3a", Build: cluster.BuildID(fmt.Sprintf("b-%d", i+1)),
+		CommitInfo: &cluster.CommitInfo{Subject: "Add taxes", Author: "Maria Silva"},
 		Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 512 << 20},
 			"worker": {MemoryBytes: 256 << 20}}}
 	attached := api.OneOffRun{Instance: "run.4711", App: name, Release: 2, NodeName: m.Data.Nodes[0].Name,
@@ -136,6 +145,8 @@ func (m *fakeCluster) addHistory(a *apitest.App) {
 func (m *fakeCluster) makeService(a *apitest.App) {
 	a.Info.Service = &cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
 	a.Info.Pair = &cluster.Pair{Phase: cluster.PairInSync, Sync: true}
+	a.Archives[0].Service = a.Info.Service
+	a.Info.Ports = []cluster.PublicPort{{Public: 15432, Target: 5432, Allow: []string{"192.0.2.0/24"}}}
 	host := a.Info.Name.PrivateHost()
 	a.Info.URL = string(host) + ":5432"
 	a.Allocations = a.Allocations[:min(2, len(a.Allocations))]
@@ -148,7 +159,7 @@ func (m *fakeCluster) makeService(a *apitest.App) {
 // archives returns a week of backups whose upload to the bucket fails.
 func (m *fakeCluster) archives(app cluster.AppName) []api.ArchiveInfo {
 	return []api.ArchiveInfo{{
-		Archive: cluster.Archive{App: app, Scheduled: true,
+		Archive: cluster.Archive{App: app, Volume: "uploads", Scheduled: true,
 			Rehearsal: &cluster.Rehearsal{At: m.now.Add(-50 * time.Hour),
 				Result: "48211 rows in 14 tables; indexes agree with them"}},
 		Spans: []api.BackupSpan{{From: m.now.Add(-cluster.BackupsKept), To: m.now.Add(-8 * time.Second)}},
@@ -181,4 +192,14 @@ func (m *fakeCluster) pastRuns(app cluster.AppName) (all []cluster.Event) {
 				Target: name, Text: name + " " + end})
 	}
 	return all
+}
+
+// addSource connects an app to a repository with two pull requests, and gives it a registry login.
+func (m *fakeCluster) addSource(a *apitest.App) {
+	a.Info.Source = &cluster.Source{URL: "https://git.example.com/team/shop.git"}
+	head := cluster.ReviewHead{Commit: "9b1c7e02aa", Title: m.notes[0], Author: "kim"}
+	a.ReviewList = api.ReviewList{Settings: &cluster.ReviewSettings{Inherit: []string{"LOG_LEVEL"}}, Reviews: []api.ReviewInfo{
+		{Review: cluster.Review{ID: "12", Head: head}, State: api.ReviewLive, App: a.Info.Name},
+		{Review: cluster.Review{ID: "14", Head: head}, State: api.ReviewUnapproved, Reason: "it comes from a fork"}}}
+	m.Data.RegistryLogins = []cluster.RegistryLogin{{Registry: "registry.example.com", App: a.Info.Name, Username: "ci", CreatedBy: string(me)}}
 }

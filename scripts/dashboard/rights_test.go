@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,10 +15,11 @@ import (
 )
 
 var (
-	links  = regexp.MustCompile(`<a [^>]*href="(/[^"#]*)`)
-	forms  = regexp.MustCompile(`(?s)<form [^>]*method="post" action="([^"]+)"(.*?)</form>`)
-	hidden = regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`)
-	others = regexp.MustCompile(`formaction="([^"]+)"`)
+	links   = regexp.MustCompile(`<a [^>]*href="(/[^"#]*)`)
+	forms   = regexp.MustCompile(`(?s)<form [^>]*method="post" action="([^"]+)"(.*?)</form>`)
+	hidden  = regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)"`)
+	appPath = regexp.MustCompile(`^/apps/([^/]+)`)
+	others  = regexp.MustCompile(`formaction="([^"]+)"`)
 )
 
 // visitor crawls the dashboard as one user.
@@ -38,7 +40,7 @@ func TestPagesOfferOnlyPermittedActions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			srv, err := newFakeCluster(2, 2, 4).server(l.Addr().String())
+			srv, err := newFakeCluster(2, 12, 12).server(l.Addr().String())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -57,6 +59,9 @@ func TestPagesOfferOnlyPermittedActions(t *testing.T) {
 
 // read opens a page, and everything that it links to.
 func (v *visitor) read(at, from string) {
+	if app := appPath.FindStringSubmatch(at); app != nil && !slices.Contains([]string{"shop", "checkout", "db"}, app[1]) {
+		return // it has the same pages
+	}
 	if v.seen[at] || strings.HasSuffix(at, "/follow") || strings.HasSuffix(at, "/download") || strings.HasPrefix(at, "/assets/") {
 		return
 	}
@@ -71,7 +76,7 @@ func (v *visitor) read(at, from string) {
 		for _, field := range hidden.FindAllStringSubmatch(form[2], -1) {
 			fields.Set(field[1], html.UnescapeString(field[2]))
 		}
-		v.send(form[1], at, fields)
+		v.send(html.UnescapeString(form[1]), at, fields)
 		for _, other := range others.FindAllStringSubmatch(form[2], -1) {
 			v.send(other[1], at, fields)
 		}
@@ -104,7 +109,7 @@ func (v *visitor) request(method, to, from string, fields url.Values) string {
 	if err != nil {
 		v.t.Fatal(err)
 	}
-	if s := answer.StatusCode; s == http.StatusForbidden || method == http.MethodGet && s != http.StatusOK {
+	if s := answer.StatusCode; s == http.StatusForbidden || s == http.StatusInternalServerError || method == http.MethodGet && s != http.StatusOK {
 		v.t.Errorf("%s offers %s %s, which answers with status %d", from, method, to, s)
 	}
 	return string(page)

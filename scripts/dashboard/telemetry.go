@@ -48,6 +48,9 @@ func (m *fakeCluster) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 }
 
 func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {
+	if strings.HasPrefix(q.Query, "status:") {
+		return m.requests(q, send)
+	}
 	if q.Process == "run" {
 		for i, text := range []string{"12 migrations to do", "0012_taxes: done in 4.1 s", "PAYMENTS_URL is not set"} {
 			for _, name := range []string{"run.2000", "run.2002", "run.1204"}[i/2:] {
@@ -106,6 +109,20 @@ func (m *fakeCluster) Logs(ctx context.Context, q mesh.LogsRequest, send func(me
 		select {
 		case <-time.After(tick):
 		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+// requests sends rows that serve both as requests and as their statistics.
+func (m *fakeCluster) requests(q cluster.LogSearch, send func(mesh.LogLine) error) error {
+	for i, path := range []string{"/checkout", "/orders/export" + m.remark, "/search", "/"} {
+		ms := fmt.Sprint(4800 >> (2 * i))
+		l := mesh.LogLine{At: m.now.Add(-time.Duration(i+1) * time.Minute), App: q.Apps[0], Instance: "web.1",
+			Fields: map[string]string{"method": "GET", "path": path, "status": []string{"502", "200"}[min(i, 1)], "ms": ms, "p95": ms,
+				"slowest": ms, "requests": fmt.Sprint(12 << (3 * i))}}
+		if err := send(l); err != nil {
+			return err
 		}
 	}
 	return nil

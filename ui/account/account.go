@@ -16,22 +16,19 @@ type accountPage struct {
 	Factors *api.Factors // nil for a token without a user
 	// PasskeyURL is an address of the dashboard at which passkeys work; "" if they work at the current one.
 	PasskeyURL string
-	Tokens     []tokenRow
+	Saved      bool // the password was just changed
 }
 
 // showAccount shows the signed-in user's own settings.
 func showAccount(ctx context.Context, v *web.Visit) (*web.View, error) {
 	held := v.Actor.EffectiveRights()
-	p := &accountPage{Me: v.Actor, May: held.String()}
+	p := &accountPage{Me: v.Actor, May: held.String(), Saved: v.Request.URL.Query().Has("saved")}
 	if v.Actor.Personal {
 		f, err := v.API.Factors(ctx)
 		if err != nil {
 			return nil, err
 		}
 		p.Factors = f
-		if p.Tokens, err = ownTokens(ctx, v); web.IgnoreForbidden(err) != nil {
-			return nil, err
-		}
 		if !hasHostName(v.Request) {
 			p.PasskeyURL = namedAddress(v.Request, v.Status.Domain)
 		}
@@ -42,7 +39,7 @@ func showAccount(ctx context.Context, v *web.Visit) (*web.View, error) {
 }
 
 func changePassword(ctx context.Context, v *web.Visit) (string, error) {
-	return "/account", v.API.ChangePassword(ctx,
+	return "/account?saved", v.API.ChangePassword(ctx,
 		api.ChangePassword{Old: cluster.Redacted(v.Request.PostFormValue("old")),
 			New: cluster.Redacted(v.Request.PostFormValue("new"))})
 }

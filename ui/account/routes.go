@@ -53,4 +53,9 @@ func Register(s *web.Site) {
 	s.Handle("GET /enter", h.showEnter)
 	s.Handle("POST /enter", h.enter)
 	s.Handle("POST /logout", h.logout)
+	s.Page("/setup", web.Needs("create-user", showSetup))
+	s.Handle("POST /setup", h.setUp)
+	s.Page("/tokens", showTokens)
+	s.Page("/tokens/new", web.Needs("create-token", showNewToken))
+	s.FormPage("/tokens/new", createToken)
 }

@@ -40,6 +40,8 @@ func (h handler) enter(w http.ResponseWriter, r *http.Request) {
 	to := web.OwnAddress(r.PostFormValue("to"))
 	if made.Invited {
 		to = "/account" // an invited user chooses a password first
+	} else if to == "/" && needsOwner(r.Context(), h.API.As(cluster.Redacted(made.Text), r.RemoteAddr, nil), made) {
+		to = "/setup"
 	}
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }

@@ -21,7 +21,6 @@ func roles() []cluster.Role {
 type usersPage struct {
 	Heading, Line string
 	Users         []userRow
-	Tokens        []tokenRow
 	Roles         []cluster.Role
 	Apps          []cluster.AppName
 	Link          *api.LoginLink // of a user that was just invited
@@ -165,7 +164,7 @@ func usersView(v *web.Visit, p *usersPage) (*web.View, error) {
 	return page, nil
 }
 
-// loadUsers fetches the users and tokens.
+// loadUsers fetches the users and apps.
 func loadUsers(ctx context.Context, v *web.Visit) (*usersPage, error) {
 	p := &usersPage{Roles: roles(), Heading: "No other users yet",
 		Line: "Invite your team. Each user gets a role for the whole cluster or for specific apps."}
@@ -181,13 +180,6 @@ func loadUsers(ctx context.Context, v *web.Visit) (*usersPage, error) {
 		}
 		p.Users = append(p.Users, x)
 	}
-	tokens, err := v.API.Tokens(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, t := range tokens {
-		p.Tokens = append(p.Tokens, tokenRow{t, t.ID == v.Actor.Token})
-	}
 	apps, err := v.API.Apps(ctx)
 	if err != nil {
 		return nil, err
@@ -196,7 +188,7 @@ func loadUsers(ctx context.Context, v *web.Visit) (*usersPage, error) {
 		p.Apps = append(p.Apps, apps[i].Name)
 	}
 	if n := len(p.Users); n > 0 {
-		p.Heading = humanize.Capital(humanize.Count(n, "user", "users")) + ", " + humanize.Count(len(p.Tokens), "token", "tokens")
+		p.Heading = humanize.Capital(humanize.Count(n, "user", "users"))
 		p.Line = "Role changes take effect immediately, including for users who are signed in."
 	}
 	return p, nil

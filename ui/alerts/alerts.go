@@ -324,3 +324,15 @@ func findings(ctx context.Context, v *web.Visit, name cluster.AlertName, r api.S
 		return v.API.CheckAlertRule(ctx, name, r)
 	})
 }
+
+var placeholderRE = cluster.Pattern(`\{\{\s*(\w+)\s*\}\}`)
+
+// Describe returns a rule's summary with words for its placeholders: "N% of the requests to APP fail".
+func (*alertsPage) Describe(summary string) string {
+	return placeholderRE().ReplaceAllStringFunc(summary, func(placeholder string) string {
+		if name := placeholderRE().FindStringSubmatch(placeholder)[1]; name != "value" {
+			return strings.ToUpper(name)
+		}
+		return "N"
+	})
+}

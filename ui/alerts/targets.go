@@ -26,14 +26,14 @@ func addTarget(ctx context.Context, v *web.Visit) (*web.View, error) {
 		URL: cluster.Redacted(strings.TrimSpace(form.Get("url"))), To: strings.TrimSpace(form.Get("to")),
 		From: strings.TrimSpace(form.Get("from")),
 		SMTP: strings.TrimSpace(form.Get("smtp")), User: strings.TrimSpace(form.Get("user")),
-		Password: cluster.Redacted(form.Get("password"))}
+		Password: cluster.Redacted(form.Get("password")), Deploys: form.Get("deploys") != ""}
 	all, err := v.API.AlertTargets(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if i := slices.IndexFunc(all, func(t api.AlertTargetInfo) bool { return t.Name == name }); i >= 0 && form.Get("replace") == "" {
 		fields := map[string]string{"replace": "replace", "target": string(name)}
-		for _, f := range []string{"kind", "url", "to", "from", "smtp", "user", "password"} {
+		for _, f := range []string{"kind", "url", "to", "from", "smtp", "user", "password", "deploys"} {
 			fields[f] = form.Get(f)
 		}
 		return web.Confirm(v.ClusterView("", "Alerts", "/alerts"),
@@ -47,7 +47,7 @@ func addTarget(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	o := &web.Outcome{Heading: "Notification channel " + string(t.Name) + " added",
-		Line: fmt.Sprintf("Notifications go to %s (%s).", t.Shown, t.Kind), Key: t.Key, Test: "/alerts/test",
+		Line: fmt.Sprintf("Notifications go to %s (%s).", t.Shown, t.Kind), Values: web.SigningKey(t.Key), Test: "/alerts/test",
 		Name: string(t.Name), Back: "/alerts"}
 	return web.OutcomeView(v.ClusterView("", "Alerts", "/alerts"), o, "paas alerts test "+string(t.Name)), nil
 }

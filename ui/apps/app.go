@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/ui/chart"
@@ -29,50 +27,81 @@ type appFacts struct {
 	processes *api.ProcessList
 	releases  []cluster.Release
 	usage     *api.Usage
-	times     chart.Axis
-	rates     []api.Series
-	errors    []api.Series
-	delays    []api.Series
+	charts    []chart.Chart
 	last      []logs.Row // of the newest release, if that failed
+	buildLog  []string   // the end of the log of a build that failed
 }
 
 func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
-	name := cluster.AppName(v.Request.PathValue("app"))
-	f := appFacts{times: chart.AxisOf(v.Now, time.Hour)}
-	g, each := errgroup.WithContext(ctx)
-	g.Go(func() (err error) { f.app, err = v.API.App(each, name); return err })
-	g.Go(func() (err error) { f.processes, err = v.API.Processes(each, name); return err })
-	g.Go(func() (err error) { f.releases, err = v.API.Releases(each, name, 5); return err })
-	g.Go(func() (err error) { f.usage, err = v.API.Usage(each, name); return web.IgnoreMetricsError(err) })
-	for i, to := range []*[]api.Series{&f.rates, &f.delays, &f.errors} {
-		g.Go(func() (err error) {
-			*to, err = v.Metrics(each,
-				api.MetricsQuery{Query: f.times.Window(appMetrics[i].query), App: name, Start: f.times.Start,
-					End: f.times.End(), Step: f.times.Step})
-			return web.IgnoreMetricsError(err)
-		})
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f, times := appFacts{app: a}, chart.AxisOf(v.Now.In(v.Zone()), time.Hour)
+	var database *databaseFacts
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() (err error) { f.processes, err = v.API.Processes(ctx, a.Name); return err })
+	g.Go(func() (err error) { f.releases, err = v.API.Releases(ctx, a.Name, 5); return err })
+	g.Go(func() (err error) { f.usage, err = v.API.Usage(ctx, a.Name); return web.IgnoreMetricsError(err) })
+	g.Go(func() error {
+		f.charts = v.Charts(ctx, a.Name, metricsOf(a)[:3], times, v.AppPath("/metrics"))
+		return nil
+	})
+	if a.Service != nil {
+		g.Go(func() (err error) { database, err = loadDatabase(ctx, v, a.Name); return err })
+	}
+	if health.NewestFailed(a) {
+		f.last = deploys.CrashLog(ctx, v, a.Last)
+	}
+	if a.Build != nil && !health.Building(a) {
+		lines, _ := deploys.BuildLog(ctx, v, a.Build) // the deployment's page says why it is missing
+		f.buildLog = lines[max(0, len(lines)-2*logs.LastLines):]
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	if last := f.app.Last; health.NewestFailed(f.app) {
-		q := cluster.LogSearch{Apps: []cluster.AppName{name}, Sources: []cluster.LogSource{cluster.LogSourceApp},
-			Release: last.Release, Last: logs.LastLines}
-		_ = web.IgnoreMetricsError(v.API.SearchOutput(ctx, q, func(l mesh.LogLine) error {
-			f.last = append(f.last, logs.RowOf(l, ""))
-			return nil
-		}))
+	for i := range f.charts {
+		f.charts[i].Marks = chart.MarksOf(f.releases, times)
 	}
-	page := appPageOf(&f, v.Now)
-	if f.app.Service != nil {
-		service, err := loadService(ctx, v, name, f.times)
-		if err != nil {
-			return nil, err
+	p := appPageOf(&f, v.Now)
+	p.Service = database
+	page := v.AppView(a, "app", "", "").With("paas status -a "+string(a.Name), p)
+	page.Title, page.Request = string(a.Name), "/v1/apps/"+string(a.Name)
+	return page, nil
+}
+
+// databaseFacts holds the parts of the main page that only a database has.
+type databaseFacts struct {
+	// Backups is nil if there are none, or if Unknown holds the error that prevented loading them.
+	Backups *api.ArchiveInfo
+	Unknown string
+	Linked  []cluster.AppName // only apps that the user may see
+}
+
+func loadDatabase(ctx context.Context, v *web.Visit, name cluster.AppName) (*databaseFacts, error) {
+	f := &databaseFacts{}
+	archives, err := v.API.Archives(ctx, name)
+	if err != nil { // the rest of the page is needed most while a server fails
+		f.Unknown = err.Error()
+	}
+	if i := slices.IndexFunc(archives, func(a api.ArchiveInfo) bool { return a.EndedAt.IsZero() }); i >= 0 {
+		f.Backups = &archives[i]
+	}
+	apps, err := v.API.Apps(ctx)
+	for _, a := range apps {
+		if _, linked := a.LinkTo(name); linked {
+			f.Linked = append(f.Linked, a.Name)
 		}
-		page.Service, page.Charts = service, service.Charts
 	}
-	return &web.View{Template: "app", Title: string(name), App: name, Here: "/apps/" + string(name), Rail: v.AppRail(f.app),
-		Command: "paas status -a " + string(name), Request: "/v1/apps/" + string(name), Body: page}, nil
+	return f, err
+}
+
+// failureNote explains a failure, with the last lines of the replica or of the build.
+type failureNote struct {
+	Title, Text string
+	Deploy      string // the ID of the deployment or of the build
+	Lines       []logs.Row
+	Output      []string
 }
 
 // appPage is an app's main page.
@@ -87,14 +116,9 @@ type appPage struct {
 	Where         string
 	Replicas      []replicaRow
 	Releases      []deploys.ReleaseRow
-	Service       *serviceFacts // nil for an app
-}
-
-// failureNote explains a failure, with its last log lines.
-type failureNote struct {
-	Title, Text string
-	Deploy      cluster.DeploymentID
-	Lines       []logs.Row
+	Service       *databaseFacts // nil for an app
+	Building      bool
+	RequestsFail  bool
 }
 
 // replicaRow is a replica in the list.
@@ -113,10 +137,13 @@ type replicaRow struct {
 
 func appPageOf(f *appFacts, now time.Time) *appPage {
 	a := f.app
-	t := health.Traffic{Rate: newestOf(f.rates), P95: time.Duration(newestOf(f.delays) * float64(time.Millisecond))}
-	t.Errors = t.Rate * newestOf(f.errors) / 100
+	var t health.Traffic
+	if a.Service == nil {
+		t.Rate, t.Errors = f.charts[0].Last, f.charts[0].Last*f.charts[2].Last/100
+	}
 	j := health.Of(a, t)
-	p := &appPage{App: a, Heading: string(a.Name) + " is healthy", Charts: appCharts(f), Releases: deploys.ReleaseRows(a, f.releases),
+	p := &appPage{App: a, Heading: string(a.Name) + " is healthy", Charts: f.charts, Building: health.Building(a),
+		RequestsFail: j.Note == health.RequestsFailing, Releases: deploys.ReleaseRows(a, f.releases),
 		Stopped: health.Stopped(a), Paused: strings.Join(Paused(a), ", ")}
 	p.Replicas, p.Where = replicaRows(f.processes, f.usage)
 	if a.Current != 0 {
@@ -131,17 +158,16 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 		p.Line = fmt.Sprintf("%s. %s.1 is the primary. Standby: %s.",
 			humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), format.Terms(a.Pair.String()))
 	}
-	if j.Condition == health.Degraded && health.NewestFailed(a) {
-		p.Why = &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, humanize.Ago(a.Last.FinishedAt, now)),
-			Text: health.Failure(a), Deploy: a.Last.ID, Lines: f.last}
-	}
+	p.Why = failureOf(f, now)
 	switch {
 	case a.Maintenance != nil && !a.Destroying:
 		p.Heading, p.Line = string(a.Name)+" is in maintenance mode",
 			fmt.Sprintf("%s Turned on %s ago by %s.", j.Sentence, humanize.Ago(a.Maintenance.Since, now), a.Maintenance.By)
-	case p.Why != nil && a.Current != 0:
+	case j.Condition == health.Degraded && a.Build != nil:
+		p.Heading, p.Line = "The build of "+string(a.Name)+" failed", "Fix the cause below, and deploy again."
+	case j.Condition == health.Degraded && p.Why != nil && a.Current != 0:
 		p.Heading += fmt.Sprintf(". %s %s", a.Last.Release, a.Last.FailureText())
-	case p.Why != nil:
+	case j.Condition == health.Degraded && p.Why != nil:
 		p.Heading = fmt.Sprintf("%s failed to start", a.Name)
 	case p.Stopped:
 		p.Heading, p.Line = string(a.Name)+" is stopped", j.Sentence
@@ -151,33 +177,24 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 			p.Line = j.Sentence
 		}
 	}
-	if a.Current == 0 && a.Deployment == nil && a.Last == nil {
-		p.Heading, p.Line, p.First = string(a.Name)+" is waiting for its first push", "This page updates automatically.", true
+	if p.First = a.Current == 0 && a.Deployment == nil && a.Last == nil; p.First && a.Build == nil {
+		p.Heading, p.Line = string(a.Name)+" is waiting for its first deployment", "This page updates automatically."
 	}
 	return p
 }
 
-func newestOf(all []api.Series) float64 {
-	if len(all) == 0 {
-		return 0
+// failureOf explains why the newest build or release failed. It returns nil if it did not, or if another has started.
+func failureOf(f *appFacts, now time.Time) *failureNote {
+	switch a := f.app; {
+	case a.Deployment != nil || health.Building(a):
+	case a.Build != nil:
+		return &failureNote{Title: "The build failed " + humanize.Ago(a.Build.FinishedAt, now) + " ago", Text: health.BuildFailure(a),
+			Deploy: string(a.Build.ID), Output: f.buildLog}
+	case health.NewestFailed(a):
+		return &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, humanize.Ago(a.Last.FinishedAt, now)),
+			Text: health.Failure(a), Deploy: string(a.Last.ID), Lines: f.last}
 	}
-	if v := chart.Newest(all[0]); !math.IsNaN(v) {
-		return v
-	}
-	return 0
-}
-
-// appCharts returns the first three charts of appMetrics.
-func appCharts(f *appFacts) []chart.Chart {
-	var out []chart.Chart
-	marks := chart.MarksOf(f.releases, f.times)
-	for i, all := range [][]api.Series{f.rates, f.delays, f.errors} {
-		m := appMetrics[i]
-		c := chart.Of(m.title, m.unit, m.class, all, f.times)
-		c.Marks = marks
-		out = append(out, c)
-	}
-	return out
+	return nil
 }
 
 // replicaRows returns the rows of the running and desired replicas, and a summary of their placement.
@@ -221,52 +238,4 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 		where = fmt.Sprintf("on %s in %s", humanize.Count(len(nodes), "node", "nodes"), humanize.Count(len(zones), "zone", "zones"))
 	}
 	return rows, where
-}
-
-// serviceFacts holds the parts of the main page that only a database service has.
-type serviceFacts struct {
-	// Backups is nil if there are none, or if Unknown holds the error that prevented loading them.
-	Backups *api.ArchiveInfo
-	Unknown string
-	Linked  []cluster.AppName // only apps that the user may see
-	Charts  []chart.Chart
-}
-
-// spansShown limits the restorable times on the page to the newest ones.
-const spansShown = 3
-
-func loadService(ctx context.Context, v *web.Visit, name cluster.AppName, t chart.Axis) (*serviceFacts, error) {
-	metrics := []struct{ title, unit, class, query string }{
-		{"Operations", "/s", "area", "sum(rate(paas_service_operations_total[WINDOW]))"},
-		{"Connections", "", "hot", "max(paas_service_connections)"},
-		{"Size", " MB", "area", "max(paas_service_size_bytes) / 2^20"},
-	}
-	f := &serviceFacts{Charts: make([]chart.Chart, len(metrics))}
-	g, ctx := errgroup.WithContext(ctx)
-	for i, m := range metrics {
-		g.Go(func() error {
-			all, err := v.Metrics(ctx,
-				api.MetricsQuery{Query: t.Window(m.query), App: name, Start: t.Start, End: t.End(), Step: t.Step})
-			f.Charts[i] = chart.Of(m.title, m.unit, m.class, all, t)
-			return web.IgnoreMetricsError(err)
-		})
-	}
-	g.Go(func() error {
-		apps, err := v.API.Apps(ctx)
-		for _, a := range apps {
-			if _, linked := a.LinkTo(name); linked {
-				f.Linked = append(f.Linked, a.Name)
-			}
-		}
-		return err
-	})
-	archives, err := v.API.Archives(ctx, name)
-	if err != nil { // the rest of the page is needed most while a server fails
-		f.Unknown = err.Error()
-	}
-	if i := slices.IndexFunc(archives, func(a api.ArchiveInfo) bool { return a.EndedAt.IsZero() }); i >= 0 {
-		f.Backups = &archives[i]
-		f.Backups.Spans = f.Backups.Spans[max(0, len(f.Backups.Spans)-spansShown):]
-	}
-	return f, g.Wait()
 }

@@ -31,7 +31,8 @@ func revealConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &web.Outcome{Heading: found.Key, Value: found.Value, Back: "/apps/" + string(a.Name) + "/config"}
+	o := &web.Outcome{Heading: found.Key, Values: []web.Value{{ID: "value", Title: "Value", Text: found.Value}},
+		Back: "/apps/" + string(a.Name) + "/config"}
 	if found.Value == "" {
 		o.Line = "The value is empty."
 	}

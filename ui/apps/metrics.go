@@ -3,34 +3,53 @@ package apps
 import (
 	"context"
 	"fmt"
-
-	"golang.org/x/sync/errgroup"
+	"net/url"
+	"slices"
+	"time"
 
 	"paas/api"
 	"paas/ui/chart"
 	"paas/ui/deploys"
-	"paas/ui/logs"
 	"paas/ui/web"
 )
 
-// metricsPage has one chart for each query.
 type metricsPage struct {
 	App    *api.AppInfo
-	Since  string
-	Spans  any
+	Period chart.Period
 	Charts []chart.Chart
 }
 
-// appMetrics are the charts of an app. WINDOW is the time over which a rate is taken. Without requests
-// there are no errors.
-var appMetrics = []struct{ title, unit, class, query string }{
-	{"Requests", "/s", "area", `sum(rate(paas_router_requests_total[WINDOW]))`},
-	{"Response time, p95", " ms", "hot",
-		`histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket[WINDOW]))) * 1000`},
-	{"Errors", "%", "red", `sum(rate(paas_router_requests_total{code_class="5xx"}[WINDOW])) / (sum(rate(paas_router_requests_total[WINDOW])) > 0) * 100 or 0 * sum(rate(paas_router_requests_total[WINDOW]))`},
-	{"CPU of all replicas", "%", "hot", `sum(rate(paas_instance_cpu_seconds_total[WINDOW])) * 100`},
-	{"Memory of all replicas", " MB", "hot", `sum(paas_instance_memory_bytes) / 1048576`},
-	{"Replicas", "", "area", `sum(paas_app_instances{state="healthy"})`},
+// appMetrics are the charts of an app. Its main page has the first three. Without requests there are no errors.
+var appMetrics = []chart.Metric{
+	{Title: "Requests", Unit: "/s", Class: "area", Query: `sum(rate(paas_router_requests_total[WINDOW]))`},
+	{Title: "Response time, p95", Unit: " ms", Class: "hot",
+		Query: `histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket[WINDOW]))) * 1000`},
+	{Title: "Errors", Unit: "%", Class: "red", Query: `sum(rate(paas_router_requests_total{code_class="5xx"}[WINDOW])) / ` +
+		`(sum(rate(paas_router_requests_total[WINDOW])) > 0) * 100 or 0 * sum(rate(paas_router_requests_total[WINDOW]))`},
+	{Title: "CPU of all replicas", Unit: "%", Class: "hot", Query: `sum(rate(paas_instance_cpu_seconds_total[WINDOW])) * 100`},
+	{Title: "Memory of all replicas", Unit: " MB", Class: "hot", Query: `sum(paas_instance_memory_bytes) / 2^20`},
+	{Title: "Replicas", Class: "area", Query: `sum(paas_app_instances{state="healthy"})`},
+}
+
+// databaseMetrics are the charts of a database. Its main page has the first three.
+var databaseMetrics = []chart.Metric{
+	{Title: "Operations", Unit: "/s", Class: "area", Query: "sum(rate(paas_service_operations_total[WINDOW]))"},
+	{Title: "Connections", Class: "hot", Query: "max(paas_service_connections)"},
+	{Title: "Size", Unit: " MB", Class: "area", Query: "max(paas_service_size_bytes) / 2^20"},
+	{Title: "Longest query", Unit: " s", Class: "hot", Query: "max(paas_service_longest_query_seconds)"},
+	{Title: "CPU", Unit: "%", Class: "hot", Query: "max(rate(paas_instance_cpu_seconds_total[WINDOW])) * 100"},
+	{Title: "Memory", Unit: " MB", Class: "hot", Query: "max(paas_instance_memory_bytes) / 2^20"},
+}
+
+func metricsOf(a *api.AppInfo) []chart.Metric {
+	switch {
+	case a.Service == nil:
+		return appMetrics
+	case a.Pair == nil:
+		return databaseMetrics
+	}
+	return append(slices.Clip(databaseMetrics),
+		chart.Metric{Title: "Replication lag", Unit: " s", Class: "hot", Query: "max(paas_service_standby_lag_seconds)"})
 }
 
 func showMetrics(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -38,31 +57,18 @@ func showMetrics(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	since := v.Request.URL.Query().Get("since")
-	if since == "" {
-		since = "1h"
-	}
-	t := chart.AxisOf(v.Now, logs.SpanOf(since))
-	p := &metricsPage{App: a, Since: since, Spans: logs.Spans, Charts: make([]chart.Chart, len(appMetrics))}
 	releases, err := v.API.Releases(ctx, a.Name, deploys.ReleasesShown)
 	if err != nil {
 		return nil, err
 	}
-	marks := chart.MarksOf(releases, t)
-	g, ctx := errgroup.WithContext(ctx)
-	for i, m := range appMetrics {
-		g.Go(func() error {
-			all, err := v.Metrics(ctx,
-				api.MetricsQuery{Query: t.Window(m.query), App: a.Name, Start: t.Start, End: t.End(), Step: t.Step})
-			p.Charts[i] = chart.Of(m.title, m.unit, m.class, all, t)
-			p.Charts[i].Marks = marks
-			return web.IgnoreMetricsError(err)
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return nil, err
+	p := &metricsPage{App: a, Period: v.Period()}
+	p.Charts = v.Charts(ctx, a.Name, metricsOf(a), p.Period.Axis(), v.AppPath("/metrics"))
+	for i := range p.Charts {
+		p.Charts[i].Marks = chart.MarksOf(releases, p.Period.Axis())
 	}
 	page := v.AppView(a, "metrics", "Metrics", "/metrics")
-	page.Command, page.Request, page.Body = fmt.Sprintf("paas metrics -a %s --since %s", a.Name, since), "/v1/metrics", p
-	return page, nil
+	t := p.Period.Axis()
+	page.Request = "/v1/metrics?" + url.Values{"app": {string(a.Name)}, "query": {t.Window(metricsOf(a)[0].Query)},
+		"start": {t.Start.Format(time.RFC3339)}, "end": {t.End().Format(time.RFC3339)}, "step": {fmt.Sprint(int(t.Step.Seconds()))}}.Encode()
+	return page.With(fmt.Sprintf("paas metrics -a %s --since %s", a.Name, chart.Since(p.Period.From.Add(time.Second), v.Now)), p), nil
 }

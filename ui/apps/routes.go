@@ -36,4 +36,5 @@ func Register(s *web.Site) {
 	s.Action("/apps/{app}/traffic/open", endPassword)
 	s.Page("/apps/{app}/destroy", web.Needs("destroy-app", askDestroyApp))
 	s.Action("/apps/{app}/destroy", destroyApp)
+	s.FormPage("/apps/{app}/cache/purge", purgeCache)
 }

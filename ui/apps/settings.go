@@ -58,9 +58,12 @@ func askDestroyApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	at := "/apps/" + string(a.Name)
+	effect := humanize.ItsReplicas(a.Wanted, "stops", "stop") + ", and its releases, config and repository are permanently deleted. Its volumes are kept."
+	if a.Service != nil {
+		effect = "No app may be linked to it. It stops after a last backup. Its volume is kept, and its backups for 7 days."
+	}
 	return web.Confirm(v.AppView(a, "", "Settings", "/settings"), &web.Confirmation{Question: "Delete " + string(a.Name) + "?",
-		Text: []string{humanize.ItsReplicas(a.Wanted, "stops", "stop") +
-			", and its releases, config and repository are permanently deleted. Its volumes are kept."},
+		Text:   []string{effect},
 		Action: at + "/destroy", Name: string(a.Name), Button: "Delete", Keep: "Cancel", Back: at +
 			"/settings", Risky: true}, fmt.Sprintf("paas apps destroy -a %s", a.Name)), nil
 }

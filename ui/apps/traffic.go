@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -35,7 +36,8 @@ func makePassword(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	o := &web.Outcome{Heading: string(a.Name) + " now requires basic auth",
-		Line: "The user name is " + info.User + ".", Password: info.Password.Reveal(), Back: settings(v)}
+		Line: "The user name is " + info.User + ".", Back: settings(v),
+		Values: []web.Value{{ID: "password", Title: "Password", Text: info.Password.Reveal(), Once: true}}}
 	return web.OutcomeView(v.AppView(a, "settings", "Settings", "/settings"), o,
 		fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
 }
@@ -68,4 +70,21 @@ func beginMaintenance(ctx context.Context, v *web.Visit) (string, error) {
 func endMaintenance(ctx context.Context, v *web.Visit) (string, error) {
 	_, err := v.API.SetMaintenance(ctx, v.AppName(), api.SetMaintenance{})
 	return "/apps/" + string(v.AppName()), err
+}
+
+func purgeCache(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	purged, err := v.API.PurgeCache(ctx, a.Name, api.PurgeCache{Paths: v.Form().List("paths")})
+	if err != nil {
+		return nil, err
+	}
+	o := &web.Outcome{Heading: "Cache purged", Back: settings(v),
+		Line: fmt.Sprintf("Removed %s from memory, and %d from disk.", humanize.Count(purged.Answers, "response", "responses"), purged.Copies)}
+	for _, node := range purged.Silent {
+		o.Notes = append(o.Notes, "The router on "+node+" did not respond, and may still serve old responses.")
+	}
+	return web.OutcomeView(v.AppView(a, "", "Cache purged", "/settings"), o, "paas cache purge -a "+string(a.Name)), nil
 }

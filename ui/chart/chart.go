@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -96,6 +97,16 @@ type Chart struct {
 	Levels              []gridLine
 	Times               []Tick
 	Marks               []Mark
+	// Last is the value that Now shows, or 0.
+	Last float64
+	// Target is a dashed line; nil if there is none.
+	Target *gridLine
+	// The script shows one of Values, which are separated by commas, for the time under the pointer. Start is the Unix
+	// time of the first, and Step is in seconds.
+	Start, Step  int64
+	Values, Unit string
+	// Zoom is the page that shows a period of this chart; "" if there is none.
+	Zoom string
 }
 
 // gridLine is a horizontal line of the scale.
@@ -104,54 +115,49 @@ type gridLine struct {
 	Text string
 }
 
+// Metric describes a chart.
+type Metric struct {
+	// Unit is appended to numbers. Class is the CSS class of the line: "area", "hot" or "red".
+	Title, Unit, Class string
+	// Query is in PromQL, with WINDOW for the time over which a rate is taken.
+	Query string
+	// Target is drawn as a dashed line, unless it is 0.
+	Target float64
+}
+
 // Of draws the first of the series.
-func Of(title, unit, class string, all []api.Series, t Axis) Chart {
-	c := Chart{Title: title, Class: class}
+func Of(m Metric, all []api.Series, t Axis) Chart {
+	c := Chart{Title: m.Title, Class: m.Class, Unit: m.Unit, Start: t.Start.Unix(), Step: int64(t.Step.Seconds())}
 	values := []float64{}
 	if len(all) > 0 {
 		values = ValuesOf(all[0], t.Start, t.Step, t.Points)
 	}
-	highest, newest, measured := 0.0, math.NaN(), false
+	highest, measured, texts := 0.0, false, make([]string, len(values))
 	for i, v := range values {
-		if !math.IsNaN(v) {
-			highest, measured = max(highest, v), true
-			if i >= t.Points-2 { // the newest value may not have arrived yet
-				newest = v
-			}
+		if math.IsNaN(v) {
+			continue
+		}
+		highest, measured, texts[i] = max(highest, v), true, amount(v)
+		if i >= t.Points-2 { // the newest value may not have arrived yet
+			c.Last, c.Now = v, amount(v)+m.Unit
 		}
 	}
 	if !measured {
-		c.Summary = title + ": no data"
+		c.Summary = m.Title + ": no data"
 		return c
 	}
-	now := "nothing"
-	if !math.IsNaN(newest) {
-		c.Now = amount(newest) + unit
-		now = c.Now
-	}
-	top := roundUp(highest)
+	top := roundUp(max(highest, m.Target))
+	y := func(v float64) string { return Coordinate(chartBottom - v/top*(chartBottom-chartTop)) }
 	line, area := pathOf(values, top, 1000, 100)
-	c.Line = line
-	if class == "area" {
+	if c.Line = line; m.Class == "area" {
 		c.Area = area
 	}
-	c.Summary = fmt.Sprintf("%s: maximum %s%s, now %s", title, amount(highest), unit, now)
-	for i, share := range []float64{0, 0.5, 1} {
-		text := amount(top * share)
-		if i == 2 {
-			text += unit
-		}
-		c.Levels = append(c.Levels, gridLine{Coordinate(chartBottom - share*(chartBottom-chartTop)), text})
+	c.Summary = fmt.Sprintf("%s: maximum %s%s, now %s", m.Title, amount(highest), m.Unit, cmp.Or(c.Now, "nothing"))
+	c.Levels = []gridLine{{y(0), "0"}, {y(top / 2), amount(top / 2)}, {y(top), amount(top) + m.Unit}}
+	if m.Target > 0 {
+		c.Target = &gridLine{y(m.Target), "target " + amount(m.Target) + m.Unit}
 	}
-	form, name := "15:04", "minute"
-	if t.End().Sub(t.Start) > 25*time.Hour {
-		form, name = "2 Jan", "day"
-	}
-	for _, share := range []float64{0.125, 0.375, 0.625, 0.875} { // centred in four equal parts
-		at := t.Start.Add(time.Duration(share * float64(t.End().Sub(t.Start))))
-		c.Times = append(c.Times, Tick{Coordinate(share*100) + "%", "middle", at.UTC().Format(form),
-			at.UTC().Format(time.RFC3339), name})
-	}
+	c.Values, c.Times = strings.Join(texts, ","), Ticks(t.Start.In(cmp.Or(t.Zone, time.UTC)), t.End())
 	return c
 }
 

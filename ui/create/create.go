@@ -1,21 +1,182 @@
 package create
 
 import (
+	"cmp"
 	"context"
+	"path"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/spec/sample"
+	"paas/ui/apps"
+	"paas/ui/deploys"
+	"paas/ui/health"
+	"paas/ui/sources"
 	"paas/ui/web"
 )
 
-func showNewApp(_ context.Context, v *web.Visit) (*web.View, error) {
-	return &web.View{Template: "new", Title: "New app", Here: "/", Rail: v.Rail(), Command: "paas apps create", Body: struct{}{}}, nil
+// form returns the handler of a page whose form needs no data.
+func form(template, title, command string) web.PageFunc {
+	return web.Needs("create-app", func(_ context.Context, v *web.Visit) (*web.View, error) {
+		return v.ClusterView(template, title, "/").With(command, struct{}{}), nil
+	})
 }
 
-func createApp(ctx context.Context, v *web.Visit) (string, error) {
-	a, err := v.API.CreateApp(ctx, api.CreateApp{Name: cluster.AppName(v.Request.PostFormValue("name"))})
+func createEmpty(ctx context.Context, v *web.Visit) (string, error) {
+	a, err := v.API.CreateApp(ctx, api.CreateApp{Name: cluster.AppName(v.Form().Text("name"))})
 	if err != nil {
 		return "", err
 	}
 	return "/apps/" + string(a.Name), nil
+}
+
+// newApp is an app that a form describes.
+type newApp struct {
+	name   cluster.AppName
+	config map[string]cluster.Redacted
+}
+
+// readApp reads the fields "name" and "env". An empty name is derived from a URL or an image reference.
+func readApp(f *web.Form, from string) (newApp, error) {
+	a := newApp{name: cluster.AppName(cmp.Or(f.Text("name"), nameOf(from)))}
+	if err := a.name.Validate(); err != nil {
+		return a, err
+	}
+	var err error
+	a.config, err = apps.ParseVariables(f.Text("env"))
+	return a, err
+}
+
+var separatorRE = cluster.Pattern(`[^a-z0-9]+`)
+
+// nameOf suggests a name: "my-shop" for "https://example.com/team/My_Shop.git" and for "team/my-shop:1.2".
+func nameOf(from string) string {
+	name := path.Base(strings.TrimSuffix(strings.TrimRight(from, "/"), ".git"))
+	if i := strings.IndexAny(name, ":@"); i > 0 {
+		name = name[:i]
+	}
+	return strings.Trim(separatorRE().ReplaceAllString(strings.ToLower(name), "-"), "-")
+}
+
+// create creates the app with its config. It accepts an app that the same user left empty in an earlier attempt, because
+// developers may not delete apps.
+func (n newApp) create(ctx context.Context, v *web.Visit) (created bool, err error) {
+	_, err = v.API.CreateApp(ctx, api.CreateApp{Name: n.name})
+	if created = err == nil; cluster.KindOf(err) == cluster.KindConflict {
+		if a, other := v.API.App(ctx, n.name); other == nil && a.CreatedBy == v.Actor.Name && a.Latest == 0 && a.Source == nil &&
+			a.Service == nil && a.Project == nil && !health.Building(a) {
+			err = nil
+		}
+	}
+	if err == nil && len(n.config) > 0 {
+		_, err = v.API.ChangeConfig(ctx, n.name, api.ChangeConfig{Set: n.config})
+	}
+	return created, err
+}
+
+// task returns the task that creates the app and deploys it. prepare checks the input with the server. If it fails, a new
+// app is removed again where the user may do so, and the form shows the error.
+func (n newApp) task(v *web.Visit, command string, prepare func(context.Context) error, deploy func(context.Context, func(api.Progress)) error) *web.Task {
+	return &web.Task{Page: v.ClusterView("", "", "/").With(command+" -a "+string(n.name), nil), Heading: "Deploying " + string(n.name),
+		Back: "/apps/" + string(n.name), Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
+			created, err := n.create(ctx, v)
+			if err == nil && prepare != nil {
+				err = prepare(ctx)
+			}
+			if err != nil && created && v.May("destroy-app", n.name) {
+				_ = v.API.DestroyApp(ctx, n.name, n.name) // an empty app that stays is used by the next attempt
+			}
+			if err != nil {
+				return nil, err
+			}
+			web.Step(report, "Created %s", n.name)
+			if err := deploy(ctx, report); err != nil {
+				return nil, err
+			}
+			return deploys.Deployed(ctx, v, n.name)
+		}}
+}
+
+func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
+	app, err := v.API.GitHubApp(ctx)
+	if web.IgnoreNotFound(err) != nil {
+		return nil, err
+	}
+	return v.ClusterView("new-git", "New app", "/").With("paas source set URL", struct{ GitHubApp bool }{err == nil && app != nil}), nil
+}
+
+func fromGit(_ context.Context, v *web.Visit) (*web.Task, error) {
+	f := v.Form()
+	in := sources.ReadSettings(f)
+	in.NoHook = !f.Checked("follow")
+	n, err := readApp(f, in.URL)
+	if err != nil {
+		return nil, err
+	}
+	var setup *api.SourceSetup
+	task := n.task(v, "paas source set URL", func(ctx context.Context) (err error) {
+		if _, err := v.API.UpdateApp(ctx, n.name, api.UpdateApp{Folder: new(f.Text("folder"))}); err != nil {
+			return err
+		}
+		setup, err = v.API.SetSource(ctx, n.name, in)
+		return err
+	}, func(ctx context.Context, report func(api.Progress)) error {
+		web.Step(report, "Fetching %s", setup.Source.URL)
+		err := deploys.FollowSource(ctx, v, n.name, report)
+		if in.NoHook {
+			_, paused := v.API.UpdateSource(ctx, n.name, api.SourceUpdate{Paused: true})
+			err = cmp.Or(err, paused)
+		}
+		return err
+	})
+	task.Extend = func(o *web.Outcome) {
+		if setup != nil && !in.NoHook {
+			sources.DescribeSetup(o, setup)
+		}
+	}
+	return task, nil
+}
+
+func fromImage(_ context.Context, v *web.Visit) (*web.Task, error) {
+	f := v.Form()
+	image := f.Text("image")
+	if image == "" {
+		f.Reject("Image", "the name of an image")
+		return nil, f.Err()
+	}
+	n, err := readApp(f, image)
+	if err != nil {
+		return nil, err
+	}
+	return n.task(v, "paas deploy --image IMAGE", func(ctx context.Context) (err error) {
+		if user := f.Text("username"); user != "" || f.Password("password") != "" {
+			_, err = v.API.LogInToRegistry(ctx, api.RegistryCredentials{Registry: registryOf(image), App: n.name, Username: user,
+				Password: f.Password("password")})
+		}
+		return err
+	}, func(ctx context.Context, report func(api.Progress)) error {
+		_, err := v.API.DeployImage(ctx, n.name, api.DeployImage{Image: image}, report)
+		return err
+	}), nil
+}
+
+// registryOf returns the host of an image reference, as Docker finds it.
+func registryOf(image string) string {
+	if host, _, ok := strings.Cut(image, "/"); ok && (strings.ContainsAny(host, ".:") || host == "localhost") {
+		return host
+	}
+	return "docker.io"
+}
+
+func fromSample(_ context.Context, v *web.Visit) (*web.Task, error) {
+	n, err := readApp(v.Form(), "hello")
+	if err != nil {
+		return nil, err
+	}
+	archive, err := sample.Archive()
+	return n.task(v, "paas deploy", nil, func(ctx context.Context, report func(api.Progress)) error {
+		_, err := v.API.DeploySource(ctx, n.name, api.DeploySource{Archive: archive, Description: "Deploy the sample", AppFolder: true}, report)
+		return err
+	}), err
 }

@@ -12,6 +12,18 @@ var pages embed.FS
 // Register adds the pages to s.
 func Register(s *web.Site) {
 	s.AddTemplates(pages)
-	s.Page("/new", web.Needs("create-app", showNewApp))
-	s.Action("/new", createApp)
+	s.Page("/new", form("new", "New", "paas apps create"))
+	s.Action("/new", createEmpty)
+	s.Page("/new/git", web.Needs("create-app", showGit))
+	s.Task("/new/git", fromGit)
+	s.Page("/new/image", form("new-image", "New app", "paas deploy --image IMAGE"))
+	s.Task("/new/image", fromImage)
+	s.Page("/new/sample", form("new-sample", "New app", "paas sample hello"))
+	s.Task("/new/sample", fromSample)
+	s.Page("/new/template", web.Needs("create-app", showTemplates))
+	s.Page("/new/template/{template}", web.Needs("create-app", showProject))
+	s.Page("/new/compose", web.Needs("create-app", showProject))
+	s.FormPage("/new/compose", showProject)
+	s.FormPage("/new/compose/plan", askProject)
+	s.Task("/new/compose/apply", applyProject)
 }

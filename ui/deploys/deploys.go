@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +16,7 @@ import (
 	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/humanize"
+	"paas/ui/logs"
 	"paas/ui/web"
 )
 
@@ -103,13 +104,14 @@ func deploysOf(builds []cluster.Build, rollouts []cluster.Deployment, releases [
 
 // deployRow is a deploy in the list.
 type deployRow struct {
-	ID        string
-	Condition health.Condition
-	Word      string
-	Text, By  string
-	Release   string
-	At        time.Time
-	Took      string
+	ID         string
+	Condition  health.Condition
+	Word       string
+	Text, By   string
+	Release    string
+	At         time.Time
+	Took       string
+	CommitInfo *cluster.CommitInfo // nil unless a commit was built
 }
 
 type deploysPage struct {
@@ -124,8 +126,11 @@ func rowOf(d *deploy, now time.Time) deployRow {
 	switch {
 	case d.Release != nil:
 		r.Text, r.By, r.Release = d.Release.Description, d.Release.CreatedBy, d.Release.Version.String()
+		if d.Build != nil {
+			r.CommitInfo = d.Release.CommitInfo
+		}
 	case d.Build != nil:
-		r.Text, r.By = "Build of "+humanize.ShortCommit(d.Build.Commit), d.Build.CreatedBy
+		r.Text, r.By = strings.TrimSuffix("Build of "+humanize.ShortCommit(d.Build.Commit), " of "), d.Build.CreatedBy
 	default:
 		r.Release = d.Rollout.Release.String()
 	}
@@ -146,7 +151,7 @@ func showDeploys(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &deploysPage{App: a, Heading: "No deployments yet", Line: "Push to create the first one."}
+	p := &deploysPage{App: a, Heading: "No deployments yet", Line: "Deploy a repository or an image, or push with git."}
 	for i := range all {
 		p.Rows = append(p.Rows, rowOf(&all[i], v.Now))
 	}
@@ -175,10 +180,10 @@ type deployPage struct {
 	Cancel        bool
 	Promote       bool // it is a canary
 	Failure       string
+	Crash         []logs.Row // the last lines of the replica that failed
+	Output        []string   // of the release command
+	Built         bool
 }
-
-// logShown bounds the lines of a build's log that a page has.
-const logShown = 2000
 
 func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 	a, err := v.App(ctx)
@@ -204,10 +209,18 @@ func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if d.Build != nil {
 		if d.Build.State == cluster.BuildRunning {
 			p.Follow = at + "/log"
-		} else if p.Log, err = buildLog(ctx, v, d.Build); cluster.KindOf(err) == cluster.KindUnavailable {
+		} else if p.Log, err = BuildLog(ctx, v, d.Build); cluster.KindOf(err) == cluster.KindUnavailable {
 			p.Unread = humanize.Sentence(err)
 		} else if err != nil {
 			return nil, err
+		}
+	}
+	if r := d.Rollout; r != nil {
+		if r.State == cluster.DeploymentFailed {
+			p.Crash = CrashLog(ctx, v, r)
+		}
+		if r.State.Ended() && !r.CommandAt.IsZero() {
+			p.Output, _ = lastLines(func(w io.Writer) error { return v.API.ReleaseOutput(ctx, a.Name, r.Release, w) }) // it is optional
 		}
 	}
 	page := v.AppView(a, "deploy", p.Row.Word, "/deploys")
@@ -215,32 +228,13 @@ func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return page, nil
 }
 
-// followBuild streams a build's log as plain text.
-func (h handler) followBuild(w http.ResponseWriter, r *http.Request) {
-	v, err := h.Authenticate(r)
-	if err == nil {
-		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		err = v.API.BuildLog(r.Context(), cluster.AppName(r.PathValue("app")), cluster.BuildID(r.PathValue("id")), flushWriter{w})
-	}
-	if err != nil && r.Context().Err() == nil {
-		panic(http.ErrAbortHandler) // the script resumes after a broken connection
-	}
-}
-
-// flushWriter flushes after every write.
-type flushWriter struct{ w http.ResponseWriter }
-
-func (f flushWriter) Write(p []byte) (int, error) {
-	n, err := f.w.Write(p)
-	if err == nil {
-		err = http.NewResponseController(f.w).Flush()
-	}
-	return n, err
-}
-
 func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Time) *deployPage {
 	p := &deployPage{App: a, Row: rowOf(d, now)}
-	p.Cancel = d.ended().IsZero()
+	p.Cancel, p.Built = d.ended().IsZero(), d.Build != nil
+	before := "The previous release keeps running."
+	if a.Current == 0 {
+		before = "The app has no release yet."
+	}
 	if d.Build != nil {
 		p.Method = d.Build.Reason
 	}
@@ -264,18 +258,18 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 			p.Heading = name + " was deployed and later replaced"
 		}
 	case health.Broken:
-		p.Heading, p.Line = "The build failed", "The previous release keeps running."
+		p.Heading, p.Line = "The build failed", before
 		if d.Rollout != nil {
 			p.Heading = name + " " + d.Rollout.FailureText()
 		}
 	case health.Changing:
 		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, humanize.Replicas(a.Wanted)),
-			"The previous release handles requests until each new replica is healthy."
+			"Replicas get requests once they are healthy."
 		if d.Rollout == nil {
 			p.Heading, p.Line = "Building", "The rollout starts after the build."
 		}
 	default:
-		p.Heading, p.Line = name+" was cancelled", "The previous release keeps running."
+		p.Heading, p.Line = name+" was cancelled", before
 	}
 	if d.Rollout != nil && d.Rollout.Failure != nil {
 		p.Failure = api.PlainText(d.Rollout.Failure.Message)
@@ -341,17 +335,4 @@ func deploys(ctx context.Context, v *web.Visit, app cluster.AppName) ([]deploy, 
 		return nil, err
 	}
 	return deploysOf(builds, rollouts, releases), nil
-}
-
-// buildLog returns the last lines of a finished build's log. A deleted log is empty.
-func buildLog(ctx context.Context, v *web.Visit, b *cluster.Build) ([]string, error) {
-	var text strings.Builder
-	if err := v.API.BuildLog(ctx, b.App, b.ID, &text); web.IgnoreForbidden(err) != nil && !web.IsNotFound(err) {
-		return nil, err
-	}
-	if text.Len() == 0 {
-		return nil, nil // deleted, or the user lacks the developer role
-	}
-	lines := strings.Split(strings.TrimRight(text.String(), "\n"), "\n")
-	return lines[max(0, len(lines)-logShown):], nil
 }

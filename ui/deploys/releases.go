@@ -102,7 +102,7 @@ func rollbackChanges(now, old *cluster.Release, all []cluster.Release) []web.Cha
 	for _, r := range all {
 		if r.Version > old.Version && r.Version <= now.Version && r.State == cluster.ReleaseSucceeded && r.Commit != "" &&
 			r.Commit != old.Commit {
-			code.Lines = append(code.Lines, web.Change{Sign: "−", Name: humanize.ShortCommit(r.Commit), Text: r.Description + ", by " + r.CreatedBy})
+			code.Lines = append(code.Lines, web.Change{Sign: "−", Name: humanize.ShortCommit(r.Commit), Text: describeCommit(&r)})
 		}
 	}
 	code.Title = fmt.Sprintf("Code: %s reverted", humanize.Count(len(code.Lines), "release", "releases"))
@@ -151,12 +151,13 @@ func rollBack(ctx context.Context, v *web.Visit) (string, error) {
 
 // ReleaseRow is a release in the list.
 type ReleaseRow struct {
-	Release   cluster.ReleaseVersion
-	Condition health.Condition // "" for former releases
-	Word      string
-	Text, By  string
-	Commit    string
-	At        time.Time
+	Release    cluster.ReleaseVersion
+	Condition  health.Condition // "" for former releases
+	Word       string
+	Text, By   string
+	Commit     string
+	CommitInfo *cluster.CommitInfo // nil unless the release brought a new commit
+	At         time.Time
 	// CanRollBack is set if the app can be rolled back to this release.
 	CanRollBack bool
 }
@@ -164,9 +165,12 @@ type ReleaseRow struct {
 // ReleaseRows returns the rows for releases of a, in the same order.
 func ReleaseRows(a *api.AppInfo, all []cluster.Release) []ReleaseRow {
 	var rows []ReleaseRow
-	for _, r := range all {
+	for i, r := range all {
 		row := ReleaseRow{Release: r.Version, Text: r.Description, By: r.CreatedBy, Commit: r.Commit, At: r.CreatedAt,
 			CanRollBack: r.State == cluster.ReleaseSucceeded && r.Version != a.Current}
+		if i == len(all)-1 || all[i+1].Commit != r.Commit {
+			row.CommitInfo = r.CommitInfo
+		}
 		if strings.Contains(r.Description, humanize.ShortCommit(r.Commit)) {
 			row.Commit = "" // the text names it
 		}
@@ -181,4 +185,12 @@ func ReleaseRows(a *api.AppInfo, all []cluster.Release) []ReleaseRow {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+// describeCommit returns the subject and the author of a release's commit, or else what the release says of itself.
+func describeCommit(r *cluster.Release) string {
+	if c := r.CommitInfo; c != nil {
+		return c.Subject + ", by " + c.Author
+	}
+	return r.Description + ", by " + r.CreatedBy
 }

@@ -26,4 +26,8 @@ func Register(s *web.Site) {
 	s.Page("/apps/{app}/releases", showReleases)
 	s.Page("/apps/{app}/releases/{release}/back", web.Needs("rollback", askRollback))
 	s.Action("/apps/{app}/releases/{release}/back", rollBack)
+	s.Page("/apps/{app}/deploy", web.Needs("deploy", showStart))
+	s.Task("/apps/{app}/deploy", start)
+	s.Page("/apps/{app}/redeploy", web.Needs("rebuild", askRedeploy))
+	s.Task("/apps/{app}/redeploy", redeploy)
 }

@@ -39,11 +39,7 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 		}
 		return barSegment{class, chart.Coordinate(at(from)) + "%", chart.Coordinate(max(0.3, at(to)-at(from))) + "%"}
 	}
-	for i, share := range []float64{0, 1. / 3, 2. / 3, 1} {
-		anchor := []string{"start", "middle", "middle", "end"}[i]
-		p.Axis = append(p.Axis, chart.Tick{X: chart.Coordinate(share*100) + "%", Anchor: anchor,
-			Text: humanize.Elapsed(time.Duration(share * float64(whole)))})
-	}
+	p.Axis = elapsedAxis(whole)
 	if b := d.Build; b != nil {
 		class, until := "", b.FinishedAt
 		if until.IsZero() {
@@ -78,8 +74,23 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 		}
 		each = append(each, b)
 	}
+	if f := r.Failure; f != nil && f.Instance != "" { // its allocation may be gone, or stopped
+		each = slices.DeleteFunc(each, func(b bar) bool { return b.Name == f.Instance })
+		each = slices.Insert(each, 0, bar{Name: f.Instance, Condition: health.Broken, Note: "failed",
+			Parts: []barSegment{stretch("wait", r.CreatedAt, r.FinishedAt)}})
+	}
 	if len(each) > web.RowsShown { // list the unhealthy ones first
 		slices.SortStableFunc(each, func(a, b bar) int { return cmp.Compare(a.Condition.Urgency(), b.Condition.Urgency()) })
 	}
 	p.Bars, p.Replicas = append(p.Bars, each...), len(each)
+}
+
+// elapsedAxis labels the thirds of a duration.
+func elapsedAxis(whole time.Duration) (ticks []chart.Tick) {
+	for i, share := range []float64{0, 1. / 3, 2. / 3, 1} {
+		anchor := []string{"start", "middle", "middle", "end"}[i]
+		ticks = append(ticks, chart.Tick{X: chart.Coordinate(share*100) + "%", Anchor: anchor,
+			Text: humanize.Elapsed(time.Duration(share * float64(whole)))})
+	}
+	return ticks
 }

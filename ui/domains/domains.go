@@ -1,8 +1,11 @@
 package domains
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
@@ -14,6 +17,9 @@ type domainsPage struct {
 	Domains []api.DomainInfo
 	// Targets are the domains that another domain can redirect to.
 	Targets []cluster.Hostname
+	// Default is the host name that a CNAME record can point to; "" if public DNS does not have it.
+	Default cluster.Hostname
+	Ports   []api.PortInfo
 }
 
 func showDomains(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -26,7 +32,13 @@ func showDomains(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	p := &domainsPage{App: a, Domains: all}
+	if p.Ports, err = v.API.Ports(ctx, a.Name); err != nil {
+		return nil, err
+	}
 	for _, d := range all {
+		if d.Default && d.DNS != "" {
+			p.Default = d.Host
+		}
 		if d.Redirect == "" && !d.Host.Wildcard() {
 			p.Targets = append(p.Targets, d.Host)
 		}
@@ -37,11 +49,17 @@ func showDomains(ctx context.Context, v *web.Visit) (*web.View, error) {
 }
 
 func addDomain(ctx context.Context, v *web.Visit) (string, error) {
-	app := cluster.AppName(v.Request.PathValue("app"))
-	_, err := v.API.AddDomain(ctx, app,
-		api.AddDomain{Host: cluster.Hostname(v.Request.PostFormValue("host")),
-			Redirect: cluster.Hostname(v.Request.PostFormValue("redirect"))})
-	return fmt.Sprintf("/apps/%s/domains", app), err
+	f := v.Form()
+	host, err := api.ParseHost(f.Text("host"))
+	in := api.AddDomain{Host: host, Redirect: cluster.Hostname(f.Text("redirect")), Port: f.Int("port", "Port")}
+	if err := cmp.Or(err, f.Err()); err != nil {
+		return "", err
+	}
+	_, err = v.API.AddDomain(ctx, v.AppName(), in)
+	if e, ok := errors.AsType[*cluster.Error](err); ok && host.Wildcard() && strings.Contains(e.Hint, "paas certs") {
+		err = e.WithHint("upload a wildcard certificate on the Certificates page first")
+	}
+	return v.AppPath("/domains"), err
 }
 
 func askRemoveDomain(ctx context.Context, v *web.Visit) (*web.View, error) {

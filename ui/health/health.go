@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -78,6 +79,10 @@ func Of(a *api.AppInfo, t Traffic) Summary {
 	case a.Deployment != nil:
 		return Summary{Changing, fmt.Sprintf("%s rolling out", a.Deployment.Release),
 			fmt.Sprintf("%s is rolling out.", a.Deployment.Release), a.Deployment.CreatedAt}
+	case Building(a):
+		return Summary{Changing, "building", "A new release is being built.", a.Build.CreatedAt}
+	case a.Build != nil:
+		return Summary{Degraded, "build failed", BuildFailure(a), a.Build.FinishedAt}
 	case NewestFailed(a):
 		return Summary{Degraded, fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText()), Failure(a), a.Last.FinishedAt}
 	case a.Current == 0:
@@ -107,6 +112,18 @@ func isStarting(a *api.AppInfo) bool {
 func starting(a *api.AppInfo) Summary {
 	return Summary{Changing, "starting",
 		fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, humanize.Replicas(a.Wanted)), time.Time{}}
+}
+
+// Building reports whether a build of a is running.
+func Building(a *api.AppInfo) bool { return a.Build != nil && a.Build.State == cluster.BuildRunning }
+
+// BuildFailure explains why a.Build has failed.
+func BuildFailure(a *api.AppInfo) string {
+	text := humanize.Capital(strings.TrimSuffix(cmp.Or(api.PlainText(a.Build.Failure), "the build failed"), ".")) + "."
+	if a.Current != 0 {
+		text += fmt.Sprintf(" %s keeps running.", a.Current)
+	}
+	return text
 }
 
 // NewestFailed reports whether the newest release did not start, or did not stay up.

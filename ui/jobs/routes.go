@@ -14,4 +14,11 @@ func Register(s *web.Site) {
 	s.AddTemplates(pages)
 	s.Page("/apps/{app}/runs", showRuns)
 	s.Action("/apps/{app}/runs/{run}/stop", stopRun)
+	s.Action("/apps/{app}/runs", startRun)
+	s.Page("/apps/{app}/jobs", showJobs)
+	s.Task("/apps/{app}/jobs", setJob)
+	s.Page("/apps/{app}/jobs/{job}", showJob)
+	s.Action("/apps/{app}/jobs/{job}", controlJob)
+	s.Page("/apps/{app}/jobs/{job}/remove", web.Needs("remove-job", askRemoveJob))
+	s.Action("/apps/{app}/jobs/{job}/remove", removeJob)
 }

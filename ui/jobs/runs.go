@@ -13,7 +13,9 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
+	"paas/builder/detect"
 	"paas/cluster"
+	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/humanize"
 	"paas/ui/logs"
@@ -69,7 +71,7 @@ func showRuns(ctx context.Context, v *web.Visit) (*web.View, error) {
 			r := &p.Rows[i]
 			r.Output = fmt.Sprintf("/apps/%s/logs?%s", a.Name,
 				url.Values{"process": {string(logs.OneOffs)}, "mode": {logs.ModeLogsQL}, "q": {"instance:=" + strconv.Quote(r.Name)},
-					"since": {logs.SpanBack(r.Began, v.Now)}}.Encode())
+					"since": {chart.Since(r.Began, v.Now)}}.Encode())
 			if r.Began.Before(since) {
 				since = r.Began
 			}
@@ -144,4 +146,14 @@ func addOutput(rows []runRow, l mesh.LogLine) {
 
 func stopRun(ctx context.Context, v *web.Visit) (string, error) {
 	return fmt.Sprintf("/apps/%s/runs", v.AppName()), v.API.StopRun(ctx, v.AppName(), v.Request.PathValue("run"))
+}
+
+func startRun(ctx context.Context, v *web.Visit) (string, error) {
+	f := v.Form()
+	if f.Text("command") == "" {
+		f.Reject("Command", "filled in")
+		return "", f.Err()
+	}
+	_, err := v.API.StartRun(ctx, v.AppName(), api.StartRun{Command: detect.Argv(f.Text("command"))})
+	return v.AppPath("/runs"), err
 }

@@ -115,7 +115,7 @@ func addDrain(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	o := &web.Outcome{Heading: fmt.Sprintf("Log drain %s added", d.Name), Line: fmt.Sprintf("Logs are sent to %s.", d.Address),
-		Key: d.Key, Test: "/drains/" + string(d.Name) + "/test", Back: back}
+		Values: web.SigningKey(d.Key), Test: "/drains/" + string(d.Name) + "/test", Back: back}
 	return web.OutcomeView(page, o, "paas drains test "+string(d.Name)), nil
 }
 

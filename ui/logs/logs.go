@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/ui/chart"
 	"paas/ui/web"
 )
 
@@ -25,7 +26,7 @@ const (
 type logsPage struct {
 	App       *api.AppInfo
 	Search    Search
-	Spans     any
+	Period    chart.Period
 	Processes []string
 	Lines     []Row
 	Follow    string
@@ -42,7 +43,7 @@ func showLogs(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	s := SearchOf(v.Request.URL.Query())
-	p := &logsPage{App: a, Search: s, Spans: Spans, Kept: true,
+	p := &logsPage{App: a, Search: s, Period: v.Period(), Kept: true,
 		Download: fmt.Sprintf("/apps/%s/logs/download?%s", a.Name, s.Query())}
 	if a.Release != nil {
 		for t := range a.Release.Processes { // sorted below
@@ -77,11 +78,11 @@ func showLogs(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	p.Whole = len(p.Lines) < linesShown
-	if computed := len(p.Lines) > 0 && p.Lines[0].ID == ""; s.At == "" && p.Problem == nil && !computed {
+	if computed := len(p.Lines) > 0 && p.Lines[0].ID == ""; s.At == "" && !p.Period.Fixed && p.Problem == nil && !computed {
 		p.Follow = fmt.Sprintf("/apps/%s/logs/follow?%s", a.Name, s.Query())
 	}
 	page := v.AppView(a, "logs", "Logs", "/logs")
-	page.Command = logsCommand(q, s.Since)
+	page.Command = logsCommand(q, p.Period)
 	page.Request, page.Body = "/v1/apps/"+string(a.Name)+"/logs", p
 	return page, nil
 }

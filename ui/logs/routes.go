@@ -25,4 +25,5 @@ func Register(s *web.Site) {
 	s.Handle("GET /apps/{app}/logs/follow", h.followLogs)
 	s.Handle("GET /apps/{app}/logs/download", h.saveLogs)
 	s.Page("/apps/{app}/drains", showAppDrains)
+	s.Page("/apps/{app}/requests", web.Needs("read-logs", showRequests))
 }

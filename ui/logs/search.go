@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/ui/chart"
 )
 
 // ModeLogsQL is the search mode in which the text is a query. By default it is a substring.
@@ -46,26 +47,13 @@ func (s Search) Query() string {
 // needsStore reports whether s has a filter that the replicas' own logs do not support.
 func (s Search) needsStore() bool { return s.Words+s.Source+s.Level+s.Release+s.Field != "" }
 
-// Spans are the time ranges that the page offers.
-var Spans = []struct {
-	Value, Name string
-	d           time.Duration
-}{{"15m", "Last 15 minutes", 15 * time.Minute}, {"1h", "Last hour", time.Hour}, {"24h", "Last day", 24 * time.Hour},
-	{"168h", "Last week", 7 * 24 * time.Hour}}
-
-// SpanOf returns the duration of one of Spans, or an hour.
-func SpanOf(value string) time.Duration {
-	for _, s := range Spans {
-		if s.Value == value {
-			return s.d
-		}
-	}
-	return time.Hour
-}
-
 // Request converts s to an API request.
 func (s Search) Request(app cluster.AppName, now time.Time, last int) (q cluster.LogSearch, err error) {
-	q = cluster.LogSearch{Apps: []cluster.AppName{app}, Level: s.Level, Since: now.Add(-SpanOf(s.Since)), Last: last}
+	period := chart.PeriodOf(s.Since, now)
+	q = cluster.LogSearch{Apps: []cluster.AppName{app}, Level: s.Level, Since: period.From, Last: last}
+	if period.Fixed {
+		q.Until = period.To
+	}
 	switch source := cmp.Or(cluster.LogSource(s.Source), cluster.LogSourceApp); source {
 	case cluster.LogSourceApp, cluster.LogSourceRouter, cluster.LogSourceBuild, cluster.LogSourcePlatform:
 		q.Sources = []cluster.LogSource{source}
@@ -112,8 +100,8 @@ func (s Search) textFilters() (grep, query string, err error) {
 }
 
 // logsCommand returns the command that makes the same search.
-func logsCommand(q cluster.LogSearch, since string) string {
-	command := fmt.Sprintf("paas logs -a %s --since %s", q.Apps[0], format.ShellQuote(since))
+func logsCommand(q cluster.LogSearch, period chart.Period) string {
+	command := fmt.Sprintf("paas logs -a %s %s", q.Apps[0], period.Flags())
 	for _, source := range q.Sources {
 		command += " --source " + string(source)
 	}
@@ -127,16 +115,6 @@ func logsCommand(q cluster.LogSearch, since string) string {
 		}
 	}
 	return command
-}
-
-// SpanBack returns the shortest search range that reaches back to t.
-func SpanBack(t, now time.Time) string {
-	for _, s := range Spans {
-		if now.Sub(t) < s.d {
-			return s.Value
-		}
-	}
-	return Spans[len(Spans)-1].Value
 }
 
 // OneOffs is the process type under which the logs of one-off commands are stored.

@@ -151,7 +151,7 @@ func (p *clusterPage) headline(nodes []api.NodeInfo) {
 			down = append(down, nodes[i].Name)
 		}
 	}
-	p.Heading, p.Line = "1 node is up", "To add more nodes, run: paas join create"
+	p.Heading, p.Line = "1 node is up", "With 3 servers, the cluster survives the loss of one."
 	switch {
 	case len(down) == 1:
 		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up. %s is down.", s.NodesUp, s.Nodes, down[0]),

@@ -18,4 +18,11 @@ func Register(s *web.Site) {
 	s.Action("/nodes/{node}/schedule", scheduleNode)
 	s.Page("/nodes/{node}/remove", web.Needs("remove-node", askRemoveNode))
 	s.Action("/nodes/{node}/remove", removeNode)
+	s.Page("/cluster/add", showJoins)
+	s.FormPage("/cluster/add", createJoin)
+	s.Action("/cluster/add/{id}/revoke", revokeJoin)
+	s.Page("/upgrade", showUpgrade)
+	s.Upload("/upgrade/plan", planUpgrade)
+	s.Upload("/upgrade/start", startUpgrade)
+	s.Action("/upgrade/cancel", cancelUpgrade)
 }

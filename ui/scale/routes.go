@@ -15,4 +15,8 @@ func Register(s *web.Site) {
 	s.Page("/apps/{app}/scale", showScale)
 	s.Action("/apps/{app}/scale", scale)
 	s.Action("/apps/{app}/autoscale", autoscale)
+	s.Page("/apps/{app}/scale/{type}", showProcess)
+	s.Action("/apps/{app}/scale/{type}/size", resize)
+	s.Action("/apps/{app}/scale/{type}/check", changeCheck)
+	s.Page("/apps/{app}/scale/{type}/manual", web.Needs("end-autoscale", askEndAutoscale))
 }

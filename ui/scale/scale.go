@@ -11,7 +11,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/ui/chart"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -27,10 +26,7 @@ type scaledProcess struct {
 	Type     cluster.ProcessType
 	Quantity int
 	Size     string
-	Room     string // "" if the visitor may not see the nodes
-	Max      int    // of the slider
-	Fits     string // per cent of the slider
-	Now      string
+	Room     string             // "" if the visitor may not see the nodes
 	Auto     *api.AutoscaleInfo // nil if scaled manually
 	Stopped  bool               // Quantity replicas start when it is resumed
 }
@@ -65,7 +61,7 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}
 	}
 	page := v.AppView(a, "scale", "Scale", "/scale")
-	page.Command, page.Request, page.Body = "paas ps -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/processes", p
+	page.Command, page.Request, page.Body = "paas ps scale web=N -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/processes", p
 	return page, nil
 }
 
@@ -80,15 +76,12 @@ func scaledOf(t cluster.ProcessType, info api.ProcessInfo, auto []api.AutoscaleI
 		}
 	}
 	room := roomFor(&info.Process, nodes)
-	s.Max = min(cluster.MaxReplicas, max(10, 2*info.Quantity, min(info.Quantity+room, 50)))
 	if len(nodes) > 0 {
 		s.Room = fmt.Sprintf("The cluster has capacity for %d more.", room)
 		if room == 0 {
 			s.Room = "No capacity for more replicas: all nodes are full."
 		}
-		s.Fits = chart.Coordinate(min(100, float64(info.Quantity+room)/float64(s.Max)*100)) + "%"
 	}
-	s.Now = chart.Coordinate(float64(info.Quantity)/float64(s.Max)*100) + "%"
 	return s
 }
 
@@ -115,22 +108,4 @@ func scale(ctx context.Context, v *web.Visit) (string, error) {
 	_, err = v.API.Scale(ctx, app,
 		api.Scale{Changes: []api.ScaleChange{{Type: cluster.ProcessType(v.Request.PostFormValue("type")), Quantity: n}}})
 	return fmt.Sprintf("/apps/%s/scale", app), err
-}
-
-func autoscale(ctx context.Context, v *web.Visit) (string, error) {
-	app, t := cluster.AppName(v.Request.PathValue("app")), cluster.ProcessType(v.Request.PostFormValue("type"))
-	to := fmt.Sprintf("/apps/%s/scale", app)
-	if v.Request.PostFormValue("on") == "" {
-		return to, v.API.EndAutoscale(ctx, app, t)
-	}
-	policy := cluster.Autoscale{}
-	for name, field := range map[string]*int{"min": &policy.Min, "max": &policy.Max, "cpu": &policy.CPUPercent} {
-		n, err := strconv.Atoi(v.Request.PostFormValue(name))
-		if err != nil {
-			return "", cluster.Invalid(name, "autoscaling was not changed").Because("%s must be a number", name)
-		}
-		*field = n
-	}
-	_, err := v.API.SetAutoscale(ctx, app, t, policy)
-	return to, err
 }

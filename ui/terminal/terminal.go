@@ -17,6 +17,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/services"
 	"paas/ui/humanize"
 	"paas/ui/web"
 	"paas/wait"
@@ -47,6 +48,10 @@ func showTerminal(ctx context.Context, v *web.Visit) (*web.View, error) {
 		p.Shown = p.Replicas[0]
 	}
 	page := v.AppView(a, "terminal", "Terminal", "/terminal")
+	if a.Service != nil {
+		page.Title, p.Shown = "Console · "+string(a.Name), string(a.Service.Process())
+		return page.With("paas databases console "+string(a.Name), p), nil
+	}
 	page.Command, page.Body = "paas exec -a "+string(a.Name)+" "+p.Shown+" sh", p
 	return page, nil
 }
@@ -98,9 +103,7 @@ func (h handler) terminal(w http.ResponseWriter, r *http.Request) {
 	g.Go(func() error { return s.forward(ctx) })
 	g.Go(func() error {
 		defer func() { _ = s.screen.Close() }() // stops readEmulator
-		code, err := v.API.Exec(ctx,
-			mesh.ExecRequest{App: cluster.AppName(r.PathValue("app")), Instance: r.URL.Query().Get("replica"),
-				Command: []string{"sh"}, TTY: true, Rows: 24, Cols: 80}, s)
+		code, err := run(ctx, v, s)
 		text := "The shell has exited."
 		if err != nil {
 			text = humanize.Sentence(err)
@@ -110,6 +113,23 @@ func (h handler) terminal(w http.ResponseWriter, r *http.Request) {
 	})
 	_ = g.Wait() // the result has been sent
 	_ = conn.Close(websocket.StatusNormalClosure, "")
+}
+
+// run connects t to the client program of a database, or else to a shell in the replica that the URL names.
+func run(ctx context.Context, v *web.Visit, t mesh.Terminal) (int, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return 0, err
+	}
+	in := mesh.ExecRequest{App: a.Name, Instance: v.Request.URL.Query().Get("replica"), Command: []string{"sh"}, TTY: true, Rows: 24, Cols: 80}
+	if a.Service != nil && in.Instance == string(a.Service.Process()) {
+		recipe, err := services.Find(a.Service.Kind)
+		if err != nil {
+			return 0, err
+		}
+		in.Command = recipe.Command(*a.Service, services.Console)
+	}
+	return v.API.Exec(ctx, in, t)
 }
 
 // Send writes the program's output to the emulator.

@@ -6,17 +6,36 @@ import (
 	"paas/cluster"
 )
 
-// Outcome is a page that shows a form's result once: a new secret, or the responses to a test.
+// Outcome is the result of a form or of a Task. It is shown once.
 type Outcome struct {
 	Heading, Line string
-	Key           string // verifies signatures; may be empty
-	Password      string // just generated; may be empty
-	Value         string // of a config variable; may be empty
-	Results       []TestResult
-	// Test is the address of a form that sends a test; "" offers none.
-	Test string
-	Name string // the target to test
-	Back string
+	// Failed marks the failure of a Task, with the error's Hint and the Output of a replica that crashed.
+	Failed bool
+	Hint   string
+	Output []string
+	Notes  []string
+	Values []Value
+	// Links are the next steps, the likeliest first.
+	Links   []Link
+	Results []TestResult
+	// Test is the address of a form that sends a test to the target Name; "" offers none. It needs Back.
+	Test, Name string
+	Back       string
+}
+
+// Value is a text with a button that copies it. ID must be unique on its page.
+type Value struct {
+	ID, Title, Text string
+	// Once is set for a secret that cannot be shown again.
+	Once bool
+}
+
+// SigningKey returns the value that shows the key of a webhook, or nil if key is "".
+func SigningKey(key string) []Value {
+	if key == "" {
+		return nil
+	}
+	return []Value{{ID: "secret", Title: "Webhook signing key", Text: key, Once: true}}
 }
 
 // TestResult is the response of one target to a test.

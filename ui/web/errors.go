@@ -27,6 +27,9 @@ func advice(e *cluster.Error) string {
 	if e.Hint == "" || strings.Contains(e.Hint, "paas ") || strings.Contains(e.Hint, "--") {
 		return humanize.Sentence(e)
 	}
+	if strings.Contains(e.Hint, "\n") { // it ends with something to copy
+		return humanize.Sentence(e) + " " + humanize.Capital(e.Hint)
+	}
 	return humanize.Sentence(e) + " " + humanize.Capital(e.Hint) + "."
 }
 
@@ -67,13 +70,7 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 	if s.redisplayForm(w, r, err) {
 		return
 	}
-	p := problem{Message: "Cannot show this page", Reason: "see the server's log for details"}
-	var e *cluster.Error
-	if errors.As(err, &e) {
-		p = problem{Message: e.Message, Reason: e.Reason, Hint: e.Hint}
-	} else {
-		s.Log.Error("cannot build page", "path", r.URL.Path, "err", err)
-	}
+	p := s.problemOf(r, err)
 	if r.Method == http.MethodPost {
 		p.Back = cmp.Or(s.pageAbove(&http.Request{Method: http.MethodGet, URL: r.URL}), (&url.URL{Path: r.URL.Path}).String())
 	}
@@ -82,4 +79,21 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 		page.Rail = v.Rail()
 	}
 	s.render(w, r, v, page, api.StatusOf(cluster.KindOf(err)))
+}
+
+// problemOf returns what the user may know of an error. It logs an unexpected one.
+func (s *Site) problemOf(r *http.Request, err error) problem {
+	if e, ok := errors.AsType[*cluster.Error](err); ok {
+		return problem{Message: e.Message, Reason: e.Reason, Hint: e.Hint}
+	}
+	s.Log.Error("cannot build page", "path", r.URL.Path, "err", err)
+	return problem{Message: "Something went wrong", Reason: "see the server's log for details"}
+}
+
+// IgnoreNotFound drops the error of a record that need not exist.
+func IgnoreNotFound(err error) error {
+	if IsNotFound(err) {
+		return nil
+	}
+	return err
 }

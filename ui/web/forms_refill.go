@@ -59,9 +59,14 @@ func optionValue(o *html.Node) string {
 // insertError puts a message before a form and focuses its first field, so that the browser scrolls there.
 func insertError(form *html.Node, text string) {
 	const id = "form-problem"
-	note := element(atom.P, "class", "note more", "role", "alert", "id", id)
+	note := element(atom.P, "class", "note more lines", "role", "alert", "id", id)
 	note.AppendChild(&html.Node{Type: html.TextNode, Data: text})
 	form.Parent.InsertBefore(note, form)
+	for n := range form.Ancestors() {
+		if n.DataAtom == atom.Details {
+			set(n, "open", "")
+		}
+	}
 	for field := range form.Descendants() {
 		switch field.DataAtom {
 		case atom.Input, atom.Textarea, atom.Select, atom.Button:

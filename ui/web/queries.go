@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/chart"
 )
 
 const (
@@ -86,4 +87,20 @@ func (s *queryCache) keep(m *queryResult, now time.Time) {
 	defer s.mu.Unlock()
 	m.until = now.Add(queryTTL)
 	close(m.ready)
+}
+
+// Charts queries and draws metrics of an app. Dragging across a chart opens the page zoom. A chart whose query fails has
+// no data.
+func (v *Visit) Charts(ctx context.Context, app cluster.AppName, metrics []chart.Metric, t chart.Axis, zoom string) []chart.Chart {
+	charts := make([]chart.Chart, len(metrics))
+	var all sync.WaitGroup
+	for i, m := range metrics {
+		all.Go(func() {
+			series, _ := v.Metrics(ctx, api.MetricsQuery{Query: t.Window(m.Query), App: app, Start: t.Start, End: t.End(), Step: t.Step})
+			charts[i] = chart.Of(m, series, t)
+			charts[i].Zoom = zoom
+		})
+	}
+	all.Wait()
+	return charts
 }

@@ -69,10 +69,19 @@ func (v *Visit) CheckForm() error {
 			return cluster.Invalid("form", "nothing was changed").Because("the form is larger than 1 MB").
 				WithHint("submit fewer changes at a time")
 		}
-		return cluster.Invalid("form", "nothing was changed").Because("the form data is invalid").
-			WithHint("reload the page and try again").Wrap(err)
+		return InvalidForm(err)
 	}
-	if hmac.Equal([]byte(v.Request.PostFormValue("key")), []byte(formKey(v.session))) {
+	return v.checkKey(v.Request.PostFormValue("key"))
+}
+
+// InvalidForm returns the error for a form that cannot be read.
+func InvalidForm(cause error) error {
+	return cluster.Invalid("form", "nothing was changed").Because("the form data is invalid").
+		WithHint("reload the page and try again").Wrap(cause)
+}
+
+func (v *Visit) checkKey(key string) error {
+	if hmac.Equal([]byte(key), []byte(formKey(v.session))) {
 		return nil
 	}
 	return cluster.Errorf(cluster.KindForbidden, "form", "nothing was changed").Because("the form is from a previous session").

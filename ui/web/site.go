@@ -35,6 +35,8 @@ type Site struct {
 	routes map[string]*api.Route
 	// shown holds the patterns that were registered with Page and FormPage.
 	shown map[string]bool
+	// uploads holds the paths that were registered with Upload.
+	uploads map[string]bool
 	// sources are the file systems from which New parses pages.
 	sources []fs.FS
 	pages   map[string]*template.Template
@@ -45,7 +47,7 @@ type Site struct {
 func New(c Config, features ...func(*Site)) (*Site, error) {
 	s := &Site{API: c.API, Log: c.Logger.With("component", "dashboard"), cluster: c.Cluster, mux: http.NewServeMux(),
 		guard: http.NewCrossOriginProtection(), routes: map[string]*api.Route{}, shown: map[string]bool{},
-		sources: []fs.FS{pageFiles}, queries: queryCache{all: map[queryKey]*queryResult{}}}
+		uploads: map[string]bool{}, sources: []fs.FS{pageFiles}, queries: queryCache{all: map[queryKey]*queryResult{}}}
 	for i := range c.Routes {
 		s.routes[c.Routes[i].Name] = &c.Routes[i]
 	}
@@ -113,7 +115,9 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "Cross-origin requests are not allowed.", http.StatusForbidden)
 		return
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
+	if !s.uploads[r.URL.Path] {
+		r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
+	}
 	if to := s.pageAbove(r); to != "" {
 		http.Redirect(w, r, to, http.StatusSeeOther)
 		return

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"paas/api"
+	"paas/builder/plain"
 	"paas/ui/humanize"
 )
 
@@ -71,6 +73,16 @@ func functions(files *assets) template.FuncMap {
 		"short":    humanize.ShortCommit,
 		"initials": humanize.Initials,
 
-		"join": func(words []string) string { return strings.Join(words, ", ") },
+		"duration": func(d time.Duration) string { // for a form, in which "" means the default
+			if d == 0 {
+				return ""
+			}
+			return plain.Duration(d)
+		},
+		"value":    func(id, text string) Value { return Value{ID: id, Text: text} },
+		"lines":    func(lines []string) string { return strings.Join(lines, "\n") },
+		"last":     func(n int, all []api.BackupSpan) []api.BackupSpan { return all[max(0, len(all)-n):] },
+		"sentence": humanize.Sentence,
+		"join":     func(words []string) string { return strings.Join(words, ", ") },
 	}
 }

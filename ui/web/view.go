@@ -42,11 +42,9 @@ type frame struct {
 	FormResponse bool
 }
 
-// Topic names the app whose changes make the browser fetch the page again; "*" is any change.
-func (f frame) Topic() string { return cmp.Or(string(f.App), "*") }
-
-// render sends a page. It buffers the page, so that a template error sends nothing partial.
-func (s *Site) render(w http.ResponseWriter, r *http.Request, v *Visit, page *View, status int) {
+// frame returns the data for the template of a page.
+func (v *Visit) frame(page *View) frame {
+	r := v.Request
 	f := frame{View: page, visit: v, Me: v.Actor, Theme: ThemeOf(r), Key: formKey(v.session), FormResponse: r.Method != http.MethodGet}
 	if v.Status != nil {
 		f.Index = v.Status.Index
@@ -56,12 +54,21 @@ func (s *Site) render(w http.ResponseWriter, r *http.Request, v *Visit, page *Vi
 		f.StaleReason = humanize.Sentence(v.lost)
 	}
 	v.mu.Unlock()
+	return f
+}
+
+// Topic names the app whose changes make the browser fetch the page again; "*" is any change.
+func (f frame) Topic() string { return cmp.Or(string(f.App), "*") }
+
+// render sends a page. It buffers the page, so that a template error sends nothing partial.
+func (s *Site) render(w http.ResponseWriter, r *http.Request, v *Visit, page *View, status int) {
 	if page.FormTarget != "" {
 		w.Header().Set("Content-Security-Policy", strings.Replace(policy, ownForms, ownForms+" "+page.FormTarget, 1))
 	}
-	s.Send(w, r, page.Template, "frame", f, status)
+	s.Send(w, r, page.Template, "frame", v.frame(page), status)
 }
 
+// Send responds with the template part of a page. Pages of signed-in users do not need it.
 func (s *Site) Send(w http.ResponseWriter, r *http.Request, page, part string, data any, status int) {
 	var body bytes.Buffer
 	if err := s.pages[page].ExecuteTemplate(&body, part, data); err != nil {
@@ -92,3 +99,6 @@ func (f frame) DrainRole(app cluster.AppName) string { return rolePlural(api.Dra
 // RowsShown limits the rows of a long list that a page shows at first. The style sheet and the
 // template "rest" have the same number.
 const RowsShown = 30
+
+// Zone returns the name of the browser's time zone.
+func (f frame) Zone() string { return f.visit.Zone().String() }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"sync"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/chart"
 	"paas/ui/humanize"
 )
 
@@ -65,8 +67,8 @@ func (v *Visit) App(ctx context.Context) (*api.AppInfo, error) {
 	return v.API.App(ctx, cluster.AppName(v.Request.PathValue("app")))
 }
 
-// need returns the API's error if the user may not call the named route for app.
-func (v *Visit) need(route string, app cluster.AppName) error {
+// Need returns the API's error if the user may not call the named route for app.
+func (v *Visit) Need(route string, app cluster.AppName) error {
 	r := v.routes[route]
 	if r == nil {
 		return fmt.Errorf("the API has no route %s", route)
@@ -75,7 +77,7 @@ func (v *Visit) need(route string, app cluster.AppName) error {
 }
 
 // May reports whether the user may call a route.
-func (v *Visit) May(route string, app cluster.AppName) bool { return v.need(route, app) == nil }
+func (v *Visit) May(route string, app cluster.AppName) bool { return v.Need(route, app) == nil }
 
 // SeesCluster reports whether the user may view the whole cluster.
 func (v *Visit) SeesCluster() bool { return v.May("list-nodes", "") }
@@ -83,7 +85,7 @@ func (v *Visit) SeesCluster() bool { return v.May("list-nodes", "") }
 // Needs restricts show to users that may call a route, so that no one fills in a form that the API would reject.
 func Needs(route string, show PageFunc) PageFunc {
 	return func(ctx context.Context, v *Visit) (*View, error) {
-		if err := v.need(route, cluster.AppName(v.Request.PathValue("app"))); err != nil {
+		if err := v.Need(route, cluster.AppName(v.Request.PathValue("app"))); err != nil {
 			return nil, err
 		}
 		return show(ctx, v)
@@ -94,3 +96,23 @@ func Needs(route string, show PageFunc) PageFunc {
 func (v *Visit) RequiredRole(route string) string { return rolePlural(v.routes[route].Role) }
 
 func rolePlural(role cluster.Role) string { return humanize.Capital(role.String()) + "s" }
+
+// Zone returns the browser's time zone, which the script keeps in a cookie. Without it, the zone is UTC.
+func (v *Visit) Zone() *time.Location {
+	if c, err := v.Request.Cookie("paas-zone"); err == nil && c.Value != "Local" {
+		if zone, err := time.LoadLocation(c.Value); err == nil {
+			return zone
+		}
+	}
+	return time.UTC
+}
+
+// AppPath returns the URL of a page of the app in the URL. page is "" or starts with a slash.
+func (v *Visit) AppPath(page string) string {
+	return "/apps/" + url.PathEscape(string(v.AppName())) + page
+}
+
+// Period returns the time range in the URL's parameter "since".
+func (v *Visit) Period() chart.Period {
+	return chart.PeriodOf(v.Request.URL.Query().Get("since"), v.Now.In(v.Zone()))
+}

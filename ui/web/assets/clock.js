@@ -7,7 +7,18 @@ const forms = {
   minute: form({ hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }),
   second: form({ hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' }),
   day: form({ day: 'numeric', month: 'short' }),
+  long: form({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }),
+  full: form({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' }),
 }
+
+// The server aligns the ticks of charts to this zone, and reads the times in forms in it.
+document.cookie = `paas-zone=${forms.minute.resolvedOptions().timeZone}; path=/; max-age=31536000; samesite=lax`
+
+/**
+ * @param {string} name of a form
+ * @param {Date} time
+ */
+export const formatTime = (name, time) => forms[name].format(time)
 
 /** @param {ParentNode} [part] of the page; all of it without one */
 export function localTimes(part = document) {

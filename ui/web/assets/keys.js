@@ -81,21 +81,11 @@ function filter() {
 document.addEventListener('input', (e) => {
   if (e.target instanceof Element && e.target.matches('[data-filter]')) filter()
   if (e.target === find) search()
-  if (e.target instanceof HTMLInputElement && e.target.type === 'range') slide(e.target)
 })
 
-/** Shows what a slider says. @param {HTMLInputElement} field */
-function slide(field) {
-  const number = document.getElementById(`${field.id}-n`)
-  if (number) number.textContent = field.value
-  document.getElementById(`${field.id}-now`)?.setAttribute('width', `${Number(field.value) / Number(field.max) * 100}%`)
-}
 document.addEventListener('shown', () => {
   filter()
   nameOrigin()
-  for (const field of document.querySelectorAll('input[type=range]')) {
-    if (field instanceof HTMLInputElement && field.value !== field.defaultValue) slide(field)
-  }
 })
 document.addEventListener('change', (e) => {
   if (e.target instanceof HTMLSelectElement && 'submit' in e.target.dataset) e.target.form?.requestSubmit()

@@ -5,6 +5,7 @@
 import { follow } from './stream.js'
 import { changed, refresh } from './page.js'
 import './go.js'
+import './chart.js'
 import './clock.js'
 import './keys.js'
 import './passkey.js'

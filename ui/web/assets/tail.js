@@ -6,8 +6,19 @@ import { localTimes } from './clock.js'
 import { onPages, parse } from './page.js'
 
 onPages((left) => {
-  const list = document.querySelector('ol[data-follow]')
-  if (list instanceof HTMLElement) tail(list, left)
+  /** @type {Element | null} */
+  let followed = null
+  let stop = new AbortController()
+  const look = () => { // an update of the page may add the log of a new build, or remove it
+    const list = document.querySelector('ol[data-follow]')
+    if (list === followed) return
+    stop.abort()
+    stop = new AbortController()
+    followed = list
+    if (list instanceof HTMLElement) tail(list, AbortSignal.any([left, stop.signal]))
+  }
+  document.addEventListener('shown', look, { signal: left })
+  look()
 })
 
 /**
@@ -54,7 +65,7 @@ function tail(list, left) {
   /** @param {string} text */
   const plain = (text) => {
     const li = document.createElement('li')
-    li.append(document.createElement('span'), Object.assign(document.createElement('span'), { textContent: text }))
+    li.append(document.createElement('span'), Object.assign(document.createElement('span'), { className: 'text', textContent: text }))
     return li
   }
 

@@ -1,0 +1,153 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/chart"
+	"paas/ui/web"
+)
+
+type archivesPage struct {
+	App      cluster.AppName
+	Archives []archive
+	// Others are the volumes without backups.
+	Others []cluster.VolumeName
+}
+
+// archive is the backups of a database or a volume.
+type archive struct {
+	api.ArchiveInfo
+	Timeline []span
+	Ticks    []chart.Tick
+	// Restorable is unset for the archive of an earlier volume of the same name, because a restore reads the newest.
+	Restorable bool
+}
+
+// span is a restorable period on the timeline. X and Width are percentages, From and To Unix times.
+type span struct {
+	X, Width string
+	From, To int64
+}
+
+// archiveOf places the restorable periods of an archive between the oldest one and now.
+func archiveOf(info api.ArchiveInfo, now time.Time) archive {
+	a := archive{ArchiveInfo: info}
+	if len(info.Spans) == 0 {
+		return a
+	}
+	const least = 0.8 // keeps a single backup wide enough to click
+	whole := max(now.Sub(info.Spans[0].From)*21/20, 5*time.Minute)
+	start := now.Add(-whole)
+	for _, s := range info.Spans {
+		x, width := float64(s.From.Sub(start))/float64(whole)*100, max(least, float64(s.To.Sub(s.From))/float64(whole)*100)
+		from := s.From.Add(time.Second - 1).Unix() // a time before the period cannot be restored
+		a.Timeline = append(a.Timeline, span{chart.Coordinate(min(x, 100-width)) + "%", chart.Coordinate(width) + "%", from, max(from, s.To.Unix())})
+	}
+	a.Ticks = chart.Ticks(start, now)
+	return a
+}
+
+// viewOf starts a view of the backups of the app in the URL. They outlive it, so the app is nil if it is gone.
+func viewOf(ctx context.Context, v *web.Visit) (*web.View, *api.AppInfo, error) {
+	a, err := v.App(ctx)
+	switch {
+	case web.IsNotFound(err):
+		return v.ClusterView("archives", "Backups", "/databases"), nil, nil
+	case err != nil:
+		return nil, nil, err
+	case a.Service == nil:
+		return v.AppView(a, "archives", "Backups", "/volumes"), a, nil
+	}
+	return v.AppView(a, "archives", "Backups", "/backups"), a, nil
+}
+
+func showArchives(ctx context.Context, v *web.Visit) (*web.View, error) {
+	page, a, err := viewOf(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.API.Archives(ctx, v.AppName())
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(all, func(a, b api.ArchiveInfo) int { return b.CreatedAt.Compare(a.CreatedAt) })
+	p, seen, live := &archivesPage{App: v.AppName()}, map[cluster.VolumeName]bool{}, map[cluster.VolumeName]bool{}
+	for _, info := range all {
+		x := archiveOf(info, v.Now.In(v.Zone()))
+		x.Restorable = !seen[info.Volume] && len(info.Spans) > 0
+		seen[info.Volume], live[info.Volume] = true, live[info.Volume] || info.EndedAt.IsZero()
+		p.Archives = append(p.Archives, x)
+	}
+	if a == nil {
+		return page.With("paas volumes backups -a "+string(p.App), p), nil
+	}
+	if a.Service != nil {
+		if !slices.Contains(slices.Collect(maps.Values(live)), true) {
+			p.Others = []cluster.VolumeName{a.Service.Volume()}
+		}
+		return page.With("paas databases backups "+string(p.App), p), nil
+	}
+	volumes, err := v.API.Volumes(ctx, a.Name)
+	for _, x := range volumes {
+		if !live[x.Name] {
+			p.Others = append(p.Others, x.Name)
+		}
+	}
+	return page.With("paas volumes backups -a "+string(p.App), p), err
+}
+
+// backupActions has the headings before and after each action of api.BackUp.
+var backupActions = map[string][2]string{
+	api.BackUpNow: {"Backing up", "The backup is complete"}, api.BackUpVerify: {"Testing a restore", "The restore test has passed"},
+	api.BackUpOn: {"Turning on automatic backups", "Automatic backups are on"}, api.BackUpOff: {"Turning off automatic backups", "Automatic backups are off"},
+}
+
+func backUp(ctx context.Context, v *web.Visit) (*web.Task, error) {
+	page, a, err := viewOf(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	in, volume := api.BackUp{Action: v.Form().Text("action")}, cluster.VolumeName(v.Request.PathValue("volume"))
+	if a != nil && a.Service != nil { // a failover changes it
+		volume = a.Service.Volume()
+	}
+	return &web.Task{Page: page, Heading: backupActions[in.Action][0], Back: v.AppPath("/backups"),
+		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
+			_, err := v.API.BackUp(ctx, v.AppName(), volume, in, report)
+			return &web.Outcome{Heading: backupActions[in.Action][1], Links: []web.Link{{Address: v.AppPath("/backups"), Name: "Continue"}}}, err
+		}}, nil
+}
+
+// restore fills a new database or volume. It overwrites nothing.
+func restore(ctx context.Context, v *web.Visit) (*web.Task, error) {
+	page, _, err := viewOf(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	f := v.Form()
+	name, to := f.Text("name"), f.Time("to", "Time")
+	task := &web.Task{Page: page, Heading: "Restoring to " + name, Back: v.AppPath("/backups")}
+	if f.Checked("database") {
+		task.Run = func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
+			_, err := v.API.CreateService(ctx, api.CreateService{Name: cluster.AppName(name), From: v.AppName(), To: to}, report)
+			return &web.Outcome{Heading: name + " is restored",
+				Line:  fmt.Sprintf("%s is unchanged. To use the restored data, link your apps to %s and replace their variable.", v.AppName(), name),
+				Links: []web.Link{{Address: "/apps/" + name + "/connect", Name: "Link apps"}, {Address: "/apps/" + name + "/terminal", Name: "Open console"}}}, err
+		}
+		return task, cmp.Or(f.Err(), cluster.AppName(name).Validate())
+	}
+	task.Run = func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
+		volume := cluster.VolumeName(v.Request.PathValue("volume"))
+		_, err := v.API.CopyVolume(ctx, v.AppName(), volume, api.CopyVolume{Action: api.CopyRestore, Name: cluster.VolumeName(name), To: to}, report)
+		return &web.Outcome{Heading: "Volume " + name + " is restored", Links: []web.Link{{Address: v.AppPath("/volumes"), Name: "View volumes"}},
+			Line: fmt.Sprintf("To use the restored data, detach %s and attach %s at its path.", volume, name)}, err
+	}
+	return task, f.Err()
+}

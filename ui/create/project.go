@@ -1,0 +1,162 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/spec"
+	"paas/spec/compose"
+	"paas/spec/templates"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+func showTemplates(_ context.Context, v *web.Visit) (*web.View, error) {
+	return v.ClusterView("new-template", "Templates", "/").With("paas templates", templates.All()), nil
+}
+
+// projectForm is a Compose project as a form describes it: a template or a pasted file.
+type projectForm struct{ Template, Compose, Name, Env string }
+
+func readProject(f *web.Form) projectForm {
+	return projectForm{Template: f.Text("template"), Compose: f.Verbatim("compose"), Name: f.Text("name"), Env: f.Text("env")}
+}
+
+// showProject shows the form for a template or a Compose file. It also takes the form back from the plan.
+func showProject(_ context.Context, v *web.Visit) (*web.View, error) {
+	p := readProject(v.Form())
+	p.Template = cmp.Or(v.Request.PathValue("template"), p.Template)
+	if p.Template == "" {
+		return v.ClusterView("new-project", "Compose file", "/").With("paas plan", p), nil
+	}
+	t, err := templates.Find(p.Template)
+	if err != nil {
+		return nil, err
+	}
+	p.Compose, p.Name = string(t.Compose), cmp.Or(p.Name, t.Name)
+	return v.ClusterView("new-project", t.Name, "/").With("paas plan --template "+t.Name, p), nil
+}
+
+// plan translates the project, and asks the server for its plan.
+func (p projectForm) plan(ctx context.Context, v *web.Visit) (*compose.Result, *api.ProjectPlan, error) {
+	if err := v.Need("plan-project", ""); err != nil { // before any YAML is parsed
+		return nil, nil, err
+	}
+	content := []byte(p.Compose)
+	if p.Template != "" {
+		t, err := templates.Find(p.Template)
+		if err != nil {
+			return nil, nil, err
+		}
+		content, p.Name = t.Compose, cmp.Or(p.Name, t.Name)
+	}
+	file, err := compose.LoadText(ctx, p.Name, content, []byte(p.Env))
+	if err != nil {
+		return nil, nil, err
+	}
+	plan, err := spec.Plan(ctx, v.API, file)
+	return file, plan, err
+}
+
+// askProject shows the plan. Its form carries the project, so nothing is stored until it is applied.
+func askProject(ctx context.Context, v *web.Visit) (*web.View, error) {
+	p := readProject(v.Form())
+	_, plan, err := p.plan(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	c := confirmationOf(plan)
+	c.Fields = map[string]string{"template": p.Template, "compose": p.Compose, "name": p.Name, "env": p.Env, "plan": plan.ID}
+	return web.Confirm(v.ClusterView("", "Plan", "/"), c, "paas plan"), nil
+}
+
+var signs = map[string]string{"add": "+", "change": "~", "remove": "−"}
+
+// confirmationOf describes a plan. It has no button if the plan cannot be applied.
+func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
+	c := &web.Confirmation{Question: fmt.Sprintf("Apply project %s?", plan.Project), Action: "/new/compose/apply",
+		Again: "/new/compose", Button: "Apply", Keep: "Cancel", Back: "/new"}
+	addNotes := func(title, sign string, notes []api.PlanNote) {
+		list := web.Changes{Title: title}
+		for _, n := range notes {
+			list.Lines = append(list.Lines, web.Change{Sign: sign, Name: spec.Place(n), Text: strings.TrimSuffix(n.Text+"; "+n.Hint, "; ")})
+		}
+		if len(notes) > 0 {
+			c.Changes = append(c.Changes, list)
+		}
+	}
+	addNotes("Refused", "−", plan.Refusals)
+	for _, s := range plan.Services {
+		list := web.Changes{Title: fmt.Sprintf("%s (app %s): %s", s.Service, s.App, s.Action)}
+		switch {
+		case s.Action == api.ActionOrphan:
+			list.Title = fmt.Sprintf("%s (app %s): not in the file, and kept", s.Service, s.App)
+		case s.Downtime:
+			list.Title += ", restart with downtime"
+		case s.Restart:
+			list.Title += ", rolling restart"
+		}
+		for _, change := range s.Changes {
+			list.Lines = append(list.Lines, web.Change{Sign: signs[change.Op], Name: change.Subject, Text: change.Text})
+		}
+		for _, address := range s.Public {
+			list.Lines = append(list.Lines, web.Change{Sign: "!", Text: address + " becomes public"})
+		}
+		c.Changes = append(c.Changes, list)
+	}
+	addNotes("Notes", "i", plan.Notes)
+	if plan.Verdict != nil {
+		c.Text = []string{spec.Verdict(plan.Verdict)}
+	}
+	if err := spec.Refusal(plan); err != nil {
+		c.Question, c.Button, c.Text = "The project cannot be applied", "", []string{humanize.Sentence(err)}
+	}
+	return c
+}
+
+func applyProject(ctx context.Context, v *web.Visit) (*web.Task, error) {
+	p := readProject(v.Form())
+	file, plan, err := p.plan(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	if err := spec.Refusal(plan); err != nil {
+		return nil, err
+	}
+	if plan.ID != v.Form().Text("plan") {
+		return nil, cluster.Conflict("plan_stale", "nothing was applied").Because("the cluster has changed since the plan was made").
+			WithHint("go back, and review the new plan")
+	}
+	return &web.Task{Page: v.ClusterView("", "", "/").With("paas apply", nil), Heading: "Applying " + string(plan.Project), Back: "/",
+		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
+			web.Step(report, "Preparing %s", plan.Project)
+			_, err := spec.Apply(ctx, v.API, file, plan, func(name string) func(api.Progress) {
+				return func(line api.Progress) {
+					if line.Text != "" {
+						line.Text = name + ": " + line.Text
+					}
+					report(line)
+				}
+			})
+			return p.outcome(plan), err
+		}}, nil
+}
+
+// outcome links to the services of a project that was applied.
+func (p projectForm) outcome(plan *api.ProjectPlan) *web.Outcome {
+	o := &web.Outcome{Heading: fmt.Sprintf("Project %s is applied", plan.Project), Links: []web.Link{{Address: "/", Name: "Overview"}}}
+	for _, s := range plan.Services {
+		if s.URL != "" {
+			o.Links = append(o.Links, web.Link{Address: s.URL, Name: strings.TrimPrefix(s.URL, "https://") + " ↗"},
+				web.Link{Address: "/apps/" + string(s.App) + "/config", Name: "Config of " + string(s.App)})
+		}
+	}
+	if t, err := templates.Find(p.Template); err == nil {
+		o.Notes = []string{strings.Join(append(t.FirstSteps(plan.Project), "The Config page of an app reveals its variables too."), "\n")}
+	}
+	return o
+}

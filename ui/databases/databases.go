@@ -1,0 +1,159 @@
+package databases
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/services"
+	"paas/ui/health"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+type listPage struct {
+	Rows []row
+	// Deleted are the databases that are gone, and whose volumes or backups may remain.
+	Deleted []cluster.AppName
+}
+
+type row struct {
+	App    *api.AppInfo
+	Health health.Summary
+	Plan   string
+	Linked []cluster.AppName
+}
+
+// linkedTo returns the apps that are linked to each app or database.
+func linkedTo(all []api.AppInfo) map[cluster.AppName][]cluster.AppName {
+	linked := map[cluster.AppName][]cluster.AppName{}
+	for i := range all {
+		for _, l := range all[i].Links {
+			linked[l.To] = append(linked[l.To], all[i].Name)
+		}
+	}
+	return linked
+}
+
+func showList(ctx context.Context, v *web.Visit) (*web.View, error) {
+	all, err := v.API.Apps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	volumes, err := v.API.Volumes(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	p, linked := &listPage{}, linkedTo(all)
+	for i := range all {
+		if a := &all[i]; a.Service != nil {
+			p.Rows = append(p.Rows, row{a, health.Of(a, health.Traffic{}), planOf(a).Name, linked[a.Name]})
+		}
+	}
+	for _, x := range volumes {
+		if x.AppGone && !slices.Contains(p.Deleted, x.App) {
+			p.Deleted = append(p.Deleted, x.App)
+		}
+	}
+	return v.ClusterView("databases", "Databases", "/databases").With("paas databases", p), nil
+}
+
+// planOf returns the plan of a database, or the zero Plan before its first release.
+func planOf(a *api.AppInfo) services.Plan {
+	if a.Release == nil {
+		return services.Plan{}
+	}
+	return services.PlanOf(*a.Service, a.Release)
+}
+
+// database returns the app in the URL, which must be a database.
+func database(ctx context.Context, v *web.Visit) (*api.AppInfo, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return a, a.IsService()
+}
+
+type newPage struct {
+	// Engines are "KIND VERSION", with the default version of each kind first.
+	Engines    []string
+	Extensions []string
+	Plans      []services.Plan
+	Apps       []cluster.AppName
+	// App is the app to link at first.
+	App  cluster.AppName
+	Name string
+}
+
+func showNew(ctx context.Context, v *web.Visit) (*web.View, error) {
+	all, err := v.API.Apps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &newPage{Plans: services.AllPlans(), Apps: linkable(v, all), App: cluster.AppName(v.Request.URL.Query().Get("app"))}
+	if p.App != "" {
+		p.Name = string(p.App) + "-db"
+	}
+	for _, kind := range services.Kinds() {
+		recipe, err := services.Find(kind)
+		if err != nil {
+			return nil, err
+		}
+		for _, version := range recipe.Versions {
+			p.Engines = append(p.Engines, kind+" "+version)
+		}
+		p.Extensions = append(p.Extensions, slices.Sorted(maps.Keys(recipe.Extensions))...)
+	}
+	slices.SortStableFunc(p.Engines, func(a, b string) int { // the most common kind first
+		rank := func(engine string) int { return -strings.Index(engine, "postgres") }
+		return cmp.Compare(rank(a), rank(b))
+	})
+	return v.ClusterView("database-new", "New database", "/databases").With("paas databases create postgres NAME", p), nil
+}
+
+// linkable returns the apps that the user may link to a database.
+func linkable(v *web.Visit, all []api.AppInfo) (names []cluster.AppName) {
+	for i := range all {
+		if a := &all[i]; a.Service == nil && v.May("link", a.Name) {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}
+
+func create(_ context.Context, v *web.Visit) (*web.Task, error) {
+	f := v.Form()
+	in := api.CreateService{Name: cluster.AppName(f.Text("name")), Plan: f.Text("plan"), Standby: f.Text("standby") != "",
+		Sync: f.Text("standby") == api.StandbySync, Cache: f.Checked("cache"), Reuse: f.Checked("reuse"),
+		Extensions: v.Request.PostForm["extension"]}
+	in.Kind, in.Version, _ = strings.Cut(f.Text("engine"), " ")
+	app, at := cluster.AppName(f.Text("app")), "/apps/"+string(in.Name)
+	page := v.ClusterView("", "", "/databases").With(fmt.Sprintf("paas databases create %s %s", in.Kind, in.Name), nil)
+	return &web.Task{Page: page, Heading: "Creating " + string(in.Name), Back: "/databases",
+		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
+			if _, err := v.API.CreateService(ctx, in, report); err != nil {
+				return nil, err
+			}
+			o := &web.Outcome{Heading: string(in.Name) + " is ready",
+				Links: []web.Link{{Address: at, Name: "View database"}, {Address: at + "/connect", Name: "Connect"}}}
+			if app == "" {
+				return o, nil
+			}
+			web.Step(report, "Linking %s", app)
+			res, err := v.API.Link(ctx, app, api.CreateLink{To: in.Name})
+			if err == nil {
+				err = v.Watch(ctx, res, report)
+			}
+			if o.Line = string(app) + " is linked to it."; err != nil { // the database exists, which a failure would hide
+				o.Line, o.Notes = "", []string{"Linking " + string(app) + " failed. " + humanize.Sentence(err)}
+			}
+			o.Links = append(o.Links, web.Link{Address: "/apps/" + string(app), Name: "View " + string(app)})
+			return o, nil
+		}}, in.Name.Validate()
+}

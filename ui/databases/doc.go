@@ -1,0 +1,2 @@
+// Package databases has the pages that create, link and resize databases.
+package databases

@@ -1,0 +1,126 @@
+package databases
+
+import (
+	"context"
+	"fmt"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/web"
+)
+
+// linksPage lists the links of an app.
+type linksPage struct {
+	App *api.AppInfo
+	// Targets are the databases, then the apps, that the user may link it to.
+	Targets []api.AppInfo
+}
+
+func showLinks(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.API.Apps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var databases, apps []api.AppInfo
+	for _, o := range all {
+		if o.Name == a.Name || !v.May("link", o.Name) {
+			continue
+		} else if o.Service != nil {
+			databases = append(databases, o)
+		} else {
+			apps = append(apps, o)
+		}
+	}
+	return v.AppView(a, "links", "Databases", "/databases").With("paas link "+string(a.Name)+" DATABASE", &linksPage{a, append(databases, apps...)}), nil
+}
+
+// link serves the forms of both ends of a link.
+func link(ctx context.Context, v *web.Visit) (string, error) {
+	f := v.Form()
+	app := cluster.AppName(f.Text("app"))
+	if err := app.Validate(); err != nil {
+		return "", err
+	}
+	res, err := v.API.Link(ctx, app, api.CreateLink{To: cluster.AppName(f.Text("to")), Variable: f.Text("variable"), Replace: f.Checked("replace")})
+	return web.AfterChange(res, "/apps/"+string(app)+"/databases"), err
+}
+
+func askUnlink(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	to := v.Request.PathValue("to")
+	return web.Confirm(v.AppView(a, "", "Unlink", "/databases"), &web.Confirmation{Question: fmt.Sprintf("Unlink %s from %s?", a.Name, to),
+		Text:   []string{"The app can no longer connect to it, and restarts without the link's variable. No data is deleted."},
+		Action: v.Request.URL.EscapedPath(), Button: "Unlink", Keep: "Cancel", Back: v.AppPath("/databases"), Risky: true},
+		fmt.Sprintf("paas unlink %s %s", a.Name, to)), nil
+}
+
+func unlink(ctx context.Context, v *web.Visit) (string, error) {
+	res, err := v.API.Unlink(ctx, v.AppName(), cluster.AppName(v.Request.PathValue("to")))
+	return web.AfterChange(res, v.AppPath("/databases")), err
+}
+
+// connectPage lists the ways into a database.
+type connectPage struct {
+	App          *api.AppInfo
+	Linked, Apps []cluster.AppName
+	Ports        []api.PortInfo
+}
+
+func showConnect(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := database(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.API.Apps(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &connectPage{App: a, Linked: linkedTo(all)[a.Name], Apps: linkable(v, all)}
+	if p.Ports, err = v.API.Ports(ctx, a.Name); err != nil {
+		return nil, err
+	}
+	return v.AppView(a, "connect", "Connect", "/connect").With("paas link APP "+string(a.Name), p), nil
+}
+
+func revealURL(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := database(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	u, err := v.API.ServiceURL(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	return web.OutcomeView(v.AppView(a, "", "Connection URL", "/connect"), &web.Outcome{Heading: "Connection URL of " + string(a.Name),
+		Line: "Its host name works in linked apps. This access is in the audit log.", Back: v.AppPath("/connect"),
+		Values: []web.Value{{ID: "url", Title: "URL", Text: u.URL}}}, "paas databases info "+string(a.Name)+" --url"), nil
+}
+
+func askRotate(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := database(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	return web.Confirm(v.AppView(a, "", "Password", "/connect"), &web.Confirmation{Question: "Rotate the password of " + string(a.Name) + "?",
+		Text:   []string{"Linked apps are redeployed with a new password. Then the old one stops working, also for clients outside the cluster."},
+		Action: v.AppPath("/connect/rotate"), Button: "Rotate", Keep: "Cancel", Back: v.AppPath("/connect")},
+		"paas databases rotate "+string(a.Name)), nil
+}
+
+func rotate(ctx context.Context, v *web.Visit) (*web.Task, error) {
+	a, err := database(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	return v.AppTask(a, "/connect", "Rotating the password", "The password is rotated",
+		func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+			return v.API.RotatePassword(ctx, a.Name, report)
+		}), nil
+}

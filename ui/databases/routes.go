@@ -1,0 +1,31 @@
+package databases
+
+import (
+	"embed"
+
+	"paas/ui/web"
+)
+
+//go:embed pages
+var pages embed.FS
+
+// Register adds the pages to s.
+func Register(s *web.Site) {
+	s.AddTemplates(pages)
+	s.Page("/databases", showList)
+	s.Page("/databases/new", web.Needs("create-service", showNew))
+	s.Task("/databases/new", create)
+	s.Page("/apps/{app}/databases", showLinks)
+	s.Action("/links", link)
+	s.Page("/apps/{app}/links/{to}/remove", web.Needs("unlink", askUnlink))
+	s.Action("/apps/{app}/links/{to}/remove", unlink)
+	s.Page("/apps/{app}/connect", showConnect)
+	s.FormPage("/apps/{app}/connect/url", revealURL)
+	s.Page("/apps/{app}/connect/rotate", web.Needs("rotate-password", askRotate))
+	s.Task("/apps/{app}/connect/rotate", rotate)
+	s.Page("/apps/{app}/plan", showPlan)
+	s.Action("/apps/{app}/plan", changePlan)
+	s.Page("/apps/{app}/plan/standby", web.Needs("change-standby", askStandby))
+	s.Task("/apps/{app}/plan/standby", changeStandby)
+	s.Task("/apps/{app}/plan/upgrade", upgrade)
+}

@@ -1,0 +1,113 @@
+package logs
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/ui/chart"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+// requestsShown limits both tables of the page of requests.
+const requestsShown = 30
+
+// statusFilters are the LogsQL filters for the classes of status codes.
+var statusFilters = map[string]string{"": "status:*", "2xx": "status:2*", "3xx": "status:3*", "4xx": "status:4*", "5xx": "status:5*"}
+
+type requestsPage struct {
+	App          *api.AppInfo
+	Period       chart.Period
+	Status, Path string
+	// Newest is set if Requests are sorted by time, and not by duration.
+	Newest   bool
+	Groups   []requestGroup
+	Requests []request
+	// Missing is set if the cluster stores no logs.
+	Missing bool
+}
+
+// requestGroup sums up the requests with one method, path and status.
+type requestGroup struct{ Method, Path, Status, Count, P95, Max string }
+
+type request struct {
+	At                                        time.Time
+	Method, Path, Status, Took, Replica, Code string
+	// Logs is the URL of the app's log lines at that time.
+	Logs string
+}
+
+// filter returns the LogsQL filter of the page. A path that ends in * is a prefix.
+func (p *requestsPage) filter() string {
+	filter := statusFilters[p.Status]
+	if prefix, wild := strings.CutSuffix(p.Path, "*"); wild {
+		filter += " path:=" + strconv.Quote(prefix) + "*"
+	} else if p.Path != "" {
+		filter += " path:=" + strconv.Quote(p.Path)
+	}
+	return filter
+}
+
+// took formats the milliseconds of a request log.
+func took(ms string) string {
+	n, err := strconv.ParseFloat(ms, 64)
+	if err != nil || math.IsNaN(n) {
+		return "–"
+	}
+	return humanize.Delay(time.Duration(n * float64(time.Millisecond)))
+}
+
+func showRequests(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	query := v.Request.URL.Query()
+	p := &requestsPage{App: a, Period: v.Period(), Status: query.Get("status"), Path: strings.TrimSpace(query.Get("path"))}
+	if statusFilters[p.Status] == "" {
+		return nil, cluster.Invalid("query", "unknown status %.20q", p.Status).Because("it must be 2xx, 3xx, 4xx or 5xx")
+	}
+	p.Newest = p.Status == "4xx" || p.Status == "5xx"
+	groups := cluster.LogSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.LogSource{cluster.LogSourceRouter},
+		Since: p.Period.From, Until: p.Period.To}
+	single, order, groupOrder := groups, "ms", "p95"
+	if p.Newest {
+		order, groupOrder = "_time", "requests"
+	}
+	groups.Query = fmt.Sprintf("%s | stats by (method, path, status) count() requests, quantile(0.95, ms) p95, max(ms) slowest "+
+		"| sort by (%s desc) limit %d", p.filter(), groupOrder, requestsShown)
+	single.Query = fmt.Sprintf("%s | sort by (%s desc) limit %d", p.filter(), order, requestsShown)
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return v.API.SearchOutput(ctx, groups, p.addGroup) })
+	g.Go(func() error { return v.API.SearchOutput(ctx, single, p.addRequest) })
+	if err := g.Wait(); cluster.KindOf(err) == cluster.KindUnavailable || web.IsNotFound(err) {
+		p.Missing = true
+	} else if err != nil {
+		return nil, err
+	}
+	return v.AppView(a, "requests", "Requests", "/requests").With(logsCommand(groups, p.Period), p), nil
+}
+
+func (p *requestsPage) addGroup(l mesh.LogLine) error {
+	f := l.Fields
+	p.Groups = append(p.Groups, requestGroup{f["method"], f["path"], f["status"], f["requests"], took(f["p95"]), took(f["slowest"])})
+	return nil
+}
+
+func (p *requestsPage) addRequest(l mesh.LogLine) error {
+	f := l.Fields
+	p.Requests = append(p.Requests, request{At: l.At, Method: f["method"], Path: f["path"], Status: f["status"], Took: took(f["ms"]),
+		Replica: l.Instance, Code: f["code"],
+		Logs: "/apps/" + string(p.App.Name) + "/logs?" + url.Values{"at": {l.At.UTC().Format(time.RFC3339Nano)}}.Encode()})
+	return nil
+}

@@ -1,0 +1,49 @@
+package nodes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/cluster/format"
+	"paas/identity"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+func showJoins(ctx context.Context, v *web.Visit) (*web.View, error) {
+	all, err := v.API.Joins(ctx)
+	open := slices.DeleteFunc(all, func(j cluster.Join) bool { return j.Used() || j.ExpiresAt.Before(v.Now) })
+	return v.ClusterView("join", "Add a node", "/cluster").With("paas join create --role agent", open), err
+}
+
+// createJoin shows the command for the new host once.
+func createJoin(ctx context.Context, v *web.Visit) (*web.View, error) {
+	f := v.Form()
+	in := api.CreateJoin{Role: identity.RoleAgent, TTL: f.Duration("ttl", "Valid for")}
+	if f.Text("role") == "server" {
+		in.Role = identity.RoleServer
+	}
+	if err := f.Err(); err != nil {
+		return nil, err
+	}
+	made, err := v.API.CreateJoin(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	token, zone := format.ShellQuote(made.Text), format.ShellQuote(cmp.Or(f.Text("zone"), "default"))
+	return web.OutcomeView(v.ClusterView("", "Add a node", "/cluster"), &web.Outcome{Heading: "Run this on the new host",
+		Line: fmt.Sprintf("The host needs Linux with systemd, and the paas program of version %s. The token admits 1 node, within %s.",
+			v.Status.Version, humanize.Span(made.ExpiresAt.Sub(v.Now).Round(time.Minute))),
+		Values: []web.Value{{ID: "install", Title: "Command", Once: true,
+			Text: fmt.Sprintf("sudo PAAS_JOIN=%s paas install --join %s --zone %s", token, in.Role, zone)}},
+		Links: []web.Link{{Address: "/cluster", Name: "Watch it join"}}}, "paas join create --role "+in.Role.String()), nil
+}
+
+func revokeJoin(ctx context.Context, v *web.Visit) (string, error) {
+	return "/cluster/add", v.API.RevokeJoin(ctx, cluster.TokenID(v.Request.PathValue("id")))
+}

@@ -1,0 +1,82 @@
+package sources
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/health"
+	"paas/ui/web"
+)
+
+type reviewsPage struct {
+	App *api.AppInfo
+	*api.ReviewList
+	Form cluster.ReviewSettings
+}
+
+// Condition returns the condition of a review.
+func (*reviewsPage) Condition(s api.ReviewState) health.Condition {
+	return cmp.Or(map[api.ReviewState]health.Condition{api.ReviewLive: health.Healthy, api.ReviewDeploying: health.Changing,
+		api.ReviewFailed: health.Broken, api.ReviewUnapproved: health.Degraded}[s], health.Off)
+}
+
+func showReviews(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list, err := v.API.Reviews(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	p := &reviewsPage{App: a, ReviewList: list, Form: *cmp.Or(list.Settings, &cluster.ReviewSettings{})}
+	return v.AppView(a, "reviews", "Review apps", "/reviews").With("paas reviews -a "+string(a.Name), p), nil
+}
+
+func setReviews(ctx context.Context, v *web.Visit) (string, error) {
+	f := v.Form()
+	in := cluster.ReviewSettings{Inherit: slices.Compact(slices.Sorted(slices.Values(f.List("inherit")))), Max: f.Int("max", "Maximum"),
+		CopyData: f.Checked("copy-data")}
+	if err := f.Err(); err != nil {
+		return "", err
+	}
+	_, err := v.API.SetReviews(ctx, v.AppName(), in)
+	return v.AppPath("/reviews"), err
+}
+
+func removeReviews(ctx context.Context, v *web.Visit) (string, error) {
+	return v.AppPath("/reviews"), v.API.RemoveReviews(ctx, v.AppName())
+}
+
+// deployReview deploys a pull request again, or a branch.
+func deployReview(ctx context.Context, v *web.Visit) (string, error) {
+	id := cluster.ReviewID(cmp.Or(v.Form().Text("id"), "branch:"+v.Form().Text("branch")))
+	_, err := v.API.DeployReview(ctx, v.AppName(), api.ReviewRef{ID: id})
+	return v.AppPath("/reviews"), err
+}
+
+// askApproval names the commit that the user has seen, so that a later one is not approved in its place.
+func askApproval(ctx context.Context, v *web.Visit) (*web.View, error) {
+	query := v.Request.URL.Query()
+	return ask("/reviews", fmt.Sprintf("Approve commit %.7s of pull request %.20s?", query.Get("commit"), query.Get("id")),
+		"It comes from a fork. Its code is built and runs in your cluster, without the app's variables.", "Approve", "paas reviews")(ctx, v)
+}
+
+func approveReview(ctx context.Context, v *web.Visit) (string, error) {
+	query := v.Request.URL.Query()
+	_, err := v.API.ApproveReview(ctx, v.AppName(), api.ReviewApproval{ID: cluster.ReviewID(query.Get("id")), Commit: query.Get("commit")})
+	return v.AppPath("/reviews"), err
+}
+
+func askDestroyReview(ctx context.Context, v *web.Visit) (*web.View, error) {
+	return ask("/reviews", fmt.Sprintf("Delete the review app of %.100s?", v.Request.URL.Query().Get("id")),
+		"Its data is permanently deleted. A pull request gets a new one with its next commit.", "Delete", "paas reviews destroy ID")(ctx, v)
+}
+
+func destroyReview(ctx context.Context, v *web.Visit) (string, error) {
+	return v.AppPath("/reviews"), v.API.DestroyReview(ctx, v.AppName(), api.ReviewRef{ID: cluster.ReviewID(v.Request.URL.Query().Get("id"))})
+}
