@@ -69,8 +69,8 @@ func (p Process) ManualJob() *ManualJob {
 // JobProcess returns the process to which the settings of a ManualJob apply.
 func (r *Release) JobProcess() Process {
 	main := r.OneOffProcess()
-	return Process{MemoryBytes: main.MemoryBytes, CPUMilli: main.CPUMilli, StopGrace: main.StopGrace,
-		Constraints: main.Constraints, Container: main.Container}
+	return Process{MemoryBytes: main.MemoryBytes, ReservedBytes: main.ReservedBytes, CPUMilli: main.CPUMilli,
+		StopGrace: main.StopGrace, Constraints: main.Constraints, Container: main.Container}
 }
 
 // zoneRE matches IANA zone names, and none of the host's own files such as "localtime".

@@ -2,10 +2,11 @@ package ui
 
 import (
 	"context"
-	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"paas/api"
@@ -13,16 +14,13 @@ import (
 
 // A route name that the API does not have would hide a form from all users.
 func TestPagesUseExistingRoutes(t *testing.T) {
-	_, routes, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Authenticate: func(context.Context, string) (api.Actor, error) { return api.Actor{}, nil }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	routes := apiRoutes(t)
 	known := map[string]bool{}
 	for _, r := range routes {
 		known[r.Name] = true
 	}
 	asked := 0
-	for _, name := range regexp.MustCompile(`(?:\.(?:May|MayIn|RequiredRole) |v\.(?:May|RequiredRole)\(|Needs\()"([^"]+)"`).FindAllStringSubmatch(source(t), -1) {
+	for _, name := range regexp.MustCompile(`(?:\.(?:May|MayIn|RequiredRole) |v\.(?:May|Need|RequiredRole)\(|Needs\(|Route: )"([^"]+)"`).FindAllStringSubmatch(source(t), -1) {
 		asked++
 		if !known[name[1]] {
 			t.Errorf("the API has no route %s", name[1])
@@ -35,12 +33,15 @@ func TestPagesUseExistingRoutes(t *testing.T) {
 
 // source returns the text of the package and its templates.
 func source(t *testing.T) (all string) {
-	for _, files := range []string{"*.go", "pages/*.html", "*/*.go", "*/pages/*.html"} {
-		names, err := fs.Glob(os.DirFS("."), files)
+	for _, files := range []string{"*.go", "pages/*.html", "*/*.go", "*/pages/*.html", "../spec/*.go"} {
+		names, err := filepath.Glob(files)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, name := range names {
+			if strings.HasSuffix(name, "_test.go") {
+				continue
+			}
 			text, err := os.ReadFile(name)
 			if err != nil {
 				t.Fatal(err)
@@ -49,4 +50,13 @@ func source(t *testing.T) (all string) {
 		}
 	}
 	return all
+}
+
+func apiRoutes(t *testing.T) []api.Route {
+	_, routes, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler),
+		Authenticate: func(context.Context, string) (api.Actor, error) { return api.Actor{}, nil }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return routes
 }

@@ -14,7 +14,8 @@ import (
 func setVerb() *command.Verb {
 	return &command.Verb{Name: "set", Summary: "add or replace a job", Args: "NAME SCHEDULE COMMAND", Takes: command.Arity{Min: 3, Max: 3},
 		Needs: command.NeedsApp, Changes: true, Run: setJob,
-		About: "Creates a release. Later deployments keep the job, unless the source has a process type of that name.",
+		About: "Creates a release. Later deployments keep the job, unless the source has a process type of that name.\n" +
+			"A rollback restores the jobs of its release.",
 		Flags: command.WaitFlags(
 			&cli.StringFlag{Name: "timezone", Usage: "`ZONE`: time zone of the schedule, such as Europe/Berlin", DefaultText: "UTC"},
 			&cli.StringFlag{Name: "concurrency", Usage: "`POLICY`: forbid, queue, allow or replace overlapping runs", DefaultText: "forbid"},

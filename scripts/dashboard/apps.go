@@ -77,7 +77,7 @@ func (m *fakeCluster) newApp(i, replicas int) apitest.App {
 		State: cluster.ReleaseSucceeded, Commit: "4f2c9e1b2d3a", Build: cluster.BuildID(fmt.Sprintf("b-%d", i+1)),
 		CommitInfo: &cluster.CommitInfo{Subject: "Add taxes", Author: "Maria Silva"},
 		Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 512 << 20},
-			"worker": {MemoryBytes: 256 << 20}}}
+			"worker": {MemoryBytes: 256 << 20}, "cleanup": {MemoryBytes: 256 << 20, Job: &cluster.Job{Cron: "@daily"}}}}
 	attached := api.OneOffRun{Instance: "run.4711", App: name, Release: 2, NodeName: m.Data.Nodes[0].Name,
 		StartedAt: m.now.Add(-4 * time.Minute), StartedBy: string(me)}
 	detached := attached

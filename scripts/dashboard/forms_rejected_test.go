@@ -73,7 +73,7 @@ func TestRefusedFormsKeepTheirPage(t *testing.T) {
 			url.Values{"allow": {"<b>home"}, "page-of-form": {"/apps/shop/settings"}},
 			[]string{"<h1>Settings of shop</h1>", `value="&lt;b&gt;home"`}},
 		"a domain": {"/apps/shop/domains", "", url.Values{"host": {"https://shop2.newuser.example/x"}},
-			[]string{"<h1>Domains of shop</h1>", "is not valid", "A domain looks like shop.example.com.",
+			[]string{"<h1>Domains of shop</h1>", "is a URL, not a domain", "To use the whole domain: shop2.newuser.example.",
 				`value="https://shop2.newuser.example/x"`}},
 		"a folder": {"/apps/shop/settings", "/apps/shop/settings", url.Values{"branch": {"main"}, "folder": {"../other"}},
 			[]string{"<h1>Settings of shop</h1>", `value="../other"`}},

@@ -3,6 +3,8 @@
 package main
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -39,5 +41,32 @@ func TestAnErrorRateLeadsToTheFailedRequests(t *testing.T) {
 	do(t, s.tab, chromedp.Click(chromedp.CSS("#need-search-api .btn")), chromedp.WaitReady(chromedp.CSS("#log")))
 	if got := evaluate[string](s, `["source", "level"].map(n => document.querySelector("[name=" + n + "]").value).join()`); got != "router,error" {
 		t.Errorf("the filters are %s", got)
+	}
+}
+
+// The pointer shows a chart's values. Dragging zooms in, and the period leads to its logs.
+func TestChartsShowValuesAndZoom(t *testing.T) {
+	s := newSite(t, 3, 4, 8)
+	s.open("/apps/shop/metrics?since=720h", "light", 1280)
+	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
+	point := func(event string, share float64) {
+		evaluate[int](s, fmt.Sprintf(`(svg => {
+			const axis = svg.querySelector("line").getBoundingClientRect()
+			svg.dispatchEvent(new PointerEvent(%q, {bubbles: true, clientX: axis.left + %g * axis.width}))
+			return 0
+		})(document.querySelector(".chart > svg"))`, event, share))
+	}
+	point("pointerdown", 0.5)
+	point("pointermove", 0.6)
+	want := evaluate[string](s, `document.querySelector(".chart").dataset.values.split(",")[36]`) + "/s, "
+	if got := evaluate[string](s, `document.querySelector(".chart .reading").textContent`); !strings.HasPrefix(got, want) {
+		t.Errorf("the pointer shows %q, want %q", got, want)
+	}
+	point("pointerup", 0.6)
+	do(t, s.tab, chromedp.WaitReady(chromedp.CSS(`main a[href^="/apps/shop/logs?since=1"]`)))
+	var from, to int64
+	_, err := fmt.Sscanf(evaluate[string](s, `location.search`), "?since=%d-%d", &from, &to)
+	if days := float64(to-from) / 86400; err != nil || days < 2.9 || days > 3.1 {
+		t.Errorf("a tenth of 30 days is %.2f days (%v)", days, err)
 	}
 }

@@ -80,6 +80,8 @@ func TestDashboard(t *testing.T) {
 	b := newTab(t)
 	link := strings.TrimSpace(h.must(h.home, "open", "--dashboard", "--print"))
 	b.do(20*time.Second, chromedp.Navigate(link))
+	b.shows("Create the owner's account", 10*time.Second)
+	b.press("Later")
 	b.shows("has no apps yet", 10*time.Second)
 	origin := strings.SplitAfter(link, h.httpAddr[strings.LastIndex(h.httpAddr, ":"):])[0]
 
@@ -91,7 +93,7 @@ func TestDashboard(t *testing.T) {
 
 	b.do(20*time.Second, chromedp.Navigate(origin+"/new"), chromedp.SendKeys(chromedp.CSS("input[name=name]"), "shop"))
 	b.press("Create")
-	b.shows("is waiting for its first push", 10*time.Second)
+	b.shows("is waiting for its first deployment", 10*time.Second)
 	dir := h.repo("probe")
 	h.must(dir, "git", "remote", "shop")
 	if _, err := chromedp.Run(b.ctx, chromedp.Evaluate[int](`window.same = 1`)); err != nil {

@@ -3,6 +3,7 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"paas/builder"
@@ -46,7 +47,9 @@ func fitReview(st *cluster.State, app *cluster.App, made *builder.Result) {
 	}
 	current, _ := st.Release(parent.Name, parent.Current)
 	current = cmp.Or(current, &cluster.Release{})
-	applyManualSettings(made, st.ManualSettingsOf(parent))
+	manual := maps.Clone(st.ManualSettingsOf(parent))
+	maps.DeleteFunc(manual, func(_ cluster.ProcessType, m cluster.ManualSettings) bool { return m.Job != nil }) // nothing is scheduled here
+	applyManualSettings(made, manual)
 	made.Canary, made.DeployBranch, made.Formation = nil, "", map[cluster.ProcessType]int{}
 	for t, p := range made.Processes {
 		limit, known := current.Processes[t]

@@ -161,7 +161,8 @@ func exportRelease(app *cluster.App, r *cluster.Release, s *api.ProjectService) 
 		return
 	}
 	d := *cmp.Or(r.Declaration, &cluster.Declaration{})
-	d.Processes, d.Rollout = r.Processes, r.Rollout
+	d.Processes, d.Rollout = maps.Clone(r.Processes), r.Rollout
+	maps.DeleteFunc(d.Processes, func(_ cluster.ProcessType, p cluster.Process) bool { return p.ManualJob() != nil })
 	s.Image, s.Declaration = r.Prebuilt, &d
 	for _, f := range r.Files {
 		s.Files = append(s.Files, api.ServiceFile{Path: f.Path, Mode: f.Mode, UID: f.UID, GID: f.GID})
@@ -195,7 +196,8 @@ func exportNetworks(apps []*cluster.App, all []api.ProjectService) {
 // omittedSettings names the settings of an app for which the file has no key.
 func omittedSettings(st *cluster.State, app *cluster.App) (names []string) {
 	detached := slices.ContainsFunc(slices.Collect(st.VolumesOf(app.Name)), func(v *cluster.Volume) bool { return !v.Attached() })
-	for name, set := range map[string]bool{"traffic rules": app.Traffic != nil, "maintenance mode": app.Maintenance != nil,
+	jobs := slices.ContainsFunc(slices.Collect(maps.Values(st.ManualSettingsOf(app))), func(m cluster.ManualSettings) bool { return m.Job != nil })
+	for name, set := range map[string]bool{"cron jobs of paas jobs set": jobs, "traffic rules": app.Traffic != nil, "maintenance mode": app.Maintenance != nil,
 		"Git source": app.Source != nil, "review apps": app.Reviews != nil, "stopped processes": len(app.Stopped) > 0,
 		"build folder": app.Folder != "", "deploy branch": app.DeployBranch != "", "detached volumes": detached && app.Service == nil} {
 		if set {

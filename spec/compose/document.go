@@ -73,7 +73,7 @@ func (l *loader) readText(path string) (string, error) {
 	if err != nil {
 		return "", invalid("cannot read %s", l.shown(path)).Because("%v", err).WithHint("save it as UTF-8")
 	}
-	return text, nil
+	return l.expand(text), nil
 }
 
 // shown returns a path as the user would type it.
@@ -237,7 +237,7 @@ func (d *document) references() (paths []string) {
 
 // content returns the text for the loader. The keys that Coolify adds become extensions, which the schema accepts.
 func (d *document) content() ([]byte, error) {
-	renamed := false
+	renamed, escaped := false, map[*yaml.Node]bool{}
 	for _, s := range d.services() {
 		all := entries(s.value)
 		for _, volume := range items(child(s.value, "volumes")) {
@@ -246,7 +246,9 @@ func (d *document) content() ([]byte, error) {
 		for _, e := range all {
 			if slices.Contains(strings.Fields("exclude_from_hc content mode is_directory isDirectory"), e.key.Value) {
 				e.key.Value, renamed = "x-"+e.key.Value, true
-				e.value.Value = strings.ReplaceAll(e.value.Value, "$", "$$") // content is literal
+				if !escaped[e.value] { // aliases share it
+					e.value.Value, escaped[e.value] = strings.ReplaceAll(e.value.Value, "$", "$$"), true // content is literal
+				}
 			}
 		}
 	}

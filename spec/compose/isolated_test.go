@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -62,5 +63,36 @@ func TestTextHasItsOwnEnvFile(t *testing.T) {
 	}
 	if s := r.Project.Services[0]; r.Project.Name != "shop" || s.Image != "nginx:1.27" || s.Env["TAG"].Reveal() != "1.27" {
 		t.Errorf("got %+v", r.Project)
+	}
+}
+
+func TestTextNeedsBoundedMemory(t *testing.T) {
+	const web = "services: {web: {image: nginx, "
+	doubling := "A0=xxxxxxxxxx\n"
+	for i := range 22 {
+		doubling += fmt.Sprintf("A%d=${A%d}${A%[2]d}\n", i+1, i)
+	}
+	big := "A=" + strings.Repeat("x", 30<<10)
+	for name, c := range map[string]struct {
+		file, env string
+		accepted  bool
+	}{
+		"doubling variables": {web + "}}", doubling, false},
+		"a repeated value":   {web + "command: '" + strings.Repeat("$A", 2000) + "'}}", big, false},
+		"a repeated file":    {web + "env_file: [" + strings.Repeat(".env, ./.env, ", 1000) + "]}}", big + "\nB=" + strings.Repeat("$A", 12) + "$A", false},
+		"a range":            {web + "ports: ['1-20000']}}", "", false},
+		"a variable range":   {web + "expose: ['${R}']}}", "R=1-20000", false},
+		"shared content": {"x-a: &a '$'\n" + web + "volumes: [" +
+			strings.Repeat("{type: bind, source: ./a, target: /a, content: *a}, ", 24) + "]}}", "", true},
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		r, err := LoadText(t.Context(), "p", []byte(c.file), []byte(c.env))
+		runtime.ReadMemStats(&after)
+		if used := (after.TotalAlloc - before.TotalAlloc) >> 20; (err == nil) != c.accepted || used > 100 {
+			t.Errorf("%s: allocated %d MiB, and got %v", name, used, err)
+		} else if c.accepted && string(r.Project.Services[0].Files[0].Content) != "$" {
+			t.Errorf("%s: got %.40q", name, r.Project.Services[0].Files[0].Content)
+		}
 	}
 }

@@ -80,6 +80,9 @@ type loader struct {
 	// templateEnv is the .env of a Dokploy template; nil without one.
 	templateEnv map[string]string
 
+	// expanded counts the bytes that variables and env files have produced.
+	expanded int
+
 	model    *types.Project
 	services []*service
 	// volumes maps the name of each volume to its source in the file, to find collisions.
@@ -88,7 +91,7 @@ type loader struct {
 }
 
 // Load reads and translates a project. It returns an error if the files cannot be read as a Compose project.
-func Load(ctx context.Context, o Options) (*Result, error) {
+func Load(ctx context.Context, o Options) (r *Result, err error) {
 	logrus.SetOutput(io.Discard) // compose-go warns of what the notes cover
 	l := &loader{Options: o, virtual: map[string][]byte{}, env: map[string]string{}, defaults: map[string]string{},
 		variables: map[string]api.ServiceVariable{}, secrets: map[string]string{}, volumes: map[cluster.VolumeName]string{},
@@ -97,7 +100,15 @@ func Load(ctx context.Context, o Options) (*Result, error) {
 		l.virtual[filepath.Join(o.Dir, ".env")] = o.dotenv
 	}
 	l.Contexts, l.Result.loader = map[string]string{}, l
+	defer func() {
+		if o.isolated && l.expanded > maxTextExpansion {
+			r, err = nil, errTooComplex("its variables expand to more than %d MiB", maxTextExpansion>>20)
+		}
+	}()
 	details, err := l.read()
+	if err == nil && o.isolated {
+		err = l.checkSize(l.documents[0])
+	}
 	if err != nil {
 		return nil, err
 	}

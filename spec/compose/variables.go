@@ -54,7 +54,7 @@ func (l *loader) lookup(name string) (string, bool) {
 		v.Value = cluster.Redacted(value)
 		l.variables[name] = v
 	case ok:
-		return l.remember(name, value), true
+		return l.remember(name, l.expand(value)), true
 	case addressRE().MatchString(name), databaseRE().MatchString(name):
 		if _, known := l.variables[name]; !known {
 			l.variables[name] = api.ServiceVariable{} // resolveAddresses completes it
@@ -110,7 +110,7 @@ func (l *loader) substitute(text string, inner template.Mapping) (string, error)
 			return use
 		}
 		if value, ok := l.defaults[names[0]]; ok {
-			return value
+			return l.expand(value)
 		}
 		return "${" + unsetPrefix + names[0] + "}"
 	})
@@ -130,7 +130,7 @@ func (l *loader) shareDefaults(d *document) {
 // readEnv parses a file of variables, in which earlier ones and the project's can be used.
 func (l *loader) readEnv(path string, earlier map[string]string) (map[string]string, error) {
 	text, err := l.readText(path)
-	if err != nil {
+	if err := cmp.Or(err, l.checkReferences(text)); err != nil {
 		return nil, err
 	}
 	unset := map[string]bool{}
@@ -140,8 +140,11 @@ func (l *loader) readEnv(path string, earlier map[string]string) (map[string]str
 		}
 		value, ok := earlier[name]
 		unset[name] = !ok
-		return value, ok
+		return l.expand(value), ok
 	})
+	for name, value := range env {
+		env[name] = l.expand(value)
+	}
 	if err != nil { // its text may quote a value
 		where, _, _ := strings.Cut(err.Error(), ":")
 		if !strings.HasPrefix(where, "line ") {

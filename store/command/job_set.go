@@ -23,7 +23,7 @@ func (c SetJob) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	if err := cmp.Or(app.NoService(refusal), c.Name.Validate(), noActiveDeployment(d, c.App)); err != nil {
+	if err := cmp.Or(app.NoService(refusal), app.NoChild(refusal), c.Name.Validate(), noActiveDeployment(d, c.App)); err != nil {
 		return Outcome{}, err
 	}
 	current, err := d.State().Release(c.App, app.Current)

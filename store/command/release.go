@@ -234,8 +234,11 @@ func (c Rollback) again(d *cluster.Draft, app *cluster.App) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("release_not_failed", "%s of app %s cannot be retried", old.Version, app.Name).Because("it did not fail").
 			WithHint(fmt.Sprintf("roll back to it instead: paas rollback %s -a %s", old.Version, app.Name))
 	}
-	app.Config = cluster.CloneConfig(old.Config)
-	d.PutApp(*app)
+	// Before the first success, changes of the config make no release, and a failure does not revert them.
+	if app.Current != 0 || d.State().Settings().FeatureLevel < cluster.LevelDelivery {
+		app.Config = cluster.CloneConfig(old.Config)
+		d.PutApp(*app)
+	}
 	next := *old
 	if next.Mounts, err = restoredMounts(d.State(), old); err != nil {
 		return Outcome{}, err

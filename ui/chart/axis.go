@@ -27,7 +27,7 @@ func MarksOf(all []cluster.Release, t Axis) []Mark {
 		if r.CreatedAt.Before(t.Start) {
 			break
 		}
-		if r.CreatedAt.After(t.End().Add(t.Step)) {
+		if r.CreatedAt.After(t.End().Add(2 * t.Step)) {
 			continue
 		}
 		x := min(100, float64(r.CreatedAt.Sub(t.Start))/float64(t.End().Sub(t.Start))*100)

@@ -35,6 +35,8 @@ func createEmpty(ctx context.Context, v *web.Visit) (string, error) {
 type newApp struct {
 	name   cluster.AppName
 	config map[string]cluster.Redacted
+	// keep is set if the app must outlive a failed attempt.
+	keep bool
 }
 
 // readApp reads the fields "name" and "env". An empty name is derived from a URL or an image reference.
@@ -84,7 +86,7 @@ func (n newApp) task(v *web.Visit, command string, prepare func(context.Context)
 			if err == nil && prepare != nil {
 				err = prepare(ctx)
 			}
-			if err != nil && created && v.May("destroy-app", n.name) {
+			if err != nil && created && !n.keep && v.May("destroy-app", n.name) {
 				_ = v.API.DestroyApp(ctx, n.name, n.name) // an empty app that stays is used by the next attempt
 			}
 			if err != nil {
@@ -113,6 +115,9 @@ func fromGit(_ context.Context, v *web.Visit) (*web.Task, error) {
 	n, err := readApp(f, in.URL)
 	if err != nil {
 		return nil, err
+	}
+	if u, err := cluster.ParseSourceURL(in.URL); err == nil && u.Scheme == "ssh" {
+		n.keep = true // the first attempt shows a deploy key, which belongs to this app
 	}
 	var setup *api.SourceSetup
 	task := n.task(v, "paas source set URL", func(ctx context.Context) (err error) {

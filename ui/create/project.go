@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 
 	"paas/api"
 	"paas/cluster"
@@ -41,8 +42,11 @@ func showProject(_ context.Context, v *web.Visit) (*web.View, error) {
 	return v.ClusterView("new-project", t.Name, "/").With("paas plan --template "+t.Name, p), nil
 }
 
-// plan translates the project, and asks the server for its plan.
-func (p projectForm) plan(ctx context.Context, v *web.Visit) (*compose.Result, *api.ProjectPlan, error) {
+// projectLoader translates one project at a time, which bounds the memory that pasted files take.
+type projectLoader struct{ mu sync.Mutex }
+
+// plan translates a project, and asks the server for its plan.
+func (l *projectLoader) plan(ctx context.Context, v *web.Visit, p projectForm) (*compose.Result, *api.ProjectPlan, error) {
 	if err := v.Need("plan-project", ""); err != nil { // before any YAML is parsed
 		return nil, nil, err
 	}
@@ -54,7 +58,11 @@ func (p projectForm) plan(ctx context.Context, v *web.Visit) (*compose.Result, *
 		}
 		content, p.Name = t.Compose, cmp.Or(p.Name, t.Name)
 	}
-	file, err := compose.LoadText(ctx, p.Name, content, []byte(p.Env))
+	file, err := func() (*compose.Result, error) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return compose.LoadText(ctx, p.Name, content, []byte(p.Env))
+	}()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -63,9 +71,9 @@ func (p projectForm) plan(ctx context.Context, v *web.Visit) (*compose.Result, *
 }
 
 // askProject shows the plan. Its form carries the project, so nothing is stored until it is applied.
-func askProject(ctx context.Context, v *web.Visit) (*web.View, error) {
+func (l *projectLoader) askProject(ctx context.Context, v *web.Visit) (*web.View, error) {
 	p := readProject(v.Form())
-	_, plan, err := p.plan(ctx, v)
+	_, plan, err := l.plan(ctx, v, p)
 	if err != nil {
 		return nil, err
 	}
@@ -118,9 +126,9 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 	return c
 }
 
-func applyProject(ctx context.Context, v *web.Visit) (*web.Task, error) {
+func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (*web.Task, error) {
 	p := readProject(v.Form())
-	file, plan, err := p.plan(ctx, v)
+	file, plan, err := l.plan(ctx, v, p)
 	if err != nil {
 		return nil, err
 	}

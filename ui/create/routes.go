@@ -24,6 +24,7 @@ func Register(s *web.Site) {
 	s.Page("/new/template/{template}", web.Needs("create-app", showProject))
 	s.Page("/new/compose", web.Needs("create-app", showProject))
 	s.FormPage("/new/compose", showProject)
-	s.FormPage("/new/compose/plan", askProject)
-	s.Task("/new/compose/apply", applyProject)
+	loader := &projectLoader{}
+	s.FormPage("/new/compose/plan", loader.askProject)
+	s.Task("/new/compose/apply", loader.applyProject)
 }

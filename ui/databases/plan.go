@@ -133,3 +133,14 @@ func upgrade(ctx context.Context, v *web.Visit) (*web.Task, error) {
 			return v.API.UpgradeService(ctx, a.Name, in, report)
 		}), nil
 }
+
+func askFinish(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := database(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	return web.Confirm(v.AppView(a, "", "Upgrade", "/plan"), &web.Confirmation{Question: "Finish the upgrade?",
+		Text:   []string{"Replication stops, so you can no longer switch. Both databases are kept; delete the one that you do not need."},
+		Action: v.AppPath("/plan/upgrade"), Fields: map[string]string{"action": api.UpgradeFinish}, Button: "Finish", Keep: "Cancel",
+		Back: v.AppPath("/plan"), Risky: true}, "paas databases upgrade "+string(a.Name)+" --finish"), nil
+}

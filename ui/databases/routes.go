@@ -28,4 +28,5 @@ func Register(s *web.Site) {
 	s.Page("/apps/{app}/plan/standby", web.Needs("change-standby", askStandby))
 	s.Task("/apps/{app}/plan/standby", changeStandby)
 	s.Task("/apps/{app}/plan/upgrade", upgrade)
+	s.Page("/apps/{app}/plan/finish", web.Needs("upgrade-service", askFinish))
 }

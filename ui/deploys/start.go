@@ -109,7 +109,7 @@ func redeploymentOf(a *api.AppInfo) (way redeployment, effect, command string) {
 	case a.Source != nil:
 		return fromSource, "This builds the newest commit of " + a.Source.URL + ", and rolls it out.", "paas deploy URL"
 	case a.Current == 0 && a.Last != nil:
-		return retry, "This rolls " + a.Last.Release.String() + " out again.", "paas deployments"
+		return retry, "This rolls " + a.Last.Release.String() + " out again, with the current config.", "paas deployments"
 	}
 	return rebuild, "This builds the current release again on the newest base images, and rolls it out. If the image is the " +
 		"same, or the source is not stored, the replicas are restarted instead.", "paas rebuild"
@@ -121,7 +121,11 @@ func askRedeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	_, effect, command := redeploymentOf(a)
-	return web.Confirm(v.AppView(a, "", "Redeploy", "/deploys"), &web.Confirmation{Question: "Redeploy " + string(a.Name) + "?",
+	warning := ""
+	if s := a.Source; s != nil && (s.Paused || len(s.After) > 0) {
+		warning = "This deploys the commit even if its CI checks have not passed, or deploys on push are paused."
+	}
+	return web.Confirm(v.AppView(a, "", "Redeploy", "/deploys"), &web.Confirmation{Warning: warning, Question: "Redeploy " + string(a.Name) + "?",
 		Text: []string{effect}, Action: v.AppPath("/redeploy"), Button: "Redeploy", Keep: "Cancel", Back: v.AppPath("")},
 		command+" -a "+string(a.Name)), nil
 }

@@ -95,7 +95,7 @@ func setJob(ctx context.Context, v *web.Visit) (*web.Task, error) {
 	if r := a.Release; r != nil && r.Processes[name].ManualJob() != nil && !f.Checked("replace") {
 		return nil, cluster.Conflict("job", "job %s exists already", name).WithHint("edit it on its page, or choose another name")
 	}
-	return v.AppTask(a, "/jobs", "Saving job "+string(name), "Job "+string(name)+" is scheduled",
+	return v.AppTask(a, "/jobs", "Saving job "+string(name), "Job "+string(name)+" is saved",
 		func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 			res, err := v.API.SetJob(ctx, a.Name, name, in)
 			if err != nil {

@@ -1,6 +1,7 @@
 package scale
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"net/url"
@@ -34,8 +35,14 @@ func changeCheck(ctx context.Context, v *web.Visit) (string, error) {
 	if err := check.Kind.UnmarshalText([]byte(f.Text("kind"))); err != nil {
 		return "", err
 	}
-	if check.Path = f.Text("path"); check.Path != "" && *check.Kind != cluster.CheckHTTP {
+	if check.Path = f.Text("path"); *check.Kind == cluster.CheckHTTP {
+		check.Path = cmp.Or(check.Path, "/")
+	} else if check.Path != "" {
 		f.Reject("Path", "empty unless the kind is HTTP")
+	}
+	if *check.Kind != cluster.CheckNone { // for the API, zero keeps the old value
+		check.Boot, check.Interval = cmp.Or(check.Boot, cluster.DefaultBootLimit), cmp.Or(check.Interval, cluster.DefaultCheckInterval)
+		check.Timeout, check.Failures = cmp.Or(check.Timeout, cluster.DefaultCheckTimeout), cmp.Or(check.Failures, cluster.DefaultCheckFailures)
 	}
 	return adjust(ctx, v, f, api.AdjustProcess{Check: check})
 }

@@ -62,8 +62,11 @@ func setSource(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &web.Outcome{Heading: fmt.Sprintf("%s follows %s", a.Name, setup.Activity.Branch), Line: "Each new commit is deployed, starting with the current one.",
+	o := &web.Outcome{Heading: fmt.Sprintf("%s follows %s", a.Name, setup.Activity.Branch), Line: "Each new commit is deployed.",
 		Links: []web.Link{{Address: v.AppPath(""), Name: "View app"}}}
+	if setup.Source.Paused {
+		o.Line = "Deploys on push are still paused."
+	}
 	DescribeSetup(o, setup)
 	return web.OutcomeView(v.AppView(a, "", "Source", "/source"), o, "paas source set URL -a "+string(a.Name)), nil
 }

@@ -72,14 +72,15 @@ func (s *Site) runTask(w http.ResponseWriter, r *http.Request, v *Visit, t *Task
 	out := &taskWriter{w: w, parts: strings.SplitN(page.String(), taskGap, 3), templates: s.pages["task"], log: s.Log}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	var beat sync.WaitGroup
+	defer beat.Wait()
+	defer cancel()
 	beat.Go(func() { out.beat(ctx) })
 	outcome, err := t.Run(ctx, out.report)
-	cancel()
-	beat.Wait()
 
 	out.mu.Lock()
 	defer out.mu.Unlock()
 	if err != nil && !out.started {
+		out.ended = true
 		return err
 	}
 	if err != nil {

@@ -1,0 +1,135 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"net/http/cgi"
+	"net/http/httptest"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+)
+
+// notesApp is a repository whose app crashes without GREETING, and otherwise serves whether it has a database.
+var notesApp = map[string]string{
+	"Dockerfile": "FROM busybox:latest\nCOPY start /start\nRUN echo compiling the notes\nCMD [\"sh\", \"/start\"]\n",
+	"start": `[ "$GREETING" ] || { echo "GREETING is not set"; exit 3; }
+mkdir -p /tmp/www/cgi-bin; echo "$GREETING ${DATABASE_URL%%:*}" >/tmp/www/index.html
+printf '#!/bin/sh\nprintf "HTTP/1.0 500 Error\\r\\n\\r\\n"' >/tmp/www/cgi-bin/fail; chmod +x /tmp/www/cgi-bin/fail
+trap 'kill $!' TERM; httpd -f -v -p "$PORT" -h /tmp/www & wait
+`}
+
+// serveRepository serves a new repository over smart HTTP on loopback, and returns its URL.
+func (h *host) serveRepository(files map[string]string) string {
+	git, err := exec.LookPath("git")
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	root := h.t.TempDir()
+	h.git(root, "init", "-q", "-b", "main", "notes")
+	for name, text := range files {
+		h.write(filepath.Join(root, "notes"), name, text)
+	}
+	h.commit(filepath.Join(root, "notes"), "Serve <b>notes</b>")
+	server := httptest.NewServer(&cgi.Handler{Path: git, Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1"}})
+	h.t.Cleanup(server.Close)
+	return server.URL + "/notes"
+}
+
+// submit opens a page, fills in the fields of the form with a button, and clicks it. fields alternate between names and
+// values.
+func (b *tab) submit(address, button string, fields ...string) {
+	b.t.Helper()
+	form := fmt.Sprintf(`//main//form[.//button[normalize-space(.)=%q]]`, button)
+	b.do(20*time.Second, chromedp.Navigate(address))
+	for field := range slices.Chunk(fields, 2) {
+		b.do(10*time.Second, chromedp.SetValue(fmt.Sprintf(`%s//*[@name=%q]`, form, field[0]), field[1]))
+	}
+	b.do(10*time.Second, chromedp.Click(fmt.Sprintf(`%s//button[normalize-space(.)=%q]`, form, button)))
+}
+
+// query types SQL into the console of a database, and waits for a text.
+func (b *tab) query(origin, database, sql, want string) {
+	b.t.Helper()
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/"+database+"/terminal"))
+	b.shows("app=", 20*time.Second)
+	b.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("#term"), sql+"\r"))
+	b.shows(want, 20*time.Second)
+}
+
+// TestDashboardWithoutTheCLI goes from an empty cluster to an app from a Git URL with a linked Postgres, a domain, a cron
+// job and a restored backup. The CLI only prints the first link.
+func TestDashboardWithoutTheCLI(t *testing.T) {
+	t.Parallel()
+	h, b := newServiceHost(t), newTab(t)
+	link := strings.TrimSpace(h.must(h.home, "open", "--dashboard", "--print"))
+	origin, _, _ := strings.Cut(link, "/enter")
+	const password = "correct horse battery"
+	b.do(20*time.Second, chromedp.Navigate(link))
+	b.shows("Create the owner's account", 10*time.Second)
+	b.submit(origin+"/setup", "Create account", "name", "maria", "new", password, "again", password)
+	b.shows("has no apps yet", 10*time.Second)
+
+	repository := h.serveRepository(notesApp)
+	b.submit(origin+"/new/git", "Deploy", "url", repository+"-missing", "name", "notes")
+	b.do(20*time.Second, chromedp.WaitReady(chromedp.CSS("#form-problem")))
+	b.submit(origin+"/new/git", "Deploy", "url", repository)
+	b.shows("compiling the notes", time.Minute)
+	b.shows("Last lines of the replica that failed\nGREETING is not set", time.Minute)
+
+	b.submit(origin+"/databases/new?app=notes", "Create", "name", "db", "engine", "postgres 17", "plan", "tiny")
+	b.shows("notes is linked to it", 2*time.Minute)
+	b.submit(origin+"/apps/notes/config", "Review changes…", "env", "GREETING=hello")
+	b.press("Apply")
+	b.shows("2 variables", 10*time.Second)
+	b.submit(origin+"/apps/notes/redeploy", "Redeploy")
+	b.shows("notes is live", time.Minute)
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/releases"))
+	b.shows("Serve <b>notes</b> by ", 10*time.Second)
+	b.submit(origin+"/apps/notes/domains", "Add", "host", "https://My-Notes.localhost/")
+	b.shows("my-notes.localhost", 10*time.Second)
+	h.await("the domain serves", 20*time.Second, func() string { return ask(h.client, "https://my-notes.localhost/", "hello postgres") })
+	h.get("https://my-notes.localhost/cgi-bin/fail")
+
+	b.submit(origin+"/apps/notes/jobs", "Add job", "name", "report", "command", `echo "report of $GREETING"`, "cron", "@daily")
+	b.shows("Job report is saved", time.Minute)
+	b.submit(origin+"/apps/notes/jobs/report", "Run now")
+	b.shows("succeeded", 30*time.Second)
+
+	b.checkRestore(origin)
+
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/logs?process=report"))
+	b.shows("report of hello", 20*time.Second)
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/requests?status=5xx&path=/cgi*"))
+	contains(t, "the failed requests by path", b.read("#paths tbody"), "GET /cgi-bin/fail", "500", " ms")
+	b.press("App logs")
+	b.shows("Surrounding lines", 10*time.Second)
+	b.submit(origin+"/apps/db/destroy", "Delete", "name", "db")
+	b.shows("apps are linked to it", time.Minute)
+	b.submit(origin+"/tokens/new", "Create", "name", "ci", "days", "200", "password", password)
+	b.shows("It expires on "+time.Now().Add(200*24*time.Hour).Format("2 January 2006"), 10*time.Second)
+	b.do(20*time.Second, chromedp.Navigate(origin+"/events?app=notes"))
+	if events := b.read("main"); !strings.Contains(events, "maria") || strings.Contains(events, "Chrome on") {
+		t.Errorf("the audit log does not name the owner:\n%s", events)
+	}
+}
+
+// checkRestore restores the database db to a time before a row was deleted.
+func (b *tab) checkRestore(origin string) {
+	b.submit(origin+"/apps/db/backups", "Back up now")
+	b.shows("The backup is complete", time.Minute)
+	b.query(origin, "db", "create table notes as select 6 * 7 as n;", "SELECT 1")
+	before := nextSecond()[:len("2006-01-02T15:04:05")] // local time, as in the browser
+	b.query(origin, "db", "delete from notes;", "DELETE 1")
+	b.submit(origin+"/apps/db/backups", "Restore", "to", "", "name", "db")
+	b.do(20*time.Second, chromedp.WaitReady(chromedp.CSS("#form-problem"))) // it overwrites nothing
+	b.submit(origin+"/apps/db/backups", "Restore", "to", before)
+	b.shows("db-restored is restored", 2*time.Minute)
+	b.query(origin, "db-restored", "select 'found ' || n from notes;", "found 42")
+}
