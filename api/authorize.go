@@ -114,6 +114,10 @@ func (a Actor) Need(role cluster.Role, app cluster.AppName) error {
 func (a Actor) requireUserRole(role cluster.Role, app cluster.AppName) error {
 	e := cluster.Errorf(cluster.KindForbidden, "role", "permission denied")
 	held := a.EffectiveRights()
+	if !a.Personal && !a.GitOnly { // the token's scope may be the limit, and not its user's role
+		return e.Because("this requires the role %s; this token's role is %s", role, held.In(app)).
+			WithHint("use a token with a wider scope, which cannot exceed your own role: paas token create NAME --scope SCOPE")
+	}
 	if app == "" {
 		return e.Because("this requires the cluster-wide role %s; your role is %s", role, held).
 			WithHint(fmt.Sprintf("ask an owner to run: paas users set %s --role %s", a.User, role))

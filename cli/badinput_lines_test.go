@@ -55,6 +55,7 @@ var goodLines = map[string][]string{
 	"volumes destroy": {"spare", "--confirm=spare"},
 	"run":             {"--", "true"}, "cp": {"file", "web.1:/tmp/"}, "proxy": {"5432"}, "runs": {}, "runs list": {},
 	"jobs": {}, "jobs list": {}, "jobs history": {"cleanup"}, "jobs run": {"cleanup", "--detach"},
+	"jobs set": {"cleanup", "@daily", "ok"}, "jobs remove": {"cleanup"},
 	"runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
 	"nodes": {}, "nodes list": {}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"},
 	"nodes cordon": {"node-1"}, "nodes drain": {"node-1"},

@@ -125,7 +125,7 @@ var positional = map[string]string{
 	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume",
 	"volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
 	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run",
-	"jobs run": "job", "jobs history": "job",
+	"jobs run": "job", "jobs remove": "job", "jobs history": "job",
 	"exec": "instance", "completion": "shell", "help": "command",
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",
 }

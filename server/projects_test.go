@@ -464,6 +464,10 @@ func TestExportOfOrdinaryAppsPlansNoChange(t *testing.T) {
 		h.mustDeploy("blog", procfile("web: ok\nworker: ok\nmail: ok\n"))
 		must(h.client.DeployImage(ctx, "wiki", api.DeployImage{Image: "wiki:1"}, nil))
 		must(h.client.AdjustProcess(ctx, "wiki", "web", api.AdjustProcess{MemoryBytes: 100 << 20, Check: &api.AdjustCheck{Path: "/up"}}))
+		must(h.client.SetJob(ctx, "wiki", "cleanup", api.SetJob{Command: "ok", Cron: "@daily"}))
+		if out, err := h.client.ExportProject(ctx, "", []cluster.AppName{"wiki"}); err != nil || !strings.Contains(fmt.Sprint(out.Notes), "cron jobs") {
+			t.Errorf("the export does not name the job that it omits: %+v, %v", out, err)
+		}
 		must(h.client.Link(ctx, "blog", api.CreateLink{To: "wiki"}))
 		must(h.client.SetAutoscale(ctx, "blog", "worker", cluster.Autoscale{Min: 1, Max: 3, CPUPercent: 50}))
 		must(h.client.AddDomain(ctx, "blog", api.AddDomain{Host: "www.example.com"}))

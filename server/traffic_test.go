@@ -7,6 +7,8 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
+	"paas/store/command"
 )
 
 // A push lists the rules that it changes, and a command warns that the next push will undo it.
@@ -92,5 +94,22 @@ func TestCacheSetting(t *testing.T) {
 		}
 		_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(false), CacheAll: new(true)})
 		wantKind(t, err, cluster.KindInvalid, "cache")
+	})
+}
+
+func TestDatabasesRefuseTrafficRules(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		if _, err := h.server.Store.Propose(ctx, command.CreateService{By: control.Platform(), Name: "db", Path: "/data",
+			Service: cluster.Service{Kind: "postgres", Version: "17", Port: 5432}}); err != nil {
+			t.Fatal(err)
+		}
+		for _, change := range []api.ChangeTraffic{{User: new("staging")}, {Allow: &[]string{"192.0.2.0/24"}}, {Rate: new("5/s")}} {
+			_, err := h.client.ChangeTraffic(ctx, "db", change)
+			wantKind(t, err, cluster.KindConflict, "service")
+		}
+		if _, err := h.client.ChangeTraffic(ctx, "db", api.ChangeTraffic{User: new(""), Allow: &[]string{}}); err != nil {
+			t.Errorf("old rules cannot be removed: %v", err)
+		}
 	})
 }

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"io"
 	"net/http/cgi"
 	"net/http/httptest"
 	"os/exec"
@@ -37,7 +38,8 @@ func (h *host) serveRepository(files map[string]string) string {
 		h.write(filepath.Join(root, "notes"), name, text)
 	}
 	h.commit(filepath.Join(root, "notes"), "Serve <b>notes</b>")
-	server := httptest.NewServer(&cgi.Handler{Path: git, Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1"}})
+	server := httptest.NewServer(&cgi.Handler{Path: git, Args: []string{"http-backend"}, Stderr: io.Discard,
+		Env: []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1"}})
 	h.t.Cleanup(server.Close)
 	return server.URL + "/notes"
 }
@@ -61,6 +63,9 @@ func (b *tab) query(origin, database, sql, want string) {
 	b.shows("app=", 20*time.Second)
 	b.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("#term"), sql+"\r"))
 	b.shows(want, 20*time.Second)
+	if stacked, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`new Set([...term.children].map(row => row.offsetLeft)).size == 1`)); !stacked {
+		b.t.Errorf("the terminal's rows are side by side (%v)", err)
+	}
 }
 
 // TestDashboardWithoutTheCLI goes from an empty cluster to an app from a Git URL with a linked Postgres, a domain, a cron
@@ -92,10 +97,10 @@ func TestDashboardWithoutTheCLI(t *testing.T) {
 	b.shows("notes is live", time.Minute)
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/releases"))
 	b.shows("Serve <b>notes</b> by ", 10*time.Second)
-	b.submit(origin+"/apps/notes/domains", "Add", "host", "https://My-Notes.localhost/")
-	b.shows("my-notes.localhost", 10*time.Second)
-	h.await("the domain serves", 20*time.Second, func() string { return ask(h.client, "https://my-notes.localhost/", "hello postgres") })
-	h.get("https://my-notes.localhost/cgi-bin/fail")
+	b.submit(origin+"/apps/notes/domains", "Add", "host", "https://My-Notes.test/")
+	b.do(10*time.Second, chromedp.WaitReady(chromedp.CSS(`tr[id="my-notes.test"]`)))
+	h.await("the domain serves", 20*time.Second, func() string { return ask(h.client, "https://my-notes.test/", "hello postgres") })
+	h.get("https://my-notes.test/cgi-bin/fail")
 
 	b.submit(origin+"/apps/notes/jobs", "Add job", "name", "report", "command", `echo "report of $GREETING"`, "cron", "@daily")
 	b.shows("Job report is saved", time.Minute)

@@ -388,3 +388,13 @@ func TestRestart(t *testing.T) {
 		t.Errorf("generations are %v", g)
 	}
 }
+
+func TestRetryOfAFirstReleaseHasTheConfigThatWasSetSince(t *testing.T) {
+	r := withApp(t)
+	r.deploy(2, cluster.DeploymentFailed)
+	r.must(ChangeConfig{By: by(3), App: "blog", Set: map[string]cluster.Secret{"GREETING": sealed("hello")}})
+	out := r.must(Rollback{By: by(4), App: "blog", To: 1, Again: true})
+	if rel, err := r.state.Release("blog", out.Release); err != nil || len(rel.Config) != 1 || len(r.app("blog").Config) != 1 {
+		t.Errorf("%+v, %v", rel, err)
+	}
+}

@@ -59,11 +59,22 @@ func askDestroyApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	at := "/apps/" + string(a.Name)
 	effect := humanize.ItsReplicas(a.Wanted, "stops", "stop") + ", and its releases, config and repository are permanently deleted. Its volumes are kept."
+	warning := ""
 	if a.Service != nil {
-		effect = "No app may be linked to it. It stops after a last backup. Its volume is kept, and its backups for 7 days."
+		effect = "It stops after a last backup. Its volume is kept, and its backups for 7 days."
+		facts, err := loadDatabase(ctx, v, a.Name)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range facts.Linked {
+			warning += fmt.Sprintf("%s is still linked to it. ", name)
+		}
+		if warning != "" {
+			warning += "Unlink each app on the Connect page first."
+		}
 	}
 	return web.Confirm(v.AppView(a, "", "Settings", "/settings"), &web.Confirmation{Question: "Delete " + string(a.Name) + "?",
-		Text:   []string{effect},
+		Text: []string{effect}, Warning: warning,
 		Action: at + "/destroy", Name: string(a.Name), Button: "Delete", Keep: "Cancel", Back: at +
 			"/settings", Risky: true}, fmt.Sprintf("paas apps destroy -a %s", a.Name)), nil
 }

@@ -138,7 +138,7 @@ func restore(ctx context.Context, v *web.Visit) (*web.Task, error) {
 		task.Run = func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
 			_, err := v.API.CreateService(ctx, api.CreateService{Name: cluster.AppName(name), From: v.AppName(), To: to}, report)
 			return &web.Outcome{Heading: name + " is restored",
-				Line:  fmt.Sprintf("%s is unchanged. To use the restored data, link your apps to %s and replace their variable.", v.AppName(), name),
+				Line:  fmt.Sprintf("%s is unchanged. To use the restored data, link your apps to %s and replace their variable. Then unlink %[1]s.", v.AppName(), name),
 				Links: []web.Link{{Address: "/apps/" + name + "/connect", Name: "Link apps"}, {Address: "/apps/" + name + "/terminal", Name: "Open console"}}}, err
 		}
 		return task, cmp.Or(f.Err(), cluster.AppName(name).Validate())

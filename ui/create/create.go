@@ -136,7 +136,7 @@ func fromGit(_ context.Context, v *web.Visit) (*web.Task, error) {
 		return err
 	})
 	task.Extend = func(o *web.Outcome) {
-		if setup != nil && !in.NoHook {
+		if setup != nil && !in.NoHook { // also after a failure, because the webhook's secret is shown only once
 			sources.DescribeSetup(o, setup)
 		}
 	}
@@ -146,9 +146,8 @@ func fromGit(_ context.Context, v *web.Visit) (*web.Task, error) {
 func fromImage(_ context.Context, v *web.Visit) (*web.Task, error) {
 	f := v.Form()
 	image := f.Text("image")
-	if image == "" {
-		f.Reject("Image", "the name of an image")
-		return nil, f.Err()
+	if err := cluster.ValidateImageRef(image); err != nil {
+		return nil, err
 	}
 	n, err := readApp(f, image)
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"paas/spec"
 	"paas/spec/compose"
 	"paas/spec/templates"
-	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -91,7 +90,7 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 	addNotes := func(title, sign string, notes []api.PlanNote) {
 		list := web.Changes{Title: title}
 		for _, n := range notes {
-			list.Lines = append(list.Lines, web.Change{Sign: sign, Name: spec.Place(n), Text: strings.TrimSuffix(n.Text+"; "+n.Hint, "; ")})
+			list.Lines = append(list.Lines, web.Change{Sign: sign, Name: spec.Place(n) + ":", Text: strings.TrimSuffix(n.Text+"; "+n.Hint, "; ")})
 		}
 		if len(notes) > 0 {
 			c.Changes = append(c.Changes, list)
@@ -120,8 +119,11 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 	if plan.Verdict != nil {
 		c.Text = []string{spec.Verdict(plan.Verdict)}
 	}
-	if err := spec.Refusal(plan); err != nil {
-		c.Question, c.Button, c.Text = "The project cannot be applied", "", []string{humanize.Sentence(err)}
+	if spec.Refusal(plan) != nil {
+		c.Question, c.Button = "The project cannot be applied", ""
+		for _, u := range cmp.Or(plan.Verdict, &api.PlanVerdict{}).Unplaced {
+			c.Text = append(c.Text, fmt.Sprintf("No node has room for %s.%d of %s. %s", u.Type, u.Slot, u.App, strings.Join(u.Reasons, "; ")))
+		}
 	}
 	return c
 }

@@ -43,14 +43,14 @@ func FollowSource(ctx context.Context, v *web.Visit, name cluster.AppName, repor
 			idle = time.Now()
 		}
 		if a.Source == nil {
-			return cluster.Conflict("source", "%s was not deployed", name).Because("its source was removed")
+			return cluster.Conflict("source", "app %s was not deployed", name).Because("its source was removed")
 		}
 		switch c := cmp.Or(a.Source.Last, &cluster.SourceCommit{}); c.State {
 		case cluster.CommitDeployed:
 			return nil
 		case cluster.CommitFailed, cluster.CommitSkipped, cluster.CommitBlocked:
 			report(api.Progress{Kind: api.ProgressFailed, Result: res})
-			return cluster.Errorf(cluster.KindBuildFailed, "source", "%s was not deployed", name).Because("%s", c.Reason).
+			return cluster.Errorf(cluster.KindBuildFailed, "source", "app %s was not deployed", name).Because("%s", c.Reason).
 				WithHint("push a fix, or change the app's config and redeploy")
 		}
 		if err := wait.Sleep(ctx, sourcePoll); err != nil {

@@ -111,11 +111,11 @@ func Grouped(n uint64) string {
 	return text
 }
 
-// Capital returns s with its first letter in upper case.
+// Capital returns s with its first letter in upper case, unless it starts with a name such as "web.1" or "v2".
 func Capital(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
-	if n == 0 {
-		return ""
+	if word, _, _ := strings.Cut(s, " "); n == 0 || strings.ContainsAny(strings.TrimRight(word, ".:"), "0123456789._/-") {
+		return s
 	}
 	return string(unicode.ToUpper(r)) + s[n:]
 }

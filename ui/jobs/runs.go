@@ -48,6 +48,9 @@ type runRow struct {
 	Output    string     // the URL of its full log
 }
 
+// Recent reports whether more of the command's output may still arrive.
+func (r runRow) Recent() bool { return r.Ended.IsZero() || time.Since(r.Ended) < 20*time.Second }
+
 func showRuns(ctx context.Context, v *web.Visit) (*web.View, error) {
 	a, err := v.App(ctx)
 	if err != nil {

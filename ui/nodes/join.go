@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -15,10 +16,20 @@ import (
 	"paas/ui/web"
 )
 
+type joinPage struct {
+	Open []cluster.Join
+	// Loopback is set if no other host can reach the servers.
+	Loopback bool
+}
+
 func showJoins(ctx context.Context, v *web.Visit) (*web.View, error) {
 	all, err := v.API.Joins(ctx)
-	open := slices.DeleteFunc(all, func(j cluster.Join) bool { return j.Used() || j.ExpiresAt.Before(v.Now) })
-	return v.ClusterView("join", "Add a node", "/cluster").With("paas join create --role agent", open), err
+	p := &joinPage{Open: slices.DeleteFunc(all, func(j cluster.Join) bool { return j.Used() || j.ExpiresAt.Before(v.Now) })}
+	p.Loopback = slices.ContainsFunc(v.Status.Members, func(s api.ServerStatus) bool {
+		address, err := netip.ParseAddrPort(s.Address)
+		return err == nil && address.Addr().IsLoopback()
+	})
+	return v.ClusterView("join", "Add a node", "/cluster").With("paas join create --role agent", p), err
 }
 
 // createJoin shows the command for the new host once.

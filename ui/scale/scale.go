@@ -61,7 +61,7 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}
 	}
 	page := v.AppView(a, "scale", "Scale", "/scale")
-	page.Command, page.Request, page.Body = "paas ps scale web=N -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/processes", p
+	page.Command, page.Request, page.Body = "paas scale web=N -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/processes", p
 	return page, nil
 }
 

@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -39,6 +40,10 @@ func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
 // addVolume creates a volume and attaches it to a process type.
 func addVolume(ctx context.Context, v *web.Visit) (string, error) {
 	app, name := cluster.AppName(v.Request.PathValue("app")), cluster.VolumeName(v.Request.PostFormValue("name"))
+	f := v.Form()
+	if err := cmp.Or(cluster.ValidateMountPath(f.Text("path")), cluster.ProcessType(cmp.Or(f.Text("process"), "web")).Validate()); err != nil {
+		return "", err
+	}
 	if _, err := v.API.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict { // it may remain from an interrupted attempt
 		return "", err
 	}
@@ -48,7 +53,7 @@ func addVolume(ctx context.Context, v *web.Visit) (string, error) {
 func attachVolume(ctx context.Context, v *web.Visit) (string, error) {
 	app, name := v.AppName(), cluster.VolumeName(v.Request.PostFormValue("name"))
 	_, err := v.API.AttachVolume(ctx, app, name,
-		api.AttachVolume{Process: cluster.ProcessType(v.Request.PostFormValue("process")), Path: v.Request.PostFormValue("path")})
+		api.AttachVolume{Process: cluster.ProcessType(v.Form().Text("process")), Path: v.Form().Text("path")})
 	return fmt.Sprintf("/apps/%s/volumes", app), err
 }
 

@@ -53,7 +53,7 @@ func TestTaskShowsItsOutputAndItsFailureAsText(t *testing.T) {
 		t.Errorf("got %v and %d lines", err, strings.Count(page, "compiling"))
 	}
 	rest := page
-	for _, want := range []string{"Deploying &lt;template", "output is omitted", "Releasing", "</ol>", "V2 did not start", "&lt;i&gt;no GREETING",
+	for _, want := range []string{"Deploying &lt;template", "output is omitted", "Releasing", "</ol>", "v2 did not start", "&lt;i&gt;no GREETING",
 		"/apps/shop/logs?release=v2", `href="/back"`, "</html>"} {
 		var found bool
 		if _, rest, found = strings.Cut(rest, want); !found {

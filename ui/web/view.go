@@ -102,3 +102,6 @@ const RowsShown = 30
 
 // Zone returns the name of the browser's time zone.
 func (f frame) Zone() string { return f.visit.Zone().String() }
+
+// Origin returns the scheme and the host at which the browser has opened the dashboard.
+func (f frame) Origin() string { return Origin(f.visit.Request) }

@@ -1,5 +1,7 @@
 // Shows times in the browser's own time zone. The server writes them in UTC.
 
+import { refresh } from './page.js'
+
 /** @param {Intl.DateTimeFormatOptions} form */
 const form = (form) => new Intl.DateTimeFormat('en-GB', form)
 /** @type {Record<string, Intl.DateTimeFormat>} */
@@ -12,7 +14,11 @@ const forms = {
 }
 
 // The server aligns the ticks of charts to this zone, and reads the times in forms in it.
-document.cookie = `paas-zone=${forms.minute.resolvedOptions().timeZone}; path=/; max-age=31536000; samesite=lax`
+const zone = `paas-zone=${forms.minute.resolvedOptions().timeZone}`
+if (!document.cookie.split('; ').includes(zone)) {
+  document.cookie = `${zone}; path=/; max-age=31536000; samesite=lax`
+  if (document.querySelector('.chart, [name=zone], [name=timezone]')) refresh()
+}
 
 /**
  * @param {string} name of a form

@@ -24,8 +24,6 @@ function turn() {
   nameTheme()
 }
 nameTheme()
-const nameOrigin = () => { for (const e of document.querySelectorAll('[data-origin]')) e.textContent = location.origin }
-nameOrigin()
 
 document.addEventListener('click', async (e) => {
   if (!(e.target instanceof Element)) return
@@ -83,10 +81,7 @@ document.addEventListener('input', (e) => {
   if (e.target === find) search()
 })
 
-document.addEventListener('shown', () => {
-  filter()
-  nameOrigin()
-})
+document.addEventListener('shown', filter)
 document.addEventListener('change', (e) => {
   if (e.target instanceof HTMLSelectElement && 'submit' in e.target.dataset) e.target.form?.requestSubmit()
 })

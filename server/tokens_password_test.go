@@ -1,0 +1,39 @@
+package server
+
+import (
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+func TestOnlyAPasswordLetsATokenOutliveItsSession(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		const password, day = cluster.Redacted("correct horse battery"), 24 * time.Hour
+		maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleOwner})
+		create := func(c *api.Client, password cluster.Redacted) (*api.NewToken, error) {
+			return c.CreateToken(ctx, api.CreateToken{Name: "ci", Scope: cluster.ScopeAdmin, TTL: 200 * day, Password: password})
+		}
+		_, err := create(maria, password)
+		wantKind(t, err, cluster.KindForbidden, "scope") // she has none yet
+		if err := maria.ChangePassword(ctx, api.ChangePassword{New: password}); err != nil {
+			t.Fatal(err)
+		}
+		var token *api.NewToken
+		for given, want := range map[cluster.Redacted]time.Duration{"": 30 * day, password: 200 * day} {
+			if token, err = create(maria, given); err != nil || time.Until(token.ExpiresAt).Round(day) != want {
+				t.Fatalf("got %+v, %v; want %v", token, err, want)
+			}
+		}
+		_, err = create(h.as(token.Text), password)
+		wantKind(t, err, cluster.KindForbidden, "scope") // an API token is not her login
+		_, err = create(maria, "another password")
+		wantKind(t, err, cluster.KindForbidden, api.CodeWrongPassword)
+		for range 20 {
+			_, err = create(maria, "another password")
+		}
+		wantKind(t, err, cluster.KindUnavailable, "throttled")
+	})
+}
