@@ -82,7 +82,7 @@ var bodies = map[string]string{
 	"start-run":             `{"command":["ok"],"env":{"LEVEL":"info"}}`,
 	"purge-cache":           `{"paths":["/blog/*"]}`,
 	"change-config":         `{"set":{"KEY":"value"},"unset":["SECRET"]}`,
-	"create-token":          `{"name":"ci","scope":"read","apps":["blog"],"ttl_ns":3600000000000}`,
+	"create-token":          `{"name":"ci","scope":"read","apps":["blog"],"password":"","ttl_ns":3600000000000}`,
 	"login":                 `{"name":"maria","session":true}`,
 	"create-login-link":     `{}`,
 	"logout":                `{}`,
@@ -146,9 +146,9 @@ var bodies = map[string]string{
 	// Its address names no host, so that no provider is ever asked anything.
 	"set-provider": `{"issuer":"https://","github":false,"scopes":["email"],"name":"Example","client_id":"paas","client_secret":"hunter2","ca":"","groups":[{"group":"ops","role":"operator","app":"blog"}],"groups_claim":"groups","default":"viewer","domains":["example.com"],"trust_email":true,"session_ns":3600000000000}`,
 	// The issuer names no host and the repository's ID is missing, so that no attack makes the server contact an issuer.
-	"create-ci-rule":    `{"name":"ci","scope":"deploy","apps":["blog"],"ttl_ns":3600000000000,"issuer":"https://","claims":{"ref":"refs/heads/main"},"ca":""}`,
+	"create-ci-rule":    `{"name":"ci","scope":"deploy","apps":["blog"],"password":"","ttl_ns":3600000000000,"issuer":"https://","claims":{"ref":"refs/heads/main"},"ca":""}`,
 	"exchange-id-token": `{"id_token":"hunter2","rule":"ci"}`,
-	"add-ssh-key":       `{"public_key":"hunter2","name":"laptop","read_only":true,"apps":["blog"],"ttl_ns":3600000000000}`,
+	"add-ssh-key":       `{"public_key":"hunter2","name":"laptop","read_only":true,"apps":["blog"],"password":"","ttl_ns":3600000000000}`,
 	// Neither URL names a host, and no state is valid, so that GitHub is never contacted.
 	"create-github-manifest": `{"url":"https://","organization":"acme","redirect":"https://"}`,
 	"create-github-app":      `{"code":"hunter2","state":"s"}`,
@@ -282,6 +282,15 @@ func tamed(a *attack) string {
 		return "people may be named so, and passwords are free text"
 	case key == "purge-cache body" && a.value == "json {}", key == "purge-cache body.paths" && a.value == "json []", key == "purge-cache body.paths[0]" && text == "/etc/passwd":
 		return "no path means all, and any path may be an address"
+	case key == "create-token body.password" && (isText && text == "" || a.value == `json ""`):
+		return "it is optional"
+	case key == "set-job path job" && cluster.ProcessType(text).Validate() == nil:
+		return "jobs may be named so"
+	case key == "set-job body.command" && (isText && strings.TrimSpace(text) != "" && len(text) <= 4096 && !strings.ContainsRune(text, 0) || a.value == `json "\ud800"`):
+		return "commands are free text"
+	case key == "set-job body.timeout_ns" && a.value == "json 0",
+		(key == "set-job body.timezone" || key == "set-job body.concurrency") && (isText && text == "" || a.value == `json ""`):
+		return "documented as the default"
 	case a.name == "adjust-process" && a.field != "body" && (a.value == "json 0" || a.value == "json {}"):
 		return "zero fields keep their values"
 	case key == "adjust-process body.check.path" && (text == "" || a.value == `json ""` || cluster.ValidateCheckPath(text) == nil):

@@ -21,14 +21,13 @@ func TestOnlyAPasswordLetsATokenOutliveItsSession(t *testing.T) {
 		if err := maria.ChangePassword(ctx, api.ChangePassword{New: password}); err != nil {
 			t.Fatal(err)
 		}
-		var token *api.NewToken
 		for given, want := range map[cluster.Redacted]time.Duration{"": 30 * day, password: 200 * day} {
-			if token, err = create(maria, given); err != nil || time.Until(token.ExpiresAt).Round(day) != want {
+			if token, err := create(maria, given); err != nil || time.Until(token.ExpiresAt).Round(day) != want {
 				t.Fatalf("got %+v, %v; want %v", token, err, want)
 			}
 		}
-		_, err = create(h.as(token.Text), password)
-		wantKind(t, err, cluster.KindForbidden, "scope") // an API token is not her login
+		_, err = create(h.client, password)
+		wantKind(t, err, cluster.KindForbidden, "scope") // it belongs to no user
 		_, err = create(maria, "another password")
 		wantKind(t, err, cluster.KindForbidden, api.CodeWrongPassword)
 		for range 20 {

@@ -37,7 +37,7 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 			State: cluster.DeploymentRolling, CreatedAt: m.now.Add(-40 * time.Second)}
 	case 4, 5: // a build runs, or has failed
 		b := a.Builds[0]
-		b.ID, b.State, b.CreatedAt, b.FinishedAt = "b-0", cluster.BuildRunning, m.now.Add(-time.Minute), time.Time{}
+		b.ID, b.State, b.CreatedAt, b.FinishedAt = b.ID+"0", cluster.BuildRunning, m.now.Add(-time.Minute), time.Time{}
 		if i == 5 {
 			b.State, b.FinishedAt, b.Failure = cluster.BuildFailed, m.now, "step 3 exited with code 1"
 		}

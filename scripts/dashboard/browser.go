@@ -72,7 +72,12 @@ func press(ctx context.Context, button string) error {
 	if err != nil {
 		return err
 	}
-	return browser.Do(ctx, chromedp.WaitReady(chromedp.CSS("body:not(#left) h1")))
+	if err := browser.Do(ctx, chromedp.WaitReady(chromedp.CSS("body:not(#left) h1"))); err != nil {
+		return err
+	}
+	_, err = chromedp.Run(ctx, chromedp.Evaluate[int]( // the page of a task arrives in parts
+		`new Promise(function look(done) { document.readyState == "complete" ? done(0) : setTimeout(look, 5, done) })`, chromedp.EvalAwaitPromise))
+	return err
 }
 
 // takeShots saves screenshots of pages, keyed by file name, in the light and dark themes and at a phone's width.

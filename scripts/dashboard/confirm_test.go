@@ -17,7 +17,7 @@ import (
 func TestActionsAskFirst(t *testing.T) {
 	s := newSite(t, 1, 4, 8)
 	for _, c := range []struct{ page, link, asks, call, then string }{
-		{"/account", "/revoke", "Revoke ci?", "RevokeToken 000000000001", "Tokens"},
+		{"/tokens", "/revoke", "Revoke ci?", "RevokeToken 000000000001", "Tokens"},
 		{"/nodes/ams-1", "/drain", "No other node can run replicas", "UpdateNode ams-1 draining", "ams-1"},
 		{"/apps/shop/volumes", "/detach", "/data in web", "DetachVolume shop uploads", "Attach a volume"},
 		{"/apps/shop/config", "/LOG_LEVEL/reveal", "audit log", "ConfigValue shop LOG_LEVEL", "LOG_LEVEL"},
@@ -55,7 +55,7 @@ func TestThePaletteFindsSynonyms(t *testing.T) {
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS(`[data-open=palette]`)),
 		chromedp.WaitReady(chromedp.CSS("#found a")))
 	for word, want := range map[string]string{"env": "/apps/shop/config", "rollback": "/apps/shop/releases",
-		"ssl": "/apps/shop/domains", "token": "/people", "create": "/new", "restart": "/apps/shop/restart"} {
+		"ssl": "/apps/shop/domains", "token": "/tokens", "postgres": "/apps/shop/databases", "create": "/new", "restart": "/apps/shop/restart"} {
 		got := evaluate[string](s, fmt.Sprintf(`(f => {
 			f.value = %q
 			f.dispatchEvent(new Event("input", {bubbles: true}))

@@ -38,9 +38,9 @@ func TestTheLogFollowsUntilTheUserScrollsUp(t *testing.T) {
 func TestAnErrorRateLeadsToTheFailedRequests(t *testing.T) {
 	s := newSite(t, 9, 26, 68)
 	s.open("/", "light", 1280)
-	do(t, s.tab, chromedp.Click(chromedp.CSS("#need-search-api .btn")), chromedp.WaitReady(chromedp.CSS("#log")))
-	if got := evaluate[string](s, `["source", "level"].map(n => document.querySelector("[name=" + n + "]").value).join()`); got != "router,error" {
-		t.Errorf("the filters are %s", got)
+	do(t, s.tab, chromedp.Click(chromedp.CSS("#need-search-api .btn")), chromedp.WaitReady(chromedp.CSS("#requests")))
+	if got := evaluate[string](s, `document.querySelector("[name=status]").value`); got != "5xx" {
+		t.Errorf("the filter is %s", got)
 	}
 }
 

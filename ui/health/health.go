@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -119,7 +118,7 @@ func Building(a *api.AppInfo) bool { return a.Build != nil && a.Build.State == c
 
 // BuildFailure explains why a.Build has failed.
 func BuildFailure(a *api.AppInfo) string {
-	text := humanize.Capital(strings.TrimSuffix(cmp.Or(api.PlainText(a.Build.Failure), "the build failed"), ".")) + "."
+	text := strings.TrimSuffix(strings.TrimSuffix("Build failed: "+api.PlainText(a.Build.Failure), "."), ": ") + "."
 	if a.Current != 0 {
 		text += fmt.Sprintf(" %s keeps running.", a.Current)
 	}

@@ -60,9 +60,9 @@ async function arrive(e) {
       ahead = undefined
       const next = await coming
       if (e.signal.aborted) break
-      if (next) replace(next, address)
-      else location.reload()
-      return
+      if (!next) return location.reload()
+      replace(next, address)
+      return e.scroll() // now, because a frame that is drawn first can cancel the restoration
     } catch {
       await new Promise((done) => setTimeout(done, pause))
     }
