@@ -22,21 +22,7 @@ func TestUploadedCertificates(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
-		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-		if err != nil {
-			t.Fatal(err)
-		}
-		template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: []string{"*.xn--bcher-kva.example.com"},
-			NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
-		der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		keyPEM := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
+		certificate, keyPEM := selfSigned(t, "*.xn--bcher-kva.example.com")
 		secret := strings.Split(keyPEM, "\n")[1]
 		wild := api.AddDomain{Host: "*.Bücher.example.com."}
 		if _, err := h.client.AddDomain(t.Context(), "blog", wild); err == nil ||
@@ -44,7 +30,7 @@ func TestUploadedCertificates(t *testing.T) {
 			t.Errorf("a wildcard without a certificate: %v", err)
 		}
 		added, err := h.client.AddCertificate(t.Context(), api.AddCertificate{Key: cluster.Redacted(keyPEM),
-			Certificate: cluster.Redacted(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))})
+			Certificate: cluster.Redacted(certificate)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,4 +68,23 @@ func TestUploadedCertificates(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// selfSigned returns a certificate for a name and its key, in PEM.
+func selfSigned(t *testing.T, name string) (certificatePEM, keyPEM string) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: []string{name},
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
 }

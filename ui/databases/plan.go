@@ -71,7 +71,7 @@ var standbyActions = map[string]struct{ question, effect, button, done, command 
 		"Remove", "The standby is removed", "standby %s off"},
 	api.StandbyFailOver: {"Fail %s over to its standby?", "Open connections are closed, and the two swap their roles.",
 		"Fail over", "The standby has taken over", "fail-over %s"},
-	api.StandbyPause: {"Pause automatic failover of %s?", "The standby keeps replicating, but does not take over by itself.",
+	api.StandbyPause: {"Pause automatic failover of %s?", "The standby keeps replicating, but does not take over automatically.",
 		"Pause", "Automatic failover is paused", "fail-over %s --pause"},
 	api.StandbyResume: {"Resume automatic failover of %s?", "The standby takes over again if the primary is lost.",
 		"Resume", "Automatic failover is on", "fail-over %s --resume"},
