@@ -14,8 +14,8 @@ import './shell.js'
 
 // Charts get a new point now and then, although nothing else changes.
 setInterval(() => { if (document.querySelector('svg.spark, .chart')) refresh() }, 10_000)
-// Log lines reach the servers later than the change that they belong to.
-setInterval(() => { if (document.querySelector('[data-recent]')) refresh() }, 2000)
+// The stream does not report everything that a page waits for, such as late log lines or the steps of an upgrade.
+setInterval(() => { if (document.querySelector('[data-poll]')) refresh() }, 2000)
 
 const live = document.getElementById('live')?.firstElementChild
 const stale = /** @type {HTMLElement} */ (document.getElementById('stale'))
