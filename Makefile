@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -224,3 +224,7 @@ bench-scheduler: ## placement, and what a server spends on 300 hosts (PAAS_BENCH
 	go test -run xxx -bench . -benchtime 2s ./scheduler
 	go test -run xxx -bench Desired -benchtime 2s ./server/fleet
 	go test -run xxx -bench Hundreds -benchtime 1x ./server
+
+SCALE ?= Scale
+bench-scale: build ## the control plane with 1,000 and 5,000 nodes, then one host with 50 and 500 apps; SCALE=PATTERN selects some
+	go test -p 1 -run '^$$' -bench '$(SCALE)' -timeout 30m $$(git grep -l '^func BenchmarkScale' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
