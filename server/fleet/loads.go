@@ -3,8 +3,9 @@ package fleet
 import (
 	"maps"
 	"math"
-	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paas/cluster"
@@ -22,39 +23,26 @@ const (
 	staleTime = 5 * time.Second
 	// trafficStep is the width of a traffic bucket. It is shorter than a node's reporting interval.
 	trafficStep = 500 * time.Millisecond
+	// sweepInterval is the least time between two sweeps of all replicas and apps.
+	sweepInterval = 10 * time.Second
 )
 
 // Loads holds the nodes' load reports of the last stableWindow. It is kept in memory, so a new leader starts empty.
 type Loads struct {
 	mu       sync.Mutex
 	since    time.Time // time of the first report, or zero
-	hosts    map[cluster.NodeID][]sample[hostLoad]
-	busy     map[cluster.NodeID]bool // nodes that get no new replicas while others have room
-	replicas map[cluster.AllocationID][]sample[cluster.ReplicaUsage]
-	traffic  map[cluster.AppName][]sample[traffic]
+	swept    time.Time
+	pass     uint64 // numbers the calls of meanLoad
+	hosts    map[cluster.NodeID]*hostSeries
+	replicas map[cluster.AllocationID]*replicaSeries
+	traffic  map[cluster.AppName]*trafficSeries
 	waiting  map[cluster.NodeID]waiting
-	called   map[cluster.AppName][]sample[struct{}] // only the newest connection through a link
+	called   map[cluster.AppName]time.Time // the newest connection through a link
+	// busy is the result of busyHosts. It is replaced under mu, and never modified.
+	busy atomic.Pointer[map[cluster.NodeID]bool]
 	// held has capacity 1: a router holds requests. Sent by RecordWaiting, received by the autoscaler.
 	held chan struct{}
 }
-
-// sample is a value that covers the span that ends at at.
-type sample[T any] struct {
-	at    time.Time
-	span  time.Duration
-	value T
-}
-
-// traffic is the sum of all routers' requests to an app. Separate counts per router would need gigabytes with hundreds
-// of nodes and apps.
-type traffic struct {
-	requests  float64
-	inFlight  float64 // in request-seconds
-	latencies cluster.Latencies
-}
-
-// hostLoad is a node's CPU and memory use in percent.
-type hostLoad struct{ cpu, memory float64 }
 
 // NewLoads returns Loads without samples.
 func NewLoads() *Loads {
@@ -67,12 +55,13 @@ func NewLoads() *Loads {
 func (l *Loads) forget() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.since, l.busy = time.Time{}, map[cluster.NodeID]bool{}
-	l.hosts = map[cluster.NodeID][]sample[hostLoad]{}
-	l.replicas = map[cluster.AllocationID][]sample[cluster.ReplicaUsage]{}
-	l.traffic = map[cluster.AppName][]sample[traffic]{}
+	l.since = time.Time{}
+	l.busy.Store(&map[cluster.NodeID]bool{})
+	l.hosts = map[cluster.NodeID]*hostSeries{}
+	l.replicas = map[cluster.AllocationID]*replicaSeries{}
+	l.traffic = map[cluster.AppName]*trafficSeries{}
 	l.waiting = map[cluster.NodeID]waiting{}
-	l.called = map[cluster.AppName][]sample[struct{}]{}
+	l.called = map[cluster.AppName]time.Time{}
 }
 
 // Record adds a node's usage report.
@@ -85,78 +74,47 @@ func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 	if l.since.IsZero() {
 		l.since = now
 	}
-	fresh := freshPart(l.hosts[node], now, u.For)
-	l.hosts[node] = appendSample(l.hosts[node], now, u.For, hostLoad{u.CPUPercent, u.MemoryPercent})
-	for _, r := range u.Replicas {
-		l.replicas[r.ID] = appendSample(l.replicas[r.ID], now, u.For, r)
+	at, host := now.Sub(l.since), seriesOf(l.hosts, node)
+	fresh := host.freshPart(at, u.For)
+	host.record(at, u)
+	l.updateBusy(node, host, at)
+	for i := range u.Replicas {
+		seriesOf(l.replicas, u.Replicas[i].ID).record(at, u.For, &u.Replicas[i])
 	}
 	l.recordCalled(u.Called, now)
-	for _, t := range u.Traffic {
-		all := l.traffic[t.App]
-		if len(all) == 0 || now.Sub(all[len(all)-1].at) >= trafficStep {
-			all = appendSample(all, now, trafficStep, traffic{})
-			l.traffic[t.App] = all
-		}
-		sum := &all[len(all)-1].value
-		sum.requests += fresh * float64(t.Requests)
-		sum.inFlight += fresh * float64(t.InFlight) * u.For.Seconds()
-		sum.latencies.Add(&t.Latencies)
+	for i := range u.Traffic {
+		seriesOf(l.traffic, u.Traffic[i].App).record(at, u.For, &u.Traffic[i], fresh)
 	}
 }
 
-// freshPart returns the fraction of a report over span that counts as current traffic, given the node's earlier
-// reports. After a node or its connection stalls, several seconds of reports arrive together. At most two seconds'
-// worth count per second.
-func freshPart(before []sample[hostLoad], now time.Time, span time.Duration) float64 {
-	left := 2 * time.Second
-	for _, m := range recent(before, now, time.Second) {
-		left -= m.span
+// seriesOf returns all[key], which it creates if necessary.
+func seriesOf[K ~string, S any](all map[K]*S, key K) *S {
+	s := all[key]
+	if s == nil {
+		s = new(S)
+		all[K(strings.Clone(string(key)))] = s // the key may be part of a large message
 	}
-	return min(1, max(0, left.Seconds()/span.Seconds()))
-}
-
-// appendSample appends a sample and drops the samples older than stableWindow.
-func appendSample[T any](all []sample[T], at time.Time, span time.Duration, is T) []sample[T] {
-	return append(recent(all, at, stableWindow), sample[T]{at, span, is})
-}
-
-// recent returns the samples that are less than d old. all must be sorted by time.
-func recent[T any](all []sample[T], now time.Time, d time.Duration) []sample[T] {
-	i := slices.IndexFunc(all, func(m sample[T]) bool { return now.Sub(m.at) < d })
-	if i < 0 {
-		return nil
-	}
-	return all[i:]
-}
-
-// meanOver returns the time-weighted mean of a value over the last d. Time without samples counts as 0. If the samples
-// cover more than d, because a node or its connection was slow, their weights are scaled down.
-func meanOver[T any](all []sample[T], now time.Time, d time.Duration, value func(sample[T]) float64) float64 {
-	sum, measured := 0.0, 0.0
-	for _, m := range recent(all, now, d) {
-		weight := min(m.span, d).Seconds()
-		sum, measured = sum+weight*value(m), measured+weight
-	}
-	return sum / max(measured, d.Seconds())
+	return s
 }
 
 // Sweep drops the nodes, replicas and apps that have had no sample for stableWindow.
 func (l *Loads) Sweep(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	drop(l.hosts, now)
-	maps.DeleteFunc(l.busy, func(id cluster.NodeID, _ bool) bool { return l.hosts[id] == nil })
-	drop(l.replicas, now)
-	drop(l.traffic, now)
-	drop(l.called, now)
-}
-
-func drop[K comparable, T any](all map[K][]sample[T], now time.Time) {
-	for k, list := range all {
-		if recent(list, now, stableWindow) == nil {
-			delete(all, k)
+	at := now.Sub(l.since)
+	for id, h := range l.hosts {
+		if !h.active(at, stableWindow) {
+			delete(l.hosts, id)
+			l.setBusy(id, false)
 		}
 	}
+	if now.Sub(l.swept) < sweepInterval {
+		return // readers skip old samples, so the rest only frees memory
+	}
+	l.swept = now
+	maps.DeleteFunc(l.replicas, func(_ cluster.AllocationID, s *replicaSeries) bool { return !s.active(at, stableWindow) })
+	maps.DeleteFunc(l.traffic, func(_ cluster.AppName, s *trafficSeries) bool { return !s.active(at, stableWindow) })
+	maps.DeleteFunc(l.called, func(_ cluster.AppName, last time.Time) bool { return now.Sub(last) >= stableWindow })
 }
 
 // ProcessLoad returns the load of a process type: the mean over stableWindow, or over burstWindow for values that rise
@@ -166,71 +124,88 @@ func (l *Loads) ProcessLoad(
 ) scheduler.Load {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	calm, quick := l.meanLoad(stableWindow, st, app, t, p, now), l.meanLoad(burstWindow, st, app, t, p, now)
-	out := quick // the serving count, memory and latency always use the short window
-	for _, f := range []struct {
-		out         *float64
-		calm, quick float64
-	}{
-		{&out.CPU, calm.CPU, quick.CPU}, {&out.Requests, calm.Requests, quick.Requests},
-		{&out.InFlight, calm.InFlight, quick.InFlight}, {&out.HostCPU, calm.HostCPU, quick.HostCPU},
-	} {
-		if f.quick < burstFactor*f.calm {
-			*f.out = f.calm
+	replicas := make([]measuredReplica, 0, 64)
+	for a := range st.AllocationsOf(app) {
+		if a.Type == t {
+			replicas = l.appendMeasured(replicas, a, now)
 		}
 	}
+	at := now.Sub(l.since)
+	history := min(at, stableWindow) + time.Second // a new leader has a shorter history
+	long, short := min(stableWindow, history), min(burstWindow, history)
+	calm := l.meanLoad(replicas, p, at, long)
+	out := l.meanLoad(replicas, p, at, short) // the serving count, memory and latency always use the short window
+	if t == cluster.ProcessWeb {
+		s := l.traffic[app]
+		calm.Requests, calm.InFlight = s.rates(at, long)
+		out.Requests, out.InFlight = s.rates(at, short)
+		out.P95 = s.p95(at, short)
+	}
+	out.CPU, out.HostCPU = burstOrStable(out.CPU, calm.CPU), burstOrStable(out.HostCPU, calm.HostCPU)
+	out.Requests, out.InFlight = burstOrStable(out.Requests, calm.Requests), burstOrStable(out.InFlight, calm.InFlight)
 	return out
 }
 
-// meanLoad returns the mean load over the last d.
-func (l *Loads) meanLoad(
-	d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time,
-) scheduler.Load {
-	d = min(d, now.Sub(l.since)+time.Second) // a new leader has a shorter history
-	out := scheduler.Load{}
+func burstOrStable(burst, stable float64) float64 {
+	if burst < burstFactor*stable {
+		return stable
+	}
+	return burst
+}
+
+// measuredReplica is a replica whose samples count as load.
+type measuredReplica struct {
+	series     *replicaSeries
+	host       *hostSeries   // may be nil
+	healthyFor time.Duration // since its first health check passed
+	serves     bool
+}
+
+// appendMeasured appends a, unless it has no samples or is starting. l.mu must be held.
+func (l *Loads) appendMeasured(all []measuredReplica, a *cluster.Allocation, now time.Time) []measuredReplica {
+	r := measuredReplica{series: l.replicas[a.ID], host: l.hosts[a.Node], healthyFor: now.Sub(a.HealthyAt),
+		serves: a.Observed.State == cluster.AllocationHealthy && a.Desired == cluster.DesiredRun}
+	switch {
+	case r.series == nil:
+		return all
+	case r.healthyFor < 0: // the clock was set back since
+		r.healthyFor = math.MaxInt64
+	case a.Observed.State == cluster.AllocationStarting:
+		return all
+	}
+	return append(all, r)
+}
+
+// meanLoad returns the mean load over the last d, without traffic. l.mu must be held.
+func (l *Loads) meanLoad(replicas []measuredReplica, p *cluster.Process, now, d time.Duration) scheduler.Load {
+	out := scheduler.Load{Requests: math.NaN(), InFlight: math.NaN()}
 	each := float64(1000) // one core
 	if p.CPUReserved && p.CPUMilli > 0 {
 		each = float64(p.CPUMilli)
 	}
-	hosts := map[cluster.NodeID]bool{}
-	for a := range st.AllocationsOf(app) {
-		all := afterStartup(a, recent(l.replicas[a.ID], now, d), now)
-		if a.Type != t || len(all) == 0 {
+	l.pass++
+	hostCPU, hostSamples := 0.0, 0
+	for _, r := range replicas {
+		milli, ok := r.series.meanCPU(now, d, r.healthyFor)
+		out.CPU += 100 * milli / each
+		if !ok || !r.serves || !r.series.active(now, staleTime) {
 			continue
 		}
-		out.CPU += meanOver(all, now, d, func(m sample[cluster.ReplicaUsage]) float64 {
-			return 100 * float64(m.value.CPUMilli) / each
-		})
-		if a.Observed.State == cluster.AllocationHealthy && a.Desired == cluster.DesiredRun && now.Sub(all[len(all)-1].at) < staleTime {
-			out.Serving++
-			hosts[a.Node] = true
-			if p.MemoryBytes > 0 {
-				out.Memory += 100 * float64(all[len(all)-1].value.MemoryBytes) / float64(p.MemoryBytes)
-			}
+		out.Serving++
+		if p.MemoryBytes > 0 {
+			out.Memory += 100 * r.series.newest().value.memoryBytes() / float64(p.MemoryBytes)
+		}
+		if r.host != nil && r.host.counted != l.pass {
+			r.host.counted = l.pass
+			sum, n := r.host.sumOver(now, d)
+			hostCPU, hostSamples = hostCPU+sum.cpu, hostSamples+n
 		}
 	}
 	if out.Serving == 0 {
 		out.CPU, out.Memory = math.NaN(), math.NaN()
 	}
-	out.HostCPU = l.meanHostCPU(hosts, now, d)
-	out.Requests, out.InFlight = math.NaN(), math.NaN()
-	if t == cluster.ProcessWeb {
-		out.Requests, out.InFlight, out.P95 = l.appTraffic(app, now, d)
-	}
+	out.HostCPU = hostCPU / float64(hostSamples) // NaN without samples
 	return out
-}
-
-// afterStartup returns the samples taken after a passed its first health check. Startup work is not load, because more
-// replicas would only add to it.
-func afterStartup(a *cluster.Allocation, all []sample[cluster.ReplicaUsage], now time.Time) []sample[cluster.ReplicaUsage] {
-	if a.HealthyAt.After(now) {
-		return all // the clock was set back since
-	}
-	i := slices.IndexFunc(all, func(m sample[cluster.ReplicaUsage]) bool { return !m.at.Add(-m.span).Before(a.HealthyAt) })
-	if i < 0 || a.Observed.State == cluster.AllocationStarting {
-		return nil
-	}
-	return all[i:]
 }
 
 const (
@@ -239,53 +214,50 @@ const (
 	busyFrom, busyUntil = 85, 75
 )
 
-// busyHosts returns the nodes that are busy on average over stableWindow.
-func (l *Loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for id, all := range l.hosts {
-		used := mean(recent(all, now, stableWindow), func(h hostLoad) (float64, float64) { return h.cpu, h.memory })
-		switch {
-		case used == nil || max(used[0], used[1]) < busyUntil:
-			delete(l.busy, id)
-		case max(used[0], used[1]) >= busyFrom && now.Sub(all[0].at) > stableWindow/2: // longer than an app takes to start
-			l.busy[id] = true
-		}
+// busyHosts returns, in constant time, the nodes that were busy on average over the stableWindow before their last
+// report. The map must not be modified. It is the same map until the set changes.
+func (l *Loads) busyHosts(time.Time) map[cluster.NodeID]bool { return *l.busy.Load() }
+
+// updateBusy is called after each report of a node. l.mu must be held.
+func (l *Loads) updateBusy(id cluster.NodeID, h *hostSeries, now time.Duration) {
+	switch used := max(h.sum.cpu, h.sum.memory) / float64(h.n); {
+	case used < busyUntil:
+		l.setBusy(id, false)
+	case used >= busyFrom && now-h.get(0).at > stableWindow/2: // longer than an app takes to start
+		l.setBusy(id, true)
 	}
-	return maps.Clone(l.busy)
 }
 
-// meanHostCPU returns the mean CPU use of the given nodes, or NaN without samples.
-func (l *Loads) meanHostCPU(hosts map[cluster.NodeID]bool, now time.Time, d time.Duration) float64 {
-	sum, n := 0.0, 0
-	for id := range hosts {
-		for _, m := range recent(l.hosts[id], now, d) {
-			sum, n = sum+m.value.cpu, n+1
-		}
+func (l *Loads) setBusy(id cluster.NodeID, busy bool) {
+	old := *l.busy.Load()
+	if old[id] == busy {
+		return
 	}
-	return sum / float64(n)
+	next := maps.Clone(old)
+	if next[id] = busy; !busy {
+		delete(next, id)
+	}
+	l.busy.Store(&next)
 }
 
 // AllRoutersReported reports whether every running router has a recent report. Otherwise, the traffic of all apps is
 // unknown.
 func (l *Loads) AllRoutersReported(st *cluster.State, now time.Time) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	for n := range st.Nodes() {
-		if n.Router && n.State == cluster.NodeUp && recent(l.hosts[n.ID], now, staleTime) == nil {
-			return false
+		if n.Router && n.State == cluster.NodeUp {
+			l.mu.Lock()
+			reported := l.reported(n.ID, now)
+			l.mu.Unlock()
+			if !reported {
+				return false
+			}
 		}
 	}
 	return true
 }
 
-// appTraffic returns an app's request rate, mean requests in flight and p95 latency over the last d.
-func (l *Loads) appTraffic(app cluster.AppName, now time.Time, d time.Duration) (perSecond, inFlight float64, p95 time.Duration) {
-	var latencies cluster.Latencies
-	for _, m := range recent(l.traffic[app], now, d) {
-		perSecond += m.value.requests / d.Seconds()
-		inFlight += m.value.inFlight / d.Seconds()
-		latencies.Add(&m.value.latencies)
-	}
-	return perSecond, inFlight, latencies.Quantile(0.95)
+// reported reports whether a node's last report is still valid. l.mu must be held.
+func (l *Loads) reported(id cluster.NodeID, now time.Time) bool {
+	h := l.hosts[id]
+	return h != nil && h.active(now.Sub(l.since), staleTime)
 }

@@ -3,6 +3,7 @@ package fleet
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"testing"
 	"time"
 
@@ -91,11 +92,11 @@ func TestLoadsDoNotGrowWithRouters(t *testing.T) {
 			l.Record(cluster.NodeID(fmt.Sprint(i)), controltest.Usage("a-1", 0, 2), at)
 		}
 	}
-	if n := len(l.traffic["blog"]); n > int(stableWindow/trafficStep) {
+	if n := l.traffic["blog"].n; n > int(stableWindow/trafficStep) {
 		t.Errorf("%d sums are kept for one app", n)
 	}
 	for _, d := range []time.Duration{burstWindow, stableWindow} {
-		if got, inFlight, _ := l.appTraffic("blog", at, d); math.Abs(got-600) > 100 || math.Abs(inFlight-300) > 50 {
+		if got, inFlight := l.traffic["blog"].rates(at.Sub(l.since), d); math.Abs(got-600) > 100 || math.Abs(inFlight-300) > 50 {
 			t.Errorf("the last %v: %.0f requests/s and %.0f in flight, want 600 and 300", d, got, inFlight)
 		}
 	}
@@ -162,6 +163,26 @@ func TestBusyHostsStayBusyForAWhile(t *testing.T) {
 		if got := l.busyHosts(at)["h1"]; got != phase.busy {
 			t.Errorf("after %d s at %v %%: busy is %v, want %v", phase.seconds, phase.percent, got, phase.busy)
 		}
+	}
+}
+
+func TestBusyHostsAreReplacedOnlyByAChange(t *testing.T) {
+	l, at := NewLoads(), time.Unix(1000, 0)
+	report := func(seconds int) map[cluster.NodeID]bool {
+		for range seconds {
+			at = at.Add(time.Second)
+			l.Record("h1", &cluster.Usage{For: time.Second, MemoryPercent: 95}, at)
+			l.Sweep(at)
+		}
+		return l.busyHosts(at)
+	}
+	early, busy, later := report(1), report(20), report(20)
+	l.Sweep(at.Add(stableWindow))
+	if len(early) != 0 || !busy["h1"] || len(l.busyHosts(at)) != 0 {
+		t.Errorf("busy at first: %v, after 20 s: %v, after the last report: %v", early, busy, l.busyHosts(at))
+	}
+	if reflect.ValueOf(busy).Pointer() != reflect.ValueOf(later).Pointer() {
+		t.Error("an unchanged set was replaced")
 	}
 }
 

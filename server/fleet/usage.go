@@ -26,58 +26,123 @@ func (s *usageService) Usage(ctx context.Context, app cluster.AppName) (*api.Usa
 		return nil, err
 	}
 	actor := api.ActorFrom(ctx)
-	if app != "" {
-		if err := actor.Need(cluster.RoleViewer, app); err != nil {
-			return nil, err
-		}
-		if _, err := st.App(app); err != nil {
-			return nil, err
-		}
+	if app == "" {
+		visible := func(name cluster.AppName) bool { return actor.May(cluster.RoleViewer, name) }
+		return s.loads.usage(st, time.Now(), visible(""), visible), nil
 	}
-	return s.loads.usage(st, time.Now(), app == "" && actor.May(cluster.RoleViewer, ""), func(name cluster.AppName) bool {
-		return (app == "" || app == name) && actor.May(cluster.RoleViewer, name)
-	}), nil
+	if err := actor.Need(cluster.RoleViewer, app); err != nil {
+		return nil, err
+	}
+	if _, err := st.App(app); err != nil {
+		return nil, err
+	}
+	out := &api.Usage{}
+	addAppUsage(out, st, s.loads.appUsage(st, app, time.Now()))
+	sortUsage(out)
+	return out, nil
 }
 
-// usage returns the mean usage over usageWindow of the apps that seen accepts, and of the nodes if hosts is set.
+// usage returns the mean usage over usageWindow of the apps that seen accepts, and of the nodes if hosts is set. It
+// takes the lock for one app or node at a time, so that heartbeats do not wait for it.
 func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cluster.AppName) bool) *api.Usage {
+	out, replicasOn := &api.Usage{}, map[cluster.NodeID]int{}
+	for app := range st.Apps() {
+		visible := seen(app.Name)
+		if !visible && !hosts {
+			continue
+		}
+		used := l.appUsage(st, app.Name, now)
+		for _, r := range used.replicas {
+			replicasOn[r.Node]++
+		}
+		if visible {
+			addAppUsage(out, st, used)
+		}
+	}
+	if hosts {
+		for n := range st.Nodes() {
+			if h, ok := l.hostUsage(n, now); ok {
+				h.Replicas = replicasOn[n.ID]
+				out.Hosts = append(out.Hosts, h)
+			}
+		}
+	}
+	sortUsage(out)
+	return out
+}
+
+// appUsage is the usage of an app and of those of its replicas that were measured.
+type appUsage struct {
+	total    api.AppUsage
+	replicas []replicaUsage
+}
+
+type replicaUsage struct {
+	*cluster.Allocation
+	cpuMilli, memoryBytes int64
+}
+
+// appUsage returns an app's mean usage over usageWindow. It reads only that app's replicas.
+func (l *Loads) appUsage(st *cluster.State, app cluster.AppName, now time.Time) appUsage {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	out, on, apps := &api.Usage{}, map[cluster.NodeID]int{}, map[cluster.AppName]*api.AppUsage{}
-	for a := range st.Allocations() {
-		used := mean(recent(l.replicas[a.ID], now, usageWindow), func(r cluster.ReplicaUsage) (float64, float64) {
-			return float64(r.CPUMilli), float64(r.MemoryBytes)
-		})
-		if used == nil {
+	out, at := appUsage{total: api.AppUsage{App: app}}, now.Sub(l.since)
+	for a := range st.AllocationsOf(app) {
+		s := l.replicas[a.ID]
+		if s == nil || !s.active(at, usageWindow) {
 			continue
 		}
-		on[a.Node]++
-		if !seen(a.App) {
-			continue
+		var cpu, memory, n float64
+		for i := s.expired(at, usageWindow); i < s.n; i++ {
+			v := s.get(i).value
+			cpu, memory, n = cpu+float64(v.cpuMilli), memory+v.memoryBytes(), n+1
 		}
-		r := api.ReplicaUsageNow{App: a.App, Instance: a.Instance(), Node: control.NodeName(st, a.Node),
-			CPUMilli: int64(used[0]), MemoryBytes: int64(used[1])}
-		if rel, err := st.Release(a.App, a.Release); err == nil {
-			r.LimitBytes = rel.Processes[a.Type].MemoryBytes
-		}
-		out.Replicas = append(out.Replicas, r)
-		app := apps[a.App]
-		if app == nil {
-			app = &api.AppUsage{App: a.App}
-			app.Requests, app.InFlight, app.P95 = l.appTraffic(a.App, now, usageWindow)
-			apps[a.App] = app
-		}
-		app.Replicas, app.CPUMilli, app.MemoryBytes = app.Replicas+1, app.CPUMilli+r.CPUMilli, app.MemoryBytes+r.MemoryBytes
+		r := replicaUsage{a, int64(cpu / n), int64(memory / n)}
+		out.replicas = append(out.replicas, r)
+		out.total.Replicas++
+		out.total.CPUMilli += r.cpuMilli
+		out.total.MemoryBytes += r.memoryBytes
 	}
-	for _, app := range apps {
-		out.Apps = append(out.Apps, *app)
+	out.total.Requests, out.total.InFlight = l.traffic[app].rates(at, usageWindow)
+	out.total.P95 = l.traffic[app].p95(at, usageWindow)
+	return out
+}
+
+// addAppUsage appends an app and its replicas to out, unless no replica was measured.
+func addAppUsage(out *api.Usage, st *cluster.State, used appUsage) {
+	if len(used.replicas) == 0 {
+		return
 	}
-	for n := range st.Nodes() {
-		if used := mean(recent(l.hosts[n.ID], now, usageWindow), func(h hostLoad) (float64, float64) { return h.cpu, h.memory }); hosts && used != nil {
-			out.Hosts = append(out.Hosts, api.HostUsage{Name: control.NodeName(st, n.ID), Zone: n.Zone,
-				CPUPercent: used[0], MemoryPercent: used[1], Replicas: on[n.ID]})
+	out.Apps = append(out.Apps, used.total)
+	var release *cluster.Release
+	for _, r := range used.replicas {
+		if release == nil || release.Version != r.Release {
+			release, _ = st.Release(r.App, r.Release) // without it, the limit is unknown
 		}
+		row := api.ReplicaUsageNow{App: r.App, Instance: r.Instance(), Node: control.NodeName(st, r.Node),
+			CPUMilli: r.cpuMilli, MemoryBytes: r.memoryBytes}
+		if release != nil {
+			row.LimitBytes = release.Processes[r.Type].MemoryBytes
+		}
+		out.Replicas = append(out.Replicas, row)
 	}
+}
+
+// hostUsage returns a node's mean usage over usageWindow without its replica count, and false if it has not reported.
+func (l *Loads) hostUsage(node *cluster.Node, now time.Time) (api.HostUsage, bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	h, at := l.hosts[node.ID], now.Sub(l.since)
+	if h == nil || !h.active(at, usageWindow) {
+		return api.HostUsage{}, false
+	}
+	sum, n := h.sumOver(at, usageWindow)
+	return api.HostUsage{Name: cmp.Or(node.Name, string(node.ID)), Zone: node.Zone,
+		CPUPercent: sum.cpu / float64(n), MemoryPercent: sum.memory / float64(n)}, true
+}
+
+// sortUsage puts the busiest nodes, apps and replicas first.
+func sortUsage(out *api.Usage) {
 	slices.SortFunc(out.Hosts, func(a, b api.HostUsage) int {
 		return cmp.Or(cmp.Compare(b.CPUPercent, a.CPUPercent), cmp.Compare(a.Name, b.Name))
 	})
@@ -85,21 +150,9 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 		return cmp.Or(cmp.Compare(b.CPUMilli, a.CPUMilli), cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.App, b.App))
 	})
 	slices.SortFunc(out.Replicas, func(a, b api.ReplicaUsageNow) int {
-		return cmp.Or(cmp.Compare(b.CPUMilli, a.CPUMilli), cmp.Compare(b.MemoryBytes, a.MemoryBytes),
-			cmp.Compare(a.App, b.App), cmp.Compare(a.Instance, b.Instance))
+		if c := cmp.Or(cmp.Compare(b.CPUMilli, a.CPUMilli), cmp.Compare(b.MemoryBytes, a.MemoryBytes)); c != 0 {
+			return c
+		}
+		return cmp.Or(cmp.Compare(a.App, b.App), cmp.Compare(a.Instance, b.Instance))
 	})
-	return out
-}
-
-// mean returns the means of two values over all samples, or nil without samples.
-func mean[T any](all []sample[T], values func(T) (float64, float64)) []float64 {
-	if len(all) == 0 {
-		return nil
-	}
-	sum := make([]float64, 2)
-	for _, m := range all {
-		a, b := values(m.value)
-		sum[0], sum[1] = sum[0]+a, sum[1]+b
-	}
-	return []float64{sum[0] / float64(len(all)), sum[1] / float64(len(all))}
 }

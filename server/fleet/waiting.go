@@ -30,10 +30,10 @@ func (l *Loads) RecordWaiting(router cluster.NodeID, apps []cluster.AppName, now
 // recordCalled stores the apps that are in use through links. l.mu must be held.
 func (l *Loads) recordCalled(apps []cluster.AppName, now time.Time) {
 	for _, app := range apps {
-		if recent(l.called[app], now, staleTime) == nil {
+		if now.Sub(l.called[app]) >= staleTime {
 			wait.Notify(l.held) // it may be asleep
 		}
-		l.called[app] = []sample[struct{}]{{at: now}}
+		l.called[app] = now
 	}
 }
 
@@ -43,21 +43,22 @@ func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.RequestAc
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for router, w := range l.waiting {
-		heard := now.Sub(w.at) < staleTime || recent(l.hosts[router], now, staleTime) != nil
+		heard := now.Sub(w.at) < staleTime || l.reported(router, now)
 		if heard && slices.Contains(w.apps, app) {
 			c.Waiting = true
 		}
 	}
-	for _, m := range slices.Backward(l.traffic[app]) {
-		if m.value.requests > 0 || m.value.inFlight > 0 {
-			c.Last = m.at
-			break
+	if s := l.traffic[app]; s != nil {
+		for i := s.n - 1; i >= 0 && c.Last.IsZero(); i-- {
+			if m := s.get(i); m.value.requests > 0 || m.value.inFlight > 0 {
+				c.Last = now.Add(m.at - now.Sub(l.since))
+			}
 		}
 	}
-	for _, m := range l.called[app] {
-		c.Waiting = c.Waiting || now.Sub(m.at) < staleTime
-		if m.at.After(c.Last) {
-			c.Last = m.at
+	if last, ok := l.called[app]; ok {
+		c.Waiting = c.Waiting || now.Sub(last) < staleTime
+		if last.After(c.Last) {
+			c.Last = last
 		}
 	}
 	return c
