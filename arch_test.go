@@ -48,7 +48,7 @@ var imports = map[string][]string{
 // modules is which third-party modules the pure packages may use; a package
 // without a row is free.
 var modules = map[string][]string{
-	"cluster":   {"github.com/hashicorp/go-immutable-radix/v2"},
+	"cluster":   {},
 	"identity":  {"golang.org/x/crypto/"},
 	"issuance":  {"golang.org/x/net/", "github.com/miekg/dns"},
 	"scheduler": {},

@@ -140,7 +140,7 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 		return welcomed, fmt.Errorf("dial server %s: %w", server, err)
 	}
 	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: a.hello(ctx), Heartbeat: a.heartbeat,
-		Calls: a.calls, Volume: a.calls.Volume, Upgrade: a.upgrade, Logger: a.log})
+		Calls: a.calls, Volume: a.calls.Volume, Upgrade: a.upgrade, Roster: a.hosts.now(), Logger: a.log})
 	if err != nil {
 		return welcomed, fmt.Errorf("open session with %s: %w", server, err)
 	}
@@ -226,7 +226,7 @@ func (a *Agent) desired(d mesh.Desired) {
 		}
 	}
 	if d.Routes != nil && a.router != nil {
-		a.router.SetTable(d.Routes)
+		a.router.SetRoutes(*d.Routes)
 	}
 	if d.Assignments == nil {
 		return

@@ -16,6 +16,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/identity"
 	"paas/scripts/await"
 )
@@ -130,7 +131,7 @@ func (c *control) NodeDesired(ctx context.Context, _ cluster.NodeID, has mesh.In
 			d.Assignments = c.set
 		}
 		if c.routes != nil && c.routes.Index > has.Routes {
-			d.Routes = c.routes
+			d.Routes = new(routeset.FromTable(c.routes))
 		}
 		changed := c.changed
 		c.mu.Unlock()

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"maps"
 	"time"
 )
@@ -56,10 +55,8 @@ func (d *Draft) RemoveApp(name AppName) {
 	for a := range s.AllocationsOf(name) {
 		d.RemoveAllocation(a)
 	}
-	for x := range s.Domains() {
-		if x.App == name {
-			d.RemoveDomain(x.Host)
-		}
+	for x := range s.DomainsOf(name) {
+		d.RemoveDomain(x.Host)
 	}
 	for x := range s.Drains() {
 		if x.App == name {
@@ -111,16 +108,32 @@ func (d *Draft) RemoveDeployment(x *Deployment) {
 // PutAllocation stores a as it is: its indices are the caller's to stamp.
 func (d *Draft) PutAllocation(a Allocation) {
 	k := sequenceKey(a.App, a.ID)
-	d.s.allocations, d.s.allocOwner = d.s.allocations.set(k, &a), d.s.allocOwner.set(a.ID, &k)
+	if old, ok := d.s.allocations.get(k); ok && old.Node != a.Node {
+		d.s.allocationsByNode = d.s.allocationsByNode.del(string(old.Node) + "/" + k)
+	}
+	if owner, ok := d.s.allocOwner.get(a.ID); !ok || *owner != k {
+		d.s.allocOwner = d.s.allocOwner.set(a.ID, new(k))
+	}
+	d.s.allocations = d.s.allocations.set(k, &a)
+	d.s.allocationsByNode = d.s.allocationsByNode.set(string(a.Node)+"/"+k, &a)
 }
 
 // RemoveAllocation drops a.
 func (d *Draft) RemoveAllocation(a *Allocation) {
-	d.s.allocations, d.s.allocOwner = d.s.allocations.del(sequenceKey(a.App, a.ID)), d.s.allocOwner.del(a.ID)
+	k := sequenceKey(a.App, a.ID)
+	if old, ok := d.s.allocations.get(k); ok {
+		d.s.allocationsByNode = d.s.allocationsByNode.del(string(old.Node) + "/" + k)
+	}
+	d.s.allocations, d.s.allocOwner = d.s.allocations.del(k), d.s.allocOwner.del(a.ID)
 }
 
 // PutNode stores n, new or changed.
-func (d *Draft) PutNode(n Node) { d.s.nodes = d.s.nodes.set(n.ID, &n) }
+func (d *Draft) PutNode(n Node) {
+	d.s.nodes, d.s.servers = d.s.nodes.set(n.ID, &n), d.s.servers.del(n.ID)
+	if n.Server {
+		d.s.servers = d.s.servers.set(n.ID, &n)
+	}
+}
 
 // RemoveNode drops a node; its allocations stay until they are forgotten. Volumes
 // stay, too, but for destroyed ones: nobody is left to remove their data.
@@ -128,20 +141,41 @@ func (d *Draft) RemoveNode(id NodeID) {
 	for _, v := range d.State().DestroyedOn(id) {
 		d.RemoveVolume(v)
 	}
-	d.s.nodes = d.s.nodes.del(id)
+	d.s.nodes, d.s.servers = d.s.nodes.del(id), d.s.servers.del(id)
 }
 
 // PutDomain stores x.
-func (d *Draft) PutDomain(x Domain) { d.s.domains = d.s.domains.set(x.Host, &x) }
+func (d *Draft) PutDomain(x Domain) {
+	d.RemoveDomain(x.Host) // it may belong to another app
+	d.s.domains = d.s.domains.set(x.Host, &x)
+	d.s.domainsByApp = d.s.domainsByApp.set(string(x.App)+"/"+string(x.Host), &x)
+}
 
 // RemoveDomain drops the route of h.
-func (d *Draft) RemoveDomain(h Hostname) { d.s.domains = d.s.domains.del(h) }
+func (d *Draft) RemoveDomain(h Hostname) {
+	if old, ok := d.s.domains.get(h); ok {
+		d.s.domains, d.s.domainsByApp = d.s.domains.del(h), d.s.domainsByApp.del(string(old.App)+"/"+string(h))
+	}
+}
 
 // PutVolume stores v, new or changed.
-func (d *Draft) PutVolume(v Volume) { d.s.volumes = d.s.volumes.set(sequenceKey(v.App, v.ID), &v) }
+func (d *Draft) PutVolume(v Volume) {
+	d.RemoveVolume(&v)
+	k := sequenceKey(v.App, v.ID)
+	d.s.volumes = d.s.volumes.set(k, &v)
+	if v.Destroyed {
+		d.s.destroyedVolumes = d.s.destroyedVolumes.set(k, &v)
+	}
+	if len(v.Guests) > 0 {
+		d.s.guestVolumes = d.s.guestVolumes.set(k, &v)
+	}
+}
 
 // RemoveVolume drops the record of v.
-func (d *Draft) RemoveVolume(v *Volume) { d.s.volumes = d.s.volumes.del(sequenceKey(v.App, v.ID)) }
+func (d *Draft) RemoveVolume(v *Volume) {
+	k := sequenceKey(v.App, v.ID)
+	d.s.volumes, d.s.destroyedVolumes, d.s.guestVolumes = d.s.volumes.del(k), d.s.destroyedVolumes.del(k), d.s.guestVolumes.del(k)
+}
 
 // PutToken stores t.
 func (d *Draft) PutToken(t Token) { d.s.tokens = d.s.tokens.set(t.ID, &t) }
@@ -185,10 +219,12 @@ const KeptEvents = 2000
 func (d *Draft) Event(at time.Time, e Event) {
 	d.events++
 	e.Index, e.At = d.s.index, at
-	d.s.events = d.s.events.set(fmt.Sprintf("%020d/%06d", e.Index, d.events), &e)
-	for d.s.events.len() > KeptEvents {
-		k, _, _ := d.s.events.tree.Root().Minimum()
-		d.s.events = d.s.events.del(string(k))
+	d.s.events = d.s.events.set(eventKey(e.Index, d.events), &e)
+	for oldest := range d.s.events.tree.From("") {
+		if d.s.events.len() <= KeptEvents {
+			break
+		}
+		d.s.events = d.s.events.del(oldest)
 	}
 }
 

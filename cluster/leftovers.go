@@ -143,15 +143,11 @@ func (d *Draft) ClaimName(name AppName) {
 
 // moveEvents reassigns the events of an app to another app, or to the cluster if to is "".
 func (d *Draft) moveEvents(from, to AppName) {
-	if d.s.events.tree == nil {
-		return
-	}
-	it := d.s.events.tree.Root().Iterator()
-	for k, e, ok := it.Next(); ok; k, e, ok = it.Next() {
-		if e := e.(*Event); e.App == from {
+	for k, e := range d.s.events.tree.From("") {
+		if e.App == from {
 			now := *e
 			now.App = to
-			d.s.events = d.s.events.set(string(k), &now)
+			d.s.events = d.s.events.set(k, &now)
 		}
 	}
 }

@@ -160,12 +160,17 @@ func (r *Roster) Same(other *Roster) bool {
 func (s *State) Roster() *Roster {
 	r := &Roster{Index: s.index}
 	for n := range s.Nodes() {
-		r.Members = append(r.Members, Member{ID: n.ID, Name: n.Name, Zone: n.Zone, Address: n.Address, Server: n.Server, Router: n.Router})
+		r.Members = append(r.Members, n.Member())
 	}
 	for x := range s.Removed() {
 		r.Removed = append(r.Removed, x.Node)
 	}
 	return r
+}
+
+// Member returns n's entry in the roster.
+func (n *Node) Member() Member {
+	return Member{ID: n.ID, Name: n.Name, Zone: n.Zone, Address: n.Address, Server: n.Server, Router: n.Router}
 }
 
 // LevelRestarts is the feature level of planned restarts and rolling upgrades.
@@ -251,8 +256,8 @@ func (s *State) MayRevertServer(now time.Time) bool {
 	if u == nil || u.Phase != RollingFailed {
 		return u.Active()
 	}
-	for n := range s.Nodes() {
-		if n.Server && n.State != NodeUp {
+	for n := range s.Servers() {
+		if n.State != NodeUp {
 			return true
 		}
 	}

@@ -149,17 +149,6 @@ type RouteTable struct {
 	Ports []PortRoute `json:"ports,omitempty"`
 }
 
-// show gives visitors of app its own page; "" changes nothing.
-func (t *RouteTable) show(app AppName, page string) {
-	if page == "" {
-		return
-	}
-	if t.Pages == nil {
-		t.Pages = map[AppName]string{}
-	}
-	t.Pages[app] = page
-}
-
 // Route sends one host name to an app's web replicas. A wildcard stands for the names one
 // label below its parent that have no route of their own.
 type Route struct {

@@ -171,3 +171,13 @@ func (s *Settings) Reserves(p Process) Reservation {
 // requestsCPU reports whether p's cpu setting was given explicitly. Releases of the first version do not record that, so
 // any value but the default is taken as explicit.
 func (p *Process) requestsCPU() bool { return p.CPUReserved || p.CPUMilli != DefaultCPUMilli }
+
+// ReservedOn returns the sum of the reservations of a node's live allocations.
+func (s *State) ReservedOn(node NodeID) (sum Reservation) {
+	for a := range s.allocationsByNode.prefix(string(node) + "/") {
+		if r, ok := s.releases.get(releaseKey(a.App, a.Release)); ok && a.Live() {
+			sum = sum.Add(s.settings.Reserves(r.Processes[a.Type]))
+		}
+	}
+	return sum
+}

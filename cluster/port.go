@@ -136,26 +136,22 @@ func (r PortRoute) Equal(q PortRoute) bool {
 		r.Database == q.Database && r.Sleeps == q.Sleeps
 }
 
-// portRoutes returns the routes of all public ports, sorted.
-func (s *State) portRoutes() (routes []PortRoute) {
-	for a := range s.apps.all() {
-		if len(a.Ports) == 0 || a.Destroying {
-			continue
-		}
-		var nodes []PortNode
-		for x := range s.AllocationsOf(a.Name) {
-			if n, ok := s.nodes.get(x.Node); ok && s.AcceptsLinks(a, x) && !a.HoldsConnections() {
-				nodes = append(nodes, PortNode{ID: n.ID, Zone: n.Zone, Down: n.State == NodeDown})
-			}
-		}
-		slices.SortFunc(nodes, func(a, b PortNode) int { return cmp.Compare(a.ID, b.ID) })
-		nodes = slices.Compact(nodes)
-		for _, p := range a.Ports {
-			routes = append(routes,
-				PortRoute{PublicPort: p, App: a.Name, Nodes: nodes, Database: a.Service != nil, Sleeps: a.Sleeps()})
+// portRoutes returns the routes of the public ports of a, which may be nil.
+func (s *State) portRoutes(a *App) (routes []PortRoute) {
+	if a == nil || len(a.Ports) == 0 || a.Destroying {
+		return nil
+	}
+	var nodes []PortNode
+	for x := range s.AllocationsOf(a.Name) {
+		if n, ok := s.nodes.get(x.Node); ok && s.AcceptsLinks(a, x) && !a.HoldsConnections() {
+			nodes = append(nodes, PortNode{ID: n.ID, Zone: n.Zone, Down: n.State == NodeDown})
 		}
 	}
-	slices.SortFunc(routes, func(a, b PortRoute) int { return a.Public - b.Public })
+	slices.SortFunc(nodes, func(a, b PortNode) int { return cmp.Compare(a.ID, b.ID) })
+	nodes = slices.Compact(nodes)
+	for _, p := range a.Ports {
+		routes = append(routes, PortRoute{PublicPort: p, App: a.Name, Nodes: nodes, Database: a.Service != nil, Sleeps: a.Sleeps()})
+	}
 	return routes
 }
 

@@ -30,13 +30,15 @@ func TestADomainWithAPortRoutesToThatPortOfEachReplica(t *testing.T) {
 	d.PutApp(App{Name: "blog"})
 	d.PutDomain(Domain{Host: "admin.example.com", App: "blog", Port: 9000})
 	d.PutDomain(Domain{Host: "same.example.com", App: "blog", Port: 8080})
-	own := Upstream{Address: "172.18.0.2:8080", Protocol: ProtocolH2C}
-	shared := []Upstream{own}
+	d.PutRelease(Release{App: "blog", Version: 1, Processes: map[ProcessType]Process{"web": {Protocol: ProtocolH2C}}})
+	d.PutAllocation(Allocation{ID: "a-1", App: "blog", Type: "web", Slot: 1, Release: 1, Desired: DesiredRun,
+		Observed: Observation{State: AllocationHealthy, Address: "172.18.0.2:8080"}})
+	own := Upstream{Allocation: "a-1", Instance: "web.1", Address: "172.18.0.2:8080", Protocol: ProtocolH2C}
 	var got []Upstream
-	for _, rt := range d.State().RoutesTo(func(AppName) []Upstream { return shared }).Routes {
+	for _, rt := range d.State().Routes().Routes {
 		got = append(got, rt.Upstreams...)
 	}
-	if want := []Upstream{{Address: "172.18.0.2:9000"}, own, own}; !slices.Equal(got, want) {
+	if want := []Upstream{{Allocation: "a-1", Instance: "web.1", Address: "172.18.0.2:9000"}, own, own}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

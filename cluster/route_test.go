@@ -207,8 +207,7 @@ func TestRouteIsStaticOnlyWhileNothingElseServes(t *testing.T) {
 		{1, []Upstream{{Allocation: "a-1"}, {Allocation: "a-2"}}, false},
 		{2, []Upstream{{Allocation: "a-2"}}, false},
 	} {
-		d.PutApp(App{Name: "blog", Current: c.current})
-		if got := d.State().RoutesTo(func(AppName) []Upstream { return c.upstreams }).Routes[0].Static; got != c.want {
+		if got := d.State().static(&App{Name: "blog", Current: c.current}, c.upstreams); got != c.want {
 			t.Errorf("v%d with %v: static is %v", c.current, c.upstreams, got)
 		}
 	}

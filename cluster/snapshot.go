@@ -1,7 +1,5 @@
 package cluster
 
-import "fmt"
-
 // Snapshot is a State as plain data in canonical order: what Raft snapshots,
 // backups and exports hold. Equal states give equal Snapshots.
 type Snapshot struct {
@@ -155,7 +153,7 @@ func (d *Draft) restoreEvents(events []Event) {
 			last, n = e.Index, 0
 		}
 		n++
-		d.s.events = d.s.events.set(fmt.Sprintf("%020d/%06d", e.Index, n), &e)
+		d.s.events = d.s.events.set(eventKey(e.Index, n), &e)
 	}
 }
 

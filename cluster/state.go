@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -46,6 +47,13 @@ type State struct {
 	alertTargets table[TargetName, AlertTarget]
 	silences     table[string, Silence] // rule "/" labels
 
+	// Secondary indexes. The Put and Remove methods maintain them, so snapshots omit them.
+	allocationsByNode table[string, Allocation] // node "/" key in allocations
+	domainsByApp      table[string, Domain]     // app "/" host
+	servers           table[NodeID, Node]
+	destroyedVolumes  table[string, Volume] // as in volumes
+	guestVolumes      table[string, Volume] // those with guests, as in volumes
+
 	provider   *Provider       // nil without one
 	backups    *BackupSettings // nil until they are needed
 	dnsAccount *DNSAccount     // nil without one
@@ -80,6 +88,12 @@ func (s *State) App(name AppName) (*App, error) {
 		e = e.Because("nearest: %s", strings.Join(near, ", "))
 	}
 	return nil, e.WithHint("list them with: paas apps")
+}
+
+// LookupApp returns an app, or nil. Unlike App, it does not search for similar names.
+func (s *State) LookupApp(name AppName) *App {
+	a, _ := s.apps.get(name)
+	return a
 }
 
 // Apps yields all apps by name.
@@ -155,13 +169,7 @@ func (s *State) AllocationsOf(app AppName) iter.Seq[*Allocation] {
 
 // AllocationsOn returns a node's allocations, by app, then age.
 func (s *State) AllocationsOn(node NodeID) []*Allocation {
-	var out []*Allocation
-	for a := range s.allocations.all() {
-		if a.Node == node {
-			out = append(out, a)
-		}
-	}
-	return out
+	return slices.Collect(s.allocationsByNode.prefix(string(node) + "/"))
 }
 
 // Node returns a node, or an Error of KindNotFound.
@@ -175,6 +183,12 @@ func (s *State) Node(id NodeID) (*Node, error) {
 // Nodes yields all nodes by ID.
 func (s *State) Nodes() iter.Seq[*Node] { return s.nodes.all() }
 
+// NodeCount returns the number of nodes.
+func (s *State) NodeCount() int { return s.nodes.len() }
+
+// Servers yields the nodes that are servers, by ID.
+func (s *State) Servers() iter.Seq[*Node] { return s.servers.all() }
+
 // Domain returns a domain, or an Error of KindNotFound.
 func (s *State) Domain(host Hostname) (*Domain, error) {
 	if d, ok := s.domains.get(host); ok {
@@ -185,6 +199,11 @@ func (s *State) Domain(host Hostname) (*Domain, error) {
 
 // Domains yields all domains by host name.
 func (s *State) Domains() iter.Seq[*Domain] { return s.domains.all() }
+
+// DomainsOf yields an app's domains by host name.
+func (s *State) DomainsOf(app AppName) iter.Seq[*Domain] {
+	return s.domainsByApp.prefix(string(app) + "/")
+}
 
 // Volumes yields all volumes by app, then age, destroyed ones that wait included.
 func (s *State) Volumes() iter.Seq[*Volume] { return s.volumes.all() }
@@ -206,7 +225,7 @@ func (s *State) Tokens() iter.Seq[*Token] { return s.tokens.all() }
 // EventsSince yields the kept events after index, oldest first.
 func (s *State) EventsSince(index uint64) iter.Seq[*Event] {
 	return func(yield func(*Event) bool) {
-		for e := range s.events.all() {
+		for _, e := range s.events.tree.From(eventKey(index, 0)) {
 			if e.Index > index && !yield(e) {
 				return
 			}
@@ -226,134 +245,13 @@ func (s *State) Lock(name string) (*Lock, bool) { return s.locks.get(name) }
 // Locks yields all leases of the certificate storage.
 func (s *State) Locks() iter.Seq[*Lock] { return s.locks.all() }
 
-// Routes computes the route table of this state.
-func (s *State) Routes() *RouteTable { return s.RoutesTo(s.Upstreams) }
-
-// RoutesTo is like Routes, for callers that already have the upstreams of apps.
-func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
-	t := &RouteTable{Index: s.index, Domain: s.settings.Domain, Ports: s.portRoutes()}
-	uploaded := s.Coverage()
-	add := func(h Hostname, app AppName, redirect Hostname, port int) {
-		a, ok := s.apps.get(app)
-		idle := ok && (a.Current == 0 || a.Quantity(ProcessWeb) == 0)
-		rt := Route{Host: h, App: app, Upstreams: atPort(upstreams(app), port), Port: port,
-			Internal: h.Private() || h.Wildcard(), Idle: idle, Stopped: ok && a.Stops(ProcessWeb), Redirect: redirect}
-		rt.Wakes = ok && !rt.Stopped && (a.Sleeps() || len(rt.Upstreams) == 0) && s.wakes(a)
-		rt.Grows = ok && s.grows(a, len(rt.Upstreams))
-		if root := s.RootOf(a); root != nil && root.Traffic != nil { // a review app is as private as its parent
-			rt.Traffic, rt.PasswordHash = root.Traffic, root.Traffic.PasswordHash
-		}
-		rt.NoIndex = ok && a.IsReview()
-		if ok && a.Maintenance != nil {
-			rt.Maintenance = true
-			t.show(app, a.Maintenance.Page)
-		}
-		rt.Born, rt.Edition, rt.Static = a.Born(), s.edition(a), s.static(a, rt.Upstreams)
-		rt.Canary = s.canaryOf(a, rt.Upstreams)
-		if c := uploaded.Of(h); c != nil {
-			rt.Certificate, rt.Ends = c.ID, c.Ordered && s.dnsAccount == nil
-		}
-		t.Routes = append(t.Routes, rt)
-	}
-	for a := range s.apps.all() {
-		if !a.Destroying && a.Service == nil && (a.Child == nil || a.IsReview()) {
-			add(s.settings.Host(a.Name), a.Name, "", 0)
-		}
-	}
-	for d := range s.domains.all() {
-		add(d.Host, d.App, d.Redirect, d.Port)
-	}
-	if own, ok := s.ownRoute(); ok {
-		t.Routes = append(t.Routes, own)
-	}
-	slices.SortFunc(t.Routes, func(a, b Route) int { return strings.Compare(string(a.Host), string(b.Host)) })
-	return t
+func releaseKey(app AppName, v ReleaseVersion) string {
+	n := strconv.Itoa(int(v))
+	return string(app) + "/" + strings.Repeat("0", max(0, 10-len(n))) + n
 }
 
-// ownRoute leads from the cluster's own name to its servers, unless an app has that name.
-func (s *State) ownRoute() (Route, bool) {
-	host := s.settings.Domain
-	rt := Route{Host: host, Internal: host.Private()}
-	if _, taken := s.domains.get(host); taken || host == "" {
-		return rt, false
-	}
-	for n := range s.nodes.all() {
-		if n.Server {
-			rt.Upstreams = append(rt.Upstreams,
-				Upstream{Allocation: AllocationID("server-" + string(n.ID)), Instance: "server", Node: n.ID, Zone: n.Zone,
-					Server: true})
-		}
-	}
-	if c := s.Coverage().Of(host); c != nil {
-		rt.Certificate, rt.Ends = c.ID, c.Ordered && s.dnsAccount == nil
-	}
-	return rt, len(rt.Upstreams) > 0
-}
-
-// wakes reports whether a request that waits for a replica of a will get one soon: a scales to zero, or a replica of
-// the current release is about to start, as after a rollback. One that crashed at startup may never serve.
-func (s *State) wakes(a *App) bool {
-	soon := a.Sleeps()
-	for x := range s.AllocationsOf(a.Name) {
-		if x.Type != ProcessWeb || x.Desired != DesiredRun {
-			continue
-		}
-		switch x.Observed.State {
-		case AllocationBackoff, AllocationFailed:
-			return false
-		case AllocationPending, AllocationStarting:
-			soon = soon || x.Release == a.Current && x.Observed.Restarts == 0
-		}
-	}
-	return soon
-}
-
-// grows reports whether fewer replicas of a serve than are wanted, and another one of the release
-// that serves is on its way and has not crashed.
-func (s *State) grows(a *App, serving int) bool {
-	if serving == 0 || serving >= a.Quantity(ProcessWeb) {
-		return false
-	}
-	for x := range s.AllocationsOf(a.Name) {
-		if x.Type == ProcessWeb && x.Desired == DesiredRun && x.Release == a.Current &&
-			x.Observed.State < AllocationHealthy && x.Observed.Restarts == 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// Upstreams computes the replicas that routers send an app's requests to: a function of
-// the app, its allocations with their releases, and the zones of nodes.
-func (s *State) Upstreams(app AppName) []Upstream {
-	var ups, doubtful []Upstream
-	for a := range s.AllocationsOf(app) {
-		switch {
-		case a.Routed():
-			ups = append(ups, s.upstream(a))
-		case a.Doubtful():
-			doubtful = append(doubtful, s.upstream(a))
-		}
-	}
-	if a, ok := s.apps.get(app); ok && len(ups) < LeastServing(a.Quantity(ProcessWeb)) {
-		ups = append(ups, doubtful...)
-	}
-	return ups
-}
-
-// upstream is a as routers know it.
-func (s *State) upstream(a *Allocation) Upstream {
-	u := Upstream{Allocation: a.ID, Instance: a.Instance(), Node: a.Node, Address: a.Observed.Address}
-	if n, ok := s.nodes.get(a.Node); ok {
-		u.Zone, u.Restarting = n.Zone, n.Restart != nil
-	}
-	if r, ok := s.releases.get(releaseKey(a.App, a.Release)); ok {
-		u.Protocol, u.Edition = r.Processes[a.Type].Protocol, r.Edition()
-	}
-	return u
-}
-
-func releaseKey(app AppName, v ReleaseVersion) string { return fmt.Sprintf("%s/%010d", app, int(v)) }
+// eventKey is the key of the nth event of a command.
+func eventKey(index uint64, n int) string { return fmt.Sprintf("%020d/%06d", index, n) }
 
 // sequenceKey orders "a-7" before "a-12".
 func sequenceKey[ID ~string](app AppName, id ID) string {

@@ -169,8 +169,8 @@ func (s *State) Volume(app AppName, name VolumeName) (*Volume, error) {
 // DestroyedOn returns the volumes whose data a node has to remove.
 func (s *State) DestroyedOn(node NodeID) []*Volume {
 	var out []*Volume
-	for v := range s.volumes.all() {
-		if v.Destroyed && v.Node == node {
+	for v := range s.destroyedVolumes.all() {
+		if v.Node == node {
 			out = append(out, v)
 		}
 	}

@@ -98,8 +98,8 @@ func (s *State) AttachedTo(app AppName, t ProcessType) []*Volume {
 	if a, ok := s.apps.get(app); !ok || a.Project == nil {
 		return out
 	}
-	for v := range s.volumes.all() {
-		if len(v.Guests) > 0 && v.App != app && v.PathIn(app, t) != "" {
+	for v := range s.guestVolumes.all() {
+		if v.App != app && v.PathIn(app, t) != "" {
 			out = append(out, v)
 		}
 	}
@@ -129,7 +129,7 @@ func (s *State) VolumeMountedBy(app AppName, id VolumeID) *Volume {
 	if v := s.VolumeByID(app, id); v != nil {
 		return v
 	}
-	for v := range s.volumes.all() {
+	for v := range s.guestVolumes.all() {
 		if v.ID == id && slices.Contains(v.Guests, app) {
 			return v
 		}

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -263,17 +262,9 @@ func (s *cachedReply) Done(bool)             {}
 
 func (s *cachedReply) Part(bool) (data []byte, done bool, err error) { return s.body, true, nil }
 
-// liveScopes returns a predicate for the cache scopes that t serves.
-func (t *table) liveScopes() func(cache.Scope) bool {
-	all := sync.OnceValue(func() map[cache.Scope]bool { // lazy, because the cache is usually empty
-		all := make(map[cache.Scope]bool, len(t.routes))
-		for _, rt := range t.routes {
-			all[rt.scope(rt.Edition)] = true
-			for _, edition := range rt.editions {
-				all[rt.scope(edition)] = true
-			}
-		}
-		return all
+// servesScope reports whether t may serve the cached responses of a scope.
+func (t *table) servesScope(s cache.Scope) bool {
+	return slices.ContainsFunc(t.routesOf(s.App), func(rt *route) bool {
+		return rt.scope(s.Edition) == s && (rt.Edition == s.Edition || slices.Contains(rt.editions, s.Edition))
 	})
-	return func(s cache.Scope) bool { return all()[s] }
 }

@@ -72,7 +72,7 @@ func TestSlowBodiesAreCutWhenAnAppIsCrowded(t *testing.T) {
 			trickle(c, time.Second, "x")
 		}()
 		time.Sleep(10 * time.Minute)
-		load := b.r.table.Load().routes["a.localhost"].load
+		load := b.r.table.Load().routes.Get("a.localhost").load
 		if n := load.n.Load(); n != 1 {
 			t.Fatalf("%d requests in flight after 10 minutes, want the slow one", n)
 		}
@@ -300,7 +300,7 @@ func TestPOSTHardlyMeetsAClosingConnection(t *testing.T) {
 			back.give(server)
 			return lateEnd{client}, nil
 		}})
-		up := r.replicas.Get(cluster.Upstream{})
+		up := r.replicas.List(cluster.Upstream{})
 		go r.clock.Run(t.Context(), r.replicas.ExpireIdle)
 		q := request{method: []byte("POST"), out: []byte("POST / HTTP/1.1\r\nHost: replica\r\nContent-Length: 4\r\n\r\nbody"), progress: &progressTimer{limits: &r.limits}}
 		for gap := time.Second; gap < 3*time.Second; gap += 5 * time.Millisecond {

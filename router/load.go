@@ -29,7 +29,6 @@ type appLoad struct {
 	rules          *access.Rules    // likewise
 	canaryStats    *canaryStats     // likewise; nil without a canary
 	born           int64            // App.Born; likewise
-	newest         *table           // that has the app; likewise
 }
 
 // answerClasses are the kinds of answers that are counted, by the first digit of their
@@ -92,15 +91,6 @@ func (r *Router) loadLocked(app cluster.AppName, born int64) *appLoad {
 	}
 	l.born = cmp.Or(born, l.born)
 	return l
-}
-
-// forgetLoadsLocked drops apps that are not in t and have nothing in flight.
-func (r *Router) forgetLoadsLocked(t *table) {
-	for app, l := range r.loads {
-		if l.newest != t && l.n.Load() == 0 {
-			delete(r.loads, app)
-		}
-	}
 }
 
 // more reports whether more than n are in. A nil appLoad has none.

@@ -2,6 +2,7 @@ package router
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/router/certs"
 	"paas/wait"
 )
@@ -50,7 +52,7 @@ func (r *Router) loadTable() {
 		r.log.Warn("route table not loaded", "err", err)
 		return
 	}
-	r.install(t)
+	r.install(routeset.FromTable(t))
 }
 
 // loadACME returns the last settings that a server gave, or none.
@@ -69,44 +71,53 @@ func (r *Router) loadACME() (a certs.ACMEConfig) {
 	return a
 }
 
-// keep saves each new table and ACME settings until ctx ends.
+// After saving the table, the router waits for savePause per MB of it, up to maxSavePause. Saving then takes about 2% of
+// a core at most, however often the table changes.
+const (
+	savePause    = time.Second
+	maxSavePause = 30 * time.Second
+)
+
+// keep saves the newest table and ACME settings until ctx ends, and once more then.
 func (r *Router) keep(ctx context.Context) error {
-	for {
+	saved := map[string][sha256.Size]byte{}
+	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-			return r.keepLast()
+			continue
 		case <-r.unsaved:
 		}
-		if err := r.save(); err != nil {
+		size, err := r.save(saved)
+		pause := min(time.Duration(size)*savePause/1e6, maxSavePause)
+		if err != nil {
 			r.log.Warn("router state not saved", "err", err)
 			wait.Notify(r.unsaved)
-			select {
-			case <-ctx.Done():
-			case <-time.After(5 * time.Second):
-			}
+			pause = 5 * time.Second
 		}
+		_ = wait.Sleep(ctx, pause) // the loop checks ctx
 	}
-}
-
-// keepLast saves what came just before the end.
-func (r *Router) keepLast() error {
 	select {
 	case <-r.unsaved:
-		return r.save()
+		_, err := r.save(saved)
+		return err
 	default:
 		return nil
 	}
 }
 
-func (r *Router) save() error {
+// save writes the files whose content differs from their checksum in saved, and returns their size.
+func (r *Router) save(saved map[string][sha256.Size]byte) (size int, err error) {
 	for name, value := range map[string]any{tableFile: r.Table(), acmeFile: r.certs.ACME()} {
 		b, err := json.Marshal(value)
-		if err == nil {
-			err = r.dir.Write(name, b)
+		sum := sha256.Sum256(b)
+		if err == nil && sum != saved[name] {
+			err, size = r.dir.Write(name, b), size+len(b)
 		}
 		if err != nil {
-			return fmt.Errorf("save %s: %w", name, err)
+			delete(saved, name)
+			return 0, fmt.Errorf("save %s: %w", name, err)
 		}
+		saved[name] = sum
 	}
-	return nil
+	return size, nil
 }

@@ -110,6 +110,6 @@ func (r *Router) Requests() []cluster.LogStream {
 		}
 		take(app, l)
 	}
-	r.forgetLoadsLocked(r.table.Load()) // their last requests may have ended since the table changed
+	r.forgetLoadsLocked() // their last requests may have ended since the table changed
 	return all
 }

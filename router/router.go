@@ -89,9 +89,10 @@ type Router struct {
 
 	table   atomic.Pointer[table] // never nil
 	changed chan struct{}         // capacity 1; signals a change of Status, never closed
-	unsaved chan struct{}         // capacity 1; sent by SetTable and SetACME, never closed
+	unsaved chan struct{}         // capacity 1; sent by SetRoutes and SetACME, never closed
 
 	mu    sync.Mutex
+	usage tableUsage
 	loads map[cluster.AppName]*appLoad // in the table, or with something in flight
 	// displaced belong to apps whose name another app has now. They stay until Requests has taken their last lines.
 	displaced map[*appLoad]cluster.AppName
@@ -141,6 +142,7 @@ func newRouter(c Config) *Router {
 		unsaved:    make(chan struct{}, 1),
 		loads:      map[cluster.AppName]*appLoad{},
 		displaced:  map[*appLoad]cluster.AppName{},
+		usage:      newTableUsage(),
 		clock:      socket.NewSweeper(),
 		passwords:  identity.NewPasswords(),
 	}
@@ -150,7 +152,7 @@ func newRouter(c Config) *Router {
 		SilenceTimeout: r.limits.Silence, IdleTimeout: r.limits.UpstreamIdle,
 		Changed: func() { wait.Notify(r.changed) },
 	})
-	r.table.Store(&table{source: &cluster.RouteTable{}, replaced: make(chan struct{})})
+	r.table.Store(&table{replaced: make(chan struct{})})
 	r.certs = certs.New(certs.Config{
 		Node: c.Node, Dir: r.dir, Remote: c.Certificates, ACME: c.ACME, Lookup: c.Lookup, Dial: c.Visit, Logger: r.log,
 		Table: func() certs.Table { return r.table.Load() },

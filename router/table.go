@@ -7,27 +7,29 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/radix"
+	"paas/cluster/routeset"
 	"paas/router/access"
 	"paas/router/upstream"
-	"paas/wait"
 )
 
 // table is one route table, ready for look-ups. It is never changed: a new one
 // replaces it.
 type table struct {
-	source      *cluster.RouteTable
-	routes      map[string]*route // by lower-case host, wildcards as they are written
-	wildcards   map[string]*route // by the suffix after "*."
-	allocations map[cluster.AllocationID]bool
-	restarting  map[cluster.NodeID]bool // other nodes with a planned restart
-	replaced    chan struct{}           // closed when a newer table is served
+	source    routeset.Set
+	routes    radix.Tree[route]    // by lower-case host, wildcards as they are written
+	wildcards radix.Tree[route]    // by the suffix after "*."
+	apps      radix.Tree[[]*route] // by app name
+	replaced  chan struct{}        // closed when a newer table is served
 }
 
 // route is one host of a table.
 type route struct {
 	cluster.Route
 	pool upstream.Pool
-	load *appLoad // shared by all hosts of the app
+	// replicas are those that the route has listed in the router's upstream.Set.
+	replicas []*upstream.Replica
+	load     *appLoad // shared by all hosts of the app
 	// rules are the app's, shared likewise; nil passes all requests on.
 	rules  *access.Rules
 	sticky map[string]*upstream.Replica // by badge
@@ -53,17 +55,25 @@ func (rt *route) grown(old *route, now time.Time) time.Time {
 	return now
 }
 
+// routesOf returns the routes of an app.
+func (t *table) routesOf(app cluster.AppName) []*route {
+	if all := t.apps.Get(string(app)); all != nil {
+		return *all
+	}
+	return nil
+}
+
 // route returns the route of a lower-case host name, or else that of its wildcard, or else nil.
 func (t *table) route(host string) *route {
-	if rt := t.routes[host]; rt != nil || len(t.wildcards) == 0 {
+	if rt := t.routes.Get(host); rt != nil || t.wildcards.Len() == 0 {
 		return rt
 	}
 	_, parent, _ := strings.Cut(host, ".")
-	return t.wildcards[parent]
+	return t.wildcards.Get(parent)
 }
 
-func (t *table) Source() *cluster.RouteTable      { return t.source }
-func (t *table) Exact(host string) *cluster.Route { return t.routes[host].spec() }
+func (t *table) Source() routeset.Set             { return t.source }
+func (t *table) Exact(host string) *cluster.Route { return t.routes.Get(host).spec() }
 func (t *table) Match(host string) *cluster.Route { return t.route(host).spec() }
 
 // spec returns the route as the control plane sent it, or nil if rt is nil.
@@ -81,64 +91,6 @@ var (
 	errAsleep    = errors.New("no replica has started yet")
 	errFull      = errors.New("no replica has a free slot yet")
 )
-
-// SetTable replaces the route table. When it returns, no new request goes to a replica outside t, and Status reports
-// t's index and the requests in flight on removed replicas. Unrelated connections are not affected. t is installed
-// whatever its index, so the caller must ensure that it is newer.
-func (r *Router) SetTable(t *cluster.RouteTable) {
-	if t == nil {
-		return
-	}
-	r.install(t)
-	wait.Notify(r.unsaved)
-}
-
-func (r *Router) install(t *cluster.RouteTable) {
-	r.mu.Lock()
-	last, now := r.table.Load(), time.Now()
-	next := &table{source: t, routes: make(map[string]*route, len(t.Routes)), wildcards: map[string]*route{},
-		allocations: make(map[cluster.AllocationID]bool, len(last.allocations)), replaced: make(chan struct{}),
-		restarting: map[cluster.NodeID]bool{}}
-	for _, rt := range t.Routes {
-		load := r.loadLocked(rt.App, rt.Born)
-		load.rules = access.NewRules(&rt, load.rules, r.passwords)
-		n := &route{Route: rt, load: load, rules: load.rules, editions: editionsOf(&rt), page: t.Pages[rt.App]}
-		n.load.newest = next
-		n.canary = n.load.canaryLocked(rt.Canary, now)
-		for _, u := range rt.Upstreams {
-			if u.Restarting && u.Node != r.config.Node {
-				n.Wakes = true // requests wait for it if there is no other replica
-				next.restarting[u.Node] = true
-				continue
-			}
-			up := r.replicas.Get(u)
-			n.add(up, r.config.Node, r.config.Zone)
-			next.allocations[u.Allocation] = true
-		}
-		n.sticky = n.replicasByToken()
-		n.canary.keepSessions(n.sticky)
-		host := strings.ToLower(string(rt.Host))
-		n.growing = n.grown(last.routes[host], now)
-		next.routes[host] = n
-		if parent, ok := strings.CutPrefix(host, "*."); ok {
-			next.wildcards[parent] = n
-		}
-	}
-	for node := range last.restarting {
-		if !next.restarting[node] {
-			r.replicas.Restarted(node)
-		}
-	}
-	r.ports.SetRoutes(t.Ports)
-	close(r.table.Swap(next).replaced)
-	r.replicas.RetireUnlisted()
-	r.cache.store.Retain(next.liveScopes())
-	r.replicas.Prune()
-	r.forgetLoadsLocked(next)
-	r.mu.Unlock()
-	r.certs.Refresh()
-	wait.Notify(r.changed)
-}
 
 // any returns a replica that is not in skip, or an error with the reason why there is none.
 func (rt *route) any(skip []*upstream.Replica, now time.Time) (*upstream.Replica, error) {
@@ -186,8 +138,8 @@ func (r *Router) choose(host string, skip []*upstream.Replica, pick func(*route,
 	}
 }
 
-// Table returns the current route table, which is empty until the first SetTable.
-func (r *Router) Table() *cluster.RouteTable { return r.table.Load().source }
+// Table returns a copy of the current route table, which is empty until the first SetRoutes.
+func (r *Router) Table() *cluster.RouteTable { return r.table.Load().source.Table() }
 
 // Status tells the control plane when it can stop a replica: if Index is at least that of a table without the replica,
 // and InFlight does not list it, this router will never send it another request. Silent lists the replicas that accept
@@ -198,7 +150,7 @@ func (r *Router) Status() cluster.RouterStatus {
 	t := r.table.Load()
 	s := cluster.RouterStatus{Node: r.config.Node, Index: t.source.Index, Unbound: r.ports.Unbound()}
 	now := time.Now()
-	for u := range r.replicas.All() {
+	for u := range r.replicas.RetiredOrSilent() {
 		if since, mute := u.Silent(now); mute {
 			if s.Silent == nil {
 				s.Silent = map[cluster.AllocationID]time.Time{}
@@ -206,7 +158,7 @@ func (r *Router) Status() cluster.RouterStatus {
 			s.Silent[u.Allocation] = since
 		}
 		n := u.InFlight()
-		if n == 0 || t.allocations[u.Allocation] {
+		if n == 0 || r.usage.allocations[u.Allocation] > 0 {
 			continue
 		}
 		if s.InFlight == nil {

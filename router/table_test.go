@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
@@ -230,7 +231,7 @@ func FuzzDecodeTable(f *testing.F) {
 			return
 		}
 		r := newRouter(Config{})
-		r.install(table)
+		r.install(routeset.FromTable(table))
 		if r.Status().Index != table.Index {
 			t.Error("index differs")
 		}

@@ -16,6 +16,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/store/command"
@@ -86,7 +87,7 @@ func TestDesiredChangesOnlyForWhomItConcerns(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := fleet.NewAssigner(h.server.Plane)
-		look := func() (*mesh.AssignmentSet, *cluster.RouteTable) {
+		look := func() (*mesh.AssignmentSet, *routeset.Set) {
 			all, _, err := a.DesiredFor(h.server.Store.State(), h.server.Self)
 			if err != nil {
 				t.Fatal(err)
@@ -94,7 +95,7 @@ func TestDesiredChangesOnlyForWhomItConcerns(t *testing.T) {
 			return all.Assignments, all.Routes
 		}
 		set, table := look()
-		if len(set.Assignments) != 1 || len(table.Routes) != 2 || len(table.Routes[0].Upstreams) != 1 { // the app's, and the cluster's own
+		if len(set.Assignments) != 1 || len(table.Table().Routes) != 2 || len(table.Of("blog").Routes[0].Upstreams) != 1 { // the app's, and the cluster's own
 			t.Fatalf("%+v %+v", set, table)
 		}
 		if _, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeRead}); err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 )
 
 // The agent session: ALPN "paas-session/1" over mutual TLS 1.3, multiplexed by
@@ -13,12 +14,12 @@ import (
 // as long as the session lives; every other stream is one call.
 //
 //	agent → server   Hello, then Heartbeat every second, Observed and Router when they change
-//	server → agent   Welcome, then Assignments (always the full set), Routes and Roster when they change
+//	server → agent   Welcome, then Assignments, Routes and Roster when they change
 //	server → agent   calls: Logs, Exec, Run
 //	agent → server   calls: certificate storage, edge certificates
 //
-// Both sides are level-triggered: the newest full set is all that counts, and
-// after a reconnect everything is sent again.
+// Both sides are level-triggered: only the newest full set counts, and after a reconnect everything is sent again.
+// Within a session, a set is sent as its difference from the previous one; see Encoder.
 const (
 	ALPNSession = "paas-session/1"
 	ALPNRaft    = "paas-raft/1"
@@ -40,6 +41,10 @@ type Hello struct {
 	// Process is drawn anew by every process, so that two that claim to be one node are
 	// told apart; "" in earlier versions.
 	Process string
+	// Deltas is set if the agent accepts differences instead of full sets. RosterDigest identifies the roster that it
+	// has. NewAgentSession sets both; earlier versions send neither.
+	Deltas       bool   `cbor:",omitempty"`
+	RosterDigest []byte `cbor:",omitempty"`
 }
 
 // Heartbeat is what an agent says of its host once per HeartbeatInterval.
@@ -262,6 +267,6 @@ type Indexes struct{ Assignments, Routes, Roster uint64 }
 // Desired is a node's news; nil parts did not change.
 type Desired struct {
 	Assignments *AssignmentSet
-	Routes      *cluster.RouteTable
+	Routes      *routeset.Set
 	Roster      *cluster.Roster
 }

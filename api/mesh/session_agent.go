@@ -22,6 +22,8 @@ type SessionConfig struct {
 	// Conn is connected, its TLS handshake done. The session owns it.
 	Conn  net.Conn
 	Hello Hello
+	// Roster is the one that the node has, or nil. The server does not send it again if it is up to date.
+	Roster *cluster.Roster
 	// Heartbeat makes the next one; nil says nothing but that the node is alive.
 	Heartbeat func() Heartbeat
 	// Calls serves what the server asks of the node.
@@ -43,6 +45,7 @@ type AgentSession struct {
 	control *streamWire
 	welcome Welcome
 	server  *peer
+	decoder Decoder // used only by listen
 
 	out outbox
 	// wake has a place for one signal that out holds something. Report sends, Run receives.
@@ -66,6 +69,8 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, upgrade: cfg.Upgrade, beat: cfg.Heartbeat, log: log, mux: mux,
 		server: &peer{mux: mux, name: "the server"},
 		wake:   make(chan struct{}, 1)}
+	s.decoder.roster = cfg.Roster
+	cfg.Hello.Deltas, cfg.Hello.RosterDigest = true, rosterDigest(cfg.Roster)
 	if err := s.greet(ctx, cfg.Hello); err != nil {
 		_ = mux.Close()
 		if conn.removed.Load() {
@@ -201,14 +206,18 @@ func (s *AgentSession) flush(ctx context.Context) error {
 	return s.control.WriteMessage(ctx, message{Router: router})
 }
 
-// listen takes the server's full sets.
+// listen reads the server's messages, and passes full sets on.
 func (s *AgentSession) listen(ctx context.Context, in *inbox) error {
 	for {
 		var m message
 		if err := s.control.ReadMessage(ctx, &m); err != nil {
 			return fmt.Errorf("read from the server: %w", err)
 		}
-		in.put(Desired{Assignments: m.Assignments, Routes: m.Routes, Roster: m.Roster})
+		d, err := s.decoder.apply(&m)
+		if err != nil {
+			return fmt.Errorf("apply the server's update: %w", err) // the next session starts with full sets
+		}
+		in.put(d)
 	}
 }
 

@@ -35,6 +35,7 @@ type SessionServer struct {
 	events  NodeEvents
 	methods map[string]method
 	log     *slog.Logger
+	rosters rosterCache
 
 	mu       sync.Mutex
 	sessions map[cluster.NodeID]*serverSession // guarded by mu
@@ -118,7 +119,7 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 	s.mu.Lock()
 	session.peer = &peer{mux: mux, name: "node " + hello.Node.Name}
 	s.mu.Unlock()
-	err = s.run(ctx, mux, control, node, log)
+	err = s.run(ctx, mux, control, &hello, log)
 	if ctx.Err() != nil {
 		return context.Cause(ctx) // the node may have hung up at the same moment
 	}
@@ -203,8 +204,8 @@ func (s *SessionServer) remove(node cluster.NodeID, session *serverSession) {
 }
 
 // run keeps the session up.
-func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *streamWire, node cluster.NodeID,
-	log *slog.Logger) error {
+func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *streamWire, hello *Hello, log *slog.Logger) error {
+	node := hello.Node.ID
 	g, ctx := errgroup.WithContext(ctx)
 	in := &outbox{}
 	wake := make(chan struct{}, 1) // one signal that in holds something; listen sends, tell receives
@@ -220,7 +221,7 @@ func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *st
 	})
 	g.Go(func() error { return s.listen(ctx, control, node, in, wake) })
 	g.Go(func() error { return s.tell(ctx, node, in, wake) })
-	g.Go(func() error { return s.push(ctx, control, node) })
+	g.Go(func() error { return s.push(ctx, control, hello) })
 	g.Go(func() error { return serveCalls(ctx, mux, s.methods, log) })
 	return g.Wait()
 }
@@ -277,34 +278,23 @@ func (s *SessionServer) tell(ctx context.Context, node cluster.NodeID, in *outbo
 	}
 }
 
-// push sends the newest full sets whenever they change.
-func (s *SessionServer) push(ctx context.Context, control *streamWire, node cluster.NodeID) error {
-	var has Indexes
-	for {
-		d, err := s.events.NodeDesired(ctx, node, has)
+// push sends the node's desired state whenever it changes.
+func (s *SessionServer) push(ctx context.Context, control *streamWire, hello *Hello) error {
+	encoder := s.NewEncoder(hello)
+	for ctx.Err() == nil {
+		d, err := s.events.NodeDesired(ctx, hello.Node.ID, encoder.Sent())
 		if err != nil {
 			return fmt.Errorf("get the node's desired state: %w", err)
 		}
-		var news []message
-		if d.Roster != nil { // first: the others may name hosts that it introduces
-			has.Roster = d.Roster.Index
-			news = append(news, message{Roster: d.Roster})
+		messages, err := encoder.Encode(d)
+		if err != nil {
+			return fmt.Errorf("encode the node's desired state: %w", err)
 		}
-		if d.Assignments != nil {
-			has.Assignments = d.Assignments.Index
-			news = append(news, message{Assignments: d.Assignments})
-		}
-		if d.Routes != nil {
-			has.Routes = d.Routes.Index
-			news = append(news, message{Routes: d.Routes})
-		}
-		for _, m := range news {
-			if err := control.WriteMessage(ctx, m); err != nil {
+		for _, m := range messages {
+			if err := control.writeEncoded(ctx, m); err != nil {
 				return fmt.Errorf("send the node's desired state: %w", err)
 			}
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
 	}
+	return ctx.Err()
 }

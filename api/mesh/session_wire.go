@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/yamux"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 )
 
 const (
@@ -53,6 +54,11 @@ type message struct {
 	Usage    *cluster.Usage         `cbor:"13,keyasint,omitempty"`
 	Readings []cluster.SampleSet    `cbor:"14,keyasint,omitempty"`
 	Volumes  *VolumeReport          `cbor:"15,keyasint,omitempty"`
+
+	// These replace Assignments, Routes and Roster for agents that set Hello.Deltas.
+	AssignmentsDelta *assignmentsDelta `cbor:"30,keyasint,omitempty"`
+	RoutesDelta      *routeset.Delta   `cbor:"31,keyasint,omitempty"`
+	RosterDelta      *rosterDelta      `cbor:"32,keyasint,omitempty"`
 }
 
 // yamuxConfig tunes the multiplexer. The agent's pings find a dead server; a dead
@@ -115,6 +121,11 @@ func (s *streamWire) WriteMessage(ctx context.Context, v any) error {
 	if err != nil {
 		return err
 	}
+	return s.writeEncoded(ctx, body)
+}
+
+// writeEncoded is WriteMessage for the result of Marshal.
+func (s *streamWire) writeEncoded(ctx context.Context, body []byte) error {
 	if len(body) > cmp.Or(s.writeLimit, maxMessage) {
 		return fmt.Errorf("message of %d bytes is too large", len(body))
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/identity"
 )
 
@@ -46,7 +47,7 @@ func (w *world) want(assignments, routes uint64) {
 	defer w.mu.Unlock()
 	w.desired = Desired{Assignments: &AssignmentSet{Index: assignments, Assignments: []Assignment{{ID: "a-1", App: "blog",
 		Env: map[string]cluster.Redacted{"A": "b"}, Process: cluster.Process{Check: cluster.Check{Kind: cluster.CheckTCP}}}}},
-		Routes: &cluster.RouteTable{Index: routes}}
+		Routes: &routeset.Set{Index: routes}}
 	close(w.changed)
 	w.changed = make(chan struct{})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/router/statedir"
 )
 
@@ -31,7 +32,7 @@ type Config struct {
 // Table is an immutable route table. Host names are lower-case.
 type Table interface {
 	// Source returns the table as the control plane sent it.
-	Source() *cluster.RouteTable
+	Source() routeset.Set
 	// Exact returns the route with exactly this host, which may be a wildcard, or nil.
 	Exact(host string) *cluster.Route
 	// Match returns the route that serves host, considering wildcards, or nil.

@@ -164,7 +164,7 @@ func (c *Manager) Run(ctx context.Context) error {
 		case <-c.wake:
 		}
 		if t := c.config.Table().Source(); t.Index > 0 {
-			c.uploads.reconcile(ctx, t, &wg)
+			c.uploads.reconcile(ctx, t.Table(), &wg)
 		}
 		for host, h := range c.reconcile(ctx) {
 			wg.Go(func() { c.provide(h.ctx, host, h.hostCert, slots) })
@@ -241,7 +241,7 @@ func (c *Manager) reconcile(ctx context.Context) map[string]startedCert {
 		}
 	}
 	start := map[string]startedCert{}
-	for _, rt := range routes.Source().Routes {
+	for _, rt := range routes.Source().Table().Routes {
 		host := strings.ToLower(string(rt.Host))
 		h := c.hostLocked(signers, host, routes.Exact(host))
 		if h.cancel == nil {

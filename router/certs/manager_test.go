@@ -10,6 +10,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/router/certs/certstest"
 	"paas/router/statedir"
 	"paas/scripts/await"
@@ -23,7 +24,7 @@ func TestMain(m *testing.M) {
 // hostList is a route table without wildcards.
 type hostList struct{ cluster.RouteTable }
 
-func (l *hostList) Source() *cluster.RouteTable      { return &l.RouteTable }
+func (l *hostList) Source() routeset.Set             { return routeset.FromTable(&l.RouteTable) }
 func (l *hostList) Match(host string) *cluster.Route { return l.Exact(host) }
 
 func (l *hostList) Exact(host string) *cluster.Route {

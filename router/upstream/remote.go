@@ -35,6 +35,7 @@ type remote struct {
 	start func(*remote)
 
 	standing standing
+	replicas int // in the Set; guarded by its mu
 
 	out     atomic.Bool  // its replicas are left out while there are others
 	lost    atomic.Bool  // it is gone: connecting is vain until it answers its watch

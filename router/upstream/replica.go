@@ -37,7 +37,7 @@ type Replica struct {
 	pools    pools
 	conns    *connPool
 	changed  func() // Config.Changed
-	round    uint64 // the last Set.round that listed it; guarded by Set.mu
+	listed   int    // calls of Set.List without Unlist; guarded by Set.mu
 }
 
 func keyOf(u cluster.Upstream) replicaKey {

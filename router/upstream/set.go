@@ -40,7 +40,7 @@ type Config struct {
 }
 
 // Set holds the replicas that a router uses, and tracks their health and that of their hosts. It is safe for
-// concurrent use, except that a round of Get calls and its RetireUnlisted must not overlap another round or Prune.
+// concurrent use.
 type Set struct {
 	config    Config
 	log       *slog.Logger
@@ -48,9 +48,10 @@ type Set struct {
 	watches   chan *remote // hosts to start probing; never closed
 
 	mu        sync.Mutex
-	round     uint64                     // number of RetireUnlisted calls so far
 	upstreams map[replicaKey]*Replica    // in the route table, or retired with requests in flight
 	remotes   map[cluster.NodeID]*remote // the hosts of upstreams
+	// unusual has all of upstreams that are retired or silent, and others until the next Prune.
+	unusual map[*Replica]bool
 }
 
 // NewSet returns an empty Set.
@@ -60,7 +61,7 @@ func NewSet(c Config) *Set {
 	}
 	return &Set{
 		config: c, log: c.Logger, watches: make(chan *remote, 64),
-		upstreams: map[replicaKey]*Replica{}, remotes: map[cluster.NodeID]*remote{},
+		upstreams: map[replicaKey]*Replica{}, remotes: map[cluster.NodeID]*remote{}, unusual: map[*Replica]bool{},
 	}
 }
 
@@ -72,8 +73,8 @@ func (s *Set) Run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// Get returns the Replica for u, creating it if necessary, and lists it for the next route table.
-func (s *Set) Get(u cluster.Upstream) *Replica {
+// List returns the Replica for u, creating it if necessary. It takes requests until each call is matched by Unlist.
+func (s *Set) List(u cluster.Upstream) *Replica {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := keyOf(u)
@@ -87,34 +88,54 @@ func (s *Set) Get(u cluster.Upstream) *Replica {
 		}
 		s.upstreams[key] = up
 	}
-	up.round = s.round
+	up.listed++
 	up.revive()
 	return up
 }
 
-// RetireUnlisted retires the replicas that Get has not returned since the previous call. The caller must publish its
-// new route table first, so that a request whose Hold fails finds that table.
-func (s *Set) RetireUnlisted() {
+// Unlist undoes one List, and retires the replica if that was the last. The caller must publish its new route table
+// first, so that a request whose Hold fails finds that table.
+func (s *Set) Unlist(u *Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, u := range s.upstreams {
-		if u.round != s.round {
-			u.retire()
-		}
+	if u.listed--; u.listed == 0 {
+		u.retire()
+		s.unusual[u] = true
 	}
-	s.round++
 }
 
 // Prune drops retired replicas without requests, and hosts without replicas.
 func (s *Set) Prune() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, u := range s.upstreams {
-		if u.held.Load() == retiredBit {
-			delete(s.upstreams, key)
+	for u := range s.unusual {
+		switch {
+		case u.held.Load() == retiredBit:
+			delete(s.upstreams, keyOf(u.Upstream))
+			delete(s.unusual, u)
+			s.releaseRemoteLocked(u.host)
+		case u.listed > 0 && !u.mute.Load():
+			delete(s.unusual, u)
 		}
 	}
-	s.forgetRemotesLocked()
+}
+
+// noteSilent adds a replica that has fallen silent to the unusual ones, unless it was pruned meanwhile.
+func (s *Set) noteSilent(u *Replica) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.upstreams[keyOf(u.Upstream)] == u {
+		s.unusual[u] = true
+	}
+}
+
+// RetiredOrSilent is like All, but may omit the replicas that are neither.
+func (s *Set) RetiredOrSilent() iter.Seq[*Replica] {
+	return func(yield func(*Replica) bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		maps.Keys(s.unusual)(yield)
+	}
 }
 
 // All yields every replica, including retired ones. The loop body must not call methods of s.

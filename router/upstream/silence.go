@@ -106,6 +106,7 @@ func (s *Set) ping(ctx context.Context, u *Replica) {
 		u.markAlive()
 	case u.host != nil && u.host.out.Load(): // the host was lost during the ping, which says nothing about the replica
 	case !u.mute.Swap(true):
+		s.noteSilent(u)
 		u.changed()
 		s.ejections.Add(1)
 		if u.standing.failed(time.Now()) {

@@ -203,20 +203,18 @@ func (s *Set) remoteLocked(id cluster.NodeID) *remote {
 		n.listed.Store(true)
 		s.remotes[id] = n
 	}
+	n.replicas++
 	return n
 }
 
-// forgetRemotesLocked drops hosts without a replica.
-func (s *Set) forgetRemotesLocked() {
-	used := make(map[*remote]bool, len(s.remotes))
-	for _, u := range s.upstreams {
-		used[u.host] = true
+// releaseRemoteLocked undoes one remoteLocked, and drops a host without replicas. n may be nil.
+func (s *Set) releaseRemoteLocked(n *remote) {
+	if n == nil {
+		return
 	}
-	for id, n := range s.remotes {
-		if !used[n] {
-			n.listed.Store(false)
-			delete(s.remotes, id)
-		}
+	if n.replicas--; n.replicas == 0 {
+		n.listed.Store(false)
+		delete(s.remotes, n.node)
 	}
 }
 

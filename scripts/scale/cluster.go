@@ -1,4 +1,3 @@
-// Package scale builds large clusters and measures CPU time for the benchmarks of "make bench-scale".
 package scale
 
 import (
@@ -176,4 +175,27 @@ func Acknowledged(st *cluster.State) map[cluster.NodeID]cluster.RouterStatus {
 		all[NodeID(i)] = cluster.RouterStatus{Node: NodeID(i), Index: st.Index()}
 	}
 	return all
+}
+
+// ChangeReplica returns the state after st in which one web replica has another address, and its app. Each call takes
+// the next app.
+func ChangeReplica(st *cluster.State, s Size) (*cluster.State, cluster.AppName) {
+	n := int(st.Index())
+	found, _ := st.Allocation(AllocationID(n % s.Apps() * ReplicasPerApp))
+	a := *found
+	a.Observed.Address, a.ObservedIndex = fmt.Sprintf("172.19.%d.%d:8080", n/250%250, n%250), st.Index()+1
+	return Change(st, func(d *cluster.Draft) { d.PutAllocation(a) }), a.App
+}
+
+// SetNodeState returns the state after st in which the nodes that pick accepts have had a state for a minute.
+func SetNodeState(st *cluster.State, state cluster.NodeState, pick func(*cluster.Node) bool) *cluster.State {
+	return Change(st, func(d *cluster.Draft) {
+		for n := range st.Nodes() {
+			if pick(n) {
+				changed := *n
+				changed.State, changed.StateAt = state, Now().Add(-time.Minute)
+				d.PutNode(changed)
+			}
+		}
+	})
 }

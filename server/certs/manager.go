@@ -4,6 +4,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/identity"
 	"paas/issuance"
 	"paas/server/control"
@@ -20,7 +21,7 @@ type Config struct {
 	// Edge signs the certificates of private host names.
 	Edge *identity.Authority
 	// Routes returns the route table of a state.
-	Routes func(*cluster.State) *cluster.RouteTable
+	Routes func(*cluster.State) *routeset.Set
 }
 
 // Manager manages domains and their certificates.

@@ -1,7 +1,6 @@
 package certs
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/identity"
 	"paas/server/control"
 	"paas/store/command"
@@ -26,7 +26,7 @@ const (
 type nodeCalls struct {
 	*control.Plane
 	edge   *identity.Authority
-	routes func(*cluster.State) *cluster.RouteTable
+	routes func(*cluster.State) *routeset.Set
 }
 
 // LoadFile implements mesh.ServerCalls.
@@ -107,16 +107,23 @@ func (n *nodeCalls) SignEdge(ctx context.Context, csr []byte) ([]byte, error) {
 	}
 	table := n.routes(st)
 	chain, err := n.edge.SignHosts(csr, func(host string) bool {
-		if table.Domain != "" && host == "*."+string(table.Domain) {
-			return true
-		}
-		_, ok := slices.BinarySearchFunc(table.Routes, cluster.Hostname(host), func(r cluster.Route, h cluster.Hostname) int {
-			return cmp.Compare(r.Host, h)
-		})
-		return ok
+		return table.Domain != "" && host == "*."+string(table.Domain) || isRouted(st, table, cluster.Hostname(host))
 	}, time.Now())
 	if err != nil {
 		return nil, fmt.Errorf("sign host: %w", err)
 	}
 	return chain, nil
+}
+
+// isRouted reports whether table has a route for host. Only the apps that st may give that name are searched.
+func isRouted(st *cluster.State, table *routeset.Set, host cluster.Hostname) bool {
+	label, _, _ := strings.Cut(string(host), ".")
+	apps := []cluster.AppName{"", cluster.AppName(label)}
+	if d, err := st.Domain(host); err == nil {
+		apps = append(apps, d.App)
+	}
+	return slices.ContainsFunc(apps, func(app cluster.AppName) bool {
+		r := table.Of(app)
+		return r != nil && slices.ContainsFunc(r.Routes, func(rt cluster.Route) bool { return rt.Host == host })
+	})
 }

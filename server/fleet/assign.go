@@ -11,6 +11,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/server/control"
 	"paas/services"
 	"paas/services/jdbc"
@@ -25,34 +26,38 @@ type Assigner struct {
 	mu sync.Mutex
 	// state is the newest state that any caller has passed in. The fields below are derived from it, and all are
 	// guarded by mu.
-	state   *cluster.State
-	marks   cluster.Marks // of state
-	shares  map[cluster.AppName]*share
-	links   map[cluster.AppName]appLinks
-	domains map[cluster.AppName][]cluster.Hostname // for health checks
-	nodes   map[cluster.NodeID]*nodeAssignments
-	table   *cluster.RouteTable
-	routers map[cluster.NodeID]bool
+	state *cluster.State
+	links map[cluster.AppName]appLinks
+	// linkedFrom has the apps that link to each app, sorted, with one entry for each link.
+	linkedFrom map[cluster.AppName][]cluster.AppName
+	nodes      map[cluster.NodeID]*nodeAssignments
+	routes     *routeset.Set
+	coverage   cluster.Coverage
+	children   map[cluster.AppName]bool // the apps whose routes depend on a parent
+	routers    map[cluster.NodeID]bool
 	// roster lists the cluster's nodes.
 	roster *cluster.Roster
 	// envs caches the decrypted config of the releases in use. Releases are immutable, so the pointer is the key.
 	envs map[*cluster.Release]map[string]cluster.Redacted
-	// files caches their decrypted files, as long as envs has the release.
+	// files caches their decrypted files.
 	files map[*cluster.Release][]mesh.File
 }
 
 // nodeAssignments is the desired state of one node.
 type nodeAssignments struct {
-	allocations map[cluster.AppName][]*cluster.Allocation
-	destroyed   []cluster.VolumeID
-	set         *mesh.AssignmentSet // cached result; nil if stale
-	changed     chan struct{}       // closed on any change for this node; nil if no session waits
+	set        *mesh.AssignmentSet // cached result; nil if stale
+	staleLinks bool                // only the outgoing links in set are stale
+	changed    chan struct{}       // closed on any change for this node; nil if no session waits
 }
 
 // NewAssigner returns an Assigner that has seen no state yet.
 func NewAssigner(c *control.Plane) *Assigner {
-	return &Assigner{Plane: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*nodeAssignments{},
-		envs: map[*cluster.Release]map[string]cluster.Redacted{}, files: map[*cluster.Release][]mesh.File{}}
+	return &Assigner{
+		Plane: c, links: map[cluster.AppName]appLinks{}, linkedFrom: map[cluster.AppName][]cluster.AppName{},
+		nodes: map[cluster.NodeID]*nodeAssignments{}, routes: &routeset.Set{},
+		children: map[cluster.AppName]bool{}, routers: map[cluster.NodeID]bool{},
+		envs: map[*cluster.Release]map[string]cluster.Redacted{}, files: map[*cluster.Release][]mesh.File{},
+	}
 }
 
 // Run keeps the assignments of nodes up to date until ctx ends.
@@ -76,89 +81,101 @@ func (a *Assigner) DesiredFor(st *cluster.State, node cluster.NodeID) (mesh.Desi
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refresh(st)
-	n := a.assignmentsOf(node)
+	n := a.nodes[node]
+	if n == nil {
+		n = &nodeAssignments{}
+		a.nodes[node] = n
+	}
 	if n.changed == nil {
 		n.changed = make(chan struct{})
 	}
 	set, err := a.assignmentSet(node, n)
 	all := mesh.Desired{Assignments: set, Roster: a.roster}
 	if a.routers[node] {
-		all.Routes = a.table
+		all.Routes = a.routes
 	}
 	return all, n.changed, err
 }
 
 // Routes returns the route table at st or at a newer state.
-func (a *Assigner) Routes(st *cluster.State) *cluster.RouteTable {
+func (a *Assigner) Routes(st *cluster.State) *routeset.Set {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refresh(st)
-	return a.table
+	return a.routes
 }
 
-func (a *Assigner) assignmentsOf(node cluster.NodeID) *nodeAssignments {
-	n := a.nodes[node]
-	if n == nil {
-		n = &nodeAssignments{allocations: map[cluster.AppName][]*cluster.Allocation{}}
-		for _, v := range a.state.DestroyedOn(node) {
-			n.destroyed = append(n.destroyed, v.ID)
-		}
-		a.nodes[node] = n
-	}
-	return n
-}
-
-// wake notifies the sessions that wait for a change of this node.
+// wake notifies the sessions that wait for a change of this node. n may be nil.
 func (n *nodeAssignments) wake() {
-	if n.changed != nil {
+	if n != nil && n.changed != nil {
 		close(n.changed)
 		n.changed = nil
 	}
 }
 
-// reassign drops the cached assignments and wakes the node.
+// reassign drops the cached assignments and wakes the node. n may be nil.
 func (n *nodeAssignments) reassign() {
-	n.set = nil
-	n.wake()
+	if n != nil {
+		n.set = nil
+		n.wake()
+	}
 }
 
-// assignmentSet returns a node's assignments, from the cache if they are unchanged. Allocations and releases come from
-// the same state, because an older state may lack the release of a new allocation.
-func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (*mesh.AssignmentSet, error) {
-	if n.set != nil && !slices.ContainsFunc(n.set.Assignments, a.writtenSince) {
-		return n.set, nil
+// relink is like reassign if only outgoing links changed. n may be nil.
+func (n *nodeAssignments) relink() {
+	if n != nil {
+		n.staleLinks = true
+		n.wake()
 	}
-	set := &mesh.AssignmentSet{Index: a.state.Index(), Destroyed: n.destroyed}
-	if len(n.destroyed) > 0 {
-		for _, v := range a.state.DestroyedOn(node) {
-			set.DestroyedRefs = append(set.DestroyedRefs, a.state.RefOf(v))
+}
+
+// assignmentSet returns a node's assignments, from the cache if they are unchanged.
+func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (set *mesh.AssignmentSet, err error) {
+	switch {
+	case n.set == nil || slices.ContainsFunc(n.set.Assignments, a.writtenSince):
+		n.set, err = a.buildSet(node)
+	case n.staleLinks:
+		next := *n.set
+		next.Index, next.Assignments = a.state.Index(), slices.Clone(next.Assignments)
+		for i := range next.Assignments {
+			next.Assignments[i].Links = a.links[next.Assignments[i].App].out
 		}
+		n.set = &next
 	}
-	for _, app := range slices.Sorted(maps.Keys(n.allocations)) {
-		for _, x := range n.allocations[app] {
-			rel, err := a.state.Release(x.App, x.Release)
-			if err != nil {
-				rel = &cluster.Release{App: x.App, Version: x.Release} // stopping a replica needs no release
-			}
-			one, err := a.allocationAssignment(rel, x)
-			if err != nil {
-				return nil, err
-			}
-			one.ID, one.Desired, one.Mounts = x.ID, x.Desired, a.mounts(x)
-			if host, err := a.state.Node(node); err == nil {
-				one.Image, _ = rel.ImageFor(host.Arch)
-			}
-			if s := a.shares[app]; s != nil && s.app.Service != nil && len(x.Mounts) > 0 &&
-				x.Mounts[0].Name == s.app.Service.StandbyVolume() {
-				one.Env[services.StandbyVariable] = "yes"
-			}
-			if x.StartedAs != "" { // a changed environment would replace the container
-				one.Env["PAAS_APP"] = cluster.Redacted(x.StartedAs)
-			}
-			set.Add(*one)
+	n.staleLinks = false
+	return n.set, err
+}
+
+// buildSet computes a node's assignments. Allocations and releases come from the same state, because an older state
+// may lack the release of a new allocation.
+func (a *Assigner) buildSet(node cluster.NodeID) (*mesh.AssignmentSet, error) {
+	set := &mesh.AssignmentSet{Index: a.state.Index()}
+	for _, v := range a.state.DestroyedOn(node) {
+		set.Destroyed, set.DestroyedRefs = append(set.Destroyed, v.ID), append(set.DestroyedRefs, a.state.RefOf(v))
+	}
+	host, _ := a.state.Node(node) // nil if it was removed
+	for _, x := range a.state.AllocationsOn(node) {
+		rel, err := a.state.Release(x.App, x.Release)
+		if err != nil {
+			rel = &cluster.Release{App: x.App, Version: x.Release} // stopping a replica needs no release
 		}
+		one, err := a.allocationAssignment(rel, x)
+		if err != nil {
+			return nil, err
+		}
+		one.ID, one.Desired, one.Mounts = x.ID, x.Desired, a.mounts(x)
+		if host != nil {
+			one.Image, _ = rel.ImageFor(host.Arch)
+		}
+		if app := a.state.LookupApp(x.App); app != nil && app.Service != nil && len(x.Mounts) > 0 &&
+			x.Mounts[0].Name == app.Service.StandbyVolume() {
+			one.Env[services.StandbyVariable] = "yes"
+		}
+		if x.StartedAs != "" { // a changed environment would replace the container
+			one.Env["PAAS_APP"] = cluster.Redacted(x.StartedAs)
+		}
+		set.Add(*one)
 	}
-	n.set = set
 	return set, nil
 }
 
@@ -212,7 +229,7 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version,
 		Image: rel.Image, Process: process, Commit: rel.Commit}
 	if process.Check.Kind == cluster.CheckHTTP {
-		one.Hosts = append(slices.Clone(a.domains[rel.App]), a.state.Settings().Host(rel.App))
+		one.Hosts = append(checkHosts(a.state, rel.App), a.state.Settings().Host(rel.App))
 	}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {
@@ -225,7 +242,9 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 			return nil, err
 		}
 		maps.Copy(config, jdbc.Variables(config))
-		a.envs[rel] = config
+		if a.isCurrent(rel) {
+			a.envs[rel] = config
+		}
 	}
 	one.Env = maps.Clone(config)
 	ours := map[string]string{"PAAS_APP": string(rel.App), "PAAS_PROCESS": string(t), "PAAS_INSTANCE": one.Instance(),
@@ -254,7 +273,15 @@ func (a *Assigner) addFiles(one *mesh.Assignment, rel *cluster.Release) error {
 		}
 		one.Files = append(one.Files, mesh.File{Path: f.Path, Mode: f.Mode, UID: f.UID, GID: f.GID, Content: content})
 	}
-	maps.DeleteFunc(a.files, func(r *cluster.Release, _ []mesh.File) bool { return a.envs[r] == nil })
-	a.files[rel] = one.Files
+	if a.isCurrent(rel) {
+		a.files[rel] = one.Files
+	}
 	return nil
+}
+
+// isCurrent reports whether rel is a record of the Assigner's state. Only those are cached, because no later change
+// would evict another one.
+func (a *Assigner) isCurrent(rel *cluster.Release) bool {
+	now, err := a.state.Release(rel.App, rel.Version)
+	return err == nil && now == rel
 }

@@ -1,7 +1,7 @@
 package fleet
 
 import (
-	"maps"
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -27,74 +27,92 @@ type linkTarget struct {
 	hosts                   []mesh.LinkHost
 }
 
-// refreshLinks updates the links of all apps, and wakes the nodes of the apps whose links changed. A project has a
-// link for each pair of services, so an app's links are rebuilt only if it or one of their targets changed.
-func (a *Assigner) refreshLinks() {
-	was, callers := a.links, a.callers()
-	now, changed := make(map[cluster.AppName]appLinks, len(a.shares)), map[cluster.AppName]bool{}
-	stale := map[cluster.AppName]bool{}
-	for name, s := range a.shares {
-		old, l := was[name], appLinks{app: s.app, callers: callers[name]}
-		if len(l.callers) > 0 {
-			l.target = a.linkTarget(s)
-			if s.app.Service != nil {
-				l.primary, l.fenced = s.app.Service.Process(), s.app.Pair != nil
-			}
+// refreshLinks updates the links of the given apps and of their callers, and wakes the nodes of the apps whose links
+// changed. It adds the targets of changed links to apps.
+func (a *Assigner) refreshLinks(d cluster.Diff, apps appSet) {
+	for old, now := range d.Apps() {
+		a.indexLinks(old, now, apps)
+	}
+	stale := appSet{} // apps whose outgoing links may differ
+	for name := range apps {
+		old, l := a.links[name], a.incomingLinks(name)
+		if l.out = old.out; l.app == nil {
+			delete(a.links, name)
+		} else {
+			a.links[name] = l
 		}
-		l.out, stale[name] = old.out, stale[name] || old.app != s.app
+		if old.app != l.app {
+			stale[name] = true
+		}
 		if !reflect.DeepEqual(old.target, l.target) {
-			markAll(stale, l.callers)
-		}
-		now[name] = l
-		changed[name] = old.primary != l.primary || old.fenced != l.fenced || !sameSlice(old.callers, l.callers)
-	}
-	for name, old := range was {
-		if a.shares[name] == nil {
-			markAll(stale, old.callers)
-		}
-	}
-	for name, l := range now {
-		if stale[name] {
-			l.out = outgoingLinks(l.app, now)
-			now[name], changed[name] = l, changed[name] || !reflect.DeepEqual(was[name].out, l.out)
-		}
-		if changed[name] {
-			for node := range a.shares[name].nodes {
-				a.assignmentsOf(node).reassign()
+			for _, caller := range a.linkedFrom[name] {
+				stale[caller] = true
 			}
 		}
-	}
-	a.links = now
-}
-
-func markAll(set map[cluster.AppName]bool, names []cluster.AppName) {
-	for _, name := range names {
-		set[name] = true
-	}
-}
-
-// callers returns who may connect to each app. It reuses the last result if no app has changed.
-func (a *Assigner) callers() map[cluster.AppName][]cluster.AppName {
-	all, edited := map[cluster.AppName][]cluster.AppName{}, len(a.links) != len(a.shares)
-	for name, l := range a.links {
-		edited = edited || a.shares[name] == nil || a.shares[name].app != l.app
-		all[name] = l.callers
-	}
-	if !edited {
-		return all
-	}
-	clear(all)
-	for app := range a.state.Apps() {
-		for _, l := range linksOf(app) {
-			all[l.To] = append(all[l.To], app.Name)
+		if old.primary != l.primary || old.fenced != l.fenced || !slices.Equal(old.callers, l.callers) {
+			a.eachNodeOf(name, (*nodeAssignments).reassign)
 		}
 	}
-	for name, s := range a.shares {
-		for _, p := range s.app.Ports {
-			all[name] = append(all[name], cluster.PublicCaller(p.Target))
+	for name := range stale {
+		l, exists := a.links[name]
+		if !exists {
+			continue
 		}
+		if out := outgoingLinks(l.app, a.links); !reflect.DeepEqual(l.out, out) {
+			l.out = out
+			a.links[name] = l
+			a.eachNodeOf(name, (*nodeAssignments).relink)
+		}
+	}
+}
+
+// indexLinks updates linkedFrom for a changed app, and adds the targets of its links to apps. old or now may be nil.
+func (a *Assigner) indexLinks(old, now *cluster.App, apps appSet) {
+	was, is := linkTargets(old), linkTargets(now)
+	if slices.Equal(was, is) {
+		return
+	}
+	for _, to := range was {
+		i, _ := slices.BinarySearch(a.linkedFrom[to], old.Name)
+		if a.linkedFrom[to] = slices.Delete(a.linkedFrom[to], i, i+1); len(a.linkedFrom[to]) == 0 {
+			delete(a.linkedFrom, to)
+		}
+		apps[to] = true
+	}
+	for _, to := range is {
+		i, _ := slices.BinarySearch(a.linkedFrom[to], now.Name)
+		a.linkedFrom[to], apps[to] = slices.Insert(a.linkedFrom[to], i, now.Name), true
+	}
+}
+
+// linkTargets returns the target of each link of an app, which may be nil.
+func linkTargets(app *cluster.App) (all []cluster.AppName) {
+	if app == nil {
+		return nil
+	}
+	for _, l := range linksOf(app) {
+		all = append(all, l.To)
 	}
 	return all
+}
+
+// incomingLinks returns the appLinks of an app without the outgoing links. It is zero if the app does not exist.
+func (a *Assigner) incomingLinks(name cluster.AppName) appLinks {
+	app := a.state.LookupApp(name)
+	if app == nil {
+		return appLinks{}
+	}
+	l := appLinks{app: app, callers: slices.Clone(a.linkedFrom[name])}
+	for _, p := range app.Ports {
+		l.callers = append(l.callers, cluster.PublicCaller(p.Target))
+	}
+	if len(l.callers) > 0 {
+		l.target = a.linkTarget(app)
+		if app.Service != nil {
+			l.primary, l.fenced = app.Service.Process(), app.Pair != nil
+		}
+	}
+	return l
 }
 
 // linksOf returns an app's links, including the one of a project's service to itself.
@@ -130,14 +148,15 @@ func outgoingLinks(app *cluster.App, all map[cluster.AppName]appLinks) []mesh.Li
 }
 
 // linkTarget describes an app to those that are linked to it.
-func (a *Assigner) linkTarget(s *share) linkTarget {
-	t := linkTarget{exists: true, service: s.app.Service != nil, sleeps: s.app.Sleeps(), holds: s.app.HoldsConnections(),
-		project: s.app.Project}
-	accepts := func(x *cluster.Allocation) bool { return a.state.AcceptsLinks(s.app, x) }
-	for _, id := range slices.Sorted(maps.Keys(s.nodes)) {
-		if n, err := a.state.Node(id); err == nil && slices.ContainsFunc(s.nodes[id], accepts) {
-			t.hosts = append(t.hosts, mesh.LinkHost{Node: id, Zone: n.Zone})
+func (a *Assigner) linkTarget(app *cluster.App) linkTarget {
+	t := linkTarget{exists: true, service: app.Service != nil, sleeps: app.Sleeps(), holds: app.HoldsConnections(),
+		project: app.Project}
+	for x := range a.state.AllocationsOf(app.Name) {
+		if n, err := a.state.Node(x.Node); err == nil && a.state.AcceptsLinks(app, x) {
+			t.hosts = append(t.hosts, mesh.LinkHost{Node: n.ID, Zone: n.Zone})
 		}
 	}
+	slices.SortFunc(t.hosts, func(x, y mesh.LinkHost) int { return cmp.Compare(x.Node, y.Node) })
+	t.hosts = slices.Compact(t.hosts)
 	return t
 }

@@ -1,7 +1,11 @@
 package fleet
 
 import (
+	"bytes"
+	stdcmp "cmp"
 	"fmt"
+	"log/slog"
+	"reflect"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -44,72 +48,120 @@ func TestAssignmentsComeFromOneState(t *testing.T) {
 	}
 }
 
-// TestAssignerThatMissedStatesSaysWhatANewOneSays: whatever was written, and whichever
-// states it saw, it says what one says that knows only the last state; and it wakes
-// each node for which that changed, and no other.
-func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
+// Whichever states an Assigner has seen, its results equal those of one that has seen only the last state. It wakes
+// exactly the nodes whose results changed, and agents of any version rebuild those from its messages.
+func TestIncrementalAssignmentsEqualFullOnes(t *testing.T) {
 	nodes := []cluster.NodeID{"n1", "n2", "n3", "n4"}
 	rapid.Check(t, func(t *rapid.T) {
-		st := &cluster.State{}
-		old := NewAssigner(&control.Plane{})
-		last := map[cluster.NodeID]mesh.Desired{}
-		waiting := map[cluster.NodeID]<-chan struct{}{}
-		for range rapid.IntRange(1, 30).Draw(t, "states") {
+		st, incremental := &cluster.State{}, NewAssigner(&control.Plane{})
+		server := mesh.NewSessionServer(mesh.SessionServerConfig{Logger: slog.New(slog.DiscardHandler)})
+		var sessions []*testSession
+		for _, id := range nodes {
+			sessions = append(sessions, &testSession{node: id, encoder: server.NewEncoder(&mesh.Hello{Deltas: id != "n4"})})
+		}
+		for range rapid.IntRange(1, 40).Draw(t, "states") {
 			for range rapid.IntRange(1, 3).Draw(t, "missed") {
 				d := st.Draft(st.Index() + 1)
 				writeSomething(t, d, nodes)
 				st = d.State()
 			}
-			old.Routes(st)
-			fresh := NewAssigner(&control.Plane{})
-			for _, id := range nodes {
-				was, known := last[id]
-				woken := waiting[id] == nil
-				select {
-				case <-waiting[id]:
-					woken = true
-				default:
-				}
-				want, _, err := fresh.DesiredFor(st, id)
-				if err != nil {
-					t.Fatal(err)
-				}
-				got, changed, err := old.DesiredFor(st, id)
-				if err != nil {
-					t.Fatal(err)
-				}
-				last[id], waiting[id] = got, changed
-				if diff := cmp.Diff(unindexed(want), unindexed(got)); diff != "" {
-					t.Fatalf("%s should have (-new +old):\n%s", id, diff)
-				}
-				if news := got != was; known && woken != news {
-					t.Fatalf("%s: woken %t, news %t: %+v → %+v", id, woken, news, was, got)
-				}
-				if got.Routes != nil && awaitedAfter(st, got.Routes.Index) {
-					t.Fatalf("routers never acknowledge what the scheduler waits for: the table is of %d, the state of %d", got.Routes.Index, st.Index())
-				}
+			routes := incremental.Routes(st).Table()
+			if routes.Index = st.Index(); !reflect.DeepEqual(st.Routes(), routes) {
+				t.Fatalf("routes (-full +incremental):\n%s", cmp.Diff(st.Routes(), routes))
 			}
-			if diff := cmp.Diff(st.Routes().Ports, old.Routes(st).Ports); diff != "" {
-				t.Fatalf("ports (-state +assigner):\n%s", diff)
-			}
-			if diff := cmp.Diff(st.Routes().Routes, old.Routes(st).Routes); diff != "" {
-				t.Fatalf("routes (-state +assigner):\n%s", diff)
+			full := NewAssigner(&control.Plane{})
+			for _, s := range sessions {
+				s.check(t, st, incremental, full)
 			}
 		}
 	})
 }
 
-// unindexed is d without when it changed.
-func unindexed(d mesh.Desired) mesh.Desired {
-	set, roster := *d.Assignments, *d.Roster
-	set.Index, roster.Index = 0, 0
-	d.Assignments, d.Roster = &set, &roster
-	if d.Routes != nil {
-		table := *d.Routes
-		table.Index = 0
-		d.Routes = &table
+// testSession follows the desired state of one node.
+type testSession struct {
+	node           cluster.NodeID
+	changed        <-chan struct{}
+	sent, received mesh.Desired
+	encoder        *mesh.Encoder
+	decoder        mesh.Decoder
+}
+
+func (s *testSession) check(t *rapid.T, st *cluster.State, incremental, full *Assigner) {
+	first, woken := s.changed == nil, isClosed(s.changed)
+	want, _, err := full.DesiredFor(st, s.node)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return d
+	var got mesh.Desired
+	if got, s.changed, err = incremental.DesiredFor(st, s.node); err != nil {
+		t.Fatal(err)
+	}
+	if a, b := withoutIndexes(want), withoutIndexes(got); !reflect.DeepEqual(a, b) {
+		t.Fatalf("%s should have (-full +incremental):\n%s", s.node, cmp.Diff(a, b))
+	}
+	if changed := got != s.sent; !first && woken != changed {
+		t.Fatalf("%s: woken %t, changed %t: %+v → %+v", s.node, woken, changed, s.sent, got)
+	}
+	if got.Routes != nil && awaitedAfter(st, got.Routes.Index) {
+		t.Fatalf("routers never acknowledge index %d: the table has index %d", st.Index(), got.Routes.Index)
+	}
+	if !first && !woken {
+		return
+	}
+	s.sent = got
+	if _, err := transfer(s.encoder, &s.decoder, got, &s.received); err != nil {
+		t.Fatal(err)
+	}
+	received := s.received
+	if got.Routes == nil { // the node is no router any more
+		received.Routes = nil
+	}
+	// Fields that are never sent must not count.
+	a, _ := mesh.Marshal(withoutIndexes(got))
+	b, _ := mesh.Marshal(withoutIndexes(received))
+	if !bytes.Equal(a, b) || s.received.Assignments.Index != got.Assignments.Index {
+		t.Fatalf("%s has (-sent +received):\n%s", s.node, cmp.Diff(withoutIndexes(got), withoutIndexes(received)))
+	}
+}
+
+// transfer encodes the parts of d that are new to a session, decodes them into received, and returns their size.
+func transfer(e *mesh.Encoder, c *mesh.Decoder, d mesh.Desired, received *mesh.Desired) (size int, err error) {
+	messages, err := e.Encode(newerThan(d, e.Sent()))
+	if err != nil {
+		return 0, err
+	}
+	for _, m := range messages {
+		got, err := c.Decode(m)
+		if err != nil {
+			return 0, err
+		}
+		size += len(m)
+		received.Assignments = stdcmp.Or(got.Assignments, received.Assignments)
+		received.Routes, received.Roster = stdcmp.Or(got.Routes, received.Routes), stdcmp.Or(got.Roster, received.Roster)
+	}
+	return size, nil
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// withoutIndexes returns the content of d in a form that can be compared.
+func withoutIndexes(d mesh.Desired) []any {
+	set, roster, table := *d.Assignments, *d.Roster, &cluster.RouteTable{}
+	if d.Routes != nil {
+		table = d.Routes.Table()
+	}
+	if len(roster.Members) == 0 {
+		roster.Members = nil
+	}
+	set.Index, roster.Index, table.Index = 0, 0, 0
+	return []any{set, roster, table}
 }
 
 // awaitedAfter reports whether the scheduler may wait for routers to know something
@@ -131,14 +183,25 @@ func writeSomething(t *rapid.T, d *cluster.Draft, nodes []cluster.NodeID) {
 	known, err := d.State().App(app)
 	if err != nil {
 		d.PutApp(cluster.App{Name: app, Latest: 1, Current: 1, Formation: map[cluster.ProcessType]int{"web": n}})
-		d.PutRelease(cluster.Release{App: app, Version: 1, Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 80}}})
+		d.PutRelease(cluster.Release{App: app, Version: 1, Processes: map[cluster.ProcessType]cluster.Process{
+			"web": {Port: 80, Check: cluster.Check{Kind: cluster.CheckHTTP}},
+		}})
 		return
 	}
-	switch rapid.IntRange(0, 12).Draw(t, "what") {
+	switch rapid.IntRange(0, 16).Draw(t, "what") {
+	case 13, 14, 15:
+		writeRouting(t, d, *known)
 	case 10, 11, 12:
 		writeNetwork(t, d, *known)
 	case 0:
-		d.PutNode(cluster.Node{ID: node, Router: n > 2, Zone: fmt.Sprint(n % 2)})
+		x := cluster.Node{ID: node, Router: n > 1, Server: n == 2, Zone: fmt.Sprint(n % 2), State: cluster.NodeUp}
+		switch rapid.IntRange(0, 2).Draw(t, "condition") {
+		case 1:
+			x.State = cluster.NodeDown
+		case 2:
+			x.Restart = &cluster.PlannedRestart{}
+		}
+		d.PutNode(x)
 	case 1:
 		d.RemoveNode(node)
 	case 2:
@@ -153,6 +216,34 @@ func writeSomething(t *rapid.T, d *cluster.Draft, nodes []cluster.NodeID) {
 		d.PutDomain(cluster.Domain{Host: cluster.Hostname(fmt.Sprintf("d%d.example.com", n)), App: app, Port: n / 3 * 9000})
 	default:
 		writeAllocation(t, d, known, node)
+	}
+}
+
+// writeRouting changes something that routes depend on, besides replicas.
+func writeRouting(t *rapid.T, d *cluster.Draft, app cluster.App) {
+	n := rapid.IntRange(1, 2).Draw(t, "variant")
+	host := cluster.Hostname(fmt.Sprintf("d%d.example.com", n))
+	switch rapid.IntRange(0, 6).Draw(t, "routing") {
+	case 0:
+		d.PutSettings(cluster.Settings{Domain: host})
+	case 1:
+		d.RemoveDomain(host)
+	case 2:
+		d.PutCertificate(cluster.Certificate{ID: "c", Names: []cluster.Hostname{host, "*." + host}})
+	case 3:
+		app.Traffic = &cluster.TrafficRules{User: "guest", PasswordHash: fmt.Sprint(n)}
+		d.PutApp(app)
+	case 4:
+		app.Maintenance = &cluster.Maintenance{Page: fmt.Sprint(n)}
+		d.PutApp(app)
+	case 5:
+		if app.Name != "a" {
+			app.Child = &cluster.Child{Parent: "a", Review: "pr-1"}
+			d.PutApp(app)
+		}
+	case 6:
+		app.Service, app.Pair = &cluster.Service{Kind: "web"}, &cluster.Pair{}
+		d.PutApp(app)
 	}
 }
 

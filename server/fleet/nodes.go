@@ -208,17 +208,7 @@ func (f *Fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.I
 		if err != nil {
 			return mesh.Desired{}, err
 		}
-		var news mesh.Desired
-		if all.Assignments.Index > has.Assignments {
-			news.Assignments = all.Assignments
-		}
-		if all.Routes != nil && all.Routes.Index > has.Routes {
-			news.Routes = all.Routes
-		}
-		if all.Roster.Index > has.Roster {
-			news.Roster = all.Roster
-		}
-		if news != (mesh.Desired{}) {
+		if news := newerThan(all, has); news != (mesh.Desired{}) {
 			return news, nil
 		}
 		select {
@@ -227,6 +217,20 @@ func (f *Fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.I
 			return mesh.Desired{}, context.Cause(ctx)
 		}
 	}
+}
+
+// newerThan returns the parts of all that a node does not have yet.
+func newerThan(all mesh.Desired, has mesh.Indexes) (news mesh.Desired) {
+	if all.Assignments.Index > has.Assignments {
+		news.Assignments = all.Assignments
+	}
+	if all.Routes != nil && all.Routes.Index > has.Routes {
+		news.Routes = all.Routes
+	}
+	if all.Roster.Index > has.Roster {
+		news.Roster = all.Roster
+	}
+	return news
 }
 
 // Reset drops the reports of an earlier term, which are stale because nodes have since reported to another leader.

@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
@@ -27,7 +28,7 @@ type Config struct {
 	// Routers returns the last status of each router.
 	Routers func() map[cluster.NodeID]cluster.RouterStatus
 	// Routes returns the table that routers get for a state.
-	Routes func(*cluster.State) *cluster.RouteTable
+	Routes func(*cluster.State) *routeset.Set
 	// Own returns the addresses on which this server listens, as HOST:PORT. Their ports cannot be opened.
 	Own func() []string
 }

@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/routeset"
 	"paas/server/control/controltest"
 	"paas/store/command"
 )
@@ -14,7 +15,8 @@ import (
 func TestOpenAndClosePorts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, ctx := controltest.New(t), t.Context()
-		m := New(p, Config{Routes: (*cluster.State).Routes, Own: func() []string { return []string{"", "0.0.0.0:2222"} },
+		routes := func(st *cluster.State) *routeset.Set { return new(routeset.FromTable(st.Routes())) }
+		m := New(p, Config{Routes: routes, Own: func() []string { return []string{"", "0.0.0.0:2222"} },
 			Routers: func() map[cluster.NodeID]cluster.RouterStatus { return nil }})
 		controltest.Propose(t, p, command.CreateService{By: p.By(ctx), Name: "db", Path: "/data",
 			Service: cluster.Service{Kind: "postgres", Version: "17", Port: 5432}})

@@ -45,7 +45,7 @@ func (c StartRun) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	job := app.Jobs[c.Type]
-	if c.Number != job.Runs+1 || c.Release != app.Current || !takesJob(s, loadOf(s), at) {
+	if c.Number != job.Runs+1 || c.Release != app.Current || !takesJob(s, load{}, at) {
 		return Outcome{}, runOutdated()
 	}
 	job.Runs, job.SkippedSince = c.Number, time.Time{}
@@ -99,12 +99,7 @@ func takesJob(s *cluster.State, l load, p cluster.Placement) bool {
 	r, _ := s.Release(p.App, p.Release) // takesRun has found both
 	n, _ := s.Node(p.Node)
 	process := r.Processes[p.Type]
-	need := s.Settings().Reserves(process)
-	if process.RefusedBy(n) != nil || !l.fits(s, p.Node, need) {
-		return false
-	}
-	l.add(p.Node, need)
-	return true
+	return process.RefusedBy(n) == nil && l.reserve(s, p.Node, s.Settings().Reserves(process))
 }
 
 // placeRun makes the allocation of a run and returns its name.
@@ -167,7 +162,7 @@ func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {
 	if len(c.Plan.Fires) == 0 {
 		return 0
 	}
-	reserved := loadOf(d.State())
+	reserved := load{}
 	for _, f := range c.Plan.Fires {
 		s := d.State()
 		app, err := liveApp(d, f.App)

@@ -111,17 +111,12 @@ func (c ApplyPlan) forget(d *cluster.Draft) int {
 
 // place makes the allocations that still fit and returns how many.
 func (c ApplyPlan) place(d *cluster.Draft) int {
-	if len(c.Plan.Place) == 0 {
-		return 0
-	}
-	load := loadOf(d.State())
-	placed := 0
+	load, placed := load{}, 0
 	for _, p := range c.Plan.Place {
 		need, ok := admissible(d.State(), p)
-		if !ok || !load.fits(d.State(), p.Node, need) {
+		if !ok || !load.reserve(d.State(), p.Node, need) {
 			continue
 		}
-		load.add(p.Node, need)
 		mounts := mount(d, p)
 		for _, v := range d.State().AttachedTo(p.App, p.Type) {
 			d.HandOver(v)
@@ -165,33 +160,25 @@ func runs(s *cluster.State, app cluster.AppName) bool {
 	return false
 }
 
-// load is what the live allocations of each node take.
+// load caches the reservations of the live allocations on each node.
 type load map[cluster.NodeID]cluster.Reservation
 
-func loadOf(s *cluster.State) load {
-	l := load{}
-	for a := range s.Allocations() {
-		if !a.Live() {
-			continue
-		}
-		if r, err := s.Release(a.App, a.Release); err == nil {
-			l.add(a.Node, s.Settings().Reserves(r.Processes[a.Type]))
-		}
-	}
-	return l
-}
-
-func (l load) add(id cluster.NodeID, r cluster.Reservation) { l[id] = l[id].Add(r) }
-
-// fits reports whether node id has r free. What needs no CPU fits beside whatever
-// others reserve of it.
-func (l load) fits(s *cluster.State, id cluster.NodeID, r cluster.Reservation) bool {
+// reserve adds r to a node's load if it fits, and reports whether it did. A process that requests no CPU fits even if
+// the CPU is overbooked.
+func (l load) reserve(s *cluster.State, id cluster.NodeID, r cluster.Reservation) bool {
 	n, err := s.Node(id)
 	if err != nil {
 		return false
 	}
+	if _, cached := l[id]; !cached {
+		l[id] = s.ReservedOn(id)
+	}
 	sum := l[id].Add(r)
-	return sum.MemoryBytes <= n.MemoryBytes && (r.CPUMilli == 0 || sum.CPUMilli <= n.CPUMilli)
+	if sum.MemoryBytes > n.MemoryBytes || r.CPUMilli != 0 && sum.CPUMilli > n.CPUMilli {
+		return false
+	}
+	l[id] = sum
+	return true
 }
 
 // admissible reports whether p may be placed at all, and what it takes: its app

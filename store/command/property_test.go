@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -343,6 +344,42 @@ func TestInvariantsHoldAfterEveryCommand(t *testing.T) {
 	})
 }
 
+// loadOf sums the reservations of each node without the state's index of allocations by node.
+func loadOf(s *cluster.State) load {
+	l := load{}
+	for a := range s.Allocations() {
+		if r, err := s.Release(a.App, a.Release); err == nil && a.Live() {
+			l[a.Node] = l[a.Node].Add(s.Settings().Reserves(r.Processes[a.Type]))
+		}
+	}
+	return l
+}
+
+// checkIndexes compares the state's secondary indexes with scans of their tables.
+func checkIndexes(rt *rapid.T, s *cluster.State) {
+	var servers []*cluster.Node
+	reserved := loadOf(s)
+	for n := range s.Nodes() {
+		if n.Server {
+			servers = append(servers, n)
+		}
+		on := slices.DeleteFunc(slices.Collect(s.Allocations()), func(a *cluster.Allocation) bool { return a.Node != n.ID })
+		destroyed := slices.DeleteFunc(slices.Collect(s.Volumes()), func(v *cluster.Volume) bool { return v.Node != n.ID || !v.Destroyed })
+		if !slices.Equal(s.AllocationsOn(n.ID), on) || s.ReservedOn(n.ID) != reserved[n.ID] || !slices.Equal(s.DestroyedOn(n.ID), destroyed) {
+			rt.Fatalf("the indexes of node %s are wrong", n.ID)
+		}
+	}
+	if !slices.Equal(slices.Collect(s.Servers()), servers) {
+		rt.Fatalf("the index of servers is wrong")
+	}
+	for a := range s.Apps() {
+		domains := slices.DeleteFunc(slices.Collect(s.Domains()), func(d *cluster.Domain) bool { return d.App != a.Name })
+		if !slices.Equal(slices.Collect(s.DomainsOf(a.Name)), domains) {
+			rt.Fatalf("the index of the domains of %s is wrong", a.Name)
+		}
+	}
+}
+
 // checkCapacity: a plan never fills a node beyond what it has. What was there
 // before a node reported less may stay.
 func checkCapacity(rt *rapid.T, before, after *cluster.State, c Command) {
@@ -359,6 +396,7 @@ func checkCapacity(rt *rapid.T, before, after *cluster.State, c Command) {
 
 // checkApps: at most one active deployment, and everything that is referred to exists.
 func checkApps(rt *rapid.T, s *cluster.State) {
+	checkIndexes(rt, s)
 	keys := map[cluster.AppKey]cluster.AppName{}
 	for a := range s.Apps() {
 		if other, taken := keys[a.Key()]; taken {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 )
@@ -33,6 +34,31 @@ func TestChangesBetween(t *testing.T) {
 	} {
 		if got := ChangesBetween(c.old, c.now); !slices.Equal(got.Apps, c.apps) || got.Cluster != c.cluster || got.Index != c.now.Index() {
 			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// A new field of State must be added to ChangesBetween, or else to this list.
+func TestChangesBetweenCoversEveryTable(t *testing.T) {
+	ignored := []string{"Index", "Sequence", "Settings", "Events", "Files", "Locks"}
+	for field := range reflect.TypeFor[Snapshot]().Fields() {
+		if slices.Contains(ignored, field.Name) {
+			continue
+		}
+		var p Snapshot
+		value := reflect.ValueOf(&p).Elem().FieldByIndex(field.Index)
+		record := reflect.New(field.Type.Elem())
+		for _, name := range []string{"App", "Name"} {
+			if f := record.Elem().FieldByName(name); f.IsValid() && f.Kind() == reflect.String {
+				f.SetString("blog")
+			}
+		}
+		if field.Type.Kind() == reflect.Slice {
+			record = reflect.Append(value, record.Elem())
+		}
+		value.Set(record)
+		if c := ChangesBetween(&State{}, p.State()); c.Empty() {
+			t.Errorf("a change of %s is not reported", field.Name)
 		}
 	}
 }

@@ -1,0 +1,61 @@
+package fleet
+
+import (
+	"maps"
+
+	"paas/cluster"
+)
+
+// refreshRoutes recomputes the routes of apps, and of those that depend on other changed records. It publishes a new
+// table if the routes differ, or if the scheduler may wait for routers to acknowledge a newer index.
+func (a *Assigner) refreshRoutes(d cluster.Diff, apps appSet) {
+	a.addDependentRoutes(d, apps)
+	next := *a.routes
+	next.Domain = a.state.Settings().Domain
+	for app := range apps {
+		next = next.With(app, a.state.RoutesOf(app, a.coverage))
+	}
+	if next == *a.routes && next.Index > 0 && lastWebChange(d) <= next.Index {
+		return
+	}
+	next.Index = a.state.Index()
+	a.routes = &next
+	for id := range a.routers {
+		a.nodes[id].wake()
+	}
+}
+
+// addDependentRoutes adds the apps whose routes depend on records of the cluster or of other apps.
+func (a *Assigner) addDependentRoutes(d cluster.Diff, apps appSet) {
+	apps[""] = true // the cluster's own domain
+	parentMayDiffer := false
+	for old, now := range d.Apps() {
+		if old != nil {
+			delete(a.children, old.Name)
+		}
+		if now != nil && now.Child != nil {
+			a.children[now.Name] = true
+		}
+		parentMayDiffer = parentMayDiffer || old == nil || now == nil ||
+			old.Traffic != now.Traffic || old.Child != now.Child || old.Destroying != now.Destroying || old.Born() != now.Born()
+	}
+	if parentMayDiffer {
+		maps.Copy(apps, a.children)
+	}
+	if d.CertificatesChanged() || d.Old.Settings().Domain != d.New.Settings().Domain {
+		a.coverage = a.state.Coverage()
+		for r := range a.routes.All() {
+			apps[r.App] = true
+		}
+	}
+}
+
+// lastWebChange returns the highest index at which one of the changed web replicas was observed or ordered to stop.
+func lastWebChange(d cluster.Diff) (index uint64) {
+	for _, x := range d.Allocations() {
+		if x != nil && x.Type == cluster.ProcessWeb {
+			index = max(index, x.ObservedIndex, x.DesiredIndex)
+		}
+	}
+	return index
+}
