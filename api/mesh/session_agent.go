@@ -40,6 +40,7 @@ type AgentSession struct {
 	volume  VolumeCall
 	upgrade UpgradeCall
 	beat    func() Heartbeat
+	packer  *MetricsPacker // nil for an older server
 	log     *slog.Logger
 	mux     *yamux.Session
 	control *streamWire
@@ -103,7 +104,7 @@ func (s *AgentSession) greet(ctx context.Context, h Hello) error {
 	case m.Welcome == nil:
 		return errors.New("unexpected response to hello")
 	}
-	s.welcome = *m.Welcome
+	s.welcome, s.packer = *m.Welcome, m.packer()
 	return nil
 }
 
@@ -179,10 +180,7 @@ func (s *AgentSession) talk(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
-			says := s.beat()
-			err = s.control.WriteMessage(ctx,
-				message{Heartbeat: true, Space: says.Space, Fetching: says.Fetching, Usage: says.Usage, Readings: says.Readings,
-					Volumes: says.Volumes})
+			err = s.control.WriteMessage(ctx, heartbeatMessage(s.beat(), s.packer))
 		case <-s.wake:
 			err = s.flush(ctx)
 		}

@@ -113,7 +113,7 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 		return fmt.Errorf("welcome node: %w", err)
 	}
 	defer s.events.NodeLeft(node)
-	if err := control.WriteMessage(ctx, message{Welcome: &welcome}); err != nil {
+	if err := control.WriteMessage(ctx, message{Welcome: &welcome, AcceptsPacked: true}); err != nil {
 		return fmt.Errorf("welcome node: %w", err)
 	}
 	s.mu.Lock()
@@ -230,6 +230,7 @@ func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *st
 // work on news never makes a living node look silent.
 func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cluster.NodeID, in *outbox,
 	wake chan<- struct{}) error {
+	var metrics MetricsUnpacker
 	for {
 		var m message
 		if err := control.ReadMessage(ctx, &m); err != nil {
@@ -238,8 +239,11 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 			}
 			return fmt.Errorf("read from the node: %w", err)
 		}
-		s.events.NodeAlive(node, Heartbeat{Space: m.Space, Fetching: m.Fetching, Usage: m.Usage, Readings: m.Readings,
-			Volumes: m.Volumes})
+		beat, err := m.heartbeat(&metrics)
+		if err != nil {
+			return fmt.Errorf("read from the node: %w", err)
+		}
+		s.events.NodeAlive(node, beat)
 		if m.Router != nil {
 			m.Router.Node = node
 			in.route(*m.Router)
