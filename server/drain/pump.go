@@ -13,6 +13,9 @@ import (
 const (
 	// queueBytes limits the size of a target's queue.
 	queueBytes = 8 << 20
+	// The queue of a metrics drain grows to hold queuedRounds calls of AddSamples, up to maxSampleQueueBytes.
+	queuedRounds        = 4
+	maxSampleQueueBytes = 512 << 20
 	// batchBytes and batchLines limit the size of a batch.
 	batchBytes = 1 << 20
 	batchLines = 5000
@@ -36,12 +39,13 @@ type Pump struct {
 	mu    sync.Mutex
 	lines []Line // guarded by mu, as are the fields below
 	size  int    // of lines, in bytes
+	limit int    // of size
 	state api.DrainState
 }
 
 // NewPump returns a Pump for t. Run closes t when it returns.
 func NewPump(t Target, log *slog.Logger) *Pump {
-	return &Pump{target: t, log: log, fresh: make(chan struct{}, 1)}
+	return &Pump{target: t, log: log, fresh: make(chan struct{}, 1), limit: queueBytes}
 }
 
 // Add queues lines without blocking. Lines that do not fit are dropped and counted as lost.
@@ -49,7 +53,7 @@ func (p *Pump) Add(lines []Line) {
 	p.mu.Lock()
 	for i := range lines {
 		n := lines[i].bytes()
-		if p.size+n > queueBytes {
+		if p.size+n > p.limit {
 			p.state.Lost++
 			continue
 		}
@@ -61,6 +65,18 @@ func (p *Pump) Add(lines []Line) {
 	case p.fresh <- struct{}{}:
 	default: // a signal is already pending
 	}
+}
+
+// AddSamples is like Add for the metrics of a few seconds. Those of a large cluster would not fit in the usual queue.
+func (p *Pump) AddSamples(lines []Line) {
+	size := 0
+	for i := range lines {
+		size += lines[i].bytes()
+	}
+	p.mu.Lock()
+	p.limit = max(p.limit, min(queuedRounds*size, maxSampleQueueBytes))
+	p.mu.Unlock()
+	p.Add(lines)
 }
 
 // State returns the delivery counters and the last error.

@@ -37,7 +37,8 @@ func MetricLine(r *cluster.SampleSet, at time.Time) Line {
 
 // encodeRemoteWrite encodes metric lines as a Prometheus remote write request.
 func encodeRemoteWrite(lines []Line) []byte {
-	var out []byte
+	var out, series []byte
+	var labels [][2]string
 	for i := range lines {
 		l := &lines[i]
 		for f := 0; f+1 < len(l.Fields); f += 2 {
@@ -47,17 +48,20 @@ func encodeRemoteWrite(lines []Line) []byte {
 			} else if err != nil {
 				continue // not a metric
 			}
+			labels = sortedLabels(labels[:0], l.Labels, l.Fields[f])
+			series = appendSeries(series[:0], labels, v, l.at())
 			out = protowire.AppendTag(out, writeSeries, protowire.BytesType)
-			out = protowire.AppendBytes(out, encodeSeries(l, l.Fields[f], v))
+			out = protowire.AppendBytes(out, series)
 		}
 	}
 	return out
 }
 
-// sortedLabels returns the source's labels, the metric name, and any labels within name, as in `name{le="0.1"}`.
-func sortedLabels(source []string, name string) [][2]string {
+// sortedLabels fills the empty buffer all with the source's labels, the metric name, and any labels within name, as in
+// `name{le="0.1"}`.
+func sortedLabels(all [][2]string, source []string, name string) [][2]string {
 	name, own, _ := cluster.SplitSeries(name) // the nodes write valid names
-	all := [][2]string{{metricLabel, name}}
+	all = append(all, [2]string{metricLabel, name})
 	for _, pairs := range [][]string{source, own} {
 		for i := 0; i+1 < len(pairs); i += 2 {
 			all = append(all, [2]string{pairs[i], pairs[i+1]})
@@ -67,23 +71,18 @@ func sortedLabels(source []string, name string) [][2]string {
 	return all
 }
 
-// encodeSeries encodes one value with its labels, which the protocol requires to be sorted.
-func encodeSeries(l *Line, name string, v float64) []byte {
-	var out []byte
-	for _, pair := range sortedLabels(l.Labels, name) {
-		var label []byte
-		label = protowire.AppendTag(label, labelName, protowire.BytesType)
-		label = protowire.AppendString(label, pair[0])
-		label = protowire.AppendTag(label, labelValue, protowire.BytesType)
-		label = protowire.AppendString(label, pair[1])
+// appendSeries appends one value with its labels, which the protocol requires to be sorted.
+func appendSeries(out []byte, labels [][2]string, v float64, at time.Time) []byte {
+	const tagBytes = 1
+	for _, pair := range labels {
 		out = protowire.AppendTag(out, seriesLabel, protowire.BytesType)
-		out = protowire.AppendBytes(out, label)
+		out = protowire.AppendVarint(out, uint64(2*tagBytes+protowire.SizeBytes(len(pair[0]))+protowire.SizeBytes(len(pair[1]))))
+		out = protowire.AppendString(protowire.AppendTag(out, labelName, protowire.BytesType), pair[0])
+		out = protowire.AppendString(protowire.AppendTag(out, labelValue, protowire.BytesType), pair[1])
 	}
-	var sample []byte
-	sample = protowire.AppendTag(sample, sampleValue, protowire.Fixed64Type)
-	sample = protowire.AppendFixed64(sample, math.Float64bits(v))
-	sample = protowire.AppendTag(sample, sampleAt, protowire.VarintType)
-	sample = protowire.AppendVarint(sample, uint64(l.at().UnixMilli()))
+	ms := uint64(at.UnixMilli())
 	out = protowire.AppendTag(out, seriesSample, protowire.BytesType)
-	return protowire.AppendBytes(out, sample)
+	out = protowire.AppendVarint(out, uint64(2*tagBytes+protowire.SizeFixed64()+protowire.SizeVarint(ms)))
+	out = protowire.AppendFixed64(protowire.AppendTag(out, sampleValue, protowire.Fixed64Type), math.Float64bits(v))
+	return protowire.AppendVarint(protowire.AppendTag(out, sampleAt, protowire.VarintType), ms)
 }
