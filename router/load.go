@@ -16,6 +16,7 @@ import (
 type appLoad struct {
 	n     atomic.Int64
 	queue requestQueue // those of n that wait for a replica
+	used  atomic.Bool  // the app has had a request
 	// Since the app was met: requests that came, and how long their answers took to begin.
 	requests  atomic.Uint64 // to replicas
 	latencies [len(cluster.Latencies{})]atomic.Uint64
@@ -37,6 +38,7 @@ var answerClasses = [...]string{"none", "1xx", "2xx", "3xx", "4xx", "5xx"}
 
 // finished counts an exchange that is over.
 func (l *appLoad) finished(ex *exchange, method, path []byte) {
+	l.markUsed()
 	l.log.add(ex, method, path)
 	if class := ex.status / 100; class < len(l.classes) && !ex.closed { // else a pause that is wanted would count as errors
 		l.classes[class].Add(1)
@@ -50,6 +52,7 @@ func (l *appLoad) finished(ex *exchange, method, path []byte) {
 
 // enter counts one in, unless most are in.
 func (l *appLoad) enter(most int64) bool {
+	l.markUsed()
 	if l.n.Add(1) <= most {
 		return true
 	}
@@ -58,15 +61,24 @@ func (l *appLoad) enter(most int64) bool {
 	return false
 }
 
+func (l *appLoad) markUsed() {
+	if !l.used.Load() { // a load is cheaper than a store
+		l.used.Store(true)
+	}
+}
+
 // answered counts an answer that began after d.
 func (l *appLoad) answered(d time.Duration) { l.latencies[cluster.LatencyBucket(d)].Add(1) }
 
-// Traffic returns what each app was sent since it came into the table.
+// Traffic returns what each app was sent since it came into the table. It omits apps that have had no request.
 func (r *Router) Traffic() []cluster.Traffic {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all := make([]cluster.Traffic, 0, len(r.loads))
+	var all []cluster.Traffic
 	for app, l := range r.loads {
+		if !l.used.Load() {
+			continue
+		}
 		t := cluster.Traffic{App: app, InFlight: int(l.n.Load() - l.cached.serving.Load()), Requests: l.requests.Load()}
 		for i := range l.latencies {
 			t.Latencies[i] = l.latencies[i].Load()

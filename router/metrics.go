@@ -1,6 +1,7 @@
 package router
 
 import (
+	"slices"
 	"strconv"
 	"sync/atomic"
 
@@ -43,16 +44,21 @@ func (r *Router) Metrics() Metrics {
 }
 
 // Readings returns what apps were sent since they came into the table, and when the public
-// certificates of their hosts end.
+// certificates of their hosts end. It omits apps that have had no request.
 func (r *Router) Readings() []cluster.SampleSet {
 	r.mu.Lock()
-	all := make([]cluster.SampleSet, 0, len(r.loads)+1)
+	var all []cluster.SampleSet
 	for app, l := range r.loads {
+		if !l.used.Load() {
+			continue
+		}
 		reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
 		l.read(&reading)
 		all = append(all, reading)
 	}
 	r.mu.Unlock()
+	// The leader does less work for sets that keep their order.
+	slices.SortFunc(all, func(a, b cluster.SampleSet) int { return slices.Compare(a.Labels, b.Labels) })
 	return append(all, r.certs.Samples()...)
 }
 

@@ -50,6 +50,10 @@ func TestCountsBeginAtZero(t *testing.T) {
 			t.Errorf("%s: %v, want %v", when, got, want)
 		}
 	}
+	if got := r.Traffic(); len(got) != 0 {
+		t.Errorf("traffic before the first request: %+v", got)
+	}
+	reading("before the first request", nil)
 	ask("/", 3)
 	reading("the first reading", map[string]float64{good: 0, all: 0})
 	ask("/", 2)

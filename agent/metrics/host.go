@@ -2,8 +2,10 @@ package metrics
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	goruntime "runtime"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,8 +25,8 @@ const (
 func (m *Meter) read() []cluster.SampleSet {
 	all := []cluster.SampleSet{m.hostReading("/proc")}
 	all = append(all, m.diskReadings()...)
-	for id, g := range m.gauges {
-		if r, ok := m.replicaReading(id, g); ok {
+	for _, id := range slices.Sorted(maps.Keys(m.gauges)) { // the leader does less work for sets that keep their order
+		if r, ok := m.replicaReading(id, m.gauges[id]); ok {
 			all = append(all, r)
 		}
 	}
