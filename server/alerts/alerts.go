@@ -33,6 +33,8 @@ type Alerter struct {
 	metrics  Querier
 	notifier *notifier
 
+	histories map[cluster.AlertName]*ruleHistory // used only by Evaluate
+
 	mu           sync.Mutex
 	problems     map[cluster.AlertName]string // errors of failed queries; guarded by mu
 	missingSince time.Time                    // when metrics stopped arriving; zero while they arrive
@@ -41,6 +43,7 @@ type Alerter struct {
 // Run evaluates the rules and sends notifications until ctx is done. It runs on the leader.
 func (a *Alerter) Run(ctx context.Context) error {
 	a.missingSince = time.Time{}
+	clear(a.histories)
 	for wait.Sleep(ctx, alertsEvery) == nil {
 		if a.Store.State().Settings().FeatureLevel < cluster.LevelAlerts {
 			continue // another server has yet to be upgraded
@@ -55,7 +58,7 @@ func (a *Alerter) Run(ctx context.Context) error {
 	return nil
 }
 
-// Evaluate records the alerts that begin or resolve at now.
+// Evaluate records the alerts that begin or resolve at now. It is not safe for concurrent use.
 func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 	st := a.Store.State()
 	rules := st.AlertRules()
@@ -94,13 +97,19 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 		if r.Name == cluster.AlertNoMetrics { // it needs only the query above
 			continue
 		}
-		series, err := a.conditions(ctx, r.Query, now, back, step)
+		f, evaluated := scheduler.Finding{Rule: r, Step: step, Measured: measured[back]}, true
+		var err error
+		if isWindowed(a.Store.State(), &r) {
+			evaluated, err = a.windowedFinding(ctx, &f, now)
+		} else {
+			f.Series, err = a.conditions(ctx, r.Query, now, back, step)
+		}
 		if err != nil {
 			problems[r.Name] = err.Error()
-			continue
+		} else if evaluated {
+			f.Series = withoutChildApps(a.Store.State(), r.Name, f.Series)
+			all = append(all, f)
 		}
-		series = withoutChildApps(a.Store.State(), r.Name, series)
-		all = append(all, scheduler.Finding{Rule: r, Step: step, Measured: measured[back], Series: series})
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -148,9 +157,6 @@ func (a *Alerter) conditions(ctx context.Context, query string, now time.Time, b
 		if c.Labels == nil {
 			c.Labels = map[string]string{}
 		}
-		if app := c.Labels["app"]; app != "" { // the query may look back to before a rename
-			c.Labels["app"] = string(a.CurrentName(cluster.AppName(app)))
-		}
 		for _, p := range s.Points {
 			if i := int((now.Sub(p.At) + step/2) / step); i >= 0 && i < len(c.Held) {
 				c.Held[i], c.Value = true, p.Value
@@ -158,13 +164,23 @@ func (a *Alerter) conditions(ctx context.Context, query string, now time.Time, b
 		}
 		all = append(all, c)
 	}
+	return a.withCurrentNames(all), nil
+}
+
+// withCurrentNames sorts conditions, and merges those that an app had before and after a rename.
+func (a *Alerter) withCurrentNames(all []scheduler.Condition) []scheduler.Condition {
+	for _, c := range all {
+		if app := c.Labels["app"]; app != "" {
+			c.Labels["app"] = string(a.CurrentName(cluster.AppName(app)))
+		}
+	}
 	slices.SortFunc(all, func(a, b scheduler.Condition) int {
 		return cluster.CompareNames(cluster.LabelText(a.Labels), cluster.LabelText(b.Labels))
 	})
-	return mergedConditions(all), nil
+	return mergedConditions(all)
 }
 
-// mergedConditions joins neighbors with equal labels: the series of an app before and after a rename.
+// mergedConditions joins neighbors with equal labels.
 func mergedConditions(sorted []scheduler.Condition) (all []scheduler.Condition) {
 	for _, c := range sorted {
 		if len(all) == 0 || !maps.Equal(all[len(all)-1].Labels, c.Labels) {
@@ -196,11 +212,13 @@ func Firing(st *cluster.State) []cluster.Alert {
 
 // New returns an Alerter that evaluates rules with m. It starts nothing.
 func New(p *control.Plane, m Querier, peers *control.Peering) *Alerter {
-	return &Alerter{Plane: p, metrics: m, problems: map[cluster.AlertName]string{}, notifier: &notifier{
+	n := &notifier{
 		Plane: p, peers: peers, sender: notify.NewSender(p.Guard(true)),
 		queue: make(chan scheduler.Notification), retries: map[cluster.TargetName]*retryState{},
 		repeats: map[cluster.TargetName]repeatState{},
-	}}
+	}
+	return &Alerter{Plane: p, metrics: m, notifier: n,
+		problems: map[cluster.AlertName]string{}, histories: map[cluster.AlertName]*ruleHistory{}}
 }
 
 // Part returns the loops, the route and the API services of alerts.
