@@ -89,6 +89,9 @@ var defaultAlertRules = []AlertRule{
 	{Name: "database-full", Severity: SeverityWarning, For: 2 * time.Minute,
 		Query:   `100 * paas_service_size_bytes / paas_service_size_limit_bytes > 85`,
 		Summary: "{{app}} is {{value}}% full"},
+	{Name: "metrics-store-full", Severity: SeverityWarning, Query: `paas_metrics_series_dropped > 0`,
+		Summary: "the metrics store on {{node}} is full and drops {{value}} series: add memory or a remote write drain; " +
+			"see: paas help metrics store"},
 	{Name: AlertNoMetrics, Severity: SeverityCritical, For: 5 * time.Minute, Query: `absent(paas_servers)`,
 		Summary: "metrics are unavailable, so no other alert can fire"},
 }
@@ -97,7 +100,7 @@ var defaultAlertRules = []AlertRule{
 var recoveryAlertRules = []AlertName{
 	"backup-failed", "volume-missing", "data-backup-gap", "database-unwritable", "database-failover", "failover-paused",
 	"volume-unwritable",
-	"link-down", "deploy-failed", "job-failed", "job-late",
+	"link-down", "deploy-failed", "job-failed", "job-late", "metrics-store-full",
 }
 
 // appMatcherRE finds the matchers of the label app in PromQL. Its groups are the operator and the value.

@@ -86,6 +86,10 @@ const (
 	MetricRaftIndex          = "paas_raft_applied_index"
 	MetricServers            = "paas_servers"
 	MetricServersUp          = "paas_servers_up"
+
+	MetricStoreSeries        = "paas_metrics_series"
+	MetricStoreSeriesLimit   = "paas_metrics_series_limit"
+	MetricStoreSeriesDropped = "paas_metrics_series_dropped"
 )
 
 // Metric describes one of the platform's metrics.
@@ -176,6 +180,10 @@ var metrics = []Metric{
 	{MetricRaftIndex, "counter", "Raft log entries applied by the server"},
 	{MetricServers, "gauge", "Number of voting servers"},
 	{MetricServersUp, "gauge", "Number of voting servers that are up"},
+
+	{MetricStoreSeries, "gauge", "Series in the memory of a server's metrics store"},
+	{MetricStoreSeriesLimit, "gauge", "Series that fit in the memory of a server's metrics store"},
+	{MetricStoreSeriesDropped, "gauge", "Active series that a server's metrics store drops because it is full"},
 }
 
 // UnknownMetric is a metric that a query names but that has never had a sample.
@@ -214,6 +222,9 @@ func NearestMetrics(name string, names []string) []string {
 func metricWords(name string) []string {
 	return slices.DeleteFunc(strings.Split(name, "_"), func(w string) bool { return w == "" || w == "paas" || w == "total" })
 }
+
+// LevelPackedMetrics is the feature level from which servers send each other metrics in the encoding of package pack.
+const LevelPackedMetrics = 4
 
 // SampleInterval is the time between two readings of a source.
 const SampleInterval = 5 * time.Second

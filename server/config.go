@@ -57,7 +57,7 @@ type Config struct {
 	// Telemetry is the command of the process that keeps measurements, and what it should
 	// stay below; without a command this server keeps none.
 	Telemetry       []string
-	TelemetryMemory int64 // bytes
+	TelemetryMemory int64 // the most that it may use, in bytes
 	ACME            mesh.ACMESettings
 	// PublicHTTP and PublicHTTPS are the router's ports in URLs; 0 means 80 and 443.
 	PublicHTTP, PublicHTTPS int

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"paas/wait"
@@ -49,7 +50,7 @@ type Config struct {
 	// Command starts the stores. They run in the working directory Dir and listen on Socket until stdin is closed.
 	Command []string
 	Dir     string
-	// MemoryBytes is the soft memory limit of the process.
+	// MemoryBytes is the highest soft memory limit of the process, which gets it as GOMEMLIMIT.
 	MemoryBytes int64
 	Logger      *slog.Logger
 }
@@ -62,6 +63,13 @@ type Process struct {
 	client *http.Client
 	pid    atomic.Int64 // 0 while it is not running
 	stderr *tailBuffer
+	// capacity is from the last response to Write.
+	capacity atomic.Pointer[Capacity]
+
+	// Used only by Run.
+	memoryBytes int64 // Config.MemoryBytes, unless shrink has lowered it
+	oomKills    func() uint64
+	lastOOM     time.Time
 }
 
 // New creates the directory. It starts nothing; call Run or Close.
@@ -79,7 +87,8 @@ func New(cfg Config) (*Process, error) {
 	t := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}, MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute}
-	return &Process{cfg: cfg, log: cfg.Logger, dir: dir, client: &http.Client{Transport: t}, stderr: &tailBuffer{}}, nil
+	return &Process{cfg: cfg, log: cfg.Logger, dir: dir, client: &http.Client{Transport: t}, stderr: &tailBuffer{},
+		memoryBytes: cfg.MemoryBytes, oomKills: countOOMKills}, nil
 }
 
 // Close releases the resources of New. After Run it does nothing.
@@ -96,7 +105,7 @@ func (p *Process) Run(ctx context.Context) error {
 	defer p.Close()
 	delay, deaths := restartFirst, 0
 	for ctx.Err() == nil {
-		began := time.Now()
+		began, kills := time.Now(), p.oomKills()
 		err := p.runOnce(ctx)
 		if ctx.Err() != nil {
 			return nil
@@ -107,6 +116,9 @@ func (p *Process) Run(ctx context.Context) error {
 		deaths++
 		p.log.Warn("the metrics and logs process exited; restarting it", "err", err, "wait", delay, "said",
 			p.stderr.last())
+		if wasKilled(err) && p.oomKills() > kills {
+			p.shrink(time.Now())
+		}
 		if deaths >= crashesBeforeQuarantine {
 			if p.quarantineLogs() {
 				deaths = 0
@@ -122,7 +134,7 @@ func (p *Process) Run(ctx context.Context) error {
 func (p *Process) runOnce(ctx context.Context) error {
 	c := exec.CommandContext(ctx, p.cfg.Command[0], p.cfg.Command[1:]...)
 	c.Dir = p.cfg.Dir
-	c.Env = append(os.Environ(), "GOMEMLIMIT="+strconv.FormatInt(p.cfg.MemoryBytes, 10), "GOGC=50")
+	c.Env = append(os.Environ(), "GOMEMLIMIT="+strconv.FormatInt(p.memoryBytes, 10), "GOGC=50")
 	p.stderr.reset()
 	c.Stderr = p.stderr
 	life, err := c.StdinPipe() // closed when this process exits, however it exits
@@ -139,6 +151,16 @@ func (p *Process) runOnce(ctx context.Context) error {
 	p.pid.Store(int64(c.Process.Pid))
 	defer p.pid.Store(0)
 	return c.Wait()
+}
+
+// wasKilled reports whether err is that of a process that SIGKILL ended.
+func wasKilled(err error) bool {
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	if !ok {
+		return false
+	}
+	status, ok := exit.Sys().(syscall.WaitStatus)
+	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL
 }
 
 // PID returns the process ID, or 0 if the process is not running.
@@ -184,6 +206,9 @@ func (p *Process) Write(ctx context.Context, batch io.Reader) error {
 	resp, err := p.Do(ctx, Request{Method: http.MethodPost, Path: "/samples", Body: batch})
 	if err != nil {
 		return err
+	}
+	if c, ok := CapacityOf(resp.Header); ok {
+		p.recordCapacity(c)
 	}
 	return resp.Body.Close()
 }

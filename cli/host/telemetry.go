@@ -6,8 +6,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"strconv"
 	"syscall"
 	"time"
@@ -25,11 +27,12 @@ const (
 	// telemetryCommand is the hidden command of the process that stores metrics and logs.
 	telemetryCommand = "telemetry-stores"
 	// The process gets 10 % of the host's memory, within these bounds.
-	telemetryMemoryMin = 60 << 20
+	telemetryMemoryMin = telemetry.MinMemoryBytes
 	telemetryMemoryMax = 400 << 20
-	// Metrics get 5 % of the disk, within these bounds.
+	// The series of a large cluster may raise that to 1/seriesMemoryPart of the host's memory.
+	seriesMemoryPart = 4
+	// Metrics get 5 % of the disk, and at least metricsDiskMin.
 	metricsDiskMin = 256 << 20
-	metricsDiskMax = 10 << 30
 	// Logs get 10 % of the disk, within these bounds; the last two days are always kept.
 	logsDiskMin = 512 << 20
 	logsDiskMax = 50 << 30
@@ -46,8 +49,10 @@ func addTelemetry(in *command.Invocation, c *server.Config) {
 	if in.Bool("no-telemetry") {
 		return
 	}
-	c.TelemetryMemory = min(max(ReadMemory("/").TotalBytes/10, telemetryMemoryMin), telemetryMemoryMax)
-	c.Telemetry = []string{c.Binary, telemetryCommand, "--memory", strconv.FormatInt(c.TelemetryMemory, 10)}
+	total := ReadMemory("/").TotalBytes
+	usual := min(max(total/10, telemetryMemoryMin), telemetryMemoryMax)
+	c.TelemetryMemory = max(total/seriesMemoryPart, usual)
+	c.Telemetry = []string{c.Binary, telemetryCommand, "--memory", strconv.FormatInt(usual, 10)}
 }
 
 // telemetryStoresVerb returns the command "paas telemetry-stores".
@@ -71,8 +76,12 @@ func telemetryStoresVerb() *command.Verb {
 				return cluster.Invalid("directory", "cannot determine the disk size of %s", dir).Because("%v", err)
 			}
 			disk := int64(fs.Blocks) * fs.Bsize
-			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),
-				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax),
+			most := debug.SetMemoryLimit(-1) // from GOMEMLIMIT
+			if most == math.MaxInt64 {
+				most = in.Int64("memory")
+			}
+			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: min(in.Int64("memory"), most), MaxMemoryBytes: most,
+				MetricsBytes: max(disk/20, metricsDiskMin),
 				ReserveBytes: max(disk/reservePart, reserveMin), Retention: telemetryRetention,
 				LogsBytes: min(max(disk/10, logsDiskMin), logsDiskMax), AuditRetention: auditRetention,
 				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))},

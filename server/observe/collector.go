@@ -11,9 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
 	"paas/server/control"
@@ -51,6 +50,8 @@ type collector struct {
 	// oldest is the earliest start of a gap, in Unix ms. Older data is copied as history.
 	oldest int64
 
+	allAppStarts atomic.Pointer[appStartsAt]
+
 	mu            sync.Mutex
 	moments       []telemetry.Moment                     // received since the last batch
 	newest        map[cluster.NodeID][]cluster.SampleSet // latest samples of this term; "" is the cluster itself
@@ -62,6 +63,7 @@ type collector struct {
 	gaps          []gap                                  // oldest first
 	ownLines      []cluster.LogStream                    // buffered build and platform lines
 	eventCounts   map[cluster.AppName]map[string]int     // event counts by action in this term
+	capacities    map[cluster.NodeID]telemetry.Capacity  // of the servers' metrics stores
 }
 
 // addSamples labels a node's samples and adds them to the next batch.
@@ -72,17 +74,33 @@ func (c *collector) addSamples(node cluster.NodeID, readings []cluster.SampleSet
 		return // the node was removed
 	}
 	readings = slices.DeleteFunc(readings, func(r cluster.SampleSet) bool { // samples of an earlier app with the same name
+		if r.Born == 0 {
+			return false
+		}
 		born := st.BornOf(cluster.AppName(labelOf(r.Labels, "app")))
-		return r.Born != 0 && born != 0 && r.Born != born
+		return born != 0 && r.Born != born
 	})
-	for i := range readings {
-		readings[i].Born = 0
-		readings[i].Labels = append(readings[i].Labels, "node", n.Name, "zone", string(n.Zone))
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	addLabels(readings, c.newest[node], "node", n.Name, "zone", n.Zone)
 	c.newest[node] = readings
 	c.moments = append(c.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
+}
+
+// addLabels appends more to the labels of each set, and clears Born. It reuses the labels in the node's previous sets,
+// which are usually the same and in the same order.
+func addLabels(sets, previous []cluster.SampleSet, more ...string) {
+	for i := range sets {
+		s, n := &sets[i], len(sets[i].Labels)
+		s.Born = 0
+		if i < len(previous) {
+			if old := previous[i].Labels; len(old) >= n && slices.Equal(old[:n], s.Labels) && slices.Equal(old[n:], more) {
+				s.Labels = old
+				continue
+			}
+		}
+		s.Labels = slices.Concat(s.Labels, more)
+	}
 }
 
 // collect periodically sends batches of metrics to all servers. It runs on the leader.
@@ -91,6 +109,7 @@ func (c *collector) collect(ctx context.Context) error {
 	c.moments = nil // left over from an earlier term
 	clear(c.newest)
 	clear(c.eventCounts)
+	clear(c.capacities)
 	c.mu.Unlock()
 	var own time.Time // when the state was last sampled
 	for wait.Sleep(ctx, batchEvery) == nil {
@@ -112,7 +131,7 @@ func (c *collector) sampleState(st *cluster.State, now time.Time) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	readings = append(readings, c.eventSamples()...)
+	readings = append(append(readings, c.eventSamples()...), c.capacitySamples(st)...)
 	c.newest[""] = readings
 	c.moments = append(c.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
 	for id := range c.newest {
@@ -134,41 +153,6 @@ func (c *collector) batch(now time.Time) *telemetry.Batch {
 	return b
 }
 
-// replicateBatch sends a batch to every server. A server that misses it detects the gap at the next batch.
-func (c *collector) replicateBatch(ctx context.Context, b *telemetry.Batch) {
-	if b == nil {
-		return
-	}
-	var text bytes.Buffer
-	if err := b.Encode(&text); err != nil {
-		c.Log.Error("dropped metrics that could not be encoded", "err", err)
-		return
-	}
-	c.queueBatch(b, text.Bytes())
-	if c.onMetrics != nil {
-		c.onMetrics(b.Moments)
-	}
-	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
-	defer cancel()
-	var g errgroup.Group
-	for _, id := range c.OtherServers() {
-		if id == c.Self {
-			continue
-		}
-		g.Go(func() error {
-			resp, err := c.peers.Request(ctx, id, http.MethodPost, "/measurements", bytes.NewReader(text.Bytes()))
-			if err == nil {
-				err = resp.Body.Close()
-			}
-			if err != nil {
-				c.Log.Debug("a server did not accept metrics", "server", id, "err", err)
-			}
-			return nil
-		})
-	}
-	_ = g.Wait() // the goroutines always return nil
-}
-
 // queuedBatch is an encoded batch that has not been written to the stores.
 type queuedBatch struct {
 	after, at int64 // the period covered, in Unix ms
@@ -176,18 +160,18 @@ type queuedBatch struct {
 }
 
 // queueBatch queues a batch for the local stores, and records a gap if earlier batches are missing.
-func (c *collector) queueBatch(b *telemetry.Batch, text []byte) {
+func (c *collector) queueBatch(after, at int64, text []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.last
-	c.last = max(last, b.At)
+	c.last = max(last, at)
 	if c.stores == nil {
 		return
 	}
-	if last == 0 || b.After > last || b.At-last > gapTime.Milliseconds() {
-		c.addGap(gap{from: max(last, c.oldest), to: b.At, lines: last == 0})
+	if last == 0 || after > last || at-last > gapTime.Milliseconds() {
+		c.addGap(gap{from: max(last, c.oldest), to: at, lines: last == 0})
 	}
-	c.waiting = append(c.waiting, queuedBatch{after: last, at: b.At, text: text})
+	c.waiting = append(c.waiting, queuedBatch{after: last, at: at, text: text})
 	if len(c.waiting) > maxQueuedBatches {
 		c.addGap(gap{from: c.waiting[0].after, to: c.waiting[0].at})
 		c.waiting = c.waiting[1:]
@@ -239,21 +223,6 @@ func (c *collector) flush(ctx context.Context) error {
 			return nil
 		}
 	}
-}
-
-// serveBatch receives a batch from the leader.
-func (c *collector) serveBatch(w http.ResponseWriter, r *http.Request) {
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCopy))
-	var b telemetry.Batch
-	if err == nil {
-		err = b.Decode(bytes.NewReader(text))
-	}
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	c.queueBatch(&b, text)
-	w.WriteHeader(http.StatusNoContent)
 }
 
 // serveCopy sends another server the local metrics of a time range.

@@ -20,6 +20,9 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 			apps[r.pump] = d.App
 		}
 	}
+	if len(apps) == 0 {
+		return
+	}
 	wanted := func(labels []string) bool {
 		for _, app := range apps {
 			if isOfApp(labels, app) {
@@ -44,7 +47,7 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 	for pump, app := range apps {
 		own := slices.DeleteFunc(slices.Clone(lines), func(l drain.Line) bool { return !isOfApp(l.Labels, app) })
 		if len(own) > 0 {
-			pump.Add(own)
+			pump.AddSamples(own)
 		}
 	}
 }

@@ -151,8 +151,26 @@ const maxAppStarts = 500
 
 // appStarts returns the telemetry.AppsSince values that hide the data of earlier apps with the names in only. If only
 // is nil, they cover the most recently assigned names, current or former.
-func (s *Metrics) appStarts(only []string) (values []string) {
+func (s *Metrics) appStarts(only []string) []string {
 	st := s.Store.State()
+	if only != nil {
+		return appStartsIn(st, only)
+	}
+	all := s.allAppStarts.Load() // each alert rule needs them
+	if all == nil || all.index != st.Index() {
+		all = &appStartsAt{st.Index(), appStartsIn(st, nil)}
+		s.allAppStarts.Store(all)
+	}
+	return all.values
+}
+
+// appStartsAt is the result of appStarts for all apps in the state with an index.
+type appStartsAt struct {
+	index  uint64
+	values []string
+}
+
+func appStartsIn(st *cluster.State, only []string) (values []string) {
 	var names []cluster.AppName
 	for _, name := range only {
 		if name != noApp {

@@ -39,6 +39,7 @@ func New(p *control.Plane, c Config) (*Observer, error) {
 		oldest:      time.Now().Add(-fillLimit).UnixMilli(),
 		newest:      map[cluster.NodeID][]cluster.SampleSet{},
 		eventCounts: map[cluster.AppName]map[string]int{},
+		capacities:  map[cluster.NodeID]telemetry.Capacity{},
 		fresh:       make(chan struct{}, 1),
 		missed:      make(chan struct{}, 1),
 	}

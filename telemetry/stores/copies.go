@@ -67,17 +67,17 @@ func (s *Stores) fill(ctx context.Context, from io.Reader) (added int, err error
 	for {
 		var in seriesChunk
 		if err := dec.Decode(&in); errors.Is(err, io.EOF) {
-			return added, app.Commit()
+			return added, s.commit(app)
 		} else if err != nil {
 			return added, withCleanupError(fmt.Errorf("read another copy: %w", err), app.Rollback())
 		}
-		n, err := in.addTo(app)
+		n, err := in.addTo(app, s.leastPriority())
 		if err != nil {
 			return added, withCleanupError(fmt.Errorf("fill a gap: %w", err), app.Rollback())
 		}
 		added += n
 		if open += len(in.Times); open > commitEvery {
-			if err := app.Commit(); err != nil {
+			if err := s.commit(app); err != nil {
 				return added, fmt.Errorf("fill a gap: %w", err)
 			}
 			app, open = s.metrics.Appender(ctx), 0
@@ -85,11 +85,14 @@ func (s *Stores) fill(ctx context.Context, from io.Reader) (added int, err error
 	}
 }
 
-func (in *seriesChunk) addTo(app storage.Appender) (added int, err error) {
+func (in *seriesChunk) addTo(app storage.Appender, least priority) (added int, err error) {
 	if len(in.Times) != len(in.Values) || len(in.Labels)%2 != 0 {
 		return 0, errors.New("a series has more times than values")
 	}
 	ref, l := storage.SeriesRef(0), labels.FromStrings(in.Labels...)
+	if !admits(app, l, least) {
+		return 0, nil
+	}
 	for i, t := range in.Times {
 		got, err := app.Append(ref, l, t, math.Float64frombits(in.Values[i]))
 		switch {

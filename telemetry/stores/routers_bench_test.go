@@ -52,9 +52,7 @@ func BenchmarkHundredRouters(b *testing.B) {
 		}
 		text.Reset()
 		batch := telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: all}}}
-		if err := batch.Encode(&text); err != nil {
-			b.Fatal(err)
-		}
+		text.Write(batch.AppendPacked(text.AvailableBuffer()))
 		began := cpuTime(b)
 		if err := s.Write(b.Context(), &text); err != nil {
 			b.Fatal(err)

@@ -33,19 +33,31 @@ type sources struct {
 	seed  maphash.Seed
 	known map[uint64]*source // by the hash of labels and names, which are long and numerous
 	last  int64              // time of the newest batch in ms; 0 if none since the start
+	// dropped is the sum over known.
+	dropped int
 }
 
-// source holds the series of one reading, in the order of its names.
+// source holds the series of one sample set, in the order of its names.
 type source struct {
 	series []storage.SeriesRef
 	last   int64 // time of the newest sample, ms
+	// dropped counts the series that are noRoom. They are tried again when a lower priority than least suffices.
+	dropped int
+	least   priority
 }
+
+// noRoom stands for a series that was refused because the store is full.
+const noRoom = storage.SeriesRef(math.MaxUint64)
 
 // Write adds an encoded telemetry.Batch. Duplicate samples are ignored, so a batch may be sent twice.
 func (s *Stores) Write(ctx context.Context, from io.Reader) error {
-	s.decoder.mu.Lock()
-	defer s.decoder.mu.Unlock()
-	b, err := s.decoder.read(from)
+	s.input.mu.Lock()
+	defer s.input.mu.Unlock()
+	s.input.data.Reset()
+	if _, err := s.input.data.ReadFrom(from); err != nil {
+		return fmt.Errorf("read metrics: %w", err)
+	}
+	b, err := telemetry.ParseBatch(s.input.data.Bytes())
 	if err != nil {
 		return err
 	}
@@ -66,20 +78,27 @@ func (s *Stores) Write(ctx context.Context, from io.Reader) error {
 }
 
 // append writes a batch in several commits, because the database retains the memory of its largest commit.
-func (s *Stores) append(ctx context.Context, b *batch) error {
+func (s *Stores) append(ctx context.Context, b *telemetry.PackedBatch) error {
 	app, open := s.metrics.Appender(ctx), 0
-	for _, m := range b.Moments {
-		for i := range m.Readings {
-			if err := s.sources.append(app, m.At, &m.Readings[i]); err != nil {
-				return withCleanupError(err, app.Rollback())
-			}
-			if open += len(m.Readings[i].Values); open > commitEvery {
-				if err := app.Commit(); err != nil {
-					return err
-				}
-				app, open = s.metrics.Appender(ctx), 0
+	err := b.Each(func(set *telemetry.PackedSet) error {
+		if open += len(set.Values); open > commitEvery {
+			err := s.commit(app)
+			if app, open = s.metrics.Appender(ctx), len(set.Values); err != nil {
+				return err
 			}
 		}
+		return s.sources.append(app, set, s.leastPriority())
+	})
+	if err != nil {
+		return withCleanupError(err, app.Rollback())
+	}
+	return s.commit(app)
+}
+
+// commit commits app, and adjusts the memory limit to the number of series.
+func (s *Stores) commit(app storage.Appender) error {
+	if s.setMemoryLimit != nil {
+		s.setMemoryLimit(s.memoryLimit())
 	}
 	return app.Commit()
 }
@@ -94,52 +113,54 @@ func withCleanupError(err, also error) error {
 
 func newSources() *sources { return &sources{seed: maphash.MakeSeed(), known: map[uint64]*source{}} }
 
-// keyOf hashes a reading's labels and names.
-func (s *sources) keyOf(r *reading) uint64 {
+// keyOf hashes a set's labels and names.
+func (s *sources) keyOf(set *telemetry.PackedSet) uint64 {
 	var h maphash.Hash
 	h.SetSeed(s.seed)
-	_, _ = h.Write(r.Labels) // never fails; CBOR delimits the labels
-	_, _ = h.Write(r.Names)
+	_, _ = h.Write(set.Labels) // never fails; the encoding delimits the labels
+	_, _ = h.Write(set.Names)
 	return h.Sum64()
 }
 
-func (s *sources) append(app storage.Appender, at int64, r *reading) error {
-	key := s.keyOf(r)
+// append adds the values of a set. Its new series need the priority least, which is the same for all of them, so that a
+// histogram is stored whole or not at all.
+func (s *sources) append(app storage.Appender, set *telemetry.PackedSet, least priority) error {
+	key := s.keyOf(set)
 	src := s.known[key]
 	if src == nil {
-		src = &source{series: make([]storage.SeriesRef, len(r.Values))}
+		src = &source{series: make([]storage.SeriesRef, len(set.Values))}
+		s.known[key] = src
 	}
-	if len(src.series) != len(r.Values) {
-		return fmt.Errorf("a reading has %d values, and had %d", len(r.Values), len(src.series))
+	if len(src.series) != len(set.Values) {
+		return fmt.Errorf("a set has %d values, and had %d", len(set.Values), len(src.series))
 	}
-	var from *cluster.SampleSet // decoded only if a series is new
-	for i, v := range r.Values {
-		there, err := src.append(app, at, i, v)
+	var from cluster.SampleSet // decoded only if a series is new
+	dropped := 0
+	for i, v := range set.Values {
+		done, err := src.append(app, set.At, i, v)
 		if err != nil {
 			return err
 		}
-		if there {
-			continue
-		}
-		if from == nil {
-			read, err := r.source()
-			if err != nil {
+		if !done && (src.series[i] != noRoom || least < src.least) {
+			if from.Names == nil {
+				from = set.Unpack()
+			}
+			if src.series[i], err = appendNewSeries(app, set.At, &from, i, least); err != nil {
 				return err
 			}
-			from = &read
 		}
-		if src.series[i], err = appendNewSeries(app, at, from, i, v); err != nil {
-			return err
+		if src.series[i] == noRoom {
+			dropped++
 		}
 	}
-	s.known[key] = src
-	src.last = max(src.last, at)
+	s.dropped += dropped - src.dropped
+	src.dropped, src.least, src.last = dropped, least, max(src.last, set.At)
 	return nil
 }
 
 // append adds a value to series i, and reports whether the database still has that series.
 func (src *source) append(app storage.Appender, at int64, i int, v float64) (there bool, err error) {
-	if src.series[i] == 0 {
+	if src.series[i] == 0 || src.series[i] == noRoom {
 		return false, nil
 	}
 	ref, err := app.Append(src.series[i], labels.EmptyLabels(), at, v)
@@ -152,8 +173,9 @@ func (src *source) append(app storage.Appender, at int64, i int, v float64) (the
 	return false, nil // it was evicted from memory
 }
 
-// appendNewSeries adds value i of r to a series that is new or not in memory. It returns 0 if the labels are invalid.
-func appendNewSeries(app storage.Appender, at int64, r *cluster.SampleSet, i int, v float64) (storage.SeriesRef, error) {
+// appendNewSeries adds value i of r to a series that is new or not in memory. It returns 0 if the labels are invalid,
+// and noRoom if the series lacks the priority least.
+func appendNewSeries(app storage.Appender, at int64, r *cluster.SampleSet, i int, least priority) (storage.SeriesRef, error) {
 	l, err := labelsOf(r.Names[i], r.Labels)
 	if err != nil || l.IsEmpty() {
 		return 0, err
@@ -161,7 +183,10 @@ func appendNewSeries(app storage.Appender, at int64, r *cluster.SampleSet, i int
 	if _, twice := l.HasDuplicateLabelNames(); twice {
 		return 0, nil // it must not keep the others from being written
 	}
-	ref, err := app.Append(0, l, at, v)
+	if !admits(app, l, least) {
+		return noRoom, nil
+	}
+	ref, err := app.Append(0, l, at, r.Values[i])
 	if err != nil && !isLate(err) {
 		return 0, err
 	}
@@ -202,19 +227,25 @@ func (s *sources) forgetSilent() (silent []*source) {
 		if s.last-src.last >= staleAfter.Milliseconds() {
 			silent = append(silent, src)
 			delete(s.known, key)
+			s.dropped -= src.dropped
 		}
 	}
 	if silent == nil {
 		return nil
 	}
-	alive := map[storage.SeriesRef]bool{}
+	ended := map[storage.SeriesRef]bool{}
+	for _, src := range silent {
+		for _, ref := range src.series {
+			ended[ref] = ref != noRoom
+		}
+	}
 	for _, src := range s.known {
 		for _, ref := range src.series {
-			alive[ref] = true
+			delete(ended, ref)
 		}
 	}
 	for _, src := range silent {
-		src.series = slices.DeleteFunc(src.series, func(ref storage.SeriesRef) bool { return alive[ref] })
+		src.series = slices.DeleteFunc(src.series, func(ref storage.SeriesRef) bool { return !ended[ref] })
 	}
 	return silent
 }

@@ -33,6 +33,8 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 	if err != nil {
 		return err
 	}
+	s.setMemoryLimit = debug.SetMemoryLimit
+	s.setMemoryLimit(s.memoryLimit())
 	if err := os.Remove(socket); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the last process's socket: %w", err)
 	}
@@ -87,7 +89,11 @@ func (s *Stores) handler() http.Handler {
 	m.HandleFunc("GET /newest", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, strconv.FormatInt(s.newest(), 10))
 	})
-	m.HandleFunc("POST /samples", func(w http.ResponseWriter, r *http.Request) { respond(w, s.Write(r.Context(), r.Body)) })
+	m.HandleFunc("POST /samples", func(w http.ResponseWriter, r *http.Request) {
+		err := s.Write(r.Context(), r.Body)
+		s.capacity().SetHeader(w.Header())
+		respond(w, err)
+	})
 	m.HandleFunc("POST /lines", func(w http.ResponseWriter, r *http.Request) { respond(w, s.addLogs(r.Body)) })
 	m.HandleFunc("POST /search", s.serveSearch)
 	m.HandleFunc("POST /found", func(w http.ResponseWriter, r *http.Request) { respondCount(w, s.addFound, r) })

@@ -1,12 +1,14 @@
 package stores
 
 import (
+	"bytes"
 	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/prometheus/prometheus/promql"
@@ -24,6 +26,8 @@ type Config struct {
 	Dir string
 	// The process should stay below MemoryBytes. The sizes of caches and query results are derived from it.
 	MemoryBytes int64
+	// Many series may raise the limit up to MaxMemoryBytes. Beyond that, new series are dropped. 0 means MemoryBytes.
+	MaxMemoryBytes int64
 	// MetricsBytes is the disk quota of finished blocks. The newest hours are extra.
 	MetricsBytes int64
 	// ReserveBytes of the disk stay free. With less, nothing is written.
@@ -55,10 +59,16 @@ type Stores struct {
 	metrics *tsdb.DB
 	engine  *promql.Engine
 	parser  parser.Parser
-	decoder batchDecoder
 	sources *sources
 	logs    *lines
 	audit   *lines
+	// input is the reused buffer of Write.
+	input struct {
+		mu   sync.Mutex
+		data bytes.Buffer
+	}
+	// setMemoryLimit sets the soft limit of the process; nil unless the stores have the process to themselves.
+	setMemoryLimit func(int64) int64
 }
 
 // Open opens or makes the databases in cfg.Dir. It must run in a process of its own.

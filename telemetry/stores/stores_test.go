@@ -36,11 +36,7 @@ func open(t *testing.T, dir string) *Stores {
 // write stores a batch as it arrives.
 func write(t testing.TB, s *Stores, b *telemetry.Batch) error {
 	t.Helper()
-	var text bytes.Buffer
-	if err := b.Encode(&text); err != nil {
-		t.Fatal(err)
-	}
-	return s.Write(t.Context(), &text)
+	return s.Write(t.Context(), bytes.NewReader(b.AppendPacked(nil)))
 }
 
 // world is a cluster of one host and two apps that is measured every five seconds.
