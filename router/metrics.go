@@ -3,6 +3,7 @@ package router
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"paas/cluster"
@@ -43,23 +44,30 @@ func (r *Router) Metrics() Metrics {
 	}
 }
 
-// Readings returns what apps were sent since they came into the table, and when the public
-// certificates of their hosts end. It omits apps that have had no request.
+// Readings returns the counters of apps since they came into the table, and when the certificates of their hosts
+// expire. For an app that has had no request, it returns only public certificates.
 func (r *Router) Readings() []cluster.SampleSet {
-	r.mu.Lock()
 	var all []cluster.SampleSet
-	for app, l := range r.loads {
-		if !l.used.Load() {
-			continue
+	table, hosts := r.table.Load(), map[string]bool{}
+	addHosts := func(app cluster.AppName) {
+		for _, rt := range table.routesOf(app) {
+			hosts[strings.ToLower(string(rt.Host))] = true
 		}
-		reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
-		l.read(&reading)
-		all = append(all, reading)
+	}
+	addHosts("") // the cluster's own name
+	r.mu.Lock()
+	for app, l := range r.loads {
+		if l.used.Load() {
+			reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
+			l.read(&reading)
+			all = append(all, reading)
+			addHosts(app)
+		}
 	}
 	r.mu.Unlock()
 	// The leader does less work for sets that keep their order.
 	slices.SortFunc(all, func(a, b cluster.SampleSet) int { return slices.Compare(a.Labels, b.Labels) })
-	return append(all, r.certs.Samples()...)
+	return append(all, r.certs.Samples(hosts)...)
 }
 
 // reportedCounters remembers which counts of an app readings have named. Each count begins with a zero there,

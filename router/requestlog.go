@@ -102,7 +102,9 @@ func (r *Router) Requests() []cluster.LogStream {
 		}
 	}
 	for app, l := range r.loads {
-		take(app, l)
+		if l.used.Load() {
+			take(app, l)
+		}
 	}
 	for l, app := range r.displaced {
 		if l.n.Load() == 0 {

@@ -3,7 +3,6 @@ package certs
 import (
 	"crypto/tls"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -74,11 +73,18 @@ func (c *Manager) ServeChallenge(w http.ResponseWriter, req *http.Request, host 
 	return !rt.Internal && s.public != nil && s.issuer.HandleHTTPChallenge(w, req)
 }
 
-// Samples returns the validity periods of the public certificates, as metrics.
-func (c *Manager) Samples() []cluster.SampleSet {
+// Samples returns the validity periods of the public certificates, and of the internal ones of the lower-case hosts in
+// internal, as metrics.
+func (c *Manager) Samples(internal map[string]bool) []cluster.SampleSet {
+	var hosts []string
 	c.mu.Lock()
-	hosts := slices.Sorted(maps.Keys(c.hosts))
+	for host, h := range c.hosts {
+		if h.kind == kindACME || internal[host] {
+			hosts = append(hosts, host)
+		}
+	}
 	c.mu.Unlock()
+	slices.Sort(hosts)
 	var all []cluster.SampleSet
 	for _, host := range hosts {
 		cert := c.find(host, kindACME)
