@@ -228,7 +228,7 @@ func (a *Alerter) Part() control.Part {
 		Always:  []control.Loop{{Name: "alert messages", Run: a.notifier.Run}},
 		Routes:  []control.PeerRoute{control.ServerRoute("POST /alerts/told", a.notifier.serveDelivery)},
 		API:     func(s *api.Services) { s.Alerts, s.AlertTargets = a, alertTargets{a.notifier} },
-		Metrics: deploySamples,
+		Metrics: deploySource(),
 	}
 }
 

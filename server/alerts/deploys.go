@@ -6,22 +6,26 @@ import (
 
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/appcache"
 	"paas/server/notify"
 )
 
 // maxDeploysPerMessage limits a message; further deployments follow in the next one.
 const maxDeploysPerMessage = 5
 
-// deploySamples returns the metric of the rule deploy-failed.
-func deploySamples(st *cluster.State) (all []cluster.SampleSet) {
-	for app := range st.Apps() {
-		if app.Child == nil && app.Service == nil && !app.Destroying {
-			set := cluster.SampleSet{Labels: []string{"app", string(app.Name)}}
-			set.Add(cluster.MetricAppDeployFailed, cluster.BoolValue(deployFailed(st, app.Name)))
-			all = append(all, set)
-		}
+// deploySource returns the source of the metric of the rule deploy-failed. It is not safe for concurrent use.
+func deploySource() func(*cluster.State) []cluster.SampleSet {
+	cache := appcache.New(deploySample)
+	return func(st *cluster.State) []cluster.SampleSet { return slices.Collect(cache.Values(st)) }
+}
+
+func deploySample(st *cluster.State, app *cluster.App) (set cluster.SampleSet, ok bool) {
+	if app.Child != nil || app.Service != nil || app.Destroying {
+		return set, false
 	}
-	return all
+	set.Labels = []string{"app", string(app.Name)}
+	set.Add(cluster.MetricAppDeployFailed, cluster.BoolValue(deployFailed(st, app.Name)))
+	return set, true
 }
 
 // deployFailed reports whether a build or a deployment has failed since the last successful deployment.

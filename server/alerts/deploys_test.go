@@ -55,7 +55,7 @@ func TestChildAppsFireOnlyCustomRules(t *testing.T) {
 			t.Errorf("%v: built-in %v, custom %v", labels, builtIn, custom)
 		}
 	}
-	if all := deploySamples(d.State()); len(all) != 1 || all[0].Labels[1] != "shop" {
+	if all := deploySource()(d.State()); len(all) != 1 || all[0].Labels[1] != "shop" {
 		t.Errorf("got %v", all)
 	}
 }

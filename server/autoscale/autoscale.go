@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/appcache"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/store/command"
@@ -29,7 +30,8 @@ type Autoscaler struct {
 	results *queryCache
 
 	mu        sync.Mutex
-	histories map[scaledType]*history // guarded by mu
+	histories map[scaledType]*history          // guarded by mu
+	scaled    *appcache.Cache[[]scaledProcess] // guarded by mu
 }
 
 // scaledType is a process type of an app.
@@ -86,36 +88,55 @@ func (a *Autoscaler) Run(ctx context.Context) error {
 func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command.Rescale) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	known, routers := map[scaledType]bool{}, a.loads.AllRoutersReported(st, now)
-	for app := range st.Apps() {
-		release, err := st.Release(app.Name, app.Current)
-		if err != nil || app.Destroying {
-			continue // nothing runs, so there is no load
-		}
-		for _, t := range slices.Sorted(maps.Keys(app.Autoscale)) {
-			process, ok := release.Processes[t]
-			if !ok || app.Stops(t) {
-				continue
+	known, routers := make(map[scaledType]bool, len(a.histories)), a.loads.AllRoutersReported(st, now)
+	for processes := range a.scaled.Values(st) {
+		for i := range processes {
+			p := &processes[i]
+			known[p.scaledType] = true
+			w := a.histories[p.scaledType]
+			if w == nil || !w.policy.Equal(p.policy) {
+				w = &history{policy: p.policy, since: now, count: p.count, lastRequest: now}
+				a.histories[p.scaledType] = w
 			}
-			key, policy, n := scaledType{app.Name, t}, app.Autoscale[t], app.Quantity(t)
-			known[key] = true
-			w := a.histories[key]
-			if w == nil || !w.policy.Equal(policy) {
-				w = &history{policy: policy, since: now, count: n, lastRequest: now}
-				a.histories[key] = w
-			}
-			if !routers || w.count != n || st.ActiveDeployment(app.Name) != nil {
+			if !routers || w.count != p.count || p.deploying {
 				w.lastRequest = now // requests may have arrived unseen or be in flight
 			}
-			w.count = n
+			w.count = p.count
 			var want int
-			if want, w.why = a.desiredCount(st, key, &process, w, routers, now); want != n {
-				changes = append(changes, command.Rescale{App: app.Name, Of: t, Quantity: want, Why: w.why})
+			if want, w.why = a.desiredCount(st, p.scaledType, &p.process, w, routers, now); want != p.count {
+				changes = append(changes, command.Rescale{App: p.app, Of: p.of, Quantity: want, Why: w.why})
 			}
 		}
 	}
 	maps.DeleteFunc(a.histories, func(key scaledType, _ *history) bool { return !known[key] })
 	return changes
+}
+
+// scaledProcess is a running process type with a policy.
+type scaledProcess struct {
+	scaledType
+	policy    cluster.Autoscale
+	process   cluster.Process
+	count     int
+	deploying bool
+}
+
+// scaledProcesses returns the process types of app that need decisions, and false if there are none.
+func scaledProcesses(st *cluster.State, app *cluster.App) (all []scaledProcess, ok bool) {
+	if len(app.Autoscale) == 0 || app.Destroying {
+		return nil, false
+	}
+	release, err := st.Release(app.Name, app.Current)
+	if err != nil {
+		return nil, false // nothing runs, so there is no load
+	}
+	deploying := st.ActiveDeployment(app.Name) != nil
+	for _, t := range slices.Sorted(maps.Keys(app.Autoscale)) {
+		if process, ok := release.Processes[t]; ok && !app.Stops(t) {
+			all = append(all, scaledProcess{scaledType{app.Name, t}, app.Autoscale[t], process, app.Quantity(t), deploying})
+		}
+	}
+	return all, len(all) > 0
 }
 
 // desiredCount returns the replica count that a process type should have, and the reason.
@@ -223,7 +244,7 @@ type Querier interface {
 // New returns an Autoscaler. It starts nothing.
 func New(p *control.Plane, l *fleet.Loads, metrics Querier) *Autoscaler {
 	return &Autoscaler{
-		Plane: p, loads: l, metrics: metrics,
+		Plane: p, loads: l, metrics: metrics, scaled: appcache.New(scaledProcesses),
 		results: &queryCache{all: map[scaledType]queryResult{}}, histories: map[scaledType]*history{},
 	}
 }

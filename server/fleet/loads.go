@@ -3,7 +3,6 @@ package fleet
 import (
 	"maps"
 	"math"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,15 +28,17 @@ const (
 
 // Loads holds the nodes' load reports of the last stableWindow. It is kept in memory, so a new leader starts empty.
 type Loads struct {
-	mu       sync.Mutex
-	since    time.Time // time of the first report, or zero
-	swept    time.Time
-	pass     uint64 // numbers the calls of meanLoad
-	hosts    map[cluster.NodeID]*hostSeries
-	replicas map[cluster.AllocationID]*replicaSeries
-	traffic  map[cluster.AppName]*trafficSeries
-	waiting  map[cluster.NodeID]waiting
-	called   map[cluster.AppName]time.Time // the newest connection through a link
+	mu        sync.Mutex
+	since     time.Time // time of the first report, or zero
+	swept     time.Time
+	pass      uint64 // numbers the calls of meanLoad
+	hosts     map[cluster.NodeID]*hostSeries
+	replicas  map[cluster.AllocationID]*replicaSeries
+	traffic   map[cluster.AppName]*trafficSeries
+	processes map[processKey]*processReplicas
+	state     *cluster.State // to which processes applies
+	waiting   map[cluster.NodeID]waiting
+	called    map[cluster.AppName]time.Time // the newest connection through a link
 	// busy is the result of busyHosts. It is replaced under mu, and never modified.
 	busy atomic.Pointer[map[cluster.NodeID]bool]
 	// held has capacity 1: a router holds requests. Sent by RecordWaiting, received by the autoscaler.
@@ -60,6 +61,7 @@ func (l *Loads) forget() {
 	l.hosts = map[cluster.NodeID]*hostSeries{}
 	l.replicas = map[cluster.AllocationID]*replicaSeries{}
 	l.traffic = map[cluster.AppName]*trafficSeries{}
+	l.processes, l.state = map[processKey]*processReplicas{}, nil
 	l.waiting = map[cluster.NodeID]waiting{}
 	l.called = map[cluster.AppName]time.Time{}
 }
@@ -88,11 +90,11 @@ func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 }
 
 // seriesOf returns all[key], which it creates if necessary.
-func seriesOf[K ~string, S any](all map[K]*S, key K) *S {
+func seriesOf[K comparable, S any](all map[K]*S, key K) *S {
 	s := all[key]
 	if s == nil {
 		s = new(S)
-		all[K(strings.Clone(string(key)))] = s // the key may be part of a large message
+		all[key] = s
 	}
 	return s
 }
@@ -114,6 +116,10 @@ func (l *Loads) Sweep(now time.Time) {
 	l.swept = now
 	maps.DeleteFunc(l.replicas, func(_ cluster.AllocationID, s *replicaSeries) bool { return !s.active(at, stableWindow) })
 	maps.DeleteFunc(l.traffic, func(_ cluster.AppName, s *trafficSeries) bool { return !s.active(at, stableWindow) })
+	maps.DeleteFunc(l.processes, func(_ processKey, p *processReplicas) bool { return now.Sub(p.used) >= stableWindow })
+	if len(l.processes) == 0 {
+		l.state = nil
+	}
 	maps.DeleteFunc(l.called, func(_ cluster.AppName, last time.Time) bool { return now.Sub(last) >= stableWindow })
 }
 
@@ -124,12 +130,7 @@ func (l *Loads) ProcessLoad(
 ) scheduler.Load {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	replicas := make([]measuredReplica, 0, 64)
-	for a := range st.AllocationsOf(app) {
-		if a.Type == t {
-			replicas = l.appendMeasured(replicas, a, now)
-		}
-	}
+	replicas := l.appendMeasured(make([]measuredReplica, 0, 64), st, processKey{app, t}, now)
 	at := now.Sub(l.since)
 	history := min(at, stableWindow) + time.Second // a new leader has a shorter history
 	long, short := min(stableWindow, history), min(burstWindow, history)
@@ -151,29 +152,6 @@ func burstOrStable(burst, stable float64) float64 {
 		return stable
 	}
 	return burst
-}
-
-// measuredReplica is a replica whose samples count as load.
-type measuredReplica struct {
-	series     *replicaSeries
-	host       *hostSeries   // may be nil
-	healthyFor time.Duration // since its first health check passed
-	serves     bool
-}
-
-// appendMeasured appends a, unless it has no samples or is starting. l.mu must be held.
-func (l *Loads) appendMeasured(all []measuredReplica, a *cluster.Allocation, now time.Time) []measuredReplica {
-	r := measuredReplica{series: l.replicas[a.ID], host: l.hosts[a.Node], healthyFor: now.Sub(a.HealthyAt),
-		serves: a.Observed.State == cluster.AllocationHealthy && a.Desired == cluster.DesiredRun}
-	switch {
-	case r.series == nil:
-		return all
-	case r.healthyFor < 0: // the clock was set back since
-		r.healthyFor = math.MaxInt64
-	case a.Observed.State == cluster.AllocationStarting:
-		return all
-	}
-	return append(all, r)
 }
 
 // meanLoad returns the mean load over the last d, without traffic. l.mu must be held.

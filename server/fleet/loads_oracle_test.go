@@ -21,6 +21,9 @@ func TestRunningSumsEqualThePlainMeans(t *testing.T) {
 		st := drawReplicas(t, nodes, now)
 		process := &cluster.Process{MemoryBytes: 1 << 30, CPUMilli: 250, CPUReserved: rapid.Bool().Draw(t, "reserved")}
 		for range rapid.IntRange(1, 12).Draw(t, "phases") {
+			if rapid.IntRange(0, 3).Draw(t, "change") == 3 {
+				st = drawReplicas(t, nodes, now)
+			}
 			node := rapid.SampledFrom(nodes).Draw(t, "node")
 			u := drawUsage(t, st, node)
 			pause := rapid.SampledFrom([]time.Duration{0, 300, 997, 1000, 1000, 4000, 31000}).Draw(t, "pause") * time.Millisecond

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/appcache"
 	"paas/server/control"
 	"paas/telemetry"
 	"paas/wait"
@@ -50,6 +51,7 @@ type collector struct {
 	// oldest is the earliest start of a gap, in Unix ms. Older data is copied as history.
 	oldest int64
 
+	apps         *appcache.Cache[[]cluster.SampleSet] // used only by sampleState
 	allAppStarts atomic.Pointer[appStartsAt]
 
 	mu            sync.Mutex
@@ -125,7 +127,13 @@ func (c *collector) collect(ctx context.Context) error {
 
 // sampleState adds the metrics derived from st, and drops the samples of nodes that are removed or down.
 func (c *collector) sampleState(st *cluster.State, now time.Time) {
-	readings := stateSamples(st, c.Self)
+	c.mu.Lock()
+	previous := len(c.newest[""])
+	c.mu.Unlock()
+	readings := stateSamples(make([]cluster.SampleSet, 0, previous), st, c.Self)
+	for sets := range c.apps.Values(st) {
+		readings = append(readings, sets...)
+	}
 	for _, source := range c.sources {
 		readings = append(readings, source(st)...)
 	}

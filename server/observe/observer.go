@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/appcache"
 	"paas/server/control"
 	"paas/telemetry"
 )
@@ -40,6 +41,7 @@ func New(p *control.Plane, c Config) (*Observer, error) {
 		newest:      map[cluster.NodeID][]cluster.SampleSet{},
 		eventCounts: map[cluster.AppName]map[string]int{},
 		capacities:  map[cluster.NodeID]telemetry.Capacity{},
+		apps:        appcache.New(appSamples),
 		fresh:       make(chan struct{}, 1),
 		missed:      make(chan struct{}, 1),
 	}

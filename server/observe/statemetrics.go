@@ -6,9 +6,8 @@ import (
 	"paas/cluster"
 )
 
-// stateSamples derives the metrics of nodes, servers, certificates and replicas from the cluster state.
-func stateSamples(st *cluster.State, leader cluster.NodeID) []cluster.SampleSet {
-	var all []cluster.SampleSet
+// stateSamples derives the metrics of nodes, servers and certificates from the cluster state, and appends them to all.
+func stateSamples(all []cluster.SampleSet, st *cluster.State, leader cluster.NodeID) []cluster.SampleSet {
 	var whole cluster.SampleSet
 	servers, up := 0, 0
 	for n := range st.Nodes() {
@@ -30,9 +29,6 @@ func stateSamples(st *cluster.State, leader cluster.NodeID) []cluster.SampleSet 
 		for _, name := range c.Names {
 			all = append(all, cluster.CertificateSamples(name, c.NotBefore, c.NotAfter))
 		}
-	}
-	for app := range st.Apps() {
-		all = append(all, appSamples(st, app)...)
 	}
 	return all
 }
@@ -82,11 +78,11 @@ func addTimes(r *cluster.SampleSet, st *cluster.State, app cluster.AppName) {
 	}
 }
 
-// appSamples returns an app's metrics, including its replica counts by process type.
-func appSamples(st *cluster.State, app *cluster.App) []cluster.SampleSet {
+// appSamples returns an app's metrics, including its replica counts by process type, and false if it has none.
+func appSamples(st *cluster.State, app *cluster.App) ([]cluster.SampleSet, bool) {
 	release, err := st.Release(app.Name, app.Current)
 	if err != nil {
-		return nil // nothing was deployed yet
+		return nil, false // nothing was deployed yet
 	}
 	counts := map[cluster.ProcessType]map[cluster.AllocationState]int{}
 	ends := map[string]*cluster.Allocation{}
@@ -102,11 +98,11 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.SampleSet {
 			ends[a.Instance()+"/"+a.Release.String()] = a // a replacement has the same name
 		}
 	}
+	names := []string{cluster.MetricInstanceRestarts, cluster.MetricInstanceOutOfMemory}
 	for _, a := range ends { // map order does not matter
 		r := cluster.SampleSet{Labels: []string{"app", string(app.Name), "process", string(a.Type),
 			"instance", a.Instance(), "release", a.Release.String()}}
-		r.Add(cluster.MetricInstanceRestarts, float64(a.Observed.Restarts))
-		r.Add(cluster.MetricInstanceOutOfMemory, cluster.BoolValue(a.Observed.OOM))
+		r.Names, r.Values = names, []float64{float64(a.Observed.Restarts), cluster.BoolValue(a.Observed.OOM)}
 		all = append(all, r)
 	}
 	for t, p := range release.Processes {
@@ -120,5 +116,5 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.SampleSet {
 		}
 		all = append(all, r)
 	}
-	return all
+	return all, true
 }
