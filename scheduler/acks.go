@@ -19,14 +19,11 @@ type acks struct {
 	inFlight map[cluster.AllocationID]int
 }
 
-func readAcks(in Input) acks {
+func readAcks(live []cluster.NodeID, statuses map[cluster.NodeID]cluster.RouterStatus) acks {
 	k := acks{inFlight: map[cluster.AllocationID]int{}}
-	for n := range in.State.Nodes() {
-		if !n.Router || n.State != cluster.NodeUp {
-			continue
-		}
+	for _, router := range live {
 		k.live++
-		st, ok := in.Routers[n.ID]
+		st, ok := statuses[router]
 		if !ok {
 			k.silent++
 			continue

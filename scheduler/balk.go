@@ -92,6 +92,9 @@ func (p *pass) findBalking(g *group) {
 		if r.balks = balks; balks {
 			note(r.a.Node)
 		}
+		if !at.IsZero() || len(g.balking) > 0 {
+			p.markVolatile()
+		}
 		if !at.IsZero() && p.world.elsewhere(g, r.a.Node) {
 			p.wake(at)
 		}
@@ -127,10 +130,11 @@ func (p *pass) teaches(v *appView, r *replica) bool {
 // elsewhere reports whether a node has room for one more replica of g that does not
 // balk and is another than not.
 func (w *world) elsewhere(g *group, not cluster.NodeID) bool {
-	for i := range w.hosts {
-		h := &w.hosts[i]
-		if h.node.ID != not && !g.balking[h.node.ID] && refused(h, g.demand) == nil {
-			return true
+	for _, z := range w.zones {
+		for _, i := range w.withMemory(z, g.demand) {
+			if h := &w.hosts[i]; h.node.ID != not && !g.balking[h.node.ID] && refused(h, g.demand) == nil {
+				return true
+			}
 		}
 	}
 	return false

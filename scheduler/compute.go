@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/cron"
 )
 
 // Input is all that a decision depends on.
@@ -29,23 +30,7 @@ type Input struct {
 
 // Compute returns the changes that the cluster needs. It is a pure function and safe for concurrent use. The plan for a
 // settled cluster is empty. Plan.Next is set only if the passing of time would change the result.
-func Compute(in Input) cluster.Plan {
-	p := &pass{
-		state: in.State, fetched: in.Fetched, comparisons: in.Comparisons, now: in.Now, leading: in.LeadingSince, world: newWorld(in.State, in.Busy), acks: readAcks(in),
-		plan: cluster.Plan{Index: in.State.Index()}, moving: map[int]int{},
-	}
-	for app := range in.State.Apps() {
-		if app.Destroying {
-			p.destroy(app)
-		} else {
-			p.reconcile(app)
-		}
-	}
-	p.placeNeeds()
-	p.planJobs()
-	p.rebalance()
-	return p.plan
-}
+func Compute(in Input) cluster.Plan { return new(Planner).Plan(in) }
 
 // pass is the state of one call of Compute.
 type pass struct {
@@ -64,10 +49,45 @@ type pass struct {
 	plan     cluster.Plan
 	// pins are the nodes that this plan gives to volumes without one.
 	pins map[*cluster.Volume]cluster.NodeID
+	// inputs records what the decisions about the current app depend on; nil outside of planApp.
+	inputs *inputs
+}
+
+func newPass(in Input, w *world) *pass {
+	w.busy = in.Busy
+	return &pass{
+		state: in.State, fetched: in.Fetched, comparisons: in.Comparisons, now: in.Now, leading: in.LeadingSince, world: w,
+		acks: readAcks(w.routers, in.Routers), plan: cluster.Plan{Index: in.State.Index()}, moving: map[int]int{},
+	}
+}
+
+// run plans the given apps, which are sorted by name, and returns the inputs of each.
+func (p *pass) run(apps []*cluster.App) map[cluster.AppName]*inputs {
+	all := make(map[cluster.AppName]*inputs, len(apps))
+	for _, app := range apps {
+		all[app.Name] = &inputs{}
+		p.planApp(all[app.Name], func() { p.reconcile(app) })
+	}
+	p.placeNeeds()
+	schedules := map[cluster.Job]cron.Zoned{}
+	for _, app := range apps { // after the replicas, which get free capacity first
+		p.planApp(all[app.Name], func() { p.planJobs(app, schedules) })
+	}
+	for _, x := range p.restless {
+		p.planApp(all[x.app.app.Name], func() { p.rebalance(x) })
+	}
+	return all
 }
 
 // reconcile plans one app: first the replicas to stop, then those to start, and then its deployment.
 func (p *pass) reconcile(app *cluster.App) {
+	if app.Destroying || app.Canary != nil || p.state.ActiveDeployment(app.Name) != nil {
+		p.markVolatile()
+	}
+	if app.Destroying {
+		p.destroy(app)
+		return
+	}
 	if app.Canary != nil && p.planCanary(app) {
 		return
 	}
@@ -92,7 +112,10 @@ func (p *pass) reconcile(app *cluster.App) {
 }
 
 // moved returns the time of a's latest progress, by the leader's clock: its creation, or progress of its image pull.
-func (p *pass) moved(a *cluster.Allocation) time.Time { return later(a.CreatedAt, p.fetched[a.ID]) }
+func (p *pass) moved(a *cluster.Allocation) time.Time {
+	p.markVolatile()
+	return later(a.CreatedAt, p.fetched[a.ID])
+}
 
 // patience returns the deadline that is d after t, not counting the time before the leader was elected.
 func (p *pass) patience(t time.Time, d time.Duration) time.Time {
@@ -104,8 +127,12 @@ func (p *pass) patience(t time.Time, d time.Duration) time.Time {
 
 // wake asks for another pass at t, unless that is now or never.
 func (p *pass) wake(t time.Time) {
-	if t.After(p.now) && (p.plan.Next.IsZero() || t.Before(p.plan.Next)) {
-		p.plan.Next = t
+	if !t.After(p.now) {
+		return
+	}
+	p.plan.Next = firstDeadline(p.plan.Next, t)
+	if p.inputs != nil {
+		p.inputs.until = firstDeadline(p.inputs.until, t)
 	}
 }
 

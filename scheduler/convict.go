@@ -9,12 +9,13 @@ import (
 // Convict judges the replicas that the serving release should have, without a
 // deployment that would: it returns the evidence that one of them does not come up, by
 // the rules of a rollout, or nil. asked says which replicas count.
-func Convict(in Input, name cluster.AppName, asked func(*cluster.Allocation) bool) *cluster.Failure {
+func (s *Planner) Convict(in Input, name cluster.AppName, asked func(*cluster.Allocation) bool) *cluster.Failure {
 	app, err := in.State.App(name)
 	if err != nil {
 		return nil
 	}
-	p := &pass{state: in.State, now: in.Now, leading: in.LeadingSince, world: newWorld(in.State, nil), acks: readAcks(in)}
+	s.update(in)
+	p := newPass(in, s.world)
 	v, ok := p.view(app)
 	if !ok || v.rolling != nil {
 		return nil

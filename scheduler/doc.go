@@ -3,7 +3,10 @@
 // reads no clock, does no I/O, keeps nothing between calls and never executes
 // what it decided.
 //
-// It owns the desired half of allocations: placement, spread, rollout, drain,
+// A Planner returns the same plans for a series of inputs, but plans only the apps whose inputs have changed. The
+// tests compare every plan of a Planner with that of Compute.
+//
+// The package owns the desired half of allocations: placement, spread, rollout, drain,
 // replacement, the end of deployments and of destroyed apps. It never writes
 // the observed half, which belongs to the agents.
 //

@@ -30,6 +30,7 @@ func (p *pass) drained(r *replica) bool {
 	if r.lost() || r.dead() {
 		return true
 	}
+	p.markVolatile()
 	deadline := r.a.DesiredAt.Add(orDefault(r.rollout.Drain, cluster.DefaultDrain))
 	if !deadline.After(p.now) {
 		return true

@@ -21,7 +21,7 @@ func Fit(s *cluster.State, app cluster.AppName, quantities map[cluster.ProcessTy
 	for t, n := range quantities {
 		changed.Formation[t] = n
 	}
-	p := &pass{state: s, world: newWorld(s, nil)}
+	p := &pass{state: s, world: newWorld(s)}
 	v, ok := p.view(&changed)
 	if !ok || v.target == nil {
 		return nil
@@ -38,7 +38,7 @@ func Fit(s *cluster.State, app cluster.AppName, quantities map[cluster.ProcessTy
 
 // NeverFits returns, node by node, why no node could run a process even if it were empty; nil if one could.
 func NeverFits(s *cluster.State, proc cluster.Process) []string {
-	w := newWorld(s, nil)
+	w := newWorld(s)
 	if d := w.demandOfProcess(proc, ""); w.neverFits(d) {
 		return w.explainEmpty(d)
 	}
@@ -51,7 +51,7 @@ func (p *pass) freeExcess(v *appView) {
 		for _, r := range g.replicas {
 			i, known := p.world.byID[r.a.Node]
 			if g.slot(r) == nil && known && r.a.Live() {
-				p.world.hosts[i].release(p.world.demandOf(v.releases[r.a.Release], g.typ))
+				p.world.release(i, p.world.demandOf(v.releases[r.a.Release], g.typ))
 			}
 		}
 	}
@@ -69,11 +69,11 @@ func (p *pass) fill(v *appView, g *group) {
 // NoRoomFor says, node by node, why none has room for a process in place of all that app runs now; nil if
 // one has. node is the only one that counts; "" means any.
 func NoRoomFor(s *cluster.State, app cluster.AppName, proc cluster.Process, node cluster.NodeID) []string {
-	w := newWorld(s, nil)
+	w := newWorld(s)
 	for a := range s.AllocationsOf(app) {
 		release, err := s.Release(app, a.Release)
 		if i, known := w.byID[a.Node]; known && err == nil && a.Live() {
-			w.hosts[i].release(w.demandOf(release, a.Type))
+			w.release(i, w.demandOf(release, a.Type))
 		}
 	}
 	hosts := slices.DeleteFunc(w.hosts, func(h host) bool { return node != "" && h.node.ID != node })
@@ -81,13 +81,13 @@ func NoRoomFor(s *cluster.State, app cluster.AppName, proc cluster.Process, node
 	if slices.ContainsFunc(hosts, func(h host) bool { return refused(&h, d) == nil }) {
 		return nil
 	}
-	return explainHosts(hosts, d, func(*host) string { return "" })
+	return explainHosts(hosts, d, nil)
 }
 
 // StandbyNode chooses the host for the standby of a database on primary: the freest one with room, in another zone
 // if possible. If there is none, it says why, node by node.
 func StandbyNode(s *cluster.State, proc cluster.Process, arch string, primary *cluster.Node) (cluster.NodeID, []string) {
-	w := newWorld(s, nil)
+	w := newWorld(s)
 	w.hosts = slices.DeleteFunc(w.hosts, func(h host) bool { return h.node.ID == primary.ID })
 	if len(w.hosts) == 0 {
 		return "", []string{"the cluster has only one node"}
@@ -98,7 +98,7 @@ func StandbyNode(s *cluster.State, proc cluster.Process, arch string, primary *c
 			return best.node.ID, nil
 		}
 	}
-	return "", explainHosts(w.hosts, d, func(*host) string { return "" })
+	return "", explainHosts(w.hosts, d, nil)
 }
 
 // OneOff is a one-off process that runs on a node. The state knows only detached ones.
@@ -114,11 +114,11 @@ type OneOff struct {
 // when memory runs out. If there is none the error is of KindUnplaceable and says
 // why, node by node.
 func PickNode(s *cluster.State, proc cluster.Process, arch string, running ...OneOff) (cluster.NodeID, error) {
-	w := newWorld(s, nil)
+	w := newWorld(s)
 	running = slices.Concat(running, w.detached())
 	for _, o := range running {
 		if i, known := w.byID[o.Node]; known {
-			w.hosts[i].reserve(demand{Reservation: cluster.Reservation{MemoryBytes: o.MemoryBytes}})
+			w.reserve(i, demand{Reservation: cluster.Reservation{MemoryBytes: o.MemoryBytes}})
 		}
 	}
 	d := w.demandOfProcess(proc, arch)
@@ -132,7 +132,7 @@ func PickNode(s *cluster.State, proc cluster.Process, arch string, running ...On
 	}); best != nil {
 		return best.node.ID, nil
 	}
-	reasons := explainHosts(w.hosts, d, func(*host) string { return "" })
+	reasons := explainHosts(w.hosts, d, nil)
 	return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node can run the process").
 		Because("%s", strings.Join(reasons, "; ")).
 		WithHint("check the free capacity with: paas nodes")

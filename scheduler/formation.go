@@ -87,7 +87,8 @@ func (p *pass) populate(v *appView, version cluster.ReleaseVersion) bool {
 		}
 		v.target, v.releases[version] = r, r
 	}
-	allocs := v.own(p.world.allocs[v.app.Name])
+	all := slices.Collect(p.state.ReplicasOf(v.app.Name))
+	allocs := v.own(all)
 	v.replicas = make([]replica, len(allocs))
 	for i, a := range allocs {
 		v.replicas[i] = p.look(v, a)
@@ -98,7 +99,7 @@ func (p *pass) populate(v *appView, version cluster.ReleaseVersion) bool {
 		p.findBalking(g)
 		g.fillSlots()
 	}
-	v.countAttempts(p.world.allocs[v.app.Name])
+	v.countAttempts(all)
 	return true
 }
 

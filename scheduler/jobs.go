@@ -20,33 +20,30 @@ const (
 	abandonMargin = time.Minute
 )
 
-// planJobs ends runs and decides about due times. It comes after the replicas, which get free capacity first.
-func (p *pass) planJobs() {
-	schedules := map[cluster.Job]cron.Zoned{}
-	for app := range p.state.Apps() {
-		if app.Destroying {
+// planJobs ends an app's runs and decides about its due times. schedules caches parsed schedules.
+func (p *pass) planJobs(app *cluster.App, schedules map[cluster.Job]cron.Zoned) {
+	if app.Destroying {
+		return
+	}
+	for _, a := range p.world.runs(app.Name) {
+		p.watchRun(app, a)
+	}
+	if app.Child != nil || len(app.Jobs) == 0 {
+		return
+	}
+	for _, t := range sortedKeys(app.Jobs) {
+		job, err := p.state.Job(app, t)
+		if err != nil || app.Stops(t) || job.Cron == "" {
 			continue
 		}
-		for _, a := range p.world.runs[app.Name] {
-			p.watchRun(app, a)
-		}
-		if app.Child != nil || len(app.Jobs) == 0 {
-			continue
-		}
-		for _, t := range sortedKeys(app.Jobs) {
-			job, err := p.state.Job(app, t)
-			if err != nil || app.Stops(t) || job.Cron == "" {
-				continue
+		schedule, known := schedules[*job]
+		if !known {
+			if schedule, err = job.Schedule(); err != nil {
+				continue // the API and the alert job-late report it
 			}
-			schedule, known := schedules[*job]
-			if !known {
-				if schedule, err = job.Schedule(); err != nil {
-					continue // the API and the alert job-late report it
-				}
-				schedules[*job] = schedule
-			}
-			p.planJob(app, t, job, schedule)
+			schedules[*job] = schedule
 		}
+		p.planJob(app, t, job, schedule)
 	}
 }
 
@@ -88,6 +85,7 @@ func (p *pass) planJob(app *cluster.App, t cluster.ProcessType, job *cluster.Job
 	if !f.Due.After(state.LastDue) {
 		return
 	}
+	p.markVolatile()
 	if !state.LastDue.IsZero() {
 		if f.Node, f.Skipped = p.decide(app, job, f); f.Node == "" && f.Skipped == "" {
 			return
@@ -102,7 +100,7 @@ func (p *pass) decide(app *cluster.App, job *cluster.Job, f cluster.Fire) (node 
 	if active := p.state.ActiveRuns(app.Name, f.Type); len(active) >= job.MaxRuns() {
 		return "", p.overlap(job, active[0])
 	}
-	if slices.ContainsFunc(p.world.runs[app.Name], func(a *cluster.Allocation) bool { return a.Type == f.Type && !a.Live() }) {
+	if slices.ContainsFunc(p.world.runs(app.Name), func(a *cluster.Allocation) bool { return a.Type == f.Type && !a.Live() }) {
 		return "", "" // this plan records its result, which the next decision depends on
 	}
 	if job.MissedFires == cluster.MissedFiresSkip {
@@ -172,19 +170,21 @@ func (p *pass) placeRun(app *cluster.App, t cluster.ProcessType) (cluster.NodeID
 		suspect = last.Node
 	}
 	best := cmp.Or(
-		p.world.freest(func(h *host) bool { return refused(h, g.demand) == nil && !h.busy && h.node.ID != suspect }),
+		p.world.freest(func(h *host) bool {
+			return refused(h, g.demand) == nil && !p.world.busy[h.node.ID] && h.node.ID != suspect
+		}),
 		p.world.freest(func(h *host) bool { return refused(h, g.demand) == nil }))
 	if best == nil {
-		return "", explainHosts(p.world.hosts, g.demand, func(*host) string { return "" })
+		return "", explainHosts(p.world.hosts, g.demand, nil)
 	}
-	best.reserve(g.demand)
+	p.world.reserve(p.world.byID[best.node.ID], g.demand)
 	return best.node.ID, nil
 }
 
 // PickJobNode chooses the node for a run of a job. If there is none, the error is of KindUnplaceable and gives the
 // reason for each node.
 func PickJobNode(s *cluster.State, app *cluster.App, t cluster.ProcessType) (cluster.NodeID, error) {
-	p := &pass{state: s, world: newWorld(s, nil)}
+	p := &pass{state: s, world: newWorld(s)}
 	node, reasons := p.placeRun(app, t)
 	if node == "" {
 		return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node can run job %s", t).
@@ -195,11 +195,12 @@ func PickJobNode(s *cluster.State, app *cluster.App, t cluster.ProcessType) (clu
 
 // detached returns the one-off commands in the state.
 func (w *world) detached() (all []OneOff) {
-	for _, app := range sortedKeys(w.runs) {
-		for _, a := range w.runs[app] {
-			if r, err := w.state.Release(app, a.Release); err == nil && a.Live() && !a.IsJobRun() {
-				all = append(all, OneOff{Node: a.Node, MemoryBytes: r.OneOffProcess().MemoryBytes})
-			}
+	for a := range w.state.Allocations() {
+		if a.Run == nil || !a.Live() || a.IsJobRun() {
+			continue
+		}
+		if r, err := w.state.Release(a.App, a.Release); err == nil {
+			all = append(all, OneOff{Node: a.Node, MemoryBytes: r.OneOffProcess().MemoryBytes})
 		}
 	}
 	return all

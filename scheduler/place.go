@@ -66,7 +66,7 @@ func (p *pass) place(n *need, host int) {
 
 // take reserves the resources for one replica of g on a host.
 func (w *world) take(g *group, host int) {
-	w.hosts[host].reserve(g.demand)
+	w.reserve(host, g.demand)
 	w.spreadFor(g).add(w, host)
 }
 
@@ -88,21 +88,10 @@ func (w *world) overfills(g *group, host int) bool {
 // spread, then the fullest host that still has room. A host that is busy or in g.balking is the last resort.
 func (w *world) choose(g *group) int {
 	least := w.spreadFor(g).least()
-	best := -1
-	for i := range w.hosts {
-		h := &w.hosts[i]
-		if g.spread.refuses(h.node.Zone, least) || refused(h, g.demand) != nil {
-			continue
-		}
-		if best < 0 || w.better(g, i, best) {
-			best = i
-		}
-	}
-	return best
+	return w.bestHost(g, func(zone string) bool { return !g.spread.refuses(zone, least) }, func(int) bool { return true })
 }
 
-// better reports whether host a suits g better than host b. Equals keep the
-// order of node IDs.
+// better reports whether host a suits g better than host b. The node ID breaks ties.
 func (w *world) better(g *group, a, b int) bool {
 	x, y := &w.hosts[a], &w.hosts[b]
 	memory := cmp.Compare(x.freeMemory(), y.freeMemory())
@@ -111,20 +100,10 @@ func (w *world) better(g *group, a, b int) bool {
 	}
 	return cmp.Or(
 		compareBool(g.balking[x.node.ID], g.balking[y.node.ID]),
-		compareBool(x.busy, y.busy),
+		compareBool(w.busy[x.node.ID], w.busy[y.node.ID]),
 		cmp.Compare(g.spread.onHost[a], g.spread.onHost[b]),
 		memory,
 		cmp.Compare(x.freeCPU(), y.freeCPU()),
+		a-b,
 	) < 0
-}
-
-// explain returns the reasons, by host or by zone, why one more replica of g does not fit. It is empty if one fits.
-func (w *world) explain(g *group) []string {
-	least := w.spreadFor(g).least()
-	return explainHosts(w.hosts, g.demand, func(h *host) string {
-		if g.spread.refuses(h.node.Zone, least) {
-			return g.spread.explain(h.node.Zone)
-		}
-		return ""
-	})
 }

@@ -192,6 +192,7 @@ func (c *chaos) ail(t *rapid.T) {
 func (c *chaos) samePlan() {
 	in := c.input()
 	want := Compute(in)
+	c.checkPlanner(in, want)
 	snap := in.State.Snapshot()
 	slices.Reverse(snap.Nodes)
 	slices.Reverse(snap.Allocations)

@@ -18,6 +18,9 @@ func (p *pass) readiness(r *replica) (ok bool, at time.Time) {
 	if r.a.Desired != cluster.DesiredRun || !r.healthy() || r.lost() {
 		return false, time.Time{}
 	}
+	if r.settledAt().After(p.now) || r.a.Type == cluster.ProcessWeb && r.a.HealthyAt.Add(routerPatience).After(p.now) {
+		p.markVolatile() // the result depends on the time, or on routers
+	}
 	skewed := r.a.HealthyAt.After(p.now.Add(clockSkew))
 	if at := r.settledAt(); at.After(p.now) && !skewed {
 		return false, at

@@ -112,31 +112,30 @@ func (w *world) mayBeUneven(g *group) bool {
 		}
 	}
 	least, most := g.wanted, 0
-	for _, zone := range w.openZones {
-		least, most = min(least, inZone[zone]), max(most, inZone[zone])
+	for _, z := range w.zones {
+		least, most = min(least, inZone[z.name]), max(most, inZone[z.name])
 	}
 	return most-least >= unevenBy
 }
 
-// rebalance plans at most one move for each process type that is uneven.
-func (p *pass) rebalance() {
-	for _, x := range p.restless {
-		g := x.group
-		g.spread = p.world.spreadOf(g)
-		from, to := p.evenZones(g)
-		if from == nil {
-			from, to = p.evenHosts(g)
-		}
-		if from == nil {
-			continue
-		}
-		p.moving[to]++
-		p.world.take(g, to)
-		p.plan.Place = append(p.plan.Place, cluster.Placement{
-			App: x.app.app.Name, Type: g.typ, Slot: from.a.Slot, Attempt: from.a.Attempt + 1, Release: x.app.target.Version,
-			Generation: g.generation, Node: p.world.hosts[to].node.ID, Moves: from.a.ID,
-		})
+// rebalance plans at most one move for a process type that may be uneven.
+func (p *pass) rebalance(x restless) {
+	p.inputs.anyNode = true
+	g := x.group
+	g.spread = p.world.spreadOf(g)
+	from, to := p.evenZones(g)
+	if from == nil {
+		from, to = p.evenHosts(g)
 	}
+	if from == nil {
+		return
+	}
+	p.moving[to]++
+	p.world.take(g, to)
+	p.plan.Place = append(p.plan.Place, cluster.Placement{
+		App: x.app.app.Name, Type: g.typ, Slot: from.a.Slot, Attempt: from.a.Attempt + 1, Release: x.app.target.Version,
+		Generation: g.generation, Node: p.world.hosts[to].node.ID, Moves: from.a.ID,
+	})
 }
 
 // evenZones finds a move from the zone that has most to one that has at least two
@@ -153,7 +152,7 @@ func (p *pass) evenZones(g *group) (from *replica, to int) {
 		if most-g.spread.inZone[zone] < unevenBy {
 			return nil, 0
 		}
-		if to := p.target(g, func(h int) bool { return p.world.hosts[h].node.Zone == zone }); to >= 0 {
+		if to := p.target(g, func(z string) bool { return z == zone }, func(int) bool { return true }); to >= 0 {
 			return g.mover(p.world, func(h int) bool { return p.world.hosts[h].node.Zone == full }), to
 		}
 	}
@@ -174,10 +173,8 @@ func (p *pass) evenHosts(g *group) (from *replica, to int) {
 		if !live {
 			continue
 		}
-		to := p.target(g, func(h int) bool {
-			other := p.world.hosts[h].node.Zone
-			return g.spread.onHost[source]-g.spread.onHost[h] >= unevenBy && (other == zone || count > g.spread.inZone[other])
-		})
+		to := p.target(g, func(other string) bool { return other == zone || count > g.spread.inZone[other] },
+			func(h int) bool { return g.spread.onHost[source]-g.spread.onHost[h] >= unevenBy })
 		if to >= 0 {
 			return g.mover(p.world, func(h int) bool { return h == source }), to
 		}
@@ -185,25 +182,25 @@ func (p *pass) evenHosts(g *group) (from *replica, to int) {
 	return nil, 0
 }
 
-// target returns the best host of those that suit for one more replica of g, or -1.
-// If there is only one that has not been up for long, it is looked at again.
-func (p *pass) target(g *group, suits func(host int) bool) int {
-	best, settles := -1, time.Time{}
-	for i := range p.world.hosts {
-		h := &p.world.hosts[i]
-		if !suits(i) || refused(h, g.demand) != nil || p.moving[i] >= movesPerNode {
-			continue
-		}
-		if at := h.node.StateAt.Add(settleTime); at.After(p.now) {
-			if settles.IsZero() || at.Before(settles) {
-				settles = at
-			}
-			continue
-		}
-		if best < 0 || p.world.better(g, i, best) {
-			best = i
-		}
+// target returns the best suitable host in the suitable zones for a move of a replica of g, or -1. If the only such
+// hosts have not been up for settleTime, it asks for another pass then.
+func (p *pass) target(g *group, inZone func(string) bool, suits func(host int) bool) int {
+	possible := func(i int) bool { return suits(i) && p.world.fitsIfEmpty(i, g.demand) }
+	if !slices.ContainsFunc(p.world.zones, func(z *zone) bool { return inZone(z.name) && slices.ContainsFunc(z.hosts, possible) }) {
+		return -1
 	}
+	p.markVolatile() // the result depends on free capacity
+	var settles time.Time
+	best := p.world.bestHost(g, inZone, func(i int) bool {
+		if !suits(i) || p.moving[i] >= movesPerNode {
+			return false
+		}
+		if at := p.world.hosts[i].node.StateAt.Add(settleTime); at.After(p.now) {
+			settles = firstDeadline(settles, at)
+			return false
+		}
+		return true
+	})
 	if best < 0 {
 		p.wake(settles)
 	}

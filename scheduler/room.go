@@ -33,13 +33,14 @@ func (p *pass) awaitsPlace(n *need) bool {
 
 // fitsAfter reports whether the host of r can take a replica of g once r has ended.
 func (p *pass) fitsAfter(g *group, r *replica) bool {
+	p.markVolatile()
 	i, known := p.world.byID[r.a.Node]
 	rel, err := p.state.Release(r.a.App, r.a.Release)
 	if !known || err != nil {
 		return false
 	}
 	after := p.world.hosts[i]
-	after.release(p.world.demandOf(rel, g.typ))
+	after.reserved = after.reserved.Sub(p.world.demandOf(rel, g.typ).Reservation)
 	return refused(&after, g.demand) == nil
 }
 

@@ -42,6 +42,7 @@ type sim struct {
 	yielded int
 	next    time.Time // of the last plan
 	last    cluster.Plan
+	planner Planner // sees every input of decide
 }
 
 type release struct {
@@ -218,6 +219,7 @@ func (s *sim) lead() {
 func (s *sim) decide() cluster.Plan {
 	in := s.input()
 	p := Compute(in)
+	s.checkPlanner(in, p)
 	s.check(in, &p)
 	s.last, s.next = p, p.Next
 	if !p.Empty() {

@@ -22,17 +22,17 @@ type spread struct {
 func (w *world) spreadOf(g *group) *spread {
 	s := &spread{onHost: map[int]int{}, inZone: map[string]int{}}
 	balking := map[string]int{}
-	for i := range w.hosts {
-		h := &w.hosts[i]
-		empty := host{node: h.node}
-		if refused(&empty, g.demand) != nil {
-			continue
+	for _, z := range w.zones {
+		for _, i := range w.candidates(z, g.demand) {
+			if !w.fitsIfEmpty(i, g.demand) {
+				continue
+			}
+			if !g.balking[w.hosts[i].node.ID] {
+				s.inZone[z.name] = 0
+				break
+			}
+			balking[z.name] = 0
 		}
-		if g.balking[h.node.ID] {
-			balking[h.node.Zone] = 0
-			continue
-		}
-		s.inZone[h.node.Zone] = 0
 	}
 	if len(s.inZone) == 0 {
 		s.inZone = balking

@@ -87,6 +87,7 @@ func (p *pass) makeWay(g *group) {
 // waitForPredecessor leaves a slot empty until its old replica has ended. It reports a slot that no node could take even
 // then.
 func (p *pass) waitForPredecessor(v *appView, g *group, slot int) {
+	p.markVolatile()
 	if reasons := p.world.explain(g); len(reasons) > 0 {
 		p.plan.Unplaced = append(p.plan.Unplaced, cluster.Unplaced{App: v.app.Name, Type: g.typ, Slot: slot, Reasons: reasons})
 	}

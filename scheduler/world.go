@@ -6,23 +6,29 @@ import (
 	"paas/cluster"
 )
 
-// world is the state, indexed once per pass: hosts with their reservations, and allocations by app.
+// world is an index of a state's nodes and their reservations.
 type world struct {
-	state  *cluster.State
-	hosts  []host // by node ID
-	byID   map[cluster.NodeID]int
-	allocs map[cluster.AppName][]*cluster.Allocation // replicas, oldest first
-	runs   map[cluster.AppName][]*cluster.Allocation // likewise
-	// openZones are the zones of nodes that take new allocations, each once.
-	openZones []string
+	state *cluster.State
+	hosts []host // by node ID
+	byID  map[cluster.NodeID]int
+	// zones are those with schedulable nodes, by name.
+	zones []*zone
+	// zoneSizes counts all nodes of each zone.
+	zoneSizes map[string]int
+	routers   []cluster.NodeID // that are up
+	busy      map[cluster.NodeID]bool
+	// planned are the nodes whose reservations differ from the state, because a pass has changed them.
+	planned map[cluster.NodeID]bool
+	// explained caches the results of explain until a host changes.
+	explained map[explainKey][]string
 }
 
 // host is a node with its reservations, including this pass's placements.
 type host struct {
 	node     *cluster.Node
+	zone     *zone // nil if the node is not schedulable
 	reserved cluster.Reservation
 	worked   time.Time // when a replica last became healthy there
-	busy     bool      // it has too much to do
 }
 
 // demand has the requirements of one replica.
@@ -37,49 +43,90 @@ type demand struct {
 	options  int // likewise, for container options and files
 }
 
-func newWorld(s *cluster.State, busy map[cluster.NodeID]bool) *world {
-	w := &world{state: s, byID: map[cluster.NodeID]int{}, allocs: map[cluster.AppName][]*cluster.Allocation{},
-		runs: map[cluster.AppName][]*cluster.Allocation{}}
-	zones := map[string]bool{}
-	for n := range s.Nodes() {
-		w.byID[n.ID] = len(w.hosts)
-		w.hosts = append(w.hosts, host{node: n, busy: busy[n.ID]})
-		if n.Schedulable() && !zones[n.Zone] {
-			zones[n.Zone] = true
-			w.openZones = append(w.openZones, n.Zone)
-		}
-	}
-	// Allocations come app by app, so one app's releases are looked up once.
-	var app cluster.AppName
-	var list []*cluster.Allocation
-	releases := map[cluster.ReleaseVersion]*cluster.Release{}
-	for a := range s.Allocations() {
-		if a.App != app {
-			w.allocs[app] = list
-			app, list = a.App, nil
-			clear(releases)
-		}
-		if a.Run == nil {
-			list = append(list, a)
-		} else {
-			w.runs[app] = append(w.runs[app], a)
-		}
-		i, known := w.byID[a.Node]
-		if !known || !a.Live() {
-			continue
-		}
-		if a.HealthyAt.After(w.hosts[i].worked) {
-			w.hosts[i].worked = a.HealthyAt
-		}
-		r, seen := releases[a.Release]
-		if !seen {
-			r, _ = s.Release(a.App, a.Release)
-			releases[a.Release] = r
-		}
-		w.hosts[i].reserve(w.demandOf(r, a.Type))
-	}
-	w.allocs[app] = list
+func newWorld(s *cluster.State) *world {
+	w := &world{state: s, planned: map[cluster.NodeID]bool{}}
+	w.loadNodes()
 	return w
+}
+
+// update turns the world of d.Old into that of d.New, without the changes of earlier passes.
+func (w *world) update(d cluster.Diff) {
+	stale := w.planned
+	for a := range cluster.Versions(d.Allocations()) {
+		stale[a.Node] = true
+	}
+	for r := range cluster.Versions(d.Releases()) {
+		for a := range d.New.AllocationsOf(r.App) {
+			if a.Release == r.Version {
+				stale[a.Node] = true
+			}
+		}
+	}
+	if w.state = d.New; d.NodesChanged() {
+		w.loadNodes()
+	}
+	for id := range stale { // the order does not matter
+		if i, known := w.byID[id]; known {
+			h := w.readHost(w.hosts[i].node)
+			w.hosts[i].worked = h.worked
+			w.setReserved(i, h.reserved)
+		}
+	}
+	w.planned = map[cluster.NodeID]bool{}
+}
+
+// loadNodes rebuilds the hosts from the state's nodes. Those that it had before keep their reservations.
+func (w *world) loadNodes() {
+	old, count := w.hosts, w.state.NodeCount()
+	w.hosts, w.byID = make([]host, 0, count), make(map[cluster.NodeID]int, count)
+	w.routers, w.explained = nil, nil
+	for n := range w.state.Nodes() {
+		for len(old) > 0 && old[0].node.ID < n.ID {
+			old = old[1:]
+		}
+		w.byID[n.ID] = len(w.hosts)
+		if len(old) > 0 && old[0].node.ID == n.ID {
+			w.hosts = append(w.hosts, host{node: n, reserved: old[0].reserved, worked: old[0].worked})
+		} else {
+			w.hosts = append(w.hosts, w.readHost(n))
+		}
+		if n.Router && n.State == cluster.NodeUp {
+			w.routers = append(w.routers, n.ID)
+		}
+	}
+	w.indexZones()
+}
+
+// readHost returns the host of a node according to the state, without its zone.
+func (w *world) readHost(n *cluster.Node) host {
+	h := host{node: n, reserved: w.state.ReservedOn(n.ID)}
+	for _, a := range w.state.AllocationsOn(n.ID) {
+		if a.Live() {
+			h.worked = later(h.worked, a.HealthyAt)
+		}
+	}
+	return h
+}
+
+// reserve adds d to the reservations of host i, until the next update.
+func (w *world) reserve(i int, d demand) {
+	w.planned[w.hosts[i].node.ID] = true
+	w.setReserved(i, w.hosts[i].reserved.Add(d.Reservation))
+}
+
+// release is the inverse of reserve.
+func (w *world) release(i int, d demand) {
+	w.reserve(i, demand{Reservation: cluster.Reservation{}.Sub(d.Reservation)})
+}
+
+// runs returns an app's runs of jobs and one-off commands, oldest first.
+func (w *world) runs(app cluster.AppName) (all []*cluster.Allocation) {
+	for a := range w.state.AllocationsOf(app) {
+		if a.Run != nil {
+			all = append(all, a)
+		}
+	}
+	return all
 }
 
 // node returns the node of that ID, or nil.
@@ -98,8 +145,6 @@ func (w *world) nodeName(id cluster.NodeID) string {
 	return string(id)
 }
 
-func (h *host) reserve(d demand)  { h.reserved = h.reserved.Add(d.Reservation) }
-func (h *host) release(d demand)  { h.reserved = h.reserved.Sub(d.Reservation) }
 func (h *host) freeMemory() int64 { return h.node.MemoryBytes - h.reserved.MemoryBytes }
 func (h *host) freeCPU() int64    { return h.node.CPUMilli - h.reserved.CPUMilli }
 

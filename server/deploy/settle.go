@@ -20,7 +20,8 @@ type settling struct {
 	types []cluster.ProcessType // none means all
 	// before are the replicas that had come up, or not, when the wait began: their
 	// checks are not what is waited for.
-	before map[cluster.AllocationID]bool
+	before  map[cluster.AllocationID]bool
+	planner scheduler.Planner
 }
 
 // Settle waits until the replicas of an app are as desired, and reports their progress.
@@ -109,7 +110,7 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 	if wanted != 0 {
 		return false, again
 	}
-	plan := scheduler.Compute(w.now(st))
+	plan := w.planner.Plan(w.now(st))
 	return !slices.ContainsFunc(plan.Place, func(p cluster.Placement) bool { return p.App == app.Name && w.counts(p.Type) && p.Moves == "" }), again
 }
 
@@ -125,7 +126,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 		return nil // it has an end of its own
 	}
 	now := w.now(st)
-	f := scheduler.Convict(now, w.app, func(a *cluster.Allocation) bool {
+	f := w.planner.Convict(now, w.app, func(a *cluster.Allocation) bool {
 		return w.counts(a.Type) && (!w.before[a.ID] || a.Observed.State == cluster.AllocationFailed)
 	})
 	if f != nil {
@@ -136,7 +137,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 	if w.onTheWay(st) {
 		return nil
 	}
-	plan := scheduler.Compute(now)
+	plan := w.planner.Plan(now)
 	if w.moves(st, &plan) {
 		return nil
 	}

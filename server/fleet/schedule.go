@@ -16,7 +16,10 @@ import (
 // becomes one plan.
 const scheduleInterval = 10 * time.Millisecond
 
-// planner is the scheduler's loop: newest state → Compute → ApplyPlan.
+// fullPassInterval is the time after which a pass plans all apps, which limits the effect of a missed change.
+const fullPassInterval = time.Hour
+
+// planner is the scheduler's loop: newest state → Plan → ApplyPlan.
 type planner struct {
 	*control.Plane
 	fleet *Fleet
@@ -30,11 +33,16 @@ func (p *planner) Run(ctx context.Context) error {
 	futile := 0
 	began := time.Now()
 	w := watchBegun(began)
+	incremental, renewed := new(scheduler.Planner), began
 	for {
-		st := p.Store.State()
-		now := time.Now()
-		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.pullProgress(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
-			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.Totals(st)})
+		st, now := p.Store.State(), time.Now()
+		if now.Sub(renewed) >= fullPassInterval {
+			incremental, renewed = new(scheduler.Planner), now
+		}
+		plan := incremental.Plan(scheduler.Input{
+			State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.pullProgress(), Busy: p.fleet.loads.busyHosts(now),
+			Comparisons: p.fleet.canaries.Totals(st), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
+		})
 		p.fleet.unplaced.planned(&plan)
 		delay := p.untilNext(plan)
 		if plan.Empty() {
@@ -93,7 +101,7 @@ func (w *leaderWatch) since(now time.Time, counted time.Duration) time.Time {
 // untilNext is how long the plan is good if nothing happens.
 func (p *planner) untilNext(plan cluster.Plan) time.Duration {
 	if plan.Next.IsZero() {
-		return time.Hour // a look now and then costs nothing and repairs what nobody thought of
+		return fullPassInterval
 	}
 	return max(time.Until(plan.Next), scheduleInterval)
 }

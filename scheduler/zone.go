@@ -1,0 +1,106 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+
+	"paas/cluster"
+)
+
+// zone holds the schedulable hosts of one zone in the order of bin packing, so that a placement looks at a few of them.
+type zone struct {
+	name  string
+	hosts []int // indexes in world.hosts, sorted by compareFree
+}
+
+// indexZones sorts the schedulable hosts into zones.
+func (w *world) indexZones() {
+	byName := map[string]*zone{}
+	w.zones, w.zoneSizes = nil, map[string]int{}
+	for i := range w.hosts {
+		h := &w.hosts[i]
+		if w.zoneSizes[h.node.Zone]++; !h.node.Schedulable() {
+			continue
+		}
+		if h.zone = byName[h.node.Zone]; h.zone == nil {
+			h.zone = &zone{name: h.node.Zone}
+			byName[h.node.Zone] = h.zone
+		}
+		h.zone.hosts = append(h.zone.hosts, i)
+	}
+	for _, name := range sortedKeys(byName) {
+		slices.SortFunc(byName[name].hosts, w.compareFree)
+		w.zones = append(w.zones, byName[name])
+	}
+}
+
+// compareFree orders hosts by free memory, then free CPU, then node ID.
+func (w *world) compareFree(a, b int) int {
+	x, y := &w.hosts[a], &w.hosts[b]
+	return cmp.Or(cmp.Compare(x.freeMemory(), y.freeMemory()), cmp.Compare(x.freeCPU(), y.freeCPU()), a-b)
+}
+
+// setReserved replaces the reservations of host i, and keeps its zone sorted.
+func (w *world) setReserved(i int, r cluster.Reservation) {
+	h := &w.hosts[i]
+	if h.reserved == r {
+		return
+	}
+	if w.explained = nil; h.zone == nil {
+		h.reserved = r
+		return
+	}
+	at, _ := slices.BinarySearchFunc(h.zone.hosts, i, w.compareFree)
+	others := slices.Delete(h.zone.hosts, at, at+1)
+	h.reserved = r
+	at, _ = slices.BinarySearchFunc(others, i, w.compareFree)
+	h.zone.hosts = slices.Insert(others, at, i)
+}
+
+// candidates returns the hosts of z that d is not pinned away from.
+func (w *world) candidates(z *zone, d demand) []int {
+	if d.pin == "" {
+		return z.hosts
+	}
+	if i, known := w.byID[d.pin]; known && w.hosts[i].zone == z {
+		return []int{i}
+	}
+	return nil
+}
+
+// withMemory returns the candidates that have enough free memory for d.
+func (w *world) withMemory(z *zone, d demand) []int {
+	hosts := w.candidates(z, d)
+	first, _ := slices.BinarySearchFunc(hosts, d.MemoryBytes, func(i int, need int64) int {
+		return cmp.Compare(w.hosts[i].freeMemory(), need)
+	})
+	return hosts[first:]
+}
+
+// bestHost returns the best host for one more replica of g, or -1. It considers the hosts that pass the filters and
+// that admit accepts, in the zones that inZone accepts. If it returns -1, admit has seen all of those.
+func (w *world) bestHost(g *group, inZone func(string) bool, admit func(host int) bool) int {
+	best := -1
+	for _, z := range w.zones {
+		if !inZone(z.name) {
+			continue
+		}
+		for _, i := range w.withMemory(z, g.demand) {
+			if refused(&w.hosts[i], g.demand) != nil || !admit(i) {
+				continue
+			}
+			if best < 0 || w.better(g, i, best) {
+				best = i
+			}
+			if id := w.hosts[i].node.ID; !g.hostsGuests && !g.balking[id] && !w.busy[id] && g.spread.onHost[i] == 0 {
+				break // only free capacity could make another host of z better, and the following ones have more
+			}
+		}
+	}
+	return best
+}
+
+// fitsIfEmpty reports whether host i would pass the filters for d without its reservations.
+func (w *world) fitsIfEmpty(i int, d demand) bool {
+	return refused(&host{node: w.hosts[i].node}, d) == nil
+}
