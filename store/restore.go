@@ -21,6 +21,12 @@ func RestoreBackup(dir string, node cluster.NodeID, r io.Reader) error {
 	if err != nil {
 		return err
 	}
+	return Create(dir, node, command.Restore(s, node))
+}
+
+// Create fills the empty directory dir with the state s, for node as the only voter. It returns an error of
+// KindConflict if dir is not empty.
+func Create(dir string, node cluster.NodeID, s *cluster.State) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("restore backup: %w", err)
@@ -34,7 +40,7 @@ func RestoreBackup(dir string, node cluster.NodeID, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(seed(st, c, command.Restore(s, node)), st.close()); err != nil {
+	if err := errors.Join(seed(st, c, s), st.close()); err != nil {
 		return fmt.Errorf("restore backup: %w", err)
 	}
 	return nil

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"slices"
+	"strconv"
 	"sync"
 
 	"paas/cluster"
@@ -63,12 +65,16 @@ func rosterDigest(r *cluster.Roster) []byte {
 	if r == nil {
 		return nil
 	}
-	body, err := Marshal(r.Members)
-	if err != nil {
-		return nil // the roster is sent in full
+	hash := sha256.New()
+	var b []byte
+	for _, m := range r.Members {
+		b = b[:0]
+		for _, field := range []string{string(m.ID), m.Name, m.Zone, m.Address, strconv.FormatBool(m.Server), strconv.FormatBool(m.Router)} {
+			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
+		}
+		hash.Write(b)
 	}
-	sum := sha256.Sum256(body)
-	return sum[:]
+	return hash.Sum(nil)
 }
 
 // rosterCache holds the encodings of the newest roster, which all sessions need at about the same time. The zero value

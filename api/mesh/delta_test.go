@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"bytes"
 	"fmt"
 	"log/slog"
 	"reflect"
@@ -48,6 +49,21 @@ func TestRosterIsNotSentToAnAgentThatHasIt(t *testing.T) {
 		body = encodeOne(t, e, Desired{Roster: next})
 		if d, err := decoder.Decode(body); err != nil || !reflect.DeepEqual(d.Roster, next) || len(body) > 100 {
 			t.Errorf("%s, then one more node: %d bytes, %v", name, len(body), err)
+		}
+	}
+}
+
+func TestRosterDigestCoversEveryField(t *testing.T) {
+	empty := rosterDigest(&cluster.Roster{Members: []cluster.Member{{}}})
+	for f := range reflect.TypeFor[cluster.Member]().Fields() {
+		var m cluster.Member
+		if v := reflect.ValueOf(&m).Elem().FieldByIndex(f.Index); v.Kind() == reflect.Bool {
+			v.SetBool(true)
+		} else {
+			v.SetString("x")
+		}
+		if bytes.Equal(rosterDigest(&cluster.Roster{Members: []cluster.Member{m}}), empty) {
+			t.Errorf("a change of %s would not reach agents that reconnect", f.Name)
 		}
 	}
 }

@@ -39,6 +39,11 @@ type Fleet struct {
 	alive   map[cluster.NodeID]time.Time            // last heartbeat; guarded by mu
 	routers map[cluster.NodeID]cluster.RouterStatus // guarded by mu
 	fetched map[cluster.AllocationID]time.Time      // last progress of an image pull; guarded by mu
+	// fetchedCopy is the result of pullProgress, or nil if fetched has changed since; guarded by mu.
+	fetchedCopy map[cluster.AllocationID]time.Time
+	// arrivedAt is the time at which the latest node that was up already sent its first message of this term;
+	// guarded by mu.
+	arrivedAt time.Time
 }
 
 func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, error) {
@@ -151,11 +156,15 @@ func (f *Fleet) RouterStatuses() map[cluster.NodeID]cluster.RouterStatus {
 	return maps.Clone(f.routers)
 }
 
-// pullProgress returns the time of the last reported image pull progress for each replica.
+// pullProgress returns the time of the last reported image pull progress for each replica. The result must not be
+// modified.
 func (f *Fleet) pullProgress() map[cluster.AllocationID]time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return maps.Clone(f.fetched)
+	if f.fetchedCopy == nil {
+		f.fetchedCopy = maps.Clone(f.fetched)
+	}
+	return f.fetchedCopy
 }
 
 // SilentReplicas returns since when each unresponsive replica has left requests unanswered. If several routers report a
@@ -175,10 +184,15 @@ func (f *Fleet) SilentReplicas() map[cluster.AllocationID]time.Time {
 }
 
 func (f *Fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
+	n, err := f.Store.State().Node(node)
+	isUp := err == nil && n.State == cluster.NodeUp
 	f.mu.Lock()
+	if _, heard := f.alive[node]; !heard && isUp {
+		f.arrivedAt = time.Now()
+	}
 	f.alive[node] = time.Now()
 	for _, id := range says.Fetching {
-		f.fetched[id] = time.Now().UTC()
+		f.fetched[id], f.fetchedCopy = time.Now().UTC(), nil
 	}
 	f.mu.Unlock()
 	if says.Usage != nil {
@@ -240,6 +254,7 @@ func (f *Fleet) Reset() {
 	clear(f.alive)
 	clear(f.routers)
 	clear(f.fetched)
+	f.fetchedCopy, f.arrivedAt = nil, time.Time{}
 	f.volumes.forget()
 	f.crashLogs.forget()
 	f.loads.forget()
@@ -259,7 +274,8 @@ func (f *Fleet) forgetRouter(id cluster.NodeID) {
 	delete(f.routers, id)
 }
 
-// forgetRemoved drops the reports of nodes and replicas that are no longer in st.
+// forgetRemoved drops the reports of nodes and replicas that are no longer in st, and the pull progress that no
+// deadline depends on any more.
 func (f *Fleet) forgetRemoved(st *cluster.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -269,8 +285,12 @@ func (f *Fleet) forgetRemoved(st *cluster.State) {
 	}
 	maps.DeleteFunc(f.alive, func(id cluster.NodeID, _ time.Time) bool { return gone(id) })
 	maps.DeleteFunc(f.routers, func(id cluster.NodeID, _ cluster.RouterStatus) bool { return gone(id) })
-	maps.DeleteFunc(f.fetched, func(id cluster.AllocationID, _ time.Time) bool {
-		_, err := st.Allocation(id)
-		return err != nil
+	maps.DeleteFunc(f.fetched, func(id cluster.AllocationID, at time.Time) bool {
+		a, err := st.Allocation(id)
+		over := err != nil || a.HealthyAt.After(at) && st.ActiveDeployment(a.App) == nil && a.Moves == ""
+		if over {
+			f.fetchedCopy = nil
+		}
+		return over
 	})
 }
