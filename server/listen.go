@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api/mesh"
+	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -95,16 +96,20 @@ func (f *front) serveRaft(conn *tls.Conn, peer mesh.Peer) {
 
 // followRoster keeps the book, and closes the connections of who was removed.
 func (f *front) followRoster(ctx context.Context, port *mesh.Port) error {
+	var seen *cluster.State
 	for failures := 0; ; {
 		st := f.Store.State()
 		var again <-chan time.Time
-		if f.book.Update(st.Roster()) {
-			failures = 0
-		} else {
-			failures++
-			again = time.After(wait.Backoff(failures))
+		// The book refuses the roster of a state that is still catching up with it.
+		if seen == nil || failures > 0 || seen.Index() < f.book.Roster().Index || st.Since(seen).RosterChanged() {
+			if failures++; f.book.Update(st.Roster()) {
+				failures = 0
+			} else {
+				again = time.After(wait.Backoff(failures))
+			}
+			port.Expel()
 		}
-		port.Expel()
+		seen = st
 		select {
 		case <-f.Store.Changed(st.Index()):
 		case <-again:

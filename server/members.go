@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -61,8 +60,12 @@ func (m *members) Run(ctx context.Context) error {
 // on its way.
 func (m *members) pass(ctx context.Context, st *cluster.State) (pending bool, err error) {
 	have := m.Store.Servers()
-	roster := st.Roster()
-	waiting := slices.DeleteFunc(roster.Servers(), func(n cluster.Member) bool { return have[n.ID] == store.Voter })
+	var waiting []cluster.Member
+	for n := range st.Servers() {
+		if have[n.ID] != store.Voter {
+			waiting = append(waiting, n.Member())
+		}
+	}
 	want := m.Store.Applied()
 	at := m.positions(ctx, waiting)
 	var errs []error
@@ -80,7 +83,7 @@ func (m *members) pass(ctx context.Context, st *cluster.State) (pending bool, er
 		}
 	}
 	for id := range have {
-		if _, known := roster.Member(id); known || id == m.Self && !roster.Refuses(id) {
+		if _, err := st.Node(id); err == nil || id == m.Self && !st.Roster().Refuses(id) {
 			continue
 		}
 		m.Log.Info("removing server from the raft group", "node", string(id))
@@ -96,13 +99,11 @@ func (m *members) upgrade(ctx context.Context, st *cluster.State) error {
 		return nil
 	}
 	servers := 0
-	for n := range st.Nodes() {
-		if n.Server && n.FeatureLevel < cluster.FeatureLevel {
+	for n := range st.Servers() {
+		if n.FeatureLevel < cluster.FeatureLevel {
 			return nil
 		}
-		if n.Server {
-			servers++
-		}
+		servers++
 	}
 	if servers == 0 {
 		return nil // this server's own agent has yet to say hello

@@ -43,7 +43,7 @@ func (v Voters) Needed() int { return cluster.Majority(v.Count()) - v.Self }
 func (p *Plane) NearestServers() []cluster.NodeID {
 	leader, _ := p.Store.FollowLeader()
 	rank := map[cluster.NodeID]int{leader: -1}
-	for _, m := range p.Store.State().Roster().Servers() {
+	for m := range p.Store.State().Servers() {
 		if m.ID != leader && m.Zone != p.config.Zone {
 			rank[m.ID] = 1
 		}

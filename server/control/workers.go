@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"paas/api"
@@ -16,44 +15,6 @@ import (
 	"paas/store/command"
 	"paas/wait"
 )
-
-// ForEach runs one worker for each key in the state. It cancels a worker when its key disappears or ctx is done.
-func ForEach[K comparable](ctx context.Context, c *Plane, keys func(*cluster.State) []K, work func(context.Context, K)) error {
-	var all sync.WaitGroup
-	defer all.Wait()
-	running := map[K]context.CancelFunc{}
-	for {
-		st, wanted := c.Store.State(), map[K]bool{}
-		for _, key := range keys(st) {
-			if wanted[key] = true; running[key] == nil {
-				own, cancel := context.WithCancel(ctx)
-				running[key] = cancel
-				all.Go(func() { work(own, key) })
-			}
-		}
-		for key, cancel := range running {
-			if !wanted[key] {
-				cancel()
-				delete(running, key)
-			}
-		}
-		if c.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
-			return nil
-		}
-	}
-}
-
-// ServicesWith returns a key function for ForEach that selects the deployed databases for which meets is true.
-func ServicesWith(meets func(*cluster.App) bool) func(*cluster.State) []cluster.AppName {
-	return func(st *cluster.State) (names []cluster.AppName) {
-		for app := range st.Apps() {
-			if app.Service != nil && app.Current != 0 && !app.Destroying && meets(app) {
-				names = append(names, app.Name)
-			}
-		}
-		return names
-	}
-}
 
 // Repeat calls work at an interval until ctx is done. It logs only the first of consecutive failures.
 func (p *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.AppName, message string, work func(context.Context) error) {

@@ -89,7 +89,7 @@ func (k *archiveKeeper) followLog(ctx context.Context) {
 			wait = copyLogEvery
 		}
 		waiting, cancel := context.WithTimeout(ctx, wait)
-		_ = k.Until(waiting, func(*cluster.State) (bool, error) { return k.viewPair() != seen, nil })
+		_ = k.UntilApp(waiting, k.record().App, func(*cluster.State) bool { return k.viewPair() != seen })
 		cancel()
 	}
 }

@@ -22,7 +22,7 @@ const failoverTimeout = failover.StopTime + time.Minute
 // watchPairs runs a pairs.Watcher for each service with a standby.
 func (s *Manager) watchPairs(ctx context.Context) error {
 	paired := control.ServicesWith(func(a *cluster.App) bool { return a.Pair != nil })
-	return control.ForEach(ctx, s.Plane, paired, func(ctx context.Context, name cluster.AppName) {
+	return control.ForEachApp(ctx, s.Plane, paired, func(ctx context.Context, name cluster.AppName) {
 		w := s.newWatcher(name)
 		s.watchers.Store(name, w)
 		defer s.watchers.CompareAndDelete(name, w)

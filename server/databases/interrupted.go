@@ -21,15 +21,7 @@ func unfilled(st *cluster.State, app *cluster.App) bool {
 // undoInterrupted removes the services whose restore began below cluster.LevelRecovery and ended with an earlier
 // leader, until ctx ends. The state does not record their backup, so the user has to repeat the command.
 func (s *Manager) undoInterrupted(ctx context.Context) error {
-	names := func(st *cluster.State) (all []cluster.AppName) {
-		for app := range st.Apps() {
-			if unfilled(st, app) {
-				all = append(all, app.Name)
-			}
-		}
-		return all
-	}
-	return control.ForEach(ctx, s.Plane, names, func(ctx context.Context, name cluster.AppName) {
+	return control.ForEachApp(ctx, s.Plane, unfilled, func(ctx context.Context, name cluster.AppName) {
 		s.Repeat(ctx, time.Second, name, "failed to clean up an interrupted restore", func(ctx context.Context) error {
 			// A request of this leader has its turn until its service runs or is removed.
 			leave, err := s.creations.Enter(ctx, name, "the removal of an interrupted restore", func(string) {})

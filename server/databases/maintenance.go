@@ -35,7 +35,7 @@ func (s *Manager) stateOf(name cluster.AppName) *serviceState {
 
 // Run keeps the logins, metrics and upgrades of all services up to date until ctx ends.
 func (s *Manager) Run(ctx context.Context) error {
-	return control.ForEach(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }),
+	return control.ForEachApp(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }),
 		func(ctx context.Context, name cluster.AppName) {
 			defer s.states.Delete(name)
 			var jobs sync.WaitGroup

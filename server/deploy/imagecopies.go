@@ -201,11 +201,12 @@ func (h *holder) Run(ctx context.Context) error {
 	rest := time.NewTimer(0)        // when it fires images may be dropped again
 	defer rest.Stop()
 	due, rested := false, false
+	var named namedImages
 	for {
 		st := h.Store.State()
-		if named := namedImages(st); st.Bootstrapped() && (kept == nil || !maps.Equal(named, kept)) {
-			kept, due = named, true
-			h.images.Hold(named) // what is missing is copied at once
+		if changed := named.update(st); st.Bootstrapped() && (kept == nil || changed) {
+			kept, due = named.set(), true
+			h.images.Hold(kept) // what is missing is copied at once
 		}
 		if due && rested {
 			due, rested = false, false
@@ -228,15 +229,44 @@ func (h *holder) Run(ctx context.Context) error {
 // for disks and locks the registry.
 const RetainPause = 30 * time.Second
 
-// namedImages are those that a release names.
-func namedImages(st *cluster.State) map[cluster.Image]bool {
-	keep := map[cluster.Image]bool{}
-	for app := range st.Apps() {
-		for rel := range st.Releases(app.Name) {
-			for _, image := range rel.Images() {
-				keep[image] = true
+// namedImages counts the releases that name each image. The zero value is that of an empty state.
+type namedImages struct {
+	state  *cluster.State
+	counts map[cluster.Image]int
+}
+
+// update moves n to st, and reports whether an image was added or removed.
+func (n *namedImages) update(st *cluster.State) (changed bool) {
+	if n.counts == nil {
+		n.counts = map[cluster.Image]int{}
+	}
+	delta := map[cluster.Image]int{}
+	count := func(r *cluster.Release, by int) {
+		if r != nil {
+			for _, image := range r.Images() {
+				delta[image] += by
 			}
 		}
 	}
-	return keep
+	for old, now := range st.Since(n.state).Releases() {
+		count(old, -1)
+		count(now, 1)
+	}
+	for image, by := range delta {
+		was := n.counts[image]
+		if n.counts[image] += by; was+by == 0 {
+			delete(n.counts, image)
+		}
+		changed = changed || (was == 0) != (was+by == 0)
+	}
+	n.state = st
+	return changed
+}
+
+func (n *namedImages) set() map[cluster.Image]bool {
+	all := make(map[cluster.Image]bool, len(n.counts))
+	for image := range n.counts {
+		all[image] = true
+	}
+	return all
 }

@@ -63,22 +63,26 @@ type endedLog struct {
 	node cluster.NodeID // where it was written, if that is known
 }
 
-// endedLogs are those that the state knows.
-func endedLogs(st *cluster.State) []endedLog {
-	var all []endedLog
-	for app := range st.Apps() {
-		for b := range st.Builds(app.Name) {
-			if b.State.Ended() {
-				all = append(all, endedLog{BuildLogName(b.ID), b.Node})
+// updatePending adds the logs that have ended in d to pending, and removes those whose record is gone.
+func updatePending(pending map[string]endedLog, d cluster.Diff) {
+	for old, now := range d.Builds() {
+		if now == nil {
+			if _, err := d.New.Build(old.ID); err != nil { // otherwise its app was renamed
+				delete(pending, BuildLogName(old.ID))
 			}
-		}
-		for x := range st.Deployments(app.Name) {
-			if !x.CommandAt.IsZero() && x.State != cluster.DeploymentReleasing {
-				all = append(all, endedLog{name: releaseLogName(x.ID)})
-			}
+		} else if now.State.Ended() {
+			pending[BuildLogName(now.ID)] = endedLog{BuildLogName(now.ID), now.Node}
 		}
 	}
-	return all
+	for old, now := range d.Deployments() {
+		if now == nil {
+			if _, err := d.New.Deployment(old.ID); err != nil {
+				delete(pending, releaseLogName(old.ID))
+			}
+		} else if !now.CommandAt.IsZero() && now.State != cluster.DeploymentReleasing {
+			pending[releaseLogName(now.ID)] = endedLog{name: releaseLogName(now.ID)}
+		}
+	}
 }
 
 // Run copies until ctx ends.
@@ -88,11 +92,13 @@ func (c *logCopier) Run(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	}
-	settled := map[string]bool{} // here, or nowhere
+	var seen *cluster.State
+	pending := map[string]endedLog{}
 	for failures := 0; ; {
 		st := c.Store.State()
 		delay := time.Hour
-		if c.pass(ctx, endedLogs(st), settled) {
+		updatePending(pending, st.Since(seen))
+		if seen = st; c.pass(ctx, pending) {
 			failures = 0
 		} else { // a busy cluster's changes make no storm of questions
 			failures++
@@ -105,25 +111,17 @@ func (c *logCopier) Run(ctx context.Context) error {
 	}
 }
 
-// pass brings what is not settled, and reports whether all is.
-func (c *logCopier) pass(ctx context.Context, all []endedLog, settled map[string]bool) bool {
+// pass copies the pending logs, and removes those that are here now or on no server. It reports whether none is left.
+func (c *logCopier) pass(ctx context.Context, pending map[string]endedLog) bool {
 	silent := map[cluster.NodeID]bool{}
-	done := true
-	for _, l := range all {
-		if settled[l.name] {
-			continue
-		}
+	for name, l := range pending {
 		if _, err := c.bring(ctx, l, silent); err != nil {
-			c.Log.Debug("log was not copied yet", "log", l.name, "err", err)
-			done = false
+			c.Log.Debug("log was not copied yet", "log", name, "err", err)
 			continue
 		}
-		settled[l.name] = true
+		delete(pending, name)
 	}
-	if len(settled) > 2*len(all)+100 { // most are forgotten by now
-		clear(settled)
-	}
-	return done
+	return len(pending) == 0
 }
 
 // bring makes a log be here, if any server has it. Servers in silent are not asked;

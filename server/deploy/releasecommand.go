@@ -45,9 +45,10 @@ func (r *releaser) Run(ctx context.Context) error {
 	running := map[cluster.DeploymentID]context.CancelFunc{}
 	ended := make(chan cluster.DeploymentID) // sent by each command's goroutine, once
 	defer func() { _ = g.Wait() }()          // the commands report to the state, not here
+	apps := control.SelectApps(isReleasing)
 	for {
 		st := r.Store.State()
-		want := releasing(st)
+		want := releasing(apps, st)
 		for id, cancel := range running {
 			if want[id] == nil {
 				cancel() // the deployment was cancelled or its app destroyed
@@ -74,7 +75,7 @@ func (r *releaser) Run(ctx context.Context) error {
 		case id := <-ended:
 			delete(running, id)
 			// If its end was not recorded the next look tries again, without hurry.
-			if releasing(r.Store.State())[id] != nil && wait.Sleep(ctx, time.Second) != nil {
+			if releasing(apps, r.Store.State())[id] != nil && wait.Sleep(ctx, time.Second) != nil {
 				return nil
 			}
 		case <-ctx.Done():
@@ -83,16 +84,19 @@ func (r *releaser) Run(ctx context.Context) error {
 	}
 }
 
-// releasing returns the deployments whose release command has to run.
-func releasing(st *cluster.State) map[cluster.DeploymentID]*cluster.Deployment {
+// isReleasing reports whether an app has a deployment whose release command has to run.
+func isReleasing(st *cluster.State, app *cluster.App) bool {
+	x := st.ActiveDeployment(app.Name)
+	return !app.Destroying && x != nil && x.State == cluster.DeploymentReleasing
+}
+
+// releasing updates a selection by isReleasing, and returns those deployments.
+func releasing(apps *control.AppSelection, st *cluster.State) map[cluster.DeploymentID]*cluster.Deployment {
+	apps.Update(st)
 	out := map[cluster.DeploymentID]*cluster.Deployment{}
-	for app := range st.Apps() {
-		if app.Destroying {
-			continue
-		}
-		if x := st.ActiveDeployment(app.Name); x != nil && x.State == cluster.DeploymentReleasing {
-			out[x.ID] = x
-		}
+	for _, name := range apps.Names() {
+		x := st.ActiveDeployment(name)
+		out[x.ID] = x
 	}
 	return out
 }

@@ -61,10 +61,13 @@ func (c *copier) Run(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	}
-	done := map[cluster.AppName]wanted{}
+	var seen *cluster.State
+	done, pending := map[cluster.AppName]wanted{}, map[cluster.AppName]bool{}
 	for failures := 0; ; {
 		st := c.Store.State()
-		err := c.pass(ctx, st, done)
+		maps.Copy(pending, st.Since(seen).ChangedApps())
+		seen = st
+		err := c.pass(ctx, st, pending, done)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -83,10 +86,19 @@ func (c *copier) Run(ctx context.Context) error {
 	}
 }
 
-// pass aligns what changed since done.
-func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.AppName]wanted) error {
+// pass aligns the repositories of the pending apps that differ from done. The apps for which that fails stay pending.
+func (c *copier) pass(ctx context.Context, st *cluster.State, pending map[cluster.AppName]bool, done map[cluster.AppName]wanted) error {
 	var errs []error
-	for app := range st.Apps() {
+	removed := false
+	for _, name := range slices.Sorted(maps.Keys(pending)) {
+		delete(pending, name)
+		app := st.LookupApp(name)
+		if app == nil {
+			_, had := done[name]
+			removed = removed || had
+			delete(done, name)
+			continue
+		}
 		now := wants(st, app)
 		if app.Destroying || done[app.Name] == now {
 			continue
@@ -97,6 +109,7 @@ func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.A
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("app %s: %w", app.Name, err))
+			pending[name] = true
 			continue
 		}
 		done[app.Name] = now
@@ -104,9 +117,7 @@ func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.A
 			c.Log.Warn("failed to repack a repository", "app", string(app.Name), "err", err)
 		}
 	}
-	before := len(done)
-	maps.DeleteFunc(done, func(name cluster.AppName, _ wanted) bool { _, err := st.App(name); return err != nil })
-	if len(done) < before {
+	if removed {
 		errs = append(errs, c.git.Sweep())
 	}
 	return errors.Join(errs...)

@@ -166,7 +166,7 @@ func (w *Watcher) awaitChange(ctx context.Context, p *cluster.Pair, d time.Durat
 			return
 		}
 		select {
-		case <-w.cfg.Store.Changed(st.Index()):
+		case <-w.cfg.Store.AppChanged(st, w.name):
 		case <-ctx.Done():
 			return
 		}

@@ -27,7 +27,7 @@ const (
 // Store is the replicated state.
 type Store interface {
 	State() *cluster.State
-	Changed(index uint64) <-chan struct{}
+	AppChanged(since *cluster.State, app cluster.AppName) <-chan struct{}
 	Read(ctx context.Context) (*cluster.State, error)
 	Propose(ctx context.Context, c command.Command) (command.Outcome, error)
 	Timeouts() (present, calm time.Duration)

@@ -54,7 +54,7 @@ func (b *bench) State() (st *cluster.State) {
 	return st
 }
 
-func (b *bench) Changed(uint64) (c <-chan struct{}) {
+func (b *bench) AppChanged(*cluster.State, cluster.AppName) (c <-chan struct{}) {
 	b.with(func() { c = b.changed })
 	return c
 }

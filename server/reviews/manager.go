@@ -85,41 +85,52 @@ func (m *Manager) watcher(app cluster.AppName) *watcher {
 // Run keeps one watcher running for each app with review apps, until ctx ends.
 func (m *Manager) Run(ctx context.Context) error {
 	var g errgroup.Group
+	var seen *cluster.State
 	defer func() {
-		m.adjust(ctx, &g, &cluster.State{})
+		m.adjust(ctx, &g, new(cluster.State).Since(seen))
 		_ = g.Wait() // watchers return no errors
 	}()
 	for {
 		st := m.Store.State()
-		m.adjust(ctx, &g, st)
+		m.adjust(ctx, &g, st.Since(seen))
+		seen = st
 		if m.AwaitChange(ctx, st, time.Hour) != nil {
 			return nil
 		}
 	}
 }
 
-// adjust starts and stops watchers to match st, and wakes those whose app has changed.
-func (m *Manager) adjust(ctx context.Context, g *errgroup.Group, st *cluster.State) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for name, w := range m.watchers {
-		if app, err := st.App(name); err != nil || app.Reviews == nil || app.Born() != w.born {
-			w.stop()
-			delete(m.watchers, name)
+// adjust starts and stops watchers to match the newer state of d, and wakes those whose app has changed.
+func (m *Manager) adjust(ctx context.Context, g *errgroup.Group, d cluster.Diff) {
+	changed := map[cluster.AppName]bool{}
+	for app := range cluster.Versions(d.Apps()) {
+		if changed[app.Name] = true; app.Child != nil {
+			changed[app.Child.Parent] = true
 		}
 	}
-	for app := range st.Apps() {
-		if app.Reviews == nil {
+	for r := range cluster.Versions(d.Repositories()) {
+		changed[r.App] = true
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for name := range changed {
+		app, w := d.New.LookupApp(name), m.watchers[name]
+		wanted := app != nil && app.Reviews != nil
+		if w != nil && (!wanted || app.Born() != w.born) {
+			w.stop()
+			delete(m.watchers, name)
+			w = nil
+		}
+		if !wanted {
 			continue
 		}
-		w := m.watchers[app.Name]
 		if w == nil {
 			w = newWatcher(m, app)
 			running, stop := context.WithCancel(control.AsPlatform(ctx))
 			w.stop, m.watchers[app.Name] = stop, w
 			g.Go(func() error { w.run(running); return nil })
 		}
-		w.notice(st, app)
+		w.notice(d.New, app)
 	}
 }
 

@@ -142,7 +142,7 @@ func (m *Manager) run(ctx context.Context) error {
 		stop context.CancelFunc
 	}
 	workers := map[string]*worker{}
-	for {
+	for ctx.Err() == nil {
 		st := m.Store.State()
 		apps := appsBySource(st)
 		for id, app := range apps {
@@ -168,10 +168,23 @@ func (m *Manager) run(ctx context.Context) error {
 				all.Go(func() { m.deleteHook(ctx, w.app) })
 			}
 		}
-		if m.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
-			return nil
-		}
+		m.awaitSourceChange(ctx, st)
+		_ = wait.Sleep(ctx, 50*time.Millisecond) // the loop checks ctx
 	}
+	return nil
+}
+
+// awaitSourceChange waits until an app with a source differs from seen, or ctx ends.
+func (m *Manager) awaitSourceChange(ctx context.Context, seen *cluster.State) {
+	_ = m.Until(ctx, func(st *cluster.State) (bool, error) { // it fails only when ctx ends
+		for app := range cluster.Versions(st.Since(seen).Apps()) {
+			if app.Source != nil {
+				return true, nil
+			}
+		}
+		seen = st
+		return false, nil
+	})
 }
 
 func settingsDiffer(a, b *cluster.App) bool {

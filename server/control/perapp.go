@@ -1,0 +1,111 @@
+package control
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"paas/cluster"
+	"paas/wait"
+)
+
+// AppSelection is the set of apps that meet a condition. Updating it costs time in proportion to the changed apps.
+type AppSelection struct {
+	meets func(*cluster.State, *cluster.App) bool
+	state *cluster.State
+	names map[cluster.AppName]bool
+}
+
+// SelectApps returns an AppSelection. meets may depend only on the app's own records; see cluster.Diff.ChangedApps.
+func SelectApps(meets func(*cluster.State, *cluster.App) bool) *AppSelection {
+	return &AppSelection{meets: meets, names: map[cluster.AppName]bool{}}
+}
+
+// Update moves the selection to st, and reports whether an app has entered or left it.
+func (s *AppSelection) Update(st *cluster.State) (changed bool) {
+	for name := range st.Since(s.state).ChangedApps() {
+		app := st.LookupApp(name)
+		meets := app != nil && s.meets(st, app)
+		changed = changed || meets != s.names[name]
+		if meets {
+			s.names[name] = true
+		} else {
+			delete(s.names, name)
+		}
+	}
+	s.state = st
+	return changed
+}
+
+// Names returns the selected apps, sorted.
+func (s *AppSelection) Names() []cluster.AppName { return slices.Sorted(maps.Keys(s.names)) }
+
+// ForEachApp runs one worker for each app that meets a condition, as in SelectApps. It cancels a worker when its app
+// no longer does, or ctx is done.
+func ForEachApp(
+	ctx context.Context, c *Plane, meets func(*cluster.State, *cluster.App) bool, work func(context.Context, cluster.AppName),
+) error {
+	selection := SelectApps(meets)
+	var names []cluster.AppName
+	return ForEach(ctx, c, func(st *cluster.State) []cluster.AppName {
+		if selection.Update(st) {
+			names = selection.Names()
+		}
+		return names
+	}, work)
+}
+
+// ForEach runs one worker for each key in the state. It cancels a worker when its key disappears or ctx is done.
+func ForEach[K comparable](ctx context.Context, c *Plane, keys func(*cluster.State) []K, work func(context.Context, K)) error {
+	var all sync.WaitGroup
+	defer all.Wait()
+	var last []K
+	running := map[K]context.CancelFunc{}
+	for {
+		st := c.Store.State()
+		if now := keys(st); !slices.Equal(now, last) {
+			wanted := map[K]bool{}
+			for _, key := range now {
+				if wanted[key] = true; running[key] == nil {
+					own, cancel := context.WithCancel(ctx)
+					running[key] = cancel
+					all.Go(func() { work(own, key) })
+				}
+			}
+			for _, key := range last {
+				if cancel := running[key]; cancel != nil && !wanted[key] {
+					cancel()
+					delete(running, key)
+				}
+			}
+			last = now
+		}
+		if c.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
+			return nil
+		}
+	}
+}
+
+// ServicesWith returns a condition for ForEachApp that selects the deployed databases for which meets is true.
+func ServicesWith(meets func(*cluster.App) bool) func(*cluster.State, *cluster.App) bool {
+	return func(_ *cluster.State, app *cluster.App) bool {
+		return app.Service != nil && app.Current != 0 && !app.Destroying && meets(app)
+	}
+}
+
+// UntilApp is like Until, but calls done again only when a record of the given app has changed.
+func (p *Plane) UntilApp(ctx context.Context, app cluster.AppName, done func(*cluster.State) bool) error {
+	for {
+		st := p.Store.State()
+		if done(st) {
+			return nil
+		}
+		select {
+		case <-p.Store.AppChanged(st, app):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}

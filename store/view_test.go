@@ -1,0 +1,35 @@
+package store
+
+import (
+	"testing"
+
+	"paas/cluster"
+)
+
+func TestAppChangedIgnoresOtherApps(t *testing.T) {
+	v := newView(nil)
+	write := func(app cluster.AppName) {
+		d := v.state().Draft(v.state().Index() + 1)
+		d.PutAllocation(cluster.Allocation{ID: cluster.AllocationID("a-" + app), App: app})
+		v.publish(d.State())
+	}
+	closed := func(c <-chan struct{}) bool {
+		select {
+		case <-c:
+			return true
+		default:
+			return false
+		}
+	}
+	first := v.state()
+	waiting := v.appChanged(first, "blog")
+	if write("shop"); closed(waiting) || closed(v.appChanged(first, "blog")) {
+		t.Error("a change of shop woke those who wait for blog")
+	}
+	if write("blog"); !closed(waiting) || !closed(v.appChanged(first, "blog")) {
+		t.Error("a change of blog was missed")
+	}
+	if closed(v.appChanged(v.state(), "blog")) {
+		t.Error("the newest state counts as changed")
+	}
+}
