@@ -7,6 +7,9 @@
 // store makes a new one, through a Draft; readers never lock and never change
 // what they read, pointers included.
 //
+// State.Since yields the records that differ between two states, in time
+// proportional to their number.
+//
 // Desired fields are written by operators and the scheduler, observed fields
 // by the agents; no field has two writers. Nothing here does I/O, reads a
 // clock or draws random numbers.

@@ -3,7 +3,7 @@
 //
 // It owns its listeners, the last route table (kept on disk, so that a restarted router serves before it reaches a
 // server), the certificates of the table's hosts, and the balancing state of each replica. It never decides where
-// replicas run and never talks to the store: tables arrive through SetTable, and certificate storage through
+// replicas run and never talks to the store: tables arrive through SetRoutes, and certificate storage through
 // Config.Certificates.
 //
 // A request passes these files:
