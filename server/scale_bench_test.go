@@ -65,7 +65,8 @@ func BenchmarkScaleUnrelatedChange(b *testing.B) {
 			return scale.CPUTime() - cpu
 		}
 		audit := func() {
-			if _, err := h.server.Store.Propose(b.Context(), command.Audit{By: control.Platform(), Action: "bench", Text: "x"}); err != nil {
+			event := command.Audit{By: control.Platform(), Action: "scale.test", Text: "unrelated"}
+			if _, err := h.server.Store.Propose(b.Context(), event); err != nil {
 				b.Fatal(err)
 			}
 		}

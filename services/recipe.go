@@ -60,6 +60,8 @@ type Recipe struct {
 	// Common comes before each of Scripts.
 	Common  string
 	Scripts map[Script]string
+
+	programs sync.Map // caches the results of program by its argument
 }
 
 // Kinds lists the kinds that have a recipe, sorted.
@@ -89,18 +91,17 @@ var recipes = sync.OnceValues(func() (all []*Recipe, err error) {
 
 // Find returns the recipe of a kind, which callers must not modify. An unknown kind is an error of KindInvalid.
 func Find(kind string) (*Recipe, error) {
-	hint := "choose one of: " + strings.Join(Kinds(), ", ")
 	all, err := recipes()
 	if err != nil {
 		return nil, err
 	}
+	if i := slices.IndexFunc(all, func(r *Recipe) bool { return r.Kind == kind }); i >= 0 {
+		return all[i], nil
+	}
+	hint := "choose one of: " + strings.Join(Kinds(), ", ")
 	for _, r := range all {
-		known := r.Kind
-		if known == kind {
-			return r, nil
-		}
 		if slices.Contains(r.Aliases, strings.ToLower(kind)) {
-			hint = "use " + known + ", which is compatible: paas databases create " + known + " NAME"
+			hint = "use " + r.Kind + ", which is compatible: paas databases create " + r.Kind + " NAME"
 		}
 	}
 	return nil, cluster.Invalid("service_kind", "unknown database kind").WithHint(hint)

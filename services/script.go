@@ -112,8 +112,20 @@ var (
 	wordRE    = cluster.Pattern(`[\w$./-]+`)
 )
 
-// shell returns a command that runs main after the scripts that it mentions, and those that they mention.
+// shell returns a command that runs the program of main with the facts of a service.
 func (r *Recipe) shell(s cluster.Service, main string, args ...string) []string {
+	facts := fmt.Sprintf("version=%s path=%s stop_signal=%s lease=%d primary=%s other=%s cache=%s\n", s.Version, r.Path, r.Signal,
+		cluster.PairLease/failover.ClockUnit, cluster.PrimaryLink("").Address(), cluster.UpgradeLink("").Address(),
+		map[bool]string{true: "yes"}[s.Cache])
+	program, cached := r.programs.Load(main)
+	if !cached { // it takes about a millisecond, and every database is checked every few seconds
+		program, _ = r.programs.LoadOrStore(main, r.program(main))
+	}
+	return slices.Concat([]string{"bash", "-c", facts + program.(string), r.Kind}, args)
+}
+
+// program returns main after the prelude, the scripts that it mentions, and those that they mention. It has no comments.
+func (r *Recipe) program(main string) string {
 	left := maps.Clone(r.Scripts)
 	for added := true; added; {
 		main, added = commentRE().ReplaceAllString(main, ""), false
@@ -124,10 +136,7 @@ func (r *Recipe) shell(s cluster.Service, main string, args ...string) []string 
 			}
 		}
 	}
-	facts := fmt.Sprintf("version=%s path=%s stop_signal=%s lease=%d primary=%s other=%s cache=%s\n", s.Version, r.Path, r.Signal,
-		cluster.PairLease/failover.ClockUnit, cluster.PrimaryLink("").Address(), cluster.UpgradeLink("").Address(),
-		map[bool]string{true: "yes"}[s.Cache])
-	return slices.Concat([]string{"bash", "-c", commentRE().ReplaceAllString(facts+prelude+r.Common, "") + main, r.Kind}, args)
+	return commentRE().ReplaceAllString(prelude+r.Common, "") + main
 }
 
 const (
