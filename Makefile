@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit quick stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit simulate quick stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -57,7 +57,7 @@ test: build ## install what the tests need, run all of them
 
 # Tests that mostly wait run beside tests that mostly compute. "check" takes the processor time that is left.
 all-tests:
-	MAKEFLAGS=--no-print-directory $(MAKE) -j1 unit
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 unit simulate SEEDS=1-2 RUNS=2
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 acme dashboard-test
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
 
@@ -69,6 +69,10 @@ UNIT = ./server ./router ./cli ./scheduler ./...
 GO_TEST = env GOGC=400 RAPID_SEED=1 RAPID_CHECKS=400 go test -p $(AT_ONCE)
 unit: ## tests without Docker; properties with the same cases in every run, so that only a change can break it
 	$(GO_TEST) $(UNIT)
+
+SEEDS ?= 1-200
+simulate: ## the control plane in fake time under seeded faults; SEEDS=N replays one, RUNS=2 checks that replays are exact
+	RUNS=$(RUNS) scripts/simulate $(SEEDS)
 
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE

@@ -21,6 +21,7 @@ type disk struct {
 	raft.LogStore
 	stable raft.StableStore
 	logger *slog.Logger
+	fault  func() error // Config.DiskFault
 
 	mu      sync.Mutex
 	term    uint64 // not on disk yet; 0: none
@@ -44,7 +45,13 @@ func (d *disk) err() error {
 func (d *disk) write(op func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	err := d.saveTerm()
+	var err error
+	if d.fault != nil {
+		err = d.fault()
+	}
+	if err == nil {
+		err = d.saveTerm()
+	}
 	if err == nil {
 		err = op()
 	}

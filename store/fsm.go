@@ -18,6 +18,7 @@ import (
 type fsm struct {
 	view    *view
 	results results
+	applied func(index uint64, entry []byte, before, after *cluster.State) // may be nil
 }
 
 // result is what Raft hands back to the proposer of a command.
@@ -36,9 +37,11 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 		if log.Type != raft.LogCommand {
 			continue
 		}
-		var r result
-		s, r = applyEntry(s, log.Index, log.Data)
-		results[i] = r
+		next, r := applyEntry(s, log.Index, log.Data)
+		if f.applied != nil {
+			f.applied(log.Index, log.Data, s, next)
+		}
+		s, results[i] = next, r
 	}
 	f.view.publish(s)
 	f.results.keep(logs, results)

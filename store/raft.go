@@ -82,7 +82,7 @@ func openStores(c Config) (*stores, error) {
 	reserve := func() { reserveLog(path) }
 	reserve()
 	return &stores{
-		disk:      &disk{LogStore: bolt, stable: bolt, logger: c.Logger, reserve: reserve},
+		disk:      &disk{LogStore: bolt, stable: bolt, logger: c.Logger, reserve: reserve, fault: c.DiskFault},
 		snapshots: snapshots,
 		transport: c.transport(),
 		close:     bolt.Close,

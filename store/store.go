@@ -32,6 +32,11 @@ type Config struct {
 	ElectionTimeout  time.Duration // 0 means 300 ms, without a Transport 1 s
 	LeaderLease      time.Duration // 0 means 300 ms, without a Transport 1 s
 	CommitTimeout    time.Duration // 0 means 100 ms
+
+	// DiskFault and Applied are hooks for simulations, and may be nil. DiskFault is called before each write to the
+	// log, which fails with its error. Applied is called for each command, before the new state is published.
+	DiskFault func() error
+	Applied   func(index uint64, entry []byte, before, after *cluster.State)
 }
 
 // drainTime bounds how long Run waits for proposals under way before it stops.
@@ -81,7 +86,7 @@ func Open(c Config) (*Store, error) {
 func newStore(c Config, st *stores) *Store {
 	v := newView(c.Logger)
 	return &Store{
-		cfg: c, stores: st, view: v, fsm: &fsm{view: v},
+		cfg: c, stores: st, view: v, fsm: &fsm{view: v, applied: c.Applied},
 		leaders: make(chan bool, 1), gone: make(chan struct{}), lead: newLead(), caughtUp: make(chan struct{}),
 	}
 }
