@@ -312,5 +312,6 @@ func (j *job) buildWith(ctx context.Context, kind Engine, s buildSpec) (string, 
 	if kind == EngineClassic {
 		return j.b.engine.classic(ctx, s, j.out)
 	}
+	defer j.b.recordCacheUse(time.Now())
 	return j.b.engine.buildKit(ctx, s, j.out)
 }

@@ -135,6 +135,8 @@ type Result struct {
 	Formation map[cluster.ProcessType]int
 	// DeployBranch is paas.toml's; "" when it says nothing.
 	DeployBranch string
+	// GitRetentionDays is paas.toml's; nil when it is not set.
+	GitRetentionDays *int
 	// Bases are the images that the build began with, in the order of the Dockerfile.
 	Bases []cluster.Base
 	// Phases says how long "context", "build" and "push" took.
@@ -153,6 +155,7 @@ type Builder struct {
 	binary    binaryHash
 	private   *privateImages
 	retries   packageRetries
+	cacheUses *cacheJournal
 	unlimited sync.Once // says once that steps have no limits
 
 	mu     sync.Mutex
@@ -185,6 +188,7 @@ func New(c Config) (*Builder, error) {
 	}
 	b.private = &privateImages{file: filepath.Join(c.Dir, "private-images.json")}
 	b.retries = packageRetries{dir: filepath.Join(c.Dir, "package-retries")}
+	b.cacheUses = &cacheJournal{file: filepath.Join(c.Dir, "build-cache.json")}
 	return b, nil
 }
 
@@ -224,12 +228,13 @@ const (
 	retryMost  = 5 * time.Minute
 )
 
-// Run serves the registry, copies images that are to be kept and are not here, and
-// completes collections that failed or left something, until ctx ends.
+// Run serves the registry, copies images that are to be kept and are not here,
+// completes collections that failed or left something, and prunes the build cache, until ctx ends.
 func (b *Builder) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return b.registry.Run(ctx) })
 	g.Go(func() error { b.recollect(ctx); return nil })
+	g.Go(func() error { b.pruneCacheDaily(ctx); return nil })
 	err := g.Wait()
 	_ = b.engine.client().Close() // idle connections only
 	if err != nil {

@@ -24,7 +24,8 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	res := &Result{
 		Method: string(j.found.Method), Reason: j.found.Reason, Rollout: s.Manifest.Rollout, Canary: s.Manifest.Canary(),
 		Formation: s.Formation(), Declared: s.Declared(), Volumes: facts.Volumes,
-		DeployBranch: s.Manifest.DeployBranch, Bases: j.bases, Phases: j.phases,
+		DeployBranch: s.Manifest.DeployBranch, GitRetentionDays: s.Manifest.GitRetentionDays,
+		Bases: j.bases, Phases: j.phases,
 	}
 	var err error
 	runs := j.found.Method

@@ -23,6 +23,8 @@ type Limits struct {
 	PIDs int64
 	// Concurrent is how many builds run at once; others wait. 0 means 2.
 	Concurrent int
+	// CacheAge is how long unused build cache is kept; 0 means 30 days, and a negative value for ever.
+	CacheAge time.Duration
 }
 
 // withDefaults returns l with the defaults for its zero fields. Package source applies its own.
@@ -31,6 +33,7 @@ func (l Limits) withDefaults() Limits {
 	setDefault(&l.LogBytes, 8<<20)
 	setDefault(&l.PIDs, 4096)
 	setDefault(&l.Concurrent, 2)
+	setDefault(&l.CacheAge, 30*24*time.Hour)
 	return l
 }
 

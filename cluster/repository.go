@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 )
@@ -30,6 +31,9 @@ type Repository struct {
 type Ref struct {
 	Name string `json:"name"` // "refs/heads/main"
 	Hash string `json:"hash"`
+	// IdleSince is when retention first saw a branch at Hash, and ExpiresAt when it will delete it. Both may be zero.
+	IdleSince time.Time `json:"idle_since,omitzero"`
+	ExpiresAt time.Time `json:"expires_at,omitzero"`
 }
 
 // RefMove is one change of a ref. "" in place of a hash says that the ref is not there.
@@ -58,7 +62,7 @@ func (r Repository) Moved(m RefMove) Repository {
 	case found && m.New == "":
 		r.Refs = slices.Delete(r.Refs, i, i+1)
 	case found:
-		r.Refs[i].Hash = m.New
+		r.Refs[i] = Ref{Name: m.Name, Hash: m.New}
 	case m.New != "":
 		r.Refs = slices.Insert(r.Refs, i, Ref{Name: m.Name, Hash: m.New})
 	}
@@ -98,6 +102,47 @@ func (s *State) Repository(app AppName) *Repository {
 func (d *Draft) PutRepository(r Repository) {
 	r.Index = d.s.index
 	d.s.repositories = d.s.repositories.set(r.App, &r)
+}
+
+// LevelRetention is the feature level at which old branches are deleted.
+const LevelRetention = 4
+
+// The default and the limit of App.GitRetentionDays. At the default, 40 new branches a day stay below MaxRefs.
+const (
+	DefaultGitRetentionDays = 180
+	MaxGitRetentionDays     = 3650
+)
+
+// GitRetention returns how long a branch may be idle before its deletion is announced. 0 means that the app keeps all
+// branches, Git objects and LFS files.
+func (a *App) GitRetention() time.Duration {
+	days := DefaultGitRetentionDays
+	if a.GitRetentionDays != nil {
+		days = *a.GitRetentionDays
+	}
+	return time.Duration(days) * 24 * time.Hour
+}
+
+// CommitsInUse returns the commits that the releases, builds and deployments of an app and of its children name.
+func (s *State) CommitsInUse(app AppName) map[string]bool {
+	commits := map[string]bool{}
+	names := []AppName{app}
+	for _, child := range s.Children(app) {
+		names = append(names, child.Name)
+	}
+	for _, name := range names {
+		for r := range s.Releases(name) {
+			commits[r.Commit] = true
+		}
+		for b := range s.Builds(name) {
+			commits[b.Commit] = true
+		}
+	}
+	if x := s.ActiveDeployment(app); x != nil && x.Push != nil {
+		commits[x.Push.New] = true
+	}
+	delete(commits, "")
+	return commits
 }
 
 // maxFolderBytes limits a folder's path. It allows twenty levels of long names.

@@ -457,6 +457,11 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 		Env:     map[string]cluster.Redacted{"FROM_APP_JSON": "yes"}, Phases: map[string]time.Duration{"push": time.Millisecond},
 		Image: cluster.Image{Repository: "apps/" + string(r.App), Digest: fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(source+base)))},
 		Bases: []cluster.Base{{Name: "debian", Digest: "sha256:" + base}}}
+	if text, err := os.ReadFile(filepath.Join(r.Dir, "paas.toml")); err == nil && r.Dir != "" {
+		if manifest, err := detect.ParseManifest(text); err == nil {
+			out.GitRetentionDays = manifest.GitRetentionDays
+		}
+	}
 	for t, command := range procs {
 		p := cluster.Process{Command: strings.Fields(strings.TrimPrefix(fmt.Sprint(command), "")), MemoryBytes: 64 << 20, CPUMilli: 50}
 		if t == cluster.ProcessWeb {

@@ -46,7 +46,8 @@ func text(file string, may func(string) bool, read func(any) any, raw ...string)
 var manifestColumns = map[string]column{
 	"App": text("app = %s\n", valid(func(s string) error { return cluster.AppName(s).Validate() }),
 		func(m any) any { return m.(*Manifest).App }),
-	"DeployBranch": text("deploy_branch = %s\n", valid(cluster.ValidateBranch), func(m any) any { return m.(*Manifest).DeployBranch }),
+	"DeployBranch":     text("deploy_branch = %s\n", valid(cluster.ValidateBranch), func(m any) any { return m.(*Manifest).DeployBranch }),
+	"GitRetentionDays": text("git_retention_days = %s\n", never, nil, "0"),
 
 	"Build.Folder":     text("[build]\nfolder = %s\n", isFolder, nil),
 	"Build.Method":     text("[build]\nmethod = %s\n", oneOf(schema.Methods()...), nil),

@@ -17,8 +17,10 @@ type Manifest struct {
 	// App is the app's name, for the command line in that folder.
 	App          cluster.AppName
 	DeployBranch string
-	Build        BuildSettings
-	Rollout      cluster.Rollout
+	// GitRetentionDays is nil if it was not set.
+	GitRetentionDays *int
+	Build            BuildSettings
+	Rollout          cluster.Rollout
 	// StopFirst is surge = 0: it applies to all process types.
 	StopFirst bool
 	// CanaryPercent of the requests go to a new release first, for CanaryTime.
@@ -122,6 +124,9 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	}
 	if m.DeployBranch != "" {
 		root.check("deploy_branch", cluster.ValidateBranch(m.DeployBranch))
+	}
+	if _, set := root.values["git_retention_days"]; set {
+		m.GitRetentionDays = new(root.integer("git_retention_days", 0, cluster.MaxGitRetentionDays))
 	}
 	m.Build = readBuild(root.table("build"))
 	m.Env = readEnv(root)

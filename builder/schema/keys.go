@@ -62,6 +62,9 @@ func Root() []Key {
 	return []Key{
 		{Name: "app", Type: String, Example: `"blog"`, Doc: "The app that the CLI selects in this directory."},
 		{Name: "deploy_branch", Type: String, Example: `"live"`, Default: "main, master", Doc: "The branch whose pushes deploy."},
+		{Name: "git_retention_days", Type: Integer, Example: "365", Default: strconv.Itoa(cluster.DefaultGitRetentionDays),
+			Max: cluster.MaxGitRetentionDays,
+			Doc: "Days without a push after which a branch expires. 0 keeps all branches, Git objects and LFS files."},
 		{Name: "build", Type: Table, Keys: Build(), Doc: "How the image is built."},
 		{Name: "deploy", Type: Table, Keys: Deploy(), Doc: "How a release replaces the previous one."},
 		{Name: "test", Type: Table, Keys: Test(), Doc: "Tests that must pass before a build is released."},

@@ -63,6 +63,8 @@ const (
 )
 
 // buildLimits parses the per-build limits from buildFlags.
+const maxBuildCacheDays = 3650
+
 func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	s, err := hostShare(in)
 	if err != nil {
@@ -80,6 +82,14 @@ func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	l.Time = in.Duration("build-time")
 	if in.IsSet("build-time") && (l.Time < time.Second || l.Time > maxBuildTime) {
 		return l, cluster.Invalid("build-time", "--build-time %s is not between 1s and 24h", l.Time)
+	}
+	switch days := in.Int("build-cache-days"); {
+	case days < 0 || days > maxBuildCacheDays:
+		return l, cluster.Invalid("arguments", "--build-cache-days %d is not between 0 and %d", days, maxBuildCacheDays)
+	case days > 0:
+		l.CacheAge = time.Duration(days) * 24 * time.Hour
+	case in.IsSet("build-cache-days"):
+		l.CacheAge = -1
 	}
 	return l, nil
 }

@@ -13,6 +13,8 @@ func buildFlags() []cli.Flag {
 		&cli.StringFlag{Name: "build-memory", Usage: "`SIZE`: total memory limit for all builds, such as 2G",
 			DefaultText: "50% of host memory, at most 4G"},
 		&cli.DurationFlag{Name: "build-time", Usage: "`DURATION`: time limit for each build", DefaultText: "20m"},
+		&cli.IntFlag{Name: "build-cache-days", DefaultText: "30",
+			Usage: "`DAYS`: delete build cache that was not used for this long; 0 keeps it"},
 		&cli.StringFlag{Name: "offer",
 			Usage: "`PORTS`: ports on this host that apps and builds may reach, such as a proxy's: 3128,5432"},
 	}

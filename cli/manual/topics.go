@@ -29,6 +29,7 @@ var topics = []struct{ names, ref string }{
 	{"pipelines pipeline staging", "pipelines.md"},
 	{"procfile", "processes.md#procfile-and-background-workers"},
 	{"restore", "backups.md"},
+	{"retention", "retention.md"},
 	{"review-apps review-app preview pull-requests", "review-apps.md"},
 	{"shell ssh", "processes.md#one-off-jobs-and-shell-access"},
 	{"sources gitlab gitea forgejo webhook webhooks monorepo", "sources.md"},

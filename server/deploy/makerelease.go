@@ -111,10 +111,8 @@ func (d *Deployer) release(
 ) (command.Outcome, error) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	if b := made.DeployBranch; b != "" && b != app.DeployBranch {
-		if _, err := d.Store.Propose(ctx, command.UpdateApp{By: d.By(ctx), Name: j.App, DeployBranch: &b}); err != nil {
-			return command.Outcome{}, err
-		}
+	if err := d.applyGitSettings(ctx, app, made); err != nil {
+		return command.Outcome{}, err
 	}
 	defaults := map[string]cluster.Redacted{}
 	for key, v := range made.Env {
@@ -167,4 +165,19 @@ func describe(j Job) string {
 		return "Deploy " + j.Commit[:7]
 	}
 	return "Deploy"
+}
+
+// applyGitSettings stores the settings that paas.toml has for the app's repository.
+func (d *Deployer) applyGitSettings(ctx context.Context, app *cluster.App, made *builder.Result) error {
+	if b := made.DeployBranch; b != "" && b != app.DeployBranch {
+		if _, err := d.Store.Propose(ctx, command.UpdateApp{By: d.By(ctx), Name: app.Name, DeployBranch: &b}); err != nil {
+			return err
+		}
+	}
+	days := made.GitRetentionDays
+	if days == nil || app.GitRetentionDays != nil && *app.GitRetentionDays == *days {
+		return nil
+	}
+	_, err := d.Store.Propose(ctx, command.SetGitRetention{By: d.By(ctx), App: app.Name, Days: *days})
+	return err
 }

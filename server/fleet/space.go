@@ -62,8 +62,7 @@ func (s *Spaces) worst(node cluster.NodeID) (worst cluster.Space) {
 // codeDiskFull is of errors that go away when a disk is freed.
 const codeDiskFull = "disk_full"
 
-// freeSpace is what people can do on a full host; the engine's build cache cannot
-// be told from others', so that only people may drop it.
+// freeSpace is the hint for a full host. The builder prunes only its own old build cache; the rest may be others'.
 const freeSpace = "free some space: docker builder prune removes build caches, and docker system df shows disk " +
 	"usage;\n" +
 	"builds then resume automatically"

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"paas/cluster"
 	"paas/identity"
@@ -135,14 +136,20 @@ func StoreLFS(repo, tmp, id string, from io.Reader) (err error) {
 }
 
 // ListLFS lists a repository's LFS objects.
-func ListLFS(repo string) ([]Pointer, error) {
+func ListLFS(repo string) ([]Pointer, error) { return listLFS(repo, time.Time{}) }
+
+// listLFS lists the LFS objects that were written or used since a time.
+func listLFS(repo string, since time.Time) ([]Pointer, error) {
 	all := []Pointer{}
 	err := filepath.WalkDir(filepath.Join(repo, lfsDir), func(_ string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() || !lfsIDRE().MatchString(d.Name()) {
 			return err
 		}
 		info, err := d.Info()
-		if err == nil {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // a collection has just deleted it
+		}
+		if err == nil && !info.ModTime().Before(since) {
 			all = append(all, Pointer{ID: d.Name(), Bytes: info.Size()})
 		}
 		return err

@@ -38,6 +38,7 @@ func (r *Repositories) settings() []string {
 		"receive.advertisePushOptions=true",
 		"pack.windowMemory=64m",                      // per thread; within gitData on any host
 		"receive.autogc=true", "gc.autoDetach=false", // a detached process would have no parent
+		"gc.pruneExpire=never", "gc.cruftPacks=true", // only Collect deletes objects
 		"core.protectNTFS=true", "core.protectHFS=true",
 		"core.logAllRefUpdates=false",
 		// An accepted push must survive a power loss. By default git does not sync refs, loose objects (which small

@@ -25,6 +25,8 @@ type Repositories struct {
 	log   *slog.Logger
 
 	mu sync.Mutex // held while repositories are made or removed
+
+	lfsMu sync.Mutex // held while an LFS object is marked as used, or deleted as unused
 }
 
 // New returns the repositories in dir, which holds KEY.git for each app. hooks is git's core.hooksPath; see LinkHook.

@@ -42,8 +42,9 @@ type Host struct {
 	hook     string // socket that hooks meet the server at
 
 	mu       sync.Mutex
-	pushes   map[string]*push // by their secret name; guarded by mu
-	stopping bool             // a push that comes now ends at once; guarded by mu
+	pushes   map[string]*push     // by their secret name; guarded by mu
+	stopping bool                 // a push that comes now ends at once; guarded by mu
+	written  map[string]time.Time // the last push to each repository, for quietTime; guarded by mu
 }
 
 // protocolRE is what git says of protocol versions; it goes into an environment.
@@ -165,6 +166,7 @@ func (g *Host) advertise(w http.ResponseWriter, r *http.Request, repo string) {
 		return
 	}
 	if service == receivePack { // before anything is sent
+		g.noteWrite(repo)
 		if err := g.deployer.CheckRoom(); err != nil {
 			g.refuse(w, err)
 			return

@@ -3,6 +3,7 @@ package githost
 import (
 	"context"
 	"net"
+	"time"
 
 	"paas/cluster"
 	"paas/server/control"
@@ -30,17 +31,19 @@ func New(p *control.Plane, c Config) (*Host, error) {
 	}
 	g := &Host{
 		Plane: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
-		repos: git.New(c.Dir, c.HookDir, p.Log),
+		written: map[string]time.Time{},
+		repos:   git.New(c.Dir, c.HookDir, p.Log),
 	}
 	g.copies = &copier{Plane: p, git: g, peers: c.Peers, turns: deploy.NewQueue()}
 	g.hooks = &hookServer{git: g, listen: listener, remove: remove}
 	return g, nil
 }
 
-// Part returns the loop and the routes that replicate repositories between servers.
+// Part returns the loops and the routes that replicate repositories between servers, and apply their retention.
 func (g *Host) Part() control.Part {
 	return control.Part{
-		Always: []control.Loop{{Name: "copies", Run: g.copies.Run}},
+		Leading: []control.Loop{{Name: "branch retention", Run: g.hourly(g.ExpireBranches)}},
+		Always:  []control.Loop{{Name: "copies", Run: g.copies.Run}, {Name: "git retention", Run: g.hourly(g.Collect)}},
 		Routes: []control.PeerRoute{
 			control.ServerRoute("POST /git/{app}/pack", g.copies.servePack),
 			control.ServerRoute("POST /git/{app}/copy", g.copies.serveCopy),

@@ -128,7 +128,7 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 		if !file.Valid() {
 			return cluster.Invalid("objects", "the file list is not valid").Because("an entry has no SHA-256 or no size")
 		}
-		has := git.HasLFS(repo, file.ID) || in.Operation == "download" && g.copies.ensureLFS(r.Context(), app, repo, file.ID)
+		has := g.repos.UseLFS(repo, file.ID) || in.Operation == "download" && g.copies.ensureLFS(r.Context(), app, repo, file.ID)
 		object := lfsObject{Pointer: file, Authenticated: overSSH}
 		switch {
 		case in.Operation == "upload" && has:

@@ -39,7 +39,7 @@ func (c *copier) serveLFS(w http.ResponseWriter, r *http.Request) {
 	if in.ID == "" {
 		all := []git.Pointer{}
 		if here {
-			all, err = git.ListLFS(repo)
+			all, err = git.ListUsedLFS(repo)
 		}
 		if err != nil {
 			http.Error(w, control.PlainLine(err.Error()), http.StatusInternalServerError)

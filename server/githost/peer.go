@@ -279,6 +279,7 @@ func (c *copier) copyFrom(ctx context.Context, from cluster.NodeID, name cluster
 	if err != nil {
 		return err
 	}
+	defer c.git.noteWrite(repo)
 	err = c.obtain(ctx, app, repo, in.Tips, from)
 	if errors.Is(err, errDamaged) && ctx.Err() == nil { // a look that was broken off says nothing
 		if err = c.renew(ctx, app, repo, err); err == nil {

@@ -11,7 +11,7 @@ import (
 
 // unaudited lists the commands that only the platform proposes. They record its observations, plans and internal data.
 var unaudited = []Command{ApplyPlan{}, Observe{}, BeginCommand{}, PutFile{}, DeleteFile{}, AcquireLock{}, ReleaseLock{},
-	NoteAlertsTold{}, EndRestart{}}
+	NoteAlertsTold{}, EndRestart{}, ExpireBranches{}}
 
 // Every random command that changes something leaves an event with the name of its author.
 func TestEveryUserChangeIsAudited(t *testing.T) {
@@ -24,6 +24,10 @@ func TestEveryUserChangeIsAudited(t *testing.T) {
 		g := &commands{t: rt, now: 10}
 		for range rapid.IntRange(1, 60).Draw(rt, "commands") {
 			c := g.draw()
+			if s, ok := c.(RecordSource); ok && s.Paused == nil {
+				_, _ = r.try(c) // the platform records what it has fetched
+				continue
+			}
 			before, last := r.state, r.lastEvent()
 			if _, err := r.try(c); err != nil || r.state == before || platform[reflect.TypeOf(c)] || keepsScale(before, c) ||
 				keepsRefs(before, r.state, c) {

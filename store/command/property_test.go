@@ -107,6 +107,12 @@ func (g *commands) move() cluster.RefMove {
 }
 
 func (g *commands) drawRefs() Command {
+	switch rapid.IntRange(0, 7).Draw(g.t, "retention") {
+	case 0:
+		return SetGitRetention{By: g.by(), App: g.app(), Days: pick(g.t, "days", -1, 0, 30)}
+	case 1:
+		return ExpireBranches{By: g.by(), App: g.app()}
+	}
 	if rapid.Bool().Draw(g.t, "begin") {
 		return BeginCommand{By: g.by(), Deployment: cluster.DeploymentID(g.id("d"))}
 	}

@@ -133,6 +133,8 @@ const (
 	typeSetPorts
 	typeArrangeService
 	typeSetJob
+	typeSetGitRetention
+	typeExpireBranches
 	typesEnd // keep last
 )
 
@@ -277,6 +279,9 @@ var registry = [typesEnd]struct {
 	typeArrangeService: {ArrangeService{}, 4},
 
 	typeSetJob: {SetJob{}, 4},
+
+	typeSetGitRetention: {SetGitRetention{}, 4},
+	typeExpireBranches:  {ExpireBranches{}, 4},
 }
 
 // commandTypes is the inverse of registry.

@@ -1,0 +1,164 @@
+package builder
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/docker/docker/api/types"
+	"github.com/docker/docker/api/types/build"
+	"github.com/docker/docker/api/types/filters"
+
+	"paas/identity"
+	"paas/wait"
+)
+
+// BuildKit does not record whose build made a cache record, but it records when one was last used. The builder keeps
+// a journal of its builds, and deletes only records whose last use was during one of them.
+
+// releaseTime is how long after the end of a build the engine may take to release its cache records.
+const releaseTime = 2 * time.Second
+
+// period is the time of a build.
+type period struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+func (p period) contains(t time.Time) bool { return !t.Before(p.From) && !t.After(p.To) }
+
+// cacheJournal stores the periods of the builds that may still have cache records.
+type cacheJournal struct {
+	mu   sync.Mutex
+	file string
+}
+
+// update changes the periods, and returns the new ones.
+func (j *cacheJournal) update(change func([]period) []period) ([]period, error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	var all []period
+	data, err := os.ReadFile(j.file)
+	if err == nil {
+		err = json.Unmarshal(data, &all)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("read %s: %w", j.file, err)
+	}
+	changed := change(slices.Clone(all))
+	if slices.Equal(all, changed) {
+		return all, nil
+	}
+	if data, err = json.Marshal(changed); err != nil {
+		return nil, err
+	}
+	return changed, identity.WriteFile(j.file, data)
+}
+
+// recordCacheUse adds a build that ends now to the journal.
+func (b *Builder) recordCacheUse(began time.Time) {
+	if b.config.Limits.CacheAge < 0 {
+		return
+	}
+	p := period{From: began.UTC(), To: time.Now().Add(releaseTime).UTC()}
+	if _, err := b.cacheUses.update(func(all []period) []period { return append(all, p) }); err != nil {
+		b.logger.Warn("build not recorded; its cache will not be deleted", "err", err)
+	}
+}
+
+// pruneCacheDaily prunes an hour after the start, and then every day.
+func (b *Builder) pruneCacheDaily(ctx context.Context) {
+	for pause := time.Hour; b.config.Limits.CacheAge > 0 && wait.Sleep(ctx, pause) == nil; pause = 24 * time.Hour {
+		if err := b.pruneCache(ctx, b.config.Limits.CacheAge); err != nil && ctx.Err() == nil {
+			b.logger.Warn("build cache not pruned; will retry", "err", err)
+		}
+	}
+}
+
+// pruneCache deletes the cache records that were last used by a build of this server, at least age ago.
+func (b *Builder) pruneCache(ctx context.Context, age time.Duration) error {
+	cutoff := time.Now().Add(-age)
+	recent := func(p period) bool { return p.To.After(cutoff) }
+	all, err := b.cacheUses.update(func(all []period) []period { return all })
+	old := slices.DeleteFunc(all, recent)
+	if err != nil || len(old) == 0 {
+		return err
+	}
+	records, err := b.engine.cacheRecords(ctx)
+	if err != nil {
+		return err
+	}
+	deleted, freedBytes, err := b.engine.pruneCache(ctx, usedDuring(records, old...), age)
+	if len(deleted) > 0 {
+		b.logger.Info("build cache pruned", "records", len(deleted), "bytes", freedBytes)
+	}
+	if err != nil {
+		return err
+	}
+	for _, id := range deleted {
+		delete(records, id)
+	}
+	// A record stays while a newer one is built on it, so its period is needed again.
+	_, err = b.cacheUses.update(func(all []period) []period {
+		return slices.DeleteFunc(all, func(p period) bool { return !recent(p) && len(usedDuring(records, p)) == 0 })
+	})
+	return err
+}
+
+// usedDuring returns the IDs of the records whose last use is in one of the periods.
+func usedDuring(records map[string]time.Time, periods ...period) (ids []string) {
+	for id, used := range records {
+		if slices.ContainsFunc(periods, func(p period) bool { return p.contains(used) }) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// cacheRecords returns the time of the last use of each record in BuildKit's cache.
+func (e *engine) cacheRecords(ctx context.Context) (map[string]time.Time, error) {
+	c, err := e.negotiate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	usage, err := c.client.DiskUsage(ctx, types.DiskUsageOptions{Types: []types.DiskUsageObject{types.BuildCacheObject}})
+	if err != nil {
+		return nil, fmt.Errorf("list the build cache: %w", err)
+	}
+	records := map[string]time.Time{}
+	for _, r := range usage.BuildCache {
+		records[r.ID] = r.CreatedAt
+		if r.LastUsedAt != nil {
+			records[r.ID] = *r.LastUsedAt
+		}
+	}
+	return records, nil
+}
+
+// pruneBatch limits the IDs in the URL of one request.
+const pruneBatch = 500
+
+// pruneCache deletes cache records, except those that are in use or were used within age. It deletes no image.
+func (e *engine) pruneCache(ctx context.Context, ids []string, age time.Duration) (deleted []string, freedBytes uint64, err error) {
+	for i := range ids {
+		ids[i] = regexp.QuoteMeta(ids[i])
+	}
+	for batch := range slices.Chunk(ids, pruneBatch) {
+		// The engine takes one ID, which is a regular expression.
+		report, err := e.client().BuildCachePrune(ctx, build.CachePruneOptions{All: true, Filters: filters.NewArgs(
+			filters.Arg("id", "/^("+strings.Join(batch, "|")+")$/"), filters.Arg("until", age.String()))})
+		if err != nil {
+			return deleted, freedBytes, fmt.Errorf("prune the build cache: %w", err)
+		}
+		deleted, freedBytes = append(deleted, report.CachesDeleted...), freedBytes+report.SpaceReclaimed
+	}
+	return deleted, freedBytes, nil
+}

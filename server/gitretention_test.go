@@ -1,0 +1,148 @@
+package server
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/cluster"
+	"paas/server/git"
+	"paas/store/command"
+)
+
+// collectLater collects the repository of blog as if a month had passed. The restart ends the quiet time after a push.
+func (h *host) collectLater() {
+	h.t.Helper()
+	h.stop()
+	repo := filepath.Join(h.dir, "git", "blog.git")
+	// Times in cruft packs cannot be changed from outside, so unreachable objects become loose files. That
+	// resets their times, which a second interval makes up for.
+	if out, err := exec.Command("git", "-C", repo, "repack", "-Adq").CombinedOutput(); err != nil {
+		h.t.Fatalf("%v: %s", err, out)
+	}
+	err := filepath.Walk(repo, func(path string, info fs.FileInfo, err error) error {
+		if err != nil {
+			return err
+		}
+		age := git.CollectInterval
+		if loose, _ := filepath.Match(filepath.Join(repo, "objects", "??", "*"), path); loose {
+			age *= 2
+		}
+		return os.Chtimes(path, time.Time{}, info.ModTime().Add(-age))
+	})
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	h.start()
+	if err := h.server.git.Collect(h.t.Context()); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+// expireBranches runs the retention of branches at times that are some days ahead.
+func (h *host) expireBranches(days ...int) {
+	h.t.Helper()
+	for _, n := range days {
+		by := command.By{Actor: "paas", At: time.Now().AddDate(0, 0, n).UTC()}
+		if _, err := h.server.Store.Propose(h.t.Context(), command.ExpireBranches{By: by, App: "blog"}); err != nil {
+			h.t.Fatal(err)
+		}
+	}
+}
+
+func TestExpiredBranchLeavesAllServersAndCanBeRestored(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, 3)
+	first, _ := g.leader()
+	g[first].createApp("blog")
+	c := newClone(g[first], "blog")
+	c.commit(procfile("web: ok\n"))
+	c.must("push", "paas", "main")
+	idle := c.commit(map[string]string{"draft": "the only copy"})
+	c.must("push", "paas", "main:idle")
+	g.awaitCopies("blog", "refs/heads/idle", idle)
+	first, _ = g.leader()
+	if err := g[first].server.git.ExpireBranches(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	g[first].expireBranches(181, 196)
+	g.awaitCopies("blog", "refs/heads/idle", "")
+
+	other := newClone(g[first], "blog")
+	other.must("fetch", "paas", idle)
+	other.must("push", "paas", "FETCH_HEAD:refs/heads/idle")
+	g.awaitCopies("blog", "refs/heads/idle", idle)
+}
+
+func TestCollectionKeepsReleasesAndTheirLFSFiles(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("git-lfs"); err != nil {
+		t.Skip("git-lfs is not installed")
+	}
+	h := newHost(t)
+	h.createApp("blog")
+	c := newClone(h, "blog")
+	c.must("lfs", "install")
+	c.must("lfs", "track", "*.png")
+	c.commit(procfile("web: ok\n"))
+	released := c.commit(map[string]string{"a.png": "released"})
+	c.must("push", "paas", "main")
+	dropped := c.commit(map[string]string{"a.png": "dropped"})
+	c.must("push", "paas", "main:dropped")
+	c.must("reset", "--hard", "HEAD~2")
+	c.commit(map[string]string{"a.png": "current"})
+	c.must("push", "-f", "paas", "main", ":dropped")
+	repos, repo := h.server.git.Repositories(), filepath.Join(h.dir, "git", "blog.git")
+	if err := h.server.git.Collect(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if due, _ := git.CollectionDue(repo); !due {
+		t.Error("a repository was collected right after a push")
+	}
+	for range 3 {
+		h.collectLater()
+	}
+
+	if !repos.Complete(t.Context(), repo, []string{released}) || repos.Complete(t.Context(), repo, []string{dropped}) {
+		t.Error("want the commit of v1, and not that of the deleted branch")
+	}
+	var left []string
+	for _, text := range []string{"released", "dropped", "current"} {
+		if file, _ := lfsFile(text); git.HasLFS(repo, file.ID) {
+			left = append(left, text)
+		}
+	}
+	if !slices.Equal(left, []string{"released", "current"}) {
+		t.Errorf("LFS files: %v", left)
+	}
+	other := newClone(h, "blog")
+	other.must("lfs", "install")
+	other.must("pull", "paas", "main")
+	if text, err := os.ReadFile(filepath.Join(other.dir, "a.png")); string(text) != "current" {
+		t.Errorf("a new clone has %q, %v", text, err)
+	}
+}
+
+func TestPaasTomlTurnsGitRetentionOff(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.createApp("blog")
+	c := newClone(h, "blog")
+	c.commit(map[string]string{"Procfile": "web: ok\n", "paas.toml": "git_retention_days = 0\n"})
+	c.must("push", "paas", "main")
+	c.commit(nil)
+	c.must("push", "paas", "main:idle")
+	h.expireBranches(0, 1000, 2000)
+	h.collectLater()
+	if due, _ := git.CollectionDue(h.server.git.Repositories().Path(cluster.AppKey("blog"))); !due {
+		t.Error("the repository was collected")
+	}
+	if refs := c.refs(); !strings.Contains(refs, "refs/heads/idle") {
+		t.Errorf("refs: %s", refs)
+	}
+}
