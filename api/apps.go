@@ -15,8 +15,6 @@ type AppService interface {
 	// RenameApp gives an app another name. KindConflict if it is taken, or while the app is built,
 	// deployed, or runs a one-off command.
 	RenameApp(ctx context.Context, app cluster.AppName, in RenameApp) (*AppInfo, error)
-	// Apps lists the apps that the caller may see.
-	Apps(ctx context.Context) ([]AppInfo, error)
 	App(ctx context.Context, app cluster.AppName) (*AppInfo, error)
 	// DestroyApp returns when nothing of the app is left; confirm must repeat its name.
 	DestroyApp(ctx context.Context, app cluster.AppName, confirm cluster.AppName) error
@@ -103,8 +101,6 @@ type destroyAppInput struct {
 }
 
 func addAppRoutes(t *table, s AppService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps", name: "list-apps", summary: "List the apps visible to the token",
-		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AppInfo, error) { return list(s.Apps(ctx)) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/apps", name: "create-app", summary: "Create an app",
 		rule: onCluster(cluster.RoleDeveloper)}, func(ctx context.Context, in *createAppInput) (*AppInfo, error) { return s.CreateApp(ctx, in.Body) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}", name: "show-app", summary: "Show an app",
@@ -136,11 +132,6 @@ func (c *Client) UpdateApp(ctx context.Context, app cluster.AppName, in UpdateAp
 // RenameApp implements AppService.
 func (c *Client) RenameApp(ctx context.Context, app cluster.AppName, in RenameApp) (*AppInfo, error) {
 	return call[*AppInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "rename"), in: in})
-}
-
-// Apps implements AppService.
-func (c *Client) Apps(ctx context.Context) ([]AppInfo, error) {
-	return call[[]AppInfo](ctx, c, request{path: "/v1/apps"})
 }
 
 // App implements AppService.

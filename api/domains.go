@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"golang.org/x/net/idna"
 
+	"paas/api/paging"
 	"paas/cluster"
 )
 
@@ -211,9 +213,13 @@ type certificateInput struct {
 }
 
 func addCertificateRoutes(t *table, s CertificateService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/certificates", name: "list-certificates",
+	handleList(t, spec{method: http.MethodGet, path: "/v1/certificates", name: "list-certificates",
 		summary: "List uploaded certificates, without private keys",
-		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]cluster.Certificate, error) { return list(s.Certificates(ctx)) })
+		rule:    onCluster(cluster.RoleViewer)}, searchable("certificates",
+		func(ctx context.Context) ([]cluster.Certificate, error) { return s.Certificates(ctx) },
+		func(c *cluster.Certificate) (paging.Key, string) {
+			return paging.Key{Text: string(c.ID)}, fmt.Sprint(c.Names)
+		}))
 	handle(t, spec{method: http.MethodPost, path: "/v1/certificates", name: "add-certificate",
 		summary: "Upload a certificate for the domains it covers",
 		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *addCertificateInput) (*AddedCertificate, error) {

@@ -53,6 +53,7 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 
 	addMetaRoutes(t)
 	addAppRoutes(t, cfg.Services.Apps)
+	addListRoutes(t, &cfg.Services)
 	addProcessRoutes(t, cfg.Services.Processes)
 	addAutoscaleRoutes(t, cfg.Services.Autoscale)
 	addTrafficRoutes(t, cfg.Services.Traffic)
@@ -100,6 +101,13 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 	e.Use(g.middleware)
 	e.HTTPErrorHandler = func(err error, c echo.Context) { g.fail(c, err) } // the gate leaves it nothing
 	return e, t.routes(), nil
+}
+
+// addListRoutes adds the lists that span the cluster.
+func addListRoutes(t *table, s *Services) {
+	addAppListRoutes(t, s.AppLists)
+	addNodeListRoutes(t, s.NodeLists)
+	addResourceListRoutes(t, s)
 }
 
 // addDeliveryRoutes adds the routes for builds, deploys and their automation.

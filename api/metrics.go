@@ -9,6 +9,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"paas/api/paging"
 	"paas/cluster"
 )
 
@@ -148,13 +149,42 @@ type ReplicaUsageNow struct {
 }
 
 type usageInput struct {
-	App cluster.AppName `query:"app" doc:"Filter by app"`
+	App    cluster.AppName `query:"app" doc:"Filter by app"`
+	Limit  int             `query:"limit" minimum:"1" maximum:"1000" doc:"Only this many of the busiest nodes, apps and replicas"`
+	Search string          `query:"search" maxLength:"200" doc:"Words that the name of each node or app must contain, in any case"`
+}
+
+// apply returns the part of u that the limit and the search select. Usage has no cursor, because its order changes
+// from second to second.
+func (in *usageInput) apply(u *Usage) *Usage {
+	if u == nil || in.Limit == 0 && in.Search == "" {
+		return u
+	}
+	matches := paging.Query{Search: in.Search}.Matcher()
+	return &Usage{
+		Hosts:    firstMatches(u.Hosts, in.Limit, func(h *HostUsage) bool { return matches(h.Name) }),
+		Apps:     firstMatches(u.Apps, in.Limit, func(a *AppUsage) bool { return matches(string(a.App)) }),
+		Replicas: firstMatches(u.Replicas, in.Limit, func(r *ReplicaUsageNow) bool { return matches(string(r.App), r.Node) }),
+	}
+}
+
+// firstMatches returns up to limit elements that match, or all of them if limit is 0.
+func firstMatches[T any](all []T, limit int, match func(*T) bool) (found []T) {
+	for i := 0; i < len(all) && (limit == 0 || len(found) < limit); i++ {
+		if match(&all[i]) {
+			found = append(found, all[i])
+		}
+	}
+	return found
 }
 
 func addUsageRoutes(t *table, s UsageService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/usage", name: "get-usage",
 		summary: "Show current resource usage of nodes, apps and replicas",
-		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) { return s.Usage(ctx, in.App) })
+		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) {
+		u, err := s.Usage(ctx, in.App)
+		return in.apply(u), err
+	})
 }
 
 func (c *Client) Usage(ctx context.Context, app cluster.AppName) (*Usage, error) {

@@ -13,7 +13,6 @@ import (
 // its name, its ID, or the beginning of its ID; a name that could be several is
 // KindConflict.
 type NodeService interface {
-	Nodes(ctx context.Context) ([]NodeInfo, error)
 	Node(ctx context.Context, node string) (*NodeDetail, error)
 	UpdateNode(ctx context.Context, node string, in UpdateNode) (*NodeDetail, error)
 	// RemoveNode ends a node's membership for good: its certificate is refused at once.
@@ -36,6 +35,8 @@ type NodeInfo struct {
 	LastHeard time.Time `json:"last_heard,omitzero"`
 	// Space is how full the node's file systems are; empty until its agent said it.
 	Space []cluster.Space `json:"space,omitempty"`
+	// Usage is set only in lists, on request.
+	Usage *NodeUsage `json:"usage,omitempty"`
 }
 
 // NodeDetail is a node with all that is on it.
@@ -85,8 +86,6 @@ type removeNodeInput struct {
 }
 
 func addNodeRoutes(t *table, s NodeService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/nodes", name: "list-nodes", summary: "List nodes",
-		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]NodeInfo, error) { return list(s.Nodes(ctx)) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/nodes/{node}", name: "show-node", summary: "Show a node and its replicas",
 		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, in *nodeInput) (*NodeDetail, error) { return s.Node(ctx, in.Node) })
 	handle(t, spec{method: http.MethodPatch, path: "/v1/nodes/{node}", name: "update-node", summary: "Cordon, drain or label a node",
@@ -101,11 +100,6 @@ func addNodeRoutes(t *table, s NodeService) {
 		rule: onCluster(cluster.RoleViewer)}, ndjsonForm, func(ctx context.Context, in *nodeInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return nil, s.WatchDrain(ctx, in.Node, report) })
 	})
-}
-
-// Nodes implements NodeService.
-func (c *Client) Nodes(ctx context.Context) ([]NodeInfo, error) {
-	return call[[]NodeInfo](ctx, c, request{path: "/v1/nodes"})
 }
 
 // Node implements NodeService.

@@ -10,6 +10,7 @@ import (
 // HTTP; package server implements them on the store.
 type Services struct {
 	Apps         AppService
+	AppLists     AppListService
 	Processes    ProcessService
 	Autoscale    AutoscaleService
 	Traffic      TrafficService
@@ -21,6 +22,7 @@ type Services struct {
 	Releases     ReleaseService
 	Deploys      DeployService
 	Builds       BuildService
+	BuildLists   BuildListService
 	Registries   RegistryService
 	Logs         LogService
 	Output       OutputService
@@ -29,6 +31,7 @@ type Services struct {
 	Terminals    TerminalService
 	Runs         RunService
 	Domains      DomainService
+	DomainLists  DomainListService
 	Ports        PortService
 	Certificates CertificateService
 	Volumes      VolumeServices
@@ -38,6 +41,7 @@ type Services struct {
 	Events       EventService
 	Changes      ChangeService
 	Nodes        NodeService
+	NodeLists    NodeListService
 	Tokens       TokenService
 	Sessions     SessionService
 	Devices      DeviceService
@@ -69,7 +73,7 @@ func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why er
 
 // Services returns the client as every interface of the API.
 func (c *Client) Services() Services {
-	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
+	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
 		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/api/paging"
 	"paas/cluster"
 )
 
@@ -100,8 +101,12 @@ type updateUserInput struct {
 }
 
 func addUserRoutes(t *table, s UserService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/users", name: "list-users", summary: "List users",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) ([]UserInfo, error) { return list(s.Users(ctx)) })
+	handleList(t, spec{method: http.MethodGet, path: "/v1/users", name: "list-users", summary: "List users",
+		rule: onCluster(cluster.RoleOwner)}, searchable("users",
+		func(ctx context.Context) ([]UserInfo, error) { return s.Users(ctx) },
+		func(u *UserInfo) (paging.Key, string) {
+			return paging.Key{Text: string(u.Name)}, string(u.Name) + " " + u.FullName
+		}))
 	handle(t, spec{method: http.MethodPost, path: "/v1/users", name: "create-user", summary: "Create a user",
 		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) {
 		return s.CreateUser(ctx, in.Body)
@@ -253,11 +258,13 @@ type tokenInput struct {
 }
 
 func addTokenRoutes(t *table, s TokenService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens",
+	handleList(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens",
 		summary: "List tokens, without secrets; only owners see other users' tokens",
-		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, _ *noInput) ([]cluster.Token, error) {
-		return list(s.Tokens(ctx))
-	})
+		rule:    own(onCluster(cluster.RoleOwner))}, searchable("tokens",
+		func(ctx context.Context) ([]cluster.Token, error) { return s.Tokens(ctx) },
+		func(t *cluster.Token) (paging.Key, string) {
+			return paging.Key{Text: string(t.ID)}, t.Name + " " + string(t.User)
+		}))
 	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token",
 		summary: "Create a token; it is shown once",
 		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {

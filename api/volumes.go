@@ -82,9 +82,6 @@ type destroyVolumeInput struct {
 
 func addVolumeRoutes(t *table, s VolumeServices) {
 	addVolumeRecoveryRoutes(t, s)
-	handle(t, spec{method: http.MethodGet, path: "/v1/volumes", name: "list-all-volumes",
-		summary: "List the volumes visible to the token",
-		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]VolumeInfo, error) { return list(s.Volumes(ctx, "")) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes", name: "list-volumes", summary: "List an app's volumes",
 		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]VolumeInfo, error) { return list(s.Volumes(ctx, in.App)) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes/{volume}", name: "get-volume", summary: "Show a volume",
@@ -155,6 +152,7 @@ func (c *Client) DestroyVolume(ctx context.Context, app cluster.AppName, name, c
 // VolumeServices are all operations on volumes.
 type VolumeServices interface {
 	VolumeService
+	VolumeListService
 	VolumeRecoveryService
 }
 

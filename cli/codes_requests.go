@@ -62,7 +62,7 @@ var requestCodes = []codeHelp{
 	{"body content_type content_encoding",
 		"The request body is too large, has the wrong content type, or was corrupted in transit.",
 		"Send JSON as specified by GET /v1/openapi.json. See the size limits: `paas help limits`"},
-	{"request query page", "A request field has an invalid value, or a query is malformed.",
+	{"request query page cursor", "A request field has an invalid value, or a query or a cursor is malformed.",
 		"The response names the field and its valid values."},
 	{"route method", "The API route does not exist or does not support this method. The server may be too old.",
 		"Compare the versions with `paas version`, and see GET /v1/openapi.json for the routes."},

@@ -52,8 +52,9 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 	}
 	out.Servers = max(out.Servers, 1) // this one, before its agent joined
 	actor := api.ActorFrom(ctx)
+	rights := actor.EffectiveRights()
 	for app := range st.Apps() {
-		if actor.May(cluster.RoleViewer, app.Name) {
+		if rights.In(app.Name) >= cluster.RoleViewer {
 			out.Apps++
 		}
 	}

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -11,7 +12,7 @@ import (
 
 type eventsPage struct {
 	App    cluster.AppName
-	Apps   []api.AppInfo
+	Apps   []api.AppSummary
 	Events []cluster.Event
 	More   bool
 }
@@ -28,13 +29,14 @@ func showEvents(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if p.Events, err = v.API.Events(ctx, p.App, limit); err != nil {
 		return nil, err
 	}
-	if p.Apps, err = v.API.Apps(ctx); err != nil {
+	if p.Apps, err = v.AppSummaries(ctx, api.AppQuery{}); err != nil {
 		return nil, err
 	}
 	p.More = len(p.Events) == eventsListed
 	slices.Reverse(p.Events)
 	page := v.ClusterView("events", "Events", "/events")
 	page.Command, page.Request, page.Body = "paas events", "/v1/events", p
+	page.Watch = []string{cmp.Or(string(p.App), web.AnyApp)}
 	if p.App != "" {
 		page.Command, page.Request = page.Command+" -a "+string(p.App), page.Request+"?app="+string(p.App)
 	}

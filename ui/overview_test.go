@@ -1,13 +1,34 @@
 package ui
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 	"paas/ui/chart"
 )
+
+// pageOf returns the overview of apps with the traffic and the nodes of f.
+func pageOf(t *testing.T, f *clusterFacts, q paging.Query, apps []api.AppInfo) *overviewPage {
+	t.Helper()
+	f.all, f.apps = nil, map[cluster.AppName]*api.AppInfo{}
+	for i := range apps {
+		f.all = append(f.all, apps[i].Summary())
+	}
+	if err := f.choose(q, nil); err != nil {
+		t.Fatal(err)
+	}
+	for i := range apps {
+		if slices.Contains(f.shown(), string(apps[i].Name)) {
+			f.apps[apps[i].Name] = &apps[i]
+		}
+	}
+	return overviewOf(f)
+}
 
 // An app whose only request failed long ago is healthy now. The charts still show the failure.
 func TestOldFailuresAreOnlyInCharts(t *testing.T) {
@@ -17,10 +38,10 @@ func TestOldFailuresAreOnlyInCharts(t *testing.T) {
 		return []api.Series{{Labels: labels, Points: []api.Point{{At: now.Add(-ago), Value: v}}}}
 	}
 	blog := map[string]string{"app": "blog"}
-	f := clusterFacts{apps: []api.AppInfo{{App: cluster.App{Name: "blog", Current: 1}, Healthy: 1, Wanted: 1}}, start: start,
+	f := &clusterFacts{start: start,
 		past: trafficSeries{at(blog, 5*time.Minute, 0.003), at(blog, 5*time.Minute, 0.003), nil},
 		now:  trafficSeries{at(blog, 0, 0), at(blog, 0, 0), nil}}
-	if row := overviewOf(&f, now).Apps[0]; row.Errors != "0" || row.HighErrorRate || row.ErrorRates.Line == "" {
+	if row := pageOf(t, f, paging.Query{}, []api.AppInfo{{App: cluster.App{Name: "blog", Current: 1}, Healthy: 1, Wanted: 1}}).Apps[0]; row.Errors != "0" || row.HighErrorRate || row.ErrorRates.Line == "" {
 		t.Errorf("the list says %+v", row)
 	}
 	times := chart.AxisOf(now, hour)
@@ -36,21 +57,60 @@ func TestOverviewListsProblems(t *testing.T) {
 	well := api.AppInfo{App: cluster.App{Name: "blog", Current: 1}, Healthy: 1, Wanted: 1}
 	down := api.AppInfo{App: cluster.App{Name: "shop", Current: 1}, Wanted: 1}
 	idle := api.AppInfo{App: cluster.App{Name: "mail", Current: 1, Stopped: []cluster.ProcessType{"web"}}}
-	up := api.NodeInfo{Node: cluster.Node{Name: "a", Zone: "x", State: cluster.NodeUp}}
-	gone := api.NodeInfo{Node: cluster.Node{Name: "b", Zone: "x", State: cluster.NodeDown}}
-	for want, f := range map[string]clusterFacts{
-		"blog is healthy":                  {apps: []api.AppInfo{well}, nodes: []api.NodeInfo{up}},
+	for want, c := range map[string]struct {
+		apps      []api.AppInfo
+		nodesDown int
+	}{
+		"blog is healthy":                  {apps: []api.AppInfo{well}},
 		"You have no apps yet":             {},
-		"All 2 apps are healthy":           {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up}},
-		"mail: stopped":                    {apps: []api.AppInfo{idle}, nodes: []api.NodeInfo{up}},
-		"1 app is healthy":                 {apps: []api.AppInfo{well, idle}, nodes: []api.NodeInfo{up}},
-		"No apps are running":              {apps: []api.AppInfo{idle, idle}, nodes: []api.NodeInfo{up}},
-		"1 app needs attention":            {apps: []api.AppInfo{well, down}, nodes: []api.NodeInfo{up}},
-		"1 node needs attention":           {apps: []api.AppInfo{well, well}, nodes: []api.NodeInfo{up, gone}},
-		"2 apps and 1 node need attention": {apps: []api.AppInfo{well, down, down}, nodes: []api.NodeInfo{up, gone}},
+		"All 2 apps are healthy":           {apps: []api.AppInfo{well, well}},
+		"mail: stopped":                    {apps: []api.AppInfo{idle}},
+		"1 app is healthy":                 {apps: []api.AppInfo{well, idle}},
+		"No apps are running":              {apps: []api.AppInfo{idle, idle}},
+		"1 app needs attention":            {apps: []api.AppInfo{well, down}},
+		"1 node needs attention":           {[]api.AppInfo{well, well}, 1},
+		"2 apps and 1 node need attention": {[]api.AppInfo{well, down, down}, 1},
 	} {
-		if got := overviewOf(&f, time.Now()); got.Heading != want {
+		f := &clusterFacts{}
+		f.down.Total = c.nodesDown
+		if got := pageOf(t, f, paging.Query{}, c.apps); got.Heading != want {
 			t.Errorf("got %q, want %q", got.Heading, want)
 		}
+	}
+}
+
+// Of 100 apps, the last 11 have no healthy replica, and the requests of app-50 and app-51 fail. app-51 is in
+// maintenance.
+func TestOverviewCountsProblemsOnAllPages(t *testing.T) {
+	f := &clusterFacts{}
+	var apps []api.AppInfo
+	for i := range 100 {
+		a := api.AppInfo{App: cluster.App{Name: cluster.AppName(fmt.Sprint("app-", i)), Current: 1}, Wanted: 1}
+		if i < 89 {
+			a.Healthy = 1
+		}
+		apps = append(apps, a)
+	}
+	apps[51].Maintenance = &cluster.Maintenance{}
+	for _, app := range []string{"app-50", "app-51"} {
+		f.now.errors = append(f.now.errors, api.Series{Labels: map[string]string{"app": app}, Points: []api.Point{{Value: 5}}})
+	}
+	f.now.rates = f.now.errors
+	var rows []cluster.AppName
+	for q := (paging.Query{Limit: 25}); len(rows) == 0 || q.Cursor != ""; q.Cursor = f.listed.Next {
+		p := pageOf(t, f, q, apps)
+		if p.Heading != "13 apps need attention" || p.Line != "The other 87 apps are healthy." {
+			t.Errorf("after %d rows: %s. %s", len(rows), p.Heading, p.Line)
+		}
+		if len(p.Attention) != attentionShown || !p.Attention[0].requestsFail || len(p.More) != 2 ||
+			p.More[0].Name != "2 more apps are failing" || p.More[1].Name != "1 more app is degraded" {
+			t.Errorf("after %d rows: %+v, %+v", len(rows), p.Attention, p.More)
+		}
+		for _, row := range p.Apps {
+			rows = append(rows, row.Name)
+		}
+	}
+	if len(rows) != 100 || rows[0] != "app-50" || rows[1] != "app-89" || rows[12] != "app-51" || rows[15] != "app-2" {
+		t.Errorf("the pages list %v", rows)
 	}
 }

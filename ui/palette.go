@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 	"paas/ui/web"
 )
@@ -12,10 +13,15 @@ import (
 type palettePage struct {
 	App   cluster.AppName // the open app; "" on cluster-wide pages
 	Here  []web.Link      // its pages
-	Apps  []api.AppInfo
+	Apps  []api.AppSummary
 	Nodes []api.NodeInfo
 	Pages []web.Link // cluster-wide pages; the notes are keyboard shortcuts
+	// Partial is set if the cluster has more apps or nodes than one response holds. The script then sends its words.
+	Partial bool
 }
+
+// paletteSize limits the apps, and the nodes, of one response.
+const paletteSize = 30
 
 // shortcutOf returns the keyboard shortcut of a page, or "".
 func shortcutOf(address string) string {
@@ -68,15 +74,43 @@ func paletteLinks(v *web.Visit, a *api.AppInfo) (all []web.Link) {
 	return all
 }
 
+// bestApps returns the apps that match the words best. Each app may match only some of them, because the others can
+// name one of its pages.
+func bestApps(all []api.AppSummary, search string) []api.AppSummary {
+	words := strings.Fields(strings.ToLower(search))
+	best, _ := paging.Slice("apps", paging.Query{Limit: paletteSize}, all, func(a *api.AppSummary) (paging.Key, bool) {
+		key := paging.Key{Name: string(a.Name)}
+		for _, word := range words {
+			switch {
+			case key.Name == word:
+				key.Rank -= 2
+			case strings.Contains(key.Name, word), a.Service != nil && strings.Contains(a.Service.Kind, word):
+				key.Rank--
+			}
+		}
+		return key, true
+	}) // only a cursor can be invalid
+	return best.Items
+}
+
 // showPalette lists the destinations of the command palette.
 func showPalette(ctx context.Context, v *web.Visit) (*web.View, error) {
-	p := &palettePage{}
-	var err error
-	if p.Apps, err = v.API.Apps(ctx); err != nil {
+	apps, err := v.AppSummaries(ctx, api.AppQuery{})
+	if err != nil {
 		return nil, err
 	}
-	if p.Nodes, err = v.API.Nodes(ctx); web.IgnoreForbidden(err) != nil {
-		return nil, err
+	search := v.Request.URL.Query().Get("q")
+	p := &palettePage{Apps: bestApps(apps, search), Partial: len(apps) > paletteSize}
+	if v.SeesCluster() {
+		q := paging.Query{Limit: paletteSize}
+		if v.Status.Nodes > paletteSize {
+			q.Search, p.Partial = search, true
+		}
+		nodes, err := v.API.ListNodes(ctx, api.NodeQuery{Query: q})
+		if err != nil {
+			return nil, err
+		}
+		p.Nodes = nodes.Items
 	}
 	if app := cluster.AppName(v.Request.URL.Query().Get("app")); app != "" {
 		if a, err := v.API.App(ctx, app); err == nil { // otherwise it is gone, or hidden from this user

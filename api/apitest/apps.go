@@ -56,17 +56,6 @@ func (f *Fake) RenameApp(ctx context.Context, app cluster.AppName, in api.Rename
 	})
 }
 
-func (f *Fake) Apps(ctx context.Context) ([]api.AppInfo, error) {
-	d, err := f.read(ctx, "Apps")
-	var all []api.AppInfo
-	for i := range d.Apps {
-		if api.ActorFrom(ctx).May(cluster.RoleViewer, d.Apps[i].Info.Name) {
-			all = append(all, d.Apps[i].Info)
-		}
-	}
-	return all, err
-}
-
 func (f *Fake) App(ctx context.Context, app cluster.AppName) (*api.AppInfo, error) {
 	a, err := f.readApp(ctx, "App", app)
 	return &a.Info, err

@@ -29,15 +29,6 @@ func (f *Fake) Backup(ctx context.Context, in api.MakeBackup, w io.Writer) error
 	return cmp.Or(f.record(ctx, "Backup"), err)
 }
 
-func (f *Fake) Nodes(ctx context.Context) ([]api.NodeInfo, error) {
-	d, err := f.read(ctx, "Nodes")
-	var all []api.NodeInfo
-	for i := range d.Nodes {
-		all = append(all, d.Nodes[i].NodeInfo)
-	}
-	return all, err
-}
-
 // node records a call and returns a node, given by name or ID, with its replicas.
 func (f *Fake) node(ctx context.Context, method, node string, args ...any) (*api.NodeDetail, error) {
 	d, err := f.read(ctx, append(call{method, node}, args...)...)

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
@@ -23,8 +24,7 @@ func Verb() *command.Verb {
 		Summary:  "create, list, rename and destroy apps",
 		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list apps", Needs: command.NeedsServer,
-				Examples: []string{"paas apps list --json"}, Run: listApps},
+			appsListVerb(),
 			appsCreateVerb(),
 			{Name: "info", Aliases: []string{"show"}, Summary: "show details of an app", Args: "[NAME]", Takes: command.UpToOne,
 				Needs: command.NeedsServer, Flags: command.AppFlags(),
@@ -33,6 +33,15 @@ func Verb() *command.Verb {
 			appsRenameVerb(),
 			appsDestroyVerb(),
 		}}
+}
+
+func appsListVerb() *command.Verb {
+	return &command.Verb{Name: "list", Aliases: []string{"ls"}, Summary: "list apps", Needs: command.NeedsServer, Run: listApps,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "search", Usage: "`WORDS`: only apps whose name contains all of them"},
+			&cli.StringSliceFlag{Name: "health", Usage: "`CLASS`: only failing, degraded, changing, healthy or off apps; repeatable"},
+		},
+		Examples: []string{"paas apps list --json", "paas apps list --health failing --health degraded"}}
 }
 
 func appsCreateVerb() *command.Verb {
@@ -76,12 +85,17 @@ func appsDestroyVerb() *command.Verb {
 }
 
 func listApps(ctx context.Context, in *command.Invocation) error {
-	apps, err := in.Client.Apps(ctx)
+	q := api.AppQuery{Query: paging.Query{Search: in.Context.String("search")}, Health: in.StringSlice("health")}
+	page, err := in.Client.ListApps(ctx, q)
 	if err != nil {
 		return err
 	}
-	apps = slices.DeleteFunc(apps, func(a api.AppInfo) bool { return a.Service != nil }) // paas databases lists them
+	apps := slices.DeleteFunc(page.Items, func(a api.AppInfo) bool { return a.Service != nil }) // paas databases lists them
 	return in.Print(apps, func(o *display.Output) {
+		if len(apps) == 0 && (q.Search != "" || q.Health != nil) {
+			o.Notef("No apps match.\n")
+			return
+		}
 		if len(apps) == 0 {
 			o.Notef("No apps yet.\n")
 			o.Next("paas apps create")

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -24,8 +25,7 @@ func NodesVerb() *command.Verb {
 		About:    "NODE is a node name, ID or ID prefix.",
 		Examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list nodes", Needs: command.NeedsServer,
-				Examples: []string{"paas nodes list"}, Run: listNodes},
+			nodesListVerb(),
 			{Name: "info", Summary: "show a node and its replicas", Args: "NODE", Takes: command.One,
 				Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
 			{Name: "label", Summary: "set or remove node labels: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...",
@@ -61,12 +61,31 @@ func NodesVerb() *command.Verb {
 		}}
 }
 
+func nodesListVerb() *command.Verb {
+	return &command.Verb{Name: "list", Aliases: []string{"ls"}, Summary: "list nodes", Needs: command.NeedsServer, Run: listNodes,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "search", Usage: "`WORDS`: only nodes whose name contains all of them"},
+			&cli.StringSliceFlag{Name: "zone", Usage: "`ZONE`: only nodes in this zone; repeatable"},
+			&cli.StringSliceFlag{Name: "state", Usage: "`STATE`: only nodes that are up, down, cordoned or draining; repeatable"},
+			&cli.StringFlag{Name: "role", Usage: "`ROLE`: only nodes with the role server, agent or router"},
+			&cli.StringSliceFlag{Name: "label", Usage: "`KEY=VALUE`: only nodes with this label, or with any value for KEY; repeatable"},
+		},
+		Examples: []string{"paas nodes list", "paas nodes list --zone fra --state down"}}
+}
+
 func listNodes(ctx context.Context, in *command.Invocation) error {
-	list, err := in.Client.Nodes(ctx)
+	q := api.NodeQuery{Query: paging.Query{Search: in.Context.String("search")}, Zone: in.StringSlice("zone"),
+		State: in.StringSlice("state"), Role: in.Context.String("role"), Labels: in.StringSlice("label")}
+	page, err := in.Client.ListNodes(ctx, q)
 	if err != nil {
 		return err
 	}
+	list := page.Items
 	return in.Print(list, func(o *display.Output) {
+		if len(list) == 0 && q.Search+q.Role+strings.Join(slices.Concat(q.Zone, q.State, q.Labels), "") != "" {
+			o.Notef("No nodes match.\n")
+			return
+		}
 		var rows [][]string
 		for _, n := range list {
 			rows = append(rows, []string{n.Name, n.Zone, nodeRole(&n), o.State(nodeState(&n)), fmt.Sprint(n.Allocations),

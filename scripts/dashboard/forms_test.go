@@ -89,21 +89,16 @@ func TestGoingBackToFormResponses(t *testing.T) {
 	do(t, s.tab, chromedp.WaitReady(`//h1[contains(., "No alerts are firing")]`))
 }
 
-// A long list shows 30 rows and the rest on demand, and a filter finds every row.
+// A long list that is not paged shows 30 rows, and the rest on demand.
 func TestLongListsLeaveTheRestInReach(t *testing.T) {
-	s := newSite(t, 3, 60, 60)
-	s.open("/", "light", 1280)
+	s := newSite(t, 3, 1, 60)
+	s.open("/apps/shop", "light", 1280)
 	seen := func() int {
-		return evaluate[int](s, `[...document.querySelectorAll("#apps tbody tr")].filter(r => r.checkVisibility()).length`)
+		return evaluate[int](s, `[...document.querySelectorAll("#replicas tbody tr")].filter(r => r.checkVisibility()).length`)
 	}
 	if n := seen(); n != 30 {
 		t.Errorf("%d rows show at first", n)
 	}
-	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[data-filter=apps]`), "app-59"))
-	if n := seen(); n != 1 {
-		t.Errorf("%d rows match the filter", n)
-	}
-	evaluate[bool](s, `(f => { f.value = ""; return f.dispatchEvent(new Event("input", {bubbles: true})) })(document.querySelector("[data-filter=apps]"))`)
 	do(t, s.tab, chromedp.Click(chromedp.CSS(`.rest input`)))
 	if n := seen(); n != 60 {
 		t.Errorf("%d rows show when all are wanted", n)

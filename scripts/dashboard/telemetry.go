@@ -13,9 +13,24 @@ import (
 	"paas/cluster"
 )
 
-// Metrics returns a wave for each app, whose height depends on the query. Only one app has errors.
-func (m *fakeCluster) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
-	var all []api.Series
+// Metrics evaluates the operands of "or" separately, and gives them the label "series" if they set it.
+func (m *fakeCluster) Metrics(_ context.Context, q api.MetricsQuery) (all []api.Series, _ error) {
+	for i, operand := range strings.Split(q.Query, " or ") {
+		_, label, labelled := strings.Cut(operand, `"series", "`)
+		if !labelled && i == 0 {
+			return m.waves(q), nil
+		}
+		q.Query = operand
+		for _, s := range m.waves(q) {
+			s.Labels["series"], _, _ = strings.Cut(label, `"`)
+			all = append(all, s)
+		}
+	}
+	return all, nil
+}
+
+// waves returns a wave for each app, whose height depends on the query. Only one app has errors.
+func (m *fakeCluster) waves(q api.MetricsQuery) (all []api.Series) {
 	for i, app := range m.Snapshot().Apps {
 		a := &app.Info
 		if q.App != "" && a.Name != q.App {
@@ -44,7 +59,7 @@ func (m *fakeCluster) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 		}
 		all = append(all, s)
 	}
-	return all, nil
+	return all
 }
 
 func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {

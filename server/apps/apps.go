@@ -73,20 +73,6 @@ func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api
 	return s.App(ctx, name)
 }
 
-func (s *appService) Apps(ctx context.Context) ([]api.AppInfo, error) {
-	st, err := s.ReadState(ctx)
-	if err != nil {
-		return nil, err
-	}
-	actor, out := api.ActorFrom(ctx), []api.AppInfo{}
-	for app := range st.Apps() {
-		if actor.May(cluster.RoleViewer, app.Name) {
-			out = append(out, *s.info(st, app))
-		}
-	}
-	return out, nil
-}
-
 func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -135,18 +121,26 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 	return s.sweeper.sweep(ctx)
 }
 
-// info is an app with what people ask about it first.
+// info returns an app with its addresses and its status.
 func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
-	in := &api.AppInfo{App: *app, URL: s.AppURL(st, app.Name), GitURL: s.GitURL(app.Name),
-		Domains: []cluster.Hostname{st.Settings().Host(app.Name)}, Deployment: st.ActiveDeployment(app.Name)}
+	in := statusOf(st, app)
+	in.URL, in.GitURL = s.AppURL(st, app.Name), s.GitURL(app.Name)
+	in.Domains = []cluster.Hostname{st.Settings().Host(app.Name)}
 	if app.Service != nil {
 		in.Domains = []cluster.Hostname{app.Name.PrivateHost()}
-	}
-	for d := range st.Domains() {
-		if d.App == app.Name {
-			in.Domains = append(in.Domains, d.Host)
+		if in.WriteError = s.databases.WriteError(st, app); in.WriteError != "" {
+			in.Healthy--
 		}
 	}
+	for d := range st.DomainsOf(app.Name) {
+		in.Domains = append(in.Domains, d.Host)
+	}
+	return in
+}
+
+// statusOf returns the fields of an AppInfo that follow from the app's releases, builds, deployments and replicas.
+func statusOf(st *cluster.State, app *cluster.App) *api.AppInfo {
+	in := &api.AppInfo{App: *app, Deployment: st.ActiveDeployment(app.Name)}
 	for d := range st.Deployments(app.Name) {
 		if d.State.Ended() {
 			in.Last = d
@@ -160,11 +154,6 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 			in.Healthy++
 		case a.Observed.State == cluster.AllocationStarting && a.Observed.Restarts == 0:
 			in.Starting++
-		}
-	}
-	if app.Service != nil {
-		if in.WriteError = s.databases.WriteError(st, app); in.WriteError != "" {
-			in.Healthy--
 		}
 	}
 	if rel, err := st.Release(app.Name, app.Current); err == nil {

@@ -45,9 +45,10 @@ func (m *Manager) Part() control.Part {
 	return control.Part{
 		Always: []control.Loop{{Name: "retention", Run: m.sweeper.Run}},
 		API: func(s *api.Services) {
-			s.Apps = &appService{
+			apps := &appService{
 				Plane: p, deployer: c.Deployer, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,
 			}
+			s.Apps, s.AppLists = apps, &listService{appService: apps}
 			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}
 			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords}
 			s.Caches = &cacheService{p, c.Node}

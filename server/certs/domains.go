@@ -25,12 +25,10 @@ func (s *domainService) Domains(ctx context.Context, name cluster.AppName) ([]ap
 	if app.Service != nil {
 		return []api.DomainInfo{}, nil
 	}
-	out := []api.DomainInfo{s.info(st, cluster.Domain{Host: st.Settings().Host(name), App: name, CreatedAt: app.CreatedAt, CreatedBy: app.CreatedBy})}
+	out := []api.DomainInfo{s.info(st, defaultDomain(st, app))}
 	out[0].Default = true
-	for d := range st.Domains() {
-		if d.App == name {
-			out = append(out, s.info(st, *d))
-		}
+	for d := range st.DomainsOf(name) {
+		out = append(out, s.info(st, *d))
 	}
 	s.describe(ctx, st, out)
 	return out, nil

@@ -40,7 +40,9 @@ func (m *Manager) Part() control.Part {
 			{Name: "wildcard certificate", Run: (&wildcardRenewer{Manager: m}).Run},
 			{Name: "unused certificates", Run: newSweeper(m.Plane).Run},
 		},
-		API:     func(s *api.Services) { s.Domains, s.Certificates = &domainService{m}, &certificateService{m} },
+		API: func(s *api.Services) {
+			s.Domains, s.DomainLists, s.Certificates = &domainService{m}, &domainService{m}, &certificateService{m}
+		},
 		Metrics: (&expiryCache{sealer: m.Sealer, known: map[string]expiry{}}).samples,
 	}
 }

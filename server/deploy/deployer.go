@@ -59,6 +59,7 @@ func (d *Deployer) Part(checkout CheckoutFunc) control.Part {
 		},
 		API: func(s *api.Services) {
 			s.Deploys, s.Builds = d, &buildService{d, d.logCopies, checkout}
+			s.BuildLists = &buildListService{Plane: d.Plane}
 			s.Releases = &releaseService{d.Plane, d, d.logCopies}
 		},
 	}

@@ -46,6 +46,7 @@ func (f *Fleet) Part() control.Part {
 		},
 		API: func(s *api.Services) {
 			s.Nodes, s.Usage = &nodeService{f.Plane, f}, &usageService{f.Plane, f.loads}
+			s.NodeLists = &nodeListService{nodeService: &nodeService{f.Plane, f}}
 		},
 		Metrics: f.volumes.samples,
 	}

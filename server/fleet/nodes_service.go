@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -19,29 +18,6 @@ import (
 type nodeService struct {
 	*control.Plane
 	fleet *Fleet
-}
-
-// Nodes implements api.NodeService: by name.
-func (s *nodeService) Nodes(ctx context.Context) ([]api.NodeInfo, error) {
-	st, err := s.ReadState(ctx)
-	if err != nil {
-		return nil, err
-	}
-	out := []api.NodeInfo{}
-	at := map[cluster.NodeID]int{}
-	for n := range st.Nodes() {
-		at[n.ID] = len(out)
-		out = append(out, s.info(n))
-	}
-	for a := range st.Allocations() {
-		if i, known := at[a.Node]; known && a.Live() {
-			reserve(&out[i], st, a)
-		}
-	}
-	slices.SortFunc(out, func(a, b api.NodeInfo) int {
-		return cmp.Or(cluster.CompareNames(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
-	})
-	return out, nil
 }
 
 // info is a node without what is reserved on it.

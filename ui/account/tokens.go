@@ -47,7 +47,7 @@ type newTokenPage struct {
 }
 
 func showNewToken(ctx context.Context, v *web.Visit) (*web.View, error) {
-	apps, err := v.API.Apps(ctx)
+	apps, err := v.AppSummaries(ctx, api.AppQuery{})
 	if err != nil {
 		return nil, err
 	}

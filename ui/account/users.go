@@ -180,7 +180,7 @@ func loadUsers(ctx context.Context, v *web.Visit) (*usersPage, error) {
 		}
 		p.Users = append(p.Users, x)
 	}
-	apps, err := v.API.Apps(ctx)
+	apps, err := v.AppSummaries(ctx, api.AppQuery{})
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if a.Service != nil {
 		g.Go(func() (err error) { database, err = loadDatabase(ctx, v, a.Name); return err })
 	}
-	if health.NewestFailed(a) {
+	if a.NewestFailed() {
 		f.last = deploys.CrashLog(ctx, v, a.Last)
 	}
 	if a.Build != nil && !health.Building(a) {
@@ -87,12 +87,7 @@ func loadDatabase(ctx context.Context, v *web.Visit, name cluster.AppName) (*dat
 	if i := slices.IndexFunc(archives, func(a api.ArchiveInfo) bool { return a.EndedAt.IsZero() }); i >= 0 {
 		f.Backups = &archives[i]
 	}
-	apps, err := v.API.Apps(ctx)
-	for _, a := range apps {
-		if _, linked := a.LinkTo(name); linked {
-			f.Linked = append(f.Linked, a.Name)
-		}
-	}
+	f.Linked, err = v.LinkedApps(ctx, name)
 	return f, err
 }
 
@@ -190,7 +185,7 @@ func failureOf(f *appFacts, now time.Time) *failureNote {
 	case a.Build != nil:
 		return &failureNote{Title: "The build failed " + humanize.Ago(a.Build.FinishedAt, now) + " ago", Text: health.BuildFailure(a),
 			Deploy: string(a.Build.ID), Output: f.buildLog}
-	case health.NewestFailed(a):
+	case a.NewestFailed():
 		return &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, humanize.Ago(a.Last.FinishedAt, now)),
 			Text: health.Failure(a), Deploy: string(a.Last.ID), Lines: f.last}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 	"paas/services"
 	"paas/ui/health"
@@ -17,7 +18,8 @@ import (
 )
 
 type listPage struct {
-	Rows []row
+	Rows  []row
+	Pager web.Pager
 	// Deleted are the databases that are gone, and whose volumes or backups may remain.
 	Deleted []cluster.AppName
 }
@@ -41,26 +43,32 @@ func linkedTo(all []api.AppInfo) map[cluster.AppName][]cluster.AppName {
 }
 
 func showList(ctx context.Context, v *web.Visit) (*web.View, error) {
-	all, err := v.API.Apps(ctx)
+	databases, err := v.API.ListApps(ctx, api.AppQuery{Query: v.Paging(), Kind: "database"})
 	if err != nil {
 		return nil, err
 	}
-	volumes, err := v.API.Volumes(ctx, "")
-	if err != nil {
-		return nil, err
+	p := &listPage{Pager: web.PagerOf(v, "databases", databases)}
+	page := v.ClusterView("databases", "Databases", "/databases").With("paas databases", p)
+	for i := range databases.Items {
+		page.Watch = append(page.Watch, string(databases.Items[i].Name))
 	}
-	p, linked := &listPage{}, linkedTo(all)
-	for i := range all {
-		if a := &all[i]; a.Service != nil {
-			p.Rows = append(p.Rows, row{a, health.Of(a, health.Traffic{}), planOf(a).Name, linked[a.Name]})
+	var users paging.Page[api.AppInfo]
+	if len(databases.Items) > 0 {
+		if users, err = v.API.ListApps(ctx, api.AppQuery{LinkedTo: page.Watch}); err != nil {
+			return nil, err
 		}
 	}
-	for _, x := range volumes {
-		if x.AppGone && !slices.Contains(p.Deleted, x.App) {
-			p.Deleted = append(p.Deleted, x.App)
-		}
+	linked := linkedTo(users.Items)
+	for i := range databases.Items {
+		a := &databases.Items[i]
+		p.Rows = append(p.Rows, row{a, health.Of(a, health.Traffic{}), planOf(a).Name, linked[a.Name]})
 	}
-	return v.ClusterView("databases", "Databases", "/databases").With("paas databases", p), nil
+	volumes, err := v.API.ListVolumes(ctx, api.VolumeQuery{AppGone: true})
+	for _, x := range volumes.Items {
+		p.Deleted = append(p.Deleted, x.App)
+	}
+	p.Deleted = slices.Compact(p.Deleted)
+	return page, err
 }
 
 // planOf returns the plan of a database, or the zero Plan before its first release.
@@ -92,7 +100,7 @@ type newPage struct {
 }
 
 func showNew(ctx context.Context, v *web.Visit) (*web.View, error) {
-	all, err := v.API.Apps(ctx)
+	all, err := v.AppSummaries(ctx, api.AppQuery{Kind: "app"})
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +126,7 @@ func showNew(ctx context.Context, v *web.Visit) (*web.View, error) {
 }
 
 // linkable returns the apps that the user may link to a database.
-func linkable(v *web.Visit, all []api.AppInfo) (names []cluster.AppName) {
+func linkable(v *web.Visit, all []api.AppSummary) (names []cluster.AppName) {
 	for i := range all {
 		if a := &all[i]; a.Service == nil && v.May("link", a.Name) {
 			names = append(names, a.Name)

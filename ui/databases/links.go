@@ -13,7 +13,7 @@ import (
 type linksPage struct {
 	App *api.AppInfo
 	// Targets are the databases, then the apps, that the user may link it to.
-	Targets []api.AppInfo
+	Targets []api.AppSummary
 }
 
 func showLinks(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -21,11 +21,11 @@ func showLinks(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := v.API.Apps(ctx)
+	all, err := v.AppSummaries(ctx, api.AppQuery{})
 	if err != nil {
 		return nil, err
 	}
-	var databases, apps []api.AppInfo
+	var databases, apps []api.AppSummary
 	for _, o := range all {
 		if o.Name == a.Name || !v.May("link", o.Name) {
 			continue
@@ -78,11 +78,14 @@ func showConnect(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := v.API.Apps(ctx)
+	all, err := v.AppSummaries(ctx, api.AppQuery{Kind: "app"})
 	if err != nil {
 		return nil, err
 	}
-	p := &connectPage{App: a, Linked: linkedTo(all)[a.Name], Apps: linkable(v, all)}
+	p := &connectPage{App: a, Apps: linkable(v, all)}
+	if p.Linked, err = v.LinkedApps(ctx, a.Name); err != nil {
+		return nil, err
+	}
 	if p.Ports, err = v.API.Ports(ctx, a.Name); err != nil {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func deployTask(v *web.Visit, a *api.AppInfo, command string, run DeployFunc) *w
 type startPage struct {
 	App *api.AppInfo
 	// Others are the apps whose current release the user may promote.
-	Others []api.AppInfo
+	Others []api.AppSummary
 }
 
 func showStart(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -53,11 +53,11 @@ func showStart(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := v.API.Apps(ctx)
+	all, err := v.AppSummaries(ctx, api.AppQuery{})
 	if err != nil {
 		return nil, err
 	}
-	others := slices.DeleteFunc(all, func(o api.AppInfo) bool {
+	others := slices.DeleteFunc(all, func(o api.AppSummary) bool {
 		return o.Name == a.Name || o.Current == 0 || o.Service != nil || !v.May("promote", o.Name)
 	})
 	return v.AppView(a, "start", "Deploy", "/deploys").With("paas deploy -a "+string(a.Name), &startPage{a, others}), nil

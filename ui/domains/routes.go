@@ -12,6 +12,7 @@ var pages embed.FS
 // Register adds the pages to s.
 func Register(s *web.Site) {
 	s.AddTemplates(pages)
+	s.Page("/domains", showList)
 	s.Page("/apps/{app}/domains", showDomains)
 	s.Action("/apps/{app}/domains", addDomain)
 	s.Page("/apps/{app}/domains/{host}/remove", web.Needs("remove-domain", askRemoveDomain))

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,9 +22,24 @@ const (
 	Broken   Condition = "bad"  // visitors are affected
 )
 
+// ConditionOf returns the condition that stands for a class of apps.
+func ConditionOf(h api.AppHealth) Condition {
+	switch h {
+	case api.AppFailing:
+		return Broken
+	case api.AppDegraded:
+		return Degraded
+	case api.AppChanging:
+		return Changing
+	case api.AppHealthy:
+		return Healthy
+	}
+	return Off
+}
+
 // Urgency orders conditions: the worst first.
 func (c Condition) Urgency() int {
-	return map[Condition]int{Broken: 0, Degraded: 1, Changing: 2, Healthy: 3, Off: 4}[c]
+	return slices.Index([]Condition{Broken, Degraded, Changing, Healthy, Off}, c)
 }
 
 // Word returns the condition's text for screen readers.
@@ -31,9 +47,9 @@ func (c Condition) Word() string {
 	return map[Condition]string{Broken: "failing", Degraded: "degraded", Changing: "deploying", Healthy: "healthy", Off: "off"}[c]
 }
 
-// An app counts as broken when at least lossShare of its requests and lossRate requests per second fail. The second
+// An app counts as broken when at least LossShare of its requests and LossRate requests per second fail. The second
 // limit keeps one failure among three requests from counting.
-const LossShare, lossRate = 0.01, 0.05
+const LossShare, LossRate = 0.01, 0.05
 
 // Traffic is an app's traffic in the last minutes, as the routers measured it.
 type Traffic struct {
@@ -50,6 +66,9 @@ func (t Traffic) ErrorShare() float64 {
 	return t.Errors / t.Rate
 }
 
+// Failing reports whether so many requests fail that the app counts as broken.
+func (t Traffic) Failing() bool { return t.ErrorShare() >= LossShare && t.Errors >= LossRate }
+
 // Summary summarizes the state of an app.
 type Summary struct {
 	Condition Condition
@@ -60,57 +79,56 @@ type Summary struct {
 
 // Of returns the health of an app. It reports only the most severe problem.
 func Of(a *api.AppInfo, t Traffic) Summary {
-	switch {
-	case a.Destroying:
-		return Summary{Changing, "being destroyed", "Its replicas are stopping, and then the app is deleted.", time.Time{}}
-	case a.Maintenance != nil:
-		return Summary{Degraded, "maintenance", "Visitors see a maintenance page.", a.Maintenance.Since}
-	case a.WriteError != "":
-		return Summary{Broken, "writes failing", humanize.Capital(strings.TrimSuffix(a.WriteError, ".")) + ".", time.Time{}}
-	case a.Healthy == 0 && isStarting(a):
-		return starting(a)
-	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep():
-		return Summary{Broken, "not responding", fmt.Sprintf("None of its %s is healthy.", humanize.Replicas(a.Wanted)), time.Time{}}
-	case t.ErrorShare() >= LossShare && t.Errors >= lossRate:
+	status := a.Status()
+	condition := ConditionOf(status.Health())
+	if t.Failing() && condition != Broken && !a.Summary().Suspended {
 		return Summary{Broken, RequestsFailing, fmt.Sprintf("%s of its requests are failing.", humanize.Percent(t.ErrorShare())), time.Time{}}
-	case a.Canary != nil:
-		return Summary{Changing, a.Canary.String(), a.Canary.String() + CanaryTime(a), time.Time{}}
-	case a.Deployment != nil:
-		return Summary{Changing, fmt.Sprintf("%s rolling out", a.Deployment.Release),
-			fmt.Sprintf("%s is rolling out.", a.Deployment.Release), a.Deployment.CreatedAt}
-	case Building(a):
-		return Summary{Changing, "building", "A new release is being built.", a.Build.CreatedAt}
-	case a.Build != nil:
-		return Summary{Degraded, "build failed", BuildFailure(a), a.Build.FinishedAt}
-	case NewestFailed(a):
-		return Summary{Degraded, fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText()), Failure(a), a.Last.FinishedAt}
-	case a.Current == 0:
-		return Summary{Off, "no release yet", "", time.Time{}}
-	case isStarting(a):
-		return starting(a)
-	case a.Healthy < a.Wanted:
-		return Summary{Degraded, fmt.Sprintf("%d of %d replicas", a.Healthy, a.Wanted),
-			fmt.Sprintf("%d of its %s are healthy.", a.Healthy, humanize.Replicas(a.Wanted)), time.Time{}}
-	case a.Asleep():
-		return Summary{Off, "scaled to zero, wakes on request", "", time.Time{}}
-	case Stopped(a):
-		return Summary{Off, "stopped", "It has no replicas until it is started.", time.Time{}}
-	case a.Wanted == 0 && a.OnlyJobs():
-		return Summary{Off, "job", "", time.Time{}}
-	case a.Wanted == 0:
-		return Summary{Off, "scaled to 0", "", time.Time{}}
 	}
-	return Summary{Condition: Healthy}
+	s := describe(a, status)
+	s.Condition = condition
+	return s
 }
 
-// isStarting reports whether all replicas that a lacks are starting, as after a restart of their host.
-func isStarting(a *api.AppInfo) bool {
-	return a.Current != 0 && a.Deployment == nil && a.Healthy < a.Wanted && a.Healthy+a.Starting >= a.Wanted
-}
-
-func starting(a *api.AppInfo) Summary {
-	return Summary{Changing, "starting",
-		fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, humanize.Replicas(a.Wanted)), time.Time{}}
+// describe returns the summary of an app without its Condition.
+func describe(a *api.AppInfo, status api.AppStatus) Summary {
+	replicas := humanize.Replicas(a.Wanted)
+	switch status {
+	case api.AppIsDestroying:
+		return Summary{Note: "being destroyed", Sentence: "Its replicas are stopping, and then the app is deleted."}
+	case api.AppIsInMaintenance:
+		return Summary{Note: "maintenance", Sentence: "Visitors see a maintenance page.", Since: a.Maintenance.Since}
+	case api.AppIsFailingWrites:
+		return Summary{Note: "writes failing", Sentence: humanize.Capital(strings.TrimSuffix(a.WriteError, ".")) + "."}
+	case api.AppIsNotResponding:
+		return Summary{Note: "not responding", Sentence: fmt.Sprintf("None of its %s is healthy.", replicas)}
+	case api.AppIsInCanary:
+		return Summary{Note: a.Canary.String(), Sentence: a.Canary.String() + CanaryTime(a)}
+	case api.AppIsRollingOut:
+		return Summary{Note: fmt.Sprintf("%s rolling out", a.Deployment.Release),
+			Sentence: fmt.Sprintf("%s is rolling out.", a.Deployment.Release), Since: a.Deployment.CreatedAt}
+	case api.AppIsBuilding:
+		return Summary{Note: "building", Sentence: "A new release is being built.", Since: a.Build.CreatedAt}
+	case api.AppHasFailedBuild:
+		return Summary{Note: "build failed", Sentence: BuildFailure(a), Since: a.Build.FinishedAt}
+	case api.AppHasFailedRelease:
+		return Summary{Note: fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText()), Sentence: Failure(a), Since: a.Last.FinishedAt}
+	case api.AppHasNoRelease:
+		return Summary{Note: "no release yet"}
+	case api.AppIsStarting:
+		return Summary{Note: "starting", Sentence: fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, replicas)}
+	case api.AppLacksReplicas:
+		return Summary{Note: fmt.Sprintf("%d of %d replicas", a.Healthy, a.Wanted),
+			Sentence: fmt.Sprintf("%d of its %s are healthy.", a.Healthy, replicas)}
+	case api.AppIsAsleep:
+		return Summary{Note: "scaled to zero, wakes on request"}
+	case api.AppIsStopped:
+		return Summary{Note: "stopped", Sentence: "It has no replicas until it is started."}
+	case api.AppHasOnlyJobs:
+		return Summary{Note: "job"}
+	case api.AppIsScaledToZero:
+		return Summary{Note: "scaled to 0"}
+	}
+	return Summary{}
 }
 
 // Building reports whether a build of a is running.
@@ -123,11 +141,6 @@ func BuildFailure(a *api.AppInfo) string {
 		text += fmt.Sprintf(" %s keeps running.", a.Current)
 	}
 	return text
-}
-
-// NewestFailed reports whether the newest release did not start, or did not stay up.
-func NewestFailed(a *api.AppInfo) bool {
-	return a.Last != nil && a.Last.State == cluster.DeploymentFailed && a.Last.Release > a.Current
 }
 
 // Failure explains why the newest release does not serve.

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 	"paas/ui/health"
 	"paas/ui/humanize"
@@ -21,14 +22,21 @@ type clusterPage struct {
 	Status        *api.ClusterStatus
 	Facts         []fact
 	Zones         []nodeZone
-	Apps          []cluster.AppName
-	Shown         cluster.AppName
+	// Apps are the choices for Shown. With too many for a menu, it is nil and the user types a name.
+	Apps        []cluster.AppName
+	Shown       cluster.AppName
+	Zone, State web.Choice
+	Pager       web.Pager
 }
+
+// maxAppChoices limits the menu of apps.
+const maxAppChoices = 200
 
 type fact struct{ Name, Text string }
 
 type nodeZone struct {
 	Name  string
+	Total int // nodes on all pages, whatever the filters
 	Nodes []nodeCard
 }
 
@@ -60,42 +68,50 @@ type replicaGroup struct {
 }
 
 func showCluster(ctx context.Context, v *web.Visit) (*web.View, error) {
-	var nodes []api.NodeInfo
-	var apps []api.AppInfo
-	var usage *api.Usage
+	p := &clusterPage{Status: v.Status, Shown: cluster.AppName(v.Request.URL.Query().Get("app")),
+		State: v.Choice("state", "State", "up", "down", "cordoned", "draining"), Zone: v.Choice("zone", "Zone")}
+	q := api.NodeQuery{Query: v.Paging(), Zone: v.Filter("zone"), State: v.Filter("state"), Usage: true}
+	if v.Status.Nodes > q.Limit { // its replicas would be spread over the pages
+		q.App = p.Shown
+	}
+	var nodes, down paging.Page[api.NodeInfo]
+	var zones []api.ZoneInfo
+	var apps []api.AppSummary
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() (err error) { nodes, err = v.API.Nodes(ctx); return err })
-	g.Go(func() (err error) { apps, err = v.API.Apps(ctx); return err })
-	g.Go(func() (err error) { usage, err = v.API.Usage(ctx, ""); return web.IgnoreMetricsError(err) })
+	g.Go(func() (err error) { nodes, err = v.API.ListNodes(ctx, q); return err })
+	g.Go(func() (err error) { zones, err = v.API.Zones(ctx); return err })
+	if v.Status.Apps <= maxAppChoices {
+		g.Go(func() (err error) { apps, err = v.AppSummaries(ctx, api.AppQuery{}); return err })
+	}
+	if v.Status.NodesUp == v.Status.Nodes-1 {
+		g.Go(func() (err error) {
+			down, err = v.API.ListNodes(ctx, api.NodeQuery{State: []string{"down"}})
+			return err
+		})
+	}
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	p := &clusterPage{Status: v.Status, Shown: cluster.AppName(v.Request.URL.Query().Get("app"))}
 	for i := range apps {
 		p.Apps = append(p.Apps, apps[i].Name)
 	}
-	p.groupByZone(nodes, usage, v.Now)
-	p.headline(nodes)
+	p.Pager = web.PagerOf(v, "nodes", nodes)
+	p.groupByZone(nodes.Items, zones, v.Now)
+	p.headline(zones, down.Items)
 	page := v.ClusterView("cluster", "Cluster", "/cluster")
 	page.Command, page.Request, page.Body = "paas nodes", "/v1/nodes", p
+	if p.Shown != "" {
+		page.Watch = []string{string(p.Shown)}
+	}
 	return page, nil
 }
 
-// groupByZone puts nodes into their zones.
-func (p *clusterPage) groupByZone(nodes []api.NodeInfo, usage *api.Usage, now time.Time) {
-	hosts, running := map[string]api.HostUsage{}, map[string][]api.ReplicaUsageNow{}
-	if usage != nil {
-		for _, h := range usage.Hosts {
-			hosts[h.Name] = h
-		}
-		for _, r := range usage.Replicas {
-			running[r.Node] = append(running[r.Node], r)
-		}
-	}
-	zones := map[string]*nodeZone{}
+// groupByZone puts the nodes of the page into their zones.
+func (p *clusterPage) groupByZone(nodes []api.NodeInfo, zones []api.ZoneInfo, now time.Time) {
+	cards := map[string][]nodeCard{}
 	for i := range nodes {
-		n := cardOf(&nodes[i], hosts, now)
-		for _, r := range running[n.Name] {
+		n := cardOf(&nodes[i], now)
+		for _, r := range n.Usage.Replicas {
 			list := &n.Replicas
 			if r.App == p.Shown {
 				list = &n.Chosen
@@ -105,21 +121,17 @@ func (p *clusterPage) groupByZone(nodes []api.NodeInfo, usage *api.Usage, now ti
 		for _, list := range [][]replicaGroup{n.Chosen, n.Replicas} {
 			slices.SortFunc(list, func(a, b replicaGroup) int { return cluster.CompareNames(a.Name, b.Name) })
 		}
-		z := zones[n.Zone]
-		if z == nil {
-			z = &nodeZone{Name: n.Zone}
-			zones[n.Zone] = z
+		cards[n.Zone] = append(cards[n.Zone], n)
+	}
+	for _, z := range zones {
+		p.Zone.Values = append(p.Zone.Values, z.Name)
+		if len(cards[z.Name]) > 0 {
+			p.Zones = append(p.Zones, nodeZone{Name: z.Name, Total: z.Nodes, Nodes: cards[z.Name]})
 		}
-		z.Nodes = append(z.Nodes, n)
 	}
-	for _, z := range zones { // sorted below
-		slices.SortFunc(z.Nodes, func(a, b nodeCard) int { return cluster.CompareNames(a.Name, b.Name) })
-		p.Zones = append(p.Zones, *z)
-	}
-	slices.SortFunc(p.Zones, func(a, b nodeZone) int { return cluster.CompareNames(a.Name, b.Name) })
 }
 
-func cardOf(n *api.NodeInfo, hosts map[string]api.HostUsage, now time.Time) nodeCard {
+func cardOf(n *api.NodeInfo, now time.Time) nodeCard {
 	c := nodeCard{NodeInfo: *n, Condition: health.Healthy, Word: "up"}
 	switch {
 	case n.State != cluster.NodeUp:
@@ -129,8 +141,8 @@ func cardOf(n *api.NodeInfo, hosts map[string]api.HostUsage, now time.Time) node
 	case n.Cordoned:
 		c.Condition, c.Word = health.Degraded, "cordoned"
 	}
-	if h, ok := hosts[n.Name]; ok {
-		c.MemoryUsed, c.CPUUsed = int(h.MemoryPercent), int(h.CPUPercent)
+	if u := n.Usage; u != nil {
+		c.MemoryUsed, c.CPUUsed = int(u.MemoryPercent), int(u.CPUPercent)
 	}
 	if n.MemoryBytes > 0 {
 		c.MemoryReserved = int(n.ReservedBytes * 100 / n.MemoryBytes)
@@ -141,27 +153,23 @@ func cardOf(n *api.NodeInfo, hosts map[string]api.HostUsage, now time.Time) node
 	return c
 }
 
-func (p *clusterPage) headline(nodes []api.NodeInfo) {
-	s := p.Status
-	var down []string
-	replicas := 0
-	for i := range nodes {
-		replicas += nodes[i].Allocations
-		if nodes[i].State != cluster.NodeUp {
-			down = append(down, nodes[i].Name)
-		}
+// headline describes the whole cluster. down holds the node that is down, if there is exactly one.
+func (p *clusterPage) headline(zones []api.ZoneInfo, down []api.NodeInfo) {
+	s, replicas := p.Status, 0
+	for _, z := range zones {
+		replicas += z.Allocations
 	}
 	p.Heading, p.Line = "1 node is up", "With 3 servers, the cluster survives the loss of one."
 	switch {
 	case len(down) == 1:
-		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up. %s is down.", s.NodesUp, s.Nodes, down[0]),
+		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up. %s is down.", s.NodesUp, s.Nodes, down[0].Name),
 			"Its replicas are rescheduled to other nodes."
-	case len(down) > 1:
+	case s.NodesUp < s.Nodes:
 		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up", s.NodesUp, s.Nodes),
 			"Replicas of the nodes that are down are rescheduled."
 	case s.Nodes > 1:
 		p.Heading, p.Line = fmt.Sprintf("All %d nodes are up", s.Nodes),
-			fmt.Sprintf("%s in %s.", humanize.Capital(humanize.Count(s.Nodes, "node", "nodes")), humanize.Count(len(p.Zones), "zone", "zones"))
+			fmt.Sprintf("%s in %s.", humanize.Capital(humanize.Count(s.Nodes, "node", "nodes")), humanize.Count(len(zones), "zone", "zones"))
 	}
 	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)},
 		{"Servers", fmt.Sprintf("%d, leader: %s", s.Servers, cmp.Or(s.Leader, "none"))}, {"Version", s.Version},
@@ -181,27 +189,28 @@ type nodeReplica struct {
 }
 
 func showNode(ctx context.Context, v *web.Visit) (*web.View, error) {
-	var n *api.NodeDetail
-	var usage *api.Usage
-	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() (err error) { n, err = v.API.Node(ctx, v.Request.PathValue("node")); return err })
-	g.Go(func() (err error) { usage, err = v.API.Usage(ctx, ""); return web.IgnoreMetricsError(err) })
-	if err := g.Wait(); err != nil {
+	n, err := v.API.Node(ctx, v.Request.PathValue("node"))
+	if err != nil {
 		return nil, err
 	}
-	hosts := map[string]api.HostUsage{}
-	if usage != nil {
-		for _, h := range usage.Hosts {
-			hosts[h.Name] = h
-		}
+	listed, err := v.API.ListNodes(ctx, api.NodeQuery{IDs: []string{string(n.ID)}, Usage: true})
+	if err != nil {
+		return nil, err
 	}
-	p := &nodePage{Node: n, Card: cardOf(&n.NodeInfo, hosts, v.Now)}
+	if len(listed.Items) > 0 { // otherwise it was removed just now
+		n.Usage = listed.Items[0].Usage
+	}
+	p := &nodePage{Node: n, Card: cardOf(&n.NodeInfo, v.Now)}
 	p.Card.Alone = true
 	for _, r := range n.Replicas {
 		p.Replicas = append(p.Replicas, nodeReplica{r, health.OfReplica(&r.AllocationInfo), health.ReplicaState(&r.AllocationInfo)})
 	}
 	page := v.ClusterView("node", n.Name, "/cluster")
 	page.Command, page.Request, page.Body = "paas nodes info "+n.Name, "/v1/nodes/"+n.Name, p
+	for _, r := range n.Replicas {
+		page.Watch = append(page.Watch, string(r.App))
+	}
+	page.Watch = slices.Compact(page.Watch)
 	return page, nil
 }
 

@@ -24,7 +24,7 @@ func showRegistries(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	apps, err := v.API.Apps(ctx)
+	apps, err := v.AppSummaries(ctx, api.AppQuery{})
 	if err != nil {
 		return nil, err
 	}

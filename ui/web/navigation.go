@@ -29,6 +29,7 @@ type Entry struct {
 var clusterPages = []Entry{
 	{"/", "Overview", "", "apps home"},
 	{"/databases", "Databases", "", "postgres postgresql mariadb mysql valkey redis addons"},
+	{"/domains", "Domains", "", "hostnames dns routes"},
 	{"/cluster", "Cluster", "list-nodes", "nodes servers hosts zones"},
 	{"/builds", "Builds", "", ""},
 	{"/events", "Events", "", "audit log activity"},

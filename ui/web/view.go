@@ -3,8 +3,10 @@ package web
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -26,7 +28,13 @@ type View struct {
 	Body             any
 	// FormTarget is another origin to which the page may send a form.
 	FormTarget string
+	// Watch names the apps whose changes a cluster-wide page shows immediately; it may hold AnyApp. Changes of other
+	// apps appear within a few seconds.
+	Watch []string
 }
+
+// AnyApp stands for all apps in View.Watch.
+const AnyApp = "*"
 
 // frame is the data of every page's template.
 type frame struct {
@@ -57,8 +65,11 @@ func (v *Visit) frame(page *View) frame {
 	return f
 }
 
-// Topic names the app whose changes make the browser fetch the page again; "*" is any change.
+// Topic names the app that the page is about; "*" is the whole cluster.
 func (f frame) Topic() string { return cmp.Or(string(f.App), "*") }
+
+// Watched returns Watch for the script.
+func (f frame) Watched() string { return strings.Join(f.Watch, " ") }
 
 // render sends a page. It buffers the page, so that a template error sends nothing partial.
 func (s *Site) render(w http.ResponseWriter, r *http.Request, v *Visit, page *View, status int) {
@@ -75,6 +86,9 @@ func (s *Site) Send(w http.ResponseWriter, r *http.Request, page, part string, d
 		s.Log.Error("cannot render page", "page", page, "err", err)
 		http.Error(w, "Cannot show this page. See the server's log for details.", http.StatusInternalServerError)
 		return
+	}
+	if f, ok := data.(frame); ok { // the script pauses in proportion to it
+		w.Header().Set("Server-Timing", fmt.Sprintf("page;dur=%d", time.Since(f.visit.Now).Milliseconds()))
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)

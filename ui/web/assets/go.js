@@ -78,6 +78,7 @@ function resume() {
 if ('navigation' in window) {
   navigation.addEventListener('navigate', (e) => {
     if (!e.canIntercept || e.hashChange || e.formData || e.downloadRequest !== null || e.navigationType === 'reload') return
+    if (e.navigationType === 'replace' && e.destination.sameDocument) return // see retarget
     e.intercept({ handler: () => arrive(e) })
   })
   let resting = 0

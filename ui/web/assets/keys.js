@@ -78,7 +78,9 @@ function filter() {
 }
 document.addEventListener('input', (e) => {
   if (e.target instanceof Element && e.target.matches('[data-filter]')) filter()
-  if (e.target === find) search()
+  if (e.target !== find) return
+  search()
+  if (partial) loading = loadPlaces(100)
 })
 
 document.addEventListener('shown', filter)
@@ -88,14 +90,28 @@ document.addEventListener('change', (e) => {
 
 const find = document.querySelector('#palette input'), found = document.getElementById('found')
 
+/** Set if the cluster has more places than the palette loads at once, so that the server has to search. */
+let partial = false
+let loading = Promise.resolve(), loads = 0
+
 /** @param {string} id */
-async function show(id) {
+function show(id) {
   open(id)
-  if (id !== 'palette' || !found) return
-  const app = document.body.dataset.topic?.replace('*', '')
-  const page = new DOMParser().parseFromString(await (await fetch(`/palette${app ? `?app=${app}` : ''}`)).text(), 'text/html')
+  if (id === 'palette') loading = loadPlaces(0)
+}
+
+/** Loads the places for the typed words, unless another key follows within the delay. @param {number} delay */
+async function loadPlaces(delay) {
+  const mine = ++loads
+  await new Promise((done) => setTimeout(done, delay))
+  if (mine !== loads || !found || !(find instanceof HTMLInputElement)) return
+  const q = find.value, query = new URLSearchParams({ app: document.body.dataset.topic?.replace('*', '') ?? '', q })
+  const page = new DOMParser().parseFromString(await (await fetch(`/palette?${query}`)).text(), 'text/html')
+  if (mine !== loads) return
+  partial = !!page.querySelector('#places[data-partial]')
   found.replaceChildren(...page.querySelectorAll('#places > a'))
   search()
+  if (partial && q !== find.value) await loadPlaces(0)
 }
 
 /** Shows what matches, and marks the first of it. */
@@ -150,9 +166,10 @@ document.addEventListener('keydown', (e) => {
   if (e.target === find && (e.key === 'ArrowDown' || e.key === 'ArrowUp' || e.key === 'Enter')) {
     e.preventDefault()
     if (e.key !== 'Enter') return step(e.key === 'ArrowDown' ? 1 : -1)
-    const on = found?.querySelector('a.on')
-    if (on instanceof HTMLAnchorElement) location.assign(on.href)
-    return
+    return loading.finally(() => {
+      const on = found?.querySelector('a.on')
+      if (on instanceof HTMLAnchorElement) location.assign(on.href)
+    })
   }
   if (e.metaKey || e.ctrlKey || e.altKey || !(e.target instanceof Element) || e.target.matches('input, textarea, select') || document.querySelector('dialog[open]')) return
   const was = going

@@ -9,13 +9,17 @@ import './chart.js'
 import './clock.js'
 import './keys.js'
 import './passkey.js'
+import './search.js'
 import './tail.js'
 import './shell.js'
 
 // Charts get a new point now and then, although nothing else changes.
 setInterval(() => { if (document.querySelector('svg.spark, .chart')) refresh() }, 10_000)
-// The stream does not report everything that a page waits for, such as late log lines or the steps of an upgrade.
+// The stream does not report everything that a page waits for, such as late log lines.
 setInterval(() => { if (document.querySelector('[data-poll]')) refresh() }, 2000)
+
+/** Changes of apps that a cluster-wide page does not watch can still affect its totals, after this many milliseconds. */
+const unwatchedDelay = 3000
 
 const live = document.getElementById('live')?.firstElementChild
 const stale = /** @type {HTMLElement} */ (document.getElementById('stale'))
@@ -23,9 +27,11 @@ const text = /** @type {HTMLElement} */ (document.getElementById('stale-text'))
 
 follow(Number(document.body.dataset.index), {
   changed(changes) {
-    const topic = document.body.dataset.topic ?? '' // an app's name, or * for anything
+    const { topic = '', watch = '' } = document.body.dataset // topic is an app's name, or * for the cluster
+    const watched = topic === '*' ? watch.split(' ') : [topic]
     changed(changes.index)
-    if (changes.all || topic === '*' || changes.apps?.includes(topic)) refresh()
+    if (changes.all || (topic === '*' && changes.cluster) || watched.includes('*') || changes.apps?.some((a) => watched.includes(a))) refresh()
+    else if (topic === '*') refresh(unwatchedDelay)
   },
   state(alive, seen) {
     if (live) {

@@ -4,6 +4,10 @@ import { attributes, morph } from './morph.js'
 
 /** The least time between two fetches of the same page, in milliseconds. */
 const rest = 250
+/** The pause after a fetch is this many times the server's time for it, so that a tab takes about 5 % of a core at most. */
+const restFactor = 20
+/** The longest pause, in milliseconds. */
+const longestRest = 10_000
 
 /** A server that has not answered after this long is gone, in milliseconds: its host may be, and then nothing closes the connection. */
 const patience = 10_000
@@ -13,7 +17,9 @@ const starts = []
 let shown = new AbortController()
 /** The page that people see. The browser's own address is ahead of it while another page is on its way. */
 let address = here()
-let dirty = false, busy = false, last = 0
+let busy = false, timer = 0
+/** When the next fetch is wanted, and when the pause after the last one ends. */
+let due = Infinity, rested = 0
 /** The newest change that the browser was told of. */
 let newest = 0
 
@@ -32,13 +38,30 @@ export function onPages(start) {
 /** @param {number} index of a change, which this page may not show */
 export function changed(index) { newest = Math.max(newest, index) }
 
-/** Fetches the page again, now or as soon as it may. */
-export function refresh() {
+/**
+ * Fetches the page again, as soon as its pause allows.
+ * @param {number} [delay] the time that the fetch can wait in any case, in milliseconds
+ */
+export function refresh(delay = 0) {
   if ('answer' in document.body.dataset) return // it answers a form, and its address shows something else
-  dirty = true
-  if (busy || document.hidden) return
-  busy = true
-  setTimeout(load, Math.max(0, last + rest - Date.now()), shown.signal)
+  due = Math.min(due, Date.now() + delay)
+  schedule()
+}
+
+function schedule() {
+  clearTimeout(timer)
+  if (due < Infinity && !busy && !document.hidden) timer = setTimeout(load, Math.max(due, rested) - Date.now(), shown.signal)
+}
+
+/**
+ * Shows the same page with other parameters, immediately. Focus and typed text stay.
+ * @param {string} url
+ */
+export function retarget(url) {
+  if (!arrived()) return
+  history.replaceState(null, '', address = url)
+  rested = 0
+  refresh()
 }
 
 /**
@@ -52,21 +75,25 @@ export const ask = (address, left, more) =>
 
 /** @param {AbortSignal} left */
 async function load(left) {
+  const asked = address
+  let pause = rest
+  busy = true
+  due = Infinity
   try {
-    left.throwIfAborted()
-    dirty = false
-    const answer = await ask(address, left)
+    const answer = await ask(asked, left)
+    pause = restFactor * Number(answer.headers.get('Server-Timing')?.match(/dur=(\d+)/)?.[1] ?? 0)
     if (answer.redirected) return arrived() && location.assign(answer.url) // the next page leads there by itself
     if (answer.status >= 500) throw new Error(answer.statusText) // what is there is better than an error
     const html = answer.headers.get('Content-Type')?.startsWith('text/html') && await answer.text()
     left.throwIfAborted() // another page may have come with the last of this one
-    if (html) put(parse(html), morph)
+    if (html && asked === address) put(parse(html), morph)
   } catch {
-    if (!left.aborted) setTimeout(refresh, 500) // browsers drop connections when a network comes or goes on their host
+    pause = rest
+    if (!left.aborted) refresh(500) // browsers drop connections when a network comes or goes on their host
   } finally {
-    last = Date.now()
+    rested = asked === address ? Date.now() + Math.min(longestRest, Math.max(rest, pause)) : 0
     busy = false
-    if (dirty) refresh()
+    schedule()
   }
 }
 
@@ -85,7 +112,9 @@ export function replace(next, its) {
   shown.abort()
   shown = new AbortController()
   address = its
-  dirty = false
+  due = Infinity
+  rested = 0
+  clearTimeout(timer)
   for (const d of document.querySelectorAll('dialog')) d.close()
   put(next, (now, part) => {
     attributes(now, part)
@@ -110,4 +139,4 @@ function put(next, change) {
   document.dispatchEvent(new Event('shown'))
 }
 
-document.addEventListener('visibilitychange', () => { if (!document.hidden && dirty) refresh() })
+document.addEventListener('visibilitychange', schedule)

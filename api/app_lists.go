@@ -1,0 +1,99 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"paas/api/paging"
+	"paas/cluster"
+)
+
+// AppListService lists the apps and databases that the caller may see, by name.
+type AppListService interface {
+	ListApps(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error)
+	// AppSummaries is like ListApps at a small fraction of its size and cost.
+	AppSummaries(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error)
+}
+
+// AppQuery selects apps. An app must pass every filter that is set.
+type AppQuery struct {
+	paging.Query
+	Kind     string   `query:"kind" enum:"app,database" doc:"Only apps or only databases"`
+	Health   []string `query:"health" enum:"failing,degraded,changing,healthy,off" doc:"Any of these classes"`
+	Names    []string `query:"name" maxItems:"1000" doc:"Any of these names"`
+	LinkedTo []string `query:"linked_to" maxItems:"1000" doc:"Apps with a link to any of these apps or databases"`
+}
+
+// AppSummary is the short form of an app.
+type AppSummary struct {
+	Name    cluster.AppName        `json:"name"`
+	Health  AppHealth              `json:"health" enum:"failing,degraded,changing,healthy,off"`
+	Healthy int                    `json:"healthy,omitempty"` // replicas
+	Current cluster.ReleaseVersion `json:"current,omitempty"`
+	Service *cluster.Service       `json:"service,omitempty"` // nil unless it is a database
+	// Suspended is set in maintenance mode and while the app is being destroyed, when failed requests are expected.
+	Suspended bool `json:"suspended,omitempty"`
+}
+
+// Summary returns the short form of a.
+func (a *AppInfo) Summary() AppSummary {
+	return AppSummary{Name: a.Name, Health: a.Status().Health(), Healthy: a.Healthy, Current: a.Current, Service: a.Service,
+		Suspended: a.Destroying || a.Maintenance != nil}
+}
+
+// Filter returns a function that returns an app's key and whether it matches q. That function calls health only if
+// the other filters pass and q has a filter for it.
+func (q AppQuery) Filter() func(a *cluster.App, health func() AppHealth) (paging.Key, bool) {
+	matches := q.Matcher()
+	linked := func(l cluster.Link) bool { return allows(q.LinkedTo, l.To) }
+	return func(a *cluster.App, health func() AppHealth) (paging.Key, bool) {
+		return paging.Key{Text: string(a.Name)}, allows(q.Names, a.Name) &&
+			(q.Kind == "" || (q.Kind == "database") == (a.Service != nil)) &&
+			(q.Search == "" || matches(string(a.Name))) &&
+			(len(q.LinkedTo) == 0 || slices.ContainsFunc(a.Links, linked)) &&
+			(len(q.Health) == 0 || allows(q.Health, health()))
+	}
+}
+
+// Select returns the page of all that q asks for.
+func (q AppQuery) Select(all []AppInfo) (paging.Page[AppInfo], error) {
+	filter := q.Filter()
+	return paging.Slice("apps", q.Query, all, func(a *AppInfo) (paging.Key, bool) {
+		return filter(&a.App, func() AppHealth { return a.Status().Health() })
+	})
+}
+
+func addAppListRoutes(t *table, s AppListService) {
+	handleList(t, spec{method: http.MethodGet, path: "/v1/apps", name: "list-apps",
+		summary: "List the apps visible to the token", rule: filtered(cluster.RoleViewer)},
+		func(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error) { return s.ListApps(ctx, q) })
+	handleList(t, spec{method: http.MethodGet, path: "/v1/app-summaries", name: "list-app-summaries",
+		summary: "List the names and the health of the apps visible to the token", rule: filtered(cluster.RoleViewer)},
+		func(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error) { return s.AppSummaries(ctx, q) })
+}
+
+func (c *Client) ListApps(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error) {
+	p, err := callList[AppInfo](ctx, c, "/v1/apps", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	all, err := c.Apps(ctx)
+	if err != nil {
+		return p, err
+	}
+	return q.Select(all)
+}
+
+func (c *Client) AppSummaries(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error) {
+	if p, err := callList[AppSummary](ctx, c, "/v1/app-summaries", q); !lacksPaging(err) {
+		return p, err
+	}
+	p, err := c.ListApps(ctx, q)
+	return paging.Map(p, func(a AppInfo) AppSummary { return a.Summary() }), err
+}
+
+// Apps lists all apps that the caller may see.
+func (c *Client) Apps(ctx context.Context) ([]AppInfo, error) {
+	return call[[]AppInfo](ctx, c, request{path: "/v1/apps"})
+}

@@ -1,0 +1,135 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humaecho"
+
+	"paas/api/paging"
+	"paas/cluster"
+)
+
+// listQuery is a struct that embeds paging.Query, and has a field with the tag "query" for each filter.
+type listQuery interface{ Paging() paging.Query }
+
+// pageResponse is a JSON array. Its headers are set only if the request has a limit or a cursor.
+type pageResponse[T any] struct {
+	Total    string `header:"Paas-Total" doc:"Number of items that match the filters"`
+	Offset   string `header:"Paas-Offset" doc:"Number of those before this page"`
+	Next     string `header:"Paas-Next-Cursor" doc:"Cursor of the next page; absent on the last one"`
+	Previous string `header:"Paas-Previous-Cursor" doc:"Cursor of the previous page; absent on the first two"`
+	Body     []T
+}
+
+// handleList registers a list with paging and filters.
+func handleList[Q listQuery, T any](t *table, s spec, fn func(context.Context, Q) (paging.Page[T], error)) {
+	t.add(s)
+	op := s.operation(http.StatusOK)
+	op.Middlewares = huma.Middlewares{refuseRepeatedParameters}
+	huma.Register(t.huma, op, func(ctx context.Context, q *Q) (*pageResponse[T], error) {
+		p, err := fn(ctx, *q)
+		if err != nil {
+			return nil, problemOf(err, RequestID(ctx))
+		}
+		out := &pageResponse[T]{Body: p.Items, Next: p.Next, Previous: p.Previous}
+		if out.Body == nil {
+			out.Body = []T{}
+		}
+		if in := (*q).Paging(); in.Limit > 0 || in.Cursor != "" {
+			out.Total, out.Offset = strconv.Itoa(p.Total), strconv.Itoa(p.Offset)
+		}
+		return out, nil
+	})
+}
+
+// refuseRepeatedParameters keeps huma from ignoring all values of a parameter but the first.
+func refuseRepeatedParameters(hc huma.Context, next func(huma.Context)) {
+	u := hc.URL()
+	query := u.Query()
+	for _, p := range hc.Operation().Parameters {
+		if len(query[p.Name]) > 1 {
+			setFailure(humaecho.Unwrap(hc), cluster.Invalid("query", "invalid request").
+				Because("query.%s is given more than once", p.Name).WithHint("separate the values of a list with commas"))
+			return
+		}
+	}
+	next(hc)
+}
+
+// searchable adds paging and search to a list that is cheap to compute whole. describe returns an item's key and the
+// text to search.
+func searchable[T any](name string, all func(context.Context) ([]T, error), describe func(*T) (paging.Key, string),
+) func(context.Context, paging.Query) (paging.Page[T], error) {
+	return func(ctx context.Context, q paging.Query) (paging.Page[T], error) {
+		items, err := all(ctx)
+		if err != nil || q == (paging.Query{}) {
+			return paging.Page[T]{Items: items}, err
+		}
+		matches := q.Matcher()
+		return paging.Slice(name, q, items, func(item *T) (paging.Key, bool) {
+			key, text := describe(item)
+			return key, matches(text)
+		})
+	}
+}
+
+// callList requests a page.
+func callList[T any](ctx context.Context, c *Client, path string, q listQuery) (p paging.Page[T], err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	res, err := c.doWithFailover(ctx, request{path: path, query: parametersOf(q)})
+	if err != nil {
+		return p, err
+	}
+	defer res.Body.Close()
+	if err := json.NewDecoder(io.LimitReader(res.Body, maxAnswer)).Decode(&p.Items); err != nil {
+		return p, c.interruptedError(ctx, fmt.Errorf("read response: %w", err))
+	}
+	p.Next, p.Previous = res.Header.Get("Paas-Next-Cursor"), res.Header.Get("Paas-Previous-Cursor")
+	p.Offset, _ = strconv.Atoi(res.Header.Get("Paas-Offset")) // a whole list has neither header
+	if p.Total, err = strconv.Atoi(res.Header.Get("Paas-Total")); err != nil {
+		p.Total = len(p.Items)
+	}
+	return p, nil
+}
+
+// parametersOf encodes the fields of a struct that have the tag "query" and are not zero.
+func parametersOf(q any) url.Values {
+	values, v := url.Values{}, reflect.ValueOf(q)
+	for _, f := range reflect.VisibleFields(v.Type()) {
+		name, field := f.Tag.Get("query"), v.FieldByIndex(f.Index)
+		if name == "" || field.IsZero() {
+			continue
+		}
+		if list, ok := field.Interface().([]string); ok {
+			values.Set(name, strings.Join(list, ","))
+		} else {
+			values.Set(name, fmt.Sprint(field.Interface()))
+		}
+	}
+	return values
+}
+
+// lacksPaging reports whether err comes from a server of a version without paging. The client then fetches the whole
+// list and selects the page itself, so that dashboards work while such a server is still the leader.
+func lacksPaging(err error) bool {
+	var e *cluster.Error
+	return errors.As(err, &e) && (e.Code == "route" ||
+		e.Kind == cluster.KindInvalid && strings.HasPrefix(e.Reason, "query.") && strings.Contains(e.Reason, " is not known"))
+}
+
+// allows reports whether a filter with several values accepts v. An empty filter accepts all.
+func allows[S ~string](filter []string, v S) bool {
+	return len(filter) == 0 || slices.Contains(filter, string(v))
+}

@@ -1,0 +1,156 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"paas/api/paging"
+	"paas/cluster"
+)
+
+// BuildListService lists builds across apps.
+type BuildListService interface {
+	// ListBuilds lists the builds of the apps that the caller may see, newest first.
+	ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[cluster.Build], error)
+}
+
+// BuildQuery selects builds. Search matches the name of their app.
+type BuildQuery struct {
+	paging.Query
+	App   cluster.AppName `query:"app" doc:"Filter by app"`
+	State []string        `query:"state" enum:"running,succeeded,failed,cancelled" doc:"Any of these states"`
+}
+
+// BuildKey returns the position of a build in lists.
+func BuildKey(b *cluster.Build) paging.Key {
+	return paging.Key{Rank: -b.CreatedAt.UnixNano(), Text: string(b.App), Name: string(b.ID)}
+}
+
+// AppFilter returns a function that reports whether the builds of an app can match q.
+func (q BuildQuery) AppFilter() func(cluster.AppName) bool {
+	matches := q.Matcher()
+	return func(app cluster.AppName) bool { return (q.App == "" || q.App == app) && matches(string(app)) }
+}
+
+// MatchesState reports whether builds in state s can match q.
+func (q BuildQuery) MatchesState(s cluster.BuildState) bool { return allows(q.State, s.String()) }
+
+// Select returns the page of all that q asks for.
+func (q BuildQuery) Select(all []cluster.Build) (paging.Page[cluster.Build], error) {
+	ofApp := q.AppFilter()
+	return paging.Slice("builds", q.Query, all, func(b *cluster.Build) (paging.Key, bool) {
+		return BuildKey(b), ofApp(b.App) && q.MatchesState(b.State)
+	})
+}
+
+// DomainListService lists domains across apps.
+type DomainListService interface {
+	// ListDomains lists the domains of the apps that the caller may see, by host name. It checks neither DNS nor
+	// certificates, so it sets only Domain, Default and TLS.
+	ListDomains(ctx context.Context, q DomainQuery) (paging.Page[DomainInfo], error)
+}
+
+// DomainQuery selects domains. Search matches the host name and the name of the app.
+type DomainQuery struct {
+	paging.Query
+	App  cluster.AppName `query:"app" doc:"Filter by app"`
+	Kind string          `query:"kind" enum:"default,custom" doc:"Only the apps' default domains, or only the others"`
+}
+
+// Filter returns a function that returns a domain's key and whether it matches q.
+func (q DomainQuery) Filter() func(*DomainInfo) (paging.Key, bool) {
+	matches := q.Matcher()
+	return func(d *DomainInfo) (paging.Key, bool) {
+		return paging.Key{Text: string(d.Host), ID: string(d.App)}, (q.App == "" || q.App == d.App) &&
+			(q.Kind == "" || (q.Kind == "default") == d.Default) && (q.Search == "" || matches(string(d.Host), string(d.App)))
+	}
+}
+
+// VolumeListService lists volumes across apps.
+type VolumeListService interface {
+	// ListVolumes lists the volumes that the caller may see, by app, then age.
+	ListVolumes(ctx context.Context, q VolumeQuery) (paging.Page[VolumeInfo], error)
+}
+
+// VolumeQuery selects volumes. Search matches their name and that of their app.
+type VolumeQuery struct {
+	paging.Query
+	App     cluster.AppName `query:"app" doc:"Filter by app"`
+	Node    string          `query:"node" maxLength:"200" doc:"The name or ID of the node that has the data"`
+	AppGone bool            `query:"app_gone" doc:"Only the volumes of destroyed apps"`
+}
+
+// Filter returns a function that returns a volume's key and whether it matches q. That function reads NodeName and
+// AppGone only if q has a filter for them, and no other field outside Volume.
+func (q VolumeQuery) Filter() func(*VolumeInfo) (paging.Key, bool) {
+	matches := q.Matcher()
+	return func(v *VolumeInfo) (paging.Key, bool) {
+		return paging.Key{Text: string(v.App) + "/", Name: string(v.ID), ID: string(v.Name)},
+			(q.App == "" || q.App == v.App) && (!q.AppGone || v.AppGone) &&
+				(q.Node == "" || q.Node == v.NodeName || q.Node == string(v.Node)) &&
+				(q.Search == "" || matches(string(v.Name), string(v.App)))
+	}
+}
+
+func addResourceListRoutes(t *table, s *Services) {
+	handleList(t, spec{method: http.MethodGet, path: "/v1/builds", name: "list-all-builds",
+		summary: "List the builds visible to the token, newest first", rule: filtered(cluster.RoleViewer)},
+		func(ctx context.Context, q BuildQuery) (p paging.Page[cluster.Build], err error) {
+			if err := mayFilter(ctx, q.App); err != nil {
+				return p, err
+			}
+			return s.BuildLists.ListBuilds(ctx, q)
+		})
+	handleList(t, spec{method: http.MethodGet, path: "/v1/domains", name: "list-all-domains",
+		summary: "List the domains visible to the token", rule: filtered(cluster.RoleViewer)},
+		func(ctx context.Context, q DomainQuery) (p paging.Page[DomainInfo], err error) {
+			if err := mayFilter(ctx, q.App); err != nil {
+				return p, err
+			}
+			return s.DomainLists.ListDomains(ctx, q)
+		})
+	handleList(t, spec{method: http.MethodGet, path: "/v1/volumes", name: "list-all-volumes",
+		summary: "List the volumes visible to the token", rule: filtered(cluster.RoleViewer)},
+		func(ctx context.Context, q VolumeQuery) (p paging.Page[VolumeInfo], err error) {
+			if err := mayFilter(ctx, q.App); err != nil {
+				return p, err
+			}
+			return s.Volumes.ListVolumes(ctx, q)
+		})
+}
+
+func (c *Client) ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[cluster.Build], error) {
+	p, err := callList[cluster.Build](ctx, c, "/v1/builds", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	apps, err := c.Apps(ctx)
+	var all []cluster.Build
+	for i, ofApp := 0, q.AppFilter(); i < len(apps) && err == nil; i++ {
+		if ofApp(apps[i].Name) {
+			var builds []cluster.Build
+			builds, err = c.Builds(ctx, apps[i].Name)
+			all = append(all, builds...)
+		}
+	}
+	if err != nil {
+		return p, err
+	}
+	return q.Select(all)
+}
+
+func (c *Client) ListDomains(ctx context.Context, q DomainQuery) (paging.Page[DomainInfo], error) {
+	return callList[DomainInfo](ctx, c, "/v1/domains", q)
+}
+
+func (c *Client) ListVolumes(ctx context.Context, q VolumeQuery) (paging.Page[VolumeInfo], error) {
+	p, err := callList[VolumeInfo](ctx, c, "/v1/volumes", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	all, err := c.Volumes(ctx, "")
+	if err != nil {
+		return p, err
+	}
+	return paging.Slice("volumes", q.Query, all, q.Filter())
+}

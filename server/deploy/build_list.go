@@ -1,0 +1,58 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"paas/api"
+	"paas/api/paging"
+	"paas/cluster"
+	"paas/server/control"
+)
+
+// buildListService implements api.BuildListService.
+type buildListService struct {
+	*control.Plane
+	builds control.AppCache[[]listedBuild]
+}
+
+// listedBuild holds the fields that select a build, so that a list does not visit the records outside its page.
+type listedBuild struct {
+	key   paging.Key
+	state cluster.BuildState
+	build *cluster.Build
+}
+
+// listedBuilds returns an app's builds, newest first.
+func listedBuilds(st *cluster.State, app *cluster.App) (all []listedBuild) {
+	for b := range st.Builds(app.Name) {
+		all = append(all, listedBuild{api.BuildKey(b), b.State, b})
+	}
+	slices.Reverse(all)
+	return all
+}
+
+func (s *buildListService) ListBuilds(ctx context.Context, q api.BuildQuery) (p paging.Page[cluster.Build], err error) {
+	st, err := s.ReadState(ctx)
+	if err != nil {
+		return p, err
+	}
+	return s.list(st, api.ActorFrom(ctx).EffectiveRights(), q)
+}
+
+func (s *buildListService) list(st *cluster.State, rights cluster.Rights, q api.BuildQuery) (paging.Page[cluster.Build], error) {
+	buildsOf, ofApp := s.builds.At(st, listedBuilds), q.AppFilter()
+	p, err := paging.Select("builds", q.Query, func(yield func(paging.Key, *cluster.Build) bool) {
+		for app := range st.Apps() {
+			if rights.In(app.Name) < cluster.RoleViewer || !ofApp(app.Name) {
+				continue
+			}
+			for _, b := range buildsOf(app) {
+				if q.MatchesState(b.state) && !yield(b.key, b.build) {
+					return
+				}
+			}
+		}
+	})
+	return paging.Map(p, func(b *cluster.Build) cluster.Build { return *b }), err
+}
