@@ -52,6 +52,7 @@ type SourceSettings struct {
 	GitHubApp bool          `json:"github_app,omitempty" doc:"Use the cluster's GitHub App; requires the cluster-wide developer role"`
 	After     *[]string     `json:"after,omitempty" doc:"The CI checks that a commit must pass"`
 	NoHook    bool          `json:"no_hook,omitempty" doc:"Do not create a webhook"`
+	Paused    bool          `json:"paused,omitempty" doc:"Deploy no commit until the source is resumed"`
 }
 
 // SourceUpdate pauses or resumes the deploys of a source.

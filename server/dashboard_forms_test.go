@@ -84,6 +84,11 @@ func TestDashboardDeliversApps(t *testing.T) {
 	u.submit("/apps/shop/reviews/deploy", "branch taxes", "branch", "taxes")
 	u.submit("/apps/shop/reviews/off", "Review apps are off")
 
+	u.submit("/new/git", "once is live on v1", "name", "once", "url", repo.URL, "token", forgetest.Token)
+	if app := u.settle("once"); !app.Source.Paused || app.Source.Last != nil || app.Release.CommitInfo == nil {
+		t.Errorf("without deploys on push, the source is %+v, and the release %+v", app.Source, app.Release)
+	}
+
 	u.submit("/new/image", "wiki is live on v1", "image", "wiki:1")
 	u.submit("/apps/wiki/scale/web/size", "v2", "memory", "100", "old-memory", "256")
 	u.settle("wiki")

@@ -251,7 +251,8 @@ func (m *Manager) store(
 		out.HookSecret, err = m.hookSecret(s)
 	}
 	if err == nil {
-		_, err = m.Store.Propose(ctx, command.SetSource{By: m.By(ctx), App: app.Name, Source: *s, Branch: in.Branch})
+		_, err = m.Store.Propose(ctx, command.SetSource{By: m.By(ctx), App: app.Name, Source: *s, Branch: in.Branch,
+			Pause: in.Paused})
 	}
 	if err != nil && s.ForgeHook != hadHook {
 		ctx, cancel := control.CleanupContext(ctx)

@@ -14,6 +14,8 @@ type SetSource struct {
 	Source cluster.Source
 	// Branch replaces the app's deploy branch unless it is "".
 	Branch string
+	// Pause pauses the source, so that it deploys no commit until it is resumed.
+	Pause bool
 }
 
 func (c SetSource) apply(d *cluster.Draft) (Outcome, error) {
@@ -38,6 +40,9 @@ func (c SetSource) apply(d *cluster.Draft) (Outcome, error) {
 	text := "source set to " + s.URL
 	if c.Branch != "" {
 		app.DeployBranch, text = c.Branch, text+", branch "+c.Branch
+	}
+	if c.Pause {
+		s.Paused, text = true, text+", paused"
 	}
 	app.Source = &s
 	d.PutApp(app)

@@ -54,7 +54,7 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 		f.last = deploys.CrashLog(ctx, v, a.Last)
 	}
 	if a.Build != nil && !health.Building(a) {
-		lines, _ := deploys.BuildLog(ctx, v, a.Build) // the deployment's page says why it is missing
+		lines, _ := deploys.BuildLog(ctx, v, a.Build) // the deployment's page shows the error
 		f.buildLog = lines[max(0, len(lines)-2*logs.LastLines):]
 	}
 	if err := g.Wait(); err != nil {

@@ -111,7 +111,8 @@ func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 func fromGit(_ context.Context, v *web.Visit) (*web.Task, error) {
 	f := v.Form()
 	in := sources.ReadSettings(f)
-	in.NoHook = !f.Checked("follow")
+	in.Paused = !f.Checked("follow")
+	in.NoHook = in.Paused
 	n, err := readApp(f, in.URL)
 	if err != nil {
 		return nil, err
@@ -128,11 +129,10 @@ func fromGit(_ context.Context, v *web.Visit) (*web.Task, error) {
 		return err
 	}, func(ctx context.Context, report func(api.Progress)) error {
 		web.Step(report, "Fetching %s", setup.Source.URL)
-		err := deploys.FollowSource(ctx, v, n.name, report)
-		if in.NoHook {
-			_, paused := v.API.UpdateSource(ctx, n.name, api.SourceUpdate{Paused: true})
-			err = cmp.Or(err, paused)
+		if !in.Paused {
+			return deploys.FollowSource(ctx, v, n.name, report)
 		}
+		_, err := v.API.DeployGit(ctx, n.name, api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: setup.Source.URL}}, report)
 		return err
 	})
 	task.Extend = func(o *web.Outcome) {

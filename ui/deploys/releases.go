@@ -187,7 +187,7 @@ func ReleaseRows(a *api.AppInfo, all []cluster.Release) []ReleaseRow {
 	return rows
 }
 
-// describeCommit returns the subject and the author of a release's commit, or else what the release says of itself.
+// describeCommit returns the subject and the author of a release's commit, or else the release's description.
 func describeCommit(r *cluster.Release) string {
 	if c := r.CommitInfo; c != nil {
 		return c.Subject + ", by " + c.Author

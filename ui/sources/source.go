@@ -29,7 +29,10 @@ func showSource(ctx context.Context, v *web.Visit) (*web.View, error) {
 		}
 	}
 	_, err = v.API.GitHubApp(ctx)
-	p.GitHubApp = err == nil // otherwise there is none, or the user may not use it
+	if web.IgnoreForbidden(web.IgnoreNotFound(err)) != nil {
+		return nil, err
+	}
+	p.GitHubApp = err == nil
 	return v.AppView(a, "source", "Source", "/source").With("paas source -a "+string(a.Name), p), nil
 }
 

@@ -44,7 +44,8 @@ func addVolume(ctx context.Context, v *web.Visit) (string, error) {
 	if err := cmp.Or(cluster.ValidateMountPath(f.Text("path")), cluster.ProcessType(cmp.Or(f.Text("process"), "web")).Validate()); err != nil {
 		return "", err
 	}
-	if _, err := v.API.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict { // it may remain from an interrupted attempt
+	// The volume may remain from an interrupted attempt.
+	if _, err := v.API.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict {
 		return "", err
 	}
 	return attachVolume(ctx, v)

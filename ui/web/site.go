@@ -69,7 +69,7 @@ func New(c Config, features ...func(*Site)) (*Site, error) {
 // unique. A file named parts.html defines templates for the other files of its directory.
 func (s *Site) AddTemplates(files fs.FS) { s.sources = append(s.sources, files) }
 
-// Handle registers a handler that authenticates and responds by itself. The pattern includes the method.
+// Handle registers a plain handler, which must do its own authentication. The pattern includes the method.
 func (s *Site) Handle(pattern string, h http.HandlerFunc) { s.mux.HandleFunc(pattern, h) }
 
 // Anonymous returns a client without a token that calls the API on behalf of the sender of r.
