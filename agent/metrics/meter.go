@@ -2,7 +2,9 @@ package metrics
 
 import (
 	"context"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -192,7 +194,8 @@ func (m *Meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 			delete(m.gauges, id)
 		}
 	}
-	for id, pid := range running {
+	for _, id := range slices.Sorted(maps.Keys(running)) { // the leader does less work if the order stays
+		pid := running[id]
 		g, known := m.gauges[id]
 		if !known {
 			source, err := m.gauge(pid)

@@ -80,9 +80,7 @@ func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 	fresh := host.freshPart(at, u.For)
 	host.record(at, u)
 	l.updateBusy(node, host, at)
-	for i := range u.Replicas {
-		seriesOf(l.replicas, u.Replicas[i].ID).record(at, u.For, &u.Replicas[i])
-	}
+	l.recordReplicas(host, u, at)
 	l.recordCalled(u.Called, now)
 	for i := range u.Traffic {
 		seriesOf(l.traffic, u.Traffic[i].App).record(at, u.For, &u.Traffic[i], fresh)
@@ -105,7 +103,7 @@ func (l *Loads) Sweep(now time.Time) {
 	defer l.mu.Unlock()
 	at := now.Sub(l.since)
 	for id, h := range l.hosts {
-		if !h.active(at, stableWindow) {
+		if h.swept = !h.active(at, stableWindow); h.swept {
 			delete(l.hosts, id)
 			l.setBusy(id, false)
 		}
@@ -114,7 +112,10 @@ func (l *Loads) Sweep(now time.Time) {
 		return // readers skip old samples, so the rest only frees memory
 	}
 	l.swept = now
-	maps.DeleteFunc(l.replicas, func(_ cluster.AllocationID, s *replicaSeries) bool { return !s.active(at, stableWindow) })
+	maps.DeleteFunc(l.replicas, func(_ cluster.AllocationID, s *replicaSeries) bool {
+		s.swept = !s.active(at, stableWindow)
+		return s.swept
+	})
 	maps.DeleteFunc(l.traffic, func(_ cluster.AppName, s *trafficSeries) bool { return !s.active(at, stableWindow) })
 	maps.DeleteFunc(l.processes, func(_ processKey, p *processReplicas) bool { return now.Sub(p.used) >= stableWindow })
 	if len(l.processes) == 0 {

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -25,6 +26,7 @@ type trackedReplica struct {
 	node      cluster.NodeID
 	healthyAt time.Time
 	starting  bool
+	active    bool // it has a sample of the last stableWindow
 }
 
 // measuredReplica is a replica whose samples count as load.
@@ -39,16 +41,20 @@ type measuredReplica struct {
 func (l *Loads) appendMeasured(all []measuredReplica, st *cluster.State, key processKey, now time.Time) []measuredReplica {
 	p, at := l.replicasOf(st, key), now.Sub(l.since)
 	p.used = now
-	for i := range p.replicas {
+	for i := range p.replicas { // in a short loop of its own, the cache misses overlap
 		r := &p.replicas[i]
-		if r.series == nil || !r.series.active(at, stableWindow) { // Sweep may have dropped it
+		if r.series == nil || r.series.swept {
 			r.series = l.replicas[r.id]
 		}
-		if r.host == nil || !r.host.active(at, stableWindow) {
+		if r.host == nil || r.host.swept {
 			r.host = l.hosts[r.node]
 		}
+		r.active = r.series != nil && r.series.active(at, stableWindow)
+	}
+	for i := range p.replicas {
+		r := &p.replicas[i]
 		switch r.healthyFor = now.Sub(r.healthyAt); {
-		case r.series == nil:
+		case !r.active:
 			continue
 		case r.healthyFor < 0: // the clock was set back since
 			r.healthyFor = math.MaxInt64
@@ -58,6 +64,22 @@ func (l *Loads) appendMeasured(all []measuredReplica, st *cluster.State, key pro
 		all = append(all, r.measuredReplica)
 	}
 	return all
+}
+
+// recordReplicas adds the replicas of a node's report. l.mu must be held.
+func (l *Loads) recordReplicas(host *hostSeries, u *cluster.Usage, now time.Duration) {
+	n := len(u.Replicas)
+	host.replicas = append(host.replicas, make([]*replicaSeries, max(0, n-len(host.replicas)))...)
+	host.replicas = slices.Delete(host.replicas, n, len(host.replicas))
+	for i, s := range host.replicas {
+		if id := u.Replicas[i].ID; s == nil || s.swept || s.id != id {
+			host.replicas[i] = seriesOf(l.replicas, id)
+			host.replicas[i].id = id
+		}
+	}
+	for i, s := range host.replicas {
+		s.record(now, u.For, &u.Replicas[i])
+	}
 }
 
 func (l *Loads) replicasOf(st *cluster.State, key processKey) *processReplicas {

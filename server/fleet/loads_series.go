@@ -32,7 +32,9 @@ func (s *cpuSum) add(r replicaLoad, d, sign time.Duration) {
 // replicaSeries holds the reports of one replica.
 type replicaSeries struct {
 	window[replicaLoad]
-	sum cpuSum // of all samples
+	sum   cpuSum // of all samples
+	id    cluster.AllocationID
+	swept bool // it is no longer in Loads.replicas
 }
 
 func (r *replicaSeries) record(now, span time.Duration, u *cluster.ReplicaUsage) {
@@ -89,6 +91,9 @@ type hostSeries struct {
 	sum hostLoad // of all samples
 	// counted is the last Loads.pass whose mean includes this node.
 	counted uint64
+	swept   bool // it is no longer in Loads.hosts
+	// replicas are those of the last report. The next one usually has the same, which saves looking them up.
+	replicas []*replicaSeries
 }
 
 func (h *hostSeries) record(now time.Duration, u *cluster.Usage) {
