@@ -2,6 +2,7 @@ package router
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -14,9 +15,10 @@ import (
 // upgraded connections. The bound on it keeps an app that hangs, or its clients,
 // from taking the goroutines, memory and descriptors that the others need.
 type appLoad struct {
-	n     atomic.Int64
-	queue requestQueue // those of n that wait for a replica
-	used  atomic.Bool  // the app has had a request
+	n       atomic.Int64
+	queue   requestQueue // those of n that wait for a replica
+	used    atomic.Bool  // the app has had a request
+	usedSet *usedApps    // the router's; nil for a load that is not reported
 	// Since the app was met: requests that came, and how long their answers took to begin.
 	requests  atomic.Uint64 // to replicas
 	latencies [len(cluster.Latencies{})]atomic.Uint64
@@ -62,8 +64,43 @@ func (l *appLoad) enter(most int64) bool {
 }
 
 func (l *appLoad) markUsed() {
-	if !l.used.Load() { // a load is cheaper than a store
+	if !l.used.Load() && l.usedSet != nil { // a load is cheaper than a store
 		l.used.Store(true)
+		l.usedSet.stale.Store(true)
+	}
+}
+
+// usedApps lists the apps that have had a request, so that periodic reports need not visit the others.
+type usedApps struct {
+	stale atomic.Bool
+	names []cluster.AppName // sorted; guarded by the router's mu
+}
+
+// dropLoadLocked forgets the counts of an app.
+func (r *Router) dropLoadLocked(app cluster.AppName) {
+	delete(r.loads, app)
+	if i, ok := slices.BinarySearch(r.used.names, app); ok {
+		r.used.names = slices.Delete(r.used.names, i, i+1)
+	}
+}
+
+// usedLoadsLocked yields the apps that have had a request, by name.
+func (r *Router) usedLoadsLocked() iter.Seq2[cluster.AppName, *appLoad] {
+	if r.used.stale.Swap(false) {
+		r.used.names = nil
+		for app, l := range r.loads {
+			if l.used.Load() {
+				r.used.names = append(r.used.names, app)
+			}
+		}
+		slices.Sort(r.used.names)
+	}
+	return func(yield func(cluster.AppName, *appLoad) bool) {
+		for _, app := range r.used.names {
+			if l := r.loads[app]; l.used.Load() && !yield(app, l) { // a new app may have taken the name
+				return
+			}
+		}
 	}
 }
 
@@ -75,10 +112,7 @@ func (r *Router) Traffic() []cluster.Traffic {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []cluster.Traffic
-	for app, l := range r.loads {
-		if !l.used.Load() {
-			continue
-		}
+	for app, l := range r.usedLoadsLocked() {
 		t := cluster.Traffic{App: app, InFlight: int(l.n.Load() - l.cached.serving.Load()), Requests: l.requests.Load()}
 		for i := range l.latencies {
 			t.Latencies[i] = l.latencies[i].Load()
@@ -98,7 +132,7 @@ func (r *Router) loadLocked(app cluster.AppName, born int64) *appLoad {
 		r.displaced[l], l = app, nil
 	}
 	if l == nil {
-		l = &appLoad{}
+		l = &appLoad{usedSet: &r.used}
 		r.loads[app] = l
 	}
 	l.born = cmp.Or(born, l.born)

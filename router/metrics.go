@@ -1,7 +1,6 @@
 package router
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -56,17 +55,13 @@ func (r *Router) Readings() []cluster.SampleSet {
 	}
 	addHosts("") // the cluster's own name
 	r.mu.Lock()
-	for app, l := range r.loads {
-		if l.used.Load() {
-			reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
-			l.read(&reading)
-			all = append(all, reading)
-			addHosts(app)
-		}
+	for app, l := range r.usedLoadsLocked() {
+		reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
+		l.read(&reading)
+		all = append(all, reading)
+		addHosts(app)
 	}
 	r.mu.Unlock()
-	// The leader does less work for sets that keep their order.
-	slices.SortFunc(all, func(a, b cluster.SampleSet) int { return slices.Compare(a.Labels, b.Labels) })
 	return append(all, r.certs.Samples(hosts)...)
 }
 

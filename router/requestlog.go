@@ -101,10 +101,8 @@ func (r *Router) Requests() []cluster.LogStream {
 			all = append(all, cluster.LogStream{Labels: labels, Lines: lines, Born: l.born})
 		}
 	}
-	for app, l := range r.loads {
-		if l.used.Load() {
-			take(app, l)
-		}
+	for app, l := range r.usedLoadsLocked() {
+		take(app, l)
 	}
 	for l, app := range r.displaced {
 		if l.n.Load() == 0 {

@@ -94,6 +94,7 @@ type Router struct {
 	mu    sync.Mutex
 	usage tableUsage
 	loads map[cluster.AppName]*appLoad // in the table, or with something in flight
+	used  usedApps
 	// displaced belong to apps whose name another app has now. They stay until Requests has taken their last lines.
 	displaced map[*appLoad]cluster.AppName
 }

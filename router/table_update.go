@@ -183,7 +183,7 @@ func (r *Router) releaseLocked(dropped []*route) {
 func (r *Router) forgetLoadsLocked() {
 	for app := range r.usage.unlisted {
 		if !r.loads[app].more(0) {
-			delete(r.loads, app)
+			r.dropLoadLocked(app)
 			delete(r.usage.unlisted, app)
 		}
 	}

@@ -3,6 +3,8 @@ package observe
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -132,6 +134,7 @@ func (c *collector) countEvents(events []*cluster.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range events {
+		c.eventSets = nil
 		switch e.Action {
 		case "app.destroyed":
 			delete(c.eventCounts, e.App)
@@ -148,17 +151,21 @@ func (c *collector) countEvents(events []*cluster.Event) {
 
 // eventSamples returns the event counters as metrics. The caller holds mu.
 func (c *collector) eventSamples() []cluster.SampleSet {
+	if c.eventSets != nil {
+		return c.eventSets
+	}
 	var all []cluster.SampleSet
 	for app, actions := range c.eventCounts {
 		var r cluster.SampleSet
 		if app != "" {
 			r.Labels = []string{"app", string(app)}
 		}
-		for action, n := range actions {
-			r.Add(cluster.MetricEvents+`{action="`+action+`"}`, float64(n))
+		for _, action := range slices.Sorted(maps.Keys(actions)) { // the stores cache a set by the order of its names
+			r.Add(cluster.MetricEvents+`{action="`+action+`"}`, float64(actions[action]))
 		}
 		all = append(all, r)
 	}
+	c.eventSets = all
 	return all
 }
 

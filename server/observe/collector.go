@@ -65,6 +65,7 @@ type collector struct {
 	gaps          []gap                                  // oldest first
 	ownLines      []cluster.LogStream                    // buffered build and platform lines
 	eventCounts   map[cluster.AppName]map[string]int     // event counts by action in this term
+	eventSets     []cluster.SampleSet                    // the samples of eventCounts; nil after a change
 	capacities    map[cluster.NodeID]telemetry.Capacity  // of the servers' metrics stores
 }
 
@@ -111,6 +112,7 @@ func (c *collector) collect(ctx context.Context) error {
 	c.moments = nil // left over from an earlier term
 	clear(c.newest)
 	clear(c.eventCounts)
+	c.eventSets = nil
 	clear(c.capacities)
 	c.mu.Unlock()
 	var own time.Time // when the state was last sampled
