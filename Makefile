@@ -229,6 +229,11 @@ bench-scheduler: ## placement, and what a server spends on 300 hosts (PAAS_BENCH
 	go test -run xxx -bench Desired -benchtime 2s ./server/fleet
 	go test -run xxx -bench Hundreds -benchtime 1x ./server
 
-SCALE ?= Scale
+SCALE ?= .
+SCALE_BENCH = go test -p 1 -run '^$$' -timeout 40m -bench '^BenchmarkScale$(SCALE)'
 bench-scale: build ## the control plane with 1,000 and 5,000 nodes, then one host with 50 and 500 apps; SCALE=PATTERN selects some
-	go test -p 1 -run '^$$' -bench '$(SCALE)' -timeout 30m $$(git grep -l '^func BenchmarkScale' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
+	$(SCALE_BENCH) -benchtime 5x ./scheduler
+	$(SCALE_BENCH) -benchtime 100x ./router
+	$(SCALE_BENCH) -benchtime 5x ./server/fleet ./server/apps
+	$(SCALE_BENCH) -benchtime 1x ./server ./server/observe ./server/drain ./telemetry/stores
+	PAAS_BINARY=$(CURDIR)/bin/paas $(SCALE_BENCH) -benchtime 1x -tags e2e,bench ./scripts/e2e

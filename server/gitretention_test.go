@@ -79,6 +79,34 @@ func TestExpiredBranchLeavesAllServersAndCanBeRestored(t *testing.T) {
 	g.awaitCopies("blog", "refs/heads/idle", idle)
 }
 
+// Servers collect at different times, so one may still have a shallow commit that the leader has deleted.
+func TestUnreachableShallowCommitIsNoCorruption(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, 2)
+	first, others := g.leader()
+	g[first].createApp("blog")
+	c := newClone(g[first], "blog")
+	c.commit(procfile("web: ok\n"))
+	c.must("push", "paas", "main")
+	old := c.commit(map[string]string{"draft": "on a deleted branch"})
+	c.must("push", "paas", "main:old")
+	c.must("reset", "--hard", "HEAD~")
+	g.awaitCopies("blog", "refs/heads/old", old)
+	c.must("push", "paas", ":old")
+	g.awaitCopies("blog", "refs/heads/old", "")
+	follower := g[others[0]]
+	repo := filepath.Join(follower.dir, "git", "blog.git")
+	if err := git.SetShallow(repo, []string{old}); err != nil {
+		t.Fatal(err)
+	}
+	next := c.commit(nil)
+	c.must("push", "paas", "main")
+	g.awaitCopies("blog", "refs/heads/main", next)
+	if !follower.server.git.Repositories().Complete(t.Context(), repo, []string{old}) {
+		t.Error("the follower has discarded its repository")
+	}
+}
+
 func TestCollectionKeepsReleasesAndTheirLFSFiles(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("git-lfs"); err != nil {

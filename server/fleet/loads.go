@@ -195,7 +195,7 @@ const (
 
 // busyHosts returns, in constant time, the nodes that were busy on average over the stableWindow before their last
 // report. The map must not be modified. It is the same map until the set changes.
-func (l *Loads) busyHosts(time.Time) map[cluster.NodeID]bool { return *l.busy.Load() }
+func (l *Loads) busyHosts() map[cluster.NodeID]bool { return *l.busy.Load() }
 
 // updateBusy is called after each report of a node. l.mu must be held.
 func (l *Loads) updateBusy(id cluster.NodeID, h *hostSeries, now time.Duration) {

@@ -160,7 +160,7 @@ func TestBusyHostsStayBusyForAWhile(t *testing.T) {
 			at = at.Add(time.Second)
 			l.Record("h1", &cluster.Usage{For: time.Second, CPUPercent: phase.percent}, at)
 		}
-		if got := l.busyHosts(at)["h1"]; got != phase.busy {
+		if got := l.busyHosts()["h1"]; got != phase.busy {
 			t.Errorf("after %d s at %v %%: busy is %v, want %v", phase.seconds, phase.percent, got, phase.busy)
 		}
 	}
@@ -174,12 +174,12 @@ func TestBusyHostsAreReplacedOnlyByAChange(t *testing.T) {
 			l.Record("h1", &cluster.Usage{For: time.Second, MemoryPercent: 95}, at)
 			l.Sweep(at)
 		}
-		return l.busyHosts(at)
+		return l.busyHosts()
 	}
 	early, busy, later := report(1), report(20), report(20)
 	l.Sweep(at.Add(stableWindow))
-	if len(early) != 0 || !busy["h1"] || len(l.busyHosts(at)) != 0 {
-		t.Errorf("busy at first: %v, after 20 s: %v, after the last report: %v", early, busy, l.busyHosts(at))
+	if len(early) != 0 || !busy["h1"] || len(l.busyHosts()) != 0 {
+		t.Errorf("busy at first: %v, after 20 s: %v, after the last report: %v", early, busy, l.busyHosts())
 	}
 	if reflect.ValueOf(busy).Pointer() != reflect.ValueOf(later).Pointer() {
 		t.Error("an unchanged set was replaced")

@@ -40,7 +40,7 @@ func (p *planner) Run(ctx context.Context) error {
 			incremental, renewed = new(scheduler.Planner), now
 		}
 		plan := incremental.Plan(scheduler.Input{
-			State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.pullProgress(), Busy: p.fleet.loads.busyHosts(now),
+			State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.pullProgress(), Busy: p.fleet.loads.busyHosts(),
 			Comparisons: p.fleet.canaries.Totals(st), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
 		})
 		p.fleet.unplaced.planned(&plan)

@@ -27,6 +27,9 @@ const (
 	collectedFile = "paas-collected"
 	// clockSlack covers coarse file times and small corrections of the clock.
 	clockSlack = time.Hour
+	// keepAll is an expiry date at which git deletes nothing. With "never", it would still forget that unreachable
+	// commits are shallow, which makes them look corrupt.
+	keepAll = "1990-01-01 00:00:00 +0000"
 )
 
 // lastCollection returns the zero time if there was none.
@@ -56,7 +59,7 @@ func (r *Repositories) Collect(ctx context.Context, repo string, keep []string) 
 	if err != nil {
 		return 0, err
 	}
-	cutoff, expiry := time.Time{}, "never"
+	cutoff, expiry := time.Time{}, keepAll
 	if !last.IsZero() {
 		cutoff = last.Add(-clockSlack)
 		expiry = cutoff.UTC().Format("2006-01-02 15:04:05 +0000")

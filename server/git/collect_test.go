@@ -137,6 +137,7 @@ func TestCommitsInUseOutliveTheirBranch(t *testing.T) {
 	commit, lfs := h.branch("released")
 	h.check(SetShallow(h.repo, []string{commit}))
 	h.git(nil, "branch", "-D", "released")
+	h.git(nil, "gc", "--quiet") // as after a push; it must not forget that the commit is shallow
 	for range 3 {
 		h.nextMonth(main, commit, strings.Repeat("1", 40))
 	}

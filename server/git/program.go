@@ -38,7 +38,10 @@ func (r *Repositories) settings() []string {
 		"receive.advertisePushOptions=true",
 		"pack.windowMemory=64m",                      // per thread; within gitData on any host
 		"receive.autogc=true", "gc.autoDetach=false", // a detached process would have no parent
-		"gc.pruneExpire=never", "gc.cruftPacks=true", // only Collect deletes objects
+		"gc.pruneExpire=" + keepAll, "gc.cruftPacks=true", // only Collect deletes objects
+		// Only the number of packs starts a gc. Git before 2.37 keeps unreachable objects as loose files, which would
+		// otherwise start one after every push.
+		"gc.auto=100000000",
 		"core.protectNTFS=true", "core.protectHFS=true",
 		"core.logAllRefUpdates=false",
 		// An accepted push must survive a power loss. By default git does not sync refs, loose objects (which small

@@ -157,6 +157,12 @@ func Shallow(repo string) ([]string, error) {
 	return strings.Fields(string(data)), nil
 }
 
+// Roots returns the commits without parents, including the shallow ones, that the refs or tips lead to.
+func (r *Repositories) Roots(ctx context.Context, repo string, tips []string) ([]string, error) {
+	out, err := r.Output(ctx, repo, tips, "rev-list", "--max-parents=0", "--stdin", "--all")
+	return strings.Fields(out), err
+}
+
 // SetShallow is shallow's inverse.
 func SetShallow(repo string, commits []string) error {
 	path := filepath.Join(repo, "shallow")

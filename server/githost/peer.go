@@ -191,11 +191,7 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 	if err != nil {
 		return err
 	}
-	for _, end := range ends {
-		if !slices.Contains(head.Shallow, end) { // the other has the history behind it, and thinks that this one has, too
-			return fmt.Errorf("%w: shallow commits differ", errDamaged)
-		}
-	}
+	onlyHere := slices.DeleteFunc(ends, func(end string) bool { return slices.Contains(head.Shallow, end) })
 	cmd := c.git.repos.Command(ctx, []string{"GIT_DIR=" + repo}, "index-pack", "--stdin", "--fix-thin")
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stdin, cmd.Stderr = repo, pack, &stderr
@@ -205,7 +201,7 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 		}
 		return fmt.Errorf("%w: index-pack: %w: %.300s", errDamaged, err, control.PlainLine(stderr.String()))
 	}
-	if err := git.SetShallow(repo, head.Shallow); err != nil {
+	if err := git.SetShallow(repo, slices.Concat(head.Shallow, onlyHere)); err != nil {
 		return err
 	}
 	if err := identity.SyncDir(filepath.Join(repo, "objects", "pack")); err != nil {
@@ -217,7 +213,21 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 		}
 		return fmt.Errorf("%w: objects are missing", errDamaged)
 	}
-	return nil
+	return c.checkShallow(ctx, repo, onlyHere, tips)
+}
+
+// checkShallow fails if the refs or tips lead to a commit that is shallow only on this server: the other one has the
+// history behind it, and has left that out of its pack. Other such commits are harmless, because the other server has
+// only collected them earlier.
+func (c *copier) checkShallow(ctx context.Context, repo string, onlyHere, tips []string) error {
+	if len(onlyHere) == 0 {
+		return nil
+	}
+	roots, err := c.git.repos.Roots(ctx, repo, tips)
+	if err == nil && slices.ContainsFunc(onlyHere, func(commit string) bool { return slices.Contains(roots, commit) }) {
+		return fmt.Errorf("%w: shallow commits differ", errDamaged)
+	}
+	return err
 }
 
 // livelyReader puts a timer off with every read.

@@ -57,6 +57,9 @@ func (g *Host) Collect(ctx context.Context) error {
 	if err := g.AwaitCaughtUp(ctx); err != nil {
 		return err
 	}
+	if g.Store.State().Settings().FeatureLevel < cluster.LevelRetention {
+		return nil // apps cannot turn it off yet
+	}
 	if _, known := g.Store.Leader(); !known {
 		return nil // the state may be old
 	}
