@@ -25,6 +25,16 @@ type AppQuery struct {
 	LinkedTo []string `query:"linked_to" maxItems:"1000" doc:"Apps with a link to any of these apps or databases"`
 }
 
+// Validate checks the search and the names of apps.
+func (q AppQuery) Validate() error {
+	for _, name := range slices.Concat(q.Names, q.LinkedTo) {
+		if err := cluster.AppName(name).Validate(); err != nil {
+			return err
+		}
+	}
+	return q.Query.Validate()
+}
+
 // AppSummary is the short form of an app.
 type AppSummary struct {
 	Name    cluster.AppName        `json:"name"`

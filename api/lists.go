@@ -21,7 +21,10 @@ import (
 )
 
 // listQuery is a struct that embeds paging.Query, and has a field with the tag "query" for each filter.
-type listQuery interface{ Paging() paging.Query }
+type listQuery interface {
+	Paging() paging.Query
+	Validate() error
+}
 
 // pageResponse is a JSON array. Its headers are set only if the request has a limit or a cursor.
 type pageResponse[T any] struct {
@@ -38,6 +41,9 @@ func handleList[Q listQuery, T any](t *table, s spec, fn func(context.Context, Q
 	op := s.operation(http.StatusOK)
 	op.Middlewares = huma.Middlewares{refuseRepeatedParameters}
 	huma.Register(t.huma, op, func(ctx context.Context, q *Q) (*pageResponse[T], error) {
+		if err := (*q).Validate(); err != nil {
+			return nil, problemOf(err, RequestID(ctx))
+		}
 		p, err := fn(ctx, *q)
 		if err != nil {
 			return nil, problemOf(err, RequestID(ctx))

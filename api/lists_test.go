@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,13 +16,14 @@ import (
 	"paas/cluster"
 )
 
-// newListServer serves the apps app-0 to app-4, with a build and a volume each, and as many nodes in 2 zones.
+// newListServer serves the apps app-0 to app-4, with a domain, a build and a volume each, and as many nodes in 2 zones.
 func newListServer(t *testing.T) *server {
 	s, d := newServer(t), &apitest.Data{}
 	for i := range 5 {
 		name := cluster.AppName(fmt.Sprint("app-", i))
 		d.Apps = append(d.Apps, apitest.App{Info: AppInfo{App: cluster.App{Name: name, Current: 1}, Wanted: 1, Healthy: i % 2},
-			Builds: []cluster.Build{{ID: cluster.BuildID(fmt.Sprint("b-", i)), App: name, State: cluster.BuildFailed}}})
+			Domains: []DomainInfo{{Domain: cluster.Domain{Host: cluster.Hostname(name + ".test"), App: name}}},
+			Builds:  []cluster.Build{{ID: cluster.BuildID(fmt.Sprint("b-", i)), App: name, State: cluster.BuildFailed}}})
 		d.Volumes = append(d.Volumes, VolumeInfo{Volume: cluster.Volume{App: name, Name: "data"}, AppGone: i > 2})
 		n := cluster.Node{Name: fmt.Sprint("web-", i), Zone: fmt.Sprint("z", i%2), State: cluster.NodeUp, MemoryBytes: 100}
 		d.Nodes = append(d.Nodes, NodeDetail{NodeInfo: NodeInfo{Node: n}})
@@ -100,7 +102,7 @@ func TestClientsSelectPagesThemselvesForOlderServers(t *testing.T) {
 	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, _, _ := strings.Cut(r.URL.RawQuery, "=")
 		switch {
-		case r.URL.Path == "/v1/app-summaries" || r.URL.Path == "/v1/zones" || r.URL.Path == "/v1/builds":
+		case slices.Contains([]string{"/v1/app-summaries", "/v1/zones", "/v1/builds", "/v1/domains"}, r.URL.Path):
 			WriteProblem(w, cluster.NotFound("route", "route not found"), "")
 		case name != "":
 			WriteProblem(w, cluster.Invalid(name, "invalid request").Because("query.%s is not known", name), "")
@@ -123,6 +125,7 @@ func TestClientsSelectPagesThemselvesForOlderServers(t *testing.T) {
 		},
 		"zones":   func(c *Client) (any, error) { return c.Zones(ctx) },
 		"builds":  func(c *Client) (any, error) { return c.ListBuilds(ctx, BuildQuery{Query: q}) },
+		"domains": func(c *Client) (any, error) { return c.ListDomains(ctx, DomainQuery{Query: q}) },
 		"volumes": func(c *Client) (any, error) { return c.ListVolumes(ctx, VolumeQuery{AppGone: true}) },
 	} {
 		want, err := ask(s.client(t, "admin"))

@@ -182,6 +182,9 @@ func addUsageRoutes(t *table, s UsageService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/usage", name: "get-usage",
 		summary: "Show current resource usage of nodes, apps and replicas",
 		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) {
+		if err := paging.ValidateText("search", in.Search); err != nil {
+			return nil, err
+		}
 		u, err := s.Usage(ctx, in.App)
 		return in.apply(u), err
 	})

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -99,7 +100,8 @@ func (q NodeQuery) Validate() error {
 			return err
 		}
 	}
-	return validateAppFilter(q.App)
+	return cmp.Or(validateAppFilter(q.App), q.Query.Validate(), paging.ValidateText("zone", q.Zone...),
+		paging.ValidateText("label", q.Labels...), paging.ValidateText("id", q.IDs...))
 }
 
 func validateAppFilter(app cluster.AppName) error {
@@ -163,9 +165,6 @@ func (q NodeQuery) Select(all []NodeInfo, usage *Usage) (paging.Page[NodeInfo], 
 func addNodeListRoutes(t *table, s NodeListService) {
 	handleList(t, spec{method: http.MethodGet, path: "/v1/nodes", name: "list-nodes", summary: "List nodes",
 		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, q NodeQuery) (paging.Page[NodeInfo], error) {
-		if err := q.Validate(); err != nil {
-			return paging.Page[NodeInfo]{}, err
-		}
 		return s.ListNodes(ctx, q)
 	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/zones", name: "list-zones",

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -80,6 +81,11 @@ type VolumeQuery struct {
 	AppGone bool            `query:"app_gone" doc:"Only the volumes of destroyed apps"`
 }
 
+// Validate checks the filters that take any text.
+func (q VolumeQuery) Validate() error {
+	return cmp.Or(q.Query.Validate(), paging.ValidateText("node", q.Node))
+}
+
 // Filter returns a function that returns a volume's key and whether it matches q. That function reads NodeName and
 // AppGone only if q has a filter for them, and no other field outside Volume.
 func (q VolumeQuery) Filter() func(*VolumeInfo) (paging.Key, bool) {
@@ -140,7 +146,23 @@ func (c *Client) ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[clus
 }
 
 func (c *Client) ListDomains(ctx context.Context, q DomainQuery) (paging.Page[DomainInfo], error) {
-	return callList[DomainInfo](ctx, c, "/v1/domains", q)
+	p, err := callList[DomainInfo](ctx, c, "/v1/domains", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	apps, err := c.Apps(ctx)
+	var all []DomainInfo
+	for i := 0; i < len(apps) && err == nil; i++ {
+		if a := &apps[i]; a.Service == nil && !a.Destroying && (q.App == "" || q.App == a.Name) {
+			var domains []DomainInfo
+			domains, err = c.Domains(ctx, a.Name)
+			all = append(all, domains...)
+		}
+	}
+	if err != nil {
+		return p, err
+	}
+	return paging.Slice("domains", q.Query, all, q.Filter())
 }
 
 func (c *Client) ListVolumes(ctx context.Context, q VolumeQuery) (paging.Page[VolumeInfo], error) {

@@ -164,6 +164,11 @@ func tamed(l *badLine) string {
 		return "it is a truth value"
 	case strings.Contains(l.field, "--num") || l.field == "--lines":
 		return unless(notInt != nil || v == "-1" || v == "99999999999999999999", "it is a number")
+	case l.field == "--build-cache-days":
+		return unless(v != "0x10", "it is a number")
+	case slices.Contains([]string{"apps", "apps list", "nodes", "nodes list"}, l.path) &&
+		(l.field == "--search" || (l.field == "--zone" || l.field == "--label") && strings.TrimSpace(v) != ""):
+		return unless(cluster.ValidateLine("filter", v) != nil, "a filter may be any line of text")
 	case slices.Contains(paths, key):
 		return unless(strings.ContainsRune(v, 0), "files may be named so")
 	case strings.HasSuffix(l.field, " value"):

@@ -164,7 +164,7 @@ var bodies = map[string]string{
 	"add-registry-login": `{"registry":"example.com","app":"blog","username":"ci","password":"wrong"}`,
 	// Both the URL and the token are invalid, so that no single change makes the server connect anywhere.
 	"set-source": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main","forge":"gitea",` +
-		`"github_app":false,"after":["ci"],"no_hook":false}`,
+		`"github_app":false,"after":["ci"],"no_hook":false,"paused":false}`,
 	"deploy-git": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","ref":"main",` +
 		`"description":"d","canary":"10%","fresh":false,"no_test":false}`,
 	"update-source": `{"paused":true}`,
@@ -299,6 +299,13 @@ func tamed(a *attack) string {
 		return "no change of the config"
 	case key == "export-project query project" && text == "", key == "export-project query project" && cluster.ProjectName(text).Validate() == nil:
 		return "projects may be named so"
+	case strings.HasPrefix(a.name, "list-app") && (a.field == "query name" || a.field == "query linked_to") && cluster.AppName(text).Validate() == nil:
+		return "it is a valid app name"
+	case line && (a.field == "query search" || key == "list-all-volumes query node" ||
+		slices.Contains([]string{"list-nodes query zone", "list-nodes query label", "list-nodes query id"}, key)):
+		return "a filter may be any line of text"
+	case (key == "list-nodes query usage" || key == "list-all-volumes query app_gone") && text == "true":
+		return "it is a boolean"
 	case key == "scale body.changes[0].relative" && a.value == "json true":
 		return "it is a truth value"
 	case key == "scale body.changes[0].quantity" && a.value == "json 0":

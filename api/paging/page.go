@@ -4,10 +4,9 @@ import (
 	"iter"
 	"slices"
 	"strings"
-)
 
-// MaxLimit is the largest page.
-const MaxLimit = 1000
+	"paas/cluster"
+)
 
 // Query holds the parameters that all lists have. The zero Query selects the whole list.
 type Query struct {
@@ -18,6 +17,19 @@ type Query struct {
 
 // Paging returns q. Queries with filters inherit it.
 func (q Query) Paging() Query { return q }
+
+// Validate checks that the search is one line of text.
+func (q Query) Validate() error { return ValidateText("search", q.Search) }
+
+// ValidateText checks that each value of a filter is empty or one line of text.
+func ValidateText(field string, values ...string) error {
+	for _, v := range values {
+		if err := cluster.ValidateLine(field, v); v != "" && err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // Matcher returns a function that reports whether each word of q.Search is in one of an item's texts.
 func (q Query) Matcher() func(texts ...string) bool {

@@ -86,6 +86,9 @@ func appsDestroyVerb() *command.Verb {
 
 func listApps(ctx context.Context, in *command.Invocation) error {
 	q := api.AppQuery{Query: paging.Query{Search: in.Context.String("search")}, Health: in.StringSlice("health")}
+	if slices.Contains(q.Health, "") {
+		return cluster.Invalid("arguments", "--health needs a value")
+	}
 	page, err := in.Client.ListApps(ctx, q)
 	if err != nil {
 		return err

@@ -76,6 +76,9 @@ func nodesListVerb() *command.Verb {
 func listNodes(ctx context.Context, in *command.Invocation) error {
 	q := api.NodeQuery{Query: paging.Query{Search: in.Context.String("search")}, Zone: in.StringSlice("zone"),
 		State: in.StringSlice("state"), Role: in.Context.String("role"), Labels: in.StringSlice("label")}
+	if slices.Contains(slices.Concat(q.Zone, q.State, q.Labels), "") {
+		return cluster.Invalid("arguments", "--zone, --state and --label need a value")
+	}
 	page, err := in.Client.ListNodes(ctx, q)
 	if err != nil {
 		return err
