@@ -23,7 +23,7 @@ const (
 	acmeFile  = "acme.json"
 )
 
-// decodeTable reads a table file. What it accepts, SetTable can install.
+// decodeTable reads a table file. What it accepts, the router can install.
 func decodeTable(b []byte) (*cluster.RouteTable, error) {
 	var t cluster.RouteTable
 	if err := json.Unmarshal(b, &t); err != nil {

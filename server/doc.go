@@ -7,7 +7,7 @@
 // it the same way.
 //
 //	git / HTTP → api → deploys → builder → store (Release, Deployment)
-//	store changed | router status | Plan.Next → scheduler.Compute → store
+//	store changed | router status | Plan.Next → scheduler.Planner → store
 //	store changed → NodeDesired → session → agent → NodeObserved → store
 //
 // Every loop is level-triggered: what happened only says "look again". Log lines
