@@ -31,6 +31,7 @@ func TestARemovedNodeAsksSeldom(t *testing.T) {
 	if !mesh.WasRemoved(told) {
 		t.Fatal("this is not what a server says")
 	}
+	const redialFirst, redialLimit = 100 * time.Millisecond, time.Second
 	var r redials
 	for i, c := range []struct {
 		err  error

@@ -34,7 +34,7 @@ func (a *Agent) AnnounceRestart(ctx context.Context) {
 		if err == nil {
 			return
 		}
-		if cluster.KindOf(err) != cluster.KindUnavailable || time.Since(began) > announceWait || wait.Sleep(ctx, redialFirst) != nil {
+		if cluster.KindOf(err) != cluster.KindUnavailable || time.Since(began) > announceWait || wait.Sleep(ctx, mesh.RedialDelay(1, 0)) != nil {
 			a.log.Warn("restart was not announced; the node counts as down if it is slow", "err", err)
 			return
 		}

@@ -22,10 +22,6 @@ import (
 const (
 	// dialTimeout leaves time for a second server inside half a lease.
 	dialTimeout = mesh.NodeLease / 4
-	// A server that does not answer is tried again soon: 5,000 agents spread over a
-	// second are no stampede.
-	redialFirst = 100 * time.Millisecond
-	redialLimit = time.Second
 	// sessionSound is how long a session must last for the next wait to be short again.
 	sessionSound = 5 * time.Second
 	// removedPause is how often a node that was removed asks again: only one server may
@@ -35,8 +31,9 @@ const (
 
 // redials paces the search for a session.
 type redials struct {
-	wait    time.Duration // before the next try
-	refused int           // tries since a server said first that this node was removed
+	failures int // tries in a row
+	nodes    int // in the cluster
+	refused  int // tries since a server said first that this node was removed
 }
 
 // next takes how a try ended that made no session which lasted, and says how long to
@@ -45,11 +42,11 @@ func (r *redials) next(err error, servers int) time.Duration {
 	if r.refused > 0 || mesh.WasRemoved(err) {
 		r.refused++
 	}
-	r.wait = min(max(2*r.wait, redialFirst), redialLimit)
+	r.failures++
 	if r.refused > servers { // all were asked
 		return removedPause
 	}
-	return r.wait
+	return mesh.RedialDelay(r.failures, r.nodes)
 }
 
 // keepSession keeps one session with one of the servers until ctx ends. It says
@@ -77,6 +74,7 @@ func (a *Agent) keepSession(ctx context.Context) error {
 			a.log.Warn("no session with a server; replicas keep running", "server", server, "err", err)
 			warned = true
 		}
+		tries.nodes = len(a.hosts.now().Members)
 		delay := tries.next(err, len(servers))
 		_ = wait.Sleep(ctx, delay/2+rand.N(delay/2))
 	}

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"os"
@@ -124,9 +123,14 @@ func BenchmarkScaleNewLeader(b *testing.B) {
 		for i, n := range nodes {
 			running.Go(func() { agents.run(ctx, n, scale.Node(i)) })
 		}
-		h.eventually(fmt.Sprint(size, " agents have their assignments"), func() bool { return agents.served.Load() == int64(size) })
+		for agents.served.Load() < int64(size) {
+			if _ = wait.Sleep(ctx, 100*time.Millisecond); time.Since(start) > 3*time.Minute {
+				b.Errorf("after 3 minutes, only %d agents have their assignments", agents.served.Load())
+				break
+			}
+		}
 		b.ReportMetric(time.Since(start).Seconds(), "s-until-connected")
-		_ = wait.Sleep(ctx, 4*mesh.NodeLease)
+		_ = wait.Sleep(ctx, mesh.MaxRedialDelay+2*mesh.NodeLease)
 		b.ReportMetric(0, "ns/op")
 		b.ReportMetric(float64(nodesEverDown(h, size)), "declared-down")
 		b.ReportMetric(float64(agents.opened.Load())/float64(size), "sessions/node")
@@ -142,7 +146,9 @@ type benchAgents struct {
 }
 
 func (a *benchAgents) run(ctx context.Context, id *identity.Node, n cluster.Node) {
-	for delay := 100 * time.Millisecond; wait.Sleep(ctx, delay/2+rand.N(delay/2)) == nil; delay = min(2*delay, time.Second) {
+	for failures := 1; ctx.Err() == nil; failures++ {
+		delay := mesh.RedialDelay(failures, len(a.roster.Members))
+		_ = wait.Sleep(ctx, delay/2+rand.N(delay/2))
 		_ = a.session(ctx, id, n) // the benchmark counts the sessions
 	}
 }

@@ -65,16 +65,16 @@ func rosterDigest(r *cluster.Roster) []byte {
 	if r == nil {
 		return nil
 	}
-	hash := sha256.New()
-	var b []byte
-	for _, m := range r.Members {
-		b = b[:0]
-		for _, field := range []string{string(m.ID), m.Name, m.Zone, m.Address, strconv.FormatBool(m.Server), strconv.FormatBool(m.Router)} {
+	b := make([]byte, 0, 96*len(r.Members))
+	for i := range r.Members {
+		m := &r.Members[i]
+		for _, field := range [...]string{string(m.ID), m.Name, m.Zone, m.Address} {
 			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
 		}
-		hash.Write(b)
+		b = strconv.AppendBool(strconv.AppendBool(b, m.Server), m.Router)
 	}
-	return hash.Sum(nil)
+	sum := sha256.Sum256(b)
+	return sum[:]
 }
 
 // rosterCache holds the encodings of the newest roster, which all sessions need at about the same time. The zero value

@@ -42,6 +42,7 @@ type AgentSession struct {
 	beat    func() Heartbeat
 	packer  *MetricsPacker // nil for an older server
 	log     *slog.Logger
+	conn    muxConn
 	mux     *yamux.Session
 	control *streamWire
 	welcome Welcome
@@ -59,7 +60,7 @@ type AgentSession struct {
 func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, error) {
 	log := cfg.Logger.With("component", "session")
 	conn := &listeningConn{Conn: cfg.Conn}
-	mux, err := yamux.Client(conn, yamuxConfig(log))
+	mux, err := yamux.Client(muxConn{conn}, yamuxConfig(log))
 	if err != nil {
 		_ = cfg.Conn.Close()
 		return nil, fmt.Errorf("open session: %w", err)
@@ -68,12 +69,13 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 		cfg.Heartbeat = func() Heartbeat { return Heartbeat{} }
 	}
 	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, upgrade: cfg.Upgrade, beat: cfg.Heartbeat, log: log, mux: mux,
+		conn:   muxConn{conn},
 		server: &peer{mux: mux, name: "the server"},
 		wake:   make(chan struct{}, 1)}
 	s.decoder.roster = cfg.Roster
 	cfg.Hello.Deltas, cfg.Hello.RosterDigest = true, rosterDigest(cfg.Roster)
 	if err := s.greet(ctx, cfg.Hello); err != nil {
-		_ = mux.Close()
+		s.conn.shutDown(mux)
 		if conn.removed.Load() {
 			return nil, errRemoved
 		}
@@ -112,7 +114,10 @@ func (s *AgentSession) greet(ctx context.Context, h Hello) error {
 func (s *AgentSession) Welcome() Welcome { return s.welcome }
 
 // Close ends a session, whether Run was called or not.
-func (s *AgentSession) Close() error { return s.mux.Close() }
+func (s *AgentSession) Close() error {
+	s.conn.shutDown(s.mux)
+	return nil
+}
 
 // Run keeps the session up until ctx ends or the server is gone for NodeLease,
 // and says which. Everything the server wants goes to desired, one call at a
@@ -130,7 +135,7 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 	g, ctx := errgroup.WithContext(ctx)
 	in := inbox{wake: make(chan struct{}, 1)}
 	g.Go(func() error {
-		defer s.mux.Close() // frees every goroutine that waits for the wire
+		defer s.conn.shutDown(s.mux) // frees every goroutine that waits for the wire
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

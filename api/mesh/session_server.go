@@ -87,12 +87,12 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 	log := s.log.With("node", node)
 	cfg := yamuxConfig(log)
 	cfg.EnableKeepAlive = false // the agent's heartbeats tell that it lives; its pings tell it that we do
-	mux, err := yamux.Server(conn, cfg)
+	mux, err := yamux.Server(muxConn{conn}, cfg)
 	if err != nil {
 		_ = conn.Close()
 		return fmt.Errorf("open session: %w", err)
 	}
-	defer mux.Close()
+	defer muxConn{conn}.shutDown(mux)
 	control, hello, err := s.greet(ctx, mux, node)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 	s.mu.Lock()
 	session.peer = &peer{mux: mux, name: "node " + hello.Node.Name}
 	s.mu.Unlock()
-	err = s.run(ctx, mux, control, &hello, log)
+	err = s.run(ctx, muxConn{conn}, mux, control, &hello, log)
 	if ctx.Err() != nil {
 		return context.Cause(ctx) // the node may have hung up at the same moment
 	}
@@ -204,14 +204,16 @@ func (s *SessionServer) remove(node cluster.NodeID, session *serverSession) {
 }
 
 // run keeps the session up.
-func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *streamWire, hello *Hello, log *slog.Logger) error {
+func (s *SessionServer) run(
+	ctx context.Context, conn muxConn, mux *yamux.Session, control *streamWire, hello *Hello, log *slog.Logger,
+) error {
 	node := hello.Node.ID
 	g, ctx := errgroup.WithContext(ctx)
 	in := &outbox{}
 	wake := make(chan struct{}, 1) // one signal that in holds something; listen sends, tell receives
 	control.lease = NodeLease
 	g.Go(func() error {
-		defer mux.Close() // frees every goroutine that waits for the wire
+		defer conn.shutDown(mux) // frees every goroutine that waits for the wire
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -26,7 +26,7 @@ const (
 	maxLeaseExtension = mesh.NodeLease
 	// reconnectPerNode and maxReconnectPause set the longest expected pause between two nodes that reconnect.
 	reconnectPerNode  = 10 * time.Millisecond
-	maxReconnectPause = 2 * mesh.NodeLease
+	maxReconnectPause = mesh.MaxRedialDelay + mesh.NodeLease
 	// maxStateProposals limits the changes of node states that are in flight.
 	maxStateProposals = 64
 )

@@ -1,0 +1,25 @@
+package mesh
+
+import "time"
+
+const (
+	// redialFirst and redialLimit bound the delay between attempts in a cluster of up to redialNodes nodes.
+	redialFirst = 100 * time.Millisecond
+	redialLimit = time.Second
+	redialNodes = 500
+	// MaxRedialDelay bounds it in any cluster.
+	MaxRedialDelay = 8 * time.Second
+)
+
+// RedialDelay returns the longest time that an agent waits after a number of failed sessions in a row, counted from 1.
+// The agent picks a random time in its upper half.
+//
+// The first retry is quick. Later ones slow down with the cluster's size: all agents reconnect after an election, and a
+// leader that gets more handshakes than it can finish before their timeout finishes none.
+func RedialDelay(failures, nodes int) time.Duration {
+	if failures <= 1 {
+		return redialFirst
+	}
+	delay := min(redialFirst<<min(failures-1, 4), redialLimit)
+	return min(max(delay, delay*time.Duration(nodes)/redialNodes), MaxRedialDelay)
+}
