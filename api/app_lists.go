@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -25,14 +26,9 @@ type AppQuery struct {
 	LinkedTo []string `query:"linked_to" maxItems:"1000" doc:"Apps with a link to any of these apps or databases"`
 }
 
-// Validate checks the search and the names of apps.
+// Validate checks the filters that take any text. A name that no app can have matches nothing.
 func (q AppQuery) Validate() error {
-	for _, name := range slices.Concat(q.Names, q.LinkedTo) {
-		if err := cluster.AppName(name).Validate(); err != nil {
-			return err
-		}
-	}
-	return q.Query.Validate()
+	return cmp.Or(q.Query.Validate(), paging.ValidateText("name", q.Names...), paging.ValidateText("linked_to", q.LinkedTo...))
 }
 
 // AppSummary is the short form of an app.

@@ -299,9 +299,8 @@ func tamed(a *attack) string {
 		return "no change of the config"
 	case key == "export-project query project" && text == "", key == "export-project query project" && cluster.ProjectName(text).Validate() == nil:
 		return "projects may be named so"
-	case strings.HasPrefix(a.name, "list-app") && (a.field == "query name" || a.field == "query linked_to") && cluster.AppName(text).Validate() == nil:
-		return "it is a valid app name"
 	case line && (a.field == "query search" || key == "list-all-volumes query node" ||
+		strings.HasPrefix(a.name, "list-app") && (a.field == "query name" || a.field == "query linked_to") ||
 		slices.Contains([]string{"list-nodes query zone", "list-nodes query label", "list-nodes query id"}, key)):
 		return "a filter may be any line of text"
 	case (key == "list-nodes query usage" || key == "list-all-volumes query app_gone") && text == "true":
