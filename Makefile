@@ -57,7 +57,7 @@ test: build ## install what the tests need, run all of them
 
 # Tests that mostly wait run beside tests that mostly compute. "check" takes the processor time that is left.
 all-tests:
-	MAKEFLAGS=--no-print-directory $(MAKE) -j1 unit simulate SEEDS=1-2 RUNS=2
+	MAKEFLAGS=--no-print-directory $(MAKE) -j1 unit simulate SEEDS=1-2
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 acme dashboard-test
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
 
