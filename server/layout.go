@@ -20,6 +20,7 @@ import (
 //	recovered     says that this server was made the only one, and has yet to remove the others
 //	raft/         log and snapshots
 //	registry/     images; the builder's own
+//	build-cache.json  the times of builds, by which the builder prunes its cache
 //	git/          one bare repository per app
 //	hooks/        what git runs before it accepts a push
 //	builds/       logs of builds and release commands

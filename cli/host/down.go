@@ -210,7 +210,7 @@ func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*age
 var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds",
 	"backups", "tmp",
 	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json",
-	"up.log", "lock", "telemetry", "site-server", "upgrade", service.ConsoleFile, restoredMark}
+	"up.log", "lock", "telemetry", "site-server", "upgrade", "build-cache.json", service.ConsoleFile, restoredMark}
 
 // registryAddress returns the address that images of this state are named after; "" if there
 // never was a registry. The builder keeps it there.
