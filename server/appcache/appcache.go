@@ -1,7 +1,9 @@
 package appcache
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 
 	"paas/cluster"
 )
@@ -40,23 +42,20 @@ func (c *Cache[T]) Values(st *cluster.State) iter.Seq[T] {
 	}
 }
 
+// update never modifies the old entries, which an iterator may still use.
 func (c *Cache[T]) update(st *cluster.State) {
 	changed := st.Since(c.state).ChangedApps()
 	if c.state = st; len(changed) == 0 {
 		return
 	}
-	old, next := c.entries, make([]entry[T], 0, len(c.entries))
-	for app := range st.Apps() {
-		for len(old) > 0 && old[0].app < app.Name {
-			old = old[1:]
-		}
-		if !changed[app.Name] {
-			if len(old) > 0 && old[0].app == app.Name {
-				next = append(next, old[0])
+	next := slices.DeleteFunc(slices.Clone(c.entries), func(e entry[T]) bool { return changed[e.app] })
+	for name := range changed {
+		if app := st.LookupApp(name); app != nil {
+			if value, ok := c.compute(st, app); ok {
+				next = append(next, entry[T]{name, value})
 			}
-		} else if value, ok := c.compute(st, app); ok {
-			next = append(next, entry[T]{app.Name, value})
 		}
 	}
+	slices.SortFunc(next, func(a, b entry[T]) int { return cmp.Compare(a.app, b.app) })
 	c.entries = next
 }

@@ -2,59 +2,22 @@ package control
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"paas/cluster"
+	"paas/server/appcache"
 	"paas/wait"
 )
 
-// AppSelection is the set of apps that meet a condition. Updating it costs time in proportion to the changed apps.
-type AppSelection struct {
-	meets func(*cluster.State, *cluster.App) bool
-	state *cluster.State
-	names map[cluster.AppName]bool
-}
-
-// SelectApps returns an AppSelection. meets may depend only on the app's own records; see cluster.Diff.ChangedApps.
-func SelectApps(meets func(*cluster.State, *cluster.App) bool) *AppSelection {
-	return &AppSelection{meets: meets, names: map[cluster.AppName]bool{}}
-}
-
-// Update moves the selection to st, and reports whether an app has entered or left it.
-func (s *AppSelection) Update(st *cluster.State) (changed bool) {
-	for name := range st.Since(s.state).ChangedApps() {
-		app := st.LookupApp(name)
-		meets := app != nil && s.meets(st, app)
-		changed = changed || meets != s.names[name]
-		if meets {
-			s.names[name] = true
-		} else {
-			delete(s.names, name)
-		}
-	}
-	s.state = st
-	return changed
-}
-
-// Names returns the selected apps, sorted.
-func (s *AppSelection) Names() []cluster.AppName { return slices.Sorted(maps.Keys(s.names)) }
-
-// ForEachApp runs one worker for each app that meets a condition, as in SelectApps. It cancels a worker when its app
-// no longer does, or ctx is done.
+// ForEachApp runs one worker for each app that meets a condition. It cancels a worker when its app no longer does, or
+// ctx is done. meets may depend only on the app's own records; see appcache.New.
 func ForEachApp(
 	ctx context.Context, c *Plane, meets func(*cluster.State, *cluster.App) bool, work func(context.Context, cluster.AppName),
 ) error {
-	selection := SelectApps(meets)
-	var names []cluster.AppName
-	return ForEach(ctx, c, func(st *cluster.State) []cluster.AppName {
-		if selection.Update(st) {
-			names = selection.Names()
-		}
-		return names
-	}, work)
+	apps := appcache.New(func(st *cluster.State, app *cluster.App) (cluster.AppName, bool) { return app.Name, meets(st, app) })
+	return ForEach(ctx, c, func(st *cluster.State) []cluster.AppName { return slices.Collect(apps.Values(st)) }, work)
 }
 
 // ForEach runs one worker for each key in the state. It cancels a worker when its key disappears or ctx is done.

@@ -11,6 +11,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/appcache"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/store/command"
@@ -45,7 +46,7 @@ func (r *releaser) Run(ctx context.Context) error {
 	running := map[cluster.DeploymentID]context.CancelFunc{}
 	ended := make(chan cluster.DeploymentID) // sent by each command's goroutine, once
 	defer func() { _ = g.Wait() }()          // the commands report to the state, not here
-	apps := control.SelectApps(isReleasing)
+	apps := appcache.New(awaitsRelease)
 	for {
 		st := r.Store.State()
 		want := releasing(apps, st)
@@ -84,18 +85,16 @@ func (r *releaser) Run(ctx context.Context) error {
 	}
 }
 
-// isReleasing reports whether an app has a deployment whose release command has to run.
-func isReleasing(st *cluster.State, app *cluster.App) bool {
+// awaitsRelease returns the app's deployment if its release command has to run.
+func awaitsRelease(st *cluster.State, app *cluster.App) (*cluster.Deployment, bool) {
 	x := st.ActiveDeployment(app.Name)
-	return !app.Destroying && x != nil && x.State == cluster.DeploymentReleasing
+	return x, !app.Destroying && x != nil && x.State == cluster.DeploymentReleasing
 }
 
-// releasing updates a selection by isReleasing, and returns those deployments.
-func releasing(apps *control.AppSelection, st *cluster.State) map[cluster.DeploymentID]*cluster.Deployment {
-	apps.Update(st)
+// releasing returns the deployments of a cache of awaitsRelease.
+func releasing(apps *appcache.Cache[*cluster.Deployment], st *cluster.State) map[cluster.DeploymentID]*cluster.Deployment {
 	out := map[cluster.DeploymentID]*cluster.Deployment{}
-	for _, name := range apps.Names() {
-		x := st.ActiveDeployment(name)
+	for x := range apps.Values(st) {
 		out[x.ID] = x
 	}
 	return out
