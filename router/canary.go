@@ -126,7 +126,7 @@ func (r *Router) Canaries() []cluster.Comparison {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []cluster.Comparison
-	for app, l := range r.loads {
+	for app, l := range r.reportedLoadsLocked() {
 		if s := l.canaryStats; s != nil && !s.begun.IsZero() {
 			all = append(all, cluster.Comparison{App: app, Release: s.release, New: s.new.Snapshot(), Old: s.old.Snapshot()})
 		}

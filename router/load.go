@@ -15,10 +15,10 @@ import (
 // upgraded connections. The bound on it keeps an app that hangs, or its clients,
 // from taking the goroutines, memory and descriptors that the others need.
 type appLoad struct {
-	n       atomic.Int64
-	queue   requestQueue // those of n that wait for a replica
-	used    atomic.Bool  // the app has had a request
-	usedSet *usedApps    // the router's; nil for a load that is not reported
+	n           atomic.Int64
+	queue       requestQueue  // those of n that wait for a replica
+	reported    atomic.Bool   // the app has had a request or wanted a replica
+	reportedSet *reportedApps // the router's; nil for a load that is not reported
 	// Since the app was met: requests that came, and how long their answers took to begin.
 	requests  atomic.Uint64 // to replicas
 	latencies [len(cluster.Latencies{})]atomic.Uint64
@@ -40,7 +40,7 @@ var answerClasses = [...]string{"none", "1xx", "2xx", "3xx", "4xx", "5xx"}
 
 // finished counts an exchange that is over.
 func (l *appLoad) finished(ex *exchange, method, path []byte) {
-	l.markUsed()
+	l.markReported()
 	l.log.add(ex, method, path)
 	if class := ex.status / 100; class < len(l.classes) && !ex.closed { // else a pause that is wanted would count as errors
 		l.classes[class].Add(1)
@@ -54,7 +54,7 @@ func (l *appLoad) finished(ex *exchange, method, path []byte) {
 
 // enter counts one in, unless most are in.
 func (l *appLoad) enter(most int64) bool {
-	l.markUsed()
+	l.markReported()
 	if l.n.Add(1) <= most {
 		return true
 	}
@@ -63,15 +63,16 @@ func (l *appLoad) enter(most int64) bool {
 	return false
 }
 
-func (l *appLoad) markUsed() {
-	if !l.used.Load() && l.usedSet != nil { // a load is cheaper than a store
-		l.used.Store(true)
-		l.usedSet.stale.Store(true)
+func (l *appLoad) markReported() {
+	if !l.reported.Load() && l.reportedSet != nil { // a load is cheaper than a store
+		l.reported.Store(true)
+		l.reportedSet.stale.Store(true)
 	}
 }
 
-// usedApps lists the apps that have had a request, so that periodic reports need not visit the others.
-type usedApps struct {
+// reportedApps lists the apps that have had a request or wanted a replica. Periodic reports skip the others, such as
+// apps that were never deployed.
+type reportedApps struct {
 	stale atomic.Bool
 	names []cluster.AppName // sorted; guarded by the router's mu
 }
@@ -79,25 +80,25 @@ type usedApps struct {
 // dropLoadLocked forgets the counts of an app.
 func (r *Router) dropLoadLocked(app cluster.AppName) {
 	delete(r.loads, app)
-	if i, ok := slices.BinarySearch(r.used.names, app); ok {
-		r.used.names = slices.Delete(r.used.names, i, i+1)
+	if i, ok := slices.BinarySearch(r.reported.names, app); ok {
+		r.reported.names = slices.Delete(r.reported.names, i, i+1)
 	}
 }
 
-// usedLoadsLocked yields the apps that have had a request, by name.
-func (r *Router) usedLoadsLocked() iter.Seq2[cluster.AppName, *appLoad] {
-	if r.used.stale.Swap(false) {
-		r.used.names = nil
+// reportedLoadsLocked yields the reportedApps by name.
+func (r *Router) reportedLoadsLocked() iter.Seq2[cluster.AppName, *appLoad] {
+	if r.reported.stale.Swap(false) {
+		r.reported.names = nil
 		for app, l := range r.loads {
-			if l.used.Load() {
-				r.used.names = append(r.used.names, app)
+			if l.reported.Load() {
+				r.reported.names = append(r.reported.names, app)
 			}
 		}
-		slices.Sort(r.used.names)
+		slices.Sort(r.reported.names)
 	}
 	return func(yield func(cluster.AppName, *appLoad) bool) {
-		for _, app := range r.used.names {
-			if l := r.loads[app]; l.used.Load() && !yield(app, l) { // a new app may have taken the name
+		for _, app := range r.reported.names {
+			if l := r.loads[app]; l.reported.Load() && !yield(app, l) { // a new app may have taken the name
 				return
 			}
 		}
@@ -107,12 +108,12 @@ func (r *Router) usedLoadsLocked() iter.Seq2[cluster.AppName, *appLoad] {
 // answered counts an answer that began after d.
 func (l *appLoad) answered(d time.Duration) { l.latencies[cluster.LatencyBucket(d)].Add(1) }
 
-// Traffic returns what each app was sent since it came into the table. It omits apps that have had no request.
+// Traffic returns the requests of each app since it came into the table. It covers the reportedApps.
 func (r *Router) Traffic() []cluster.Traffic {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []cluster.Traffic
-	for app, l := range r.usedLoadsLocked() {
+	for app, l := range r.reportedLoadsLocked() {
 		t := cluster.Traffic{App: app, InFlight: int(l.n.Load() - l.cached.serving.Load()), Requests: l.requests.Load()}
 		for i := range l.latencies {
 			t.Latencies[i] = l.latencies[i].Load()
@@ -132,7 +133,7 @@ func (r *Router) loadLocked(app cluster.AppName, born int64) *appLoad {
 		r.displaced[l], l = app, nil
 	}
 	if l == nil {
-		l = &appLoad{usedSet: &r.used}
+		l = &appLoad{reportedSet: &r.reported}
 		r.loads[app] = l
 	}
 	l.born = cmp.Or(born, l.born)

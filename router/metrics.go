@@ -44,7 +44,7 @@ func (r *Router) Metrics() Metrics {
 }
 
 // Readings returns the counters of apps since they came into the table, and when the certificates of their hosts
-// expire. For an app that has had no request, it returns only public certificates.
+// expire. For an app outside reportedApps, it returns only public certificates.
 func (r *Router) Readings() []cluster.SampleSet {
 	var all []cluster.SampleSet
 	table, hosts := r.table.Load(), map[string]bool{}
@@ -55,7 +55,7 @@ func (r *Router) Readings() []cluster.SampleSet {
 	}
 	addHosts("") // the cluster's own name
 	r.mu.Lock()
-	for app, l := range r.usedLoadsLocked() {
+	for app, l := range r.reportedLoadsLocked() {
 		reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
 		l.read(&reading)
 		all = append(all, reading)

@@ -50,10 +50,6 @@ func TestCountsBeginAtZero(t *testing.T) {
 			t.Errorf("%s: %v, want %v", when, got, want)
 		}
 	}
-	if got := r.Traffic(); len(got) != 0 {
-		t.Errorf("traffic before the first request: %+v", got)
-	}
-	reading("before the first request", nil)
 	ask("/", 3)
 	reading("the first reading", map[string]float64{good: 0, all: 0})
 	ask("/", 2)
@@ -61,4 +57,26 @@ func TestCountsBeginAtZero(t *testing.T) {
 	ask("/missing", 4)
 	reading("with answers of another kind", map[string]float64{good: 5, bad: 0, all: 9})
 	reading("after that", map[string]float64{good: 5, bad: 4, all: 9})
+}
+
+// An alert on the absence of requests needs series with zeros.
+func TestRunningAppsAreReportedBeforeTheirFirstRequest(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	route := func(app cluster.AppName, idle, wakes bool) cluster.Route {
+		return cluster.Route{App: app, Host: cluster.Hostname(app + ".localhost"), Internal: true, Idle: idle, Wakes: wakes}
+	}
+	r.SetTable(tableOf(1, route("asleep", true, true), route("running", false, false), route("undeployed", true, false)))
+	reported := func() (apps []string) {
+		for _, set := range r.Readings() {
+			if slices.Contains(set.Names, cluster.MetricRouterActive) {
+				apps = append(apps, set.Labels[1])
+			}
+		}
+		return apps
+	}
+	if got := reported(); !slices.Equal(got, []string{"asleep", "running"}) {
+		t.Errorf("before any request: %q", got)
+	}
+	get(t, r.client(t), "https://undeployed.localhost/")
+	await.True(t, "the app with a request to be reported", func() bool { return len(reported()) == 3 })
 }

@@ -77,7 +77,7 @@ func TestNextAppOfANameGetsNoRequestsOfTheFirst(t *testing.T) {
 	next := routeTo("a.localhost")
 	next.Born = 2
 	r.SetTable(tableOf(2, next))
-	if got := r.Traffic(); len(got) != 0 {
+	if got := r.Traffic(); len(got) != 1 || got[0].InFlight != 0 || got[0].Requests != 0 {
 		t.Errorf("the next app starts with %+v", got)
 	}
 	close(release)

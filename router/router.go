@@ -91,10 +91,10 @@ type Router struct {
 	changed chan struct{}         // capacity 1; signals a change of Status, never closed
 	unsaved chan struct{}         // capacity 1; sent by SetRoutes and SetACME, never closed
 
-	mu    sync.Mutex
-	usage tableUsage
-	loads map[cluster.AppName]*appLoad // in the table, or with something in flight
-	used  usedApps
+	mu       sync.Mutex
+	usage    tableUsage
+	loads    map[cluster.AppName]*appLoad // in the table, or with something in flight
+	reported reportedApps
 	// displaced belong to apps whose name another app has now. They stay until Requests has taken their last lines.
 	displaced map[*appLoad]cluster.AppName
 }

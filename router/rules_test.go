@@ -160,6 +160,7 @@ func TestAddressesAndRates(t *testing.T) {
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Trusted = access.Proxies{netip.MustParsePrefix("127.0.0.0/8")} })
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{Allow: []string{"192.0.2.0/24", "2001:db8::/32"}, Deny: []string{"192.0.2.7/32"},
 		Rate: cluster.Rate{Requests: 2, Per: time.Hour}}, "")))
+	_ = r.Readings() // the first one has zeros
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 		last := map[string]string{"h2": "1", "h1": "2"}[name]
 		for _, tt := range []struct {

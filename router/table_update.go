@@ -133,6 +133,9 @@ func (u *tableUsage) setPorts(app *cluster.AppRoutes) bool {
 func (r *Router) newRouteLocked(spec *cluster.Route, page string, now time.Time) *route {
 	load := r.loadLocked(spec.App, spec.Born)
 	load.rules = access.NewRules(spec, load.rules, r.passwords)
+	if !spec.Idle || spec.Wakes { // alerts on a running app need zeros, not missing series
+		load.markReported()
+	}
 	rt := &route{Route: *spec, load: load, rules: load.rules, editions: editionsOf(spec), page: page}
 	rt.canary = load.canaryLocked(spec.Canary, now)
 	for _, u := range spec.Upstreams {
