@@ -22,7 +22,7 @@ const (
 	oomWindow = time.Hour
 )
 
-// Capacity says how full a metrics store is.
+// Capacity is the usage and the limit of a metrics store.
 type Capacity struct {
 	// Series are in memory, and at most Limit fit. Dropped series have new samples, but no room.
 	Series, Limit, Dropped int64

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The simulation runs on one processor without preemption, so its own data needs no locks.
+// The simulation runs on one CPU without preemption, so its own data needs no locks.
 
 // signal wakes all goroutines that wait for a change.
 type signal struct{ c chan struct{} }

@@ -24,7 +24,7 @@ type server struct {
 	sessions  *mesh.SessionServer
 }
 
-// noCalls stands in for the calls that neither side of a simulated session makes.
+// noCalls is a stub for the calls that neither side of a simulated session makes.
 type noCalls struct {
 	mesh.ServerCalls
 	mesh.NodeCalls

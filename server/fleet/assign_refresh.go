@@ -86,7 +86,7 @@ func (a *Assigner) refreshVolumes(d cluster.Diff) {
 		if (old != nil && old.Service != nil) == (now != nil && now.Service != nil) {
 			continue
 		}
-		for v := range a.state.VolumesOf(cmp.Or(old, now).Name) { // a VolumeRef says whether its app is a database
+		for v := range a.state.VolumesOf(cmp.Or(old, now).Name) { // a VolumeRef depends on whether its app is a database
 			if v.Destroyed {
 				a.nodes[v.Node].reassign()
 			}
