@@ -71,10 +71,11 @@ func (r *Router) loadACME() (a certs.ACMEConfig) {
 	return a
 }
 
-// After saving the table, the router waits for savePause per MB of it, up to maxSavePause. Saving then takes about 2% of
-// a core at most, however often the table changes.
+// After saving the table, the router waits for savePause per MB of it, between minSavePause and maxSavePause. Saving
+// then takes about 2% of a core at most, however often the table changes.
 const (
 	savePause    = time.Second
+	minSavePause = 500 * time.Millisecond
 	maxSavePause = 30 * time.Second
 )
 
@@ -88,7 +89,7 @@ func (r *Router) keep(ctx context.Context) error {
 		case <-r.unsaved:
 		}
 		size, err := r.save(saved)
-		pause := min(time.Duration(size)*savePause/1e6, maxSavePause)
+		pause := min(max(time.Duration(size)*savePause/1e6, minSavePause), maxSavePause)
 		if err != nil {
 			r.log.Warn("router state not saved", "err", err)
 			wait.Notify(r.unsaved)

@@ -15,7 +15,7 @@ import (
 
 const (
 	// A starting replica is checked often, so that it serves as soon as it listens.
-	bootCheckFirst = 100 * time.Millisecond
+	bootCheckFirst = 25 * time.Millisecond
 	bootCheckLimit = time.Second
 	// settleTime is how long a replica without a port must run to be healthy.
 	settleTime = time.Second

@@ -17,12 +17,11 @@ import (
 	"time"
 )
 
-// TestBenchCluster prints what Swarm and Nomad were measured at on this test bed,
-// in the same units: 5 hosts, of which 3 are servers, an app FROM scratch that every
-// host has; "answering" is that each replica has answered a request from host 0. The
-// floor is the same number of containers, created and started by hand through the
-// engines' API, in the same run. Like every benchmark it fails only where something
-// does not work.
+// TestBenchCluster measures 5 hosts, of which 3 are servers, with an app FROM scratch that every host has. A replica
+// counts once it has responded to a request from host 0. The figures for Swarm and Nomad are from the same test bed.
+//
+// For comparison, the same run starts as many containers through the engines' API: on the default bridge, and on a
+// user-defined network, as paas and Compose do. There, Docker also sets up a DNS server for each container.
 func TestBenchCluster(t *testing.T) {
 	f := newFleet(t, plan{kind: "bench", servers: 3, agents: 2})
 	b := &clusterBench{f: f, entry: f.through(f.members[3]), routers: map[*member]*http.Client{}}
@@ -31,9 +30,7 @@ func TestBenchCluster(t *testing.T) {
 	b.images()
 	f.must(b.dir, "scale", "web=0")
 	f.exactly("shop", 0, time.Minute)
-	floor10, floor40, ten, fifty := b.starts()
-	t.Logf("10 replicas, command to all answering: %s (target ≤ 3s; Nomad 3.5s on 2 hosts, Swarm 6.2s); bare engines %s", spread(ten), spread(floor10))
-	t.Logf("10 → 50: %s (target ≤ 10s; Nomad 12.7s, Swarm 15.1s); 40 on bare engines %s", spread(fifty), spread(floor40))
+	b.starts()
 	b.update()
 	b.hostLost()
 	b.leaderLost()
@@ -77,17 +74,37 @@ func (b *clusterBench) images() {
 	}
 }
 
-// starts measures, in turn, so that all meet the same machine.
-func (b *clusterBench) starts() (floor10, floor40, ten, fifty []time.Duration) {
-	for range rounds {
-		floor10 = append(floor10, b.byHand(10))
+// starts measures paas and the bare engines in turn, so that both meet the same load on the machine.
+func (b *clusterBench) starts() {
+	const network = "bench"
+	for _, m := range b.f.members {
+		if out, err := m.docker("network", "create", network); err != nil {
+			b.f.t.Fatal(out)
+		}
+	}
+	var bridge10, network10, ten, network40, fifty []time.Duration
+	for range 5 {
+		bridge10 = append(bridge10, b.byHand(10, "bridge"))
+		network10 = append(network10, b.byHand(10, network))
 		ten = append(ten, b.scale(10))
-		fifty = append(fifty, b.scale(50))
+		if len(fifty) < rounds {
+			fifty = append(fifty, b.scale(50))
+		}
 		b.f.must(b.dir, "scale", "web=0")
 		b.f.exactly("shop", 0, 2*time.Minute)
-		floor40 = append(floor40, b.byHand(40))
+		if len(network40) < rounds {
+			network40 = append(network40, b.byHand(40, network))
+		}
 	}
-	return floor10, floor40, ten, fifty
+	bare := func(what string, paas, bare []time.Duration) {
+		b.f.t.Logf("  bare engines, %s: %s; paas takes %.2f ×", what, spread(bare),
+			percentile(paas, 50).Seconds()/percentile(bare, 50).Seconds())
+	}
+	b.f.t.Logf("10 replicas, until all respond: %s (Nomad 3.5s on 2 hosts, Swarm 6.2s)", spread(ten))
+	bare("user-defined network", ten, network10)
+	bare("default bridge", ten, bridge10)
+	b.f.t.Logf("10 → 50: %s (Nomad 12.7s, Swarm 15.1s)", spread(fifty))
+	bare("user-defined network", fifty, network40)
 }
 
 // scale runs the command and waits until so many replicas have answered.
@@ -145,7 +162,7 @@ func (b *clusterBench) router(m *member) *http.Client {
 
 // byHand creates and starts n containers, round robin over the hosts, all at once,
 // and waits until each has answered at its published port.
-func (b *clusterBench) byHand(n int) time.Duration {
+func (b *clusterBench) byHand(n int, network string) time.Duration {
 	f := b.f
 	var ids [64]string
 	var work sync.WaitGroup
@@ -153,7 +170,7 @@ func (b *clusterBench) byHand(n int) time.Duration {
 	for i := range n {
 		m := f.members[i%len(f.members)]
 		work.Go(func() {
-			id, err := b.startByHand(m)
+			id, err := b.startByHand(m, network)
 			if err != nil {
 				f.t.Error(err)
 			}
@@ -178,7 +195,7 @@ func (m *member) engineAPI() *http.Client {
 	}}}
 }
 
-func (b *clusterBench) startByHand(m *member) (id string, err error) {
+func (b *clusterBench) startByHand(m *member, network string) (id string, err error) {
 	c := m.engineAPI()
 	do := func(method, path string, in, out any) error {
 		var body []byte // none at all to start: some would be a configuration
@@ -210,7 +227,8 @@ func (b *clusterBench) startByHand(m *member) (id string, err error) {
 	var made struct{ Id string }
 	if err := do("POST", "/containers/create", map[string]any{"Image": b.image[m], "Env": []string{"PORT=8080"},
 		"ExposedPorts": map[string]any{"8080/tcp": map[string]any{}},
-		"HostConfig":   map[string]any{"PortBindings": map[string]any{"8080/tcp": []any{map[string]any{}}}}}, &made); err != nil {
+		"HostConfig": map[string]any{"NetworkMode": network,
+			"PortBindings": map[string]any{"8080/tcp": []any{map[string]any{}}}}}, &made); err != nil {
 		return "", err
 	}
 	if err := do("POST", "/containers/"+made.Id+"/start", nil, nil); err != nil {
@@ -264,7 +282,7 @@ func (b *clusterBench) update() {
 func (b *clusterBench) hostLost() {
 	f := b.f
 	var took []time.Duration
-	for range rounds {
+	for range 7 { // the time since the last heartbeat varies by a second
 		m := f.members[4]
 		f.await("the host has replicas", 5*time.Minute, func() string {
 			if len(shortIDs(m, "shop")) == 0 {
@@ -285,7 +303,7 @@ func (b *clusterBench) hostLost() {
 		f.allUp(30 * time.Second)
 		f.healthy("shop", 10, time.Minute)
 	}
-	f.t.Logf("host lost, 10 answering elsewhere: %s (target ≤ 7s; Swarm 18.3s, Nomad 26.9s)", spread(took))
+	f.t.Logf("host lost, 10 answering elsewhere: %s (target ≤ 5s; Swarm 18.3s, Nomad 26.9s)", spread(took))
 }
 
 // leaderLost kills the leading process and waits for the first acknowledged write.
