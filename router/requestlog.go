@@ -101,7 +101,7 @@ func (r *Router) Requests() []cluster.LogStream {
 			all = append(all, cluster.LogStream{Labels: labels, Lines: lines, Born: l.born})
 		}
 	}
-	for app, l := range r.usedLoadsLocked() {
+	for app, l := range r.reportedLoadsLocked() {
 		take(app, l)
 	}
 	for l, app := range r.displaced {

@@ -17,6 +17,17 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
+// Tick returns a channel that receives once, at the next multiple of d. Frequent loops use it so that they wake the
+// process together: in an idle one, waking up costs more than their work. Do not use it to send to other nodes, which
+// would all send at the same time.
+func Tick(d time.Duration) <-chan time.Time {
+	left := d - time.Duration(time.Now().UnixNano())%d
+	if left < d/10 { // the wall clock may be slightly behind the previous timer
+		left += d
+	}
+	return time.After(left)
+}
+
 // Backoff returns the delay after a number of consecutive failures, at least 1: 100 ms, doubling up to 5 s.
 func Backoff(failures int) time.Duration {
 	return min(100*time.Millisecond<<min(failures-1, 6), 5*time.Second)

@@ -40,3 +40,19 @@ func TestNotifyMergesSignals(t *testing.T) {
 		t.Errorf("%d signals are pending", len(c))
 	}
 }
+
+func TestTicksAreAligned(t *testing.T) {
+	for _, c := range []struct{ offset, want time.Duration }{
+		{0, time.Second},
+		{300 * time.Millisecond, time.Second},
+		{time.Second - time.Millisecond, 2 * time.Second}, // not twice for one multiple
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			time.Sleep(c.offset)
+			if got := (<-Tick(time.Second)).Sub(began); got != c.want {
+				t.Errorf("after %v: a tick at %v, want %v", c.offset, got, c.want)
+			}
+		})
+	}
+}

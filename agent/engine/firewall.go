@@ -123,7 +123,7 @@ func (f *Firewall) apply() (changed bool, err error) {
 	}
 	table, bridge := f.table(), f.bridge()
 	want := f.chains(bridge.Interface)
-	if f.stands(c, table, want) {
+	if f.stands(table, want) {
 		if bridge.Interface == "" {
 			return false, nil
 		}
@@ -151,7 +151,12 @@ func (f *Firewall) apply() (changed bool, err error) {
 }
 
 // stands reports whether the kernel has exactly what is wanted.
-func (f *Firewall) stands(c *nftables.Conn, table *nftables.Table, want []firewallChain) bool {
+func (f *Firewall) stands(table *nftables.Table, want []firewallChain) bool {
+	c, err := nftables.New(nftables.AsLasting()) // opening and closing a socket costs more than a query
+	if err != nil {
+		return false
+	}
+	defer func() { _ = c.CloseLasting() }()
 	for _, w := range want {
 		have, err := c.GetRules(table, w.in(table))
 		if err != nil || len(have) != len(w.rules) {

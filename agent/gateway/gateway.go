@@ -116,7 +116,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 		for _, stale := range known.update(all) {
 			g.config.Cut(stale)
 		}
-		if next = time.After(retryTime); p.tcp != nil {
+		if next = wait.Tick(retryTime); p.tcp != nil {
 			g.renewShortcuts(ctx)
 			next = time.After(roundPause)
 		}

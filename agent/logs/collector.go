@@ -23,7 +23,7 @@ const (
 	// spoolBytes limits the logs that are buffered on disk while no server accepts them.
 	spoolBytes = 256 << 20
 	// batchInterval is how long lines are collected before they are sent together.
-	batchInterval = 200 * time.Millisecond
+	batchInterval = 250 * time.Millisecond
 	// batchBytes is the size at which a batch is sent early.
 	batchBytes = 512 << 10
 	// maxBatchBytes is the size at which reading pauses until the batch is on disk; Docker keeps the unread lines. A
@@ -256,11 +256,10 @@ func (o *Collector) Run(ctx context.Context) error {
 		}
 	})
 	g.Go(func() error {
-		tick := time.NewTicker(batchInterval)
-		defer tick.Stop()
-		for {
+		for tick := wait.Tick(batchInterval); ; {
 			select {
-			case <-tick.C:
+			case <-tick:
+				tick = wait.Tick(batchInterval)
 			case <-o.full:
 			case <-ctx.Done():
 				o.flush(true)

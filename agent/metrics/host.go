@@ -125,13 +125,13 @@ func memoryOf(path string) (free, all float64) {
 	if err != nil {
 		return 0, 0
 	}
-	kib := map[string]float64{}
-	for line := range strings.Lines(string(text)) {
-		if f := strings.Fields(line); len(f) >= 2 {
-			kib[f[0]], _ = strconv.ParseFloat(f[1], 64) // the kernel writes numbers only
-		}
+	field := func(name string) float64 {
+		_, rest, _ := bytes.Cut(text, []byte(name))
+		number, _, _ := bytes.Cut(bytes.TrimLeft(rest, " \t"), []byte(" "))
+		kib, _ := strconv.ParseFloat(string(number), 64) // 0 if the field is missing
+		return 1024 * kib
 	}
-	return 1024 * kib["MemAvailable:"], 1024 * kib["MemTotal:"]
+	return field("MemAvailable:"), field("MemTotal:")
 }
 
 // pressure returns the seconds in which at least one task waited for a resource. ok is false on kernels without PSI.

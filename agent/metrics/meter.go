@@ -13,6 +13,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // meterEvery is the interval between usage samples, so that each heartbeat has one. A replica costs about 50 µs of CPU
@@ -139,12 +140,10 @@ func (m *Meter) Run(ctx context.Context) error {
 		defer scraping.Wait()
 		scraping.Go(func() { newScraper(m.scrapeTargets, m.setScraped).run(ctx) })
 	}
-	tick := time.NewTicker(meterEvery)
-	defer tick.Stop()
 	for {
 		m.sample(time.Now())
 		select {
-		case <-tick.C:
+		case <-wait.Tick(meterEvery):
 		case <-ctx.Done():
 			return nil
 		}

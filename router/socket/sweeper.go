@@ -15,12 +15,18 @@ import (
 // Tick is the interval between deadline checks, and thus the most by which a deadline is late.
 const Tick = 100 * time.Millisecond
 
+// idleTick is the interval at which a Sweeper without connections runs.
+const idleTick = time.Second
+
 // Sweeper enforces the deadlines of client connections. Moving a deadline costs one atomic store, and checking 10,000
 // of them takes 0.1 ms; a timer per exchange would cost more than parsing its head.
 type Sweeper struct {
 	start time.Time
 	now   atomic.Int64           // time since start, at most one Tick old
 	date  atomic.Pointer[string] // for responses without a Date header
+
+	idle  atomic.Bool   // there are no connections, so now and date are not kept current; written with mu held
+	woken chan struct{} // capacity 1; signaled when idle ends
 
 	draining atomic.Bool   // all connections must end soon, including future ones
 	gone     chan struct{} // capacity 1; signaled by Remove while draining
@@ -45,19 +51,29 @@ type Client interface {
 
 // NewSweeper returns a Sweeper whose clock starts now.
 func NewSweeper() *Sweeper {
-	s := &Sweeper{start: time.Now(), all: map[Client]struct{}{}, gone: make(chan struct{}, 1)}
+	s := &Sweeper{start: time.Now(), all: map[Client]struct{}{}, gone: make(chan struct{}, 1), woken: make(chan struct{}, 1)}
 	s.advance()
 	return s
 }
 
 // Now returns the time since NewSweeper. It is at most one Tick old.
-func (s *Sweeper) Now() time.Duration { return time.Duration(s.now.Load()) }
+func (s *Sweeper) Now() time.Duration {
+	if s.idle.Load() {
+		return time.Since(s.start)
+	}
+	return time.Duration(s.now.Load())
+}
 
 // Wall returns the wall-clock time that corresponds to Now.
 func (s *Sweeper) Wall() time.Time { return s.start.Add(s.Now()) }
 
 // Date returns the current value of the HTTP Date header.
-func (s *Sweeper) Date() string { return *s.date.Load() }
+func (s *Sweeper) Date() string {
+	if s.idle.Load() {
+		return time.Now().UTC().Format(http.TimeFormat)
+	}
+	return *s.date.Load()
+}
 
 // Draining reports whether Drain has been called.
 func (s *Sweeper) Draining() bool { return s.draining.Load() }
@@ -74,6 +90,11 @@ func (s *Sweeper) advance() {
 func (s *Sweeper) Add(w Client) {
 	s.mu.Lock()
 	s.all[w] = struct{}{}
+	if s.idle.Load() {
+		s.advance()
+		s.idle.Store(false)
+		wait.Notify(s.woken)
+	}
 	s.mu.Unlock()
 	if s.draining.Load() {
 		w.Drain()
@@ -90,20 +111,23 @@ func (s *Sweeper) Remove(w Client) {
 	}
 }
 
-// Run checks all connections at each Tick until ctx ends. It calls rarely at every fifth tick.
+// Run checks all connections at each Tick until ctx ends. It calls rarely at every fifth tick, or at each idleTick while
+// there are no connections.
 func (s *Sweeper) Run(ctx context.Context, rarely func()) {
-	t := time.NewTicker(Tick)
-	defer t.Stop()
-	for n := 0; ; n++ {
+	for n, interval := 0, Tick; ; n++ {
 		select {
-		case <-t.C:
-			s.advance()
-			s.sweep()
-			if n%5 == 0 {
-				rarely()
-			}
+		case <-wait.Tick(interval):
+		case <-s.woken:
 		case <-ctx.Done():
 			return
+		}
+		s.advance()
+		s.sweep()
+		if interval = Tick; s.idle.Load() {
+			interval = idleTick
+		}
+		if n%5 == 0 || interval == idleTick {
+			rarely()
 		}
 	}
 }
@@ -112,6 +136,7 @@ func (s *Sweeper) sweep() {
 	now := s.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.idle.Store(len(s.all) == 0)
 	s.polls, s.polled = s.polls[:0], s.polled[:0]
 	for w := range s.all {
 		if fd := w.Check(now); fd >= 0 {

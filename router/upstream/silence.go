@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/socket"
+	"paas/wait"
 )
 
 // silence is what a router knows of a replica that takes requests and answers
@@ -59,13 +60,11 @@ func (s *silence) suspicious(now time.Time, after time.Duration) bool {
 // listen pings replicas that have fallen silent until ctx ends, and tells what is well
 // again.
 func (s *Set) listen(ctx context.Context) error {
-	tick := time.NewTicker(s.config.SilenceTimeout / 2)
-	defer tick.Stop()
 	var pings sync.WaitGroup
 	defer pings.Wait()
 	for {
 		select {
-		case now := <-tick.C:
+		case now := <-wait.Tick(s.config.SilenceTimeout / 2):
 			s.tellReturns(now)
 			for _, u := range s.suspects(now) {
 				pings.Go(func() {

@@ -28,6 +28,7 @@ func BenchmarkScaleHost(b *testing.B) {
 	site := h.site("site")
 	h.rollOut(site)
 	h.must(site.dir, "scale", "web=0")
+	h.client.CloseIdleConnections() // an idle host has no open connections to its router
 	h.api, h.token = h.operator("admin")
 	h.api.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	h.signIn()
@@ -47,7 +48,9 @@ func BenchmarkScaleHost(b *testing.B) {
 			})
 			h.t = b
 		}
-		run("idle", func(b *testing.B) { b.ReportMetric(100*h.idleShare(), "cpu-%") })
+		if apps == 500 {
+			run("idle", func(b *testing.B) { b.ReportMetric(100*h.idleShare(), "cpu-%") })
+		}
 		for _, c := range []struct{ name, path string }{
 			{"overview", "/"}, {"palette", "/palette"}, {"builds", "/builds"}, {"databases", "/databases"},
 			{"cluster", "/cluster"}, {"api-apps", "/v1/apps"}, {"api-apps-page", "/v1/apps?limit=25"},
@@ -187,7 +190,7 @@ func (h *scaleHost) settle() {
 // idleShare returns the share of one core that the server uses without requests.
 func (h *scaleHost) idleShare() float64 {
 	before, began := h.cpu(), time.Now()
-	<-time.After(30 * time.Second) // a multiple of the intervals of metrics and alerts
+	<-time.After(2 * time.Minute) // a multiple of the intervals of metrics, alerts and forced garbage collections
 	return float64(h.cpu()-before) / float64(time.Since(began))
 }
 

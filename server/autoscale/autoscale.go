@@ -16,6 +16,7 @@ import (
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // autoscaleEvery is the interval between scaling decisions. It matches the nodes' reporting interval.
@@ -64,11 +65,10 @@ func (a *Autoscaler) Run(ctx context.Context) error {
 	a.mu.Lock()
 	clear(a.histories) // another leader may have scaled since
 	a.mu.Unlock()
-	tick := time.NewTicker(autoscaleEvery)
-	defer tick.Stop()
-	for {
+	for tick := wait.Tick(autoscaleEvery); ; {
 		select {
-		case <-tick.C:
+		case <-tick:
+			tick = wait.Tick(autoscaleEvery)
 		case <-a.loads.Held():
 		case <-ctx.Done():
 			return nil

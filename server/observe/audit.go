@@ -35,7 +35,12 @@ func (c *collector) addOwnLine(labels []string, line cluster.LogEntry) {
 
 // flushOwnLines writes the server's own lines to the stores until ctx is done.
 func (c *collector) flushOwnLines(ctx context.Context) error {
-	for wait.Sleep(ctx, ownLogInterval) == nil {
+	for {
+		select {
+		case <-wait.Tick(ownLogInterval):
+		case <-ctx.Done():
+			return nil
+		}
 		c.mu.Lock()
 		notes := c.ownLines
 		c.ownLines = nil
@@ -51,7 +56,6 @@ func (c *collector) flushOwnLines(ctx context.Context) error {
 			c.mu.Unlock()
 		}
 	}
-	return nil
 }
 
 // mergeStreams joins adjacent streams that have the same labels.

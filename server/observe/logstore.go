@@ -183,7 +183,8 @@ func (c *collector) search(ctx context.Context, q cluster.LogSearch, send func(m
 	if err != nil {
 		return err
 	}
-	resp, err := c.queryAny(ctx, telemetry.Request{Method: http.MethodPost, Path: "/search"}, "/measurements/search", text)
+	resp, err := c.queryAny(ctx, telemetry.Request{Method: http.MethodPost, Path: "/search"},
+		func() string { return "/measurements/search" }, text)
 	if err != nil {
 		return err
 	}
@@ -216,7 +217,7 @@ func (c *collector) search(ctx context.Context, q cluster.LogSearch, send func(m
 const statusHeader = "Stores-Status"
 
 // queryAny sends q and body to the local stores. If they fail, it sends the request to path on the other servers.
-func (c *collector) queryAny(ctx context.Context, q telemetry.Request, path string, body []byte) (*http.Response, error) {
+func (c *collector) queryAny(ctx context.Context, q telemetry.Request, path func() string, body []byte) (*http.Response, error) {
 	errs := []error{errNoStores}
 	if c.stores != nil {
 		if body != nil {
@@ -232,7 +233,7 @@ func (c *collector) queryAny(ctx context.Context, q telemetry.Request, path stri
 		if id == c.Self || ctx.Err() != nil {
 			continue
 		}
-		resp, err := c.peers.Request(ctx, id, q.Method, path, bytes.NewReader(body))
+		resp, err := c.peers.Request(ctx, id, q.Method, path(), bytes.NewReader(body))
 		if err != nil {
 			errs = append(errs, asNoStores(err))
 			continue

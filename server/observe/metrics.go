@@ -140,10 +140,13 @@ func (s *Metrics) query(ctx context.Context, only, since []string, question stri
 	own := url.Values{}
 	maps.Copy(own, form)
 	own[telemetry.AppsSince] = since // also overrides a value from the caller
-	passed := maps.Clone(own)
-	passed[onlyParameter] = only
+	peerPath := func() string {      // encoding 500 apps is a large part of a query's cost
+		passed := maps.Clone(own)
+		passed[onlyParameter] = only
+		return "/measurements/ask/api/v1/" + question + "?" + passed.Encode()
+	}
 	return s.queryAny(ctx, telemetry.Request{Method: http.MethodGet, Path: "/api/v1/" + question, Query: own, OnlyApps: only},
-		"/measurements/ask/api/v1/"+question+"?"+passed.Encode(), nil)
+		peerPath, nil)
 }
 
 // maxAppStarts keeps a query over all apps within the 64 KiB limit for request headers between servers.
