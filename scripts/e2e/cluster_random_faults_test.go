@@ -23,7 +23,8 @@ import (
 // PAAS_FAULT_MINUTES (default 60). PAAS_FAULT_SEED repeats the sequence of faults. The next fault begins when the
 // cluster has recovered from the last.
 //
-// All requests enter through h8, which has no faults. h1 is never restarted, so that a leak in a server can show.
+// All requests enter through h8, which has no faults. It runs no replica of the app, because its router would prefer
+// that replica and no request would meet a fault. h1 is never restarted, so that a leak in a server can show.
 func TestFaultClusterRandomFaults(t *testing.T) {
 	minutes, err := strconv.Atoi(cmp.Or(os.Getenv("PAAS_FAULT_MINUTES"), "60"))
 	if err != nil || minutes < 1 {
@@ -74,7 +75,10 @@ type randomDrill struct {
 func newRandomDrill(t *testing.T) *randomDrill {
 	random := drillSeed(t)
 	f := newFleet(t, plan{kind: "random", servers: 3, agents: 5, disk: "2G"})
-	f.deployProbe("shop", shopReplicas)
+	dir := f.deployProbe("shop", shopReplicas)
+	f.write(dir, "paas.toml", "[process.web]\nconstraints = [\"name!=h8\"]\n")
+	f.commit(dir, "Avoid the entry node")
+	f.push(dir)
 	f.loadImage("valkey/valkey:8")
 	f.must(f.home, "services", "create", "valkey", "kv", "--node", "h4")
 	f.must(f.home, "services", "standby", "kv", "on", "--node", "h5")
@@ -167,6 +171,9 @@ func (d *randomDrill) awaitRecovery() {
 		list, err := d.replicas("shop")
 		if err != nil || len(wellOf(list)) < shopReplicas {
 			return fmt.Sprint(lines(list), err)
+		}
+		if len(shortIDs(d.members[7], "shop")) > 0 {
+			return "a replica runs on the entry node"
 		}
 		return ""
 	})
