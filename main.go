@@ -5,8 +5,10 @@ import (
 	"os"
 
 	"paas/cli"
+	"paas/wait"
 )
 
 func main() {
+	wait.StaggerTicks()
 	os.Exit(cli.Main(os.Args, os.Stdin, os.Stdout, os.Stderr))
 }

@@ -2,6 +2,7 @@ package wait
 
 import (
 	"context"
+	"math/rand/v2"
 	"time"
 )
 
@@ -17,11 +18,17 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
+// phase shifts all ticks of the process. It is 0 in tests, which keeps them deterministic.
+var phase time.Duration
+
+// StaggerTicks gives the process a random phase, so that nodes with synchronized clocks do not all send at the same
+// time. It must be called before the first Tick.
+func StaggerTicks() { phase = rand.N(time.Minute) }
+
 // Tick returns a channel that receives once, at the next multiple of d. Frequent loops use it so that they wake the
-// process together: in an idle one, waking up costs more than their work. Do not use it to send to other nodes, which
-// would all send at the same time.
+// process together: in an idle one, waking up costs more than their work.
 func Tick(d time.Duration) <-chan time.Time {
-	left := d - time.Duration(time.Now().UnixNano())%d
+	left := d - (time.Duration(time.Now().UnixNano())-phase)%d
 	if left < d/10 { // the wall clock may be slightly behind the previous timer
 		left += d
 	}

@@ -56,3 +56,16 @@ func TestTicksAreAligned(t *testing.T) {
 		})
 	}
 }
+
+func TestStaggeredTicksStayAligned(t *testing.T) {
+	defer func() { phase = 0 }()
+	StaggerTicks()
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		for _, d := range []time.Duration{250 * time.Millisecond, time.Second, 5 * time.Second} {
+			if got := (<-Tick(d)).Sub(began) % d; got != phase%d {
+				t.Errorf("a tick of %v has the phase %v, want %v", d, got, phase%d)
+			}
+		}
+	})
+}
