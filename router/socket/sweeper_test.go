@@ -26,7 +26,8 @@ func TestSweeperSlowsDownWithoutConnections(t *testing.T) {
 		go s.Run(t.Context(), func() { rare.Add(1) })
 		clockIsCurrent := func(when string) {
 			t.Helper()
-			if age := time.Since(began) - s.Now(); age < 0 || age > Tick || s.Date() != time.Now().UTC().Format(http.TimeFormat) {
+			age := time.Since(began) - s.Now()
+			if age < 0 || age > Tick || s.Date() != time.Now().UTC().Format(http.TimeFormat) {
 				t.Errorf("%s: the clock is %v old, and the date is %s", when, age, s.Date())
 			}
 		}

@@ -61,7 +61,7 @@ func compare(only string, most, rounds int, seconds time.Duration) error {
 		return err
 	}
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "scenario\tproxy\tprocessor time\t÷ HAProxy (quartiles)\tper second\tp50\tp99\tfailed\tmemory")
+	_, _ = fmt.Fprintln(table, "scenario\tproxy\tCPU time\t÷ HAProxy (quartiles)\tper second\tp50\tp99\tfailed\tmemory")
 	for _, s := range scenarios {
 		if !strings.Contains(s.name, only) {
 			continue

@@ -16,7 +16,9 @@ import (
 func ForEachApp(
 	ctx context.Context, c *Plane, meets func(*cluster.State, *cluster.App) bool, work func(context.Context, cluster.AppName),
 ) error {
-	apps := appcache.New(func(st *cluster.State, app *cluster.App) (cluster.AppName, bool) { return app.Name, meets(st, app) })
+	apps := appcache.New(func(st *cluster.State, app *cluster.App) (cluster.AppName, bool) {
+		return app.Name, meets(st, app)
+	})
 	return ForEach(ctx, c, func(st *cluster.State) []cluster.AppName { return slices.Collect(apps.Values(st)) }, work)
 }
 

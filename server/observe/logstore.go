@@ -217,7 +217,9 @@ func (c *collector) search(ctx context.Context, q cluster.LogSearch, send func(m
 const statusHeader = "Stores-Status"
 
 // queryAny sends q and body to the local stores. If they fail, it sends the request to path on the other servers.
-func (c *collector) queryAny(ctx context.Context, q telemetry.Request, path func() string, body []byte) (*http.Response, error) {
+func (c *collector) queryAny(
+	ctx context.Context, q telemetry.Request, path func() string, body []byte,
+) (*http.Response, error) {
 	errs := []error{errNoStores}
 	if c.stores != nil {
 		if body != nil {
