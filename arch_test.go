@@ -93,6 +93,7 @@ var longFiles = map[string]string{}
 // variables may be package-level although they are none of the kinds that
 // constantValue knows, "folder.name": reason.
 var variables = map[string]string{
+	"wait.phase":                 "set once by main before any loop starts; all loops of a process must share it to wake together",
 	"services.recipes":           "the embedded files, read once",
 	"api/mesh.encMode":           "an immutable CBOR mode; making one per message costs more than the message",
 	"api/mesh.decMode":           "an immutable CBOR mode; making one per message costs more than the message",
