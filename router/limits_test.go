@@ -72,7 +72,7 @@ func TestSlowBodiesAreCutWhenAnAppIsCrowded(t *testing.T) {
 			trickle(c, time.Second, "x")
 		}()
 		time.Sleep(10 * time.Minute)
-		load := b.r.table.Load().routes.get("a.localhost").load
+		load := b.r.table.Load().routes.Get("a.localhost").load
 		if n := load.n.Load(); n != 1 {
 			t.Fatalf("%d requests in flight after 10 minutes, want the slow one", n)
 		}

@@ -134,7 +134,7 @@ func TestUnchangedRulesAreReused(t *testing.T) {
 	rules := cluster.TrafficRules{User: "staging", Rate: cluster.Rate{Requests: 5, Per: time.Hour}}
 	rt := ruled(t, rules, "correct horse")
 	r.SetTable(tableOf(1, rt))
-	before := r.Router.table.Load().routes.get("a.localhost").rules
+	before := r.Router.table.Load().routes.Get("a.localhost").rules
 	changed := rules
 	changed.Deny = []string{"192.0.2.0/24"}
 	for i, tt := range []struct {
@@ -143,14 +143,14 @@ func TestUnchangedRulesAreReused(t *testing.T) {
 	}{{&rules, true}, {&changed, false}} {
 		rt.Traffic = tt.rules
 		r.SetTable(tableOf(uint64(2+i), rt))
-		now := r.Router.table.Load().routes.get("a.localhost").rules
+		now := r.Router.table.Load().routes.Get("a.localhost").rules
 		if (now == before) != tt.same {
 			t.Errorf("rules %v: %+v, were %+v", tt.rules, now, before)
 		}
 	}
 	rt.Traffic, rt.PasswordHash = nil, ""
 	r.SetTable(tableOf(9, rt))
-	if now := r.Router.table.Load().routes.get("a.localhost").rules; now != nil {
+	if now := r.Router.table.Load().routes.Get("a.localhost").rules; now != nil {
 		t.Errorf("an app without rules has %+v", now)
 	}
 }

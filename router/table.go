@@ -10,6 +10,7 @@ import (
 	"paas/cluster/radix"
 	"paas/cluster/routeset"
 	"paas/router/access"
+	"paas/router/hostmap"
 	"paas/router/upstream"
 )
 
@@ -17,7 +18,7 @@ import (
 // replaces it.
 type table struct {
 	source    routeset.Set
-	routes    *hostMap             // by lower-case host, wildcards as they are written
+	routes    *hostmap.Map[route]  // by lower-case host, wildcards as they are written
 	wildcards radix.Tree[route]    // by the suffix after "*."
 	apps      radix.Tree[[]*route] // by app name
 	replaced  chan struct{}        // closed when a newer table is served
@@ -65,7 +66,7 @@ func (t *table) routesOf(app cluster.AppName) []*route {
 
 // route returns the route of a lower-case host name, or else that of its wildcard, or else nil.
 func (t *table) route(host string) *route {
-	if rt := t.routes.get(host); rt != nil || t.wildcards.Len() == 0 {
+	if rt := t.routes.Get(host); rt != nil || t.wildcards.Len() == 0 {
 		return rt
 	}
 	_, parent, _ := strings.Cut(host, ".")
@@ -73,7 +74,7 @@ func (t *table) route(host string) *route {
 }
 
 func (t *table) Source() routeset.Set             { return t.source }
-func (t *table) Exact(host string) *cluster.Route { return t.routes.get(host).spec() }
+func (t *table) Exact(host string) *cluster.Route { return t.routes.Get(host).spec() }
 func (t *table) Match(host string) *cluster.Route { return t.route(host).spec() }
 
 // spec returns the route as the control plane sent it, or nil if rt is nil.

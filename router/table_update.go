@@ -51,7 +51,7 @@ func (r *Router) install(s routeset.Set) {
 	r.mu.Lock()
 	last := r.table.Load()
 	next := *last
-	next.source, next.routes, next.replaced = s, last.routes.clone(), make(chan struct{})
+	next.source, next.routes, next.replaced = s, last.routes.Clone(), make(chan struct{})
 	certsChanged, portsChanged := last.source.Domain != s.Domain || last.source.Index == 0, false
 	var dropped []*route
 	for was, now := range s.Since(last.source) {
@@ -94,7 +94,7 @@ func (r *Router) replaceRoutesLocked(next, last *table, app *cluster.AppRoutes) 
 	for i := range app.Routes {
 		rt := r.newRouteLocked(&app.Routes[i], app.Page, now)
 		host := rt.key()
-		routes[i], rt.growing = rt, rt.grown(last.routes.get(host), now)
+		routes[i], rt.growing = rt, rt.grown(last.routes.Get(host), now)
 		r.usage.hosts[host] = append(r.usage.hosts[host], rt)
 		r.usage.resolve(next, host)
 	}
@@ -113,7 +113,7 @@ func (u *tableUsage) resolve(t *table, host string) {
 	} else {
 		delete(u.hosts, host)
 	}
-	t.routes.set(host, rt)
+	t.routes.Set(host, rt)
 	if parent, ok := strings.CutPrefix(host, "*."); ok {
 		t.wildcards = t.wildcards.Set(parent, rt)
 	}
