@@ -60,6 +60,10 @@ func TestTicksAreAligned(t *testing.T) {
 func TestStaggeredTicksStayAligned(t *testing.T) {
 	defer func() { phase = 0 }()
 	StaggerTicks()
+	first := phase
+	if StaggerTicks(); phase == first { // the chance is 1 in 6e10
+		t.Fatalf("two processes would both have the phase %v", phase)
+	}
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		for _, d := range []time.Duration{250 * time.Millisecond, time.Second, 5 * time.Second} {
