@@ -52,7 +52,7 @@ func CollectionDue(repo string) (bool, error) {
 
 // Collect deletes the objects that neither a ref nor a commit in keep has needed since the previous collection, and the
 // LFS objects to which no object has pointed since then. It returns the number of deleted LFS objects. Nothing else may
-// move the refs meanwhile.
+// write to the repository meanwhile.
 func (r *Repositories) Collect(ctx context.Context, repo string, keep []string) (deletedLFS int, err error) {
 	began := time.Now()
 	last, err := lastCollection(repo)
@@ -85,6 +85,8 @@ func (r *Repositories) Collect(ctx context.Context, repo string, keep []string) 
 // gc runs git gc with a temporary ref for each commit in keep. Commits that the repository lacks are skipped: they may
 // come from a Git source or from another app. After a crash the refs are removed like any that the state lacks.
 func (r *Repositories) gc(ctx context.Context, repo string, keep []string, expiry string) error {
+	r.gcMu.Lock()
+	defer r.gcMu.Unlock()
 	var create, remove []cluster.RefMove
 	for _, commit := range keep {
 		if r.Complete(ctx, repo, []string{commit}) {
@@ -97,6 +99,9 @@ func (r *Repositories) gc(ctx context.Context, repo string, keep []string, expir
 		return err
 	}
 	_, err := r.Output(ctx, repo, nil, "gc", "--quiet", "--prune="+expiry)
+	if err != nil { // git may have been killed, for example for lack of memory
+		err = errors.Join(err, Tidy(repo))
+	}
 	return errors.Join(err, r.MoveRefs(ctx, repo, remove))
 }
 

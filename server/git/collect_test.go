@@ -173,3 +173,29 @@ func TestLFSFilesOfAnUnfinishedPushStay(t *testing.T) {
 		t.Errorf("left: %v, %v; want %s and %s", left, err, found, uploaded)
 	}
 }
+
+// The files are those that git 2.39 leaves when gc is killed before one of its calls of rename or unlink.
+func TestRepositoryRecoversFromAKilledGC(t *testing.T) {
+	for _, file := range []string{"packed-refs.lock", "packed-refs.new", "objects/info/commit-graph.lock",
+		"objects/pack/.tmp-1-pack-" + strings.Repeat("1", 40) + ".pack"} {
+		t.Run(file, func(t *testing.T) {
+			h := newHistory(t)
+			main, lfs := h.branch("main")
+			h.branch("old")
+			path := filepath.Join(h.repo, file)
+			h.check(os.WriteFile(path, nil, 0o600))
+			h.check(Tidy(h.repo)) // as when the server starts
+			h.git(nil, "branch", "-D", "old")
+			h.nextMonth(main)
+
+			h.check(os.WriteFile(path, nil, 0o600)) // only git was killed
+			if _, err := h.Collect(h.Context(), h.repo, nil); err != nil {
+				h.nextMonth(main)
+			}
+			h.want("main", main, lfs, true, true)
+			if _, err := os.Stat(path); err == nil {
+				t.Error("the file is still there")
+			}
+		})
+	}
+}

@@ -27,6 +27,8 @@ type Repositories struct {
 	mu sync.Mutex // held while repositories are made or removed
 
 	lfsMu sync.Mutex // held while an LFS object is marked as used, or deleted as unused
+
+	gcMu sync.Mutex // held while Collect or Compact runs git gc
 }
 
 // New returns the repositories in dir, which holds KEY.git for each app. hooks is git's core.hooksPath; see LinkHook.
@@ -157,15 +159,23 @@ func (r *Repositories) Compact(ctx context.Context, repo string) error {
 	if err != nil || len(packs) <= ManyPacks {
 		return err
 	}
+	if !r.gcMu.TryLock() {
+		return nil // a collection may take long, and the next copy calls Compact again
+	}
+	defer r.gcMu.Unlock()
 	_, err = r.Output(ctx, repo, nil, "gc", "--auto", "--quiet")
 	return err
 }
 
-// Tidy removes the remains of interrupted pushes: quarantined objects, and ref locks that would refuse every later
-// push. No push may run meanwhile.
+// Tidy removes the temporary files of a push or gc that was killed. They would make every later push, deletion of a
+// ref, or gc fail. No push or gc may run meanwhile.
 func Tidy(repo string) error {
 	var left []string
-	for _, pattern := range []string{"objects/tmp_objdir-incoming-*", "objects/incoming-*", "*.lock"} { // git before 2.35 uses the second
+	for _, pattern := range []string{
+		"objects/tmp_objdir-incoming-*", "objects/incoming-*", // the quarantine; git before 2.35 uses the second
+		"*.lock", "packed-refs.new", "objects/info/*.lock",
+		"objects/pack/.tmp-*", // gc deletes the old packs only after it has renamed all of these
+	} {
 		found, err := filepath.Glob(filepath.Join(repo, pattern))
 		if err != nil {
 			return err
@@ -179,11 +189,11 @@ func Tidy(repo string) error {
 		return err
 	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a partly created repository
-		return fmt.Errorf("find leftovers of a push: %w", err)
+		return fmt.Errorf("find temporary files of git: %w", err)
 	}
 	for _, path := range left {
 		if err := os.RemoveAll(path); err != nil {
-			return fmt.Errorf("remove leftovers of a push: %w", err)
+			return fmt.Errorf("remove temporary files of git: %w", err)
 		}
 	}
 	return nil
