@@ -38,14 +38,16 @@ type AppSummary struct {
 	Healthy int                    `json:"healthy,omitempty"` // replicas
 	Current cluster.ReleaseVersion `json:"current,omitempty"`
 	Service *cluster.Service       `json:"service,omitempty"` // nil unless it is a database
-	// Suspended is set in maintenance mode and while the app is being destroyed, when failed requests are expected.
+	// Suspended is set when failed requests are expected: in maintenance mode, while the app is being destroyed, and
+	// while all of its replicas are starting.
 	Suspended bool `json:"suspended,omitempty"`
 }
 
 // Summary returns the short form of a.
 func (a *AppInfo) Summary() AppSummary {
-	return AppSummary{Name: a.Name, Health: a.Status().Health(), Healthy: a.Healthy, Current: a.Current, Service: a.Service,
-		Suspended: a.Destroying || a.Maintenance != nil}
+	status := a.Status()
+	return AppSummary{Name: a.Name, Health: status.Health(), Healthy: a.Healthy, Current: a.Current, Service: a.Service,
+		Suspended: a.Destroying || a.Maintenance != nil || status == AppIsStarting && a.Healthy == 0}
 }
 
 // Filter returns a function that returns an app's key and whether it matches q. That function calls health only if

@@ -37,6 +37,8 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 		"well":                {app(nil), Traffic{Rate: 10}, Healthy, ""},
 		"no replica":          {app(func(a *api.AppInfo) { a.Healthy = 0 }), Traffic{}, Broken, "not responding"},
 		"replicas that start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), Traffic{}, Changing, "starting"},
+		"failed requests while all replicas start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }),
+			Traffic{Rate: 10, Errors: 10}, Changing, "starting"},
 		"one that starts, two that ail": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 1 }), Traffic{},
 			Broken, "not responding"},
 		"some replicas":                  {app(func(a *api.AppInfo) { a.Healthy = 2 }), Traffic{}, Degraded, "2 of 3"},
