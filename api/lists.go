@@ -92,6 +92,9 @@ func searchable[T any](name string, all func(context.Context) ([]T, error), desc
 
 // callList requests a page.
 func callList[T any](ctx context.Context, c *Client, path string, q listQuery) (p paging.Page[T], err error) {
+	if err := ValidateQuery(q); err != nil { // a server without paging never sees the filters
+		return p, err
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	res, err := c.doWithFailover(ctx, request{path: path, query: parametersOf(q)})
@@ -108,6 +111,25 @@ func callList[T any](ctx context.Context, c *Client, path string, q listQuery) (
 		p.Total = len(p.Items)
 	}
 	return p, nil
+}
+
+// ValidateQuery returns KindInvalid if a filter of a list's query has a value that the server would refuse.
+func ValidateQuery(q listQuery) error {
+	values := parametersOf(q)
+	for _, f := range reflect.VisibleFields(reflect.TypeOf(q)) {
+		name, enum := f.Tag.Get("query"), f.Tag.Get("enum")
+		if enum == "" || !values.Has(name) {
+			continue
+		}
+		allowed := strings.Split(enum, ",")
+		for value := range strings.SplitSeq(values.Get(name), ",") {
+			if !slices.Contains(allowed, value) {
+				return cluster.Invalid(name, "%s %q is not valid", name, printable(value)).
+					WithHint("use one of " + strings.Join(allowed, ", "))
+			}
+		}
+	}
+	return q.Validate()
 }
 
 // parametersOf encodes the fields of a struct that have the tag "query" and are not zero.
@@ -128,7 +150,7 @@ func parametersOf(q any) url.Values {
 }
 
 // lacksPaging reports whether err comes from a server of a version without paging. The client then fetches the whole
-// list and selects the page itself, so that dashboards work while such a server is still the leader.
+// list and selects the page itself, so that lists work while such a server is still the leader.
 func lacksPaging(err error) bool {
 	var e *cluster.Error
 	return errors.As(err, &e) && (e.Code == "route" ||

@@ -133,4 +133,12 @@ func TestClientsSelectPagesThemselvesForOlderServers(t *testing.T) {
 			t.Errorf("%s: got %+v, %v; want %+v, %v", name, got, olderErr, want, err)
 		}
 	}
+	_, health := toOlder.ListApps(ctx, AppQuery{Health: []string{"failing,sick"}})
+	_, role := toOlder.ListNodes(ctx, NodeQuery{Role: "master"})
+	_, label := toOlder.ListNodes(ctx, NodeQuery{Labels: []string{"zone=z0"}})
+	for want, err := range map[string]error{`health "sick"`: health, `role "master"`: role, "zone is reserved": label} {
+		if cluster.KindOf(err) != cluster.KindInvalid || !strings.Contains(err.Error(), want) {
+			t.Errorf("a bad filter: %v, want %q", err, want)
+		}
+	}
 }

@@ -92,7 +92,7 @@ func ZonesOf(nodes []NodeInfo) []ZoneInfo {
 	return sums.Sorted()
 }
 
-// Validate returns KindInvalid for a filter that no node can ever match.
+// Validate checks the filters that take any text.
 func (q NodeQuery) Validate() error {
 	for _, label := range q.Labels {
 		key, _, _ := strings.Cut(label, "=")

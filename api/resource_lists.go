@@ -136,7 +136,7 @@ func (c *Client) ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[clus
 		if ofApp(apps[i].Name) {
 			var builds []cluster.Build
 			builds, err = c.Builds(ctx, apps[i].Name)
-			all = append(all, builds...)
+			all, err = append(all, builds...), ignoreDestroyed(err)
 		}
 	}
 	if err != nil {
@@ -156,13 +156,21 @@ func (c *Client) ListDomains(ctx context.Context, q DomainQuery) (paging.Page[Do
 		if a := &apps[i]; a.Service == nil && !a.Destroying && (q.App == "" || q.App == a.Name) {
 			var domains []DomainInfo
 			domains, err = c.Domains(ctx, a.Name)
-			all = append(all, domains...)
+			all, err = append(all, domains...), ignoreDestroyed(err)
 		}
 	}
 	if err != nil {
 		return p, err
 	}
 	return paging.Slice("domains", q.Query, all, q.Filter())
+}
+
+// ignoreDestroyed drops the error for an app that was destroyed after it was listed.
+func ignoreDestroyed(err error) error {
+	if cluster.KindOf(err) == cluster.KindNotFound {
+		return nil
+	}
+	return err
 }
 
 func (c *Client) ListVolumes(ctx context.Context, q VolumeQuery) (paging.Page[VolumeInfo], error) {

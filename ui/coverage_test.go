@@ -87,7 +87,7 @@ func example(t reflect.Type) reflect.Value {
 		}
 	case reflect.Struct:
 		for f, field := range v.Fields() {
-			if f.IsExported() {
+			if isFilter := f.Tag.Get("query") != "" && f.Tag.Get("enum") != ""; f.IsExported() && !isFilter {
 				field.Set(example(f.Type))
 			}
 		}

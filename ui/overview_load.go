@@ -69,6 +69,9 @@ func (t *trafficSeries) add(all []api.Series) {
 }
 
 func loadOverview(ctx context.Context, v *web.Visit) (*clusterFacts, error) {
+	if err := api.ValidateQuery(api.AppQuery{Health: v.Filter("health")}); err != nil {
+		return nil, err
+	}
 	f := &clusterFacts{start: v.Now.Add(-hour).Truncate(sparkStep)}
 	g, first := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { f.all, err = v.AppSummaries(first, api.AppQuery{}); return err })
