@@ -151,8 +151,9 @@ func (p *overviewPage) addAttention(f *clusterFacts, traffic map[cluster.AppName
 	}
 	for i := range f.down.Items {
 		n := &f.down.Items[i]
-		p.Attention = append(p.Attention, attentionItem{Condition: health.Broken, Name: n.Name, Address: "/nodes/" + n.Name,
-			Action: "View node", Since: n.StateAt, Text: "Node down. Its replicas are rescheduled to other nodes."})
+		p.Attention = append(p.Attention, attentionItem{Condition: health.Broken, Name: n.Name,
+			Address: "/nodes/" + string(n.ID), // a reinstalled host has the same name
+			Action:  "View node", Since: n.StateAt, Text: "Node down. Its replicas are rescheduled to other nodes."})
 	}
 	slices.SortStableFunc(p.Attention, func(a, b attentionItem) int { return cmp.Compare(a.Condition.Urgency(), b.Condition.Urgency()) })
 	for _, h := range []api.AppHealth{api.AppFailing, api.AppDegraded, api.AppChanging} {

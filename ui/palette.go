@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"paas/api"
@@ -84,13 +85,19 @@ func bestApps(all []api.AppSummary, search string) []api.AppSummary {
 			switch {
 			case key.Name == word:
 				key.Rank -= 2
-			case strings.Contains(key.Name, word), a.Service != nil && strings.Contains(a.Service.Kind, word):
+			case strings.Contains(key.Name, word), a.Service != nil && strings.Contains(a.Service.Kind+" database", word):
 				key.Rank--
 			}
 		}
 		return key, true
 	}) // only a cursor can be invalid
 	return best.Items
+}
+
+// nodeSearch returns the words that must be in a node's name. The palette labels each node with the word "node".
+func nodeSearch(search string) string {
+	words := strings.Fields(strings.ToLower(search))
+	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "node" }), " ")
 }
 
 // showPalette lists the destinations of the command palette.
@@ -104,7 +111,7 @@ func showPalette(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if v.SeesCluster() {
 		q := paging.Query{Limit: paletteSize}
 		if v.Status.Nodes > paletteSize {
-			q.Search, p.Partial = search, true
+			q.Search, p.Partial = nodeSearch(search), true
 		}
 		nodes, err := v.API.ListNodes(ctx, api.NodeQuery{Query: q})
 		if err != nil {

@@ -106,8 +106,13 @@ async function loadPlaces(delay) {
   await new Promise((done) => setTimeout(done, delay))
   if (mine !== loads || !found || !(find instanceof HTMLInputElement)) return
   const q = find.value, query = new URLSearchParams({ app: document.body.dataset.topic?.replace('*', '') ?? '', q })
-  const page = new DOMParser().parseFromString(await (await fetch(`/palette?${query}`)).text(), 'text/html')
+  const response = await fetch(`/palette?${query}`)
+  const page = new DOMParser().parseFromString(await response.text(), 'text/html')
   if (mine !== loads) return
+  if (!response.ok) { // keep the results, and try again at the next key
+    partial = true
+    return
+  }
   partial = !!page.querySelector('#places[data-partial]')
   found.replaceChildren(...page.querySelectorAll('#places > a'))
   search()
