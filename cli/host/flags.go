@@ -58,13 +58,12 @@ func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 
 // Bounds of what an operator may choose.
 const (
-	minBuildMemory = 64 << 20
-	maxBuildTime   = 24 * time.Hour
+	minBuildMemory    = 64 << 20
+	maxBuildTime      = 24 * time.Hour
+	maxBuildCacheDays = 3650
 )
 
 // buildLimits parses the per-build limits from buildFlags.
-const maxBuildCacheDays = 3650
-
 func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	s, err := hostShare(in)
 	if err != nil {

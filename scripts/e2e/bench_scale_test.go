@@ -52,8 +52,8 @@ func BenchmarkScaleHost(b *testing.B) {
 			run("idle", func(b *testing.B) { b.ReportMetric(100*h.idleShare(), "cpu-%") })
 		}
 		for _, c := range []struct{ name, path string }{
-			{"overview", "/"}, {"palette", "/palette"}, {"builds", "/builds"}, {"databases", "/databases"},
-			{"cluster", "/cluster"}, {"api-apps", "/v1/apps"}, {"api-apps-page", "/v1/apps?limit=25"},
+			{"overview", "/"}, {"palette", "/palette"}, {"cluster", "/cluster"},
+			{"api-apps", "/v1/apps"}, {"api-apps-page", "/v1/apps?limit=25"},
 		} {
 			run(c.name, func(b *testing.B) { h.measureGet(b, c.path) })
 		}

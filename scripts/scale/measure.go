@@ -16,7 +16,7 @@ func Run(b *testing.B, f func(*testing.B, Size)) {
 }
 
 // Measure runs the benchmark's loop, and reports and returns the process's CPU time per call of op. Unlike wall time,
-// that includes garbage collection and depends little on other processes.
+// that depends little on other processes.
 func Measure(b *testing.B, op func()) time.Duration { return MeasureAfter(b, func() {}, op) }
 
 // MeasureAfter is like Measure, but calls prepare before each op. Its time does not count.
