@@ -24,8 +24,9 @@ import (
 )
 
 var (
-	seedFlag  = flag.Uint64("seed", 0, "the seed to run")
-	traceFlag = flag.String("trace", "", "the file for the trace")
+	seedFlag    = flag.Uint64("seed", 0, "the seed to run")
+	traceFlag   = flag.String("trace", "", "the file for the trace")
+	paddingFlag = flag.Int("padding", 0, "the number of allocations before the run, which shift all heap addresses")
 )
 
 const (
@@ -60,6 +61,11 @@ func TestInvariantsHoldUnderFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer trace.Close()
+	var padding [][]*int
+	for i := range *paddingFlag {
+		padding = append(padding, make([]*int, 1+i%40))
+	}
+	defer runtime.KeepAlive(padding)
 	cryptotest.SetGlobalRandom(t, *seedFlag)
 	synctest.Test(t, func(t *testing.T) {
 		if !hasHostClocks() || runtime.GOMAXPROCS(0) != 1 {
