@@ -33,6 +33,7 @@ type Docker struct {
 	gives   atomic.Pointer[gifts] // nil: the engine was not asked yet, or has to be asked again
 	network chan struct{}         // capacity 1: one at a time makes the network
 	volume  chan struct{}         // likewise for volumes, which replicas may share
+	images  imageCache
 }
 
 // NewDocker is for the engine that the docker command talks to. It does not connect.

@@ -1,82 +1,23 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"paas/cluster"
-	"paas/docker"
-
 	cerrdefs "github.com/containerd/errdefs"
-	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/image"
 	"github.com/docker/docker/api/types/registry"
 )
 
-func (d *Docker) Has(ctx context.Context, ref ImageRef) (bool, error) {
-	if err := d.negotiate(ctx); err != nil {
-		return false, err
-	}
-	_, err := d.client().ImageInspect(ctx, ref.String())
-	if cerrdefs.IsNotFound(err) {
-		return false, nil
-	}
-	return err == nil, d.engineError(err)
-}
-
 // pullStallTimeout limits how long a pull may make no progress. Docker retries a layer for 30 seconds, and a slow disk
 // may take longer to unpack a large one.
 const pullStallTimeout = 5 * time.Minute
-
-func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) {
-	if err := d.negotiate(ctx); err != nil {
-		return ImageConfig{}, err
-	}
-	in, err := d.client().ImageInspect(ctx, ref.String())
-	if cerrdefs.IsNotFound(err) {
-		return ImageConfig{}, fmt.Errorf("%w: %s", ErrNoImage, ref)
-	}
-	if err != nil || in.Config == nil {
-		return ImageConfig{}, d.engineError(err)
-	}
-	out := ImageConfig{Entrypoint: in.Config.Entrypoint, Command: in.Config.Cmd, Env: in.Config.Env, User: in.Config.User,
-		StopSignal: in.Config.StopSignal, Generated: in.Config.Labels[docker.LabelGenerated] != ""}
-	if h := in.Config.Healthcheck; h != nil {
-		out.Health = imageCheck(h, in.Config.Shell)
-	}
-	for exposed := range in.Config.ExposedPorts {
-		text, protocol, _ := strings.Cut(exposed, "/")
-		if port, err := strconv.Atoi(text); err == nil && (protocol == "" || protocol == "tcp") {
-			out.Ports = append(out.Ports, port)
-		}
-	}
-	slices.Sort(out.Ports)
-	return out, nil
-}
-
-// imageCheck converts a HEALTHCHECK, with Docker's defaults. shell is the image's SHELL.
-func imageCheck(h *container.HealthConfig, shell []string) cluster.Check {
-	if len(h.Test) < 2 || h.Test[0] != "CMD" && h.Test[0] != "CMD-SHELL" {
-		return cluster.Check{}
-	}
-	c := cluster.Check{Kind: cluster.CheckCommand, Command: h.Test[1:], Boot: h.StartPeriod, Failures: h.Retries,
-		Interval: cmp.Or(h.Interval, 30*time.Second), Timeout: cmp.Or(h.Timeout, 30*time.Second)}
-	if h.Test[0] == "CMD-SHELL" {
-		if len(shell) == 0 {
-			shell = []string{"/bin/sh", "-c"}
-		}
-		c.Command = slices.Concat(shell, c.Command)
-	}
-	return c
-}
 
 func (d *Docker) Fetch(ctx context.Context, ref ImageRef, progress func()) error {
 	if has, err := d.Has(ctx, ref); has || err != nil {

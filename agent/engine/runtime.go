@@ -46,7 +46,7 @@ type Runtime struct {
 type Images interface {
 	// Has reports whether the engine has the image, so that no registry is needed.
 	Has(ctx context.Context, ref ImageRef) (bool, error)
-	// Config returns the image's configuration.
+	// Config returns the configuration of an image that Has or Fetch has found. The caller must not modify it.
 	Config(ctx context.Context, ref ImageRef) (ImageConfig, error)
 	// Fetch pulls the image from its registry, and returns ErrNoImage if the registry does not have it. It calls
 	// progress whenever data arrives, and gives up after pullStallTimeout without any.

@@ -22,6 +22,7 @@ import (
 //
 // For comparison, the same run starts as many containers through the engines' API: on the default bridge, and on a
 // user-defined network, as paas and Compose do. There, Docker also sets up a DNS server for each container.
+// TESTBED_ENGINE=$(scripts/engine29) selects Docker Engine 29 instead of the installed one.
 func TestBenchCluster(t *testing.T) {
 	f := newFleet(t, plan{kind: "bench", servers: 3, agents: 2})
 	b := &clusterBench{f: f, entry: f.through(f.members[3]), routers: map[*member]*http.Client{}}
@@ -77,13 +78,18 @@ func (b *clusterBench) images() {
 // starts measures paas and the bare engines in turn, so that both meet the same load on the machine.
 func (b *clusterBench) starts() {
 	const network = "bench"
+	version, err := b.f.members[0].docker("version", "--format", "{{.Server.Version}}")
+	if err != nil {
+		b.f.t.Fatal(version)
+	}
+	b.f.t.Log("Docker Engine", strings.TrimSpace(version))
 	for _, m := range b.f.members {
 		if out, err := m.docker("network", "create", network); err != nil {
 			b.f.t.Fatal(out)
 		}
 	}
 	var bridge10, network10, ten, network40, fifty []time.Duration
-	for range 5 {
+	for range 9 {
 		bridge10 = append(bridge10, b.byHand(10, "bridge"))
 		network10 = append(network10, b.byHand(10, network))
 		ten = append(ten, b.scale(10))
