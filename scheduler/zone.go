@@ -50,11 +50,19 @@ func (w *world) setReserved(i int, r cluster.Reservation) {
 		h.reserved = r
 		return
 	}
-	at, _ := slices.BinarySearchFunc(h.zone.hosts, i, w.compareFree)
-	others := slices.Delete(h.zone.hosts, at, at+1)
+	hosts := h.zone.hosts
+	from, _ := slices.BinarySearchFunc(hosts, i, w.compareFree)
 	h.reserved = r
-	at, _ = slices.BinarySearchFunc(others, i, w.compareFree)
-	h.zone.hosts = slices.Insert(others, at, i)
+	// Only the hosts between the old and the new position move, and a placement passes few of them.
+	to := from
+	if from > 0 && w.compareFree(i, hosts[from-1]) < 0 {
+		to, _ = slices.BinarySearchFunc(hosts[:from], i, w.compareFree)
+		copy(hosts[to+1:], hosts[to:from])
+	} else if from+1 < len(hosts) && w.compareFree(i, hosts[from+1]) > 0 {
+		passed, _ := slices.BinarySearchFunc(hosts[from+1:], i, w.compareFree)
+		to += copy(hosts[from:], hosts[from+1:][:passed])
+	}
+	hosts[to] = i
 }
 
 // candidates returns the hosts of z that d is not pinned away from.

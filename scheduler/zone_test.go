@@ -2,8 +2,11 @@ package scheduler
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 
 	"paas/cluster"
 )
@@ -79,4 +82,22 @@ func (s *sim) healthy() int {
 		}
 	}
 	return count
+}
+
+func TestZoneStaysSorted(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		w := &world{hosts: make([]host, rapid.IntRange(1, 12).Draw(t, "hosts"))}
+		for i := range w.hosts {
+			w.hosts[i].node = &cluster.Node{Apps: true, State: cluster.NodeUp, MemoryBytes: 8, CPUMilli: 8}
+		}
+		w.indexZones()
+		want, amount := slices.Clone(w.zones[0].hosts), rapid.Int64Range(0, 4)
+		for range 30 {
+			w.setReserved(rapid.IntRange(0, len(w.hosts)-1).Draw(t, "host"),
+				cluster.Reservation{MemoryBytes: amount.Draw(t, "memory"), CPUMilli: amount.Draw(t, "cpu")})
+			if slices.SortFunc(want, w.compareFree); !slices.Equal(w.zones[0].hosts, want) {
+				t.Fatalf("hosts %v, want %v", w.zones[0].hosts, want)
+			}
+		}
+	})
 }
