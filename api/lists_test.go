@@ -87,6 +87,19 @@ func TestBadListParametersAreRefused(t *testing.T) {
 	}
 }
 
+func TestErrorCodeOfAnInvalidParameterIsItsName(t *testing.T) {
+	s := newListServer(t)
+	for path, want := range map[string]string{
+		"/v1/apps?limit=0":        "limit",
+		"/v1/apps?health=sick":    "health",
+		"/v1/nodes?state=up,gone": "state",
+	} {
+		if _, body := s.getList(t, path); !strings.Contains(body, `"code":"`+want+`"`) {
+			t.Errorf("%s: %s, want the code %q", path, body, want)
+		}
+	}
+}
+
 func TestUsageKeepsTheBusiestMatches(t *testing.T) {
 	s := newListServer(t)
 	for path, want := range map[string]int{"/v1/usage": 5, "/v1/usage?limit=2": 2, "/v1/usage?limit=2&search=WEB-4": 1} {

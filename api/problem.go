@@ -248,9 +248,9 @@ func complaint(registry huma.Registry, op *huma.Operation, d *huma.ErrorDetail) 
 // ruleRE matches what huma says about rules, as against what decoders say.
 var ruleRE = cluster.Pattern(`^(expected |required |invalid (integer|float|boolean)$)`)
 
-// fieldOf is the last name of a location: "body.changes[0].type" → "type".
+// fieldOf returns the last name in a location: "type" for "body.changes[0].type", and "health" for "query.health[0]".
 func fieldOf(location string) string {
-	parts := locationRE().FindAllString(location, -1)
+	parts := locationRE().FindAllString(indexRE().ReplaceAllString(location, ""), -1)
 	if len(parts) == 0 {
 		return "request"
 	}
@@ -258,6 +258,8 @@ func fieldOf(location string) string {
 }
 
 var locationRE = cluster.Pattern(`[^.\[\]]+`)
+
+var indexRE = cluster.Pattern(`\[[0-9]+\]`)
 
 // printable cuts a name that the caller chose down to what may be shown.
 func printable(s string) string {

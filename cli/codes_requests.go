@@ -63,7 +63,7 @@ var requestCodes = []codeHelp{
 		"The request body is too large, has the wrong content type, or was corrupted in transit.",
 		"Send JSON as specified by GET /v1/openapi.json. See the size limits: `paas help limits`"},
 	{"request query page cursor", "A request field has an invalid value, or a query or a cursor is malformed.",
-		"The response names the field and its valid values."},
+		"The response names the field and its valid values. The code may also be the field's name."},
 	{"route method", "The API route does not exist or does not support this method. The server may be too old.",
 		"Compare the versions with `paas version`, and see GET /v1/openapi.json for the routes."},
 	{"upgrade", "The route requires a WebSocket, or the change requires all servers to run the new version.",

@@ -39,7 +39,8 @@ func appsListVerb() *command.Verb {
 	return &command.Verb{Name: "list", Aliases: []string{"ls"}, Summary: "list apps", Needs: command.NeedsServer, Run: listApps,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "search", Usage: "`WORDS`: only apps whose name contains all of them"},
-			&cli.StringSliceFlag{Name: "health", Usage: "`CLASS`: only failing, degraded, changing, healthy or off apps; repeatable"},
+			&cli.StringSliceFlag{Name: "health", Usage: "`CLASS`: only failing, degraded, changing, healthy or off apps; " +
+				"a failed build or release counts as degraded; repeatable"},
 		},
 		Examples: []string{"paas apps list --json", "paas apps list --health failing --health degraded"}}
 }

@@ -112,9 +112,9 @@ func printNotInBackup(in *command.Invocation, v *backupfile.Verified, ask api.Ma
 	case !ask.Images:
 		o.Notef("  Not included: images, git repositories, volume data, metrics, logs\n")
 	case len(v.NeedPush) > 0:
-		o.Notef("  Not included: volume data, metrics, logs, and images that no server has\n")
+		o.Notef("  Not included: volume data, Git LFS files, metrics, logs, and images that no server has\n")
 	default:
-		o.Notef("  Not included: volume data, metrics, logs\n")
+		o.Notef("  Not included: volume data, Git LFS files, metrics, logs\n")
 	}
 	if len(v.Services) > 0 {
 		o.Warnf("the data of these databases is not included: %s; to find their backups: paas databases info NAME",
