@@ -43,12 +43,16 @@ func benchmarkIdleLeader(b *testing.B, packed bool) {
 			before := liveHeap()
 			f := startLoops(t, p)
 			agents.report(t, f, warmUp)
-			b.ReportMetric(float64(liveHeap()-before)/1e6, "heap-MB")
+			heap := liveHeap() - before
 			agents.sent = 0
 			index, start := p.Store.State().Index(), scale.CPUTime()
-			agents.report(t, f, measured)
-			b.ReportMetric((scale.CPUTime()-start).Seconds()/measured, "cores")
-			b.ReportMetric(float64(agents.sent)/1e6/measured, "received-MB/s")
+			for b.Loop() {
+				agents.report(t, f, measured)
+			}
+			seconds := float64(b.N * measured)
+			b.ReportMetric((scale.CPUTime()-start).Seconds()/seconds, "cores")
+			b.ReportMetric(float64(heap)/1e6, "heap-MB")
+			b.ReportMetric(float64(agents.sent)/1e6/seconds, "received-MB/s")
 			b.ReportMetric(0, "ns/op")
 			if p.Store.State().Index() != index {
 				t.Error("the state changed, so the leader was not idle")
