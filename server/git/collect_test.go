@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -198,31 +197,5 @@ func TestRepositoryRecoversFromAKilledGC(t *testing.T) {
 				t.Error("the file is still there")
 			}
 		})
-	}
-}
-
-func TestTidyAfterPushLeavesARunningGCAlone(t *testing.T) {
-	h := newHistory(t)
-	for i := range ManyPacks + 1 {
-		h.branch(fmt.Sprint("b", i))
-	}
-	// git runs this hook at the start of gc --auto. It waits until the test has closed the pipe.
-	pipe, temp := filepath.Join(h.hooks, "pipe"), filepath.Join(h.repo, "objects", "pack", ".tmp-1-pack")
-	h.check(syscall.Mkfifo(pipe, 0o600))
-	h.check(os.WriteFile(filepath.Join(h.hooks, "pre-auto-gc"), []byte("#!/bin/sh\ncat '"+pipe+"'\n"), 0o700))
-	done := make(chan error, 1)
-	go func() { done <- h.Compact(t.Context(), h.repo) }()
-	w, err := os.OpenFile(pipe, os.O_WRONLY, 0)
-	h.check(err)
-	h.check(os.WriteFile(temp, nil, 0o600))
-	h.check(h.TidyAfterPush(h.repo))
-	if _, err := os.Stat(temp); err != nil {
-		t.Errorf("during gc: %v", err)
-	}
-	h.check(w.Close())
-	h.check(<-done)
-	h.check(h.TidyAfterPush(h.repo))
-	if _, err := os.Stat(temp); err == nil {
-		t.Error("the temporary file is still there after gc")
 	}
 }

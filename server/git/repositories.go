@@ -29,9 +29,6 @@ type Repositories struct {
 	lfsMu sync.Mutex // held while an LFS object is marked as used, or deleted as unused
 
 	gcMu sync.Mutex // held while Collect or Compact runs git gc
-
-	tidyMu sync.Mutex
-	gcRepo string // the repository in which git gc runs, if any; guarded by tidyMu
 }
 
 // New returns the repositories in dir, which holds KEY.git for each app. hooks is git's core.hooksPath; see LinkHook.
@@ -166,31 +163,8 @@ func (r *Repositories) Compact(ctx context.Context, repo string) error {
 		return nil // a collection may take long, and the next copy calls Compact again
 	}
 	defer r.gcMu.Unlock()
-	return r.runGC(ctx, repo, "--auto")
-}
-
-// runGC runs git gc. The caller must hold gcMu.
-func (r *Repositories) runGC(ctx context.Context, repo, option string) error {
-	r.setGCRepo(repo)
-	defer r.setGCRepo("")
-	_, err := r.Output(ctx, repo, nil, "gc", "--quiet", option)
+	_, err = r.Output(ctx, repo, nil, "gc", "--auto", "--quiet")
 	return err
-}
-
-func (r *Repositories) setGCRepo(repo string) {
-	r.tidyMu.Lock()
-	defer r.tidyMu.Unlock()
-	r.gcRepo = repo
-}
-
-// TidyAfterPush calls Tidy, unless git gc is running in repo. Any leftovers then stay until the next push has ended.
-func (r *Repositories) TidyAfterPush(repo string) error {
-	r.tidyMu.Lock()
-	defer r.tidyMu.Unlock()
-	if r.gcRepo == repo {
-		return nil
-	}
-	return Tidy(repo)
 }
 
 // Tidy removes the temporary files of a push or gc that was killed. They would make every later push, deletion of a

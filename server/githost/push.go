@@ -15,6 +15,7 @@ import (
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/git"
 )
 
 // push is one git push under way: what its request was authorised for.
@@ -156,7 +157,7 @@ func (g *Host) forget(secret string, p *push) {
 			return
 		}
 	}
-	if err := g.repos.TidyAfterPush(p.repo); err != nil {
+	if err := git.Tidy(p.repo); err != nil {
 		g.Log.Warn("failed to remove leftovers of a push; the next push will retry", "app", string(p.app), "err", err)
 	}
 }
