@@ -55,6 +55,9 @@ func (c *imageCache) get(ref ImageRef) (ImageConfig, bool) {
 	return config, ok
 }
 
+// maxSharedWait is how long a caller waits for a shared inspection, which may hang, before it starts another.
+const maxSharedWait = 5 * time.Second
+
 // load calls inspect and caches the result. Concurrent calls share a successful inspection. They do not share a
 // failure, which may be due to the other caller's context, or predate a pull.
 func (c *imageCache) load(
@@ -69,6 +72,9 @@ func (c *imageCache) load(
 	select {
 	case <-ctx.Done():
 		return ImageConfig{}, ctx.Err()
+	case <-time.After(maxSharedWait):
+		c.inspections.Forget(ref.String())
+		return read()
 	case res := <-c.inspections.DoChan(ref.String(), func() (any, error) { own = true; return read() }):
 		if res.Err == nil || own {
 			return res.Val.(ImageConfig), res.Err

@@ -104,6 +104,26 @@ func TestConcurrentInspections(t *testing.T) {
 	}
 }
 
+func TestHungInspectionDoesNotBlockOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cache imageCache
+		go func() {
+			_, _ = cache.load(t.Context(), localImage(1), func(ctx context.Context, _ ImageRef) (ImageConfig, error) {
+				<-ctx.Done()
+				return ImageConfig{}, ctx.Err()
+			})
+		}()
+		synctest.Wait()
+		for _, want := range []time.Duration{maxSharedWait + time.Second, time.Second} {
+			start := time.Now()
+			_, err := cache.load(t.Context(), localImage(1), slowInspection(new(atomic.Int32)))
+			if err != nil || time.Since(start) != want {
+				t.Errorf("got %v after %v, want success after %v", err, time.Since(start), want)
+			}
+		}
+	})
+}
+
 func TestImageCacheIsBounded(t *testing.T) {
 	var cache imageCache
 	for n := range 3 * maxCachedImages {
