@@ -98,10 +98,7 @@ func (r *Repositories) gc(ctx context.Context, repo string, keep []string, expir
 	if err := r.MoveRefs(ctx, repo, create); err != nil {
 		return err
 	}
-	_, err := r.Output(ctx, repo, nil, "gc", "--quiet", "--prune="+expiry)
-	if err != nil { // git may have been killed, for example for lack of memory
-		err = errors.Join(err, Tidy(repo))
-	}
+	err := r.write(ctx, repo, nil, "gc", "--quiet", "--prune="+expiry)
 	return errors.Join(err, r.MoveRefs(ctx, repo, remove))
 }
 

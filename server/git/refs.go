@@ -87,7 +87,7 @@ func (r *Repositories) MoveRefs(ctx context.Context, repo string, moves []cluste
 		if len(lines) == 0 {
 			continue
 		}
-		if _, err := r.Output(ctx, repo, lines, "update-ref", "--stdin"); err != nil {
+		if err := r.write(ctx, repo, lines, "update-ref", "--stdin"); err != nil {
 			return fmt.Errorf("move refs: %w", err)
 		}
 	}

@@ -29,11 +29,14 @@ type Repositories struct {
 	lfsMu sync.Mutex // held while an LFS object is marked as used, or deleted as unused
 
 	gcMu sync.Mutex // held while Collect or Compact runs git gc
+
+	writersMu sync.Mutex
+	writers   map[string]int // running git processes by repository; see BeginWrite
 }
 
 // New returns the repositories in dir, which holds KEY.git for each app. hooks is git's core.hooksPath; see LinkHook.
 func New(dir, hooks string, log *slog.Logger) *Repositories {
-	return &Repositories{dir: dir, hooks: hooks, log: log}
+	return &Repositories{dir: dir, hooks: hooks, log: log, writers: map[string]int{}}
 }
 
 // bornFile holds the creation time of a repository's app, so that a new app with the same name inherits no objects.
@@ -163,40 +166,7 @@ func (r *Repositories) Compact(ctx context.Context, repo string) error {
 		return nil // a collection may take long, and the next copy calls Compact again
 	}
 	defer r.gcMu.Unlock()
-	_, err = r.Output(ctx, repo, nil, "gc", "--auto", "--quiet")
-	return err
-}
-
-// Tidy removes the temporary files of a push or gc that was killed. They would make every later push, deletion of a
-// ref, or gc fail. No push or gc may run meanwhile.
-func Tidy(repo string) error {
-	var left []string
-	for _, pattern := range []string{
-		"objects/tmp_objdir-incoming-*", "objects/incoming-*", // the quarantine; git before 2.35 uses the second
-		"*.lock", "packed-refs.new", "objects/info/*.lock",
-		"objects/pack/.tmp-*", // gc deletes the old packs only after it has renamed all of these
-	} {
-		found, err := filepath.Glob(filepath.Join(repo, pattern))
-		if err != nil {
-			return err
-		}
-		left = append(left, found...)
-	}
-	err := filepath.WalkDir(filepath.Join(repo, "refs"), func(path string, _ fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, ".lock") { // not a valid ref name
-			left = append(left, path)
-		}
-		return err
-	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a partly created repository
-		return fmt.Errorf("find temporary files of git: %w", err)
-	}
-	for _, path := range left {
-		if err := os.RemoveAll(path); err != nil {
-			return fmt.Errorf("remove temporary files of git: %w", err)
-		}
-	}
-	return nil
+	return r.write(ctx, repo, nil, "gc", "--auto", "--quiet")
 }
 
 // LinkHook makes the pre-receive hook in the directory hooks a symbolic link to this program, which recognizes the hook

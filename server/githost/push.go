@@ -15,7 +15,6 @@ import (
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/deploy"
-	"paas/server/git"
 )
 
 // push is one git push under way: what its request was authorised for.
@@ -28,6 +27,8 @@ type push struct {
 	cancel context.CancelCauseFunc
 	why    func() error // of its end; nil before that
 	left   bool         // git is done with it; guarded by the gitServer's mu
+
+	endWrite func() // from git.Repositories.BeginWrite
 
 	// answering counts its hooks: a release may come of each.
 	answering sync.WaitGroup
@@ -120,6 +121,7 @@ func (g *Host) claims(repo string) map[string]bool {
 // done with it.
 func (g *Host) expect(p *push) (secret string) {
 	secret = identity.NewSecret().Reveal()
+	p.endWrite = g.repos.BeginWrite(p.repo)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.pushes[secret] = p
@@ -146,20 +148,12 @@ func (g *Host) leave(ctx context.Context, secret string, p *push) {
 	p.end()
 }
 
-// forget drops a push. The last one of a repository takes along what git leaves
-// behind when it is killed.
+// forget drops a push, and ends its write to the repository.
 func (g *Host) forget(secret string, p *push) {
+	p.endWrite()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.pushes, secret)
-	for _, other := range g.pushes {
-		if other.repo == p.repo {
-			return
-		}
-	}
-	if err := git.Tidy(p.repo); err != nil {
-		g.Log.Warn("failed to remove leftovers of a push; the next push will retry", "app", string(p.app), "err", err)
-	}
 }
 
 // expected finds the push of a hook; done must be called when that is answered.
