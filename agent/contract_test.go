@@ -82,6 +82,9 @@ func (c contract) checkImages() {
 	if err := c.rt.Images.Fetch(c.ctx, absent, func() {}); !errors.Is(err, engine.ErrNoImage) {
 		c.Errorf("fetch of an absent image: %v", err)
 	}
+	if _, err := c.rt.Images.Config(c.ctx, absent); !errors.Is(err, engine.ErrNoImage) {
+		c.Errorf("configuration of an absent image: %v", err)
+	}
 }
 
 func (c contract) checkLife() {

@@ -80,6 +80,19 @@ func TestDockerPull(t *testing.T) {
 	if err := h.d.Fetch(t.Context(), absent, func() {}); !errors.Is(err, engine.ErrNoImage) {
 		t.Errorf("absent: %v", err)
 	}
+	if err := h.d.Fetch(t.Context(), ref, func() {}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := h.d.Config(t.Context(), ref); err != nil { // fills the cache
+		t.Fatal(err)
+	}
+	if gone, err := h.d.Drop(t.Context(), ref.String()); !gone || err != nil {
+		t.Fatalf("remove the image: %v, %v", gone, err)
+	}
+	spec := engine.Spec{Cluster: h.cluster, Assignment: h.assignment("a-1", "true"), Image: ref}
+	if _, err := h.d.Create(t.Context(), spec); !errors.Is(err, engine.ErrNoImage) {
+		t.Errorf("create from a removed image: %v", err)
+	}
 	for range 2 {
 		if err := h.d.Fetch(t.Context(), ref, func() {}); err != nil {
 			t.Fatal(err)
@@ -88,7 +101,7 @@ func TestDockerPull(t *testing.T) {
 	if has, err := h.d.Has(t.Context(), ref); !has || err != nil {
 		t.Errorf("after the pull: %v, %v", has, err)
 	}
-	if id, err := h.d.Create(t.Context(), engine.Spec{Cluster: h.cluster, Assignment: h.assignment("a-1", "true"), Image: ref}); err != nil || id == "" {
+	if id, err := h.d.Create(t.Context(), spec); err != nil || id == "" {
 		t.Errorf("create from it: %v", err)
 	}
 }

@@ -56,6 +56,11 @@ func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
 		}
 		id, err = d.create(ctx, s, g, host, image)
 	}
+	if cerrdefs.IsNotFound(err) { // the image may have been removed since its configuration was cached
+		if has, err := d.Has(ctx, s.Image); err == nil && !has {
+			return "", fmt.Errorf("%w: %s", ErrNoImage, s.Image)
+		}
+	}
 	if err != nil {
 		d.gives.Store(nil) // after a restart on a smaller machine, Docker may refuse limits that it accepted before
 		return id, d.engineError(err)

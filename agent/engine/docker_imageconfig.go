@@ -19,7 +19,7 @@ import (
 	"paas/docker"
 )
 
-// Has always asks Docker, because anyone may remove an image.
+// Has bypasses the cache, because anyone may remove an image. It may share a request that is already in flight.
 func (d *Docker) Has(ctx context.Context, ref ImageRef) (bool, error) {
 	_, err := d.images.load(ctx, ref, d.inspectImage)
 	if errors.Is(err, ErrNoImage) {
@@ -28,7 +28,7 @@ func (d *Docker) Has(ctx context.Context, ref ImageRef) (bool, error) {
 	return err == nil, err
 }
 
-// Config uses the result of the last Has, if there is one. A reference names a digest, so the result cannot change.
+// Config uses the cache. A reference names a digest, so its configuration cannot change.
 func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) {
 	if config, ok := d.images.get(ref); ok {
 		return config, nil
@@ -36,7 +36,7 @@ func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) 
 	return d.images.load(ctx, ref, d.inspectImage)
 }
 
-// maxCachedImages bounds an imageCache. An entry is needed mostly while its replicas start.
+// maxCachedImages bounds an imageCache.
 const maxCachedImages = 256
 
 // imageCache holds image configurations. Inspecting an image is slow with the containerd image store, and would

@@ -19,23 +19,28 @@ const (
 // reached by the host, but cannot reach each other. It runs before each container is created, because the network may
 // be pruned.
 func (d *Docker) ensureNetwork(ctx context.Context) error {
-	select {
+	if err := d.checkNetwork(ctx); !cerrdefs.IsNotFound(err) {
+		return err
+	}
+	select { // concurrent requests could create two networks with the same name
 	case d.network <- struct{}{}:
 		defer func() { <-d.network }()
 	case <-ctx.Done(): // the holder may be blocked on a hung Docker
 		return ctx.Err()
 	}
-	name := networkName(d.cluster)
-	n, err := d.inspectNetwork(ctx)
-	switch {
-	case cerrdefs.IsNotFound(err):
-		return d.createNetwork(ctx, name)
-	case err != nil:
+	if err := d.checkNetwork(ctx); !cerrdefs.IsNotFound(err) {
 		return err
-	case n.Options[optionICC] != "false":
-		return fmt.Errorf("network %s allows traffic between containers; remove it so that paas can recreate it", name)
 	}
-	return nil
+	return d.createNetwork(ctx, networkName(d.cluster))
+}
+
+// checkNetwork fails unless the cluster's network exists and isolates its containers.
+func (d *Docker) checkNetwork(ctx context.Context) error {
+	n, err := d.inspectNetwork(ctx)
+	if err == nil && n.Options[optionICC] != "false" {
+		return fmt.Errorf("network %s allows traffic between containers; remove it so that paas can recreate it", n.Name)
+	}
+	return err
 }
 
 // inspectNetwork returns the cluster's network. It fails if a foreign network has that name.

@@ -46,7 +46,8 @@ type Runtime struct {
 type Images interface {
 	// Has reports whether the engine has the image, so that no registry is needed.
 	Has(ctx context.Context, ref ImageRef) (bool, error)
-	// Config returns the configuration of an image that Has or Fetch has found. The caller must not modify it.
+	// Config returns the configuration of an image, which the caller must not modify, or ErrNoImage. The result may be
+	// cached, and so does not prove that the image is still present.
 	Config(ctx context.Context, ref ImageRef) (ImageConfig, error)
 	// Fetch pulls the image from its registry, and returns ErrNoImage if the registry does not have it. It calls
 	// progress whenever data arrives, and gives up after pullStallTimeout without any.
@@ -76,7 +77,8 @@ type Containers interface {
 	List(ctx context.Context) ([]Container, error)
 	Inspect(ctx context.Context, id string) (Container, error)
 	// Create creates a container in the cluster's network. It first removes a leftover with the same name, and creates
-	// fresh volumes. It returns ErrNoVolume if another volume is missing or has lost its data.
+	// fresh volumes. It returns ErrNoVolume if another volume is missing or has lost its data, and ErrNoImage if the
+	// image is missing.
 	Create(ctx context.Context, s Spec) (id string, err error)
 	Start(ctx context.Context, id string) error
 	// Stop sends the stop signal, and SIGKILL after grace. It returns when the container has exited. A stopped

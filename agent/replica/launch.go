@@ -125,18 +125,12 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 		return nothing, nil
 	}
 	defer release() // its container keeps it now
-	var present bool
-	err = patiently(live, func() (err error) {
-		present, err = r.runtime.Images.Has(live, s.Image)
+	err = patiently(live, func() error {
+		_, err := r.runtime.Images.Config(live, s.Image) // cached, so Create may still find the image missing
 		return err
 	})
-	switch {
-	case err != nil:
-		return r.retry(live, "look for image", err)
-	case !present && r.phase == phasePulling:
-		return r.retry(live, "look for image", engine.ErrNoImage)
-	case !present:
-		return imageMissing, nil
+	if err != nil {
+		return r.imageError(live, err)
 	}
 	if err := r.fence(ctx, live); err != nil {
 		return r.retry(live, "wait for the volume", err)
@@ -153,15 +147,27 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 		c, err = r.start(ctx, s)
 		return err
 	})
-	if live.Err() != nil {
+	switch {
+	case live.Err() != nil:
 		return nothing, nil
-	}
-	if err != nil {
+	case errors.Is(err, engine.ErrNoImage):
+		return r.imageError(live, err)
+	case err != nil:
 		return r.refused(c, err), nil
 	}
 	r.see(c)
-	wait.Notify(r.poke) // it may have ended already
+	if !c.Running {
+		wait.Notify(r.poke)
+	}
 	return containerStarted, nil
+}
+
+// imageError starts a pull if the image is missing and was not just pulled. Otherwise the step is retried.
+func (r *replica) imageError(live context.Context, err error) (happening, []string) {
+	if errors.Is(err, engine.ErrNoImage) && r.phase != phasePulling {
+		return imageMissing, nil
+	}
+	return r.retry(live, "look for image", err)
 }
 
 // refused records that a container did not start. Waiting for a missing volume counts as one failure.
@@ -191,6 +197,10 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 	if err := r.runtime.Containers.Start(ctx, id); err != nil {
 		c, _ := r.runtime.Containers.Inspect(ctx, id) // for its exit code only
 		return c, err
+	}
+	select {
+	case <-r.poke: // this inspection covers all events so far
+	default:
 	}
 	return r.runtime.Containers.Inspect(ctx, id)
 }

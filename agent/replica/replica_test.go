@@ -337,6 +337,24 @@ func TestWithoutAPortRunningIsHealthy(t *testing.T) {
 	})
 }
 
+func TestRemovedImageIsPulledAgain(t *testing.T) {
+	inBubble(t, func(n *node) {
+		const name = "reg/apps/blog@sha256:x"
+		a := enginetest.Assignment("a-1", enginetest.Sleep()...)
+		a.Image = cluster.Image{Repository: "apps/blog", Digest: "sha256:x"}
+		n.fake.Registry[name], n.fake.Images[name] = nil, true
+		ref := engine.ImageRef{Registry: cluster.RegistryEndpoint{Address: "reg"}, Image: a.Image}
+		if _, err := n.fake.Config(t.Context(), ref); err != nil { // fills the cache
+			t.Fatal(err)
+		}
+		delete(n.fake.Images, name)
+		n.begin(enginetest.SetOf(a))
+		defer func() { n.stop() }()
+		time.Sleep(time.Minute)
+		n.saw("0s pulling", "0s starting c1", "0s healthy c1")
+	})
+}
+
 func TestImages(t *testing.T) {
 	a := enginetest.Assignment("a-1", enginetest.Sleep()...)
 	a.Image = cluster.Image{Repository: "apps/blog", Digest: "sha256:x"}

@@ -18,6 +18,8 @@ import (
 // Fake is an in-memory container engine that works in a synctest bubble. Tests may read and change the exported fields
 // while they hold Mu.
 type Fake struct {
+	inspected sync.Map // the references that Config has found
+
 	Mu          sync.Mutex
 	Images      map[string]bool
 	ImageConfig engine.ImageConfig // of every image
@@ -71,60 +73,6 @@ func (f *Fake) SetDown() {
 // SetUp undoes SetDown.
 func (f *Fake) SetUp() { f.Mu.Lock(); f.down = false; f.Mu.Unlock() }
 
-func (f *Fake) Has(_ context.Context, ref engine.ImageRef) (bool, error) {
-	if err := f.lock(); err != nil {
-		return false, err
-	}
-	defer f.Mu.Unlock()
-	return f.Images[ref.String()], nil
-}
-
-func (f *Fake) Fetch(_ context.Context, ref engine.ImageRef, progress func()) error {
-	if err := f.lock(); err != nil {
-		return err
-	}
-	defer f.Mu.Unlock()
-	err, ok := f.Registry[ref.String()]
-	if !ok {
-		return fmt.Errorf("%w: %s", engine.ErrNoImage, ref)
-	}
-	f.Images[ref.String()] = err == nil
-	progress()
-	return err
-}
-
-func (f *Fake) Config(context.Context, engine.ImageRef) (engine.ImageConfig, error) {
-	return f.ImageConfig, nil
-}
-
-func (f *Fake) Names(context.Context) ([]string, error) {
-	if err := f.lock(); err != nil {
-		return nil, err
-	}
-	defer f.Mu.Unlock()
-	var out []string
-	for name, has := range f.Images {
-		if has && strings.Contains(name, "@") {
-			out = append(out, name)
-		}
-	}
-	return out, nil
-}
-
-func (f *Fake) Drop(_ context.Context, name string) (bool, error) {
-	if err := f.lock(); err != nil {
-		return false, err
-	}
-	defer f.Mu.Unlock()
-	for _, c := range f.containers {
-		if c.Image == name {
-			return false, nil
-		}
-	}
-	delete(f.Images, name)
-	return true, nil
-}
-
 func (f *Fake) List(context.Context) ([]engine.Container, error) {
 	if err := f.lock(); err != nil {
 		return nil, err
@@ -154,7 +102,7 @@ func (f *Fake) Create(_ context.Context, s engine.Spec) (string, error) {
 	}
 	defer f.Mu.Unlock()
 	if name := s.Image.String(); name != "" && !f.Images[name] {
-		return "", errors.New("no such image: " + name)
+		return "", fmt.Errorf("%w: %s", engine.ErrNoImage, name)
 	}
 	for _, m := range s.Assignment.Mounts {
 		if !f.Volumes[m.Volume] && !m.Fresh {
