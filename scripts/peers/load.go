@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/tls"
 	"fmt"
 	"os"
@@ -58,7 +59,10 @@ func (s scenario) run(p *proxy, dir string, seconds time.Duration) (n int, r res
 	log := filepath.Join(dir, "log")
 	_ = os.Remove(log)
 	args := append([]string{"-t1", fmt.Sprintf("-D%dms", seconds.Milliseconds()), "--log-file=" + log}, s.args...)
-	out, err := exec.Command("h2load",
+	// h2load occasionally ignores the end of a short duration.
+	ctx, cancel := context.WithTimeout(context.Background(), seconds+10*time.Second)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, "h2load",
 		append(args, "https://"+strings.Replace(p.address, "127.0.0.1", "localhost", 1)+s.path)...).CombinedOutput()
 	m := done.FindSubmatch(out)
 	if err != nil || m == nil {
