@@ -290,12 +290,13 @@ func (b *clusterBench) hostLost() {
 	var took []time.Duration
 	for range 7 { // the time since the last heartbeat varies by a second
 		m := f.members[4]
-		f.await("the host has replicas", 5*time.Minute, func() string {
-			if len(shortIDs(m, "shop")) == 0 {
-				return "none"
+		f.await("the host has its share of the replicas", 5*time.Minute, func() string {
+			if n := len(shortIDs(m, "shop")); n < 2 {
+				return fmt.Sprint(n, " of 2")
 			}
 			return ""
 		})
+		f.exactly("shop", 10, time.Minute) // a replica that is still draining would count as a replacement
 		dead := map[string]bool{}
 		for _, id := range shortIDs(m, "shop") {
 			dead[id] = true
