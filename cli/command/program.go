@@ -39,7 +39,7 @@ func (p *Program) Run(ctx context.Context, words []string) error {
 	p.Out.JSON = slices.Contains(head, "--json") || p.Env("PAAS_OUTPUT") == "json"
 	words, ours := WithoutColon(p.Root, words)
 	a, err := Parse(p.Root, words)
-	if a.Stray != "" {
+	if a.Stray != "" && (err == nil || !a.strayIsFlagValue(words)) {
 		return p.notACommand(a)
 	}
 	if AsksHelp(a, words) {
@@ -61,6 +61,16 @@ func (p *Program) Run(ctx context.Context, words []string) error {
 		return err
 	}
 	return p.dispatch(ctx, a)
+}
+
+// strayIsFlagValue reports whether a.Stray is probably the value of an unknown flag, as in "paas apps --limit 5".
+func (a ParsedLine) strayIsFlagValue(words []string) bool {
+	i := slices.Index(words, a.Stray)
+	if i < 1 || a.Verb.Run == nil || a.Verb.nearestSub(a.Stray) != "" {
+		return false
+	}
+	before := words[i-1]
+	return IsFlag(before) && !strings.Contains(before, "=") && FlagTable(a.Verb.AllFlags())[strings.TrimLeft(before, "-")] == nil
 }
 
 // Parse is Arrange, and also turns an argument that can only be an app into the flag --app.
@@ -101,6 +111,9 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 	o.Quiet = c.Bool("quiet")
 	o.ConfigureColor(p.Env, c.String("color"))
 	p.Out = &o // errors use the same output settings
+	for _, name := range a.overridden() {
+		o.Warnf("%s is given more than once; only its last value is used", name)
+	}
 	if !v.OwnSignals {
 		var stop func()
 		ctx, stop = p.interruptible(ctx)

@@ -1,6 +1,11 @@
 package command
 
-import "strings"
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
 
 // StringSlice returns the values of a repeatable flag, each split at commas. Use FlagValues for values that may contain
 // commas.
@@ -48,4 +53,21 @@ func parts(text string) []string {
 		all[i] = strings.TrimSpace(all[i])
 	}
 	return all
+}
+
+// overridden returns the flags that take one value and were given different ones.
+func (a ParsedLine) overridden() []string {
+	var names []string
+	table, last := FlagTable(a.Verb.AllFlags()), map[string]string{}
+	for _, flag := range a.Flags {
+		name, value, _ := strings.Cut(flag, "=")
+		switch table[strings.TrimPrefix(name, "--")].(type) {
+		case *cli.StringFlag, *cli.IntFlag, *cli.DurationFlag:
+			if old, ok := last[name]; ok && old != value && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+			last[name] = value
+		}
+	}
+	return names
 }
