@@ -2,31 +2,81 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"paas/api/paging"
 	"paas/cluster"
 )
 
 // EventService shows who changed what.
 type EventService interface {
-	// Events lists the newest, oldest first; app "" means the whole cluster; limit 0 means 50.
-	Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error)
+	// ListEvents returns a page of events, oldest first. The first page has the newest ones.
+	ListEvents(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error)
 	// FollowEvents sends events after the Raft index since, then new ones until ctx
 	// ends. It resumes exactly: events that were dropped meanwhile are announced by
 	// one of action "gap".
 	FollowEvents(ctx context.Context, app cluster.AppName, since uint64, send func(cluster.Event) error) error
 }
 
-type eventsInput struct {
-	App   cluster.AppName `query:"app" doc:"Filter by app"`
-	Limit int             `query:"limit" minimum:"0" maximum:"1000" doc:"Maximum number of events; 0 means 50"`
+// EventQuery selects events. It does not embed paging.Query, because events are always paged.
+type EventQuery struct {
+	App    cluster.AppName `query:"app" doc:"Filter by app"`
+	Limit  int             `query:"limit" minimum:"0" maximum:"1000" doc:"Maximum number of events; 0 means 50"`
+	Cursor string          `query:"cursor" maxLength:"2000" doc:"The header Paas-Next-Cursor of the previous page; leads to older events"`
+	Search string          `query:"search" maxLength:"200" doc:"Words that the text, actor or app must contain, in any case"`
+	Action []string        `query:"action" doc:"Any of these actions, such as config.set, or groups of actions, such as config"`
+}
+
+const defaultEventLimit, maxEventLimit = 50, 1000
+
+// Paging returns the parameters that all lists have.
+func (q EventQuery) Paging() paging.Query {
+	return paging.Query{Limit: cmp.Or(q.Limit, defaultEventLimit), Cursor: q.Cursor, Search: q.Search}
+}
+
+// Validate checks that the filters are lines of text.
+func (q EventQuery) Validate() error {
+	return cmp.Or(q.Paging().Validate(), paging.ValidateText("action", q.Action...))
+}
+
+// Filter returns a function that reports whether an event matches q.
+func (q EventQuery) Filter() func(*cluster.Event) bool {
+	matches := q.Paging().Matcher()
+	return func(e *cluster.Event) bool {
+		includes := func(action string) bool { return e.Action == action || strings.HasPrefix(e.Action, action+".") }
+		return (q.App == "" || e.App == q.App) && (len(q.Action) == 0 || slices.ContainsFunc(q.Action, includes)) &&
+			matches(e.Text, e.Actor, string(e.App))
+	}
+}
+
+// Select returns the page of all that q asks for. Both are in chronological order.
+func (q EventQuery) Select(all []cluster.Event) (paging.Page[cluster.Event], error) {
+	matches := q.Filter()
+	p, err := paging.Select("events", q.Paging(), func(yield func(paging.Key, cluster.Event) bool) {
+		// Events that share an index are numbered from the newest, because the oldest are dropped first.
+		var index uint64
+		n := 0
+		for _, e := range slices.Backward(all) {
+			if n++; e.Index != index {
+				index, n = e.Index, 0
+			}
+			if matches(&e) && !yield(paging.Key{Rank: -int64(index), Name: strconv.Itoa(n)}, e) {
+				return
+			}
+		}
+	})
+	slices.Reverse(p.Items)
+	return p, err
 }
 
 type followEventsInput struct {
@@ -36,13 +86,13 @@ type followEventsInput struct {
 }
 
 func addEventRoutes(t *table, s EventService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/events", name: "list-events",
+	handleList(t, spec{method: http.MethodGet, path: "/v1/events", name: "list-events",
 		summary: "List recent events visible to the token",
-		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *eventsInput) ([]cluster.Event, error) {
-		if err := mayFilter(ctx, in.App); err != nil {
-			return nil, err
+		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
+		if err := mayFilter(ctx, q.App); err != nil {
+			return paging.Page[cluster.Event]{}, err
 		}
-		return list(s.Events(ctx, in.App, in.Limit))
+		return s.ListEvents(ctx, q)
 	})
 	stream(t, spec{method: http.MethodGet, path: "/v1/events/stream", name: "follow-events",
 		summary: "Stream events visible to the token",
@@ -78,16 +128,23 @@ func mayFilter(ctx context.Context, app cluster.AppName) error {
 	return ActorFrom(ctx).Need(cluster.RoleViewer, app)
 }
 
-// Events implements EventService.
+// ListEvents searches only the newest 1,000 events of a server that has no paging.
+func (c *Client) ListEvents(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
+	p, err := callList[cluster.Event](ctx, c, "/v1/events", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	all, err := c.Events(ctx, q.App, maxEventLimit)
+	if err != nil {
+		return p, err
+	}
+	return q.Select(all)
+}
+
+// Events returns the newest events, oldest first. An empty app selects the whole cluster.
 func (c *Client) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
-	q := url.Values{}
-	if app != "" {
-		q.Set("app", string(app))
-	}
-	if limit != 0 {
-		q.Set("limit", strconv.Itoa(limit))
-	}
-	return call[[]cluster.Event](ctx, c, request{path: "/v1/events", query: q})
+	p, err := callList[cluster.Event](ctx, c, "/v1/events", EventQuery{App: app, Limit: limit})
+	return p.Items, err
 }
 
 // FollowEvents implements EventService. A connection that breaks is made again,

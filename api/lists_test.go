@@ -25,6 +25,7 @@ func newListServer(t *testing.T) *server {
 			Domains: []DomainInfo{{Domain: cluster.Domain{Host: cluster.Hostname(name + ".test"), App: name}}},
 			Builds:  []cluster.Build{{ID: cluster.BuildID(fmt.Sprint("b-", i)), App: name, State: cluster.BuildFailed}}})
 		d.Volumes = append(d.Volumes, VolumeInfo{Volume: cluster.Volume{App: name, Name: "data"}, AppGone: i > 2})
+		d.Events = append(d.Events, cluster.Event{Index: uint64(i + 1), App: name, Action: []string{"app.created", "config.set"}[i%2]})
 		n := cluster.Node{Name: fmt.Sprint("web-", i), Zone: fmt.Sprint("z", i%2), State: cluster.NodeUp, MemoryBytes: 100}
 		d.Nodes = append(d.Nodes, NodeDetail{NodeInfo: NodeInfo{Node: n}})
 		d.Usage.Hosts = append(d.Usage.Hosts, HostUsage{Name: n.Name, MemoryPercent: 50})
@@ -117,6 +118,8 @@ func TestClientsSelectPagesThemselvesForOlderServers(t *testing.T) {
 		switch {
 		case slices.Contains([]string{"/v1/app-summaries", "/v1/zones", "/v1/builds", "/v1/domains"}, r.URL.Path):
 			WriteProblem(w, cluster.NotFound("route", "route not found"), "")
+		case r.URL.Path == "/v1/events" && name == "limit":
+			s.Config.Handler.ServeHTTP(w, r)
 		case name != "":
 			WriteProblem(w, cluster.Invalid(name, "invalid request").Because("query.%s is not known", name), "")
 		default:
@@ -139,6 +142,7 @@ func TestClientsSelectPagesThemselvesForOlderServers(t *testing.T) {
 		"zones":   func(c *Client) (any, error) { return c.Zones(ctx) },
 		"builds":  func(c *Client) (any, error) { return c.ListBuilds(ctx, BuildQuery{Query: q}) },
 		"domains": func(c *Client) (any, error) { return c.ListDomains(ctx, DomainQuery{Query: q}) },
+		"events":  func(c *Client) (any, error) { return c.ListEvents(ctx, EventQuery{Limit: 2, Action: []string{"app"}}) },
 		"volumes": func(c *Client) (any, error) { return c.ListVolumes(ctx, VolumeQuery{AppGone: true}) },
 	} {
 		want, err := ask(s.client(t, "admin"))

@@ -20,19 +20,19 @@ type eventsPage struct {
 const eventsListed, eventsAll = 100, 1000
 
 func showEvents(ctx context.Context, v *web.Visit) (*web.View, error) {
-	var err error
 	p := &eventsPage{App: cluster.AppName(v.Request.URL.Query().Get("app"))}
 	limit := eventsListed
 	if v.Request.URL.Query().Has("all") {
 		limit = eventsAll
 	}
-	if p.Events, err = v.API.Events(ctx, p.App, limit); err != nil {
+	events, err := v.API.ListEvents(ctx, api.EventQuery{App: p.App, Limit: limit})
+	if err != nil {
 		return nil, err
 	}
 	if p.Apps, err = v.AppSummaries(ctx, api.AppQuery{}); err != nil {
 		return nil, err
 	}
-	p.More = len(p.Events) == eventsListed
+	p.Events, p.More = events.Items, len(events.Items) == eventsListed
 	slices.Reverse(p.Events)
 	page := v.ClusterView("events", "Events", "/events")
 	page.Command, page.Request, page.Body = "paas events", "/v1/events", p

@@ -90,7 +90,7 @@ type appRow struct {
 }
 
 func overviewOf(f *clusterFacts) *overviewPage {
-	p := &overviewPage{Zones: zonesOf(f.zones), Events: slices.Clone(f.events)}
+	p := &overviewPage{Zones: zonesOf(f.zones), Events: slices.Clone(f.events.Items)}
 	slices.Reverse(p.Events)
 	traffic := trafficOf(&f.now)
 	rates, errors, delays := byApp(f.past.rates, f.start), byApp(f.past.errors, f.start), byApp(f.past.delays, f.start)

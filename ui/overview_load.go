@@ -49,7 +49,7 @@ type clusterFacts struct {
 	apps   map[cluster.AppName]*api.AppInfo
 	zones  []api.ZoneInfo
 	down   paging.Page[api.NodeInfo]
-	events []cluster.Event
+	events paging.Page[cluster.Event]
 	start  time.Time
 	past   trafficSeries // of the last hour
 	now    trafficSeries // one value each, over nowWindow
@@ -75,7 +75,10 @@ func loadOverview(ctx context.Context, v *web.Visit) (*clusterFacts, error) {
 	f := &clusterFacts{start: v.Now.Add(-hour).Truncate(sparkStep)}
 	g, first := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { f.all, err = v.AppSummaries(first, api.AppQuery{}); return err })
-	g.Go(func() (err error) { f.events, err = v.API.Events(first, "", eventsShown); return err })
+	g.Go(func() (err error) {
+		f.events, err = v.API.ListEvents(first, api.EventQuery{Limit: eventsShown})
+		return err
+	})
 	g.Go(func() error { return f.loadErrorRates(first, v) })
 	if v.SeesCluster() {
 		g.Go(func() error { return f.loadNodes(first, v) })

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 )
 
@@ -76,14 +77,16 @@ func (f *Fake) Join(ctx context.Context, in api.JoinRequest) (*api.Joined, error
 	return &api.Joined{}, f.record(ctx, "Join", in.Name)
 }
 
-// Events returns App.Events for an app, and Data.Events for the cluster.
-func (f *Fake) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
-	d, err := f.read(ctx, "Events", app)
-	if a, _ := d.App(app); app != "" {
+// ListEvents selects from App.Events for an app, and Data.Events for the cluster.
+func (f *Fake) ListEvents(ctx context.Context, q api.EventQuery) (paging.Page[cluster.Event], error) {
+	d, err := f.read(ctx, "Events", q.App)
+	if err != nil {
+		return paging.Page[cluster.Event]{}, err
+	}
+	if a, _ := d.App(q.App); q.App != "" {
 		d.Events = a.Events
 	}
-	all := filter(d.Events, func(e cluster.Event) bool { return api.ActorFrom(ctx).May(cluster.RoleViewer, e.App) })
-	return all[max(0, len(all)-cmp.Or(limit, 50)):], err
+	return q.Select(filter(d.Events, func(e cluster.Event) bool { return api.ActorFrom(ctx).May(cluster.RoleViewer, e.App) }))
 }
 
 func (f *Fake) FollowEvents(ctx context.Context, app cluster.AppName, _ uint64, _ func(cluster.Event) error) error {

@@ -189,10 +189,9 @@ func endAutoscale(ctx context.Context, in *command.Invocation) error {
 }
 
 func autoscaleHistory(ctx context.Context, in *command.Invocation) error {
-	all, err := in.Client.Events(ctx, in.App, 1000)
+	page, err := in.Client.ListEvents(ctx, api.EventQuery{App: in.App, Limit: 1000, Action: []string{"autoscale"}})
 	if err != nil {
 		return err
 	}
-	all = slices.DeleteFunc(all, func(e cluster.Event) bool { return !strings.HasPrefix(e.Action, "autoscale.") })
-	return in.Print(all, func(o *display.Output) { observe.PrintEvents(o, all) })
+	return in.Print(page.Items, func(o *display.Output) { observe.PrintEvents(o, page.Items) })
 }

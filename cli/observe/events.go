@@ -20,8 +20,10 @@ func EventsVerb() *command.Verb {
 		Flags: append(command.AppFlags(),
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "stream new events until Ctrl-C"},
 			&cli.BoolFlag{Name: "all", Usage: "show all apps and the cluster, even in an app's directory"},
-			&cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N`: number of recent events to show", Value: 50}),
-		Examples: []string{"paas events", "paas events -f --all --json"}}
+			&cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N`: number of recent events to show", Value: 50},
+			&cli.StringSliceFlag{Name: "action", Usage: "`ACTION`: only these, such as config.set or just config; repeatable"},
+			&cli.StringFlag{Name: "search", Usage: "`WORDS`: only events whose text, actor or app contains all of them"}),
+		Examples: []string{"paas events", "paas events --all --action config --search maria", "paas events -f --all --json"}}
 }
 
 func events(ctx context.Context, in *command.Invocation) error {
@@ -35,12 +37,19 @@ func events(ctx context.Context, in *command.Invocation) error {
 		}
 		in.App = found.App
 	}
-	list, err := in.Client.Events(ctx, in.App, in.Int("num"))
+	q := api.EventQuery{App: in.App, Limit: in.Int("num"), Action: in.StringSlice("action"), Search: in.String("search")}
+	page, err := in.Client.ListEvents(ctx, q)
 	if err != nil {
 		return err
 	}
+	list, matches := page.Items, q.Filter()
 	if !in.Bool("follow") {
-		return in.Print(list, func(o *display.Output) { PrintEvents(o, list) })
+		return in.Print(list, func(o *display.Output) {
+			if len(list) == 0 && (q.Search != "" || q.Action != nil) {
+				o.Notef("No events match.\n")
+			}
+			PrintEvents(o, list)
+		})
 	}
 	since := uint64(0)
 	for _, e := range list {
@@ -49,7 +58,12 @@ func events(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	err = in.Client.FollowEvents(ctx, in.App, since, func(e cluster.Event) error { return printEvent(in, e) })
+	err = in.Client.FollowEvents(ctx, in.App, since, func(e cluster.Event) error {
+		if e.Action != "gap" && !matches(&e) { // the lost events may have matched
+			return nil
+		}
+		return printEvent(in, e)
+	})
 	if ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled)) {
 		return display.ExitStatus(display.ExitInterrupted)
 	}

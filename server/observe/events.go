@@ -4,37 +4,32 @@ import (
 	"context"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 	"paas/server/control"
 )
 
-// eventsShown is how many events a list has if nobody says how many.
-const eventsShown = 50
-
-// eventService implements api.EventService.
+// eventService serves the events in the cluster state.
 type eventService struct{ *control.Plane }
 
-// Events implements api.EventService.
-func (s *eventService) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
+func (s *eventService) ListEvents(ctx context.Context, q api.EventQuery) (p paging.Page[cluster.Event], err error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
-		return nil, err
+		return p, err
 	}
-	if limit <= 0 {
-		limit = eventsShown
-	}
-	sees, out := sight(ctx, app), []cluster.Event{}
+	sees := sight(ctx, q.App)
+	var visible []cluster.Event
 	for e := range st.EventsSince(0) {
 		if sees(st, e) {
-			out = append(out, toldTo(ctx, e))
+			visible = append(visible, toldTo(ctx, e))
 		}
 	}
-	if app != "" && len(out) == 0 { // an app that was destroyed has events; one that never was has a typo
-		if _, _, err := s.FindApp(ctx, app); err != nil {
-			return nil, err
+	if q.App != "" && len(visible) == 0 { // a destroyed app has events, so this name may be a typo
+		if _, _, err := s.FindApp(ctx, q.App); err != nil {
+			return p, err
 		}
 	}
-	return out[max(0, len(out)-limit):], nil
+	return q.Select(visible)
 }
 
 // FollowEvents implements api.EventService.

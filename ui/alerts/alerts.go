@@ -10,16 +10,15 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
+	"paas/api/paging"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
-const (
-	// The page searches the newest alertEvents events for alert events, and lists up to alertEventsShown of them.
-	alertEvents, alertEventsShown = 200, 10
-)
+// alertEventsShown is the number of recent alert events on the page.
+const alertEventsShown = 10
 
 type alertsPage struct {
 	Heading, Line string
@@ -46,11 +45,12 @@ type silence struct {
 func showAlerts(ctx context.Context, v *web.Visit) (*web.View, error) {
 	p := &alertsPage{Heading: "No alerts are firing"}
 	var all *api.AlertList
-	var events []cluster.Event
+	var events paging.Page[cluster.Event]
+	q := api.EventQuery{Limit: alertEventsShown, Action: []string{"alert"}}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { all, err = v.API.Alerts(ctx); return err })
 	g.Go(func() (err error) { p.Targets, err = v.API.AlertTargets(ctx); return err })
-	g.Go(func() (err error) { events, err = v.API.Events(ctx, "", alertEvents); return err })
+	g.Go(func() (err error) { events, err = v.API.ListEvents(ctx, q); return err })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
@@ -66,11 +66,8 @@ func showAlerts(ctx context.Context, v *web.Visit) (*web.View, error) {
 		p.Alerts = append(p.Alerts,
 			firingAlert{all.Alerts[i], notifiedTargets(&all.Alerts[i], p.Targets), cluster.LabelText(all.Alerts[i].Labels)})
 	}
-	for _, e := range slices.Backward(events) {
-		if strings.HasPrefix(e.Action, "alert.") && len(p.Recent) < alertEventsShown {
-			p.Recent = append(p.Recent, e)
-		}
-	}
+	p.Recent = events.Items
+	slices.Reverse(p.Recent)
 	page := v.ClusterView("alerts", "Alerts", "/alerts")
 	page.Command, page.Request, page.Body = "paas alerts", "/v1/alerts", p
 	return page, nil

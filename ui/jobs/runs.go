@@ -13,6 +13,7 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
+	"paas/api/paging"
 	"paas/builder/detect"
 	"paas/cluster"
 	"paas/ui/chart"
@@ -57,14 +58,15 @@ func showRuns(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	var running []api.OneOffRun
-	var events []cluster.Event
+	var events paging.Page[cluster.Event]
+	q := api.EventQuery{App: a.Name, Limit: runEvents, Action: []string{"run"}}
 	g, each := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { running, err = v.API.Runs(each, a.Name); return err })
-	g.Go(func() (err error) { events, err = v.API.Events(each, a.Name, runEvents); return err })
+	g.Go(func() (err error) { events, err = v.API.ListEvents(each, q); return err })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	p := &runsPage{App: a, Heading: "No one-off jobs are running", Rows: runRows(running, events)}
+	p := &runsPage{App: a, Heading: "No one-off jobs are running", Rows: runRows(running, events.Items)}
 	if n := len(running); n > 0 {
 		p.Heading = humanize.Capital(humanize.Count(n, "one-off job is running", "one-off jobs are running"))
 	}
