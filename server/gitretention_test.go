@@ -1,22 +1,37 @@
 package server
 
 import (
+	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
 	"paas/cluster"
 	"paas/server/git"
 	"paas/store/command"
 )
 
-// collectLater collects the repository of blog as if a month had passed. The restart ends the quiet time after a push.
+// collectLater collects the repository of blog as if a month had passed.
 func (h *host) collectLater() {
+	h.t.Helper()
+	h.ageRepository()
+	if err := h.server.git.Collect(h.t.Context()); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+// ageRepository makes the repository of blog a month older. The restart ends the quiet time after a push.
+func (h *host) ageRepository() {
 	h.t.Helper()
 	h.stop()
 	repo := filepath.Join(h.dir, "git", "blog.git")
@@ -39,9 +54,6 @@ func (h *host) collectLater() {
 		h.t.Fatal(err)
 	}
 	h.start()
-	if err := h.server.git.Collect(h.t.Context()); err != nil {
-		h.t.Fatal(err)
-	}
 }
 
 // expireBranches runs the retention of branches at times that are some days ahead.
@@ -153,6 +165,67 @@ func TestCollectionKeepsReleasesAndTheirLFSFiles(t *testing.T) {
 	other.must("pull", "paas", "main")
 	if text, err := os.ReadFile(filepath.Join(other.dir, "a.png")); string(text) != "current" {
 		t.Errorf("a new clone has %q, %v", text, err)
+	}
+}
+
+// The push needs the very objects that the collection deletes.
+func TestPushAndBackupDuringACollectionLoseNothing(t *testing.T) {
+	t.Parallel()
+	h := newHostWith(t, realRegistry)
+	h.createApp("blog")
+	c := newClone(h, "blog")
+	c.commit(procfile("web: ok\n"))
+	c.must("push", "paas", "main")
+	old := c.commit(map[string]string{"draft": "on a deleted branch"})
+	unused := c.commit(nil)
+	c.must("push", "paas", "main:old")
+	c.must("push", "paas", ":old")
+	c.must("reset", "--hard", old)
+	h.collectLater()
+	h.ageRepository()
+	repo := filepath.Join(h.dir, "git", "blog.git")
+	if !h.server.git.Repositories().Complete(t.Context(), repo, []string{old}) {
+		t.Fatal("the commit was deleted too early for this test")
+	}
+
+	// git runs this hook when the collection creates its first ref. It waits until the test has closed the pipe.
+	pipe, hook := filepath.Join(t.TempDir(), "pipe"), filepath.Join(layout{h.dir}.hooks(), "reference-transaction")
+	err := errors.Join(syscall.Mkfifo(pipe, 0o600), os.WriteFile(hook, []byte("#!/bin/sh\nrm \"$0\"; cat '"+pipe+"'\n"), 0o700))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var work errgroup.Group
+	work.Go(func() error { return h.server.git.Collect(t.Context()) })
+	var paused *os.File
+	h.await("the collection runs", func() bool {
+		paused, _ = os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails until the hook reads
+		return paused != nil
+	})
+	var during bytes.Buffer
+	work.Go(func() error {
+		return h.client.Backup(t.Context(), api.MakeBackup{Passphrase: testPassphrase, Images: true}, &during)
+	})
+	var said syncBuffer
+	work.Go(c.command(t.Context(), &said, "push", "paas", "main:again").Run)
+	if err := errors.Join(paused.Close(), work.Wait()); err != nil {
+		t.Fatalf("%v\n%s", err, said.String())
+	}
+
+	if h.server.git.Repositories().Complete(t.Context(), repo, []string{unused}) {
+		t.Error("the collection deleted nothing")
+	}
+	after, _ := h.backup(true)
+	for i, backup := range [][]byte{nil, during.Bytes(), after} {
+		if backup != nil {
+			h.replace(backup)
+		}
+		out, err := exec.Command("git", "-C", filepath.Join(h.dir, "git", "blog.git"), "fsck", "--strict").CombinedOutput()
+		if err != nil {
+			t.Errorf("repository %d: %v: %s", i, err, out)
+		}
+	}
+	if refs := c.retarget(h, "blog").refs(); !strings.Contains(refs, old+"\trefs/heads/again") {
+		t.Errorf("the pushed branch is missing:\n%s", refs)
 	}
 }
 
