@@ -110,7 +110,8 @@ func (f *fleet) revertsBrokenRelease(command, want string) {
 	script := fmt.Sprintf("#!/bin/sh\n[ $1 = version ] || %s\necho '{\"version\":\"v9.0.0\",\"feature_level\":%d}'\n",
 		command, cluster.FeatureLevel)
 	versions, disturbances := f.versions()
-	f.must(f.home, "cluster", "upgrade", "--detach", "--from", releasetest.New(f.t, releaseSigner, "v9.0.0", []byte(script)).Dir(f.t))
+	release := releasetest.New(f.t, releaseSigner, "v9.0.0", []byte(script)).Dir(f.t)
+	f.must(f.home, "cluster", "upgrade", "--detach", "--yes", "--from", release) // it may be a downgrade
 	var broken *member
 	f.await("a node exits", cluster.NodeUpgradeTime, func() string {
 		if i := slices.IndexFunc(f.members, func(m *member) bool { return !m.running() }); i >= 0 {
