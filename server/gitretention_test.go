@@ -206,7 +206,12 @@ func TestPushAndBackupDuringACollectionLoseNothing(t *testing.T) {
 		return h.client.Backup(t.Context(), api.MakeBackup{Passphrase: testPassphrase, Images: true}, &during)
 	})
 	var said syncBuffer
-	work.Go(c.command(t.Context(), &said, "push", "paas", "main:again").Run)
+	push := c.command(t.Context(), &said, "push", "paas", "main:again")
+	push.Env = append(push.Env, "GIT_TRACE_CURL=1")
+	work.Go(push.Run)
+	h.await("the push has sent its request", func() bool {
+		return strings.Contains(strings.ToLower(said.String()), "send header: authorization")
+	})
 	if err := errors.Join(paused.Close(), work.Wait()); err != nil {
 		t.Fatalf("%v\n%s", err, said.String())
 	}

@@ -174,9 +174,10 @@ func TestLFSFilesOfAnUnfinishedPushStay(t *testing.T) {
 	}
 }
 
-// The files are those that git 2.39 leaves when gc is killed before one of its calls of rename or unlink.
+// The files are those that git 2.39 leaves when gc or maintenance is killed before a call of rename or unlink.
 func TestRepositoryRecoversFromAKilledGC(t *testing.T) {
 	for _, file := range []string{"packed-refs.lock", "packed-refs.new", "objects/info/commit-graph.lock",
+		"objects/maintenance.lock", "objects/pack/tmp_pack_a1B2c3",
 		"objects/pack/.tmp-1-pack-" + strings.Repeat("1", 40) + ".pack"} {
 		t.Run(file, func(t *testing.T) {
 			h := newHistory(t)

@@ -70,11 +70,11 @@ func (r *Repositories) Command(ctx context.Context, env []string, args ...string
 	return cmd
 }
 
-// Run starts a process and waits for it. If ctx ends, its whole process group is killed.
+// Run starts a process and waits for it. If ctx ends or the process is killed, its whole process group is killed.
 func Run(ctx context.Context, cmd *exec.Cmd) error {
 	err := boundedRun(cmd)
-	if ctx.Err() != nil && cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // processes that ignored SIGTERM
+	if cmd.Process != nil && (ctx.Err() != nil || cmd.ProcessState.ExitCode() < 0) {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // its children would keep writing to the repository
 	}
 	return err
 }

@@ -43,7 +43,8 @@ func Tidy(repo string) error {
 	var left []string
 	for _, pattern := range []string{
 		"objects/tmp_objdir-incoming-*", "objects/incoming-*", // the quarantine; git before 2.35 uses the second
-		"*.lock", "packed-refs.new", "objects/info/*.lock",
+		"*.lock", "packed-refs.new", "objects/*.lock", "objects/info/*.lock",
+		"objects/pack/tmp_*",  // partial packs and indexes
 		"objects/pack/.tmp-*", // gc deletes the old packs only after it has renamed all of these
 	} {
 		found, err := filepath.Glob(filepath.Join(repo, pattern))

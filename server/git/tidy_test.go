@@ -1,7 +1,10 @@
 package git
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -30,6 +33,24 @@ func TestKilledCompactLeavesNoLock(t *testing.T) {
 		t.Fatal("gc was not killed")
 	}
 	h.check(h.deleteBranch("b0"))
+}
+
+func TestKilledGitLeavesNoChild(t *testing.T) {
+	t.Parallel()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	repos := New(t.TempDir(), t.TempDir(), slog.New(slog.DiscardHandler))
+	cmd := repos.Command(t.Context(), nil, "-c", "alias.die=!kill -KILL $PPID; sleep 30; echo survived", "die")
+	cmd.Stdout = w
+	if err := errors.Join(Run(t.Context(), cmd), w.Close()); err == nil {
+		t.Fatal("git was not killed")
+	}
+	if out, err := io.ReadAll(r); len(out) > 0 || err != nil {
+		t.Errorf("the child wrote %q, %v", out, err)
+	}
 }
 
 func TestRefUpdateRecoversFromAStaleLock(t *testing.T) {

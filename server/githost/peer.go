@@ -195,6 +195,7 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 	cmd := c.git.repos.Command(ctx, []string{"GIT_DIR=" + repo}, "index-pack", "--stdin", "--fix-thin")
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stdin, cmd.Stderr = repo, pack, &stderr
+	defer c.git.repos.BeginWrite(repo)()
 	if err := git.Run(ctx, cmd); err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
