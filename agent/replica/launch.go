@@ -125,11 +125,7 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 		return nothing, nil
 	}
 	defer release() // its container keeps it now
-	err = patiently(live, func() error {
-		_, err := r.runtime.Images.Config(live, s.Image) // cached, so Create may still find the image missing
-		return err
-	})
-	if err != nil {
+	if err := patiently(live, func() error { return r.findImage(live, s) }); err != nil {
 		return r.imageError(live, err)
 	}
 	if err := r.fence(ctx, live); err != nil {
@@ -160,6 +156,19 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 		wait.Notify(r.poke)
 	}
 	return containerStarted, nil
+}
+
+// findImage returns ErrNoImage if the image of s is missing. Without volumes it trusts the cache, because Create reports
+// a missing image too. With volumes, that would be after fence has stopped their previous user.
+func (r *replica) findImage(ctx context.Context, s engine.Spec) error {
+	if len(s.Assignment.Mounts) == 0 {
+		_, err := r.runtime.Images.Config(ctx, s.Image)
+		return err
+	}
+	if has, err := r.runtime.Images.Has(ctx, s.Image); has || err != nil {
+		return err
+	}
+	return engine.ErrNoImage
 }
 
 // imageError starts a pull if the image is missing and was not just pulled. Otherwise the step is retried.
