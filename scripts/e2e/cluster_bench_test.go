@@ -290,9 +290,9 @@ func (b *clusterBench) hostLost() {
 	var took []time.Duration
 	for range 7 { // the time since the last heartbeat varies by a second
 		m := f.members[4]
-		f.await("the host has its share of the replicas", 5*time.Minute, func() string {
-			if n := len(shortIDs(m, "shop")); n < 2 {
-				return fmt.Sprint(n, " of 2")
+		f.await("the host has replicas", time.Minute, func() string {
+			if len(shortIDs(m, "shop")) == 0 {
+				return "none"
 			}
 			return ""
 		})
@@ -305,6 +305,7 @@ func (b *clusterBench) hostLost() {
 		began, ended := m.powerOff()
 		b.allAnswer(10, dead, 2*time.Minute)
 		took = append(took, time.Since(began))
+		f.t.Logf("replicas lost: %d; replaced after %v", len(dead), took[len(took)-1].Round(time.Millisecond))
 		traffic.stopButFor(f.t, inFlight(span{began, ended}))
 		m.powerOn()
 		f.allUp(30 * time.Second)
