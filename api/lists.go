@@ -59,12 +59,14 @@ func handleList[Q listQuery, T any](t *table, s spec, fn func(context.Context, Q
 	})
 }
 
-// refuseRepeatedParameters keeps huma from ignoring all values of a parameter but the first.
+// refuseRepeatedParameters keeps huma from ignoring all values of a parameter but the first. Released versions
+// accepted that for events, so it stays accepted there.
 func refuseRepeatedParameters(hc huma.Context, next func(huma.Context)) {
 	u := hc.URL()
 	query := u.Query()
 	for _, p := range hc.Operation().Parameters {
-		if len(query[p.Name]) > 1 {
+		released := hc.Operation().OperationID == "list-events" && (p.Name == "app" || p.Name == "limit")
+		if len(query[p.Name]) > 1 && !released {
 			setFailure(humaecho.Unwrap(hc), cluster.Invalid("query", "invalid request").
 				Because("query.%s is given more than once", p.Name).WithHint("separate the values of a list with commas"))
 			return

@@ -52,6 +52,7 @@ func TestOnlyPagesHavePagingHeaders(t *testing.T) {
 	for path, want := range map[string]string{
 		"/v1/apps": "  false", "/v1/apps?search=app": "  false", "/v1/apps?limit=2": "5 0 true",
 		"/v1/apps?limit=2&health=healthy,off": "2 0 false", "/v1/apps?limit=2&search=zebra": "0 0 false",
+		"/v1/events?limit=2&limit=9": "5 0 true", "/v1/events?action=config": "2 0 false",
 		"/v1/tokens": "  false", "/v1/tokens?limit=1": "0 0 false", "/v1/nodes?limit=1&stale=true": "5 0 true",
 	} {
 		res, body := s.getList(t, path)

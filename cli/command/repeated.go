@@ -62,7 +62,7 @@ func (a ParsedLine) overridden() []string {
 	for _, flag := range a.Flags {
 		name, value, _ := strings.Cut(flag, "=")
 		switch table[strings.TrimPrefix(name, "--")].(type) {
-		case *cli.StringFlag, *cli.IntFlag, *cli.DurationFlag:
+		case *cli.StringFlag, *cli.IntFlag, *cli.Int64Flag, *cli.Float64Flag, *cli.DurationFlag:
 			if old, ok := last[name]; ok && old != value && !slices.Contains(names, name) {
 				names = append(names, name)
 			}

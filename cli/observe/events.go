@@ -38,6 +38,17 @@ func events(ctx context.Context, in *command.Invocation) error {
 		in.App = found.App
 	}
 	q := api.EventQuery{App: in.App, Limit: in.Int("num"), Action: in.StringSlice("action"), Search: in.String("search")}
+	filtered := q.Search != "" || q.Action != nil
+	since := uint64(0)
+	if filtered && in.Bool("follow") { // the stream starts after the newest event, even if none matches
+		newest, err := in.Client.Events(ctx, in.App, 1)
+		if err != nil {
+			return err
+		}
+		if len(newest) > 0 {
+			since = newest[0].Index
+		}
+	}
 	page, err := in.Client.ListEvents(ctx, q)
 	if err != nil {
 		return err
@@ -45,13 +56,12 @@ func events(ctx context.Context, in *command.Invocation) error {
 	list, matches := page.Items, q.Filter()
 	if !in.Bool("follow") {
 		return in.Print(list, func(o *display.Output) {
-			if len(list) == 0 && (q.Search != "" || q.Action != nil) {
+			if len(list) == 0 && filtered {
 				o.Notef("No events match.\n")
 			}
 			PrintEvents(o, list)
 		})
 	}
-	since := uint64(0)
 	for _, e := range list {
 		since = max(since, e.Index)
 		if err := printEvent(in, e); err != nil {
