@@ -44,9 +44,17 @@ func (q EventQuery) Paging() paging.Query {
 	return paging.Query{Limit: cmp.Or(q.Limit, defaultEventLimit), Cursor: q.Cursor, Search: q.Search}
 }
 
-// Validate checks that the filters are lines of text.
+var actionRE = cluster.Pattern(`^[a-z][a-z0-9_-]{0,62}(\.[a-z0-9_-]{1,63}){0,3}$`)
+
+// Validate checks the form of the filters.
 func (q EventQuery) Validate() error {
-	return cmp.Or(q.Paging().Validate(), paging.ValidateText("action", q.Action...))
+	for _, action := range q.Action {
+		if !actionRE().MatchString(action) {
+			return cluster.Invalid("action", "invalid action").Because("an action is lowercase words joined by dots").
+				WithHint("for example: config.set, or config for the whole group")
+		}
+	}
+	return q.Paging().Validate()
 }
 
 // Filter returns a function that reports whether an event matches q.

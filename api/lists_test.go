@@ -74,6 +74,7 @@ func TestBadListParametersAreRefused(t *testing.T) {
 		"/v1/apps?kind=db":        "app, database",
 		"/v1/apps?name=a&name=b":  "query.name is given more than once",
 		"/v1/apps?page=2":         "query.page is not known",
+		"/v1/events?action=a+b":   "lowercase words joined by dots",
 		"/v1/apps?cursor=x":       "it does not come from a page of apps",
 		"/v1/nodes?state=up,gone": "up, down, cordoned, draining",
 		"/v1/nodes?label==ssd":    "label",

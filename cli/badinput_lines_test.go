@@ -166,7 +166,9 @@ func tamed(l *badLine) string {
 		return unless(notInt != nil || v == "-1" || v == "99999999999999999999", "it is a number")
 	case l.field == "--build-cache-days":
 		return unless(v != "0x10", "it is a number")
-	case slices.Contains([]string{"apps", "apps list", "nodes", "nodes list"}, l.path) &&
+	case l.path == "events" && l.field == "--action":
+		return unless(api.EventQuery{Action: strings.Split(v, ",")}.Validate() != nil, "actions may be named so")
+	case slices.Contains([]string{"apps", "apps list", "events", "nodes", "nodes list"}, l.path) &&
 		(l.field == "--search" || (l.field == "--zone" || l.field == "--label") && strings.TrimSpace(v) != ""):
 		return unless(cluster.ValidateLine("filter", v) != nil, "a filter may be any line of text")
 	case slices.Contains(paths, key):

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"paas/api"
 	"paas/cluster"
 )
 
@@ -299,6 +300,8 @@ func tamed(a *attack) string {
 		return "no change of the config"
 	case key == "export-project query project" && text == "", key == "export-project query project" && cluster.ProjectName(text).Validate() == nil:
 		return "projects may be named so"
+	case key == "list-events query action" && (text == "" || api.EventQuery{Action: strings.Split(text, ",")}.Validate() == nil):
+		return "actions may be named so"
 	case line && (a.field == "query search" || key == "list-all-volumes query node" ||
 		strings.HasPrefix(a.name, "list-app") && (a.field == "query name" || a.field == "query linked_to") ||
 		slices.Contains([]string{"list-nodes query zone", "list-nodes query label", "list-nodes query id"}, key)):
