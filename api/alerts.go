@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -99,33 +100,39 @@ type silenceAlertsInput struct {
 	Body SilenceAlerts
 }
 
-func addAlertRoutes(t *table, s AlertService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/alerts", name: "list-alerts",
-		summary: "List firing alerts and all alert rules",
-		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*AlertList, error) { return s.Alerts(ctx) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/rules/{name}", name: "set-alert-rule",
-		summary: "Add or replace an alert rule",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertRuleInput) (*cluster.AlertRule, error) {
+func addAlertRoutes(t *rest.Table, s AlertService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/alerts", Name: "list-alerts",
+		Summary: "List firing alerts and all alert rules", Rule: rest.OnCluster(cluster.RoleViewer),
+	}, func(ctx context.Context, _ *noInput) (*AlertList, error) { return s.Alerts(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/alerts/rules/{name}", Name: "set-alert-rule",
+		Summary: "Add or replace an alert rule", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *setAlertRuleInput) (*cluster.AlertRule, error) {
 		return s.SetAlertRule(ctx, in.Name, in.Body)
 	})
-	handle(t, spec{method: http.MethodPatch, path: "/v1/alerts/rules/{name}", name: "switch-alert-rule",
-		summary: "Enable or disable an alert rule",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *switchAlertRuleInput) (*cluster.AlertRule, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPatch, Path: "/v1/alerts/rules/{name}", Name: "switch-alert-rule",
+		Summary: "Enable or disable an alert rule", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *switchAlertRuleInput) (*cluster.AlertRule, error) {
 		return s.SwitchAlertRule(ctx, in.Name, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/rules/{name}", name: "remove-alert-rule",
-		summary: "Remove a custom alert rule",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertRuleInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/alerts/rules/{name}", Name: "remove-alert-rule",
+		Summary: "Remove a custom alert rule", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *alertRuleInput) error {
 		return s.RemoveAlertRule(ctx, in.Name)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/silence", name: "silence-alerts",
-		summary: "Silence an alert rule temporarily",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *silenceAlertsInput) (*cluster.Silence, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/alerts/rules/{name}/silence", Name: "silence-alerts",
+		Summary: "Silence an alert rule temporarily", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *silenceAlertsInput) (*cluster.Silence, error) {
 		return s.SilenceAlerts(ctx, in.Name, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/check", name: "check-alert-rule",
-		summary: "Evaluate an alert rule without saving it",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertRuleInput) (*AlertCheck, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/alerts/rules/{name}/check", Name: "check-alert-rule",
+		Summary: "Evaluate an alert rule without saving it", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *setAlertRuleInput) (*AlertCheck, error) {
 		return s.CheckAlertRule(ctx, in.Name, in.Body)
 	})
 }
@@ -135,27 +142,35 @@ func alertRulePath(name cluster.AlertName, more ...string) string {
 }
 
 func (c *Client) Alerts(ctx context.Context) (*AlertList, error) {
-	return call[*AlertList](ctx, c, request{path: "/v1/alerts"})
+	return rest.Call[*AlertList](ctx, c.rest, rest.Request{Path: "/v1/alerts"})
 }
 
 func (c *Client) SetAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*cluster.AlertRule, error) {
-	return call[*cluster.AlertRule](ctx, c, request{method: http.MethodPut, path: alertRulePath(name), in: in})
+	return rest.Call[*cluster.AlertRule](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: alertRulePath(name), Body: in,
+	})
 }
 
 func (c *Client) SwitchAlertRule(ctx context.Context, name cluster.AlertName, in SwitchAlertRule) (*cluster.AlertRule, error) {
-	return call[*cluster.AlertRule](ctx, c, request{method: http.MethodPatch, path: alertRulePath(name), in: in})
+	return rest.Call[*cluster.AlertRule](ctx, c.rest, rest.Request{
+		Method: http.MethodPatch, Path: alertRulePath(name), Body: in,
+	})
 }
 
 func (c *Client) RemoveAlertRule(ctx context.Context, name cluster.AlertName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: alertRulePath(name)})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: alertRulePath(name)})
 }
 
 func (c *Client) SilenceAlerts(ctx context.Context, name cluster.AlertName, in SilenceAlerts) (*cluster.Silence, error) {
-	return call[*cluster.Silence](ctx, c, request{method: http.MethodPost, path: alertRulePath(name, "silence"), in: in})
+	return rest.Call[*cluster.Silence](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: alertRulePath(name, "silence"), Body: in,
+	})
 }
 
 func (c *Client) CheckAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*AlertCheck, error) {
-	return call[*AlertCheck](ctx, c, request{method: http.MethodPost, path: alertRulePath(name, "check"), in: in})
+	return rest.Call[*AlertCheck](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: alertRulePath(name, "check"), Body: in,
+	})
 }
 
 // AlertTargetService manages the channels that are notified of alerts.
@@ -224,44 +239,48 @@ type testAlertTargetsInput struct {
 	}
 }
 
-func addAlertTargetRoutes(t *table, s AlertTargetService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/alerts/targets", name: "list-alert-targets",
-		summary: "List notification channels",
-		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) {
+func addAlertTargetRoutes(t *rest.Table, s AlertTargetService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/alerts/targets", Name: "list-alert-targets",
+		Summary: "List notification channels", Rule: rest.OnCluster(cluster.RoleViewer),
+	}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) {
 		return list(s.AlertTargets(ctx))
 	})
-	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/targets/{name}", name: "set-alert-target",
-		summary: "Add or replace a notification channel",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertTargetInput) (*SavedAlertTarget, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/alerts/targets/{name}", Name: "set-alert-target",
+		Summary: "Add or replace a notification channel", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *setAlertTargetInput) (*SavedAlertTarget, error) {
 		return s.SetAlertTarget(ctx, in.Name, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/targets/{name}", name: "remove-alert-target",
-		summary: "Remove a notification channel",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertTargetInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/alerts/targets/{name}", Name: "remove-alert-target",
+		Summary: "Remove a notification channel", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *alertTargetInput) error {
 		return s.RemoveAlertTarget(ctx, in.Name)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/test", name: "test-alert-targets",
-		summary: "Send a test notification and return the results",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/alerts/test", Name: "test-alert-targets",
+		Summary: "Send a test notification and return the results", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {
 		return list(s.TestAlertTargets(ctx, in.Body.Target))
 	})
 }
 
 func (c *Client) AlertTargets(ctx context.Context) ([]AlertTargetInfo, error) {
-	return call[[]AlertTargetInfo](ctx, c, request{path: "/v1/alerts/targets"})
+	return rest.Call[[]AlertTargetInfo](ctx, c.rest, rest.Request{Path: "/v1/alerts/targets"})
 }
 
 func (c *Client) SetAlertTarget(ctx context.Context, name cluster.TargetName, in SetAlertTarget) (*SavedAlertTarget, error) {
-	return call[*SavedAlertTarget](ctx, c,
-		request{method: http.MethodPut, path: escapedPath("/v1/alerts/targets", string(name)), in: in})
+	return rest.Call[*SavedAlertTarget](ctx, c.rest,
+		rest.Request{Method: http.MethodPut, Path: escapedPath("/v1/alerts/targets", string(name)), Body: in})
 }
 
 func (c *Client) RemoveAlertTarget(ctx context.Context, name cluster.TargetName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/alerts/targets", string(name))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/alerts/targets", string(name))})
 }
 
 func (c *Client) TestAlertTargets(ctx context.Context, name cluster.TargetName) ([]TargetAnswer, error) {
 	in := testAlertTargetsInput{}.Body
 	in.Target = name
-	return call[[]TargetAnswer](ctx, c, request{method: http.MethodPost, path: "/v1/alerts/test", in: in})
+	return rest.Call[[]TargetAnswer](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/alerts/test", Body: in})
 }

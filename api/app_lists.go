@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -72,17 +73,20 @@ func (q AppQuery) Select(all []AppInfo) (paging.Page[AppInfo], error) {
 	})
 }
 
-func addAppListRoutes(t *table, s AppListService) {
-	handleList(t, spec{method: http.MethodGet, path: "/v1/apps", name: "list-apps",
-		summary: "List the apps visible to the token", rule: filtered(cluster.RoleViewer)},
-		func(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error) { return s.ListApps(ctx, q) })
-	handleList(t, spec{method: http.MethodGet, path: "/v1/app-summaries", name: "list-app-summaries",
-		summary: "List the names and the health of the apps visible to the token", rule: filtered(cluster.RoleViewer)},
-		func(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error) { return s.AppSummaries(ctx, q) })
+func addAppListRoutes(t *rest.Table, s AppListService) {
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps", Name: "list-apps",
+		Summary: "List the apps visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error) { return s.ListApps(ctx, q) })
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/app-summaries", Name: "list-app-summaries",
+		Summary: "List the names and the health of the apps visible to the token",
+		Rule:    rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error) { return s.AppSummaries(ctx, q) })
 }
 
 func (c *Client) ListApps(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error) {
-	p, err := callList[AppInfo](ctx, c, "/v1/apps", q)
+	p, err := rest.CallList[AppInfo](ctx, c.rest, "/v1/apps", q)
 	if !lacksPaging(err) {
 		return p, err
 	}
@@ -94,7 +98,7 @@ func (c *Client) ListApps(ctx context.Context, q AppQuery) (paging.Page[AppInfo]
 }
 
 func (c *Client) AppSummaries(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error) {
-	if p, err := callList[AppSummary](ctx, c, "/v1/app-summaries", q); !lacksPaging(err) {
+	if p, err := rest.CallList[AppSummary](ctx, c.rest, "/v1/app-summaries", q); !lacksPaging(err) {
 		return p, err
 	}
 	p, err := c.ListApps(ctx, q)
@@ -103,5 +107,104 @@ func (c *Client) AppSummaries(ctx context.Context, q AppQuery) (paging.Page[AppS
 
 // Apps lists all apps that the caller may see.
 func (c *Client) Apps(ctx context.Context) ([]AppInfo, error) {
-	return call[[]AppInfo](ctx, c, request{path: "/v1/apps"})
+	return rest.Call[[]AppInfo](ctx, c.rest, rest.Request{Path: "/v1/apps"})
+}
+
+// AppHealth classifies apps for lists.
+type AppHealth string
+
+// The classes, the worst first.
+const (
+	AppFailing  AppHealth = "failing"  // its users are affected
+	AppDegraded AppHealth = "degraded" // it serves, but needs attention
+	AppChanging AppHealth = "changing"
+	AppHealthy  AppHealth = "healthy"
+	AppOff      AppHealth = "off" // nothing is meant to run
+)
+
+// AppStatus is the most important fact about an app's state.
+type AppStatus uint8
+
+// The statuses. If several apply, the first one wins.
+const (
+	AppIsDestroying AppStatus = iota + 1
+	AppIsInMaintenance
+	AppIsFailingWrites
+	AppIsNotResponding
+	AppIsInCanary
+	AppIsRollingOut
+	AppIsBuilding
+	AppHasFailedBuild
+	AppHasFailedRelease
+	AppHasNoRelease
+	AppIsStarting
+	AppLacksReplicas
+	AppIsAsleep
+	AppIsStopped
+	AppHasOnlyJobs
+	AppIsScaledToZero
+	AppIsHealthy
+)
+
+// Status judges an app by its state. It does not know the app's error rate.
+func (a *AppInfo) Status() AppStatus {
+	// All missing replicas are starting, as after a restart of their node.
+	starting := a.Current != 0 && a.Deployment == nil && a.Healthy < a.Wanted && a.Healthy+a.Starting >= a.Wanted
+	switch {
+	case a.Destroying:
+		return AppIsDestroying
+	case a.Maintenance != nil:
+		return AppIsInMaintenance
+	case a.WriteError != "":
+		return AppIsFailingWrites
+	case a.Healthy == 0 && starting:
+		return AppIsStarting
+	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep():
+		return AppIsNotResponding
+	case a.Canary != nil:
+		return AppIsInCanary
+	case a.Deployment != nil:
+		return AppIsRollingOut
+	case a.Build != nil && a.Build.State == cluster.BuildRunning:
+		return AppIsBuilding
+	case a.Build != nil:
+		return AppHasFailedBuild
+	case a.NewestFailed():
+		return AppHasFailedRelease
+	case a.Current == 0:
+		return AppHasNoRelease
+	case starting:
+		return AppIsStarting
+	case a.Healthy < a.Wanted:
+		return AppLacksReplicas
+	case a.Asleep():
+		return AppIsAsleep
+	case a.Wanted == 0 && len(a.Stopped) > 0:
+		return AppIsStopped
+	case a.Wanted == 0 && a.OnlyJobs():
+		return AppHasOnlyJobs
+	case a.Wanted == 0:
+		return AppIsScaledToZero
+	}
+	return AppIsHealthy
+}
+
+// NewestFailed reports whether the newest release did not start, or did not stay up.
+func (a *AppInfo) NewestFailed() bool {
+	return a.Last != nil && a.Last.State == cluster.DeploymentFailed && a.Last.Release > a.Current
+}
+
+// Health returns the class of s.
+func (s AppStatus) Health() AppHealth {
+	switch s {
+	case AppIsFailingWrites, AppIsNotResponding:
+		return AppFailing
+	case AppIsInMaintenance, AppHasFailedBuild, AppHasFailedRelease, AppLacksReplicas:
+		return AppDegraded
+	case AppIsDestroying, AppIsInCanary, AppIsRollingOut, AppIsBuilding, AppIsStarting:
+		return AppChanging
+	case AppIsHealthy:
+		return AppHealthy
+	}
+	return AppOff
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -100,49 +101,54 @@ type destroyAppInput struct {
 	Confirm cluster.AppName `query:"confirm" required:"true" doc:"The app's name, as confirmation"`
 }
 
-func addAppRoutes(t *table, s AppService) {
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps", name: "create-app", summary: "Create an app",
-		rule: onCluster(cluster.RoleDeveloper)}, func(ctx context.Context, in *createAppInput) (*AppInfo, error) { return s.CreateApp(ctx, in.Body) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}", name: "show-app", summary: "Show an app",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*AppInfo, error) { return s.App(ctx, in.App) })
-	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}", name: "update-app", summary: "Change an app's settings",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *updateAppInput) (*AppInfo, error) {
+func addAppRoutes(t *rest.Table, s AppService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps", Name: "create-app",
+		Summary: "Create an app", Rule: rest.OnCluster(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *createAppInput) (*AppInfo, error) { return s.CreateApp(ctx, in.Body) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}", Name: "show-app",
+		Summary: "Show an app", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) (*AppInfo, error) { return s.App(ctx, in.App) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPatch, Path: "/v1/apps/{app}", Name: "update-app",
+		Summary: "Change an app's settings", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *updateAppInput) (*AppInfo, error) {
 		return s.UpdateApp(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rename", name: "rename-app", summary: "Rename an app",
-		rule: onApp(cluster.RoleOperator)}, func(ctx context.Context, in *renameAppInput) (*AppInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/rename", Name: "rename-app",
+		Summary: "Rename an app", Rule: rest.OnApp(cluster.RoleOperator),
+	}, func(ctx context.Context, in *renameAppInput) (*AppInfo, error) {
 		return s.RenameApp(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}", name: "destroy-app", summary: "Destroy an app and all its resources",
-		rule: onApp(cluster.RoleOperator)}, func(ctx context.Context, in *destroyAppInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}", Name: "destroy-app",
+		Summary: "Destroy an app and all its resources", Rule: rest.OnApp(cluster.RoleOperator),
+	}, func(ctx context.Context, in *destroyAppInput) error {
 		return s.DestroyApp(ctx, in.App, in.Confirm)
 	})
 }
 
-// CreateApp implements AppService.
 func (c *Client) CreateApp(ctx context.Context, in CreateApp) (*AppInfo, error) {
-	return call[*AppInfo](ctx, c, request{method: http.MethodPost, path: "/v1/apps", in: in})
+	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/apps", Body: in})
 }
 
-// UpdateApp implements AppService.
 func (c *Client) UpdateApp(ctx context.Context, app cluster.AppName, in UpdateApp) (*AppInfo, error) {
-	return call[*AppInfo](ctx, c, request{method: http.MethodPatch, path: appPath(app), in: in})
+	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Method: http.MethodPatch, Path: appPath(app), Body: in})
 }
 
-// RenameApp implements AppService.
 func (c *Client) RenameApp(ctx context.Context, app cluster.AppName, in RenameApp) (*AppInfo, error) {
-	return call[*AppInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "rename"), in: in})
+	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: appPath(app, "rename"), Body: in})
 }
 
-// App implements AppService.
 func (c *Client) App(ctx context.Context, app cluster.AppName) (*AppInfo, error) {
-	return call[*AppInfo](ctx, c, request{path: appPath(app)})
+	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Path: appPath(app)})
 }
 
-// DestroyApp implements AppService.
 func (c *Client) DestroyApp(ctx context.Context, app, confirm cluster.AppName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app),
-		query: url.Values{"confirm": {string(confirm)}}, wait: patience})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app),
+		Query: url.Values{"confirm": {string(confirm)}}, Timeout: rest.LongTimeout})
 }
 
 // ConfigService reads and changes config variables. Values are write-only in
@@ -192,39 +198,45 @@ type changeConfigInput struct {
 	Body ChangeConfig
 }
 
-func addConfigRoutes(t *table, s ConfigService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/config", name: "list-config", summary: "List environment variables, without values",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*ConfigList, error) { return s.Config(ctx, in.App) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/config/{key}", name: "reveal-config", summary: "Reveal an environment variable (audited)",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *configKeyInput) (*ConfigValue, error) {
+func addConfigRoutes(t *rest.Table, s ConfigService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/config", Name: "list-config",
+		Summary: "List environment variables, without values", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) (*ConfigList, error) { return s.Config(ctx, in.App) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/config/{key}", Name: "reveal-config",
+		Summary: "Reveal an environment variable (audited)", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *configKeyInput) (*ConfigValue, error) {
 		return s.ConfigValue(ctx, in.App, in.Key)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/environment", name: "export-config", summary: "Reveal all environment variables (audited)",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *inApp) (map[string]string, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/environment", Name: "export-config",
+		Summary: "Reveal all environment variables (audited)", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *inApp) (map[string]string, error) {
 		return s.ConfigValues(ctx, in.App)
 	})
-	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/config", name: "change-config", summary: "Set and unset environment variables in one release",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *changeConfigInput) (*DeployResult, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPatch, Path: "/v1/apps/{app}/config", Name: "change-config",
+		Summary: "Set and unset environment variables in one release", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *changeConfigInput) (*DeployResult, error) {
 		return s.ChangeConfig(ctx, in.App, in.Body)
 	})
 }
 
-// Config implements ConfigService.
 func (c *Client) Config(ctx context.Context, app cluster.AppName) (*ConfigList, error) {
-	return call[*ConfigList](ctx, c, request{path: appPath(app, "config")})
+	return rest.Call[*ConfigList](ctx, c.rest, rest.Request{Path: appPath(app, "config")})
 }
 
-// ConfigValue implements ConfigService.
 func (c *Client) ConfigValue(ctx context.Context, app cluster.AppName, key string) (*ConfigValue, error) {
-	return call[*ConfigValue](ctx, c, request{path: appPath(app, "config", key)})
+	return rest.Call[*ConfigValue](ctx, c.rest, rest.Request{Path: appPath(app, "config", key)})
 }
 
-// ConfigValues implements ConfigService.
 func (c *Client) ConfigValues(ctx context.Context, app cluster.AppName) (map[string]string, error) {
-	return call[map[string]string](ctx, c, request{path: appPath(app, "environment")})
+	return rest.Call[map[string]string](ctx, c.rest, rest.Request{Path: appPath(app, "environment")})
 }
 
-// ChangeConfig implements ConfigService.
 func (c *Client) ChangeConfig(ctx context.Context, app cluster.AppName, in ChangeConfig) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodPatch, path: appPath(app, "config"), in: in, wait: patience})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodPatch, Path: appPath(app, "config"), Body: in, Timeout: rest.LongTimeout,
+	})
 }

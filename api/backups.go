@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -118,80 +119,88 @@ type copyVolumeInput struct {
 	Body CopyVolume
 }
 
-func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/backups", name: "list-backups",
-		summary: "List the backups of an app's volumes",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]ArchiveInfo, error) {
+func addBackupRoutes(t *rest.Table, s BackupService, volumes VolumeService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/backups", Name: "list-backups",
+		Summary: "List the backups of an app's volumes", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]ArchiveInfo, error) {
 		return list(s.Archives(ctx, in.App))
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/backups", name: "back-up-volume",
-		summary: "Create, verify or schedule backups",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *backUpInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/backups", Name: "back-up-volume",
+		Summary: "Create, verify or schedule backups", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *backUpInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.BackUp(ctx, in.App, in.Name, in.Body, report)
 		})
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/copies", name: "copy-volume",
-		summary: "Restore, clone or move a volume",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *copyVolumeInput, w *streamWriter) error {
-		if !ActorFrom(ctx).May(cluster.RoleDeveloper, "") { // the volume may be an earlier app's; a restore needs none
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/copies", Name: "copy-volume",
+		Summary: "Restore, clone or move a volume", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *copyVolumeInput, w *rest.StreamWriter) error {
+		if !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, "") { // the volume may be an earlier app's; a restore needs none
 			if _, err := volumes.Volume(ctx, in.App, in.Name); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
 				return err
 			}
 		}
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.CopyVolume(ctx, in.App, in.Name, in.Body, report)
 		})
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/backup-storage", name: "get-backup-storage",
-		summary: "Show the backup bucket",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupStorageInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/backup-storage", Name: "get-backup-storage",
+		Summary: "Show the backup bucket", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, _ *noInput) (*BackupStorageInfo, error) {
 		return s.BackupStorage(ctx)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/backup-storage", name: "remove-backup-storage",
-		summary: "Stop copying backups to the bucket",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/backup-storage", Name: "remove-backup-storage",
+		Summary: "Stop copying backups to the bucket", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, _ *noInput) error {
 		return s.SetBackupStorage(ctx, BackupStorage{})
 	})
-	perform(t, spec{method: http.MethodPut, path: "/v1/backup-storage", name: "set-backup-storage",
-		summary: "Set the backup bucket",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *storageInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/backup-storage", Name: "set-backup-storage",
+		Summary: "Set the backup bucket", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *storageInput) error {
 		in.Body.Bucket = cmp.Or(in.Body.Bucket, &cluster.Bucket{}) // a body without one is not valid, and removes nothing
 		return s.SetBackupStorage(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/backup-key", name: "reveal-backup-key", summary: "Show the backup encryption key",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupKey, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/backup-key", Name: "reveal-backup-key",
+		Summary: "Show the backup encryption key", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, _ *noInput) (*BackupKey, error) {
 		return s.BackupKey(ctx)
 	})
 }
 
 func (c *Client) Archives(ctx context.Context, app cluster.AppName) ([]ArchiveInfo, error) {
-	return call[[]ArchiveInfo](ctx, c, request{path: appPath(app, "backups")})
+	return rest.Call[[]ArchiveInfo](ctx, c.rest, rest.Request{Path: appPath(app, "backups")})
 }
 
 func (c *Client) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in BackUp,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "backups"),
-		in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(volume), "backups"),
+		Body: in}, report)
 }
 
 func (c *Client) CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "copies"),
-		in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(volume), "copies"),
+		Body: in}, report)
 }
 
 func (c *Client) BackupStorage(ctx context.Context) (*BackupStorageInfo, error) {
-	return call[*BackupStorageInfo](ctx, c, request{path: "/v1/backup-storage"})
+	return rest.Call[*BackupStorageInfo](ctx, c.rest, rest.Request{Path: "/v1/backup-storage"})
 }
 
 func (c *Client) SetBackupStorage(ctx context.Context, in BackupStorage) error {
 	if in.Bucket == nil {
-		return c.send(ctx, request{method: http.MethodDelete, path: "/v1/backup-storage"})
+		return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/backup-storage"})
 	}
-	return c.send(ctx, request{method: http.MethodPut, path: "/v1/backup-storage", in: in})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPut, Path: "/v1/backup-storage", Body: in})
 }
 
 func (c *Client) BackupKey(ctx context.Context) (*BackupKey, error) {
-	return call[*BackupKey](ctx, c, request{path: "/v1/backup-key"})
+	return rest.Call[*BackupKey](ctx, c.rest, rest.Request{Path: "/v1/backup-key"})
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -44,55 +46,57 @@ type buildInput struct {
 	ID  cluster.BuildID `path:"id" doc:"The build's ID"`
 }
 
-func addBuildRoutes(t *table, s BuildService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/builds", name: "list-builds",
-		summary: "List builds, newest first",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]cluster.Build, error) { return list(s.Builds(ctx, in.App)) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/builds/{id}", name: "show-build", summary: "Show a build",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *buildInput) (*cluster.Build, error) {
+func addBuildRoutes(t *rest.Table, s BuildService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/builds", Name: "list-builds",
+		Summary: "List builds, newest first", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]cluster.Build, error) { return list(s.Builds(ctx, in.App)) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/builds/{id}", Name: "show-build",
+		Summary: "Show a build", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *buildInput) (*cluster.Build, error) {
 		return s.Build(ctx, in.App, in.ID)
 	})
 	// Whatever a build prints may hold secrets, so reading is not enough.
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/builds/{id}/log", name: "read-build-log",
-		summary: "Stream a build's log",
-		rule:    onApp(cluster.RoleDeveloper)}, textForm, func(ctx context.Context, in *buildInput, w *streamWriter) error {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/builds/{id}/log", Name: "read-build-log",
+		Summary: "Stream a build's log", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.Text, func(ctx context.Context, in *buildInput, w *rest.StreamWriter) error {
 		return s.BuildLog(ctx, in.App, in.ID, w)
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/builds/{id}/cancel", name: "cancel-build",
-		summary: "Cancel a build",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *buildInput) error { return s.CancelBuild(ctx, in.App, in.ID) })
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rebuild", name: "rebuild",
-		summary: "Rebuild the current release on updated base images and deploy it",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *rebuildInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/builds/{id}/cancel", Name: "cancel-build",
+		Summary: "Cancel a build", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *buildInput) error { return s.CancelBuild(ctx, in.App, in.ID) })
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/rebuild", Name: "rebuild",
+		Summary: "Rebuild the current release on updated base images and deploy it",
+		Rule:    rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *rebuildInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.Rebuild(ctx, in.App, in.Body, report)
 		})
 	})
 }
 
-// Builds implements BuildService.
 func (c *Client) Builds(ctx context.Context, app cluster.AppName) ([]cluster.Build, error) {
-	return call[[]cluster.Build](ctx, c, request{path: appPath(app, "builds")})
+	return rest.Call[[]cluster.Build](ctx, c.rest, rest.Request{Path: appPath(app, "builds")})
 }
 
-// Build implements BuildService.
 func (c *Client) Build(ctx context.Context, app cluster.AppName, id cluster.BuildID) (*cluster.Build, error) {
-	return call[*cluster.Build](ctx, c, request{path: appPath(app, "builds", string(id))})
+	return rest.Call[*cluster.Build](ctx, c.rest, rest.Request{Path: appPath(app, "builds", string(id))})
 }
 
-// BuildLog implements BuildService.
 func (c *Client) BuildLog(ctx context.Context, app cluster.AppName, id cluster.BuildID, w io.Writer) error {
-	return c.copyTo(ctx, request{path: appPath(app, "builds", string(id), "log")}, w)
+	return c.rest.CopyTo(ctx, rest.Request{Path: appPath(app, "builds", string(id), "log")}, w)
 }
 
-// CancelBuild implements BuildService.
 func (c *Client) CancelBuild(ctx context.Context, app cluster.AppName, id cluster.BuildID) error {
-	return c.send(ctx, request{method: http.MethodPost, path: appPath(app, "builds", string(id), "cancel")})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "builds", string(id), "cancel")})
 }
 
-// Rebuild implements BuildService.
 func (c *Client) Rebuild(ctx context.Context, app cluster.AppName, in Rebuild, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "rebuild"), in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "rebuild"), Body: in}, report)
 }
 
 // CacheService inspects and purges the routers' response caches.
@@ -134,21 +138,90 @@ type purgeCacheInput struct {
 	Body PurgeCache
 }
 
-func addCacheRoutes(t *table, s CacheService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/cache", name: "show-cache",
-		summary: "Show response cache usage and hit rates",
-		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*CacheReport, error) { return s.Caches(ctx) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/cache/purge", name: "purge-cache",
-		summary: "Purge an app's cached responses on all routers",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *purgeCacheInput) (*CachePurge, error) {
+func addCacheRoutes(t *rest.Table, s CacheService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/cache", Name: "show-cache",
+		Summary: "Show response cache usage and hit rates", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, _ *noInput) (*CacheReport, error) { return s.Caches(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/cache/purge", Name: "purge-cache",
+		Summary: "Purge an app's cached responses on all routers", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *purgeCacheInput) (*CachePurge, error) {
 		return s.PurgeCache(ctx, in.App, in.Body)
 	})
 }
 
 func (c *Client) Caches(ctx context.Context) (*CacheReport, error) {
-	return call[*CacheReport](ctx, c, request{path: "/v1/cache"})
+	return rest.Call[*CacheReport](ctx, c.rest, rest.Request{Path: "/v1/cache"})
 }
 
 func (c *Client) PurgeCache(ctx context.Context, app cluster.AppName, in PurgeCache) (*CachePurge, error) {
-	return call[*CachePurge](ctx, c, request{method: http.MethodPost, path: appPath(app, "cache", "purge"), in: in})
+	return rest.Call[*CachePurge](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "cache", "purge"), Body: in,
+	})
+}
+
+// RegistryService manages the logins with which builds pull private images. An app's logins need the developer role,
+// and cluster-wide logins the operator role.
+type RegistryService interface {
+	// RegistryLogins lists the logins that the caller may see, without passwords.
+	RegistryLogins(ctx context.Context) ([]cluster.RegistryLogin, error)
+	// LogInToRegistry saves a login if the registry accepts it. Otherwise it returns KindConflict.
+	LogInToRegistry(ctx context.Context, in RegistryCredentials) (*cluster.RegistryLogin, error)
+	// LogOutOfRegistry removes the login of an app, or the cluster-wide login if app is "".
+	LogOutOfRegistry(ctx context.Context, registry string, app cluster.AppName) error
+}
+
+// RegistryCredentials are a request to log in to a registry.
+type RegistryCredentials struct {
+	Registry string           `json:"registry" doc:"The registry's host, with an optional port and path"`
+	App      cluster.AppName  `json:"app,omitempty" doc:"The app that may use the login; by default all apps"`
+	Username string           `json:"username"`
+	Password cluster.Redacted `json:"password" doc:"A password or an access token"`
+}
+
+type registryLoginInput struct{ Body RegistryCredentials }
+
+type registryLogoutInput struct {
+	Registry string          `query:"registry" required:"true" doc:"The registry"`
+	App      cluster.AppName `query:"app" doc:"The login's app; by default the cluster-wide login"`
+}
+
+func addRegistryRoutes(t *rest.Table, s RegistryService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/registry-logins", Name: "list-registry-logins",
+		Summary: "List registry logins, without passwords", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, _ *noInput) ([]cluster.RegistryLogin, error) {
+		return list(s.RegistryLogins(ctx))
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/registry-logins", Name: "add-registry-login",
+		Summary: "Log in to an image registry", Rule: rest.Filtered(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *registryLoginInput) (*cluster.RegistryLogin, error) {
+		return s.LogInToRegistry(ctx, in.Body)
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/registry-logins", Name: "remove-registry-login",
+		Summary: "Log out of an image registry", Rule: rest.Filtered(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *registryLogoutInput) error {
+		return s.LogOutOfRegistry(ctx, in.Registry, in.App)
+	})
+}
+
+func (c *Client) RegistryLogins(ctx context.Context) ([]cluster.RegistryLogin, error) {
+	return rest.Call[[]cluster.RegistryLogin](ctx, c.rest, rest.Request{Path: "/v1/registry-logins"})
+}
+
+func (c *Client) LogInToRegistry(ctx context.Context, in RegistryCredentials) (*cluster.RegistryLogin, error) {
+	return rest.Call[*cluster.RegistryLogin](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: "/v1/registry-logins", Body: in,
+	})
+}
+
+func (c *Client) LogOutOfRegistry(ctx context.Context, registry string, app cluster.AppName) error {
+	query := url.Values{"registry": {registry}}
+	if app != "" {
+		query.Set("app", string(app))
+	}
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/registry-logins", Query: query})
 }

@@ -4,8 +4,14 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"time"
 
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/labstack/echo/v4"
+
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/identity/release"
 )
 
 // ClusterService shows and saves the whole.
@@ -75,28 +81,157 @@ type MakeBackup struct {
 	Images bool `json:"images,omitempty" required:"false" doc:"Include Git repositories and the images of current releases"`
 }
 
-func addClusterRoutes(t *table, s ClusterService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/status", name: "status", summary: "Show the cluster status",
-		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*ClusterStatus, error) { return s.Status(ctx) })
-	stream(t, spec{method: http.MethodGet, path: "/v1/export", name: "export", summary: "Export the cluster state in canonical form",
-		rule: onCluster(cluster.RoleOwner)}, jsonForm, func(ctx context.Context, _ *noInput, w *streamWriter) error { return s.Export(ctx, w) })
-	stream(t, spec{method: http.MethodPost, path: "/v1/backup", name: "backup", summary: "Create an encrypted backup of the cluster state",
-		rule: onCluster(cluster.RoleOwner)}, binaryForm, func(ctx context.Context, in *backupInput, w *streamWriter) error {
+func addClusterRoutes(t *rest.Table, s ClusterService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/status", Name: "status",
+		Summary: "Show the cluster status", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, _ *noInput) (*ClusterStatus, error) { return s.Status(ctx) })
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/export", Name: "export",
+		Summary: "Export the cluster state in canonical form", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, rest.JSON, func(ctx context.Context, _ *noInput, w *rest.StreamWriter) error { return s.Export(ctx, w) })
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/backup", Name: "backup",
+		Summary: "Create an encrypted backup of the cluster state", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, rest.Binary, func(ctx context.Context, in *backupInput, w *rest.StreamWriter) error {
 		return s.Backup(ctx, in.Body, w)
 	})
 }
 
-// Status implements ClusterService.
 func (c *Client) Status(ctx context.Context) (*ClusterStatus, error) {
-	return call[*ClusterStatus](ctx, c, request{path: "/v1/status"})
+	return rest.Call[*ClusterStatus](ctx, c.rest, rest.Request{Path: "/v1/status"})
 }
 
-// Export implements ClusterService.
 func (c *Client) Export(ctx context.Context, w io.Writer) error {
-	return c.copyTo(ctx, request{path: "/v1/export"}, w)
+	return c.rest.CopyTo(ctx, rest.Request{Path: "/v1/export"}, w)
 }
 
 // Backup implements ClusterService. When it fails, what w got is not a backup.
 func (c *Client) Backup(ctx context.Context, in MakeBackup, w io.Writer) error {
-	return c.copyTo(ctx, request{method: http.MethodPost, path: "/v1/backup", in: in}, w)
+	return c.rest.CopyTo(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/backup", Body: in}, w)
+}
+
+// StatusOf returns the local status of the server at address (host:port), without forwarding to the leader.
+func (c *Client) StatusOf(ctx context.Context, address string) (*ClusterStatus, error) {
+	return rest.LocalStatus[*ClusterStatus](ctx, c.rest, address)
+}
+
+// ClusterUpgradeService upgrades paas on all nodes.
+type ClusterUpgradeService interface {
+	// PlanClusterUpgrade verifies a release and returns what an upgrade would do. It changes nothing. A bad signature is
+	// KindInvalid; an active upgrade or a server that is down is KindConflict.
+	PlanClusterUpgrade(ctx context.Context, in SignedRelease) (*UpgradePlan, error)
+	// UploadArchive stores an archive of the plan on all servers. Content with another checksum is KindInvalid.
+	UploadArchive(ctx context.Context, sha256 string, r io.Reader) error
+	// StartClusterUpgrade checks the plan again and starts the upgrade, which continues without the caller.
+	StartClusterUpgrade(ctx context.Context, in SignedRelease) (*UpgradeStatus, error)
+	// ClusterUpgrade returns the latest upgrade, or KindNotFound.
+	ClusterUpgrade(ctx context.Context) (*UpgradeStatus, error)
+	// CancelClusterUpgrade stops the upgrade after the nodes that are restarting.
+	CancelClusterUpgrade(ctx context.Context) error
+}
+
+// SignedRelease identifies a release of paas.
+type SignedRelease struct {
+	Sums      string `json:"sums" minLength:"1" maxLength:"32768" doc:"Content of the release's SHA256SUMS"`
+	Signature string `json:"signature" minLength:"1" maxLength:"4096" doc:"Content of SHA256SUMS.sig"`
+}
+
+// UpgradePlan is the effect of an upgrade.
+type UpgradePlan struct {
+	Version  string            `json:"version"`
+	Nodes    []NodeUpgrade     `json:"nodes"`    // those to upgrade, in order
+	Archives []release.Archive `json:"archives"` // that they need
+}
+
+// The states of a NodeUpgrade.
+const (
+	NodeUpgradePending    = "pending"
+	NodeUpgradeRestarting = "restarting"
+	NodeUpgradeDone       = "upgraded"
+	NodeUpgradeDown       = "down"
+)
+
+// NodeUpgrade is the progress of one node.
+type NodeUpgrade struct {
+	ID      cluster.NodeID `json:"id"`
+	Name    string         `json:"name"`
+	Zone    string         `json:"zone"`
+	Server  bool           `json:"server"`
+	Version string         `json:"version"`
+	State   string         `json:"state" enum:"pending,restarting,upgraded,down"`
+}
+
+// UpgradeStatus is an upgrade with the progress of all nodes.
+type UpgradeStatus struct {
+	cluster.RollingUpgrade
+	Nodes []NodeUpgrade `json:"nodes"`
+	// Waiting is the reason that the next node cannot restart yet.
+	Waiting string `json:"waiting,omitempty"`
+}
+
+type signedReleaseInput struct{ Body SignedRelease }
+
+func addUpgradeRoutes(t *rest.Table, s ClusterUpgradeService) {
+	owner := rest.OnCluster(cluster.RoleOwner)
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/upgrade/plan", Name: "plan-cluster-upgrade", Rule: owner,
+		Summary: "Verify a release of paas and list the nodes that it would upgrade",
+	}, func(ctx context.Context, in *signedReleaseInput) (*UpgradePlan, error) {
+		return s.PlanClusterUpgrade(ctx, in.Body)
+	})
+	rest.Raw(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/upgrade/archives/{sha256}", Name: "upload-archive", Rule: owner,
+		Summary: "Upload an archive of a release of paas", Accepts: []string{gzipType}, Unlimited: true,
+		Describe: func(op *huma.Operation, _ huma.Registry) {
+			op.Parameters = []*huma.Param{{Name: "sha256", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString}}}
+		},
+	},
+		map[string]*huma.Response{"204": {Description: "No Content"}},
+		func(c echo.Context) error {
+			if err := s.UploadArchive(c.Request().Context(), c.Param("sha256"), c.Request().Body); err != nil {
+				return err
+			}
+			return c.NoContent(http.StatusNoContent)
+		})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/upgrade", Name: "start-cluster-upgrade", Rule: owner,
+		Summary: "Start a rolling upgrade of paas on all nodes",
+	}, func(ctx context.Context, in *signedReleaseInput) (*UpgradeStatus, error) {
+		return s.StartClusterUpgrade(ctx, in.Body)
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/upgrade", Name: "cluster-upgrade", Rule: rest.OnCluster(cluster.RoleOperator),
+		Summary: "Show the progress of the latest rolling upgrade",
+	}, func(ctx context.Context, _ *noInput) (*UpgradeStatus, error) { return s.ClusterUpgrade(ctx) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/upgrade", Name: "cancel-cluster-upgrade", Rule: owner,
+		Summary: "Stop the rolling upgrade after the nodes that are restarting",
+	}, func(ctx context.Context, _ *noInput) error { return s.CancelClusterUpgrade(ctx) })
+}
+
+func (c *Client) PlanClusterUpgrade(ctx context.Context, in SignedRelease) (*UpgradePlan, error) {
+	return rest.Call[*UpgradePlan](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/upgrade/plan", Body: in})
+}
+
+// archiveCopyTime is how long the leader may take to copy an uploaded archive to the other servers.
+const archiveCopyTime = 5 * time.Minute
+
+func (c *Client) UploadArchive(ctx context.Context, sha256 string, r io.Reader) error {
+	return c.rest.Send(ctx, rest.Request{
+		Method: http.MethodPut, Path: escapedPath("/v1/upgrade/archives", sha256), Upload: r, MediaType: gzipType,
+		Timeout: archiveCopyTime,
+	})
+}
+
+func (c *Client) StartClusterUpgrade(ctx context.Context, in SignedRelease) (*UpgradeStatus, error) {
+	return rest.Call[*UpgradeStatus](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/upgrade", Body: in})
+}
+
+func (c *Client) ClusterUpgrade(ctx context.Context) (*UpgradeStatus, error) {
+	return rest.Call[*UpgradeStatus](ctx, c.rest, rest.Request{Path: "/v1/upgrade"})
+}
+
+func (c *Client) CancelClusterUpgrade(ctx context.Context) error {
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/upgrade"})
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -81,43 +82,48 @@ type idTokenExchangeInput struct{ Body IDTokenExchange }
 
 type addSSHKeyInput struct{ Body AddSSHKey }
 
-func addCredentialRoutes(t *table, s CredentialService) {
-	handle(t, spec{method: http.MethodPost, path: "/v1/ci-rules", name: "create-ci-rule",
-		summary: "Allow CI jobs to log in with an OpenID Connect ID token",
-		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createCIRuleInput) (*NewCIRule, error) {
-		return guessPassword(ctx, t.throttle, in.Body.Password, func() (*NewCIRule, error) { return s.CreateCIRule(ctx, in.Body) })
+func addCredentialRoutes(t *rest.Table, s CredentialService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/ci-rules", Name: "create-ci-rule",
+		Summary: "Allow CI jobs to log in with an OpenID Connect ID token",
+		Rule:    rest.Own(rest.OnCluster(cluster.RoleOwner)),
+	}, func(ctx context.Context, in *createCIRuleInput) (*NewCIRule, error) {
+		return rest.GuessPassword(ctx, t.Throttle(), in.Body.Password, func() (*NewCIRule, error) { return s.CreateCIRule(ctx, in.Body) })
 	})
-	handle(t, spec{method: http.MethodPost, path: tokenExchangePath, name: "exchange-id-token",
-		summary: "Exchange a CI job's ID token for a token that lasts 1 hour",
-		rule:    public("the job has no token yet; the body contains a signed ID token")},
-		func(ctx context.Context, in *idTokenExchangeInput) (*NewToken, error) {
-			made, err := s.ExchangeIDToken(ctx, in.Body)
-			return made, t.throttle.guessed(ctx, err)
-		})
-	handle(t, spec{method: http.MethodPost, path: "/v1/ssh-keys", name: "add-ssh-key",
-		summary: "Add an SSH public key for git",
-		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *addSSHKeyInput) (*cluster.Token, error) {
-		return guessPassword(ctx, t.throttle, in.Body.Password, func() (*cluster.Token, error) { return s.AddSSHKey(ctx, in.Body) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: tokenExchangePath, Name: "exchange-id-token",
+		Summary: "Exchange a CI job's ID token for a token that lasts 1 hour",
+		Rule:    rest.Public("the job has no token yet; the body contains a signed ID token"),
+	}, func(ctx context.Context, in *idTokenExchangeInput) (*NewToken, error) {
+		made, err := s.ExchangeIDToken(ctx, in.Body)
+		return made, t.Throttle().Guessed(ctx, err)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/ssh", name: "show-ssh",
-		summary: "Show the SSH addresses and the host key",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *noInput) (*SSHAccess, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/ssh-keys", Name: "add-ssh-key",
+		Summary: "Add an SSH public key for git", Rule: rest.Own(rest.OnCluster(cluster.RoleOwner)),
+	}, func(ctx context.Context, in *addSSHKeyInput) (*cluster.Token, error) {
+		return rest.GuessPassword(ctx, t.Throttle(), in.Body.Password, func() (*cluster.Token, error) { return s.AddSSHKey(ctx, in.Body) })
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/ssh", Name: "show-ssh",
+		Summary: "Show the SSH addresses and the host key", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
+	}, func(ctx context.Context, _ *noInput) (*SSHAccess, error) {
 		return s.SSHAccess(ctx)
 	})
 }
 
 func (c *Client) CreateCIRule(ctx context.Context, in CreateCIRule) (*NewCIRule, error) {
-	return call[*NewCIRule](ctx, c, request{method: http.MethodPost, path: "/v1/ci-rules", in: in})
+	return rest.Call[*NewCIRule](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/ci-rules", Body: in})
 }
 
 func (c *Client) ExchangeIDToken(ctx context.Context, in IDTokenExchange) (*NewToken, error) {
-	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: tokenExchangePath, in: in})
+	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: tokenExchangePath, Body: in})
 }
 
 func (c *Client) AddSSHKey(ctx context.Context, in AddSSHKey) (*cluster.Token, error) {
-	return call[*cluster.Token](ctx, c, request{method: http.MethodPost, path: "/v1/ssh-keys", in: in})
+	return rest.Call[*cluster.Token](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/ssh-keys", Body: in})
 }
 
 func (c *Client) SSHAccess(ctx context.Context) (*SSHAccess, error) {
-	return call[*SSHAccess](ctx, c, request{path: "/v1/ssh"})
+	return rest.Call[*SSHAccess](ctx, c.rest, rest.Request{Path: "/v1/ssh"})
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -116,68 +117,78 @@ type upgradeInput struct {
 	Body UpgradeService
 }
 
-func addDatabaseRoutes(t *table, s DatabaseService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/service-url", name: "reveal-service-url",
-		summary: "Show a database's URL, including the password",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *inApp) (*ServiceURL, error) {
+func addDatabaseRoutes(t *rest.Table, s DatabaseService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/service-url", Name: "reveal-service-url",
+		Summary: "Show a database's URL, including the password", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *inApp) (*ServiceURL, error) {
 		return s.ServiceURL(ctx, in.App)
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/password", name: "rotate-password",
-		summary: "Rotate a database's password and update linked apps",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *rotateInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.RotatePassword(ctx, in.App, report) })
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/password", Name: "rotate-password",
+		Summary: "Rotate a database's password and update linked apps", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *rotateInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.RotatePassword(ctx, in.App, report) })
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/standby", name: "change-standby",
-		summary: "Add, change or remove a standby, or fail over",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *standbyInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/standby", Name: "change-standby",
+		Summary: "Add, change or remove a standby, or fail over", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *standbyInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.ChangeStandby(ctx, in.App, in.Body, report)
 		})
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/upgrade", name: "upgrade-service",
-		summary: "Run one step of a major version upgrade, or add extensions",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *upgradeInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/upgrade", Name: "upgrade-service",
+		Summary: "Run one step of a major version upgrade, or add extensions", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *upgradeInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.UpgradeService(ctx, in.App, in.Body, report)
 		})
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/services", name: "create-service",
-		summary: "Create and start a database",
-		rule:    onCluster(cluster.RoleDeveloper)}, ndjsonForm,
-		func(ctx context.Context, in *createServiceInput, w *streamWriter) error {
-			return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.CreateService(ctx, in.Body, report) })
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/services", Name: "create-service",
+		Summary: "Create and start a database", Rule: rest.OnCluster(cluster.RoleDeveloper),
+	}, rest.NDJSON,
+		func(ctx context.Context, in *createServiceInput, w *rest.StreamWriter) error {
+			return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.CreateService(ctx, in.Body, report) })
 		})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/plan", name: "scale-service",
-		summary: "Change a database's plan or connection limit",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleServiceInput) (*DeployResult, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/plan", Name: "scale-service",
+		Summary: "Change a database's plan or connection limit", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *scaleServiceInput) (*DeployResult, error) {
 		return s.ScaleService(ctx, in.App, in.Body)
 	})
 }
 
 func (c *Client) CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: "/v1/services", in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/services", Body: in}, report)
 }
 
 func (c *Client) ScaleService(ctx context.Context, name cluster.AppName, in ScaleService) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodPost, path: appPath(name, "plan"), in: in})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(name, "plan"), Body: in,
+	})
 }
 
 func (c *Client) ServiceURL(ctx context.Context, name cluster.AppName) (*ServiceURL, error) {
-	return call[*ServiceURL](ctx, c, request{path: appPath(name, "service-url")})
+	return rest.Call[*ServiceURL](ctx, c.rest, rest.Request{Path: appPath(name, "service-url")})
 }
 
 func (c *Client) RotatePassword(ctx context.Context, name cluster.AppName, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "password"), in: RotatePassword{}}, report)
+	return c.progress(ctx, rest.Request{
+		Method: http.MethodPost, Path: appPath(name, "password"), Body: RotatePassword{},
+	}, report)
 }
 
 func (c *Client) ChangeStandby(ctx context.Context, name cluster.AppName, in ChangeStandby,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "standby"), in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(name, "standby"), Body: in}, report)
 }
 
 func (c *Client) UpgradeService(ctx context.Context, name cluster.AppName, in UpgradeService,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "upgrade"), in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(name, "upgrade"), Body: in}, report)
 }
 
 // LinkService lets apps connect to other apps and to services. An app's links are part of AppInfo.
@@ -210,22 +221,29 @@ type removeLinkInput struct {
 	To  cluster.AppName `path:"to" doc:"The name of the linked app or database"`
 }
 
-func addLinkRoutes(t *table, s LinkService) {
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/links", name: "link",
-		summary: "Link an app to another app or a database",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *createLinkInput) (*DeployResult, error) {
+func addLinkRoutes(t *rest.Table, s LinkService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/links", Name: "link",
+		Summary: "Link an app to another app or a database", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *createLinkInput) (*DeployResult, error) {
 		return s.Link(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/links/{to}", name: "unlink", summary: "Remove a link",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *removeLinkInput) (*DeployResult, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/links/{to}", Name: "unlink",
+		Summary: "Remove a link", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *removeLinkInput) (*DeployResult, error) {
 		return s.Unlink(ctx, in.App, in.To)
 	})
 }
 
 func (c *Client) Link(ctx context.Context, app cluster.AppName, in CreateLink) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodPost, path: appPath(app, "links"), in: in})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "links"), Body: in,
+	})
 }
 
 func (c *Client) Unlink(ctx context.Context, app, to cluster.AppName) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodDelete, path: appPath(app, "links", string(to))})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodDelete, Path: appPath(app, "links", string(to)),
+	})
 }

@@ -9,11 +9,11 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/labstack/echo/v4"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -76,85 +76,45 @@ type DeployResult struct {
 	URL        string                 `json:"url,omitempty"`
 }
 
-// ProgressKind says how a Progress is to be shown.
-type ProgressKind string
-
-const (
-	ProgressStep     ProgressKind = "step"     // a phase begins: "-----> Building …"
-	ProgressLine     ProgressKind = "line"     // detail under the step: build output
-	ProgressInstance ProgressKind = "instance" // a replica changed
-	ProgressWarning  ProgressKind = "warning"  // something a person should know
-	ProgressWaiting  ProgressKind = "waiting"  // why the step under way takes its time; holds until the next one, "" is no reason
-	ProgressDone     ProgressKind = "done"     // last: it worked
-	ProgressFailed   ProgressKind = "failed"   // last: Error says why
-)
-
-// Progress is one piece of news about long work. One model, three renderers:
-// repainted terminal, plain lines (git, CI), NDJSON.
-type Progress struct {
-	At       time.Time        `json:"at"`
-	Kind     ProgressKind     `json:"kind"`
-	Text     string           `json:"text,omitempty"` // without a trailing newline
-	Instance *InstanceNews    `json:"instance,omitempty"`
-	Result   *DeployResult    `json:"result,omitempty"`
-	Error    *cluster.Error   `json:"error,omitempty"`
-	Log      []string         `json:"log,omitempty"` // last lines of the replica that failed
-	Took     time.Duration    `json:"took_ns,omitempty"`
-	Phase    map[string]int64 `json:"phase_ms,omitempty"` // on done: milliseconds by phase
-}
-
-// InstanceNews is one replica's change.
-type InstanceNews struct {
-	Name     string                  `json:"name"` // "web.3"
-	Node     string                  `json:"node"`
-	Zone     string                  `json:"zone"`
-	Release  cluster.ReleaseVersion  `json:"release"`
-	State    cluster.AllocationState `json:"state"`
-	Desired  cluster.DesiredState    `json:"desired"`
-	Reason   string                  `json:"reason,omitempty"`
-	ExitCode int                     `json:"exit_code,omitempty"`
-}
-
-// Word is the replica's state as people read it: what it was told to do counts
-// before what it still does.
-func (n InstanceNews) Word() string {
-	switch {
-	case n.Desired == cluster.DesiredStop && !n.State.Terminal():
-		return "stopping"
-	case n.Desired == cluster.DesiredDrain && n.State == cluster.AllocationHealthy:
-		return "draining"
-	}
-	return n.State.String()
-}
-
 type deploymentInput struct {
 	App cluster.AppName      `path:"app" doc:"The app's name"`
 	ID  cluster.DeploymentID `path:"id" doc:"The deployment's ID"`
 }
 
-func addDeployRoutes(t *table, s DeployService) {
-	raw(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deploys", name: "deploy",
-		summary: "Deploy a source tree (gzipped tar) or a prebuilt image (JSON: DeployImage)",
-		accepts: []string{gzipType, jsonType}, unlimited: true, describe: describeDeploy, rule: onApp(cluster.RoleDeveloper)},
-		map[string]*huma.Response{"200": {Description: ndjsonForm.describe, Content: map[string]*huma.MediaType{ndjsonForm.mediaType: {}}}},
+func addDeployRoutes(t *rest.Table, s DeployService) {
+	rest.Raw(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/deploys", Name: "deploy",
+		Summary: "Deploy a source tree (gzipped tar) or a prebuilt image (JSON: DeployImage)",
+		Accepts: []string{gzipType, rest.JSONType}, Unlimited: true, Describe: describeDeploy,
+		Rule: rest.OnApp(cluster.RoleDeveloper),
+	},
+		map[string]*huma.Response{"200": {Description: rest.NDJSON.Description, Content: map[string]*huma.MediaType{rest.NDJSON.MediaType: {}}}},
 		func(c echo.Context) error { return serveDeploy(c, s) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/deployments", name: "list-deployments", summary: "List deployments, newest first",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]cluster.Deployment, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/deployments", Name: "list-deployments",
+		Summary: "List deployments, newest first", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]cluster.Deployment, error) {
 		return list(s.Deployments(ctx, in.App))
 	})
 	// Progress quotes the output of replicas that failed, so reading is not enough.
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/deployments/{id}/watch", name: "watch-deployment", summary: "Follow a deployment until it finishes",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *deploymentInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/deployments/{id}/watch", Name: "watch-deployment",
+		Summary: "Follow a deployment until it finishes", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *deploymentInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return nil, s.WatchDeployment(ctx, in.App, in.ID, report)
 		})
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deployments/{id}/cancel", name: "cancel-deployment", summary: "Cancel a deployment and roll it back",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *deploymentInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/deployments/{id}/cancel", Name: "cancel-deployment",
+		Summary: "Cancel a deployment and roll it back", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *deploymentInput) error {
 		return s.CancelDeployment(ctx, in.App, in.ID)
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deployments/{id}/promote", name: "promote-deployment", summary: "Promote a canary to the current release",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *deploymentInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/deployments/{id}/promote", Name: "promote-deployment",
+		Summary: "Promote a canary to the current release", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *deploymentInput) error {
 		return s.PromoteDeployment(ctx, in.App, in.ID)
 	})
 }
@@ -181,7 +141,7 @@ func describeDeploy(op *huma.Operation, registry huma.Registry) {
 			"directory, and the app's folder setting is ignored", Schema: text},
 		&huma.Param{Name: noTestHeader, In: "header", Description: "If true, skip the test step", Schema: text},
 		&huma.Param{Name: freshHeader, In: "header", Description: "If true, pull base images again and build without the cache", Schema: text})
-	op.RequestBody.Content[jsonType].Schema = registry.Schema(reflect.TypeFor[DeployImage](), true, "DeployImage")
+	op.RequestBody.Content[rest.JSONType].Schema = registry.Schema(reflect.TypeFor[DeployImage](), true, "DeployImage")
 }
 
 // serveDeploy tells the two kinds of deploy apart by their media type. The
@@ -200,15 +160,15 @@ func serveDeploy(c echo.Context, s DeployService) error {
 	if err != nil {
 		return err
 	}
-	if mediaType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); mediaType == jsonType {
-		r.Body = http.MaxBytesReader(c.Response(), r.Body, maxJSONBody)
+	if mediaType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); mediaType == rest.JSONType {
+		r.Body = http.MaxBytesReader(c.Response(), r.Body, rest.MaxJSONBody)
 		in, err := imageOf(r.Body)
 		if err != nil {
 			return err
 		}
-		return serveStream(c, ndjsonForm, func(ctx context.Context, w *streamWriter) error {
-			return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-				return s.DeployImage(ctx, appOf(c), in, report)
+		return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
+			return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+				return s.DeployImage(ctx, rest.AppOf(c), in, report)
 			})
 		})
 	}
@@ -226,9 +186,9 @@ func serveDeploy(c echo.Context, s DeployService) error {
 	}
 	in := DeploySource{Archive: r.Body, Commit: r.Header.Get(commitHeader), Description: description,
 		Canary: r.Header.Get(canaryHeader), AppFolder: appFolder, Fresh: fresh, NoTest: noTest}
-	return serveStream(c, ndjsonForm, func(ctx context.Context, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return s.DeploySource(ctx, appOf(c), in, report)
+	return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+			return s.DeploySource(ctx, rest.AppOf(c), in, report)
 		})
 	})
 }
@@ -265,7 +225,6 @@ func imageOf(body io.Reader) (DeployImage, error) {
 	return in, nil
 }
 
-// DeploySource implements DeployService.
 func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in DeploySource, report func(Progress)) (*DeployResult, error) {
 	h := http.Header{}
 	if in.Commit != "" {
@@ -286,31 +245,28 @@ func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in Deplo
 	if in.Fresh {
 		h.Set(freshHeader, "true")
 	}
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "deploys"),
-		upload: in.Archive, media: gzipType, header: h}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deploys"),
+		Upload: in.Archive, MediaType: gzipType, Header: h}, report)
 }
 
-// DeployImage implements DeployService.
 func (c *Client) DeployImage(ctx context.Context, app cluster.AppName, in DeployImage, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "deploys"), in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deploys"), Body: in}, report)
 }
 
-// WatchDeployment implements DeployService.
 func (c *Client) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, report func(Progress)) error {
-	return c.watch(ctx, request{path: appPath(app, "deployments", string(id), "watch")}, report)
+	return c.watch(ctx, rest.Request{Path: appPath(app, "deployments", string(id), "watch")}, report)
 }
 
-// Deployments implements DeployService.
 func (c *Client) Deployments(ctx context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
-	return call[[]cluster.Deployment](ctx, c, request{path: appPath(app, "deployments")})
+	return rest.Call[[]cluster.Deployment](ctx, c.rest, rest.Request{Path: appPath(app, "deployments")})
 }
 
-// CancelDeployment implements DeployService.
 func (c *Client) CancelDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	return c.send(ctx, request{method: http.MethodPost, path: appPath(app, "deployments", string(id), "cancel")})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deployments", string(id), "cancel")})
 }
 
-// PromoteDeployment implements DeployService.
 func (c *Client) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	return c.send(ctx, request{method: http.MethodPost, path: appPath(app, "deployments", string(id), "promote")})
+	return c.rest.Send(ctx, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "deployments", string(id), "promote"),
+	})
 }

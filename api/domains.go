@@ -12,7 +12,9 @@ import (
 	"golang.org/x/net/idna"
 
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // DomainService routes host names to apps.
@@ -121,33 +123,35 @@ type domainInput struct {
 	Host cluster.Hostname `path:"host" doc:"The domain"`
 }
 
-func addDomainRoutes(t *table, s DomainService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/domains", name: "list-domains",
-		summary: "List an app's domains",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]DomainInfo, error) { return list(s.Domains(ctx, in.App)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/domains", name: "add-domain",
-		summary: "Add a domain to an app",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDomainInput) (*DomainInfo, error) {
+func addDomainRoutes(t *rest.Table, s DomainService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/domains", Name: "list-domains",
+		Summary: "List an app's domains", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]DomainInfo, error) { return list(s.Domains(ctx, in.App)) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/domains", Name: "add-domain",
+		Summary: "Add a domain to an app", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *addDomainInput) (*DomainInfo, error) {
 		return s.AddDomain(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/domains/{host}", name: "remove-domain",
-		summary: "Remove a domain",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *domainInput) error { return s.RemoveDomain(ctx, in.App, in.Host) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/domains/{host}", Name: "remove-domain",
+		Summary: "Remove a domain", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *domainInput) error { return s.RemoveDomain(ctx, in.App, in.Host) })
 }
 
-// Domains implements DomainService.
 func (c *Client) Domains(ctx context.Context, app cluster.AppName) ([]DomainInfo, error) {
-	return call[[]DomainInfo](ctx, c, request{path: appPath(app, "domains")})
+	return rest.Call[[]DomainInfo](ctx, c.rest, rest.Request{Path: appPath(app, "domains")})
 }
 
-// AddDomain implements DomainService.
 func (c *Client) AddDomain(ctx context.Context, app cluster.AppName, in AddDomain) (*DomainInfo, error) {
-	return call[*DomainInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "domains"), in: in})
+	return rest.Call[*DomainInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "domains"), Body: in,
+	})
 }
 
-// RemoveDomain implements DomainService.
 func (c *Client) RemoveDomain(ctx context.Context, app cluster.AppName, host cluster.Hostname) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "domains", string(host))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "domains", string(host))})
 }
 
 // CertificateService manages uploaded certificates and the DNS provider account.
@@ -212,58 +216,67 @@ type certificateInput struct {
 	ID cluster.CertificateID `path:"id" doc:"The certificate's ID"`
 }
 
-func addCertificateRoutes(t *table, s CertificateService) {
-	handleList(t, spec{method: http.MethodGet, path: "/v1/certificates", name: "list-certificates",
-		summary: "List uploaded certificates, without private keys",
-		rule:    onCluster(cluster.RoleViewer)}, searchable("certificates",
+func addCertificateRoutes(t *rest.Table, s CertificateService) {
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/certificates", Name: "list-certificates",
+		Summary: "List uploaded certificates, without private keys", Rule: rest.OnCluster(cluster.RoleViewer),
+	}, searchable("certificates",
 		func(ctx context.Context) ([]cluster.Certificate, error) { return s.Certificates(ctx) },
 		func(c *cluster.Certificate) (paging.Key, string) {
 			return paging.Key{Text: string(c.ID)}, fmt.Sprint(c.Names)
 		}))
-	handle(t, spec{method: http.MethodPost, path: "/v1/certificates", name: "add-certificate",
-		summary: "Upload a certificate for the domains it covers",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *addCertificateInput) (*AddedCertificate, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/certificates", Name: "add-certificate",
+		Summary: "Upload a certificate for the domains it covers", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *addCertificateInput) (*AddedCertificate, error) {
 		return s.AddCertificate(ctx, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/certificates/{id}", name: "remove-certificate",
-		summary: "Remove an uploaded certificate",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *certificateInput) error { return s.RemoveCertificate(ctx, in.ID) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/dns-account", name: "show-dns-account",
-		summary: "Show the DNS provider account used for DNS-01 challenges",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) (*DNSAccountInfo, error) { return s.DNSAccount(ctx) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/dns-account", name: "set-dns-account",
-		summary: "Set a DNS provider and order a wildcard certificate for the apps domain",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setDNSAccountInput) (*DNSAccountInfo, error) {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/certificates/{id}", Name: "remove-certificate",
+		Summary: "Remove an uploaded certificate", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *certificateInput) error { return s.RemoveCertificate(ctx, in.ID) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/dns-account", Name: "show-dns-account",
+		Summary: "Show the DNS provider account used for DNS-01 challenges", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, _ *noInput) (*DNSAccountInfo, error) { return s.DNSAccount(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/dns-account", Name: "set-dns-account",
+		Summary: "Set a DNS provider and order a wildcard certificate for the apps domain",
+		Rule:    rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *setDNSAccountInput) (*DNSAccountInfo, error) {
 		return s.SetDNSAccount(ctx, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/dns-account", name: "remove-dns-account",
-		summary: "Remove the DNS provider account",
-		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) error { return s.RemoveDNSAccount(ctx) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/dns-account", Name: "remove-dns-account",
+		Summary: "Remove the DNS provider account", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, _ *noInput) error { return s.RemoveDNSAccount(ctx) })
 }
 
 func (c *Client) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
-	return call[[]cluster.Certificate](ctx, c, request{path: "/v1/certificates"})
+	return rest.Call[[]cluster.Certificate](ctx, c.rest, rest.Request{Path: "/v1/certificates"})
 }
 
 func (c *Client) AddCertificate(ctx context.Context, in AddCertificate) (*AddedCertificate, error) {
-	return call[*AddedCertificate](ctx, c, request{method: http.MethodPost, path: "/v1/certificates", in: in})
+	return rest.Call[*AddedCertificate](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: "/v1/certificates", Body: in,
+	})
 }
 
 func (c *Client) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/certificates", string(id))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/certificates", string(id))})
 }
 
 func (c *Client) DNSAccount(ctx context.Context) (*DNSAccountInfo, error) {
-	return call[*DNSAccountInfo](ctx, c, request{path: "/v1/dns-account"})
+	return rest.Call[*DNSAccountInfo](ctx, c.rest, rest.Request{Path: "/v1/dns-account"})
 }
 
 func (c *Client) SetDNSAccount(ctx context.Context, in SetDNSAccount) (*DNSAccountInfo, error) {
-	return call[*DNSAccountInfo](ctx, c, request{method: http.MethodPut, path: "/v1/dns-account", in: in,
-		wait: 3 * time.Minute}) // providers apply changes slowly
+	return rest.Call[*DNSAccountInfo](ctx, c.rest, rest.Request{Method: http.MethodPut, Path: "/v1/dns-account", Body: in,
+		Timeout: 3 * time.Minute}) // providers apply changes slowly
 }
 
 func (c *Client) RemoveDNSAccount(ctx context.Context) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: "/v1/dns-account"})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/dns-account"})
 }
 
 // ParseHost normalizes a host name. It accepts a URL copied from a browser, upper case, and internationalized names
@@ -276,14 +289,14 @@ func ParseHost(text string) (cluster.Hostname, error) {
 		}
 		u, err := url.Parse(name)
 		if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
-			return "", cluster.Invalid("host", "invalid domain %q", OneLine(text)).
+			return "", cluster.Invalid("host", "invalid domain %q", format.OneLine(text)).
 				WithHint("use a name such as shop.example.com")
 		}
 		if u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil ||
 			u.Port() != "" && u.Port() != "443" && u.Port() != "80" {
-			return "", cluster.Invalid("host", "%s is a URL, not a domain", OneLine(u.Redacted())).
+			return "", cluster.Invalid("host", "%s is a URL, not a domain", format.OneLine(u.Redacted())).
 				Because("a domain covers all paths, on ports 80 and 443").
-				WithHint("to use the whole domain: " + OneLine(u.Hostname()))
+				WithHint("to use the whole domain: " + format.OneLine(u.Hostname()))
 		}
 		name = u.Hostname()
 	}
@@ -291,12 +304,12 @@ func ParseHost(text string) (cluster.Hostname, error) {
 	if strings.ContainsFunc(rest, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		encoded, err := idna.Lookup.ToASCII(rest)
 		if err != nil {
-			return "", cluster.Invalid("host", "invalid domain %q", OneLine(text)).Because("%v", err)
+			return "", cluster.Invalid("host", "invalid domain %q", format.OneLine(text)).Because("%v", err)
 		}
 		rest = encoded
 	}
 	if rest == "" && text != "" {
-		return "", cluster.Invalid("host", "invalid domain %q", OneLine(text)).
+		return "", cluster.Invalid("host", "invalid domain %q", format.OneLine(text)).
 			WithHint("use a name such as shop.example.com")
 	}
 	if wildcard {

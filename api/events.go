@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -93,18 +94,20 @@ type followEventsInput struct {
 	Last  uint64          `header:"Last-Event-ID" doc:"Resume after this event; overrides since"`
 }
 
-func addEventRoutes(t *table, s EventService) {
-	handleList(t, spec{method: http.MethodGet, path: "/v1/events", name: "list-events",
-		summary: "List recent events visible to the token",
-		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
+func addEventRoutes(t *rest.Table, s EventService) {
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/events", Name: "list-events",
+		Summary: "List recent events visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
 		if err := mayFilter(ctx, q.App); err != nil {
 			return paging.Page[cluster.Event]{}, err
 		}
 		return s.ListEvents(ctx, q)
 	})
-	stream(t, spec{method: http.MethodGet, path: "/v1/events/stream", name: "follow-events",
-		summary: "Stream events visible to the token",
-		rule:    filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followEventsInput, w *streamWriter) error {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/events/stream", Name: "follow-events",
+		Summary: "Stream events visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
+	}, rest.EventStream, func(ctx context.Context, in *followEventsInput, w *rest.StreamWriter) error {
 		if err := mayFilter(ctx, in.App); err != nil {
 			return err
 		}
@@ -112,7 +115,7 @@ func addEventRoutes(t *table, s EventService) {
 		if in.Last != 0 {
 			since = in.Last
 		}
-		w.begin()
+		w.Begin()
 		return s.FollowEvents(ctx, in.App, since, func(e cluster.Event) error {
 			body, err := json.Marshal(e)
 			if err != nil {
@@ -133,12 +136,12 @@ func mayFilter(ctx context.Context, app cluster.AppName) error {
 	if err := app.Validate(); err != nil {
 		return err // no event will ever be of it
 	}
-	return ActorFrom(ctx).Need(cluster.RoleViewer, app)
+	return rest.ActorFrom(ctx).Need(cluster.RoleViewer, app)
 }
 
 // ListEvents searches only the newest 1,000 events of a server that has no paging.
 func (c *Client) ListEvents(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
-	p, err := callList[cluster.Event](ctx, c, "/v1/events", q)
+	p, err := rest.CallList[cluster.Event](ctx, c.rest, "/v1/events", q)
 	if !lacksPaging(err) {
 		return p, err
 	}
@@ -151,7 +154,7 @@ func (c *Client) ListEvents(ctx context.Context, q EventQuery) (paging.Page[clus
 
 // Events returns the newest events, oldest first. An empty app selects the whole cluster.
 func (c *Client) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
-	p, err := callList[cluster.Event](ctx, c, "/v1/events", EventQuery{App: app, Limit: limit})
+	p, err := rest.CallList[cluster.Event](ctx, c.rest, "/v1/events", EventQuery{App: app, Limit: limit})
 	return p.Items, err
 }
 
@@ -216,7 +219,9 @@ func (f *follower) once(ctx context.Context) error {
 	skip := f.had
 	var failed bool
 	opened := func() { f.connected = true }
-	return f.client.lines(ctx, request{path: "/v1/events/stream", query: q, header: h, opened: opened}, func(line []byte) error {
+	return f.client.rest.Lines(ctx, rest.Request{
+		Path: "/v1/events/stream", Query: q, Header: h, Opened: opened,
+	}, func(line []byte) error {
 		name, value, _ := bytes.Cut(line, []byte(": "))
 		switch string(name) {
 		case "event":
@@ -225,13 +230,13 @@ func (f *follower) once(ctx context.Context) error {
 			if failed {
 				e := &cluster.Error{}
 				if json.Unmarshal(value, e) != nil {
-					return f.client.interruptedError(ctx, io.ErrUnexpectedEOF)
+					return f.client.rest.InterruptedError(ctx, io.ErrUnexpectedEOF)
 				}
 				return e
 			}
 			var e cluster.Event
 			if err := json.Unmarshal(value, &e); err != nil {
-				return f.client.interruptedError(ctx, err)
+				return f.client.rest.InterruptedError(ctx, err)
 			}
 			if e.Index == f.last && skip > 0 {
 				skip--
@@ -272,11 +277,12 @@ type followChangesInput struct {
 	Last  uint64 `header:"Last-Event-ID" doc:"Resume after this event; overrides since"`
 }
 
-func addChangeRoutes(t *table, s ChangeService) {
-	stream(t, spec{method: http.MethodGet, path: "/v1/changes", name: "follow-changes",
-		summary: "Stream the names of apps as they change",
-		rule:    filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followChangesInput, w *streamWriter) error {
-		w.begin()
+func addChangeRoutes(t *rest.Table, s ChangeService) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/changes", Name: "follow-changes",
+		Summary: "Stream the names of apps as they change", Rule: rest.Filtered(cluster.RoleViewer),
+	}, rest.EventStream, func(ctx context.Context, in *followChangesInput, w *rest.StreamWriter) error {
+		w.Begin()
 		return s.FollowChanges(ctx, max(in.Since, in.Last), func(c cluster.Changes) error {
 			body, err := json.Marshal(c)
 			if err != nil {
@@ -291,26 +297,27 @@ func addChangeRoutes(t *table, s ChangeService) {
 // FollowChanges uses one connection, and returns when it closes.
 func (c *Client) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
 	q := url.Values{"since": {strconv.FormatUint(since, 10)}}
-	return c.lines(ctx, request{path: "/v1/changes", query: q, header: http.Header{"Accept": {"text/event-stream"}}},
-		func(line []byte) error {
-			data, ok := bytes.CutPrefix(line, []byte("data: "))
-			if !ok {
-				return nil
+	return c.rest.Lines(ctx, rest.Request{
+		Path: "/v1/changes", Query: q, Header: http.Header{"Accept": {"text/event-stream"}},
+	}, func(line []byte) error {
+		data, ok := bytes.CutPrefix(line, []byte("data: "))
+		if !ok {
+			return nil
+		}
+		var e struct {
+			cluster.Changes
+			Kind string `json:"kind"` // of an error
+		}
+		if err := json.Unmarshal(data, &e); err != nil {
+			return c.rest.InterruptedError(ctx, err)
+		}
+		if e.Kind != "" {
+			failure := &cluster.Error{}
+			if err := json.Unmarshal(data, failure); err != nil {
+				return c.rest.InterruptedError(ctx, err)
 			}
-			var e struct {
-				cluster.Changes
-				Kind string `json:"kind"` // of an error
-			}
-			if err := json.Unmarshal(data, &e); err != nil {
-				return c.interruptedError(ctx, err)
-			}
-			if e.Kind != "" {
-				failure := &cluster.Error{}
-				if err := json.Unmarshal(data, failure); err != nil {
-					return c.interruptedError(ctx, err)
-				}
-				return failure
-			}
-			return send(e.Changes)
-		})
+			return failure
+		}
+		return send(e.Changes)
+	})
 }

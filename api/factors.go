@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -14,23 +15,19 @@ type FactorService interface {
 	Factors(ctx context.Context) (*Factors, error)
 	// StartCodes generates a TOTP key. Codes are not required until TurnOnCodes.
 	StartCodes(ctx context.Context) (*StartedCodes, error)
-	// TurnOnCodes enables TOTP for the caller. It returns KindForbidden with CodeWrongCode if the code is wrong.
+	// TurnOnCodes enables TOTP for the caller. It returns KindForbidden with rest.CodeWrongCode if the code is wrong.
 	TurnOnCodes(ctx context.Context, in TurnOnCodes) (*RecoveryCodes, error)
 	// RenewRecoveryCodes replaces all recovery codes.
 	RenewRecoveryCodes(ctx context.Context, in Code) (*RecoveryCodes, error)
 	// TurnOffCodes disables TOTP.
 	TurnOffCodes(ctx context.Context, in Code) error
-	// FinishSession completes a login whose password was correct. It returns KindUnauthenticated with CodeWrongCode for
+	// FinishSession completes a login whose password was correct. It returns KindUnauthenticated with rest.CodeWrongCode for
 	// a wrong code, or with CodeTicket if the password must be entered again.
 	FinishSession(ctx context.Context, in FinishSession) (*NewToken, error)
 }
 
-const (
-	// CodeWrongCode is the error code for a wrong second factor.
-	CodeWrongCode = "wrong_code"
-	// CodeTicket is the error code for an expired ticket.
-	CodeTicket = "ticket"
-)
+// CodeTicket is the error code for an expired ticket.
+const CodeTicket = "ticket"
 
 // Factors lists a user's login methods.
 type Factors struct {
@@ -88,63 +85,75 @@ type codeInput struct{ Body Code }
 
 type finishSessionInput struct{ Body FinishSession }
 
-func addFactorRoutes(t *table, s FactorService) {
-	self := own(filtered(cluster.RoleViewer))
-	handle(t, spec{method: http.MethodGet, path: "/v1/factors", name: "list-factors",
-		summary: "Show the current user's sign-in methods", rule: self},
-		func(ctx context.Context, _ *noInput) (*Factors, error) { return s.Factors(ctx) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/factors/codes", name: "start-codes",
-		summary: "Generate a secret for an authenticator app", rule: self},
-		func(ctx context.Context, _ *emptyInput) (*StartedCodes, error) { return s.StartCodes(ctx) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/factors/codes", name: "turn-on-codes",
-		summary: "Enable two-factor authentication; recovery codes are shown once", rule: self},
-		func(ctx context.Context, in *turnOnCodesInput) (*RecoveryCodes, error) {
-			return guessCode(ctx, t.throttle, ActorFrom(ctx).User, func() (*RecoveryCodes, error) { return s.TurnOnCodes(ctx, in.Body) })
+func addFactorRoutes(t *rest.Table, s FactorService) {
+	self := rest.Own(rest.Filtered(cluster.RoleViewer))
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/factors", Name: "list-factors",
+		Summary: "Show the current user's sign-in methods", Rule: self,
+	}, func(ctx context.Context, _ *noInput) (*Factors, error) { return s.Factors(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/factors/codes", Name: "start-codes",
+		Summary: "Generate a secret for an authenticator app", Rule: self,
+	}, func(ctx context.Context, _ *emptyInput) (*StartedCodes, error) { return s.StartCodes(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/factors/codes", Name: "turn-on-codes",
+		Summary: "Enable two-factor authentication; recovery codes are shown once", Rule: self,
+	}, func(ctx context.Context, in *turnOnCodesInput) (*RecoveryCodes, error) {
+		return rest.GuessCode(ctx, t.Throttle(), rest.ActorFrom(ctx).User, func() (*RecoveryCodes, error) { return s.TurnOnCodes(ctx, in.Body) })
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/factors/recovery-codes", Name: "renew-recovery-codes",
+		Summary: "Regenerate recovery codes; they are shown once", Rule: self,
+	}, func(ctx context.Context, in *codeInput) (*RecoveryCodes, error) {
+		return rest.GuessCode(ctx, t.Throttle(), rest.ActorFrom(ctx).User, func() (*RecoveryCodes, error) {
+			return s.RenewRecoveryCodes(ctx, in.Body)
 		})
-	handle(t, spec{method: http.MethodPost, path: "/v1/factors/recovery-codes", name: "renew-recovery-codes",
-		summary: "Regenerate recovery codes; they are shown once", rule: self},
-		func(ctx context.Context, in *codeInput) (*RecoveryCodes, error) {
-			return guessCode(ctx, t.throttle, ActorFrom(ctx).User, func() (*RecoveryCodes, error) {
-				return s.RenewRecoveryCodes(ctx, in.Body)
-			})
-		})
-	perform(t, spec{method: http.MethodPost, path: "/v1/factors/codes/off", name: "turn-off-codes",
-		summary: "Disable two-factor authentication", rule: self},
-		func(ctx context.Context, in *codeInput) error {
-			_, err := guessCode(ctx, t.throttle, ActorFrom(ctx).User,
-				func() (struct{}, error) { return struct{}{}, s.TurnOffCodes(ctx, in.Body) })
-			return err
-		})
-	handle(t, spec{method: http.MethodPost, path: "/v1/sessions/second-factor", name: "finish-session",
-		summary: "Complete a password sign-in with a second factor",
-		rule:    public("the user has no token yet; the ticket in the body proves the password was correct")},
-		func(ctx context.Context, in *finishSessionInput) (*NewToken, error) {
-			return guessCode(ctx, t.throttle, in.Body.User, func() (*NewToken, error) { return s.FinishSession(ctx, in.Body) })
-		})
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/factors/codes/off", Name: "turn-off-codes",
+		Summary: "Disable two-factor authentication", Rule: self,
+	}, func(ctx context.Context, in *codeInput) error {
+		_, err := rest.GuessCode(ctx, t.Throttle(), rest.ActorFrom(ctx).User,
+			func() (struct{}, error) { return struct{}{}, s.TurnOffCodes(ctx, in.Body) })
+		return err
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/sessions/second-factor", Name: "finish-session",
+		Summary: "Complete a password sign-in with a second factor",
+		Rule:    rest.Public("the user has no token yet; the ticket in the body proves the password was correct"),
+	}, func(ctx context.Context, in *finishSessionInput) (*NewToken, error) {
+		return rest.GuessCode(ctx, t.Throttle(), in.Body.User, func() (*NewToken, error) { return s.FinishSession(ctx, in.Body) })
+	})
 }
 
 func (c *Client) Factors(ctx context.Context) (*Factors, error) {
-	return call[*Factors](ctx, c, request{path: "/v1/factors"})
+	return rest.Call[*Factors](ctx, c.rest, rest.Request{Path: "/v1/factors"})
 }
 
 func (c *Client) StartCodes(ctx context.Context) (*StartedCodes, error) {
-	return call[*StartedCodes](ctx, c, request{method: http.MethodPost, path: "/v1/factors/codes"})
+	return rest.Call[*StartedCodes](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/factors/codes"})
 }
 
 func (c *Client) TurnOnCodes(ctx context.Context, in TurnOnCodes) (*RecoveryCodes, error) {
-	return call[*RecoveryCodes](ctx, c, request{method: http.MethodPut, path: "/v1/factors/codes", in: in})
+	return rest.Call[*RecoveryCodes](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: "/v1/factors/codes", Body: in,
+	})
 }
 
 func (c *Client) RenewRecoveryCodes(ctx context.Context, in Code) (*RecoveryCodes, error) {
-	return call[*RecoveryCodes](ctx, c, request{method: http.MethodPost, path: "/v1/factors/recovery-codes", in: in})
+	return rest.Call[*RecoveryCodes](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: "/v1/factors/recovery-codes", Body: in,
+	})
 }
 
 func (c *Client) TurnOffCodes(ctx context.Context, in Code) error {
-	return c.send(ctx, request{method: http.MethodPost, path: "/v1/factors/codes/off", in: in})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/factors/codes/off", Body: in})
 }
 
 func (c *Client) FinishSession(ctx context.Context, in FinishSession) (*NewToken, error) {
-	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/sessions/second-factor", in: in})
+	return rest.Call[*NewToken](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: "/v1/sessions/second-factor", Body: in,
+	})
 }
 
 // PasskeyService manages WebAuthn passkeys. Any server can verify the browser's response to a challenge.
@@ -157,7 +166,7 @@ type PasskeyService interface {
 	UsePasskey(ctx context.Context, in UsePasskey) (*NewToken, error)
 	// StartPasskey creates a challenge for registering a passkey of the caller.
 	StartPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error)
-	// AddPasskey stores the new passkey. It returns KindForbidden with CodeWrongPassword if the password is wrong.
+	// AddPasskey stores the new passkey. It returns KindForbidden with rest.CodeWrongPassword if the password is wrong.
 	AddPasskey(ctx context.Context, in AddPasskey) error
 	// RemovePasskey deletes one of the caller's passkeys.
 	RemovePasskey(ctx context.Context, id string) error
@@ -225,51 +234,60 @@ type passkeyInput struct {
 	ID string `path:"id" maxLength:"1400" doc:"The passkey's ID"`
 }
 
-func addPasskeyRoutes(t *table, s PasskeyService) {
-	self, strangers := own(filtered(cluster.RoleViewer)),
-		public("the user has no token yet and authenticates with a passkey")
-	handle(t, spec{method: http.MethodPost, path: "/v1/passkey-questions", name: "ask-passkey",
-		summary: "Start a passkey sign-in", rule: strangers},
-		func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
-			return s.AskPasskey(ctx, in.Body)
-		})
-	handle(t, spec{method: http.MethodPost, path: "/v1/sessions/passkey", name: "use-passkey",
-		summary: "Sign in with a passkey", rule: strangers},
-		func(ctx context.Context, in *usePasskeyInput) (*NewToken, error) {
-			made, err := s.UsePasskey(ctx, in.Body)
-			return made, t.throttle.guessed(ctx, err)
-		})
-	handle(t, spec{method: http.MethodPost, path: "/v1/factors/passkeys/start", name: "start-passkey",
-		summary: "Start registering a passkey for the current user", rule: self},
-		func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
-			return s.StartPasskey(ctx, in.Body)
-		})
-	perform(t, spec{method: http.MethodPost, path: "/v1/factors/passkeys", name: "add-passkey",
-		summary: "Register a passkey for the current user", rule: self},
-		func(ctx context.Context, in *addPasskeyInput) error {
-			return t.throttle.guess(ctx, ActorFrom(ctx).User, func() error { return s.AddPasskey(ctx, in.Body) })
-		})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/factors/passkeys/{id}", name: "remove-passkey",
-		summary: "Remove a passkey of the current user", rule: self},
-		func(ctx context.Context, in *passkeyInput) error { return s.RemovePasskey(ctx, in.ID) })
+func addPasskeyRoutes(t *rest.Table, s PasskeyService) {
+	self, strangers := rest.Own(rest.Filtered(cluster.RoleViewer)),
+		rest.Public("the user has no token yet and authenticates with a passkey")
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/passkey-questions", Name: "ask-passkey",
+		Summary: "Start a passkey sign-in", Rule: strangers,
+	}, func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
+		return s.AskPasskey(ctx, in.Body)
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/sessions/passkey", Name: "use-passkey",
+		Summary: "Sign in with a passkey", Rule: strangers,
+	}, func(ctx context.Context, in *usePasskeyInput) (*NewToken, error) {
+		made, err := s.UsePasskey(ctx, in.Body)
+		return made, t.Throttle().Guessed(ctx, err)
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/factors/passkeys/start", Name: "start-passkey",
+		Summary: "Start registering a passkey for the current user", Rule: self,
+	}, func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
+		return s.StartPasskey(ctx, in.Body)
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/factors/passkeys", Name: "add-passkey",
+		Summary: "Register a passkey for the current user", Rule: self,
+	}, func(ctx context.Context, in *addPasskeyInput) error {
+		return t.Throttle().Guess(ctx, rest.ActorFrom(ctx).User, func() error { return s.AddPasskey(ctx, in.Body) })
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/factors/passkeys/{id}", Name: "remove-passkey",
+		Summary: "Remove a passkey of the current user", Rule: self,
+	}, func(ctx context.Context, in *passkeyInput) error { return s.RemovePasskey(ctx, in.ID) })
 }
 
 func (c *Client) AskPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error) {
-	return call[*PasskeyQuestion](ctx, c, request{method: http.MethodPost, path: "/v1/passkey-questions", in: in})
+	return rest.Call[*PasskeyQuestion](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: "/v1/passkey-questions", Body: in,
+	})
 }
 
 func (c *Client) UsePasskey(ctx context.Context, in UsePasskey) (*NewToken, error) {
-	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/sessions/passkey", in: in})
+	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sessions/passkey", Body: in})
 }
 
 func (c *Client) StartPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error) {
-	return call[*PasskeyQuestion](ctx, c, request{method: http.MethodPost, path: "/v1/factors/passkeys/start", in: in})
+	return rest.Call[*PasskeyQuestion](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: "/v1/factors/passkeys/start", Body: in,
+	})
 }
 
 func (c *Client) AddPasskey(ctx context.Context, in AddPasskey) error {
-	return c.send(ctx, request{method: http.MethodPost, path: "/v1/factors/passkeys", in: in})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/factors/passkeys", Body: in})
 }
 
 func (c *Client) RemovePasskey(ctx context.Context, id string) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/factors/passkeys", id)})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/factors/passkeys", id)})
 }

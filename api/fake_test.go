@@ -14,6 +14,7 @@ import (
 	. "paas/api"
 	"paas/api/apitest"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -85,13 +86,13 @@ func (f *fake) Join(ctx context.Context, in JoinRequest) (*Joined, error) {
 
 func (f *fake) CreateSession(ctx context.Context, in CreateSession) (*NewSession, error) {
 	if in.Password != "correct horse battery" {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, CodeWrongPassword, "you are not logged in")
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, rest.CodeWrongPassword, "you are not logged in")
 	}
 	return f.Fake.CreateSession(ctx, in)
 }
 
 // Tokens of the tests, and what they stand for.
-var testActors = map[string]Actor{
+var testActors = map[string]rest.Actor{
 	"admin":  {Name: "admin", Scope: cluster.ScopeAdmin},
 	"deploy": {Name: "deploy", Scope: cluster.ScopeDeploy},
 	"read":   {Name: "read", Scope: cluster.ScopeRead},
@@ -101,18 +102,18 @@ var testActors = map[string]Actor{
 	"once":   {Name: "once", Scope: cluster.ScopeAdmin, Once: true},
 }
 
-func testAuthenticate(_ context.Context, bearer string) (Actor, error) {
+func testAuthenticate(_ context.Context, bearer string) (rest.Actor, error) {
 	if a, ok := testActors[bearer]; ok {
 		return a, nil
 	}
-	return Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "no such token")
+	return rest.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "no such token")
 }
 
 // server is the real handler over real TLS and HTTP/2, in front of a fake.
 type server struct {
 	*httptest.Server
 	fake   *fake
-	routes []Route
+	routes []rest.Route
 	log    *lockedBuffer
 }
 
@@ -160,8 +161,13 @@ func newServer(t testing.TB) *server {
 // client is the real client, as the holder of token.
 func (s *server) client(t testing.TB, token string) *Client {
 	t.Helper()
-	c, err := NewClient(ClientConfig{URL: s.URL, Token: cluster.Redacted(token),
-		TLS: s.Server.Client().Transport.(*http.Transport).TLSClientConfig})
+	return s.clientWith(t, ClientConfig{Token: cluster.Redacted(token)})
+}
+
+func (s *server) clientWith(t testing.TB, cfg ClientConfig) *Client {
+	t.Helper()
+	cfg.URL, cfg.TLS = s.URL, s.Server.Client().Transport.(*http.Transport).TLSClientConfig
+	c, err := NewClient(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

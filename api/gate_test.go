@@ -16,6 +16,7 @@ import (
 
 	. "paas/api"
 	"paas/api/apitest"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -50,7 +51,7 @@ func (s *server) ask(t testing.TB, method, path, token, media, body string, chan
 }
 
 // askRoute sends a request that matches r, for the app blog.
-func (s *server) askRoute(t testing.TB, r Route, token string) int {
+func (s *server) askRoute(t testing.TB, r rest.Route, token string) int {
 	t.Helper()
 	path := strings.NewReplacer("{app}", "blog", "{id}", "x-1", "{key}", "KEY", "{host}", "a.example.com", "{version}", "1").Replace(r.Path)
 	if r.Query != "" {
@@ -61,7 +62,7 @@ func (s *server) askRoute(t testing.TB, r Route, token string) int {
 	}
 	media, body := "", ""
 	if r.Method != http.MethodGet && r.Method != http.MethodDelete {
-		media, body = JSONType, "{}"
+		media, body = rest.JSONType, "{}"
 	}
 	if service, ok := strings.CutPrefix(r.Path, "/git/{app}.git/git-"); ok {
 		media = "application/x-git-" + service + "-request"
@@ -142,7 +143,7 @@ func TestUnlistedRoutesTellStrangersNothing(t *testing.T) {
 		if res.StatusCode != c.want {
 			t.Errorf("%s %s as %q: got %d, want %d", c.method, c.path, c.token, res.StatusCode, c.want)
 		}
-		if c.method != "HEAD" && (res.Header.Get("Content-Type") != ProblemType || !json.Valid([]byte(body))) {
+		if c.method != "HEAD" && (res.Header.Get("Content-Type") != rest.ProblemType || !json.Valid([]byte(body))) {
 			t.Errorf("%s %s: got %s %q, want a problem", c.method, c.path, res.Header.Get("Content-Type"), body)
 		}
 		if c.want == 405 && !strings.Contains(res.Header.Get("Allow"), "GET") {
@@ -207,7 +208,7 @@ func TestForgedRequestsReachNoRoute(t *testing.T) {
 			if name == "foreign host" && (r.Path == "/v1/token-exchange" || strings.HasPrefix(r.Path, "/v1/hooks/")) {
 				continue // signed requests that arrive at the cluster's domain
 			}
-			if res, body := s.ask(t, r.Method, path+"?"+r.Query, "admin", JSONType, "{}", forge.change); res.StatusCode != forge.want && !(res.StatusCode == 401 && strings.HasPrefix(path, "/git/")) {
+			if res, body := s.ask(t, r.Method, path+"?"+r.Query, "admin", rest.JSONType, "{}", forge.change); res.StatusCode != forge.want && !(res.StatusCode == 401 && strings.HasPrefix(path, "/git/")) {
 				t.Errorf("%s %s, %s: got %d, want %d: %.200s", r.Method, r.Path, name, res.StatusCode, forge.want, body)
 			}
 		}
@@ -229,7 +230,7 @@ func TestRoutesTakeNoPrivileges(t *testing.T) {
 		for _, wish := range []string{"privileged", "Privileged", "HostConfig", "host_config", "binds", "volumes", "mounts", "devices", "cap_add", "network_mode", "pid_mode", "ports", "security_opt", "sysctls"} {
 			for _, body := range []string{"{%q: true}", `{"process": {%q: true}}`, `{"processes": {"web": {%q: true}}}`} {
 				asked++
-				if res, answer := s.ask(t, r.Method, path, "admin", JSONType, fmt.Sprintf(body, wish)); res.StatusCode < 400 || res.StatusCode >= 500 {
+				if res, answer := s.ask(t, r.Method, path, "admin", rest.JSONType, fmt.Sprintf(body, wish)); res.StatusCode < 400 || res.StatusCode >= 500 {
 					t.Errorf("%s %s with %s: got %d: %.200s", r.Method, r.Path, wish, res.StatusCode, answer)
 				}
 			}
@@ -264,8 +265,8 @@ func TestMediaTypesThatNeedNoPreflightAreRefused(t *testing.T) {
 
 func TestBodiesAreBounded(t *testing.T) {
 	s := newServer(t)
-	big := `{"set":{"A":"` + strings.Repeat("x", MaxJSONBody) + `"}}`
-	res, body := s.ask(t, "PATCH", "/v1/apps/blog/config", "admin", JSONType, big)
+	big := `{"set":{"A":"` + strings.Repeat("x", rest.MaxJSONBody) + `"}}`
+	res, body := s.ask(t, "PATCH", "/v1/apps/blog/config", "admin", rest.JSONType, big)
 	if res.StatusCode != http.StatusRequestEntityTooLarge || len(body) > 1000 {
 		t.Errorf("got %d with %d bytes, want 413: %.300s", res.StatusCode, len(body), body)
 	}
@@ -273,7 +274,7 @@ func TestBodiesAreBounded(t *testing.T) {
 		n, err := io.Copy(io.Discard, in.Archive)
 		return &DeployResult{Release: cluster.ReleaseVersion(n)}, err
 	}
-	const size = 3 * MaxJSONBody
+	const size = 3 * rest.MaxJSONBody
 	got, err := s.client(t, "admin").DeploySource(context.Background(), "blog", DeploySource{Archive: bytes.NewReader(make([]byte, size))}, nil)
 	if err != nil || got.Release != size {
 		t.Errorf("upload: got %v, %v, want %d bytes", got, err, size)
@@ -282,7 +283,7 @@ func TestBodiesAreBounded(t *testing.T) {
 
 func TestWrongTokensAreThrottledPerSource(t *testing.T) {
 	s := newServer(t)
-	for i := range ThrottleBurst {
+	for i := range rest.ThrottleBurst {
 		if res, _ := s.ask(t, "GET", "/v1/apps", fmt.Sprint("guess", i), "", ""); res.StatusCode != 401 {
 			t.Fatalf("guess %d: got %d, want 401", i, res.StatusCode)
 		}
@@ -341,8 +342,8 @@ func TestStrangersDoNotLearnWhereTheServersAre(t *testing.T) {
 	for token, want := range map[string]string{"Bearer admin": "10.0.0.1:7443, 10.0.0.2:7443", "Bearer guess": "", "": ""} {
 		r, w := httptest.NewRequest(http.MethodGet, "http://10.0.0.1:7443/v1/apps", nil), httptest.NewRecorder()
 		r.Header.Set("Authorization", token)
-		if h.ServeHTTP(w, r); w.Header().Get(HeaderServers) != want {
-			t.Errorf("%q is told %q, with status %d", token, w.Header().Get(HeaderServers), w.Code)
+		if h.ServeHTTP(w, r); w.Header().Get(rest.HeaderServers) != want {
+			t.Errorf("%q is told %q, with status %d", token, w.Header().Get(rest.HeaderServers), w.Code)
 		}
 	}
 }

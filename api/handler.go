@@ -5,15 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"maps"
 	"net/http"
 	"reflect"
-	"unicode/utf8"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humaecho"
 	"github.com/labstack/echo/v4"
 
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -23,7 +22,7 @@ type HandlerConfig struct {
 	Services Services
 	// Authenticate returns whom a token stands for; KindUnauthenticated if nobody. It
 	// is asked for every request, also from those who are told to stop guessing.
-	Authenticate func(ctx context.Context, bearer string) (Actor, error)
+	Authenticate func(ctx context.Context, bearer string) (rest.Actor, error)
 	// Called returns the present name of the app that had a name before, and any other name as it is; nil:
 	// no app was ever renamed.
 	Called func(cluster.AppName) cluster.AppName
@@ -42,14 +41,14 @@ type HandlerConfig struct {
 // NewHandler returns the API as an http.Handler and the live route table, by
 // path. The handler streams: the server that it runs in must set no write
 // timeout, and must cancel its base context to end streams when it stops.
-func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
+func NewHandler(cfg HandlerConfig) (http.Handler, []rest.Route, error) {
 	if cfg.Authenticate == nil || cfg.Logger == nil {
 		return nil, nil, errors.New("api handler needs Authenticate and Logger")
 	}
-	cfg.Logger = cfg.Logger.With("component", "api")
-	e := echo.New()
-	e.HideBanner, e.HidePort = true, true
-	t := &table{echo: e, huma: humaecho.New(e, humaConfig(cfg)), throttle: newThrottle()}
+	t := rest.NewTable(rest.Config{
+		Authenticate: cfg.Authenticate, CurrentName: cfg.Called, AnyHost: anyHost, AliasTypes: aliasEnums,
+		Servers: cfg.Servers, Version: cfg.Version, Logger: cfg.Logger.With("component", "api"),
+	})
 
 	addMetaRoutes(t)
 	addAppRoutes(t, cfg.Services.Apps)
@@ -88,30 +87,27 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 		addPrometheusRoutes(t, cfg.Prometheus)
 	}
 	if cfg.Exposition != nil {
-		foreign(t, spec{method: http.MethodGet, path: "/metrics", name: "metrics", summary: "Get the latest metrics of all nodes in Prometheus format",
-			rule: filtered(cluster.RoleViewer)}, func(c echo.Context) error {
+		rest.Foreign(t, rest.Spec{
+			Method: http.MethodGet, Path: "/metrics", Name: "metrics",
+			Summary: "Get the latest metrics of all nodes in Prometheus format", Rule: rest.Filtered(cluster.RoleViewer),
+		}, func(c echo.Context) error {
 			cfg.Exposition.ServeHTTP(c.Response(), c.Request())
 			return nil
 		})
 	}
-	if err := t.verify(); err != nil {
-		return nil, nil, err
-	}
-	g := newGate(cfg, t)
-	e.Use(g.middleware)
-	e.HTTPErrorHandler = func(err error, c echo.Context) { g.fail(c, err) } // the gate leaves it nothing
-	return e, t.routes(), nil
+	handler, err := t.Handler()
+	return handler, t.Routes(), err
 }
 
 // addListRoutes adds the lists that span the cluster.
-func addListRoutes(t *table, s *Services) {
+func addListRoutes(t *rest.Table, s *Services) {
 	addAppListRoutes(t, s.AppLists)
 	addNodeListRoutes(t, s.NodeLists)
 	addResourceListRoutes(t, s)
 }
 
 // addDeliveryRoutes adds the routes for builds, deploys and their automation.
-func addDeliveryRoutes(t *table, s *Services) {
+func addDeliveryRoutes(t *rest.Table, s *Services) {
 	addDeployRoutes(t, s.Deploys)
 	addBuildRoutes(t, s.Builds)
 	addJobRoutes(t, s.Jobs)
@@ -123,7 +119,7 @@ func addDeliveryRoutes(t *table, s *Services) {
 }
 
 // addAuthRoutes adds all that is about who may do what, and how they get in.
-func addAuthRoutes(t *table, s *Services) {
+func addAuthRoutes(t *rest.Table, s *Services) {
 	addTokenRoutes(t, s.Tokens)
 	addSessionRoutes(t, s.Sessions)
 	addDeviceRoutes(t, s.Devices)
@@ -133,56 +129,6 @@ func addAuthRoutes(t *table, s *Services) {
 	addProviderRoutes(t, s.Provider)
 	addSignInRoutes(t, s.SignIn)
 	addAccessRoutes(t, s.Access)
-}
-
-// humaConfig describes the API; everything that huma would serve by itself is
-// off, because only the table's routes exist.
-func humaConfig(cfg HandlerConfig) huma.Config {
-	c := huma.DefaultConfig("paas", cfg.Version)
-	c.Info.Description = "The API of paas, a self-hosted platform as a service. Authenticate with `Authorization: " +
-		"Bearer TOKEN`. Errors are RFC 9457 problem details."
-	c.OpenAPIPath, c.DocsPath, c.SchemasPath = "", "", ""
-	c.CreateHooks = nil // it would put links made of the Host header into answers
-	c.RejectUnknownQueryParameters = true
-	c.Formats = maps.Clone(c.Formats)
-	for name, f := range c.Formats {
-		f.Unmarshal = strictly(f.Unmarshal)
-		c.Formats[name] = f
-	}
-	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
-	c.Security = []map[string][]string{{"token": {}}}
-	registry := c.Components.Schemas
-	aliasEnums(registry)
-	problem := registry.Schema(reflect.TypeFor[Problem](), true, "Problem")
-	c.OnAddOperation = append(c.OnAddOperation, func(_ *huma.OpenAPI, op *huma.Operation) {
-		// huma documents its own error model, which never leaves this server.
-		op.Responses["default"] = &huma.Response{Description: "An error (RFC 9457 problem details)",
-			Content: map[string]*huma.MediaType{problemType: {Schema: problem}}}
-		delete(registry.Map(), "ErrorModel")
-		delete(registry.Map(), "ErrorDetail")
-	})
-	c.Transformers = []huma.Transformer{func(hc huma.Context, _ string, v any) (any, error) {
-		switch v := v.(type) {
-		case *huma.ErrorModel:
-			return invalidRequest(registry, hc, v), nil
-		case *Problem:
-			c := humaecho.Unwrap(hc)
-			logProblem(c.Request().Context(), cfg.Logger, c.Path(), v.cause)
-		}
-		return v, nil
-	}}
-	return c
-}
-
-// strictly refuses bytes that are no UTF-8. JSON's decoder would put replacement
-// characters in their place, and what is kept would not be what was sent.
-func strictly(unmarshal func([]byte, any) error) func([]byte, any) error {
-	return func(data []byte, v any) error {
-		if !utf8.Valid(data) {
-			return errors.New("not UTF-8")
-		}
-		return unmarshal(data, v)
-	}
 }
 
 // aliasEnums lets the schemas of enumerations list their words.
@@ -230,52 +176,120 @@ func (enumSchema[T]) Schema(huma.Registry) *huma.Schema {
 type noInput struct{}
 
 // addMetaRoutes adds what describes the API itself.
-func addMetaRoutes(t *table) {
+func addMetaRoutes(t *rest.Table) {
 	ok := map[string]*huma.Response{"200": {Description: "The server is running."}}
-	raw(t, spec{method: http.MethodGet, path: "/healthz", name: "healthz", summary: "Check that the server is running",
-		rule: public("load balancers and service managers call it; it only returns ok")}, ok,
+	rest.Raw(t, rest.Spec{
+		Method: http.MethodGet, Path: "/healthz", Name: "healthz",
+		Summary: "Check that the server is running",
+		Rule:    rest.Public("load balancers and service managers call it; it only returns ok"),
+	}, ok,
 		func(c echo.Context) error { return c.String(http.StatusOK, "ok\n") })
-	raw(t, spec{method: http.MethodGet, path: "/v1/openapi.json", name: "get-openapi", summary: "Get the OpenAPI 3.1 description of this API",
-		rule: filtered(cluster.RoleViewer)}, map[string]*huma.Response{"200": {Description: "OpenAPI 3.1"}},
+	rest.Raw(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/openapi.json", Name: "get-openapi",
+		Summary: "Get the OpenAPI 3.1 description of this API", Rule: rest.Filtered(cluster.RoleViewer),
+	}, map[string]*huma.Response{"200": {Description: "OpenAPI 3.1"}},
 		func(c echo.Context) error {
-			body, err := json.Marshal(t.huma.OpenAPI())
+			body, err := json.Marshal(t.OpenAPI())
 			if err != nil {
 				return err
 			}
 			return c.Blob(http.StatusOK, "application/openapi+json", body)
 		})
-	handle(t, spec{method: http.MethodGet, path: "/v1/routes", name: "list-routes", summary: "List all routes and their required permissions",
-		rule: filtered(cluster.RoleViewer)}, func(context.Context, *noInput) ([]Route, error) { return t.routes(), nil })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/routes", Name: "list-routes",
+		Summary: "List all routes and their required permissions", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(context.Context, *noInput) ([]rest.Route, error) { return t.Routes(), nil })
 }
 
 // addGitRoutes mounts git's smart HTTP protocol: reading needs the read scope,
 // pushing the deploy scope.
-func addGitRoutes(t *table, git http.Handler) {
+func addGitRoutes(t *rest.Table, git http.Handler) {
 	serve := func(c echo.Context) error {
 		git.ServeHTTP(c.Response(), c.Request())
 		return nil
 	}
-	t.add(spec{method: http.MethodGet, path: "/git/{app}.git/info/refs", query: "service=git-upload-pack",
-		name: "git-upload-pack-refs", summary: "List refs to fetch", rule: onApp(cluster.RoleViewer)})
-	foreign(t, spec{method: http.MethodGet, path: "/git/{app}.git/info/refs", query: "service=git-receive-pack",
-		name: "git-receive-pack-refs", summary: "List refs to push", rule: onApp(cluster.RoleDeveloper)}, serve)
-	foreign(t, spec{method: http.MethodPost, path: "/git/{app}.git/git-upload-pack", name: "git-upload-pack", summary: "Fetch",
-		accepts: []string{"application/x-git-upload-pack-request"}, unlimited: true, rule: onApp(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodPost, path: "/git/{app}.git/git-receive-pack", name: "git-receive-pack", summary: "Push, build and deploy",
-		accepts: []string{"application/x-git-receive-pack-request"}, unlimited: true, rule: onApp(cluster.RoleDeveloper)}, serve)
+	t.Add(rest.Spec{
+		Method: http.MethodGet, Path: "/git/{app}.git/info/refs", Query: "service=git-upload-pack",
+		Name:    "git-upload-pack-refs",
+		Summary: "List refs to fetch", Rule: rest.OnApp(cluster.RoleViewer),
+	})
+	rest.Foreign(t, rest.Spec{
+		Method: http.MethodGet, Path: "/git/{app}.git/info/refs", Query: "service=git-receive-pack",
+		Name:    "git-receive-pack-refs",
+		Summary: "List refs to push", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, serve)
+	rest.Foreign(t, rest.Spec{
+		Method: http.MethodPost, Path: "/git/{app}.git/git-upload-pack", Name: "git-upload-pack",
+		Summary: "Fetch", Accepts: []string{"application/x-git-upload-pack-request"}, Unlimited: true,
+		Rule: rest.OnApp(cluster.RoleViewer),
+	}, serve)
+	rest.Foreign(t, rest.Spec{
+		Method: http.MethodPost, Path: "/git/{app}.git/git-receive-pack", Name: "git-receive-pack",
+		Summary: "Push, build and deploy", Accepts: []string{"application/x-git-receive-pack-request"}, Unlimited: true,
+		Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, serve)
 	const files = "/git/{app}.git/info/lfs/objects/"
-	foreign(t, spec{method: http.MethodPost, path: files + "batch", name: "git-lfs-batch", summary: "Request Git LFS transfers (batch API)",
-		accepts: []string{"application/vnd.git-lfs+json", jsonType}, rule: onApp(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodGet, path: files + "{id}", name: "git-lfs-download", summary: "Download a Git LFS object", rule: onApp(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodPut, path: files + "{id}", name: "git-lfs-upload", summary: "Upload a Git LFS object",
-		accepts: []string{"application/octet-stream"}, unlimited: true, rule: onApp(cluster.RoleDeveloper)}, serve)
+	rest.Foreign(t, rest.Spec{
+		Method: http.MethodPost, Path: files + "batch", Name: "git-lfs-batch",
+		Summary: "Request Git LFS transfers (batch API)",
+		Accepts: []string{"application/vnd.git-lfs+json", rest.JSONType}, Rule: rest.OnApp(cluster.RoleViewer),
+	}, serve)
+	rest.Foreign(t, rest.Spec{
+		Method: http.MethodGet, Path: files + "{id}", Name: "git-lfs-download",
+		Summary: "Download a Git LFS object", Rule: rest.OnApp(cluster.RoleViewer),
+	}, serve)
+	rest.Foreign(t, rest.Spec{
+		Method: http.MethodPut, Path: files + "{id}", Name: "git-lfs-upload",
+		Summary: "Upload a Git LFS object", Accepts: []string{"application/octet-stream"}, Unlimited: true,
+		Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, serve)
 }
 
 // addDataRoutes adds those of volumes, services, their links and their backups.
-func addDataRoutes(t *table, s Services) {
+func addDataRoutes(t *rest.Table, s Services) {
 	addVolumeRoutes(t, s.Volumes)
 	addLinkRoutes(t, s.Links)
 	addPortRoutes(t, s.Ports)
 	addDatabaseRoutes(t, s.Databases)
 	addBackupRoutes(t, s.Backups, s.Volumes)
+}
+
+// inApp is the path parameter of everything that belongs to an app.
+type inApp struct {
+	App cluster.AppName `path:"app" doc:"The app's name"`
+}
+
+// list makes an empty list of none: clients get [] and never null.
+func list[T any](items []T, err error) ([]T, error) {
+	if items == nil && err == nil {
+		items = []T{}
+	}
+	return items, err
+}
+
+// WithDashboard routes the API's paths to the API, and all others to the dashboard.
+func WithDashboard(pages, paths http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isAPIPath(r.URL.Path) {
+			paths.ServeHTTP(w, r)
+			return
+		}
+		pages.ServeHTTP(w, r)
+	})
+}
+
+// isAPIPath reports whether a path belongs to the API.
+func isAPIPath(path string) bool {
+	for _, root := range []string{"/v1", "/git", prometheusRoot, "/metrics", "/healthz"} {
+		if rest, ok := strings.CutPrefix(path, root); ok && (rest == "" || rest[0] == '/') {
+			return true
+		}
+	}
+	return false
+}
+
+// anyHost reports whether a path is served under every host name, even without a token. Git sends its token only when
+// asked. Webhooks and ID tokens are signed, and arrive at the cluster's domain.
+func anyHost(path string) bool {
+	return strings.HasPrefix(path, "/git/") || strings.HasPrefix(path, "/v1/hooks/") || path == tokenExchangePath
 }

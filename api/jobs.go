@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -69,47 +70,61 @@ type setJobInput struct {
 	Body SetJob
 }
 
-func addJobRoutes(t *table, s JobService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/jobs", name: "list-jobs", summary: "List cron jobs",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]JobInfo, error) {
+func addJobRoutes(t *rest.Table, s JobService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/jobs", Name: "list-jobs",
+		Summary: "List cron jobs", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]JobInfo, error) {
 		return list(s.Jobs(ctx, in.App))
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/jobs/{job}/runs", name: "list-job-runs",
-		summary: "List the recent runs of a cron job",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *jobInput) ([]JobRun, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/jobs/{job}/runs", Name: "list-job-runs",
+		Summary: "List the recent runs of a cron job", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *jobInput) ([]JobRun, error) {
 		return list(s.JobRuns(ctx, in.App, in.Job))
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/jobs/{job}/runs", name: "run-job",
-		summary: "Run a cron job now",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *jobInput) (*JobRun, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/jobs/{job}/runs", Name: "run-job",
+		Summary: "Run a cron job now", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *jobInput) (*JobRun, error) {
 		return s.RunJob(ctx, in.App, in.Job)
 	})
-	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/jobs/{job}", name: "set-job", summary: "Add or replace a cron job",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setJobInput) (*DeployResult, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/apps/{app}/jobs/{job}", Name: "set-job",
+		Summary: "Add or replace a cron job", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *setJobInput) (*DeployResult, error) {
 		return s.SetJob(ctx, in.App, in.Job, in.Body)
 	})
-	handle(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/jobs/{job}", name: "remove-job", summary: "Remove a cron job",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *jobInput) (*DeployResult, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/jobs/{job}", Name: "remove-job",
+		Summary: "Remove a cron job", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *jobInput) (*DeployResult, error) {
 		return s.RemoveJob(ctx, in.App, in.Job)
 	})
 }
 
 func (c *Client) Jobs(ctx context.Context, app cluster.AppName) ([]JobInfo, error) {
-	return call[[]JobInfo](ctx, c, request{path: appPath(app, "jobs")})
+	return rest.Call[[]JobInfo](ctx, c.rest, rest.Request{Path: appPath(app, "jobs")})
 }
 
 func (c *Client) JobRuns(ctx context.Context, app cluster.AppName, job cluster.ProcessType) ([]JobRun, error) {
-	return call[[]JobRun](ctx, c, request{path: appPath(app, "jobs", string(job), "runs")})
+	return rest.Call[[]JobRun](ctx, c.rest, rest.Request{Path: appPath(app, "jobs", string(job), "runs")})
 }
 
 func (c *Client) RunJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*JobRun, error) {
-	return call[*JobRun](ctx, c, request{method: http.MethodPost, path: appPath(app, "jobs", string(job), "runs")})
+	return rest.Call[*JobRun](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "jobs", string(job), "runs"),
+	})
 }
 
 func (c *Client) SetJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType, in SetJob) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodPut, path: appPath(app, "jobs", string(job)), in: in})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: appPath(app, "jobs", string(job)), Body: in,
+	})
 }
 
 func (c *Client) RemoveJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodDelete, path: appPath(app, "jobs", string(job))})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodDelete, Path: appPath(app, "jobs", string(job)),
+	})
 }

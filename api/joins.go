@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 	"paas/wait"
 )
@@ -92,33 +94,42 @@ type joinIDInput struct {
 	ID cluster.TokenID `path:"id" doc:"The join token's ID"`
 }
 
-func addJoinRoutes(t *table, s JoinService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/joins", name: "list-joins", summary: "List join tokens, without secrets",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) ([]cluster.Join, error) {
+func addJoinRoutes(t *rest.Table, s JoinService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/joins", Name: "list-joins",
+		Summary: "List join tokens, without secrets", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, _ *noInput) ([]cluster.Join, error) {
 		return list(s.Joins(ctx))
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/joins", name: "create-join", summary: "Create a join token; it is shown once",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *createJoinInput) (*NewJoin, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/joins", Name: "create-join",
+		Summary: "Create a join token; it is shown once", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *createJoinInput) (*NewJoin, error) {
 		return s.CreateJoin(ctx, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/joins/{id}", name: "revoke-join", summary: "Revoke a join token",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *joinIDInput) error { return s.RevokeJoin(ctx, in.ID) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/join", name: "join", summary: "Join the cluster as a node",
-		rule: public("a joining host has no API token yet; the body contains the secret of its single-use join token")},
-		func(ctx context.Context, in *joinInput) (*Joined, error) {
-			joined, err := s.Join(ctx, in.Body)
-			return joined, t.throttle.guessed(ctx, err)
-		})
-	perform(t, spec{method: http.MethodPost, path: "/v1/join/check", name: "check-join",
-		summary: "Check that a host could join, without using its join token",
-		rule:    public("a joining host has no API token yet; the body contains the secret of its single-use join token")},
-		func(ctx context.Context, in *joinCheckInput) error {
-			return t.throttle.guessed(ctx, s.CheckJoin(ctx, in.Body))
-		})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/joins/{id}", Name: "revoke-join",
+		Summary: "Revoke a join token", Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *joinIDInput) error { return s.RevokeJoin(ctx, in.ID) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/join", Name: "join",
+		Summary: "Join the cluster as a node",
+		Rule:    rest.Public("a joining host has no API token yet; the body contains the secret of its single-use join token"),
+	}, func(ctx context.Context, in *joinInput) (*Joined, error) {
+		joined, err := s.Join(ctx, in.Body)
+		return joined, t.Throttle().Guessed(ctx, err)
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/join/check", Name: "check-join",
+		Summary: "Check that a host could join, without using its join token",
+		Rule:    rest.Public("a joining host has no API token yet; the body contains the secret of its single-use join token"),
+	}, func(ctx context.Context, in *joinCheckInput) error {
+		return t.Throttle().Guessed(ctx, s.CheckJoin(ctx, in.Body))
+	})
 }
 
 func (c *Client) CheckJoin(ctx context.Context, in JoinCheck) error {
-	return c.send(ctx, request{method: http.MethodPost, path: "/v1/join/check", in: in})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/join/check", Body: in})
 }
 
 // CheckJoinAt calls CheckJoin on the first server of j that responds. A server that lacks the route counts as success.
@@ -137,25 +148,22 @@ func CheckJoinAt(ctx context.Context, j identity.JoinString, role identity.Role,
 	return err
 }
 
-// CreateJoin implements JoinService.
 func (c *Client) CreateJoin(ctx context.Context, in CreateJoin) (*NewJoin, error) {
-	return call[*NewJoin](ctx, c, request{method: http.MethodPost, path: "/v1/joins", in: in})
+	return rest.Call[*NewJoin](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/joins", Body: in})
 }
 
-// Joins implements JoinService.
 func (c *Client) Joins(ctx context.Context) ([]cluster.Join, error) {
-	return call[[]cluster.Join](ctx, c, request{path: "/v1/joins"})
+	return rest.Call[[]cluster.Join](ctx, c.rest, rest.Request{Path: "/v1/joins"})
 }
 
-// RevokeJoin implements JoinService.
 func (c *Client) RevokeJoin(ctx context.Context, id cluster.TokenID) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/joins", string(id))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/joins", string(id))})
 }
 
 // Join implements JoinService. The server is known by its certificate, whatever
 // address it was reached at.
 func (c *Client) Join(ctx context.Context, in JoinRequest) (*Joined, error) {
-	return call[*Joined](ctx, c, request{method: http.MethodPost, path: "/v1/join", in: in})
+	return rest.Call[*Joined](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/join", Body: in})
 }
 
 const (
@@ -263,7 +271,7 @@ func verifyJoined(j identity.JoinString, key *identity.Key, in JoinRequest, join
 	}
 	if now := time.Now(); now.After(n.NotAfter()) {
 		return nil, cluster.Errorf(cluster.KindUnavailable, "clock", "this host's certificate has expired or is not yet valid").
-			Because("it expires at %s, and this host's time is %s", formatMinute(n.NotAfter()), formatMinute(now)).
+			Because("it expires at %s, and this host's time is %s", format.Minute(n.NotAfter()), format.Minute(now)).
 			WithHint("set this host's clock: sudo timedatectl set-ntp true")
 	}
 	return n, joined.Cluster.Validate()

@@ -8,6 +8,7 @@ import (
 
 	. "paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/scripts/await"
 )
 
@@ -26,11 +27,11 @@ func TestClientsThatKnowTheAuthorityNameNoAddress(t *testing.T) {
 	}
 	defer c.Close()
 	_, _ = c.Apps(t.Context()) // both are refused
-	if got := await.Receive(t, "a question", hosts); got != PinnedHost {
+	if got := await.Receive(t, "a question", hosts); got != rest.PinnedHost {
 		t.Errorf("asked for %q", got)
 	}
 	_, _ = c.Exec(t.Context(), mesh.ExecRequest{App: "blog"}, nil)
-	if got := await.Receive(t, "a terminal", hosts); got != PinnedHost {
+	if got := await.Receive(t, "a terminal", hosts); got != rest.PinnedHost {
 		t.Errorf("asked for %q", got)
 	}
 }
@@ -44,16 +45,16 @@ func TestGuessedJoinStringsAreThrottled(t *testing.T) {
 	}
 	seen := map[int]int{}
 	for range 100 {
-		res, _ := s.ask(t, http.MethodPost, "/v1/join", "", JSONType, body("wrong"))
+		res, _ := s.ask(t, http.MethodPost, "/v1/join", "", rest.JSONType, body("wrong"))
 		seen[res.StatusCode]++
 	}
-	if seen[http.StatusUnauthorized] < ThrottleBurst || seen[http.StatusTooManyRequests] < 100-2*ThrottleBurst || len(seen) != 2 {
+	if seen[http.StatusUnauthorized] < rest.ThrottleBurst || seen[http.StatusTooManyRequests] < 100-2*rest.ThrottleBurst || len(seen) != 2 {
 		t.Errorf("100 guesses were answered %v", seen)
 	}
 	if res, _ := s.ask(t, http.MethodGet, "/v1/apps", "wrong", "", ""); res.StatusCode != http.StatusTooManyRequests {
 		t.Errorf("a wrong token after them: %d", res.StatusCode)
 	}
-	if res, text := s.ask(t, http.MethodPost, "/v1/join", "", JSONType, body("good")); res.StatusCode != http.StatusOK {
+	if res, text := s.ask(t, http.MethodPost, "/v1/join", "", rest.JSONType, body("good")); res.StatusCode != http.StatusOK {
 		t.Errorf("the right secret: %d %s", res.StatusCode, text)
 	}
 }
@@ -64,10 +65,10 @@ func TestStrangersCannotSendMuch(t *testing.T) {
 		media, body string
 		want        int
 	}{
-		"large":         {JSONType, `{"secret":"` + strings.Repeat("x", MaxPublicBody) + `"}`, http.StatusRequestEntityTooLarge},
+		"large":         {rest.JSONType, `{"secret":"` + strings.Repeat("x", rest.MaxPublicBody) + `"}`, http.StatusRequestEntityTooLarge},
 		"a form":        {"application/x-www-form-urlencoded", "a=b", http.StatusUnsupportedMediaType},
-		"nothing in it": {JSONType, "{}", http.StatusUnprocessableEntity},
-		"another role":  {JSONType, `{"id":"0123456789ab","secret":"good","csr":"eA==","role":"root","name":"h","zone":"a","address":""}`, http.StatusUnprocessableEntity},
+		"nothing in it": {rest.JSONType, "{}", http.StatusUnprocessableEntity},
+		"another role":  {rest.JSONType, `{"id":"0123456789ab","secret":"good","csr":"eA==","role":"root","name":"h","zone":"a","address":""}`, http.StatusUnprocessableEntity},
 	} {
 		if res, text := s.ask(t, http.MethodPost, "/v1/join", "", x.media, x.body); res.StatusCode != x.want {
 			t.Errorf("%s: got %d %s, want %d", name, res.StatusCode, text, x.want)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -22,8 +23,8 @@ func newMember(t *testing.T, leader string) (address string, asked *[]string) {
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		*asked = append(*asked, r.Method+" "+r.URL.RequestURI())
 		switch {
-		case leader == "" && !IsLocal(r):
-			WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, CodeNoLeader, "the cluster has no leader right now"), "")
+		case leader == "" && !rest.IsLocal(r):
+			rest.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, rest.CodeNoLeader, "the cluster has no leader right now"), "")
 		case r.URL.Path == "/v1/status":
 			_ = json.NewEncoder(w).Encode(ClusterStatus{Leader: leader, Servers: 3})
 		default:
@@ -61,7 +62,7 @@ func TestServerWithoutLeaderIsLeft(t *testing.T) {
 	for range 2 {
 		if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); err == nil {
 			t.Fatal("this server answers with a list")
-		} else if isNoLeader(err) {
+		} else if rest.IsNoLeader(err) {
 			t.Fatal(err)
 		}
 	}
@@ -76,7 +77,7 @@ func TestQuestionIsAskedAgain(t *testing.T) {
 	asked := 0
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked++
-		WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "not_leader", "this server does not lead the cluster"), "")
+		rest.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "not_leader", "this server does not lead the cluster"), "")
 	}))
 	t.Cleanup(s.Close)
 	c := askingAll(t, nil, strings.TrimPrefix(s.URL, "https://"))
@@ -97,8 +98,8 @@ func TestPatienceIsAQuestions(t *testing.T) {
 		want         time.Duration
 	}{{"GET", "3s", 3 * time.Second}, {"HEAD", "0s", 0}, {"GET", "", most}, {"GET", "1h", most}, {"GET", "-1s", most}, {"GET", "soon", most}, {"POST", "3s", most}} {
 		r := httptest.NewRequest(c.method, "/v1/apps", nil)
-		r.Header.Set(HeaderLeaderWait, c.says)
-		if got := LeaderWait(r, most); got != c.want {
+		r.Header.Set(rest.HeaderLeaderWait, c.says)
+		if got := rest.LeaderWait(r, most); got != c.want {
 			t.Errorf("%s %q: %s, want %s", c.method, c.says, got, c.want)
 		}
 	}
@@ -119,7 +120,7 @@ func TestAVisitWaitsOnceForALeader(t *testing.T) {
 		t.Errorf("told of old answers %d times; the server got %v", told, *asked)
 	}
 	before := len(*asked)
-	if err := c.Logs(t.Context(), mesh.LogsRequest{App: "blog"}, nil); !isNoLeader(err) || len(*asked) != before {
+	if err := c.Logs(t.Context(), mesh.LogsRequest{App: "blog"}, nil); !rest.IsNoLeader(err) || len(*asked) != before {
 		t.Errorf("logs without a leader: %v; the server got %v", err, *asked)
 	}
 }
@@ -129,17 +130,17 @@ func TestAVisitWaitsOnceForALeader(t *testing.T) {
 func TestLastKnownIsToldAsSuch(t *testing.T) {
 	alone, _ := newMember(t, "")
 	other, _ := newMember(t, "")
-	if _, err := askingAll(t, nil, alone, other).Status(t.Context()); !isNoLeader(err) {
+	if _, err := askingAll(t, nil, alone, other).Status(t.Context()); !rest.IsNoLeader(err) {
 		t.Errorf("nobody asked for old news: %v", err)
 	}
 	var told error
 	c := askingAll(t, &told, alone, other)
 	st, err := c.Status(t.Context())
-	if err != nil || st.Servers != 3 || !isNoLeader(told) {
+	if err != nil || st.Servers != 3 || !rest.IsNoLeader(told) {
 		t.Errorf("%+v, %v, told %v", st, err, told)
 	}
 	told = nil
-	if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); !isNoLeader(err) || told != nil {
+	if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); !rest.IsNoLeader(err) || told != nil {
 		t.Errorf("a change without a leader: %v, told %v", err, told)
 	}
 }

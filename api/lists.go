@@ -1,79 +1,17 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
-	"net/url"
-	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humaecho"
-
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
-
-// listQuery is a struct that embeds paging.Query, and has a field with the tag "query" for each filter.
-type listQuery interface {
-	Paging() paging.Query
-	Validate() error
-}
-
-// pageResponse is a JSON array. Its headers are set only if the request has a limit or a cursor.
-type pageResponse[T any] struct {
-	Total    string `header:"Paas-Total" doc:"Number of items that match the filters"`
-	Offset   string `header:"Paas-Offset" doc:"Number of those before this page"`
-	Next     string `header:"Paas-Next-Cursor" doc:"Cursor of the next page; absent on the last one"`
-	Previous string `header:"Paas-Previous-Cursor" doc:"Cursor of the previous page; absent on the first two"`
-	Body     []T
-}
-
-// handleList registers a list with paging and filters.
-func handleList[Q listQuery, T any](t *table, s spec, fn func(context.Context, Q) (paging.Page[T], error)) {
-	t.add(s)
-	op := s.operation(http.StatusOK)
-	op.Middlewares = huma.Middlewares{refuseRepeatedParameters}
-	huma.Register(t.huma, op, func(ctx context.Context, q *Q) (*pageResponse[T], error) {
-		if err := (*q).Validate(); err != nil {
-			return nil, problemOf(err, RequestID(ctx))
-		}
-		p, err := fn(ctx, *q)
-		if err != nil {
-			return nil, problemOf(err, RequestID(ctx))
-		}
-		out := &pageResponse[T]{Body: p.Items, Next: p.Next, Previous: p.Previous}
-		if out.Body == nil {
-			out.Body = []T{}
-		}
-		if in := (*q).Paging(); in.Limit > 0 || in.Cursor != "" {
-			out.Total, out.Offset = strconv.Itoa(p.Total), strconv.Itoa(p.Offset)
-		}
-		return out, nil
-	})
-}
-
-// refuseRepeatedParameters keeps huma from ignoring all values of a parameter but the first. Released versions
-// accepted that for events, so it stays accepted there.
-func refuseRepeatedParameters(hc huma.Context, next func(huma.Context)) {
-	u := hc.URL()
-	query := u.Query()
-	for _, p := range hc.Operation().Parameters {
-		released := hc.Operation().OperationID == "list-events" && (p.Name == "app" || p.Name == "limit")
-		if len(query[p.Name]) > 1 && !released {
-			setFailure(humaecho.Unwrap(hc), cluster.Invalid("query", "invalid request").
-				Because("query.%s is given more than once", p.Name).WithHint("separate the values of a list with commas"))
-			return
-		}
-	}
-	next(hc)
-}
 
 // searchable adds paging and search to a list that is cheap to compute whole. describe returns an item's key and the
 // text to search.
@@ -92,65 +30,6 @@ func searchable[T any](name string, all func(context.Context) ([]T, error), desc
 	}
 }
 
-// callList requests a page.
-func callList[T any](ctx context.Context, c *Client, path string, q listQuery) (p paging.Page[T], err error) {
-	if err := ValidateQuery(q); err != nil { // a server without paging never sees the filters
-		return p, err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	res, err := c.doWithFailover(ctx, request{path: path, query: parametersOf(q)})
-	if err != nil {
-		return p, err
-	}
-	defer res.Body.Close()
-	if err := json.NewDecoder(io.LimitReader(res.Body, maxAnswer)).Decode(&p.Items); err != nil {
-		return p, c.interruptedError(ctx, fmt.Errorf("read response: %w", err))
-	}
-	p.Next, p.Previous = res.Header.Get("Paas-Next-Cursor"), res.Header.Get("Paas-Previous-Cursor")
-	p.Offset, _ = strconv.Atoi(res.Header.Get("Paas-Offset")) // a whole list has neither header
-	if p.Total, err = strconv.Atoi(res.Header.Get("Paas-Total")); err != nil {
-		p.Total = len(p.Items)
-	}
-	return p, nil
-}
-
-// ValidateQuery returns KindInvalid if a filter of a list's query has a value that the server would refuse.
-func ValidateQuery(q listQuery) error {
-	values := parametersOf(q)
-	for _, f := range reflect.VisibleFields(reflect.TypeOf(q)) {
-		name, enum := f.Tag.Get("query"), f.Tag.Get("enum")
-		if enum == "" || !values.Has(name) {
-			continue
-		}
-		allowed := strings.Split(enum, ",")
-		for value := range strings.SplitSeq(values.Get(name), ",") {
-			if !slices.Contains(allowed, value) {
-				return cluster.Invalid(name, "%s %q is not valid", name, printable(value)).
-					WithHint("use one of " + strings.Join(allowed, ", "))
-			}
-		}
-	}
-	return q.Validate()
-}
-
-// parametersOf encodes the fields of a struct that have the tag "query" and are not zero.
-func parametersOf(q any) url.Values {
-	values, v := url.Values{}, reflect.ValueOf(q)
-	for _, f := range reflect.VisibleFields(v.Type()) {
-		name, field := f.Tag.Get("query"), v.FieldByIndex(f.Index)
-		if name == "" || field.IsZero() {
-			continue
-		}
-		if list, ok := field.Interface().([]string); ok {
-			values.Set(name, strings.Join(list, ","))
-		} else {
-			values.Set(name, fmt.Sprint(field.Interface()))
-		}
-	}
-	return values
-}
-
 // lacksPaging reports whether err comes from a server of a version without paging. The client then fetches the whole
 // list and selects the page itself, so that lists work while such a server is still the leader.
 func lacksPaging(err error) bool {
@@ -162,4 +41,183 @@ func lacksPaging(err error) bool {
 // allows reports whether a filter with several values accepts v. An empty filter accepts all.
 func allows[S ~string](filter []string, v S) bool {
 	return len(filter) == 0 || slices.Contains(filter, string(v))
+}
+
+// BuildListService lists builds across apps.
+type BuildListService interface {
+	// ListBuilds lists the builds of the apps that the caller may see, newest first.
+	ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[cluster.Build], error)
+}
+
+// BuildQuery selects builds. Search matches the name of their app.
+type BuildQuery struct {
+	paging.Query
+	App   cluster.AppName `query:"app" doc:"Filter by app"`
+	State []string        `query:"state" enum:"running,succeeded,failed,cancelled" doc:"Any of these states"`
+}
+
+// BuildKey returns the position of a build in lists.
+func BuildKey(b *cluster.Build) paging.Key {
+	return paging.Key{Rank: -b.CreatedAt.UnixNano(), Text: string(b.App), Name: string(b.ID)}
+}
+
+// AppFilter returns a function that reports whether the builds of an app can match q.
+func (q BuildQuery) AppFilter() func(cluster.AppName) bool {
+	matches := q.Matcher()
+	return func(app cluster.AppName) bool { return (q.App == "" || q.App == app) && matches(string(app)) }
+}
+
+// MatchesState reports whether builds in state s can match q.
+func (q BuildQuery) MatchesState(s cluster.BuildState) bool { return allows(q.State, s.String()) }
+
+// Select returns the page of all that q asks for.
+func (q BuildQuery) Select(all []cluster.Build) (paging.Page[cluster.Build], error) {
+	ofApp := q.AppFilter()
+	return paging.Slice("builds", q.Query, all, func(b *cluster.Build) (paging.Key, bool) {
+		return BuildKey(b), ofApp(b.App) && q.MatchesState(b.State)
+	})
+}
+
+// DomainListService lists domains across apps.
+type DomainListService interface {
+	// ListDomains lists the domains of the apps that the caller may see, by host name. It checks neither DNS nor
+	// certificates, so it sets only Domain, Default and TLS.
+	ListDomains(ctx context.Context, q DomainQuery) (paging.Page[DomainInfo], error)
+}
+
+// DomainQuery selects domains. Search matches the host name and the name of the app.
+type DomainQuery struct {
+	paging.Query
+	App  cluster.AppName `query:"app" doc:"Filter by app"`
+	Kind string          `query:"kind" enum:"default,custom" doc:"Only the apps' default domains, or only the others"`
+}
+
+// Filter returns a function that returns a domain's key and whether it matches q.
+func (q DomainQuery) Filter() func(*DomainInfo) (paging.Key, bool) {
+	matches := q.Matcher()
+	return func(d *DomainInfo) (paging.Key, bool) {
+		return paging.Key{Text: string(d.Host), ID: string(d.App)}, (q.App == "" || q.App == d.App) &&
+			(q.Kind == "" || (q.Kind == "default") == d.Default) && (q.Search == "" || matches(string(d.Host), string(d.App)))
+	}
+}
+
+// VolumeListService lists volumes across apps.
+type VolumeListService interface {
+	// ListVolumes lists the volumes that the caller may see, by app, then age.
+	ListVolumes(ctx context.Context, q VolumeQuery) (paging.Page[VolumeInfo], error)
+}
+
+// VolumeQuery selects volumes. Search matches their name and that of their app.
+type VolumeQuery struct {
+	paging.Query
+	App     cluster.AppName `query:"app" doc:"Filter by app"`
+	Node    string          `query:"node" maxLength:"200" doc:"The name or ID of the node that has the data"`
+	AppGone bool            `query:"app_gone" doc:"Only the volumes of destroyed apps"`
+}
+
+// Validate checks the filters that take any text.
+func (q VolumeQuery) Validate() error {
+	return cmp.Or(q.Query.Validate(), paging.ValidateText("node", q.Node))
+}
+
+// Filter returns a function that returns a volume's key and whether it matches q. That function reads NodeName and
+// AppGone only if q has a filter for them, and no other field outside Volume.
+func (q VolumeQuery) Filter() func(*VolumeInfo) (paging.Key, bool) {
+	matches := q.Matcher()
+	return func(v *VolumeInfo) (paging.Key, bool) {
+		return paging.Key{Text: string(v.App) + "/", Name: string(v.ID), ID: string(v.Name)},
+			(q.App == "" || q.App == v.App) && (!q.AppGone || v.AppGone) &&
+				(q.Node == "" || q.Node == v.NodeName || q.Node == string(v.Node)) &&
+				(q.Search == "" || matches(string(v.Name), string(v.App)))
+	}
+}
+
+func addResourceListRoutes(t *rest.Table, s *Services) {
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/builds", Name: "list-all-builds",
+		Summary: "List the builds visible to the token, newest first", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, q BuildQuery) (p paging.Page[cluster.Build], err error) {
+		if err := mayFilter(ctx, q.App); err != nil {
+			return p, err
+		}
+		return s.BuildLists.ListBuilds(ctx, q)
+	})
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/domains", Name: "list-all-domains",
+		Summary: "List the domains visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, q DomainQuery) (p paging.Page[DomainInfo], err error) {
+		if err := mayFilter(ctx, q.App); err != nil {
+			return p, err
+		}
+		return s.DomainLists.ListDomains(ctx, q)
+	})
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/volumes", Name: "list-all-volumes",
+		Summary: "List the volumes visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, q VolumeQuery) (p paging.Page[VolumeInfo], err error) {
+		if err := mayFilter(ctx, q.App); err != nil {
+			return p, err
+		}
+		return s.Volumes.ListVolumes(ctx, q)
+	})
+}
+
+func (c *Client) ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[cluster.Build], error) {
+	p, err := rest.CallList[cluster.Build](ctx, c.rest, "/v1/builds", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	apps, err := c.Apps(ctx)
+	var all []cluster.Build
+	for i, ofApp := 0, q.AppFilter(); i < len(apps) && err == nil; i++ {
+		if ofApp(apps[i].Name) {
+			var builds []cluster.Build
+			builds, err = c.Builds(ctx, apps[i].Name)
+			all, err = append(all, builds...), ignoreDestroyed(err)
+		}
+	}
+	if err != nil {
+		return p, err
+	}
+	return q.Select(all)
+}
+
+func (c *Client) ListDomains(ctx context.Context, q DomainQuery) (paging.Page[DomainInfo], error) {
+	p, err := rest.CallList[DomainInfo](ctx, c.rest, "/v1/domains", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	apps, err := c.Apps(ctx)
+	var all []DomainInfo
+	for i := 0; i < len(apps) && err == nil; i++ {
+		if a := &apps[i]; a.Service == nil && !a.Destroying && (q.App == "" || q.App == a.Name) {
+			var domains []DomainInfo
+			domains, err = c.Domains(ctx, a.Name)
+			all, err = append(all, domains...), ignoreDestroyed(err)
+		}
+	}
+	if err != nil {
+		return p, err
+	}
+	return paging.Slice("domains", q.Query, all, q.Filter())
+}
+
+// ignoreDestroyed drops the error for an app that was destroyed after it was listed.
+func ignoreDestroyed(err error) error {
+	if cluster.KindOf(err) == cluster.KindNotFound {
+		return nil
+	}
+	return err
+}
+
+func (c *Client) ListVolumes(ctx context.Context, q VolumeQuery) (paging.Page[VolumeInfo], error) {
+	p, err := rest.CallList[VolumeInfo](ctx, c.rest, "/v1/volumes", q)
+	if !lacksPaging(err) {
+		return p, err
+	}
+	all, err := c.Volumes(ctx, "")
+	if err != nil {
+		return p, err
+	}
+	return paging.Slice("volumes", q.Query, all, q.Filter())
 }

@@ -13,6 +13,7 @@ import (
 	. "paas/api"
 	"paas/api/apitest"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -119,11 +120,11 @@ func TestClientsSelectPagesThemselvesForOlderServers(t *testing.T) {
 		name, _, _ := strings.Cut(r.URL.RawQuery, "=")
 		switch {
 		case slices.Contains([]string{"/v1/app-summaries", "/v1/zones", "/v1/builds", "/v1/domains"}, r.URL.Path):
-			WriteProblem(w, cluster.NotFound("route", "route not found"), "")
+			rest.WriteProblem(w, cluster.NotFound("route", "route not found"), "")
 		case r.URL.Path == "/v1/events" && name == "limit":
 			s.Config.Handler.ServeHTTP(w, r)
 		case name != "":
-			WriteProblem(w, cluster.Invalid(name, "invalid request").Because("query.%s is not known", name), "")
+			rest.WriteProblem(w, cluster.Invalid(name, "invalid request").Because("query.%s is not known", name), "")
 		default:
 			s.Config.Handler.ServeHTTP(w, r)
 		}

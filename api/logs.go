@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -28,13 +29,14 @@ type logsInput struct {
 	Follow   bool                `query:"follow" doc:"Stream new lines until the client disconnects"`
 }
 
-func addLogRoutes(t *table, s LogService) {
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/logs", name: "read-logs",
-		summary: "Read the logs of an app's replicas",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *logsInput, w *streamWriter) error {
+func addLogRoutes(t *rest.Table, s LogService) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/logs", Name: "read-logs",
+		Summary: "Read the logs of an app's replicas", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *logsInput, w *rest.StreamWriter) error {
 		return s.Logs(ctx, mesh.LogsRequest{App: in.App, Type: in.Type, Instance: in.Instance, Lines: in.Lines,
 			Follow: in.Follow},
-			func(l mesh.LogLine) error { return w.encode(l) })
+			func(l mesh.LogLine) error { return w.Encode(l) })
 	})
 }
 
@@ -53,7 +55,7 @@ func (c *Client) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.L
 	if in.Follow {
 		q.Set("follow", "true")
 	}
-	return ndjson(ctx, c, request{path: appPath(in.App, "logs"), query: q}, send)
+	return rest.ReadNDJSON(ctx, c.rest, rest.Request{Path: appPath(in.App, "logs"), Query: q}, send)
 }
 
 // OutputService searches the stored logs of apps, routers, builds and the platform. They outlive replicas and hosts.
@@ -77,13 +79,14 @@ type outputInput struct {
 	Last     int                 `query:"last" minimum:"0" maximum:"10000" doc:"Number of most recent lines; 0 means all"`
 }
 
-func addOutputRoutes(t *table, s OutputService) {
-	stream(t, spec{method: http.MethodGet, path: "/v1/logs", name: "search-logs",
-		summary: "Search stored app, router, build and platform logs",
-		rule:    filtered(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *outputInput, w *streamWriter) error {
+func addOutputRoutes(t *rest.Table, s OutputService) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/logs", Name: "search-logs",
+		Summary: "Search stored app, router, build and platform logs", Rule: rest.Filtered(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *outputInput, w *rest.StreamWriter) error {
 		return s.SearchOutput(ctx, cluster.LogSearch{Apps: in.App, Sources: in.Source, Process: in.Type,
 			Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
-			Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last}, func(l mesh.LogLine) error { return w.encode(l) })
+			Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last}, func(l mesh.LogLine) error { return w.Encode(l) })
 	})
 }
 
@@ -111,7 +114,7 @@ func (c *Client) SearchOutput(ctx context.Context, in cluster.LogSearch, send fu
 			q.Set(name, at.UTC().Format(time.RFC3339Nano))
 		}
 	}
-	return ndjson(ctx, c, request{path: "/v1/logs", query: q}, send)
+	return rest.ReadNDJSON(ctx, c.rest, rest.Request{Path: "/v1/logs", Query: q}, send)
 }
 
 // DrainService manages log drains, which forward logs to servers outside the cluster.
@@ -134,7 +137,7 @@ func DrainRole(app cluster.AppName) cluster.Role {
 }
 
 // NeedDrain returns an error unless a may manage the drains of app.
-func (a Actor) NeedDrain(app cluster.AppName) error {
+func NeedDrain(a rest.Actor, app cluster.AppName) error {
 	switch role := DrainRole(app); {
 	case app != "":
 		return a.Need(role, app)
@@ -207,31 +210,39 @@ type drainInput struct {
 	Name cluster.DrainName `path:"name" doc:"The log drain's name"`
 }
 
-func addDrainRoutes(t *table, s DrainService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/drains", name: "list-drains", summary: "List log drains, without secrets",
-		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]DrainInfo, error) { return list(s.Drains(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/drains", name: "add-drain",
-		summary: "Add a log drain",
-		rule:    filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDrainInput) (*NewDrain, error) { return s.AddDrain(ctx, in.Body) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/drains/{name}/test", name: "test-drain",
-		summary: "Send a test line to a log drain and return the result",
-		rule:    filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) (*DrainTest, error) { return s.TestDrain(ctx, in.Name) })
-	perform(t, spec{method: http.MethodDelete, path: "/v1/drains/{name}", name: "remove-drain", summary: "Remove a log drain",
-		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) error { return s.RemoveDrain(ctx, in.Name) })
+func addDrainRoutes(t *rest.Table, s DrainService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/drains", Name: "list-drains",
+		Summary: "List log drains, without secrets", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, _ *noInput) ([]DrainInfo, error) { return list(s.Drains(ctx)) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/drains", Name: "add-drain",
+		Summary: "Add a log drain", Rule: rest.Filtered(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *addDrainInput) (*NewDrain, error) { return s.AddDrain(ctx, in.Body) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/drains/{name}/test", Name: "test-drain",
+		Summary: "Send a test line to a log drain and return the result", Rule: rest.Filtered(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *drainInput) (*DrainTest, error) { return s.TestDrain(ctx, in.Name) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/drains/{name}", Name: "remove-drain",
+		Summary: "Remove a log drain", Rule: rest.Filtered(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *drainInput) error { return s.RemoveDrain(ctx, in.Name) })
 }
 
 func (c *Client) Drains(ctx context.Context) ([]DrainInfo, error) {
-	return call[[]DrainInfo](ctx, c, request{path: "/v1/drains"})
+	return rest.Call[[]DrainInfo](ctx, c.rest, rest.Request{Path: "/v1/drains"})
 }
 
 func (c *Client) AddDrain(ctx context.Context, in AddDrain) (*NewDrain, error) {
-	return call[*NewDrain](ctx, c, request{method: http.MethodPost, path: "/v1/drains", in: in})
+	return rest.Call[*NewDrain](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/drains", Body: in})
 }
 
 func (c *Client) TestDrain(ctx context.Context, name cluster.DrainName) (*DrainTest, error) {
-	return call[*DrainTest](ctx, c, request{method: http.MethodPost, path: escapedPath("/v1/drains", string(name), "test")})
+	return rest.Call[*DrainTest](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: escapedPath("/v1/drains", string(name), "test"),
+	})
 }
 
 func (c *Client) RemoveDrain(ctx context.Context, name cluster.DrainName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/drains", string(name))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/drains", string(name))})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -48,10 +49,11 @@ type metricsInput struct {
 	Step  int             `query:"step" required:"true" minimum:"1" maximum:"31536000" doc:"Seconds between values"`
 }
 
-func addMetricsRoutes(t *table, s MetricsService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/metrics", name: "get-metrics",
-		summary: "Query metrics over a time range",
-		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *metricsInput) ([]Series, error) {
+func addMetricsRoutes(t *rest.Table, s MetricsService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/metrics", Name: "get-metrics",
+		Summary: "Query metrics over a time range", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, in *metricsInput) ([]Series, error) {
 		return list(s.Metrics(ctx, MetricsQuery{Query: in.Query, App: in.App, Start: in.Start, End: in.End,
 			Step: time.Duration(in.Step) * time.Second}))
 	})
@@ -64,7 +66,7 @@ func (c *Client) Metrics(ctx context.Context, q MetricsQuery) ([]Series, error) 
 	if q.App != "" {
 		form.Set("app", string(q.App))
 	}
-	return call[[]Series](ctx, c, request{path: "/v1/metrics", query: form})
+	return rest.Call[[]Series](ctx, c.rest, rest.Request{Path: "/v1/metrics", Query: form})
 }
 
 // prometheusRoot is the address that Grafana gets as a data source.
@@ -72,7 +74,7 @@ const prometheusRoot = "/prometheus"
 
 // addPrometheusRoutes serves the part of Prometheus' HTTP API that Grafana uses. It is not
 // part of this API's description.
-func addPrometheusRoutes(t *table, prometheus http.Handler) {
+func addPrometheusRoutes(t *rest.Table, prometheus http.Handler) {
 	serve := func(c echo.Context) error {
 		prometheus.ServeHTTP(c.Response(), c.Request())
 		return nil
@@ -89,8 +91,11 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 			if method == http.MethodPost {
 				name += "-form"
 			}
-			foreign(t, spec{method: method, path: prometheusRoot + "/api/v1/" + r.path, name: name, summary: r.summary,
-				accepts: []string{"application/x-www-form-urlencoded"}, rule: filtered(cluster.RoleViewer)}, serve)
+			rest.Foreign(t, rest.Spec{
+				Method: method, Path: prometheusRoot + "/api/v1/" + r.path, Name: name,
+				Summary: r.summary, Accepts: []string{"application/x-www-form-urlencoded"},
+				Rule: rest.Filtered(cluster.RoleViewer),
+			}, serve)
 		}
 	}
 	for _, r := range []struct{ path, name, summary string }{
@@ -99,8 +104,10 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 		{"rules", "prometheus-rules", "List Prometheus rules; always empty"},
 		{"status/buildinfo", "prometheus-buildinfo", "Show the compatible Prometheus version"},
 	} {
-		foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/" + r.path, name: r.name,
-			summary: r.summary, rule: filtered(cluster.RoleViewer)}, serve)
+		rest.Foreign(t, rest.Spec{
+			Method: http.MethodGet, Path: prometheusRoot + "/api/v1/" + r.path, Name: r.name,
+			Summary: r.summary, Rule: rest.Filtered(cluster.RoleViewer),
+		}, serve)
 	}
 }
 
@@ -178,10 +185,11 @@ func firstMatches[T any](all []T, limit int, match func(*T) bool) (found []T) {
 	return found
 }
 
-func addUsageRoutes(t *table, s UsageService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/usage", name: "get-usage",
-		summary: "Show current resource usage of nodes, apps and replicas",
-		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) {
+func addUsageRoutes(t *rest.Table, s UsageService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/usage", Name: "get-usage",
+		Summary: "Show current resource usage of nodes, apps and replicas", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, in *usageInput) (*Usage, error) {
 		if err := paging.ValidateText("search", in.Search); err != nil {
 			return nil, err
 		}
@@ -191,9 +199,9 @@ func addUsageRoutes(t *table, s UsageService) {
 }
 
 func (c *Client) Usage(ctx context.Context, app cluster.AppName) (*Usage, error) {
-	q := request{path: "/v1/usage"}
+	q := rest.Request{Path: "/v1/usage"}
 	if app != "" {
-		q.query = map[string][]string{"app": {string(app)}}
+		q.Query = map[string][]string{"app": {string(app)}}
 	}
-	return call[*Usage](ctx, c, q)
+	return rest.Call[*Usage](ctx, c.rest, q)
 }

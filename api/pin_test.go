@@ -10,6 +10,7 @@ import (
 
 	. "paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 )
 
@@ -66,7 +67,7 @@ func TestClientDistinguishesExpiredAndForeignCertificates(t *testing.T) {
 	_, err = c.Status(context.Background())
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Code != "tls_expired" || e.Hint != "check the clock and the certificate: paas doctor" ||
-		!strings.Contains(e.Reason, "to "+Minute(node.NotAfter())) {
+		!strings.Contains(e.Reason, "to "+format.Minute(node.NotAfter())) {
 		t.Errorf("got %#v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -139,67 +140,75 @@ type settleInput struct {
 	Types []cluster.ProcessType `query:"type,explode" maxItems:"100" doc:"Process types to wait for; by default all"`
 }
 
-func addProcessRoutes(t *table, s ProcessService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/processes", name: "list-processes",
-		summary: "Show running and desired replicas",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*ProcessList, error) { return s.Processes(ctx, in.App) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/scale", name: "scale",
-		summary: "Scale process types",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleInput) (*ProcessList, error) {
+func addProcessRoutes(t *rest.Table, s ProcessService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/processes", Name: "list-processes",
+		Summary: "Show running and desired replicas", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) (*ProcessList, error) { return s.Processes(ctx, in.App) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/scale", Name: "scale",
+		Summary: "Scale process types", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *scaleInput) (*ProcessList, error) {
 		return s.Scale(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/restart", name: "restart",
-		summary: "Restart replicas with a rolling replacement",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *restartInput) error { return s.Restart(ctx, in.App, in.Body) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/stop", name: "stop",
-		summary: "Stop or start process types",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *stopInput) (*ProcessList, error) { return s.Stop(ctx, in.App, in.Body) })
-	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/processes/{type}", name: "adjust-process",
-		summary: "Change the memory, CPU or health check of a process type in a new release",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *adjustInput) (*DeployResult, error) {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/restart", Name: "restart",
+		Summary: "Restart replicas with a rolling replacement", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *restartInput) error { return s.Restart(ctx, in.App, in.Body) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/stop", Name: "stop",
+		Summary: "Stop or start process types", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *stopInput) (*ProcessList, error) { return s.Stop(ctx, in.App, in.Body) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPatch, Path: "/v1/apps/{app}/processes/{type}", Name: "adjust-process",
+		Summary: "Change the memory, CPU or health check of a process type in a new release",
+		Rule:    rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *adjustInput) (*DeployResult, error) {
 		return s.AdjustProcess(ctx, in.App, in.Type, in.Body)
 	})
 	// Progress quotes the output of replicas that failed, so reading is not enough.
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/settle", name: "settle",
-		summary: "Follow replicas until they match the desired state",
-		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *settleInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/settle", Name: "settle",
+		Summary: "Follow replicas until they match the desired state", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *settleInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return nil, s.Settle(ctx, in.App, in.Types, report)
 		})
 	})
 }
 
-// Processes implements ProcessService.
 func (c *Client) Processes(ctx context.Context, app cluster.AppName) (*ProcessList, error) {
-	return call[*ProcessList](ctx, c, request{path: appPath(app, "processes")})
+	return rest.Call[*ProcessList](ctx, c.rest, rest.Request{Path: appPath(app, "processes")})
 }
 
-// Scale implements ProcessService.
 func (c *Client) Scale(ctx context.Context, app cluster.AppName, in Scale) (*ProcessList, error) {
-	return call[*ProcessList](ctx, c, request{method: http.MethodPost, path: appPath(app, "scale"), in: in})
+	return rest.Call[*ProcessList](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "scale"), Body: in,
+	})
 }
 
-// Restart implements ProcessService.
 func (c *Client) Restart(ctx context.Context, app cluster.AppName, in Restart) error {
-	return c.send(ctx, request{method: http.MethodPost, path: appPath(app, "restart"), in: in})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "restart"), Body: in})
 }
 
-// Stop implements ProcessService.
 func (c *Client) Stop(ctx context.Context, app cluster.AppName, in Stop) (*ProcessList, error) {
-	return call[*ProcessList](ctx, c, request{method: http.MethodPost, path: appPath(app, "stop"), in: in})
+	return rest.Call[*ProcessList](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "stop"), Body: in,
+	})
 }
 
 func (c *Client) AdjustProcess(ctx context.Context, app cluster.AppName, t cluster.ProcessType, in AdjustProcess) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodPatch, path: appPath(app, "processes", string(t)), in: in})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodPatch, Path: appPath(app, "processes", string(t)), Body: in,
+	})
 }
 
-// Settle implements ProcessService.
 func (c *Client) Settle(ctx context.Context, app cluster.AppName, types []cluster.ProcessType, report func(Progress)) error {
 	q := url.Values{}
 	for _, t := range types {
 		q.Add("type", string(t))
 	}
-	_, err := c.progress(ctx, request{path: appPath(app, "settle"), query: q}, report)
+	_, err := c.progress(ctx, rest.Request{Path: appPath(app, "settle"), Query: q}, report)
 	return err
 }
 
@@ -234,29 +243,34 @@ type setAutoscaleInput struct {
 	Body cluster.Autoscale
 }
 
-func addAutoscaleRoutes(t *table, s AutoscaleService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/autoscale", name: "list-autoscale",
-		summary: "Show autoscaling settings and the reason for each replica count",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]AutoscaleInfo, error) { return list(s.Autoscales(ctx, in.App)) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/autoscale/{type}", name: "set-autoscale",
-		summary: "Enable autoscaling for a process type",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setAutoscaleInput) (*AutoscaleInfo, error) {
+func addAutoscaleRoutes(t *rest.Table, s AutoscaleService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/autoscale", Name: "list-autoscale",
+		Summary: "Show autoscaling settings and the reason for each replica count", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]AutoscaleInfo, error) { return list(s.Autoscales(ctx, in.App)) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/apps/{app}/autoscale/{type}", Name: "set-autoscale",
+		Summary: "Enable autoscaling for a process type", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *setAutoscaleInput) (*AutoscaleInfo, error) {
 		return s.SetAutoscale(ctx, in.App, in.Type, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/autoscale/{type}", name: "end-autoscale",
-		summary: "Disable autoscaling for a process type",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *autoscaleInput) error { return s.EndAutoscale(ctx, in.App, in.Type) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/autoscale/{type}", Name: "end-autoscale",
+		Summary: "Disable autoscaling for a process type", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *autoscaleInput) error { return s.EndAutoscale(ctx, in.App, in.Type) })
 }
 
 func (c *Client) Autoscales(ctx context.Context, app cluster.AppName) ([]AutoscaleInfo, error) {
-	return call[[]AutoscaleInfo](ctx, c, request{path: appPath(app, "autoscale")})
+	return rest.Call[[]AutoscaleInfo](ctx, c.rest, rest.Request{Path: appPath(app, "autoscale")})
 }
 
 func (c *Client) SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType,
 	policy cluster.Autoscale) (*AutoscaleInfo, error) {
-	return call[*AutoscaleInfo](ctx, c, request{method: http.MethodPut, path: appPath(app, "autoscale", string(t)), in: policy})
+	return rest.Call[*AutoscaleInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: appPath(app, "autoscale", string(t)), Body: policy,
+	})
 }
 
 func (c *Client) EndAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "autoscale", string(t))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "autoscale", string(t))})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/labstack/echo/v4"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -42,11 +43,11 @@ type exportInput struct {
 	Apps    []cluster.AppName   `query:"app,explode" maxItems:"200" doc:"The apps to describe"`
 }
 
-func addProjectRoutes(t *table, s ComposeService) {
-	lines := map[string]*huma.Response{"200": {Description: ndjsonForm.describe, Content: map[string]*huma.MediaType{ndjsonForm.mediaType: {}}}}
-	plan := map[string]*huma.Response{"200": {Description: "The plan", Content: map[string]*huma.MediaType{jsonType: {
-		Schema: t.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[ProjectPlan](), true, "ProjectPlan")}}}}
-	raw(t, projectSpec("plan", "Compare a Compose project with the cluster"), plan, func(c echo.Context) error {
+func addProjectRoutes(t *rest.Table, s ComposeService) {
+	lines := map[string]*huma.Response{"200": {Description: rest.NDJSON.Description, Content: map[string]*huma.MediaType{rest.NDJSON.MediaType: {}}}}
+	plan := map[string]*huma.Response{"200": {Description: "The plan", Content: map[string]*huma.MediaType{rest.JSONType: {
+		Schema: t.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[ProjectPlan](), true, "ProjectPlan")}}}}
+	rest.Raw(t, projectSpec("plan", "Compare a Compose project with the cluster"), plan, func(c echo.Context) error {
 		var in Project
 		if err := decodeProject(c.Request().Body, &in); err != nil {
 			return err
@@ -57,36 +58,41 @@ func addProjectRoutes(t *table, s ComposeService) {
 		}
 		return c.JSON(http.StatusOK, out)
 	})
-	raw(t, projectSpec("prepare", "Create the apps, databases, volumes, links and domains of a project"), lines, func(c echo.Context) error {
+	rest.Raw(t, projectSpec("prepare", "Create the apps, databases, volumes, links and domains of a project"), lines, func(c echo.Context) error {
 		var in Project
 		if err := decodeProject(c.Request().Body, &in); err != nil {
 			return err
 		}
-		return serveStream(c, ndjsonForm, func(ctx context.Context, w *streamWriter) error {
-			return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.PrepareProject(ctx, in, report) })
+		return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
+			return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.PrepareProject(ctx, in, report) })
 		})
 	})
-	raw(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/apply", name: "apply-service",
-		summary: "Release a service of a project (parts: service, as JSON: ApplyService; source, an optional gzipped tar)",
-		accepts: []string{formType}, unlimited: true, rule: onApp(cluster.RoleDeveloper),
-		describe: func(_ *huma.Operation, r huma.Registry) {
+	rest.Raw(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/apply", Name: "apply-service",
+		Summary: "Release a service of a project (parts: service, as JSON: ApplyService; source, an optional gzipped tar)",
+		Accepts: []string{formType}, Unlimited: true, Rule: rest.OnApp(cluster.RoleDeveloper),
+		Describe: func(_ *huma.Operation, r huma.Registry) {
 			r.Schema(reflect.TypeFor[ApplyService](), true, "ApplyService")
-		}},
+		},
+	},
 		lines, func(c echo.Context) error { return serveApply(c, s) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/projects/export", name: "export-project",
-		summary: "Describe apps as a Compose project", rule: filtered(cluster.RoleViewer)},
-		func(ctx context.Context, in *exportInput) (*ProjectExport, error) {
-			return s.ExportProject(ctx, in.Project, in.Apps)
-		})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/projects/export", Name: "export-project",
+		Summary: "Describe apps as a Compose project", Rule: rest.Filtered(cluster.RoleViewer),
+	}, func(ctx context.Context, in *exportInput) (*ProjectExport, error) {
+		return s.ExportProject(ctx, in.Project, in.Apps)
+	})
 }
 
 // projectSpec describes a route whose body is a Project. The service checks the roles in its apps.
-func projectSpec(verb, summary string) spec {
-	return spec{method: http.MethodPost, path: "/v1/projects/" + verb, name: verb + "-project", summary: summary,
-		accepts: []string{jsonType}, unlimited: true, rule: filtered(cluster.RoleDeveloper),
-		describe: func(op *huma.Operation, r huma.Registry) {
-			op.RequestBody.Content[jsonType].Schema = r.Schema(reflect.TypeFor[Project](), true, "Project")
-		}}
+func projectSpec(verb, summary string) rest.Spec {
+	return rest.Spec{
+		Method: http.MethodPost, Path: "/v1/projects/" + verb, Name: verb + "-project",
+		Summary: summary, Accepts: []string{rest.JSONType}, Unlimited: true, Rule: rest.Filtered(cluster.RoleDeveloper),
+		Describe: func(op *huma.Operation, r huma.Registry) {
+			op.RequestBody.Content[rest.JSONType].Schema = r.Schema(reflect.TypeFor[Project](), true, "Project")
+		},
+	}
 }
 
 // decodeProject reads exactly one JSON value. Errors do not quote the body, which has secrets.
@@ -133,17 +139,19 @@ func serveApply(c echo.Context, s ComposeService) error {
 	case err != io.EOF:
 		return cluster.Invalid("body", "invalid request").Because("only the part source may follow service").Wrap(err)
 	}
-	return serveStream(c, ndjsonForm, func(ctx context.Context, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.ApplyService(ctx, appOf(c), in, report) })
+	return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
+			return s.ApplyService(ctx, rest.AppOf(c), in, report)
+		})
 	})
 }
 
 func (c *Client) PlanProject(ctx context.Context, in Project) (*ProjectPlan, error) {
-	return call[*ProjectPlan](ctx, c, request{method: http.MethodPost, path: "/v1/projects/plan", in: in})
+	return rest.Call[*ProjectPlan](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/projects/plan", Body: in})
 }
 
 func (c *Client) PrepareProject(ctx context.Context, in Project, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: "/v1/projects/prepare", in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/projects/prepare", Body: in}, report)
 }
 
 func (c *Client) ApplyService(ctx context.Context, app cluster.AppName, in ApplyService, report func(Progress)) (*DeployResult, error) {
@@ -151,7 +159,9 @@ func (c *Client) ApplyService(ctx context.Context, app cluster.AppName, in Apply
 	defer r.Close() // ends the writer if the server does not read the source
 	form := multipart.NewWriter(w)
 	go func() { w.CloseWithError(writeApply(form, in)) }()
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "apply"), upload: r, media: form.FormDataContentType()}, report)
+	return c.progress(ctx, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "apply"), Upload: r, MediaType: form.FormDataContentType(),
+	}, report)
 }
 
 func writeApply(form *multipart.Writer, in ApplyService) error {
@@ -178,5 +188,5 @@ func (c *Client) ExportProject(ctx context.Context, project cluster.ProjectName,
 	for _, app := range apps {
 		query.Add("app", string(app))
 	}
-	return call[*ProjectExport](ctx, c, request{path: "/v1/projects/export", query: query})
+	return rest.Call[*ProjectExport](ctx, c.rest, rest.Request{Path: "/v1/projects/export", Query: query})
 }

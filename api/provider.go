@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -102,58 +103,64 @@ type beginSignInInput struct{ Body BeginSignIn }
 
 type finishSignInInput struct{ Body FinishSignIn }
 
-func addProviderRoutes(t *table, s ProviderService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/provider", name: "show-provider",
-		summary: "Show the SSO identity provider",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*ProviderInfo, error) { return s.Provider(ctx) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/provider", name: "set-provider",
-		summary: "Set the SSO identity provider",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *setProviderInput) (*ProviderInfo, error) {
+func addProviderRoutes(t *rest.Table, s ProviderService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/provider", Name: "show-provider",
+		Summary: "Show the SSO identity provider", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, _ *noInput) (*ProviderInfo, error) { return s.Provider(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/provider", Name: "set-provider",
+		Summary: "Set the SSO identity provider", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *setProviderInput) (*ProviderInfo, error) {
 		return s.SetProvider(ctx, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/provider", name: "remove-provider",
-		summary: "Remove the identity provider and disable SSO",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) error { return s.RemoveProvider(ctx) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/provider", Name: "remove-provider",
+		Summary: "Remove the identity provider and disable SSO", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, _ *noInput) error { return s.RemoveProvider(ctx) })
 }
 
-func addSignInRoutes(t *table, s SignInService) {
-	strangers := public("the user has no token yet")
-	handle(t, spec{method: http.MethodGet, path: "/v1/sign-in", name: "list-sign-in-ways",
-		summary: "List the sign-in methods other than passwords",
-		rule:    strangers}, func(ctx context.Context, _ *noInput) (*SignInWays, error) { return s.SignInWays(ctx) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/sign-in", name: "begin-sign-in",
-		summary: "Start an SSO sign-in",
-		rule:    strangers}, func(ctx context.Context, in *beginSignInInput) (*BegunSignIn, error) {
+func addSignInRoutes(t *rest.Table, s SignInService) {
+	strangers := rest.Public("the user has no token yet")
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/sign-in", Name: "list-sign-in-ways",
+		Summary: "List the sign-in methods other than passwords", Rule: strangers,
+	}, func(ctx context.Context, _ *noInput) (*SignInWays, error) { return s.SignInWays(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/sign-in", Name: "begin-sign-in",
+		Summary: "Start an SSO sign-in", Rule: strangers,
+	}, func(ctx context.Context, in *beginSignInInput) (*BegunSignIn, error) {
 		return s.BeginSignIn(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/sign-in/answer", name: "finish-sign-in",
-		summary: "Complete an SSO sign-in with the identity provider's response",
-		rule:    strangers}, func(ctx context.Context, in *finishSignInInput) (*NewToken, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/sign-in/answer", Name: "finish-sign-in",
+		Summary: "Complete an SSO sign-in with the identity provider's response", Rule: strangers,
+	}, func(ctx context.Context, in *finishSignInInput) (*NewToken, error) {
 		made, err := s.FinishSignIn(ctx, in.Body)
-		return made, t.throttle.guessed(ctx, err)
+		return made, t.Throttle().Guessed(ctx, err)
 	})
 }
 
 func (c *Client) Provider(ctx context.Context) (*ProviderInfo, error) {
-	return call[*ProviderInfo](ctx, c, request{path: "/v1/provider"})
+	return rest.Call[*ProviderInfo](ctx, c.rest, rest.Request{Path: "/v1/provider"})
 }
 
 func (c *Client) SetProvider(ctx context.Context, in SetProvider) (*ProviderInfo, error) {
-	return call[*ProviderInfo](ctx, c, request{method: http.MethodPut, path: "/v1/provider", in: in})
+	return rest.Call[*ProviderInfo](ctx, c.rest, rest.Request{Method: http.MethodPut, Path: "/v1/provider", Body: in})
 }
 
 func (c *Client) RemoveProvider(ctx context.Context) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: "/v1/provider"})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/provider"})
 }
 
 func (c *Client) SignInWays(ctx context.Context) (*SignInWays, error) {
-	return call[*SignInWays](ctx, c, request{path: "/v1/sign-in"})
+	return rest.Call[*SignInWays](ctx, c.rest, rest.Request{Path: "/v1/sign-in"})
 }
 
 func (c *Client) BeginSignIn(ctx context.Context, in BeginSignIn) (*BegunSignIn, error) {
-	return call[*BegunSignIn](ctx, c, request{method: http.MethodPost, path: "/v1/sign-in", in: in})
+	return rest.Call[*BegunSignIn](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sign-in", Body: in})
 }
 
 func (c *Client) FinishSignIn(ctx context.Context, in FinishSignIn) (*NewToken, error) {
-	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/sign-in/answer", in: in})
+	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sign-in/answer", Body: in})
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -61,48 +62,58 @@ type rollbackInput struct {
 	Body Rollback
 }
 
-func addReleaseRoutes(t *table, s ReleaseService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/releases", name: "list-releases", summary: "List releases, newest first",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *releasesInput) ([]cluster.Release, error) {
+func addReleaseRoutes(t *rest.Table, s ReleaseService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/releases", Name: "list-releases",
+		Summary: "List releases, newest first", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *releasesInput) ([]cluster.Release, error) {
 		return list(s.Releases(ctx, in.App, in.Limit))
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/releases/{version}", name: "show-release", summary: "Show a release",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *releaseInput) (*cluster.Release, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/releases/{version}", Name: "show-release",
+		Summary: "Show a release", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *releaseInput) (*cluster.Release, error) {
 		return s.Release(ctx, in.App, in.Version)
 	})
 	// A command may print secrets, so reading is not enough.
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/releases/{version}/output", name: "read-release-output", summary: "Stream the output of a release command",
-		rule: onApp(cluster.RoleDeveloper)}, textForm, func(ctx context.Context, in *releaseInput, w *streamWriter) error {
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/releases/{version}/output", Name: "read-release-output",
+		Summary: "Stream the output of a release command", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.Text, func(ctx context.Context, in *releaseInput, w *rest.StreamWriter) error {
 		return s.ReleaseOutput(ctx, in.App, in.Version, w)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/rollback", name: "rollback", summary: "Roll back to an earlier release",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *rollbackInput) (*DeployResult, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/rollback", Name: "rollback",
+		Summary: "Roll back to an earlier release", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *rollbackInput) (*DeployResult, error) {
 		return s.Rollback(ctx, in.App, in.Body)
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/promote", name: "promote", summary: "Release the image of another app",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *promoteInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.Promote(ctx, in.App, in.Body, report) })
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/promote", Name: "promote",
+		Summary: "Release the image of another app", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, rest.NDJSON, func(ctx context.Context, in *promoteInput, w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.Promote(ctx, in.App, in.Body, report) })
 	})
 }
 
-// Releases implements ReleaseService.
 func (c *Client) Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
-	return call[[]cluster.Release](ctx, c, request{path: appPath(app, "releases"), query: limitQuery(limit)})
+	return rest.Call[[]cluster.Release](ctx, c.rest, rest.Request{
+		Path: appPath(app, "releases"), Query: limitQuery(limit),
+	})
 }
 
-// Release implements ReleaseService.
 func (c *Client) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
-	return call[*cluster.Release](ctx, c, request{path: appPath(app, "releases", strconv.Itoa(int(v)))})
+	return rest.Call[*cluster.Release](ctx, c.rest, rest.Request{Path: appPath(app, "releases", strconv.Itoa(int(v)))})
 }
 
-// Rollback implements ReleaseService.
 func (c *Client) Rollback(ctx context.Context, app cluster.AppName, in Rollback) (*DeployResult, error) {
-	return call[*DeployResult](ctx, c, request{method: http.MethodPost, path: appPath(app, "rollback"), in: in, wait: patience})
+	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "rollback"), Body: in, Timeout: rest.LongTimeout,
+	})
 }
 
-// ReleaseOutput implements ReleaseService.
 func (c *Client) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
-	return c.copyTo(ctx, request{path: appPath(app, "releases", strconv.Itoa(int(v)), "output")}, w)
+	return c.rest.CopyTo(ctx, rest.Request{Path: appPath(app, "releases", strconv.Itoa(int(v)), "output")}, w)
 }
 
 func limitQuery(limit int) url.Values {
@@ -113,5 +124,5 @@ func limitQuery(limit int) url.Values {
 }
 
 func (c *Client) Promote(ctx context.Context, app cluster.AppName, in Promote, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "promote"), in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "promote"), Body: in}, report)
 }

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // The plain form: Heroku's, so that it reads the same in git's "remote:" lines,
@@ -55,7 +55,7 @@ func (b *plain) put(prefix, text string) {
 	if len(text) > maxPlainText {
 		text = strings.ToValidUTF8(text[:maxPlainText], "") + "…"
 	}
-	for _, line := range wrap(clean(text), plainWidth-utf8.RuneCountInString(prefix)) {
+	for _, line := range wrap(format.PlainText(text), plainWidth-utf8.RuneCountInString(prefix)) {
 		b.WriteString(strings.TrimRight(prefix+line, " ") + "\n")
 		if prefix == stepPrefix {
 			prefix = linePrefix
@@ -142,90 +142,6 @@ func round(d time.Duration) time.Duration {
 		return d.Round(time.Millisecond)
 	}
 	return d.Round(100 * time.Millisecond)
-}
-
-// PlainText is s without anything that could do more than show text on a
-// terminal: for output and reasons that apps made up.
-func PlainText(s string) string { return clean(s) }
-
-// OneLine is PlainText on one line.
-func OneLine(s string) string {
-	return strings.ReplaceAll(strings.TrimRight(PlainText(s), "\n"), "\n", " ")
-}
-
-// Excerpt is the beginning of OneLine without runs of spaces: at most limit characters, and a mark
-// where more came.
-func Excerpt(s string, limit int) string {
-	s = strings.Join(strings.Fields(OneLine(s)), " ")
-	if r := []rune(s); len(r) > limit {
-		return string(r[:limit]) + "…"
-	}
-	return s
-}
-
-// clean removes what could do anything but show text: escape sequences whole,
-// other control characters singly. Of a line that was painted over with
-// carriage returns, the last state stays.
-func clean(s string) string {
-	var lines []string
-	for line := range strings.SplitSeq(s, "\n") {
-		line = strings.TrimRight(line, "\r")
-		if i := strings.LastIndexByte(line, '\r'); i >= 0 {
-			line = line[i+1:]
-		}
-		lines = append(lines, stripControl(line))
-	}
-	return strings.Join(lines, "\n")
-}
-
-// stripControl removes escape sequences and control characters from one line.
-func stripControl(s string) string {
-	var b strings.Builder
-	rest := []rune(s)
-	for len(rest) > 0 {
-		r := rest[0]
-		switch {
-		case r == 0x1b:
-			rest = rest[escapeLength(rest):]
-			continue
-		case r == '\t':
-			b.WriteString("    ")
-		case r == utf8.RuneError:
-			b.WriteRune('\ufffd')
-		case unicode.IsControl(r), unicode.Is(unicode.Bidi_Control, r), unicode.Is(unicode.Zl, r), unicode.Is(unicode.Zp, r):
-		default:
-			b.WriteRune(r)
-		}
-		rest = rest[1:]
-	}
-	return b.String()
-}
-
-// escapeLength is how many runes the escape sequence at the start of s has.
-func escapeLength(s []rune) int {
-	if len(s) < 2 {
-		return len(s)
-	}
-	switch s[1] {
-	case '[': // CSI: up to a final byte
-		for i := 2; i < len(s); i++ {
-			if s[i] >= 0x40 && s[i] <= 0x7e {
-				return i + 1
-			}
-		}
-		return len(s)
-	case ']', 'P', 'X', '^', '_': // strings: up to BEL or ST
-		for i := 2; i < len(s); i++ {
-			if s[i] == 0x07 {
-				return i + 1
-			}
-			if s[i] == 0x1b && i+1 < len(s) && s[i+1] == '\\' {
-				return i + 2
-			}
-		}
-		return len(s)
-	}
-	return 2
 }
 
 // wrap breaks text into lines of at most width runes, at spaces if there are

@@ -77,22 +77,6 @@ func FuzzRenderPlain(f *testing.F) {
 	})
 }
 
-func FuzzDecodeProblem(f *testing.F) {
-	f.Add(404, []byte(`{"kind":"not_found","message":"no app"}`))
-	f.Add(502, []byte(`<html>`))
-	f.Add(500, []byte(`{"kind":"future","message":"x","request_id":"1"}`))
-	f.Add(200, []byte(`null`))
-	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		e := decodeProblem(status, body)
-		if e.Message == "" {
-			t.Error("an error without a message")
-		}
-		if StatusOf(e.Kind) < 400 {
-			t.Errorf("kind %s", e.Kind)
-		}
-	})
-}
-
 func FuzzFrame(f *testing.F) {
 	for _, v := range []any{mesh.Frame{Kind: mesh.FrameStdin, Data: []byte("x")}, mesh.Frame{Kind: mesh.FrameExit, Code: -1},
 		mesh.Frame{Kind: mesh.FrameError, Error: cluster.NotFound("x", "x")}, mesh.RunRequest{App: "blog", Command: []string{"ls"}}} {
@@ -118,18 +102,4 @@ func FuzzFrame(f *testing.F) {
 			t.Errorf("%x does not survive: %v", body, err)
 		}
 	})
-}
-
-func TestExcerptIsOneShortLine(t *testing.T) {
-	for in, want := range map[string]string{
-		"":                                   "",
-		" HTTP 502\r\n\r\n<p>\tno":           "HTTP 502 <p> no",
-		"\x1b[31mred\x1b[0m\u202e\x00 alert": "red alert",
-		"\xff" + strings.Repeat("ü", 30):     "\uFFFD" + strings.Repeat("ü", 19) + "…",
-		strings.Repeat("ü", 20):              strings.Repeat("ü", 20),
-	} {
-		if got := Excerpt(in, 20); got != want {
-			t.Errorf("Excerpt(%q) = %q, want %q", in, got, want)
-		}
-	}
 }

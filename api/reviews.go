@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -82,51 +83,69 @@ type reviewApprovalInput struct {
 	Body ReviewApproval
 }
 
-func addReviewRoutes(t *table, s ReviewService) {
+func addReviewRoutes(t *rest.Table, s ReviewService) {
 	const path = "/v1/apps/{app}/reviews"
-	develop := onApp(cluster.RoleDeveloper)
-	handle(t, spec{method: http.MethodGet, path: path, name: "list-reviews", summary: "List review apps and their settings",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*ReviewList, error) {
+	develop := rest.OnApp(cluster.RoleDeveloper)
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: path, Name: "list-reviews",
+		Summary: "List review apps and their settings", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) (*ReviewList, error) {
 		return s.Reviews(ctx, in.App)
 	})
-	handle(t, spec{method: http.MethodPut, path: path, name: "set-reviews", summary: "Turn on review apps, or change their settings",
-		rule: develop}, func(ctx context.Context, in *reviewSettingsInput) (*ReviewList, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: path, Name: "set-reviews",
+		Summary: "Turn on review apps, or change their settings", Rule: develop,
+	}, func(ctx context.Context, in *reviewSettingsInput) (*ReviewList, error) {
 		return s.SetReviews(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: path, name: "remove-reviews", summary: "Turn off and destroy review apps",
-		rule: develop}, func(ctx context.Context, in *inApp) error { return s.RemoveReviews(ctx, in.App) })
-	handle(t, spec{method: http.MethodPost, path: path + "/deploy", name: "deploy-review", summary: "Deploy a review app",
-		rule: develop}, func(ctx context.Context, in *reviewInput) (*ReviewInfo, error) {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: path, Name: "remove-reviews",
+		Summary: "Turn off and destroy review apps", Rule: develop,
+	}, func(ctx context.Context, in *inApp) error { return s.RemoveReviews(ctx, in.App) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: path + "/deploy", Name: "deploy-review",
+		Summary: "Deploy a review app", Rule: develop,
+	}, func(ctx context.Context, in *reviewInput) (*ReviewInfo, error) {
 		return s.DeployReview(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: path + "/approve", name: "approve-review", summary: "Approve a commit from a fork",
-		rule: develop}, func(ctx context.Context, in *reviewApprovalInput) (*ReviewInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: path + "/approve", Name: "approve-review",
+		Summary: "Approve a commit from a fork", Rule: develop,
+	}, func(ctx context.Context, in *reviewApprovalInput) (*ReviewInfo, error) {
 		return s.ApproveReview(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodPost, path: path + "/destroy", name: "destroy-review", summary: "Destroy a review app",
-		rule: develop}, func(ctx context.Context, in *reviewInput) error { return s.DestroyReview(ctx, in.App, in.Body) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: path + "/destroy", Name: "destroy-review",
+		Summary: "Destroy a review app", Rule: develop,
+	}, func(ctx context.Context, in *reviewInput) error { return s.DestroyReview(ctx, in.App, in.Body) })
 }
 
 func (c *Client) Reviews(ctx context.Context, app cluster.AppName) (*ReviewList, error) {
-	return call[*ReviewList](ctx, c, request{path: appPath(app, "reviews")})
+	return rest.Call[*ReviewList](ctx, c.rest, rest.Request{Path: appPath(app, "reviews")})
 }
 
 func (c *Client) SetReviews(ctx context.Context, app cluster.AppName, in cluster.ReviewSettings) (*ReviewList, error) {
-	return call[*ReviewList](ctx, c, request{method: http.MethodPut, path: appPath(app, "reviews"), in: in})
+	return rest.Call[*ReviewList](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: appPath(app, "reviews"), Body: in,
+	})
 }
 
 func (c *Client) RemoveReviews(ctx context.Context, app cluster.AppName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "reviews")})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "reviews")})
 }
 
 func (c *Client) DeployReview(ctx context.Context, app cluster.AppName, in ReviewRef) (*ReviewInfo, error) {
-	return call[*ReviewInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "reviews", "deploy"), in: in})
+	return rest.Call[*ReviewInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "reviews", "deploy"), Body: in,
+	})
 }
 
 func (c *Client) ApproveReview(ctx context.Context, app cluster.AppName, in ReviewApproval) (*ReviewInfo, error) {
-	return call[*ReviewInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "reviews", "approve"), in: in})
+	return rest.Call[*ReviewInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "reviews", "approve"), Body: in,
+	})
 }
 
 func (c *Client) DestroyReview(ctx context.Context, app cluster.AppName, in ReviewRef) error {
-	return c.send(ctx, request{method: http.MethodPost, path: appPath(app, "reviews", "destroy"), in: in})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "reviews", "destroy"), Body: in})
 }

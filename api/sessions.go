@@ -8,13 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
 // SessionService manages the caller's own token and password.
 type SessionService interface {
 	// CreateSession logs a user in with a password, or requests the second factor. Every wrong input returns
-	// KindUnauthenticated with CodeWrongPassword, and takes the same time.
+	// KindUnauthenticated with rest.CodeWrongPassword, and takes the same time.
 	CreateSession(ctx context.Context, in CreateSession) (*NewSession, error)
 	// Login exchanges a one-time token, sent as the request's bearer, for a lasting
 	// one of the same scope.
@@ -22,16 +23,13 @@ type SessionService interface {
 	// CreateLoginLink returns a single-use URL that opens the dashboard with the caller's rights.
 	CreateLoginLink(ctx context.Context) (*LoginLink, error)
 	// Whoami returns the caller.
-	Whoami(ctx context.Context) (*Actor, error)
+	Whoami(ctx context.Context) (*rest.Actor, error)
 	// Logout revokes the caller's token.
 	Logout(ctx context.Context) error
 	// ChangePassword sets the caller's password and ends their other browser sessions. It returns KindForbidden with
-	// CodeWrongPassword if Old is wrong.
+	// rest.CodeWrongPassword if Old is wrong.
 	ChangePassword(ctx context.Context, in ChangePassword) error
 }
-
-// CodeWrongPassword is the error code for a wrong password.
-const CodeWrongPassword = "wrong_password"
 
 // CreateSession is a login with a password.
 type CreateSession struct {
@@ -97,59 +95,69 @@ type createSessionInput struct{ Body CreateSession }
 
 type changePasswordInput struct{ Body ChangePassword }
 
-func addSessionRoutes(t *table, s SessionService) {
-	handle(t, spec{method: http.MethodPost, path: "/v1/login", name: "login",
-		summary: "Exchange a one-time token for a long-lived token",
-		rule:    once()}, func(ctx context.Context, in *loginInput) (*NewToken, error) { return s.Login(ctx, in.Body) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/login-links", name: "create-login-link",
-		summary: "Create a single-use dashboard link with the token's permissions",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) {
+func addSessionRoutes(t *rest.Table, s SessionService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/login", Name: "login",
+		Summary: "Exchange a one-time token for a long-lived token", Rule: rest.Once(),
+	}, func(ctx context.Context, in *loginInput) (*NewToken, error) { return s.Login(ctx, in.Body) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/login-links", Name: "create-login-link",
+		Summary: "Create a single-use dashboard link with the token's permissions",
+		Rule:    rest.Own(rest.Filtered(cluster.RoleViewer)),
+	}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) {
 		return s.CreateLoginLink(ctx)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/whoami", name: "whoami", summary: "Show the identity of the current token",
-		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *noInput) (*Actor, error) { return s.Whoami(ctx) })
-	perform(t, spec{method: http.MethodPost, path: "/v1/logout", name: "logout", summary: "Revoke the current token",
-		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) error { return s.Logout(ctx) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/sessions", name: "create-session", summary: "Sign in with a password",
-		rule: public("the user has no token yet; the body contains the password")},
-		func(ctx context.Context, in *createSessionInput) (*NewSession, error) {
-			in.Body.User = cluster.UserName(strings.ToLower(string(in.Body.User)))
-			var made *NewSession
-			err := t.throttle.guess(ctx, in.Body.User, func() (err error) {
-				made, err = s.CreateSession(ctx, in.Body)
-				return err
-			})
-			return made, err
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/whoami", Name: "whoami",
+		Summary: "Show the identity of the current token", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
+	}, func(ctx context.Context, _ *noInput) (*rest.Actor, error) { return s.Whoami(ctx) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/logout", Name: "logout",
+		Summary: "Revoke the current token", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
+	}, func(ctx context.Context, _ *emptyInput) error { return s.Logout(ctx) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/sessions", Name: "create-session",
+		Summary: "Sign in with a password",
+		Rule:    rest.Public("the user has no token yet; the body contains the password"),
+	}, func(ctx context.Context, in *createSessionInput) (*NewSession, error) {
+		in.Body.User = cluster.UserName(strings.ToLower(string(in.Body.User)))
+		var made *NewSession
+		err := t.Throttle().Guess(ctx, in.Body.User, func() (err error) {
+			made, err = s.CreateSession(ctx, in.Body)
+			return err
 		})
-	perform(t, spec{method: http.MethodPut, path: "/v1/password", name: "change-password",
-		summary: "Change the current user's password",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *changePasswordInput) error {
-		return t.throttle.guess(ctx, ActorFrom(ctx).User, func() error { return s.ChangePassword(ctx, in.Body) })
+		return made, err
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/password", Name: "change-password",
+		Summary: "Change the current user's password", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
+	}, func(ctx context.Context, in *changePasswordInput) error {
+		return t.Throttle().Guess(ctx, rest.ActorFrom(ctx).User, func() error { return s.ChangePassword(ctx, in.Body) })
 	})
 }
 
 func (c *Client) Login(ctx context.Context, in Login) (*NewToken, error) {
-	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/login", in: in})
+	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/login", Body: in})
 }
 
 func (c *Client) CreateSession(ctx context.Context, in CreateSession) (*NewSession, error) {
-	return call[*NewSession](ctx, c, request{method: http.MethodPost, path: "/v1/sessions", in: in})
+	return rest.Call[*NewSession](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sessions", Body: in})
 }
 
 func (c *Client) ChangePassword(ctx context.Context, in ChangePassword) error {
-	return c.send(ctx, request{method: http.MethodPut, path: "/v1/password", in: in})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPut, Path: "/v1/password", Body: in})
 }
 
 func (c *Client) CreateLoginLink(ctx context.Context) (*LoginLink, error) {
-	return call[*LoginLink](ctx, c, request{method: http.MethodPost, path: "/v1/login-links"})
+	return rest.Call[*LoginLink](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/login-links"})
 }
 
-func (c *Client) Whoami(ctx context.Context) (*Actor, error) {
-	return call[*Actor](ctx, c, request{path: "/v1/whoami"})
+func (c *Client) Whoami(ctx context.Context) (*rest.Actor, error) {
+	return rest.Call[*rest.Actor](ctx, c.rest, rest.Request{Path: "/v1/whoami"})
 }
 
 func (c *Client) Logout(ctx context.Context) error {
-	return c.send(ctx, request{method: http.MethodPost, path: "/v1/logout"})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/logout"})
 }
 
 // DeviceService logs the CLI in through a browser that is signed in. The CLI prints a URL with a code, and the user
@@ -214,42 +222,46 @@ type allowDeviceInput struct {
 	Body struct{}
 }
 
-func addDeviceRoutes(t *table, s DeviceService) {
-	strangers := public("the CLI has no token yet")
-	handle(t, spec{method: http.MethodPost, path: "/v1/devices", name: "start-device",
-		summary: "Start a CLI login to be approved in a browser",
-		rule:    strangers}, func(ctx context.Context, in *startDeviceInput) (*StartedDevice, error) {
+func addDeviceRoutes(t *rest.Table, s DeviceService) {
+	strangers := rest.Public("the CLI has no token yet")
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/devices", Name: "start-device",
+		Summary: "Start a CLI login to be approved in a browser", Rule: strangers,
+	}, func(ctx context.Context, in *startDeviceInput) (*StartedDevice, error) {
 		return s.StartDevice(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/device-token", name: "get-device-token",
-		summary: "Get the one-time token of an approved CLI login",
-		rule:    strangers}, func(ctx context.Context, in *deviceSecretInput) (*DeviceToken, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/device-token", Name: "get-device-token",
+		Summary: "Get the one-time token of an approved CLI login", Rule: strangers,
+	}, func(ctx context.Context, in *deviceSecretInput) (*DeviceToken, error) {
 		return s.DeviceToken(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/devices/{code}", name: "show-device",
-		summary: "Show a pending CLI login",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *deviceInput) (*Device, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/devices/{code}", Name: "show-device",
+		Summary: "Show a pending CLI login", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
+	}, func(ctx context.Context, in *deviceInput) (*Device, error) {
 		return s.Device(ctx, in.Code)
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/devices/{code}", name: "allow-device",
-		summary: "Approve a CLI login as the current user",
-		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/devices/{code}", Name: "allow-device",
+		Summary: "Approve a CLI login as the current user", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
+	}, func(ctx context.Context, in *allowDeviceInput) error {
 		return s.AllowDevice(ctx, in.Code)
 	})
 }
 
 func (c *Client) StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error) {
-	return call[*StartedDevice](ctx, c, request{method: http.MethodPost, path: "/v1/devices", in: in})
+	return rest.Call[*StartedDevice](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/devices", Body: in})
 }
 
 func (c *Client) Device(ctx context.Context, code string) (*Device, error) {
-	return call[*Device](ctx, c, request{path: escapedPath("/v1/devices", code)})
+	return rest.Call[*Device](ctx, c.rest, rest.Request{Path: escapedPath("/v1/devices", code)})
 }
 
 func (c *Client) AllowDevice(ctx context.Context, code string) error {
-	return c.send(ctx, request{method: http.MethodPost, path: escapedPath("/v1/devices", code)})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: escapedPath("/v1/devices", code)})
 }
 
 func (c *Client) DeviceToken(ctx context.Context, in DeviceSecret) (*DeviceToken, error) {
-	return call[*DeviceToken](ctx, c, request{method: http.MethodPost, path: "/v1/device-token", in: in})
+	return rest.Call[*DeviceToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/device-token", Body: in})
 }

@@ -15,6 +15,7 @@ import (
 
 	. "paas/api"
 	"paas/api/apitest"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -52,8 +53,8 @@ func (patient) Rollback(ctx context.Context, _ cluster.AppName, _ Rollback) (*De
 func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
 	services := apitest.Services(&fake{})
 	services.Releases = patient{services.Releases}
-	h, _, err := NewHandler(HandlerConfig{Services: services, Authenticate: func(context.Context, string) (Actor, error) {
-		return Actor{Name: "root", Scope: cluster.ScopeAdmin}, nil
+	h, _, err := NewHandler(HandlerConfig{Services: services, Authenticate: func(context.Context, string) (rest.Actor, error) {
+		return rest.Actor{Name: "root", Scope: cluster.ScopeAdmin}, nil
 	}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)

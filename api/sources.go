@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/labstack/echo/v4"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -117,34 +118,47 @@ type sourceInput[T any] struct {
 	Body T
 }
 
-func addSourceRoutes(t *table, s SourceService) {
+func addSourceRoutes(t *rest.Table, s SourceService) {
 	const path = "/v1/apps/{app}/source"
-	developer := onApp(cluster.RoleDeveloper)
-	handle(t, spec{method: http.MethodGet, path: path, name: "get-source", summary: "Get the Git source and its last commit",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*SourceStatus, error) { return s.Source(ctx, in.App) })
-	handle(t, spec{method: http.MethodPut, path: path, name: "set-source", summary: "Deploy each commit of a Git repository",
-		rule: developer}, func(ctx context.Context, in *sourceInput[SourceSettings]) (*SourceSetup, error) {
+	developer := rest.OnApp(cluster.RoleDeveloper)
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: path, Name: "get-source",
+		Summary: "Get the Git source and its last commit", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) (*SourceStatus, error) { return s.Source(ctx, in.App) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: path, Name: "set-source",
+		Summary: "Deploy each commit of a Git repository", Rule: developer,
+	}, func(ctx context.Context, in *sourceInput[SourceSettings]) (*SourceSetup, error) {
 		return s.SetSource(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPatch, path: path, name: "update-source", summary: "Pause or resume the Git source",
-		rule: developer}, func(ctx context.Context, in *sourceInput[SourceUpdate]) (*SourceStatus, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPatch, Path: path, Name: "update-source",
+		Summary: "Pause or resume the Git source", Rule: developer,
+	}, func(ctx context.Context, in *sourceInput[SourceUpdate]) (*SourceStatus, error) {
 		return s.UpdateSource(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: path + "/check", name: "check-source", summary: "Check the Git source for a new commit",
-		rule: developer}, func(ctx context.Context, in *inApp) (*SourceStatus, error) { return s.CheckSource(ctx, in.App) })
-	perform(t, spec{method: http.MethodDelete, path: path, name: "remove-source", summary: "Remove the Git source",
-		rule: developer}, func(ctx context.Context, in *inApp) error { return s.RemoveSource(ctx, in.App) })
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/deploys/git", name: "deploy-git",
-		summary: "Deploy one commit of a Git repository",
-		rule:    developer}, ndjsonForm, func(ctx context.Context, in *sourceInput[DeployGit], w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.DeployGit(ctx, in.App, in.Body, report) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: path + "/check", Name: "check-source",
+		Summary: "Check the Git source for a new commit", Rule: developer,
+	}, func(ctx context.Context, in *inApp) (*SourceStatus, error) { return s.CheckSource(ctx, in.App) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: path, Name: "remove-source",
+		Summary: "Remove the Git source", Rule: developer,
+	}, func(ctx context.Context, in *inApp) error { return s.RemoveSource(ctx, in.App) })
+	rest.Stream(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/deploys/git", Name: "deploy-git",
+		Summary: "Deploy one commit of a Git repository", Rule: developer,
+	}, rest.NDJSON, func(ctx context.Context, in *sourceInput[DeployGit], w *rest.StreamWriter) error {
+		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.DeployGit(ctx, in.App, in.Body, report) })
 	})
-	raw(t, spec{method: http.MethodPost, path: HookPath + "{id}", name: "receive-hook",
-		summary: "Receive a webhook delivery of GitHub, GitLab or Gitea", describe: describeHook,
-		accepts: []string{jsonType, "application/x-www-form-urlencoded"}, unlimited: true,
-		rule: public("forges call it; a delivery is signed with the webhook's secret, and only triggers a check")},
+	rest.Raw(t, rest.Spec{
+		Method: http.MethodPost, Path: HookPath + "{id}", Name: "receive-hook",
+		Summary: "Receive a webhook delivery of GitHub, GitLab or Gitea", Describe: describeHook,
+		Accepts: []string{rest.JSONType, "application/x-www-form-urlencoded"}, Unlimited: true,
+		Rule: rest.Public("forges call it; a delivery is signed with the webhook's secret, and only triggers a check"),
+	},
 		map[string]*huma.Response{"202": {Description: "The source will be checked."}},
-		func(c echo.Context) error { return serveHook(c, t.throttle, s) })
+		func(c echo.Context) error { return serveHook(c, t.Throttle(), s) })
 }
 
 func describeHook(op *huma.Operation, _ huma.Registry) {
@@ -152,40 +166,147 @@ func describeHook(op *huma.Operation, _ huma.Registry) {
 		Description: "The source's ID, or github for the GitHub App", Schema: &huma.Schema{Type: huma.TypeString}})
 }
 
-func serveHook(c echo.Context, throttle *throttle, s SourceService) error {
+func serveHook(c echo.Context, throttle *rest.Throttle, s SourceService) error {
 	r := c.Request()
 	_ = http.NewResponseController(c.Response()).SetReadDeadline(time.Now().Add(hookBodyTime)) // fails only on a dead connection
 	err := s.ReceiveHook(r.Context(), c.Param("id"), r.Header, http.MaxBytesReader(c.Response(), r.Body, maxHookBody))
 	if err != nil {
-		return throttle.guessed(r.Context(), err)
+		return throttle.Guessed(r.Context(), err)
 	}
 	return c.NoContent(http.StatusAccepted)
 }
 
 func (c *Client) Source(ctx context.Context, app cluster.AppName) (*SourceStatus, error) {
-	return call[*SourceStatus](ctx, c, request{path: appPath(app, "source")})
+	return rest.Call[*SourceStatus](ctx, c.rest, rest.Request{Path: appPath(app, "source")})
 }
 
 func (c *Client) SetSource(ctx context.Context, app cluster.AppName, in SourceSettings) (*SourceSetup, error) {
-	return call[*SourceSetup](ctx, c, request{method: http.MethodPut, path: appPath(app, "source"), in: in, wait: sourceWait})
+	return rest.Call[*SourceSetup](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: appPath(app, "source"), Body: in, Timeout: sourceWait,
+	})
 }
 
 func (c *Client) UpdateSource(ctx context.Context, app cluster.AppName, in SourceUpdate) (*SourceStatus, error) {
-	return call[*SourceStatus](ctx, c, request{method: http.MethodPatch, path: appPath(app, "source"), in: in})
+	return rest.Call[*SourceStatus](ctx, c.rest, rest.Request{
+		Method: http.MethodPatch, Path: appPath(app, "source"), Body: in,
+	})
 }
 
 func (c *Client) CheckSource(ctx context.Context, app cluster.AppName) (*SourceStatus, error) {
-	return call[*SourceStatus](ctx, c, request{method: http.MethodPost, path: appPath(app, "source", "check"), wait: sourceWait})
+	return rest.Call[*SourceStatus](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "source", "check"), Timeout: sourceWait,
+	})
 }
 
 func (c *Client) RemoveSource(ctx context.Context, app cluster.AppName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "source")})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "source")})
 }
 
 func (c *Client) DeployGit(ctx context.Context, app cluster.AppName, in DeployGit, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "deploys", "git"), in: in}, report)
+	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deploys", "git"), Body: in}, report)
 }
 
 func (c *Client) ReceiveHook(ctx context.Context, id string, header http.Header, body io.Reader) error {
-	return c.send(ctx, request{method: http.MethodPost, path: escapedPath("/v1/hooks", id), header: header, upload: body, media: jsonType})
+	return c.rest.Send(ctx, rest.Request{
+		Method: http.MethodPost, Path: escapedPath("/v1/hooks", id), Header: header, Upload: body,
+		MediaType: rest.JSONType,
+	})
+}
+
+// GitHubService manages the cluster's GitHub App, which is created from a manifest in a browser.
+type GitHubService interface {
+	// GitHubApp returns the App, or KindNotFound.
+	GitHubApp(ctx context.Context) (*GitHubAppInfo, error)
+	// GitHubManifest returns the form that a browser must post to GitHub. It changes nothing and does not contact
+	// GitHub. It returns KindConflict if the cluster has an App.
+	GitHubManifest(ctx context.Context, in GitHubManifestRequest) (*GitHubManifest, error)
+	// CreateGitHubApp redeems the code with which GitHub redirected the browser, and stores the App's credentials. The
+	// caller must use the same token as for GitHubManifest.
+	CreateGitHubApp(ctx context.Context, in CreateGitHubApp) (*GitHubAppInfo, error)
+	// RemoveGitHubApp deletes the credentials. The App still exists at GitHub.
+	RemoveGitHubApp(ctx context.Context) error
+}
+
+// GitHubCallbackPath is the dashboard's page to which GitHub redirects with the code.
+const GitHubCallbackPath = "/github/callback"
+
+// GitHubAppInfo is the App with the apps that use it.
+type GitHubAppInfo struct {
+	cluster.GitHubApp
+	InstallURL string `json:"install_url"`
+	// HookURL is empty if the App has no webhook, so that sources are only polled.
+	HookURL string            `json:"hook_url,omitempty"`
+	Apps    []cluster.AppName `json:"apps"`
+}
+
+// GitHubManifestRequest selects where the App is created.
+type GitHubManifestRequest struct {
+	URL          string `json:"url,omitempty" doc:"A GitHub Enterprise server; by default https://github.com"`
+	Organization string `json:"organization,omitempty" doc:"The App's owner; by default the user who is signed in at GitHub"`
+	Redirect     string `json:"redirect" doc:"The URL to which GitHub sends the browser, with the parameters code and state"`
+}
+
+// GitHubManifest is a form with the field "manifest".
+type GitHubManifest struct {
+	// Action is the form's URL, including the state.
+	Action    string    `json:"action"`
+	Manifest  string    `json:"manifest"`
+	ExpiresAt time.Time `json:"expires_at"`
+	// Webhook is false if GitHub cannot reach the cluster's domain.
+	Webhook bool `json:"webhook"`
+}
+
+// CreateGitHubApp holds the parameters of GitHub's redirect.
+type CreateGitHubApp struct {
+	Code  cluster.Redacted `json:"code"`
+	State string           `json:"state"`
+}
+
+type gitHubManifestInput struct{ Body GitHubManifestRequest }
+
+type createGitHubAppInput struct{ Body CreateGitHubApp }
+
+const gitHubAppPath = "/v1/github-app"
+
+func addGitHubRoutes(t *rest.Table, s GitHubService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: gitHubAppPath, Name: "show-github-app",
+		Summary: "Show the cluster's GitHub App", Rule: rest.OnCluster(cluster.RoleDeveloper),
+	}, func(ctx context.Context, _ *noInput) (*GitHubAppInfo, error) {
+		return s.GitHubApp(ctx)
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: gitHubAppPath + "/manifest", Name: "create-github-manifest",
+		Summary: "Get the form that registers a GitHub App", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *gitHubManifestInput) (*GitHubManifest, error) {
+		return s.GitHubManifest(ctx, in.Body)
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: gitHubAppPath, Name: "create-github-app",
+		Summary: "Complete the registration of a GitHub App", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *createGitHubAppInput) (*GitHubAppInfo, error) {
+		return s.CreateGitHubApp(ctx, in.Body)
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: gitHubAppPath, Name: "remove-github-app",
+		Summary: "Remove the cluster's GitHub App", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, _ *noInput) error { return s.RemoveGitHubApp(ctx) })
+}
+
+func (c *Client) GitHubApp(ctx context.Context) (*GitHubAppInfo, error) {
+	return rest.Call[*GitHubAppInfo](ctx, c.rest, rest.Request{Path: gitHubAppPath})
+}
+
+func (c *Client) GitHubManifest(ctx context.Context, in GitHubManifestRequest) (*GitHubManifest, error) {
+	return rest.Call[*GitHubManifest](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: gitHubAppPath + "/manifest", Body: in,
+	})
+}
+
+func (c *Client) CreateGitHubApp(ctx context.Context, in CreateGitHubApp) (*GitHubAppInfo, error) {
+	return rest.Call[*GitHubAppInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: gitHubAppPath, Body: in})
+}
+
+func (c *Client) RemoveGitHubApp(ctx context.Context) error {
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: gitHubAppPath})
 }

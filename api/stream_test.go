@@ -21,6 +21,7 @@ import (
 	. "paas/api"
 	"paas/api/apitest"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/scripts/await"
 )
@@ -328,7 +329,7 @@ func TestQuietStreamsBeat(t *testing.T) {
 			if err != nil || res.StatusCode != 200 {
 				t.Fatalf("%s: got %v, %v", path, res, err)
 			}
-			if d := time.Since(began); d > StreamGrace {
+			if d := time.Since(began); d > rest.StreamGrace {
 				t.Errorf("%s: the header took %s", path, d)
 			}
 			got := make([]byte, len(want))
@@ -337,7 +338,7 @@ func TestQuietStreamsBeat(t *testing.T) {
 					t.Fatalf("%s: got %q, %v, want %q", path, got, err, want)
 				}
 			}
-			if d := time.Since(began); d != 3*StreamHeartbeat {
+			if d := time.Since(began); d != 3*rest.StreamHeartbeat {
 				t.Errorf("%s: three heartbeats took %s", path, d)
 			}
 			_ = conn.Close()
@@ -371,8 +372,8 @@ func TestStalledReadersAreCutOff(t *testing.T) {
 		}
 		defer conn.Close()
 		go fmt.Fprintf(conn, "GET /v1/apps/blog/logs HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer admin\r\n\r\n")
-		if d := <-ended; d > StreamStall+time.Second {
-			t.Errorf("cut off after %s, want %s", d, StreamStall)
+		if d := <-ended; d > rest.StreamStall+time.Second {
+			t.Errorf("cut off after %s, want %s", d, rest.StreamStall)
 		}
 	})
 }

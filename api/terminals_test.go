@@ -3,15 +3,17 @@ package api_test
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/coder/websocket"
 
-	. "paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/scripts/await"
 )
@@ -196,12 +198,16 @@ func TestTerminalsRefuseWhatIsNoRequest(t *testing.T) {
 	if res, _ := s.ask(t, "GET", "/v1/apps/blog/run", "admin", "", ""); res.StatusCode != 426 {
 		t.Errorf("plain GET: got %d, want 426", res.StatusCode)
 	}
-	c := s.client(t, "admin")
+	roots := s.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
+	options := &websocket.DialOptions{
+		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}},
+		HTTPHeader: http.Header{"Authorization": {"Bearer admin"}},
+	}
 	for name, send := range map[string]struct {
 		kind websocket.MessageType
 		body string
-	}{"text": {websocket.MessageText, "{}"}, "garbage": {websocket.MessageBinary, "\xff\xff"}, "too long": {websocket.MessageBinary, strings.Repeat("x", MaxRequestFrame+1)}} {
-		conn, err := c.DialWebSocket(t.Context(), "/v1/apps/blog/run")
+	}{"text": {websocket.MessageText, "{}"}, "garbage": {websocket.MessageBinary, "\xff\xff"}, "too long": {websocket.MessageBinary, strings.Repeat("x", rest.MaxRequestFrame+1)}} {
+		conn, _, err := websocket.Dial(t.Context(), s.URL+"/v1/apps/blog/run", options)
 		if err != nil {
 			t.Fatal(err)
 		}

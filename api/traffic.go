@@ -3,9 +3,11 @@ package api
 import (
 	"context"
 	"net/http"
+	"strconv"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -58,18 +60,21 @@ type changeTrafficInput struct {
 	Body ChangeTraffic
 }
 
-func addTrafficRoutes(t *table, s TrafficService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/traffic", name: "show-traffic",
-		summary: "Show an app's traffic settings",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*TrafficInfo, error) { return s.Traffic(ctx, in.App) })
-	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/traffic", name: "change-traffic",
-		summary: "Change an app's traffic settings",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *changeTrafficInput) (*TrafficInfo, error) {
+func addTrafficRoutes(t *rest.Table, s TrafficService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/traffic", Name: "show-traffic",
+		Summary: "Show an app's traffic settings", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) (*TrafficInfo, error) { return s.Traffic(ctx, in.App) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPatch, Path: "/v1/apps/{app}/traffic", Name: "change-traffic",
+		Summary: "Change an app's traffic settings", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *changeTrafficInput) (*TrafficInfo, error) {
 		return s.ChangeTraffic(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/maintenance", name: "set-maintenance",
-		summary: "Turn maintenance mode on or off",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setMaintenanceInput) (*AppInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/apps/{app}/maintenance", Name: "set-maintenance",
+		Summary: "Turn maintenance mode on or off", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *setMaintenanceInput) (*AppInfo, error) {
 		return s.SetMaintenance(ctx, in.App, in.Body)
 	})
 }
@@ -82,13 +87,88 @@ func (rateSchema) Schema(huma.Registry) *huma.Schema {
 }
 
 func (c *Client) Traffic(ctx context.Context, app cluster.AppName) (*TrafficInfo, error) {
-	return call[*TrafficInfo](ctx, c, request{path: appPath(app, "traffic")})
+	return rest.Call[*TrafficInfo](ctx, c.rest, rest.Request{Path: appPath(app, "traffic")})
 }
 
 func (c *Client) ChangeTraffic(ctx context.Context, app cluster.AppName, in ChangeTraffic) (*TrafficInfo, error) {
-	return call[*TrafficInfo](ctx, c, request{method: http.MethodPatch, path: appPath(app, "traffic"), in: in})
+	return rest.Call[*TrafficInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPatch, Path: appPath(app, "traffic"), Body: in,
+	})
 }
 
 func (c *Client) SetMaintenance(ctx context.Context, app cluster.AppName, in SetMaintenance) (*AppInfo, error) {
-	return call[*AppInfo](ctx, c, request{method: http.MethodPut, path: appPath(app, "maintenance"), in: in})
+	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: appPath(app, "maintenance"), Body: in,
+	})
+}
+
+// PortService manages the public TCP ports of apps and databases.
+type PortService interface {
+	// Ports lists an app's public ports, sorted.
+	Ports(ctx context.Context, app cluster.AppName) ([]PortInfo, error)
+	// OpenPort opens a port on all routers, or replaces its target and allowed addresses. It returns KindConflict if
+	// the port is reserved or belongs to another app.
+	OpenPort(ctx context.Context, app cluster.AppName, port int, in OpenPort) (*PortInfo, error)
+	// ClosePort closes a port and its connections. It returns KindNotFound if the app does not have it.
+	ClosePort(ctx context.Context, app cluster.AppName, port int) error
+}
+
+// OpenPort describes a public port.
+type OpenPort struct {
+	Target int      `json:"target,omitempty" doc:"The container's port; by default a database's own, or else the public one"`
+	Allow  []string `json:"allow" doc:"The clients' addresses and CIDR ranges; 0.0.0.0/0 and ::/0 allow everybody"`
+}
+
+// PortInfo is a public port with its status.
+type PortInfo struct {
+	cluster.PublicPort
+	// Problems explain why clients may not get through, such as a router that cannot listen on the port.
+	Problems []string `json:"problems,omitempty"`
+}
+
+type publicPortInput struct {
+	App  cluster.AppName `path:"app" doc:"The app's name"`
+	Port int             `path:"port" minimum:"1" maximum:"65535" doc:"The public port"`
+}
+
+type openPortInput struct {
+	App  cluster.AppName `path:"app" doc:"The app's name"`
+	Port int             `path:"port" minimum:"1" maximum:"65535" doc:"The public port"`
+	Body OpenPort
+}
+
+func addPortRoutes(t *rest.Table, s PortService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/ports", Name: "list-ports",
+		Summary: "List an app's public TCP ports", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]PortInfo, error) {
+		return list(s.Ports(ctx, in.App))
+	})
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/apps/{app}/ports/{port}", Name: "open-port",
+		Summary: "Open a public TCP port for a list of addresses", ClusterResource: true,
+		Rule: rest.OnCluster(cluster.RoleOperator),
+	}, func(ctx context.Context, in *openPortInput) (*PortInfo, error) {
+		return s.OpenPort(ctx, in.App, in.Port, in.Body)
+	})
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/ports/{port}", Name: "close-port",
+		Summary: "Close a public TCP port", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *publicPortInput) error {
+		return s.ClosePort(ctx, in.App, in.Port)
+	})
+}
+
+func (c *Client) Ports(ctx context.Context, app cluster.AppName) ([]PortInfo, error) {
+	return rest.Call[[]PortInfo](ctx, c.rest, rest.Request{Path: appPath(app, "ports")})
+}
+
+func (c *Client) OpenPort(ctx context.Context, app cluster.AppName, port int, in OpenPort) (*PortInfo, error) {
+	return rest.Call[*PortInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: appPath(app, "ports", strconv.Itoa(port)), Body: in,
+	})
+}
+
+func (c *Client) ClosePort(ctx context.Context, app cluster.AppName, port int) error {
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "ports", strconv.Itoa(port))})
 }

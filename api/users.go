@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -100,33 +101,41 @@ type updateUserInput struct {
 	Body UpdateUser
 }
 
-func addUserRoutes(t *table, s UserService) {
-	handleList(t, spec{method: http.MethodGet, path: "/v1/users", name: "list-users", summary: "List users",
-		rule: onCluster(cluster.RoleOwner)}, searchable("users",
+func addUserRoutes(t *rest.Table, s UserService) {
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/users", Name: "list-users",
+		Summary: "List users", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, searchable("users",
 		func(ctx context.Context) ([]UserInfo, error) { return s.Users(ctx) },
 		func(u *UserInfo) (paging.Key, string) {
 			return paging.Key{Text: string(u.Name)}, string(u.Name) + " " + u.FullName
 		}))
-	handle(t, spec{method: http.MethodPost, path: "/v1/users", name: "create-user", summary: "Create a user",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/users", Name: "create-user",
+		Summary: "Create a user", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) {
 		return s.CreateUser(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodPatch, path: "/v1/users/{user}", name: "update-user",
-		summary: "Change a user's name or roles",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *updateUserInput) (*UserInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPatch, Path: "/v1/users/{user}", Name: "update-user",
+		Summary: "Change a user's name or roles", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *updateUserInput) (*UserInfo, error) {
 		return s.UpdateUser(ctx, in.User, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/users/{user}", name: "remove-user",
-		summary: "Remove a user and revoke their tokens",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *userInput) error { return s.RemoveUser(ctx, in.User) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/invitation", name: "invite-user",
-		summary: "Create a single-use invitation link for a user",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/users/{user}", Name: "remove-user",
+		Summary: "Remove a user and revoke their tokens", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *userInput) error { return s.RemoveUser(ctx, in.User) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/users/{user}/invitation", Name: "invite-user",
+		Summary: "Create a single-use invitation link for a user", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
 		return s.InviteUser(ctx, in.User)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/reset", name: "reset-login",
-		summary: "Reset a user's credentials and invite them again",
-		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/users/{user}/reset", Name: "reset-login",
+		Summary: "Reset a user's credentials and invite them again", Rule: rest.OnCluster(cluster.RoleOwner),
+	}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
 		return s.ResetLogin(ctx, in.User)
 	})
 }
@@ -136,27 +145,27 @@ func userPath(name cluster.UserName, rest ...string) string {
 }
 
 func (c *Client) Users(ctx context.Context) ([]UserInfo, error) {
-	return call[[]UserInfo](ctx, c, request{path: "/v1/users"})
+	return rest.Call[[]UserInfo](ctx, c.rest, rest.Request{Path: "/v1/users"})
 }
 
 func (c *Client) CreateUser(ctx context.Context, in CreateUser) (*UserInfo, error) {
-	return call[*UserInfo](ctx, c, request{method: http.MethodPost, path: "/v1/users", in: in})
+	return rest.Call[*UserInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/users", Body: in})
 }
 
 func (c *Client) UpdateUser(ctx context.Context, name cluster.UserName, in UpdateUser) (*UserInfo, error) {
-	return call[*UserInfo](ctx, c, request{method: http.MethodPatch, path: userPath(name), in: in})
+	return rest.Call[*UserInfo](ctx, c.rest, rest.Request{Method: http.MethodPatch, Path: userPath(name), Body: in})
 }
 
 func (c *Client) RemoveUser(ctx context.Context, name cluster.UserName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: userPath(name)})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: userPath(name)})
 }
 
 func (c *Client) InviteUser(ctx context.Context, name cluster.UserName) (*LoginLink, error) {
-	return call[*LoginLink](ctx, c, request{method: http.MethodPost, path: userPath(name, "invitation")})
+	return rest.Call[*LoginLink](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: userPath(name, "invitation")})
 }
 
 func (c *Client) ResetLogin(ctx context.Context, name cluster.UserName) (*LoginLink, error) {
-	return call[*LoginLink](ctx, c, request{method: http.MethodPost, path: userPath(name, "reset")})
+	return rest.Call[*LoginLink](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: userPath(name, "reset")})
 }
 
 // AccessService manages the roles in one app. The app's owners grant them to existing users of the cluster.
@@ -195,39 +204,44 @@ type setAccessInput struct {
 	Body SetAccess
 }
 
-func addAccessRoutes(t *table, s AccessService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/access", name: "list-access",
-		summary: "List users and their roles in an app",
-		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]Access, error) { return list(s.Access(ctx, in.App)) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/access/{user}", name: "set-access",
-		summary: "Grant a user a role in an app",
-		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *setAccessInput) (*Access, error) {
+func addAccessRoutes(t *rest.Table, s AccessService) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/access", Name: "list-access",
+		Summary: "List users and their roles in an app", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]Access, error) { return list(s.Access(ctx, in.App)) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPut, Path: "/v1/apps/{app}/access/{user}", Name: "set-access",
+		Summary: "Grant a user a role in an app", Rule: rest.OnApp(cluster.RoleOwner),
+	}, func(ctx context.Context, in *setAccessInput) (*Access, error) {
 		return s.SetAccess(ctx, in.App, in.User, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/access/{user}", name: "remove-access",
-		summary: "Revoke a user's role in an app",
-		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/access/{user}", Name: "remove-access",
+		Summary: "Revoke a user's role in an app", Rule: rest.OnApp(cluster.RoleOwner),
+	}, func(ctx context.Context, in *accessInput) error {
 		return s.RemoveAccess(ctx, in.App, in.User)
 	})
 }
 
 func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
-	return call[[]Access](ctx, c, request{path: appPath(app, "access")})
+	return rest.Call[[]Access](ctx, c.rest, rest.Request{Path: appPath(app, "access")})
 }
 
 func (c *Client) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in SetAccess) (*Access, error) {
-	return call[*Access](ctx, c, request{method: http.MethodPut, path: appPath(app, "access", string(name)), in: in})
+	return rest.Call[*Access](ctx, c.rest, rest.Request{
+		Method: http.MethodPut, Path: appPath(app, "access", string(name)), Body: in,
+	})
 }
 
 func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "access", string(name))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "access", string(name))})
 }
 
 // TokenService creates and revokes API tokens. Cluster owners manage all tokens, other users their own.
 type TokenService interface {
 	// CreateToken returns the token's text, which is never shown again. The token cannot exceed the caller's rights,
 	// and belongs to the caller's user. It expires with the caller's token at the latest, unless the user gives their
-	// password; a wrong one is KindForbidden with CodeWrongPassword.
+	// password; a wrong one is KindForbidden with rest.CodeWrongPassword.
 	CreateToken(ctx context.Context, in CreateToken) (*NewToken, error)
 	Tokens(ctx context.Context) ([]cluster.Token, error)
 	RevokeToken(ctx context.Context, id cluster.TokenID) error
@@ -257,31 +271,36 @@ type tokenInput struct {
 	ID cluster.TokenID `path:"id" doc:"The token's ID"`
 }
 
-func addTokenRoutes(t *table, s TokenService) {
-	handleList(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens",
-		summary: "List tokens, without secrets; only owners see other users' tokens",
-		rule:    own(onCluster(cluster.RoleOwner))}, searchable("tokens",
+func addTokenRoutes(t *rest.Table, s TokenService) {
+	rest.HandleList(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/tokens", Name: "list-tokens",
+		Summary: "List tokens, without secrets; only owners see other users' tokens",
+		Rule:    rest.Own(rest.OnCluster(cluster.RoleOwner)),
+	}, searchable("tokens",
 		func(ctx context.Context) ([]cluster.Token, error) { return s.Tokens(ctx) },
 		func(t *cluster.Token) (paging.Key, string) {
 			return paging.Key{Text: string(t.ID)}, t.Name + " " + string(t.User)
 		}))
-	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token",
-		summary: "Create a token; it is shown once",
-		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
-		return guessPassword(ctx, t.throttle, in.Body.Password, func() (*NewToken, error) { return s.CreateToken(ctx, in.Body) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/tokens", Name: "create-token",
+		Summary: "Create a token; it is shown once", Rule: rest.Own(rest.OnCluster(cluster.RoleOwner)),
+	}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
+		return rest.GuessPassword(ctx, t.Throttle(), in.Body.Password, func() (*NewToken, error) { return s.CreateToken(ctx, in.Body) })
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/tokens/{id}", name: "revoke-token", summary: "Revoke a token",
-		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *tokenInput) error { return s.RevokeToken(ctx, in.ID) })
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/tokens/{id}", Name: "revoke-token",
+		Summary: "Revoke a token", Rule: rest.Own(rest.OnCluster(cluster.RoleOwner)),
+	}, func(ctx context.Context, in *tokenInput) error { return s.RevokeToken(ctx, in.ID) })
 }
 
 func (c *Client) CreateToken(ctx context.Context, in CreateToken) (*NewToken, error) {
-	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/tokens", in: in})
+	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/tokens", Body: in})
 }
 
 func (c *Client) Tokens(ctx context.Context) ([]cluster.Token, error) {
-	return call[[]cluster.Token](ctx, c, request{path: "/v1/tokens"})
+	return rest.Call[[]cluster.Token](ctx, c.rest, rest.Request{Path: "/v1/tokens"})
 }
 
 func (c *Client) RevokeToken(ctx context.Context, id cluster.TokenID) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/tokens", string(id))})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/tokens", string(id))})
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	. "paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -52,19 +53,19 @@ func login(name cluster.UserName) CreateSession {
 func TestWrongPasswordsAreThrottled(t *testing.T) {
 	s := newServer(t)
 	c := s.client(t, "")
-	for range 3 * ThrottleBurst {
+	for range 3 * rest.ThrottleBurst {
 		if _, err := c.CreateSession(t.Context(), login("maria")); err != nil {
 			t.Fatalf("the right password: %v", err)
 		}
 	}
 	wrong := login("maria")
 	wrong.Password = "wrong horse battery"
-	for i := range ThrottleBurst {
+	for i := range rest.ThrottleBurst {
 		if _, err := c.CreateSession(t.Context(), wrong); cluster.KindOf(err) != cluster.KindUnauthenticated {
 			t.Fatalf("guess %d: %v", i, err)
 		}
 	}
-	res, _ := s.ask(t, http.MethodPost, "/v1/sessions", "", JSONType,
+	res, _ := s.ask(t, http.MethodPost, "/v1/sessions", "", rest.JSONType,
 		`{"user":"maria","password":"correct horse battery","name":"x"}`)
 	if res.StatusCode != http.StatusTooManyRequests || res.Header.Get("Retry-After") == "" {
 		t.Errorf("got %d, Retry-After %q, want 429 with one", res.StatusCode, res.Header.Get("Retry-After"))

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -80,73 +81,80 @@ type destroyVolumeInput struct {
 	Confirm cluster.VolumeName `query:"confirm" required:"true" doc:"The volume's name, as confirmation"`
 }
 
-func addVolumeRoutes(t *table, s VolumeServices) {
+func addVolumeRoutes(t *rest.Table, s VolumeServices) {
 	addVolumeRecoveryRoutes(t, s)
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes", name: "list-volumes", summary: "List an app's volumes",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]VolumeInfo, error) { return list(s.Volumes(ctx, in.App)) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes/{volume}", name: "get-volume", summary: "Show a volume",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *volumeInput) (*VolumeInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/volumes", Name: "list-volumes",
+		Summary: "List an app's volumes", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *inApp) ([]VolumeInfo, error) { return list(s.Volumes(ctx, in.App)) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/volumes/{volume}", Name: "get-volume",
+		Summary: "Show a volume", Rule: rest.OnApp(cluster.RoleViewer),
+	}, func(ctx context.Context, in *volumeInput) (*VolumeInfo, error) {
 		return s.Volume(ctx, in.App, in.Name)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes", name: "create-volume", summary: "Create a volume",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *createVolumeInput) (*VolumeInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes", Name: "create-volume",
+		Summary: "Create a volume", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *createVolumeInput) (*VolumeInfo, error) {
 		return s.CreateVolume(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "attach-volume",
-		summary: "Attach a volume to a process type",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *attachVolumeInput) (*VolumeInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/attachment", Name: "attach-volume",
+		Summary: "Attach a volume to a process type", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *attachVolumeInput) (*VolumeInfo, error) {
 		return s.AttachVolume(ctx, in.App, in.Name, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "detach-volume",
-		summary: "Detach a volume from its process type",
-		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *detachVolumeInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/volumes/{volume}/attachment", Name: "detach-volume",
+		Summary: "Detach a volume from its process type", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *detachVolumeInput) error {
 		return s.DetachVolume(ctx, in.App, in.Name, in.Process)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}", name: "destroy-volume",
-		summary: "Destroy a volume and its data",
-		rule:    onApp(cluster.RoleOperator)}, func(ctx context.Context, in *destroyVolumeInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: "/v1/apps/{app}/volumes/{volume}", Name: "destroy-volume",
+		Summary: "Destroy a volume and its data", Rule: rest.OnApp(cluster.RoleOperator),
+	}, func(ctx context.Context, in *destroyVolumeInput) error {
 		return s.DestroyVolume(ctx, in.App, in.Name, in.Confirm)
 	})
 }
 
-// Volumes implements VolumeService.
 func (c *Client) Volumes(ctx context.Context, app cluster.AppName) ([]VolumeInfo, error) {
 	if app == "" {
-		return call[[]VolumeInfo](ctx, c, request{path: "/v1/volumes"})
+		return rest.Call[[]VolumeInfo](ctx, c.rest, rest.Request{Path: "/v1/volumes"})
 	}
-	return call[[]VolumeInfo](ctx, c, request{path: appPath(app, "volumes")})
+	return rest.Call[[]VolumeInfo](ctx, c.rest, rest.Request{Path: appPath(app, "volumes")})
 }
 
-// Volume implements VolumeService.
 func (c *Client) Volume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c, request{path: appPath(app, "volumes", string(name))})
+	return rest.Call[*VolumeInfo](ctx, c.rest, rest.Request{Path: appPath(app, "volumes", string(name))})
 }
 
-// CreateVolume implements VolumeService.
 func (c *Client) CreateVolume(ctx context.Context, app cluster.AppName, in CreateVolume) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "volumes"), in: in})
+	return rest.Call[*VolumeInfo](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: appPath(app, "volumes"), Body: in,
+	})
 }
 
-// AttachVolume implements VolumeService.
 func (c *Client) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
 	in AttachVolume) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c,
-		request{method: http.MethodPost, path: appPath(app, "volumes", string(name), "attachment"), in: in})
+	return rest.Call[*VolumeInfo](ctx, c.rest,
+		rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(name), "attachment"), Body: in})
 }
 
-// DetachVolume implements VolumeService.
 func (c *Client) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, t cluster.ProcessType) error {
 	query := url.Values{}
 	if t != "" {
 		query.Set("process", string(t))
 	}
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "volumes", string(name), "attachment"), query: query})
+	return c.rest.Send(ctx, rest.Request{
+		Method: http.MethodDelete, Path: appPath(app, "volumes", string(name), "attachment"), Query: query,
+	})
 }
 
-// DestroyVolume implements VolumeService.
 func (c *Client) DestroyVolume(ctx context.Context, app cluster.AppName, name, confirm cluster.VolumeName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "volumes", string(name)),
-		query: url.Values{"confirm": {string(confirm)}}})
+	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "volumes", string(name)),
+		Query: url.Values{"confirm": {string(confirm)}}})
 }
 
 // VolumeServices are all operations on volumes.
@@ -210,36 +218,40 @@ type acceptVolumeLossInput struct {
 
 const orphansPath = "/v1/orphaned-volumes"
 
-func addVolumeRecoveryRoutes(t *table, s VolumeRecoveryService) {
-	owner := onCluster(cluster.RoleOwner) // an orphan may hold the data of any app
-	handle(t, spec{method: http.MethodGet, path: orphansPath, name: "list-orphaned-volumes",
-		summary: "List orphaned volumes, which belong to no app",
-		rule:    owner}, func(ctx context.Context, _ *noInput) ([]OrphanedVolume, error) { return list(s.OrphanedVolumes(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: orphansPath + "/{id}/adoption", name: "adopt-volume",
-		summary: "Adopt an orphaned volume into an app",
-		rule:    owner}, func(ctx context.Context, in *adoptVolumeInput) (*VolumeInfo, error) {
+func addVolumeRecoveryRoutes(t *rest.Table, s VolumeRecoveryService) {
+	owner := rest.OnCluster(cluster.RoleOwner) // an orphan may hold the data of any app
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: orphansPath, Name: "list-orphaned-volumes",
+		Summary: "List orphaned volumes, which belong to no app", Rule: owner,
+	}, func(ctx context.Context, _ *noInput) ([]OrphanedVolume, error) { return list(s.OrphanedVolumes(ctx)) })
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: orphansPath + "/{id}/adoption", Name: "adopt-volume",
+		Summary: "Adopt an orphaned volume into an app", Rule: owner,
+	}, func(ctx context.Context, in *adoptVolumeInput) (*VolumeInfo, error) {
 		return s.AdoptVolume(ctx, in.ID, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: orphansPath + "/{id}", name: "destroy-orphaned-volume",
-		summary: "Destroy an orphaned volume and its data",
-		rule:    owner}, func(ctx context.Context, in *destroyOrphanInput) error {
+	rest.Perform(t, rest.Spec{
+		Method: http.MethodDelete, Path: orphansPath + "/{id}", Name: "destroy-orphaned-volume",
+		Summary: "Destroy an orphaned volume and its data", Rule: owner,
+	}, func(ctx context.Context, in *destroyOrphanInput) error {
 		return s.DestroyOrphanedVolume(ctx, in.ID, in.Node, in.Confirm)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/loss", name: "accept-volume-loss",
-		summary: "Replace a lost volume with an empty one",
-		rule:    onApp(cluster.RoleOperator)}, func(ctx context.Context, in *acceptVolumeLossInput) (*VolumeInfo, error) {
+	rest.Handle(t, rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/loss", Name: "accept-volume-loss",
+		Summary: "Replace a lost volume with an empty one", Rule: rest.OnApp(cluster.RoleOperator),
+	}, func(ctx context.Context, in *acceptVolumeLossInput) (*VolumeInfo, error) {
 		return s.AcceptVolumeLoss(ctx, in.App, in.Name, in.Body)
 	})
 }
 
 // OrphanedVolumes lists the volumes that nodes have and no app does.
 func (c *Client) OrphanedVolumes(ctx context.Context) ([]OrphanedVolume, error) {
-	return call[[]OrphanedVolume](ctx, c, request{path: orphansPath})
+	return rest.Call[[]OrphanedVolume](ctx, c.rest, rest.Request{Path: orphansPath})
 }
 
 func (c *Client) AdoptVolume(ctx context.Context, id cluster.VolumeID, in AdoptVolume) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c,
-		request{method: http.MethodPost, path: orphansPath + "/" + url.PathEscape(string(id)) + "/adoption", in: in})
+	return rest.Call[*VolumeInfo](ctx, c.rest,
+		rest.Request{Method: http.MethodPost, Path: orphansPath + "/" + url.PathEscape(string(id)) + "/adoption", Body: in})
 }
 
 func (c *Client) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, node string, confirm cluster.VolumeID) error {
@@ -247,11 +259,13 @@ func (c *Client) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID,
 	if node != "" {
 		query.Set("node", node)
 	}
-	return c.send(ctx, request{method: http.MethodDelete, path: orphansPath + "/" + url.PathEscape(string(id)), query: query})
+	return c.rest.Send(ctx, rest.Request{
+		Method: http.MethodDelete, Path: orphansPath + "/" + url.PathEscape(string(id)), Query: query,
+	})
 }
 
 func (c *Client) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
 	in AcceptVolumeLoss) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c,
-		request{method: http.MethodPost, path: appPath(app, "volumes", string(name), "loss"), in: in})
+	return rest.Call[*VolumeInfo](ctx, c.rest,
+		rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(name), "loss"), Body: in})
 }

@@ -18,6 +18,7 @@ import (
 	. "paas/api"
 	"paas/api/apitest"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/scripts/await"
 )
@@ -93,18 +94,18 @@ func TestProblemsNeverEchoValues(t *testing.T) {
 		{"POST", "/v1/apps/blog/deploys", `{"image":"x","more":"` + planted + `"}`, 422, `{"image": "REFERENCE"}`},
 		{"DELETE", "/v1/apps/blog", "", 422, "query.confirm: required"},
 	} {
-		media := JSONType
+		media := rest.JSONType
 		if c.method == "GET" || c.body == "" && c.method == "DELETE" {
 			media = ""
 		}
 		res, body := s.ask(t, c.method, c.path, "admin", media, c.body)
-		if res.StatusCode != c.status || res.Header.Get("Content-Type") != ProblemType {
+		if res.StatusCode != c.status || res.Header.Get("Content-Type") != rest.ProblemType {
 			t.Errorf("%s %s %s: got %d %s, want %d: %s", c.method, c.path, c.body, res.StatusCode, res.Header.Get("Content-Type"), c.status, body)
 		}
 		if strings.Contains(body, planted) && !strings.Contains(c.path, planted+"=") { // a parameter's name is not a value
 			t.Errorf("%s %s: the answer repeats the value: %s", c.method, c.path, body)
 		}
-		var p Problem
+		var p rest.Problem
 		if err := json.Unmarshal([]byte(body), &p); err != nil {
 			t.Fatalf("%s: %v", body, err)
 		}
@@ -303,12 +304,11 @@ func TestStaleIsForTheService(t *testing.T) {
 	s := newServer(t)
 	stale := make(chan bool, 1)
 	s.fake.follow = func(ctx context.Context, _ uint64, _ func(cluster.Event) error) error {
-		stale <- Stale(ctx)
+		stale <- rest.Stale(ctx)
 		return cluster.Invalid("end", "end")
 	}
 	for _, want := range []bool{true, false} {
-		c := s.client(t, "read")
-		c.SetStale(want)
+		c := s.clientWith(t, ClientConfig{Token: "read", Stale: want})
 		_ = c.FollowEvents(context.Background(), "", 0, nil)
 		if got := await.Receive(t, "the call", stale); got != want {
 			t.Errorf("got %v, want %v", got, want)

@@ -19,6 +19,7 @@ import (
 	"paas/api"
 	"paas/api/apitest"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	alertnotify "paas/server/notify"
 )
@@ -50,15 +51,15 @@ func newFake() (*httptest.Server, error) {
 func fakeHandler() (http.Handler, error) {
 	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: version,
 		Services: apitest.Services(&fake{Fake: apitest.Fake{Data: fakeData()}}),
-		Authenticate: func(_ context.Context, bearer string) (api.Actor, error) {
+		Authenticate: func(_ context.Context, bearer string) (rest.Actor, error) {
 			if bearer == onceToken {
-				return api.Actor{Name: "console", Scope: cluster.ScopeAdmin, Once: true}, nil
+				return rest.Actor{Name: "console", Scope: cluster.ScopeAdmin, Once: true}, nil
 			}
 			if bearer != fakeToken {
-				return api.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "a valid token is needed").
+				return rest.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "a valid token is needed").
 					WithHint("log in with: paas login")
 			}
-			return api.Actor{Name: "maria", Scope: cluster.ScopeAdmin}, nil
+			return rest.Actor{Name: "maria", Scope: cluster.ScopeAdmin}, nil
 		}})
 	return h, err
 }

@@ -8,11 +8,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/builder/schema"
 	"paas/cli/command"
 	"paas/cli/manual"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func helpVerb() *command.Verb {
@@ -119,7 +119,7 @@ func topicList() string {
 func showCode(in *command.Invocation, code string) error {
 	page := codePage(code)
 	if page == "" {
-		e := cluster.Invalid("topic", "unknown error code %q", api.OneLine(code)).WithHint("list all codes: paas help codes")
+		e := cluster.Invalid("topic", "unknown error code %q", format.OneLine(code)).WithHint("list all codes: paas help codes")
 		if near := cluster.Nearest(code, codeNames()); len(near) > 0 {
 			e = e.Because("nearest: %s", near[0])
 		}

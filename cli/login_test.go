@@ -14,6 +14,7 @@ import (
 
 	"paas/api"
 	"paas/api/apitest"
+	"paas/api/rest"
 	"paas/cli/clitest"
 	"paas/cli/display"
 	"paas/cluster"
@@ -116,9 +117,9 @@ func TestLoginShowsTheRoleAndAPermittedCommand(t *testing.T) {
 	} {
 		h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: "test",
 			Services: apitest.Services(&fake{Fake: apitest.Fake{Data: fakeData()}}),
-			Authenticate: func(_ context.Context, bearer string) (api.Actor, error) {
+			Authenticate: func(_ context.Context, bearer string) (rest.Actor, error) {
 				scope, apps := c.rights.Scope()
-				return api.Actor{Name: "sam", User: "sam", Scope: scope, Apps: apps, Rights: &c.rights,
+				return rest.Actor{Name: "sam", User: "sam", Scope: scope, Apps: apps, Rights: &c.rights,
 					Once: bearer == onceToken}, nil
 			}})
 		if err != nil {

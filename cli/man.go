@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/manual"
@@ -34,11 +34,11 @@ func writeManual(in *command.Invocation, dir string) error {
 		}
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return cluster.Invalid("man", "cannot write the man pages").Because("%v", api.RootCause(err))
+		return cluster.Invalid("man", "cannot write the man pages").Because("%v", rest.RootCause(err))
 	}
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(pages[name]), 0o644); err != nil {
-			return cluster.Invalid("man", "cannot write all man pages").Because("%v", api.RootCause(err))
+			return cluster.Invalid("man", "cannot write all man pages").Because("%v", rest.RootCause(err))
 		}
 	}
 	return in.Print(map[string]any{"dir": dir, "pages": len(pages)}, func(o *display.Output) {

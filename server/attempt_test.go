@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
@@ -40,7 +41,7 @@ func TestRequestIsReplayedToTheNextLeader(t *testing.T) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("Paas-First", "1")
 		if _, err := c.ReadState(r.Context()); err != nil {
-			api.WriteProblem(w, err, "")
+			rest.WriteProblem(w, err, "")
 		}
 	})
 	next := roundTripper(func(r *http.Request) (*http.Response, error) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/store/command"
@@ -87,7 +88,7 @@ func (r *gallery) fire(a *attack) string {
 
 // judge reports what is wrong with a refusal.
 func (r *gallery) judge(a *attack, res *http.Response, body string) string {
-	var p api.Problem
+	var p rest.Problem
 	switch err := json.Unmarshal([]byte(body), &p); {
 	case res.StatusCode < 400 || res.StatusCode >= 500:
 		return fmt.Sprintf("%d %s", res.StatusCode, body)
@@ -195,9 +196,9 @@ func shown(v string) string {
 }
 
 // describe asks the server for its routes and its description.
-func (r *gallery) describe() ([]api.Route, *description) {
+func (r *gallery) describe() ([]rest.Route, *description) {
 	r.t.Helper()
-	var routes []api.Route
+	var routes []rest.Route
 	var d description
 	for path, v := range map[string]any{"/v1/routes": &routes, "/v1/openapi.json": &d} {
 		req, err := http.NewRequestWithContext(r.t.Context(), "GET", "https://"+r.server.Addr().String()+path, nil)

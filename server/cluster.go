@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/alerts"
 	"paas/server/control"
@@ -51,7 +52,7 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 		}
 	}
 	out.Servers = max(out.Servers, 1) // this one, before its agent joined
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	rights := actor.EffectiveRights()
 	for app := range st.Apps() {
 		if rights.In(app.Name) >= cluster.RoleViewer {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/builder"
 	"paas/cluster"
 	"paas/identity"
@@ -224,7 +225,7 @@ func (h *host) hearsNobody() {
 
 // TestGitShowsWhyNobodyLeads: git shows plain text alone.
 func TestGitShowsWhyNobodyLeads(t *testing.T) {
-	err := cluster.Errorf(cluster.KindUnavailable, api.CodeNoLeader, "the cluster has no leader right now").Because("two are off")
+	err := cluster.Errorf(cluster.KindUnavailable, rest.CodeNoLeader, "the cluster has no leader right now").Because("two are off")
 	for path, media := range map[string]string{"/git/blog.git/info/refs": "text/plain; charset=utf-8", "/v1/apps": "application/problem+json"} {
 		w := httptest.NewRecorder()
 		refuse(w, httptest.NewRequest("GET", path, nil), err)

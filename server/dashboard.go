@@ -10,12 +10,13 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui"
 )
 
 // newDashboard returns the dashboard's handler. The dashboard calls the API through web, like any other client.
-func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []api.Route, web *mesh.Handover) (http.Handler, error) {
+func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []rest.Route, web *mesh.Handover) (http.Handler, error) {
 	client, err := api.NewClient(api.ClientConfig{URL: "http://localhost", Version: c.Version, Dial: func(context.Context) (net.Conn, error) {
 		near, far := net.Pipe()
 		go web.Give(far)
@@ -33,7 +34,7 @@ func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []api
 		pages, err := load()
 		if err != nil {
 			log.Error("the dashboard is unavailable", "err", err)
-			api.WriteProblem(w, err, "")
+			rest.WriteProblem(w, err, "")
 			return
 		}
 		pages.ServeHTTP(w, r)
@@ -58,7 +59,7 @@ func fromRouter(r *http.Request) *http.Request {
 	if r.Context().Value(routerKey{}) == nil {
 		return r
 	}
-	r.Header.Del(api.HeaderSource) // only the dashboard in this process may set it
+	r.Header.Del(rest.HeaderSource) // only the dashboard in this process may set it
 	r.RemoteAddr = net.JoinHostPort(r.Header.Get("X-Real-Ip"), "0")
 	if r.Header.Get("X-Forwarded-Proto") == "https" {
 		r.TLS = &tls.ConnectionState{ServerName: r.Host}

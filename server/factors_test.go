@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -61,7 +62,7 @@ func TestLoginWithASecondFactor(t *testing.T) {
 		}
 		sam := h.invite(api.CreateUser{Name: "sam", Role: cluster.RoleViewer})
 		_, err = sam.TurnOnCodes(ctx, api.TurnOnCodes{Ticket: started.Ticket, Code: "123456"}) // the key is maria's
-		wantKind(t, err, cluster.KindForbidden, api.CodeWrongCode)
+		wantKind(t, err, cluster.KindForbidden, rest.CodeWrongCode)
 		a, recovery := enableTOTP(t, maria)
 
 		password := func() *api.SecondFactor {
@@ -77,7 +78,7 @@ func TestLoginWithASecondFactor(t *testing.T) {
 		}
 		asked, code := password(), a.code()
 		_, err = finish(asked, "no code")
-		wantKind(t, err, cluster.KindUnauthenticated, api.CodeWrongCode)
+		wantKind(t, err, cluster.KindUnauthenticated, rest.CodeWrongCode)
 		made, err := finish(asked, code)
 		if err != nil || made.User != "maria" || !made.Session {
 			t.Fatalf("%+v %v", made, err)
@@ -102,7 +103,7 @@ func TestLoginWithASecondFactor(t *testing.T) {
 		if err != nil || len(next.Codes) != 10 {
 			t.Fatalf("%v %v", next, err)
 		}
-		wantKind(t, maria.TurnOffCodes(ctx, api.Code{Code: recovery.Codes[5]}), cluster.KindForbidden, api.CodeWrongCode)
+		wantKind(t, maria.TurnOffCodes(ctx, api.Code{Code: recovery.Codes[5]}), cluster.KindForbidden, rest.CodeWrongCode)
 		old := password()
 		if err := maria.ChangePassword(ctx, api.ChangePassword{Old: goodPassword, New: "another good password"}); err != nil {
 			t.Fatal(err)

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -56,7 +56,7 @@ func newForwarder(c *control.Plane, b *control.AddressBook, local http.Handler, 
 	f.proxy = &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.Host = "https", r.In.Host
-			r.Out.Header.Set(api.HeaderSource, r.In.RemoteAddr)
+			r.Out.Header.Set(rest.HeaderSource, r.In.RemoteAddr)
 		},
 		Transport:     &toLeader{Plane: c, transport: t},
 		FlushInterval: -1, // answers are streams
@@ -77,8 +77,8 @@ func newForwarder(c *control.Plane, b *control.AddressBook, local http.Handler, 
 func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	id, role, node := control.PeerOf(r)
 	passed := node && role == identity.RoleServer && !f.book.IsRemoved(id)
-	source := r.Header.Get(api.HeaderSource)
-	r.Header.Del(api.HeaderSource)
+	source := r.Header.Get(rest.HeaderSource)
+	r.Header.Del(rest.HeaderSource)
 	if source != "" && r.TLS == nil { // the dashboard's, in this process
 		r.RemoteAddr = source
 	}
@@ -87,11 +87,11 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.asLeader(w, r)
 		return
 	}
-	if api.IsLocal(r) {
+	if rest.IsLocal(r) {
 		f.local.ServeHTTP(w, r)
 		return
 	}
-	at, err := f.AwaitLeader(r.Context(), api.LeaderWait(r, holdTime))
+	at, err := f.AwaitLeader(r.Context(), rest.LeaderWait(r, holdTime))
 	switch {
 	case err != nil:
 		refuse(w, r, err)
@@ -137,7 +137,7 @@ func refuse(w http.ResponseWriter, r *http.Request, err error) {
 		githost.WriteError(w, e)
 		return
 	}
-	api.WriteProblem(w, err, "")
+	rest.WriteProblem(w, err, "")
 }
 
 // asLeader serves what another server passed on, or says at once that it should look
@@ -172,7 +172,7 @@ func (t *toLeader) RoundTrip(req *http.Request) (*http.Response, error) {
 	hold, cancel := context.WithTimeout(req.Context(), holdTime)
 	defer cancel()
 	for {
-		at, err := t.AwaitLeader(hold, api.LeaderWait(req, holdTime))
+		at, err := t.AwaitLeader(hold, rest.LeaderWait(req, holdTime))
 		if err != nil {
 			return nil, err
 		}

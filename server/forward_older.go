@@ -7,7 +7,7 @@ import (
 	"io"
 	"net/http"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -26,7 +26,7 @@ func explainOlderLeader(resp *http.Response, leader *cluster.Node) error {
 	if err != nil {
 		return fmt.Errorf("read the leader's response: %w", err)
 	}
-	var p api.Problem
+	var p rest.Problem
 	if json.Unmarshal(body, &p) == nil && (p.Code == "route" || p.Code == "method") {
 		p.Reason = fmt.Sprintf("the leader, server %s, runs version %s, which does not support it", leader.Name, leader.Version)
 		p.Hint = "upgrade " + leader.Name + ", then try again"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -17,7 +17,7 @@ func TestARouteThatAnOlderLeaderLacksNamesTheServerToUpgrade(t *testing.T) {
 		named bool
 	}{{"route", 3, true}, {"method", 3, true}, {"app", 3, false}, {"route", cluster.FeatureLevel, false}} {
 		w := httptest.NewRecorder()
-		api.WriteProblem(w, cluster.NotFound(c.code, "no such thing"), "")
+		rest.WriteProblem(w, cluster.NotFound(c.code, "no such thing"), "")
 		sent, resp := w.Body.String(), w.Result()
 		resp.ContentLength = int64(len(sent))
 		if err := explainOlderLeader(resp, &cluster.Node{Name: "h1", Version: "v1", FeatureLevel: c.level}); err != nil {

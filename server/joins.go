@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/auth"
@@ -42,7 +43,7 @@ func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.N
 			WithHint("choose one: paas join create --role agent")
 	}
 	if in.Role == identity.RoleServer { // it has the keys to everything
-		if err := api.ActorFrom(ctx).Need(cluster.RoleOwner, ""); err != nil {
+		if err := rest.ActorFrom(ctx).Need(cluster.RoleOwner, ""); err != nil {
 			return nil, err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -32,7 +33,7 @@ func TestInvalidPasskeysAreRefused(t *testing.T) {
 		wantKind(t, use(login), cluster.KindUnauthenticated, api.CodeWrongPasskey)
 		wantKind(t, use(first), cluster.KindUnauthenticated, api.CodeTicket) // the ticket is for another operation
 		add := api.AddPasskey{PasskeyResponse: api.PasskeyResponse{Ticket: first.Ticket, Credential: "{}"}, Name: "laptop"}
-		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindForbidden, api.CodeWrongPassword)
+		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindForbidden, rest.CodeWrongPassword)
 		add.Password = goodPassword
 		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindInvalid, "passkey")
 		add.Ticket = login.Ticket

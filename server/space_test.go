@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -127,7 +127,7 @@ func TestPushIsRefusedBeforeAnythingIsSent(t *testing.T) {
 				if status != 200 {
 					t.Errorf("fetch: got %d %q", status, body)
 				}
-			} else if status != api.StatusOf(cluster.KindUnplaceable) || !strings.Contains(body, "98% full") || !strings.Contains(body, "docker builder prune") {
+			} else if status != rest.StatusOf(cluster.KindUnplaceable) || !strings.Contains(body, "98% full") || !strings.Contains(body, "docker builder prune") {
 				t.Errorf("push: got %d %q", status, body)
 			}
 		}
@@ -139,6 +139,6 @@ func (h *host) askGit(path string) (int, string) {
 	h.t.Helper()
 	r := httptest.NewRequest(http.MethodGet, "/git/blog.git/"+path, nil)
 	w := httptest.NewRecorder()
-	h.server.git.ServeHTTP(w, r.WithContext(api.WithActor(r.Context(), api.Actor{Name: "tester"})))
+	h.server.git.ServeHTTP(w, r.WithContext(rest.WithActor(r.Context(), rest.Actor{Name: "tester"})))
 	return w.Code, w.Body.String()
 }

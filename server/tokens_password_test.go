@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -29,7 +30,7 @@ func TestOnlyAPasswordLetsATokenOutliveItsSession(t *testing.T) {
 		_, err = create(h.client, password)
 		wantKind(t, err, cluster.KindForbidden, "scope") // it belongs to no user
 		_, err = create(maria, "another password")
-		wantKind(t, err, cluster.KindForbidden, api.CodeWrongPassword)
+		wantKind(t, err, cluster.KindForbidden, rest.CodeWrongPassword)
 		for range 20 {
 			_, err = create(maria, "another password")
 		}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -56,7 +57,7 @@ func TestPasswordLogin(t *testing.T) {
 		if err := maria.ChangePassword(ctx, api.ChangePassword{New: first}); err != nil {
 			t.Fatal(err)
 		}
-		wantKind(t, maria.ChangePassword(ctx, api.ChangePassword{New: second}), cluster.KindForbidden, api.CodeWrongPassword)
+		wantKind(t, maria.ChangePassword(ctx, api.ChangePassword{New: second}), cluster.KindForbidden, rest.CodeWrongPassword)
 
 		logIn := func(name cluster.UserName, password cluster.Redacted) (*api.Client, error) {
 			made, err := h.as("").CreateSession(ctx, api.CreateSession{User: name, Password: password, Name: "Safari"})
@@ -71,7 +72,7 @@ func TestPasswordLogin(t *testing.T) {
 		}
 		_, wrong := logIn("maria@example.com", second)
 		_, unknown := logIn("sam@example.com", second)
-		wantKind(t, wrong, cluster.KindUnauthenticated, api.CodeWrongPassword)
+		wantKind(t, wrong, cluster.KindUnauthenticated, rest.CodeWrongPassword)
 		if wrong.Error() != unknown.Error() {
 			t.Errorf("a wrong password is told as %q, an unknown name as %q", wrong, unknown)
 		}
@@ -386,7 +387,7 @@ func allCallers(h *host) []*caller {
 }
 
 // probeRoute sends a request that fails immediately after authorization, and returns its status.
-func probeRoute(ctx context.Context, web *http.Client, server string, r *api.Route, app, token string) (int, error) {
+func probeRoute(ctx context.Context, web *http.Client, server string, r *rest.Route, app, token string) (int, error) {
 	path := strings.NewReplacer("{app}", app, "{version}", "1").Replace(r.Path)
 	path = strings.NewReplacer("{", "", "}", "").Replace(path) + "?no-such-parameter=1&" + r.Query
 	var body io.Reader

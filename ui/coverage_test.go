@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -31,13 +32,13 @@ var withoutPage = map[string]string{
 }
 
 // operationsOf calls each method of the client, and returns the names of the routes that it requests.
-func operationsOf(t *testing.T, routes []api.Route) map[string][]string {
+func operationsOf(t *testing.T, routes []rest.Route) map[string][]string {
 	mux, called := http.NewServeMux(), make(chan string, 100)
 	for _, r := range routes {
 		if strings.HasPrefix(r.Path, "/v1/") {
 			mux.HandleFunc(r.Method+" "+r.Path, func(w http.ResponseWriter, _ *http.Request) {
 				called <- r.Name
-				api.WriteProblem(w, cluster.Invalid("test", "recorded"), "")
+				rest.WriteProblem(w, cluster.Invalid("test", "recorded"), "")
 			})
 		}
 	}

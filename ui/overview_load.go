@@ -10,6 +10,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/chart"
 	"paas/ui/health"
@@ -69,7 +70,7 @@ func (t *trafficSeries) add(all []api.Series) {
 }
 
 func loadOverview(ctx context.Context, v *web.Visit) (*clusterFacts, error) {
-	if err := api.ValidateQuery(api.AppQuery{Health: v.Filter("health")}); err != nil {
+	if err := rest.ValidateQuery(api.AppQuery{Health: v.Filter("health")}); err != nil {
 		return nil, err
 	}
 	f := &clusterFacts{start: v.Now.Add(-hour).Truncate(sparkStep)}

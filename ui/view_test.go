@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/api/rest"
 )
 
 // A route name that the API does not have would hide a form from all users.
@@ -52,9 +53,9 @@ func source(t *testing.T) (all string) {
 	return all
 }
 
-func apiRoutes(t *testing.T) []api.Route {
+func apiRoutes(t *testing.T) []rest.Route {
 	_, routes, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler),
-		Authenticate: func(context.Context, string) (api.Actor, error) { return api.Actor{}, nil }})
+		Authenticate: func(context.Context, string) (rest.Actor, error) { return rest.Actor{}, nil }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,9 +8,9 @@ import (
 	"paas/agent/engine"
 	"paas/agent/images"
 	"paas/agent/logs"
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Config configures a Handler.
@@ -46,7 +46,7 @@ var _ mesh.NodeCalls = (*Handler)(nil)
 func New(c Config) *Handler { return &Handler{config: c} }
 
 // oneLine shortens an error of the engine for a message.
-func oneLine(s string) string { return api.Excerpt(s, 300) }
+func oneLine(s string) string { return format.Excerpt(s, 300) }
 
 // errNoRouter is the error of a cache request on a node without a router.
 var errNoRouter = cluster.Errorf(cluster.KindUnavailable, "node", "this node has no router")

@@ -11,8 +11,8 @@ import (
 	"net/url"
 	"time"
 
-	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -52,7 +52,7 @@ func (e *Endpoint) Serve(ctx context.Context, web *mesh.Handover) error {
 
 func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path != "/metrics" || r.Method != http.MethodGet && r.Method != http.MethodHead {
-		api.WriteProblem(w, cluster.NotFound("route", "this node only serves GET /metrics").
+		rest.WriteProblem(w, cluster.NotFound("route", "this node only serves GET /metrics").
 			Because("it is an agent, not a server").WithHint("send the request to a server; list them with: paas nodes"), "")
 		return
 	}
@@ -61,7 +61,7 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	resp, err := e.forward(ctx, r)
 	if err != nil { // err names hosts, so it is not shown to unauthenticated callers
 		e.log.Debug("no server returned this node's metrics", "err", err)
-		api.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "no_server", "this node's metrics are unavailable").
+		rest.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "no_server", "this node's metrics are unavailable").
 			Because("it cannot reach any server").WithHint("try again; if the problem persists, run on a server: "+
 			"paas doctor"), "")
 		return
@@ -105,7 +105,7 @@ func (e *Endpoint) serverRequest(ctx context.Context, r *http.Request, server cl
 	from, _, _ := net.SplitHostPort(r.RemoteAddr) // net/http always sets host:port
 	q := (&http.Request{Method: r.Method, Host: r.Host, URL: &url.URL{Scheme: "https", Host: string(server), Path: "/metrics",
 		RawQuery: url.Values{"node": {string(e.self)}}.Encode()},
-		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, api.HeaderLeaderWait: {leaderWait}}}).
+		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, rest.HeaderLeaderWait: {leaderWait}}}).
 		WithContext(ctx)
 	for _, name := range []string{"Authorization", "Origin", "Sec-Fetch-Site", "User-Agent"} {
 		if values := r.Header[name]; values != nil {

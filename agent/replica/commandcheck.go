@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"paas/agent/engine"
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -104,7 +104,7 @@ func (c *commandCheck) exec(ctx context.Context, container string) error {
 func (c *commandCheck) excerpt(output string) string {
 	a := c.r.assignment()
 	secrets := secretsOf(&a)
-	text := api.Excerpt(mask(output, secrets, cutSecret(output, secrets)), checkExcerpt)
+	text := format.Excerpt(mask(output, secrets, cutSecret(output, secrets)), checkExcerpt)
 	if text == "" {
 		return ""
 	}

@@ -10,7 +10,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/logs"
-	"paas/api"
+	"paas/cluster/format"
 	"paas/wait"
 )
 
@@ -353,4 +353,4 @@ func span(d time.Duration) string {
 }
 
 // oneLine fits an engine's error into an observation.
-func oneLine(s string) string { return api.Excerpt(s, 300) }
+func oneLine(s string) string { return format.Excerpt(s, 300) }

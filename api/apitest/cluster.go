@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -86,7 +87,7 @@ func (f *Fake) ListEvents(ctx context.Context, q api.EventQuery) (paging.Page[cl
 	if a, _ := d.App(q.App); q.App != "" {
 		d.Events = a.Events
 	}
-	return q.Select(filter(d.Events, func(e cluster.Event) bool { return api.ActorFrom(ctx).May(cluster.RoleViewer, e.App) }))
+	return q.Select(filter(d.Events, func(e cluster.Event) bool { return rest.ActorFrom(ctx).May(cluster.RoleViewer, e.App) }))
 }
 
 func (f *Fake) FollowEvents(ctx context.Context, app cluster.AppName, _ uint64, _ func(cluster.Event) error) error {

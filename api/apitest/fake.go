@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -24,7 +25,7 @@ type Fake struct {
 
 	mu      sync.Mutex
 	calls   []string
-	actor   api.Actor
+	actor   rest.Actor
 	changed chan struct{} // closed at the next change; nil if nobody waits
 }
 
@@ -54,7 +55,7 @@ func (f *Fake) LastCall() string {
 }
 
 // LastActor returns the actor of the last call.
-func (f *Fake) LastActor() api.Actor {
+func (f *Fake) LastActor() rest.Actor {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.actor
@@ -120,7 +121,7 @@ type call []any
 func (f *Fake) record(ctx context.Context, c ...any) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.calls, f.actor = append(f.calls, strings.TrimSuffix(fmt.Sprintln(c...), "\n")), api.ActorFrom(ctx)
+	f.calls, f.actor = append(f.calls, strings.TrimSuffix(fmt.Sprintln(c...), "\n")), rest.ActorFrom(ctx)
 	return f.Err
 }
 
@@ -166,7 +167,7 @@ func (f *Fake) writeApp(ctx context.Context, app cluster.AppName, c call, change
 	return changed, err
 }
 
-func actor(ctx context.Context) string { return api.ActorFrom(ctx).Name }
+func actor(ctx context.Context) string { return rest.ActorFrom(ctx).Name }
 
 func reveal(secrets map[string]cluster.Redacted) map[string]string {
 	plain := map[string]string{}

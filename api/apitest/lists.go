@@ -6,13 +6,14 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
 // visibleApps records a call and returns the apps that the caller may see.
 func (f *Fake) visibleApps(ctx context.Context, method string) ([]App, error) {
 	d, err := f.read(ctx, method)
-	return filter(d.Apps, func(a App) bool { return api.ActorFrom(ctx).May(cluster.RoleViewer, a.Info.Name) }), err
+	return filter(d.Apps, func(a App) bool { return rest.ActorFrom(ctx).May(cluster.RoleViewer, a.Info.Name) }), err
 }
 
 // ListApps is recorded as "Apps".

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -17,7 +18,7 @@ func (f *Fake) CreateSession(ctx context.Context, in api.CreateSession) (*api.Ne
 }
 
 func (f *Fake) Login(ctx context.Context, in api.Login) (*api.NewToken, error) {
-	return f.token(ctx, cluster.Token{Name: in.Name, Scope: api.ActorFrom(ctx).Scope}, "Login")
+	return f.token(ctx, cluster.Token{Name: in.Name, Scope: rest.ActorFrom(ctx).Scope}, "Login")
 }
 
 func (f *Fake) CreateLoginLink(ctx context.Context) (*api.LoginLink, error) {
@@ -25,8 +26,8 @@ func (f *Fake) CreateLoginLink(ctx context.Context) (*api.LoginLink, error) {
 	return &d.LoginLink, err
 }
 
-func (f *Fake) Whoami(ctx context.Context) (*api.Actor, error) {
-	return new(api.ActorFrom(ctx)), f.record(ctx, "Whoami")
+func (f *Fake) Whoami(ctx context.Context) (*rest.Actor, error) {
+	return new(rest.ActorFrom(ctx)), f.record(ctx, "Whoami")
 }
 
 func (f *Fake) Logout(ctx context.Context) error { return f.record(ctx, "Logout") }
@@ -53,7 +54,7 @@ func (f *Fake) DeviceToken(ctx context.Context, _ api.DeviceSecret) (*api.Device
 
 func (f *Fake) Factors(ctx context.Context) (*api.Factors, error) {
 	d, err := f.read(ctx, "Factors")
-	if factors, ok := d.Factors[api.ActorFrom(ctx).User]; ok {
+	if factors, ok := d.Factors[rest.ActorFrom(ctx).User]; ok {
 		return &factors, err
 	}
 	return &api.Factors{Password: true}, err

@@ -16,6 +16,7 @@ import (
 	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Verb returns the command "paas apps".
@@ -239,7 +240,7 @@ func generatedNameReason(dir, root string) string {
 	if name == "" {
 		why = "app names must start with a letter from a to z"
 	}
-	return fmt.Sprintf("Cannot name the app after directory %s: %s. Generating a name instead.", api.OneLine(folder), why)
+	return fmt.Sprintf("Cannot name the app after directory %s: %s. Generating a name instead.", format.OneLine(folder), why)
 }
 
 func updateApp(ctx context.Context, in *command.Invocation) error {

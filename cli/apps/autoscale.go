@@ -14,6 +14,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/observe"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // AutoscaleVerb returns the command "paas autoscale".
@@ -103,7 +104,7 @@ func explainAutoscale(ctx context.Context, in *command.Invocation) error {
 		}
 		for _, a := range list {
 			o.Printf("%s has %d of %d to %d replicas: %s\n", a.Type, a.Replicas, a.At(time.Now()).Min, a.Max,
-				api.OneLine(a.Why))
+				format.OneLine(a.Why))
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // ConfigVerb returns the command "paas config".
@@ -86,8 +87,8 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 			if i > 0 && strings.Contains(words[i-1], "=") {
 				before, _, _ := strings.Cut(words[i-1], "=")
 				return nil, cluster.Invalid("config", "no variables were set").
-					Because("the argument after %s=… is not KEY=VALUE", api.OneLine(before)).
-					WithHint("quote values that contain spaces: paas config set " + api.OneLine(before) + "='…'")
+					Because("the argument after %s=… is not KEY=VALUE", format.OneLine(before)).
+					WithHint("quote values that contain spaces: paas config set " + format.OneLine(before) + "='…'")
 			}
 			if err := cluster.ValidateConfigKey(key); err != nil {
 				return nil, err // no value would mend it
@@ -96,7 +97,7 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 			if len(words) > 1 && cluster.AppName(key).Validate() == nil {
 				hint += "\nor, if it is an app: paas config set KEY=VALUE -a " + key
 			}
-			return nil, cluster.Invalid("config", "%s is invalid", api.OneLine(key)).
+			return nil, cluster.Invalid("config", "%s is invalid", format.OneLine(key)).
 				Because("expected KEY=VALUE").WithHint(hint)
 		}
 		if err := cluster.ValidateConfigKey(key); err != nil {

@@ -14,6 +14,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/routing"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // PsVerb returns the command "paas ps".
@@ -78,7 +79,7 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 			o.Notef("%s\n", o.ErrStyle.Dim("  scale    "+formation(list)))
 			for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
 				if t != cluster.ProcessRelease {
-					o.Notef("%s\n", o.ErrStyle.Dim(fmt.Sprintf("  %-8s %s", t, api.OneLine(list.Processes[t].Summary()))))
+					o.Notef("%s\n", o.ErrStyle.Dim(fmt.Sprintf("  %-8s %s", t, format.OneLine(list.Processes[t].Summary()))))
 				}
 			}
 		}
@@ -126,7 +127,7 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 		}
 		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
 			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts),
-			api.OneLine(cmp.Or(a.Observed.Reason, LastCrash(&a.Observed, now)))})
+			format.OneLine(cmp.Or(a.Observed.Reason, LastCrash(&a.Observed, now)))})
 	}
 	return rows
 }

@@ -133,7 +133,7 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 	}
 	in.Out.Warnf("%s has been deploying for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
 	for _, w := range waits {
-		in.Out.Notef("    %s\n", api.OneLine(w))
+		in.Out.Notef("    %s\n", format.OneLine(w))
 	}
 	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name),
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
@@ -147,7 +147,7 @@ func printFailure(in *command.Invocation, app *api.AppInfo) {
 	}
 	why := ""
 	if x.Failure != nil {
-		why = ": " + api.OneLine(x.Failure.Message)
+		why = ": " + format.OneLine(x.Failure.Message)
 	}
 	in.Out.Warnf("%s %s%s (%s)", x.Release, x.FailureText(), why, display.Ago(x.FinishedAt))
 	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name),
@@ -160,6 +160,6 @@ func releaseText(app *api.AppInfo) string {
 		return "no release yet"
 	}
 	r := app.Release
-	what := api.OneLine(r.Description)
+	what := format.OneLine(r.Description)
 	return fmt.Sprintf("%s (%s, %s, %s)", r.Version, what, r.CreatedBy, display.Ago(r.CreatedAt))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
@@ -94,14 +95,14 @@ func readPublicKey(in *command.Invocation) (string, error) {
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return "", unreadable.Because("%v", api.RootCause(err))
+			return "", unreadable.Because("%v", rest.RootCause(err))
 		}
 		defer f.Close()
 		source = f
 	}
 	data, err := io.ReadAll(io.LimitReader(source, maxKeyFileBytes))
 	if err != nil {
-		return "", unreadable.Because("%v", api.RootCause(err))
+		return "", unreadable.Because("%v", rest.RootCause(err))
 	}
 	text := strings.TrimSpace(command.DecodeText(data))
 	if !publicKeyRE().MatchString(text) {

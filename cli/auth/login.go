@@ -17,6 +17,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -106,7 +107,7 @@ func login(ctx context.Context, in *command.Invocation) error {
 }
 
 // SaveLogin exchanges t's token if it is a one-time token, and saves t as the current context.
-func SaveLogin(ctx context.Context, in *command.Invocation, t *command.Target) (*api.Actor, error) {
+func SaveLogin(ctx context.Context, in *command.Invocation, t *command.Target) (*rest.Actor, error) {
 	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return nil, err
@@ -232,7 +233,7 @@ func chainOf(ctx context.Context, at *url.URL) ([]*x509.Certificate, error) {
 	conn, err := d.DialContext(ctx, "tcp", at.Host)
 	if err != nil {
 		return nil, cluster.Errorf(cluster.KindUnavailable, "unreachable", "cannot reach the server at %s", at.Host).
-			Because("%v", api.RootCause(err)).WithHint("check the address and the firewall").Wrap(err)
+			Because("%v", rest.RootCause(err)).WithHint("check the address and the firewall").Wrap(err)
 	}
 	defer conn.Close()
 	chain := conn.(*tls.Conn).ConnectionState().PeerCertificates
@@ -243,7 +244,7 @@ func chainOf(ctx context.Context, at *url.URL) ([]*x509.Certificate, error) {
 }
 
 // exchangeToken makes a one-time token a lasting one; a lasting one stays as it is.
-func exchangeToken(ctx context.Context, t *command.Target, name, version string) (*api.Actor, error) {
+func exchangeToken(ctx context.Context, t *command.Target, name, version string) (*rest.Actor, error) {
 	client, err := t.Client(version)
 	if err != nil {
 		return nil, err
@@ -267,5 +268,5 @@ func exchangeToken(ctx context.Context, t *command.Target, name, version string)
 		}
 	}
 	// The one-time token is spent, so the login must not fail now. The scope approximates the role.
-	return &api.Actor{Token: made.ID, Name: cmp.Or(string(made.User), made.Name), Scope: made.Scope, Apps: made.Apps}, nil
+	return &rest.Actor{Token: made.ID, Name: cmp.Or(string(made.User), made.Name), Scope: made.Scope, Apps: made.Apps}, nil
 }

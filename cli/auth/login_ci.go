@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
@@ -142,7 +143,7 @@ func requestIDToken(ctx context.Context, address string, bearer cluster.Redacted
 	req.Header.Set("Authorization", "Bearer "+bearer.Reveal())
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return "", failed.Because("%v", api.RootCause(err))
+		return "", failed.Because("%v", rest.RootCause(err))
 	}
 	defer resp.Body.Close()
 	var result struct {

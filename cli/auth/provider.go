@@ -70,7 +70,7 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 		o.Notef("No identity provider is configured. Create a client for paas at your provider, and allow\n" +
 			"the redirect URLs that you use:\n")
 		for _, address := range p.Redirects {
-			o.Printf("%s\n", api.OneLine(address))
+			o.Printf("%s\n", format.OneLine(address))
 		}
 		o.Next("paas users provider set URL --client-id ID --client-secret - --default viewer")
 	})
@@ -78,13 +78,13 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 
 // printProvider prints p and the values to enter at the provider.
 func printProvider(o *display.Output, p *api.ProviderInfo) {
-	rows := [][]string{{"name", api.OneLine(p.Name)}, {"address", api.OneLine(p.Issuer)},
-		{"client ID", api.OneLine(p.ClientID)}}
+	rows := [][]string{{"name", format.OneLine(p.Name)}, {"address", format.OneLine(p.Issuer)},
+		{"client ID", format.OneLine(p.ClientID)}}
 	if len(p.Scopes) > 0 {
-		rows = append(rows, []string{"scopes", api.OneLine(strings.Join(p.Scopes, ","))})
+		rows = append(rows, []string{"scopes", format.OneLine(strings.Join(p.Scopes, ","))})
 	}
 	for _, g := range p.Groups {
-		rows = append(rows, []string{"group " + api.OneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
+		rows = append(rows, []string{"group " + format.OneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
 	}
 	others := "not let in, unless invited"
 	if p.Default > cluster.RoleNone {
@@ -95,7 +95,7 @@ func printProvider(o *display.Output, p *api.ProviderInfo) {
 	}
 	rows = append(rows, []string{"others", others}, []string{"logged in for", format.Duration(p.Session)})
 	for _, address := range p.Redirects {
-		rows = append(rows, []string{"redirect address", api.OneLine(address)})
+		rows = append(rows, []string{"redirect address", format.OneLine(address)})
 	}
 	o.Table([]string{"PROVIDER", ""}, rows)
 }
@@ -133,7 +133,7 @@ func setProvider(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(p, func(o *display.Output) {
-		o.Done("SSO through %s is enabled; allow the redirect URLs that you use at the provider", api.OneLine(p.Name))
+		o.Done("SSO through %s is enabled; allow the redirect URLs that you use at the provider", format.OneLine(p.Name))
 		printProvider(o, p)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // TokenVerb returns the command "paas token".
@@ -48,7 +49,7 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	t := api.CreateToken{Name: cmp.Or(in.Arg(0), in.String("name")), TTL: ttl}
 	if flag := in.String("name"); flag != "" && flag != t.Name {
 		return cluster.Invalid("token_name", "cannot create the token").
-			Because("two names given: %s and %s", api.OneLine(t.Name), api.OneLine(flag)).
+			Because("two names given: %s and %s", format.OneLine(t.Name), format.OneLine(flag)).
 			WithHint("specify only one: paas token create NAME")
 	}
 	if t.Scope, err = scopeFlag(in); err != nil {

@@ -13,6 +13,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // UsersVerb returns the command "paas users".
@@ -81,7 +82,7 @@ func listUsers(ctx context.Context, in *command.Invocation) error {
 
 // loginText describes how a user can log in.
 func loginText(u *api.UserInfo) string {
-	with := api.OneLine(u.LogsInWith())
+	with := format.OneLine(u.LogsInWith())
 	switch {
 	case with != "":
 		return with

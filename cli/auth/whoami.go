@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -26,7 +26,7 @@ func whoami(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	found := struct {
-		*api.Actor
+		*rest.Actor
 		Role    string `json:"role"`
 		Context string `json:"context,omitempty"`
 		Server  string `json:"server"`

@@ -9,10 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/builder/detect"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // FindApp decides which app is meant: --app, then --remote, PAAS_APP, paas.toml
@@ -126,7 +127,7 @@ func AppOfManifest(dir string) (cluster.AppName, string, error) {
 			}
 		} else if err != nil {
 			return "", "", unreadManifest(cluster.Invalid("paas.toml", "cannot read paas.toml").
-				Because("%v", api.RootCause(err)))
+				Because("%v", rest.RootCause(err)))
 		}
 		if top == "" || dir == top || dir == filepath.Dir(dir) {
 			return "", "", nil
@@ -261,7 +262,7 @@ func (in *Invocation) ChooseApp(ctx context.Context) error {
 	}
 	if in.String("remote") != "" {
 		return cluster.Invalid("app", "both an app and a git remote specified: %s and %s", name,
-			api.OneLine(in.String("remote"))).WithHint("specify only one")
+			format.OneLine(in.String("remote"))).WithHint("specify only one")
 	}
 	in.App, in.Source = cluster.AppName(name), "argument"
 	return in.App.Validate()

@@ -8,9 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Users of other tools pass the app as an argument: "ps blog".
@@ -74,8 +74,8 @@ func onlyApp(a ParsedLine) (ParsedLine, error) {
 		case at < 0:
 			continue
 		case len(values) > 1 && (name == "remote" || !a.Verb.SeveralApps):
-			return a, cluster.Invalid("app", "two apps specified: %s and %s", api.OneLine(values[0]),
-				api.OneLine(values[1])).
+			return a, cluster.Invalid("app", "two apps specified: %s and %s", format.OneLine(values[0]),
+				format.OneLine(values[1])).
 				Because("paas %s accepts only one app", a.Verb.Path()).
 				WithHint("specify only one: --" + name + " " + display.ShellWord(values[0]))
 		}

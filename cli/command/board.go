@@ -13,6 +13,7 @@ import (
 	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -80,7 +81,7 @@ func (b *board) show(p api.Progress) {
 	switch p.Kind {
 	case api.ProgressStep:
 		past := b.finished(display.Good)
-		b.step, b.since, b.tail, b.why = api.OneLine(p.Text), time.Now(), nil, nil
+		b.step, b.since, b.tail, b.why = format.OneLine(p.Text), time.Now(), nil, nil
 		b.redraw(past)
 	case api.ProgressWaiting:
 		b.why = nil
@@ -88,7 +89,7 @@ func (b *board) show(p api.Progress) {
 			b.why = strings.Split(display.PlainText(p.Text), "\n")
 		}
 	case api.ProgressWarning:
-		b.redraw([]string{b.style.Yellow("  ! " + api.OneLine(p.Text))})
+		b.redraw([]string{b.style.Yellow("  ! " + format.OneLine(p.Text))})
 	case api.ProgressInstance:
 		if n := p.Instance; n != nil {
 			key := n.Name + " " + n.Release.String()
@@ -180,10 +181,10 @@ func (b *board) instances() []string {
 	var lines []string
 	for _, n := range shown {
 		g, word := newsState(n)
-		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, api.OneLine(n.Node),
+		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, format.OneLine(n.Node),
 			b.style.Tint(string(g)+" "+word))
 		if n.Reason != "" {
-			line += "  " + b.style.Dim(api.OneLine(n.Reason))
+			line += "  " + b.style.Dim(format.OneLine(n.Reason))
 		}
 		lines = append(lines, line)
 	}
@@ -205,7 +206,7 @@ func (b *board) zones(shown []api.InstanceNews) []string {
 		for _, state := range slices.Sorted(maps.Keys(counts[zone])) {
 			parts = append(parts, fmt.Sprintf("%d %s", counts[zone][state], state))
 		}
-		lines = append(lines, fmt.Sprintf("      zone %-10s %s", api.OneLine(zone), strings.Join(parts, " · ")))
+		lines = append(lines, fmt.Sprintf("      zone %-10s %s", format.OneLine(zone), strings.Join(parts, " · ")))
 	}
 	return lines
 }

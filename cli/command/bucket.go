@@ -5,8 +5,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // BucketFlags returns the flags for a bucket's credentials, region and CA.
@@ -26,8 +27,8 @@ func (in *Invocation) BucketAt(url string) (*cluster.Bucket, cluster.Redacted, e
 	if name := in.String("ca"); name != "" {
 		pem, err := os.ReadFile(name)
 		if err != nil {
-			return nil, "", cluster.Invalid("ca", "cannot read %s", api.OneLine(name)).
-				Because("%v", api.RootCause(err)).WithHint("specify a PEM file")
+			return nil, "", cluster.Invalid("ca", "cannot read %s", format.OneLine(name)).
+				Because("%v", rest.RootCause(err)).WithHint("specify a PEM file")
 		}
 		bucket.CA = string(pem)
 	}

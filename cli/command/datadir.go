@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // DevContext is the context that "up" writes.
@@ -16,7 +16,7 @@ const DevContext = "dev"
 // ValidatePath rejects a path with a NUL byte, before Docker does so with a less clear error.
 func ValidatePath(flag, path string) error {
 	if strings.ContainsRune(path, 0) {
-		return cluster.Invalid(flag, "--%s is not a valid path", flag).Because("%q contains a NUL byte", api.OneLine(path))
+		return cluster.Invalid(flag, "--%s is not a valid path", flag).Because("%q contains a NUL byte", format.OneLine(path))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // renderer displays the progress events of a long operation. The command prints the final result itself.
@@ -81,7 +82,7 @@ func (in *Invocation) CheckWait() error {
 	case "", "auto", "tty", "plain", "json":
 		return nil
 	default:
-		return cluster.Invalid("progress", "invalid --progress value %s", api.OneLine(form)).
+		return cluster.Invalid("progress", "invalid --progress value %s", format.OneLine(form)).
 			WithHint("use: auto, tty, plain or json")
 	}
 }

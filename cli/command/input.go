@@ -8,9 +8,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // OpenInput opens the named file, or stdin for "-". The caller closes it.
@@ -20,7 +21,7 @@ func OpenInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	}
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, cluster.NotFound("file", "cannot read %s", api.OneLine(name)).Because("%v", api.RootCause(err))
+		return nil, cluster.NotFound("file", "cannot read %s", format.OneLine(name)).Because("%v", rest.RootCause(err))
 	}
 	return f, nil
 }
@@ -87,15 +88,15 @@ const maxCertificateFile = 256 << 10
 
 // ReadCertificateFile reads a certificate or key file of at most 256 KiB.
 func ReadCertificateFile(name string) ([]byte, error) {
-	bad := cluster.Invalid("certificate_file", "cannot read %s", api.OneLine(name))
+	bad := cluster.Invalid("certificate_file", "cannot read %s", format.OneLine(name))
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, bad.Because("%v", api.RootCause(err))
+		return nil, bad.Because("%v", rest.RootCause(err))
 	}
 	defer func() { _ = f.Close() }()
 	text, err := io.ReadAll(io.LimitReader(f, maxCertificateFile+1))
 	if err != nil {
-		return nil, bad.Because("%v", api.RootCause(err))
+		return nil, bad.Because("%v", rest.RootCause(err))
 	}
 	if len(text) > maxCertificateFile {
 		return nil, bad.Because("the file is too large to be a certificate")
@@ -115,7 +116,7 @@ func ParseDays(s string) (time.Duration, error) {
 		d, err = time.ParseDuration(rest)
 	}
 	if err != nil || d < 0 || n == 0 && d == 0 {
-		return 0, cluster.Invalid("ttl", "--ttl %s is not a valid duration", api.OneLine(s)).WithHint("use a value such as 90d, 36h or 1d12h")
+		return 0, cluster.Invalid("ttl", "--ttl %s is not a valid duration", format.OneLine(s)).WithHint("use a value such as 90d, 36h or 1d12h")
 	}
 	return time.Duration(n)*24*time.Hour + d, nil
 }

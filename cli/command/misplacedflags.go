@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // misplacedFlag is a flag inside a container's command line that may have been meant to select the app or context.
@@ -65,8 +65,8 @@ func (in *Invocation) checkHandover(ctx context.Context) error {
 		}
 		return out
 	}
-	return cluster.Invalid("arguments", "%s comes after the command, so nothing was run", api.OneLine(given)).
-		Because("all arguments after %s are passed to the command", api.OneLine(command[0])).
+	return cluster.Invalid("arguments", "%s comes after the command, so nothing was run", format.OneLine(given)).
+		Because("all arguments after %s are passed to the command", format.OneLine(command[0])).
 		WithHint("if the flag is for paas: " + line(" "+m.flag+" "+display.ShellWord(m.value), rest) +
 			"\nif the flag is for the command: " + line("", command))
 }

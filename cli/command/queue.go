@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -58,7 +59,7 @@ func (in *Invocation) reportQueue(ctx context.Context, giveUp func()) {
 		if told = id; in.Duration("timeout") > 0 {
 			over = limit.C
 		}
-		in.Out.Notef("Another deployment is in progress; waiting for %s …\n  to cancel it: %s\n", api.OneLine(ahead.What),
+		in.Out.Notef("Another deployment is in progress; waiting for %s …\n  to cancel it: %s\n", format.OneLine(ahead.What),
 			ahead.Cancel)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // mismatchCodes are the errors of a server that does not know a route, a parameter or a field.
@@ -26,7 +26,7 @@ func (in *Invocation) hintVersions(ctx context.Context, err error) error {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()
 		if s, err := in.Client.Status(ctx); err == nil {
-			server = api.OneLine(s.Version)
+			server = format.OneLine(s.Version)
 		}
 	}
 	if server == "" || server == in.Version {

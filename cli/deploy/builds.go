@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // BuildsVerb returns the command "paas builds".
@@ -46,7 +46,7 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 				note = b.Failure
 			}
 			rows = append(rows, []string{string(b.ID), o.State(buildState(b.State)), b.Method, shortHash(b.Commit),
-				display.ShortDuration(took), display.Ago(b.CreatedAt), api.OneLine(note), baseText(b.Bases)})
+				display.ShortDuration(took), display.Ago(b.CreatedAt), format.OneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
 			o.Notef("No builds yet.\n")
@@ -69,7 +69,7 @@ func baseText(bases []cluster.Base) string {
 	if more := len(bases) - 1; more > 0 {
 		text += fmt.Sprintf(" +%d", more)
 	}
-	return api.OneLine(text)
+	return format.OneLine(text)
 }
 
 func buildState(s cluster.BuildState) (display.Glyph, string) {

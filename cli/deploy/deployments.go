@@ -9,6 +9,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // DeploymentsVerb returns the command "paas deployments".
@@ -45,9 +46,9 @@ func listDeployments(ctx context.Context, in *command.Invocation) error {
 			if !d.FinishedAt.IsZero() {
 				took = d.FinishedAt.Sub(d.CreatedAt)
 			}
-			why := api.OneLine(d.Canary)
+			why := format.OneLine(d.Canary)
 			if d.Failure != nil {
-				why = api.OneLine(d.Failure.Message)
+				why = format.OneLine(d.Failure.Message)
 			}
 			rows = append(rows, []string{string(d.ID), o.State(deploymentState(d.State)), display.VersionText(d.From),
 				display.VersionText(d.Release), display.ShortDuration(took), display.Ago(d.CreatedAt), why})

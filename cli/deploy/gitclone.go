@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -140,10 +141,10 @@ func createCloneDir(dir string) (made bool, err error) {
 	case err == nil:
 		return false, nil
 	case !errors.Is(err, os.ErrNotExist):
-		return false, cluster.Invalid("folder", "cannot use %s", dir).Because("%v", api.RootCause(err))
+		return false, cluster.Invalid("folder", "cannot use %s", dir).Because("%v", rest.RootCause(err))
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return false, cluster.Invalid("folder", "cannot create %s", dir).Because("%v", api.RootCause(err))
+		return false, cluster.Invalid("folder", "cannot create %s", dir).Because("%v", rest.RootCause(err))
 	}
 	return true, nil
 }

@@ -17,6 +17,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // GitVerb returns the command "paas git".
@@ -42,7 +43,7 @@ var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 func RemoteName(in *command.Invocation) (string, error) {
 	name := in.String("remote")
 	if !remoteNameRE().MatchString(name) {
-		return "", cluster.Invalid("remote", "invalid remote name %q", api.OneLine(name)).
+		return "", cluster.Invalid("remote", "invalid remote name %q", format.OneLine(name)).
 			Because("names are 1 to 63 letters, digits, '_' and '-', and start with a letter or digit")
 	}
 	return name, nil

@@ -7,9 +7,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // RebuildVerb returns the command "paas rebuild".
@@ -59,7 +61,7 @@ type rebuildResult struct {
 	App     cluster.AppName        `json:"app"`
 	State   string                 `json:"state"` // "rebuilt", "begun" with --detach, "unchanged", "failed", "empty" without a release
 	Release cluster.ReleaseVersion `json:"release,omitempty"`
-	Error   *api.Problem           `json:"error,omitempty"`
+	Error   *rest.Problem          `json:"error,omitempty"`
 }
 
 // rebuildAll rebuilds every app that has a release.
@@ -139,7 +141,7 @@ func printRebuilt(o *display.Output, all []rebuildResult) {
 				note += ": " + one.Error.Reason
 			}
 		}
-		rows = append(rows, []string{string(one.App), o.State(glyphs[one.State], one.State), release, api.OneLine(note)})
+		rows = append(rows, []string{string(one.App), o.State(glyphs[one.State], one.State), release, format.OneLine(note)})
 	}
 	o.Table([]string{"APP", "STATE", "RELEASE", "NOTE"}, rows)
 }

@@ -9,10 +9,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // ReleasesVerb returns the command "paas releases".
@@ -53,7 +53,7 @@ func listReleases(ctx context.Context, in *command.Invocation) error {
 	var rows [][]string
 	for _, r := range list {
 		rows = append(rows, []string{r.Version.String(), o.State(releaseState(&r, &app.App)),
-			api.OneLine(r.Description), r.CreatedBy, display.Ago(r.CreatedAt)})
+			format.OneLine(r.Description), r.CreatedBy, display.Ago(r.CreatedAt)})
 	}
 	o.Table([]string{"RELEASE", "STATE", "DESCRIPTION", "BY", "WHEN"}, rows)
 	return nil
@@ -85,7 +85,7 @@ func showRelease(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(r, func(o *display.Output) {
 		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()},
-			{"What", api.OneLine(r.Description)},
+			{"What", format.OneLine(r.Description)},
 			{"By", r.CreatedBy}, {"When", r.CreatedAt.Local().Format(time.DateTime)}}
 		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)},
 			{"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", display.Join(slices.Sorted(maps.Keys(r.Config)))}} {
@@ -125,7 +125,7 @@ func commandText(command []string) string {
 	case len(command) == 0:
 		return "(the image's own)"
 	case len(command) == 3 && command[0] == "/bin/sh" && command[1] == "-c":
-		return api.OneLine(command[2])
+		return format.OneLine(command[2])
 	}
-	return api.OneLine(fmt.Sprint(command))
+	return format.OneLine(fmt.Sprint(command))
 }

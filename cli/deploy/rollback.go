@@ -12,6 +12,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // RollbackVerb returns the command "paas rollback".
@@ -79,7 +80,7 @@ func showRollback(ctx context.Context, in *command.Invocation, to *cluster.Relea
 // rollbackLines describes the changes from release now, which may be nil, to release to. It names config keys but not
 // their secret values.
 func rollbackLines(now, to *cluster.Release) []string {
-	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, api.OneLine(to.Description), to.CreatedBy,
+	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, format.OneLine(to.Description), to.CreatedBy,
 		display.Ago(to.CreatedAt))}
 	if now == nil {
 		return lines
@@ -94,7 +95,7 @@ func rollbackLines(now, to *cluster.Release) []string {
 	lines = append(lines, "code    "+code)
 	for _, t := range slices.Sorted(maps.Keys(to.Processes)) {
 		if p, ok := now.Processes[t]; ok && p.Summary() != to.Processes[t].Summary() {
-			lines = append(lines, fmt.Sprintf("%-7s %s (now %s)", t, api.OneLine(to.Processes[t].Summary()), api.OneLine(p.Summary())))
+			lines = append(lines, fmt.Sprintf("%-7s %s (now %s)", t, format.OneLine(to.Processes[t].Summary()), format.OneLine(p.Summary())))
 		}
 	}
 	for _, d := range cluster.ConfigDifferences(filesOf(now), filesOf(to)) {

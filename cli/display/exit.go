@@ -8,8 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Exit codes are part of the interface: documented by "paas help exit-codes".
@@ -198,8 +199,8 @@ func AsError(err error) *cluster.Error {
 }
 
 // Problem returns e as the API's problem object.
-func Problem(e *cluster.Error) *api.Problem {
-	p := &api.Problem{Type: "about:blank", Status: api.StatusOf(e.Kind), Kind: e.Kind.String(), Code: e.Code,
+func Problem(e *cluster.Error) *rest.Problem {
+	p := &rest.Problem{Type: "about:blank", Status: rest.StatusOf(e.Kind), Kind: e.Kind.String(), Code: e.Code,
 		Message: e.Message, Reason: e.Reason, Hint: e.Hint}
 	p.Title = http.StatusText(p.Status)
 	if e.Err != nil {
@@ -211,4 +212,4 @@ func Problem(e *cluster.Error) *api.Problem {
 }
 
 // PlainText removes control characters from untrusted text.
-func PlainText(s string) string { return api.PlainText(s) }
+func PlainText(s string) string { return format.PlainText(s) }

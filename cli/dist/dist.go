@@ -14,9 +14,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity/release"
 )
 
@@ -71,7 +72,7 @@ func (r *Release) Remote() bool {
 	return strings.HasPrefix(r.location, "https://") || strings.HasPrefix(r.location, "http://")
 }
 
-func (r *Release) shown() string { return api.OneLine(command.WithoutPassword(r.location)) }
+func (r *Release) shown() string { return format.OneLine(command.WithoutPassword(r.location)) }
 
 // Read returns the content of an archive, after it has verified the checksum.
 func (r *Release) Read(ctx context.Context, a release.Archive) ([]byte, error) {
@@ -126,6 +127,6 @@ func (r *Release) open(ctx context.Context, name string) (io.ReadCloser, error) 
 }
 
 func (r *Release) unreadable(name string, err error) error {
-	return cluster.NotFound("download", "cannot read %s from %s", name, r.shown()).Because("%v", api.RootCause(err)).
+	return cluster.NotFound("download", "cannot read %s from %s", name, r.shown()).Because("%v", rest.RootCause(err)).
 		WithHint("check the version, or name the directory of a release: --from dist/latest").Wrap(err)
 }

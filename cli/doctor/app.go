@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // checkApps checks the app that other commands would infer here. Without one, it probes the first app that should be
@@ -34,7 +36,7 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.App })
 	if i < 0 {
 		return []display.Finding{display.Warning("app", "list apps: paas apps",
-			"app %s (from %s) was not found, or you do not have access to it", api.OneLine(string(found.App)), found.Source),
+			"app %s (from %s) was not found, or you do not have access to it", format.OneLine(string(found.App)), found.Source),
 			probeApps(ctx, apps, s)}
 	}
 	out := []display.Finding{probeApps(ctx, apps[i:i+1], s)}
@@ -75,7 +77,7 @@ func probeApps(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus) d
 		res, err := apps.EdgeClient(s.EdgeCA).Do(req)
 		if err != nil {
 			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s is not responding", a.URL).
-				Because("%v", api.RootCause(err)).
+				Because("%v", rest.RootCause(err)).
 				WithHint("see: paas status -a "+string(a.Name)+"\n"+
 					"and check that its domain points to one of the cluster's routers"))
 		}

@@ -51,7 +51,7 @@ func doctor(ctx context.Context, in *command.Invocation) error {
 			if g == display.Warn {
 				mark = o.OutStyle.Yellow(string(g))
 			}
-			o.Printf("  %s %s\n", mark, api.OneLine(f.Text))
+			o.Printf("  %s %s\n", mark, format.OneLine(f.Text))
 			if f.Hint != "" {
 				o.Printf("      %s\n", strings.ReplaceAll(f.Hint, "\n", "\n      "))
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/apps"
 	"paas/cli/display"
 	"paas/cli/routing"
@@ -131,7 +132,7 @@ func checkDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 	if err != nil || len(found) == 0 {
 		why := "it has no A or AAAA record"
 		if err != nil {
-			why = fmt.Sprint(api.RootCause(err))
+			why = fmt.Sprint(rest.RootCause(err))
 		}
 		return display.Broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s does not resolve", host).
 			Because("%s", why).

@@ -22,6 +22,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/service"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 	"paas/identity/release"
 )
@@ -198,7 +199,7 @@ func hostLabels(words []string) (map[string]string, error) {
 	for _, w := range words {
 		key, value, found := strings.Cut(w, "=")
 		if !found {
-			return nil, cluster.Invalid("label", "--label %s has no value", api.OneLine(w)).
+			return nil, cluster.Invalid("label", "--label %s has no value", format.OneLine(w)).
 				WithHint("use KEY=VALUE: --label disk=ssd")
 		}
 		if err := errors.Join(cluster.ValidateLabel("label", key), cluster.ValidateLabel("label value", value)); err != nil {

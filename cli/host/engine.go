@@ -18,7 +18,7 @@ import (
 	dockerapi "github.com/docker/docker/api"
 	"github.com/docker/docker/client"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -157,7 +157,7 @@ func (f *engineFacts) trouble() *cluster.Error {
 		return unusable("Docker is not installed").Because("neither dockerd nor %s was found", f.Socket).
 			WithHint("install it: sudo apt-get install docker.io").Wrap(f.Dial)
 	case f.Dial != nil:
-		return unusable("Docker is not running").Because("%s: %v", f.Socket, api.RootCause(f.Dial)).
+		return unusable("Docker is not running").Because("%s: %v", f.Socket, rest.RootCause(f.Dial)).
 			WithHint("start it: sudo systemctl start docker\nif it keeps stopping: sudo journalctl -u docker").Wrap(f.Dial)
 	case f.Ask != nil:
 		return unusable("Docker is not responding").Because("%v", f.Ask).

@@ -11,11 +11,12 @@ import (
 	"syscall"
 	"time"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/builder"
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/router"
 )
 
@@ -28,7 +29,7 @@ func useHTTP3(in *command.Invocation, addr string) (bool, error) {
 	if err == nil {
 		return true, c.Close()
 	}
-	e := cluster.Conflict("port", "cannot listen for HTTP/3 on %s/udp", addr).Because("%v", api.RootCause(err)).
+	e := cluster.Conflict("port", "cannot listen for HTTP/3 on %s/udp", addr).Because("%v", rest.RootCause(err)).
 		WithHint("choose another address: --https ADDRESS\nor disable HTTP/3 by omitting --http3").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):
@@ -74,7 +75,7 @@ func buildLimits(in *command.Invocation) (builder.Limits, error) {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < minBuildMemory {
 			return l, cluster.Invalid("build-memory", "--build-memory %s is not a valid size of at least 64M",
-				api.OneLine(text)).WithHint("use a value such as 2G or 512M")
+				format.OneLine(text)).WithHint("use a value such as 2G or 512M")
 		}
 		l.MemoryBytes = n
 	}
@@ -104,7 +105,7 @@ func offeredPorts(in *command.Invocation) ([]uint16, error) {
 		part = strings.TrimSpace(part)
 		n, err := strconv.ParseUint(part, 10, 16)
 		if err != nil || n == 0 {
-			return nil, cluster.Invalid("offer", "--offer %q is not a valid port", api.OneLine(part)).
+			return nil, cluster.Invalid("offer", "--offer %q is not a valid port", format.OneLine(part)).
 				WithHint("separate ports with commas: --offer 3128,5432")
 		}
 		out = append(out, uint16(n))

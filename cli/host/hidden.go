@@ -12,11 +12,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/agent/carrier"
-	"paas/api"
 	"paas/builder/site"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/githost"
 )
 
@@ -55,7 +55,7 @@ func serveStaticVerb() *command.Verb {
 				dir = "."
 			}
 			if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-				return cluster.Invalid("folder", "cannot serve %q: directory not found", api.OneLine(dir))
+				return cluster.Invalid("folder", "cannot serve %q: directory not found", format.OneLine(dir))
 			}
 			if at := in.String("listen"); at != "" {
 				if _, err := cluster.ParseAddress("listen", withWildcardHost(at)); err != nil {

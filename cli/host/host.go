@@ -19,10 +19,10 @@ import (
 
 	"paas/agent"
 	"paas/agent/upgrade"
-	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server"
 	gitserver "paas/server/git"
 )
@@ -80,7 +80,7 @@ func claimed(dir string, err error) error {
 func stopHolder(c *agent.ClaimedError) string {
 	switch {
 	case c.Data != "":
-		return "stop it first: paas down --data " + display.ShellWord(api.OneLine(c.Data))
+		return "stop it first: paas down --data " + display.ShellWord(format.OneLine(c.Data))
 	case c.PID != 0:
 		return fmt.Sprintf("stop it first: kill %d", c.PID)
 	}
@@ -95,7 +95,7 @@ func holder(c *agent.ClaimedError) string {
 		who = fmt.Sprintf("process %d", c.PID)
 	}
 	if c.Data != "" {
-		who += " (state in " + api.OneLine(c.Data) + ")"
+		who += " (state in " + format.OneLine(c.Data) + ")"
 	}
 	return who
 }
@@ -179,7 +179,7 @@ func newLogger(in *command.Invocation) (*slog.Logger, error) {
 
 func logLevel(in *command.Invocation) (level slog.Level, err error) {
 	if err := level.UnmarshalText([]byte(in.String("log-level"))); err != nil {
-		return 0, cluster.Invalid("log-level", "invalid --log-level value %s", api.OneLine(in.String("log-level"))).
+		return 0, cluster.Invalid("log-level", "invalid --log-level value %s", format.OneLine(in.String("log-level"))).
 			WithHint("use: debug, info, warn or error")
 	}
 	return level, nil

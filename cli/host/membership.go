@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"paas/agent"
-	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 )
 
@@ -63,7 +63,7 @@ func needsJoin(in *command.Invocation, j *identity.JoinString, dir string, role 
 			WithHint("rejoin with an empty directory (--data DIR), and remove the old node: paas nodes remove NODE")
 	}
 	in.Out.Notef("This host has already joined as node %s; --join is no longer needed.\n"+
-		"If the node was removed, empty its data directory to rejoin: %s\n", n.ID, api.OneLine(dir))
+		"If the node was removed, empty its data directory to rejoin: %s\n", n.ID, format.OneLine(dir))
 	return false, nil
 }
 

@@ -214,7 +214,7 @@ func nodeRows(o *display.Output, n *api.NodeDetail, now time.Time) [][]string {
 			up = display.Age(now.Sub(r.Observed.StartedAt))
 		}
 		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(),
-			o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, api.OneLine(strings.Join(r.Stays, "; "))})
+			o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, format.OneLine(strings.Join(r.Stays, "; "))})
 	}
 	return rows
 }

@@ -16,8 +16,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // portTries is how many ports after a default one are tried.
@@ -69,7 +70,7 @@ func CheckFree(flag, addr string) error {
 	if err == nil {
 		return l.Close()
 	}
-	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", api.RootCause(err)).
+	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", rest.RootCause(err)).
 		WithHint("choose another address: --" + flag + " ADDRESS").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):
@@ -107,7 +108,7 @@ func PortOwner(root string, port int) string {
 		if err != nil {
 			continue
 		}
-		return fmt.Sprintf("%s (pid %s)", api.OneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
+		return fmt.Sprintf("%s (pid %s)", format.OneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
 	}
 	return ""
 }

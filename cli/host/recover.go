@@ -8,10 +8,10 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server"
 )
 
@@ -24,7 +24,7 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 		return fmt.Errorf("find %s: %w", in.String("data"), err)
 	}
 	if !command.IsDataDir(dir) {
-		return cluster.NotFound("data", "%s contains no server state", api.OneLine(dir)).
+		return cluster.NotFound("data", "%s contains no server state", format.OneLine(dir)).
 			WithHint("specify the data directory of a surviving server: --data DIR")
 	}
 	lock, err := command.LockData(dir)
@@ -37,7 +37,7 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	if err := in.Confirm(ctx, "The server in "+api.OneLine(dir)+
+	if err := in.Confirm(ctx, "The server in "+format.OneLine(dir)+
 		" will become the only server, and all others will be removed. Continue?"); err != nil {
 		return err
 	}

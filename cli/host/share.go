@@ -12,12 +12,12 @@ import (
 	"strings"
 
 	"paas/agent"
-	"paas/api"
 	"paas/builder"
 	"paas/builder/cgroup"
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // No replica fits into a smaller share.
@@ -33,7 +33,7 @@ func hostShare(in *command.Invocation) (agent.Share, error) {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < minHostMemory {
 			return s, cluster.Invalid("host-memory", "--host-memory %s is not a valid size of at least %s",
-				api.OneLine(text), plain.Bytes(minHostMemory)).WithHint("use a value such as 2G or 512M")
+				format.OneLine(text), plain.Bytes(minHostMemory)).WithHint("use a value such as 2G or 512M")
 		}
 		s.MemoryBytes = n
 	}
@@ -41,7 +41,7 @@ func hostShare(in *command.Invocation) (agent.Share, error) {
 		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if err != nil || !(n >= minHostCPUs && n < math.MaxInt32) { // also rejects NaN
 			return s, cluster.Invalid("host-cpus", "--host-cpus %s is not a valid number of at least %g",
-				api.OneLine(text), minHostCPUs).WithHint("use a value such as 2 or 1.5")
+				format.OneLine(text), minHostCPUs).WithHint("use a value such as 2 or 1.5")
 		}
 		s.CPUMilli = int64(math.Round(n * 1000))
 	}

@@ -15,6 +15,7 @@ import (
 
 	"paas/agent"
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/oneoff"
@@ -202,7 +203,7 @@ func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *s
 // startResult is the status that a background process reports to its parent.
 type startResult struct {
 	Ready *command.UpRecord `json:"ready,omitempty"`
-	Error *api.Problem      `json:"error,omitempty"`
+	Error *rest.Problem     `json:"error,omitempty"`
 }
 
 // readyNotifier reports the status only once, because that closes the parent's descriptor, whose number may then be

@@ -7,10 +7,11 @@ import (
 	"os"
 	"runtime"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/dist"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity/release"
 )
 
@@ -41,11 +42,11 @@ func linuxBinary(ctx context.Context, in *command.Invocation, arch, version stri
 func readBinary(path, arch string) ([]byte, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return nil, cluster.Invalid("file", "cannot read %s", api.OneLine(path)).Because("%v", api.RootCause(err))
+		return nil, cluster.Invalid("file", "cannot read %s", format.OneLine(path)).Because("%v", rest.RootCause(err))
 	}
 	want := map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}[arch]
 	if f, err := elf.NewFile(bytes.NewReader(data)); err != nil || f.Machine != want {
-		return nil, cluster.Invalid("file", "%s is not a program for linux/%s", api.OneLine(path), arch).
+		return nil, cluster.Invalid("file", "%s is not a program for linux/%s", format.OneLine(path), arch).
 			WithHint("to let paas choose one from a release, use: --from DIR")
 	}
 	return data, nil

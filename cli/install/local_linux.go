@@ -15,6 +15,7 @@ import (
 
 	"paas/agent/upgrade"
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/host"
@@ -68,7 +69,7 @@ func serveHandoff(ctx context.Context, in *command.Invocation, dir string) error
 		err = json.Unmarshal(data, &r)
 	}
 	if err != nil {
-		return cluster.Invalid("install", "cannot read the request").Because("%v", api.RootCause(err))
+		return cluster.Invalid("install", "cannot read the request").Because("%v", rest.RootCause(err))
 	}
 	var result *service.Result
 	t, err := openLocal(in)

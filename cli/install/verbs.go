@@ -8,11 +8,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/dist"
 	"paas/cli/host"
 	"paas/cli/service"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity/release"
 )
 
@@ -80,7 +82,7 @@ func checkTransport(in *command.Invocation) error {
 	}
 	for _, name := range []string{"binary", "ssh-config"} {
 		if _, err := os.Stat(in.String(name)); in.IsSet(name) && err != nil {
-			return cluster.Invalid("file", "cannot read --%s %.200q", name, in.String(name)).Because("%v", api.RootCause(err))
+			return cluster.Invalid("file", "cannot read --%s %.200q", name, in.String(name)).Because("%v", rest.RootCause(err))
 		}
 	}
 	if in.IsSet("binary") && in.IsSet("from") {
@@ -163,7 +165,7 @@ func readKeys(in *command.Invocation) (keys []release.Key, err error) {
 	for _, file := range in.Context.StringSlice("release-key") {
 		data, err := os.ReadFile(file)
 		if err != nil {
-			return nil, cluster.Invalid("release_key", "cannot read %s", api.OneLine(file)).Because("%v", api.RootCause(err))
+			return nil, cluster.Invalid("release_key", "cannot read %s", format.OneLine(file)).Because("%v", rest.RootCause(err))
 		}
 		key, err := release.ParseKey(command.DecodeText(data))
 		if err != nil {

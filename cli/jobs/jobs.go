@@ -8,10 +8,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Verb returns "paas jobs".
@@ -59,12 +59,12 @@ func listJobs(ctx context.Context, in *command.Invocation) error {
 			if j.Stopped {
 				next = "stopped"
 			}
-			rows = append(rows, []string{string(j.Name), api.OneLine(cmp.Or(j.Cron, "manual")), api.OneLine(j.Timezone), last, due, next})
+			rows = append(rows, []string{string(j.Name), format.OneLine(cmp.Or(j.Cron, "manual")), format.OneLine(j.Timezone), last, due, next})
 		}
 		o.Table([]string{"JOB", "SCHEDULE", "ZONE", "STATUS", "LAST", "NEXT"}, rows)
 		for _, j := range list {
 			if j.Problem != "" {
-				o.Warnf("%s: %s", j.Name, api.OneLine(j.Problem))
+				o.Warnf("%s: %s", j.Name, format.OneLine(j.Problem))
 			}
 		}
 	})
@@ -95,9 +95,9 @@ func showHistory(ctx context.Context, in *command.Invocation) error {
 				took = display.ShortDuration(r.Duration)
 			}
 			if r.By != "" {
-				by = api.OneLine(r.By)
+				by = format.OneLine(r.By)
 			}
-			rows = append(rows, []string{name, dueTime(r.Due), status(o, r.Status), took, release, node, by, api.OneLine(r.Reason)})
+			rows = append(rows, []string{name, dueTime(r.Due), status(o, r.Status), took, release, node, by, format.OneLine(r.Reason)})
 		}
 		o.Table([]string{"RUN", "DUE", "STATUS", "DURATION", "RELEASE", "NODE", "BY", "REASON"}, rows)
 	})
@@ -118,5 +118,5 @@ func status(o *display.Output, s cluster.RunStatus) string {
 	case s.Failure():
 		return o.State(display.Bad, string(s))
 	}
-	return api.OneLine(string(s))
+	return format.OneLine(string(s))
 }

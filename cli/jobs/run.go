@@ -10,6 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/wait"
 )
 
@@ -46,7 +47,7 @@ func runJob(ctx context.Context, in *command.Invocation) error {
 		return err
 	case result.Status != cluster.RunSucceeded:
 		return &display.CodedError{Code: 1, Err: cluster.Conflict("job_failed", "%s did not succeed", run.Instance).
-			Because("it %s", api.OneLine(result.Reason)).WithHint("see its output: " + logs)}
+			Because("it %s", format.OneLine(result.Reason)).WithHint("see its output: " + logs)}
 	}
 	return in.Print(result, func(o *display.Output) {
 		o.Done("%s succeeded in %s", result.Instance, display.ShortDuration(result.Duration))

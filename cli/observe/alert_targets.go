@@ -10,6 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func alertTargetsVerb() *command.Verb {
@@ -61,7 +62,7 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, t := range list {
-			rows = append(rows, []string{string(t.Name), string(t.Kind), api.OneLine(t.Shown), display.Ago(t.CreatedAt)})
+			rows = append(rows, []string{string(t.Name), string(t.Kind), format.OneLine(t.Shown), display.Ago(t.CreatedAt)})
 		}
 		o.Table([]string{"CHANNEL", "KIND", "ADDRESS", "ADDED"}, rows)
 		for _, t := range list {
@@ -69,7 +70,7 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 				o.Notef("%s also gets successful deployments.\n", t.Name)
 			}
 			if t.Problem != "" {
-				o.Warnf("the last notification to %s failed and will be retried: %s", t.Name, api.OneLine(t.Problem))
+				o.Warnf("the last notification to %s failed and will be retried: %s", t.Name, format.OneLine(t.Problem))
 			}
 		}
 	})
@@ -111,13 +112,13 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(t, func(o *display.Output) {
 		if t.Replaced != "" {
-			o.Notef("%s replaced an existing channel with that name (%s).\n", t.Name, api.OneLine(t.Replaced))
+			o.Notef("%s replaced an existing channel with that name (%s).\n", t.Name, format.OneLine(t.Replaced))
 		}
 		if t.Key == "" {
-			o.Done("notification channel %s added (%s, %s)", t.Name, t.Kind, api.OneLine(t.Shown))
+			o.Done("notification channel %s added (%s, %s)", t.Name, t.Kind, format.OneLine(t.Shown))
 		} else { // the key alone goes to stdout, so that it can be piped
 			o.Notef("Notification channel %s added (%s, %s). Its signing key will not be shown again:\n",
-				t.Name, t.Kind, api.OneLine(t.Shown))
+				t.Name, t.Kind, format.OneLine(t.Shown))
 			o.Printf("%s\n", t.Key)
 		}
 		o.Next("paas alerts test " + string(t.Name))
@@ -164,7 +165,7 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 				g, word = display.Bad, o.Terms("not taken")
 			}
 			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word),
-				a.Took.Round(time.Millisecond).String(), api.OneLine(a.Response)})
+				a.Took.Round(time.Millisecond).String(), format.OneLine(a.Response)})
 		}
 		o.Table([]string{"CHANNEL", "KIND", "TEST", "DURATION", "RESPONSE"}, rows)
 	}); err != nil {

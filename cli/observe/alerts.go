@@ -13,6 +13,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // queryWidth limits the characters of a query that a terminal shows.
@@ -74,7 +75,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 			for _, a := range list.Alerts {
 				rows = append(rows,
 					[]string{o.State(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule),
-						display.Age(time.Since(a.Since)), api.OneLine(a.Summary)})
+						display.Age(time.Since(a.Since)), format.OneLine(a.Summary)})
 			}
 			o.Table([]string{"FIRING", "RULE", "FOR", "SUMMARY"}, rows)
 		}
@@ -87,7 +88,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 		o.Table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
 		for _, r := range list.Rules {
 			if r.Problem != "" {
-				o.Warnf("rule %s cannot fire: %s", r.Name, api.OneLine(r.Problem))
+				o.Warnf("rule %s cannot fire: %s", r.Name, format.OneLine(r.Problem))
 			}
 		}
 	})
@@ -110,7 +111,7 @@ func ruleState(o *display.Output, r *api.AlertRuleInfo, silences []cluster.Silen
 			if s.Reason != "" {
 				text += ": " + s.Reason
 			}
-			return o.State(display.Idle, api.OneLine(text))
+			return o.State(display.Idle, format.OneLine(text))
 		}
 	}
 	return o.State(display.Good, "on")
@@ -118,7 +119,7 @@ func ruleState(o *display.Output, r *api.AlertRuleInfo, silences []cluster.Silen
 
 // queryText returns the query, truncated on a terminal.
 func queryText(o *display.Output, query string) string {
-	text := []rune(api.OneLine(query))
+	text := []rune(format.OneLine(query))
 	if o.OutTTY && len(text) > queryWidth {
 		return string(text[:queryWidth-1]) + "…"
 	}
@@ -147,7 +148,7 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(r, func(o *display.Output) {
-		o.Done("%s fires when this query returns a result: %s", r.Name, api.OneLine(r.Query))
+		o.Done("%s fires when this query returns a result: %s", r.Name, format.OneLine(r.Query))
 		if found != nil { // nil from servers that cannot check rules
 			warnUnknownMetrics(o, found.UnknownMetrics)
 		}
@@ -158,13 +159,13 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 	switch {
 	case c.Problem != "":
-		o.Warnf("cannot evaluate the rule: %s", api.OneLine(c.Problem))
+		o.Warnf("cannot evaluate the rule: %s", format.OneLine(c.Problem))
 	case c.Total == 0:
 		o.Notef("No current matches.\n")
 	default:
 		var rows [][]string
 		for _, a := range c.Found {
-			rows = append(rows, []string{api.OneLine(a.Summary), api.OneLine(cluster.LabelText(a.Labels))})
+			rows = append(rows, []string{format.OneLine(a.Summary), format.OneLine(cluster.LabelText(a.Labels))})
 		}
 		o.Table([]string{"WOULD FIRE", "LABELS"}, rows)
 		if more := c.Total - len(c.Found); more > 0 {
@@ -177,7 +178,7 @@ func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 // warnUnknownMetrics warns of metrics without data, which may be new or misspelt.
 func warnUnknownMetrics(o *display.Output, all []cluster.UnknownMetric) {
 	for _, m := range all {
-		text := fmt.Sprintf("no data yet for metric %s", api.OneLine(m.Name))
+		text := fmt.Sprintf("no data yet for metric %s", format.OneLine(m.Name))
 		if len(m.Near) > 0 {
 			text += "; similar metrics: " + strings.Join(m.Near, ", ")
 		}
@@ -218,7 +219,7 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 	for _, word := range in.Args[1:] {
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || name == "" {
-			return cluster.Invalid("label", "invalid label %q: expected LABEL=VALUE", api.OneLine(word)).
+			return cluster.Invalid("label", "invalid label %q: expected LABEL=VALUE", format.OneLine(word)).
 				WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
 		}
 		body.Labels[name] = value
@@ -233,7 +234,7 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 			return
 		}
 		o.Done("new alerts of %s are silenced until %s",
-			strings.TrimSpace(string(s.Rule)+" "+api.OneLine(cluster.LabelText(s.Labels))),
+			strings.TrimSpace(string(s.Rule)+" "+format.OneLine(cluster.LabelText(s.Labels))),
 			s.Until.Local().Format(time.DateTime))
 	})
 }
@@ -245,7 +246,7 @@ func parseSilence(text string) (time.Duration, error) {
 	}
 	d, err := command.ParseDays(text)
 	if err != nil {
-		return 0, cluster.Invalid("for", "--for %s is not a valid duration", api.OneLine(text)).
+		return 0, cluster.Invalid("for", "--for %s is not a valid duration", format.OneLine(text)).
 			WithHint("use a value such as 30m, 2h or 7d; 0 removes a silence")
 	}
 	return d, nil
@@ -258,7 +259,7 @@ func AlertFields(o *display.Output, alerts []cluster.Alert) (fields [][2]string)
 			return append(fields, [2]string{"", fmt.Sprintf("and %d more: paas alerts", len(alerts)-i)})
 		}
 		fields = append(fields, [2]string{"Alert",
-			o.State(severityGlyph(a.Severity), api.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
+			o.State(severityGlyph(a.Severity), format.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
 	}
 	return fields
 }

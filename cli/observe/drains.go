@@ -13,6 +13,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // DrainsVerb returns the command "paas drains".
@@ -83,9 +84,9 @@ func drainError(o *display.Output, d *api.DrainInfo) string {
 	case d.Error == "":
 		return "none"
 	case o.OutTTY:
-		return d.ErrorAt.Local().Format(time.DateTime) + " " + api.OneLine(d.Error)
+		return d.ErrorAt.Local().Format(time.DateTime) + " " + format.OneLine(d.Error)
 	}
-	return d.ErrorAt.UTC().Format(time.RFC3339) + " " + api.OneLine(d.Error)
+	return d.ErrorAt.UTC().Format(time.RFC3339) + " " + format.OneLine(d.Error)
 }
 
 func addDrain(ctx context.Context, in *command.Invocation) error {
@@ -166,7 +167,7 @@ func testDrain(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(t, func(o *display.Output) {
 		o.Done("the destination of %s accepted a test line in %v: %s", t.Name, max(t.Took.Round(time.Millisecond), time.Millisecond),
-			api.OneLine(t.Answer))
+			format.OneLine(t.Answer))
 	})
 }
 

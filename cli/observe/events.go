@@ -11,6 +11,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // EventsVerb returns the command "paas events".
@@ -93,9 +94,9 @@ func PrintEvents(o *display.Output, list []cluster.Event) {
 	for _, e := range list {
 		at := e.At.UTC().Format(time.RFC3339)
 		if !o.OutTTY {
-			o.Printf("%s\t%s\t%s\t%s\t%s\n", at, e.Actor, e.Action, e.App, api.OneLine(e.Text))
+			o.Printf("%s\t%s\t%s\t%s\t%s\n", at, e.Actor, e.Action, e.App, format.OneLine(e.Text))
 			continue
 		}
-		o.Printf("%s  %-14s %s\n", o.OutStyle.Dim(e.At.Local().Format(time.DateTime)), e.Actor, api.OneLine(e.Text))
+		o.Printf("%s  %-14s %s\n", o.OutStyle.Dim(e.At.Local().Format(time.DateTime)), e.Actor, format.OneLine(e.Text))
 	}
 }

@@ -11,11 +11,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // LogsVerb returns the command "paas logs".
@@ -159,7 +159,7 @@ func logSubject(in *command.Invocation) (cluster.ProcessType, string, error) {
 	}
 	if process != "" || instance != "" {
 		return "", "", cluster.Invalid("process", "cannot show logs").
-			Because("a process type or replica is given both as an argument (%s) and as a flag", api.OneLine(arg)).
+			Because("a process type or replica is given both as an argument (%s) and as a flag", format.OneLine(arg)).
 			WithHint("specify it once: paas logs web.1")
 	}
 	kind, _, replica := strings.Cut(arg, ".")

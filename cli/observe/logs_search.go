@@ -12,10 +12,10 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/wait"
 )
 
@@ -59,7 +59,7 @@ func parseSearch(in *command.Invocation, process cluster.ProcessType, instance s
 	}
 	for _, s := range in.StringSlice("source") {
 		if !slices.Contains(cluster.LogSources(), cluster.LogSource(s)) {
-			return q, cluster.Invalid("source", "invalid --source value %q", api.OneLine(s)).
+			return q, cluster.Invalid("source", "invalid --source value %q", format.OneLine(s)).
 				WithHint("use: app, router, build, platform or audit")
 		}
 		q.Sources = append(q.Sources, cluster.LogSource(s))
@@ -106,7 +106,7 @@ func ParseTime(flag, text string, now time.Time) (time.Time, error) {
 		}
 		return t, nil
 	}
-	return time.Time{}, cluster.Invalid(flag, "--%s %s is not a valid time", flag, api.OneLine(text)).
+	return time.Time{}, cluster.Invalid(flag, "--%s %s is not a valid time", flag, format.OneLine(text)).
 		WithHint("use a value such as 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
 }
 

@@ -15,6 +15,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -87,7 +88,7 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 	}
 	since := end.Sub(from)
 	if since < time.Minute || since > maxSince {
-		return cluster.Invalid("since", "--since %s is out of range", api.OneLine(in.String("since"))).
+		return cluster.Invalid("since", "--since %s is out of range", format.OneLine(in.String("since"))).
 			Because("it must be between 1m and %dd", int(maxSince.Hours()/24))
 	}
 	step := max(cluster.SampleInterval, (since / chartWidth).Round(time.Second))
@@ -201,7 +202,7 @@ func printCharts(o *display.Output, all []chartSeries, at api.MetricsQuery) {
 		if last := d.Points[len(d.Points)-1]; at.End.Sub(last.At) < 2*at.Step {
 			now = d.unit(last.Value)
 		}
-		row := []string{api.OneLine(d.Chart), now, d.unit(low), d.unit(high)}
+		row := []string{format.OneLine(d.Chart), now, d.unit(low), d.unit(high)}
 		if o.OutTTY {
 			row = append(row, sparkline(d.Points, at, high))
 		}

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -42,13 +42,13 @@ func parseCopyPath(word string) (copyPath, error) {
 	m := remoteRE().FindStringSubmatch(word)
 	switch {
 	case word == "" || strings.ContainsRune(word, 0):
-		return copyPath{}, cluster.Invalid("path", "invalid path %q", api.OneLine(word))
+		return copyPath{}, cluster.Invalid("path", "invalid path %q", format.OneLine(word))
 	case m == nil:
 		return copyPath{path: word}, nil
 	case !strings.HasPrefix(m[2], "/"):
-		return copyPath{}, cluster.Invalid("path", "%s is not an absolute path", api.OneLine(word)).
-			WithHint("paths in a replica start with a slash: " + m[1] + ":/" + api.OneLine(m[2]) +
-				"; for a local file with that name: ./" + api.OneLine(word))
+		return copyPath{}, cluster.Invalid("path", "%s is not an absolute path", format.OneLine(word)).
+			WithHint("paths in a replica start with a slash: " + m[1] + ":/" + format.OneLine(m[2]) +
+				"; for a local file with that name: ./" + format.OneLine(word))
 	}
 	return copyPath{m[1], m[2]}, nil
 }
@@ -91,7 +91,7 @@ type copyResult struct {
 func copyIn(ctx context.Context, in *command.Invocation, source string, to copyPath) (copyResult, error) {
 	if _, err := os.Stat(source); err != nil {
 		return copyResult{}, cluster.NotFound("path", "nothing was copied").
-			Because("%s: %v", api.OneLine(source), api.RootCause(err))
+			Because("%s: %v", format.OneLine(source), rest.RootCause(err))
 	}
 	r, w := io.Pipe()
 	p := &packer{}

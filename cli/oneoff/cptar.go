@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // packer writes a file or directory as a tar archive.
@@ -109,7 +109,7 @@ func (u *unpacker) unpack(r io.Reader) error {
 		switch {
 		case below && u.root == nil || below && !filepath.IsLocal(name):
 			return cluster.Invalid("path", "the copy was aborted").
-				Because("the replica sent %q, which is outside the requested path", api.OneLine(h.Name))
+				Because("the replica sent %q, which is outside the requested path", format.OneLine(h.Name))
 		case below:
 			err = u.inside(filepath.Clean(name), h, in)
 		default:

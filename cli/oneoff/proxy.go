@@ -10,11 +10,12 @@ import (
 	"sync"
 	"syscall"
 
-	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // ProxyVerb returns the command "paas proxy".
@@ -44,7 +45,7 @@ func parsePorts(text string) (local, remote int, err error) {
 	}
 	local, remote = parse(here), parse(there)
 	if local < 0 || remote < 1 {
-		return 0, 0, cluster.Invalid("port", "invalid port %q", api.OneLine(text)).
+		return 0, 0, cluster.Invalid("port", "invalid port %q", format.OneLine(text)).
 			WithHint("use PORT or LOCAL:REMOTE: paas proxy 15432:5432")
 	}
 	return local, remote, nil
@@ -76,7 +77,7 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 			WithHint("use a free local port: paas proxy 0:" + strconv.Itoa(remote))
 	}
 	if err != nil {
-		return cluster.Invalid("port", "cannot listen on local port %d", local).Because("%v", api.RootCause(err))
+		return cluster.Invalid("port", "cannot listen on local port %d", local).Because("%v", rest.RootCause(err))
 	}
 	if in.Out.JSON {
 		if err := in.Out.Line(map[string]any{"address": l.Addr().String(), "instance": instance, "port": remote}); err != nil {
@@ -105,7 +106,7 @@ func checkReplica(ctx context.Context, in *command.Invocation, name string) erro
 		}
 		there = append(there, a.Instance)
 	}
-	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, api.OneLine(name)).
+	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, format.OneLine(name)).
 		WithHint("list replicas: paas ps -a " + string(in.App))
 	if len(there) > 0 {
 		slices.Sort(there)

@@ -7,11 +7,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // RunVerb returns the command "paas run".
@@ -78,7 +78,7 @@ type assignment struct{ key, value string }
 func parseEnv(text string) (assignment, error) {
 	key, value, ok := strings.Cut(text, "=")
 	if !ok {
-		return assignment{}, cluster.Invalid("env", "--env %s is invalid", api.OneLine(key)).
+		return assignment{}, cluster.Invalid("env", "--env %s is invalid", format.OneLine(key)).
 			Because("expected KEY=VALUE")
 	}
 	if err := cluster.ValidateConfigKey(key); err != nil {
@@ -168,7 +168,7 @@ func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string,
 // notStarted explains that the image lacks a command. Small images have no shell either, so it suggests one only for
 // shell syntax.
 func notStarted(in *command.Invocation, command []string, why string) *cluster.Error {
-	e := cluster.Invalid("command", "%s was not run", api.OneLine(command[0])).
+	e := cluster.Invalid("command", "%s was not run", format.OneLine(command[0])).
 		Because("the program was not found in the app's image (%s)", why)
 	replica, line := "web.1", "paas "+in.Verb.Path()+" -a "+string(in.App)
 	if len(in.Args) > len(command) {

@@ -76,7 +76,7 @@ func show(o *display.Output, app cluster.AppName, all *api.ReviewList) {
 	var rows [][]string
 	for _, r := range all.Reviews {
 		rows = append(rows, []string{string(r.ID), o.State(glyphs[r.State], string(r.State)), fmt.Sprintf("%.7s", r.Head.Commit),
-			string(r.App), r.URL, api.Excerpt(r.Head.Title, 50)})
+			string(r.App), r.URL, format.Excerpt(r.Head.Title, 50)})
 	}
 	if len(rows) == 0 {
 		o.Notef("No open pull requests.\n")
@@ -88,7 +88,7 @@ func show(o *display.Output, app cluster.AppName, all *api.ReviewList) {
 	}
 	o.Notef("%s\n", describe(*all.Settings))
 	for _, w := range all.Warnings {
-		o.Warnf("%s", api.OneLine(w))
+		o.Warnf("%s", format.OneLine(w))
 	}
 }
 
@@ -101,7 +101,7 @@ func explain(o *display.Output, app cluster.AppName, r api.ReviewInfo) {
 	if r.Reason == "" {
 		return
 	}
-	o.Notef("%s: %s\n", r.ID.Describe(), api.OneLine(r.Reason))
+	o.Notef("%s: %s\n", r.ID.Describe(), format.OneLine(r.Reason))
 	switch {
 	case r.State == api.ReviewUnapproved:
 		o.Next(fmt.Sprintf("paas reviews approve %s --commit %s -a %s", r.ID, r.Head.Commit, app))

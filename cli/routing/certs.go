@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -149,7 +150,7 @@ func CheckCertificate(c CertFacts, now time.Time) display.Finding {
 	left, life := c.NotAfter.Sub(now), c.NotAfter.Sub(c.NotBefore)
 	switch {
 	case c.Err != nil:
-		return bad("%v", c.Do, api.RootCause(c.Err))
+		return bad("%v", c.Do, rest.RootCause(c.Err))
 	case now.Before(c.NotBefore):
 		return bad("it is valid from %s, but the local time is %s", "set the clock: sudo timedatectl set-ntp true",
 			day(c.NotBefore), day(now))

@@ -12,6 +12,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func dnsAccountVerb() *command.Verb {
@@ -69,7 +70,7 @@ func printDNSAccount(o *display.Output, a *api.DNSAccountInfo) {
 		[][]string{{"provider", a.Provider}, {"key", cmp.Or(a.KeyID, "-")}, {"for", cmp.Or(string(a.Host), "-")},
 			{"certificate", state}, {"next order", day(a.NextTry)}})
 	if a.LastError != "" {
-		o.Warnf("the last order failed: %s%s", api.OneLine(a.LastError), nextTry(a.NextTry, time.Now()))
+		o.Warnf("the last order failed: %s%s", format.OneLine(a.LastError), nextTry(a.NextTry, time.Now()))
 	}
 }
 
@@ -91,7 +92,7 @@ func setDNSAccount(ctx context.Context, in *command.Invocation) error {
 	return in.Print(a, func(o *display.Output) {
 		o.Done("%s accepted a test record; ordering the certificate for %s", a.Provider, a.Host)
 		if a.Warning != "" {
-			o.Warnf("%s", api.OneLine(a.Warning))
+			o.Warnf("%s", format.OneLine(a.Warning))
 		}
 		o.Next("paas certs dns")
 	})

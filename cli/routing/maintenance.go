@@ -10,6 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // MaintenanceVerb returns the command "paas maintenance".
@@ -89,7 +90,7 @@ func readPage(in *command.Invocation, name string) (string, error) {
 	defer func() { _ = r.Close() }()
 	data, err := io.ReadAll(io.LimitReader(r, cluster.MaxPageBytes+1))
 	if err != nil {
-		return "", cluster.Invalid("page", "cannot read %s", api.OneLine(name)).Because("%v", err)
+		return "", cluster.Invalid("page", "cannot read %s", format.OneLine(name)).Because("%v", err)
 	}
 	return string(data), cluster.ValidatePage(string(data))
 }

@@ -10,6 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const aboutSet = "Deploys the branch now, and then each new commit. paas first checks the URL, the token and the branch, and\n" +
@@ -104,7 +105,7 @@ func set(ctx context.Context, in *command.Invocation) error {
 	return in.Print(setup, func(o *display.Output) {
 		o.Done("%s follows branch %s of %s", in.App, setup.Activity.Branch, setup.Source.URL)
 		for _, warning := range setup.Warnings {
-			o.Warnf("%s", api.OneLine(warning))
+			o.Warnf("%s", format.OneLine(warning))
 		}
 		pairs := fields(&setup.SourceStatus)
 		if setup.HookSecret != "" {

@@ -10,6 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func printStatus(in *command.Invocation, s *api.SourceStatus) error {
@@ -17,7 +18,7 @@ func printStatus(in *command.Invocation, s *api.SourceStatus) error {
 		o.Fields(fields(s))
 		for _, e := range []*cluster.Error{s.Activity.Error, s.Activity.StatusError} {
 			if e != nil {
-				o.Warnf("%s", api.OneLine(strings.TrimSuffix(e.Error()+"; "+e.Hint, "; ")))
+				o.Warnf("%s", format.OneLine(strings.TrimSuffix(e.Error()+"; "+e.Hint, "; ")))
 			}
 		}
 		if a := s.Activity; a.HookRejectedAt.After(a.HookAt) {
@@ -40,7 +41,7 @@ func fields(s *api.SourceStatus) [][2]string {
 		{"checked", ago(s.Activity.CheckedAt)}, {"head", fmt.Sprintf("%.7s", s.Activity.Head)}, {"commit", commitText(s.Source.Last)},
 		{"delivery", ago(s.Activity.HookAt)}, {"webhook", s.HookURL}}
 	for i := range pairs {
-		pairs[i][1] = api.OneLine(pairs[i][1])
+		pairs[i][1] = format.OneLine(pairs[i][1])
 	}
 	return slices.DeleteFunc(pairs, func(p [2]string) bool { return p[1] == "" })
 }

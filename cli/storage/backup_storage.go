@@ -7,6 +7,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cluster/format"
 )
 
 // BackupStorageVerb returns the command "paas backup storage".
@@ -53,7 +54,7 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 			o.Warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
 		}
 		for _, warning := range storage.Warnings {
-			o.Warnf("%s", api.OneLine(warning))
+			o.Warnf("%s", format.OneLine(warning))
 		}
 		o.Notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")
 	})

@@ -17,6 +17,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/observe"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/services"
 )
 
@@ -232,7 +233,7 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 // healthFields returns the lines about faults and failovers that apply to a service.
 func (s service) healthFields() (fields [][2]string) {
 	if s.WriteError != "" {
-		fields = append(fields, [2]string{"Writes", "fail: " + api.OneLine(s.WriteError)})
+		fields = append(fields, [2]string{"Writes", "fail: " + format.OneLine(s.WriteError)})
 		if strings.Contains(s.WriteError, "maxmemory") {
 			fields = append(fields, [2]string{"Next", fmt.Sprintf("delete keys, or: paas databases scale %s --plan PLAN", s.Name)})
 		}

@@ -11,13 +11,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/oneoff"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/services"
 	"paas/services/dump"
 )
@@ -87,13 +88,13 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 	if err := command.ValidatePath("file", name); err != nil {
 		return err
 	}
-	unsaved := cluster.Invalid("file", "cannot save the dump to %s", api.OneLine(name)).WithHint("choose another file")
+	unsaved := cluster.Invalid("file", "cannot save the dump to %s", format.OneLine(name)).WithHint("choose another file")
 	if _, err := os.Lstat(name); err == nil {
 		return unsaved.Because("the file already exists")
 	}
 	f, err := os.CreateTemp(filepath.Dir(name), ".dump-*")
 	if err != nil {
-		return unsaved.Because("%v", api.RootCause(err))
+		return unsaved.Because("%v", rest.RootCause(err))
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()
@@ -105,7 +106,7 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 		err = os.Rename(f.Name(), name)
 	}
 	if err != nil {
-		return unsaved.Because("%v", api.RootCause(err))
+		return unsaved.Because("%v", rest.RootCause(err))
 	}
 	return in.Print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) {
 		o.Done("%s exported to %s (%s)", s.Name, name, plain.Bytes(size))
@@ -113,7 +114,7 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 }
 
 func importService(ctx context.Context, in *command.Invocation, s service) error {
-	refused := cluster.Invalid("file", "%s was not imported", api.OneLine(in.Arg(1))).
+	refused := cluster.Invalid("file", "%s was not imported", format.OneLine(in.Arg(1))).
 		WithHint("specify a dump file, such as one from paas databases export")
 	if !s.recipe.Has(services.Load) {
 		return refused.Because("a running %s cannot load a dump", s.Service.Kind).
@@ -127,7 +128,7 @@ func importService(ctx context.Context, in *command.Invocation, s service) error
 	if in.Arg(1) != "-" {
 		f, err := os.Open(in.Arg(1))
 		if err != nil {
-			return refused.Because("%v", api.RootCause(err))
+			return refused.Because("%v", rest.RootCause(err))
 		}
 		defer f.Close()
 		source = f
@@ -184,7 +185,7 @@ func loadDump(
 
 func unreadableDump(refused *cluster.Error, err error) error {
 	if e, ok := errors.AsType[*dump.Error](err); ok {
-		return refused.Because("%s", api.OneLine(e.Reason)).WithHint(e.Hint)
+		return refused.Because("%s", format.OneLine(e.Reason)).WithHint(e.Hint)
 	}
-	return refused.Because("%v", api.RootCause(err))
+	return refused.Because("%v", rest.RootCause(err))
 }

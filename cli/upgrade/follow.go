@@ -8,6 +8,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/wait"
 )
 
@@ -47,7 +48,7 @@ func follow(ctx context.Context, in *command.Invocation, s *api.UpgradeStatus) e
 
 func printChanges(o *display.Output, old, now *api.UpgradeStatus) {
 	for _, line := range changes(old, now) {
-		o.Notef("  %s\n", api.OneLine(line))
+		o.Notef("  %s\n", format.OneLine(line))
 	}
 }
 

@@ -108,7 +108,7 @@ func confirmDowngrade(ctx context.Context, in *command.Invocation, plan *api.Upg
 	if i < 0 {
 		return nil
 	}
-	in.Out.Warnf("%s is older than %s, which node %s runs", plan.Version, api.OneLine(plan.Nodes[i].Version), plan.Nodes[i].Name)
+	in.Out.Warnf("%s is older than %s, which node %s runs", plan.Version, format.OneLine(plan.Nodes[i].Version), plan.Nodes[i].Name)
 	if in.Bool("dry-run") {
 		return nil
 	}

@@ -30,3 +30,6 @@ func Duration(d time.Duration) string {
 
 // ShellQuote quotes s as one word of a POSIX shell.
 func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+
+// Minute formats t in UTC, without seconds.
+func Minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -35,16 +36,16 @@ func rightsOf(name cluster.UserName) cluster.Rights {
 }
 
 // authenticate accepts the tokens of all these users.
-func authenticate(_ context.Context, bearer string) (api.Actor, error) {
+func authenticate(_ context.Context, bearer string) (rest.Actor, error) {
 	for _, who := range []cluster.UserName{me, sam, kim, "viewer", "developer", "operator", "owner"} {
 		if bearer == tokenOf(who) {
 			rights := rightsOf(who)
-			a := api.Actor{Token: "000000000000", Name: string(who), User: who, Personal: true, Rights: &rights}
+			a := rest.Actor{Token: "000000000000", Name: string(who), User: who, Personal: true, Rights: &rights}
 			a.Scope, a.Apps = rights.Scope()
 			return a, nil
 		}
 	}
-	return api.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid")
+	return rest.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid")
 }
 
 // addUsers adds one user of each kind (with a password and TOTP, invited, limited to one app), two tokens and an

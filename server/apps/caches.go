@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 )
@@ -41,7 +42,7 @@ func (s *cacheService) Caches(ctx context.Context) (*api.CacheReport, error) {
 	}
 	report := &api.CacheReport{Apps: []cluster.CacheUse{}, Routers: len(said), Silent: silent}
 	for app, use := range sums {
-		if api.ActorFrom(ctx).May(cluster.RoleViewer, app) {
+		if rest.ActorFrom(ctx).May(cluster.RoleViewer, app) {
 			report.Apps = append(report.Apps, *use)
 		}
 	}

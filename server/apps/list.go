@@ -5,6 +5,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 )
@@ -20,7 +21,7 @@ func (s *listService) ListApps(ctx context.Context, q api.AppQuery) (p paging.Pa
 	if err != nil {
 		return p, err
 	}
-	apps, err := selectApps(st, api.ActorFrom(ctx), q, s.summarizer(st))
+	apps, err := selectApps(st, rest.ActorFrom(ctx), q, s.summarizer(st))
 	return paging.Map(apps, func(app *cluster.App) api.AppInfo { return *s.info(st, app) }), err
 }
 
@@ -30,7 +31,7 @@ func (s *listService) AppSummaries(ctx context.Context, q api.AppQuery) (p pagin
 		return p, err
 	}
 	summary := s.summarizer(st)
-	apps, err := selectApps(st, api.ActorFrom(ctx), q, summary)
+	apps, err := selectApps(st, rest.ActorFrom(ctx), q, summary)
 	return paging.Map(apps, summary), err
 }
 
@@ -48,7 +49,7 @@ func (s *listService) summarizer(st *cluster.State) func(*cluster.App) api.AppSu
 }
 
 // selectApps returns the page that q asks for, of the apps that actor may see.
-func selectApps(st *cluster.State, actor api.Actor, q api.AppQuery, summary func(*cluster.App) api.AppSummary,
+func selectApps(st *cluster.State, actor rest.Actor, q api.AppQuery, summary func(*cluster.App) api.AppSummary,
 ) (paging.Page[*cluster.App], error) {
 	rights, filter := actor.EffectiveRights(), q.Filter()
 	return paging.Select("apps", q.Query, func(yield func(paging.Key, *cluster.App) bool) {

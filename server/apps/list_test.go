@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/scripts/scale"
 	"paas/server/control/controltest"
@@ -86,7 +87,7 @@ func BenchmarkScaleListApps(b *testing.B) {
 			{"page-by-health", api.AppQuery{Query: paging.Query{Limit: 25}, Health: []string{"healthy"}}},
 		} {
 			list := func() {
-				p, err := selectApps(st, api.Actor{Scope: cluster.ScopeRead}, c.q, s.summarizer(st))
+				p, err := selectApps(st, rest.Actor{Scope: cluster.ScopeRead}, c.q, s.summarizer(st))
 				if err != nil || len(p.Items) == 0 {
 					b.Fatal(p, err)
 				}

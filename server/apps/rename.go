@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/databases"
 	"paas/store/command"
@@ -18,7 +19,7 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	if _, _, err := s.FindApp(ctx, name); err != nil {
 		return nil, err
 	}
-	if leftData(s.Store.State(), in.Name) && !api.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
+	if leftData(s.Store.State(), in.Name) && !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
 		return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", name).
 			Because("it would inherit the volumes or backups of a previous app %s", in.Name).
 			WithHint("choose another name, or ask a user with the cluster-wide developer role")

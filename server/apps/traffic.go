@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -108,7 +109,7 @@ func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api
 	if was.PasswordHash != "" && info.User != "" && info.PasswordHash != was.PasswordHash {
 		notes = append(notes, "the old password is no longer valid: browsers will prompt for the new one")
 	}
-	if from, err := netip.ParseAddr(api.Address(ctx)); err == nil && !from.IsLoopback() && was.Admits(from) && !info.Admits(from) {
+	if from, err := netip.ParseAddr(rest.Address(ctx)); err == nil && !from.IsLoopback() && was.Admits(from) && !info.Admits(from) {
 		notes = append(notes, fmt.Sprintf("the app now blocks %s, the address that this change came from", from.Unmap()))
 	}
 	return notes

@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"time"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -15,9 +15,9 @@ var dummyToken = &cluster.Token{Hash: make([]byte, sha256.Size)}
 
 // authenticate returns the actor of a bearer token. All invalid tokens get the same error. It first waits for the
 // server to catch up, because a stale state lacks new tokens and still has revoked tokens.
-func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Actor, error) {
+func (s *tokenService) authenticate(ctx context.Context, bearer string) (rest.Actor, error) {
 	if err := s.AwaitCaughtUp(ctx); err != nil {
-		return api.Actor{}, err
+		return rest.Actor{}, err
 	}
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
 		Because("it is unknown, revoked or expired").WithHint("log in with: paas login URL")
@@ -28,7 +28,7 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	}
 	id, secret, err := identity.ParseToken(bearer)
 	if err != nil {
-		return api.Actor{}, refused
+		return rest.Actor{}, refused
 	}
 	st := s.Store.State()
 	t, err := st.Token(id)
@@ -36,13 +36,13 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 		t = dummyToken
 	}
 	if !identity.TokenMatches(t, secret) || t.Expired(time.Now()) {
-		return api.Actor{}, refused
+		return rest.Actor{}, refused
 	}
 	return actorWithParents(st, t), nil
 }
 
 // actorWithParents is actorOf with the roles that child apps inherit.
-func actorWithParents(st *cluster.State, t *cluster.Token) api.Actor {
+func actorWithParents(st *cluster.State, t *cluster.Token) rest.Actor {
 	a := actorOf(st, t)
 	if len(a.EffectiveRights().Apps) > 0 {
 		a.Parents = parents(st)
@@ -64,12 +64,12 @@ func parents(st *cluster.State) (all map[cluster.AppName]cluster.AppName) {
 }
 
 // actorOf returns the actor of t with its rights in st.
-func actorOf(st *cluster.State, t *cluster.Token) api.Actor {
+func actorOf(st *cluster.State, t *cluster.Token) rest.Actor {
 	if t.User == "" {
-		return api.Actor{Token: t.ID, Name: t.Name, Scope: t.Scope, Apps: t.Apps, Once: t.Once}
+		return rest.Actor{Token: t.ID, Name: t.Name, Scope: t.Scope, Apps: t.Apps, Once: t.Once}
 	}
 	rights := st.RightsOf(t)
-	a := api.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(),
+	a := rest.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(),
 		Invited: t.Invited}
 	a.Scope, a.Apps = rights.Scope()
 	if t.Rule != "" {

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/control"
 	"paas/server/idtoken"
 )
@@ -55,7 +57,7 @@ func (s *credentialService) grantDelegated(ctx context.Context, in api.CreateTok
 
 func (s *credentialService) CreateCIRule(ctx context.Context, in api.CreateCIRule) (*api.NewCIRule, error) {
 	rule := &cluster.CIRule{Issuer: in.Issuer, Claims: in.Claims, CA: in.CA,
-		Inside: api.ActorFrom(ctx).May(cluster.RoleOwner, "")}
+		Inside: rest.ActorFrom(ctx).May(cluster.RoleOwner, "")}
 	if err := rule.Validate(); err != nil {
 		return nil, err
 	}
@@ -97,7 +99,7 @@ func (s *credentialService) ExchangeIDToken(ctx context.Context, in api.IDTokenE
 	}
 	t := cluster.Token{Name: fmt.Sprintf("%.30s (%s)", rule.Name, id.Job()), Scope: rule.Scope, Apps: rule.Apps,
 		User: rule.User, Rule: rule.ID, ExpiresAt: now.Add(jobTokenLife)}
-	made, err := s.create(api.WithActor(ctx, actorOf(st, &t)), t)
+	made, err := s.create(rest.WithActor(ctx, actorOf(st, &t)), t)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +117,7 @@ func (s *credentialService) verifiedRules(ctx context.Context, st *cluster.State
 	var rules []*cluster.Token
 	missing := "CI rule"
 	if name != "" {
-		missing += " named " + api.Excerpt(name, 64)
+		missing += " named " + format.Excerpt(name, 64)
 	}
 	var failure error = idtoken.Rejected("there is no %s for %s", missing, id.Repository()).
 		WithHint("see how to create one: paas help token allow")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
@@ -55,7 +56,7 @@ func (f *fixture) as(bearer string) context.Context {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	return api.WithActor(f.t.Context(), actor)
+	return rest.WithActor(f.t.Context(), actor)
 }
 
 // user creates a user and returns their own login.
@@ -212,7 +213,7 @@ func TestJobTokenHasTheRulesRightsAndEndsWithIt(t *testing.T) {
 	rule := f.allow(maria, f.request("ci", "repository_id=456789"))
 	made := f.mustExchange()
 	job := f.as(made.Text)
-	actor := api.ActorFrom(job)
+	actor := rest.ActorFrom(job)
 	if actor.Name != "maria via ci (commit 4f2c9e1, run 9001)" || actor.EffectiveRights().String() != "developer in shop" ||
 		time.Until(made.ExpiresAt).Round(time.Minute) != time.Hour {
 		t.Errorf("the job is %+v with %s until %s", actor, actor.EffectiveRights(), made.ExpiresAt)

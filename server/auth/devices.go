@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -46,7 +47,7 @@ func (d *deviceService) StartDevice(ctx context.Context, in api.StartDevice) (*a
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // it never fails
 	text, now := base64.RawURLEncoding.EncodeToString(secret), time.Now().UTC()
-	x := &device{Device: api.Device{Name: in.Name, Source: api.Address(ctx),
+	x := &device{Device: api.Device{Name: in.Name, Source: rest.Address(ctx),
 		StartAt: now}, secret: sha256.Sum256([]byte(text)), until: now.Add(deviceLife)}
 	d.mu.Lock()
 	defer d.mu.Unlock()

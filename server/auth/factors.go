@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/store/command"
@@ -43,7 +44,7 @@ type keyTicket struct {
 
 // caller returns the calling user. If the token is not a user's login, it returns an error with the given message.
 func (s *userService) caller(ctx context.Context, message string) (*cluster.User, error) {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	if !actor.Personal {
 		return nil, cluster.Errorf(cluster.KindForbidden, "no_person", "%s", message).Because("this token does not belong to a user").
 			WithHint("log in as a user; ask an owner for an invitation: paas users invite NAME")
@@ -60,7 +61,7 @@ func (s *userService) Factors(ctx context.Context) (*api.Factors, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &api.Factors{Password: u.Password != "", ProviderOnly: providerOnly(u, api.ActorFrom(ctx))}
+	f := &api.Factors{Password: u.Password != "", ProviderOnly: providerOnly(u, rest.ActorFrom(ctx))}
 	if u.Codes != nil {
 		f.CodesSince, f.RecoveryCodes = u.Codes.Since, len(u.Codes.Recovery)
 	}
@@ -125,7 +126,7 @@ func asConflict(err error) error {
 }
 
 func wrongCode(kind cluster.Kind, message string) *cluster.Error {
-	return cluster.Errorf(kind, api.CodeWrongCode, "%s", message).Because("the code is wrong")
+	return cluster.Errorf(kind, rest.CodeWrongCode, "%s", message).Because("the code is wrong")
 }
 
 // setCodes gives u a second factor with new recovery codes, and returns them.
@@ -249,7 +250,7 @@ func (s *userService) ResetLogin(ctx context.Context, name cluster.UserName) (*a
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, err := s.Store.Propose(ctx, command.ResetLogin{By: s.By(ctx), Name: name, Keep: api.ActorFrom(ctx).Token}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.ResetLogin{By: s.By(ctx), Name: name, Keep: rest.ActorFrom(ctx).Token}); err != nil {
 		return nil, err
 	}
 	return s.InviteUser(ctx, name)

@@ -16,6 +16,7 @@ import (
 	"github.com/go-webauthn/webauthn/webauthn"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/store/command"
 )
@@ -206,7 +207,7 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	if err != nil {
 		return err
 	}
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	if providerOnly(u, actor) {
 		return cluster.Errorf(cluster.KindForbidden, "provider", "the passkey was not added").
 			Because("you sign in through the identity provider").

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -43,7 +44,7 @@ func (a *Service) Part() control.Part {
 }
 
 // Authenticate returns the actor of a bearer token, or an error of KindUnauthenticated.
-func (a *Service) Authenticate(ctx context.Context, bearer string) (api.Actor, error) {
+func (a *Service) Authenticate(ctx context.Context, bearer string) (rest.Actor, error) {
 	return a.users.authenticate(ctx, bearer)
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
@@ -16,8 +17,8 @@ func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
 	s := &tokenService{Plane: controltest.New(t)}
 	controltest.CreateApp(t, s.Plane, "blog")
 	controltest.CreateApp(t, s.Plane, "shop")
-	caller := api.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}
-	ctx := api.WithActor(t.Context(), caller)
+	caller := rest.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}
+	ctx := rest.WithActor(t.Context(), caller)
 	for _, in := range []api.CreateToken{
 		{Name: "x", Scope: cluster.ScopeAdmin},
 		{Name: "x", Scope: cluster.ScopeDeploy},

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/store/command"
 )
 
 func (s *tokenService) Login(ctx context.Context, in api.Login) (*api.NewToken, error) {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	if !actor.Once {
 		return nil, cluster.Errorf(cluster.KindForbidden, "one_time_token", "only a one-time token can be exchanged")
 	}
@@ -51,7 +52,7 @@ func (s *tokenService) createOneTimeForCaller(ctx context.Context, life time.Dur
 	if err != nil {
 		return nil, err
 	}
-	own, err := st.Token(api.ActorFrom(ctx).Token)
+	own, err := st.Token(rest.ActorFrom(ctx).Token)
 	if err != nil {
 		return nil, err
 	}
@@ -85,11 +86,11 @@ func (s *tokenService) linkWith(made *api.NewToken) *api.LoginLink {
 	return link
 }
 
-func (s *tokenService) Whoami(ctx context.Context) (*api.Actor, error) {
-	actor := api.ActorFrom(ctx)
+func (s *tokenService) Whoami(ctx context.Context) (*rest.Actor, error) {
+	actor := rest.ActorFrom(ctx)
 	return &actor, nil
 }
 
 func (s *tokenService) Logout(ctx context.Context) error {
-	return s.revoke(ctx, api.ActorFrom(ctx).Token)
+	return s.revoke(ctx, rest.ActorFrom(ctx).Token)
 }

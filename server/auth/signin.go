@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/signin"
@@ -104,7 +105,7 @@ func (s *userService) admit(
 	if rights.Highest() == cluster.RoleNone && had.Highest() == cluster.RoleNone {
 		return nil, noRoleError(st, p, who)
 	}
-	ctx = api.WithActor(ctx, api.Actor{Name: string(name), User: name})
+	ctx = rest.WithActor(ctx, rest.Actor{Name: string(name), User: name})
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()
 	c := command.SignIn{By: s.By(ctx), Name: name, Account: account, Rights: rights, Groups: who.Groups,

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 )
@@ -35,10 +36,10 @@ func (s *credentialService) AddSSHKey(ctx context.Context, in api.AddSSHKey) (*c
 		scope = cluster.ScopeRead
 	}
 	granting := ctx
-	if actor := api.ActorFrom(ctx); actor.Personal && in.Apps == nil {
+	if actor := rest.ActorFrom(ctx); actor.Personal && in.Apps == nil {
 		// A user's own key follows their roles, present and future: State.RightsOf limits it at each request.
 		actor.Rights = &cluster.Rights{Role: scope.Role()}
-		granting = api.WithActor(ctx, actor)
+		granting = rest.WithActor(ctx, actor)
 	}
 	t, err := s.grantDelegated(granting, api.CreateToken{Name: cmp.Or(in.Name, comment), Scope: scope, Apps: in.Apps, TTL: in.TTL,
 		Password: in.Password})

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
@@ -81,16 +82,16 @@ func TestKeyFollowsItsUsersRolesAndOpensOnlyGit(t *testing.T) {
 	}
 	controltest.Propose(t, f.p, command.UpdateUser{By: control.Platform(), Name: "maria",
 		Apps: map[cluster.AppName]cluster.Role{"shop": cluster.RoleViewer}})
-	actor := api.ActorFrom(f.as(ticket.Reveal()))
+	actor := rest.ActorFrom(f.as(ticket.Reveal()))
 	if got := actor.EffectiveRights().String(); got != "developer in blog; viewer in shop" || actor.Name != "maria" {
 		t.Errorf("%s has the rights %s", actor.Name, got)
 	}
 	for path, want := range map[string]string{"/git/{app}.git/git-receive-pack": "", "/v1/apps/{app}/exec": "only to git"} {
-		wantText(t, path, (&api.Route{Path: path, Role: cluster.RoleDeveloper, App: true}).Allow(actor, "blog"), want)
+		wantText(t, path, (&rest.Route{Path: path, Role: cluster.RoleDeveloper, App: true}).Allow(actor, "blog"), want)
 	}
 
 	expired, _ := f.GitTicket(key.ID, -time.Second)
-	noKey, _ := f.GitTicket(api.ActorFrom(f.owner).Token, time.Hour)
+	noKey, _ := f.GitTicket(rest.ActorFrom(f.owner).Token, time.Hour)
 	for _, bad := range []cluster.Redacted{expired, noKey, gitTicketPrefix} {
 		_, err := f.Authenticate(t.Context(), bad.Reveal())
 		controltest.WantError(t, err, cluster.KindUnauthenticated, "token")

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -67,7 +68,7 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 			return t, err
 		}
 	}
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	if !actor.EffectiveRights().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
 		return t, cluster.Errorf(cluster.KindForbidden, "scope", "the token was not created").
 			Because("it would have more permissions than you").
@@ -92,7 +93,7 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 // confirmCaller returns an error unless the caller is a user's own login, and password is theirs.
 func (s *tokenService) confirmCaller(ctx context.Context, st *cluster.State, password cluster.Redacted) error {
 	const message = "nothing was created"
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	u, err := st.User(actor.User)
 	if err != nil || !actor.Personal || u.Password == "" {
 		return cluster.Errorf(cluster.KindForbidden, "scope", message).Because("this login has no password").WithHint("omit the password")
@@ -144,7 +145,7 @@ func (s *tokenService) Tokens(ctx context.Context) ([]cluster.Token, error) {
 
 // mayManage reports whether the caller may list and revoke t. Owners may manage all tokens.
 func mayManage(ctx context.Context, t *cluster.Token) bool {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	return actor.May(cluster.RoleOwner, "") || actor.Personal && t.User == actor.User
 }
 

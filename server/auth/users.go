@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/signin"
@@ -117,7 +118,7 @@ func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (
 		return nil, err
 	}
 	if !right {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPassword, "sign-in failed").
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, rest.CodeWrongPassword, "sign-in failed").
 			Because("the user name or password is wrong").WithHint("if you forgot your password, ask an owner for a " +
 			"new invitation: paas users invite NAME")
 	}
@@ -141,7 +142,7 @@ func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (
 func (s *userService) startSession(
 	ctx context.Context, user cluster.UserName, name string, logIn func(command.By, cluster.Token) command.Command,
 ) (*api.NewToken, error) {
-	ctx = api.WithActor(ctx, api.Actor{Name: string(user), User: user})
+	ctx = rest.WithActor(ctx, rest.Actor{Name: string(user), User: user})
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()
 	t := cluster.Token{ID: id, Hash: hash, Name: name, Scope: cluster.ScopeAdmin, User: user, Session: true,
@@ -153,7 +154,7 @@ func (s *userService) startSession(
 }
 
 func (s *userService) ChangePassword(ctx context.Context, in api.ChangePassword) error {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	u, err := s.caller(ctx, "the password was not changed")
 	if err != nil {
 		return err
@@ -181,7 +182,7 @@ func (s *userService) ChangePassword(ctx context.Context, in api.ChangePassword)
 
 // providerOnly reports whether u signs in through the identity provider alone, and may add neither
 // a password nor a passkey: they would outlive the account there. An owner's invitation allows both.
-func providerOnly(u *cluster.User, actor api.Actor) bool {
+func providerOnly(u *cluster.User, actor rest.Actor) bool {
 	return u.Password == "" && u.Account != nil && !actor.Invited
 }
 
@@ -191,6 +192,6 @@ func (s *tokenService) checkPassword(ctx context.Context, u *cluster.User, passw
 	if err != nil || right {
 		return err
 	}
-	return cluster.Errorf(cluster.KindForbidden, api.CodeWrongPassword, "%s", message).Because("the password is wrong").
+	return cluster.Errorf(cluster.KindForbidden, rest.CodeWrongPassword, "%s", message).Because("the password is wrong").
 		WithHint("if you forgot it, ask an owner for a new invitation: paas users invite " + string(u.Name))
 }

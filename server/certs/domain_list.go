@@ -5,6 +5,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -13,7 +14,7 @@ func (s *domainService) ListDomains(ctx context.Context, q api.DomainQuery) (p p
 	if err != nil {
 		return p, err
 	}
-	rights, filter := api.ActorFrom(ctx).EffectiveRights(), q.Filter()
+	rights, filter := rest.ActorFrom(ctx).EffectiveRights(), q.Filter()
 	p, err = paging.Select("domains", q.Query, func(yield func(paging.Key, api.DomainInfo) bool) {
 		var d api.DomainInfo
 		offer := func() bool {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/outgoing"
@@ -84,19 +84,19 @@ func (p *Plane) Guard(local bool) outgoing.Guard {
 
 // By returns the actor, time, source address and request ID of ctx for the audit log.
 func (p *Plane) By(ctx context.Context) command.By {
-	b := command.By{Actor: api.ActorFrom(ctx).Name, At: time.Now().UTC()}
+	b := command.By{Actor: rest.ActorFrom(ctx).Name, At: time.Now().UTC()}
 	if b.Actor == "" {
 		b.Actor = "paas"
 	}
 	if p.Store.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers reject these fields
-		b.Source, b.Request = api.Address(ctx), api.RequestID(ctx)
+		b.Source, b.Request = rest.Address(ctx), rest.RequestID(ctx)
 	}
 	return b
 }
 
 // AsPlatform returns ctx with the control plane as its actor, which has admin rights.
 func AsPlatform(ctx context.Context) context.Context {
-	return api.WithActor(ctx, api.Actor{Name: "paas", Scope: cluster.ScopeAdmin})
+	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeAdmin})
 }
 
 // Platform returns the attribution for changes that the control plane makes without a request.
@@ -105,7 +105,7 @@ func Platform() command.By { return command.By{Actor: "paas", At: time.Now().UTC
 // ReadState returns a state that includes every acknowledged write, or the local state if the caller allows stale
 // reads.
 func (p *Plane) ReadState(ctx context.Context) (*cluster.State, error) {
-	if api.Stale(ctx) {
+	if rest.Stale(ctx) {
 		return p.Store.State(), nil
 	}
 	return p.Store.Read(ctx)

@@ -13,6 +13,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // maxLineBytes limits the length of an output line in a progress report.
@@ -99,7 +100,7 @@ func PlainLine(s string) string {
 	if len(s) > maxLineBytes {
 		s = s[:maxLineBytes]
 	}
-	return api.OneLine(s)
+	return format.OneLine(s)
 }
 
 // LineWriter splits its input into lines and calls Line for each. It is safe for concurrent use.

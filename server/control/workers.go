@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -58,7 +59,7 @@ func FailureText(err error) string {
 	if err == nil {
 		return ""
 	}
-	return api.Excerpt(strings.ReplaceAll(err.Error(), "\n", "; "), 500)
+	return format.Excerpt(strings.ReplaceAll(err.Error(), "\n", "; "), 500)
 }
 
 // Audit records an event, or logs it if that fails.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -12,7 +12,7 @@ import (
 // a caller had the same access while that app existed.
 func mayUseVolume(ctx context.Context, st *cluster.State, role cluster.Role, app cluster.AppName, name cluster.VolumeName) error {
 	v, err := st.Volume(app, name)
-	if err != nil || !st.IsLeftover(v) || api.ActorFrom(ctx).May(role, "") {
+	if err != nil || !st.IsLeftover(v) || rest.ActorFrom(ctx).May(role, "") {
 		return nil
 	}
 	return cluster.Errorf(cluster.KindForbidden, "volume_exists", "volume %s belongs to a previous app %s", name, app).
@@ -22,11 +22,11 @@ func mayUseVolume(ctx context.Context, st *cluster.State, role cluster.Role, app
 
 // seesVolume reports whether a list for the caller includes v.
 func seesVolume(ctx context.Context, st *cluster.State, v *cluster.Volume) bool {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	return actor.May(cluster.RoleViewer, "") || actor.May(cluster.RoleViewer, v.App) && !st.IsLeftover(v)
 }
 
 // hiddenArchive reports whether x is a leftover of an earlier app, and the caller lacks role in the whole cluster.
 func hiddenArchive(ctx context.Context, st *cluster.State, role cluster.Role, x *cluster.Archive) bool {
-	return !api.ActorFrom(ctx).May(role, "") && st.IsLeftoverArchive(x)
+	return !rest.ActorFrom(ctx).May(role, "") && st.IsLeftoverArchive(x)
 }

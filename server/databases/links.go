@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -25,7 +26,7 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 	if err := cmp.Or(in.To.Validate(), cluster.ValidateLinkedDatabases(in.Databases)); err != nil {
 		return nil, err
 	}
-	if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, in.To) { // a link opens all its ports, and shows a service's password
+	if !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, in.To) { // a link opens all its ports, and shows a service's password
 		return nil, cluster.Errorf(cluster.KindForbidden, "link", "%s was not linked to %s", name, in.To).
 			Because("this requires the developer role on both").
 			WithHint(fmt.Sprintf("ask an owner of %s for access: paas access add YOU -a %[1]s", in.To))

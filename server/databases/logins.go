@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -102,7 +103,7 @@ func (s *Manager) applyLoginsWhenUp(ctx context.Context, name cluster.AppName) e
 // mayDevelop refuses a caller without the developer role in each of apps.
 func mayDevelop(ctx context.Context, refusal string, apps ...cluster.AppName) error {
 	for _, app := range apps {
-		if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, app) {
+		if !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, app) {
 			return cluster.Errorf(cluster.KindForbidden, "link", "%s", refusal).
 				Because("this also requires the developer role on %.60q", app).WithHint("ask one of its owners: paas access add YOU")
 		}

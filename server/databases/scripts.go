@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/services"
@@ -91,7 +91,7 @@ func (run script) run(call func(mesh.Terminal) (int, error)) (string, error) {
 		return "", err
 	}
 	if code != 0 {
-		return "", &scriptError{code, api.Excerpt(strings.Join(strings.Fields(string(said)), " "), maxTailBytes)}
+		return "", &scriptError{code, format.Excerpt(strings.Join(strings.Fields(string(said)), " "), maxTailBytes)}
 	}
 	_, result, _ := strings.Cut("\n"+string(said), "\n"+services.ResultMark)
 	result, _, _ = strings.Cut(result, "\n")

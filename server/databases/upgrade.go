@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/services"
@@ -108,7 +109,7 @@ func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe,
 		Name:       cmp.Or(in.Name, cluster.AppName(strings.TrimSuffix(string(app.Name), "-"+app.Service.Version)+"-"+in.Version)),
 		Extensions: app.Service.Extensions}
 	switch {
-	case !api.ActorFrom(ctx).May(cluster.RoleDeveloper, ""):
+	case !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, ""):
 		return wish, cluster.Errorf(cluster.KindForbidden, "link", refusal).
 			Because("it creates a database, which requires the cluster-wide developer role").WithHint("ask an owner")
 	case !recipe.Has(services.Publish):

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/fleet"
@@ -81,7 +82,7 @@ func (s *volumeService) Volume(ctx context.Context, app cluster.AppName, name cl
 		return nil, noVolume(st, app, err)
 	}
 	// The route that copies a volume relies on this check.
-	if err := mayUseVolume(ctx, st, min(api.ActorFrom(ctx).EffectiveRights().In(app), cluster.RoleDeveloper), app, name); err != nil {
+	if err := mayUseVolume(ctx, st, min(rest.ActorFrom(ctx).EffectiveRights().In(app), cluster.RoleDeveloper), app, name); err != nil {
 		return nil, err
 	}
 	return s.info(st, v), nil

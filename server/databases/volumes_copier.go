@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/store/command"
@@ -41,7 +42,7 @@ func (s *Manager) runCopy(ctx context.Context, id cluster.CopyID) {
 	if v == nil {
 		return
 	}
-	ctx = api.WithActor(ctx, api.Actor{Name: v.CreatedBy})
+	ctx = rest.WithActor(ctx, rest.Actor{Name: v.CreatedBy})
 	follower := s.archives.copies.takeFollower(id)
 	r := control.NewReport(func(p api.Progress) { follower.send(ctx, p) })
 	result := s.retryCopy(ctx, r, id)

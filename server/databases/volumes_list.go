@@ -5,6 +5,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 )
@@ -20,7 +21,7 @@ func (s *volumeService) ListVolumes(ctx context.Context, q api.VolumeQuery) (p p
 			living[app.Name] = !app.Destroying
 		}
 	}
-	filter, seesAll := q.Filter(), api.ActorFrom(ctx).May(cluster.RoleViewer, "")
+	filter, seesAll := q.Filter(), rest.ActorFrom(ctx).May(cluster.RoleViewer, "")
 	volumes, err := paging.Select("volumes", q.Query, func(yield func(paging.Key, *cluster.Volume) bool) {
 		var brief api.VolumeInfo
 		for v := range st.Volumes() {

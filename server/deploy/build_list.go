@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 )
@@ -37,7 +38,7 @@ func (s *buildListService) ListBuilds(ctx context.Context, q api.BuildQuery) (p 
 	if err != nil {
 		return p, err
 	}
-	return s.list(st, api.ActorFrom(ctx).EffectiveRights(), q)
+	return s.list(st, rest.ActorFrom(ctx).EffectiveRights(), q)
 }
 
 func (s *buildListService) list(st *cluster.State, rights cluster.Rights, q api.BuildQuery) (paging.Page[cluster.Build], error) {

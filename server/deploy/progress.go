@@ -9,6 +9,7 @@ import (
 	"paas/api"
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/control"
 	"paas/server/fleet"
 )
@@ -155,7 +156,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 	}
 	if now != w.waits {
 		w.waits = now
-		w.r.Send(api.Progress{Kind: api.ProgressWaiting, Text: api.PlainText(now)})
+		w.r.Send(api.Progress{Kind: api.ProgressWaiting, Text: format.PlainText(now)})
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/builder"
 	"paas/builder/detect"
 	"paas/builder/recipe"
@@ -32,7 +33,7 @@ func (s *releaseService) Promote(
 	if err := in.From.Validate(); err != nil {
 		return nil, err
 	}
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	if denied, ok := errors.AsType[*cluster.Error](actor.Need(cluster.RoleDeveloper, in.From)); ok && actor.User == "" {
 		return nil, denied.WithHint(fmt.Sprintf("ask an owner for a token for both apps: paas token create NAME --app %s --app %s", in.From, to))
 	} else if ok {

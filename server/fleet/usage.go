@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 )
@@ -25,7 +26,7 @@ func (s *usageService) Usage(ctx context.Context, app cluster.AppName) (*api.Usa
 	if err != nil {
 		return nil, err
 	}
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	if app == "" {
 		visible := func(name cluster.AppName) bool { return actor.May(cluster.RoleViewer, name) }
 		return s.loads.usage(st, time.Now(), visible(""), visible), nil

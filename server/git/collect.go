@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 )
 
@@ -207,7 +207,7 @@ func (r *Repositories) scan(ctx context.Context, repo string, in io.Reader, each
 	}
 	_ = out.Close() // ends git if the scanner has failed
 	if err := errors.Join(lines.Err(), <-done); err != nil || stderr.Len() > 0 {
-		return errors.Join(fmt.Errorf("git %s: %.300s", args[0], api.PlainText(stderr.String())), err)
+		return errors.Join(fmt.Errorf("git %s: %.300s", args[0], format.PlainText(stderr.String())), err)
 	}
 	return nil
 }

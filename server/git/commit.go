@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Describe returns the subject and the author of a commit, shortened to a line each. env gives access to objects in
@@ -19,7 +19,7 @@ func (r *Repositories) Describe(ctx context.Context, repo, commit string, env []
 		return nil
 	}
 	line := func(text string) string { // characters without width do not count for git
-		return strings.TrimSpace(fmt.Sprintf("%.200s", api.OneLine(strings.TrimSpace(strings.ToValidUTF8(text, "")))))
+		return strings.TrimSpace(fmt.Sprintf("%.200s", format.OneLine(strings.TrimSpace(strings.ToValidUTF8(text, "")))))
 	}
 	author, subject, _ := strings.Cut(out.String(), "\n")
 	return &cluster.CommitInfo{Subject: line(subject), Author: line(author)}

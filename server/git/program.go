@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // gitStop limits how long a git process may take after SIGTERM to remove its quarantined objects.
@@ -113,7 +113,7 @@ func (r *Repositories) Archive(ctx context.Context, repo, commit string, env []s
 				Because("its directories are nested too deeply for git to read").
 				WithHint("remove directories that are nested thousands of levels deep, commit and push again")
 		}
-		return fmt.Errorf("read commit %s: %w: %s", commit, err, api.PlainText(stderr.String()))
+		return fmt.Errorf("read commit %s: %w: %s", commit, err, format.PlainText(stderr.String()))
 	}
 	return nil
 }

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 )
 
@@ -44,7 +44,7 @@ func (r *Repositories) Output(ctx context.Context, repo string, lines []string, 
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx)
 		}
-		return "", fmt.Errorf("git %s: %w: %.300s", args[0], err, api.PlainText(stderr.String()))
+		return "", fmt.Errorf("git %s: %w: %.300s", args[0], err, format.PlainText(stderr.String()))
 	}
 	return stdout.String(), nil
 }

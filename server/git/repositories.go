@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 )
 
@@ -64,7 +64,7 @@ func (r *Repositories) Open(ctx context.Context, app *cluster.App) (string, erro
 func (r *Repositories) Initialize(ctx context.Context, dir string, app *cluster.App) error {
 	// An empty template leaves out sample hooks and the host's files.
 	if out, err := r.Command(ctx, nil, "init", "--quiet", "--bare", "--template=", "--", dir).CombinedOutput(); err != nil {
-		return fmt.Errorf("create repository of %s: %w: %s", app.Name, err, api.PlainText(string(out)))
+		return fmt.Errorf("create repository of %s: %w: %s", app.Name, err, format.PlainText(string(out)))
 	}
 	if err := r.repairHead(dir, headOf(app)); err != nil { // git init learned --initial-branch with 2.28
 		return err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -154,7 +155,7 @@ func WriteError(w http.ResponseWriter, e *cluster.Error) {
 	var text bytes.Buffer
 	api.RenderPlain(&text, api.Progress{Kind: api.ProgressFailed, Error: e})
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.WriteHeader(api.StatusOf(e.Kind))
+	w.WriteHeader(rest.StatusOf(e.Kind))
 	_, _ = w.Write(text.Bytes()) // the client is gone: nothing to do about it
 }
 
@@ -220,7 +221,7 @@ func (g *Host) receive(w http.ResponseWriter, r *http.Request, app *cluster.App,
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(r.Context()))
 	defer cancel(nil)
 	defer context.AfterFunc(tenure, func() { cancel(control.ErrNotLeading) })() // what comes of it is the next leader's to say
-	p := &push{actor: api.ActorFrom(ctx), app: app.Name, repo: repo, gone: ctx.Done(), cancel: cancel, why: func() error { return context.Cause(ctx) }}
+	p := &push{actor: rest.ActorFrom(ctx), app: app.Name, repo: repo, gone: ctx.Done(), cancel: cancel, why: func() error { return context.Cause(ctx) }}
 	defer context.AfterFunc(r.Context(), p.hangUp)()
 	secret := g.expect(p)
 	defer g.leave(ctx, secret, p)

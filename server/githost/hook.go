@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/server/control"
 	"paas/wait"
 )
@@ -239,7 +240,7 @@ func (h *hookServer) answer(ctx context.Context, conn net.Conn) {
 		case <-ctx.Done():
 		}
 	})
-	h.reply(api.WithActor(ctx, p.actor), p, req, json.NewEncoder(conn), cancel)
+	h.reply(rest.WithActor(ctx, p.actor), p, req, json.NewEncoder(conn), cancel)
 	_ = conn.Close() // ends the reader
 }
 

@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"time"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/git"
@@ -98,7 +98,7 @@ func (g *Host) writeLFSError(w http.ResponseWriter, err error) {
 		text += " (hint: " + e.Hint + ")"
 	}
 	w.Header().Set("Content-Type", lfsMediaType)
-	w.WriteHeader(api.StatusOf(e.Kind))
+	w.WriteHeader(rest.StatusOf(e.Kind))
 	_ = json.NewEncoder(w).Encode(map[string]string{"message": control.PlainLine(text)}) // the client has disconnected
 }
 
@@ -118,7 +118,7 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 	}
 	out := lfsBatchResponse{Transfer: "basic", Objects: []lfsObject{}}
 	left := int64(git.MaxLFSBytes)
-	header, overSSH := map[string]string{}, api.ActorFrom(r.Context()).GitOnly
+	header, overSSH := map[string]string{}, rest.ActorFrom(r.Context()).GitOnly
 	if overSSH { // git-lfs sends what git-lfs-authenticate returned only to the batch API
 		header["Authorization"] = r.Header.Get("Authorization")
 	}

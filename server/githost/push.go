@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/builder/source"
 	"paas/cluster"
 	"paas/identity"
@@ -19,7 +20,7 @@ import (
 
 // push is one git push under way: what its request was authorised for.
 type push struct {
-	actor api.Actor
+	actor rest.Actor
 	app   cluster.AppName
 	repo  string
 	// gone is closed, by cancel, when the push ends before git is done with it.

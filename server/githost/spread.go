@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/git"
@@ -111,7 +111,7 @@ func (g *Host) acknowledge(ctx context.Context, app *cluster.App, p *push) error
 	if len(moves) == 0 {
 		return nil
 	}
-	ctx, cancel := control.CleanupContext(api.WithActor(ctx, p.actor))
+	ctx, cancel := control.CleanupContext(rest.WithActor(ctx, p.actor))
 	defer cancel()
 	_, err = g.Store.Propose(ctx, command.MoveRefs{By: g.By(ctx), App: app.Name, Born: app.CreatedAt, Moves: moves})
 	return err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control/controltest"
 	"paas/server/githubapp/githubtest"
@@ -20,7 +21,7 @@ import (
 const redirect = "https://apps.example.com" + api.GitHubCallbackPath
 
 func session(t *testing.T, id cluster.TokenID) context.Context {
-	return api.WithActor(t.Context(), api.Actor{Token: id, Name: "maria", Scope: cluster.ScopeAdmin})
+	return rest.WithActor(t.Context(), rest.Actor{Token: id, Name: "maria", Scope: cluster.ScopeAdmin})
 }
 
 // postManifest does what a browser does, and returns the parameters of GitHub's redirect.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/store/command"
@@ -55,7 +56,7 @@ func (m *Manager) GitHubManifest(ctx context.Context, in api.GitHubManifestReque
 	if err := cmp.Or(command.CheckLevel(st, command.SetGitHubApp{}), command.CheckNoGitHubApp(st)); err != nil {
 		return nil, err
 	}
-	r := registration{Session: api.ActorFrom(ctx).Token, URL: server, Webhook: !st.Settings().Domain.Private(),
+	r := registration{Session: rest.ActorFrom(ctx).Token, URL: server, Webhook: !st.Settings().Domain.Private(),
 		Until: time.Now().UTC().Add(registrationTime)}
 	state, err := m.sealState(r)
 	if err != nil {
@@ -118,7 +119,7 @@ func (m *Manager) sealState(r registration) (string, error) {
 func (m *Manager) openState(ctx context.Context, state string) (r registration, _ error) {
 	box, _ := base64.RawURLEncoding.DecodeString(state) // Open refuses what is left of invalid text
 	plain, err := m.Sealer.Open(cluster.Secret{Key: m.Sealer.KeyID(), Box: box}, statePurpose)
-	if err != nil || json.Unmarshal(plain, &r) != nil || r.Session != api.ActorFrom(ctx).Token || time.Now().After(r.Until) {
+	if err != nil || json.Unmarshal(plain, &r) != nil || r.Session != rest.ActorFrom(ctx).Token || time.Now().After(r.Until) {
 		return r, cluster.Invalid("github_state", "the GitHub App was not saved").
 			Because("the registration is older than 1 hour, or was not started in this session").
 			WithHint("delete the App at GitHub if it was created, and start again: paas source github create")

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -78,7 +78,7 @@ func (b *bridge) do(ctx context.Context, method, path string, body io.Reader) (i
 
 // refusal converts an error response: the API's problem details, or git's plain text.
 func refusal(status int, body []byte) error {
-	var p api.Problem
+	var p rest.Problem
 	switch {
 	case status == http.StatusUnauthorized:
 		return cluster.Errorf(cluster.KindUnauthenticated, "ssh_key", "the SSH key was removed or has expired").

@@ -13,8 +13,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // clockSkew is the tolerated difference between the issuer's clock and ours.
@@ -62,7 +62,7 @@ func (t *Token) claim(name string) string {
 }
 
 // shown returns a claim in a form that is safe for messages.
-func (t *Token) shown(name string) string { return api.Excerpt(t.claim(name), 100) }
+func (t *Token) shown(name string) string { return format.Excerpt(t.claim(name), 100) }
 
 // Concerns reports whether r is a rule for t's issuer and repository.
 func (t *Token) Concerns(r *cluster.CIRule) bool {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/wait"
@@ -19,7 +19,7 @@ const changesInterval = 200 * time.Millisecond
 type changeService struct{ *control.Plane }
 
 func (s *changeService) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	seen := s.Store.State()
 	if err := send(cluster.Changes{Index: seen.Index(), All: seen.Index() != since}); err != nil {
 		return err
@@ -46,7 +46,7 @@ func (s *changeService) FollowChanges(ctx context.Context, since uint64, send fu
 }
 
 // visibleChanges returns the part of c that the actor may see.
-func visibleChanges(c cluster.Changes, actor api.Actor) cluster.Changes {
+func visibleChanges(c cluster.Changes, actor rest.Actor) cluster.Changes {
 	c.Apps = slices.DeleteFunc(c.Apps, func(a cluster.AppName) bool { return !actor.May(cluster.RoleViewer, a) })
 	c.Cluster = c.Cluster && actor.May(cluster.RoleViewer, "")
 	return c

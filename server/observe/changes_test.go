@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -12,15 +12,15 @@ import (
 func TestChangesListOnlyVisibleApps(t *testing.T) {
 	all := []cluster.AppName{"blog", "shop"}
 	for name, c := range map[string]struct {
-		actor   api.Actor
+		actor   rest.Actor
 		apps    []cluster.AppName
 		cluster bool
 	}{
-		"an admin":               {api.Actor{Scope: cluster.ScopeAdmin}, all, true},
-		"a reader of everything": {api.Actor{Scope: cluster.ScopeRead}, all, true},
-		"a token for one app": {api.Actor{Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}},
+		"an admin":               {rest.Actor{Scope: cluster.ScopeAdmin}, all, true},
+		"a reader of everything": {rest.Actor{Scope: cluster.ScopeRead}, all, true},
+		"a token for one app": {rest.Actor{Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}},
 			[]cluster.AppName{"shop"}, false},
-		"a token for another": {api.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"docs"}}, nil, false},
+		"a token for another": {rest.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"docs"}}, nil, false},
 	} {
 		got := visibleChanges(cluster.Changes{Index: 7, Cluster: true, Apps: slices.Clone(all)}, c.actor)
 		if got.Index != 7 || got.Cluster != c.cluster || !slices.Equal(got.Apps, c.apps) {

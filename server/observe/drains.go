@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -214,7 +215,7 @@ func (s *drainService) Drains(ctx context.Context) ([]api.DrainInfo, error) {
 	var out []api.DrainInfo
 	states := s.allStates(ctx)
 	for d := range st.Drains() {
-		if !api.ActorFrom(ctx).May(cluster.RoleViewer, d.App) {
+		if !rest.ActorFrom(ctx).May(cluster.RoleViewer, d.App) {
 			continue
 		}
 		out = append(out, api.DrainInfo{Drain: withoutTarget(d), DrainState: states[d.Name]})
@@ -229,7 +230,7 @@ func withoutTarget(d *cluster.Drain) cluster.Drain {
 }
 
 func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewDrain, error) {
-	if err := api.ActorFrom(ctx).NeedDrain(in.App); err != nil {
+	if err := api.NeedDrain(rest.ActorFrom(ctx), in.App); err != nil {
 		return nil, err
 	}
 	t := cluster.DrainTarget{URL: in.URL.Reveal(), CA: in.CA, Headers: map[string]string{}}
@@ -251,7 +252,7 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 		return nil, err
 	}
 	d := cluster.Drain{Name: in.Name, App: in.App, Sources: in.Sources, Address: t.Address(),
-		Inside: api.ActorFrom(ctx).May(cluster.RoleOwner, "")}
+		Inside: rest.ActorFrom(ctx).May(cluster.RoleOwner, "")}
 	if d.Name == "" {
 		d.Name = freeDrainName(st, end.Protocol, in.App)
 	}
@@ -338,5 +339,5 @@ func (s *drainService) findEditable(ctx context.Context, name cluster.DrainName)
 	if err != nil {
 		return nil, err
 	}
-	return d, api.ActorFrom(ctx).NeedDrain(d.App)
+	return d, api.NeedDrain(rest.ActorFrom(ctx), d.App)
 }

@@ -5,6 +5,7 @@ import (
 
 	"paas/api"
 	"paas/api/paging"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 )
@@ -79,7 +80,7 @@ func lost(st *cluster.State, since uint64) (cluster.Event, bool) {
 
 // sight says which events the caller asked for and may see.
 func sight(ctx context.Context, app cluster.AppName) func(*cluster.State, *cluster.Event) bool {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	everywhere := actor.May(cluster.RoleViewer, "")
 	return func(st *cluster.State, e *cluster.Event) bool {
 		return (app == "" || e.App == app) && (everywhere || actor.May(cluster.RoleViewer, e.App) && !inherited(st, e))
@@ -95,7 +96,7 @@ func inherited(st *cluster.State, e *cluster.Event) bool {
 // toldTo is e as the caller may know it: where people work from is for operators.
 func toldTo(ctx context.Context, e *cluster.Event) cluster.Event {
 	told := *e
-	if !api.ActorFrom(ctx).May(cluster.RoleOperator, "") {
+	if !rest.ActorFrom(ctx).May(cluster.RoleOperator, "") {
 		told.Source = ""
 	}
 	return told

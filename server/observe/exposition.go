@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -20,10 +20,10 @@ type exposition struct{ *collector }
 func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	all, err := e.samples(r.URL.Query().Get(nodeParameter))
 	if err != nil {
-		api.WriteProblem(w, err, api.RequestID(r.Context()))
+		rest.WriteProblem(w, err, rest.RequestID(r.Context()))
 		return
 	}
-	seen := api.ActorFrom(r.Context()).EffectiveRights()
+	seen := rest.ActorFrom(r.Context()).EffectiveRights()
 	all = slices.DeleteFunc(all, func(r cluster.SampleSet) bool {
 		return seen.In(cluster.AppName(labelOf(r.Labels, "app"))) < cluster.RoleViewer
 	})

@@ -17,8 +17,8 @@ import (
 	"github.com/fxamacker/cbor/v2"
 	"golang.org/x/sync/errgroup"
 
-	"paas/api"
 	"paas/api/mesh"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/telemetry"
@@ -280,7 +280,7 @@ func (s *logSearchService) SearchOutput(ctx context.Context, q cluster.LogSearch
 	if err != nil {
 		return err
 	}
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	for _, app := range q.Apps {
 		if err := actor.Need(cluster.RoleDeveloper, app); err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/telemetry"
 )
@@ -32,7 +33,7 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 	}
 	only := s.visibleApps(ctx)
 	if q.App != "" {
-		if err := api.ActorFrom(ctx).Need(cluster.RoleViewer, q.App); err != nil {
+		if err := rest.ActorFrom(ctx).Need(cluster.RoleViewer, q.App); err != nil {
 			return nil, err
 		}
 		st, app, err := s.FindApp(ctx, q.App)
@@ -112,8 +113,8 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, question, _ := strings.Cut(r.URL.Path, "/api/v1/")
 	err := r.ParseForm()
 	if err != nil {
-		api.WriteProblem(w, cluster.Invalid("query", "the request parameters are not valid").
-			Because("%v", err), api.RequestID(r.Context()))
+		rest.WriteProblem(w, cluster.Invalid("query", "the request parameters are not valid").
+			Because("%v", err), rest.RequestID(r.Context()))
 		return
 	}
 	only := s.visibleApps(r.Context())
@@ -123,7 +124,7 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	resp, err := s.query(r.Context(), only, since, question, r.Form)
 	if err != nil {
-		api.WriteProblem(w, err, api.RequestID(r.Context()))
+		rest.WriteProblem(w, err, rest.RequestID(r.Context()))
 		return
 	}
 	defer resp.Body.Close()
@@ -201,7 +202,7 @@ var errNoStores = errors.New("no server keeps any telemetry")
 
 // visibleApps returns the apps whose metrics the caller may see, or nil for all.
 func (s *Metrics) visibleApps(ctx context.Context) []string {
-	apps, everywhere := api.ActorFrom(ctx).EffectiveRights().Where(cluster.RoleViewer)
+	apps, everywhere := rest.ActorFrom(ctx).EffectiveRights().Where(cluster.RoleViewer)
 	if everywhere {
 		return nil
 	}

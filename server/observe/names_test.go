@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
@@ -72,7 +73,7 @@ func TestMetricsBeginWithTheApp(t *testing.T) {
 	})}
 	s.Plane = p
 	all := control.AsPlatform(t.Context())
-	own := api.WithActor(t.Context(), api.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog"}})
+	own := rest.WithActor(t.Context(), rest.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog"}})
 	prometheus := httptest.NewRequest(http.MethodGet, "/api/v1/series?"+telemetry.AppsSince+"=blog.0", nil)
 	for name, read := range map[string]func(){
 		"an app's charts":     func() { _, _ = s.Metrics(all, api.MetricsQuery{Query: "up", App: "blog"}) },

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net"
 
-	"paas/api"
+	"paas/cluster/format"
 )
 
 // maxExcerpt limits the displayed part of a remote server's response, in characters.
@@ -26,4 +26,4 @@ func Explain(err error) error {
 }
 
 // Excerpt returns the beginning of a remote server's response as one line that is safe for a terminal.
-func Excerpt(text string) string { return api.Excerpt(text, maxExcerpt) }
+func Excerpt(text string) string { return format.Excerpt(text, maxExcerpt) }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/services"
 )
@@ -22,7 +23,7 @@ func (m *Manager) ExportProject(ctx context.Context, name cluster.ProjectName, n
 		return nil, err
 	}
 	out := &api.ProjectExport{}
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	apps, err := selectApps(st, actor, name, names, out)
 	if err != nil {
 		return nil, err
@@ -49,7 +50,7 @@ func (m *Manager) ExportProject(ctx context.Context, name cluster.ProjectName, n
 // selectApps returns the apps of an export and sets its name. A project is exported whole, because its services share
 // volumes and links.
 func selectApps(
-	st *cluster.State, actor api.Actor, name cluster.ProjectName, names []cluster.AppName, out *api.ProjectExport,
+	st *cluster.State, actor rest.Actor, name cluster.ProjectName, names []cluster.AppName, out *api.ProjectExport,
 ) (apps []*cluster.App, err error) {
 	var others []cluster.ProjectName
 	if len(names) == 0 && name == "" {
@@ -89,7 +90,7 @@ func selectApps(
 }
 
 // visibleApps returns the apps that are in no project, and the projects of the others.
-func visibleApps(st *cluster.State, actor api.Actor) (names []cluster.AppName, projects []cluster.ProjectName) {
+func visibleApps(st *cluster.State, actor rest.Actor) (names []cluster.AppName, projects []cluster.ProjectName) {
 	for app := range st.Apps() {
 		switch {
 		case app.Child != nil || app.Destroying || !actor.May(cluster.RoleViewer, app.Name):

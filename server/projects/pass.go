@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/store/command"
@@ -18,7 +19,7 @@ import (
 type pass struct {
 	*Manager
 	project api.Project
-	actor   api.Actor
+	actor   rest.Actor
 	by      command.By
 	// before is the state in which the pass began. st includes its changes.
 	before, st *cluster.State
@@ -57,7 +58,7 @@ func (m *Manager) begin(ctx context.Context, in api.Project, r *control.Report) 
 	if err := command.CheckLevel(st, command.JoinProject{}); err != nil {
 		return nil, err
 	}
-	p := &pass{Manager: m, project: in, actor: api.ActorFrom(ctx), by: m.By(ctx), before: st, st: st, report: r,
+	p := &pass{Manager: m, project: in, actor: rest.ActorFrom(ctx), by: m.By(ctx), before: st, st: st, report: r,
 		apps: map[string]cluster.AppName{}}
 	p.propose = func(c command.Command) error { _, err := m.Store.Propose(ctx, c); return err }
 	for name, app := range st.Members(in.Name) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/builder"
 	"paas/cluster"
 	"paas/server/control"
@@ -43,7 +44,7 @@ func (m *Manager) RegistryLogins(ctx context.Context) ([]cluster.RegistryLogin, 
 	}
 	var all []cluster.RegistryLogin
 	for l := range st.RegistryLogins() {
-		if api.ActorFrom(ctx).May(cluster.RoleViewer, l.App) {
+		if rest.ActorFrom(ctx).May(cluster.RoleViewer, l.App) {
 			all = append(all, withoutPassword(l))
 		}
 	}
@@ -104,7 +105,7 @@ func (m *Manager) LogOutOfRegistry(ctx context.Context, name string, app cluster
 
 // authorize checks that the caller may change the logins of app, and parses the registry's name.
 func (m *Manager) authorize(ctx context.Context, name string, app cluster.AppName) (cluster.Registry, error) {
-	actor := api.ActorFrom(ctx)
+	actor := rest.ActorFrom(ctx)
 	if app == "" && !actor.May(cluster.RoleOperator, "") {
 		return "", cluster.Errorf(cluster.KindForbidden, "scope", "permission denied").
 			Because("a login for all apps requires the cluster-wide operator role, or an admin token").

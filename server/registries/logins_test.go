@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/builder"
 	"paas/cluster"
 	"paas/server/control/controltest"
@@ -24,7 +25,7 @@ func TestAppsGetTheirOwnLoginsFirst(t *testing.T) {
 			return nil
 		}})
 		as := func(apps ...cluster.AppName) context.Context {
-			return api.WithActor(t.Context(), api.Actor{Name: "ci", Scope: cluster.ScopeAdmin, Apps: apps})
+			return rest.WithActor(t.Context(), rest.Actor{Name: "ci", Scope: cluster.ScopeAdmin, Apps: apps})
 		}
 		for _, name := range []cluster.AppName{"blog", "shop"} {
 			if _, err := p.Store.Propose(as(), command.CreateApp{By: p.By(as()), Name: name}); err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/store/command"
 )
@@ -67,7 +68,7 @@ func (m *Manager) SetReviews(ctx context.Context, name cluster.AppName, in clust
 	}
 	for _, l := range app.Links {
 		if to, err := st.App(l.To); err == nil && to.Service != nil && in.CopyData { // as for a restore
-			if err := api.ActorFrom(ctx).Need(cluster.RoleDeveloper, l.To); err != nil {
+			if err := rest.ActorFrom(ctx).Need(cluster.RoleDeveloper, l.To); err != nil {
 				return nil, err
 			}
 		}

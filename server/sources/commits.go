@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/forge"
@@ -168,7 +168,7 @@ func (f *follower) record(ctx context.Context, c cluster.SourceCommit, state clu
 		return nil
 	}
 	last := app.Source.Last
-	c.State, c.Reason = state, api.Excerpt(reason, 500)
+	c.State, c.Reason = state, format.Excerpt(reason, 500)
 	if last != nil && last.Commit == c.Commit && last.State == state && last.Reason == c.Reason && last.Attempts == c.Attempts {
 		return nil
 	}

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/git"
 	"paas/server/outgoing"
 )
@@ -141,5 +141,5 @@ func (e *endpoint) run(ctx context.Context, repos *git.Repositories, env []strin
 	case r.err != nil:
 		return "", r.err
 	}
-	return "", e.failure(codeRef).Because("%s", outgoing.Excerpt(api.PlainText(strings.ReplaceAll(stderr.String(), r.secret, ""))))
+	return "", e.failure(codeRef).Because("%s", outgoing.Excerpt(format.PlainText(strings.ReplaceAll(stderr.String(), r.secret, ""))))
 }

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/control"
 	"paas/server/outgoing"
 	"paas/wait"
@@ -98,7 +99,7 @@ func (f *follower) pass(ctx context.Context) {
 	}
 	f.Log.Warn("failed to check a source; will retry", "app", string(app.Name), "err", err)
 	if hasCode(err, codeAccess) || hasCode(err, codeRef) { // an expired token or a deleted branch needs a user
-		f.Audit(ctx, "source.error", app.Name, "", "%s", api.Excerpt(control.ErrorLine(err), 190))
+		f.Audit(ctx, "source.error", app.Name, "", "%s", format.Excerpt(control.ErrorLine(err), 190))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/forge"
@@ -74,7 +75,7 @@ func checkSettings(ctx context.Context, st *cluster.State, app *cluster.App, in 
 		}
 	}
 	if in.GitHubApp { // otherwise a role in one app would give access to all repositories of the App
-		errs = append(errs, api.ActorFrom(ctx).Need(cluster.RoleDeveloper, ""))
+		errs = append(errs, rest.ActorFrom(ctx).Need(cluster.RoleDeveloper, ""))
 		if in.Token != "" || in.Username != "" || in.Forge != "" && in.Forge != cluster.ForgeGitHub || !strings.HasPrefix(in.URL, "http") {
 			errs = append(errs, cluster.Invalid("git_source", "the source is not valid").
 				Because("the GitHub App needs an https:// URL, and takes no token, user name or other forge"))
@@ -106,7 +107,7 @@ func (m *Manager) draft(ctx context.Context, app *cluster.App, in api.Repository
 	} else if s.HookSecret, err = m.Sealer.Seal([]byte(forge.NewSecret().Reveal()), purpose(s, "hook")); err != nil {
 		return nil, err
 	}
-	s.Inside = s.Inside || api.ActorFrom(ctx).May(cluster.RoleOwner, "")
+	s.Inside = s.Inside || rest.ActorFrom(ctx).May(cluster.RoleOwner, "")
 	if in.CA != "" && in.CA != s.CA { // stored credentials are only for the server that they were given for
 		s.CA, s.Token, s.GitHubApp = in.CA, cluster.Secret{}, false
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
@@ -33,7 +34,7 @@ func TestWrongSettingsChangeNothing(t *testing.T) {
 	private.Commit("main", forgetest.Files{"a": "1"})
 	public.Commit("master", forgetest.Files{"a": "1"})
 	public.SetPublic()
-	developer := api.WithActor(t.Context(), api.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}})
+	developer := rest.WithActor(t.Context(), rest.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}})
 	index := m.Store.State().Index()
 	for _, c := range []struct {
 		ctx        context.Context

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/chart"
 	"paas/ui/humanize"
@@ -11,7 +12,7 @@ import (
 )
 
 type accountPage struct {
-	Me      *api.Actor
+	Me      *rest.Actor
 	May     string
 	Factors *api.Factors // nil for a token without a user
 	// PasskeyURL is an address of the dashboard at which passkeys work; "" if they work at the current one.
@@ -66,7 +67,7 @@ func turnOnCodes(ctx context.Context, v *web.Visit) (*web.View, error) {
 	form := v.Request.PostFormValue
 	made, err := v.API.TurnOnCodes(ctx,
 		api.TurnOnCodes{Ticket: cluster.Redacted(form("ticket")), Code: cluster.Redacted(form("code"))})
-	if web.CodeOf(err) == api.CodeWrongCode {
+	if web.CodeOf(err) == rest.CodeWrongCode {
 		return keyView(v, &codesPage{Problem: humanize.Sentence(err), Key: form("secret"), URL: form("url"), Ticket: form("ticket")})
 	}
 	return recoveryView(v, made, err)

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/humanize"
 	"paas/ui/web"
@@ -77,7 +78,7 @@ func (h handler) startPasskey(w http.ResponseWriter, r *http.Request) {
 
 func (h handler) sendChallenge(w http.ResponseWriter, q *api.PasskeyQuestion, err error) {
 	if err != nil {
-		http.Error(w, humanize.Sentence(err), api.StatusOf(cluster.KindOf(err)))
+		http.Error(w, humanize.Sentence(err), rest.StatusOf(cluster.KindOf(err)))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -89,7 +90,7 @@ func (h handler) signInWithPasskey(w http.ResponseWriter, r *http.Request) {
 	made, err := h.Anonymous(r).UsePasskey(r.Context(), api.UsePasskey{PasskeyResponse: passkeyResponse(r),
 		User: cluster.UserName(r.PostFormValue("user")), Name: browserName(r.UserAgent())})
 	if err != nil {
-		h.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)),
+		h.renderLogin(w, r, rest.StatusOf(cluster.KindOf(err)),
 			loginPage{Title: "Sign in", Problem: humanize.Sentence(err), Login: true, To: r.PostFormValue("to")})
 		return
 	}

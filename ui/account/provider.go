@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/humanize"
 	"paas/ui/web"
@@ -109,7 +110,7 @@ func (h handler) signInFailed(w http.ResponseWriter, r *http.Request, err error,
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Hint != "" && !strings.Contains(e.Hint, "\n") {
 		problem += " " + humanize.Capital(e.Hint) + "."
 	}
-	h.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: problem, Login: true, To: to})
+	h.renderLogin(w, r, rest.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: problem, Login: true, To: to})
 }
 
 type providerPage struct {

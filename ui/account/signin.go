@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/humanize"
 	"paas/ui/web"
@@ -33,7 +34,7 @@ func (h handler) enter(w http.ResponseWriter, r *http.Request) {
 		if cluster.KindOf(err) != cluster.KindUnauthenticated {
 			why = humanize.Sentence(err)
 		}
-		h.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: why})
+		h.renderLogin(w, r, rest.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: why})
 		return
 	}
 	h.KeepSession(w, r, made)
@@ -94,7 +95,7 @@ func (h handler) signIn(w http.ResponseWriter, r *http.Request) {
 		api.CreateSession{User: cluster.UserName(strings.TrimSpace(r.PostFormValue("user"))),
 			Password: cluster.Redacted(r.PostFormValue("password")), Name: browserName(r.UserAgent())})
 	if err != nil {
-		h.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)),
+		h.renderLogin(w, r, rest.StatusOf(cluster.KindOf(err)),
 			loginPage{Title: "Sign in", Problem: humanize.Sentence(err), Login: true, To: r.PostFormValue("to")})
 		return
 	}
@@ -128,7 +129,7 @@ func (h handler) showFactor(w http.ResponseWriter, r *http.Request, second *api.
 	if web.CodeOf(err) == api.CodeTicket {
 		page.Title, page.Login, page.Second = "Sign in", true, nil
 	}
-	h.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), page)
+	h.renderLogin(w, r, rest.StatusOf(cluster.KindOf(err)), page)
 }
 
 func (h handler) signedIn(w http.ResponseWriter, r *http.Request, made *api.NewToken) {

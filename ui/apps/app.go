@@ -208,7 +208,7 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 		}
 		nodes[a.NodeName], zones[a.Zone] = true, true
 		r := replicaRow{Name: a.Instance, Condition: health.OfReplica(a), State: health.ReplicaState(a),
-			Reason: api.PlainText(a.Observed.Reason), Node: a.NodeName, CPU: "–", Memory: "–",
+			Reason: format.PlainText(a.Observed.Reason), Node: a.NodeName, CPU: "–", Memory: "–",
 			Restarts: a.Observed.Restarts, Since: a.Observed.StartedAt}
 		if use, ok := uses[a.Instance]; ok {
 			r.CPU, r.Memory = humanize.Percent(float64(use.CPUMilli)/1000), humanize.Bytes(use.MemoryBytes)

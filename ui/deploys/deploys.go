@@ -13,6 +13,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/humanize"
@@ -272,9 +273,9 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 		p.Heading, p.Line = name+" was cancelled", before
 	}
 	if d.Rollout != nil && d.Rollout.Failure != nil {
-		p.Failure = api.PlainText(d.Rollout.Failure.Message)
+		p.Failure = format.PlainText(d.Rollout.Failure.Message)
 	} else if d.Build != nil {
-		p.Failure = api.PlainText(d.Build.Failure)
+		p.Failure = format.PlainText(d.Build.Failure)
 	}
 	p.describeCanary(a, d)
 	p.draw(d, list, now)
@@ -312,7 +313,7 @@ func (p *deployPage) describeCanary(a *api.AppInfo, d *deploy) {
 		p.Promote = true
 		p.Heading, p.Line = a.Canary.String(), a.Canary.String()+health.CanaryTime(a)
 	case d.Rollout.Canary != "":
-		p.Line += " Canary: " + api.PlainText(d.Rollout.Canary) + "."
+		p.Line += " Canary: " + format.PlainText(d.Rollout.Canary) + "."
 	}
 }
 

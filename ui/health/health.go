@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/humanize"
 )
 
@@ -136,7 +137,7 @@ func Building(a *api.AppInfo) bool { return a.Build != nil && a.Build.State == c
 
 // BuildFailure explains why a.Build has failed.
 func BuildFailure(a *api.AppInfo) string {
-	text := strings.TrimSuffix(strings.TrimSuffix("Build failed: "+api.PlainText(a.Build.Failure), "."), ": ") + "."
+	text := strings.TrimSuffix(strings.TrimSuffix("Build failed: "+format.PlainText(a.Build.Failure), "."), ": ") + "."
 	if a.Current != 0 {
 		text += fmt.Sprintf(" %s keeps running.", a.Current)
 	}
@@ -147,7 +148,7 @@ func BuildFailure(a *api.AppInfo) string {
 func Failure(a *api.AppInfo) string {
 	text := fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText())
 	if f := a.Last.Failure; f != nil && f.Message != "" {
-		text += ": " + api.PlainText(f.Message)
+		text += ": " + format.PlainText(f.Message)
 	}
 	if a.Current != 0 {
 		return text + fmt.Sprintf(". %s keeps running.", a.Current)

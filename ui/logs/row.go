@@ -12,9 +12,9 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 	"github.com/charmbracelet/x/ansi"
 
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/terminal"
 )
 
@@ -43,7 +43,7 @@ func RowOf(l mesh.LogLine, at string) Row {
 		for _, name := range slices.Sorted(maps.Keys(l.Fields)) {
 			l.Text += name + "=" + l.Fields[name] + " "
 		}
-		return Row{Spans: []textSpan{{Text: api.OneLine(l.Text)}}}
+		return Row{Spans: []textSpan{{Text: format.OneLine(l.Text)}}}
 	}
 	r := Row{ID: l.At.UTC().Format(time.RFC3339Nano), Clock: l.At.UTC().Format("15:04:05"),
 		Millis: l.At.UTC().Format(".000"), Source: cmp.Or(l.Instance, l.Source), Spans: spansOf(l.Text)}
@@ -63,7 +63,7 @@ func spansOf(text string) (spans []textSpan) {
 	text = text[strings.LastIndexByte(text, '\r')+1:] // a progress bar shows its last state
 	var pen uv.Style
 	add := func(text string) {
-		if text = api.PlainText(text); text != "" {
+		if text = format.PlainText(text); text != "" {
 			spans = append(spans, textSpan{terminal.ClassesOf(&pen), text})
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/humanize"
 )
@@ -78,7 +78,7 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 	if v.Actor != nil {
 		page.Rail = v.Rail()
 	}
-	s.render(w, r, v, page, api.StatusOf(cluster.KindOf(err)))
+	s.render(w, r, v, page, rest.StatusOf(cluster.KindOf(err)))
 }
 
 // problemOf returns what the user may know of an error. It logs an unexpected one.

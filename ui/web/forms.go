@@ -14,7 +14,7 @@ import (
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
 
-	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -89,7 +89,7 @@ func (s *Site) redisplayForm(w http.ResponseWriter, r *http.Request, why error) 
 				return false
 			}
 			w.Header().Set("Content-Type", "text/html; charset=utf-8")
-			w.WriteHeader(api.StatusOf(cluster.KindOf(why)))
+			w.WriteHeader(rest.StatusOf(cluster.KindOf(why)))
 			_, _ = w.Write(out.Bytes()) // fails only if the browser has left
 			return true
 		}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 )
 
@@ -16,7 +17,7 @@ type Config struct {
 	// API is the client that each request uses with its own session's token.
 	API *api.Client
 	// Routes is the API's route table. Pages offer only the actions that it permits.
-	Routes []api.Route
+	Routes []rest.Route
 	// Cluster distinguishes the cookies of several clusters on one host.
 	Cluster cluster.ClusterID
 	Logger  *slog.Logger
@@ -32,7 +33,7 @@ type Site struct {
 	mux     *http.ServeMux
 	guard   *http.CrossOriginProtection
 	// routes are the API's routes by name.
-	routes map[string]*api.Route
+	routes map[string]*rest.Route
 	// shown holds the patterns that were registered with Page and FormPage.
 	shown map[string]bool
 	// uploads holds the paths that were registered with Upload.
@@ -46,7 +47,7 @@ type Site struct {
 // New returns a Site with the templates and routes that the features add.
 func New(c Config, features ...func(*Site)) (*Site, error) {
 	s := &Site{API: c.API, Log: c.Logger.With("component", "dashboard"), cluster: c.Cluster, mux: http.NewServeMux(),
-		guard: http.NewCrossOriginProtection(), routes: map[string]*api.Route{}, shown: map[string]bool{},
+		guard: http.NewCrossOriginProtection(), routes: map[string]*rest.Route{}, shown: map[string]bool{},
 		uploads: map[string]bool{}, sources: []fs.FS{pageFiles}, queries: queryCache{all: map[queryKey]*queryResult{}}}
 	for i := range c.Routes {
 		s.routes[c.Routes[i].Name] = &c.Routes[i]

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cluster/format"
 	"paas/ui/humanize"
 	"paas/wait"
 )
@@ -101,7 +102,7 @@ func (s *Site) failureOf(r *http.Request, t *Task, last api.Progress, err error)
 	p := s.problemOf(r, err)
 	o := &Outcome{Failed: true, Heading: humanize.Capital(p.Message), Line: humanize.Capital(p.Reason), Hint: humanize.Capital(p.Hint)}
 	for _, line := range last.Log {
-		o.Output = append(o.Output, api.PlainText(line))
+		o.Output = append(o.Output, format.PlainText(line))
 	}
 	if res := last.Result; res != nil && res.App != "" {
 		at := "/apps/" + string(res.App)
@@ -158,7 +159,7 @@ func (o *taskWriter) report(p api.Progress) {
 			return
 		}
 	}
-	if line.Text = api.PlainText(line.Text); line.Text != "" {
+	if line.Text = format.PlainText(line.Text); line.Text != "" {
 		o.render("task-line", line)
 	}
 }

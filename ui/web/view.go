@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/humanize"
 )
@@ -40,7 +41,7 @@ const AnyApp = "*"
 type frame struct {
 	*View
 	visit       *Visit
-	Me          *api.Actor
+	Me          *rest.Actor
 	Theme       string
 	Key         string // of forms, see formKey
 	StaleReason string // why the page may be stale; "" when it is not
@@ -102,7 +103,7 @@ func (f frame) May(route string) bool { return f.visit.May(route, f.App) }
 func (f frame) MayIn(route string, app cluster.AppName) bool { return f.visit.May(route, app) }
 
 // MayDrain reports whether the user may handle drains of an app; "" means the whole cluster.
-func (f frame) MayDrain(app cluster.AppName) bool { return f.Me.NeedDrain(app) == nil }
+func (f frame) MayDrain(app cluster.AppName) bool { return api.NeedDrain(*f.Me, app) == nil }
 
 // RequiredRole returns the lowest role that may call a route, in the plural.
 func (f frame) RequiredRole(route string) string { return f.visit.RequiredRole(route) }

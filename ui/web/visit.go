@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/ui/chart"
 	"paas/ui/humanize"
@@ -21,8 +22,8 @@ import (
 type Visit struct {
 	Request *http.Request
 	API     *api.Client
-	Actor   *api.Actor
-	routes  map[string]*api.Route
+	Actor   *rest.Actor
+	routes  map[string]*rest.Route
 	session cluster.Redacted
 	Now     time.Time
 	// Status is the cluster's status from before the page's other requests.

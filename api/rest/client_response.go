@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"bufio"
@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
-	"paas/wait"
 )
 
 // errNoHeartbeat ends a stream whose heartbeats have stopped.
@@ -37,8 +37,8 @@ func (a *idleTimeoutReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// lines sends a request and calls each for every line of the response, until each returns an error.
-func (c *Client) lines(ctx context.Context, q request, each func([]byte) error) error {
+// Lines sends a request and calls each for every line of the response, until each returns an error.
+func (c *Client) Lines(ctx context.Context, q Request, each func([]byte) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	res, err := c.stream(ctx, q)
@@ -46,8 +46,8 @@ func (c *Client) lines(ctx context.Context, q request, each func([]byte) error) 
 		return err
 	}
 	defer res.Body.Close()
-	if q.opened != nil {
-		q.opened()
+	if q.Opened != nil {
+		q.Opened()
 	}
 	timer := time.AfterFunc(streamSilence, func() { cancel(errNoHeartbeat) })
 	defer timer.Stop()
@@ -64,86 +64,31 @@ func (c *Client) lines(ctx context.Context, q request, each func([]byte) error) 
 		err = errNoHeartbeat
 	}
 	if err != nil {
-		return c.interruptedError(ctx, err)
+		return c.InterruptedError(ctx, err)
 	}
 	return nil
 }
 
-// ndjson reads a stream of T. A line of kind "failed" carries the error that
+// ReadNDJSON reads a stream of T. A line of kind "failed" carries the error that
 // ended it.
-func ndjson[T any](ctx context.Context, c *Client, q request, each func(T) error) error {
-	return c.lines(ctx, q, func(line []byte) error {
+func ReadNDJSON[T any](ctx context.Context, c *Client, q Request, each func(T) error) error {
+	return c.Lines(ctx, q, func(line []byte) error {
 		if len(line) == 0 {
 			return nil // heartbeat
 		}
 		var failed failedLine
 		if err := json.Unmarshal(line, &failed); err != nil {
-			return c.interruptedError(ctx, fmt.Errorf("read a line: %w", err))
+			return c.InterruptedError(ctx, fmt.Errorf("read a line: %w", err))
 		}
-		if failed.Kind == ProgressFailed && failed.Error != nil {
+		if failed.Kind == KindFailed && failed.Error != nil {
 			return failed.Error
 		}
 		var v T
 		if err := json.Unmarshal(line, &v); err != nil {
-			return c.interruptedError(ctx, fmt.Errorf("read a line: %w", err))
+			return c.InterruptedError(ctx, fmt.Errorf("read a line: %w", err))
 		}
 		return each(v)
 	})
-}
-
-// watchRetryTimeout limits how long watch reconnects without receiving an event.
-const watchRetryTimeout = 15 * time.Second
-
-// watch is like progress for work that continues without the client. It reconnects if the stream breaks, as after a
-// leader election.
-func (c *Client) watch(ctx context.Context, q request, report func(Progress)) error {
-	var heard time.Time
-	var failed bool
-	for {
-		_, err := c.progress(ctx, q, func(p Progress) {
-			heard, failed = time.Now(), p.Kind == ProgressFailed
-			if report != nil {
-				report(p)
-			}
-		})
-		silent := time.Since(heard) > watchRetryTimeout // also true if no event ever arrived
-		if failed || silent || cluster.KindOf(err) != cluster.KindUnavailable || ctx.Err() != nil {
-			return err
-		}
-		_ = wait.Sleep(ctx, watchRetryTimeout/50) // the loop checks ctx
-	}
-}
-
-// progress passes every event of a long operation to report, and returns the last one as the result.
-func (c *Client) progress(ctx context.Context, q request, report func(Progress)) (*DeployResult, error) {
-	var last *Progress
-	err := c.lines(ctx, q, func(line []byte) error {
-		if len(line) == 0 {
-			return nil
-		}
-		var p Progress
-		if err := json.Unmarshal(line, &p); err != nil {
-			return c.interruptedError(ctx, fmt.Errorf("read a line: %w", err))
-		}
-		if p.Kind == ProgressDone || p.Kind == ProgressFailed {
-			last = &p
-		}
-		if report != nil {
-			report(p)
-		}
-		return nil
-	})
-	switch {
-	case err != nil:
-		return nil, err
-	case last == nil:
-		return nil, c.interruptedError(ctx, io.ErrUnexpectedEOF)
-	case last.Kind == ProgressFailed && last.Error != nil:
-		return last.Result, last.Error
-	case last.Kind == ProgressFailed:
-		return last.Result, cluster.Errorf(cluster.KindInternal, "failed", "%s", last.Text)
-	}
-	return last.Result, nil
 }
 
 // unreachableError converts a transport error into an error for users. It leaves the error of a cancelled ctx unchanged.
@@ -151,7 +96,7 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 	if e := (*cluster.Error)(nil); errors.As(err, &e) {
 		return err
 	}
-	if cause := ctx.Err(); cause != nil && !errors.Is(err, errNoAnswer) && !errors.Is(err, errNoHeartbeat) {
+	if cause := ctx.Err(); cause != nil && !errors.Is(err, errNoResponse) && !errors.Is(err, errNoHeartbeat) {
 		return cause
 	}
 	var verify *tls.CertificateVerificationError
@@ -168,15 +113,15 @@ func (c *Client) unreachableError(ctx context.Context, err error) error {
 			WithHint("use a server's address; to list the servers from a CLI that is logged in: paas cluster status")
 	}
 	switch {
-	case errors.Is(err, errNoAnswer):
+	case errors.Is(err, errNoResponse):
 		return unavailable("no_answer", "no response from the server at %s", c.base.Host).Because("the request timed out").
 			WithHint("try again")
 	case errors.Is(err, errNoHeartbeat):
 		return unavailable("silent", "the server at %s stopped responding", c.base.Host).WithHint("try again")
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired: // or not good yet
 		return unavailable("tls_expired", "the certificate of the server at %s has expired or is not yet valid", c.base.Host).
-			Because("it is valid from %s to %s, and the local time is %s", formatMinute(invalid.Cert.NotBefore),
-				formatMinute(invalid.Cert.NotAfter), formatMinute(time.Now())).
+			Because("it is valid from %s to %s, and the local time is %s", format.Minute(invalid.Cert.NotBefore),
+				format.Minute(invalid.Cert.NotAfter), format.Minute(time.Now())).
 			WithHint("check the clock and the certificate: paas doctor")
 	case errors.As(err, &verify), errors.As(err, &authority), errors.As(err, &hostname):
 		return unavailable("tls_pin", "the server at %s is not the one you logged in to", c.base.Host).
@@ -208,10 +153,8 @@ func (c *Client) startHint() string {
 	return "check that the server is running and that no firewall blocks the port"
 }
 
-func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
-
-// interruptedError is like unreachable for a response that has begun.
-func (c *Client) interruptedError(ctx context.Context, err error) error {
+// InterruptedError converts a transport error in the middle of a response into an error for users.
+func (c *Client) InterruptedError(ctx context.Context, err error) error {
 	err = c.unreachableError(ctx, err)
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Code == "unreachable" {
 		return cluster.Errorf(cluster.KindUnavailable, "broken", "lost the connection to the server at %s", c.base.Host).

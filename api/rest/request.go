@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -62,27 +61,6 @@ func Stale(ctx context.Context) bool {
 // other senders.
 const HeaderSource = "Paas-Source"
 
-// WithDashboard routes the API's paths to the API, and all others to the dashboard.
-func WithDashboard(pages, paths http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if isAPIPath(r.URL.Path) {
-			paths.ServeHTTP(w, r)
-			return
-		}
-		pages.ServeHTTP(w, r)
-	})
-}
-
-// isAPIPath reports whether a path belongs to the API.
-func isAPIPath(path string) bool {
-	for _, root := range []string{"/v1", "/git", prometheusRoot, "/metrics", "/healthz"} {
-		if rest, ok := strings.CutPrefix(path, root); ok && (rest == "" || rest[0] == '/') {
-			return true
-		}
-	}
-	return false
-}
-
 // IsLocal reports whether a follower serves the request itself instead of forwarding it: health checks and stale reads.
 func IsLocal(r *http.Request) bool {
 	return r.URL.Path == "/healthz" || safeMethod(r.Method) && r.URL.Query().Get("stale") == "true"
@@ -91,8 +69,8 @@ func IsLocal(r *http.Request) bool {
 func safeMethod(m string) bool { return m == http.MethodGet || m == http.MethodHead }
 
 const (
-	// maxPublicBody limits the body of an unauthenticated request in bytes, and publicBodyTime the time to send it.
-	maxPublicBody  = 64 << 10
+	// MaxPublicBody limits the body of an unauthenticated request in bytes, and publicBodyTime the time to send it.
+	MaxPublicBody  = 64 << 10
 	publicBodyTime = 5 * time.Second
 )
 
@@ -107,7 +85,7 @@ func (e *entry) open(c echo.Context) error {
 		if e.unlimited {
 			return nil // the route has its own limit
 		}
-		limit = maxPublicBody
+		limit = MaxPublicBody
 	}
 	r.Body = http.MaxBytesReader(c.Response(), r.Body, limit)
 	c.SetRequest(takeStale(r))

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -11,10 +11,11 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
-// headerServers lists the host:port of each server of a multi-server cluster. Every server accepts every request.
-const headerServers = "Paas-Servers"
+// HeaderServers lists the host:port of each server of a multi-server cluster. Every server accepts every request.
+const HeaderServers = "Paas-Servers"
 
 // dialFallbackDelay is the delay before the next server is dialed in parallel. A host that is down does not refuse
 // connections.
@@ -133,7 +134,7 @@ func (cfg ClientConfig) dialer(base string, w *serverOrder) func(ctx context.Con
 
 // recordServers passes the server list in a response to the client's owner.
 func (c *Client) recordServers(h http.Header) {
-	text := h.Get(headerServers)
+	text := h.Get(HeaderServers)
 	if text == "" || c.config.Learned == nil {
 		return
 	}
@@ -145,21 +146,11 @@ func (c *Client) recordServers(h http.Header) {
 		}
 		servers = append(servers, net.JoinHostPort(host, port))
 	}
-	c.config.Learned(servers, c.way.last())
+	c.config.Learned(servers, c.order.last())
 }
 
 // maxServers bounds how many servers a client remembers.
 const maxServers = 32
-
-// advertiseServers sends the list of servers to authenticated clients only.
-func (g *gate) advertiseServers(h http.Header) {
-	if g.servers == nil {
-		return
-	}
-	if all := g.servers(); len(all) > 1 {
-		h.Set(headerServers, strings.Join(all, ", "))
-	}
-}
 
 // CodeNoLeader is the error code of a server that knows no leader. It has not processed the request.
 const CodeNoLeader = "no_leader"
@@ -187,15 +178,16 @@ func LeaderWait(r *http.Request, most time.Duration) time.Duration {
 const codeNotLeader = "not_leader"
 
 // shouldRetry reports whether the read q is retried after err. The server then waits for the next leader.
-func shouldRetry(q request, err error) bool {
+func shouldRetry(q Request, err error) bool {
 	var e *cluster.Error
 	return !q.mutates() && errors.As(err, &e) && e.Code == codeNotLeader
 }
 
 // mutates reports whether q is a write.
-func (q request) mutates() bool { return q.method != "" && q.method != http.MethodGet }
+func (q Request) mutates() bool { return q.Method != "" && q.Method != http.MethodGet }
 
-func isNoLeader(err error) bool {
+// IsNoLeader reports whether err has the code CodeNoLeader.
+func IsNoLeader(err error) bool {
 	var e *cluster.Error
 	return errors.As(err, &e) && e.Code == CodeNoLeader
 }
@@ -203,7 +195,7 @@ func isNoLeader(err error) bool {
 // switchServer reports whether err means that the server knows no leader while another server does, as after a
 // partition or removal. Later requests try that other server first.
 func (c *Client) switchServer(ctx context.Context, err error) bool {
-	if !isNoLeader(err) || len(c.config.Others) == 0 {
+	if !IsNoLeader(err) || len(c.config.Others) == 0 {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaderSearchTimeout)
@@ -219,7 +211,7 @@ func (c *Client) switchServer(ctx context.Context, err error) bool {
 	}
 	for range c.config.Others {
 		if address := <-found; address != "" {
-			c.way.prefer(address)
+			c.order.prefer(address)
 			c.Close() // idle connections go to the previous server
 			return true
 		}
@@ -229,20 +221,20 @@ func (c *Client) switchServer(ctx context.Context, err error) bool {
 
 // knowsLeader reports whether the server at address knows a leader.
 func (c *Client) knowsLeader(ctx context.Context, address string) bool {
-	st, err := c.StatusOf(ctx, address)
+	st, err := LocalStatus[struct{ Leader string }](ctx, c, address)
 	return err == nil && st.Leader != ""
 }
 
-// StatusOf returns the local status of the server at address (host:port), without forwarding to the leader.
-func (c *Client) StatusOf(ctx context.Context, address string) (*ClusterStatus, error) {
+// LocalStatus returns the status of the server at address (host:port), without forwarding to the leader.
+func LocalStatus[T any](ctx context.Context, c *Client, address string) (status T, err error) {
 	cfg := c.config
 	cfg.URL, cfg.Others, cfg.Learned, cfg.LastKnown, cfg.Stale = "https://"+address, nil, nil, nil, true
 	other, err := NewClient(cfg)
 	if err != nil {
-		return nil, err
+		return status, err
 	}
 	defer other.Close()
-	return other.Status(ctx)
+	return Call[T](ctx, other, Request{Path: "/v1/status"})
 }
 
 // outage records that a dashboard request has already found no leader.
@@ -262,7 +254,7 @@ func (o *outage) reason() error {
 }
 
 func (o *outage) record(err error) {
-	if o == nil || !isNoLeader(err) {
+	if o == nil || !IsNoLeader(err) {
 		return
 	}
 	o.mu.Lock()
@@ -271,7 +263,7 @@ func (o *outage) record(err error) {
 }
 
 // doWithFailover sends a request. Without a leader, a read falls back to one server's stale state.
-func (c *Client) doWithFailover(ctx context.Context, q request) (*http.Response, error) {
+func (c *Client) doWithFailover(ctx context.Context, q Request) (*http.Response, error) {
 	if why := c.outage.reason(); why != nil && !q.mutates() {
 		return c.readStale(ctx, q, why)
 	}
@@ -285,7 +277,7 @@ func (c *Client) doWithFailover(ctx context.Context, q request) (*http.Response,
 }
 
 // stream makes a request for a stream, which only a leader grants.
-func (c *Client) stream(ctx context.Context, q request) (*http.Response, error) {
+func (c *Client) stream(ctx context.Context, q Request) (*http.Response, error) {
 	if why := c.outage.reason(); why != nil && !q.mutates() {
 		return nil, why
 	}
@@ -296,8 +288,8 @@ func (c *Client) stream(ctx context.Context, q request) (*http.Response, error) 
 }
 
 // readStale repeats a request that failed with err as a stale read, if the caller accepts stale data.
-func (c *Client) readStale(ctx context.Context, q request, err error) (*http.Response, error) {
-	if c.config.LastKnown == nil || !isNoLeader(err) || q.mutates() {
+func (c *Client) readStale(ctx context.Context, q Request, err error) (*http.Response, error) {
+	if c.config.LastKnown == nil || !IsNoLeader(err) || q.mutates() {
 		return nil, err
 	}
 	q.stale = true
@@ -322,7 +314,7 @@ func (c *Client) recordVersion(h http.Header) {
 // send it.
 func (c *Client) ServerVersion() string {
 	if version := c.serverVersion.Load(); version != nil {
-		return OneLine(*version)
+		return format.OneLine(*version)
 	}
 	return ""
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	// throttleBurst wrong tokens are free, then one every throttleRefill: a typo or
-	// an expired script goes unnoticed, who guesses is told to stop.
-	throttleBurst  = 10
+	// ThrottleBurst wrong tokens are allowed at once, and then one per throttleRefill.
+	ThrottleBurst  = 10
 	throttleRefill = 3 * time.Second
 	// throttleSources bounds the memory; sources beyond it share one bucket.
 	throttleSources = 4096
@@ -27,22 +26,22 @@ type rate struct {
 	refill time.Duration
 }
 
-// throttle counts wrong tokens per source address: a token bucket each.
-type throttle struct {
+// Throttle counts wrong tokens per source address: a token bucket each.
+type Throttle struct {
 	mu sync.Mutex
 	// fullAt says when a source's bucket is full again, which is all that a bucket
 	// has to remember. Guarded by mu.
 	fullAt map[string]time.Time
 }
 
-func newThrottle() *throttle { return &throttle{fullAt: map[string]time.Time{}} }
+func newThrottle() *Throttle { return &Throttle{fullAt: map[string]time.Time{}} }
 
 // count takes a wrong secret of source into account: nil, or the refusal of one that
 // came too soon after others.
-func (t *throttle) count(source string, now time.Time) error {
+func (t *Throttle) count(source string, now time.Time) error {
 	wait := t.wait(source, now)
 	if wait == 0 {
-		t.punish(source, now)
+		t.charge(source, now)
 		return nil
 	}
 	err := refuse(http.StatusTooManyRequests, cluster.Errorf(cluster.KindUnavailable, "throttled",
@@ -52,9 +51,9 @@ func (t *throttle) count(source string, now time.Time) error {
 	return err
 }
 
-// guessed is err, or a refusal if err says that the caller's secret is wrong, as
-// too many of its source were. A right secret is never refused.
-func (t *throttle) guessed(ctx context.Context, err error) error {
+// Guessed counts err if it is KindUnauthenticated. It returns err, or status 429 if the source is over its limit. A
+// valid secret is never refused.
+func (t *Throttle) Guessed(ctx context.Context, err error) error {
 	if cluster.KindOf(err) != cluster.KindUnauthenticated {
 		return err
 	}
@@ -66,14 +65,14 @@ func (t *throttle) guessed(ctx context.Context, err error) error {
 
 // wait returns how long source must wait before its next try, in whole seconds
 // and at least one; 0 if it may try now.
-func (t *throttle) wait(source string, now time.Time) time.Duration {
+func (t *Throttle) wait(source string, now time.Time) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.waitOf(source, now, rate{throttleBurst, throttleRefill})
+	return t.waitOf(source, now, rate{ThrottleBurst, throttleRefill})
 }
 
 // waitOf returns how long source must wait at a rate. The caller holds mu.
-func (t *throttle) waitOf(source string, now time.Time, r rate) time.Duration {
+func (t *Throttle) waitOf(source string, now time.Time, r rate) time.Duration {
 	free := t.fullAt[t.bucket(source)].Add(r.refill - time.Duration(r.burst)*r.refill)
 	if !free.After(now) {
 		return 0
@@ -81,15 +80,15 @@ func (t *throttle) waitOf(source string, now time.Time, r rate) time.Duration {
 	return max(time.Second, free.Sub(now).Round(time.Second))
 }
 
-// punish takes one token out of source's bucket.
-func (t *throttle) punish(source string, now time.Time) {
+// charge takes one token out of source's bucket.
+func (t *Throttle) charge(source string, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.take(source, now, throttleRefill)
 }
 
-// take is punish for who holds mu.
-func (t *throttle) take(source string, now time.Time, cost time.Duration) {
+// take is like charge. The caller holds mu.
+func (t *Throttle) take(source string, now time.Time, cost time.Duration) {
 	b := t.bucket(source)
 	if len(t.fullAt) >= throttleSources {
 		for k, at := range t.fullAt {
@@ -106,7 +105,7 @@ func (t *throttle) take(source string, now time.Time, cost time.Duration) {
 }
 
 // bucket names the bucket of source. The caller holds mu.
-func (t *throttle) bucket(source string) string {
+func (t *Throttle) bucket(source string) string {
 	if _, known := t.fullAt[source]; known || len(t.fullAt) < throttleSources {
 		return source
 	}
@@ -127,6 +126,12 @@ func sourceOf(ctx context.Context) string {
 	return netip.PrefixFrom(ip.WithZone(""), 64).Masked().String()
 }
 
+// The error codes that count as a wrong guess.
+const (
+	CodeWrongPassword = "wrong_password"
+	CodeWrongCode     = "wrong_code" // a wrong second factor
+)
+
 // nameShare limits wrong passwords for one user name from all sources together, as a multiple of the limit of one
 // source. Beyond it, password logins of that user are blocked for a while.
 const nameShare = 5
@@ -139,23 +144,23 @@ var (
 	codesLater = rate{burst: 20, refill: time.Hour}
 )
 
-// guess runs try, which checks a password, unless too many wrong ones came from the same source or for the same user.
+// Guess runs try, which checks a password, unless too many wrong ones came from the same source or for the same user.
 // Unlike a token, a password can be guessed, so even a correct one is rejected then. Attempts are charged before they
 // run, so that concurrent ones count too.
-func (t *throttle) guess(ctx context.Context, user cluster.UserName, try func() error) error {
+func (t *Throttle) Guess(ctx context.Context, user cluster.UserName, try func() error) error {
 	if err := user.Validate(); err != nil && user != "" {
 		return err
 	}
-	return t.limit(map[string]rate{sourceOf(ctx): {throttleBurst, throttleRefill},
-		"user " + string(user): {nameShare * throttleBurst, throttleRefill / nameShare}}, try)
+	return t.limit(map[string]rate{sourceOf(ctx): {ThrottleBurst, throttleRefill},
+		"user " + string(user): {nameShare * ThrottleBurst, throttleRefill / nameShare}}, try)
 }
 
-// guessCode is guess for second-factor codes.
-func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, try func() (T, error)) (out T, err error) {
+// GuessCode is like Throttle.Guess for second-factor codes.
+func GuessCode[T any](ctx context.Context, t *Throttle, user cluster.UserName, try func() (T, error)) (out T, err error) {
 	if err := user.Validate(); err != nil && user != "" {
 		return out, err
 	}
-	err = t.limit(map[string]rate{sourceOf(ctx): {throttleBurst, throttleRefill}, "codes " + string(user): codesFirst,
+	err = t.limit(map[string]rate{sourceOf(ctx): {ThrottleBurst, throttleRefill}, "codes " + string(user): codesFirst,
 		"many codes " + string(user): codesLater}, func() (err error) {
 		out, err = try()
 		return err
@@ -163,12 +168,12 @@ func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, t
 	return out, err
 }
 
-// guessPassword is guess for a request in which the caller's password is optional.
-func guessPassword[T any](ctx context.Context, t *throttle, password cluster.Redacted, try func() (T, error)) (out T, err error) {
+// GuessPassword is like Throttle.Guess for a request in which the caller's password is optional.
+func GuessPassword[T any](ctx context.Context, t *Throttle, password cluster.Redacted, try func() (T, error)) (out T, err error) {
 	if password == "" {
 		return try()
 	}
-	err = t.guess(ctx, ActorFrom(ctx).User, func() (err error) {
+	err = t.Guess(ctx, ActorFrom(ctx).User, func() (err error) {
 		out, err = try()
 		return err
 	})
@@ -176,7 +181,7 @@ func guessPassword[T any](ctx context.Context, t *throttle, password cluster.Red
 }
 
 // limit runs try unless one of the buckets is empty. Only wrong guesses are charged.
-func (t *throttle) limit(costs map[string]rate, try func() error) error {
+func (t *Throttle) limit(costs map[string]rate, try func() error) error {
 	if wait := t.takeAll(costs, time.Now()); wait > 0 {
 		err := refuse(http.StatusTooManyRequests,
 			cluster.Errorf(cluster.KindUnavailable, "throttled", "too many incorrect passwords or codes").
@@ -188,13 +193,13 @@ func (t *throttle) limit(costs map[string]rate, try func() error) error {
 	err := try()
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Code != CodeWrongPassword && e.Code != CodeWrongCode {
-		t.giveBack(costs)
+		t.refund(costs)
 	}
 	return err
 }
 
 // takeAll charges one attempt to every bucket. If a bucket is empty, it charges none and returns the time to wait.
-func (t *throttle) takeAll(costs map[string]rate, now time.Time) (wait time.Duration) {
+func (t *Throttle) takeAll(costs map[string]rate, now time.Time) (wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for bucket, cost := range costs {
@@ -209,8 +214,8 @@ func (t *throttle) takeAll(costs map[string]rate, now time.Time) (wait time.Dura
 	return 0
 }
 
-// giveBack undoes takeAll.
-func (t *throttle) giveBack(costs map[string]rate) {
+// refund undoes takeAll.
+func (t *Throttle) refund(costs map[string]rate) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for bucket, cost := range costs {

@@ -1,12 +1,8 @@
-package api
+package rest
 
 import (
 	"context"
 	"fmt"
-	"strings"
-	"time"
-
-	"github.com/labstack/echo/v4"
 
 	"paas/cluster"
 )
@@ -78,28 +74,6 @@ func ActorFrom(ctx context.Context) Actor {
 	return a
 }
 
-// Allow returns an error that names the required right if a may not call the route. app is the app in the route's path;
-// cluster-wide routes ignore it.
-func (r *Route) Allow(a Actor, app cluster.AppName) error {
-	once := cluster.Errorf(cluster.KindForbidden, "one_time_token", "permission denied for this token")
-	switch {
-	case a.GitOnly && !strings.HasPrefix(r.Path, "/git/"):
-		return cluster.Errorf(cluster.KindForbidden, "scope", "permission denied for this token").
-			Because("an SSH key gives access only to git").WithHint("log in with: paas login URL")
-	case a.Once && !r.Once:
-		return once.Because("a one-time token can only be used to log in").WithHint("exchange it with: paas login URL")
-	case r.Once && !a.Once:
-		return once.Because("only a one-time token can be exchanged")
-	case r.Once, r.Own && a.Personal:
-		return nil
-	case r.Filtered && a.EffectiveRights().Highest() >= r.Role:
-		return nil
-	case r.Filtered || !r.App:
-		app = ""
-	}
-	return a.Need(r.Role, app)
-}
-
 // Need returns an error with a hint unless a has role in app. An empty app means the whole cluster.
 func (a Actor) Need(role cluster.Role, app cluster.AppName) error {
 	switch {
@@ -142,58 +116,4 @@ func (a Actor) requireTokenScope(role cluster.Role, app cluster.AppName) error {
 	}
 	return deny("app", "it is limited to other apps").
 		WithHint("ask an owner for a token for this app: paas token create NAME --app " + string(app))
-}
-
-// recheckEvery is the interval at which the token of a request in flight is verified again.
-const recheckEvery = 5 * time.Second
-
-// recheck cancels the request's context within recheckEvery after its token is revoked, expires or loses the required
-// right. The caller must call stop when the request is done.
-func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
-	if e.Public || e.Once {
-		return func() {}
-	}
-	r, app := c.Request(), appOf(c)
-	began := ActorFrom(r.Context())
-	bearer := credential(r)
-	ctx, cancel := context.WithCancelCause(r.Context())
-	c.SetRequest(r.WithContext(ctx))
-	go func() {
-		tick := time.NewTicker(recheckEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
-			actor, err := g.authenticate(ctx, bearer)
-			if err == nil {
-				err = e.reauthorize(began, actor, g.judged(e, actor, app))
-			}
-			switch cluster.KindOf(err) {
-			case cluster.KindForbidden:
-				cancel(err)
-				return
-			case cluster.KindUnauthenticated:
-				cancel(cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is no longer valid").
-					Because("it was revoked or has expired").WithHint("log in with: paas login URL"))
-				return
-			}
-		}
-	}()
-	return func() {
-		cancel(nil)
-		c.SetRequest(r) // the request log must not record this as a client disconnect
-	}
-}
-
-// reauthorize checks the rule again. A filtered route chose its content when the request began, so it fails if the
-// caller has lost any right since.
-func (e *entry) reauthorize(began, now Actor, app cluster.AppName) error {
-	if err := e.Allow(now, app); err != nil || !e.Filtered || now.grantedRights().Covers(began.grantedRights()) {
-		return err
-	}
-	return cluster.Errorf(cluster.KindForbidden, "role", "the stream was closed").
-		Because("your permissions were reduced after it started").WithHint("try again")
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"errors"
@@ -12,11 +12,11 @@ import (
 
 func TestThrottleIsBoundedAndForgets(t *testing.T) {
 	th, now := newThrottle(), time.Unix(1e9, 0)
-	for i := range throttleBurst {
+	for i := range ThrottleBurst {
 		if w := th.wait("a", now); w != 0 {
 			t.Fatalf("after %d: wait %s", i, w)
 		}
-		th.punish("a", now)
+		th.charge("a", now)
 	}
 	if w := th.wait("a", now); w != throttleRefill {
 		t.Errorf("empty bucket: wait %s, want %s", w, throttleRefill)
@@ -28,13 +28,13 @@ func TestThrottleIsBoundedAndForgets(t *testing.T) {
 		t.Errorf("after the refill: wait %s", w)
 	}
 	for i := range 3 * throttleSources {
-		th.punish(fmt.Sprint(i), now)
+		th.charge(fmt.Sprint(i), now)
 	}
 	if n := len(th.fullAt); n > throttleSources+1 {
 		t.Errorf("%d buckets, want at most %d", n, throttleSources+1)
 	}
 	later := now.Add(100 * time.Hour)
-	th.punish("z", later)
+	th.charge("z", later)
 	if n := len(th.fullAt); n > 2 {
 		t.Errorf("%d buckets after all were full again, want them forgotten", n)
 	}
@@ -46,7 +46,7 @@ func TestGuessesAreCountedForTheNameToo(t *testing.T) {
 		th := newThrottle()
 		wrong := func(source, name string) error {
 			ctx := withAddress(t.Context(), source+":1")
-			return th.guess(ctx, cluster.UserName(name), func() error {
+			return th.Guess(ctx, cluster.UserName(name), func() error {
 				return cluster.Errorf(cluster.KindUnauthenticated, CodeWrongPassword, "wrong")
 			})
 		}
@@ -56,25 +56,25 @@ func TestGuessesAreCountedForTheNameToo(t *testing.T) {
 			}
 			return n
 		}
-		if n := tries("192.0.2.1", "maria"); n != throttleBurst {
-			t.Errorf("one source has %d tries, want %d", n, throttleBurst)
+		if n := tries("192.0.2.1", "maria"); n != ThrottleBurst {
+			t.Errorf("one source has %d tries, want %d", n, ThrottleBurst)
 		}
-		if n := tries("192.0.2.2", "maria"); n != throttleBurst {
-			t.Errorf("the next source has %d tries, want %d", n, throttleBurst)
+		if n := tries("192.0.2.2", "maria"); n != ThrottleBurst {
+			t.Errorf("the next source has %d tries, want %d", n, ThrottleBurst)
 		}
-		all := 2 * throttleBurst
+		all := 2 * ThrottleBurst
 		for i := 3; i < 20; i++ {
 			all += tries(fmt.Sprintf("192.0.2.%d", i), "maria")
 		}
-		if all != nameShare*throttleBurst {
-			t.Errorf("one name takes %d tries, want %d", all, nameShare*throttleBurst)
+		if all != nameShare*ThrottleBurst {
+			t.Errorf("one name takes %d tries, want %d", all, nameShare*ThrottleBurst)
 		}
-		if n := tries("192.0.2.30", "sam"); n != throttleBurst {
-			t.Errorf("another name takes %d tries, want %d", n, throttleBurst)
+		if n := tries("192.0.2.30", "sam"); n != ThrottleBurst {
+			t.Errorf("another name takes %d tries, want %d", n, ThrottleBurst)
 		}
-		time.Sleep(throttleBurst * throttleRefill)
-		if n := tries("192.0.2.1", "maria"); n != throttleBurst {
-			t.Errorf("later there are %d tries, want %d", n, throttleBurst)
+		time.Sleep(ThrottleBurst * throttleRefill)
+		if n := tries("192.0.2.1", "maria"); n != ThrottleBurst {
+			t.Errorf("later there are %d tries, want %d", n, ThrottleBurst)
 		}
 	})
 }
@@ -85,7 +85,7 @@ func TestCodesAreHardToGuess(t *testing.T) {
 		th, tries := newThrottle(), 0
 		for i := range 20 {
 			ctx := withAddress(t.Context(), "192.0.2."+string(rune('0'+i%10))+":1")
-			_, err := guessCode(ctx, th, "maria", func() (int, error) {
+			_, err := GuessCode(ctx, th, "maria", func() (int, error) {
 				return 0, cluster.Errorf(cluster.KindUnauthenticated, CodeWrongCode, "wrong")
 			})
 			var e *cluster.Error
@@ -96,7 +96,7 @@ func TestCodesAreHardToGuess(t *testing.T) {
 		if tries != 3 {
 			t.Errorf("%d codes were tried, want 3", tries)
 		}
-		if n, err := guessCode(t.Context(), th, "sam", func() (int, error) { return 7, nil }); n != 7 || err != nil {
+		if n, err := GuessCode(t.Context(), th, "sam", func() (int, error) { return 7, nil }); n != 7 || err != nil {
 			t.Errorf("another person's code: %d %v", n, err)
 		}
 	})

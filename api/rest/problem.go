@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 	"paas/cluster"
 )
 
-// problemType is RFC 9457's media type.
-const problemType = "application/problem+json"
+// ProblemType is RFC 9457's media type.
+const ProblemType = "application/problem+json"
 
 // Problem is how an error crosses the wire: an RFC 9457 problem that carries the
 // fields of cluster.Error. It never holds a value that the caller sent.
@@ -46,7 +46,7 @@ func (p *Problem) GetStatus() int { return p.Status }
 func (p *Problem) GetHeaders() http.Header { return p.header }
 
 // ContentType is RFC 9457's.
-func (p *Problem) ContentType(string) string { return problemType }
+func (p *Problem) ContentType(string) string { return ProblemType }
 
 // refusal is an error with its own HTTP status, where the kind's is not exact.
 type refusal struct {
@@ -126,7 +126,7 @@ func WriteProblem(w http.ResponseWriter, err error, requestID string) {
 	for k, v := range p.header {
 		w.Header()[k] = v
 	}
-	w.Header().Set("Content-Type", problemType)
+	w.Header().Set("Content-Type", ProblemType)
 	w.WriteHeader(p.Status)
 	_ = json.NewEncoder(w).Encode(p) // the client is gone: nothing to do about it
 }
@@ -220,7 +220,7 @@ func invalidRequest(registry huma.Registry, hc huma.Context, m *huma.ErrorModel)
 	}
 	switch {
 	case m.Status == http.StatusRequestEntityTooLarge:
-		e = cluster.Invalid("body", "the request is too large").Because("the limit is %d bytes", maxJSONBody)
+		e = cluster.Invalid("body", "the request is too large").Because("the limit is %d bytes", MaxJSONBody)
 	case len(complaints) > 0:
 		e.Reason = strings.Join(complaints, "; ")
 	case m.Status == http.StatusBadRequest:
@@ -277,10 +277,10 @@ func printable(s string) string {
 
 // didYouMean names the known properties nearest to the unknown one.
 func didYouMean(registry huma.Registry, op *huma.Operation, location string) string {
-	if op == nil || op.RequestBody == nil || op.RequestBody.Content[jsonType] == nil {
+	if op == nil || op.RequestBody == nil || op.RequestBody.Content[JSONType] == nil {
 		return ""
 	}
-	schema := op.RequestBody.Content[jsonType].Schema
+	schema := op.RequestBody.Content[JSONType].Schema
 	path := locationRE().FindAllString(location, -1)
 	if len(path) < 2 {
 		return ""

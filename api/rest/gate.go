@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"context"
@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	jsonType = "application/json"
-	// maxJSONBody bounds every body but uploads of sources and git packs.
-	maxJSONBody = 1 << 20
+	JSONType = "application/json"
+	// MaxJSONBody bounds every body but uploads of sources and git packs.
+	MaxJSONBody = 1 << 20
 )
 
 // gate is the one choke point in front of every route: who asks, from where,
@@ -31,18 +31,19 @@ const (
 // no line of the table names is answered 404 or 405, and to strangers 401.
 type gate struct {
 	authenticate func(ctx context.Context, bearer string) (Actor, error)
-	called       func(cluster.AppName) cluster.AppName
+	currentName  func(cluster.AppName) cluster.AppName
 	entries      map[string][]*entry // by method and echo's path
 	methods      map[string][]string // by echo's path, for 405
-	throttle     *throttle
+	throttle     *Throttle
+	anyHost      func(path string) bool
 	servers      func() []string
 	version      string
 	log          *slog.Logger
 }
 
-func newGate(cfg HandlerConfig, t *table) *gate {
-	g := &gate{authenticate: cfg.Authenticate, called: cfg.Called, log: cfg.Logger, throttle: t.throttle, servers: cfg.Servers,
-		version: cfg.Version, entries: map[string][]*entry{}, methods: map[string][]string{}}
+func newGate(cfg Config, t *Table) *gate {
+	g := &gate{authenticate: cfg.Authenticate, currentName: cfg.CurrentName, log: cfg.Logger, throttle: t.throttle, servers: cfg.Servers,
+		anyHost: cfg.AnyHost, version: cfg.Version, entries: map[string][]*entry{}, methods: map[string][]string{}}
 	for _, e := range t.entries {
 		path := echoPath(e.Path)
 		g.entries[e.Method+" "+path] = append(g.entries[e.Method+" "+path], e)
@@ -103,8 +104,8 @@ func (g *gate) pass(c echo.Context, next echo.HandlerFunc) (err error) {
 func (g *gate) fail(c echo.Context, err error) {
 	ctx := c.Request().Context()
 	logProblem(ctx, g.log, c.Path(), err)
-	var cut *cutError
-	var told *toldError
+	var cut *abortError
+	var told *reportedError
 	switch {
 	case errors.As(err, &told):
 	case errors.As(err, &cut), c.Response().Committed:
@@ -146,7 +147,7 @@ func allowStreams(c echo.Context) {
 func logProblem(ctx context.Context, log *slog.Logger, path string, err error) {
 	var big *http.MaxBytesError
 	// Who was told the last word hangs up at once: that is no reason to forget it.
-	var told *toldError
+	var told *reportedError
 	left := ctx.Err() != nil && !errors.As(err, &told)
 	if cluster.KindOf(err) != cluster.KindInternal || left || errors.Is(err, context.Canceled) || errors.As(err, &big) {
 		return
@@ -180,7 +181,7 @@ func (g *gate) admit(c echo.Context) (*entry, error) {
 		c.SetRequest(r.WithContext(ctx))
 		return nil, g.unlisted(c)
 	}
-	if err := e.Allow(actor, g.judged(e, actor, appOf(c))); err != nil {
+	if err := e.Allow(actor, g.authorizedName(e, actor, AppOf(c))); err != nil {
 		c.SetRequest(r.WithContext(ctx))
 		return nil, err
 	}
@@ -188,7 +189,7 @@ func (g *gate) admit(c echo.Context) (*entry, error) {
 		return nil, err
 	}
 	if !e.unlimited {
-		r.Body = http.MaxBytesReader(c.Response(), r.Body, maxJSONBody)
+		r.Body = http.MaxBytesReader(c.Response(), r.Body, MaxJSONBody)
 	}
 	c.SetRequest(takeStale(r.WithContext(ctx)))
 	return e, nil
@@ -262,7 +263,7 @@ func credential(r *http.Request) string {
 // checkOrigin refuses requests that a browser was tricked into: those for a name
 // that is not ours (DNS rebinding) and those that another site's page made.
 func (g *gate) checkOrigin(r *http.Request) error {
-	if !ownHost(hostOnly(r.Host)) && credential(r) == "" && !anyHost(r.URL.Path) {
+	if !ownHost(hostOnly(r.Host)) && credential(r) == "" && !g.anyHost(r.URL.Path) {
 		return refuse(http.StatusMisdirectedRequest, cluster.Errorf(cluster.KindForbidden, "host",
 			"this server does not accept that host name").WithHint("use the address that the server was started with"))
 	}
@@ -281,12 +282,6 @@ func (g *gate) checkOrigin(r *http.Request) error {
 	return nil
 }
 
-// anyHost reports whether a path is served under every host name, even without a token. Git sends its token only when
-// asked. Webhooks and ID tokens are signed, and arrive at the cluster's domain.
-func anyHost(path string) bool {
-	return strings.HasPrefix(path, "/git/") || strings.HasPrefix(path, "/v1/hooks/") || path == tokenExchangePath
-}
-
 // ownHost reports whether a request for this host, without port and in lower case, may
 // be for a server of ours: the name that clients with a pinned authority use, or an
 // address. A page that was tricked here by its name's addresses has that name, and no
@@ -294,16 +289,15 @@ func anyHost(path string) bool {
 // only when it is asked for it. Behind a gateway a server has addresses that it does
 // not know.
 func ownHost(host string) bool {
-	if host == "localhost" || host == pinnedHost {
+	if host == "localhost" || host == PinnedHost {
 		return true
 	}
 	_, err := netip.ParseAddr(host)
 	return err == nil
 }
 
-// pinnedHost is what clients call every server that they know by its authority,
-// whatever address they reach it at.
-const pinnedHost = "paas"
+// PinnedHost is the Host header of clients that pin the cluster's CA, regardless of the server's address.
+const PinnedHost = "paas"
 
 // hostOnly strips port and brackets, and folds case.
 func hostOnly(hostport string) string {
@@ -343,8 +337,8 @@ func unescapeParams(c echo.Context) {
 	c.SetParamValues(values...)
 }
 
-// appOf returns the app that the path names.
-func appOf(c echo.Context) cluster.AppName {
+// AppOf returns the app that the path names.
+func AppOf(c echo.Context) cluster.AppName {
 	if repository := c.Param("repository"); repository != "" {
 		name, ok := strings.CutSuffix(repository, ".git")
 		if !ok {
@@ -355,13 +349,13 @@ func appOf(c echo.Context) cluster.AppName {
 	return cluster.AppName(c.Param("app"))
 }
 
-// judged returns the name whose rights count for an app: the present one of an app that was renamed, for those
-// who may do there what they ask for. They are then told how it is called now.
-func (g *gate) judged(e *entry, a Actor, app cluster.AppName) cluster.AppName {
-	if g.called == nil || app == "" || e.Allow(a, app) == nil {
+// authorizedName returns the name under which to authorize a request for app. For a renamed app it is the current name,
+// if the actor has the right there; only such an actor may learn the new name.
+func (g *gate) authorizedName(e *entry, a Actor, app cluster.AppName) cluster.AppName {
+	if g.currentName == nil || app == "" || e.Allow(a, app) == nil {
 		return app
 	}
-	if now := g.called(app); e.Allow(a, now) == nil {
+	if now := g.currentName(app); e.Allow(a, now) == nil {
 		return now
 	}
 	return app
@@ -378,4 +372,14 @@ func takeStale(r *http.Request) *http.Request {
 	r = r.Clone(ctx)
 	r.URL.RawQuery = q.Encode()
 	return r
+}
+
+// advertiseServers sends the list of servers to authenticated clients only.
+func (g *gate) advertiseServers(h http.Header) {
+	if g.servers == nil {
+		return
+	}
+	if all := g.servers(); len(all) > 1 {
+		h.Set(HeaderServers, strings.Join(all, ", "))
+	}
 }

@@ -1,4 +1,4 @@
-package api
+package rest
 
 import (
 	"crypto/tls"
@@ -33,7 +33,7 @@ func TestWhoDoesNotAnswerIsNamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(c.Close)
-		_, err = c.Apps(t.Context())
+		err = c.Send(t.Context(), Request{Path: "/v1/apps"})
 		var e *cluster.Error
 		if !errors.As(err, &e) || e.Code != want.code || !strings.Contains(e.Hint, want.hint) || strings.Contains(e.Hint, want.not) {
 			t.Errorf("%s: %v (%+v)", url, err, e)
@@ -60,7 +60,7 @@ func TestTheAddressOfAnAgentIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	_, err = c.Apps(t.Context())
+	err = c.Send(t.Context(), Request{Path: "/v1/apps"})
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Code != "no_server" {
 		t.Errorf("got %v", err)

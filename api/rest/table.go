@@ -1,0 +1,253 @@
+package rest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humaecho"
+	"github.com/labstack/echo/v4"
+
+	"paas/cluster"
+)
+
+// Spec describes a route.
+type Spec struct {
+	// ClusterResource allows a cluster-wide rule on a path with {app}, because the route takes a resource that all apps
+	// share.
+	ClusterResource bool
+
+	Method, Path string
+	Query        string
+	Name         string // operation ID
+	Summary      string
+	Rule         Rule
+	// Accepts are the media types of the body; JSON if empty.
+	Accepts []string
+	// Unlimited lifts the 1 MiB limit of the body: the service limits it.
+	Unlimited bool
+	// Describe completes the description of a raw route.
+	Describe func(*huma.Operation, huma.Registry)
+}
+
+// entry is a line of the table with what only the gate needs.
+type entry struct {
+	Route
+	accepts   []string
+	unlimited bool
+}
+
+// Config configures a Table. Only CurrentName and Servers are optional.
+type Config struct {
+	// Authenticate returns the actor of a token, or KindUnauthenticated. It is called for throttled clients too.
+	Authenticate func(ctx context.Context, bearer string) (Actor, error)
+	// CurrentName returns the current name of a renamed app, and any other name unchanged.
+	CurrentName func(cluster.AppName) cluster.AppName
+	// AnyHost reports whether a path is served under every host name, even without a token.
+	AnyHost func(path string) bool
+	// AliasTypes registers the schemas of types that have their own JSON encoding.
+	AliasTypes func(huma.Registry)
+	// Servers returns the addresses of all servers, which clients use for failover.
+	Servers func() []string
+	Version string
+	Logger  *slog.Logger
+}
+
+// Table collects routes. Register all of them before calling Handler.
+type Table struct {
+	config   Config
+	echo     *echo.Echo
+	huma     huma.API
+	entries  []*entry
+	errs     []error
+	throttle *Throttle
+}
+
+// NewTable returns a table without routes.
+func NewTable(cfg Config) *Table {
+	e := echo.New()
+	e.HideBanner, e.HidePort = true, true
+	return &Table{config: cfg, echo: e, huma: humaecho.New(e, humaConfig(cfg)), throttle: newThrottle()}
+}
+
+// Handler returns a handler that authorizes and serves the routes. It fails if one of them has no valid rule.
+func (t *Table) Handler() (http.Handler, error) {
+	if err := t.verify(); err != nil {
+		return nil, err
+	}
+	g := newGate(t.config, t)
+	t.echo.Use(g.middleware)
+	t.echo.HTTPErrorHandler = func(err error, c echo.Context) { g.fail(c, err) }
+	return t.echo, nil
+}
+
+// Throttle returns the limit on wrong secrets, which all routes share.
+func (t *Table) Throttle() *Throttle { return t.throttle }
+
+// OpenAPI returns the description of the routes registered so far.
+func (t *Table) OpenAPI() *huma.OpenAPI { return t.huma.OpenAPI() }
+
+// Add adds a rule without a handler, for a path that has several rules. The registering functions call it.
+func (t *Table) Add(s Spec) {
+	r := Route{Method: s.Method, Path: s.Path, Query: s.Query, Name: s.Name, Summary: s.Summary}
+	if s.Rule == nil {
+		t.errs = append(t.errs, fmt.Errorf("route %s %s has no rule", s.Method, s.Path))
+		return
+	}
+	s.Rule(&r)
+	if err := r.check(s); err != nil {
+		t.errs = append(t.errs, err)
+		return
+	}
+	accepts := s.Accepts
+	if len(accepts) == 0 {
+		accepts = []string{JSONType}
+	}
+	t.entries = append(t.entries, &entry{Route: r, accepts: accepts, unlimited: s.Unlimited})
+}
+
+// Routes returns all routes, sorted by path.
+func (t *Table) Routes() []Route {
+	out := make([]Route, 0, len(t.entries))
+	for _, e := range t.entries {
+		out = append(out, e.Route)
+	}
+	slices.SortFunc(out, func(a, b Route) int {
+		return strings.Compare(a.Path+" "+a.Method+" "+a.Query, b.Path+" "+b.Method+" "+b.Query)
+	})
+	return out
+}
+
+// verify compares the table with what the router really serves.
+func (t *Table) verify() error {
+	listed := map[string]bool{}
+	for _, e := range t.entries {
+		listed[e.Method+" "+echoPath(e.Path)] = true
+	}
+	for _, r := range t.echo.Routes() {
+		k := r.Method + " " + r.Path
+		if !listed[k] {
+			t.errs = append(t.errs, fmt.Errorf("route %s is served without a rule", k))
+		}
+		delete(listed, k)
+	}
+	for k := range listed {
+		t.errs = append(t.errs, fmt.Errorf("route %s is listed and not served", k))
+	}
+	return errors.Join(t.errs...)
+}
+
+// echoPath writes {app} as :app. "{app}.git" is one segment, named repository.
+func echoPath(path string) string {
+	path = strings.ReplaceAll(path, "{app}.git", ":repository")
+	return strings.NewReplacer("{", ":", "}", "").Replace(path)
+}
+
+// limitBody bounds what a request may send: strangers have little room, and few seconds. For others there is no
+// deadline, because it would stay on the connection of HTTP/1.1, and cut off what takes long after the body was read.
+func (s Spec) limitBody(op *huma.Operation) {
+	var r Route
+	if s.Rule != nil {
+		s.Rule(&r)
+	}
+	op.MaxBodyBytes, op.BodyReadTimeout = MaxJSONBody, -1
+	if r.Public {
+		op.MaxBodyBytes, op.BodyReadTimeout = MaxPublicBody, publicBodyTime
+	}
+}
+
+// operation is s as huma wants it.
+func (s Spec) operation(status int) huma.Operation {
+	op := huma.Operation{OperationID: s.Name, Method: s.Method, Path: s.Path, Summary: s.Summary,
+		DefaultStatus: status}
+	s.limitBody(&op)
+	if rest, ok := strings.CutPrefix(s.Path, "/v1/"); ok {
+		tag, _, _ := strings.Cut(rest, "/")
+		if sub, ok := strings.CutPrefix(rest, "apps/{app}/"); ok {
+			tag, _, _ = strings.Cut(sub, "/")
+		}
+		op.Tags = []string{tag}
+	}
+	return op
+}
+
+// response is a JSON response.
+type response[T any] struct{ Body T }
+
+// Handle registers a route with a JSON response. I is a huma input struct: path, query and header fields, and Body.
+func Handle[I, O any](t *Table, s Spec, fn func(context.Context, *I) (O, error)) {
+	t.Add(s)
+	huma.Register(t.huma, s.operation(http.StatusOK), func(ctx context.Context, in *I) (*response[O], error) {
+		out, err := fn(ctx, in)
+		if err != nil {
+			return nil, problemOf(err, RequestID(ctx))
+		}
+		return &response[O]{Body: out}, nil
+	})
+}
+
+// Perform registers a route that responds with status 204.
+func Perform[I any](t *Table, s Spec, fn func(context.Context, *I) error) {
+	t.Add(s)
+	huma.Register(t.huma, s.operation(http.StatusNoContent), func(ctx context.Context, in *I) (*struct{}, error) {
+		if err := fn(ctx, in); err != nil {
+			return nil, problemOf(err, RequestID(ctx))
+		}
+		return nil, nil
+	})
+}
+
+// Stream registers a route with a streamed response.
+func Stream[I any](t *Table, s Spec, f Format, fn func(context.Context, *I, *StreamWriter) error) {
+	t.Add(s)
+	op := s.operation(http.StatusOK)
+	op.Responses = map[string]*huma.Response{"200": {Description: f.Description,
+		Content: map[string]*huma.MediaType{f.MediaType: {Schema: &huma.Schema{Type: huma.TypeString}}}}}
+	huma.Register(t.huma, op, func(_ context.Context, in *I) (*huma.StreamResponse, error) {
+		return &huma.StreamResponse{Body: func(hc huma.Context) {
+			c := humaecho.Unwrap(hc)
+			err := ServeStream(c, f, func(ctx context.Context, w *StreamWriter) error { return fn(ctx, in, w) })
+			if err != nil {
+				setFailure(c, err)
+			}
+		}}, nil
+	})
+}
+
+// Raw registers a route that huma neither decodes nor encodes.
+func Raw(t *Table, s Spec, responses map[string]*huma.Response, fn func(echo.Context) error) {
+	t.Add(s)
+	t.echo.Add(s.Method, echoPath(s.Path), func(c echo.Context) error {
+		if c.Request().URL.RawQuery != "" {
+			return cluster.Invalid("query", "invalid request").Because("this route has no query parameters")
+		}
+		return fn(c)
+	})
+	op := s.operation(http.StatusOK)
+	op.Responses = responses
+	if strings.Contains(s.Path, "{app}") {
+		op.Parameters = []*huma.Param{{Name: "app", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString}}}
+	}
+	for _, mediaType := range s.Accepts {
+		if op.RequestBody == nil {
+			op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{}}
+		}
+		op.RequestBody.Content[mediaType] = &huma.MediaType{Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}
+	}
+	if s.Describe != nil {
+		s.Describe(&op, t.huma.OpenAPI().Components.Schemas)
+	}
+	t.huma.OpenAPI().AddOperation(&op)
+}
+
+// Foreign registers a route of another protocol, which the API's description leaves
+// out.
+func Foreign(t *Table, s Spec, fn func(echo.Context) error) {
+	t.Add(s)
+	t.echo.Add(s.Method, echoPath(s.Path), fn)
+}
