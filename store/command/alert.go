@@ -268,17 +268,3 @@ func (c NoteAlertsTold) apply(d *cluster.Draft) (Outcome, error) {
 	d.ForgetAlerts(c.At)
 	return Outcome{}, nil
 }
-
-// NoteBackup records that a backup was made at By.At.
-type NoteBackup struct{ By }
-
-func (c NoteBackup) apply(d *cluster.Draft) (Outcome, error) {
-	s := *d.State().Settings()
-	if !c.At.After(s.BackedUpAt) {
-		return Outcome{}, errUnchanged
-	}
-	s.BackedUpAt = c.At
-	d.PutSettings(s)
-	c.event(d, cluster.Event{Action: "backup.created", Text: "the state was backed up"})
-	return Outcome{}, nil
-}

@@ -38,7 +38,7 @@ func TestRewordingsMatchTheSource(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.HasSuffix(file, "_test.go") && file != "released_text.go" {
+		if !strings.HasSuffix(file, "_test.go") && file != "audit.go" {
 			source += lineBreak.ReplaceAllString(string(text), "")
 		}
 	}
