@@ -41,7 +41,7 @@ type Config struct {
 	OnPeerAddress func(id cluster.NodeID, address string)
 	// OnDiskUsage is called every two seconds with the usage of the host's file systems. It may be nil.
 	OnDiskUsage func([]cluster.Space)
-	// SendLogs receives the logs of replicas (CBOR of []cluster.LogStream) if a server runs on this host. If it is
+	// SendLogs receives the logs of replicas (CBOR of []logline.Stream) if a server runs on this host. If it is
 	// nil, the agent sends them to the nearest server.
 	SendLogs func(ctx context.Context, lines []byte) error
 	// Removed is called each time a server reports that this node was removed from the cluster. Set it if a server runs

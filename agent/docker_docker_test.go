@@ -365,7 +365,7 @@ func TestDockerStraysAndStrangers(t *testing.T) {
 			_, err := h.d.Exec(t.Context(), stranger, mesh.ExecRequest{Command: []string{"true"}})
 			return err
 		}(),
-		"logs": h.d.Logs(t.Context(), stranger, engine.LogQuery{}, func(engine.LogEntry) error { return nil }),
+		"logs": h.d.Logs(t.Context(), stranger, engine.LogQuery{}, func(engine.Entry) error { return nil }),
 	} {
 		if !errors.Is(err, engine.ErrNoContainer) {
 			t.Errorf("%s of another cluster's container: %v", what, err)

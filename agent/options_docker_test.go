@@ -50,7 +50,7 @@ func TestDockerAppliesOptionsFilesAndChecks(t *testing.T) {
 			t.Fatalf("%s: %s", id, o.Reason)
 		}
 		var lines []string
-		err := h.d.Logs(t.Context(), o.ContainerID, engine.LogQuery{Tail: -1}, func(e engine.LogEntry) error {
+		err := h.d.Logs(t.Context(), o.ContainerID, engine.LogQuery{Tail: -1}, func(e engine.Entry) error {
 			lines = append(lines, e.Text)
 			return nil
 		})

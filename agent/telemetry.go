@@ -13,6 +13,7 @@ import (
 	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // serverDialTime bounds a connection to a server, for logs, metrics and images.
@@ -29,7 +30,7 @@ func (a *Agent) openLogs() (err error) {
 	client := &http.Client{Transport: a.dialer.Transport(mesh.ALPNPeer, serverDialTime)}
 	c := logs.Config{Dir: a.config.Dir, Source: a.runtime.Logs, Send: a.sendLogs(client), Logger: a.log}
 	if a.config.Router != nil {
-		c.Requests = func() []cluster.LogStream { return a.router.Requests() }
+		c.Requests = func() []logline.Stream { return a.router.Requests() }
 	}
 	a.logs, err = logs.New(c)
 	return err

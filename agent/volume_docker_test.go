@@ -34,7 +34,7 @@ func (h *host) keeper(id cluster.AllocationID, fresh string) mesh.Assignment {
 func (h *host) said(container, line string) {
 	h.t.Helper()
 	await.True(h.t, container+" says "+line, func() bool {
-		return slices.ContainsFunc(logs.ReadTail(h.t.Context(), h.d, container, 20), func(e engine.LogEntry) bool { return e.Text == line })
+		return slices.ContainsFunc(logs.ReadTail(h.t.Context(), h.d, container, 20), func(e engine.Entry) bool { return e.Text == line })
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // AlertService manages alert rules and silences.
@@ -57,7 +58,7 @@ type AlertCheck struct {
 	Total int          `json:"total"`
 	Found []FoundAlert `json:"found"`
 	// UnknownMetrics lists the metrics in the query that have never had data.
-	UnknownMetrics []cluster.UnknownMetric `json:"unmeasured,omitempty"`
+	UnknownMetrics []metric.UnknownMetric `json:"unmeasured,omitempty"`
 	// Problem is the error that prevented the evaluation, if any.
 	Problem string `json:"problem,omitempty"`
 }

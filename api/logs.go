@@ -10,6 +10,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // LogService reads the output of an app's replicas.
@@ -62,7 +63,7 @@ func (c *Client) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.L
 type OutputService interface {
 	// SearchOutput sends the matching lines, oldest first. It covers the apps that the caller may see. A query with a
 	// pipe ("* | stats count()") sends rows that have only Fields.
-	SearchOutput(ctx context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error
+	SearchOutput(ctx context.Context, q logline.Search, send func(mesh.LogLine) error) error
 }
 
 type outputInput struct {
@@ -84,13 +85,13 @@ func addOutputRoutes(t *rest.Table, s OutputService) {
 		Method: http.MethodGet, Path: "/v1/logs", Name: "search-logs",
 		Summary: "Search stored app, router, build and platform logs", Rule: rest.Filtered(cluster.RoleDeveloper),
 	}, rest.NDJSON, func(ctx context.Context, in *outputInput, w *rest.StreamWriter) error {
-		return s.SearchOutput(ctx, cluster.LogSearch{Apps: in.App, Sources: in.Source, Process: in.Type,
+		return s.SearchOutput(ctx, logline.Search{Apps: in.App, Sources: in.Source, Process: in.Type,
 			Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
 			Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last}, func(l mesh.LogLine) error { return w.Encode(l) })
 	})
 }
 
-func (c *Client) SearchOutput(ctx context.Context, in cluster.LogSearch, send func(mesh.LogLine) error) error {
+func (c *Client) SearchOutput(ctx context.Context, in logline.Search, send func(mesh.LogLine) error) error {
 	q := url.Values{}
 	for _, app := range in.Apps {
 		q.Add("app", string(app))

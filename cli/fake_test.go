@@ -21,6 +21,8 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 	alertnotify "paas/server/notify"
 )
 
@@ -221,7 +223,7 @@ func (f *fake) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.Log
 }
 
 // SearchOutput returns one line of web.1, unless the search is for another process type.
-func (f *fake) SearchOutput(_ context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {
+func (f *fake) SearchOutput(_ context.Context, q logline.Search, send func(mesh.LogLine) error) error {
 	if q.Process != "" && q.Process != "web" {
 		return nil
 	}
@@ -334,8 +336,8 @@ func (f *fake) CheckAlertRule(_ context.Context, name cluster.AlertName, in api.
 		Found: []api.FoundAlert{{Labels: map[string]string{"app": "blog"},
 			Summary: r.Fill(map[string]string{"app": "blog"}, "120")}}}
 	if strings.Contains(in.Query, "relase") {
-		out = &api.AlertCheck{UnknownMetrics: []cluster.UnknownMetric{{Name: "paas_app_relase",
-			Near: []string{cluster.MetricAppRelease}}}}
+		out = &api.AlertCheck{UnknownMetrics: []metric.UnknownMetric{{Name: "paas_app_relase",
+			Near: []string{metric.AppRelease}}}}
 	}
 	return out, r.Validate()
 }

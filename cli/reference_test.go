@@ -14,7 +14,7 @@ import (
 
 	"paas/builder/schema"
 	"paas/cli/command"
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // generatedMark follows the title of each generated page.
@@ -186,7 +186,7 @@ const metricsIntroduction = `Query these with PromQL; see [Logs and metrics](log
 
 func metricsReference() string {
 	page := "# Metrics reference\n\n" + generatedMark + metricsIntroduction + tableHead("Metric", "Type", "Description")
-	for _, m := range cluster.Metrics() {
+	for _, m := range metric.All() {
 		page += tableRow("`"+m.Name+"`", m.Kind, m.Help)
 	}
 	return page

@@ -115,7 +115,7 @@ type Silence struct {
 // Validate checks that n is a valid rule name.
 func (n AlertName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
-		return Invalid("alert", "alert name %s is not valid", quote(string(n))).
+		return Invalid("alert", "alert name %s is not valid", Quote(string(n))).
 			Because("it must start with a letter and contain only lower-case letters, digits and hyphens").
 			WithHint("list the rules with: paas alerts")
 	}
@@ -125,7 +125,7 @@ func (n AlertName) Validate() error {
 // Validate checks that n is a valid target name.
 func (n TargetName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
-		return Invalid("alert_target", "channel name %s is not valid", quote(string(n))).
+		return Invalid("alert_target", "channel name %s is not valid", Quote(string(n))).
 			Because("it must start with a letter and contain only lower-case letters, digits and hyphens").
 			WithHint("list the notification channels with: paas alerts targets")
 	}
@@ -136,7 +136,7 @@ func (n TargetName) Validate() error {
 func (k TargetKind) Validate() error {
 	kinds := []TargetKind{TargetWebhook, TargetSlack, TargetEmail, TargetAlertmanager, TargetTeams}
 	if !slices.Contains(kinds, k) {
-		return Invalid("target_kind", "unknown channel kind %s", quote(string(k))).Because("valid values: %v", kinds)
+		return Invalid("target_kind", "unknown channel kind %s", Quote(string(k))).Because("valid values: %v", kinds)
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (s *Silence) Validate(now time.Time) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
 		if !labelNameRE().MatchString(name) || len(s.Labels[name]) > maxLine || !utf8.ValidString(s.Labels[name]) {
-			return Invalid("label", "label %s is not valid", quote(name)).
+			return Invalid("label", "label %s is not valid", Quote(name)).
 				WithHint("use the form node=h4; list the labels of active alerts with: paas alerts")
 		}
 	}
@@ -236,7 +236,7 @@ func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
 	if t, ok := s.alertTargets.get(name); ok {
 		return t, nil
 	}
-	return nil, NotFound("alert_target", "no notification channel %s", quote(string(name))).
+	return nil, NotFound("alert_target", "no notification channel %s", Quote(string(name))).
 		WithHint("list them with: paas alerts targets")
 }
 

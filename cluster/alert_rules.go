@@ -162,7 +162,7 @@ func (s *State) AlertRule(name AlertName) (*AlertRule, error) {
 		}
 		names = append(names, string(r.Name))
 	}
-	e := NotFound("alert", "no alert rule %s", quote(string(name)))
+	e := NotFound("alert", "no alert rule %s", Quote(string(name)))
 	if near := Nearest(string(name), names); len(near) > 0 {
 		e = e.Because("nearest: %s", strings.Join(near, ", "))
 	}
@@ -209,7 +209,7 @@ func (r *AlertRule) Validate() error {
 			WithHint("for example: --for 5m")
 	}
 	if !slices.Contains(Severities(), r.Severity) {
-		return Invalid("severity", "unknown severity %s", quote(string(r.Severity))).Because("valid values: %v", Severities())
+		return Invalid("severity", "unknown severity %s", Quote(string(r.Severity))).Because("valid values: %v", Severities())
 	}
 	return ValidateLine("summary", r.Summary)
 }

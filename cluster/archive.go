@@ -16,7 +16,7 @@ var archiveIDRE = Pattern(`^[0-9a-f]{16}$`)
 // Validate checks that id is well formed.
 func (id ArchiveID) Validate() error {
 	if !archiveIDRE().MatchString(string(id)) {
-		return Invalid("data_backup", "archive ID %s is not valid", quote(string(id)))
+		return Invalid("data_backup", "archive ID %s is not valid", Quote(string(id)))
 	}
 	return nil
 }

@@ -213,15 +213,15 @@ func parseScheduled(line string) (when cron.Schedule, least int, err error) {
 	text, number, ok := strings.Cut(line, "=")
 	least, bad := strconv.Atoi(strings.TrimSpace(number))
 	if !ok || bad != nil || least < 0 || least > MaxReplicas {
-		return when, 0, Invalid("schedule", "schedule entry %s is not valid", quote(line)).
+		return when, 0, Invalid("schedule", "schedule entry %s is not valid", Quote(line)).
 			Because("the format is CRON=MIN, where MIN is 0 to %d", MaxReplicas).
 			WithHint("for example, at least 5 replicas from 8:00 UTC on weekdays: --schedule '0 8 * * mon-fri=5'")
 	}
 	switch when, err = cron.Parse(text); {
 	case errors.Is(err, cron.ErrNever):
-		return when, 0, Invalid("schedule", "cron expression %s never matches", quote(text)).Because("%v", err)
+		return when, 0, Invalid("schedule", "cron expression %s never matches", Quote(text)).Because("%v", err)
 	case err != nil:
-		return when, 0, Invalid("schedule", "cron expression %s is not valid", quote(text)).Because("%v", err).
+		return when, 0, Invalid("schedule", "cron expression %s is not valid", Quote(text)).Because("%v", err).
 			WithHint("for example, on weekdays at 8:00 UTC: 0 8 * * mon-fri")
 	}
 	return when, least, nil

@@ -74,7 +74,7 @@ func (h Hostname) wildcard() Hostname {
 func (h Hostname) ValidateRoute() error {
 	if parent, ok := strings.CutPrefix(string(h), "*."); ok {
 		if err := Hostname(parent).Validate(); err != nil {
-			return Invalid("hostname", "wildcard %s is not valid", quote(string(h))).
+			return Invalid("hostname", "wildcard %s is not valid", Quote(string(h))).
 				Because("*. must be followed by a domain with at least one dot").
 				WithHint("a wildcard looks like '*.shop.example.com'")
 		}
@@ -112,19 +112,11 @@ func (s *State) Certificate(id CertificateID) (*Certificate, error) {
 	if c, ok := s.certificates.get(id); ok {
 		return c, nil
 	}
-	return nil, NotFound("certificate", "no certificate %s", quote(string(id))).WithHint("list them with: paas certs")
+	return nil, NotFound("certificate", "no certificate %s", Quote(string(id))).WithHint("list them with: paas certs")
 }
 
 // Certificates yields the uploaded certificates by ID.
 func (s *State) Certificates() iter.Seq[*Certificate] { return s.certificates.all() }
-
-// CertificateSamples returns the expiry metrics of the certificate that serves host.
-func CertificateSamples(host Hostname, notBefore, notAfter time.Time) SampleSet {
-	r := SampleSet{Labels: []string{"host", string(host)}}
-	r.Add(MetricCertificateExpiry, float64(notAfter.Unix()))
-	r.Add(MetricCertificateLife, notAfter.Sub(notBefore).Seconds())
-	return r
-}
 
 // The DNS providers through which the cluster can prove that it controls its domain.
 const (
@@ -171,7 +163,7 @@ func (a *DNSAccount) TSIG() (algorithm, key string) {
 // Validate checks that a has the fields that its provider needs, and no others.
 func (a *DNSAccount) Validate() error {
 	if !slices.Contains(DNSProviders(), a.Provider) {
-		return Invalid("dns_provider", "unknown DNS provider %s", quote(a.Provider)).
+		return Invalid("dns_provider", "unknown DNS provider %s", Quote(a.Provider)).
 			WithHint("choose one of: " + strings.Join(DNSProviders(), ", "))
 	}
 	algorithm, key := a.TSIG()

@@ -82,9 +82,9 @@ func (c *Container) Validate() error {
 	user, group, hasGroup := strings.Cut(c.User, ":")
 	switch {
 	case c.User != "" && (!accountRE().MatchString(user) || hasGroup && !accountRE().MatchString(group)):
-		return bad.Because("user %s must be USER or USER:GROUP, by name or ID", quote(c.User))
+		return bad.Because("user %s must be USER or USER:GROUP, by name or ID", Quote(c.User))
 	case c.WorkingDir != "" && (!path.IsAbs(c.WorkingDir) || ValidateLine("path", c.WorkingDir) != nil):
-		return bad.Because("working directory %s must be an absolute path of at most %d bytes", quote(c.WorkingDir), maxLine)
+		return bad.Because("working directory %s must be an absolute path of at most %d bytes", Quote(c.WorkingDir), maxLine)
 	case c.ShmBytes < 0 || c.ShmBytes > maxMemoryBytes:
 		return bad.Because("shared memory of %d bytes is not between 0 and 64 TiB", c.ShmBytes)
 	case c.OpenFiles < 0 || c.OpenFiles > MaxOpenFiles:
@@ -94,9 +94,9 @@ func (c *Container) Validate() error {
 	case c.FirstRestarts < 0 || c.FirstRestarts > MaxFirstRestarts:
 		return bad.Because("%d restarts in the first deployment is not between 0 and %d", c.FirstRestarts, MaxFirstRestarts)
 	case c.StopSignal != "" && !stopSignalRE().MatchString(c.StopSignal):
-		return bad.Because("stop signal %s must be a name such as SIGTERM, SIGINT or SIGQUIT", quote(c.StopSignal))
+		return bad.Because("stop signal %s must be a name such as SIGTERM, SIGINT or SIGQUIT", Quote(c.StopSignal))
 	case c.Hostname != "" && (len(c.Hostname) > 64 || !containerHostRE().MatchString(c.Hostname)):
-		return bad.Because("host name %s must be at most 64 letters, digits, '.', '_' and '-'", quote(c.Hostname))
+		return bad.Because("host name %s must be at most 64 letters, digits, '.', '_' and '-'", Quote(c.Hostname))
 	case max(len(c.Groups), len(c.Tmpfs), len(c.ExtraHosts), len(c.Capabilities)) > maxListed:
 		return bad.Because("a list has more than %d entries", maxListed)
 	}
@@ -106,13 +106,13 @@ func (c *Container) Validate() error {
 func (c *Container) validateLists(bad *Error) error {
 	for _, group := range c.Groups {
 		if !accountRE().MatchString(group) {
-			return bad.Because("group %s must be a name or an ID", quote(group))
+			return bad.Because("group %s must be a name or an ID", Quote(group))
 		}
 	}
 	for _, name := range c.Capabilities {
 		if !slices.Contains(DefaultCapabilities(), name) && !slices.Contains(OptionalCapabilities(), name) {
 			return bad.Because("capability %s is not allowed; a container can add only %s",
-				quote(name), strings.Join(OptionalCapabilities(), ", "))
+				Quote(name), strings.Join(OptionalCapabilities(), ", "))
 		}
 	}
 	for i, t := range c.Tmpfs {
@@ -144,7 +144,7 @@ func ValidateTmpfsPath(p string) error {
 
 // ValidateExtraHost reports why entry is not "NAME=ADDRESS" with an address that a container may use.
 func ValidateExtraHost(entry string) error {
-	bad := Invalid("process", "extra host %s is not valid", quote(entry))
+	bad := Invalid("process", "extra host %s is not valid", Quote(entry))
 	name, text, _ := strings.Cut(entry, "=")
 	address, err := netip.ParseAddr(text)
 	address = address.Unmap()
@@ -216,7 +216,7 @@ const sealBytes = 64
 
 // ValidateFilePath reports why a release cannot have a file at p.
 func ValidateFilePath(p string) error {
-	bad := Invalid("path", "file path %s is not valid", quote(p))
+	bad := Invalid("path", "file path %s is not valid", Quote(p))
 	switch {
 	case !path.IsAbs(p) || path.Clean(p) != p || p == "/" || ValidateLine("path", p) != nil:
 		return bad.Because("it must be an absolute path of at most %d printable characters, without . or .. parts", maxLine)

@@ -27,7 +27,7 @@ type DrainName string
 // Validate checks that n is a valid drain name.
 func (n DrainName) Validate() error {
 	if !hostLabelRE().MatchString(string(n)) {
-		return Invalid("drain_name", "drain name %s is not valid", quote(string(n))).
+		return Invalid("drain_name", "drain name %s is not valid", Quote(string(n))).
 			Because("a name must be 1 to 63 lower-case letters, digits and dashes, and start and end with a letter or digit")
 	}
 	return nil
@@ -69,7 +69,7 @@ func (d *Drain) Validate() error {
 func ValidateSources(all []LogSource) error {
 	for i, s := range all {
 		if !slices.Contains(LogSources(), s) {
-			return Invalid("source", "unknown source %s", quote(string(s))).
+			return Invalid("source", "unknown source %s", Quote(string(s))).
 				WithHint("use: app, router, build, platform or audit")
 		}
 		if slices.Contains(all[:i], s) {
@@ -251,7 +251,7 @@ func (t *DrainTarget) Validate() error {
 	}
 	for name, value := range t.Headers { // any of them: order does not matter
 		if !headerRE().MatchString(name) || reservedHeader(name) {
-			return Invalid("headers", "header %s is not allowed", quote(name)).
+			return Invalid("headers", "header %s is not allowed", Quote(name)).
 				Because("the name is not valid, or paas sets that header itself")
 		}
 		if len(value) > maxDrainURL || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' }) {
@@ -285,7 +285,7 @@ func (s *State) Drain(name DrainName) (*Drain, error) {
 	if d, ok := s.drains.get(name); ok {
 		return d, nil
 	}
-	return nil, NotFound("drain", "no drain %s", quote(string(name))).WithHint("list them with: paas drains")
+	return nil, NotFound("drain", "no drain %s", Quote(string(name))).WithHint("list them with: paas drains")
 }
 
 // Drains yields all drains by name.
@@ -296,3 +296,20 @@ func (d *Draft) PutDrain(x Drain) { d.s.drains = d.s.drains.set(x.Name, &x) }
 
 // RemoveDrain drops a drain.
 func (d *Draft) RemoveDrain(name DrainName) { d.s.drains = d.s.drains.del(name) }
+
+// LogSource is the origin of a log line.
+type LogSource string
+
+// The sources of logs.
+const (
+	LogSourceApp      LogSource = "app"      // a replica
+	LogSourceRouter   LogSource = "router"   // one line for each request
+	LogSourceBuild    LogSource = "build"    // a build or a release command
+	LogSourcePlatform LogSource = "platform" // actions of the cluster
+	LogSourceAudit    LogSource = "audit"    // the audit log
+)
+
+// LogSources returns all log sources.
+func LogSources() []LogSource {
+	return []LogSource{LogSourceApp, LogSourceRouter, LogSourceBuild, LogSourcePlatform, LogSourceAudit}
+}

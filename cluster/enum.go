@@ -21,7 +21,7 @@ func enumParse[T ~uint8](what string, names []string, v *T, text []byte) error {
 			return nil
 		}
 	}
-	return Invalid("enum", "unknown %s %s", what, quote(string(text))).Because("valid values: %s", strings.Join(names, ", "))
+	return Invalid("enum", "unknown %s %s", what, Quote(string(text))).Because("valid values: %s", strings.Join(names, ", "))
 }
 
 // ReleaseState is the outcome of a release.

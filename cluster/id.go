@@ -45,7 +45,7 @@ func (v ReleaseVersion) String() string { return "v" + strconv.Itoa(int(v)) }
 func ParseReleaseVersion(s string) (ReleaseVersion, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(s, "v"))
 	if err != nil || n > 1<<30 || !versionRE().MatchString(s) {
-		return 0, Invalid("release", "%s is not a release version", quote(s)).WithHint("versions look like v7; list them with: paas releases")
+		return 0, Invalid("release", "%s is not a release version", Quote(s)).WithHint("versions look like v7; list them with: paas releases")
 	}
 	return ReleaseVersion(n), nil
 }
@@ -83,13 +83,13 @@ var reservedApps = map[AppName]bool{"dashboard": true, "git": true, "api": true,
 // Validate reports why n cannot be an app's name.
 func (n AppName) Validate() error {
 	if !appNameRE().MatchString(string(n)) {
-		return Invalid("app_name", "app name %s is not valid", quote(string(n))).
+		return Invalid("app_name", "app name %s is not valid", Quote(string(n))).
 			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with " +
 				"a letter or digit").
 			WithHint("try: paas apps create my-app")
 	}
 	if reservedApps[n] {
-		return Invalid("app_name", "app name %s is reserved", quote(string(n))).WithHint("choose another name")
+		return Invalid("app_name", "app name %s is reserved", Quote(string(n))).WithHint("choose another name")
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func (n AppName) Validate() error {
 // Validate reports why t cannot be a process type.
 func (t ProcessType) Validate() error {
 	if !processTypeRE().MatchString(string(t)) {
-		return Invalid("process_type", "process type %s is not valid", quote(string(t))).
+		return Invalid("process_type", "process type %s is not valid", Quote(string(t))).
 			Because("a type must be 1 to 63 lower-case letters, digits and dashes, and start with a letter")
 	}
 	return nil
@@ -106,14 +106,14 @@ func (t ProcessType) Validate() error {
 // Validate reports why h cannot be a routed host name. Wildcards are refused.
 func (h Hostname) Validate() error {
 	bad := func(why string) error {
-		return Invalid("hostname", "domain %s is not valid", quote(string(h))).Because("%s", why).
+		return Invalid("hostname", "domain %s is not valid", Quote(string(h))).Because("%s", why).
 			WithHint("a domain looks like shop.example.com")
 	}
 	if len(h) == 0 || len(h) > 253 {
 		return bad("it must have 1 to 253 characters")
 	}
 	if strings.Contains(string(h), "*") {
-		return Invalid("hostname", "domain %s is not valid", quote(string(h))).Because("it cannot be a wildcard").
+		return Invalid("hostname", "domain %s is not valid", Quote(string(h))).Because("it cannot be a wildcard").
 			WithHint("a domain looks like shop.example.com")
 	}
 	labels := strings.Split(string(h), ".")
@@ -134,13 +134,13 @@ func (h Hostname) Validate() error {
 // ValidateConfigKey reports why key cannot be a config variable's name.
 func ValidateConfigKey(key string) error {
 	if !configKeyRE().MatchString(key) {
-		return Invalid("config_key", "variable name %s is not valid", quote(key)).
+		return Invalid("config_key", "variable name %s is not valid", Quote(key)).
 			Because("a name must be at most 128 letters, digits and underscores, may have '.' and '-' inside, " +
 				"and must not start with a digit").
 			WithHint("for example: paas config set LOG_LEVEL=debug")
 	}
 	if ReservedConfigKey(key) {
-		return Invalid("config_key", "variable name %s is reserved", quote(key)).Because("paas sets PORT and PAAS_*").
+		return Invalid("config_key", "variable name %s is reserved", Quote(key)).Because("paas sets PORT and PAAS_*").
 			WithHint("listen on $PORT, which is set for every web process, or use another name: paas config set APP_PORT=3000")
 	}
 	return nil
@@ -179,7 +179,7 @@ func ValidateConfigValue(key, value string) error {
 // ValidateLabel reports why s cannot be a zone, label key or label value.
 func ValidateLabel(field, s string) error {
 	if !labelRE().MatchString(s) {
-		return Invalid(field, "%s %s is not valid", field, quote(s)).
+		return Invalid(field, "%s %s is not valid", field, Quote(s)).
 			Because("it must be 1 to 63 lower-case letters, digits, '.', '_' and '-', and start and end with a letter or digit")
 	}
 	return nil
@@ -189,7 +189,7 @@ func ValidateLabel(field, s string) error {
 // leading dashes, spaces and upper-case repositories long before Docker sees them.
 func ValidateImageRef(ref string) error {
 	if len(ref) > 255 || !imageRE().MatchString(ref) || strings.Contains(ref, "..") {
-		return Invalid("image", "image %s is not a valid reference", quote(ref)).
+		return Invalid("image", "image %s is not a valid reference", Quote(ref)).
 			WithHint("a reference looks like registry.example.com/team/app:1.2 or name@sha256:…")
 	}
 	return nil
@@ -203,7 +203,7 @@ func ValidateBranch(s string) error {
 		ok = ok && gitPartRE().MatchString(part) && !strings.HasSuffix(part, ".lock") && !strings.HasSuffix(part, ".")
 	}
 	if !ok {
-		return Invalid("branch", "branch %s is not valid", quote(s)).WithHint("a branch looks like main or release/2.0")
+		return Invalid("branch", "branch %s is not valid", Quote(s)).WithHint("a branch looks like main or release/2.0")
 	}
 	return nil
 }
@@ -211,13 +211,13 @@ func ValidateBranch(s string) error {
 // Validate reports why id is no node's identity.
 func (id NodeID) Validate() error {
 	if !nodeIDRE().MatchString(string(id)) {
-		return Invalid("node_id", "node ID %s is not valid", quote(string(id))).Because("an ID must be 16 lower-case hex digits")
+		return Invalid("node_id", "node ID %s is not valid", Quote(string(id))).Because("an ID must be 16 lower-case hex digits")
 	}
 	return nil
 }
 
-// quote formats s for messages: quoted, without control characters, at most 60 characters.
-func quote(s string) string {
+// Quote formats s for messages: quoted, without control characters, at most 60 characters.
+func Quote(s string) string {
 	if len(s) > 60 {
 		s = s[:57] + "…"
 	}

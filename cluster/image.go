@@ -218,7 +218,7 @@ func ParseRegistry(text string) (Registry, error) {
 // Validate reports why r is not a registry.
 func (r Registry) Validate() error {
 	if len(r) > 255 || !registryRE().MatchString(string(r)) || !strings.ContainsAny(r.Host(), ".:") && r.Host() != "localhost" {
-		return Invalid("registry", "registry %s is not valid", quote(string(r))).
+		return Invalid("registry", "registry %s is not valid", Quote(string(r))).
 			Because("it must be a host name with an optional port and path, and no tag").
 			WithHint("use the start of the image's name, such as registry.example.com, or docker.io for Docker Hub")
 	}
@@ -250,7 +250,7 @@ type RegistryLogin struct {
 // ValidateRegistryUser reports why name cannot be the user name of a registry login.
 func ValidateRegistryUser(name string) error {
 	if name == "" || len(name) > 255 || strings.ContainsFunc(name, func(r rune) bool { return r == ':' || r == ' ' || !unicode.IsPrint(r) }) {
-		return Invalid("registry_user", "user name %s is not valid", quote(name)).
+		return Invalid("registry_user", "user name %s is not valid", Quote(name)).
 			Because("it must have 1 to 255 characters, without spaces and colons")
 	}
 	return nil

@@ -79,7 +79,7 @@ var zoneRE = Pattern(`^[A-Z][A-Za-z0-9_+-]{0,30}(/[A-Za-z0-9_+-]{1,30}){0,2}$`)
 // Validate checks j without reading the zone database, which may differ between servers.
 func (j *Job) Validate() error {
 	if _, err := cron.ParseIn(j.Cron, time.UTC); j.Cron != "" && err != nil || len(j.Cron) > maxLine {
-		return Invalid("schedule", "cron expression %s is not valid", quote(j.Cron)).
+		return Invalid("schedule", "cron expression %s is not valid", Quote(j.Cron)).
 			Because("%s", cmp.Or(err, fmt.Errorf("it is longer than %d bytes", maxLine))).
 			WithHint(`write it like "30 2 * * *" or "@daily"`)
 	}
@@ -87,10 +87,10 @@ func (j *Job) Validate() error {
 	case !zoneRE().MatchString(j.Timezone) || j.Timezone == "Local":
 		return j.unknownZone()
 	case !slices.Contains([]Concurrency{ConcurrencyForbid, ConcurrencyQueue, ConcurrencyAllow, ConcurrencyReplace}, j.Concurrency):
-		return Invalid("schedule", "unknown concurrency %s", quote(string(j.Concurrency))).
+		return Invalid("schedule", "unknown concurrency %s", Quote(string(j.Concurrency))).
 			Because("valid values: forbid, queue, allow, replace")
 	case j.MissedFires != MissedFiresOne && j.MissedFires != MissedFiresSkip:
-		return Invalid("schedule", "unknown missed_fires %s", quote(string(j.MissedFires))).Because("valid values: one, skip")
+		return Invalid("schedule", "unknown missed_fires %s", Quote(string(j.MissedFires))).Because("valid values: one, skip")
 	case j.Timeout <= 0 || j.Timeout > MaxJobTimeout:
 		return Invalid("schedule", "job timeout %s is out of range", j.Timeout).Because("the maximum is %s", MaxJobTimeout)
 	}
@@ -98,7 +98,7 @@ func (j *Job) Validate() error {
 }
 
 func (j *Job) unknownZone() error {
-	return Invalid("schedule", "unknown time zone %s", quote(j.Timezone)).Because("it is not in the IANA time zone database").
+	return Invalid("schedule", "unknown time zone %s", Quote(j.Timezone)).Because("it is not in the IANA time zone database").
 		WithHint(`write it like "Europe/Berlin" or "UTC"`)
 }
 
@@ -261,7 +261,7 @@ func (s *State) Job(app *App, t ProcessType) (*Job, error) {
 	if r, ok := s.releases.get(releaseKey(app.Name, app.Current)); ok && r.Processes[t].Job != nil {
 		return r.Processes[t].Job, nil
 	}
-	return nil, NotFound("job", "app %s has no job %s", app.Name, quote(string(t))).
+	return nil, NotFound("job", "app %s has no job %s", app.Name, Quote(string(t))).
 		WithHint("list them with: paas jobs -a " + string(app.Name))
 }
 

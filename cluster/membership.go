@@ -54,7 +54,7 @@ func (s *State) Join(id TokenID) (*Join, error) {
 	if j, ok := s.joins.get(id); ok {
 		return j, nil
 	}
-	return nil, NotFound("join", "no join token %s", quote(string(id))).WithHint("list them with: paas join list")
+	return nil, NotFound("join", "no join token %s", Quote(string(id))).WithHint("list them with: paas join list")
 }
 
 // Joins yields the join strings by ID: those that are good, and for a while those

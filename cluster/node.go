@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -136,99 +137,11 @@ type Lock struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// RouteTable is the configuration of the routers: a pure function of a State.
-type RouteTable struct {
-	Index uint64 `json:"index"`
-	// Domain is the cluster's own; "" in tables of older servers.
-	Domain Hostname `json:"domain,omitempty"`
-	// Routes is sorted by host.
-	Routes []Route `json:"routes"`
-	// Pages holds the HTML pages of apps that have one of their own for maintenance.
-	Pages map[AppName]string `json:"pages,omitempty"`
-	// Ports is sorted by public port.
-	Ports []PortRoute `json:"ports,omitempty"`
-}
-
-// Route sends one host name to an app's web replicas. A wildcard stands for the names one
-// label below its parent that have no route of their own.
-type Route struct {
-	Host      Hostname   `json:"host"`
-	App       AppName    `json:"app"`
-	Upstreams []Upstream `json:"upstreams,omitempty"` // sorted by allocation; empty: no healthy replica
-	// Port is Domain.Port. The addresses of Upstreams have it already.
-	Port int `json:"port,omitempty"`
-	// Born is App.Born; 0 if an older server sent the route.
-	Born int64 `json:"born,omitempty"`
-	// Edition identifies the app's current release, whose responses may be cached while no replica runs; 0 means none.
-	Edition int64 `json:"edition,omitempty"`
-	// Static is set if all upstreams are static sites. Routers then cache their files without an opt-in.
-	Static bool `json:"static,omitempty"`
-	// Internal asks for a certificate of the cluster's own edge CA instead of ACME.
-	Internal bool `json:"internal"`
-	// Certificate is the uploaded one to serve; "": the router gets one itself.
-	Certificate CertificateID `json:"certificate,omitempty"`
-	// Ends is set if nothing renews Certificate. The router obtains its own, and serves this one until it expires.
-	Ends bool `json:"ends,omitempty"`
-	// Traffic are the app's rules, and PasswordHash belongs to their User; nil: none.
-	Traffic      *TrafficRules `json:"traffic,omitempty"`
-	PasswordHash string        `json:"password_hash,omitempty"`
-	// Idle is set if no web replica is desired: the app is scaled to zero, or was never deployed.
-	Idle bool `json:"idle,omitempty"`
-	// Redirect is the host name to which requests are redirected; "" routes them to App.
-	Redirect Hostname `json:"redirect,omitempty"`
-	// Maintenance is set if requests get a maintenance page: the table's page for App, or else the router's default.
-	Maintenance bool `json:"maintenance,omitempty"`
-	// NoIndex asks search engines not to index the responses.
-	NoIndex bool `json:"no_index,omitempty"`
-	// Stopped is set if the app's web processes were stopped.
-	Stopped bool `json:"stopped,omitempty"`
-	// Wakes is set if a waiting request will get a replica: the app is asleep, or its replicas are starting.
-	Wakes bool `json:"wakes,omitempty"`
-	// Grows is set if additional replicas are starting, so that a request may be served sooner if it waits briefly.
-	Grows bool `json:"grows,omitempty"`
-	// Canary is the part of Upstreams that get a fixed share of the requests; nil without one.
-	Canary *RouteCanary `json:"canary,omitempty"`
-}
-
-// Upstream is one healthy replica.
-type Upstream struct {
-	Allocation AllocationID `json:"allocation"`
-	Instance   string       `json:"instance"` // "web.3"
-	Node       NodeID       `json:"node"`
-	Zone       string       `json:"zone"`
-	Address    string       `json:"address"` // host:port on Node
-	Protocol   Protocol     `json:"protocol,omitempty"`
-	// Edition identifies the replica's release; 0 means unknown, as in tables of older servers.
-	Edition int64 `json:"edition,omitempty"`
-	// Server is set if the upstream is the API and the dashboard of the server on Node, not a replica.
-	Server bool `json:"server,omitempty"`
-	// Restarting is set while paas restarts on Node. The replica runs, but routers on other nodes cannot reach it.
-	Restarting bool `json:"restarting,omitempty"`
-}
-
-// RouterStatus is a router's latest acknowledgement. It is kept in the leader's memory, never in Raft.
-type RouterStatus struct {
-	Node NodeID `json:"node"`
-	// Index of the table that every new request meets.
-	Index uint64 `json:"index"`
-	// InFlight counts requests and upgraded connections per allocation that is in
-	// no table any more but still has some.
-	InFlight map[AllocationID]int `json:"in_flight,omitempty"`
-	// Silent has the time since which each of these allocations has accepted connections but sent no response. The
-	// router uses them only if there is no other.
-	Silent map[AllocationID]time.Time `json:"silent,omitempty"`
-	// Waiting are the apps of which the router holds requests until a replica serves,
-	// sorted.
-	Waiting []AppName `json:"waiting,omitempty"`
-	// Unbound has the reason for each public port on which the router cannot listen.
-	Unbound map[int]string `json:"unbound,omitempty"`
-}
-
 // ParseAddress checks that s is IP:port or host:port with a port in range.
 func ParseAddress(field, s string) (netip.AddrPort, error) {
 	ap, err := netip.ParseAddrPort(s)
 	if err != nil {
-		return netip.AddrPort{}, Invalid(field, "%s %s is not a valid address", field, quote(s)).WithHint("an address looks like 127.0.0.1:8080")
+		return netip.AddrPort{}, Invalid(field, "%s %s is not a valid address", field, Quote(s)).WithHint("an address looks like 127.0.0.1:8080")
 	}
 	return ap, nil
 }
@@ -261,7 +174,7 @@ func (s *State) FindNode(ref string) (*Node, error) {
 	case 1:
 		return found[0], nil
 	case 0:
-		e := NotFound("node", "no node %s", quote(ref))
+		e := NotFound("node", "no node %s", Quote(ref))
 		if near := Nearest(ref, names); len(near) > 0 {
 			e = e.Because("nearest: %s", strings.Join(near, ", "))
 		}
@@ -272,6 +185,59 @@ func (s *State) FindNode(ref string) (*Node, error) {
 		which = append(which, n.Name+" is "+string(n.ID))
 	}
 	slices.Sort(which)
-	return nil, Conflict("node_ambiguous", "node name %s matches %d nodes", quote(ref), len(found)).
+	return nil, Conflict("node_ambiguous", "node name %s matches %d nodes", Quote(ref), len(found)).
 		Because("%s", strings.Join(which, ", ")).WithHint("use the node's ID instead")
+}
+
+// MaxLabels limits the labels that operators set on one node.
+const MaxLabels = 64
+
+// Label returns a node's value for key. Built-in keys take precedence over operators' labels, and these over the
+// agent's.
+func (n *Node) Label(key string) (value string, ok bool) {
+	switch key {
+	case keyZone:
+		return n.Zone, n.Zone != ""
+	case keyName:
+		return n.Name, n.Name != ""
+	case keyArch:
+		return n.Arch, n.Arch != ""
+	}
+	if v, ok := n.OperatorLabels[key]; ok {
+		return v, true
+	}
+	v, ok := n.Labels[key]
+	return v, ok
+}
+
+// AllLabels returns a copy of n's labels as constraints see them, without those
+// that every node has.
+func (n *Node) AllLabels() map[string]string {
+	all := CloneConfig(n.Labels)
+	maps.Copy(all, n.OperatorLabels)
+	return all
+}
+
+// ValidateLabels reports why m cannot be labels.
+func ValidateLabels(m map[string]string) error {
+	for _, k := range slices.Sorted(maps.Keys(m)) {
+		if err := ValidateLabelKey(k); err != nil {
+			return err
+		}
+		if err := ValidateLabel("label value", m[k]); err != nil {
+			return err
+		}
+	}
+	if len(m) > MaxLabels {
+		return Invalid("label", "a node cannot have %d labels", len(m)).Because("the limit is %d", MaxLabels)
+	}
+	return nil
+}
+
+// ValidateLabelKey reports why k cannot be a label's key.
+func ValidateLabelKey(k string) error {
+	if k == keyZone || k == keyName || k == keyArch {
+		return Invalid("label", "label name %s is reserved", k).Because("every node reports its own %s", k)
+	}
+	return ValidateLabel("label", k)
 }

@@ -28,7 +28,7 @@ var (
 // Validate checks n against the rules of the Compose Specification.
 func (n ProjectName) Validate() error {
 	if !projectNameRE().MatchString(string(n)) {
-		return Invalid("project", "project name %s is not valid", quote(string(n))).
+		return Invalid("project", "project name %s is not valid", Quote(string(n))).
 			Because("a name must be at most 63 lowercase letters, digits, dashes and underscores").
 			WithHint("choose another: paas plan -p NAME")
 	}
@@ -72,7 +72,7 @@ func (m *ProjectMember) Validate() error {
 	}
 	for _, name := range append([]string{m.Service}, m.DependsOn...) {
 		if !serviceNameRE().MatchString(name) {
-			return Invalid("project", "service name %s is not valid", quote(name)).
+			return Invalid("project", "service name %s is not valid", Quote(name)).
 				Because("a name must be at most 63 letters, digits, dots, dashes and underscores")
 		}
 	}
@@ -82,7 +82,7 @@ func (m *ProjectMember) Validate() error {
 	}
 	for _, alias := range m.Aliases {
 		if !ValidAlias(alias) {
-			return Invalid("project", "host name %s of service %s is not valid", quote(alias), m.Service)
+			return Invalid("project", "host name %s of service %s is not valid", Quote(alias), m.Service)
 		}
 	}
 	return nil

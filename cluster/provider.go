@@ -89,7 +89,7 @@ func (g GroupRole) String() string {
 // ParseGroupRole parses the format of GroupRole.String. A group's name may contain "=".
 func ParseGroupRole(text string) (GroupRole, error) {
 	var g GroupRole
-	bad := Invalid("group", "group mapping %s is not valid", quote(text)).
+	bad := Invalid("group", "group mapping %s is not valid", Quote(text)).
 		WithHint("for example: ops=operator, or blog-team=developer@blog for one app")
 	i := strings.LastIndex(text, "=")
 	if i < 0 {
@@ -108,7 +108,7 @@ func ParseGroupRole(text string) (GroupRole, error) {
 // Validate checks the group's name, role and app.
 func (g GroupRole) Validate() error {
 	if len(g.Group) > maxProviderText || ValidateLine("group", g.Group) != nil {
-		return Invalid("group", "group %s is not valid", quote(g.Group)).
+		return Invalid("group", "group %s is not valid", Quote(g.Group)).
 			Because("the name must be one line of 1 to %d printable characters", maxLine)
 	}
 	if g.Role == RoleNone || g.Role >= rolesEnd {
@@ -130,7 +130,7 @@ func (p *Provider) Validate() error {
 	}
 	if p.ClientID == "" || len(p.ClientID) > maxProviderText ||
 		strings.ContainsFunc(p.ClientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return Invalid("client_id", "the client ID %s is not valid", quote(p.ClientID)).
+		return Invalid("client_id", "the client ID %s is not valid", Quote(p.ClientID)).
 			Because("it must be 1 to %d printable ASCII characters without spaces", maxProviderText).
 			WithHint("register paas as a client at the identity provider, and pass its ID: --client-id ID")
 	}
@@ -177,7 +177,7 @@ func (p *Provider) validateProtocol() error {
 	}
 	for _, g := range p.Groups {
 		if !gitHubGroupRE().MatchString(g.Group) {
-			return Invalid("group", "%s is not a GitHub organization or team", quote(g.Group)).
+			return Invalid("group", "%s is not a GitHub organization or team", Quote(g.Group)).
 				WithHint("use the names in their URLs: --group acme=viewer --group acme/ops=operator")
 		}
 	}
@@ -213,7 +213,7 @@ func (p *Provider) validateRoles() error {
 
 // ValidateIssuer checks that text is a valid issuer URL.
 func ValidateIssuer(text string) error {
-	bad := Invalid("issuer", "%s is not a valid identity provider URL", quote(text)).
+	bad := Invalid("issuer", "%s is not a valid identity provider URL", Quote(text)).
 		WithHint("for example: https://id.example.com/realms/main")
 	if len(text) > maxProviderText || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return bad.Because("it must be at most %d printable ASCII characters without spaces", maxProviderText)

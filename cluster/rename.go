@@ -26,7 +26,7 @@ var appKeyRE = Pattern(`^[a-z]([a-z0-9-]{0,38}[a-z0-9])?(_[0-9]{1,20})?$`)
 // Validate checks that k is well formed.
 func (k AppKey) Validate() error {
 	if !appKeyRE().MatchString(string(k)) {
-		return Invalid("app_name", "app key %s is not valid", quote(string(k)))
+		return Invalid("app_name", "app key %s is not valid", Quote(string(k)))
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (c *Canary) Validate() error {
 func ParsePercent(text string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(text), "%")))
 	if err != nil || n < 0 || n > 99 {
-		return 0, Invalid("canary", "canary percentage %s is not valid", quote(text)).
+		return 0, Invalid("canary", "canary percentage %s is not valid", Quote(text)).
 			Because("it must be a whole number from 1%% to 99%%, or 0 for no canary").
 			WithHint("for example: 10%")
 	}

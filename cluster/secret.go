@@ -200,7 +200,7 @@ func (r *CIRule) Validate() error {
 }
 
 func validateClaim(name, value string) error {
-	bad := Invalid("claim", "claim %s is not valid", quote(name)).WithHint("for example: --claim environment=production")
+	bad := Invalid("claim", "claim %s is not valid", Quote(name)).WithHint("for example: --claim environment=production")
 	switch {
 	case !claimNameRE().MatchString(name):
 		return bad.Because("a name must be letters, digits, '_', '.' and '-'")

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"paas/cluster/radix"
 )
 
 // State is one consistent view of the cluster at one Raft index. The zero State is an empty cluster that was not
@@ -76,7 +78,7 @@ func (s *State) App(name AppName) (*App, error) {
 	if a, ok := s.apps.get(name); ok {
 		return a, nil
 	}
-	e := NotFound("app", "no app %s", quote(string(name)))
+	e := NotFound("app", "no app %s", Quote(string(name)))
 	if now := s.CurrentName(name); now != name {
 		return nil, e.Because("it was renamed to %s", now).WithHint("use the new name: -a " + string(now))
 	}
@@ -117,7 +119,7 @@ func (s *State) Build(id BuildID) (*Build, error) {
 			return b, nil
 		}
 	}
-	return nil, NotFound("build", "no build %s", quote(string(id))).WithHint("list them with: paas builds")
+	return nil, NotFound("build", "no build %s", Quote(string(id))).WithHint("list them with: paas builds")
 }
 
 // Builds yields an app's builds, oldest first.
@@ -130,7 +132,7 @@ func (s *State) Deployment(id DeploymentID) (*Deployment, error) {
 			return d, nil
 		}
 	}
-	return nil, NotFound("deployment", "no deployment %s", quote(string(id)))
+	return nil, NotFound("deployment", "no deployment %s", Quote(string(id)))
 }
 
 // Deployments yields an app's deployments, oldest first.
@@ -156,7 +158,7 @@ func (s *State) Allocation(id AllocationID) (*Allocation, error) {
 			return a, nil
 		}
 	}
-	return nil, NotFound("allocation", "no allocation %s", quote(string(id)))
+	return nil, NotFound("allocation", "no allocation %s", Quote(string(id)))
 }
 
 // Allocations yields all allocations, by app, then age.
@@ -177,7 +179,7 @@ func (s *State) Node(id NodeID) (*Node, error) {
 	if n, ok := s.nodes.get(id); ok {
 		return n, nil
 	}
-	return nil, NotFound("node", "no node %s", quote(string(id))).WithHint("list them with: paas nodes")
+	return nil, NotFound("node", "no node %s", Quote(string(id))).WithHint("list them with: paas nodes")
 }
 
 // Nodes yields all nodes by ID.
@@ -194,7 +196,7 @@ func (s *State) Domain(host Hostname) (*Domain, error) {
 	if d, ok := s.domains.get(host); ok {
 		return d, nil
 	}
-	return nil, NotFound("domain", "no domain %s", quote(string(host))).WithHint("list them with: paas domains")
+	return nil, NotFound("domain", "no domain %s", Quote(string(host))).WithHint("list them with: paas domains")
 }
 
 // Domains yields all domains by host name.
@@ -216,7 +218,7 @@ func (s *State) Token(id TokenID) (*Token, error) {
 	if t, ok := s.tokens.get(id); ok {
 		return t, nil
 	}
-	return nil, NotFound("token", "no token %s", quote(string(id))).WithHint("list them with: paas token list")
+	return nil, NotFound("token", "no token %s", Quote(string(id))).WithHint("list them with: paas token list")
 }
 
 // Tokens yields all tokens by ID.
@@ -258,3 +260,27 @@ func sequenceKey[ID ~string](app AppName, id ID) string {
 	_, n, _ := strings.Cut(string(id), "-")
 	return string(app) + "/" + strings.Repeat("0", max(0, 20-len(n))) + n
 }
+
+// table is an immutable, sorted map with typed keys and shared values. The zero table is empty. Tables that compare
+// equal have the same content.
+type table[K ~string, V any] struct{ tree radix.Tree[V] }
+
+func (t table[K, V]) get(k K) (*V, bool) {
+	v := t.tree.Get(string(k))
+	return v, v != nil
+}
+
+func (t table[K, V]) len() int { return t.tree.Len() }
+
+// all yields values in key order.
+func (t table[K, V]) all() iter.Seq[*V] { return t.prefix("") }
+
+// prefix yields the values whose keys start with p, in key order.
+func (t table[K, V]) prefix(p string) iter.Seq[*V] { return t.tree.Values(p) }
+
+// since yields the old and the new value of each key that was written since old.
+func (t table[K, V]) since(old table[K, V]) iter.Seq2[*V, *V] { return t.tree.Diff(old.tree) }
+
+func (t table[K, V]) set(k K, v *V) table[K, V] { return table[K, V]{t.tree.Set(string(k), v)} }
+
+func (t table[K, V]) del(k K) table[K, V] { return table[K, V]{t.tree.Delete(string(k))} }

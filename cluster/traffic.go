@@ -150,7 +150,7 @@ func (t *TrafficRules) Validate() error {
 			if p, err := ParsePrefix(list.name, word); err != nil {
 				return err
 			} else if p.String() != word {
-				return Invalid(list.name, "%s is not in canonical form", quote(word)).WithHint("write " + p.String())
+				return Invalid(list.name, "%s is not in canonical form", Quote(word)).WithHint("write " + p.String())
 			}
 		}
 	}
@@ -165,7 +165,7 @@ func ParsePrefix(name, word string) (netip.Prefix, error) {
 		p, err = netip.PrefixFrom(a, a.BitLen()), nil
 	}
 	if err != nil || p.Addr().Is4In6() {
-		return netip.Prefix{}, Invalid(name, "%s is not a valid address", quote(word)).
+		return netip.Prefix{}, Invalid(name, "%s is not a valid address", Quote(word)).
 			Because("it must be an IP address or a CIDR range").
 			WithHint(fmt.Sprintf("for example: --%s 192.0.2.7 or --%s 192.0.2.0/24,2001:db8::/32", name, name))
 	}
@@ -210,7 +210,7 @@ func ParseRate(s string) (Rate, error) {
 			return Rate{n, p.time}, nil
 		}
 	}
-	return Rate{}, Invalid("rate", "rate limit %s is not valid", quote(s)).
+	return Rate{}, Invalid("rate", "rate limit %s is not valid", Quote(s)).
 		Because("it must be 1 to %d requests followed by /s, /m or /h", maxRate).
 		WithHint("for example, 20 requests per second per IP address: --rate 20/s")
 }

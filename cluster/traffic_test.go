@@ -17,7 +17,7 @@ func TestPrefixesAreCanonical(t *testing.T) {
 	}
 	for _, bad := range []string{"", "example.com", "192.0.2", "192.0.2.0/33", "fe80::1%eth0", "::ffff:192.0.2.1", "192.0.2.0/24 "} {
 		if _, err := ParsePrefixes("deny", []string{"192.0.2.7", bad}); KindOf(err) != KindInvalid ||
-			!strings.Contains(err.Error(), quote(bad)) {
+			!strings.Contains(err.Error(), Quote(bad)) {
 			t.Errorf("%q: %v, want it named", bad, err)
 		}
 	}

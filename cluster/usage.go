@@ -181,3 +181,6 @@ func (s Space) String() string {
 }
 
 func gigabytes(n int64) float64 { return float64(n) / (1 << 30) }
+
+// LevelPackedMetrics is the feature level from which servers send each other metrics in the encoding of package pack.
+const LevelPackedMetrics = 4

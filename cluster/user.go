@@ -34,7 +34,7 @@ var platformActors = []string{"paas", "scheduler"}
 
 // Validate checks that n is a valid user name.
 func (n UserName) Validate() error {
-	e := Invalid("user_name", "user name %s is not valid", quote(string(n)))
+	e := Invalid("user_name", "user name %s is not valid", Quote(string(n)))
 	switch {
 	case slices.Contains(platformActors, string(n)):
 		return e.Because("it is reserved for cluster components in events").WithHint("choose another name")
@@ -110,7 +110,7 @@ func (s *State) User(name UserName) (*User, error) {
 	if u, ok := s.users.get(name); ok {
 		return u, nil
 	}
-	e := NotFound("user", "no user %s", quote(string(name)))
+	e := NotFound("user", "no user %s", Quote(string(name)))
 	var names []string
 	for u := range s.users.all() {
 		names = append(names, string(u.Name))

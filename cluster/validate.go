@@ -34,7 +34,7 @@ const (
 // Validate reports why id cannot be a cluster's identity.
 func (id ClusterID) Validate() error {
 	if !nodeIDRE().MatchString(string(id)) {
-		return Invalid("cluster_id", "cluster ID %s is not valid", quote(string(id))).Because("an ID must be 16 lower-case hex digits")
+		return Invalid("cluster_id", "cluster ID %s is not valid", Quote(string(id))).Because("an ID must be 16 lower-case hex digits")
 	}
 	return nil
 }
@@ -42,7 +42,7 @@ func (id ClusterID) Validate() error {
 // Validate reports why id cannot be a token's public half.
 func (id TokenID) Validate() error {
 	if !tokenIDRE().MatchString(string(id)) {
-		return Invalid("token_id", "token ID %s is not valid", quote(string(id))).
+		return Invalid("token_id", "token ID %s is not valid", Quote(string(id))).
 			Because("an ID must be 12 lower-case hex digits").WithHint("list them with: paas token list")
 	}
 	return nil
@@ -55,10 +55,10 @@ func (n AppName) Reserved() bool { return reservedApps[n] }
 // a routed host name it may be a single label, "localhost" first of all.
 func ValidateDomain(h Hostname) error {
 	if len(h) > 253-41 {
-		return Invalid("domain", "domain %s is too long", quote(string(h))).Because("it must leave room for an app name and a dot")
+		return Invalid("domain", "domain %s is too long", Quote(string(h))).Because("it must leave room for an app name and a dot")
 	}
 	if err := ("app." + h).Validate(); err != nil {
-		return Invalid("domain", "domain %s is not valid", quote(string(h))).WithHint("a domain looks like apps.example.com")
+		return Invalid("domain", "domain %s is not valid", Quote(string(h))).WithHint("a domain looks like apps.example.com")
 	}
 	return nil
 }
@@ -66,10 +66,10 @@ func ValidateDomain(h Hostname) error {
 // Validate reports why i cannot be run: only bytes named by digest can.
 func (i Image) Validate() error {
 	if len(i.Repository) > 200 || !repositoryRE().MatchString(i.Repository) {
-		return Invalid("image", "image repository %s is not valid", quote(i.Repository))
+		return Invalid("image", "image repository %s is not valid", Quote(i.Repository))
 	}
 	if !digestRE().MatchString(i.Digest) {
-		return Invalid("image", "image digest %s is not valid", quote(i.Digest)).Because("a digest must be sha256: followed by 64 hex digits")
+		return Invalid("image", "image digest %s is not valid", Quote(i.Digest)).Because("a digest must be sha256: followed by 64 hex digits")
 	}
 	if i.SizeBytes < 0 {
 		return Invalid("image", "an image size of %d bytes is not valid", i.SizeBytes)
@@ -135,7 +135,7 @@ func (p Process) validate(t ProcessType) error {
 	}
 	for _, c := range p.Constraints {
 		if err := c.Validate(); err != nil {
-			return bad("constraint %s: %s", quote(c.String()), err)
+			return bad("constraint %s: %s", Quote(c.String()), err)
 		}
 	}
 	if p.Autoscale != nil {
@@ -167,7 +167,7 @@ func ValidateMetrics(where string) error {
 		path = "/" + path
 	}
 	if n, err := strconv.Atoi(port); !validPath(path) || err != nil || n < 1 || n > 65535 {
-		return Invalid("metrics", "metrics endpoint %s is not valid", quote(where)).WithHint(`write it like "/metrics" or ":9100/metrics"`)
+		return Invalid("metrics", "metrics endpoint %s is not valid", Quote(where)).WithHint(`write it like "/metrics" or ":9100/metrics"`)
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (c Check) validate(port int, bad func(string, ...any) error) error {
 	case c.NeedsPort() && port == 0:
 		return bad("its %s health check requires a port", c.Kind)
 	case c.Kind == CheckHTTP && !validPath(c.Path):
-		return bad("health check path %s must start with / and contain no spaces", quote(c.Path))
+		return bad("health check path %s must start with / and contain no spaces", Quote(c.Path))
 	case c.Kind != CheckHTTP && c.Path != "":
 		return bad("only an http health check can have a path")
 	case c.Kind == CheckCommand && (len(c.Command) == 0 || c.Command[0] == ""):
@@ -202,7 +202,7 @@ func (c Check) validate(port int, bad func(string, ...any) error) error {
 // ValidateCheckPath reports why s cannot be the path of an HTTP check.
 func ValidateCheckPath(s string) error {
 	if !validPath(s) {
-		return Invalid("check_path", "health check path %s is not valid", quote(s)).
+		return Invalid("check_path", "health check path %s is not valid", Quote(s)).
 			Because("a path must start with /, be at most 2048 bytes, and contain no spaces or control characters")
 	}
 	return nil
@@ -241,7 +241,7 @@ func (n *Node) Validate() error {
 		return err
 	}
 	if n.MemoryBytes < 0 || n.MemoryBytes > maxMemoryBytes || n.CPUMilli < 0 || n.CPUMilli > maxCPUMilli {
-		return Invalid("node", "node %s reports an invalid capacity", quote(n.Name))
+		return Invalid("node", "node %s reports an invalid capacity", Quote(n.Name))
 	}
 	return nil
 }
@@ -275,7 +275,7 @@ func (t *Token) Validate() error {
 // 200 bytes of printable text.
 func ValidateLine(field, s string) error {
 	if s == "" || len(s) > maxLine || !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }) {
-		return Invalid(strings.ReplaceAll(field, " ", "_"), "%s %s is not valid", field, quote(s)).
+		return Invalid(strings.ReplaceAll(field, " ", "_"), "%s %s is not valid", field, Quote(s)).
 			Because("it must be one line of 1 to %d printable characters", maxLine)
 	}
 	return nil
@@ -284,7 +284,7 @@ func ValidateLine(field, s string) error {
 // ValidateCommit reports why s cannot be a commit's hash; "" means none.
 func ValidateCommit(s string) error {
 	if s != "" && !commitRE().MatchString(s) {
-		return Invalid("commit", "commit %s is not valid", quote(s)).Because("a hash must be 7 to 64 lower-case hex digits")
+		return Invalid("commit", "commit %s is not valid", Quote(s)).Because("a hash must be 7 to 64 lower-case hex digits")
 	}
 	return nil
 }
@@ -298,7 +298,15 @@ func ValidateFileKey(key string) error {
 		ok = ok && part != "" && part != "." && part != ".."
 	}
 	if !ok {
-		return Invalid("file_key", "file key %s is not valid", quote(key))
+		return Invalid("file_key", "file key %s is not valid", Quote(key))
+	}
+	return nil
+}
+
+// ValidateQuery checks that a query is UTF-8 without NUL bytes.
+func ValidateQuery(text string) error {
+	if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
+		return Invalid("query", "the query is not valid").Because("it is not UTF-8, or contains a NUL byte")
 	}
 	return nil
 }

@@ -109,7 +109,7 @@ func InSystemPath(p string) bool {
 // Validate reports why n cannot be a volume's name.
 func (n VolumeName) Validate() error {
 	if !appNameRE().MatchString(string(n)) {
-		return Invalid("volume_name", "volume name %s is not valid", quote(string(n))).
+		return Invalid("volume_name", "volume name %s is not valid", Quote(string(n))).
 			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with " +
 				"a letter or digit").
 			WithHint("try: paas volumes create data")
@@ -120,7 +120,7 @@ func (n VolumeName) Validate() error {
 // Validate reports why id is no volume's identity.
 func (id VolumeID) Validate() error {
 	if !volumeIDRE().MatchString(string(id)) {
-		return Invalid("volume_id", "volume ID %s is not valid", quote(string(id)))
+		return Invalid("volume_id", "volume ID %s is not valid", Quote(string(id)))
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (id VolumeID) Validate() error {
 // ValidateMountPath reports why p cannot be where a replica finds a volume.
 func ValidateMountPath(p string) error {
 	bad := func(format string, args ...any) error {
-		return Invalid("path", "path %s is not valid", quote(p)).Because(format, args...).WithHint("a path looks like /data or /var/lib/postgresql/data")
+		return Invalid("path", "path %s is not valid", Quote(p)).Because(format, args...).WithHint("a path looks like /data or /var/lib/postgresql/data")
 	}
 	switch {
 	case len(p) > maxMountPath:
@@ -159,7 +159,7 @@ func (s *State) Volume(app AppName, name VolumeName) (*Volume, error) {
 		}
 		names = append(names, string(v.Name))
 	}
-	e := NotFound("volume", "app %s has no volume %s", app, quote(string(name)))
+	e := NotFound("volume", "app %s has no volume %s", app, Quote(string(name)))
 	if near := Nearest(string(name), names); len(near) > 0 {
 		e = e.Because("nearest: %s", strings.Join(near, ", "))
 	}

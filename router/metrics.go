@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // counters count since the router was made.
@@ -45,8 +46,8 @@ func (r *Router) Metrics() Metrics {
 
 // Readings returns the counters of apps since they came into the table, and when the certificates of their hosts
 // expire. For an app outside reportedApps, it returns only public certificates.
-func (r *Router) Readings() []cluster.SampleSet {
-	var all []cluster.SampleSet
+func (r *Router) Readings() []metric.SampleSet {
+	var all []metric.SampleSet
 	table, hosts := r.table.Load(), map[string]bool{}
 	addHosts := func(app cluster.AppName) {
 		for _, rt := range table.routesOf(app) {
@@ -56,7 +57,7 @@ func (r *Router) Readings() []cluster.SampleSet {
 	addHosts("") // the cluster's own name
 	r.mu.Lock()
 	for app, l := range r.reportedLoadsLocked() {
-		reading := cluster.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
+		reading := metric.SampleSet{Labels: []string{"app", string(app)}, Born: l.born}
 		l.read(&reading)
 		all = append(all, reading)
 		addHosts(app)
@@ -85,19 +86,19 @@ func begun(told *bool, n uint64) float64 {
 // read adds the app's counts to r. With many hosts and apps most answers never occur: a count is
 // left out until it is needed, but for those of good answers and of the server's errors, whose
 // share would be unknown otherwise. The caller holds the router's mu.
-func (l *appLoad) read(r *cluster.SampleSet) {
-	r.Add(cluster.MetricRouterActive, float64(l.n.Load()))
+func (l *appLoad) read(r *metric.SampleSet) {
+	r.Add(metric.RouterActive, float64(l.n.Load()))
 	known := l.told.bytes
-	r.Add(cluster.MetricRouterReceived, begun(&l.told.bytes, l.received.Load()))
-	r.Add(cluster.MetricRouterSent, begun(&known, l.sent.Load()))
+	r.Add(metric.RouterReceived, begun(&l.told.bytes, l.received.Load()))
+	r.Add(metric.RouterSent, begun(&known, l.sent.Load()))
 	for i, class := range answerClasses {
 		if n := l.classes[i].Load(); n > 0 || class == "2xx" || class == "5xx" {
-			r.Add(cluster.MetricRouterRequests+`{code_class="`+class+`"}`, begun(&l.told.classes[i], n))
+			r.Add(metric.RouterRequests+`{code_class="`+class+`"}`, begun(&l.told.classes[i], n))
 		}
 	}
 	for i, code := range failureCodes {
 		if n := l.failures[i].Load(); n > 0 {
-			r.Add(cluster.MetricRouterErrors+`{code="`+code+`"}`, begun(&l.told.failures[i], n))
+			r.Add(metric.RouterErrors+`{code="`+code+`"}`, begun(&l.told.failures[i], n))
 		}
 	}
 	var latencies cluster.Latencies
@@ -115,16 +116,16 @@ func (l *appLoad) read(r *cluster.SampleSet) {
 
 // addDurations adds a histogram in the form of Prometheus: each bucket holds those before it.
 // Every other bound is enough for people.
-func addDurations(r *cluster.SampleSet, l *cluster.Latencies) {
+func addDurations(r *metric.SampleSet, l *cluster.Latencies) {
 	count, sum, lower := uint64(0), 0.0, 0.0
 	for i, n := range l {
 		upper := cluster.LatencyBound(i).Seconds()
 		count, sum, lower = count+n, sum+float64(n)*(lower+upper)/2, upper
 		if i%2 == 0 {
-			r.Add(cluster.MetricRouterDurations+`_bucket{le="`+strconv.FormatFloat(upper, 'g', 6, 64)+`"}`, float64(count))
+			r.Add(metric.RouterDurations+`_bucket{le="`+strconv.FormatFloat(upper, 'g', 6, 64)+`"}`, float64(count))
 		}
 	}
-	r.Add(cluster.MetricRouterDurations+`_bucket{le="+Inf"}`, float64(count))
-	r.Add(cluster.MetricRouterDurations+"_sum", sum)
-	r.Add(cluster.MetricRouterDurations+"_count", float64(count))
+	r.Add(metric.RouterDurations+`_bucket{le="+Inf"}`, float64(count))
+	r.Add(metric.RouterDurations+"_sum", sum)
+	r.Add(metric.RouterDurations+"_count", float64(count))
 }

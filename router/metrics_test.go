@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
@@ -34,14 +35,14 @@ func TestCountsBeginAtZero(t *testing.T) {
 			return l.requests.Load() == l.classes[2].Load()+l.classes[4].Load()
 		})
 	}
-	good, bad, all := cluster.MetricRouterRequests+`{code_class="2xx"}`,
-		cluster.MetricRouterRequests+`{code_class="4xx"}`, cluster.MetricRouterDurations+"_count"
+	good, bad, all := metric.RouterRequests+`{code_class="2xx"}`,
+		metric.RouterRequests+`{code_class="4xx"}`, metric.RouterDurations+"_count"
 	reading := func(when string, want map[string]float64) {
 		t.Helper()
 		got := map[string]float64{}
 		for _, reading := range r.Readings() {
 			for i, name := range reading.Names {
-				if slices.Contains([]string{good, bad, all, cluster.MetricRouterErrors}, strings.TrimSuffix(name, `{code="H-busy"}`)) {
+				if slices.Contains([]string{good, bad, all, metric.RouterErrors}, strings.TrimSuffix(name, `{code="H-busy"}`)) {
 					got[name] = reading.Values[i]
 				}
 			}
@@ -68,7 +69,7 @@ func TestRunningAppsAreReportedBeforeTheirFirstRequest(t *testing.T) {
 	r.SetTable(tableOf(1, route("asleep", true, true), route("running", false, false), route("undeployed", true, false)))
 	reported := func() (apps []string) {
 		for _, set := range r.Readings() {
-			if slices.Contains(set.Names, cluster.MetricRouterActive) {
+			if slices.Contains(set.Names, metric.RouterActive) {
 				apps = append(apps, set.Labels[1])
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
 	"paas/scripts/namesearch"
@@ -84,7 +85,7 @@ func TestNextAppOfANameGetsNoRequestsOfTheFirst(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	var streams []cluster.LogStream
+	var streams []logline.Stream
 	await.True(t, "the request's line", func() bool {
 		streams = append(streams, r.Requests()...)
 		return len(streams) > 0 && len(r.displaced) == 0

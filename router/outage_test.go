@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/issuance"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
@@ -96,7 +97,7 @@ func TestOldCertificatesServeWhileTheCAIsDown(t *testing.T) {
 	}
 	found := 0
 	for _, reading := range routers[0].Readings() { // the alert is based on these
-		if slices.Contains(reading.Names, cluster.MetricCertificateExpiry) {
+		if slices.Contains(reading.Names, metric.CertificateExpiry) {
 			found++
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 // requestLog buffers one line per request until it is taken.
 type requestLog struct {
 	mu    sync.Mutex
-	lines []cluster.LogEntry
+	lines []logline.Entry
 	begun time.Time // start of the second to which count refers
 	count int
 	left  int // requests dropped since the last notice
@@ -40,14 +41,14 @@ func (l *requestLog) add(ex *exchange, method, path []byte) {
 	}
 	if l.left > 0 {
 		text := "… " + strconv.Itoa(l.left) + " requests not logged: more than " + strconv.Itoa(maxRequestLines) + " per second"
-		l.lines = append(l.lines, cluster.LogEntry{At: now.UnixNano(), Text: text,
+		l.lines = append(l.lines, logline.Entry{At: now.UnixNano(), Text: text,
 			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
 		l.left = 0
 	}
 	l.lines = append(l.lines, lineOf(ex, string(method), path, now))
 }
 
-func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) cluster.LogEntry {
+func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) logline.Entry {
 	path, status, level := encodePath(rawPath[:min(len(rawPath), maxPath)]), strconv.Itoa(ex.status), "info"
 	switch {
 	case ex.closed:
@@ -74,7 +75,7 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) cluster.
 		text += " " + ex.client
 		f = append(f, "client", ex.client)
 	}
-	return cluster.LogEntry{At: now.UnixNano(), Text: text, Fields: f}
+	return logline.Entry{At: now.UnixNano(), Text: text, Fields: f}
 }
 
 // milliseconds formats d with one decimal place.
@@ -82,7 +83,7 @@ func milliseconds(d time.Duration) string {
 	return strconv.FormatFloat(float64(d)/float64(time.Millisecond), 'f', 1, 64)
 }
 
-func (l *requestLog) take() []cluster.LogEntry {
+func (l *requestLog) take() []logline.Entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	out := l.lines
@@ -91,14 +92,14 @@ func (l *requestLog) take() []cluster.LogEntry {
 }
 
 // Requests returns the request logs of all apps since the previous call.
-func (r *Router) Requests() []cluster.LogStream {
+func (r *Router) Requests() []logline.Stream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var all []cluster.LogStream
+	var all []logline.Stream
 	take := func(app cluster.AppName, l *appLoad) {
 		if lines := l.log.take(); len(lines) > 0 {
 			labels := []string{"app", string(app), "source", string(cluster.LogSourceRouter)}
-			all = append(all, cluster.LogStream{Labels: labels, Lines: lines, Born: l.born})
+			all = append(all, logline.Stream{Labels: labels, Lines: lines, Born: l.born})
 		}
 	}
 	for app, l := range r.reportedLoadsLocked() {

@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/scripts/heldport"
 	"paas/server/alerts"
@@ -27,7 +28,7 @@ func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 		s.Points = append(s.Points, api.Point{At: at})
 	}
 	switch {
-	case q.Query == cluster.MetricServers, q.Query == "paas_node_up == 0" && m.down.Load():
+	case q.Query == metric.Servers, q.Query == "paas_node_up == 0" && m.down.Load():
 		return []api.Series{s}, nil
 	case strings.Contains(q.Query, "nonsense"):
 		return nil, cluster.Invalid("query", "the query failed")
@@ -35,9 +36,9 @@ func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	return nil, nil
 }
 
-func (m *fakeMetrics) UnknownMetrics(_ context.Context, query string) ([]cluster.UnknownMetric, error) {
+func (m *fakeMetrics) UnknownMetrics(_ context.Context, query string) ([]metric.UnknownMetric, error) {
 	if strings.Contains(query, "relase") {
-		return []cluster.UnknownMetric{{Name: "paas_app_relase", Near: []string{cluster.MetricAppRelease}}}, nil
+		return []metric.UnknownMetric{{Name: "paas_app_relase", Near: []string{metric.AppRelease}}}, nil
 	}
 	return nil, nil
 }

@@ -15,6 +15,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // drainTarget is an HTTP drain target that stores the messages of NDJSON lines.
@@ -82,9 +83,9 @@ func TestDrainsFilterLogs(t *testing.T) {
 		return m
 	}
 	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 3 })
-	text, err := cbor.Marshal([]cluster.LogStream{
-		{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.LogEntry{{At: 1, Text: "a"}}},
-		{Labels: []string{"app", "shop", "source", "router"}, Lines: []cluster.LogEntry{{At: 2, Text: "b"}}},
+	text, err := cbor.Marshal([]logline.Stream{
+		{Labels: []string{"app", "blog", "source", "app"}, Lines: []logline.Entry{{At: 1, Text: "a"}}},
+		{Labels: []string{"app", "shop", "source", "router"}, Lines: []logline.Entry{{At: 2, Text: "b"}}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -173,8 +174,8 @@ func TestDrainCountersIncludeAllServers(t *testing.T) {
 		return len(g[0].server.observer.DrainStates()) == 1 && len(g[1].server.observer.DrainStates()) == 1
 	})
 	for i, h := range g {
-		text, err := cbor.Marshal([]cluster.LogStream{{Labels: []string{"app", "blog", "source", "app"},
-			Lines: []cluster.LogEntry{{At: 1, Text: h.name}}}})
+		text, err := cbor.Marshal([]logline.Stream{{Labels: []string{"app", "blog", "source", "app"},
+			Lines: []logline.Entry{{At: 1, Text: h.name}}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/identity"
 )
 
@@ -18,9 +18,9 @@ func TestExpositionOfOneHost(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		agent := h.member(identity.RoleAgent)
-		reading := cluster.SampleSet{}
-		reading.Add(cluster.MetricNodeCPUs, 7)
-		h.server.observer.AddSamples(agent.ID, []cluster.SampleSet{reading}, time.Now())
+		reading := metric.SampleSet{}
+		reading.Add(metric.NodeCPUs, 7)
+		h.server.observer.AddSamples(agent.ID, []metric.SampleSet{reading}, time.Now())
 		ask := func(query string) (int, string) {
 			req := h.get("/metrics" + query)
 			req.Header.Set("Authorization", "Bearer "+h.token)

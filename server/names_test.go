@@ -13,6 +13,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/server/control"
 )
 
@@ -32,9 +33,9 @@ func TestDrainFollowsARename(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.createApp("blog") // of another team
-	text, err := cbor.Marshal([]cluster.LogStream{
-		{Labels: []string{"app", "weblog", "source", "app"}, Lines: []cluster.LogEntry{{At: 1, Text: "mine"}}},
-		{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.LogEntry{{At: 2, Text: "theirs"}}},
+	text, err := cbor.Marshal([]logline.Stream{
+		{Labels: []string{"app", "weblog", "source", "app"}, Lines: []logline.Entry{{At: 1, Text: "mine"}}},
+		{Labels: []string{"app", "blog", "source", "app"}, Lines: []logline.Entry{{At: 2, Text: "theirs"}}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/identity"
 	"paas/scripts/scale"
 	"paas/server/control"
@@ -42,7 +43,7 @@ func stoppedWith(b *testing.B, large *cluster.State) *host {
 // BenchmarkScaleUnrelatedChange measures a whole leader's CPU time for an audit event, including the write to Raft's
 // log. It compares periods with and without such changes, in turn and with the garbage collector paused.
 func BenchmarkScaleUnrelatedChange(b *testing.B) {
-	const period, changes, rounds = cluster.SampleInterval, 80, 4 // no loop is rate-limited at 16 changes a second
+	const period, changes, rounds = metric.SampleInterval, 80, 4 // no loop is rate-limited at 16 changes a second
 	scale.Run(b, func(b *testing.B, size scale.Size) {
 		h := stoppedWith(b, scale.InUse(size))
 		h.start()

@@ -17,6 +17,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/identity"
 	"paas/scripts/heldport"
 	"paas/server/control"
@@ -197,9 +198,9 @@ func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
 
 		h.agent.disk.with(func() { h.agent.disk.held[0].Content = cluster.ContentLost })
 		h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
-		want := cluster.SampleSet{Labels: []string{"app", "blog", "volume", "data"}}
-		want.Add(cluster.MetricVolumeMissing, 1)
-		if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []cluster.SampleSet{want}) {
+		want := metric.SampleSet{Labels: []string{"app", "blog", "volume", "data"}}
+		want.Add(metric.VolumeMissing, 1)
+		if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []metric.SampleSet{want}) {
 			t.Errorf("readings: %+v", got)
 		}
 		id := cluster.VolumeName(lost.ID)

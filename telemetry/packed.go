@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/cluster/pack"
 )
 
@@ -78,7 +78,7 @@ func ParseBatch(data []byte) (*PackedBatch, error) {
 	return b, nil
 }
 
-// PackedSet is a cluster.SampleSet whose labels and names are still encoded. Equal lists have equal bytes.
+// PackedSet is a metric.SampleSet whose labels and names are still encoded. Equal lists have equal bytes.
 type PackedSet struct {
 	At            int64 // Unix time in ms
 	Labels, Names []byte
@@ -86,8 +86,8 @@ type PackedSet struct {
 }
 
 // Unpack decodes s. The result shares its values.
-func (s *PackedSet) Unpack() cluster.SampleSet {
-	return cluster.SampleSet{Labels: pack.Strings(s.Labels), Names: pack.Strings(s.Names), Values: s.Values}
+func (s *PackedSet) Unpack() metric.SampleSet {
+	return metric.SampleSet{Labels: pack.Strings(s.Labels), Names: pack.Strings(s.Names), Values: s.Values}
 }
 
 // Each calls visit for each set, until it returns an error. The set is valid only during the call. A label without a

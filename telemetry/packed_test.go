@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 func TestBothEncodingsOfABatchHaveItsSamples(t *testing.T) {
@@ -19,11 +19,11 @@ func TestBothEncodingsOfABatchHaveItsSamples(t *testing.T) {
 		for at := range rapid.Int64Range(0, 3).Draw(t, "moments") {
 			m := Moment{At: at}
 			for range rapid.IntRange(0, 4).Draw(t, "sets") {
-				set := cluster.SampleSet{Labels: []string{"app", word.Draw(t, "app")}}
+				set := metric.SampleSet{Labels: []string{"app", word.Draw(t, "app")}}
 				for range rapid.IntRange(1, 2).Draw(t, "names") {
 					set.Add(word.Draw(t, "name"), rapid.Float64().Draw(t, "value"))
 				}
-				m.Readings, want = append(m.Readings, set), append(want, Moment{at, []cluster.SampleSet{set}})
+				m.Readings, want = append(m.Readings, set), append(want, Moment{at, []metric.SampleSet{set}})
 			}
 			b.Moments = append(b.Moments, m)
 		}
@@ -40,7 +40,7 @@ func TestBothEncodingsOfABatchHaveItsSamples(t *testing.T) {
 			err = parsed.Each(func(s *PackedSet) error {
 				set := s.Unpack()
 				set.Values = slices.Clone(set.Values)
-				got = append(got, Moment{s.At, []cluster.SampleSet{set}})
+				got = append(got, Moment{s.At, []metric.SampleSet{set}})
 				return nil
 			})
 			if err != nil || parsed.After != b.After || parsed.At != b.At || !reflect.DeepEqual(got, want) {
@@ -51,7 +51,7 @@ func TestBothEncodingsOfABatchHaveItsSamples(t *testing.T) {
 }
 
 func FuzzParseBatch(f *testing.F) {
-	b := Batch{At: 1, Moments: []Moment{{At: 1, Readings: []cluster.SampleSet{
+	b := Batch{At: 1, Moments: []Moment{{At: 1, Readings: []metric.SampleSet{
 		{Labels: []string{"app", "blog"}, Names: []string{"up"}, Values: []float64{0.5}},
 		{Names: []string{"up"}},
 	}}}}

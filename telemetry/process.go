@@ -213,7 +213,7 @@ func (p *Process) Write(ctx context.Context, batch io.Reader) error {
 	return resp.Body.Close()
 }
 
-// WriteLines stores log lines, given as CBOR of []cluster.LogStream.
+// WriteLines stores log lines, given as CBOR of []logline.Stream.
 func (p *Process) WriteLines(ctx context.Context, lines io.Reader) error {
 	resp, err := p.Do(ctx, Request{Method: http.MethodPost, Path: "/lines", Body: lines})
 	if err != nil {

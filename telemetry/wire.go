@@ -5,13 +5,13 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // Moment holds the readings of one point in time.
 type Moment struct {
-	At       int64               `json:"t"` // Unix time in ms
-	Readings []cluster.SampleSet `json:"r"`
+	At       int64              `json:"t"` // Unix time in ms
+	Readings []metric.SampleSet `json:"r"`
 }
 
 // Batch holds the readings since the previous batch.

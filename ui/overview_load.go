@@ -12,6 +12,7 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/web"
@@ -187,7 +188,7 @@ func (f *clusterFacts) shown() (names []string) {
 }
 
 func currentQuery(query string, apps []string, now time.Time) api.MetricsQuery {
-	latest := now.Truncate(cluster.SampleInterval)
+	latest := now.Truncate(metric.SampleInterval)
 	return api.MetricsQuery{Query: expand(query, apps, nowWindow), Start: latest, End: latest, Step: sparkStep}
 }
 

@@ -82,14 +82,14 @@ func (l *logReader) backlog(ctx context.Context, ids []cluster.AllocationID) err
 
 // recent is an allocation's last lines: of containers that are gone, then of the
 // one it has.
-func (l *logReader) recent(ctx context.Context, id cluster.AllocationID) ([]engine.LogEntry, error) {
+func (l *logReader) recent(ctx context.Context, id cluster.AllocationID) ([]engine.Entry, error) {
 	if l.lines < 0 {
 		return nil, nil
 	}
 	out := l.calls.config.Archive.Get(id)
 	var err error
 	if c := l.container(id); c != "" && !l.calls.config.Archive.Holds(id, c) {
-		err = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: l.lines}, func(e engine.LogEntry) error {
+		err = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: l.lines}, func(e engine.Entry) error {
 			out = append(out, e)
 			return nil
 		})
@@ -125,7 +125,7 @@ func (l *logReader) listen(ctx context.Context, id cluster.AllocationID, limit *
 	last := l.last[id]
 	for {
 		if c := l.container(id); c != "" {
-			_ = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: -1, Since: last, Follow: true}, func(e engine.LogEntry) error {
+			_ = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: -1, Since: last, Follow: true}, func(e engine.Entry) error {
 				last = e.At
 				limit.Add(e)
 				return ctx.Err()
@@ -142,7 +142,7 @@ func (l *logReader) passage(id cluster.AllocationID, p logs.Item) mesh.LogLine {
 	if gap := p.Gap(); gap != "" {
 		return notice(l.instance(id), p.At, gap)
 	}
-	return l.line(id, p.LogEntry)
+	return l.line(id, p.Entry)
 }
 
 func (l *logReader) one(line mesh.LogLine) error {
@@ -165,7 +165,7 @@ func (l *logReader) instance(id cluster.AllocationID) string {
 	return string(id)
 }
 
-func (l *logReader) line(id cluster.AllocationID, e engine.LogEntry) mesh.LogLine {
+func (l *logReader) line(id cluster.AllocationID, e engine.Entry) mesh.LogLine {
 	return mesh.LogLine{At: e.At, Instance: l.instance(id), Source: "app", Stderr: e.Stderr, Text: e.Text}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/wait"
 )
 
@@ -168,7 +169,7 @@ func (w *write) current() bool {
 }
 
 // Samples returns the results for the volumes that could be tested. It never waits for a disk.
-func (c *Checker) Samples() (all []cluster.SampleSet) {
+func (c *Checker) Samples() (all []metric.SampleSet) {
 	refs := c.config.Volumes()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,13 +184,13 @@ func (c *Checker) Samples() (all []cluster.SampleSet) {
 		} else if !v.tested {
 			continue
 		}
-		r := cluster.SampleSet{Labels: []string{"app", string(ref.App), "volume", string(ref.Name)}}
+		r := metric.SampleSet{Labels: []string{"app", string(ref.App), "volume", string(ref.Name)}}
 		for _, f := range []fault{hung, full, failing} {
 			value := 0.0
 			if f == found {
 				value = 1
 			}
-			r.Add(cluster.MetricVolumeUnwritable+`{reason="`+string(f)+`"}`, value)
+			r.Add(metric.VolumeUnwritable+`{reason="`+string(f)+`"}`, value)
 		}
 		all = append(all, r)
 	}

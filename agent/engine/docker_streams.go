@@ -160,7 +160,7 @@ func (d *Docker) signalExec(ctx context.Context, exec, name string) error {
 }
 
 // Logs implements LogSource.
-func (d *Docker) Logs(ctx context.Context, id string, q LogQuery, line func(LogEntry) error) error {
+func (d *Docker) Logs(ctx context.Context, id string, q LogQuery, line func(Entry) error) error {
 	in, err := d.inspect(ctx, id)
 	if err != nil {
 		return err
@@ -213,11 +213,11 @@ func copyLines(to io.Writer, from io.Reader) error {
 type entryWriter struct {
 	since  time.Time
 	stderr bool
-	line   func(LogEntry) error
+	line   func(Entry) error
 }
 
 func (w *entryWriter) Write(p []byte) (int, error) {
-	e, err := parseLogEntry(string(p), LogEntry{Stderr: w.stderr})
+	e, err := parseLogEntry(string(p), Entry{Stderr: w.stderr})
 	if err != nil {
 		return 0, err
 	}
@@ -232,7 +232,7 @@ func (w *entryWriter) Write(p []byte) (int, error) {
 const MaxLogText = 16 << 10
 
 // parseLogEntry parses one log line from Docker: a timestamp, a space and the text.
-func parseLogEntry(raw string, e LogEntry) (LogEntry, error) {
+func parseLogEntry(raw string, e Entry) (Entry, error) {
 	stamp, text, _ := strings.Cut(raw, " ")
 	at, err := time.Parse(time.RFC3339Nano, stamp)
 	if err != nil {

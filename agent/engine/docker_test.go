@@ -229,7 +229,7 @@ func FuzzParseLogEntry(f *testing.F) {
 	f.Add("2026-11-24T09:14:09.110865418Z hello\r\n")
 	f.Add("2026-11-24T09:14:09Z \xff")
 	f.Fuzz(func(t *testing.T, raw string) {
-		e, err := parseLogEntry(raw, LogEntry{})
+		e, err := parseLogEntry(raw, Entry{})
 		if err == nil && (len(e.Text) > 3*MaxLogText || strings.ToValidUTF8(e.Text, "") != e.Text) {
 			t.Errorf("%q", e.Text)
 		}

@@ -148,7 +148,7 @@ type Files interface {
 type LogSource interface {
 	// Logs calls line for each line kept, in order, then, with Follow, until the
 	// container ends.
-	Logs(ctx context.Context, id string, q LogQuery, line func(LogEntry) error) error
+	Logs(ctx context.Context, id string, q LogQuery, line func(Entry) error) error
 }
 
 // LogQuery chooses lines of one container.
@@ -158,8 +158,8 @@ type LogQuery struct {
 	Follow bool
 }
 
-// LogEntry is one line.
-type LogEntry struct {
+// Entry is one line.
+type Entry struct {
 	At     time.Time
 	Stderr bool
 	Text   string

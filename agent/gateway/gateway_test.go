@@ -15,6 +15,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // oneAddress is an engine whose containers all get the same address, one after the other.
@@ -123,10 +124,10 @@ func TestOutageOfALinkLastsUntilAConnectionSucceeds(t *testing.T) {
 		}
 		expect := func(when string, seconds ...float64) {
 			t.Helper()
-			var want []cluster.SampleSet
+			var want []metric.SampleSet
 			for _, s := range seconds {
-				r := cluster.SampleSet{Labels: []string{"app", "blog", "target", "db"}}
-				r.Add(cluster.MetricLinkOutage, s)
+				r := metric.SampleSet{Labels: []string{"app", "blog", "target", "db"}}
+				r.Add(metric.LinkOutage, s)
 				want = append(want, r)
 			}
 			if got := g.Samples(); !reflect.DeepEqual(got, want) {

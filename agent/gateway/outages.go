@@ -7,6 +7,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // outageExpiry ends an outage during which the app has stopped trying to connect.
@@ -47,11 +48,11 @@ func (o *outages) succeeded(link linkKey) {
 }
 
 // Samples returns the length of the outage of each link of this host that has one.
-func (g *Gateway) Samples() []cluster.SampleSet {
+func (g *Gateway) Samples() []metric.SampleSet {
 	assignments, o := g.config.Assignments(), &g.outages
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var all []cluster.SampleSet
+	var all []metric.SampleSet
 	for link, current := range o.byLink {
 		exists := slices.ContainsFunc(assignments, func(a mesh.Assignment) bool {
 			return a.App == link.from && slices.ContainsFunc(a.Links, func(l mesh.Link) bool { return l.To == link.to })
@@ -60,8 +61,8 @@ func (g *Gateway) Samples() []cluster.SampleSet {
 			delete(o.byLink, link)
 			continue
 		}
-		r := cluster.SampleSet{Labels: []string{"app", string(link.from), "target", string(link.to)}}
-		r.Add(cluster.MetricLinkOutage, current.last.Sub(current.first).Seconds())
+		r := metric.SampleSet{Labels: []string{"app", string(link.from), "target", string(link.to)}}
+		r.Add(metric.LinkOutage, current.last.Sub(current.first).Seconds())
 		all = append(all, r)
 	}
 	return all

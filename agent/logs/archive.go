@@ -22,17 +22,17 @@ const (
 // memory only, and safe for concurrent use.
 type Archive struct {
 	mu    sync.Mutex
-	lines map[cluster.AllocationID][]engine.LogEntry
+	lines map[cluster.AllocationID][]engine.Entry
 	last  map[cluster.AllocationID]string // container added last: once is enough
 }
 
 // NewArchive returns an empty Archive.
 func NewArchive() *Archive {
-	return &Archive{lines: map[cluster.AllocationID][]engine.LogEntry{}, last: map[cluster.AllocationID]string{}}
+	return &Archive{lines: map[cluster.AllocationID][]engine.Entry{}, last: map[cluster.AllocationID]string{}}
 }
 
 // add keeps what a container printed.
-func (a *Archive) add(id cluster.AllocationID, container string, lines []engine.LogEntry) {
+func (a *Archive) add(id cluster.AllocationID, container string, lines []engine.Entry) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.last[id] == container {
@@ -48,7 +48,7 @@ func (a *Archive) add(id cluster.AllocationID, container string, lines []engine.
 }
 
 // Get is what is kept of an allocation, oldest first.
-func (a *Archive) Get(id cluster.AllocationID) []engine.LogEntry {
+func (a *Archive) Get(id cluster.AllocationID) []engine.Entry {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Clone(a.lines[id])
@@ -74,11 +74,11 @@ const tailTimeout = 2 * time.Second
 
 // ReadTail is the last n lines that a container printed; none when the engine
 // cannot say.
-func ReadTail(ctx context.Context, logs engine.LogSource, id string, n int) []engine.LogEntry {
+func ReadTail(ctx context.Context, logs engine.LogSource, id string, n int) []engine.Entry {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tailTimeout)
 	defer cancel()
-	var out []engine.LogEntry
-	_ = logs.Logs(ctx, id, engine.LogQuery{Tail: n}, func(e engine.LogEntry) error { // what was read until an error is still evidence
+	var out []engine.Entry
+	_ = logs.Logs(ctx, id, engine.LogQuery{Tail: n}, func(e engine.Entry) error { // what was read until an error is still evidence
 		out = append(out, e)
 		return nil
 	})

@@ -16,6 +16,7 @@ import (
 	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/wait"
 )
 
@@ -45,7 +46,7 @@ type Collector struct {
 	spool *spool
 	log   *slog.Logger
 	// requests is Config.Requests.
-	requests func() []cluster.LogStream
+	requests func() []logline.Stream
 
 	since time.Time     // when this run of the agent began
 	begin chan struct{} // capacity 1; signaled when pending grows
@@ -56,7 +57,7 @@ type Collector struct {
 	readers map[string]*containerReader // by container; guarded by mu, as are taken and the fields below
 	pending []*containerReader          // readers that Run has yet to start
 	read    map[string]int64            // by container: time of the last spooled line, in Unix nanoseconds
-	batch   map[string]*cluster.LogStream
+	batch   map[string]*logline.Stream
 	size    int // of the batch, in bytes
 }
 
@@ -75,11 +76,11 @@ const (
 type Config struct {
 	Dir    string // the spool is its subdirectory "output"
 	Source engine.LogSource
-	// Send delivers the CBOR encoding of []cluster.LogStream to a server. After an error of KindInvalid the batch is
+	// Send delivers the CBOR encoding of []logline.Stream to a server. After an error of KindInvalid the batch is
 	// dropped; after any other it is sent again.
 	Send func(ctx context.Context, lines []byte) error
 	// Requests returns the router's request logs since the previous call. It is nil without a router.
-	Requests func() []cluster.LogStream
+	Requests func() []logline.Stream
 	Logger   *slog.Logger
 }
 
@@ -87,7 +88,7 @@ type Config struct {
 func New(c Config) (*Collector, error) {
 	o := &Collector{
 		logs: c.Source, send: c.Send, requests: c.Requests, log: c.Logger, since: time.Now(),
-		readers: map[string]*containerReader{}, read: map[string]int64{}, batch: map[string]*cluster.LogStream{},
+		readers: map[string]*containerReader{}, read: map[string]int64{}, batch: map[string]*logline.Stream{},
 		full: make(chan struct{}, 1), begin: make(chan struct{}, 1), taken: make(chan struct{}),
 	}
 	var err error
@@ -115,7 +116,7 @@ func (o *Collector) restore(record []byte) {
 		return
 	}
 	var mark spoolMark
-	var streams []cluster.LogStream
+	var streams []logline.Stream
 	switch record[0] {
 	case recordMark:
 		if cbor.Unmarshal(record[1:], &mark) == nil && mark.Read != nil {
@@ -285,7 +286,7 @@ func timeOf(ns int64) time.Time {
 // for all replicas if all is set.
 func (o *Collector) flush(all bool) {
 	o.mu.Lock()
-	var streams []cluster.LogStream
+	var streams []logline.Stream
 	for container, s := range o.batch {
 		if r := o.readers[container]; r != nil && r.quota.left > 0 && (all || time.Since(r.quota.leftLast) > time.Second) {
 			left, at := r.quota.told()

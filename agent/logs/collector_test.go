@@ -17,6 +17,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/scripts/await"
 	"paas/wait"
 )
@@ -24,7 +25,7 @@ import (
 // fakeLog is an engine's log of one container.
 type fakeLog struct {
 	mu    sync.Mutex
-	lines []engine.LogEntry
+	lines []engine.Entry
 	ended bool
 	grown chan struct{}
 }
@@ -43,12 +44,12 @@ func (p *fakeLog) print(n int) {
 	p.change(func() {
 		for range n {
 			i := len(p.lines)
-			p.lines = append(p.lines, engine.LogEntry{At: time.Unix(1000, int64(i)), Text: fmt.Sprint("line ", i)})
+			p.lines = append(p.lines, engine.Entry{At: time.Unix(1000, int64(i)), Text: fmt.Sprint("line ", i)})
 		}
 	})
 }
 
-func (p *fakeLog) Logs(ctx context.Context, _ string, q engine.LogQuery, line func(engine.LogEntry) error) error {
+func (p *fakeLog) Logs(ctx context.Context, _ string, q engine.LogQuery, line func(engine.Entry) error) error {
 	for at := 0; ; {
 		p.mu.Lock()
 		lines, ended, grown := p.lines[at:], p.ended, p.grown
@@ -92,7 +93,7 @@ func (k *fakeServer) take(_ context.Context, lines []byte) error {
 		k.bad--
 		return cluster.Invalid("output", "the output cannot be read")
 	}
-	var streams []cluster.LogStream
+	var streams []logline.Stream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
 		return err
 	}
@@ -231,7 +232,7 @@ func TestReadersWaitForTheDisk(t *testing.T) {
 		const lines = 2 * maxBatchBytes / engine.MaxLogText
 		p.change(func() {
 			for i := range lines {
-				p.lines = append(p.lines, engine.LogEntry{At: time.Unix(1000, int64(i)), Text: strings.Repeat("x", engine.MaxLogText)})
+				p.lines = append(p.lines, engine.Entry{At: time.Unix(1000, int64(i)), Text: strings.Repeat("x", engine.MaxLogText)})
 			}
 			p.ended = true
 		})

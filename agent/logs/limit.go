@@ -72,7 +72,7 @@ func (q *logQuota) told() (left int, upTo time.Time) {
 
 // Item is a line for a follower, or what was left out before the next one.
 type Item struct {
-	engine.LogEntry
+	engine.Entry
 	left int // 0: a line
 }
 
@@ -106,7 +106,7 @@ func NewLimiter() *Limiter {
 func (l *Limiter) Items() <-chan Item { return l.queue }
 
 // Add takes what was printed. It does not wait for the follower.
-func (l *Limiter) Add(e engine.LogEntry) {
+func (l *Limiter) Add(e engine.Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.quota.take(time.Now(), e.At, len(e.Text)) {
@@ -120,7 +120,7 @@ func (l *Limiter) Add(e engine.LogEntry) {
 		return
 	}
 	l.tell()
-	l.queue <- Item{LogEntry: e} // there is room: only this type's methods send
+	l.queue <- Item{Entry: e} // there is room: only this type's methods send
 }
 
 // later lets late tell of what no line comes after. The caller holds mu.
@@ -148,7 +148,7 @@ func (l *Limiter) tell() {
 		return
 	}
 	left, upTo := l.quota.told()
-	l.queue <- Item{LogEntry: engine.LogEntry{At: upTo}, left: left}
+	l.queue <- Item{Entry: engine.Entry{At: upTo}, left: left}
 }
 
 // Close ends the queue after what is still to be told. No line comes after it.

@@ -65,7 +65,7 @@ func TestFollowersAreToldWhatIsLeftOut(t *testing.T) {
 			}
 		}
 		for range 3 * followBurstLines { // nobody reads
-			l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
+			l.Add(engine.Entry{At: time.Now(), Text: "x"})
 		}
 		printed := time.Now()
 		lines, left, _ := read()
@@ -77,12 +77,12 @@ func TestFollowersAreToldWhatIsLeftOut(t *testing.T) {
 		if n, left, upTo := read(); n != 0 || left != 3*followBurstLines-lines || !upTo.Equal(printed) {
 			t.Errorf("told of %d lines up to %v, want %d up to %v", left, upTo, 3*followBurstLines-lines, printed)
 		}
-		l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
+		l.Add(engine.Entry{At: time.Now(), Text: "x"})
 		if n, left, _ := read(); n != 1 || left != 0 {
 			t.Errorf("%d passed, %d left out after a second's rest", n, left)
 		}
 		for range followBurstLines {
-			l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
+			l.Add(engine.Entry{At: time.Now(), Text: "x"})
 		}
 		l.Close() // tells at once
 		if n, left, _ := func() (lines, left int, _ time.Time) {
@@ -105,7 +105,7 @@ func TestFollowersThatHangAreToldLater(t *testing.T) {
 		printed := 0
 		for range 3 { // the first second's notice takes the last room for one
 			for range 2 * followBurstLines {
-				l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
+				l.Add(engine.Entry{At: time.Now(), Text: "x"})
 				printed++
 			}
 			time.Sleep(1500 * time.Millisecond)

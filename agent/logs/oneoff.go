@@ -9,6 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/wait"
 )
 
@@ -27,7 +28,7 @@ func (o *Collector) Capture(t mesh.Terminal, a *mesh.Assignment, command []strin
 	take := func(more ...string) func(string) {
 		return func(text string) {
 			if o != nil {
-				o.addDirect(labels, a.Born, cluster.LogEntry{At: time.Now().UnixNano(), Text: text,
+				o.addDirect(labels, a.Born, logline.Entry{At: time.Now().UnixNano(), Text: text,
 					Fields: append([]string{"level", levelOf(text), "instance", a.Instance(),
 						"command", strings.Join(command, " ")}, more...)})
 			}
@@ -57,13 +58,13 @@ func (r *Capture) Flush() {
 }
 
 // addDirect adds a line that is in no container's log.
-func (o *Collector) addDirect(labels []string, born int64, l cluster.LogEntry) {
+func (o *Collector) addDirect(labels []string, born int64, l logline.Entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	key := fmt.Sprint(labels, born)
 	s := o.batch[key]
 	if s == nil {
-		s = &cluster.LogStream{Labels: labels, Born: born}
+		s = &logline.Stream{Labels: labels, Born: born}
 		o.batch[key] = s
 	}
 	s.Lines = append(s.Lines, l)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
-	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/wait"
 )
 
@@ -29,7 +29,7 @@ type containerReader struct {
 func (o *Collector) readContainer(ctx context.Context, r *containerReader) {
 	for calm := false; ctx.Err() == nil; {
 		any := false
-		err := o.logs.Logs(ctx, r.container, engine.LogQuery{Tail: -1, Since: r.last, Follow: true}, func(e engine.LogEntry) error {
+		err := o.logs.Logs(ctx, r.container, engine.LogQuery{Tail: -1, Since: r.last, Follow: true}, func(e engine.Entry) error {
 			any, r.last = true, e.At
 			o.addLine(r, e)
 			return o.awaitRoom(ctx)
@@ -48,12 +48,12 @@ func (o *Collector) readContainer(ctx context.Context, r *containerReader) {
 }
 
 // addLine adds a line to the batch, subject to the rate limit.
-func (o *Collector) addLine(r *containerReader, e engine.LogEntry) {
+func (o *Collector) addLine(r *containerReader, e engine.Entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s := o.batch[r.container]
 	if s == nil {
-		s = &cluster.LogStream{Labels: r.labels, Born: r.born}
+		s = &logline.Stream{Labels: r.labels, Born: r.born}
 		o.batch[r.container] = s
 	}
 	if !r.quota.take(e.At, e.At, len(e.Text)) { // by the line's own time, so that a backlog is not dropped
@@ -62,7 +62,7 @@ func (o *Collector) addLine(r *containerReader, e engine.LogEntry) {
 	if left, at := r.quota.told(); left > 0 {
 		s.Lines = append(s.Lines, droppedNotice(left, at, r.quota.most))
 	}
-	l := cluster.LogEntry{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", levelOf(e.Text)}}
+	l := logline.Entry{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", levelOf(e.Text)}}
 	if e.Stderr {
 		l.Fields = append(l.Fields, "stream", "stderr")
 	}
@@ -87,8 +87,8 @@ func (o *Collector) awaitRoom(ctx context.Context) error {
 }
 
 // droppedNotice returns the line that reports n dropped lines.
-func droppedNotice(n int, at time.Time, most lineRate) cluster.LogEntry {
-	return cluster.LogEntry{At: at.UnixNano(), Fields: []string{"level", "warn", "left_out", strconv.Itoa(n)},
+func droppedNotice(n int, at time.Time, most lineRate) logline.Entry {
+	return logline.Entry{At: at.UnixNano(), Fields: []string{"level", "warn", "left_out", strconv.Itoa(n)},
 		Text: fmt.Sprintf("… %s lines dropped: the rate exceeds %s lines or %d MiB per second", thousands(n),
 			thousands(int(most.lines)), int(most.bytes)>>20)}
 }

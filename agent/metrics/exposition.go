@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/model/textparse"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // platformLabels are set by paas. An app's labels of these names get the prefix "exported_", as in Prometheus.
@@ -19,7 +19,7 @@ var platformLabels = []string{"app", "process", "instance", "release", "node", "
 
 // parseExposition parses the Prometheus text format and adds up to most samples to r. It returns the number of dropped
 // samples, including malformed lines.
-func parseExposition(from io.Reader, r *cluster.SampleSet, most int) (left int, err error) {
+func parseExposition(from io.Reader, r *metric.SampleSet, most int) (left int, err error) {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, 64<<10)
 	var line []byte
@@ -51,7 +51,6 @@ func parseSample(line []byte) (name string, value float64, ok bool) {
 	}
 	var all labels.Labels
 	p.Labels(&all)
-	var metric string
 	var pairs []string
 	seen, ok := map[string]bool{}, true
 	all.Range(func(l labels.Label) {
@@ -63,12 +62,12 @@ func parseSample(line []byte) (name string, value float64, ok bool) {
 		case seen[label], label == "", strings.HasPrefix(label, "__") && l.Name != model.MetricNameLabel:
 			ok = false
 		case l.Name == model.MetricNameLabel:
-			metric = model.EscapeName(l.Value, model.UnderscoreEscaping)
+			name = model.EscapeName(l.Value, model.UnderscoreEscaping)
 		case l.Value != "": // an empty label is the same as none
 			pairs = append(pairs, label, l.Value)
 		}
 		seen[label] = true
 	})
 	_, _, value = p.Series()
-	return strings.Clone(cluster.JoinSeries(metric, pairs)), value, ok && metric != ""
+	return strings.Clone(metric.JoinSeries(name, pairs)), value, ok && name != ""
 }

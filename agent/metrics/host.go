@@ -12,6 +12,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 const (
@@ -22,8 +23,8 @@ const (
 )
 
 // read samples the metrics of the host, its replicas and the other sources. The server adds the node label.
-func (m *Meter) read() []cluster.SampleSet {
-	all := []cluster.SampleSet{m.hostReading("/proc")}
+func (m *Meter) read() []metric.SampleSet {
+	all := []metric.SampleSet{m.hostReading("/proc")}
 	all = append(all, m.diskReadings()...)
 	for _, id := range slices.Sorted(maps.Keys(m.gauges)) { // the leader does less work for sets that keep their order
 		if r, ok := m.replicaReading(id, m.gauges[id]); ok {
@@ -37,28 +38,28 @@ func (m *Meter) read() []cluster.SampleSet {
 }
 
 // hostReading reads the kernel's counters of the whole machine.
-func (m *Meter) hostReading(proc string) cluster.SampleSet {
-	var r cluster.SampleSet
-	r.Add(cluster.MetricNodeCPU, float64(m.host.busy)/userHz)
-	r.Add(cluster.MetricNodeCPUs, float64(goruntime.NumCPU()))
+func (m *Meter) hostReading(proc string) metric.SampleSet {
+	var r metric.SampleSet
+	r.Add(metric.NodeCPU, float64(m.host.busy)/userHz)
+	r.Add(metric.NodeCPUs, float64(goruntime.NumCPU()))
 	if free, all := memoryOf(proc + "/meminfo"); all > 0 {
-		r.Add(cluster.MetricNodeMemoryUsed, all-free)
-		r.Add(cluster.MetricNodeMemorySize, all)
+		r.Add(metric.NodeMemoryUsed, all-free)
+		r.Add(metric.NodeMemorySize, all)
 	}
 	for _, resource := range []string{"cpu", "memory", "io"} {
 		if waited, ok := pressure(proc + "/pressure/" + resource); ok {
-			r.Add(cluster.MetricNodePressure+`{resource="`+resource+`"}`, waited)
+			r.Add(metric.NodePressure+`{resource="`+resource+`"}`, waited)
 		}
 	}
 	if text, err := os.ReadFile(proc + "/diskstats"); err == nil {
 		read, written := diskBytes(text)
-		r.Add(cluster.MetricNodeDiskRead, read)
-		r.Add(cluster.MetricNodeDiskWritten, written)
+		r.Add(metric.NodeDiskRead, read)
+		r.Add(metric.NodeDiskWritten, written)
 	}
 	if text, err := os.ReadFile(proc + "/net/dev"); err == nil {
 		received, sent := engine.NetworkBytes(text, isExternal)
-		r.Add(cluster.MetricNodeNetworkReceived, float64(received))
-		r.Add(cluster.MetricNodeNetworkSent, float64(sent))
+		r.Add(metric.NodeNetworkReceived, float64(received))
+		r.Add(metric.NodeNetworkSent, float64(sent))
 	}
 	return r
 }
@@ -75,42 +76,42 @@ func isExternal(name string) bool {
 }
 
 // diskReadings returns the usage of the file systems that the node depends on.
-func (m *Meter) diskReadings() []cluster.SampleSet {
+func (m *Meter) diskReadings() []metric.SampleSet {
 	if m.config.Spaces == nil {
 		return nil
 	}
-	var all []cluster.SampleSet
+	var all []metric.SampleSet
 	for _, s := range m.config.Spaces() {
-		r := cluster.SampleSet{Labels: []string{"path", s.Path}}
-		r.Add(cluster.MetricNodeDiskFree, float64(s.FreeBytes))
-		r.Add(cluster.MetricNodeDiskSize, float64(s.TotalBytes))
+		r := metric.SampleSet{Labels: []string{"path", s.Path}}
+		r.Add(metric.NodeDiskFree, float64(s.FreeBytes))
+		r.Add(metric.NodeDiskSize, float64(s.TotalBytes))
 		all = append(all, r)
 	}
 	return all
 }
 
 // replicaReading returns the metrics of a replica, or false if it is no longer assigned to this node.
-func (m *Meter) replicaReading(id cluster.AllocationID, g *trackedGauge) (cluster.SampleSet, bool) {
+func (m *Meter) replicaReading(id cluster.AllocationID, g *trackedGauge) (metric.SampleSet, bool) {
 	if m.config.Assignment == nil {
-		return cluster.SampleSet{}, false
+		return metric.SampleSet{}, false
 	}
 	a, ok := m.config.Assignment(id)
 	if !ok {
-		return cluster.SampleSet{}, false
+		return metric.SampleSet{}, false
 	}
-	r := cluster.SampleSet{Labels: ReplicaLabels(&a), Born: a.Born}
-	r.Add(cluster.MetricInstanceCPU, g.last.CPU.Seconds())
-	r.Add(cluster.MetricInstanceMemory, float64(g.last.MemoryBytes))
+	r := metric.SampleSet{Labels: ReplicaLabels(&a), Born: a.Born}
+	r.Add(metric.InstanceCPU, g.last.CPU.Seconds())
+	r.Add(metric.InstanceMemory, float64(g.last.MemoryBytes))
 	d := g.Details()
 	if d.LimitBytes > 0 {
-		r.Add(cluster.MetricInstanceMemoryLimit, float64(d.LimitBytes))
+		r.Add(metric.InstanceMemoryLimit, float64(d.LimitBytes))
 	}
-	r.Add(cluster.MetricInstanceThrottled, d.Throttled.Seconds())
-	r.Add(cluster.MetricInstanceOOMKills, float64(d.OOMKills))
-	r.Add(cluster.MetricInstanceDiskRead, float64(d.DiskReadBytes))
-	r.Add(cluster.MetricInstanceDiskWritten, float64(d.DiskWrittenBytes))
-	r.Add(cluster.MetricInstanceNetworkReceived, float64(d.ReceivedBytes))
-	r.Add(cluster.MetricInstanceNetworkSent, float64(d.SentBytes))
+	r.Add(metric.InstanceThrottled, d.Throttled.Seconds())
+	r.Add(metric.InstanceOOMKills, float64(d.OOMKills))
+	r.Add(metric.InstanceDiskRead, float64(d.DiskReadBytes))
+	r.Add(metric.InstanceDiskWritten, float64(d.DiskWrittenBytes))
+	r.Add(metric.InstanceNetworkReceived, float64(d.ReceivedBytes))
+	r.Add(metric.InstanceNetworkSent, float64(d.SentBytes))
 	return r, true
 }
 

@@ -13,6 +13,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/wait"
 )
 
@@ -23,11 +24,11 @@ const meterEvery = time.Second
 // Config names the sources of a Meter. Each may be nil, but Canaries is required with Traffic, and Assignment with
 // Observed.
 type Config struct {
-	Traffic    func() []cluster.Traffic     // the router's counters since it started
-	Canaries   func() []cluster.Comparison  // the counters of each canary since it started
-	Sources    []func() []cluster.SampleSet // further metrics, such as the router's
-	Called     func() []cluster.AppName     // the apps that were used through links since the last call
-	Spaces     func() []cluster.Space       // the file systems that the node depends on
+	Traffic    func() []cluster.Traffic    // the router's counters since it started
+	Canaries   func() []cluster.Comparison // the counters of each canary since it started
+	Sources    []func() []metric.SampleSet // further metrics, such as the router's
+	Called     func() []cluster.AppName    // the apps that were used through links since the last call
+	Spaces     func() []cluster.Space      // the file systems that the node depends on
 	Assignment func(cluster.AllocationID) (mesh.Assignment, bool)
 	// Observed returns the latest observation of each allocation, to find the replicas to scrape.
 	Observed func() map[cluster.AllocationID]cluster.Observation
@@ -41,8 +42,8 @@ type Meter struct {
 	mu       sync.Mutex
 	running  map[cluster.AllocationID]int // main process IDs
 	newest   *cluster.Usage               // nil once taken
-	readings []cluster.SampleSet          // likewise
-	scraped  []cluster.SampleSet          // the apps' own metrics, added to every sample until the next scrape
+	readings []metric.SampleSet           // likewise
+	scraped  []metric.SampleSet           // the apps' own metrics, added to every sample until the next scrape
 
 	// Used only by Run's goroutine.
 	at       time.Time
@@ -97,7 +98,7 @@ func (m *Meter) TakeUsage() *cluster.Usage {
 }
 
 // TakeSamples returns the newest readings once, then nil until there are others.
-func (m *Meter) TakeSamples() []cluster.SampleSet {
+func (m *Meter) TakeSamples() []metric.SampleSet {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	news := m.readings
@@ -114,8 +115,8 @@ func (m *Meter) sample(now time.Time) {
 	if waits {
 		return
 	}
-	u, news := m.measure(now), []cluster.SampleSet(nil)
-	if now.Sub(m.readAt) > cluster.SampleInterval-meterEvery/2 {
+	u, news := m.measure(now), []metric.SampleSet(nil)
+	if now.Sub(m.readAt) > metric.SampleInterval-meterEvery/2 {
 		m.readAt, news = now, m.read()
 	}
 	m.mu.Lock()
@@ -127,7 +128,7 @@ func (m *Meter) sample(now time.Time) {
 }
 
 // setScraped stores the result of a scrape.
-func (m *Meter) setScraped(all []cluster.SampleSet) {
+func (m *Meter) setScraped(all []metric.SampleSet) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.scraped = all

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 // scraper scrapes the metrics endpoints that apps declare in paas.toml.
 type scraper struct {
 	running func() []scrapeTarget
-	store   func([]cluster.SampleSet)
+	store   func([]metric.SampleSet)
 	client  *http.Client
 }
 
@@ -47,7 +47,7 @@ type scrapeTarget struct {
 	metrics string // "/metrics" or ":9100/metrics"
 }
 
-func newScraper(running func() []scrapeTarget, took func([]cluster.SampleSet)) *scraper {
+func newScraper(running func() []scrapeTarget, took func([]metric.SampleSet)) *scraper {
 	return &scraper{running: running, store: took, client: &http.Client{Timeout: scrapeTime,
 		Transport:     &http.Transport{DisableKeepAlives: true}, // no proxy: the host's proxy cannot reach containers
 		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") }}}
@@ -64,7 +64,7 @@ func (s *scraper) run(ctx context.Context) {
 			return
 		}
 		targets := s.running()
-		all := make([]cluster.SampleSet, len(targets))
+		all := make([]metric.SampleSet, len(targets))
 		var g errgroup.Group
 		g.SetLimit(maxParallelScrapes)
 		for i, t := range targets {
@@ -79,7 +79,7 @@ func (s *scraper) run(ctx context.Context) {
 }
 
 // bounded drops the samples of replicas that do not fit in most bytes.
-func bounded(all []cluster.SampleSet, most int) []cluster.SampleSet {
+func bounded(all []metric.SampleSet, most int) []metric.SampleSet {
 	size := 0
 	for i := range all {
 		n := 0
@@ -92,26 +92,26 @@ func bounded(all []cluster.SampleSet, most int) []cluster.SampleSet {
 		size -= n
 		left := len(all[i].Names)
 		all[i].Names, all[i].Values = nil, nil
-		all[i].Add(cluster.MetricInstanceMetricsRead, 0)
-		all[i].Add(cluster.MetricInstanceMetricsLeftOut, float64(left))
+		all[i].Add(metric.InstanceMetricsRead, 0)
+		all[i].Add(metric.InstanceMetricsLeftOut, float64(left))
 	}
 	return all
 }
 
 // read scrapes one replica. The result includes whether the scrape succeeded.
-func (s *scraper) read(ctx context.Context, t scrapeTarget) cluster.SampleSet {
-	r := cluster.SampleSet{Labels: t.labels, Born: t.born}
+func (s *scraper) read(ctx context.Context, t scrapeTarget) metric.SampleSet {
+	r := metric.SampleSet{Labels: t.labels, Born: t.born}
 	left, err := s.fetch(ctx, t, &r)
 	up := 1.0
 	if err != nil {
 		r.Names, r.Values, up = nil, nil, 0
 	}
-	r.Add(cluster.MetricInstanceMetricsRead, up)
-	r.Add(cluster.MetricInstanceMetricsLeftOut, float64(left))
+	r.Add(metric.InstanceMetricsRead, up)
+	r.Add(metric.InstanceMetricsLeftOut, float64(left))
 	return r
 }
 
-func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *cluster.SampleSet) (left int, err error) {
+func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *metric.SampleSet) (left int, err error) {
 	host, port, err := net.SplitHostPort(t.address)
 	if err != nil {
 		return 0, err

@@ -12,6 +12,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 func TestScraperReadsAppsOwnMetrics(t *testing.T) {
@@ -77,13 +78,13 @@ func FuzzParseExposition(f *testing.F) {
 	f.Add("a 1\nb{c=\"d\",e=\"\\\\\"} NaN 3\n")
 	f.Add("a{b=\"\\")
 	f.Fuzz(func(t *testing.T, text string) {
-		var r cluster.SampleSet
+		var r metric.SampleSet
 		if _, err := parseExposition(strings.NewReader(text), &r, 5); len(r.Names) > 5 || len(r.Names) != len(r.Values) {
 			t.Errorf("%d names, %d values, %v", len(r.Names), len(r.Values), err)
 		}
 		for _, name := range r.Names {
-			metric, labels, ok := cluster.SplitSeries(name)
-			if !ok || !model.LegacyValidation.IsValidMetricName(metric) || cluster.JoinSeries(metric, labels) != name {
+			base, labels, ok := metric.SplitSeries(name)
+			if !ok || !model.LegacyValidation.IsValidMetricName(base) || metric.JoinSeries(base, labels) != name {
 				t.Errorf("%q", name)
 			}
 		}
@@ -99,11 +100,11 @@ func TestLabelValuesAndQuotedNamesAreKept(t *testing.T) {
 		`{"paas.node.up"} 1`:                             nil,
 		`{""} 1`:                                         nil,
 	} {
-		var r cluster.SampleSet
+		var r metric.SampleSet
 		var got []string
 		left, err := parseExposition(strings.NewReader(line), &r, 1)
 		for _, name := range r.Names {
-			metric, labels, _ := cluster.SplitSeries(name)
+			metric, labels, _ := metric.SplitSeries(name)
 			got = append([]string{metric}, labels...)
 		}
 		if err != nil || !slices.Equal(got, want) || left+len(r.Names) != 1 {

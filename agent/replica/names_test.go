@@ -17,13 +17,15 @@ import (
 	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/scripts/namesearch"
 )
 
 // TestAgentForgetsOldNames renames one app and destroys another while no server takes their logs.
 func TestAgentForgetsOldNames(t *testing.T) {
 	inBubble(t, func(n *node) {
-		var sent []cluster.LogStream
+		var sent []logline.Stream
 		reachable := make(chan struct{})
 		out, err := logs.New(logs.Config{Dir: n.t.TempDir(), Source: n.fake, Logger: slog.New(slog.DiscardHandler),
 			Send: func(ctx context.Context, lines []byte) error {
@@ -32,7 +34,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 				case <-ctx.Done():
 					return ctx.Err()
 				}
-				var streams []cluster.LogStream
+				var streams []logline.Stream
 				err := cbor.Unmarshal(lines, &streams)
 				sent = append(sent, streams...)
 				return err
@@ -47,7 +49,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		n.begin(nil)
 		synctest.Wait()
 		disks := n.m.NewDiskCheck()
-		meter := metrics.New(metrics.Config{Assignment: n.m.Assignment, Sources: []func() []cluster.SampleSet{disks.Samples}})
+		meter := metrics.New(metrics.Config{Assignment: n.m.Assignment, Sources: []func() []metric.SampleSet{disks.Samples}})
 		n.m.shared.logs, n.m.shared.trackProcess = out, meter.Track
 		ctx, cancel := context.WithCancel(n.t.Context())
 		var loops sync.WaitGroup

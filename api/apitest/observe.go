@@ -10,13 +10,14 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 func (f *Fake) Logs(ctx context.Context, in mesh.LogsRequest, _ func(mesh.LogLine) error) error {
 	return f.record(ctx, "Logs", in.App)
 }
 
-func (f *Fake) SearchOutput(ctx context.Context, q cluster.LogSearch, _ func(mesh.LogLine) error) error {
+func (f *Fake) SearchOutput(ctx context.Context, q logline.Search, _ func(mesh.LogLine) error) error {
 	return f.record(ctx, "SearchOutput", q.Apps, q.Grep)
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/cluster/pack"
 )
 
@@ -66,7 +67,7 @@ func packUsage(u *cluster.Usage) []byte {
 	return b
 }
 
-func (p *MetricsPacker) packSamples(sets []cluster.SampleSet) []byte {
+func (p *MetricsPacker) packSamples(sets []metric.SampleSet) []byte {
 	b, next := pack.AppendCount(nil, len(sets)), make(map[string]int, len(sets))
 	var header []byte
 	for i := range sets {
@@ -141,8 +142,8 @@ func makeList[T any](n int) []T {
 	return make([]T, n)
 }
 
-func (u *MetricsUnpacker) unpackSamples(r *pack.Reader) ([]cluster.SampleSet, error) {
-	sets := makeList[cluster.SampleSet](r.Count())
+func (u *MetricsUnpacker) unpackSamples(r *pack.Reader) ([]metric.SampleSet, error) {
+	sets := makeList[metric.SampleSet](r.Count())
 	headers, values := slices.Grow(u.spare[:0], len(sets)), make([]float64, 0, u.values)
 	names, size := map[string][]string{}, 0
 	for i := range sets {
@@ -152,7 +153,7 @@ func (u *MetricsUnpacker) unpackSamples(r *pack.Reader) ([]cluster.SampleSet, er
 		if size += h.size; size > maxMessage || len(values)-first != len(h.names) || len(h.labels)%2 != 0 {
 			return nil, pack.ErrMalformed
 		}
-		sets[i] = cluster.SampleSet{Labels: h.labels, Names: h.names, Born: h.born, Values: slices.Clip(values[first:])}
+		sets[i] = metric.SampleSet{Labels: h.labels, Names: h.names, Born: h.born, Values: slices.Clip(values[first:])}
 		headers = append(headers, h)
 	}
 	clear(u.previous)

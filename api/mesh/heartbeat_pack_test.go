@@ -10,12 +10,13 @@ import (
 	"pgregory.net/rapid"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 func drawHeartbeat(t *rapid.T) (h Heartbeat) {
 	word := rapid.SampledFrom([]string{"", "app", "blog", "paas_node_up"})
 	for range rapid.IntRange(0, 4).Draw(t, "sets") {
-		set := cluster.SampleSet{Born: rapid.Int64Range(0, 1).Draw(t, "born")}
+		set := metric.SampleSet{Born: rapid.Int64Range(0, 1).Draw(t, "born")}
 		for range rapid.IntRange(0, 1).Draw(t, "labels") {
 			set.Labels = append(set.Labels, "app", word.Draw(t, "label"))
 		}
@@ -69,8 +70,8 @@ func TestHeartbeatsArriveUnchangedWithAndWithoutPacking(t *testing.T) {
 }
 
 func TestNamesAndLabelsAreSentOncePerSession(t *testing.T) {
-	h := Heartbeat{Readings: []cluster.SampleSet{
-		{Labels: []string{"app", "blog"}, Names: []string{cluster.MetricRouterActive}, Values: []float64{3}},
+	h := Heartbeat{Readings: []metric.SampleSet{
+		{Labels: []string{"app", "blog"}, Names: []string{metric.RouterActive}, Values: []float64{3}},
 	}}
 	p := &MetricsPacker{}
 	first, second := transmit(t, heartbeatMessage(h, p), &message{}), transmit(t, heartbeatMessage(h, p), &message{})
@@ -80,8 +81,8 @@ func TestNamesAndLabelsAreSentOncePerSession(t *testing.T) {
 }
 
 func TestMalformedPackedSamplesAreRefused(t *testing.T) {
-	large := cluster.SampleSet{Labels: []string{"app", strings.Repeat("x", maxMessage/4)}}
-	for name, beats := range map[string][][]cluster.SampleSet{
+	large := metric.SampleSet{Labels: []string{"app", strings.Repeat("x", maxMessage/4)}}
+	for name, beats := range map[string][][]metric.SampleSet{
 		"label without a value":      {{{Labels: []string{"app"}}}},
 		"name without a value":       {{{Names: []string{"up"}}}},
 		"references to a large part": {{large}, {large, large, large, large, large}},
@@ -104,7 +105,7 @@ func TestMalformedPackedSamplesAreRefused(t *testing.T) {
 func FuzzPackedMetrics(f *testing.F) {
 	seed := new(MetricsPacker).Pack(&Heartbeat{
 		Usage:    &cluster.Usage{Traffic: []cluster.Traffic{{App: "blog", Latencies: cluster.Latencies{3: 9}}}},
-		Readings: []cluster.SampleSet{{Labels: []string{"app", "blog"}, Names: []string{"up"}, Values: []float64{0.5}}},
+		Readings: []metric.SampleSet{{Labels: []string{"app", "blog"}, Names: []string{"up"}, Values: []float64{0.5}}},
 	})
 	f.Add(seed.Usage, seed.Samples)
 	f.Fuzz(func(t *testing.T, usage, samples []byte) {

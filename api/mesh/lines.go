@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // Lines splits the bytes written to it into log lines. It is not safe for concurrent use. Its writes never fail.
@@ -17,7 +17,7 @@ func (l *Lines) Write(p []byte) (int, error) {
 	n := len(p)
 	for {
 		line, rest, whole := bytes.Cut(p, []byte("\n"))
-		l.part = append(l.part, line[:min(len(line), cluster.MaxLogText-len(l.part))]...)
+		l.part = append(l.part, line[:min(len(line), logline.MaxText-len(l.part))]...)
 		if !whole {
 			return n, nil
 		}

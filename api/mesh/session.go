@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/cluster/routeset"
 )
 
@@ -55,8 +56,8 @@ type Heartbeat struct {
 	Fetching []cluster.AllocationID
 	// Usage is what the host measured; nil if there is nothing new.
 	Usage *cluster.Usage
-	// Readings are what is kept of the host and its apps, every cluster.SampleInterval.
-	Readings []cluster.SampleSet
+	// Readings are what is kept of the host and its apps, every metric.SampleInterval.
+	Readings []metric.SampleSet
 	// Volumes is set once in each session, and when it has changed. Older agents never send it.
 	Volumes *VolumeReport
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/yamux"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/cluster/routeset"
 )
 
@@ -55,7 +56,7 @@ type message struct {
 	// These are of a heartbeat.
 	Fetching []cluster.AllocationID `cbor:"12,keyasint,omitempty"`
 	Usage    *cluster.Usage         `cbor:"13,keyasint,omitempty"`
-	Readings []cluster.SampleSet    `cbor:"14,keyasint,omitempty"`
+	Readings []metric.SampleSet     `cbor:"14,keyasint,omitempty"`
 	Volumes  *VolumeReport          `cbor:"15,keyasint,omitempty"`
 
 	// These replace Assignments, Routes and Roster for agents that set Hello.Deltas.

@@ -26,13 +26,12 @@ type ClientConfig struct {
 	// Others are more servers of the cluster, host:port, for when the one of URL cannot
 	// be reached. They have to be known by TLS, not by the system's roots.
 	Others []string
-	// Learned is told which servers the cluster has, with every answer of one that has
-	// several, and which of them answered; nil does not care.
+	// Learned receives the list of servers in each response, and the address of its sender. It may be nil.
 	Learned func(servers []string, from string)
 	// Stale lets any server serve reads from its own copy of the state.
 	Stale bool
-	// LastKnown is told that no server leads, as the error says, when what is returned
-	// for a question is what one server knew last; nil: such a question fails.
+	// LastKnown receives the reason when a read falls back to stale data, because there is no leader. If it is nil,
+	// such a read fails.
 	LastKnown func(why error)
 	// Dial connects to the server when both are in one process; nil: over the network.
 	Dial    func(ctx context.Context) (net.Conn, error)

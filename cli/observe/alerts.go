@@ -14,6 +14,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/metric"
 )
 
 // queryWidth limits the characters of a query that a terminal shows.
@@ -176,7 +177,7 @@ func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 }
 
 // warnUnknownMetrics warns of metrics without data, which may be new or misspelt.
-func warnUnknownMetrics(o *display.Output, all []cluster.UnknownMetric) {
+func warnUnknownMetrics(o *display.Output, all []metric.UnknownMetric) {
 	for _, m := range all {
 		text := fmt.Sprintf("no data yet for metric %s", format.OneLine(m.Name))
 		if len(m.Near) > 0 {

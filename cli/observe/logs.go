@@ -16,6 +16,7 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/logline"
 )
 
 // LogsVerb returns the command "paas logs".
@@ -84,7 +85,7 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 	}
 	err = in.Client.Logs(ctx, req, show)
 	if err == nil && lines == 0 {
-		q := cluster.LogSearch{Apps: []cluster.AppName{in.App}, Sources: []cluster.LogSource{cluster.LogSourceApp},
+		q := logline.Search{Apps: []cluster.AppName{in.App}, Sources: []cluster.LogSource{cluster.LogSourceApp},
 			Process: process, Instance: instance, Last: req.Lines}
 		if in.Client.SearchOutput(ctx, q, show) != nil {
 			lines = 0 // nothing is kept, or an older server does not know how to search
@@ -227,7 +228,7 @@ func colorInstance(s display.Style, name string) string {
 // liveLogs prints the latest lines of several apps' replicas in time order, and with --follow streams new ones.
 func liveLogs(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string,
 	show func(mesh.LogLine) error) error {
-	q := cluster.LogSearch{Apps: append([]cluster.AppName{in.App}, in.Others...), Process: process, Instance: instance}
+	q := logline.Search{Apps: append([]cluster.AppName{in.App}, in.Others...), Process: process, Instance: instance}
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	if n := in.Int("lines"); n > 0 {
 		var all []mesh.LogLine

@@ -16,6 +16,7 @@ import (
 	"paas/cli/command"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/logline"
 	"paas/wait"
 )
 
@@ -51,8 +52,8 @@ func isSearch(in *command.Invocation) bool {
 }
 
 // parseSearch builds a log search from the flags.
-func parseSearch(in *command.Invocation, process cluster.ProcessType, instance string) (cluster.LogSearch, error) {
-	q := cluster.LogSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"),
+func parseSearch(in *command.Invocation, process cluster.ProcessType, instance string) (logline.Search, error) {
+	q := logline.Search{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"),
 		Query: in.String("query")}
 	if in.App != "" {
 		q.Apps = append([]cluster.AppName{in.App}, in.Others...)
@@ -165,7 +166,7 @@ func (f *follower) line(l mesh.LogLine) error {
 }
 
 // searchLogs prints the stored lines that match q, and with --follow streams new ones.
-func searchLogs(ctx context.Context, in *command.Invocation, q cluster.LogSearch, show func(mesh.LogLine) error) error {
+func searchLogs(ctx context.Context, in *command.Invocation, q logline.Search, show func(mesh.LogLine) error) error {
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	follow := in.Bool("follow")
 	if !follow {
@@ -201,7 +202,7 @@ func searchLogs(ctx context.Context, in *command.Invocation, q cluster.LogSearch
 }
 
 // followReplicas streams the logs of the replicas of several apps.
-func followReplicas(ctx context.Context, in *command.Invocation, q cluster.LogSearch, f *follower) error {
+func followReplicas(ctx context.Context, in *command.Invocation, q logline.Search, f *follower) error {
 	matches, err := regexp.Compile(q.Grep)
 	if err != nil {
 		return err
@@ -214,7 +215,7 @@ func followReplicas(ctx context.Context, in *command.Invocation, q cluster.LogSe
 			return in.Client.Logs(ctx,
 				mesh.LogsRequest{App: app, Type: q.Process, Instance: q.Instance, Lines: f.recent,
 					Follow: true}, func(l mesh.LogLine) error {
-					if l.At.Before(since) || !matches.MatchString(cluster.StripColors(l.Text)) {
+					if l.At.Before(since) || !matches.MatchString(logline.StripColors(l.Text)) {
 						return nil
 					}
 					l.App = app

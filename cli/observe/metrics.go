@@ -16,13 +16,14 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/metric"
 )
 
 const (
 	// chartWidth is the number of values in a chart.
 	chartWidth = 60
 	// minRateWindow is the shortest window of a rate. It holds four samples.
-	minRateWindow = 4 * cluster.SampleInterval
+	minRateWindow = 4 * metric.SampleInterval
 	// maxSince is the longest time that a chart shows.
 	maxSince = 366 * 24 * time.Hour
 )
@@ -91,7 +92,7 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 		return cluster.Invalid("since", "--since %s is out of range", format.OneLine(in.String("since"))).
 			Because("it must be between 1m and %dd", int(maxSince.Hours()/24))
 	}
-	step := max(cluster.SampleInterval, (since / chartWidth).Round(time.Second))
+	step := max(metric.SampleInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}
 	if !in.Bool("all") {
 		found, err := in.InferApp(ctx)

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scripts/await"
 	"paas/telemetry"
 	"paas/telemetry/stores"
@@ -58,12 +58,12 @@ func TestErrorsNeedRequests(t *testing.T) {
 	})
 	start := time.Now().Add(-5 * time.Minute).Truncate(time.Second)
 	for i := range 48 { // the one request comes after a minute
-		at := start.Add(time.Duration(i) * cluster.SampleInterval).UnixMilli()
-		r := cluster.SampleSet{Labels: []string{"app", "blog", "node", "one"}}
-		r.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, float64(min(1, i/12)))
+		at := start.Add(time.Duration(i) * metric.SampleInterval).UnixMilli()
+		r := metric.SampleSet{Labels: []string{"app", "blog", "node", "one"}}
+		r.Add(metric.RouterRequests+`{code_class="5xx"}`, float64(min(1, i/12)))
 		var text bytes.Buffer
 		if err := (&telemetry.Batch{At: at,
-			Moments: []telemetry.Moment{{At: at, Readings: []cluster.SampleSet{r}}}}).Encode(&text); err != nil {
+			Moments: []telemetry.Moment{{At: at, Readings: []metric.SampleSet{r}}}}).Encode(&text); err != nil {
 			t.Fatal(err)
 		}
 		if said, err := send("/samples", "application/cbor", &text); err != nil || !strings.HasPrefix(said, "204") {

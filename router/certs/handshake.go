@@ -11,6 +11,7 @@ import (
 	"github.com/mholt/acmez/v3"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/issuance"
 )
 
@@ -75,7 +76,7 @@ func (c *Manager) ServeChallenge(w http.ResponseWriter, req *http.Request, host 
 
 // Samples returns the validity periods of the public certificates, and of the internal ones of the lower-case hosts in
 // internal, as metrics.
-func (c *Manager) Samples(internal map[string]bool) []cluster.SampleSet {
+func (c *Manager) Samples(internal map[string]bool) []metric.SampleSet {
 	var hosts []string
 	c.mu.Lock()
 	for host, h := range c.hosts {
@@ -85,11 +86,11 @@ func (c *Manager) Samples(internal map[string]bool) []cluster.SampleSet {
 	}
 	c.mu.Unlock()
 	slices.Sort(hosts)
-	var all []cluster.SampleSet
+	var all []metric.SampleSet
 	for _, host := range hosts {
 		cert := c.find(host, kindACME)
 		if cert != nil && cert.Leaf != nil {
-			all = append(all, cluster.CertificateSamples(cluster.Hostname(host), cert.Leaf.NotBefore, cert.Leaf.NotAfter))
+			all = append(all, metric.CertificateSamples(cluster.Hostname(host), cert.Leaf.NotBefore, cert.Leaf.NotAfter))
 		}
 	}
 	return all

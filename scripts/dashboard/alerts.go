@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // addAlerts adds the built-in rules, an operator's rule, a silence, and an alert for each node that is down.
@@ -67,7 +68,7 @@ func (m *fakeCluster) CheckAlertRule(_ context.Context, name cluster.AlertName,
 		return &api.AlertCheck{Total: 1,
 			Found: []api.FoundAlert{{Labels: map[string]string{"node": "ams-1"}, Summary: "node ams-1 is down"}}}, nil
 	case "queue-of-a-partner-is-longer-than-agreed":
-		return &api.AlertCheck{UnknownMetrics: []cluster.UnknownMetric{{Name: "orders_waiting",
+		return &api.AlertCheck{UnknownMetrics: []metric.UnknownMetric{{Name: "orders_waiting",
 			Near: []string{"orders_wait_seconds"}}}}, nil
 	}
 	return &api.AlertCheck{}, nil

@@ -10,7 +10,7 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
-	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // Metrics evaluates the operands of "or" separately, and gives them the label "series" if they set it.
@@ -62,7 +62,7 @@ func (m *fakeCluster) waves(q api.MetricsQuery) (all []api.Series) {
 	return all
 }
 
-func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {
+func (m *fakeCluster) SearchOutput(_ context.Context, q logline.Search, send func(mesh.LogLine) error) error {
 	if strings.HasPrefix(q.Query, "status:") {
 		return m.requests(q, send)
 	}
@@ -130,7 +130,7 @@ func (m *fakeCluster) Logs(ctx context.Context, q mesh.LogsRequest, send func(me
 }
 
 // requests sends rows that serve both as requests and as their statistics.
-func (m *fakeCluster) requests(q cluster.LogSearch, send func(mesh.LogLine) error) error {
+func (m *fakeCluster) requests(q logline.Search, send func(mesh.LogLine) error) error {
 	for i, path := range []string{"/checkout", "/orders/export" + m.remark, "/search", "/"} {
 		ms := fmt.Sprint(4800 >> (2 * i))
 		l := mesh.LogLine{At: m.now.Add(-time.Duration(i+1) * time.Minute), App: q.Apps[0], Instance: "web.1",

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -80,7 +80,7 @@ func (f simulatedCluster) feed(t *testing.T, bin string, all []*metricSource, sp
 		series += len(s.Names)
 	}
 	t.Logf("%d hosts with %d replicas each, %d routers, %d apps: %d series of %d sources every %v", f.nodes, f.replicas,
-		f.routers, f.apps, series, len(all), cluster.SampleInterval)
+		f.routers, f.apps, series, len(all), metric.SampleInterval)
 	start, began, cpu := time.Now().Add(-span).Truncate(time.Second), time.Now(), cpuOf(t, p.PID())
 	for at := batchSpan; at <= span; at += batchSpan {
 		b := telemetry.Batch{After: start.Add(at - batchSpan).UnixMilli(), At: start.Add(at).UnixMilli()}
@@ -105,8 +105,8 @@ func (f simulatedCluster) feed(t *testing.T, bin string, all []*metricSource, sp
 }
 
 // readAt returns the samples of one second. Each source reports in one second of every five.
-func readAt(all []*metricSource, at time.Duration) (out []cluster.SampleSet) {
-	const every = int(cluster.SampleInterval / time.Second)
+func readAt(all []*metricSource, at time.Duration) (out []metric.SampleSet) {
+	const every = int(metric.SampleInterval / time.Second)
 	for i := int(at/time.Second) % every; i < len(all); i += every {
 		all[i].move()
 		out = append(out, all[i].SampleSet)

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // simulatedCluster is a simulated cluster. Every router serves all apps.
@@ -18,7 +18,7 @@ type simulatedCluster struct{ nodes, replicas, routers, apps int }
 
 // metricSource is one source of a real host's metrics. Its values change as on a busy host.
 type metricSource struct {
-	cluster.SampleSet
+	metric.SampleSet
 	counts []bool // which values are counters
 }
 
@@ -54,7 +54,7 @@ func sourcesOf(exposition string) (all []*metricSource) {
 		key := strings.Join(common, "\x00")
 		s := known[key]
 		if s == nil {
-			s = &metricSource{SampleSet: cluster.SampleSet{Labels: common}}
+			s = &metricSource{SampleSet: metric.SampleSet{Labels: common}}
 			known[key], all = s, append(all, s)
 		}
 		family := name
@@ -108,7 +108,7 @@ func (f simulatedCluster) app(i int) string { return fmt.Sprint("app-", i%f.apps
 // as returns a copy of s with new values for those of the given labels that it has.
 func (s *metricSource) as(changes ...string) *metricSource {
 	out := &metricSource{counts: s.counts,
-		SampleSet: cluster.SampleSet{Labels: slices.Clone(s.Labels), Names: s.Names, Values: slices.Clone(s.Values)}}
+		SampleSet: metric.SampleSet{Labels: slices.Clone(s.Labels), Names: s.Names, Values: slices.Clone(s.Values)}}
 	for i := 0; i < len(changes); i += 2 {
 		if at := slices.Index(out.Labels, changes[i]); at >= 0 {
 			out.Labels[at+1] = changes[i+1]

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/scripts/await"
 	"paas/scripts/heldport"
 	"paas/server/drain"
@@ -43,7 +45,7 @@ func TestRsyslogFilesAllPartsOfALongLineUnderItsApp(t *testing.T) {
 	start(t, program(t, "usr/sbin/rsyslogd", "-n", "-iNONE", "-M", strings.Join(modules, ":"), "-f", config), address)
 	line := func(text string) drain.Line {
 		return drain.Line{Labels: []string{"app", "blog", "instance", "web.1", "node", "h1", "source", "app"},
-			LogEntry: cluster.LogEntry{At: time.Now().UnixNano(), Text: text, Fields: []string{"level", "error"}}}
+			Entry: logline.Entry{At: time.Now().UnixNano(), Text: text, Fields: []string{"level", "error"}}}
 	}
 	long := strings.Repeat("größe=12,", 1480) // 16 KiB
 	sendTo(t, "syslog://"+address, line(long), line("last"))
@@ -72,9 +74,9 @@ func TestPrometheusEndsTheSeriesOfAStoppedReplica(t *testing.T) {
 	for step, releases := range [][]string{{"v1"}, {"v1", "v2"}, {"v2"}, {"v2"}, {"v2"}, {"v2"}} {
 		var lines []drain.Line
 		for _, release := range releases {
-			r := cluster.SampleSet{Labels: []string{"app", "blog", "release", release}}
-			r.Add(cluster.JoinSeries("jobs", []string{"queue", queue}), 1)
-			at := began.Add(time.Duration(step) * cluster.SampleInterval)
+			r := metric.SampleSet{Labels: []string{"app", "blog", "release", release}}
+			r.Add(metric.JoinSeries("jobs", []string{"queue", queue}), 1)
+			at := began.Add(time.Duration(step) * metric.SampleInterval)
 			stale.Observe(&r, at)
 			lines = append(lines, drain.MetricLine(&r, at))
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // Usage returns what node i of Settled reports each second. Every app has requests on every router.
@@ -32,19 +33,19 @@ func ReplicaLabels(n int) []string {
 	}
 }
 
-// Samples returns what node i of Settled reports each cluster.SampleInterval.
-func Samples(s Size, i int) []cluster.SampleSet {
-	all := []cluster.SampleSet{
-		sampleSet(nil, cluster.MetricNodeCPU, cluster.MetricNodeCPUs, cluster.MetricNodeMemoryUsed,
-			cluster.MetricNodeMemorySize, cluster.MetricNodeDiskRead, cluster.MetricNodeDiskWritten,
-			cluster.MetricNodeNetworkReceived, cluster.MetricNodeNetworkSent),
-		sampleSet([]string{"path", "/var/lib/paas"}, cluster.MetricNodeDiskFree, cluster.MetricNodeDiskSize),
+// Samples returns what node i of Settled reports each metric.SampleInterval.
+func Samples(s Size, i int) []metric.SampleSet {
+	all := []metric.SampleSet{
+		sampleSet(nil, metric.NodeCPU, metric.NodeCPUs, metric.NodeMemoryUsed,
+			metric.NodeMemorySize, metric.NodeDiskRead, metric.NodeDiskWritten,
+			metric.NodeNetworkReceived, metric.NodeNetworkSent),
+		sampleSet([]string{"path", "/var/lib/paas"}, metric.NodeDiskFree, metric.NodeDiskSize),
 	}
 	for n := i; n < s.Replicas(); n += int(s) {
-		set := sampleSet(ReplicaLabels(n), cluster.MetricInstanceCPU, cluster.MetricInstanceMemory,
-			cluster.MetricInstanceMemoryLimit, cluster.MetricInstanceThrottled, cluster.MetricInstanceDiskRead,
-			cluster.MetricInstanceDiskWritten, cluster.MetricInstanceNetworkReceived, cluster.MetricInstanceNetworkSent)
-		set.Add(cluster.MetricInstanceOOMKills, 0)
+		set := sampleSet(ReplicaLabels(n), metric.InstanceCPU, metric.InstanceMemory,
+			metric.InstanceMemoryLimit, metric.InstanceThrottled, metric.InstanceDiskRead,
+			metric.InstanceDiskWritten, metric.InstanceNetworkReceived, metric.InstanceNetworkSent)
+		set.Add(metric.InstanceOOMKills, 0)
 		set.Born = Created().UnixNano()
 		all = append(all, set)
 	}
@@ -54,12 +55,12 @@ func Samples(s Size, i int) []cluster.SampleSet {
 	return all
 }
 
-func routerSamples(app int) cluster.SampleSet {
-	const durations = cluster.MetricRouterDurations
-	set := sampleSet([]string{"app", string(AppName(app))}, cluster.MetricRouterActive, cluster.MetricRouterReceived,
-		cluster.MetricRouterSent, cluster.MetricRouterRequests+`{code_class="2xx"}`, durations+"_sum", durations+"_count")
+func routerSamples(app int) metric.SampleSet {
+	const durations = metric.RouterDurations
+	set := sampleSet([]string{"app", string(AppName(app))}, metric.RouterActive, metric.RouterReceived,
+		metric.RouterSent, metric.RouterRequests+`{code_class="2xx"}`, durations+"_sum", durations+"_count")
 	set.Born = Created().UnixNano()
-	set.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, 0)
+	set.Add(metric.RouterRequests+`{code_class="5xx"}`, 0)
 	for b := 0; b < len(cluster.Latencies{}); b += 2 {
 		set.Add(durations+`_bucket{le="`+strconv.FormatFloat(cluster.LatencyBound(b).Seconds(), 'g', 6, 64)+`"}`, 123_456)
 	}
@@ -68,8 +69,8 @@ func routerSamples(app int) cluster.SampleSet {
 }
 
 // sampleSet returns a set whose first value is a fraction, as a time in seconds is.
-func sampleSet(labels []string, names ...string) cluster.SampleSet {
-	set := cluster.SampleSet{Labels: labels}
+func sampleSet(labels []string, names ...string) metric.SampleSet {
+	set := metric.SampleSet{Labels: labels}
 	for _, name := range names {
 		set.Add(name, 123_456_789)
 	}

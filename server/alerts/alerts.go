@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/notify"
@@ -24,7 +25,7 @@ const alertsEvery = scheduler.AlertStep
 type Querier interface {
 	Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error)
 	// UnknownMetrics returns the metrics in query that have never been recorded.
-	UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error)
+	UnknownMetrics(ctx context.Context, query string) ([]metric.UnknownMetric, error)
 }
 
 // Alerter evaluates alert rules on the leader. It implements api.AlertService.
@@ -88,7 +89,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 		}
 		back, step := scheduler.AlertSpan(&r)
 		if _, asked := measured[back]; !asked {
-			series, err := a.conditions(ctx, cluster.MetricServers, now, back, step)
+			series, err := a.conditions(ctx, metric.Servers, now, back, step)
 			if err != nil || len(series) == 0 {
 				series = []scheduler.Condition{{Held: make([]bool, back/step+1)}}
 			}

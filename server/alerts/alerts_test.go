@@ -14,6 +14,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/scripts/await"
 	"paas/scripts/heldport"
@@ -35,7 +36,7 @@ func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 		return m.series(q), nil
 	case m.unavailable.Load():
 		return nil, errors.New("no server stores metrics")
-	case q.Query != cluster.MetricServers && (q.Query != "paas_node_up == 0" || !m.nodeDown.Load()):
+	case q.Query != metric.Servers && (q.Query != "paas_node_up == 0" || !m.nodeDown.Load()):
 		return nil, nil
 	}
 	s := api.Series{Labels: map[string]string{"node": "h4"}}
@@ -45,7 +46,7 @@ func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	return []api.Series{s}, nil
 }
 
-func (*fakeMetrics) UnknownMetrics(context.Context, string) ([]cluster.UnknownMetric, error) {
+func (*fakeMetrics) UnknownMetrics(context.Context, string) ([]metric.UnknownMetric, error) {
 	return nil, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/server/appcache"
 	"paas/server/notify"
@@ -14,17 +15,17 @@ import (
 const maxDeploysPerMessage = 5
 
 // deploySource returns the source of the metric of the rule deploy-failed. It is not safe for concurrent use.
-func deploySource() func(*cluster.State) []cluster.SampleSet {
+func deploySource() func(*cluster.State) []metric.SampleSet {
 	cache := appcache.New(deploySample)
-	return func(st *cluster.State) []cluster.SampleSet { return slices.Collect(cache.Values(st)) }
+	return func(st *cluster.State) []metric.SampleSet { return slices.Collect(cache.Values(st)) }
 }
 
-func deploySample(st *cluster.State, app *cluster.App) (set cluster.SampleSet, ok bool) {
+func deploySample(st *cluster.State, app *cluster.App) (set metric.SampleSet, ok bool) {
 	if app.Child != nil || app.Service != nil || app.Destroying {
 		return set, false
 	}
 	set.Labels = []string{"app", string(app.Name)}
-	set.Add(cluster.MetricAppDeployFailed, cluster.BoolValue(deployFailed(st, app.Name)))
+	set.Add(metric.AppDeployFailed, metric.BoolValue(deployFailed(st, app.Name)))
 	return set, true
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/server/control/controltest"
 )
@@ -66,7 +67,7 @@ func TestSlowRuleIsQueriedOnceAMinuteAndStillFires(t *testing.T) {
 		controltest.CreateApp(t, p, "blog")
 		var spans []time.Duration
 		m := &fakeMetrics{series: func(q api.MetricsQuery) []api.Series {
-			if q.Query == cluster.MetricServers {
+			if q.Query == metric.Servers {
 				return seriesWhile(q, nil, func(time.Time) bool { return true })
 			}
 			if !strings.HasPrefix(q.Query, "histogram_quantile") {

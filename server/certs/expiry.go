@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/identity"
 )
 
@@ -26,7 +27,7 @@ type expiry struct {
 
 // samples returns the expiry metrics of the current domains. It skips certificates of removed domains, which stay in
 // storage but are not renewed.
-func (c *expiryCache) samples(st *cluster.State) []cluster.SampleSet {
+func (c *expiryCache) samples(st *cluster.State) []metric.SampleSet {
 	uploaded, last := st.Coverage(), map[cluster.Hostname]expiry{}
 	for f := range st.Files("certificates/") {
 		name, ok := strings.CutSuffix(path.Base(f.Key), ".crt")
@@ -42,10 +43,10 @@ func (c *expiryCache) samples(st *cluster.State) []cluster.SampleSet {
 		_, there := st.File(key)
 		return !there
 	})
-	var all []cluster.SampleSet
+	var all []metric.SampleSet
 	for d := range st.Domains() {
 		if x := last[d.Host]; !x.until.IsZero() {
-			all = append(all, cluster.CertificateSamples(d.Host, x.since, x.until))
+			all = append(all, metric.CertificateSamples(d.Host, x.since, x.until))
 		}
 	}
 	return all

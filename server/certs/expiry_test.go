@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/identity"
 	"paas/server/control/controltest"
 )
@@ -36,7 +37,7 @@ func TestExpiryOfPublicCertificates(t *testing.T) {
 	e := &expiryCache{sealer: sealer, known: map[string]expiry{}}
 	for range 2 { // the second pass uses the cache
 		got := e.samples(d.State())
-		if len(got) != 1 || got[0].Labels[1] != "shop.example.com" || got[0].Names[0] != cluster.MetricCertificateExpiry ||
+		if len(got) != 1 || got[0].Labels[1] != "shop.example.com" || got[0].Names[0] != metric.CertificateExpiry ||
 			got[0].Values[0] < float64(time.Now().Add(identity.NodeLife).Unix()) {
 			t.Errorf("%+v, want the one host that has a certificate", got)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/identity"
 )
 
@@ -20,7 +21,7 @@ type Part struct {
 	// API sets the feature's services; nil if it has none.
 	API func(*api.Services)
 	// Metrics returns the samples that the leader records for the feature; nil if it has none.
-	Metrics func(*cluster.State) []cluster.SampleSet
+	Metrics func(*cluster.State) []metric.SampleSet
 }
 
 // PeerRoute is a route for nodes with certain roles.

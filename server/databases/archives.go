@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/server/fleet"
@@ -143,10 +144,10 @@ func (a *Backups) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archi
 }
 
 // readings returns the metrics of all archives.
-func (a *Backups) readings() (all []cluster.SampleSet) {
+func (a *Backups) readings() (all []metric.SampleSet) {
 	if state := a.state.Load(); state != nil {
-		all = append(all, cluster.SampleSet{})
-		all[0].Add(cluster.MetricBackupFailed, cluster.BoolValue(state.Failure != ""))
+		all = append(all, metric.SampleSet{})
+		all[0].Add(metric.BackupFailed, metric.BoolValue(state.Failure != ""))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/server/archive"
 	"paas/server/control"
@@ -44,7 +45,7 @@ type archiveKeeper struct {
 	id         cluster.ArchiveID
 	replicator *archive.Replicator
 	listed     sync.Once
-	reading    atomic.Pointer[cluster.SampleSet]
+	reading    atomic.Pointer[metric.SampleSet]
 	gap        chan struct{} // capacity 1: the log has a new gap
 
 	saving, logging sync.Mutex   // held while a full backup or a log piece is made
@@ -72,7 +73,7 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	loop(logEvery, "failed to copy a backup", func(ctx context.Context) error { return k.replicator.Replicate(ctx, archive.Full) })
 	loop(time.Minute, "a backup failed its restore test", k.testRestoreIfDue)
 	loop(time.Minute, "failed to remove old backups", k.expire)
-	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, cluster.SampleInterval) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, metric.SampleInterval) {
 		k.reading.Store(k.measure(time.Now()))
 	}
 }
@@ -241,12 +242,12 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 }
 
 // measure returns the values that alerts watch; nil for an archive that ended.
-func (k *archiveKeeper) measure(now time.Time) *cluster.SampleSet {
+func (k *archiveKeeper) measure(now time.Time) *metric.SampleSet {
 	x := k.record()
 	if !x.EndedAt.IsZero() {
 		return nil
 	}
-	r := &cluster.SampleSet{Labels: []string{"app", string(x.App), "volume", string(x.Volume)}}
+	r := &metric.SampleSet{Labels: []string{"app", string(x.App), "volume", string(x.Volume)}}
 	if due, has := x.CreatedAt, k.replicator.Summary(); x.Scheduled {
 		every, logs := k.schedule()
 		if spans := has.Spans; len(spans) > 0 {
@@ -254,13 +255,13 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.SampleSet {
 				due = scheduler.Earlier(due.Add(BackupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
 			}
 		}
-		r.Add(cluster.MetricArchiveOverdue, max(0, now.Sub(due).Seconds()))
+		r.Add(metric.ArchiveOverdue, max(0, now.Sub(due).Seconds()))
 		if logs {
-			r.Add(cluster.MetricArchiveGap, cluster.BoolValue(recentGap(has, now)))
+			r.Add(metric.ArchiveGap, metric.BoolValue(recentGap(has, now)))
 		}
 	}
-	r.Add(cluster.MetricArchiveUnreadable, cluster.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
-	r.Add(cluster.MetricArchiveUncopied, cluster.BoolValue(slices.ContainsFunc(k.replicator.Copies(), func(c archive.Copy) bool {
+	r.Add(metric.ArchiveUnreadable, metric.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
+	r.Add(metric.ArchiveUncopied, metric.BoolValue(slices.ContainsFunc(k.replicator.Copies(), func(c archive.Copy) bool {
 		return c.Failure != nil
 	})))
 	return r

@@ -7,6 +7,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // checkWrites starts the test writes to both members of a service.
@@ -41,20 +42,20 @@ func (s *Manager) WriteError(st *cluster.State, app *cluster.App) string {
 }
 
 // healthSamples returns the metrics of test writes and failovers.
-func (s *Manager) healthSamples(st *cluster.State) (all []cluster.SampleSet) {
+func (s *Manager) healthSamples(st *cluster.State) (all []metric.SampleSet) {
 	for app := range st.Apps() {
 		if app.Service == nil || app.Current == 0 || app.Quantity(app.Service.Process()) == 0 {
 			continue
 		}
-		r := cluster.SampleSet{Labels: []string{"app", string(app.Name)}}
+		r := metric.SampleSet{Labels: []string{"app", string(app.Name)}}
 		primary := st.Member(app.Name, app.Service.Process())
 		runs := primary != nil && primary.Observed.State == cluster.AllocationHealthy
-		r.Add(cluster.MetricServiceWritable, cluster.BoolValue(runs && s.WriteError(st, app) == ""))
+		r.Add(metric.ServiceWritable, metric.BoolValue(runs && s.WriteError(st, app) == ""))
 		if p := app.Pair; p != nil {
-			r.Add(cluster.MetricServiceStandby, cluster.BoolValue(p.Phase == cluster.PairInSync))
-			r.Add(cluster.MetricServicePaused, cluster.BoolValue(p.Paused))
+			r.Add(metric.ServiceStandby, metric.BoolValue(p.Phase == cluster.PairInSync))
+			r.Add(metric.ServicePaused, metric.BoolValue(p.Paused))
 			if p.Failover != nil {
-				r.Add(cluster.MetricServiceFailover, float64(p.Failover.At.Unix()))
+				r.Add(metric.ServiceFailover, float64(p.Failover.At.Unix()))
 			}
 		}
 		all = append(all, r)

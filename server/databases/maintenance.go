@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/services"
 )
@@ -21,7 +22,7 @@ const measureEvery = 15 * time.Second
 
 // serviceState is the leader's memory of one service.
 type serviceState struct {
-	measured  atomic.Pointer[cluster.SampleSet]
+	measured  atomic.Pointer[metric.SampleSet]
 	upgrading sync.Mutex // held while a request or the loop works on the upgrade of a service that serves
 
 	mu       sync.Mutex
@@ -63,13 +64,13 @@ func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	defer cancel()
 	var out tailBuffer
 	_, err := s.scripts.inPrimary(ctx, name, script{name: services.Measure, out: &out})
-	r := &cluster.SampleSet{Labels: []string{"app", string(name)}}
+	r := &metric.SampleSet{Labels: []string{"app", string(name)}}
 	for line := range strings.Lines(string(out)) {
-		var metric string
+		var series string
 		var value float64
-		if _, err := fmt.Sscan("paas_service_"+line, &metric, &value); err == nil &&
-			slices.ContainsFunc(cluster.Metrics(), func(m cluster.Metric) bool { return m.Name == metric }) {
-			r.Add(metric, value)
+		if _, err := fmt.Sscan("paas_service_"+line, &series, &value); err == nil &&
+			slices.ContainsFunc(metric.All(), func(m metric.Metric) bool { return m.Name == series }) {
+			r.Add(series, value)
 		}
 	}
 	s.stateOf(name).measured.Store(r)
@@ -77,7 +78,7 @@ func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 }
 
 // readings returns the newest metrics of all services and backups.
-func (s *Manager) readings() []cluster.SampleSet {
+func (s *Manager) readings() []metric.SampleSet {
 	all := append(s.archives.readings(), s.healthSamples(s.Store.State())...)
 	for _, care := range s.states.Range {
 		if r := care.(*serviceState).measured.Load(); r != nil {

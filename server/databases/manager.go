@@ -4,6 +4,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -49,7 +50,7 @@ func (s *Manager) Part() control.Part {
 			all.Databases, all.Backups, all.Links = s, a, linkService{s.Deployer, s.scripts}
 			all.Volumes = &volumeService{s.Plane, a.volumes}
 		},
-		Metrics: func(*cluster.State) []cluster.SampleSet { return s.readings() },
+		Metrics: func(*cluster.State) []metric.SampleSet { return s.readings() },
 	}
 }
 

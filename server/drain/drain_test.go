@@ -24,6 +24,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/scripts/await"
 	"paas/scripts/heldport"
 	"paas/server/outgoing"
@@ -36,7 +37,7 @@ func lines(from, to int) []Line {
 	var out []Line
 	for i := from; i < to; i++ {
 		out = append(out, Line{Labels: []string{"app", "blog", "process", "web", "instance", "web.1", "source", "app"},
-			LogEntry: cluster.LogEntry{At: int64(i) * 1e9, Text: "line " + strconv.Itoa(i), Fields: []string{"level", "info"}}})
+			Entry: logline.Entry{At: int64(i) * 1e9, Text: "line " + strconv.Itoa(i), Fields: []string{"level", "info"}}})
 	}
 	return out
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // samples returns one line each of a replica, a router and the cluster.
@@ -17,11 +17,11 @@ func samples() []Line {
 	return []Line{
 		{Labels: []string{"app", "blog", "process", "web", "instance", "web.1", "release", "v7", "source", "app", "container",
 			"4f2c9e1", "node", "h1"},
-			LogEntry: cluster.LogEntry{At: at, Text: "no \"luck\"\nat all", Fields: []string{"level", "error", "stream", "stderr"}}},
+			Entry: logline.Entry{At: at, Text: "no \"luck\"\nat all", Fields: []string{"level", "error", "stream", "stderr"}}},
 		{Labels: []string{"app", "blog", "source", "router", "node", "h1"},
-			LogEntry: cluster.LogEntry{At: at + 1000, Text: "GET / 200 1.2 ms",
+			Entry: logline.Entry{At: at + 1000, Text: "GET / 200 1.2 ms",
 				Fields: []string{"level", "info", "path", `/"]\`, "status", "200"}}},
-		{Labels: []string{"source", "platform"}, LogEntry: cluster.LogEntry{At: at + 2000, Text: "drained"}},
+		{Labels: []string{"source", "platform"}, Entry: logline.Entry{At: at + 2000, Text: "drained"}},
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/server/outgoing"
 )
 
@@ -54,7 +55,7 @@ func TestLongLinesAreSplitForSyslog(t *testing.T) {
 		many = append(many, fmt.Sprint("field", i), strings.Repeat(`"`, 9000))
 	}
 	for _, fields := range [][]string{nil, many} {
-		l := Line{Labels: []string{"app", "blog"}, LogEntry: cluster.LogEntry{Text: strings.Repeat("€", 5400), Fields: fields}}
+		l := Line{Labels: []string{"app", "blog"}, Entry: logline.Entry{Text: strings.Repeat("€", 5400), Fields: fields}}
 		header, joined := syslogHeader(&l)+" ", ""
 		for _, m := range rfc5424(&l) {
 			text, ok := strings.CutPrefix(m, header)

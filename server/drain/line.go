@@ -5,12 +5,13 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // Line is a log line with the labels of its source.
 type Line struct {
 	Labels []string // name, value, name, value…
-	cluster.LogEntry
+	logline.Entry
 }
 
 // bytes estimates the memory that l uses.

@@ -90,7 +90,7 @@ func otlpSource(l *Line) *otlpResource {
 
 func otlpLine(l *Line) otlpRecord {
 	r := otlpRecord{TimeUnixNano: strconv.FormatInt(l.At, 10), Body: otlpValue{l.Text}}
-	(&Line{LogEntry: l.LogEntry}).each(func(name, value string) {
+	(&Line{Entry: l.Entry}).each(func(name, value string) {
 		if name == "level" {
 			r.SeverityNumber, r.SeverityText = otlpSeverities[value], strings.ToUpper(value)
 			return

@@ -9,7 +9,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 )
 
 // Fields of Prometheus' remote write messages.
@@ -27,8 +28,8 @@ const (
 )
 
 // MetricLine converts a sample to a Line whose fields are the metric names and values.
-func MetricLine(r *cluster.SampleSet, at time.Time) Line {
-	l := Line{Labels: r.Labels, LogEntry: cluster.LogEntry{At: at.UnixNano(), Fields: make([]string, 0, 2*len(r.Names))}}
+func MetricLine(r *metric.SampleSet, at time.Time) Line {
+	l := Line{Labels: r.Labels, Entry: logline.Entry{At: at.UnixNano(), Fields: make([]string, 0, 2*len(r.Names))}}
 	for i, name := range r.Names {
 		l.Fields = append(l.Fields, name, strconv.FormatFloat(r.Values[i], 'g', -1, 64))
 	}
@@ -60,7 +61,7 @@ func encodeRemoteWrite(lines []Line) []byte {
 // sortedLabels fills the empty buffer all with the source's labels, the metric name, and any labels within name, as in
 // `name{le="0.1"}`.
 func sortedLabels(all [][2]string, source []string, name string) [][2]string {
-	name, own, _ := cluster.SplitSeries(name) // the nodes write valid names
+	name, own, _ := metric.SplitSeries(name) // the nodes write valid names
 	all = append(all, [2]string{metricLabel, name})
 	for _, pairs := range [][]string{source, own} {
 		for i := 0; i+1 < len(pairs); i += 2 {

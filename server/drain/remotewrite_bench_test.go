@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scripts/scale"
 	"paas/server/outgoing"
 )
@@ -15,10 +16,10 @@ type discardingTarget struct{ Target }
 
 func (discardingTarget) Send(context.Context, Payload) (string, error) { return "", nil }
 
-// BenchmarkScaleRemoteWrite queues and encodes the samples of all nodes for one cluster.SampleInterval.
+// BenchmarkScaleRemoteWrite queues and encodes the samples of all nodes for one metric.SampleInterval.
 func BenchmarkScaleRemoteWrite(b *testing.B) {
 	scale.Run(b, func(b *testing.B, size scale.Size) {
-		var sets []cluster.SampleSet
+		var sets []metric.SampleSet
 		for i := range int(size) {
 			for _, set := range scale.Samples(size, i) {
 				set.Labels = append(set.Labels, "node", scale.Node(i).Name, "zone", scale.Node(i).Zone)
@@ -32,7 +33,7 @@ func BenchmarkScaleRemoteWrite(b *testing.B) {
 		var staleness Staleness
 		pump, at := NewPump(discardingTarget{target}, slog.New(slog.DiscardHandler)), scale.Now()
 		write := func() {
-			at = at.Add(cluster.SampleInterval)
+			at = at.Add(metric.SampleInterval)
 			lines := make([]Line, len(sets))
 			for i := range sets {
 				staleness.Observe(&sets[i], at)
@@ -43,7 +44,7 @@ func BenchmarkScaleRemoteWrite(b *testing.B) {
 			}
 		}
 		write()
-		b.ReportMetric(scale.Measure(b, write).Seconds()/cluster.SampleInterval.Seconds(), "cores")
+		b.ReportMetric(scale.Measure(b, write).Seconds()/metric.SampleInterval.Seconds(), "cores")
 		b.ReportMetric(100*float64(pump.State().Lost)/float64(pump.State().Lost+pump.State().Sent), "%lost")
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/prometheus/prompb"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/outgoing"
 )
 
@@ -38,7 +39,7 @@ func TestRemoteWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer target.Close()
-	r := cluster.SampleSet{Labels: []string{"zone", "a", "app", "blog"}}
+	r := metric.SampleSet{Labels: []string{"zone", "a", "app", "blog"}}
 	r.Add(`requests{code="2xx"}`, 12.5)
 	r.Add("up", 1)
 	at := time.UnixMilli(1767323045123)
@@ -67,7 +68,7 @@ func TestEndedSeriesGetOneStaleMarker(t *testing.T) {
 	var s Staleness
 	var got []string
 	observe := func(second int, names ...string) {
-		s.Observe(&cluster.SampleSet{Labels: []string{"app", "blog"}, Names: names}, time.Unix(int64(second), 0))
+		s.Observe(&metric.SampleSet{Labels: []string{"app", "blog"}, Names: names}, time.Unix(int64(second), 0))
 		var request prompb.WriteRequest
 		if err := request.Unmarshal(encodeRemoteWrite(s.Markers())); err != nil {
 			t.Fatal(err)

@@ -4,7 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 )
 
 const (
@@ -13,7 +14,7 @@ const (
 	staleNaN  uint64 = 0x7ff0000000000002
 	staleText        = "stale"
 	// staleAfter is the time without a sample after which a series has ended, as in the servers' own store.
-	staleAfter = 3 * cluster.SampleInterval
+	staleAfter = 3 * metric.SampleInterval
 )
 
 // Staleness finds the series that have ended. Remote write requires a marker for each, without which a receiver counts
@@ -29,7 +30,7 @@ type sourceSeries struct {
 }
 
 // Observe notes the series of r, which was sampled at the given time.
-func (s *Staleness) Observe(r *cluster.SampleSet, at time.Time) {
+func (s *Staleness) Observe(r *metric.SampleSet, at time.Time) {
 	// After a pause, another leader may have continued the series, or their next samples are about to arrive.
 	if s.sources == nil || at.Sub(s.newest) >= staleAfter {
 		s.sources = map[string]*sourceSeries{}
@@ -50,12 +51,12 @@ func (s *Staleness) Observe(r *cluster.SampleSet, at time.Time) {
 
 // Markers returns the stale markers for the series that have ended since the last call.
 func (s *Staleness) Markers() (lines []Line) {
-	if s.newest.Sub(s.swept) < cluster.SampleInterval/2 {
+	if s.newest.Sub(s.swept) < metric.SampleInterval/2 {
 		return nil
 	}
 	s.swept = s.newest
 	for key, source := range s.sources { // map order does not matter
-		line := Line{Labels: source.labels, LogEntry: cluster.LogEntry{At: s.newest.UnixNano()}}
+		line := Line{Labels: source.labels, Entry: logline.Entry{At: s.newest.UnixNano()}}
 		for name, last := range source.last {
 			if s.newest.Sub(last) >= staleAfter {
 				line.Fields = append(line.Fields, name, staleText)

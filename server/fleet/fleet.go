@@ -7,6 +7,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/control"
 )
 
@@ -15,13 +16,13 @@ type Config struct {
 	// Welcome returns the greeting for an agent that begins a session.
 	Welcome func() mesh.Welcome
 	// Samples receives the metrics that a node reports; nil drops them.
-	Samples func(cluster.NodeID, []cluster.SampleSet, time.Time)
+	Samples func(cluster.NodeID, []metric.SampleSet, time.Time)
 }
 
 // New returns a Fleet. It starts nothing.
 func New(p *control.Plane, c Config) *Fleet {
 	if c.Samples == nil {
-		c.Samples = func(cluster.NodeID, []cluster.SampleSet, time.Time) {}
+		c.Samples = func(cluster.NodeID, []metric.SampleSet, time.Time) {}
 	}
 	return &Fleet{
 		Plane: p, welcome: c.Welcome, onSamples: c.Samples,

@@ -9,6 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
@@ -29,7 +30,7 @@ type Fleet struct {
 	oneOffs   *OneOffs
 	volumes   *VolumeReports
 	// onSamples receives the metrics that a node reports.
-	onSamples func(cluster.NodeID, []cluster.SampleSet, time.Time)
+	onSamples func(cluster.NodeID, []metric.SampleSet, time.Time)
 	// routed has capacity 1. NodeRouter signals it to wake the scheduler when a router's status changes.
 	routed chan struct{}
 	// heard has capacity 1. NodeAlive signals it to wake watchLeases on a heartbeat of a node that is not up.

@@ -8,6 +8,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 )
 
@@ -103,11 +104,11 @@ func (vr *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
 	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
 }
 
-func (vr *VolumeReports) samples(st *cluster.State) (all []cluster.SampleSet) {
+func (vr *VolumeReports) samples(st *cluster.State) (all []metric.SampleSet) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
-			r := cluster.SampleSet{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
-			r.Add(cluster.MetricVolumeMissing, cluster.BoolValue(vr.Missing(st, v)))
+			r := metric.SampleSet{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
+			r.Add(metric.VolumeMissing, metric.BoolValue(vr.Missing(st, v)))
 			all = append(all, r)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/server/control"
 	"paas/store/command"
@@ -28,7 +29,7 @@ func New(p *control.Plane, r Releaser) *Service { return &Service{Plane: p, rele
 func (s *Service) Part() control.Part {
 	return control.Part{
 		API:     func(all *api.Services) { all.Jobs = s },
-		Metrics: func(st *cluster.State) []cluster.SampleSet { return samples(st, time.Now()) },
+		Metrics: func(st *cluster.State) []metric.SampleSet { return samples(st, time.Now()) },
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 func TestMetricsAndProblemsOfAJob(t *testing.T) {
@@ -40,9 +41,9 @@ func TestMetricsAndProblemsOfAJob(t *testing.T) {
 		if c.pending {
 			d.PutAllocation(cluster.Allocation{ID: "a-1", App: "blog", Type: "tick", Run: &cluster.Run{Due: noon}})
 		}
-		var want cluster.SampleSet
-		want.Add(cluster.MetricJobFailed, c.failed)
-		want.Add(cluster.MetricJobLate, c.late)
+		var want metric.SampleSet
+		want.Add(metric.JobFailed, c.failed)
+		want.Add(metric.JobLate, c.late)
 		if got := samples(d.State(), now); len(got) != 1 || !slices.Equal(got[0].Values[:2], want.Values) {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}

@@ -4,23 +4,24 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scheduler"
 )
 
 // samples returns the metrics of all jobs that are scheduled.
-func samples(st *cluster.State, now time.Time) (all []cluster.SampleSet) {
+func samples(st *cluster.State, now time.Time) (all []metric.SampleSet) {
 	for app := range st.Apps() {
 		for t, state := range app.Jobs { // map order does not matter
 			job, err := st.Job(app, t)
 			if err != nil || app.Child != nil || app.Destroying || app.Stops(t) {
 				continue
 			}
-			set := cluster.SampleSet{Labels: []string{"app", string(app.Name), "process", string(t)}}
+			set := metric.SampleSet{Labels: []string{"app", string(app.Name), "process", string(t)}}
 			last := state.LastOutcome()
-			set.Add(cluster.MetricJobFailed, cluster.BoolValue(last != nil && last.Status.Failure()))
-			set.Add(cluster.MetricJobLate, now.Sub(dueSince(job, state, st.ActiveRuns(app.Name, t), now)).Seconds())
+			set.Add(metric.JobFailed, metric.BoolValue(last != nil && last.Status.Failure()))
+			set.Add(metric.JobLate, now.Sub(dueSince(job, state, st.ActiveRuns(app.Name, t), now)).Seconds())
 			if last != nil {
-				set.Add(cluster.MetricJobDuration, last.Duration.Seconds())
+				set.Add(metric.JobDuration, last.Duration.Seconds())
 			}
 			all = append(all, set)
 		}

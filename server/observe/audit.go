@@ -11,6 +11,8 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/wait"
 )
 
@@ -24,13 +26,13 @@ const (
 )
 
 // addOwnLine buffers a log line of a build or of the platform.
-func (c *collector) addOwnLine(labels []string, line cluster.LogEntry) {
+func (c *collector) addOwnLine(labels []string, line logline.Entry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.ownLines) >= maxOwnLines {
 		c.ownLines = c.ownLines[1:]
 	}
-	c.ownLines = append(c.ownLines, cluster.LogStream{Labels: labels, Lines: []cluster.LogEntry{line}})
+	c.ownLines = append(c.ownLines, logline.Stream{Labels: labels, Lines: []logline.Entry{line}})
 }
 
 // flushOwnLines writes the server's own lines to the stores until ctx is done.
@@ -59,14 +61,14 @@ func (c *collector) flushOwnLines(ctx context.Context) error {
 }
 
 // mergeStreams joins adjacent streams that have the same labels.
-func mergeStreams(all []cluster.LogStream) []cluster.LogStream {
-	var out []cluster.LogStream
+func mergeStreams(all []logline.Stream) []logline.Stream {
+	var out []logline.Stream
 	for _, s := range all {
 		if n := len(out); n > 0 && strings.Join(out[n-1].Labels, "\x00") == strings.Join(s.Labels, "\x00") {
 			out[n-1].Lines = append(out[n-1].Lines, s.Lines...)
 			continue
 		}
-		s.Lines = append([]cluster.LogEntry(nil), s.Lines...)
+		s.Lines = append([]logline.Entry(nil), s.Lines...)
 		out = append(out, s)
 	}
 	return out
@@ -93,7 +95,7 @@ func (c *collector) writeAuditTrail(ctx context.Context) error {
 // lastEvent returns the index of the newest event in the stores, or 0.
 func (c *collector) lastEvent(ctx context.Context) (index uint64, err error) {
 	for _, source := range []cluster.LogSource{cluster.LogSourcePlatform, cluster.LogSourceAudit} { // their retention periods differ
-		err = c.search(ctx, cluster.LogSearch{Sources: []cluster.LogSource{source}, Last: 1}, func(f map[string]string) error {
+		err = c.search(ctx, logline.Search{Sources: []cluster.LogSource{source}, Last: 1}, func(f map[string]string) error {
 			n, err := strconv.ParseUint(f["index"], 10, 64)
 			index = max(index, n)
 			return err
@@ -111,7 +113,7 @@ func (c *collector) lastEvent(ctx context.Context) (index uint64, err error) {
 func (c *collector) writeEventsAfter(ctx context.Context, last uint64) error {
 	for {
 		st := c.Store.State()
-		var lines []cluster.LogStream
+		var lines []logline.Stream
 		var events []*cluster.Event
 		for e := range st.EventsSince(last) {
 			if len(lines) >= auditBatch && e.Index != eventIndex(lines[len(lines)-1]) {
@@ -154,18 +156,18 @@ func (c *collector) countEvents(events []*cluster.Event) {
 }
 
 // eventSamples returns the event counters as metrics. The caller holds mu.
-func (c *collector) eventSamples() []cluster.SampleSet {
+func (c *collector) eventSamples() []metric.SampleSet {
 	if c.eventSets != nil {
 		return c.eventSets
 	}
-	var all []cluster.SampleSet
+	var all []metric.SampleSet
 	for app, actions := range c.eventCounts {
-		var r cluster.SampleSet
+		var r metric.SampleSet
 		if app != "" {
 			r.Labels = []string{"app", string(app)}
 		}
 		for _, action := range slices.Sorted(maps.Keys(actions)) { // the stores cache a set by the order of its names
-			r.Add(cluster.MetricEvents+`{action="`+action+`"}`, float64(actions[action]))
+			r.Add(metric.Events+`{action="`+action+`"}`, float64(actions[action]))
 		}
 		all = append(all, r)
 	}
@@ -174,7 +176,7 @@ func (c *collector) eventSamples() []cluster.SampleSet {
 }
 
 // eventLines turns an event into lines for the log.
-func eventLines(e *cluster.Event) []cluster.LogStream {
+func eventLines(e *cluster.Event) []logline.Stream {
 	fields := []string{"actor", e.Actor, "action", e.Action, "target", e.Target, "level", "info"}
 	for _, f := range [][2]string{{"before", e.Before}, {"after", e.After}, {"request", e.Request}} {
 		if f[1] != "" {
@@ -182,15 +184,15 @@ func eventLines(e *cluster.Event) []cluster.LogStream {
 		}
 	}
 	fields = append(fields, "index", strconv.FormatUint(e.Index, 10)) // eventIndex expects the index last
-	line := cluster.LogEntry{At: e.At.UnixNano(), Text: e.Text, Fields: fields}
-	of := func(s cluster.LogSource) cluster.LogStream {
+	line := logline.Entry{At: e.At.UnixNano(), Text: e.Text, Fields: fields}
+	of := func(s cluster.LogSource) logline.Stream {
 		labels := []string{"source", string(s)}
 		if e.App != "" {
 			labels = append(labels, "app", string(e.App))
 		}
-		return cluster.LogStream{Labels: labels, Lines: []cluster.LogEntry{line}}
+		return logline.Stream{Labels: labels, Lines: []logline.Entry{line}}
 	}
-	all := []cluster.LogStream{of(cluster.LogSourcePlatform)}
+	all := []logline.Stream{of(cluster.LogSourcePlatform)}
 	if changedByUser(e) {
 		line.Text = e.Actor + ": " + e.Text
 		all = append(all, of(cluster.LogSourceAudit))
@@ -205,21 +207,21 @@ func changedByUser(e *cluster.Event) bool {
 	return e.Request != "" || e.Actor != "paas" && e.Actor != "scheduler" && !strings.HasPrefix(e.Actor, "agent ")
 }
 
-func eventIndex(s cluster.LogStream) uint64 {
+func eventIndex(s logline.Stream) uint64 {
 	f := s.Lines[len(s.Lines)-1].Fields
 	n, _ := strconv.ParseUint(f[len(f)-1], 10, 64) // eventLines wrote a valid number
 	return n
 }
 
 // newLogWriter returns a writer that passes each line to keep. It is not safe for concurrent use.
-func newLogWriter(keep func(labels []string, line cluster.LogEntry), labels []string) *mesh.Lines {
+func newLogWriter(keep func(labels []string, line logline.Entry), labels []string) *mesh.Lines {
 	return &mesh.Lines{Take: func(text string) {
 		level := "info"
 		if strings.HasPrefix(text, " !") {
 			level = "error"
 		}
 		if keep != nil {
-			keep(labels, cluster.LogEntry{At: time.Now().UnixNano(), Text: text, Fields: []string{"level", level}})
+			keep(labels, logline.Entry{At: time.Now().UnixNano(), Text: text, Fields: []string{"level", level}})
 		}
 	}}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // A token named like an internal component still appears in the audit trail.
@@ -28,7 +29,7 @@ func TestAuditTrailHasAllRequests(t *testing.T) {
 	}
 }
 
-func isIn(lines []cluster.LogStream, source cluster.LogSource) bool {
+func isIn(lines []logline.Stream, source cluster.LogSource) bool {
 	for _, s := range lines {
 		for i := 0; i+1 < len(s.Labels); i += 2 {
 			if s.Labels[i] == "source" && s.Labels[i+1] == string(source) {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -94,7 +95,7 @@ func (c *collector) serveBatch(w http.ResponseWriter, r *http.Request) {
 }
 
 // capacitySamples returns how full the servers' metrics stores are. The caller holds mu.
-func (c *collector) capacitySamples(st *cluster.State) (all []cluster.SampleSet) {
+func (c *collector) capacitySamples(st *cluster.State) (all []metric.SampleSet) {
 	if c.stores != nil {
 		if own, ok := c.stores.Capacity(); ok {
 			c.capacities[c.Self] = own
@@ -106,10 +107,10 @@ func (c *collector) capacitySamples(st *cluster.State) (all []cluster.SampleSet)
 			delete(c.capacities, id)
 			continue
 		}
-		set := cluster.SampleSet{Labels: []string{"node", n.Name, "zone", n.Zone}}
-		set.Add(cluster.MetricStoreSeries, float64(capacity.Series))
-		set.Add(cluster.MetricStoreSeriesLimit, float64(capacity.Limit))
-		set.Add(cluster.MetricStoreSeriesDropped, float64(capacity.Dropped))
+		set := metric.SampleSet{Labels: []string{"node", n.Name, "zone", n.Zone}}
+		set.Add(metric.StoreSeries, float64(capacity.Series))
+		set.Add(metric.StoreSeriesLimit, float64(capacity.Limit))
+		set.Add(metric.StoreSeriesDropped, float64(capacity.Dropped))
 		all = append(all, set)
 	}
 	return all

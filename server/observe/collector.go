@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/server/appcache"
 	"paas/server/control"
 	"paas/telemetry"
@@ -39,11 +41,11 @@ const (
 type collector struct {
 	*control.Plane
 	peers     *control.Peering
-	stores    *telemetry.Process                         // nil if this server stores nothing
-	onLogs    func([]cluster.LogStream)                  // receives lines after they were stored
-	onMetrics func([]telemetry.Moment)                   // receives metrics on the leader
-	sources   []func(*cluster.State) []cluster.SampleSet // the features' metrics; read-only after startup
-	dir       string                                     // directory of the stores
+	stores    *telemetry.Process                        // nil if this server stores nothing
+	onLogs    func([]logline.Stream)                    // receives lines after they were stored
+	onMetrics func([]telemetry.Moment)                  // receives metrics on the leader
+	sources   []func(*cluster.State) []metric.SampleSet // the features' metrics; read-only after startup
+	dir       string                                    // directory of the stores
 
 	fresh  chan struct{} // capacity 1; signals a new batch in waiting
 	missed chan struct{} // capacity 1; signals a new gap
@@ -51,32 +53,32 @@ type collector struct {
 	// oldest is the earliest start of a gap, in Unix ms. Older data is copied as history.
 	oldest int64
 
-	apps         *appcache.Cache[[]cluster.SampleSet] // used only by sampleState
+	apps         *appcache.Cache[[]metric.SampleSet] // used only by sampleState
 	allAppStarts atomic.Pointer[appStartsAt]
 
 	mu            sync.Mutex
-	moments       []telemetry.Moment                     // received since the last batch
-	newest        map[cluster.NodeID][]cluster.SampleSet // latest samples of this term; "" is the cluster itself
-	last          int64                                  // time of the newest batch in Unix ms, or 0
-	waiting       []queuedBatch                          // not yet written to the stores
-	buffered      [][]byte                               // lines that only another server has stored so far
-	spareSize     int                                    // in bytes
-	droppingSince int64                                  // since when lines are dropped, in Unix ms, or 0
-	gaps          []gap                                  // oldest first
-	ownLines      []cluster.LogStream                    // buffered build and platform lines
-	eventCounts   map[cluster.AppName]map[string]int     // event counts by action in this term
-	eventSets     []cluster.SampleSet                    // the samples of eventCounts; nil after a change
-	capacities    map[cluster.NodeID]telemetry.Capacity  // of the servers' metrics stores
+	moments       []telemetry.Moment                    // received since the last batch
+	newest        map[cluster.NodeID][]metric.SampleSet // latest samples of this term; "" is the cluster itself
+	last          int64                                 // time of the newest batch in Unix ms, or 0
+	waiting       []queuedBatch                         // not yet written to the stores
+	buffered      [][]byte                              // lines that only another server has stored so far
+	spareSize     int                                   // in bytes
+	droppingSince int64                                 // since when lines are dropped, in Unix ms, or 0
+	gaps          []gap                                 // oldest first
+	ownLines      []logline.Stream                      // buffered build and platform lines
+	eventCounts   map[cluster.AppName]map[string]int    // event counts by action in this term
+	eventSets     []metric.SampleSet                    // the samples of eventCounts; nil after a change
+	capacities    map[cluster.NodeID]telemetry.Capacity // of the servers' metrics stores
 }
 
 // addSamples labels a node's samples and adds them to the next batch.
-func (c *collector) addSamples(node cluster.NodeID, readings []cluster.SampleSet, now time.Time) {
+func (c *collector) addSamples(node cluster.NodeID, readings []metric.SampleSet, now time.Time) {
 	st := c.Store.State()
 	n, err := st.Node(node)
 	if err != nil {
 		return // the node was removed
 	}
-	readings = slices.DeleteFunc(readings, func(r cluster.SampleSet) bool { // samples of an earlier app with the same name
+	readings = slices.DeleteFunc(readings, func(r metric.SampleSet) bool { // samples of an earlier app with the same name
 		if r.Born == 0 {
 			return false
 		}
@@ -92,7 +94,7 @@ func (c *collector) addSamples(node cluster.NodeID, readings []cluster.SampleSet
 
 // addLabels appends more to the labels of each set, and clears Born. It reuses the labels in the node's previous sets,
 // which are usually the same and in the same order.
-func addLabels(sets, previous []cluster.SampleSet, more ...string) {
+func addLabels(sets, previous []metric.SampleSet, more ...string) {
 	for i := range sets {
 		s, n := &sets[i], len(sets[i].Labels)
 		s.Born = 0
@@ -118,7 +120,7 @@ func (c *collector) collect(ctx context.Context) error {
 	var own time.Time // when the state was last sampled
 	for wait.Sleep(ctx, batchEvery) == nil {
 		now := time.Now()
-		if now.Sub(own) >= cluster.SampleInterval-batchEvery/2 {
+		if now.Sub(own) >= metric.SampleInterval-batchEvery/2 {
 			own = now
 			c.sampleState(c.Store.State(), now)
 		}
@@ -132,7 +134,7 @@ func (c *collector) sampleState(st *cluster.State, now time.Time) {
 	c.mu.Lock()
 	previous := len(c.newest[""])
 	c.mu.Unlock()
-	readings := stateSamples(make([]cluster.SampleSet, 0, previous), st, c.Self)
+	readings := stateSamples(make([]metric.SampleSet, 0, previous), st, c.Self)
 	for sets := range c.apps.Values(st) {
 		readings = append(readings, sets...)
 	}

@@ -15,6 +15,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/drain"
@@ -121,7 +122,7 @@ func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
 }
 
 // queueLogs queues log lines on each drain whose filter matches. It never waits for a target.
-func (s *drainService) queueLogs(streams []cluster.LogStream) {
+func (s *drainService) queueLogs(streams []logline.Stream) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	st := s.Store.State()
@@ -145,7 +146,7 @@ func (s *drainService) queueLogs(streams []cluster.LogStream) {
 				continue
 			}
 			for _, l := range stream.Lines {
-				lines = append(lines, drain.Line{Labels: stream.Labels, LogEntry: l})
+				lines = append(lines, drain.Line{Labels: stream.Labels, Entry: l})
 			}
 		}
 		if len(lines) > 0 {
@@ -302,7 +303,7 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	defer cancel()
 	now := time.Now()
 	line := drain.Line{Labels: []string{"source", string(cluster.LogSourcePlatform)},
-		LogEntry: cluster.LogEntry{At: now.UnixNano(),
+		Entry: logline.Entry{At: now.UnixNano(),
 			Text: "drain " + string(name) + " was tested by " + s.By(ctx).Actor, Fields: []string{"level", "info"}}}
 	if d.App != "" {
 		line.Labels = append(line.Labels, "app", string(d.App))

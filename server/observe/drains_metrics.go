@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/drain"
 	"paas/telemetry"
 )
@@ -36,7 +37,7 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 		for i := range m.Readings {
 			r, at := &m.Readings[i], time.UnixMilli(m.At)
 			if !wanted(r.Labels) {
-				r = &cluster.SampleSet{} // it only advances the time
+				r = &metric.SampleSet{} // it only advances the time
 			}
 			if s.staleness.Observe(r, at); len(r.Names) > 0 {
 				lines = append(lines, drain.MetricLine(r, at))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/drain"
@@ -34,13 +35,13 @@ func TestDrainOfAnAppGetsOnlyItsStaleMarkers(t *testing.T) {
 	d, _ := s.Store.State().Drain("prom")
 	pump := drain.NewPump(target, slog.New(slog.DiscardHandler))
 	s.pumps["prom"] = &runningDrain{name: "prom", createdAt: d.CreatedAt, pump: pump}
-	up := func(labels ...string) cluster.SampleSet {
-		return cluster.SampleSet{Labels: labels, Names: []string{"up"}, Values: []float64{1}}
+	up := func(labels ...string) metric.SampleSet {
+		return metric.SampleSet{Labels: labels, Names: []string{"up"}, Values: []float64{1}}
 	}
-	now, readings := time.Now(), []cluster.SampleSet{up("node", "h1"), up("app", "blog"), up("app", "shop")}
+	now, readings := time.Now(), []metric.SampleSet{up("node", "h1"), up("app", "blog"), up("app", "shop")}
 	for range 6 {
 		s.queueMetrics([]telemetry.Moment{{At: now.UnixMilli(), Readings: readings}})
-		now, readings = now.Add(cluster.SampleInterval), readings[:1]
+		now, readings = now.Add(metric.SampleInterval), readings[:1]
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -11,6 +11,7 @@ import (
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // exposition serves the latest metrics in Prometheus' text format.
@@ -24,7 +25,7 @@ func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	seen := rest.ActorFrom(r.Context()).EffectiveRights()
-	all = slices.DeleteFunc(all, func(r cluster.SampleSet) bool {
+	all = slices.DeleteFunc(all, func(r metric.SampleSet) bool {
 		return seen.In(cluster.AppName(labelOf(r.Labels, "app"))) < cluster.RoleViewer
 	})
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
@@ -52,7 +53,7 @@ func ResolveSelf(self cluster.NodeID, next http.Handler) http.Handler {
 }
 
 // samples returns the latest samples of a node, or all samples if ref is "".
-func (e *exposition) samples(ref string) (all []cluster.SampleSet, err error) {
+func (e *exposition) samples(ref string) (all []metric.SampleSet, err error) {
 	var n *cluster.Node
 	if ref != "" {
 		if n, err = e.Store.State().FindNode(ref); err != nil { // err would name other nodes
@@ -73,7 +74,7 @@ func (e *exposition) samples(ref string) (all []cluster.SampleSet, err error) {
 
 // samplesOfNode selects the cluster-level samples that belong to n. Samples without a node belong to the leader, so
 // that a Prometheus that scrapes every node gets each sample exactly once.
-func samplesOfNode(whole []cluster.SampleSet, n *cluster.Node, leader cluster.NodeID) (own []cluster.SampleSet) {
+func samplesOfNode(whole []metric.SampleSet, n *cluster.Node, leader cluster.NodeID) (own []metric.SampleSet) {
 	for _, r := range whole {
 		if name := labelOf(r.Labels, "node"); name == n.Name || name == "" && n.ID == leader {
 			own = append(own, r)
@@ -93,12 +94,12 @@ func labelOf(labels []string, name string) string {
 }
 
 // writeExposition writes samples in Prometheus' text format, grouped by metric family.
-func writeExposition(out io.Writer, all []cluster.SampleSet) error {
+func writeExposition(out io.Writer, all []metric.SampleSet) error {
 	samples := map[string][]string{}
 	for _, r := range all {
 		common := labelText(r.Labels)
 		for i, name := range r.Names {
-			name, own, _ := cluster.SplitSeries(name) // the nodes write valid names
+			name, own, _ := metric.SplitSeries(name) // the nodes write valid names
 			labels := common
 			if len(own) > 0 {
 				labels = strings.TrimPrefix(common+","+labelText(own), ",")
@@ -110,8 +111,8 @@ func writeExposition(out io.Writer, all []cluster.SampleSet) error {
 			samples[family] = append(samples[family], name+labels+" "+strconv.FormatFloat(r.Values[i], 'g', -1, 64))
 		}
 	}
-	about := map[string]cluster.Metric{}
-	for _, m := range cluster.Metrics() {
+	about := map[string]metric.Metric{}
+	for _, m := range metric.All() {
 		about[m.Name] = m
 	}
 	w := bufio.NewWriter(out)
@@ -134,7 +135,7 @@ func writeExposition(out io.Writer, all []cluster.SampleSet) error {
 // familyOf returns the metric family of name, which strips the suffixes of a histogram.
 func familyOf(name string) string {
 	for _, part := range []string{"_bucket", "_sum", "_count"} {
-		if f, ok := strings.CutSuffix(name, part); ok && f == cluster.MetricRouterDurations {
+		if f, ok := strings.CutSuffix(name, part); ok && f == metric.RouterDurations {
 			return f
 		}
 	}

@@ -5,19 +5,20 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 func TestExposition(t *testing.T) {
-	host := cluster.SampleSet{Labels: []string{"node", `a "b"`, "zone", "z"}}
-	host.Add(cluster.MetricNodeUp, 1)
-	var whole cluster.SampleSet
-	whole.Add(cluster.MetricServers, 3)
-	app := cluster.SampleSet{Labels: []string{"app", "blog"}}
-	app.Add(cluster.MetricRouterDurations+`_bucket{le="0.1"}`, 2)
-	app.Add(cluster.MetricRouterDurations+"_count", 2.5)
+	host := metric.SampleSet{Labels: []string{"node", `a "b"`, "zone", "z"}}
+	host.Add(metric.NodeUp, 1)
+	var whole metric.SampleSet
+	whole.Add(metric.Servers, 3)
+	app := metric.SampleSet{Labels: []string{"app", "blog"}}
+	app.Add(metric.RouterDurations+`_bucket{le="0.1"}`, 2)
+	app.Add(metric.RouterDurations+"_count", 2.5)
 	app.Add(`jobs{queue="mail"}`, 7)
 	var text strings.Builder
-	if err := writeExposition(&text, []cluster.SampleSet{host, whole, app}); err != nil {
+	if err := writeExposition(&text, []metric.SampleSet{host, whole, app}); err != nil {
 		t.Fatal(err)
 	}
 	want := `jobs{app="blog",queue="mail"} 7

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/telemetry"
 	"paas/wait"
 )
@@ -154,7 +155,7 @@ func (c *collector) copySamples(ctx context.Context, id cluster.NodeID, g gap) (
 
 func (c *collector) copyLines(ctx context.Context, id cluster.NodeID, g gap) (all int64, err error) {
 	for _, sources := range [][]cluster.LogSource{nil, {cluster.LogSourceAudit}} {
-		text, err := json.Marshal(cluster.LogSearch{Sources: sources, Since: time.UnixMilli(g.from),
+		text, err := json.Marshal(logline.Search{Sources: sources, Since: time.UnixMilli(g.from),
 			Until: time.UnixMilli(g.to)})
 		if err != nil {
 			return all, err

@@ -12,6 +12,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scripts/scale"
 	"paas/server/alerts"
 	"paas/server/autoscale"
@@ -120,7 +121,7 @@ type heartbeat struct {
 	Heartbeat bool                `cbor:"4,keyasint,omitempty"`
 	Space     []cluster.Space     `cbor:"9,keyasint,omitempty"`
 	Usage     *cluster.Usage      `cbor:"13,keyasint,omitempty"`
-	Readings  []cluster.SampleSet `cbor:"14,keyasint,omitempty"`
+	Readings  []metric.SampleSet  `cbor:"14,keyasint,omitempty"`
 	Packed    *mesh.PackedMetrics `cbor:"17,keyasint,omitempty"`
 }
 
@@ -143,7 +144,7 @@ func newAgents(t *testing.T, size scale.Size, packed bool) *agents {
 		if packed {
 			packer = &mesh.MetricsPacker{}
 		}
-		encode := func(samples []cluster.SampleSet) []byte {
+		encode := func(samples []metric.SampleSet) []byte {
 			h := mesh.Heartbeat{Usage: scale.Usage(size, i), Readings: samples}
 			m := heartbeat{Heartbeat: true, Space: []cluster.Space{{Path: "/var/lib/paas", TotalBytes: 1 << 40, FreeBytes: 1 << 39}}}
 			m.Packed = packer.Pack(&h)

@@ -20,6 +20,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/server/control"
 	"paas/telemetry"
 )
@@ -52,7 +53,7 @@ func (c *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
 // ingestLogs sends a node's lines to every server. It succeeds if at least one server stores them, after which the node
 // may discard them. An error of KindInvalid means that a retry cannot succeed.
 func (c *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines []byte) error {
-	var streams []cluster.LogStream
+	var streams []logline.Stream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
 		return cluster.Invalid("output", "the logs cannot be parsed").Wrap(err)
 	}
@@ -68,7 +69,7 @@ func (c *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines [
 
 // relabelApp labels a stream with the current name of its app, which may have been renamed while the node buffered the
 // lines. Lines of a destroyed app whose name was reused get no app label.
-func relabelApp(st *cluster.State, s *cluster.LogStream) {
+func relabelApp(st *cluster.State, s *logline.Stream) {
 	born := s.Born
 	s.Born = 0
 	for i := 0; i+1 < len(s.Labels); i += 2 {
@@ -103,7 +104,7 @@ func followContainer(st *cluster.State, labels []string) {
 
 // storeLogs sends lines to every server and, only on success, to the drains. Nodes resend after a failure, so this
 // order gives drains each line once.
-func (c *collector) storeLogs(ctx context.Context, streams []cluster.LogStream) error {
+func (c *collector) storeLogs(ctx context.Context, streams []logline.Stream) error {
 	err := c.replicateLogs(ctx, streams)
 	if err == nil {
 		c.onLogs(streams)
@@ -112,7 +113,7 @@ func (c *collector) storeLogs(ctx context.Context, streams []cluster.LogStream) 
 }
 
 // replicateLogs sends lines to every server.
-func (c *collector) replicateLogs(ctx context.Context, streams []cluster.LogStream) error {
+func (c *collector) replicateLogs(ctx context.Context, streams []logline.Stream) error {
 	text, err := cbor.Marshal(streams)
 	if err != nil {
 		return err
@@ -178,7 +179,7 @@ func (c *collector) serveLines(w http.ResponseWriter, r *http.Request) {
 }
 
 // search calls send for each stored line that matches q, oldest first.
-func (c *collector) search(ctx context.Context, q cluster.LogSearch, send func(map[string]string) error) error {
+func (c *collector) search(ctx context.Context, q logline.Search, send func(map[string]string) error) error {
 	text, err := json.Marshal(q)
 	if err != nil {
 		return err
@@ -272,7 +273,7 @@ func storesUnavailable(errs []error) error {
 // logSearchService searches the stored logs.
 type logSearchService struct{ *collector }
 
-func (s *logSearchService) SearchOutput(ctx context.Context, q cluster.LogSearch, send func(mesh.LogLine) error) error {
+func (s *logSearchService) SearchOutput(ctx context.Context, q logline.Search, send func(mesh.LogLine) error) error {
 	if err := q.Validate(); err != nil {
 		return err
 	}
@@ -312,7 +313,7 @@ func (s *logSearchService) SearchOutput(ctx context.Context, q cluster.LogSearch
 // hasLogs reports whether any lines of a destroyed app are still stored.
 func (s *logSearchService) hasLogs(ctx context.Context, app cluster.AppName) bool {
 	any := false
-	err := s.search(ctx, cluster.LogSearch{Apps: []cluster.AppName{app}, Last: 1}, func(map[string]string) error {
+	err := s.search(ctx, logline.Search{Apps: []cluster.AppName{app}, Last: 1}, func(map[string]string) error {
 		any = true
 		return nil
 	})

@@ -18,6 +18,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -76,13 +77,13 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 }
 
 // UnknownMetrics returns the metrics in query that have never been recorded for any app.
-func (s *Metrics) UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
+func (s *Metrics) UnknownMetrics(ctx context.Context, query string) ([]metric.UnknownMetric, error) {
 	resp, err := s.query(ctx, nil, nil, "unmeasured", url.Values{"query": {query}})
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	var out struct{ Data []cluster.UnknownMetric }
+	var out struct{ Data []metric.UnknownMetric }
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
 		return nil, fmt.Errorf("list metrics without data: %w", err)
 	}

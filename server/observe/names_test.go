@@ -10,6 +10,8 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/store/command"
@@ -38,7 +40,7 @@ func TestSpooledLinesStayWithTheirApp(t *testing.T) {
 		{"shop", 2, []string{"source", "router"}},
 		{"wiki", 5, []string{"app", "wiki", "source", "router"}},
 	} {
-		s := cluster.LogStream{Labels: []string{"app", c.name, "source", "router"}, Born: c.born}
+		s := logline.Stream{Labels: []string{"app", c.name, "source", "router"}, Born: c.born}
 		if relabelApp(withNamesReused(), &s); !slices.Equal(s.Labels, c.want) || s.Born != 0 {
 			t.Errorf("%s, born %d: got %+v, want %v", c.name, c.born, s, c.want)
 		}
@@ -52,7 +54,7 @@ func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a"}})
 	st := p.Store.State()
 	m, labels := newCollector(t, p, Config{}), []string{"app", "blog"}
-	m.addSamples(m.Self, []cluster.SampleSet{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
+	m.addSamples(m.Self, []metric.SampleSet{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
 		{Labels: labels, Values: []float64{2}, Born: st.BornOf("blog")}, {Labels: labels, Values: []float64{3}}}, time.Now())
 	if got := m.newest[m.Self]; len(got) != 2 || got[0].Values[0] != 2 || got[1].Values[0] != 3 {
 		t.Errorf("got %+v", got)

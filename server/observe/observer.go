@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/appcache"
 	"paas/server/control"
 	"paas/telemetry"
@@ -38,7 +39,7 @@ func New(p *control.Plane, c Config) (*Observer, error) {
 	m := &collector{
 		Plane: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, onLogs: drains.queueLogs, onMetrics: drains.queueMetrics,
 		oldest:      time.Now().Add(-fillLimit).UnixMilli(),
-		newest:      map[cluster.NodeID][]cluster.SampleSet{},
+		newest:      map[cluster.NodeID][]metric.SampleSet{},
 		eventCounts: map[cluster.AppName]map[string]int{},
 		capacities:  map[cluster.NodeID]telemetry.Capacity{},
 		apps:        appcache.New(appSamples),
@@ -88,12 +89,12 @@ func (o *Observer) Part() control.Part {
 }
 
 // AddSource adds a function whose samples the leader records regularly. It must be called before the loops run.
-func (o *Observer) AddSource(source func(*cluster.State) []cluster.SampleSet) {
+func (o *Observer) AddSource(source func(*cluster.State) []metric.SampleSet) {
 	o.collector.sources = append(o.collector.sources, source)
 }
 
 // AddSamples records the metrics that a node has reported.
-func (o *Observer) AddSamples(node cluster.NodeID, samples []cluster.SampleSet, now time.Time) {
+func (o *Observer) AddSamples(node cluster.NodeID, samples []metric.SampleSet, now time.Time) {
 	o.collector.addSamples(node, samples, now)
 }
 

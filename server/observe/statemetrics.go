@@ -4,30 +4,31 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // stateSamples derives the metrics of nodes, servers and certificates from the cluster state, and appends them to all.
-func stateSamples(all []cluster.SampleSet, st *cluster.State, leader cluster.NodeID) []cluster.SampleSet {
-	var whole cluster.SampleSet
+func stateSamples(all []metric.SampleSet, st *cluster.State, leader cluster.NodeID) []metric.SampleSet {
+	var whole metric.SampleSet
 	servers, up := 0, 0
 	for n := range st.Nodes() {
-		r := cluster.SampleSet{Labels: []string{"node", n.Name, "zone", string(n.Zone)}}
-		r.Add(cluster.MetricNodeUp, cluster.BoolValue(n.State == cluster.NodeUp))
+		r := metric.SampleSet{Labels: []string{"node", n.Name, "zone", string(n.Zone)}}
+		r.Add(metric.NodeUp, metric.BoolValue(n.State == cluster.NodeUp))
 		if n.Server {
-			r.Add(cluster.MetricRaftLeader, cluster.BoolValue(n.ID == leader))
+			r.Add(metric.RaftLeader, metric.BoolValue(n.ID == leader))
 			servers++
-			up += int(cluster.BoolValue(n.State == cluster.NodeUp))
+			up += int(metric.BoolValue(n.State == cluster.NodeUp))
 		}
 		all = append(all, r)
 	}
-	whole.Add(cluster.MetricServers, float64(servers))
-	whole.Add(cluster.MetricServersUp, float64(up))
-	whole.Add(cluster.MetricRaftIndex, float64(st.Index()))
-	whole.Add(cluster.MetricBackupTime, float64(backupTime(st.Settings()).Unix()))
+	whole.Add(metric.Servers, float64(servers))
+	whole.Add(metric.ServersUp, float64(up))
+	whole.Add(metric.RaftIndex, float64(st.Index()))
+	whole.Add(metric.BackupTime, float64(backupTime(st.Settings()).Unix()))
 	all = append(all, whole)
 	for c := range st.Certificates() {
 		for _, name := range c.Names {
-			all = append(all, cluster.CertificateSamples(name, c.NotBefore, c.NotAfter))
+			all = append(all, metric.CertificateSamples(name, c.NotBefore, c.NotAfter))
 		}
 	}
 	return all
@@ -43,7 +44,7 @@ func backupTime(s *cluster.Settings) time.Time {
 
 // addTimes adds the durations of an app's newest build and deployment, and the time of that deployment's automatic
 // rollback, if any.
-func addTimes(r *cluster.SampleSet, st *cluster.State, app cluster.AppName) {
+func addTimes(r *metric.SampleSet, st *cluster.State, app cluster.AppName) {
 	var build, deployment time.Duration
 	var built, deployed, relapsed, worse time.Time
 	for b := range st.Builds(app) {
@@ -65,29 +66,29 @@ func addTimes(r *cluster.SampleSet, st *cluster.State, app cluster.AppName) {
 		}
 	}
 	if !built.IsZero() {
-		r.Add(cluster.MetricBuildTime, build.Seconds())
+		r.Add(metric.BuildTime, build.Seconds())
 	}
 	if !deployed.IsZero() {
-		r.Add(cluster.MetricDeploymentTime, deployment.Seconds())
+		r.Add(metric.DeploymentTime, deployment.Seconds())
 	}
 	if !relapsed.IsZero() {
-		r.Add(cluster.MetricAppRelapse, float64(relapsed.Unix()))
+		r.Add(metric.AppRelapse, float64(relapsed.Unix()))
 	}
 	if !worse.IsZero() {
-		r.Add(cluster.MetricAppWorse, float64(worse.Unix()))
+		r.Add(metric.AppWorse, float64(worse.Unix()))
 	}
 }
 
 // appSamples returns an app's metrics, including its replica counts by process type, and false if it has none.
-func appSamples(st *cluster.State, app *cluster.App) ([]cluster.SampleSet, bool) {
+func appSamples(st *cluster.State, app *cluster.App) ([]metric.SampleSet, bool) {
 	release, err := st.Release(app.Name, app.Current)
 	if err != nil {
 		return nil, false // nothing was deployed yet
 	}
 	counts := map[cluster.ProcessType]map[cluster.AllocationState]int{}
 	ends := map[string]*cluster.Allocation{}
-	all := []cluster.SampleSet{{Labels: []string{"app", string(app.Name)}}}
-	all[0].Add(cluster.MetricAppRelease, float64(app.Current))
+	all := []metric.SampleSet{{Labels: []string{"app", string(app.Name)}}}
+	all[0].Add(metric.AppRelease, float64(app.Current))
 	addTimes(&all[0], st, app.Name)
 	for a := range st.ReplicasOf(app.Name) {
 		if counts[a.Type] == nil {
@@ -98,21 +99,21 @@ func appSamples(st *cluster.State, app *cluster.App) ([]cluster.SampleSet, bool)
 			ends[a.Instance()+"/"+a.Release.String()] = a // a replacement has the same name
 		}
 	}
-	names := []string{cluster.MetricInstanceRestarts, cluster.MetricInstanceOutOfMemory}
+	names := []string{metric.InstanceRestarts, metric.InstanceOutOfMemory}
 	for _, a := range ends { // map order does not matter
-		r := cluster.SampleSet{Labels: []string{"app", string(app.Name), "process", string(a.Type),
+		r := metric.SampleSet{Labels: []string{"app", string(app.Name), "process", string(a.Type),
 			"instance", a.Instance(), "release", a.Release.String()}}
-		r.Names, r.Values = names, []float64{float64(a.Observed.Restarts), cluster.BoolValue(a.Observed.OOM)}
+		r.Names, r.Values = names, []float64{float64(a.Observed.Restarts), metric.BoolValue(a.Observed.OOM)}
 		all = append(all, r)
 	}
 	for t, p := range release.Processes {
 		if t == cluster.ProcessRelease || p.Job != nil {
 			continue
 		}
-		r := cluster.SampleSet{Labels: []string{"app", string(app.Name), "process", string(t)}}
-		r.Add(cluster.MetricAppInstancesWanted, float64(app.Quantity(t)))
+		r := metric.SampleSet{Labels: []string{"app", string(app.Name), "process", string(t)}}
+		r.Add(metric.AppInstancesWanted, float64(app.Quantity(t)))
 		for state := cluster.AllocationPending; state <= cluster.AllocationBackoff; state++ {
-			r.Add(cluster.MetricAppInstances+`{state="`+state.String()+`"}`, float64(counts[t][state]))
+			r.Add(metric.AppInstances+`{state="`+state.String()+`"}`, float64(counts[t][state]))
 		}
 		all = append(all, r)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/server/control"
 )
 
@@ -33,7 +34,7 @@ func TestNewestDeploymentsTime(t *testing.T) {
 	d.PutBuild(cluster.Build{ID: "b-2", App: "blog", CreatedAt: at.Add(time.Hour)}) // still running
 	d.PutDeployment(cluster.Deployment{ID: "d-1", App: "blog", CreatedAt: at.Add(time.Minute), FinishedAt: at.Add(63 * time.Second)})
 	d.PutDeployment(cluster.Deployment{ID: "d-2", App: "blog", CreatedAt: at, FinishedAt: at.Add(50 * time.Second)})
-	var r cluster.SampleSet
+	var r metric.SampleSet
 	addTimes(&r, d.State(), "blog")
 	if len(r.Names) != 2 || r.Values[0] != 7 || r.Values[1] != 3 {
 		t.Errorf("got %+v", r)
@@ -47,10 +48,10 @@ func TestRollbackMetricLastsUntilNextDeployment(t *testing.T) {
 	d.PutDeployment(cluster.Deployment{ID: "d-1", App: "blog", CreatedAt: at, FinishedAt: at.Add(7 * time.Second),
 		Failure: &cluster.Failure{Code: cluster.CodeRelapsed}})
 	relapse := func() (found float64) {
-		var r cluster.SampleSet
+		var r metric.SampleSet
 		addTimes(&r, d.State(), "blog")
 		for i, name := range r.Names {
-			if name == cluster.MetricAppRelapse {
+			if name == metric.AppRelapse {
 				found = r.Values[i]
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -23,7 +24,7 @@ func TestCertificatesAlertBeforeTheyEnd(t *testing.T) {
 		"week-late": {160 * time.Hour, day}, "week-fine": {160 * time.Hour, 3 * day},
 		"year-late": {365 * day, 13 * day}, "year-fine": {365 * day, 30 * day},
 	} {
-		m.Readings = append(m.Readings, cluster.CertificateSamples(host, now.Add(c.left-c.life), now.Add(c.left)))
+		m.Readings = append(m.Readings, metric.CertificateSamples(host, now.Add(c.left-c.life), now.Add(c.left)))
 	}
 	if err := write(t, s, &telemetry.Batch{At: m.At, Moments: []telemetry.Moment{m}}); err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -20,7 +20,7 @@ func TestBatchesLeaveNothingBehind(t *testing.T) {
 	ofHosts := func(at time.Time, hosts ...int) telemetry.Batch {
 		m := telemetry.Moment{At: at.UnixMilli()}
 		for _, n := range hosts {
-			r := cluster.SampleSet{Labels: []string{"node", fmt.Sprint("n", n)}}
+			r := metric.SampleSet{Labels: []string{"node", fmt.Sprint("n", n)}}
 			for i := range 30 {
 				r.Add(fmt.Sprint("part_", i), float64(n+i))
 			}
@@ -33,7 +33,7 @@ func TestBatchesLeaveNothingBehind(t *testing.T) {
 		many[i] = i
 	}
 	for i, hosts := range [][]int{many, {7}, {500, 3}, many} {
-		at := start.Add(time.Duration(i) * cluster.SampleInterval)
+		at := start.Add(time.Duration(i) * metric.SampleInterval)
 		b := ofHosts(at, hosts...)
 		if err := write(t, s, &b); err != nil {
 			t.Fatal(err)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -38,11 +40,11 @@ func BenchmarkHundredNodes(b *testing.B) {
 	s := openFor(b)
 	at, began := time.Now().Add(-11*time.Hour), cpuTime(b)
 	for i := 0; b.Loop(); i++ {
-		at = at.Add(cluster.SampleInterval)
+		at = at.Add(metric.SampleInterval)
 		batch := telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli()}}}
 		for node := range 100 {
 			for slot := range 20 {
-				r := cluster.SampleSet{Labels: []string{"app", fmt.Sprint("app-", slot), "process", "web", "instance",
+				r := metric.SampleSet{Labels: []string{"app", fmt.Sprint("app-", slot), "process", "web", "instance",
 					fmt.Sprint("web.", node), "release", "v1", "node", fmt.Sprint("n", node), "zone", "a"}}
 				for v := range 15 {
 					r.Add(fmt.Sprint("paas_instance_value_", v), float64(i*v)+rand.Float64())
@@ -54,7 +56,7 @@ func BenchmarkHundredNodes(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	b.ReportMetric(100*(cpuTime(b)-began).Seconds()/(float64(b.N)*cluster.SampleInterval.Seconds()), "%core")
+	b.ReportMetric(100*(cpuTime(b)-began).Seconds()/(float64(b.N)*metric.SampleInterval.Seconds()), "%core")
 }
 
 // million stores a million lines of 50 replicas.
@@ -62,9 +64,9 @@ func million(b *testing.B, s *Stores) {
 	b.Helper()
 	start := time.Now().Add(-time.Hour)
 	for part := range 100 {
-		var streams []cluster.LogStream
+		var streams []logline.Stream
 		for replica := range 50 {
-			st := cluster.LogStream{Labels: []string{"app", fmt.Sprint("app-", replica%10), "process", "web", "instance",
+			st := logline.Stream{Labels: []string{"app", fmt.Sprint("app-", replica%10), "process", "web", "instance",
 				fmt.Sprint("web.", replica), "source", "app", "release", "v1"}}
 			for i := range 200 {
 				n := part*200 + i
@@ -73,7 +75,7 @@ func million(b *testing.B, s *Stores) {
 				if n%5_000 == 0 {
 					text = "needle in the haystack"
 				}
-				st.Lines = append(st.Lines, cluster.LogEntry{At: start.Add(time.Duration(n) * 150 * time.Millisecond).UnixNano(),
+				st.Lines = append(st.Lines, logline.Entry{At: start.Add(time.Duration(n) * 150 * time.Millisecond).UnixNano(),
 					Text: text, Fields: []string{"level", "info"}})
 			}
 			streams = append(streams, st)
@@ -98,7 +100,7 @@ func BenchmarkMillionLines(b *testing.B) {
 func BenchmarkSearch(b *testing.B) {
 	s := openFor(b)
 	million(b, s)
-	for name, q := range map[string]cluster.LogSearch{
+	for name, q := range map[string]logline.Search{
 		"word":       {Query: "haystack"},
 		"expression": {Grep: `need\w+ in`},
 		"newest":     {Apps: []cluster.AppName{"app-3"}, Last: 100},

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // TestDashboardQueriesKnownMetrics: every query of the Grafana dashboard can be evaluated, and
@@ -46,7 +46,7 @@ func TestDashboardQueriesKnownMetrics(t *testing.T) {
 		t.Fatalf("only %d queries were found", len(queries))
 	}
 	known := []string{}
-	for _, m := range cluster.Metrics() {
+	for _, m := range metric.All() {
 		known = append(known, m.Name, m.Name+"_bucket")
 	}
 	s := open(t, t.TempDir())

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/storage"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -29,7 +29,7 @@ func priorityOf(l labels.Labels) priority {
 		return priorityDetail
 	case l.Has("app"):
 		return priorityApp
-	case name == cluster.MetricServers || strings.HasPrefix(name, cluster.MetricStoreSeries):
+	case name == metric.Servers || strings.HasPrefix(name, metric.StoreSeries):
 		return priorityAlways
 	}
 	return priorityCluster

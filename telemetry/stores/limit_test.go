@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
 // setsOf returns n sets with one series each, which differ in the value of label.
-func setsOf(n int, name, label string) (all []cluster.SampleSet) {
+func setsOf(n int, name, label string) (all []metric.SampleSet) {
 	for i := range n {
-		all = append(all, cluster.SampleSet{Labels: []string{label, fmt.Sprint(i)}, Names: []string{name}, Values: []float64{1}})
+		all = append(all, metric.SampleSet{Labels: []string{label, fmt.Sprint(i)}, Names: []string{name}, Values: []float64{1}})
 	}
 	return all
 }
@@ -29,7 +29,7 @@ func openWithRoomFor(t *testing.T, series int64) *Stores {
 	return s
 }
 
-func writeSets(t *testing.T, s *Stores, at time.Time, sets ...[]cluster.SampleSet) {
+func writeSets(t *testing.T, s *Stores, at time.Time, sets ...[]metric.SampleSet) {
 	t.Helper()
 	m := telemetry.Moment{At: at.UnixMilli(), Readings: slices.Concat(sets...)}
 	if err := write(t, s, &telemetry.Batch{At: m.At, Moments: []telemetry.Moment{m}}); err != nil {
@@ -51,16 +51,16 @@ func wantCounts(t *testing.T, s *Stores, at time.Time, want map[string]int) {
 func TestFullStoreDropsTheSeriesOfReplicasFirst(t *testing.T) {
 	s, at := openWithRoomFor(t, 100), time.Now().Add(-time.Minute).Truncate(time.Second)
 	replicas, apps, nodes := setsOf(200, "of_replica", "instance"), setsOf(20, "of_app", "app"), setsOf(20, "of_node", "node")
-	own := setsOf(1, cluster.MetricStoreSeriesDropped, "node")
+	own := setsOf(1, metric.StoreSeriesDropped, "node")
 	writeSets(t, s, at, replicas, apps, nodes, own)
 	if got, want := s.capacity(), (telemetry.Capacity{Series: 101, Limit: 100, Dropped: 140}); got != want {
 		t.Errorf("capacity = %+v, want %+v", got, want)
 	}
 
-	at = at.Add(cluster.SampleInterval)
+	at = at.Add(metric.SampleInterval)
 	replicas[0].Add("another", 1) // its first series continues
 	writeSets(t, s, at, replicas, apps, nodes, own)
-	wantCounts(t, s, at, map[string]int{"of_replica": 80, "of_app": 15, "of_node": 5, cluster.MetricStoreSeriesDropped: 1})
+	wantCounts(t, s, at, map[string]int{"of_replica": 80, "of_app": 15, "of_node": 5, metric.StoreSeriesDropped: 1})
 
 	at = at.Add(staleAfter)
 	writeSets(t, s, at, apps)
@@ -68,7 +68,7 @@ func TestFullStoreDropsTheSeriesOfReplicasFirst(t *testing.T) {
 		t.Errorf("after the replicas have ended: %+v, %v; want 5 dropped series", s.capacity(), err)
 	}
 
-	at = at.Add(cluster.SampleInterval)
+	at = at.Add(metric.SampleInterval)
 	s.cfg.MaxMemoryBytes = 10 * s.cfg.MemoryBytes
 	writeSets(t, s, at, replicas, apps)
 	wantCounts(t, s, at, map[string]int{"of_replica": 200, "of_app": 20})

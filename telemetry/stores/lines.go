@@ -17,6 +17,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/telemetry"
 )
 
@@ -53,7 +54,7 @@ func openLines(dir string, keep time.Duration, bytes, reserve int64) *lines {
 }
 
 // add stores log lines. They are searchable a second later.
-func (l *lines) add(streams []cluster.LogStream) error {
+func (l *lines) add(streams []logline.Stream) error {
 	if l.storage.IsReadOnly() {
 		return telemetry.ErrFull
 	}
@@ -69,8 +70,8 @@ func (l *lines) add(streams []cluster.LogStream) error {
 			for i := 0; i+1 < len(line.Fields); i += 2 {
 				f = append(f, logstorage.Field{Name: line.Fields[i], Value: line.Fields[i+1]})
 			}
-			text := line.Text[:min(len(line.Text), cluster.MaxLogText)]
-			if plain := cluster.StripColors(text); plain != text && plain != "" {
+			text := line.Text[:min(len(line.Text), logline.MaxText)]
+			if plain := logline.StripColors(text); plain != text && plain != "" {
 				f, text = append(f, logstorage.Field{Name: coloredField, Value: text}), plain
 			}
 			f = append(f, logstorage.Field{Name: "_msg", Value: text})
@@ -111,7 +112,7 @@ func (s *Stores) openLogs() {
 
 // addLogs decodes log streams from CBOR and stores them.
 func (s *Stores) addLogs(from io.Reader) error {
-	var streams []cluster.LogStream
+	var streams []logline.Stream
 	if err := cbor.NewDecoder(from).Decode(&streams); err != nil {
 		return fmt.Errorf("read lines: %w", err)
 	}
@@ -119,8 +120,8 @@ func (s *Stores) addLogs(from io.Reader) error {
 }
 
 // store puts each stream into the audit database or the apps' log database.
-func (s *Stores) store(streams []cluster.LogStream) error {
-	var output, audit []cluster.LogStream
+func (s *Stores) store(streams []logline.Stream) error {
+	var output, audit []logline.Stream
 	for _, st := range streams {
 		if isAudit(st.Labels) {
 			audit = append(audit, st)
@@ -133,7 +134,7 @@ func (s *Stores) store(streams []cluster.LogStream) error {
 
 // addFound stores lines from the search result of another server.
 func (s *Stores) addFound(from io.Reader) (added int, err error) {
-	dec, batch := json.NewDecoder(from), []cluster.LogStream(nil)
+	dec, batch := json.NewDecoder(from), []logline.Stream(nil)
 	for {
 		var f logRow
 		if err := dec.Decode(&f); errors.Is(err, io.EOF) {
@@ -151,8 +152,8 @@ func (s *Stores) addFound(from io.Reader) (added int, err error) {
 }
 
 // stream converts a found line back to the form in which it was written.
-func (f logRow) stream() cluster.LogStream {
-	s := cluster.LogStream{Lines: []cluster.LogEntry{{At: f.at().UnixNano(), Text: f["_msg"]}}}
+func (f logRow) stream() logline.Stream {
+	s := logline.Stream{Lines: []logline.Entry{{At: f.at().UnixNano(), Text: f["_msg"]}}}
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		switch {
 		case strings.HasPrefix(name, "_"):
@@ -185,7 +186,7 @@ func emitter(w io.Writer) func(logRow) error {
 	return func(f logRow) error {
 		if colored, ok := f[coloredField]; ok {
 			f = maps.Clone(f)
-			if delete(f, coloredField); f["_msg"] == cluster.StripColors(colored) { // a query may have changed it
+			if delete(f, coloredField); f["_msg"] == logline.StripColors(colored) { // a query may have changed it
 				f["_msg"] = colored
 			}
 		}

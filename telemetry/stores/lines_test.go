@@ -13,10 +13,11 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // wrote stores lines and waits until they can be found.
-func wrote(t *testing.T, s *Stores, streams ...cluster.LogStream) {
+func wrote(t *testing.T, s *Stores, streams ...logline.Stream) {
 	t.Helper()
 	text, err := cbor.Marshal(streams)
 	if err != nil {
@@ -30,7 +31,7 @@ func wrote(t *testing.T, s *Stores, streams ...cluster.LogStream) {
 }
 
 // texts searches as the server does, and returns the lines as "instance: text".
-func texts(t *testing.T, s *Stores, q cluster.LogSearch) []string {
+func texts(t *testing.T, s *Stores, q logline.Search) []string {
 	t.Helper()
 	body, err := json.Marshal(q)
 	if err != nil {
@@ -56,9 +57,9 @@ func texts(t *testing.T, s *Stores, q cluster.LogSearch) []string {
 	return all
 }
 
-func stream(app, instance string, lines ...cluster.LogEntry) cluster.LogStream {
+func stream(app, instance string, lines ...logline.Entry) logline.Stream {
 	process, _, _ := strings.Cut(instance, ".")
-	return cluster.LogStream{Labels: []string{"app", app, "process", process, "instance", instance, "release", "v3",
+	return logline.Stream{Labels: []string{"app", app, "process", process, "instance", instance, "release", "v3",
 		"source", "app"}, Lines: lines}
 }
 
@@ -68,44 +69,44 @@ func TestSearchFindsLines(t *testing.T) {
 	start := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
 	at := func(i int) time.Time { return start.Add(time.Duration(i) * time.Second) }
 	wrote(t, s,
-		stream("blog", "web.1", cluster.LogEntry{At: at(0).UnixNano(), Text: "begun"},
-			cluster.LogEntry{At: at(2).UnixNano(), Text: `GET "/" 200`},
-			cluster.LogEntry{At: at(4).UnixNano(), Text: "it broke: é", Fields: []string{"level", "error"}}),
-		stream("blog", "worker.1", cluster.LogEntry{At: at(1).UnixNano(), Text: "job 17",
-			Fields: []string{"level", "info"}}, cluster.LogEntry{At: at(3).UnixNano(), Text: "job 18"}),
-		stream("shop", "web.1", cluster.LogEntry{At: at(2).UnixNano(), Text: "a sale"}),
-		cluster.LogStream{Labels: []string{"source", "audit"}, Lines: []cluster.LogEntry{{At: at(2).UnixNano(), Text: "ann scaled blog"}}})
-	wrote(t, s, stream("blog", "worker.1", cluster.LogEntry{At: at(3).UnixNano(), Text: "job 18"})) // sent again
+		stream("blog", "web.1", logline.Entry{At: at(0).UnixNano(), Text: "begun"},
+			logline.Entry{At: at(2).UnixNano(), Text: `GET "/" 200`},
+			logline.Entry{At: at(4).UnixNano(), Text: "it broke: é", Fields: []string{"level", "error"}}),
+		stream("blog", "worker.1", logline.Entry{At: at(1).UnixNano(), Text: "job 17",
+			Fields: []string{"level", "info"}}, logline.Entry{At: at(3).UnixNano(), Text: "job 18"}),
+		stream("shop", "web.1", logline.Entry{At: at(2).UnixNano(), Text: "a sale"}),
+		logline.Stream{Labels: []string{"source", "audit"}, Lines: []logline.Entry{{At: at(2).UnixNano(), Text: "ann scaled blog"}}})
+	wrote(t, s, stream("blog", "worker.1", logline.Entry{At: at(3).UnixNano(), Text: "job 18"})) // sent again
 	blog := []cluster.AppName{"blog"}
 	for name, c := range map[string]struct {
-		q    cluster.LogSearch
+		q    logline.Search
 		want []string
 	}{
-		"an app, in order": {cluster.LogSearch{Apps: blog},
+		"an app, in order": {logline.Search{Apps: blog},
 			[]string{"web.1: begun", "worker.1: job 17", `web.1: GET "/" 200`, "worker.1: job 18", "web.1: it broke: é"}},
-		"the newest": {cluster.LogSearch{Apps: blog, Last: 2}, []string{"worker.1: job 18", "web.1: it broke: é"}},
-		"a time": {cluster.LogSearch{Apps: blog, Since: at(1), Until: at(3)},
+		"the newest": {logline.Search{Apps: blog, Last: 2}, []string{"worker.1: job 18", "web.1: it broke: é"}},
+		"a time": {logline.Search{Apps: blog, Since: at(1), Until: at(3)},
 			[]string{"worker.1: job 17", `web.1: GET "/" 200`}},
-		"several apps": {cluster.LogSearch{Apps: []cluster.AppName{"blog", "shop"}, Since: at(2), Until: at(3)},
+		"several apps": {logline.Search{Apps: []cluster.AppName{"blog", "shop"}, Since: at(2), Until: at(3)},
 			[]string{`web.1: GET "/" 200`, "web.1: a sale"}},
-		"a process type":       {cluster.LogSearch{Process: "worker"}, []string{"worker.1: job 17", "worker.1: job 18"}},
-		"a regular expression": {cluster.LogSearch{Grep: `^job \d+$`}, []string{"worker.1: job 17", "worker.1: job 18"}},
-		"quotes":               {cluster.LogSearch{Grep: `"/" 2`}, []string{`web.1: GET "/" 200`}},
-		"a level":              {cluster.LogSearch{Level: "warn"}, []string{"web.1: it broke: é"}},
-		"a release":            {cluster.LogSearch{Apps: blog, Release: 3, Last: 1}, []string{"web.1: it broke: é"}},
-		"another release":      {cluster.LogSearch{Release: 4}, []string{}},
-		"the audit trail":      {cluster.LogSearch{Sources: []cluster.LogSource{cluster.LogSourceAudit}}, []string{": ann scaled blog"}},
-		"a query":              {cluster.LogSearch{Query: `sale or 17`}, []string{"worker.1: job 17", "web.1: a sale"}},
-		"a query of one app":   {cluster.LogSearch{Apps: blog, Query: `sale or 17`}, []string{"worker.1: job 17"}},
-		"a count of one app":   {cluster.LogSearch{Apps: []cluster.AppName{"shop"}, Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
-		"an app that took a name": {cluster.LogSearch{Apps: []cluster.AppName{"blog", "shop"},
+		"a process type":       {logline.Search{Process: "worker"}, []string{"worker.1: job 17", "worker.1: job 18"}},
+		"a regular expression": {logline.Search{Grep: `^job \d+$`}, []string{"worker.1: job 17", "worker.1: job 18"}},
+		"quotes":               {logline.Search{Grep: `"/" 2`}, []string{`web.1: GET "/" 200`}},
+		"a level":              {logline.Search{Level: "warn"}, []string{"web.1: it broke: é"}},
+		"a release":            {logline.Search{Apps: blog, Release: 3, Last: 1}, []string{"web.1: it broke: é"}},
+		"another release":      {logline.Search{Release: 4}, []string{}},
+		"the audit trail":      {logline.Search{Sources: []cluster.LogSource{cluster.LogSourceAudit}}, []string{": ann scaled blog"}},
+		"a query":              {logline.Search{Query: `sale or 17`}, []string{"worker.1: job 17", "web.1: a sale"}},
+		"a query of one app":   {logline.Search{Apps: blog, Query: `sale or 17`}, []string{"worker.1: job 17"}},
+		"a count of one app":   {logline.Search{Apps: []cluster.AppName{"shop"}, Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
+		"an app that took a name": {logline.Search{Apps: []cluster.AppName{"blog", "shop"},
 			AppsSince: map[cluster.AppName]time.Time{"blog": at(3)}},
 			[]string{"web.1: a sale", "worker.1: job 18", "web.1: it broke: é"}},
-		"a count of such an app": {cluster.LogSearch{Apps: blog, AppsSince: map[cluster.AppName]time.Time{"blog": at(4)},
+		"a count of such an app": {logline.Search{Apps: blog, AppsSince: map[cluster.AppName]time.Time{"blog": at(4)},
 			Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
-		"a bad query":           {cluster.LogSearch{Query: `sale |`}, nil},
-		"a bad expression":      {cluster.LogSearch{Grep: `(`}, nil},
-		"an app with a pattern": {cluster.LogSearch{Apps: []cluster.AppName{".*"}}, []string{}},
+		"a bad query":           {logline.Search{Query: `sale |`}, nil},
+		"a bad expression":      {logline.Search{Grep: `(`}, nil},
+		"an app with a pattern": {logline.Search{Apps: []cluster.AppName{".*"}}, []string{}},
 	} {
 		got := texts(t, s, c.q)
 		if c.want == nil {
@@ -126,13 +127,13 @@ func TestSearchReadsPages(t *testing.T) {
 	defer s.Close()
 	const all = 2*maxLast + 500
 	start := time.Now().Add(-time.Hour)
-	var lines []cluster.LogEntry
+	var lines []logline.Entry
 	for i := range all {
-		lines = append(lines, cluster.LogEntry{At: start.Add(time.Duration(i/3) * time.Millisecond).UnixNano(),
+		lines = append(lines, logline.Entry{At: start.Add(time.Duration(i/3) * time.Millisecond).UnixNano(),
 			Text: fmt.Sprintf("line %06d", i)})
 	}
 	wrote(t, s, stream("blog", "web.1", lines...))
-	got := texts(t, s, cluster.LogSearch{Apps: []cluster.AppName{"blog"}})
+	got := texts(t, s, logline.Search{Apps: []cluster.AppName{"blog"}})
 	if len(got) != all {
 		t.Fatalf("%d lines of %d: %.300q", len(got), all, got[0])
 	}
@@ -149,11 +150,11 @@ func TestLinesAreCopied(t *testing.T) {
 	defer one.Close()
 	defer other.Close()
 	at := time.Now().Add(-time.Minute).UnixNano()
-	wrote(t, one, stream("blog", "web.1", cluster.LogEntry{At: at, Text: "a <line> & é", Fields: []string{"level", "error"}}),
-		cluster.LogStream{Labels: []string{"source", "audit"}, Lines: []cluster.LogEntry{{At: at, Text: "ann scaled blog"}}})
+	wrote(t, one, stream("blog", "web.1", logline.Entry{At: at, Text: "a <line> & é", Fields: []string{"level", "error"}}),
+		logline.Stream{Labels: []string{"source", "audit"}, Lines: []logline.Entry{{At: at, Text: "ann scaled blog"}}})
 	for _, sources := range [][]cluster.LogSource{nil, {cluster.LogSourceAudit}} {
 		var text bytes.Buffer
-		if err := one.search(t.Context(), cluster.LogSearch{Sources: sources}, &text); err != nil {
+		if err := one.search(t.Context(), logline.Search{Sources: sources}, &text); err != nil {
 			t.Fatal(err)
 		}
 		if n, err := other.addFound(&text); n != 1 || err != nil {
@@ -162,7 +163,7 @@ func TestLinesAreCopied(t *testing.T) {
 	}
 	other.logs.storage.DebugFlush()
 	other.audit.storage.DebugFlush()
-	for want, q := range map[string]cluster.LogSearch{
+	for want, q := range map[string]logline.Search{
 		"[web.1: a <line> & é]": {Level: "error", Process: "web",
 			Release: 3}, "[: ann scaled blog]": {Sources: []cluster.LogSource{cluster.LogSourceAudit}},
 	} {
@@ -175,14 +176,14 @@ func TestLinesAreCopied(t *testing.T) {
 func TestSearchIgnoresColors(t *testing.T) {
 	s, now := open(t, t.TempDir()), time.Now()
 	const colored = "\x1b[31mERROR\x1b[39m \x1b[33m[Main]\x1b[39m stopped"
-	wrote(t, s, stream("blog", "web.1", cluster.LogEntry{At: now.UnixNano(), Text: colored}))
-	for _, q := range []cluster.LogSearch{{Grep: "^ERROR .Main"}, {Query: "ERROR"}, {Query: "ERROR | limit 1"}} {
+	wrote(t, s, stream("blog", "web.1", logline.Entry{At: now.UnixNano(), Text: colored}))
+	for _, q := range []logline.Search{{Grep: "^ERROR .Main"}, {Query: "ERROR"}, {Query: "ERROR | limit 1"}} {
 		q.Since = now.Add(-time.Minute)
 		if got := texts(t, s, q); len(got) != 1 || got[0] != "web.1: "+colored {
 			t.Errorf("%+v: %q", q, got)
 		}
 	}
-	if got := texts(t, s, cluster.LogSearch{Grep: "31m", Since: now.Add(-time.Minute)}); len(got) > 0 {
+	if got := texts(t, s, logline.Search{Grep: "31m", Since: now.Add(-time.Minute)}); len(got) > 0 {
 		t.Errorf("a color code is found: %q", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 // unknownMetrics lists the metrics in a query that have never had a sample. The platform's own metrics are never listed,
@@ -24,7 +24,7 @@ func (s *Stores) unknownMetrics(ctx context.Context, form url.Values, sc scope) 
 		return nil, err
 	}
 	known, _ := values.([]string)
-	for _, m := range cluster.Metrics() {
+	for _, m := range metric.All() {
 		known = append(known, m.Name)
 		if m.Kind == "histogram" {
 			known = append(known, m.Name+"_bucket", m.Name+"_count", m.Name+"_sum")
@@ -32,10 +32,10 @@ func (s *Stores) unknownMetrics(ctx context.Context, form url.Values, sc scope) 
 	}
 	slices.Sort(known)
 	known = slices.Compact(known)
-	out := []cluster.UnknownMetric{}
+	out := []metric.UnknownMetric{}
 	for _, name := range metricsOf(expr) {
 		if _, there := slices.BinarySearch(known, name); !there {
-			out = append(out, cluster.UnknownMetric{Name: name, Near: cluster.NearestMetrics(name, known)})
+			out = append(out, metric.UnknownMetric{Name: name, Near: metric.Nearest(name, known)})
 		}
 	}
 	return out, nil

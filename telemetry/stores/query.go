@@ -20,7 +20,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/storage"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 )
 
 const (
@@ -330,7 +330,7 @@ func metadata(_ context.Context, form url.Values, _ scope) (any, error) {
 		Unit string `json:"unit"`
 	}
 	out := map[string][]about{}
-	for _, m := range cluster.Metrics() {
+	for _, m := range metric.All() {
 		if want := form.Get("metric"); want == "" || want == m.Name {
 			out[m.Name] = []about{{Type: m.Kind, Help: m.Help}}
 		}

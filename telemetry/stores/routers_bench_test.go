@@ -9,24 +9,25 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
 // routed returns a reading of a router for an app that has requests.
-func routed(node, app int) cluster.SampleSet {
-	r := cluster.SampleSet{Labels: []string{"app", fmt.Sprint("app-", app), "node", fmt.Sprint("host-", node), "zone", "a"}}
-	r.Add(cluster.MetricRouterActive, 3)
-	r.Add(cluster.MetricRouterReceived, 1000)
-	r.Add(cluster.MetricRouterSent, 1000)
-	r.Add(cluster.MetricRouterRequests+`{code_class="2xx"}`, 100)
-	r.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, 0)
+func routed(node, app int) metric.SampleSet {
+	r := metric.SampleSet{Labels: []string{"app", fmt.Sprint("app-", app), "node", fmt.Sprint("host-", node), "zone", "a"}}
+	r.Add(metric.RouterActive, 3)
+	r.Add(metric.RouterReceived, 1000)
+	r.Add(metric.RouterSent, 1000)
+	r.Add(metric.RouterRequests+`{code_class="2xx"}`, 100)
+	r.Add(metric.RouterRequests+`{code_class="5xx"}`, 0)
 	for i := 0; cluster.LatencyBound(i) < time.Minute; i += 2 {
-		r.Add(cluster.MetricRouterDurations+`_bucket{le="`+strconv.FormatFloat(cluster.LatencyBound(i).Seconds(), 'g', 6,
+		r.Add(metric.RouterDurations+`_bucket{le="`+strconv.FormatFloat(cluster.LatencyBound(i).Seconds(), 'g', 6,
 			64)+`"}`, float64(100*min(i, 8)))
 	}
-	r.Add(cluster.MetricRouterDurations+`_bucket{le="+Inf"}`, 800)
-	r.Add(cluster.MetricRouterDurations+"_sum", 80)
-	r.Add(cluster.MetricRouterDurations+"_count", 800)
+	r.Add(metric.RouterDurations+`_bucket{le="+Inf"}`, 800)
+	r.Add(metric.RouterDurations+"_sum", 80)
+	r.Add(metric.RouterDurations+"_count", 800)
 	return r
 }
 
@@ -35,14 +36,14 @@ func routed(node, app int) cluster.SampleSet {
 // process.
 func BenchmarkHundredRouters(b *testing.B) {
 	s := openFor(b)
-	var all []cluster.SampleSet
+	var all []metric.SampleSet
 	for i := range 10_000 {
 		all = append(all, routed(i/100, i%100))
 	}
 	var text bytes.Buffer
 	at, spent := time.Now().Add(-11*time.Hour), time.Duration(0)
 	for b.Loop() {
-		at = at.Add(cluster.SampleInterval)
+		at = at.Add(metric.SampleInterval)
 		for _, r := range all {
 			for i := range r.Values {
 				if r.Values[i] > 1 {
@@ -59,5 +60,5 @@ func BenchmarkHundredRouters(b *testing.B) {
 		}
 		spent += cpuTime(b) - began
 	}
-	b.ReportMetric(100*spent.Seconds()/(float64(b.N)*cluster.SampleInterval.Seconds()), "%core")
+	b.ReportMetric(100*spent.Seconds()/(float64(b.N)*metric.SampleInterval.Seconds()), "%core")
 }

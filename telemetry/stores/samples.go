@@ -16,13 +16,13 @@ import (
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/storage"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
 // staleAfter is the time after its last reading at which a source counts as gone. Its series are then marked stale, so
 // that sums drop a stopped replica.
-const staleAfter = 3 * cluster.SampleInterval
+const staleAfter = 3 * metric.SampleInterval
 
 // maxClockSkew is the largest tolerated clock skew. Batches from further in the future are dropped.
 const maxClockSkew = 10 * time.Minute
@@ -134,7 +134,7 @@ func (s *sources) append(app storage.Appender, set *telemetry.PackedSet, least p
 	if len(src.series) != len(set.Values) {
 		return fmt.Errorf("a set has %d values, and had %d", len(set.Values), len(src.series))
 	}
-	var from cluster.SampleSet // decoded only if a series is new
+	var from metric.SampleSet // decoded only if a series is new
 	dropped := 0
 	for i, v := range set.Values {
 		done, err := src.append(app, set.At, i, v)
@@ -175,7 +175,7 @@ func (src *source) append(app storage.Appender, at int64, i int, v float64) (the
 
 // appendNewSeries adds value i of r to a series that is new or not in memory. It returns 0 if the labels are invalid,
 // and noRoom if the series lacks the priority least.
-func appendNewSeries(app storage.Appender, at int64, r *cluster.SampleSet, i int, least priority) (storage.SeriesRef, error) {
+func appendNewSeries(app storage.Appender, at int64, r *metric.SampleSet, i int, least priority) (storage.SeriesRef, error) {
 	l, err := labelsOf(r.Names[i], r.Labels)
 	if err != nil || l.IsEmpty() {
 		return 0, err
@@ -195,7 +195,7 @@ func appendNewSeries(app storage.Appender, at int64, r *cluster.SampleSet, i int
 
 // labelsOf combines the common labels with the labels in a metric's name, as in `name{le="0.1"}`.
 func labelsOf(name string, common []string) (labels.Labels, error) {
-	metric, own, ok := cluster.SplitSeries(name)
+	metric, own, ok := metric.SplitSeries(name)
 	if !ok {
 		return labels.EmptyLabels(), fmt.Errorf("metric %q has invalid labels", name)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/scripts/scale"
 	"paas/telemetry"
 )
@@ -37,8 +38,8 @@ func benchmarkStore(b *testing.B, size scale.Size, maxBytes int64, span time.Dur
 
 	at, spent, peak := time.Now().Add(-2*time.Hour), time.Duration(0), int64(0)
 	var data []byte
-	for round := range int(span / cluster.SampleInterval) {
-		at = at.Add(cluster.SampleInterval)
+	for round := range int(span / metric.SampleInterval) {
+		at = at.Add(metric.SampleInterval)
 		advance(sets, round)
 		batch := telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: sets}}}
 		data = batch.AppendPacked(data[:0])
@@ -72,27 +73,27 @@ func memoryUse() (heap, total int64) {
 }
 
 // clusterSamples returns the samples of all nodes, and those of the leader that grow with the cluster.
-func clusterSamples(size scale.Size) (all []cluster.SampleSet) {
+func clusterSamples(size scale.Size) (all []metric.SampleSet) {
 	for i := range int(size) {
 		n := scale.Node(i)
-		up := cluster.SampleSet{Names: []string{cluster.MetricNodeUp}, Values: []float64{1}}
+		up := metric.SampleSet{Names: []string{metric.NodeUp}, Values: []float64{1}}
 		for _, set := range append(scale.Samples(size, i), up) {
 			set.Labels = append(set.Labels, "node", n.Name, "zone", n.Zone)
 			all = append(all, set)
 		}
 	}
 	for n := range size.Replicas() {
-		all = append(all, cluster.SampleSet{Labels: scale.ReplicaLabels(n), Values: []float64{0, 0},
-			Names: []string{cluster.MetricInstanceRestarts, cluster.MetricInstanceOutOfMemory}})
+		all = append(all, metric.SampleSet{Labels: scale.ReplicaLabels(n), Values: []float64{0, 0},
+			Names: []string{metric.InstanceRestarts, metric.InstanceOutOfMemory}})
 	}
 	return all
 }
 
 // advance lets the counters in sets grow unevenly.
-func advance(sets []cluster.SampleSet, round int) {
+func advance(sets []metric.SampleSet, round int) {
 	for _, set := range sets {
 		for i, v := range set.Values {
-			if v > 1000 && set.Names[i] != cluster.MetricInstanceMemoryLimit {
+			if v > 1000 && set.Names[i] != metric.InstanceMemoryLimit {
 				set.Values[i] += float64(round*round%47 + 1)
 			}
 		}

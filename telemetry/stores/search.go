@@ -17,6 +17,7 @@ import (
 	"github.com/VictoriaMetrics/VictoriaLogs/lib/logstorage"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 const (
@@ -29,7 +30,7 @@ const (
 )
 
 // search writes the lines that match q, oldest first, as one JSON object per row.
-func (s *Stores) search(ctx context.Context, q cluster.LogSearch, w io.Writer) error {
+func (s *Stores) search(ctx context.Context, q logline.Search, w io.Writer) error {
 	from, kept := s.logs, s.cfg.Retention
 	if slices.Equal(q.Sources, []cluster.LogSource{cluster.LogSourceAudit}) {
 		from, kept = s.audit, s.cfg.AuditRetention
@@ -60,7 +61,7 @@ func hasPipes(query string) bool {
 }
 
 // newest finds the last lines by going back in time.
-func (l *lines) newest(ctx context.Context, q cluster.LogSearch, emit func(logRow) error) error {
+func (l *lines) newest(ctx context.Context, q logline.Search, emit func(logRow) error) error {
 	var all []logRow
 	limit := min(q.Last, maxLast)
 	until := q.Until
@@ -89,7 +90,7 @@ func (l *lines) newest(ctx context.Context, q cluster.LogSearch, emit func(logRo
 }
 
 // all finds every line, one time range after another. A range with too many lines is cut short.
-func (l *lines) all(ctx context.Context, q cluster.LogSearch, emit func(logRow) error) error {
+func (l *lines) all(ctx context.Context, q logline.Search, emit func(logRow) error) error {
 	for span, since := firstSpan, q.Since; since.Before(q.Until); {
 		part := q
 		part.Since, part.Until = since, since.Add(span)
@@ -141,7 +142,7 @@ func sendAll(all []logRow, emit func(logRow) error) error {
 }
 
 // first returns at most limit of the newest or the oldest lines, sorted by time.
-func (l *lines) first(ctx context.Context, q cluster.LogSearch, newest bool, limit int) ([]logRow, error) {
+func (l *lines) first(ctx context.Context, q logline.Search, newest bool, limit int) ([]logRow, error) {
 	query, err := parseSearch(q)
 	if err != nil {
 		return nil, err
@@ -155,7 +156,7 @@ func (l *lines) first(ctx context.Context, q cluster.LogSearch, newest bool, lim
 }
 
 // table runs a query that computes something, such as a count.
-func (l *lines) table(ctx context.Context, q cluster.LogSearch, emit func(logRow) error) error {
+func (l *lines) table(ctx context.Context, q logline.Search, emit func(logRow) error) error {
 	query, err := parseSearch(q)
 	if err != nil {
 		return err
@@ -196,7 +197,7 @@ func (l *lines) blocks(ctx context.Context, q *logstorage.Query, take func(*logs
 
 // parseSearch converts q to a LogsQL query. Its other filters apply to all parts of Query, so that a search never finds
 // lines of other apps.
-func parseSearch(q cluster.LogSearch) (*logstorage.Query, error) {
+func parseSearch(q logline.Search) (*logstorage.Query, error) {
 	text := strings.TrimSpace(q.Query)
 	if text == "" {
 		text = "*"
@@ -221,7 +222,7 @@ func parseSearch(q cluster.LogSearch) (*logstorage.Query, error) {
 }
 
 // conditionsOf returns the LogsQL filters for everything but the time range and Query.
-func conditionsOf(q cluster.LogSearch) ([]string, error) {
+func conditionsOf(q logline.Search) ([]string, error) {
 	var labels, all []string
 	one := func(name, value string) {
 		if value != "" {
@@ -252,7 +253,7 @@ func conditionsOf(q cluster.LogSearch) ([]string, error) {
 		all = append(all, "release:="+strconv.Quote(q.Release.String()))
 	}
 	if q.Level != "" {
-		levels := cluster.LogLevels()
+		levels := logline.Levels()
 		i := slices.Index(levels, q.Level)
 		if i < 0 {
 			return nil, bad("unknown level %q: use one of %s", q.Level, strings.Join(levels, ", "))
@@ -278,7 +279,7 @@ func words[T ~string](all []T) []string {
 
 // serveSearch responds with the matching lines. An error after the first line aborts the response.
 func (s *Stores) serveSearch(w http.ResponseWriter, r *http.Request) {
-	var q cluster.LogSearch
+	var q logline.Search
 	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -68,7 +68,7 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 
 // sweepLoop periodically ends the series of silent sources, until ctx ends.
 func (s *Stores) sweepLoop(ctx context.Context) error {
-	tick := time.NewTicker(cluster.SampleInterval)
+	tick := time.NewTicker(metric.SampleInterval)
 	defer tick.Stop()
 	for {
 		select {

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/prometheus/tsdb"
 	"github.com/prometheus/prometheus/util/compression"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	_ "paas/telemetry/quiet" // before the databases
 )
 
@@ -45,7 +45,7 @@ const (
 	// Samples that fill a gap are refused if they are older than lateTime.
 	lateTime = 12 * time.Hour
 	// A query uses a sample for lookback after its time.
-	lookback = 4 * cluster.SampleInterval
+	lookback = 4 * metric.SampleInterval
 	// queryTime bounds one query.
 	queryTime = 20 * time.Second
 	// sampleBytes is the memory that the query engine needs for one sample.

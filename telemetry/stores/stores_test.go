@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -45,7 +45,7 @@ type world struct {
 }
 
 func (w world) at(step int) time.Time {
-	return w.start.Add(time.Duration(step) * cluster.SampleInterval)
+	return w.start.Add(time.Duration(step) * metric.SampleInterval)
 }
 
 // fill writes the steps from one to another, the last one not included.
@@ -53,13 +53,13 @@ func (w world) fill(t *testing.T, s *Stores, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
 		at := w.at(i).UnixMilli()
-		host := cluster.SampleSet{Labels: []string{"node", "one", "zone", "a"}}
-		host.Add(cluster.MetricNodeCPUs, 2)
-		b := telemetry.Batch{At: at, Moments: []telemetry.Moment{{At: at, Readings: []cluster.SampleSet{host}}}}
+		host := metric.SampleSet{Labels: []string{"node", "one", "zone", "a"}}
+		host.Add(metric.NodeCPUs, 2)
+		b := telemetry.Batch{At: at, Moments: []telemetry.Moment{{At: at, Readings: []metric.SampleSet{host}}}}
 		for n, app := range []string{"blog", "shop"} {
-			r := cluster.SampleSet{Labels: []string{"app", app, "node", "one"}}
-			r.Add(cluster.MetricRouterRequests+`{code_class="2xx"}`, float64(i*50*(n+1)))
-			r.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, float64(i*5))
+			r := metric.SampleSet{Labels: []string{"app", app, "node", "one"}}
+			r.Add(metric.RouterRequests+`{code_class="2xx"}`, float64(i*50*(n+1)))
+			r.Add(metric.RouterRequests+`{code_class="5xx"}`, float64(i*5))
 			b.Moments[0].Readings = append(b.Moments[0].Readings, r)
 		}
 		if err := write(t, s, &b); err != nil {
@@ -166,12 +166,12 @@ func TestBadQueriesAreRefused(t *testing.T) {
 // measure writes a host's readings for one moment, and marks silent sources as stale.
 func measure(t *testing.T, s *Stores, at time.Time, names ...string) {
 	t.Helper()
-	r := cluster.SampleSet{Labels: []string{"node", "two"}}
+	r := metric.SampleSet{Labels: []string{"node", "two"}}
 	for _, n := range names {
 		r.Add(n, 1)
 	}
 	if err := write(t, s, &telemetry.Batch{At: at.UnixMilli(),
-		Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: []cluster.SampleSet{r}}}}); err != nil {
+		Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: []metric.SampleSet{r}}}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.sweep(t.Context()); err != nil {
@@ -352,7 +352,7 @@ func TestLabelsOfMetrics(t *testing.T) {
 		`up`:               `{__name__="up", app="a"}`,
 		`n{le="0.1"}`:      `{__name__="n", app="a", le="0.1"}`,
 		`n{x="1",y="b c"}`: `{__name__="n", app="a", x="1", y="b c"}`,
-		cluster.JoinSeries("n", []string{"x", `a",b="\`, "y", "\n}"}): `{__name__="n", app="a", x="a\",b=\"\\", y="\n}"}`,
+		metric.JoinSeries("n", []string{"x", `a",b="\`, "y", "\n}"}): `{__name__="n", app="a", x="a\",b=\"\\", y="\n}"}`,
 		`n{`:     "",
 		`n{x="1`: "",
 	} {

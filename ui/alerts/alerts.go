@@ -13,6 +13,7 @@ import (
 	"paas/api/paging"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/metric"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -208,7 +209,7 @@ func afterText(d time.Duration) string {
 }
 
 // unknownMetricsText warns of metrics that have no data; "" if all have.
-func unknownMetricsText(all []cluster.UnknownMetric) string {
+func unknownMetricsText(all []metric.UnknownMetric) string {
 	var lines []string
 	for _, m := range all {
 		text := "No data yet for the metric " + m.Name + "."

@@ -9,6 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/ui/logs"
 	"paas/ui/web"
 )
@@ -34,7 +35,7 @@ func lastLines(read func(io.Writer) error) ([]string, error) {
 // CrashLog returns the last lines of the replica that made a deployment fail, as far as they are stored and the user may
 // read them.
 func CrashLog(ctx context.Context, v *web.Visit, d *cluster.Deployment) (rows []logs.Row) {
-	q := cluster.LogSearch{Apps: []cluster.AppName{d.App}, Sources: []cluster.LogSource{cluster.LogSourceApp}, Release: d.Release,
+	q := logline.Search{Apps: []cluster.AppName{d.App}, Sources: []cluster.LogSource{cluster.LogSourceApp}, Release: d.Release,
 		Since: d.CreatedAt.Add(-time.Minute), Last: 2 * logs.LastLines}
 	if d.Failure != nil {
 		q.Instance = d.Failure.Instance

@@ -16,6 +16,7 @@ import (
 	"paas/api/paging"
 	"paas/builder/detect"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/humanize"
@@ -81,7 +82,7 @@ func showRuns(ctx context.Context, v *web.Visit) (*web.View, error) {
 				since = r.Began
 			}
 		}
-		q := cluster.LogSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.LogSource{cluster.LogSourceApp},
+		q := logline.Search{Apps: []cluster.AppName{a.Name}, Sources: []cluster.LogSource{cluster.LogSourceApp},
 			Process: logs.OneOffs, Since: since, Last: runLines}
 		_ = web.IgnoreMetricsError(v.API.SearchOutput(ctx, q, func(l mesh.LogLine) error {
 			l.App = a.Name

@@ -13,6 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/ui/web"
 	"paas/wait"
 )
@@ -75,7 +76,7 @@ func (h handler) followLogs(w http.ResponseWriter, r *http.Request) {
 }
 
 // followSearch polls for lines after the last one, and sends each line once.
-func followSearch(ctx context.Context, v *web.Visit, q cluster.LogSearch, since time.Time, send func(mesh.LogLine) error) error {
+func followSearch(ctx context.Context, v *web.Visit, q logline.Search, since time.Time, send func(mesh.LogLine) error) error {
 	if since.IsZero() {
 		since = v.Now
 	}

@@ -14,6 +14,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/ui/chart"
 	"paas/ui/humanize"
 	"paas/ui/web"
@@ -78,7 +79,7 @@ func showRequests(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, cluster.Invalid("query", "unknown status %.20q", p.Status).Because("it must be 2xx, 3xx, 4xx or 5xx")
 	}
 	p.Newest = p.Status == "4xx" || p.Status == "5xx"
-	groups := cluster.LogSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.LogSource{cluster.LogSourceRouter},
+	groups := logline.Search{Apps: []cluster.AppName{a.Name}, Sources: []cluster.LogSource{cluster.LogSourceRouter},
 		Since: p.Period.From, Until: p.Period.To}
 	single, order, groupOrder := groups, "ms", "p95"
 	if p.Newest {

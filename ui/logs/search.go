@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/logline"
 	"paas/ui/chart"
 )
 
@@ -48,9 +49,9 @@ func (s Search) Query() string {
 func (s Search) needsStore() bool { return s.Words+s.Source+s.Level+s.Release+s.Field != "" }
 
 // Request converts s to an API request.
-func (s Search) Request(app cluster.AppName, now time.Time, last int) (q cluster.LogSearch, err error) {
+func (s Search) Request(app cluster.AppName, now time.Time, last int) (q logline.Search, err error) {
 	period := chart.PeriodOf(s.Since, now)
-	q = cluster.LogSearch{Apps: []cluster.AppName{app}, Level: s.Level, Since: period.From, Last: last}
+	q = logline.Search{Apps: []cluster.AppName{app}, Level: s.Level, Since: period.From, Last: last}
 	if period.Fixed {
 		q.Until = period.To
 	}
@@ -100,7 +101,7 @@ func (s Search) textFilters() (grep, query string, err error) {
 }
 
 // logsCommand returns the command that makes the same search.
-func logsCommand(q cluster.LogSearch, period chart.Period) string {
+func logsCommand(q logline.Search, period chart.Period) string {
 	command := fmt.Sprintf("paas logs -a %s %s", q.Apps[0], period.Flags())
 	for _, source := range q.Sources {
 		command += " --source " + string(source)

@@ -35,7 +35,7 @@ type Fake struct {
 type fakeContainer struct {
 	engine.Container
 	spec engine.Spec
-	logs []engine.LogEntry
+	logs []engine.Entry
 }
 
 // New returns a running engine without images, containers or volumes.
@@ -151,7 +151,7 @@ func (f *Fake) Start(_ context.Context, id string) error {
 	}
 	c.Created, c.Running, c.StartedAt, c.PID, c.IP = false, true, time.Now(), 4711, "10.0.0."+id[1:]
 	for _, l := range p.output {
-		c.logs = append(c.logs, engine.LogEntry{At: time.Now(), Text: l})
+		c.logs = append(c.logs, engine.Entry{At: time.Now(), Text: l})
 	}
 	if p.ends {
 		time.AfterFunc(p.after, func() {
@@ -271,7 +271,7 @@ func (f *Fake) Watch(ctx context.Context, connected func(), news func(engine.Eve
 	}
 }
 
-func (f *Fake) Logs(_ context.Context, id string, q engine.LogQuery, line func(engine.LogEntry) error) error {
+func (f *Fake) Logs(_ context.Context, id string, q engine.LogQuery, line func(engine.Entry) error) error {
 	if err := f.lock(); err != nil {
 		return err
 	}

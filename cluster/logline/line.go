@@ -1,0 +1,41 @@
+package logline
+
+import (
+	"strings"
+
+	"paas/cluster"
+)
+
+// MaxText bounds a line's text, in bytes.
+const MaxText = 16 << 10
+
+// Stream holds log lines from one source.
+type Stream struct {
+	// Labels name the source: name, value, name, value…
+	Labels []string `json:"l"`
+	Lines  []Entry  `json:"m"`
+	// Born is App.Born of the app in Labels; 0 if the node does not know it. It is not stored.
+	Born int64 `json:"b,omitempty"`
+}
+
+// Entry is one log line.
+type Entry struct {
+	At   int64  `json:"t"` // Unix time in ns
+	Text string `json:"x"`
+	// Fields describe the line further: name, value, name, value…
+	Fields []string `json:"f,omitempty"`
+}
+
+// Levels returns the log levels, lowest first.
+func Levels() []string { return []string{"debug", "info", "warn", "error"} }
+
+// colorRE matches the escape sequences that set a color or style, or erase the rest of a line.
+var colorRE = cluster.Pattern(`\x1b\[[0-9;:]*[mK]`)
+
+// StripColors returns a log line without its color codes.
+func StripColors(text string) string {
+	if strings.IndexByte(text, 0x1b) < 0 {
+		return text
+	}
+	return colorRE().ReplaceAllLiteralString(text, "")
+}
