@@ -50,7 +50,7 @@ func actorWithParents(st *cluster.State, t *cluster.Token) rest.Actor {
 	return a
 }
 
-// parents returns the value for api.Actor.Parents.
+// parents returns the value for rest.Actor.Parents.
 func parents(st *cluster.State) (all map[cluster.AppName]cluster.AppName) {
 	for app := range st.Apps() {
 		if root := st.RootOf(app); root != nil && root != app {
