@@ -72,7 +72,7 @@ unit: ## tests without Docker; properties with the same cases in every run, so t
 
 SEEDS ?= 1-200
 simulate: ## the control plane in fake time under seeded faults; SEEDS=N replays one, RUNS=2 checks that replays are exact
-	RUNS=$(RUNS) scripts/simulate $(SEEDS)
+	$(FEWER_GCS) RUNS=$(RUNS) scripts/simulate $(SEEDS)
 
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE
@@ -93,7 +93,7 @@ explore: ## the properties with new cases, for EXPLORE; what it finds is reprodu
 	while [ $$(date +%s) -lt $$end ]; do RAPID_NOFAILFILE=1 RAPID_CHECKS=1000 RAPID_STEPS=100 go test -count=1 -run "$$(git grep -h -B40 'rapid\.Check' -- '*_test.go' | sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' | sort -u | paste -sd'|')" $(PROPERTIES) || exit 1; done
 
 acme: ## certificates from a real ACME server (Pebble, a Go module) on loopback
-	go test -tags acme -timeout 10m -run 'ACME|AnyRouter' ./router ./server
+	$(FEWER_GCS) go test -tags acme -timeout 10m -run 'ACME|AnyRouter' ./router ./server
 
 interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, Postfix, BIND, rsyslog, Prometheus and MinIO; needs root and micromamba
 	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./scripts/interop
@@ -143,7 +143,7 @@ templates: build ## the templates whose software Debian, conda-forge, npm or Go 
 	$(IAC_TEST) TestTemplates
 
 dashboard-test: ## the pages of a made-up cluster, in a browser
-	go test -tags e2e -count=1 -timeout 10m ./scripts/dashboard
+	$(FEWER_GCS) go test -tags e2e -count=1 -timeout 10m ./scripts/dashboard
 
 screenshots: ## every page of the dashboard by day, by night and on a phone, in bin/screenshots
 	@scripts/host browser
@@ -166,12 +166,12 @@ vagrant-test: build ## the cluster of the Vagrantfile, with one machine powered 
 	scripts/vagrant-test
 
 TSC = scripts/dashboard/node_modules/.bin/tsc
-STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
 check: ## formatting, vet, the types for all TARGETS, and staticcheck; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
 	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
 	$(FEWER_GCS) nice -n 19 go run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
+	$(FEWER_GCS) nice -n 19 go build -C scripts/staticcheck -o ../../bin/staticcheck tool # "go tool" ignores GOFLAGS
+	GOGC=off GOMEMLIMIT=3GiB nice -n 19 bin/staticcheck -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 
 FUZZTIME ?= 20s

@@ -526,6 +526,7 @@ func TestNothingReachesAShell(t *testing.T) {
 // programs is who may start others, and what.
 var programs = map[string]string{
 	"scripts/browser/network_linux.go":   "Chromium, through a copy of the test program",
+	"scripts/browser/browser.go":         "nothing: it only looks for the headless shell",
 	"scripts/browser/network_other.go":   "nothing: it only takes the command",
 	"agent/carrier/client.go":            "this program, as the carrier of links",
 	"agent/engine/firewall_shortcuts.go": "iptables, for one rule in the chain that Docker leaves to its users",

@@ -66,16 +66,16 @@ func (b *lockedBuffer) String() string {
 // orders counts what was ordered; a request whose nonce is refused is no order.
 func (p *pebble) orders() int { return strings.Count(p.log.String(), "Added order ") }
 
-// pebbleBinary builds the server once, into Go's own cache.
+// pebbleBinary builds the server once. "go tool" would ignore GOFLAGS, and compile the standard library again.
 var pebbleBinary = sync.OnceValues(func() (string, error) {
-	cmd := exec.Command("go", "tool", "-n", "pebble")
-	cmd.Dir = filepath.Join("testdata", "pebble")
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
+	path, err := filepath.Abs("../bin/pebble")
 	if err != nil {
-		return "", fmt.Errorf("build pebble: %w", err)
+		return "", err
 	}
-	return strings.TrimSpace(string(out)), nil
+	if out, err := exec.Command("go", "build", "-C", "testdata/pebble", "-o", path, "tool").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build pebble: %w\n%s", err, out)
+	}
+	return path, nil
 })
 
 // startPebble runs an ACME server that validates at the given ports.

@@ -25,11 +25,9 @@ import (
 // startPebble runs an ACME server on loopback that validates DNS-01 challenges at dnsServer. It rejects some nonces.
 func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer) {
 	t.Helper()
-	find := exec.Command("go", "tool", "-n", "pebble")
-	find.Dir = filepath.Join("..", "router", "testdata", "pebble")
-	bin, err := find.Output()
-	if err != nil {
-		t.Fatalf("build pebble: %v", err)
+	bin := filepath.Join(t.TempDir(), "pebble")
+	if out, err := exec.Command("go", "build", "-C", "../router/testdata/pebble", "-o", bin, "tool").CombinedOutput(); err != nil {
+		t.Fatalf("build pebble: %v\n%s", err, out)
 	}
 	known := httptest.NewTLSServer(http.NotFoundHandler()) // it has a certificate for loopback
 	defer known.Close()
@@ -51,7 +49,7 @@ func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer
 		}
 	}
 	said := &syncBuffer{}
-	cmd := exec.Command(strings.TrimSpace(string(bin)), "-config", filepath.Join(dir, "config.json"), "-dnsserver", dnsServer)
+	cmd := exec.Command(bin, "-config", filepath.Join(dir, "config.json"), "-dnsserver", dnsServer)
 	cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=20")
 	cmd.Stdout, cmd.Stderr = said, said
 	if err := cmd.Start(); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"time"
 
@@ -30,6 +31,14 @@ func Start(ctx context.Context, more ...chromedp.ExecAllocatorOption) (context.C
 		return nil, nil, fmt.Errorf("start Chromium: %w", err)
 	}
 	return tab, stop, nil
+}
+
+// HeadlessShell is an option of Start that selects Chromium's headless shell if it is installed. It renders pages with
+// the same engine, and needs much less CPU time because it lacks the rest of the browser.
+func HeadlessShell(a *chromedp.ExecAllocator) {
+	if path, err := exec.LookPath("chromium-headless-shell"); err == nil {
+		chromedp.ExecPath(path)(a)
+	}
 }
 
 // replaced matches Chromium's errors for an element that left the page after it was found.

@@ -19,8 +19,9 @@ import (
 )
 
 func main() {
+	sources := sourceCache{token.NewFileSet(), map[string]*ast.File{}}
 	for _, target := range os.Args[1:] {
-		if err := check(target); err != nil {
+		if err := check(target, sources); err != nil {
 			fmt.Fprintf(os.Stderr, "%s:\n%v\n", target, err)
 			os.Exit(1)
 		}
@@ -39,7 +40,21 @@ type importer func(path string) (*types.Package, error)
 
 func (i importer) Import(path string) (*types.Package, error) { return i(path) }
 
-func check(target string) error {
+// sourceCache parses each file once, because the platforms share most of them.
+type sourceCache struct {
+	fset  *token.FileSet
+	files map[string]*ast.File
+}
+
+func (c sourceCache) parse(path string) (f *ast.File, err error) {
+	if f = c.files[path]; f == nil {
+		f, err = parser.ParseFile(c.fset, path, nil, parser.SkipObjectResolution)
+		c.files[path] = f
+	}
+	return f, err
+}
+
+func check(target string, sources sourceCache) error {
 	goos, goarch, _ := strings.Cut(target, "/")
 	list := exec.Command("go", "list", "-deps", "-json=ImportPath,Dir,GoFiles,ImportMap,Module", ".")
 	list.Env, list.Stderr = append(os.Environ(), "GOOS="+goos, "GOARCH="+goarch, "CGO_ENABLED=0"), os.Stderr
@@ -47,7 +62,7 @@ func check(target string) error {
 	if err != nil {
 		return fmt.Errorf("list packages: %w", err)
 	}
-	fset, checked := token.NewFileSet(), map[string]*types.Package{"unsafe": types.Unsafe}
+	checked := map[string]*types.Package{"unsafe": types.Unsafe}
 	var errs []error
 	for packages := json.NewDecoder(bytes.NewReader(out)); packages.More(); { // dependencies come first
 		var p listed
@@ -59,7 +74,7 @@ func check(target string) error {
 		}
 		var files []*ast.File
 		for _, name := range p.GoFiles {
-			f, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+			f, err := sources.parse(filepath.Join(p.Dir, name))
 			if err != nil {
 				return err
 			}
@@ -75,7 +90,7 @@ func check(target string) error {
 				return checked[path], nil
 			}),
 		}
-		checked[p.ImportPath], _ = config.Check(p.ImportPath, fset, files, nil) // Error has seen the errors
+		checked[p.ImportPath], _ = config.Check(p.ImportPath, sources.fset, files, nil) // Error has seen the errors
 	}
 	return errors.Join(errs...)
 }

@@ -35,7 +35,7 @@ func newSite(t testing.TB, nodes, apps, replicas int) *site {
 	t.Helper()
 	s := &site{t: t}
 	s.start("127.0.0.1:0", newFakeCluster(nodes, apps, replicas))
-	tab, end, err := browser.Start(context.Background())
+	tab, end, err := browser.Start(context.Background(), browser.HeadlessShell)
 	if err != nil {
 		t.Fatal(err)
 	}
