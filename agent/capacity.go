@@ -6,6 +6,7 @@ import (
 	goruntime "runtime"
 	"strconv"
 	"strings"
+	"time"
 
 	"paas/agent/engine"
 )
@@ -41,6 +42,9 @@ func (s Share) capacity(memoryBytes int64, cpus int) (bytes, milli int64) {
 	return memoryBytes - keep, milli - min(milli*reserveMilliPerCPU/1000, reserveMilliMax)
 }
 
+// infoTimeout limits a request for information from Docker, so that a hung engine does not delay a session.
+const infoTimeout = time.Second
+
 // engineInfo is what the node's engine says of itself and the host. When it does
 // not answer, the host is asked: a node is no smaller because its engine is down.
 // A node without apps has nothing to offer.
@@ -51,7 +55,7 @@ func (a *Agent) engineInfo(ctx context.Context) engine.Info {
 	}
 	// An engine that hangs must not keep the node from its servers, for which it
 	// would be down, with everything on it placed elsewhere.
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, infoTimeout)
 	defer cancel()
 	if info, err := a.runtime.Engine.Info(ctx); err == nil {
 		return info

@@ -20,7 +20,7 @@ import (
 func TestAnotherServerIsAskedInTime(t *testing.T) {
 	var r redials
 	gone := errors.New("the session ended")
-	if took := r.next(gone, 3) + dialTimeout + r.next(gone, 3); took > mesh.NodeLease/2 {
+	if took := r.next(gone, 3) + mesh.DialTimeout(3) + r.next(gone, 3); took > mesh.NodeLease/2 {
 		t.Errorf("a third server is asked after %s, which is more than half a lease", took)
 	}
 }

@@ -20,8 +20,6 @@ import (
 )
 
 const (
-	// dialTimeout leaves time for a second server inside half a lease.
-	dialTimeout = mesh.NodeLease / 4
 	// sessionSound is how long a session must last for the next wait to be short again.
 	sessionSound = 5 * time.Second
 	// removedPause is how often a node that was removed asks again: only one server may
@@ -166,7 +164,7 @@ func (a *Agent) heartbeat() mesh.Heartbeat {
 
 // dial connects to a server and proves who both are.
 func (a *Agent) dial(ctx context.Context, server string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, mesh.DialTimeout(len(a.hosts.now().Members)))
 	defer cancel()
 	raw, err := mesh.DialHost(ctx, server, mesh.ALPNSession)
 	if err != nil {

@@ -106,7 +106,7 @@ func (a *Agent) engineRoot(ctx context.Context) string {
 	if a.docker == nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, infoTimeout)
 	defer cancel()
 	info, err := a.docker.Info(ctx)
 	if err != nil {

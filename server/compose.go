@@ -100,7 +100,8 @@ func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.
 	domains = certs.New(s.Plane, certs.Config{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
 		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
-		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, PlanRestart: s.fleet.PlanRestart, Logger: c.Logger,
+		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, PlanRestart: s.fleet.PlanRestart,
+		Nodes: func() int { return s.Store.State().NodeCount() }, Logger: c.Logger,
 	})
 	return domains, sessions, nil
 }

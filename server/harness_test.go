@@ -42,6 +42,12 @@ func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "pre-receive" {
 		os.Exit(githost.GitHook(os.Args, os.Stdin, os.Stdout))
 	}
+	if dir := os.Getenv(benchAgentsDir); dir != "" {
+		if err := runBenchAgents(dir); err != nil {
+			panic(err)
+		}
+		return
+	}
 	// Tests mostly wait for servers, so more run at once than there are processors. The command
 	// line is parsed later and wins. Tests that mostly compute are not parallel: they would
 	// starve the heartbeats of the others.

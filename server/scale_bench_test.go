@@ -1,21 +1,15 @@
 package server
 
 import (
-	"context"
-	"log/slog"
-	"math/rand/v2"
 	"os"
 	"runtime"
 	"runtime/debug"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/identity"
 	"paas/scripts/scale"
 	"paas/server/control"
 	"paas/store"
@@ -93,89 +87,4 @@ func nodesEverDown(h *host, size scale.Size) (count int) {
 		}
 	}
 	return count
-}
-
-// BenchmarkScaleNewLeader lets all nodes connect at once to a server that has just become the leader, and counts those
-// that it declares down. The sessions are real, with mutual TLS. Their agents run in this process, so they compete with
-// the leader for CPU time; they send no metrics.
-func BenchmarkScaleNewLeader(b *testing.B) {
-	scale.Run(b, func(b *testing.B, size scale.Size) {
-		h := stoppedWith(b, scale.Settled(size))
-		roster := scale.Change(scale.Unplaced(size), func(d *cluster.Draft) {
-			for n := range h.server.Store.State().Nodes() {
-				d.PutNode(*n)
-			}
-		}).Roster()
-		agents := &benchAgents{address: h.listen, roster: roster}
-		var nodes []*identity.Node
-		for i := range int(size) {
-			n, err := h.server.trust.authority.NewNode(scale.NodeID(i), identity.RoleAgent, nil, time.Now())
-			if err != nil {
-				b.Fatal(err)
-			}
-			nodes = append(nodes, n)
-		}
-		h.start()
-		ctx, cancel := context.WithCancel(b.Context())
-		var running sync.WaitGroup
-		defer running.Wait()
-		defer cancel()
-		start := time.Now()
-		for i, n := range nodes {
-			running.Go(func() { agents.run(ctx, n, scale.Node(i)) })
-		}
-		for agents.served.Load() < int64(size) {
-			if _ = wait.Sleep(ctx, 100*time.Millisecond); time.Since(start) > 3*time.Minute {
-				b.Errorf("after 3 minutes, only %d agents have their assignments", agents.served.Load())
-				break
-			}
-		}
-		b.ReportMetric(time.Since(start).Seconds(), "s-until-connected")
-		_ = wait.Sleep(ctx, mesh.MaxRedialDelay+2*mesh.NodeLease)
-		b.ReportMetric(0, "ns/op")
-		b.ReportMetric(float64(nodesEverDown(h, size)), "declared-down")
-		b.ReportMetric(float64(agents.opened.Load())/float64(size), "sessions/node")
-	})
-}
-
-// benchAgents are the sessions of many agents, with the timeouts and retries of package agent.
-type benchAgents struct {
-	address string
-	roster  *cluster.Roster
-	opened  atomic.Int64 // sessions so far
-	served  atomic.Int64 // open sessions that have received assignments
-}
-
-func (a *benchAgents) run(ctx context.Context, id *identity.Node, n cluster.Node) {
-	for failures := 1; ctx.Err() == nil; failures++ {
-		delay := mesh.RedialDelay(failures, len(a.roster.Members))
-		_ = wait.Sleep(ctx, delay/2+rand.N(delay/2))
-		_ = a.session(ctx, id, n) // the benchmark counts the sessions
-	}
-}
-
-func (a *benchAgents) session(ctx context.Context, id *identity.Node, n cluster.Node) error {
-	dialing, cancel := context.WithTimeout(ctx, mesh.NodeLease/4)
-	defer cancel()
-	conn, err := dialTLS(dialing, a.address, id.ClientConfig(mesh.ALPNSession))
-	if err != nil {
-		return err
-	}
-	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: mesh.Hello{Node: n}, Roster: a.roster,
-		Calls: struct{ mesh.NodeCalls }{}, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		return err
-	}
-	a.opened.Add(1)
-	served := false
-	err = s.Run(ctx, func(d mesh.Desired) {
-		if d.Assignments != nil && !served {
-			served = true
-			a.served.Add(1)
-		}
-	})
-	if served {
-		a.served.Add(-1)
-	}
-	return err
 }

@@ -65,16 +65,18 @@ func rosterDigest(r *cluster.Roster) []byte {
 	if r == nil {
 		return nil
 	}
-	b := make([]byte, 0, 96*len(r.Members))
+	digest := sha256.New()
+	var b []byte
 	for i := range r.Members {
 		m := &r.Members[i]
+		b = b[:0]
 		for _, field := range [...]string{string(m.ID), m.Name, m.Zone, m.Address} {
 			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
 		}
 		b = strconv.AppendBool(strconv.AppendBool(b, m.Server), m.Router)
+		digest.Write(b)
 	}
-	sum := sha256.Sum256(b)
-	return sum[:]
+	return digest.Sum(nil)
 }
 
 // rosterCache holds the encodings of the newest roster, which all sessions need at about the same time. The zero value

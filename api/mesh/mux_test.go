@@ -26,7 +26,7 @@ func TestMuxEndsWithoutWaitingForTheConnection(t *testing.T) {
 		defer far.Close()
 		release := make(chan struct{})
 		conn := muxConn{slowClose{near, release}}
-		mux, err := yamux.Client(conn, yamuxConfig(slog.New(slog.DiscardHandler)))
+		mux, err := yamux.Client(conn, yamuxConfig(slog.New(slog.DiscardHandler), 0))
 		if err != nil {
 			t.Fatal(err)
 		}

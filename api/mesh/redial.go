@@ -23,3 +23,21 @@ func RedialDelay(failures, nodes int) time.Duration {
 	delay := min(redialFirst<<min(failures-1, 4), redialLimit)
 	return min(max(delay, delay*time.Duration(nodes)/redialNodes), MaxRedialDelay)
 }
+
+const (
+	slackPerNode = 2 * time.Millisecond
+	maxSlack     = 8 * time.Second
+)
+
+// Slack returns the time that is added to NodeLease and to the timeouts of sessions in a cluster of the given size. It
+// is 0 for up to 500 nodes.
+//
+// A leader that opens thousands of sessions responds late. If that ended the open ones, their agents would reconnect
+// too, and the overload would never end. TCP still detects a dead host after deadAfter.
+func Slack(nodes int) time.Duration {
+	return min(time.Duration(max(0, nodes-redialNodes))*slackPerNode, maxSlack)
+}
+
+// DialTimeout limits an agent's connection to one server, including the TLS handshake. It leaves time for a second
+// server within half a lease.
+func DialTimeout(nodes int) time.Duration { return (NodeLease + Slack(nodes)) / 4 }

@@ -60,7 +60,11 @@ type AgentSession struct {
 func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, error) {
 	log := cfg.Logger.With("component", "session")
 	conn := &listeningConn{Conn: cfg.Conn}
-	mux, err := yamux.Client(muxConn{conn}, yamuxConfig(log))
+	var slack time.Duration
+	if cfg.Roster != nil {
+		slack = Slack(len(cfg.Roster.Members))
+	}
+	mux, err := yamux.Client(muxConn{conn}, yamuxConfig(log, slack))
 	if err != nil {
 		_ = cfg.Conn.Close()
 		return nil, fmt.Errorf("open session: %w", err)

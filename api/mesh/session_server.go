@@ -27,7 +27,9 @@ type SessionServerConfig struct {
 	Sign func(ctx context.Context, node Peer, csr []byte) (chainPEM []byte, err error)
 	// PlanRestart serves AgentSession.PlanRestart; it may be nil.
 	PlanRestart func(ctx context.Context, node cluster.NodeID, process string) error
-	Logger      *slog.Logger
+	// Nodes returns the size of the cluster, for Slack; it may be nil.
+	Nodes  func() int
+	Logger *slog.Logger
 }
 
 // SessionServer serves the sessions of many agents: one per node at a time.
@@ -36,6 +38,7 @@ type SessionServer struct {
 	methods map[string]method
 	log     *slog.Logger
 	rosters rosterCache
+	nodes   func() int
 
 	mu       sync.Mutex
 	sessions map[cluster.NodeID]*serverSession // guarded by mu
@@ -62,7 +65,7 @@ func NewSessionServer(cfg SessionServerConfig) *SessionServer {
 			return nothing{}, cfg.PlanRestart(ctx, callerFrom(ctx).ID, process)
 		})
 	}
-	return &SessionServer{events: cfg.Events, methods: methods,
+	return &SessionServer{events: cfg.Events, methods: methods, nodes: cfg.Nodes,
 		log: cfg.Logger.With("component", "session"), sessions: map[cluster.NodeID]*serverSession{}}
 }
 
@@ -85,7 +88,7 @@ func (s *SessionServer) Node(id cluster.NodeID) (NodeCalls, error) {
 func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) error {
 	node := from.ID
 	log := s.log.With("node", node)
-	cfg := yamuxConfig(log)
+	cfg := yamuxConfig(log, s.slack())
 	cfg.EnableKeepAlive = false // the agent's heartbeats tell that it lives; its pings tell it that we do
 	mux, err := yamux.Server(muxConn{conn}, cfg)
 	if err != nil {
@@ -124,6 +127,13 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 		return context.Cause(ctx) // the node may have hung up at the same moment
 	}
 	return err
+}
+
+func (s *SessionServer) slack() time.Duration {
+	if s.nodes == nil {
+		return 0
+	}
+	return Slack(s.nodes())
 }
 
 // errReplaced ends a session whose node has a newer one.
@@ -211,7 +221,7 @@ func (s *SessionServer) run(
 	g, ctx := errgroup.WithContext(ctx)
 	in := &outbox{}
 	wake := make(chan struct{}, 1) // one signal that in holds something; listen sends, tell receives
-	control.lease = NodeLease
+	control.lease = NodeLease + s.slack()
 	g.Go(func() error {
 		defer conn.shutDown(mux) // frees every goroutine that waits for the wire
 		select {
@@ -237,7 +247,7 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 		var m message
 		if err := control.ReadMessage(ctx, &m); err != nil {
 			if errors.Is(err, yamux.ErrTimeout) {
-				return fmt.Errorf("no message from the node for %s", NodeLease)
+				return fmt.Errorf("no message from the node for %s", control.lease)
 			}
 			return fmt.Errorf("read from the node: %w", err)
 		}

@@ -134,6 +134,26 @@ func TestSilenceEndsBothSidesWithinTheLease(t *testing.T) {
 	})
 }
 
+func TestSessionTimeoutsGrowWithTheCluster(t *testing.T) {
+	for nodes, lease := range map[int]time.Duration{500: 4 * time.Second, 1000: 5 * time.Second, 5000: 12 * time.Second} {
+		memnet.Test(t, func(t *testing.T) {
+			s := newSessionServer(newWorld())
+			s.nodes = func() int { return nodes }
+			l := connect(t, s, func(l *link) { l.roster = &cluster.Roster{Members: make([]cluster.Member, nodes)} })
+			time.Sleep(HeartbeatInterval)
+			synctest.Wait()
+			cutAt := time.Now()
+			close(l.cable.cut)
+			<-l.server // the agent closes the connection, unless the server's timeout is too short
+			got := time.Since(cutAt)
+			<-l.run
+			if want := lease - HeartbeatInterval; got != want {
+				t.Errorf("%d nodes: the session ended after %s, want %s", nodes, got, want)
+			}
+		})
+	}
+}
+
 func TestNewSessionReplacesTheOld(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		w := newWorld()

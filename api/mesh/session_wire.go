@@ -67,10 +67,10 @@ type message struct {
 
 // yamuxConfig tunes the multiplexer. The agent's pings find a dead server; a dead
 // agent is found by the silence of its heartbeats.
-func yamuxConfig(log *slog.Logger) *yamux.Config {
+func yamuxConfig(log *slog.Logger, slack time.Duration) *yamux.Config {
 	c := yamux.DefaultConfig()
 	c.KeepAliveInterval = HeartbeatInterval
-	c.ConnectionWriteTimeout = sessionPing
+	c.ConnectionWriteTimeout = sessionPing + slack
 	c.StreamOpenTimeout = 0 // pings already find dead peers
 	c.StreamCloseTimeout = sessionCloseWait
 	c.LogOutput = nil

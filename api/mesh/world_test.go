@@ -257,6 +257,7 @@ func (c *cable) Close() error {
 
 // link is one session, both ends running.
 type link struct {
+	roster *cluster.Roster // of the agent
 	cable  *cable
 	agent  *AgentSession
 	calls  *nodeCalls
@@ -281,6 +282,7 @@ func connect(t *testing.T, s *SessionServer, change ...func(*link)) *link {
 	go func() { l.server <- s.Serve(ctx, theirs, Peer{testNode, identity.RoleServer}) }()
 	agent, err := NewAgentSession(ctx, SessionConfig{Conn: l.cable, Hello: Hello{Node: cluster.Node{ID: testNode, Name: "one"},
 		Observed: []Observed{{ID: "a-1"}}}, Calls: l.calls, Logger: slog.New(slog.DiscardHandler),
+		Roster: l.roster,
 		Heartbeat: func() Heartbeat {
 			return Heartbeat{Space: []cluster.Space{{Path: "/data", TotalBytes: 10, FreeBytes: 1}},
 				Fetching: []cluster.AllocationID{"a-1"}}

@@ -24,9 +24,6 @@ const (
 	lateTimer = 100 * time.Millisecond
 	// maxLeaseExtension limits how far repeated pauses of this process can extend a lease.
 	maxLeaseExtension = mesh.NodeLease
-	// reconnectPerNode and maxReconnectPause set the longest expected pause between two nodes that reconnect.
-	reconnectPerNode  = 10 * time.Millisecond
-	maxReconnectPause = mesh.MaxRedialDelay + mesh.NodeLease
 	// maxStateProposals limits the changes of node states that are in flight.
 	maxStateProposals = 64
 )
@@ -84,15 +81,15 @@ func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time)
 	next = now.Add(time.Hour)
 	st := f.Store.State()
 	f.forgetRemoved(st)
-	lease := leaseDuration(f.Store.Timeouts())
-	reconnected := f.reconnectDeadline(st, begun)
+	lease := leaseDuration(f.Store.Timeouts()) + mesh.Slack(st.NodeCount())
+	reconnected := f.reconnectDeadline(st, begun, now)
 	var proposals errgroup.Group // concurrent proposals share disk writes, which matters when a zone is lost
 	proposals.SetLimit(maxStateProposals)
 	defer func() { err = errors.Join(err, proposals.Wait()) }()
 	for n := range st.Nodes() {
 		ends := leaseEnd(f.lastHeard(n, begun), begun.awake, lease)
 		if n.State == cluster.NodeUp && ends.Before(reconnected) {
-			ends = reconnected
+			ends = scheduler.Earlier(reconnected, ends.Add(maxReconnectWait))
 		}
 		if arrives := n.StateAt.Add(mesh.NodeLease); n.State == cluster.NodeUnknown && ends.Before(arrives) && now.Before(arrives) {
 			next = scheduler.Earlier(next, arrives) // the node has just joined and is still connecting
@@ -132,19 +129,6 @@ func (f *Fleet) setNodeState(ctx context.Context, n *cluster.Node, state cluster
 		f.Log.Info("node is up", "node", n.Name)
 	}
 	return nil
-}
-
-// reconnectDeadline returns the time before which no node is declared down, because nodes are still connecting to this
-// leader. The sessions of thousands of nodes take longer to open than a lease lasts, and overload the leader meanwhile.
-// The wait after the latest arrival grows with the cluster, so that it does not delay a failover in a small one.
-func (f *Fleet) reconnectDeadline(st *cluster.State, begun termStart) time.Time {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	last := f.arrivedAt
-	if last.Before(begun.at) {
-		last = begun.at
-	}
-	return last.Add(min(time.Duration(st.NodeCount())*reconnectPerNode, maxReconnectPause))
 }
 
 // headStart limits how long before this term the previous leader's lease may have begun. It is about the length of an

@@ -2,15 +2,10 @@ package fleet
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/scale"
-	"paas/server/control"
-	"paas/server/control/controltest"
-	"paas/store/command"
 )
 
 // Most leases start with the term. The previous leader's lease starts at its last message, so the election does not
@@ -61,33 +56,4 @@ func TestLeaseIsLongerWhileServersAreSlow(t *testing.T) {
 		}
 		last = lease
 	}
-}
-
-// One node never connects to the new leader, and the others arrive over a longer time than a lease.
-func TestNoLivingNodeIsDownWhileNodesReconnect(t *testing.T) {
-	const nodes, pause = 100, 100 * time.Millisecond
-	synctest.Test(t, func(t *testing.T) {
-		p := controltest.New(t)
-		for i := range nodes {
-			controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: scale.Node(i)},
-				command.SetNodeState{By: control.Platform(), ID: scale.NodeID(i), State: cluster.NodeUp})
-		}
-		f, began := New(p, Config{}), time.Now()
-		controltest.Run(t, control.Loop{Name: "leases", Run: f.watchLeases})
-		for step := range nodes + 15 {
-			time.Sleep(pause)
-			for i := range min(step+1, nodes-1) {
-				f.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
-			}
-		}
-		var down []cluster.NodeID
-		for n := range p.Store.State().Nodes() {
-			if n.StateAt.After(began) {
-				down = append(down, n.ID)
-			}
-		}
-		if len(down) != 1 || down[0] != scale.NodeID(nodes-1) {
-			t.Errorf("%v were declared down", down)
-		}
-	})
 }

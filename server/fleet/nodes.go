@@ -42,8 +42,10 @@ type Fleet struct {
 	fetched map[cluster.AllocationID]time.Time      // last progress of an image pull; guarded by mu
 	// fetchedCopy is the result of pullProgress, or nil if fetched has changed since; guarded by mu.
 	fetchedCopy map[cluster.AllocationID]time.Time
-	// arrivedAt is the time at which the latest node that was up already sent its first message of this term;
-	// guarded by mu.
+	// awaited are the nodes that fell silent together, and have not reported since; guarded by mu.
+	awaited map[cluster.NodeID]bool
+	// arrivedAt is the time of the latest progress of a mass reconnect: its start, or the first message of a node that is
+	// up and awaited or new in this term; guarded by mu.
 	arrivedAt time.Time
 }
 
@@ -188,9 +190,10 @@ func (f *Fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	n, err := f.Store.State().Node(node)
 	isUp := err == nil && n.State == cluster.NodeUp
 	f.mu.Lock()
-	if _, heard := f.alive[node]; !heard && isUp {
-		f.arrivedAt = time.Now()
+	if _, heard := f.alive[node]; isUp && (!heard || f.awaited[node]) {
+		f.waitFrom(time.Now())
 	}
+	delete(f.awaited, node)
 	f.alive[node] = time.Now()
 	for _, id := range says.Fetching {
 		f.fetched[id], f.fetchedCopy = time.Now().UTC(), nil
@@ -253,6 +256,7 @@ func (f *Fleet) Reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	clear(f.alive)
+	clear(f.awaited)
 	clear(f.routers)
 	clear(f.fetched)
 	f.fetchedCopy, f.arrivedAt = nil, time.Time{}
@@ -285,6 +289,7 @@ func (f *Fleet) forgetRemoved(st *cluster.State) {
 		return err != nil
 	}
 	maps.DeleteFunc(f.alive, func(id cluster.NodeID, _ time.Time) bool { return gone(id) })
+	maps.DeleteFunc(f.awaited, func(id cluster.NodeID, _ bool) bool { return gone(id) })
 	maps.DeleteFunc(f.routers, func(id cluster.NodeID, _ cluster.RouterStatus) bool { return gone(id) })
 	maps.DeleteFunc(f.fetched, func(id cluster.AllocationID, at time.Time) bool {
 		a, err := st.Allocation(id)

@@ -1,0 +1,209 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/identity"
+	"paas/scripts/scale"
+	"paas/wait"
+)
+
+// BenchmarkScaleNewLeader fails if a leader declares a living node down while many reconnect: after its election,
+// after the loss of a follower that relayed a third of the sessions, and after a stall of 4 s.
+//
+// The sessions are real, with mutual TLS. Their agents run in a child process, and send no metrics.
+func BenchmarkScaleNewLeader(b *testing.B) {
+	scale.Run(b, func(b *testing.B, size scale.Size) {
+		h := stoppedWith(b, scale.Settled(size))
+		cause := startBenchAgents(b, h, size)
+		h.start()
+		for _, event := range []string{eventElection, eventLostRelay, eventStall} {
+			took := cause(event)
+			_ = wait.Sleep(b.Context(), mesh.MaxRedialDelay+3*mesh.NodeLease)
+			if n := nodesEverDown(h, size); n > 0 {
+				b.Fatalf("%s: %d nodes were declared down; all had reconnected after %s", event, n, took)
+			}
+			b.ReportMetric(took.Seconds(), "s-after-"+event)
+		}
+		b.ReportMetric(0, "ns/op")
+	})
+}
+
+const (
+	// benchAgentsDir is the environment variable that makes the test binary call runBenchAgents.
+	benchAgentsDir = "PAAS_BENCH_AGENTS_DIR"
+
+	eventElection  = "election"
+	eventLostRelay = "lost-relay"
+	eventStall     = "stall"
+)
+
+// startBenchAgents starts the agents' process. cause triggers an event, and returns the time until all nodes have
+// their assignments again.
+func startBenchAgents(b *testing.B, h *host, size scale.Size) (cause func(event string) time.Duration) {
+	check := func(err error) {
+		b.Helper()
+		if err != nil {
+			b.Fatal(err)
+		}
+	}
+	dir := b.TempDir()
+	for i := range int(size) {
+		n, err := h.server.trust.authority.NewNode(scale.NodeID(i), identity.RoleAgent, nil, time.Now())
+		check(err)
+		check(n.Save(filepath.Join(dir, string(n.ID))))
+	}
+	roster := scale.Change(scale.Unplaced(size), func(d *cluster.Draft) {
+		for n := range h.server.Store.State().Nodes() {
+			d.PutNode(*n)
+		}
+	}).Roster()
+	cmd := exec.CommandContext(b.Context(), os.Args[0])
+	cmd.Env, cmd.Stderr = append(os.Environ(), benchAgentsDir+"="+dir), os.Stderr
+	stdin, err := cmd.StdinPipe()
+	check(err)
+	stdout, err := cmd.StdoutPipe()
+	check(err)
+	check(cmd.Start())
+	b.Cleanup(func() { _ = cmd.Wait() }) // the context kills it
+	requests, responses := json.NewEncoder(stdin), json.NewDecoder(stdout)
+	call := func(request any) (took time.Duration) {
+		check(requests.Encode(request))
+		check(responses.Decode(&took))
+		return took
+	}
+	call(&benchAgents{Address: h.listen, Roster: roster, Nodes: int(size), Leader: os.Getpid()})
+	return func(event string) time.Duration { return call(event) }
+}
+
+// benchAgents are the sessions of many agents, with the timeouts and retries of package agent.
+type benchAgents struct {
+	Address string
+	Roster  *cluster.Roster
+	Nodes   int
+	Leader  int // process ID
+
+	identities []*identity.Node
+	sessions   []atomic.Pointer[mesh.AgentSession] // by node; nil until it has its assignments
+	// outage is held while agents have not noticed that their server is gone.
+	outage sync.RWMutex
+}
+
+// runBenchAgents reads a benchAgents and then events from stdin, and responds to each with a duration.
+func runBenchAgents(dir string) error {
+	requests, responses := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	var a benchAgents
+	if err := requests.Decode(&a); err != nil {
+		return err
+	}
+	a.sessions = make([]atomic.Pointer[mesh.AgentSession], a.Nodes)
+	for i := range a.Nodes {
+		n, err := identity.LoadNode(filepath.Join(dir, string(scale.NodeID(i))))
+		if err != nil {
+			return err
+		}
+		a.identities = append(a.identities, n)
+	}
+	for start := time.Now(); ; {
+		var event string
+		if err := errors.Join(responses.Encode(time.Since(start)), requests.Decode(&event)); err != nil {
+			return err
+		}
+		start = time.Now()
+		if err := errors.Join(a.cause(context.Background(), event), a.awaitAll(context.Background())); err != nil {
+			return fmt.Errorf("%s: %w", event, err)
+		}
+	}
+}
+
+func (a *benchAgents) cause(ctx context.Context, event string) error {
+	switch event {
+	case eventElection:
+		for i := range a.Nodes {
+			go a.run(ctx, i)
+		}
+	case eventLostRelay:
+		a.outage.Lock()
+		defer a.outage.Unlock()
+		for i := 0; i < a.Nodes; i += 3 {
+			if s := a.sessions[i].Load(); s != nil {
+				go s.Close()
+			}
+		}
+		return wait.Sleep(ctx, mesh.NodeLease-mesh.HeartbeatInterval)
+	case eventStall:
+		return errors.Join(syscall.Kill(a.Leader, syscall.SIGSTOP), wait.Sleep(ctx, mesh.NodeLease),
+			syscall.Kill(a.Leader, syscall.SIGCONT))
+	}
+	return nil
+}
+
+// awaitAll waits until all nodes are connected at the same time.
+func (a *benchAgents) awaitAll(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	defer cancel()
+	for {
+		missing := 0
+		for i := range a.sessions {
+			if a.sessions[i].Load() == nil {
+				missing++
+			}
+		}
+		if missing == 0 {
+			return nil
+		}
+		if err := wait.Sleep(ctx, 100*time.Millisecond); err != nil {
+			return fmt.Errorf("%d nodes have no assignments: %w", missing, err)
+		}
+	}
+}
+
+func (a *benchAgents) run(ctx context.Context, node int) {
+	for failures := 1; ; failures++ {
+		a.outage.RLock()
+		delay := mesh.RedialDelay(failures, len(a.Roster.Members))
+		a.outage.RUnlock()
+		_ = wait.Sleep(ctx, delay/2+rand.N(delay/2))
+		if a.session(ctx, node) >= 5*time.Second {
+			failures = 0
+		}
+	}
+}
+
+// session runs one session, and returns how long it was open.
+func (a *benchAgents) session(ctx context.Context, node int) time.Duration {
+	dialing, cancel := context.WithTimeout(ctx, mesh.DialTimeout(len(a.Roster.Members)))
+	defer cancel()
+	conn, err := dialTLS(dialing, a.Address, a.identities[node].ClientConfig(mesh.ALPNSession))
+	if err != nil {
+		return 0
+	}
+	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: mesh.Hello{Node: scale.Node(node)},
+		Roster: a.Roster, Calls: struct{ mesh.NodeCalls }{}, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return 0
+	}
+	defer a.sessions[node].Store(nil)
+	opened := time.Now()
+	_ = s.Run(ctx, func(d mesh.Desired) { // every session ends with an error
+		if d.Assignments != nil {
+			a.sessions[node].Store(s)
+		}
+	})
+	return time.Since(opened)
+}
