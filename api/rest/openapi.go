@@ -33,8 +33,6 @@ func humaConfig(cfg Config) huma.Config {
 		// huma documents its own error model, which never leaves this server.
 		op.Responses["default"] = &huma.Response{Description: "An error (RFC 9457 problem details)",
 			Content: map[string]*huma.MediaType{ProblemType: {Schema: problem}}}
-		delete(registry.Map(), "ErrorModel")
-		delete(registry.Map(), "ErrorDetail")
 	})
 	c.Transformers = []huma.Transformer{func(hc huma.Context, _ string, v any) (any, error) {
 		switch v := v.(type) {

@@ -80,6 +80,10 @@ func (t *Table) Handler() (http.Handler, error) {
 	if err := t.verify(); err != nil {
 		return nil, err
 	}
+	// Problem replaces huma's error model. If it were removed earlier, huma would rebuild it for each route.
+	schemas := t.OpenAPI().Components.Schemas.Map()
+	delete(schemas, "ErrorModel")
+	delete(schemas, "ErrorDetail")
 	g := newGate(t.config, t)
 	t.echo.Use(g.middleware)
 	t.echo.HTTPErrorHandler = func(err error, c echo.Context) { g.fail(c, err) }
