@@ -27,7 +27,13 @@ import (
 type model struct {
 	workers chan struct{} // nil: all at once
 	takes   func() time.Duration
-	served  []int // requests in the order in which they came; guarded by the site's mu
+	served  []arrival // guarded by the site's mu
+}
+
+// arrival records when a request reached a model.
+type arrival struct {
+	request int
+	at      time.Time
 }
 
 // modelOf returns a model with the given concurrency and latency. 0 workers means no limit.
@@ -95,7 +101,7 @@ func (s *site) visit(ctx context.Context, n int) (time.Duration, error) {
 	ex.send(u)
 	s.mu.Lock()
 	m := s.replicas[u.Allocation]
-	m.served = append(m.served, n)
+	m.served = append(m.served, arrival{n, time.Now()})
 	s.mu.Unlock()
 	m.work()
 	ex.heard()
@@ -272,18 +278,8 @@ func TestBurstsOnFastAppsAreHardlyDelayed(t *testing.T) {
 	}
 }
 
-// inOrder reports whether requests were served as they came. Two that got their slots in the same
-// instant may be written down either way.
-func inOrder(served []int) bool {
-	for i := 1; i < len(served); i++ {
-		if served[i] < served[i-1]-4 {
-			return false
-		}
-	}
-	return true
-}
-
-// TestFirstComeFirstServed: whichever replica it is.
+// No request reaches a replica before an older one. The test compares times, because goroutines that leave the queue
+// in the same instant run in any order.
 func TestFirstComeFirstServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite()
@@ -296,14 +292,22 @@ func TestFirstComeFirstServed(t *testing.T) {
 			t.Errorf("%d requests wait in the router, want those that the replica has no slot for", n)
 		}
 		s.serve(true, second)
+		added := time.Now()
 		time.Sleep(10 * time.Second)
 		s.serve(false)
 		_ = answers()
-		if !inOrder(first.served) || !inOrder(second.served) || len(first.served)+len(second.served) != 100 {
-			t.Errorf("requests were served in this order: %v and %v", first.served, second.served)
+		all := slices.Concat(first.served, second.served)
+		if len(all) != 100 {
+			t.Fatalf("%d requests were served, want 100", len(all))
 		}
-		if second.served[0] > 20 {
-			t.Errorf("the new replica got request %d first", second.served[0])
+		slices.SortFunc(all, func(a, b arrival) int { return cmp.Compare(a.request, b.request) })
+		for i, a := range all[1:] {
+			if lead := all[i].at.Sub(a.at); lead > 0 {
+				t.Errorf("request %d was served %v before request %d", a.request, lead, all[i].request)
+			}
+		}
+		if idle := second.served[0].at.Sub(added); idle != 0 {
+			t.Errorf("the new replica got its first request after %v, want immediately", idle)
 		}
 	})
 }
@@ -361,8 +365,8 @@ func TestEachRequestIsServedOnceOrLeaves(t *testing.T) {
 			s.visits.Wait()
 			times := make([]int, len(requests))
 			for _, m := range s.replicas {
-				for _, i := range m.served {
-					times[i]++
+				for _, a := range m.served {
+					times[a.request]++
 				}
 			}
 			for i, err := range left {
