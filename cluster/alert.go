@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"paas/cluster/radix"
 )
 
 type (
@@ -226,14 +228,14 @@ func CompareAlerts(a, b *Alert) int {
 }
 
 // Alerts yields the firing alerts, and the resolved alerts for which a notification is pending.
-func (s *State) Alerts() iter.Seq[*Alert] { return s.alerts.all() }
+func (s *State) Alerts() iter.Seq[*Alert] { return radix.Values(s.alerts) }
 
 // Alert returns the alert with the given ID.
-func (s *State) Alert(id AlertID) (*Alert, bool) { return s.alerts.get(id) }
+func (s *State) Alert(id AlertID) (*Alert, bool) { return radix.Get(s.alerts, id) }
 
 // AlertTarget returns a target, or an Error of KindNotFound.
 func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
-	if t, ok := s.alertTargets.get(name); ok {
+	if t, ok := radix.Get(s.alertTargets, name); ok {
 		return t, nil
 	}
 	return nil, NotFound("alert_target", "no notification channel %s", Quote(string(name))).
@@ -241,14 +243,14 @@ func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
 }
 
 // AlertTargets yields all targets by name.
-func (s *State) AlertTargets() iter.Seq[*AlertTarget] { return s.alertTargets.all() }
+func (s *State) AlertTargets() iter.Seq[*AlertTarget] { return radix.Values(s.alertTargets) }
 
 // Silences yields all silences, sorted by rule. Expired silences remain until the next PutSilence.
-func (s *State) Silences() iter.Seq[*Silence] { return s.silences.all() }
+func (s *State) Silences() iter.Seq[*Silence] { return radix.Values(s.silences) }
 
 // silenced reports whether a silence matches a at the given time.
 func (s *State) silenced(a *Alert, now time.Time) bool {
-	for x := range s.silences.all() {
+	for x := range radix.Values(s.silences) {
 		if x.covers(a, now) {
 			return true
 		}
@@ -273,29 +275,29 @@ func (s *State) PendingNotification(a *Alert, t *AlertTarget, now time.Time) Not
 }
 
 // PutAlert stores a, new or changed.
-func (d *Draft) PutAlert(a Alert) { d.s.alerts = d.s.alerts.set(a.ID, &a) }
+func (d *Draft) PutAlert(a Alert) { radix.Set(&d.s.alerts, a.ID, &a) }
 
 // ForgetAlerts removes the resolved alerts that have no pending notification.
 func (d *Draft) ForgetAlerts(now time.Time) {
 	s := d.State()
-	for a := range s.alerts.all() {
+	for a := range radix.Values(s.alerts) {
 		owed := a.Firing()
-		for t := range s.alertTargets.all() {
+		for t := range radix.Values(s.alertTargets) {
 			owed = owed || s.PendingNotification(a, t, now) != NotifyNone
 		}
 		if !owed {
-			d.s.alerts = d.s.alerts.del(a.ID)
+			radix.Delete(&d.s.alerts, a.ID)
 		}
 	}
 }
 
 // PutAlertTarget stores t, new or changed.
-func (d *Draft) PutAlertTarget(t AlertTarget) { d.s.alertTargets = d.s.alertTargets.set(t.Name, &t) }
+func (d *Draft) PutAlertTarget(t AlertTarget) { radix.Set(&d.s.alertTargets, t.Name, &t) }
 
 // RemoveAlertTarget removes a target and the records of its notifications.
 func (d *Draft) RemoveAlertTarget(name TargetName) {
-	d.s.alertTargets = d.s.alertTargets.del(name)
-	for a := range d.State().alerts.all() {
+	radix.Delete(&d.s.alertTargets, name)
+	for a := range radix.Values(d.State().alerts) {
 		if a.Notified[name] != NotifyNone {
 			changed := *a
 			changed.Notified = CloneConfig(a.Notified)
@@ -307,10 +309,10 @@ func (d *Draft) RemoveAlertTarget(name TargetName) {
 
 // PutSilence stores x, replacing any silence with the same rule and labels. It also removes expired silences.
 func (d *Draft) PutSilence(x Silence, now time.Time) {
-	d.s.silences = d.s.silences.set(x.key(), &x)
-	for old := range d.State().silences.all() {
+	radix.Set(&d.s.silences, x.key(), &x)
+	for old := range radix.Values(d.State().silences) {
 		if !now.Before(old.Until) {
-			d.s.silences = d.s.silences.del(old.key())
+			radix.Delete(&d.s.silences, old.key())
 		}
 	}
 }

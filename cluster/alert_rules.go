@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // AlertNoMetrics fires when no metrics are collected. No query can detect that, so the leader checks it directly.
@@ -138,7 +140,7 @@ func (s *State) AlertRules() []AlertRule {
 	if s.Settings().FeatureLevel < LevelRecovery { // commands look rules up, and older servers must get the same result
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return slices.Contains(recoveryAlertRules, r.Name) })
 	}
-	for own := range s.alertRules.all() {
+	for own := range radix.Values(s.alertRules) {
 		i := slices.IndexFunc(all, func(r AlertRule) bool { return r.Name == own.Name })
 		switch {
 		case own.Query == "" && i >= 0:
@@ -170,13 +172,13 @@ func (s *State) AlertRule(name AlertName) (*AlertRule, error) {
 }
 
 // OwnAlertRule returns a rule as operators stored it, without the defaults.
-func (s *State) OwnAlertRule(name AlertName) (*AlertRule, bool) { return s.alertRules.get(name) }
+func (s *State) OwnAlertRule(name AlertName) (*AlertRule, bool) { return radix.Get(s.alertRules, name) }
 
 // PutAlertRule stores an operator's rule.
-func (d *Draft) PutAlertRule(r AlertRule) { d.s.alertRules = d.s.alertRules.set(r.Name, &r) }
+func (d *Draft) PutAlertRule(r AlertRule) { radix.Set(&d.s.alertRules, r.Name, &r) }
 
 // RemoveAlertRule removes an operator's rule. A default rule of the same name applies again.
-func (d *Draft) RemoveAlertRule(name AlertName) { d.s.alertRules = d.s.alertRules.del(name) }
+func (d *Draft) RemoveAlertRule(name AlertName) { radix.Delete(&d.s.alertRules, name) }
 
 // AlertRule defines a condition that users are notified of.
 type AlertRule struct {

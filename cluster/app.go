@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // App is one deployable application.
@@ -333,7 +335,7 @@ func (a *App) Born() int64 {
 
 // BornOf returns App.Born of the named app, or 0 if there is none.
 func (s *State) BornOf(name AppName) int64 {
-	a, _ := s.apps.get(name)
+	a, _ := radix.Get(s.apps, name)
 	return a.Born()
 }
 
@@ -344,12 +346,12 @@ func (s *State) Reporter(name AppName, born int64) AppName {
 	if born == 0 || s.BornOf(now) == born {
 		return now
 	}
-	for a := range s.apps.all() {
+	for a := range radix.Values(s.apps) {
 		if a.Born() == born {
 			return a.Name
 		}
 	}
-	if _, taken := s.apps.get(now); taken {
+	if _, taken := radix.Get(s.apps, now); taken {
 		return ""
 	}
 	return name

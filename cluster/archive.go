@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // ArchiveID is the random ID of an archive. It also names the archive's directory in backup storage.
@@ -112,11 +114,11 @@ func (b *Bucket) Parts() (server *url.URL, name, folder string, err error) {
 }
 
 // Archives yields all archives.
-func (s *State) Archives() iter.Seq[*Archive] { return s.archives.all() }
+func (s *State) Archives() iter.Seq[*Archive] { return radix.Values(s.archives) }
 
 // Archive returns an archive; nil if there is none with that ID.
 func (s *State) Archive(id ArchiveID) *Archive {
-	a, _ := s.archives.get(id)
+	a, _ := radix.Get(s.archives, id)
 	return a
 }
 
@@ -137,10 +139,10 @@ func (s *State) BackupSettings() *BackupSettings { return s.backups }
 func (d *Draft) PutBackupSettings(b *BackupSettings) { d.s.backups = b }
 
 // PutArchive stores a.
-func (d *Draft) PutArchive(a Archive) { d.s.archives = d.s.archives.set(a.ID, &a) }
+func (d *Draft) PutArchive(a Archive) { radix.Set(&d.s.archives, a.ID, &a) }
 
 // RemoveArchive drops the record of an archive.
-func (d *Draft) RemoveArchive(id ArchiveID) { d.s.archives = d.s.archives.del(id) }
+func (d *Draft) RemoveArchive(id ArchiveID) { radix.Delete(&d.s.archives, id) }
 
 // CopyID identifies a VolumeCopy in all of its attempts. It is random.
 type CopyID string
@@ -238,7 +240,8 @@ func (s *State) CopyObstacle(v *Volume) error {
 		return failed.Because("the node of volume %s was removed", source.Name)
 	}
 	for _, a := range source.Attachments() {
-		if app, ok := s.apps.get(source.AppOf(a)); ok && v.Copy.Kind == CopyMove && app.Current != 0 && !app.Stops(a.Process) {
+		app, ok := radix.Get(s.apps, source.AppOf(a))
+		if ok && v.Copy.Kind == CopyMove && app.Current != 0 && !app.Stops(a.Process) {
 			return failed.Because("%s was started and may modify the data", a).WithHint("retry the move")
 		}
 	}

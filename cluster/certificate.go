@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 var certificateIDRE = Pattern(`^[0-9a-f]{12}$`)
@@ -109,14 +111,14 @@ func (m Coverage) Of(h Hostname) *Certificate {
 
 // Certificate returns an uploaded certificate, or an Error of KindNotFound.
 func (s *State) Certificate(id CertificateID) (*Certificate, error) {
-	if c, ok := s.certificates.get(id); ok {
+	if c, ok := radix.Get(s.certificates, id); ok {
 		return c, nil
 	}
 	return nil, NotFound("certificate", "no certificate %s", Quote(string(id))).WithHint("list them with: paas certs")
 }
 
 // Certificates yields the uploaded certificates by ID.
-func (s *State) Certificates() iter.Seq[*Certificate] { return s.certificates.all() }
+func (s *State) Certificates() iter.Seq[*Certificate] { return radix.Values(s.certificates) }
 
 // The DNS providers through which the cluster can prove that it controls its domain.
 const (

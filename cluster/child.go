@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // LevelDelivery is the feature level of jobs, sources, child apps, promotion, CI rules and SSH keys.
@@ -43,7 +45,7 @@ func (a *App) NoChild(refusal string) error {
 // Children returns the direct children of an app by name.
 func (s *State) Children(parent AppName) []*App {
 	var all []*App
-	for a := range s.apps.all() {
+	for a := range radix.Values(s.apps) {
 		if a.Child != nil && a.Child.Parent == parent {
 			all = append(all, a)
 		}
@@ -55,7 +57,7 @@ func (s *State) Children(parent AppName) []*App {
 // gone.
 func (s *State) RootOf(a *App) *App {
 	for a != nil && a.Child != nil {
-		parent, _ := s.apps.get(a.Child.Parent)
+		parent, _ := radix.Get(s.apps, a.Child.Parent)
 		if a.Destroying && parent != nil && !parent.CreatedAt.Before(a.CreatedAt) { // a later app has the name
 			return nil
 		}
@@ -77,8 +79,8 @@ func (s *State) ReviewApp(parent AppName, id ReviewID) *App {
 // NameUnused reports whether no app, domain, volume or backup has a name, and no app had it before a rename. A child
 // needs such a name, because everything under its name is deleted with it.
 func (s *State) NameUnused(name AppName) bool {
-	_, app := s.apps.get(name)
-	_, domain := s.domains.get(s.settings.Host(name))
+	_, app := radix.Get(s.apps, name)
+	_, domain := radix.Get(s.domains, s.settings.Host(name))
 	if app || domain || s.CurrentName(name) != name || len(slices.Collect(s.VolumesOf(name))) > 0 {
 		return false
 	}
@@ -183,7 +185,7 @@ func (s *State) ReviewsNeedCertificates() bool {
 // ReviewNamesLeft returns the number of review apps that may still get a certificate of their own at a time.
 func (s *State) ReviewNamesLeft(at time.Time) int {
 	left := ReviewNamesPerWeek
-	for a := range s.apps.all() {
+	for a := range radix.Values(s.apps) {
 		if a.Reviews != nil {
 			left -= len(a.Reviews.NamedSince(at))
 		}

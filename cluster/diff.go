@@ -4,6 +4,8 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"paas/cluster/radix"
 )
 
 // Diff tells which records differ between two states, in time proportional to their number.
@@ -22,36 +24,38 @@ func (s *State) Since(old *State) Diff {
 }
 
 // Apps yields the apps that changed.
-func (d Diff) Apps() iter.Seq2[*App, *App] { return d.New.apps.since(d.Old.apps) }
+func (d Diff) Apps() iter.Seq2[*App, *App] { return radix.Diff(d.Old.apps, d.New.apps) }
 
 // Releases yields the releases that changed.
-func (d Diff) Releases() iter.Seq2[*Release, *Release] { return d.New.releases.since(d.Old.releases) }
+func (d Diff) Releases() iter.Seq2[*Release, *Release] {
+	return radix.Diff(d.Old.releases, d.New.releases)
+}
 
 // Builds yields the builds that changed.
-func (d Diff) Builds() iter.Seq2[*Build, *Build] { return d.New.builds.since(d.Old.builds) }
+func (d Diff) Builds() iter.Seq2[*Build, *Build] { return radix.Diff(d.Old.builds, d.New.builds) }
 
 // Deployments yields the deployments that changed.
 func (d Diff) Deployments() iter.Seq2[*Deployment, *Deployment] {
-	return d.New.deployments.since(d.Old.deployments)
+	return radix.Diff(d.Old.deployments, d.New.deployments)
 }
 
 // Allocations yields the allocations that changed.
 func (d Diff) Allocations() iter.Seq2[*Allocation, *Allocation] {
-	return d.New.allocations.since(d.Old.allocations)
+	return radix.Diff(d.Old.allocations, d.New.allocations)
 }
 
 // Nodes yields the nodes that changed.
-func (d Diff) Nodes() iter.Seq2[*Node, *Node] { return d.New.nodes.since(d.Old.nodes) }
+func (d Diff) Nodes() iter.Seq2[*Node, *Node] { return radix.Diff(d.Old.nodes, d.New.nodes) }
 
 // Domains yields the domains that changed.
-func (d Diff) Domains() iter.Seq2[*Domain, *Domain] { return d.New.domains.since(d.Old.domains) }
+func (d Diff) Domains() iter.Seq2[*Domain, *Domain] { return radix.Diff(d.Old.domains, d.New.domains) }
 
 // Volumes yields the volumes that changed.
-func (d Diff) Volumes() iter.Seq2[*Volume, *Volume] { return d.New.volumes.since(d.Old.volumes) }
+func (d Diff) Volumes() iter.Seq2[*Volume, *Volume] { return radix.Diff(d.Old.volumes, d.New.volumes) }
 
 // Repositories yields the repositories that changed.
 func (d Diff) Repositories() iter.Seq2[*Repository, *Repository] {
-	return d.New.repositories.since(d.Old.repositories)
+	return radix.Diff(d.Old.repositories, d.New.repositories)
 }
 
 // NodesChanged reports whether a node, or the list of removed nodes, was written.
@@ -95,7 +99,7 @@ func (d Diff) ChangedApps() map[AppName]bool {
 	markApps(apps, d.Allocations(), func(a *Allocation) AppName { return a.App })
 	markApps(apps, d.Domains(), func(x *Domain) AppName { return x.App })
 	markApps(apps, d.Repositories(), func(r *Repository) AppName { return r.App })
-	markApps(apps, d.New.registryLogins.since(d.Old.registryLogins), func(l *RegistryLogin) AppName { return l.App })
+	markApps(apps, radix.Diff(d.Old.registryLogins, d.New.registryLogins), func(l *RegistryLogin) AppName { return l.App })
 	for v := range Versions(d.Volumes()) {
 		apps[v.App] = true
 		for _, guest := range v.Guests {

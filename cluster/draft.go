@@ -3,6 +3,8 @@ package cluster
 import (
 	"maps"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // Draft is a State being made from another by package store, and by nobody
@@ -37,7 +39,7 @@ func (d *Draft) NextSequence() uint64 {
 func (d *Draft) PutSettings(s Settings) { d.s.settings = s }
 
 // PutApp stores a and stamps its index.
-func (d *Draft) PutApp(a App) { a.Index = d.s.index; d.s.apps = d.s.apps.set(a.Name, &a) }
+func (d *Draft) PutApp(a App) { a.Index = d.s.index; radix.Set(&d.s.apps, a.Name, &a) }
 
 // RemoveApp drops an app with its releases, builds, deployments, domains, drains, allocations,
 // refs, silences and the roles in it. Its volumes stay.
@@ -68,70 +70,76 @@ func (d *Draft) RemoveApp(name AppName) {
 	}
 	d.removeRoles(name)
 	d.releaseName(name)
-	d.s.repositories = d.s.repositories.del(name)
-	d.s.apps = d.s.apps.del(name)
+	radix.Delete(&d.s.repositories, name)
+	radix.Delete(&d.s.apps, name)
 }
 
 // PutRelease stores r under its app and version, new or changed.
 func (d *Draft) PutRelease(r Release) {
-	d.s.releases = d.s.releases.set(releaseKey(r.App, r.Version), &r)
+	radix.Set(&d.s.releases, releaseKey(r.App, r.Version), &r)
 }
 
 // RemoveRelease drops one release of an app; one that is not there is no error, here and below.
 func (d *Draft) RemoveRelease(app AppName, v ReleaseVersion) {
-	d.s.releases = d.s.releases.del(releaseKey(app, v))
+	radix.Delete(&d.s.releases, releaseKey(app, v))
 }
 
 // PutBuild stores b, new or changed.
 func (d *Draft) PutBuild(b Build) {
 	k := sequenceKey(b.App, b.ID)
-	d.s.builds, d.s.buildOwner = d.s.builds.set(k, &b), d.s.buildOwner.set(b.ID, &k)
+	radix.Set(&d.s.builds, k, &b)
+	radix.Set(&d.s.buildOwner, b.ID, &k)
 }
 
 // RemoveBuild drops b.
 func (d *Draft) RemoveBuild(b *Build) {
-	d.s.builds, d.s.buildOwner = d.s.builds.del(sequenceKey(b.App, b.ID)), d.s.buildOwner.del(b.ID)
+	radix.Delete(&d.s.builds, sequenceKey(b.App, b.ID))
+	radix.Delete(&d.s.buildOwner, b.ID)
 }
 
 // PutDeployment stores x and stamps its index.
 func (d *Draft) PutDeployment(x Deployment) {
 	x.Index = d.s.index
 	k := sequenceKey(x.App, x.ID)
-	d.s.deployments, d.s.deployOwner = d.s.deployments.set(k, &x), d.s.deployOwner.set(x.ID, &k)
+	radix.Set(&d.s.deployments, k, &x)
+	radix.Set(&d.s.deployOwner, x.ID, &k)
 }
 
 // RemoveDeployment drops x.
 func (d *Draft) RemoveDeployment(x *Deployment) {
-	d.s.deployments, d.s.deployOwner = d.s.deployments.del(sequenceKey(x.App, x.ID)), d.s.deployOwner.del(x.ID)
+	radix.Delete(&d.s.deployments, sequenceKey(x.App, x.ID))
+	radix.Delete(&d.s.deployOwner, x.ID)
 }
 
 // PutAllocation stores a as it is: its indices are the caller's to stamp.
 func (d *Draft) PutAllocation(a Allocation) {
 	k := sequenceKey(a.App, a.ID)
-	if old, ok := d.s.allocations.get(k); ok && old.Node != a.Node {
-		d.s.allocationsByNode = d.s.allocationsByNode.del(string(old.Node) + "/" + k)
+	if old, ok := radix.Get(d.s.allocations, k); ok && old.Node != a.Node {
+		radix.Delete(&d.s.allocationsByNode, string(old.Node)+"/"+k)
 	}
-	if owner, ok := d.s.allocOwner.get(a.ID); !ok || *owner != k {
-		d.s.allocOwner = d.s.allocOwner.set(a.ID, new(k))
+	if owner, ok := radix.Get(d.s.allocOwner, a.ID); !ok || *owner != k {
+		radix.Set(&d.s.allocOwner, a.ID, new(k))
 	}
-	d.s.allocations = d.s.allocations.set(k, &a)
-	d.s.allocationsByNode = d.s.allocationsByNode.set(string(a.Node)+"/"+k, &a)
+	radix.Set(&d.s.allocations, k, &a)
+	radix.Set(&d.s.allocationsByNode, string(a.Node)+"/"+k, &a)
 }
 
 // RemoveAllocation drops a.
 func (d *Draft) RemoveAllocation(a *Allocation) {
 	k := sequenceKey(a.App, a.ID)
-	if old, ok := d.s.allocations.get(k); ok {
-		d.s.allocationsByNode = d.s.allocationsByNode.del(string(old.Node) + "/" + k)
+	if old, ok := radix.Get(d.s.allocations, k); ok {
+		radix.Delete(&d.s.allocationsByNode, string(old.Node)+"/"+k)
 	}
-	d.s.allocations, d.s.allocOwner = d.s.allocations.del(k), d.s.allocOwner.del(a.ID)
+	radix.Delete(&d.s.allocations, k)
+	radix.Delete(&d.s.allocOwner, a.ID)
 }
 
 // PutNode stores n, new or changed.
 func (d *Draft) PutNode(n Node) {
-	d.s.nodes, d.s.servers = d.s.nodes.set(n.ID, &n), d.s.servers.del(n.ID)
+	radix.Set(&d.s.nodes, n.ID, &n)
+	radix.Delete(&d.s.servers, n.ID)
 	if n.Server {
-		d.s.servers = d.s.servers.set(n.ID, &n)
+		radix.Set(&d.s.servers, n.ID, &n)
 	}
 }
 
@@ -141,20 +149,22 @@ func (d *Draft) RemoveNode(id NodeID) {
 	for _, v := range d.State().DestroyedOn(id) {
 		d.RemoveVolume(v)
 	}
-	d.s.nodes, d.s.servers = d.s.nodes.del(id), d.s.servers.del(id)
+	radix.Delete(&d.s.nodes, id)
+	radix.Delete(&d.s.servers, id)
 }
 
 // PutDomain stores x.
 func (d *Draft) PutDomain(x Domain) {
 	d.RemoveDomain(x.Host) // it may belong to another app
-	d.s.domains = d.s.domains.set(x.Host, &x)
-	d.s.domainsByApp = d.s.domainsByApp.set(string(x.App)+"/"+string(x.Host), &x)
+	radix.Set(&d.s.domains, x.Host, &x)
+	radix.Set(&d.s.domainsByApp, string(x.App)+"/"+string(x.Host), &x)
 }
 
 // RemoveDomain drops the route of h.
 func (d *Draft) RemoveDomain(h Hostname) {
-	if old, ok := d.s.domains.get(h); ok {
-		d.s.domains, d.s.domainsByApp = d.s.domains.del(h), d.s.domainsByApp.del(string(old.App)+"/"+string(h))
+	if old, ok := radix.Get(d.s.domains, h); ok {
+		radix.Delete(&d.s.domains, h)
+		radix.Delete(&d.s.domainsByApp, string(old.App)+"/"+string(h))
 	}
 }
 
@@ -162,55 +172,57 @@ func (d *Draft) RemoveDomain(h Hostname) {
 func (d *Draft) PutVolume(v Volume) {
 	d.RemoveVolume(&v)
 	k := sequenceKey(v.App, v.ID)
-	d.s.volumes = d.s.volumes.set(k, &v)
+	radix.Set(&d.s.volumes, k, &v)
 	if v.Destroyed {
-		d.s.destroyedVolumes = d.s.destroyedVolumes.set(k, &v)
+		radix.Set(&d.s.destroyedVolumes, k, &v)
 	}
 	if len(v.Guests) > 0 {
-		d.s.guestVolumes = d.s.guestVolumes.set(k, &v)
+		radix.Set(&d.s.guestVolumes, k, &v)
 	}
 }
 
 // RemoveVolume drops the record of v.
 func (d *Draft) RemoveVolume(v *Volume) {
 	k := sequenceKey(v.App, v.ID)
-	d.s.volumes, d.s.destroyedVolumes, d.s.guestVolumes = d.s.volumes.del(k), d.s.destroyedVolumes.del(k), d.s.guestVolumes.del(k)
+	radix.Delete(&d.s.volumes, k)
+	radix.Delete(&d.s.destroyedVolumes, k)
+	radix.Delete(&d.s.guestVolumes, k)
 }
 
 // PutToken stores t.
-func (d *Draft) PutToken(t Token) { d.s.tokens = d.s.tokens.set(t.ID, &t) }
+func (d *Draft) PutToken(t Token) { radix.Set(&d.s.tokens, t.ID, &t) }
 
 // RemoveToken drops a token, and with a CI rule the tokens of its jobs.
 func (d *Draft) RemoveToken(id TokenID) {
-	if rule, ok := d.s.tokens.get(id); ok && rule.CI != nil {
+	if rule, ok := radix.Get(d.s.tokens, id); ok && rule.CI != nil {
 		for t := range d.State().Tokens() {
 			if t.Rule == id {
-				d.s.tokens = d.s.tokens.del(t.ID)
+				radix.Delete(&d.s.tokens, t.ID)
 			}
 		}
 	}
-	d.s.tokens = d.s.tokens.del(id)
+	radix.Delete(&d.s.tokens, id)
 }
 
 // PutFile stores an entry of the certificate storage.
-func (d *Draft) PutFile(f File) { d.s.files = d.s.files.set(f.Key, &f) }
+func (d *Draft) PutFile(f File) { radix.Set(&d.s.files, f.Key, &f) }
 
 // RemoveFile drops exactly the entry of that key.
-func (d *Draft) RemoveFile(key string) { d.s.files = d.s.files.del(key) }
+func (d *Draft) RemoveFile(key string) { radix.Delete(&d.s.files, key) }
 
 // PutCertificate stores an uploaded certificate.
-func (d *Draft) PutCertificate(c Certificate) { d.s.certificates = d.s.certificates.set(c.ID, &c) }
+func (d *Draft) PutCertificate(c Certificate) { radix.Set(&d.s.certificates, c.ID, &c) }
 
 // RemoveCertificate drops an uploaded certificate.
 func (d *Draft) RemoveCertificate(id CertificateID) {
-	d.s.certificates = d.s.certificates.del(id)
+	radix.Delete(&d.s.certificates, id)
 }
 
 // PutLock stores a lease.
-func (d *Draft) PutLock(l Lock) { d.s.locks = d.s.locks.set(l.Name, &l) }
+func (d *Draft) PutLock(l Lock) { radix.Set(&d.s.locks, l.Name, &l) }
 
 // RemoveLock drops a lease.
-func (d *Draft) RemoveLock(name string) { d.s.locks = d.s.locks.del(name) }
+func (d *Draft) RemoveLock(name string) { radix.Delete(&d.s.locks, name) }
 
 // KeptEvents bounds the audit kept in the state.
 const KeptEvents = 2000
@@ -219,12 +231,12 @@ const KeptEvents = 2000
 func (d *Draft) Event(at time.Time, e Event) {
 	d.events++
 	e.Index, e.At = d.s.index, at
-	d.s.events = d.s.events.set(eventKey(e.Index, d.events), &e)
-	for oldest := range d.s.events.tree.From("") {
-		if d.s.events.len() <= KeptEvents {
+	radix.Set(&d.s.events, eventKey(e.Index, d.events), &e)
+	for oldest := range radix.From(d.s.events, "") {
+		if radix.Len(d.s.events) <= KeptEvents {
 			break
 		}
-		d.s.events = d.s.events.del(oldest)
+		radix.Delete(&d.s.events, oldest)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 const (
@@ -282,20 +284,20 @@ func reservedHeader(name string) bool {
 
 // Drain returns a drain, or an Error of KindNotFound.
 func (s *State) Drain(name DrainName) (*Drain, error) {
-	if d, ok := s.drains.get(name); ok {
+	if d, ok := radix.Get(s.drains, name); ok {
 		return d, nil
 	}
 	return nil, NotFound("drain", "no drain %s", Quote(string(name))).WithHint("list them with: paas drains")
 }
 
 // Drains yields all drains by name.
-func (s *State) Drains() iter.Seq[*Drain] { return s.drains.all() }
+func (s *State) Drains() iter.Seq[*Drain] { return radix.Values(s.drains) }
 
 // PutDrain stores x.
-func (d *Draft) PutDrain(x Drain) { d.s.drains = d.s.drains.set(x.Name, &x) }
+func (d *Draft) PutDrain(x Drain) { radix.Set(&d.s.drains, x.Name, &x) }
 
 // RemoveDrain drops a drain.
-func (d *Draft) RemoveDrain(name DrainName) { d.s.drains = d.s.drains.del(name) }
+func (d *Draft) RemoveDrain(name DrainName) { radix.Delete(&d.s.drains, name) }
 
 // LogSource is the origin of a log line.
 type LogSource string

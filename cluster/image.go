@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"paas/cluster/radix"
 )
 
 // LevelVariants is the feature level of Release.Variants.
@@ -267,25 +269,25 @@ func (l *RegistryLogin) Scope() string {
 func registryLoginKey(app AppName, r Registry) string { return string(app) + "/" + string(r) }
 
 // RegistryLogins yields all logins by app, then registry.
-func (s *State) RegistryLogins() iter.Seq[*RegistryLogin] { return s.registryLogins.all() }
+func (s *State) RegistryLogins() iter.Seq[*RegistryLogin] { return radix.Values(s.registryLogins) }
 
 // RegistryLoginsOf yields the logins of one app, or the cluster-wide logins for "".
 func (s *State) RegistryLoginsOf(app AppName) iter.Seq[*RegistryLogin] {
-	return s.registryLogins.prefix(string(app) + "/")
+	return radix.Prefix(s.registryLogins, string(app)+"/")
 }
 
 // RegistryLogin returns an app's login, or nil.
 func (s *State) RegistryLogin(app AppName, r Registry) *RegistryLogin {
-	l, _ := s.registryLogins.get(registryLoginKey(app, r))
+	l, _ := radix.Get(s.registryLogins, registryLoginKey(app, r))
 	return l
 }
 
 // PutRegistryLogin stores l, new or changed.
 func (d *Draft) PutRegistryLogin(l RegistryLogin) {
-	d.s.registryLogins = d.s.registryLogins.set(registryLoginKey(l.App, l.Registry), &l)
+	radix.Set(&d.s.registryLogins, registryLoginKey(l.App, l.Registry), &l)
 }
 
 // RemoveRegistryLogin drops l.
 func (d *Draft) RemoveRegistryLogin(l *RegistryLogin) {
-	d.s.registryLogins = d.s.registryLogins.del(registryLoginKey(l.App, l.Registry))
+	radix.Delete(&d.s.registryLogins, registryLoginKey(l.App, l.Registry))
 }

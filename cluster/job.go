@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster/cron"
+	"paas/cluster/radix"
 )
 
 const (
@@ -258,7 +259,7 @@ func (s *State) ActiveRuns(app AppName, t ProcessType) (all []*Allocation) {
 
 // Job returns a job of an app's current release, or an Error of KindNotFound.
 func (s *State) Job(app *App, t ProcessType) (*Job, error) {
-	if r, ok := s.releases.get(releaseKey(app.Name, app.Current)); ok && r.Processes[t].Job != nil {
+	if r, ok := radix.Get(s.releases, releaseKey(app.Name, app.Current)); ok && r.Processes[t].Job != nil {
 		return r.Processes[t].Job, nil
 	}
 	return nil, NotFound("job", "app %s has no job %s", app.Name, Quote(string(t))).

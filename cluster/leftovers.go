@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // Leftovers records the volumes and backups that earlier apps left under an app's name. A role in the app gives no
@@ -23,7 +25,7 @@ func (a *App) leftovers() Leftovers {
 
 // IsLeftover reports whether v is unattached, and comes from an earlier app with the name of the current one.
 func (s *State) IsLeftover(v *Volume) bool {
-	app, ok := s.apps.get(v.App)
+	app, ok := radix.Get(s.apps, v.App)
 	return ok && !v.Attached() && app.isForeignVolume(v)
 }
 
@@ -36,7 +38,7 @@ func (a *App) isForeignVolume(v *Volume) bool {
 
 // IsLeftoverArchive reports whether x holds backups of an earlier app with the name of the current one.
 func (s *State) IsLeftoverArchive(x *Archive) bool {
-	app, ok := s.apps.get(x.App)
+	app, ok := radix.Get(s.apps, x.App)
 	return ok && (slices.Contains(app.leftovers().Archives, x.ID) || x.CreatedAt.Before(app.CreatedAt))
 }
 
@@ -86,7 +88,7 @@ func (d *Draft) changeLeftovers(app App, change func(*Leftovers)) {
 
 // HandOver gives a leftover volume to the app, along with the archive that receives its new backups.
 func (d *Draft) HandOver(v *Volume) {
-	app, ok := d.s.apps.get(v.App)
+	app, ok := radix.Get(d.s.apps, v.App)
 	if !ok || !app.isForeignVolume(v) {
 		return
 	}
@@ -100,14 +102,14 @@ func (d *Draft) HandOver(v *Volume) {
 
 // AddLeftoverVolume records v as a leftover, whatever its age.
 func (d *Draft) AddLeftoverVolume(v *Volume) {
-	if app, ok := d.s.apps.get(v.App); ok {
+	if app, ok := radix.Get(d.s.apps, v.App); ok {
 		d.changeLeftovers(*app, func(l *Leftovers) { l.Volumes[v.ID] = true })
 	}
 }
 
 // AddLeftoverArchive records that a new archive holds backups of the leftover volume v. A rename leaves both behind.
 func (d *Draft) AddLeftoverArchive(x *Archive, v *Volume) {
-	if app, ok := d.s.apps.get(x.App); ok {
+	if app, ok := radix.Get(d.s.apps, x.App); ok {
 		d.changeLeftovers(*app, func(l *Leftovers) { l.Volumes[v.ID], l.Archives = true, append(l.Archives, x.ID) })
 	}
 }
@@ -126,7 +128,7 @@ func (d *Draft) releaseName(name AppName) {
 	}
 	for x := range d.State().Silences() {
 		if x.Labels["app"] == string(name) {
-			d.s.silences = d.s.silences.del(x.key())
+			radix.Delete(&d.s.silences, x.key())
 		}
 	}
 }
@@ -143,11 +145,11 @@ func (d *Draft) ClaimName(name AppName) {
 
 // moveEvents reassigns the events of an app to another app, or to the cluster if to is "".
 func (d *Draft) moveEvents(from, to AppName) {
-	for k, e := range d.s.events.tree.From("") {
+	for k, e := range radix.From(d.s.events, "") {
 		if e.App == from {
 			now := *e
 			now.App = to
-			d.s.events = d.s.events.set(k, &now)
+			radix.Set(&d.s.events, k, &now)
 		}
 	}
 }
@@ -158,7 +160,7 @@ func (s *State) RightsAtSignIn(p *Provider, had Rights, groups []string, email s
 	current := *p
 	current.Groups = slices.Clone(p.Groups)
 	for i, g := range p.Groups {
-		if a, ok := s.apps.get(g.App); ok && a.CreatedAt.After(p.CreatedAt) {
+		if a, ok := radix.Get(s.apps, g.App); ok && a.CreatedAt.After(p.CreatedAt) {
 			current.Groups[i].Role = RoleNone // the entry stays, so that it revokes the role that it gave before
 		}
 	}
@@ -171,14 +173,14 @@ func (s *State) RightsAtSignIn(p *Provider, had Rights, groups []string, email s
 func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
 	since, recorded := map[AppName]time.Time{}, map[AppName]time.Time{}
 	for _, name := range names {
-		if a, ok := s.apps.get(s.CurrentName(name)); ok {
+		if a, ok := radix.Get(s.apps, s.CurrentName(name)); ok {
 			since[name] = a.CreatedAt
 			if at, ok := a.NamedAt[name]; ok {
 				recorded[name] = at
 			}
 		}
 	}
-	for e := range s.events.all() {
+	for e := range radix.Values(s.events) {
 		name := AppName(e.Target)
 		if at, ok := since[name]; ok && e.Action == "app.renamed" && e.At.After(at) {
 			since[name] = e.At
@@ -197,7 +199,7 @@ func (s *State) LastNamedAt(names []AppName, now time.Time) map[AppName]time.Tim
 			continue
 		}
 		at := now
-		for e := range s.events.all() {
+		for e := range radix.Values(s.events) {
 			if e.App == name && (e.At.Before(at) ||
 				e.Target == string(name) && (e.Action == "app.renamed" || e.Action == "app.created")) {
 				at = e.At

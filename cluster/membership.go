@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // Join is the right of one host to join the cluster, once: what the state keeps of
@@ -51,7 +53,7 @@ type Removed struct {
 
 // Join returns a join string's record by its public half, or an Error of KindNotFound.
 func (s *State) Join(id TokenID) (*Join, error) {
-	if j, ok := s.joins.get(id); ok {
+	if j, ok := radix.Get(s.joins, id); ok {
 		return j, nil
 	}
 	return nil, NotFound("join", "no join token %s", Quote(string(id))).WithHint("list them with: paas join list")
@@ -59,28 +61,28 @@ func (s *State) Join(id TokenID) (*Join, error) {
 
 // Joins yields the join strings by ID: those that are good, and for a while those
 // that were used or have expired.
-func (s *State) Joins() iter.Seq[*Join] { return s.joins.all() }
+func (s *State) Joins() iter.Seq[*Join] { return radix.Values(s.joins) }
 
 // Removed yields the removed nodes whose certificates may still be valid, by ID.
-func (s *State) Removed() iter.Seq[*Removed] { return s.removed.all() }
+func (s *State) Removed() iter.Seq[*Removed] { return radix.Values(s.removed) }
 
 // WasRemoved reports whether the node of that ID was removed.
 func (s *State) WasRemoved(id NodeID) bool {
-	_, ok := s.removed.get(id)
+	_, ok := radix.Get(s.removed, id)
 	return ok
 }
 
 // PutJoin stores j, new or changed.
-func (d *Draft) PutJoin(j Join) { d.s.joins = d.s.joins.set(j.ID, &j) }
+func (d *Draft) PutJoin(j Join) { radix.Set(&d.s.joins, j.ID, &j) }
 
 // RemoveJoin drops a join string's record.
-func (d *Draft) RemoveJoin(id TokenID) { d.s.joins = d.s.joins.del(id) }
+func (d *Draft) RemoveJoin(id TokenID) { radix.Delete(&d.s.joins, id) }
 
 // PutRemoved remembers a removed node.
-func (d *Draft) PutRemoved(r Removed) { d.s.removed = d.s.removed.set(r.Node, &r) }
+func (d *Draft) PutRemoved(r Removed) { radix.Set(&d.s.removed, r.Node, &r) }
 
 // ForgetRemoved drops what is remembered of a removed node.
-func (d *Draft) ForgetRemoved(id NodeID) { d.s.removed = d.s.removed.del(id) }
+func (d *Draft) ForgetRemoved(id NodeID) { radix.Delete(&d.s.removed, id) }
 
 // Roster is who belongs to the cluster and where its hosts are: what a host has to
 // know of the others to reach them, and to refuse who does not belong. The zero
@@ -240,7 +242,7 @@ func (d *Draft) PutRollingUpgrade(u *RollingUpgrade) { d.s.upgrade = u }
 // RestartsUntil returns the time until which a node may be silent because of a planned restart or an upgrade. It
 // returns zero if there is neither.
 func (s *State) RestartsUntil(id NodeID) (until time.Time) {
-	if n, ok := s.nodes.get(id); ok && n.Restart != nil {
+	if n, ok := radix.Get(s.nodes, id); ok && n.Restart != nil {
 		until = n.Restart.Until
 	}
 	if u := s.upgrade; u != nil && slices.Contains(u.Current, id) && u.Deadline.After(until) {

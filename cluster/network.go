@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"paas/cluster/radix"
 )
 
 // Link lets the containers of an app connect to another app or to a service, in that direction only.
@@ -141,7 +143,7 @@ func (s *State) AcceptsLinks(app *App, x *Allocation) bool {
 	if app.Service != nil {
 		return x.Type == app.Service.Process()
 	}
-	rel, ok := s.releases.get(releaseKey(app.Name, x.Release))
+	rel, ok := radix.Get(s.releases, releaseKey(app.Name, x.Release))
 	return ok && x.Type == rel.LinkedProcess()
 }
 
@@ -159,8 +161,8 @@ func (s *State) LinkedTo(to AppName) []AppName {
 // MoveLinks points all links to from at to. Their hosts and addresses do not change. If both apps exist, as in an
 // upgrade of a database, they also swap their project membership and public ports.
 func (d *Draft) MoveLinks(from, to AppName) {
-	if old, ok := d.s.apps.get(from); ok && (old.Project != nil || len(old.Ports) > 0) {
-		if next, ok := d.s.apps.get(to); ok {
+	if old, ok := radix.Get(d.s.apps, from); ok && (old.Project != nil || len(old.Ports) > 0) {
+		if next, ok := radix.Get(d.s.apps, to); ok {
 			a, b := *old, *next
 			a.Project, b.Project, a.Ports, b.Ports = b.Project, a.Project, b.Ports, a.Ports
 			d.PutApp(a)
@@ -336,7 +338,7 @@ func (s *State) portRoutes(a *App) (routes []PortRoute) {
 	}
 	var nodes []PortNode
 	for x := range s.AllocationsOf(a.Name) {
-		if n, ok := s.nodes.get(x.Node); ok && s.AcceptsLinks(a, x) && !a.HoldsConnections() {
+		if n, ok := radix.Get(s.nodes, x.Node); ok && s.AcceptsLinks(a, x) && !a.HoldsConnections() {
 			nodes = append(nodes, PortNode{ID: n.ID, Zone: n.Zone, Down: n.State == NodeDown})
 		}
 	}
@@ -350,7 +352,7 @@ func (s *State) portRoutes(a *App) (routes []PortRoute) {
 
 // RequireProjects returns refusal with a reason if a node that runs apps or a router is below LevelProjects.
 func (s *State) RequireProjects(refusal *Error) error {
-	for n := range s.nodes.all() {
+	for n := range radix.Values(s.nodes) {
 		if (n.Apps || n.Router) && n.FeatureLevel < LevelProjects {
 			return refusal.Because("node %s runs version %s, which does not support it", n.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // Node is one host.
@@ -152,12 +154,12 @@ const MinNodePrefix = 4
 // FindNode returns a node by its ID, its name, or a prefix of its ID. The error for an ambiguous name or prefix lists
 // the candidates.
 func (s *State) FindNode(ref string) (*Node, error) {
-	if n, ok := s.nodes.get(NodeID(ref)); ok {
+	if n, ok := radix.Get(s.nodes, NodeID(ref)); ok {
 		return n, nil
 	}
 	var named, begun []*Node
 	var names []string
-	for n := range s.nodes.all() {
+	for n := range radix.Values(s.nodes) {
 		names = append(names, n.Name)
 		if n.Name == ref {
 			named = append(named, n)

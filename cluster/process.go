@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // Process has the settings of one process type.
@@ -299,8 +301,8 @@ func (p *Process) requestsCPU() bool { return p.CPUReserved || p.CPUMilli != Def
 
 // ReservedOn returns the sum of the reservations of a node's live allocations.
 func (s *State) ReservedOn(node NodeID) (sum Reservation) {
-	for a := range s.allocationsByNode.prefix(string(node) + "/") {
-		if r, ok := s.releases.get(releaseKey(a.App, a.Release)); ok && a.Live() {
+	for a := range radix.Prefix(s.allocationsByNode, string(node)+"/") {
+		if r, ok := radix.Get(s.releases, releaseKey(a.App, a.Release)); ok && a.Live() {
 			sum = sum.Add(s.settings.Reserves(r.Processes[a.Type]))
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 const (
@@ -290,7 +292,7 @@ func (s *State) Provider() *Provider { return s.provider }
 
 // UserAt returns the user linked to an account at an identity provider, or nil.
 func (s *State) UserAt(a ProviderAccount) *User {
-	for u := range s.users.all() {
+	for u := range radix.Values(s.users) {
 		if u.Account != nil && *u.Account == a {
 			return u
 		}

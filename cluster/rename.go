@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 const (
@@ -36,7 +38,7 @@ func (a *App) Key() AppKey { return cmp.Or(a.FixedKey, AppKey(a.Name)) }
 
 // KeyOf returns the key of the named app.
 func (s *State) KeyOf(name AppName) AppKey {
-	if a, ok := s.apps.get(name); ok {
+	if a, ok := radix.Get(s.apps, name); ok {
 		return a.Key()
 	}
 	return AppKey(name)
@@ -45,10 +47,10 @@ func (s *State) KeyOf(name AppName) AppKey {
 // CurrentName resolves a former name to the app's current name. It returns name unchanged if an app has that name now,
 // or if no app ever had it.
 func (s *State) CurrentName(name AppName) AppName {
-	if _, ok := s.apps.get(name); ok {
+	if _, ok := radix.Get(s.apps, name); ok {
 		return name
 	}
-	for a := range s.apps.all() {
+	for a := range radix.Values(s.apps) {
 		if slices.Contains(a.FormerNames, name) {
 			return a.Name
 		}
@@ -60,7 +62,7 @@ func (s *State) CurrentName(name AppName) AppName {
 func (s *State) WithFormer(names []AppName) []AppName {
 	all := slices.Clone(names)
 	for _, name := range names {
-		if a, ok := s.apps.get(name); ok {
+		if a, ok := radix.Get(s.apps, name); ok {
 			all = append(all, a.FormerNames...)
 		}
 	}
@@ -70,7 +72,7 @@ func (s *State) WithFormer(names []AppName) []AppName {
 // NewKey returns the FixedKey for a new app with the given name. It is "" unless a renamed app still uses that name as
 // its key.
 func (d *Draft) NewKey(name AppName) AppKey {
-	for a := range d.s.apps.all() {
+	for a := range radix.Values(d.s.apps) {
 		if a.Key() == AppKey(name) {
 			return AppKey(fmt.Sprintf("%s_%d", name, d.s.index))
 		}
@@ -121,7 +123,7 @@ func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
 	if len(app.Autoscale) == 0 {
 		app.Autoscale = nil
 	}
-	d.s.apps = d.s.apps.del(from)
+	radix.Delete(&d.s.apps, from)
 	d.PutApp(app)
 	d.renameReleases(from, to)
 	d.renameReplicas(from, to, stay)
@@ -159,8 +161,8 @@ func (d *Draft) renameReleases(from, to AppName) {
 		now.App = to
 		d.PutDeployment(now)
 	}
-	if r, ok := s.repositories.get(from); ok {
-		d.s.repositories = d.s.repositories.del(from)
+	if r, ok := radix.Get(s.repositories, from); ok {
+		radix.Delete(&d.s.repositories, from)
 		now := *r
 		now.App = to
 		d.PutRepository(now)
@@ -258,7 +260,7 @@ func (d *Draft) renameRecords(from, to AppName) {
 			d.PutAlert(now)
 		}
 	}
-	for r := range s.alertRules.all() {
+	for r := range radix.Values(s.alertRules) {
 		query := renameInQuery(r.Query, from, to)
 		if s.settings.FeatureLevel >= LevelRecovery {
 			query = renameInRegexps(query, from, to)
@@ -269,13 +271,13 @@ func (d *Draft) renameRecords(from, to AppName) {
 			d.PutAlertRule(now)
 		}
 	}
-	for x := range s.silences.all() {
+	for x := range radix.Values(s.silences) {
 		if x.Labels["app"] == string(from) {
-			d.s.silences = d.s.silences.del(x.key())
+			radix.Delete(&d.s.silences, x.key())
 			now := *x
 			now.Labels = CloneConfig(x.Labels)
 			now.Labels["app"] = string(to)
-			d.s.silences = d.s.silences.set(now.key(), &now)
+			radix.Set(&d.s.silences, now.key(), &now)
 		}
 	}
 }

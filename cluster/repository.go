@@ -10,6 +10,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"paas/cluster/radix"
 )
 
 // Bounds of a repository's refs: they are part of the state, which every server
@@ -97,14 +99,14 @@ func (m RefMove) Validate() error {
 // Repository is an app's, nil if none was recorded: the app is not there, or is of
 // a time when the state knew of no refs.
 func (s *State) Repository(app AppName) *Repository {
-	r, _ := s.repositories.get(app)
+	r, _ := radix.Get(s.repositories, app)
 	return r
 }
 
 // PutRepository stores r and stamps its index.
 func (d *Draft) PutRepository(r Repository) {
 	r.Index = d.s.index
-	d.s.repositories = d.s.repositories.set(r.App, &r)
+	radix.Set(&d.s.repositories, r.App, &r)
 }
 
 // LevelRetention is the feature level at which old branches are deleted.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"paas/cluster/radix"
 )
 
 // WebPorts are the ports on which a cluster's routers serve browsers. Zero means the default port.
@@ -49,7 +51,7 @@ func (s *State) edition(a *App) int64 {
 	if a == nil || a.Current == 0 {
 		return 0
 	}
-	if r, ok := s.releases.get(releaseKey(a.Name, a.Current)); ok {
+	if r, ok := radix.Get(s.releases, releaseKey(a.Name, a.Current)); ok {
 		return r.Edition()
 	}
 	return 0
@@ -65,7 +67,7 @@ func (r *Release) Static() bool {
 // static reports whether a's current release and the releases of all its upstreams are static sites.
 func (s *State) static(a *App, upstreams []Upstream) bool {
 	is := func(v ReleaseVersion) bool {
-		r, ok := s.releases.get(releaseKey(a.Name, v))
+		r, ok := radix.Get(s.releases, releaseKey(a.Name, v))
 		return ok && r.Static()
 	}
 	if a == nil || !is(a.Current) {
@@ -300,7 +302,7 @@ func (s *State) sharedRoute(app AppName) Route {
 func (s *State) ownRoute(uploaded Coverage) (Route, bool) {
 	host := s.settings.Domain
 	rt := Route{Host: host, Internal: host.Private()}
-	if _, taken := s.domains.get(host); taken || host == "" {
+	if _, taken := radix.Get(s.domains, host); taken || host == "" {
 		return rt, false
 	}
 	for n := range s.Servers() {
@@ -359,7 +361,7 @@ func (s *State) Upstreams(app AppName) []Upstream {
 			doubtful = append(doubtful, s.upstream(a))
 		}
 	}
-	if a, ok := s.apps.get(app); ok && len(ups) < LeastServing(a.Quantity(ProcessWeb)) {
+	if a, ok := radix.Get(s.apps, app); ok && len(ups) < LeastServing(a.Quantity(ProcessWeb)) {
 		ups = append(ups, doubtful...)
 	}
 	return ups
@@ -368,10 +370,10 @@ func (s *State) Upstreams(app AppName) []Upstream {
 // upstream is a as routers know it.
 func (s *State) upstream(a *Allocation) Upstream {
 	u := Upstream{Allocation: a.ID, Instance: a.Instance(), Node: a.Node, Address: a.Observed.Address}
-	if n, ok := s.nodes.get(a.Node); ok {
+	if n, ok := radix.Get(s.nodes, a.Node); ok {
 		u.Zone, u.Restarting = n.Zone, n.Restart != nil
 	}
-	if r, ok := s.releases.get(releaseKey(a.App, a.Release)); ok {
+	if r, ok := radix.Get(s.releases, releaseKey(a.App, a.Release)); ok {
 		u.Protocol, u.Edition = r.Processes[a.Type].Protocol, r.Edition()
 	}
 	return u

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // Secret is a value sealed with the cluster's key by package identity before it
@@ -135,7 +137,7 @@ type SSHKey struct {
 
 // TokenWithKey returns the token of an SSH public key, or nil.
 func (s *State) TokenWithKey(publicKey string) *Token {
-	for t := range s.tokens.all() {
+	for t := range radix.Values(s.tokens) {
 		if t.SSHKey != nil && t.SSHKey.PublicKey == publicKey {
 			return t
 		}

@@ -1,5 +1,7 @@
 package cluster
 
+import "paas/cluster/radix"
+
 // Snapshot is a State as plain data in canonical order: what Raft snapshots,
 // backups and exports hold. Equal states give equal Snapshots.
 type Snapshot struct {
@@ -65,7 +67,7 @@ func (p *Snapshot) State() *State {
 	d := &Draft{}
 	d.s.index, d.s.sequence, d.s.settings = p.Index, p.Sequence, p.Settings
 	for _, a := range p.Apps {
-		d.s.apps = d.s.apps.set(a.Name, &a)
+		radix.Set(&d.s.apps, a.Name, &a)
 	}
 	for _, r := range p.Releases {
 		d.PutRelease(r)
@@ -108,7 +110,7 @@ func (p *Snapshot) State() *State {
 		d.PutRemoved(r)
 	}
 	for _, r := range p.Repositories {
-		d.s.repositories = d.s.repositories.set(r.App, &r)
+		radix.Set(&d.s.repositories, r.App, &r)
 	}
 	d.restoreAlerts(p)
 	d.restoreIntegrations(p)
@@ -141,7 +143,7 @@ func (d *Draft) restoreAlerts(p *Snapshot) {
 		d.PutAlertTarget(t)
 	}
 	for _, x := range p.Silences {
-		d.s.silences = d.s.silences.set(x.key(), &x)
+		radix.Set(&d.s.silences, x.key(), &x)
 	}
 }
 
@@ -153,13 +155,13 @@ func (d *Draft) restoreEvents(events []Event) {
 			last, n = e.Index, 0
 		}
 		n++
-		d.s.events = d.s.events.set(eventKey(e.Index, n), &e)
+		radix.Set(&d.s.events, eventKey(e.Index, n), &e)
 	}
 }
 
-func values[K ~string, V any](t table[K, V]) []V {
-	out := make([]V, 0, t.len())
-	for v := range t.all() {
+func values[K ~string, V any](t radix.Tree[K, V]) []V {
+	out := make([]V, 0, radix.Len(t))
+	for v := range radix.Values(t) {
 		out = append(out, *v)
 	}
 	return out

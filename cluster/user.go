@@ -8,6 +8,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"paas/cluster/radix"
 )
 
 // LevelUsers is the feature level that introduced users, their tokens, and the detail fields of events.
@@ -107,12 +109,12 @@ func distinctChars(s string) int {
 
 // User returns the named user, or an Error of KindNotFound.
 func (s *State) User(name UserName) (*User, error) {
-	if u, ok := s.users.get(name); ok {
+	if u, ok := radix.Get(s.users, name); ok {
 		return u, nil
 	}
 	e := NotFound("user", "no user %s", Quote(string(name)))
 	var names []string
-	for u := range s.users.all() {
+	for u := range radix.Values(s.users) {
 		names = append(names, string(u.Name))
 	}
 	if near := Nearest(string(name), names); len(near) > 0 {
@@ -124,14 +126,14 @@ func (s *State) User(name UserName) (*User, error) {
 // PasswordOf returns a user's password hash, or "" if there is no such user or no password. Unlike User, it takes the
 // same time for all names.
 func (s *State) PasswordOf(name UserName) string {
-	if u, ok := s.users.get(name); ok {
+	if u, ok := radix.Get(s.users, name); ok {
 		return u.Password
 	}
 	return ""
 }
 
 // Users yields all users, sorted by name.
-func (s *State) Users() iter.Seq[*User] { return s.users.all() }
+func (s *State) Users() iter.Seq[*User] { return radix.Values(s.users) }
 
 // RightsOf returns a token's effective rights: the rights it was created with, limited to its user's current rights.
 func (s *State) RightsOf(t *Token) Rights {
@@ -139,7 +141,7 @@ func (s *State) RightsOf(t *Token) Rights {
 	if t.User == "" {
 		return own
 	}
-	u, ok := s.users.get(t.User)
+	u, ok := radix.Get(s.users, t.User)
 	if !ok {
 		return Rights{}
 	}
@@ -149,12 +151,12 @@ func (s *State) RightsOf(t *Token) Rights {
 // Owned reports whether the cluster has an owner at the given time. An owner is a user with RoleOwner, or an admin
 // token that belongs to neither a user nor a browser session.
 func (s *State) Owned(at time.Time) bool {
-	for u := range s.users.all() {
+	for u := range radix.Values(s.users) {
 		if u.Role == RoleOwner {
 			return true
 		}
 	}
-	for t := range s.tokens.all() {
+	for t := range radix.Values(s.tokens) {
 		if t.User == "" && t.Whole() && !t.Once && !t.Session && !t.Expired(at) {
 			return true
 		}
@@ -163,7 +165,7 @@ func (s *State) Owned(at time.Time) bool {
 }
 
 // PutUser stores u, new or changed.
-func (d *Draft) PutUser(u User) { d.s.users = d.s.users.set(u.Name, &u) }
+func (d *Draft) PutUser(u User) { radix.Set(&d.s.users, u.Name, &u) }
 
 // RemoveUser removes a user and their tokens.
 func (d *Draft) RemoveUser(name UserName) {
@@ -172,7 +174,7 @@ func (d *Draft) RemoveUser(name UserName) {
 			d.RemoveToken(t.ID)
 		}
 	}
-	d.s.users = d.s.users.del(name)
+	radix.Delete(&d.s.users, name)
 }
 
 func (d *Draft) restoreUsers(p *Snapshot) {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // Volume is a persistent directory of an app on one node. Each process type that it is attached to has at most one
@@ -169,7 +171,7 @@ func (s *State) Volume(app AppName, name VolumeName) (*Volume, error) {
 // DestroyedOn returns the volumes whose data a node has to remove.
 func (s *State) DestroyedOn(node NodeID) []*Volume {
 	var out []*Volume
-	for v := range s.destroyedVolumes.all() {
+	for v := range radix.Values(s.destroyedVolumes) {
 		if v.Node == node {
 			out = append(out, v)
 		}
@@ -291,7 +293,7 @@ func (v *Volume) Born() int64 {
 
 // RefOf identifies v to a node.
 func (s *State) RefOf(v *Volume) VolumeRef {
-	app, _ := s.apps.get(v.App)
+	app, _ := radix.Get(s.apps, v.App)
 	database := app != nil && app.Service != nil
 	ref := VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(),
 		Database: database, Shared: len(v.Shared) > 0}}
@@ -303,7 +305,7 @@ func (s *State) RefOf(v *Volume) VolumeRef {
 
 // VolumeByID returns the record of an app's volume, or nil.
 func (s *State) VolumeByID(app AppName, id VolumeID) *Volume {
-	v, _ := s.volumes.get(sequenceKey(app, id))
+	v, _ := radix.Get(s.volumes, sequenceKey(app, id))
 	return v
 }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"paas/cluster/radix"
 )
 
 // LevelSharedVolumes is the feature level of Volume.Shared.
@@ -95,10 +97,10 @@ func (s *State) AttachedTo(app AppName, t ProcessType) []*Volume {
 			out = append(out, v)
 		}
 	}
-	if a, ok := s.apps.get(app); !ok || a.Project == nil {
+	if a, ok := radix.Get(s.apps, app); !ok || a.Project == nil {
 		return out
 	}
-	for v := range s.guestVolumes.all() {
+	for v := range radix.Values(s.guestVolumes) {
 		if v.App != app && v.PathIn(app, t) != "" {
 			out = append(out, v)
 		}
@@ -129,7 +131,7 @@ func (s *State) VolumeMountedBy(app AppName, id VolumeID) *Volume {
 	if v := s.VolumeByID(app, id); v != nil {
 		return v
 	}
-	for v := range s.guestVolumes.all() {
+	for v := range radix.Values(s.guestVolumes) {
 		if v.ID == id && slices.Contains(v.Guests, app) {
 			return v
 		}
@@ -168,7 +170,7 @@ func (s *State) Holders(v *Volume) []*Allocation {
 			if !a.Live() || !a.Holds(v.ID) {
 				continue
 			}
-			if _, member := s.nodes.get(a.Node); member {
+			if _, member := radix.Get(s.nodes, a.Node); member {
 				all = append(all, a)
 			}
 		}

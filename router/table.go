@@ -18,10 +18,10 @@ import (
 // replaces it.
 type table struct {
 	source    routeset.Set
-	routes    *hostmap.Map[route]  // by lower-case host, wildcards as they are written
-	wildcards radix.Tree[route]    // by the suffix after "*."
-	apps      radix.Tree[[]*route] // by app name
-	replaced  chan struct{}        // closed when a newer table is served
+	routes    *hostmap.Map[route]       // by lower-case host, wildcards as they are written
+	wildcards radix.Tree[string, route] // by the suffix after "*."
+	apps      radix.Tree[cluster.AppName, []*route]
+	replaced  chan struct{} // closed when a newer table is served
 }
 
 // route is one host of a table.
@@ -58,7 +58,7 @@ func (rt *route) grown(old *route, now time.Time) time.Time {
 
 // routesOf returns the routes of an app.
 func (t *table) routesOf(app cluster.AppName) []*route {
-	if all := t.apps.Get(string(app)); all != nil {
+	if all, ok := radix.Get(t.apps, app); ok {
 		return *all
 	}
 	return nil
@@ -66,11 +66,12 @@ func (t *table) routesOf(app cluster.AppName) []*route {
 
 // route returns the route of a lower-case host name, or else that of its wildcard, or else nil.
 func (t *table) route(host string) *route {
-	if rt := t.routes.Get(host); rt != nil || t.wildcards.Len() == 0 {
+	if rt := t.routes.Get(host); rt != nil || radix.Len(t.wildcards) == 0 {
 		return rt
 	}
 	_, parent, _ := strings.Cut(host, ".")
-	return t.wildcards.Get(parent)
+	rt, _ := radix.Get(t.wildcards, parent)
+	return rt
 }
 
 func (t *table) Source() routeset.Set             { return t.source }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/radix"
 	"paas/cluster/routeset"
 	"paas/router/access"
 	"paas/wait"
@@ -87,7 +88,8 @@ func (r *Router) replaceRoutesLocked(next, last *table, app *cluster.AppRoutes) 
 		r.usage.resolve(next, host)
 	}
 	if len(app.Routes) == 0 {
-		next.apps, r.usage.unlisted[app.App] = next.apps.Delete(string(app.App)), true
+		radix.Delete(&next.apps, app.App)
+		r.usage.unlisted[app.App] = true
 		return
 	}
 	routes, now := make([]*route, len(app.Routes)), time.Now()
@@ -98,7 +100,7 @@ func (r *Router) replaceRoutesLocked(next, last *table, app *cluster.AppRoutes) 
 		r.usage.hosts[host] = append(r.usage.hosts[host], rt)
 		r.usage.resolve(next, host)
 	}
-	next.apps = next.apps.Set(string(app.App), &routes)
+	radix.Set(&next.apps, app.App, &routes)
 	delete(r.usage.unlisted, app.App)
 }
 
@@ -115,7 +117,7 @@ func (u *tableUsage) resolve(t *table, host string) {
 	}
 	t.routes.Set(host, rt)
 	if parent, ok := strings.CutPrefix(host, "*."); ok {
-		t.wildcards = t.wildcards.Set(parent, rt)
+		radix.Set(&t.wildcards, parent, rt)
 	}
 }
 

@@ -7,8 +7,11 @@ import (
 )
 
 // Tree maps strings to values that are not nil. The zero Tree is empty. Trees that compare equal have the same
-// content. A Tree is safe for concurrent use.
-type Tree[V any] struct {
+// content. A copy of a Tree is a snapshot: Set and Delete change only the variable that they are given.
+//
+// Tree has no methods, because the compiler would generate all of them for each instantiation in each package that
+// uses one indirectly. For cluster.State, that is thousands of functions per importer.
+type Tree[K ~string, V any] struct {
 	root *node
 	len  int
 }
@@ -22,51 +25,53 @@ type node struct {
 }
 
 // Len returns the number of keys.
-func (t Tree[V]) Len() int { return t.len }
+func Len[K ~string, V any](t Tree[K, V]) int { return t.len }
 
-// Get returns the value of key, or nil.
-func (t Tree[V]) Get(key string) *V {
-	v, _ := t.root.get(key).(*V)
-	return v
+// Get returns the value of key, or nil and false.
+func Get[K ~string, V any](t Tree[K, V], key K) (*V, bool) {
+	v, ok := t.root.get(string(key)).(*V)
+	return v, ok
 }
 
-// Set returns a tree in which key has the value v. A nil v deletes the key.
-func (t Tree[V]) Set(key string, v *V) Tree[V] {
+// Set replaces *t with a tree in which key has the value v. A nil v deletes the key.
+func Set[K ~string, V any](t *Tree[K, V], key K, v *V) {
 	if v == nil {
-		return t.Delete(key)
+		Delete(t, key)
+		return
 	}
-	root, added := t.root.set(key, v)
-	if added {
+	var added bool
+	if t.root, added = t.root.set(string(key), v); added {
 		t.len++
 	}
-	return Tree[V]{root, t.len}
 }
 
-// Delete returns a tree without key.
-func (t Tree[V]) Delete(key string) Tree[V] {
-	if t.root.get(key) == nil {
-		return t
+// Delete replaces *t with a tree without key.
+func Delete[K ~string, V any](t *Tree[K, V], key K) {
+	if t.root.get(string(key)) != nil {
+		t.root, t.len = t.root.delete(string(key)), t.len-1
 	}
-	return Tree[V]{t.root.delete(key), t.len - 1}
 }
 
-// Values yields the values whose keys start with prefix, in key order.
-func (t Tree[V]) Values(prefix string) iter.Seq[*V] {
+// Values yields all values in key order.
+func Values[K ~string, V any](t Tree[K, V]) iter.Seq[*V] { return Prefix(t, "") }
+
+// Prefix yields the values whose keys start with prefix, in key order.
+func Prefix[K ~string, V any](t Tree[K, V], prefix string) iter.Seq[*V] {
 	return func(yield func(*V) bool) {
 		t.root.seek(prefix).walk(func(n *node) bool { return yield(n.value.(*V)) })
 	}
 }
 
 // From yields the keys that are not less than first, with their values, in key order.
-func (t Tree[V]) From(first string) iter.Seq2[string, *V] {
-	return func(yield func(string, *V) bool) {
-		t.root.walkFrom(first, func(n *node) bool { return yield(n.key, n.value.(*V)) })
+func From[K ~string, V any](t Tree[K, V], first K) iter.Seq2[K, *V] {
+	return func(yield func(K, *V) bool) {
+		t.root.walkFrom(string(first), func(n *node) bool { return yield(K(n.key), n.value.(*V)) })
 	}
 }
 
 // Diff yields, in key order, the value in old and the value in t of each key for which they are different pointers.
 // The value is nil in the tree that lacks the key.
-func (t Tree[V]) Diff(old Tree[V]) iter.Seq2[*V, *V] {
+func Diff[K ~string, V any](old, t Tree[K, V]) iter.Seq2[*V, *V] {
 	return func(yield func(*V, *V) bool) {
 		diff(old.root, t.root, func(a, b any) bool {
 			was, _ := a.(*V)

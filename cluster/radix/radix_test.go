@@ -12,7 +12,7 @@ import (
 
 // version is a tree with the map that models it.
 type version struct {
-	tree  Tree[int]
+	tree  Tree[string, int]
 	model map[string]*int
 }
 
@@ -27,10 +27,10 @@ func TestTreeAgreesWithAMap(t *testing.T) {
 			if len(v.model) > 0 && rapid.IntRange(0, 3).Draw(t, "delete") == 3 {
 				key = rapid.SampledFrom(append(slices.Sorted(maps.Keys(v.model)), key)).Draw(t, "deleted")
 				delete(v.model, key)
-				v.tree = v.tree.Delete(key)
+				Delete(&v.tree, key)
 			} else {
 				v.model[key] = new(len(versions))
-				v.tree = v.tree.Set(key, v.model[key])
+				Set(&v.tree, key, v.model[key])
 			}
 			versions = append(versions, v)
 		}
@@ -45,7 +45,7 @@ func checkReads(t *rapid.T, v version, query string) {
 	var prefixed []*int
 	var from, gotFrom []string
 	for _, key := range slices.Sorted(maps.Keys(v.model)) {
-		if v.tree.Get(key) != v.model[key] {
+		if got, ok := Get(v.tree, key); !ok || got != v.model[key] {
 			t.Fatalf("Get(%q) returns another value", key)
 		}
 		if strings.HasPrefix(key, query) {
@@ -55,12 +55,13 @@ func checkReads(t *rapid.T, v version, query string) {
 			from = append(from, key)
 		}
 	}
-	for key := range v.tree.From(query) {
+	for key := range From(v.tree, query) {
 		gotFrom = append(gotFrom, key)
 	}
-	if v.tree.Len() != len(v.model) || v.tree.Get(query) != v.model[query] || !slices.Equal(gotFrom, from) ||
-		!slices.Equal(slices.Collect(v.tree.Values(query)), prefixed) {
-		t.Fatalf("Len, Get, From or Values of %q disagree with %q", query, slices.Sorted(maps.Keys(v.model)))
+	got, ok := Get(v.tree, query)
+	if Len(v.tree) != len(v.model) || got != v.model[query] || ok != (got != nil) || !slices.Equal(gotFrom, from) ||
+		!slices.Equal(slices.Collect(Prefix(v.tree, query)), prefixed) {
+		t.Fatalf("Len, Get, From or Prefix of %q disagree with %q", query, slices.Sorted(maps.Keys(v.model)))
 	}
 }
 
@@ -73,7 +74,7 @@ func checkDiff(t *rapid.T, old, now version) {
 			want = append(want, [2]*int{old.model[key], now.model[key]})
 		}
 	}
-	for a, b := range now.tree.Diff(old.tree) {
+	for a, b := range Diff(old.tree, now.tree) {
 		got = append(got, [2]*int{a, b})
 	}
 	if !slices.Equal(got, want) {
@@ -82,9 +83,9 @@ func checkDiff(t *rapid.T, old, now version) {
 }
 
 func TestWriteCopiesOnlyItsPath(t *testing.T) {
-	var old Tree[int]
+	var old Tree[string, int]
 	for i := range 10000 {
-		old = old.Set(fmt.Sprintf("%04d", i), new(i))
+		Set(&old, fmt.Sprintf("%04d", i), new(i))
 	}
 	shared := map[*node]bool{}
 	var visit func(n *node) int
@@ -99,7 +100,9 @@ func TestWriteCopiesOnlyItsPath(t *testing.T) {
 		return copied + 1
 	}
 	visit(old.root)
-	if copied := visit(old.Set("5000", new(0)).root); copied != 5 {
+	now := old
+	Set(&now, "5000", new(0))
+	if copied := visit(now.root); copied != 5 {
 		t.Errorf("%d nodes were copied, want the root and one for each digit", copied)
 	}
 }

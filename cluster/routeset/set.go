@@ -13,28 +13,31 @@ type Set struct {
 	Index  uint64
 	Domain cluster.Hostname
 
-	apps radix.Tree[cluster.AppRoutes]
+	apps radix.Tree[cluster.AppName, cluster.AppRoutes]
 }
 
 // With returns s with the given routes for an app; nil removes the app. If they are equal to those in s, the result is
 // equal to s.
 func (s Set) With(app cluster.AppName, r *cluster.AppRoutes) Set {
 	if !equal(s.Of(app), r) {
-		s.apps = s.apps.Set(string(app), r)
+		radix.Set(&s.apps, app, r)
 	}
 	return s
 }
 
 // Of returns the routes of an app, or nil.
-func (s Set) Of(app cluster.AppName) *cluster.AppRoutes { return s.apps.Get(string(app)) }
+func (s Set) Of(app cluster.AppName) *cluster.AppRoutes {
+	r, _ := radix.Get(s.apps, app)
+	return r
+}
 
 // All yields the routes of all apps, by name.
-func (s Set) All() iter.Seq[*cluster.AppRoutes] { return s.apps.Values("") }
+func (s Set) All() iter.Seq[*cluster.AppRoutes] { return radix.Values(s.apps) }
 
 // Since yields the old and the new routes of each app that was written since old. One of the two is nil if the app was
 // added or removed.
 func (s Set) Since(old Set) iter.Seq2[*cluster.AppRoutes, *cluster.AppRoutes] {
-	return s.apps.Diff(old.apps)
+	return radix.Diff(old.apps, s.apps)
 }
 
 // Table returns s as a list of routes.
@@ -54,7 +57,7 @@ func FromTable(t *cluster.RouteTable) Set {
 		r := s.Of(app)
 		if r == nil {
 			r = &cluster.AppRoutes{App: app, Page: t.Pages[app]}
-			s.apps = s.apps.Set(string(app), r)
+			radix.Set(&s.apps, app, r)
 		}
 		return r
 	}
