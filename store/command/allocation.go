@@ -144,12 +144,12 @@ func (c ApplyPlan) apply(d *cluster.Draft) (Outcome, error) {
 	overtaken := c.overtaken(d.State())
 	moved := c.move(d, c.Plan.Drain, cluster.DesiredDrain, overtaken) + c.move(d, c.Plan.Stop, cluster.DesiredStop, overtaken) + c.forget(d)
 	for _, u := range c.Plan.Deployments {
-		if c.updateDeployment(d, u) {
+		if updateDeployment(c.By, d, u) {
 			moved++
 		}
 	}
 	for _, u := range c.Plan.Relapses {
-		if c.relapse(d, u) {
+		if recordRelapse(c.By, d, u) {
 			moved++
 		}
 	}
@@ -263,10 +263,10 @@ func (c ApplyPlan) removeApps(d *cluster.Draft) int {
 		if err != nil || !app.Destroying || runs(d.State(), name) {
 			continue
 		}
-		c.guardLeftovers(d, name)
-		c.removeApp(d, app)
+		guardLeftovers(c.By, d, name)
+		removeApp(c.By, d, app)
 		d.RenameGuest(name, "")
-		c.removeAlertRules(d, name)
+		removeAlertRules(c.By, d, name)
 		c.event(d, cluster.Event{Action: "app.destroyed", App: name, Target: string(name), Text: fmt.Sprintf("app %s destroyed", name)})
 		removed++
 	}

@@ -25,8 +25,8 @@ func (c CreateApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := nameFree(d.State(), c.Name); err != nil {
 		return Outcome{}, err
 	}
-	c.dropTokens(d, c.Name)
-	c.endAlerts(d, c.Name)
+	dropTokens(c.By, d, c.Name)
+	endAlerts(c.By, d, c.Name)
 	d.ForgetFormerName(c.Name)
 	d.ClaimName(c.Name)
 	d.PutApp(cluster.App{Name: c.Name, CreatedAt: c.At, CreatedBy: c.Actor, DeployBranch: c.DeployBranch, FixedKey: d.NewKey(c.Name),
@@ -55,7 +55,7 @@ func nameFree(s *cluster.State, name cluster.AppName) error {
 // dropTokens takes name out of the tokens that were for an earlier app of that
 // name, so that they open nothing of the new one. A token for no app at all would
 // be one for every app: it goes.
-func (b By) dropTokens(d *cluster.Draft, name cluster.AppName) {
+func dropTokens(b By, d *cluster.Draft, name cluster.AppName) {
 	for t := range d.State().Tokens() {
 		if !slices.Contains(t.Apps, name) {
 			continue
@@ -150,19 +150,20 @@ func (c DestroyApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := found.NoUpgrade("the database was not destroyed"); err != nil && found.Upgrade.Phase != cluster.UpgradeEnding {
 		return Outcome{}, err
 	}
-	c.destroy(d, c.Name)
+	destroyApp(c.By, d, c.Name)
 	return Outcome{}, nil
 }
 
-// destroy marks an existing app and its children as being destroyed.
-func (b By) destroy(d *cluster.Draft, name cluster.AppName) {
+// destroyApp marks an existing app and its children as being destroyed.
+func destroyApp(b By, d *cluster.Draft, name cluster.AppName) {
 	s := d.State()
 	if x := s.ActiveDeployment(name); x != nil {
-		b.endDeployment(d, *x, cluster.DeploymentCancelled, &cluster.Failure{Code: "cancelled", Message: "the app was destroyed"})
+		endDeployment(b, d, *x, cluster.DeploymentCancelled,
+			&cluster.Failure{Code: "cancelled", Message: "the app was destroyed"})
 	}
 	for x := range s.Builds(name) {
 		if !x.State.Ended() {
-			b.endBuild(d, *x, cluster.BuildCancelled, "the app was destroyed")
+			endBuild(b, d, *x, cluster.BuildCancelled, "the app was destroyed")
 		}
 	}
 	for x := range s.Domains() {
@@ -171,13 +172,13 @@ func (b By) destroy(d *cluster.Draft, name cluster.AppName) {
 		}
 	}
 	detachAll(d, name)
-	b.endArchives(d, name, "")
+	endArchives(b, d, name, "")
 	gone, _ := liveApp(d, name) // read again: the end of a deployment changes it
 	gone.Destroying, gone.Links, gone.Pair, gone.Upgrade, gone.Reviews = true, nil, nil, nil, nil
 	d.PutApp(gone)
 	b.event(d, cluster.Event{Action: "app.destroying", App: name, Target: string(name), Text: fmt.Sprintf("app %s is being destroyed", name)})
 	dropLinksOfChildren(d, name)
-	b.destroyChildren(d, name, func(*cluster.Child) bool { return true })
+	destroyChildren(b, d, name, func(*cluster.Child) bool { return true })
 }
 
 // liveApp returns a copy of an app that is not being destroyed. Its maps are
@@ -241,12 +242,12 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 				WithHint(fmt.Sprintf("wait for it, or cancel it: paas builds cancel %s -a %s", b.ID, c.Name))
 		}
 	}
-	app = c.settleLeftovers(d, app)
+	app = settleLeftovers(c.By, d, app)
 	if err := c.checkVolumes(d.State(), &app); err != nil {
 		return Outcome{}, err
 	}
-	c.dropTokens(d, c.To)
-	c.endAlerts(d, c.To)
+	dropTokens(c.By, d, c.To)
+	endAlerts(c.By, d, c.To)
 	d.RenameApp(app, c.To, c.At)
 	d.RenameGuest(c.Name, c.To)
 	c.event(d, cluster.Event{Action: "app.renamed", App: c.To, Target: string(c.To),
@@ -277,7 +278,7 @@ func (c RenameApp) checkVolumes(s *cluster.State, app *cluster.App) error {
 }
 
 // removeAlertRules removes the rules that are only about a destroyed app. The event keeps the query.
-func (b By) removeAlertRules(d *cluster.Draft, app cluster.AppName) {
+func removeAlertRules(b By, d *cluster.Draft, app cluster.AppName) {
 	if d.State().Settings().FeatureLevel < cluster.LevelRecovery {
 		return
 	}
@@ -291,7 +292,7 @@ func (b By) removeAlertRules(d *cluster.Draft, app cluster.AppName) {
 }
 
 // endAlerts ends the alerts about a free name that an app is about to take, so that it does not inherit them.
-func (b By) endAlerts(d *cluster.Draft, name cluster.AppName) {
+func endAlerts(b By, d *cluster.Draft, name cluster.AppName) {
 	if d.State().Settings().FeatureLevel < cluster.LevelRecovery {
 		return
 	}
@@ -306,7 +307,7 @@ func (b By) endAlerts(d *cluster.Draft, name cluster.AppName) {
 
 // settleLeftovers prepares a rename, and returns the changed app. Leftovers that it uses go with it. The others stay
 // under the old name, where no app makes new backups of them.
-func (b By) settleLeftovers(d *cluster.Draft, app cluster.App) cluster.App {
+func settleLeftovers(b By, d *cluster.Draft, app cluster.App) cluster.App {
 	if app.Leftovers == nil {
 		return app
 	}
@@ -314,7 +315,7 @@ func (b By) settleLeftovers(d *cluster.Draft, app cluster.App) cluster.App {
 		if v.Attached() {
 			d.HandOver(v)
 		} else if app.Leftovers.Volumes[v.ID] && !v.Destroyed {
-			b.endArchives(d, app.Name, v.Name)
+			endArchives(b, d, app.Name, v.Name)
 		}
 	}
 	now, _ := liveApp(d, app.Name) // the caller has found it
@@ -323,7 +324,7 @@ func (b By) settleLeftovers(d *cluster.Draft, app cluster.App) cluster.App {
 
 // guardLeftovers removes a destroyed app from its tokens if earlier apps left data under its name. Without the app,
 // that data cannot be distinguished from its own.
-func (b By) guardLeftovers(d *cluster.Draft, app cluster.AppName) {
+func guardLeftovers(b By, d *cluster.Draft, app cluster.AppName) {
 	s := d.State()
 	if s.Settings().FeatureLevel < cluster.LevelRecovery {
 		return
@@ -333,6 +334,6 @@ func (b By) guardLeftovers(d *cluster.Draft, app cluster.AppName) {
 		left = left || x.App == app && s.IsLeftoverArchive(x)
 	}
 	if left {
-		b.dropTokens(d, app)
+		dropTokens(b, d, app)
 	}
 }

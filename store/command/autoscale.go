@@ -112,13 +112,13 @@ func checkManualScaling(app *cluster.App, t cluster.ProcessType, n int) error {
 
 // adoptPolicies applies the policies of the release that now serves. A type with a volume keeps its one replica
 // regardless.
-func (b By) adoptPolicies(d *cluster.Draft, app *cluster.App) {
+func adoptPolicies(b By, d *cluster.Draft, app *cluster.App) {
 	s := d.State()
 	r, err := s.Release(app.Name, app.Current)
 	if err != nil {
 		return
 	}
-	b.adoptTraffic(d, r, app)
+	adoptTraffic(b, d, r, app)
 	for t, p := range r.Processes { // each type once: order does not matter
 		if p.Autoscale == nil || singleUser(s, app.Name, t, p.Autoscale.Max) != nil {
 			continue

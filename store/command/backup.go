@@ -152,7 +152,7 @@ func (c RemoveArchive) apply(d *cluster.Draft) (Outcome, error) {
 }
 
 // endArchives ends the archive of a volume, or all archives of the app if volume is "".
-func (b By) endArchives(d *cluster.Draft, app cluster.AppName, volume cluster.VolumeName) {
+func endArchives(b By, d *cluster.Draft, app cluster.AppName, volume cluster.VolumeName) {
 	for found := range d.State().Archives() {
 		if a := *found; a.App == app && a.EndedAt.IsZero() && (volume == "" || a.Volume == volume) {
 			a.EndedAt, a.Scheduled = b.At, false
@@ -210,7 +210,7 @@ func withoutCopies(s *cluster.State) *cluster.State {
 	for v := range s.Volumes() {
 		if v.Incomplete && !v.Destroyed {
 			d.RemoveVolume(v)
-			By{Actor: "paas", At: v.CreatedAt}.resume(d, v)
+			resumeVolume(By{Actor: "paas", At: v.CreatedAt}, d, v)
 		} else if v.Copy != nil { // a rollback would remove a service that may have run since
 			changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = nil })
 		}

@@ -65,12 +65,12 @@ func (c FinishBuild) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	b := *found
 	b.Method, b.Reason, b.Image, b.Bases = oneLine(c.Method), oneLine(c.Reason), c.Image, c.Bases[max(0, len(c.Bases)-keptBases):]
-	c.endBuild(d, b, c.State, c.Failure)
+	endBuild(c.By, d, b, c.State, c.Failure)
 	return Outcome{Build: c.ID}, nil
 }
 
 // endBuild ends b and says so.
-func (by By) endBuild(d *cluster.Draft, b cluster.Build, state cluster.BuildState, why string) {
+func endBuild(by By, d *cluster.Draft, b cluster.Build, state cluster.BuildState, why string) {
 	b.State, b.FinishedAt, b.Failure = state, by.At, ""
 	text := fmt.Sprintf("build %s %s", b.ID, state)
 	if state != cluster.BuildSucceeded && why != "" {
@@ -79,7 +79,7 @@ func (by By) endBuild(d *cluster.Draft, b cluster.Build, state cluster.BuildStat
 	}
 	d.PutBuild(b)
 	by.event(d, cluster.Event{Action: "build." + state.String(), App: b.App, Target: string(b.ID), Text: text})
-	by.destroyChildren(d, b.App, func(c *cluster.Child) bool { return c.Build == b.ID })
+	destroyChildren(by, d, b.App, func(c *cluster.Child) bool { return c.Build == b.ID })
 }
 
 // pruneBuilds keeps the newest keptBuilds and those that run.

@@ -36,11 +36,11 @@ func (c CreateChild) apply(d *cluster.Draft) (Outcome, error) {
 		reviews.Named, parent.Reviews = append(reviews.NamedSince(c.At), c.At), &reviews
 		d.PutApp(parent)
 	}
-	return Outcome{}, c.createChild(d, c.Name, c.Child)
+	return Outcome{}, createChild(c.By, d, c.Name, c.Child)
 }
 
 // createChild creates an app that belongs to another.
-func (b By) createChild(d *cluster.Draft, name cluster.AppName, child cluster.Child) error {
+func createChild(b By, d *cluster.Draft, name cluster.AppName, child cluster.Child) error {
 	if !d.State().NameUnused(name) {
 		return cluster.Conflict("app_exists", "the name %s is in use", name).WithHint("try again")
 	}
@@ -134,10 +134,10 @@ func (s *ChildSetup) applyTo(d *cluster.Draft, app *cluster.App) error {
 }
 
 // destroyChildren destroys those children of parent for which ended returns true.
-func (b By) destroyChildren(d *cluster.Draft, parent cluster.AppName, ended func(*cluster.Child) bool) {
+func destroyChildren(b By, d *cluster.Draft, parent cluster.AppName, ended func(*cluster.Child) bool) {
 	for _, child := range d.State().Children(parent) {
 		if !child.Destroying && ended(child.Child) {
-			b.destroy(d, child.Name)
+			destroyApp(b, d, child.Name)
 		}
 	}
 }
@@ -154,7 +154,7 @@ func dropLinksOfChildren(d *cluster.Draft, to cluster.AppName) {
 }
 
 // removeApp removes a destroyed app. The volumes of a child are destroyed with it.
-func (b By) removeApp(d *cluster.Draft, app *cluster.App) {
+func removeApp(b By, d *cluster.Draft, app *cluster.App) {
 	s := d.State()
 	d.RemoveApp(app.Name)
 	for v := range s.VolumesOf(app.Name) {

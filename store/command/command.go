@@ -36,6 +36,8 @@ type Outcome struct {
 }
 
 // By is the author of a change, and its time by the proposer's clock in UTC.
+//
+// Every command embeds By, so each of its methods is compiled again for each command. Helpers take it as a parameter.
 type By struct {
 	Actor string    `json:"actor"`
 	At    time.Time `json:"at"`

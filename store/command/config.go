@@ -50,7 +50,7 @@ func (c ChangeConfig) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	next := *current
 	next.RollbackOf, next.Description = 0, c.describe()
-	return c.startRelease(d, next, nil, nil)
+	return startRelease(c.By, d, next, nil, nil)
 }
 
 // check validates the change against the app that it is for.

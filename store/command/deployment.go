@@ -32,10 +32,10 @@ func noActiveDeployment(d *cluster.Draft, app cluster.AppName) error {
 // startRelease makes r the app's next release, with the app's config, and starts its deployment. The pushed branch
 // moves when the deployment succeeds. The caller sets r's App, Image, Processes, Rollout and description. Without a
 // requested canary, the release is rolled out immediately. If r has Mounts, they replace the app's.
-func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefMove, wish *cluster.Canary) (Outcome, error) {
+func startRelease(b By, d *cluster.Draft, r cluster.Release, push *cluster.RefMove, wish *cluster.Canary) (Outcome, error) {
 	if mounts := r.Mounts; mounts != nil {
 		r.Mounts = nil
-		if err := b.switchMounts(d, r.App, 0, mounts.All); err != nil {
+		if err := switchMounts(b, d, r.App, 0, mounts.All); err != nil {
 			return Outcome{}, err
 		}
 	}
@@ -80,7 +80,7 @@ func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefM
 }
 
 // updateDeployment applies u to its deployment. It returns false if u no longer applies.
-func (b By) updateDeployment(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
+func updateDeployment(b By, d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	found, err := d.State().Deployment(u.ID)
 	if err != nil || found.State.Ended() {
 		return false
@@ -88,11 +88,11 @@ func (b By) updateDeployment(d *cluster.Draft, u cluster.DeploymentUpdate) bool 
 	x := *found
 	switch {
 	case u.Canary != cluster.CanaryNone:
-		return b.stepCanary(d, x, u)
+		return stepCanary(b, d, x, u)
 	case u.State > cluster.DeploymentCancelled:
 		return false
 	case u.State.Ended():
-		b.endDeployment(d, x, u.State, u.Failure)
+		endDeployment(b, d, x, u.State, u.Failure)
 		return true
 	case u.State > x.State: // Releasing → Rolling; states only move forward
 		x.State = u.State
@@ -104,7 +104,7 @@ func (b By) updateDeployment(d *cluster.Draft, u cluster.DeploymentUpdate) bool 
 
 // endDeployment ends x. On success its release serves from now on. On failure the app reverts to the config of the
 // release that still serves.
-func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.DeploymentState, why *cluster.Failure) {
+func endDeployment(b By, d *cluster.Draft, x cluster.Deployment, state cluster.DeploymentState, why *cluster.Failure) {
 	x.State, x.ProgressAt, x.FinishedAt, x.Failure = state, b.At, b.At, nil
 	if state != cluster.DeploymentSucceeded {
 		x.Failure = failure(state, why)
@@ -112,9 +112,9 @@ func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.
 		moveBranch(d, &x)
 	}
 	d.PutDeployment(x)
-	b.endCanary(d, &x)
-	b.settleRelease(d, &x)
-	b.revertMounts(d, x.App)
+	endCanary(b, d, &x)
+	settleRelease(b, d, &x)
+	revertMounts(b, d, x.App)
 	e := cluster.Event{Action: "deployment." + state.String(), App: x.App, Target: x.Release.String(),
 		Text: fmt.Sprintf("%s is live", x.Release)}
 	if x.Failure != nil {
@@ -133,7 +133,7 @@ func failure(state cluster.DeploymentState, why *cluster.Failure) *cluster.Failu
 	return &f
 }
 
-func (b By) settleRelease(d *cluster.Draft, x *cluster.Deployment) {
+func settleRelease(b By, d *cluster.Draft, x *cluster.Deployment) {
 	s := d.State()
 	if found, err := s.Release(x.App, x.Release); err == nil {
 		r := *found
@@ -150,8 +150,8 @@ func (b By) settleRelease(d *cluster.Draft, x *cluster.Deployment) {
 	app := *found
 	if x.State == cluster.DeploymentSucceeded {
 		app.Current = x.Release
-		b.adoptJobs(s, &app, found.Current)
-		b.adoptPolicies(d, &app)
+		adoptJobs(b, s, &app, found.Current)
+		adoptPolicies(b, d, &app)
 	} else if current, err := s.Release(x.App, app.Current); err == nil {
 		app.Config = cluster.CloneConfig(current.Config)
 	}
@@ -232,7 +232,7 @@ func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *clu
 }
 
 // stepCanary advances the canary of x. It returns false if the step was already taken, or x has no canary.
-func (b By) stepCanary(d *cluster.Draft, x cluster.Deployment, u cluster.DeploymentUpdate) bool {
+func stepCanary(b By, d *cluster.Draft, x cluster.Deployment, u cluster.DeploymentUpdate) bool {
 	found, err := d.State().App(x.App)
 	if err != nil || found.Canary == nil || found.Canary.Release != x.Release || x.State != cluster.DeploymentRolling {
 		return false
@@ -260,7 +260,7 @@ func (b By) stepCanary(d *cluster.Draft, x cluster.Deployment, u cluster.Deploym
 
 // endCanary ends the canary of x, whose deployment ended, and drains its replicas at the same index. Otherwise routers
 // would treat them as regular replicas and send them more requests.
-func (b By) endCanary(d *cluster.Draft, x *cluster.Deployment) {
+func endCanary(b By, d *cluster.Draft, x *cluster.Deployment) {
 	found, err := d.State().App(x.App)
 	if err != nil || found.Canary == nil || found.Canary.Release != x.Release {
 		return
@@ -305,9 +305,9 @@ func canServeAgain(s *cluster.State, app *cluster.App, at time.Time) bool {
 	return !troubled
 }
 
-// relapse rolls back the successful deployment that u names, because its release failed its trial. The previous release
-// serves again, with its config. It returns false if that is no longer possible.
-func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
+// recordRelapse rolls back the successful deployment that u names, because its release failed its trial. The previous
+// release serves again, with its config. It returns false if that is no longer possible.
+func recordRelapse(b By, d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	s := d.State()
 	found, err := s.Deployment(u.ID)
 	if err != nil {
@@ -332,8 +332,8 @@ func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 		failure(cluster.DeploymentFailed, u.Failure)
 	d.PutDeployment(x)
 	app.Current = back.Version
-	b.adoptJobs(s, &app, old.Current)
-	b.adoptPolicies(d, &app)
+	adoptJobs(b, s, &app, old.Current)
+	adoptPolicies(b, d, &app)
 	if next := s.ActiveDeployment(x.App); next == nil {
 		app.Config = cluster.CloneConfig(back.Config)
 	} else { // the next deployment is running its release command: it keeps its config, and now replaces the restored release
@@ -342,7 +342,7 @@ func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 		d.PutDeployment(n)
 	}
 	d.PutApp(app)
-	b.revertMounts(d, x.App)
+	revertMounts(b, d, x.App)
 	b.event(d, cluster.Event{Action: "deployment.failed", App: x.App, Target: x.Release.String(),
 		Text: fmt.Sprintf("%s %s: %s; rolled back to %s", x.Release, x.FailureText(), x.Failure.Message, x.From)})
 	return true

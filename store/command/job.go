@@ -39,7 +39,7 @@ func (c StartRun) apply(d *cluster.Draft) (Outcome, error) {
 		if taken || c.Type != cluster.ProcessRun || c.Number < 1 || c.Release != app.Current || !takesRun(s, at) {
 			return Outcome{}, runOutdated()
 		}
-		c.event(d, cluster.Event{Action: "run.started", App: c.App, Target: c.placeRun(d, at, run),
+		c.event(d, cluster.Event{Action: "run.started", App: c.App, Target: placeRun(c.By, d, at, run),
 			Text: fmt.Sprintf("%s in %s.%d", c.Program, c.Type, c.Number)})
 		return Outcome{}, nil
 	}
@@ -52,7 +52,7 @@ func (c StartRun) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	job.Runs, job.SkippedSince = c.Number, time.Time{}
 	putJob(d, c.App, c.Type, job)
-	name := c.placeRun(d, at, run)
+	name := placeRun(c.By, d, at, run)
 	c.event(d, cluster.Event{Action: "job.started", App: c.App, Target: name, Text: name + " started manually"})
 	return Outcome{}, nil
 }
@@ -105,7 +105,7 @@ func takesJob(s *cluster.State, l load, p cluster.Placement) bool {
 }
 
 // placeRun makes the allocation of a run and returns its name.
-func (b By) placeRun(d *cluster.Draft, p cluster.Placement, run cluster.Run) string {
+func placeRun(b By, d *cluster.Draft, p cluster.Placement, run cluster.Run) string {
 	index := d.State().Index()
 	a := cluster.Allocation{
 		ID:  cluster.AllocationID(fmt.Sprintf("a-%d", d.NextSequence())),
@@ -177,13 +177,13 @@ func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {
 			continue
 		}
 		if f.Missed != nil && f.Missed.Due.After(job.LastDue) {
-			job = c.skip(job, f.Missed.Due, f.Missed.Reason)
+			job = skipRun(c.By, job, f.Missed.Due, f.Missed.Reason)
 		}
 		if job.LastDue = f.Due; f.Node != "" {
 			job.Runs, job.SkippedSince = at.Slot, time.Time{}
-			c.placeRun(d, at, cluster.Run{Due: f.Due})
+			placeRun(c.By, d, at, cluster.Run{Due: f.Due})
 		} else if f.Skipped != "" {
-			job = c.skip(job, f.Due, f.Skipped)
+			job = skipRun(c.By, job, f.Due, f.Skipped)
 		}
 		putJob(d, f.App, f.Type, job)
 		fired++
@@ -191,7 +191,7 @@ func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {
 	return fired
 }
 
-func (b By) skip(job cluster.JobState, due time.Time, reason string) cluster.JobState {
+func skipRun(b By, job cluster.JobState, due time.Time, reason string) cluster.JobState {
 	if job.SkippedSince.IsZero() {
 		job.SkippedSince = due
 	}
@@ -221,7 +221,7 @@ func (c ApplyPlan) finishRuns(d *cluster.Draft) (finished int) {
 			a.Desired, a.DesiredIndex, a.DesiredAt = cluster.DesiredStop, d.State().Index(), c.At
 			d.PutAllocation(a)
 		}
-		c.recordResult(d, found, result)
+		recordResult(c.By, d, found, result)
 		finished++
 	}
 	return finished
@@ -229,7 +229,7 @@ func (c ApplyPlan) finishRuns(d *cluster.Draft) (finished int) {
 
 // recordResult adds a result to its job's history. Only changes between success and failure are events, because a
 // frequent job would displace the audit log.
-func (b By) recordResult(d *cluster.Draft, a *cluster.Allocation, r cluster.RunResult) {
+func recordResult(b By, d *cluster.Draft, a *cluster.Allocation, r cluster.RunResult) {
 	e := cluster.Event{Action: "run.ended", App: a.App, Target: r.Instance, Text: r.Instance + " " + r.Reason}
 	app, err := d.State().App(a.App)
 	if err != nil {
@@ -261,7 +261,7 @@ func (b By) recordResult(d *cluster.Draft, a *cluster.Allocation, r cluster.RunR
 
 // adoptJobs updates app.Jobs for the release that has just become current. A new or changed schedule starts now. New
 // jobs of a stopped app are stopped, too.
-func (b By) adoptJobs(s *cluster.State, app *cluster.App, previous cluster.ReleaseVersion) {
+func adoptJobs(b By, s *cluster.State, app *cluster.App, previous cluster.ReleaseVersion) {
 	r, err := s.Release(app.Name, app.Current)
 	if err != nil {
 		return
@@ -274,7 +274,7 @@ func (b By) adoptJobs(s *cluster.State, app *cluster.App, previous cluster.Relea
 		}
 		job := old[t]
 		if schedule := p.Job.Cron + " " + p.Job.Timezone; job.Schedule != schedule {
-			job = b.restartSchedule(job)
+			job = restartSchedule(b, job)
 			job.Schedule = schedule
 		}
 		app.Jobs = cluster.CloneConfig(app.Jobs)
@@ -300,16 +300,16 @@ func allStopped(s *cluster.State, app *cluster.App, v cluster.ReleaseVersion) bo
 }
 
 // resumeJobs makes the jobs among types continue with their next due time.
-func (b By) resumeJobs(app *cluster.App, types []cluster.ProcessType) {
+func resumeJobs(b By, app *cluster.App, types []cluster.ProcessType) {
 	for _, t := range types {
 		if job, ok := app.Jobs[t]; ok {
 			app.Jobs = cluster.CloneConfig(app.Jobs)
-			app.Jobs[t] = b.restartSchedule(job)
+			app.Jobs[t] = restartSchedule(b, job)
 		}
 	}
 }
 
-func (b By) restartSchedule(job cluster.JobState) cluster.JobState {
+func restartSchedule(b By, job cluster.JobState) cluster.JobState {
 	if job.SkippedSince = (time.Time{}); b.At.After(job.LastDue) {
 		job.LastDue = b.At
 	}
@@ -367,5 +367,5 @@ func (c SetJob) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	c.event(d, event)
-	return c.startRelease(d, next, nil, nil)
+	return startRelease(c.By, d, next, nil, nil)
 }

@@ -31,7 +31,7 @@ func (c CreateJoin) apply(d *cluster.Draft) (Outcome, error) {
 	if !j.ExpiresAt.After(c.At) {
 		return Outcome{}, cluster.Invalid("expires_at", "the join token's expiry time is in the past")
 	}
-	c.sweep(d)
+	pruneMembership(c.By, d)
 	j.CreatedAt, j.CreatedBy, j.Key, j.UsedAt, j.Node = c.At, c.Actor, nil, time.Time{}, ""
 	d.PutJoin(j)
 	c.event(d, cluster.Event{Action: "join.created", Target: string(j.ID), Text: fmt.Sprintf("join token %s created for %s", j.ID, joiner(j.Server))})
@@ -77,7 +77,7 @@ func (c RedeemJoin) apply(d *cluster.Draft) (Outcome, error) {
 	n.State, n.StateAt, n.CreatedAt, n.Cordoned, n.Draining, n.OperatorLabels = cluster.NodeUnknown, c.At, c.At, false, false, nil
 	used := *j
 	used.Key, used.UsedAt, used.Node = bytes.Clone(c.Key), c.At, n.ID
-	c.sweep(d)
+	pruneMembership(c.By, d)
 	d.PutJoin(used)
 	d.PutNode(n)
 	c.event(d, cluster.Event{Action: "node.joined", Target: string(n.ID), Text: fmt.Sprintf("node %s joined in zone %s as %s, with join token %s", n.Name, n.Zone, joiner(n.Server), j.ID)})
@@ -124,8 +124,8 @@ func (c RevokeJoin) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// sweep drops join strings and removed nodes that can mean nothing to anybody any more.
-func (b By) sweep(d *cluster.Draft) {
+// pruneMembership removes expired join tokens and expired records of removed nodes.
+func pruneMembership(b By, d *cluster.Draft) {
 	s := d.State()
 	for j := range s.Joins() {
 		if j.ExpiresAt.Add(joinKept).Before(b.At) {
@@ -166,7 +166,7 @@ func (c RemoveNode) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.dataBehind(s, n); err != nil {
 		return Outcome{}, err
 	}
-	c.sweep(d)
+	pruneMembership(c.By, d)
 	d.RemoveNode(n.ID)
 	d.PutRemoved(cluster.Removed{Node: n.ID, Name: n.Name, At: c.At, Until: c.Until})
 	c.event(d, cluster.Event{Action: "node.removed", Target: string(n.ID), Text: fmt.Sprintf("node %s removed", n.Name)})

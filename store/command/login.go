@@ -67,12 +67,12 @@ func (c LogIn) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	t, err := c.newToken(d.State(), c.Token)
+	t, err := newToken(c.By, d.State(), c.Token)
 	if err != nil {
 		return Outcome{}, err
 	}
 	d.PutUser(u)
-	c.replaceOldest(d, &t)
+	replaceOldest(c.By, d, &t)
 	d.PutToken(t)
 	c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
 		Text: fmt.Sprintf("%s signed in with %s: %s", t.User, c.Proof, t.Name)})
@@ -255,17 +255,17 @@ func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 			Text: string(u.Name) + " is linked to an account at " + p.Name})
 	}
 	if old != nil {
-		c.recordRoleChanges(d, old, &u, by)
+		recordRoleChanges(c.By, d, old, &u, by)
 	}
 	d.PutUser(u)
 	if u.Highest() == cluster.RoleNone {
 		return Outcome{}, nil
 	}
-	t, err := c.newToken(d.State(), c.Token)
+	t, err := newToken(c.By, d.State(), c.Token)
 	if err != nil {
 		return Outcome{}, err
 	}
-	c.replaceOldest(d, &t)
+	replaceOldest(c.By, d, &t)
 	d.PutToken(t)
 	c.event(d, cluster.Event{Action: "user.login", Target: string(u.Name),
 		Text: fmt.Sprintf("%s signed in through %s: %s", u.Name, p.Name, t.Name)})

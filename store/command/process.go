@@ -194,7 +194,7 @@ func (c Stop) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Start {
 		e = cluster.Event{Action: "process.started", App: c.App, Text: joinTypes(types) + " started again"}
 		app.Stopped = slices.DeleteFunc(slices.Clone(app.Stopped), func(t cluster.ProcessType) bool { return slices.Contains(types, t) })
-		c.resumeJobs(&app, types)
+		resumeJobs(c.By, &app, types)
 	} else {
 		app.Stopped = slices.Sorted(slices.Values(slices.Concat(app.Stopped, types)))
 	}
@@ -204,7 +204,7 @@ func (c Stop) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutApp(app)
 	c.event(d, e)
 	if c.Start {
-		return Outcome{}, c.restoreCurrentMounts(d, c.App)
+		return Outcome{}, restoreCurrentMounts(c.By, d, c.App)
 	}
 	return Outcome{}, nil
 }
@@ -258,7 +258,7 @@ func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	next.RollbackOf, next.Description = 0, "Set "+c.describe()
 	c.record(d)
-	return c.startRelease(d, next, nil, nil)
+	return startRelease(c.By, d, next, nil, nil)
 }
 
 func (c AdjustProcess) beforeFirstRelease(d *cluster.Draft, app cluster.App) (Outcome, error) {

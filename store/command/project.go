@@ -156,7 +156,7 @@ func (c ArrangeService) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.scale(d); err != nil || c.Mounts == nil {
 		return Outcome{}, err
 	}
-	return Outcome{}, c.setMounts(d, c.App, c.Mounts.All)
+	return Outcome{}, setMounts(c.By, d, c.App, c.Mounts.All)
 }
 
 // applyNested applies a command as a part of another.
@@ -192,7 +192,7 @@ func (c ArrangeService) scale(d *cluster.Draft) error {
 }
 
 // setMounts replaces the mounts of an app. It skips volumes that no longer exist.
-func (b By) setMounts(d *cluster.Draft, app cluster.AppName, want []cluster.ServiceMount) error {
+func setMounts(b By, d *cluster.Draft, app cluster.AppName, want []cluster.ServiceMount) error {
 	volumes := map[cluster.VolumeID]*cluster.Volume{}
 	for v := range d.State().Volumes() {
 		if !v.Destroyed {
@@ -219,9 +219,11 @@ func (b By) setMounts(d *cluster.Draft, app cluster.AppName, want []cluster.Serv
 }
 
 // switchMounts gives an app the mounts of release next, and records the previous ones in the other releases.
-func (b By) switchMounts(d *cluster.Draft, app cluster.AppName, next cluster.ReleaseVersion, want []cluster.ServiceMount) error {
+func switchMounts(
+	b By, d *cluster.Draft, app cluster.AppName, next cluster.ReleaseVersion, want []cluster.ServiceMount,
+) error {
 	before := d.State().MountSetOf(app)
-	if err := b.setMounts(d, app, want); err != nil {
+	if err := setMounts(b, d, app, want); err != nil {
 		return err
 	}
 	for _, found := range slices.Collect(d.State().Releases(app)) {
@@ -317,8 +319,8 @@ func checkRestorable(s *cluster.State, r *cluster.Release, m cluster.ServiceMoun
 
 // revertMounts gives an app the mounts of the release that serves, after a later one has failed. If that is refused,
 // it stops the release's processes, which must not start without their data.
-func (b By) revertMounts(d *cluster.Draft, name cluster.AppName) {
-	if err := b.restoreCurrentMounts(d, name); err != nil {
+func revertMounts(b By, d *cluster.Draft, name cluster.AppName) {
+	if err := restoreCurrentMounts(b, d, name); err != nil {
 		_ = applyNested(d, Stop{By: b, App: name}) // the app is live and has a release
 		b.event(d, cluster.Event{Action: "volume.detached", App: name,
 			Text: clip("the app is stopped, because its volumes cannot be attached again: "+err.Error(), maxFailure)})
@@ -327,7 +329,7 @@ func (b By) revertMounts(d *cluster.Draft, name cluster.AppName) {
 
 // restoreCurrentMounts attaches the volumes of an app's current release, if a later release has changed them. A type
 // with a volume is scaled down to one replica.
-func (b By) restoreCurrentMounts(d *cluster.Draft, name cluster.AppName) error {
+func restoreCurrentMounts(b By, d *cluster.Draft, name cluster.AppName) error {
 	app, err := liveApp(d, name)
 	if err != nil {
 		return nil // nothing will run
@@ -345,5 +347,5 @@ func (b By) restoreCurrentMounts(d *cluster.Draft, name cluster.AppName) error {
 	if err := single.scale(d); err != nil {
 		return err
 	}
-	return b.switchMounts(d, name, r.Version, r.Mounts.All)
+	return switchMounts(b, d, name, r.Version, r.Mounts.All)
 }

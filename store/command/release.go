@@ -96,7 +96,7 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	d.PutApp(app)
-	return c.startRelease(d, cluster.Release{
+	return startRelease(c.By, d, cluster.Release{
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
 		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
 		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files, Declaration: c.Declaration, SourceDigest: c.SourceDigest,
@@ -221,7 +221,7 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	next.RollbackOf, next.Description = old.Version, fmt.Sprintf("Rollback to %s", old.Version)
-	return c.startRelease(d, next, nil, nil)
+	return startRelease(c.By, d, next, nil, nil)
 }
 
 // again makes a new release from one that failed.
@@ -244,7 +244,7 @@ func (c Rollback) again(d *cluster.Draft, app *cluster.App) (Outcome, error) {
 		return Outcome{}, err
 	}
 	next.RollbackOf, next.Description = 0, fmt.Sprintf("Try %s again", old.Version)
-	return c.startRelease(d, next, nil, nil)
+	return startRelease(c.By, d, next, nil, nil)
 }
 
 // target finds the release to go back to.

@@ -57,7 +57,7 @@ func (c SetReviews) apply(d *cluster.Draft) (Outcome, error) {
 		text += "; they get a copy of the data"
 	}
 	c.event(d, cluster.Event{Action: "reviews.on", App: c.App, Text: text})
-	c.destroyChildren(d, c.App, func(child *cluster.Child) bool { return revoked && child.Trusted })
+	destroyChildren(c.By, d, c.App, func(child *cluster.Child) bool { return revoked && child.Trusted })
 	return Outcome{}, nil
 }
 
@@ -91,7 +91,7 @@ func (c SetReviews) turnOff(d *cluster.Draft, app cluster.App) (Outcome, error) 
 	app.Reviews = nil
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "reviews.off", App: c.App, Text: "review apps turned off"})
-	c.destroyChildren(d, c.App, func(child *cluster.Child) bool { return child.Review != "" })
+	destroyChildren(c.By, d, c.App, func(child *cluster.Child) bool { return child.Review != "" })
 	return Outcome{}, nil
 }
 
@@ -136,7 +136,7 @@ func (c RecordReviews) apply(d *cluster.Draft) (Outcome, error) {
 	if slices.Equal(reviews.Open, app.Reviews.Open) {
 		return Outcome{}, errUnchanged
 	}
-	c.putReviews(d, app, reviews)
+	putReviews(c.By, d, app, reviews)
 	return Outcome{}, nil
 }
 
@@ -158,13 +158,13 @@ func liveReviews(d *cluster.Draft, name cluster.AppName) (cluster.App, *cluster.
 }
 
 // putReviews stores an app's reviews, and destroys the apps of those that are gone.
-func (b By) putReviews(d *cluster.Draft, app cluster.App, reviews *cluster.Reviews) {
+func putReviews(b By, d *cluster.Draft, app cluster.App, reviews *cluster.Reviews) {
 	if len(reviews.Open) == 0 {
 		reviews.Open = nil // as a snapshot restores it
 	}
 	app.Reviews = reviews
 	d.PutApp(app)
-	b.destroyChildren(d, app.Name, func(c *cluster.Child) bool { return c.Review != "" && reviews.Find(c.Review) == nil })
+	destroyChildren(b, d, app.Name, func(c *cluster.Child) bool { return c.Review != "" && reviews.Find(c.Review) == nil })
 }
 
 // ReviewAction is a change of a review.
@@ -227,8 +227,10 @@ func (c ChangeReview) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Invalid("review", "unknown action")
 	}
 	c.event(d, e)
-	c.putReviews(d, app, reviews)
-	c.destroyChildren(d, c.App, func(child *cluster.Child) bool { return c.Action == ReviewDestroy && child.Review == c.ID })
+	putReviews(c.By, d, app, reviews)
+	destroyChildren(c.By, d, c.App, func(child *cluster.Child) bool {
+		return c.Action == ReviewDestroy && child.Review == c.ID
+	})
 	return Outcome{}, nil
 }
 

@@ -247,7 +247,7 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 
 // adoptTraffic applies the rules of the release r that now serves. If it has none, the rules that users set by command
 // apply. The password is kept.
-func (b By) adoptTraffic(d *cluster.Draft, r *cluster.Release, app *cluster.App) {
+func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) {
 	var was cluster.TrafficRules
 	if app.Traffic != nil {
 		was = *app.Traffic

@@ -111,7 +111,7 @@ func (c CreateService) createApp(d *cluster.Draft) error {
 	if parent.Child == nil || parent.Service != nil {
 		return cluster.Conflict("child_app", "%s is not a review app or a test app", c.Parent)
 	}
-	return c.createChild(d, c.Name, cluster.Child{Parent: c.Parent})
+	return createChild(c.By, d, c.Name, cluster.Child{Parent: c.Parent})
 }
 
 func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {

@@ -15,14 +15,14 @@ type CreateToken struct {
 }
 
 func (c CreateToken) apply(d *cluster.Draft) (Outcome, error) {
-	t, err := c.newToken(d.State(), c.Token)
+	t, err := newToken(c.By, d.State(), c.Token)
 	if err != nil {
 		return Outcome{}, err
 	}
 	if t.Delegated() {
-		return Outcome{}, c.putDelegated(d, t)
+		return Outcome{}, putDelegated(c.By, d, t)
 	}
-	c.replaceOldest(d, &t)
+	replaceOldest(c.By, d, &t)
 	d.PutToken(t)
 	switch {
 	case t.Once && t.Invited:
@@ -49,7 +49,7 @@ const maxSessions = 20
 
 // replaceOldest makes room for a user's new token. A new invitation revokes the previous invitation, and a session
 // beyond maxSessions revokes the oldest session.
-func (b By) replaceOldest(d *cluster.Draft, t *cluster.Token) {
+func replaceOldest(b By, d *cluster.Draft, t *cluster.Token) {
 	var sessions []*cluster.Token
 	for other := range d.State().Tokens() {
 		switch {
@@ -68,7 +68,7 @@ func (b By) replaceOldest(d *cluster.Draft, t *cluster.Token) {
 }
 
 // newToken validates t and sets its creation time and author.
-func (b By) newToken(s *cluster.State, t cluster.Token) (cluster.Token, error) {
+func newToken(b By, s *cluster.State, t cluster.Token) (cluster.Token, error) {
 	if err := t.Validate(); err != nil {
 		return t, err
 	}
@@ -113,12 +113,12 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 	if !once.Until.IsZero() && (t.ExpiresAt.IsZero() || t.ExpiresAt.After(once.Until)) {
 		t.ExpiresAt = once.Until
 	}
-	t, err = c.newToken(s, t)
+	t, err = newToken(c.By, s, t)
 	if err != nil {
 		return Outcome{}, err
 	}
 	d.RemoveToken(once.ID)
-	c.replaceOldest(d, &t)
+	replaceOldest(c.By, d, &t)
 	d.PutToken(t)
 	if t.User != "" {
 		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
@@ -143,24 +143,24 @@ func (c RevokeToken) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.RemoveToken(c.ID)
 	c.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID), Text: fmt.Sprintf("token %s revoked", t.Name)})
-	return Outcome{}, c.checkOwnerRemains(s, d)
+	return Outcome{}, checkOwnerRemains(c.By, s, d)
 }
 
 // putDelegated stores a CI rule, an SSH key or the token of a CI job.
-func (b By) putDelegated(d *cluster.Draft, t cluster.Token) error {
+func putDelegated(b By, d *cluster.Draft, t cluster.Token) error {
 	switch {
 	case t.CI != nil && t.SSHKey == nil && t.Rule == "":
-		return b.putRule(d, t)
+		return putRule(b, d, t)
 	case t.CI == nil && t.SSHKey != nil && t.Rule == "":
-		return b.putKey(d, t)
+		return putKey(b, d, t)
 	case t.CI == nil && t.SSHKey == nil:
-		return b.putJobToken(d, t)
+		return putJobToken(b, d, t)
 	}
 	return cluster.Invalid("token", "token %s is of more than one kind", t.Name)
 }
 
 // putRule refuses a name that another valid rule has, because jobs select a rule by name.
-func (b By) putRule(d *cluster.Draft, t cluster.Token) error {
+func putRule(b By, d *cluster.Draft, t cluster.Token) error {
 	if err := t.CI.Validate(); err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (b By) putRule(d *cluster.Draft, t cluster.Token) error {
 }
 
 // putKey refuses a key that is in use, because SSH identifies the user by the key alone.
-func (b By) putKey(d *cluster.Draft, t cluster.Token) error {
+func putKey(b By, d *cluster.Draft, t cluster.Token) error {
 	if t.SSHKey.PublicKey == "" || cluster.ValidateLine("fingerprint", t.SSHKey.Fingerprint) != nil {
 		return cluster.Invalid("ssh_key", "SSH key %s has no public key or no fingerprint", t.Name)
 	}
@@ -203,7 +203,7 @@ func (b By) putKey(d *cluster.Draft, t cluster.Token) error {
 const maxJobTokens = 100
 
 // putJobToken stores a token that stays within its rule's rights and lifetime, and removes the rule's expired tokens.
-func (b By) putJobToken(d *cluster.Draft, t cluster.Token) error {
+func putJobToken(b By, d *cluster.Draft, t cluster.Token) error {
 	s := d.State()
 	rule, err := s.Token(t.Rule)
 	if err != nil || rule.CI == nil || rule.Expired(b.At) || rule.User != t.User ||

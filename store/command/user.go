@@ -90,12 +90,12 @@ func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutUser(u)
-	c.recordRoleChanges(d, old, &u, "")
+	recordRoleChanges(c.By, d, old, &u, "")
 	if old.FullName != u.FullName {
 		c.event(d, cluster.Event{Action: "user.named", Target: string(u.Name),
 			Text: string(u.Name) + " has a new full name: " + u.FullName, Before: old.FullName, After: u.FullName})
 	}
-	return Outcome{}, c.checkOwnerRemains(s, d)
+	return Outcome{}, checkOwnerRemains(c.By, s, d)
 }
 
 // checkAppRole returns an error for a role in an app that would change nothing.
@@ -121,7 +121,7 @@ func (c UpdateUser) checkAppRole(d *cluster.Draft, u *cluster.User, app cluster.
 
 // recordRoleChanges records an event for each changed role. Each app gets its own event, so that it appears in that
 // app's events. why is appended to each text.
-func (b By) recordRoleChanges(d *cluster.Draft, old, now *cluster.User, why string) {
+func recordRoleChanges(b By, d *cluster.Draft, old, now *cluster.User, why string) {
 	name := string(now.Name)
 	tell := func(app cluster.AppName, before, after cluster.Role) {
 		text := name + ": " + before.String() + " → " + after.String()
@@ -158,12 +158,12 @@ func (c RemoveUser) apply(d *cluster.Draft) (Outcome, error) {
 	d.RemoveUser(c.Name)
 	c.event(d, cluster.Event{Action: "user.removed", Target: string(c.Name),
 		Text: "user " + string(c.Name) + " removed, with all tokens", Before: u.Rights.String()})
-	return Outcome{}, c.checkOwnerRemains(s, d)
+	return Outcome{}, checkOwnerRemains(c.By, s, d)
 }
 
 // checkOwnerRemains returns an error if a change removes the cluster's last owner. It applies only from
 // cluster.LevelUsers on, because all servers must get the same result.
-func (b By) checkOwnerRemains(before *cluster.State, d *cluster.Draft) error {
+func checkOwnerRemains(b By, before *cluster.State, d *cluster.Draft) error {
 	if before.Settings().FeatureLevel < cluster.LevelUsers || !before.Owned(b.At) || d.State().Owned(b.At) {
 		return nil
 	}

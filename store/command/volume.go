@@ -65,7 +65,7 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if err := destroyable(s, found); err != nil {
 		return Outcome{}, err
 	}
-	c.endArchives(d, c.App, c.Name)
+	endArchives(c.By, d, c.App, c.Name)
 	text := fmt.Sprintf("volume %s destroyed", found.Name)
 	switch _, err := s.Node(found.Node); {
 	case found.Node == "": // it never had data
@@ -80,12 +80,12 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		d.PutVolume(v)
 	}
 	if found.Copy != nil {
-		c.recordCopyFailed(d, found, "the destination volume was destroyed")
+		recordCopyFailed(c.By, d, found, "the destination volume was destroyed")
 	} else if found.Resuming() {
 		text = fmt.Sprintf("the move into volume %s was rolled back", found.Name)
 	}
 	c.event(d, cluster.Event{Action: "volume.destroyed", App: c.App, Target: string(c.Name), Text: text})
-	c.resume(d, found)
+	resumeVolume(c.By, d, found)
 	return Outcome{}, nil
 }
 

@@ -105,8 +105,8 @@ func (c BeginMove) stopGuests(d *cluster.Draft, v *cluster.Volume) error {
 	return nil
 }
 
-// resume starts the process types that were stopped for a move into v.
-func (b By) resume(d *cluster.Draft, v *cluster.Volume) {
+// resumeVolume starts the process types that were stopped for a move into v.
+func resumeVolume(b By, d *cluster.Draft, v *cluster.Volume) {
 	for _, a := range v.GuestsResume {
 		_, _ = Stop{By: b, App: a.Guest, Types: []cluster.ProcessType{a.Process}, Start: true}.apply(d) // as below
 	}
@@ -138,7 +138,7 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 		v.Incomplete, v.Written = false, true
 		v.ClearResumes()
 	})
-	c.resume(d, v)
+	resumeVolume(c.By, d, v)
 	if c.Replaces == "" {
 		return Outcome{}, nil
 	}
@@ -314,14 +314,14 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 			d.AddLeftoverVolume(v)
 		}
 	default:
-		c.recordCopyFinished(d, v, "")
+		recordCopyFinished(c.By, d, v, "")
 	}
 	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = next })
 	return finish.apply(d)
 }
 
 // recordCopyFinished records the end of a copy. problem is a later step that failed, or "".
-func (b By) recordCopyFinished(d *cluster.Draft, v *cluster.Volume, problem string) {
+func recordCopyFinished(b By, d *cluster.Draft, v *cluster.Volume, problem string) {
 	text := v.Operation() + " finished"
 	if problem != "" {
 		text += ", but: " + problem
@@ -350,14 +350,14 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = nil })
 	if service && app.Current != 0 {
-		c.recordCopyFinished(d, v, c.Why)
+		recordCopyFinished(c.By, d, v, c.Why)
 		return Outcome{}, nil
 	}
 	why := cmp.Or(c.Why, "it was cancelled")
 	if !v.Incomplete {
 		why += fmt.Sprintf("; the restored data is kept in volume %s", v.Name)
 	}
-	c.recordCopyFailed(d, v, why)
+	recordCopyFailed(c.By, d, v, why)
 	if service {
 		if _, err := (DestroyApp{By: c.By, Name: v.App}).apply(d); err != nil {
 			return Outcome{}, nil // it has changed nothing: an app is linked to the service, which the user has to undo
@@ -365,12 +365,12 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if v.Incomplete {
 		discard(d, v)
-		c.resume(d, v)
+		resumeVolume(c.By, d, v)
 	}
 	return Outcome{}, nil
 }
 
-func (b By) recordCopyFailed(d *cluster.Draft, v *cluster.Volume, why string) {
+func recordCopyFailed(b By, d *cluster.Draft, v *cluster.Volume, why string) {
 	b.event(d, cluster.Event{Action: "copy.failed", App: v.App, Target: string(v.Name),
 		Text: v.Operation() + " was rolled back: " + why})
 }

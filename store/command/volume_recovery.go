@@ -81,7 +81,7 @@ func dropHolders(d *cluster.Draft, v *cluster.Volume) {
 }
 
 // recordOf returns a record that identifies a node's volume.
-func (b By) recordOf(s *cluster.State, node cluster.NodeID, h cluster.HeldVolume) (cluster.Volume, *cluster.Node, error) {
+func recordOf(b By, s *cluster.State, node cluster.NodeID, h cluster.HeldVolume) (cluster.Volume, *cluster.Node, error) {
 	v := cluster.Volume{ID: h.ID, Name: h.Name, Node: node, CreatedAt: b.At, CreatedBy: b.Actor, Written: true}
 	if h.Born != 0 {
 		v.CreatedAt = time.Unix(0, h.Born).UTC()
@@ -105,7 +105,7 @@ type AdoptVolume struct {
 
 func (c AdoptVolume) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
-	v, node, err := c.recordOf(s, c.Node, c.Held)
+	v, node, err := recordOf(c.By, s, c.Node, c.Held)
 	if err == nil {
 		err = c.check(s, node)
 	}
@@ -153,7 +153,7 @@ type DestroyOrphan struct {
 
 func (c DestroyOrphan) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
-	v, node, err := c.recordOf(s, c.Node, c.Held)
+	v, node, err := recordOf(c.By, s, c.Node, c.Held)
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -215,7 +215,7 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 		app.Pair.Seeded = false
 		d.PutApp(app)
 	}
-	c.endArchives(d, c.App, v.Name)
+	endArchives(c.By, d, c.App, v.Name)
 	c.event(d, cluster.Event{Action: "volume.lost", App: c.App, Target: string(v.Name),
 		Text: fmt.Sprintf("the loss of volume %s (%s) was accepted; it starts empty", v.Name, lost.ID)})
 	if archive := s.ArchiveOf(c.App, v.Name); archive != nil && archive.Scheduled {
