@@ -15,8 +15,7 @@ import (
 // The alert fires early enough to act on, but not before renewal is due, however short the certificate's lifetime.
 func TestCertificatesAlertBeforeTheyEnd(t *testing.T) {
 	const day = 24 * time.Hour
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	now := time.Now()
 	m := telemetry.Moment{At: now.UnixMilli()}
 	for host, c := range map[cluster.Hostname]struct{ life, left time.Duration }{

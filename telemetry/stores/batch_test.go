@@ -14,8 +14,7 @@ import (
 // Each batch reuses the memory of earlier batches, and is written in parts. Queries must return exactly its samples,
 // with no leftovers from a larger batch or from another source.
 func TestBatchesLeaveNothingBehind(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	start := time.Now().Add(-time.Minute).Truncate(time.Second)
 	ofHosts := func(at time.Time, hosts ...int) telemetry.Batch {
 		m := telemetry.Moment{At: at.UnixMilli()}

@@ -49,8 +49,7 @@ func TestDashboardQueriesKnownMetrics(t *testing.T) {
 	for _, m := range metric.All() {
 		known = append(known, m.Name, m.Name+"_bucket")
 	}
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	world{start: time.Now().Add(-time.Minute)}.fill(t, s, 0, 12)
 	for _, q := range queries {
 		for _, name := range regexp.MustCompile(`paas_\w+`).FindAllString(q, -1) {

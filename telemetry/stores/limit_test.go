@@ -23,8 +23,7 @@ func setsOf(n int, name, label string) (all []metric.SampleSet) {
 
 // openWithRoomFor returns stores whose metrics store has room for some series.
 func openWithRoomFor(t *testing.T, series int64) *Stores {
-	s := open(t, t.TempDir())
-	t.Cleanup(func() { _ = s.Close() })
+	s := openTemp(t)
 	s.cfg.MemoryBytes = series * telemetry.SeriesBytes
 	return s
 }

@@ -64,8 +64,7 @@ func stream(app, instance string, lines ...logline.Entry) logline.Stream {
 }
 
 func TestSearchFindsLines(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	start := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
 	at := func(i int) time.Time { return start.Add(time.Duration(i) * time.Second) }
 	wrote(t, s,
@@ -123,8 +122,7 @@ func TestSearchFindsLines(t *testing.T) {
 
 // TestSearchReadsPages: more lines than are sorted at once come in order, each once.
 func TestSearchReadsPages(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	const all = 2*maxLast + 500
 	start := time.Now().Add(-time.Hour)
 	var lines []logline.Entry
@@ -146,9 +144,7 @@ func TestSearchReadsPages(t *testing.T) {
 
 // Lines from a search result can be added to another store.
 func TestLinesAreCopied(t *testing.T) {
-	one, other := open(t, t.TempDir()), open(t, t.TempDir())
-	defer one.Close()
-	defer other.Close()
+	one, other := openTemp(t), openTemp(t)
 	at := time.Now().Add(-time.Minute).UnixNano()
 	wrote(t, one, stream("blog", "web.1", logline.Entry{At: at, Text: "a <line> & é", Fields: []string{"level", "error"}}),
 		logline.Stream{Labels: []string{"source", "audit"}, Lines: []logline.Entry{{At: at, Text: "ann scaled blog"}}})
@@ -174,7 +170,7 @@ func TestLinesAreCopied(t *testing.T) {
 }
 
 func TestSearchIgnoresColors(t *testing.T) {
-	s, now := open(t, t.TempDir()), time.Now()
+	s, now := openTemp(t), time.Now()
 	const colored = "\x1b[31mERROR\x1b[39m \x1b[33m[Main]\x1b[39m stopped"
 	wrote(t, s, stream("blog", "web.1", logline.Entry{At: now.UnixNano(), Text: colored}))
 	for _, q := range []logline.Search{{Grep: "^ERROR .Main"}, {Query: "ERROR"}, {Query: "ERROR | limit 1"}} {

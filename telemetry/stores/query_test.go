@@ -10,7 +10,7 @@ import (
 )
 
 func TestEndpointsThatGrafanaProbesExist(t *testing.T) {
-	s := open(t, t.TempDir())
+	s := openTemp(t)
 	for path, want := range map[string]string{"status/buildinfo": `"version":"3.`, "rules": `{"groups":[]}`,
 		"query_exemplars": "[]"} {
 		if got := ask(t, s, path, nil); !strings.Contains(got, want) {
@@ -20,7 +20,7 @@ func TestEndpointsThatGrafanaProbesExist(t *testing.T) {
 }
 
 func TestLimitCutsResults(t *testing.T) {
-	s, now := open(t, t.TempDir()), time.Now()
+	s, now := openTemp(t), time.Now()
 	measure(t, s, now, "metric_a", "metric_b", "metric_c")
 	at, all := strconv.FormatInt(now.Unix()+1, 10), `{__name__=~"metric_."}`
 	for path, form := range map[string]url.Values{"query": {"query": {all}, "time": {at}}, "series": {"match[]": {all}},

@@ -11,8 +11,7 @@ import (
 )
 
 func TestSamplesOfAnEarlierAppAreHidden(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	w := world{start: time.Now().Add(-10 * time.Minute).Truncate(time.Second)}
 	w.fill(t, s, 0, 61)
 	at := func(i int) string { return fmt.Sprint(w.at(i).Unix()) }

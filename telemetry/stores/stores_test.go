@@ -33,6 +33,15 @@ func open(t *testing.T, dir string) *Stores {
 	return s
 }
 
+// openTemp opens empty stores, and closes them before their directory is removed. Otherwise a background merge of the
+// log database could panic during a later test.
+func openTemp(t *testing.T) *Stores {
+	t.Helper()
+	s := open(t, t.TempDir())
+	t.Cleanup(func() { _ = s.Close() })
+	return s
+}
+
 // write stores a batch as it arrives.
 func write(t testing.TB, s *Stores, b *telemetry.Batch) error {
 	t.Helper()
@@ -99,8 +108,7 @@ func answer(t *testing.T, s *Stores, path string, form url.Values, apps ...strin
 }
 
 func TestQueriesMatchPrometheus(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	w := world{start: time.Now().Add(-10 * time.Minute).Truncate(time.Second)}
 	w.fill(t, s, 0, 61)
 	now := fmt.Sprint(w.at(60).Unix())
@@ -140,8 +148,7 @@ func TestQueriesMatchPrometheus(t *testing.T) {
 }
 
 func TestBadQueriesAreRefused(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	for name, c := range map[string]struct {
 		path string
 		form url.Values
@@ -187,8 +194,7 @@ func counted(t *testing.T, s *Stores, metric string, at time.Time) string {
 
 // TestSilentSourcesEnd: sums forget a replica that was stopped, while others are heard.
 func TestSilentSourcesEnd(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	w := world{start: time.Now().Add(-time.Minute)}
 	w.fill(t, s, 0, 2)
 	measure(t, s, w.at(2), "other")
@@ -207,8 +213,7 @@ func TestSilentSourcesEnd(t *testing.T) {
 
 // A source's existing series have no gap when it adds a metric.
 func TestGrowingSourcesHaveNoGap(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	start := time.Now().Add(-time.Minute)
 	measure(t, s, start, "old")
 	for _, seconds := range []time.Duration{6, 11, 16} {
@@ -221,9 +226,7 @@ func TestGrowingSourcesHaveNoGap(t *testing.T) {
 
 // Samples that one server missed are copied from another server, once.
 func TestCopiesFillGaps(t *testing.T) {
-	whole, gapped := open(t, t.TempDir()), open(t, t.TempDir())
-	defer whole.Close()
-	defer gapped.Close()
+	whole, gapped := openTemp(t), openTemp(t)
 	w := world{start: time.Now().Add(-time.Hour).Truncate(time.Second)}
 	w.fill(t, whole, 0, 100)
 	w.fill(t, gapped, 0, 20)
@@ -250,8 +253,7 @@ func TestCopiesFillGaps(t *testing.T) {
 // Samples that are too old to be added individually are copied as a block.
 func TestOlderBlocksAreCopied(t *testing.T) {
 	dir := t.TempDir()
-	whole, fresh := open(t, t.TempDir()), open(t, dir)
-	defer whole.Close()
+	whole, fresh := openTemp(t), open(t, dir)
 	w := world{start: time.Now().Add(-4 * time.Hour).Truncate(time.Second)}
 	w.fill(t, whole, 0, 4*720)
 	if err := whole.metrics.Compact(t.Context()); err != nil {
@@ -283,8 +285,7 @@ func TestOlderBlocksAreCopied(t *testing.T) {
 
 // TestBlocksStayInTheirFolder: an archive cannot write elsewhere, and half a block is none.
 func TestBlocksStayInTheirFolder(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	for _, name := range []string{"../outside", "/outside", "meta.json"} {
 		var text bytes.Buffer
 		out := tar.NewWriter(&text)
@@ -339,8 +340,7 @@ func TestDataSurvives(t *testing.T) {
 
 // TestFullDiskRefusesWrites: the rest of the disk is for the control plane.
 func TestFullDiskRefusesWrites(t *testing.T) {
-	s := open(t, t.TempDir())
-	defer s.Close()
+	s := openTemp(t)
 	s.cfg.ReserveBytes = 1 << 62
 	if err := write(t, s, &telemetry.Batch{At: 1}); err != telemetry.ErrFull {
 		t.Errorf("a full disk: %v", err)
