@@ -149,11 +149,11 @@ func (t *Table) verify() error {
 // echoPath writes {app} as :app. "{app}.git" is one segment, named repository.
 func echoPath(path string) string {
 	path = strings.ReplaceAll(path, "{app}.git", ":repository")
-	return strings.NewReplacer("{", ":", "}", "").Replace(path)
+	return strings.ReplaceAll(strings.ReplaceAll(path, "{", ":"), "}", "")
 }
 
-// limitBody bounds what a request may send: strangers have little room, and few seconds. For others there is no
-// deadline, because it would stay on the connection of HTTP/1.1, and cut off what takes long after the body was read.
+// limitBody limits the size of a request body, and on public routes also the time to send it. Other routes have no read
+// deadline, because it would remain on an HTTP/1.1 connection and interrupt long responses.
 func (s Spec) limitBody(op *huma.Operation) {
 	var r Route
 	if s.Rule != nil {
