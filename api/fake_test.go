@@ -1,3 +1,6 @@
+// All tests of this package are external. A single internal one would make "go test" compile the package a second time,
+// with a copy of huma.Register for each route.
+
 package api_test
 
 import (

@@ -249,11 +249,11 @@ func TestMediaTypesThatNeedNoPreflightAreRefused(t *testing.T) {
 		{"POST", "/v1/apps", "text/plain", "{}", 415},
 		{"POST", "/v1/apps", "application/x-www-form-urlencoded", "a=b", 415},
 		{"POST", "/v1/apps", "multipart/form-data; boundary=x", "", 415},
-		{"POST", "/v1/apps", GzipType, "", 415},
+		{"POST", "/v1/apps", "application/gzip", "", 415},
 		{"POST", "/v1/apps", "application/json; charset=utf-8", "{}", 200},
 		{"POST", "/v1/apps/blog/restart", "text/plain", "", 415},
 		{"POST", "/v1/apps/blog/deploys", "text/plain", "x", 415},
-		{"POST", "/v1/apps/blog/deploys", GzipType, "x", 200},
+		{"POST", "/v1/apps/blog/deploys", "application/gzip", "x", 200},
 		{"DELETE", "/v1/apps/blog/domains/a.example.com", "text/plain", "x", 415},
 		{"DELETE", "/v1/apps/blog/domains/a.example.com", "", "", 204},
 	} {

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"crypto/tls"
@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
@@ -26,9 +27,9 @@ func newMember(t *testing.T, leader string) (address string, asked *[]string) {
 		case leader == "" && !rest.IsLocal(r):
 			rest.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, rest.CodeNoLeader, "the cluster has no leader right now"), "")
 		case r.URL.Path == "/v1/status":
-			_ = json.NewEncoder(w).Encode(ClusterStatus{Leader: leader, Servers: 3})
+			_ = json.NewEncoder(w).Encode(api.ClusterStatus{Leader: leader, Servers: 3})
 		default:
-			_ = json.NewEncoder(w).Encode([]AppInfo{})
+			_ = json.NewEncoder(w).Encode([]api.AppInfo{})
 		}
 	}))
 	t.Cleanup(s.Close)
@@ -36,15 +37,15 @@ func newMember(t *testing.T, leader string) (address string, asked *[]string) {
 }
 
 // askingAll is a client of the first of these servers.
-func askingAll(t *testing.T, told *error, addresses ...string) *Client {
+func askingAll(t *testing.T, told *error, addresses ...string) *api.Client {
 	t.Helper()
 	// Each test server has a certificate of its own.
 	trust := &tls.Config{InsecureSkipVerify: true}
-	cfg := ClientConfig{URL: "https://" + addresses[0], Others: addresses, TLS: trust}
+	cfg := api.ClientConfig{URL: "https://" + addresses[0], Others: addresses, TLS: trust}
 	if told != nil {
 		cfg.LastKnown = func(why error) { *told = why }
 	}
-	c, err := NewClient(cfg)
+	c, err := api.NewClient(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +61,7 @@ func TestServerWithoutLeaderIsLeft(t *testing.T) {
 	led, _ := newMember(t, "h2")
 	c := askingAll(t, nil, alone, alsoAlone, led)
 	for range 2 {
-		if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); err == nil {
+		if _, err := c.CreateApp(t.Context(), api.CreateApp{Name: "blog"}); err == nil {
 			t.Fatal("this server answers with a list")
 		} else if rest.IsNoLeader(err) {
 			t.Fatal(err)
@@ -85,7 +86,7 @@ func TestQuestionIsAskedAgain(t *testing.T) {
 		t.Errorf("asked %d times, %v", asked, err)
 	}
 	asked = 0
-	if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); err == nil || asked != 1 {
+	if _, err := c.CreateApp(t.Context(), api.CreateApp{Name: "blog"}); err == nil || asked != 1 {
 		t.Errorf("asked for a change %d times, %v", asked, err)
 	}
 }
@@ -140,7 +141,7 @@ func TestLastKnownIsToldAsSuch(t *testing.T) {
 		t.Errorf("%+v, %v, told %v", st, err, told)
 	}
 	told = nil
-	if _, err := c.CreateApp(t.Context(), CreateApp{Name: "blog"}); !rest.IsNoLeader(err) || told != nil {
+	if _, err := c.CreateApp(t.Context(), api.CreateApp{Name: "blog"}); !rest.IsNoLeader(err) || told != nil {
 		t.Errorf("a change without a leader: %v, told %v", err, told)
 	}
 }

@@ -1,18 +1,20 @@
-package api
+package api_test
 
 import (
 	"bytes"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"paas/api"
 )
 
 func TestPlainNewsBeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		p := NewPlainNews(&out)
+		p := api.NewPlainNews(&out)
 		time.Sleep(11 * time.Second)
-		p.Show(Progress{Kind: ProgressStep, Text: "Building"})
+		p.Show(api.Progress{Kind: api.ProgressStep, Text: "Building"})
 		time.Sleep(9 * time.Second)
 		p.Close()
 		time.Sleep(time.Minute)
@@ -26,12 +28,12 @@ func TestPlainNewsBeats(t *testing.T) {
 func TestPlainNewsBeatsWithTheReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		p := NewPlainNews(&out)
-		p.Show(Progress{Kind: ProgressStep, Text: "Rolling out v1"})
-		p.Show(Progress{Kind: ProgressWaiting, Text: "web.1 waits for its image"})
-		p.Show(Progress{Kind: ProgressWaiting, Text: "web.1 does not pass its check: GET / answered 404"})
+		p := api.NewPlainNews(&out)
+		p.Show(api.Progress{Kind: api.ProgressStep, Text: "Rolling out v1"})
+		p.Show(api.Progress{Kind: api.ProgressWaiting, Text: "web.1 waits for its image"})
+		p.Show(api.Progress{Kind: api.ProgressWaiting, Text: "web.1 does not pass its check: GET / answered 404"})
 		time.Sleep(11 * time.Second)
-		p.Show(Progress{Kind: ProgressStep, Text: "Reverting"})
+		p.Show(api.Progress{Kind: api.ProgressStep, Text: "Reverting"})
 		time.Sleep(11 * time.Second)
 		p.Close()
 		want := "-----> Rolling out v1\n       … 10s: web.1 does not pass its check: GET / answered 404\n-----> Reverting\n       … 21s\n"

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -8,35 +8,36 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 )
 
 func TestPlainProgress(t *testing.T) {
 	var b bytes.Buffer
-	for _, p := range []Progress{
-		{Kind: ProgressStep, Text: "Building with the Dockerfile"},
-		{Kind: ProgressLine, Text: "Step 1/3 : FROM debian"},
-		{Kind: ProgressLine, Text: "10%\r20%\r\x1b[32m100%\x1b[0m done"},
-		{Kind: ProgressLine, Text: strings.Repeat("word ", 40)},
-		{Kind: ProgressLine, Text: "       RUN " + strings.Repeat("word ", 30) + "\nEND"},
-		{Kind: ProgressLine, Text: strings.Repeat(" ", 200) + "far"},
-		{Kind: ProgressLine, Text: ""},
-		{Kind: ProgressStep, Text: "Rolling out v4"},
-		{Kind: ProgressInstance, Instance: &InstanceNews{Name: "web.1", Release: 4, State: cluster.AllocationStarting, Node: "node-1", Zone: "a"}},
-		{Kind: ProgressInstance, Instance: &InstanceNews{Name: "web.1", Release: 3, State: cluster.AllocationHealthy, Desired: cluster.DesiredDrain, Node: "node-1"}},
-		{Kind: ProgressInstance, Instance: &InstanceNews{Name: "web.1", Release: 3, State: cluster.AllocationHealthy, Desired: cluster.DesiredStop, Node: "node-1"}},
-		{Kind: ProgressInstance, Instance: &InstanceNews{Name: "web.1", Release: 3, State: cluster.AllocationStopped, Desired: cluster.DesiredStop, Node: "node-1"}},
-		{Kind: ProgressInstance, Instance: &InstanceNews{Name: "web.2", Release: 4, State: cluster.AllocationBackoff, Reason: "exited with code 1\x1b]0;owned\x07 after 0.8s"}},
-		{Kind: ProgressWarning, Text: "web listens on 127.0.0.1 only"},
-		{Kind: ProgressDone, Took: 4321 * time.Millisecond, Result: &DeployResult{Release: 4, URL: "https://blog.localhost:8443"},
+	for _, p := range []api.Progress{
+		{Kind: api.ProgressStep, Text: "Building with the Dockerfile"},
+		{Kind: api.ProgressLine, Text: "Step 1/3 : FROM debian"},
+		{Kind: api.ProgressLine, Text: "10%\r20%\r\x1b[32m100%\x1b[0m done"},
+		{Kind: api.ProgressLine, Text: strings.Repeat("word ", 40)},
+		{Kind: api.ProgressLine, Text: "       RUN " + strings.Repeat("word ", 30) + "\nEND"},
+		{Kind: api.ProgressLine, Text: strings.Repeat(" ", 200) + "far"},
+		{Kind: api.ProgressLine, Text: ""},
+		{Kind: api.ProgressStep, Text: "Rolling out v4"},
+		{Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: "web.1", Release: 4, State: cluster.AllocationStarting, Node: "node-1", Zone: "a"}},
+		{Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: "web.1", Release: 3, State: cluster.AllocationHealthy, Desired: cluster.DesiredDrain, Node: "node-1"}},
+		{Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: "web.1", Release: 3, State: cluster.AllocationHealthy, Desired: cluster.DesiredStop, Node: "node-1"}},
+		{Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: "web.1", Release: 3, State: cluster.AllocationStopped, Desired: cluster.DesiredStop, Node: "node-1"}},
+		{Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: "web.2", Release: 4, State: cluster.AllocationBackoff, Reason: "exited with code 1\x1b]0;owned\x07 after 0.8s"}},
+		{Kind: api.ProgressWarning, Text: "web listens on 127.0.0.1 only"},
+		{Kind: api.ProgressDone, Took: 4321 * time.Millisecond, Result: &api.DeployResult{Release: 4, URL: "https://blog.localhost:8443"},
 			Phase: map[string]int64{"build": 812, "rollout": 3400}},
-		{Kind: ProgressFailed, Error: &cluster.Error{Message: "release v4 was reverted", Reason: "web.1 exited with code 1", Hint: "paas logs -a blog"},
+		{Kind: api.ProgressFailed, Error: &cluster.Error{Message: "release v4 was reverted", Reason: "web.1 exited with code 1", Hint: "paas logs -a blog"},
 			Log: []string{"Traceback", "\x1b[31mValueError\x1b[0m: no\tPORT"}},
-		{Kind: ProgressFailed, Text: "something failed"},
-		{Kind: ProgressDone},
+		{Kind: api.ProgressFailed, Text: "something failed"},
+		{Kind: api.ProgressDone},
 	} {
-		RenderPlain(&b, p)
+		api.RenderPlain(&b, p)
 	}
 	compareGolden(t, "testdata/plain.golden", b.String())
 }
@@ -48,7 +49,7 @@ func checkPlain(t *testing.T, out string) {
 		t.Errorf("not whole lines of UTF-8: %q", out)
 	}
 	for line := range strings.SplitSeq(strings.TrimSuffix(out, "\n"), "\n") {
-		if n := utf8.RuneCountInString(line); n > plainWidth {
+		if n := utf8.RuneCountInString(line); n > 100 {
 			t.Errorf("%d columns: %q", n, line)
 		}
 		for _, r := range line {
@@ -65,13 +66,13 @@ func FuzzRenderPlain(f *testing.F) {
 	f.Add("\x1b")
 	f.Add("\xff\xfe" + strings.Repeat("é", 300))
 	f.Fuzz(func(t *testing.T, s string) {
-		for _, p := range []Progress{
-			{Kind: ProgressStep, Text: s}, {Kind: ProgressLine, Text: s}, {Kind: ProgressDone, Text: s},
-			{Kind: ProgressInstance, Instance: &InstanceNews{Name: "web.1", Reason: s}},
-			{Kind: ProgressFailed, Error: &cluster.Error{Message: s, Reason: s, Hint: s}, Log: []string{s, s}},
+		for _, p := range []api.Progress{
+			{Kind: api.ProgressStep, Text: s}, {Kind: api.ProgressLine, Text: s}, {Kind: api.ProgressDone, Text: s},
+			{Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: "web.1", Reason: s}},
+			{Kind: api.ProgressFailed, Error: &cluster.Error{Message: s, Reason: s, Hint: s}, Log: []string{s, s}},
 		} {
 			var b bytes.Buffer
-			RenderPlain(&b, p)
+			api.RenderPlain(&b, p)
 			checkPlain(t, b.String())
 		}
 	})

@@ -1,6 +1,10 @@
-package api
+package api_test
 
-import "testing"
+import (
+	"testing"
+
+	"paas/api"
+)
 
 func TestLoginLinksOfLoopbackAreLocal(t *testing.T) {
 	for url, want := range map[string]bool{
@@ -11,7 +15,7 @@ func TestLoginLinksOfLoopbackAreLocal(t *testing.T) {
 		"https://apps.example.com/enter?token=x": false,
 		"https://localhost.example.com/?token=x": false,
 	} {
-		if got := (LoginLink{URL: url}).Local(); got != want {
+		if got := (api.LoginLink{URL: url}).Local(); got != want {
 			t.Errorf("%s: %v", url, got)
 		}
 	}

@@ -85,6 +85,18 @@ func TestRunPassesStreamsAndExitCode(t *testing.T) {
 	}
 }
 
+// restClient returns a client that can send bodies which contradict their path.
+func (s *server) restClient(t *testing.T, token cluster.Redacted) *rest.Client {
+	t.Helper()
+	trust := s.Client().Transport.(*http.Transport).TLSClientConfig
+	c, err := rest.NewClient(rest.ClientConfig{URL: s.URL, Token: token, TLS: trust})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
+}
+
 func TestExecIsHeldToTheAuthorisedApp(t *testing.T) {
 	s := newServer(t)
 	var got mesh.ExecRequest
@@ -92,8 +104,8 @@ func TestExecIsHeldToTheAuthorisedApp(t *testing.T) {
 		got = in
 		return 0, nil
 	}
-	c := s.client(t, "blog")
-	code, err := c.Attach(context.Background(), "/v1/apps/blog/exec", mesh.ExecRequest{App: "shop", Instance: "web.1", Allocation: "a-1"}, &console{})
+	c, raw := s.client(t, "blog"), s.restClient(t, "blog")
+	code, err := raw.Attach(t.Context(), "/v1/apps/blog/exec", mesh.ExecRequest{App: "shop", Instance: "web.1", Allocation: "a-1"}, &console{})
 	if err != nil || code != 0 || got.App != "blog" || got.Allocation != "" || got.Instance != "web.1" {
 		t.Errorf("got %+v, %d, %v", got, code, err)
 	}
@@ -109,13 +121,13 @@ func TestCopiesAndConnectionsAreHeldToTheAuthorisedApp(t *testing.T) {
 		got = in
 		return echoCommand(ctx, t)
 	}
-	c := s.client(t, "blog")
+	c, raw := s.client(t, "blog"), s.restClient(t, "blog")
 	for path, in := range map[string]any{
 		"copy":    mesh.CopyRequest{App: "shop", Instance: "web.1", Path: "/data", Allocation: "a-1"},
 		"connect": mesh.ConnectRequest{App: "shop", Instance: "web.1", Port: 5432, Allocation: "a-1"},
 	} {
 		var out bytes.Buffer
-		code, err := c.Attach(context.Background(), "/v1/apps/blog/"+path, in, &mesh.Bytes{In: strings.NewReader("bytes"), Out: &out})
+		code, err := raw.Attach(t.Context(), "/v1/apps/blog/"+path, in, &mesh.Bytes{In: strings.NewReader("bytes"), Out: &out})
 		if err != nil || code != 7 || got.App != "blog" || got.Allocation != "" || got.Instance != "web.1" || out.String() != "bytes" {
 			t.Errorf("%s: got %+v, %d, %v, %q", path, got, code, err, out.String())
 		}

@@ -418,5 +418,5 @@ func TestOpenAPIDescribesEveryRoute(t *testing.T) {
 	if strings.Contains(body, "$schema") {
 		t.Errorf("answers link to schemas by the Host header")
 	}
-	CompareGolden(t, "testdata/openapi.golden", IndentJSON(t, body))
+	compareGolden(t, "testdata/openapi.golden", indentJSON(t, body))
 }
