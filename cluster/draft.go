@@ -103,11 +103,17 @@ func (d *Draft) PutDeployment(x Deployment) {
 	k := sequenceKey(x.App, x.ID)
 	radix.Set(&d.s.deployments, k, &x)
 	radix.Set(&d.s.deployOwner, x.ID, &k)
+	radix.Delete(&d.s.activeDeployments, k)
+	if !x.State.Ended() {
+		radix.Set(&d.s.activeDeployments, k, &x)
+	}
 }
 
 // RemoveDeployment drops x.
 func (d *Draft) RemoveDeployment(x *Deployment) {
-	radix.Delete(&d.s.deployments, sequenceKey(x.App, x.ID))
+	k := sequenceKey(x.App, x.ID)
+	radix.Delete(&d.s.deployments, k)
+	radix.Delete(&d.s.activeDeployments, k)
 	radix.Delete(&d.s.deployOwner, x.ID)
 }
 
@@ -121,6 +127,10 @@ func (d *Draft) PutAllocation(a Allocation) {
 		radix.Set(&d.s.allocOwner, a.ID, new(k))
 	}
 	radix.Set(&d.s.allocations, k, &a)
+	radix.Delete(&d.s.runs, k)
+	if a.Run != nil {
+		radix.Set(&d.s.runs, k, &a)
+	}
 	radix.Set(&d.s.allocationsByNode, string(a.Node)+"/"+k, &a)
 }
 
@@ -131,6 +141,7 @@ func (d *Draft) RemoveAllocation(a *Allocation) {
 		radix.Delete(&d.s.allocationsByNode, string(old.Node)+"/"+k)
 	}
 	radix.Delete(&d.s.allocations, k)
+	radix.Delete(&d.s.runs, k)
 	radix.Delete(&d.s.allocOwner, a.ID)
 }
 

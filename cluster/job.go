@@ -246,11 +246,16 @@ func (s *State) ReplicasOf(app AppName) iter.Seq[*Allocation] {
 	}
 }
 
+// RunsOf yields an app's runs of jobs and one-off commands, oldest first.
+func (s *State) RunsOf(app AppName) iter.Seq[*Allocation] {
+	return radix.Prefix(s.runs, string(app)+"/")
+}
+
 // ActiveRuns returns the runs of a job that count as running, oldest first. With ProcessRun it returns the detached
 // one-off commands.
 func (s *State) ActiveRuns(app AppName, t ProcessType) (all []*Allocation) {
-	for a := range s.AllocationsOf(app) {
-		if a.Run != nil && a.Type == t && a.Live() && !a.Run.Abandoned {
+	for a := range s.RunsOf(app) {
+		if a.Type == t && a.Live() && !a.Run.Abandoned {
 			all = append(all, a)
 		}
 	}

@@ -51,6 +51,8 @@ type State struct {
 
 	// Secondary indexes. The Put and Remove methods maintain them, so snapshots omit them.
 	allocationsByNode radix.Tree[string, Allocation] // node "/" key in allocations
+	runs              radix.Tree[string, Allocation] // those with a Run, as in allocations
+	activeDeployments radix.Tree[string, Deployment] // those that have not ended, as in deployments
 	domainsByApp      radix.Tree[string, Domain]     // app "/" host
 	servers           radix.Tree[NodeID, Node]
 	destroyedVolumes  radix.Tree[string, Volume] // as in volumes
@@ -145,10 +147,8 @@ func (s *State) Deployments(app AppName) iter.Seq[*Deployment] {
 // ActiveDeployment returns the app's deployment that has not ended, or nil.
 func (s *State) ActiveDeployment(app AppName) *Deployment {
 	var active *Deployment
-	for d := range s.Deployments(app) {
-		if !d.State.Ended() {
-			active = d
-		}
+	for d := range radix.Prefix(s.activeDeployments, string(app)+"/") {
+		active = d
 	}
 	return active
 }

@@ -11,7 +11,7 @@ import (
 // down do not hold its name: a node that returns drops what it is not assigned.
 func (p *pass) destroy(app *cluster.App) {
 	left := false
-	for _, a := range slices.Concat(slices.Collect(p.state.ReplicasOf(app.Name)), p.world.runs(app.Name)) {
+	for _, a := range slices.AppendSeq(slices.Collect(p.state.ReplicasOf(app.Name)), p.state.RunsOf(app.Name)) {
 		node := p.world.node(a.Node)
 		if a.Live() && node != nil && node.State != cluster.NodeDown {
 			left = true

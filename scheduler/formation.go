@@ -55,6 +55,7 @@ type slot struct {
 type replica struct {
 	a       *cluster.Allocation
 	node    *cluster.Node // nil when it is gone for good
+	host    int           // the index of node in world.hosts
 	rollout cluster.Rollout
 	failed  bool // its release failed
 	fresh   bool // of the target release and generation
@@ -110,7 +111,10 @@ func (p *pass) look(v *appView, a *cluster.Allocation) replica {
 		rel, _ = p.state.Release(a.App, a.Release)
 		v.releases[a.Release] = rel
 	}
-	r := replica{a: a, node: p.world.node(a.Node), paired: v.app.Pair != nil}
+	r := replica{a: a, paired: v.app.Pair != nil}
+	if i, known := p.world.byID[a.Node]; known {
+		r.node, r.host = p.world.hosts[i].node, i
+	}
 	if rel != nil {
 		r.rollout, r.failed = rel.Rollout, rel.State == cluster.ReleaseFailed
 	}

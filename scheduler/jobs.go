@@ -25,7 +25,7 @@ func (p *pass) planJobs(app *cluster.App, schedules map[cluster.Job]cron.Zoned) 
 	if app.Destroying {
 		return
 	}
-	for _, a := range p.world.runs(app.Name) {
+	for a := range p.state.RunsOf(app.Name) {
 		p.watchRun(app, a)
 	}
 	if app.Child != nil || len(app.Jobs) == 0 {
@@ -100,7 +100,8 @@ func (p *pass) decide(app *cluster.App, job *cluster.Job, f cluster.Fire) (node 
 	if active := p.state.ActiveRuns(app.Name, f.Type); len(active) >= job.MaxRuns() {
 		return "", p.overlap(job, active[0])
 	}
-	if slices.ContainsFunc(p.world.runs(app.Name), func(a *cluster.Allocation) bool { return a.Type == f.Type && !a.Live() }) {
+	runs := slices.Collect(p.state.RunsOf(app.Name))
+	if slices.ContainsFunc(runs, func(a *cluster.Allocation) bool { return a.Type == f.Type && !a.Live() }) {
 		return "", "" // this plan records its result, which the next decision depends on
 	}
 	if job.MissedFires == cluster.MissedFiresSkip {

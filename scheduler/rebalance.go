@@ -71,7 +71,7 @@ func (p *pass) watchMoves(v *appView) {
 	for _, g := range v.groups {
 		for _, r := range g.replicas {
 			if p.onTheMove(g, r) {
-				p.moving[p.world.byID[r.a.Node]]++
+				p.moving[r.host]++
 			}
 		}
 		if active || g.stopFirst || !g.inPlace() || !p.world.mayBeUneven(g) {
@@ -105,7 +105,7 @@ func (g *group) inPlace() bool {
 func (w *world) mayBeUneven(g *group) bool {
 	inZone, onHost := map[string]int{}, map[int]int{}
 	for i := range g.slots {
-		h := w.byID[g.slots[i].keeper.a.Node]
+		h := g.slots[i].keeper.host
 		inZone[w.hosts[h].node.Zone]++
 		if onHost[h]++; onHost[h] == unevenBy {
 			return true
@@ -214,7 +214,7 @@ func (g *group) mover(w *world, suits func(host int) bool) *replica {
 	count := 0
 	for i := range g.slots {
 		k := g.slots[i].keeper
-		h := w.byID[k.a.Node]
+		h := k.host
 		if suits(h) && g.spread.onHost[h] >= count {
 			found, count = k, g.spread.onHost[h]
 		}

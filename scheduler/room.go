@@ -20,7 +20,7 @@ func (w *world) inPlace(n *need) int {
 	if !n.ceded() || n.group.balking[n.last.a.Node] {
 		return -1
 	}
-	if i := w.byID[n.last.a.Node]; refused(&w.hosts[i], n.group.demand) == nil {
+	if i := n.last.host; refused(&w.hosts[i], n.group.demand) == nil {
 		return i
 	}
 	return -1

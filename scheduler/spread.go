@@ -20,7 +20,7 @@ type spread struct {
 // such a replica if it were empty: a full zone still counts, a dead one does not, nor
 // does one whose nodes all balk, unless all zones are like that.
 func (w *world) spreadOf(g *group) *spread {
-	s := &spread{onHost: map[int]int{}, inZone: map[string]int{}}
+	s := &spread{onHost: make(map[int]int, min(len(g.slots), len(w.hosts))), inZone: map[string]int{}}
 	balking := map[string]int{}
 	for _, z := range w.zones {
 		for _, i := range w.candidates(z, g.demand) {
@@ -39,7 +39,7 @@ func (w *world) spreadOf(g *group) *spread {
 	}
 	for i := range g.slots {
 		if k := g.slots[i].keeper; k != nil {
-			s.add(w, w.byID[k.a.Node])
+			s.add(w, k.host)
 		}
 	}
 	return s

@@ -119,16 +119,6 @@ func (w *world) release(i int, d demand) {
 	w.reserve(i, demand{Reservation: cluster.Reservation{}.Sub(d.Reservation)})
 }
 
-// runs returns an app's runs of jobs and one-off commands, oldest first.
-func (w *world) runs(app cluster.AppName) (all []*cluster.Allocation) {
-	for a := range w.state.AllocationsOf(app) {
-		if a.Run != nil {
-			all = append(all, a)
-		}
-	}
-	return all
-}
-
 // node returns the node of that ID, or nil.
 func (w *world) node(id cluster.NodeID) *cluster.Node {
 	if i, ok := w.byID[id]; ok {

@@ -383,6 +383,17 @@ func checkIndexes(rt *rapid.T, s *cluster.State) {
 		if !slices.Equal(slices.Collect(s.DomainsOf(a.Name)), domains) {
 			rt.Fatalf("the index of the domains of %s is wrong", a.Name)
 		}
+		runs := slices.Collect(s.AllocationsOf(a.Name))
+		runs = slices.DeleteFunc(runs, func(a *cluster.Allocation) bool { return a.Run == nil })
+		var active *cluster.Deployment
+		for d := range s.Deployments(a.Name) {
+			if !d.State.Ended() {
+				active = d
+			}
+		}
+		if !slices.Equal(slices.Collect(s.RunsOf(a.Name)), runs) || s.ActiveDeployment(a.Name) != active {
+			rt.Fatalf("the index of the runs or active deployments of %s is wrong", a.Name)
+		}
 	}
 }
 
