@@ -218,8 +218,11 @@ func (m *memory) put(bucket, key []byte, v any) error {
 	if err != nil {
 		return fmt.Errorf("encode agent state: %w", err)
 	}
-	// Many replicas write at once when a node starts: they share a sync of the disk.
-	return m.db.Batch(func(tx *bbolt.Tx) error { return tx.Bucket(bucket).Put(key, data) })
+	write := func(tx *bbolt.Tx) error { return tx.Bucket(bucket).Put(key, data) }
+	if bytes.Equal(bucket, bucketObserved) {
+		return m.db.Batch(write) // replicas that start together share an fsync
+	}
+	return m.db.Update(write) // Batch would delay new assignments by 10 ms
 }
 
 // purpose binds what is sealed to its bucket.
