@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"paas/cluster"
 )
@@ -11,6 +12,8 @@ import (
 type zone struct {
 	name  string
 	hosts []int // indexes in world.hosts, sorted by compareFree
+	// hint is the position in hosts at which withMemory last found room. It only affects the cost of searches.
+	hint int
 }
 
 // indexZones sorts the schedulable hosts into zones.
@@ -51,15 +54,16 @@ func (w *world) setReserved(i int, r cluster.Reservation) {
 		return
 	}
 	hosts := h.zone.hosts
-	from, _ := slices.BinarySearchFunc(hosts, i, w.compareFree)
+	notBefore := func(other int) bool { return w.compareFree(other, i) >= 0 }
+	from := searchNear(hosts, h.zone.hint, notBefore)
 	h.reserved = r
 	// Only the hosts between the old and the new position move, and a placement passes few of them.
 	to := from
 	if from > 0 && w.compareFree(i, hosts[from-1]) < 0 {
-		to, _ = slices.BinarySearchFunc(hosts[:from], i, w.compareFree)
+		to = searchNear(hosts[:from], from, notBefore)
 		copy(hosts[to+1:], hosts[to:from])
 	} else if from+1 < len(hosts) && w.compareFree(i, hosts[from+1]) > 0 {
-		passed, _ := slices.BinarySearchFunc(hosts[from+1:], i, w.compareFree)
+		passed := searchNear(hosts[from+1:], 0, notBefore)
 		to += copy(hosts[from:], hosts[from+1:][:passed])
 	}
 	hosts[to] = i
@@ -79,10 +83,22 @@ func (w *world) candidates(z *zone, d demand) []int {
 // withMemory returns the candidates that have enough free memory for d.
 func (w *world) withMemory(z *zone, d demand) []int {
 	hosts := w.candidates(z, d)
-	first, _ := slices.BinarySearchFunc(hosts, d.MemoryBytes, func(i int, need int64) int {
-		return cmp.Compare(w.hosts[i].freeMemory(), need)
-	})
-	return hosts[first:]
+	z.hint = searchNear(hosts, z.hint, func(i int) bool { return w.hosts[i].freeMemory() >= d.MemoryBytes })
+	return hosts[z.hint:]
+}
+
+// searchNear returns the first position in hosts for which match is true, or len(hosts). match must be true for all
+// later positions. It is an exponential search: its cost depends on the distance from start, not on the zone's size.
+func searchNear(hosts []int, start int, match func(host int) bool) int {
+	low := min(start, len(hosts))
+	high := low
+	for step := 1; low > 0 && match(hosts[low-1]); step *= 2 {
+		low, high = max(0, low-step), low-1
+	}
+	for step := 1; high < len(hosts) && !match(hosts[high]); step *= 2 {
+		low, high = high+1, min(len(hosts), high+step)
+	}
+	return low + sort.Search(high-low, func(i int) bool { return match(hosts[low+i]) })
 }
 
 // bestHost returns the best host for one more replica of g, or -1. It considers the hosts that pass the filters and

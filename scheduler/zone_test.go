@@ -101,3 +101,19 @@ func TestZoneStaysSorted(t *testing.T) {
 		}
 	})
 }
+
+func TestSearchNearFindsEachPositionFromAnyStart(t *testing.T) {
+	var hosts []int
+	for size := range 40 {
+		for want := range size + 1 {
+			for start := range size + 3 {
+				calls := 0
+				got := searchNear(hosts, start, func(host int) bool { calls++; return host >= want })
+				if got != want || start == want && calls > 2 {
+					t.Fatalf("%d hosts, from %d: got %d after %d calls, want %d", size, start, got, calls, want)
+				}
+			}
+		}
+		hosts = append(hosts, size)
+	}
+}
