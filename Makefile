@@ -232,7 +232,7 @@ bench-scheduler: ## placement, and what a server spends on 300 hosts (PAAS_BENCH
 SCALE ?= .
 SCALE_BENCH = go test -p 1 -run '^$$' -timeout 40m -bench '^BenchmarkScale$(SCALE)'
 bench-scale: build ## the control plane with 1,000 and 5,000 nodes, then one host with 50 and 500 apps; SCALE=PATTERN selects some
-	$(SCALE_BENCH) -benchtime 5x ./scheduler
+	$(SCALE_BENCH) -benchtime 15x ./scheduler
 	$(SCALE_BENCH) -benchtime 100x ./router
 	$(SCALE_BENCH) -benchtime 5x ./server/fleet ./server/apps ./server/deploy
 	$(SCALE_BENCH) -benchtime 1x ./server ./server/observe ./server/drain ./telemetry/stores

@@ -1,9 +1,6 @@
 package scheduler
 
 import (
-	"runtime"
-	"runtime/debug"
-	"slices"
 	"testing"
 
 	"paas/cluster"
@@ -46,35 +43,21 @@ func BenchmarkScalePlanLostZone(b *testing.B) {
 	})
 }
 
-// BenchmarkScalePlanGrowth compares the plan for a lost zone of 5,000 nodes with those of 5 separate clusters of 1,000.
-// Both touch the same amount of memory, so that a ratio of 1 means linear growth. The garbage collector is paused.
-func BenchmarkScalePlanGrowth(b *testing.B) {
-	var before, after []Input
-	for _, size := range []scale.Size{5000, 1000, 1000, 1000, 1000, 1000} {
+func BenchmarkScalePlanLostZoneGrowth(b *testing.B) {
+	scale.Growth(b, func(size scale.Size) (prepare, op func()) {
 		st := scale.InUse(size)
 		lost := scale.SetNodeState(st, cluster.NodeDown, func(n *cluster.Node) bool { return n.Zone == "e" })
-		before, after = append(before, scaleInput(st)), append(after, scaleInput(lost))
-	}
-	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-	planners := make([]Planner, len(before))
-	measure := func(from, to int) float64 {
-		for i := from; i < to; i++ {
-			planners[i].Plan(before[i])
-		}
-		runtime.GC()
-		start := scale.CPUTime()
-		for i := from; i < to; i++ {
-			planners[i].Plan(after[i])
-		}
-		return (scale.CPUTime() - start).Seconds()
-	}
-	var ratios []float64
-	for b.Loop() {
-		ratios = append(ratios, measure(0, 1)/measure(1, len(planners)))
-	}
-	slices.Sort(ratios)
-	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(ratios[len(ratios)/2], "median-ratio")
+		var p Planner
+		before, after := scaleInput(st), scaleInput(lost)
+		return func() { p.Plan(before) }, func() { p.Plan(after) }
+	})
+}
+
+func BenchmarkScalePlanColdGrowth(b *testing.B) {
+	scale.Growth(b, func(size scale.Size) (prepare, op func()) {
+		in := scaleInput(scale.Unplaced(size))
+		return func() {}, func() { Compute(in) }
+	})
 }
 
 // BenchmarkScalePlanCold places all replicas of an empty cluster.

@@ -89,7 +89,7 @@ func (b *clusterBench) starts() {
 		}
 	}
 	var bridge10, network10, ten, network40, fifty []time.Duration
-	for range 9 {
+	for range 21 { // single rounds vary by 20%
 		bridge10 = append(bridge10, b.byHand(10, "bridge"))
 		network10 = append(network10, b.byHand(10, network))
 		ten = append(ten, b.scale(10))
