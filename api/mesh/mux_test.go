@@ -26,12 +26,12 @@ func TestMuxEndsWithoutWaitingForTheConnection(t *testing.T) {
 		defer far.Close()
 		release := make(chan struct{})
 		conn := muxConn{slowClose{near, release}}
-		mux, err := yamux.Client(conn, yamuxConfig(slog.New(slog.DiscardHandler), 0))
+		mux, err := yamux.Client(conn, yamuxConfig(slog.New(slog.DiscardHandler)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		closed := make(chan error, 1)
-		go func() { closed <- mux.Close() }() // as yamux does when a keep-alive fails
+		go func() { closed <- mux.Close() }() // as after a failed ping
 		synctest.Wait()
 		if len(closed) == 0 {
 			t.Error("the session is still closing, so the readers of its streams would spin")

@@ -41,3 +41,8 @@ func Slack(nodes int) time.Duration {
 // DialTimeout limits an agent's connection to one server, including the TLS handshake. It leaves time for a second
 // server within half a lease.
 func DialTimeout(nodes int) time.Duration { return (NodeLease + Slack(nodes)) / 4 }
+
+// pingTimeout limits an agent's wait for the response to a ping. The rest of the lease is enough to dial another server.
+func pingTimeout(nodes int) time.Duration {
+	return NodeLease + Slack(nodes) - HeartbeatInterval - DialTimeout(nodes)
+}

@@ -26,8 +26,8 @@ const (
 	ALPNRaft    = "paas-raft/1"
 	ALPNTunnel  = "paas-tunnel/1"
 
-	// HeartbeatInterval is how often an agent says that it lives, NodeLease the silence
-	// after which its node counts as down (docs/cluster.md, "Failure handling").
+	// HeartbeatInterval is the time between an agent's heartbeats. A node is down after NodeLease plus Slack without
+	// one (docs/cluster.md, "Failure handling").
 	HeartbeatInterval = time.Second
 	NodeLease         = 4 * time.Second
 )

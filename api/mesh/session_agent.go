@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/yamux"
@@ -47,7 +48,8 @@ type AgentSession struct {
 	control *streamWire
 	welcome Welcome
 	server  *peer
-	decoder Decoder // used only by listen
+	decoder Decoder      // used only by listen
+	nodes   atomic.Int64 // in the latest roster
 
 	out outbox
 	// wake has a place for one signal that out holds something. Report sends, Run receives.
@@ -60,11 +62,7 @@ type AgentSession struct {
 func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, error) {
 	log := cfg.Logger.With("component", "session")
 	conn := &listeningConn{Conn: cfg.Conn}
-	var slack time.Duration
-	if cfg.Roster != nil {
-		slack = Slack(len(cfg.Roster.Members))
-	}
-	mux, err := yamux.Client(muxConn{conn}, yamuxConfig(log, slack))
+	mux, err := yamux.Client(muxConn{conn}, yamuxConfig(log))
 	if err != nil {
 		_ = cfg.Conn.Close()
 		return nil, fmt.Errorf("open session: %w", err)
@@ -77,6 +75,8 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 		server: &peer{mux: mux, name: "the server"},
 		wake:   make(chan struct{}, 1)}
 	s.decoder.roster = cfg.Roster
+	s.countNodes(cfg.Roster)
+	go s.keepAlive()
 	cfg.Hello.Deltas, cfg.Hello.RosterDigest = true, rosterDigest(cfg.Roster)
 	if err := s.greet(ctx, cfg.Hello); err != nil {
 		s.conn.shutDown(mux)
@@ -86,6 +86,32 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 		return nil, err
 	}
 	return s, nil
+}
+
+// countNodes records the size of r, which may be nil.
+func (s *AgentSession) countNodes(r *cluster.Roster) {
+	if r != nil {
+		s.nodes.Store(int64(len(r.Members)))
+	}
+}
+
+// keepAlive pings the server until the session ends, and ends it if a response is late. Unlike yamux's own keep-alive,
+// its timeout follows the size of the cluster.
+func (s *AgentSession) keepAlive() {
+	end := func() { _ = s.mux.Close() } // it returns no error
+	for {
+		select {
+		case <-s.mux.CloseChan():
+			return
+		case <-time.After(HeartbeatInterval):
+		}
+		timeout := time.AfterFunc(pingTimeout(int(s.nodes.Load())), end)
+		if _, err := s.mux.Ping(); err != nil {
+			s.log.Debug("ping failed", "err", err)
+			end()
+		}
+		timeout.Stop()
+	}
 }
 
 // greet exchanges Hello and Welcome.
@@ -123,7 +149,7 @@ func (s *AgentSession) Close() error {
 	return nil
 }
 
-// Run keeps the session up until ctx ends or the server is gone for NodeLease,
+// Run keeps the session up until ctx ends or the server stops responding,
 // and says which. Everything the server wants goes to desired, one call at a
 // time; while one runs, newer sets replace older ones. Run returns only after
 // desired and all calls of NodeCalls have.
@@ -224,6 +250,7 @@ func (s *AgentSession) listen(ctx context.Context, in *inbox) error {
 		if err != nil {
 			return fmt.Errorf("apply the server's update: %w", err) // the next session starts with full sets
 		}
+		s.countNodes(d.Roster)
 		in.put(d)
 	}
 }

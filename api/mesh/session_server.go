@@ -82,15 +82,13 @@ func (s *SessionServer) Node(id cluster.NodeID) (NodeCalls, error) {
 }
 
 // Serve runs the session of peer, whose certificate was checked, over conn until
-// ctx ends, the node is silent for NodeLease, or it connects anew; it says
+// ctx ends, the node is silent for its lease, or it connects anew; it says
 // which. Serve owns conn and returns only after everything of the session has
 // ended, NodeLeft included.
 func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) error {
 	node := from.ID
 	log := s.log.With("node", node)
-	cfg := yamuxConfig(log, s.slack())
-	cfg.EnableKeepAlive = false // the agent's heartbeats tell that it lives; its pings tell it that we do
-	mux, err := yamux.Server(muxConn{conn}, cfg)
+	mux, err := yamux.Server(muxConn{conn}, yamuxConfig(log))
 	if err != nil {
 		_ = conn.Close()
 		return fmt.Errorf("open session: %w", err)
@@ -129,11 +127,12 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 	return err
 }
 
-func (s *SessionServer) slack() time.Duration {
+// lease returns how long an agent may be silent, at the current size of the cluster.
+func (s *SessionServer) lease() time.Duration {
 	if s.nodes == nil {
-		return 0
+		return NodeLease
 	}
-	return Slack(s.nodes())
+	return NodeLease + Slack(s.nodes())
 }
 
 // errReplaced ends a session whose node has a newer one.
@@ -221,7 +220,7 @@ func (s *SessionServer) run(
 	g, ctx := errgroup.WithContext(ctx)
 	in := &outbox{}
 	wake := make(chan struct{}, 1) // one signal that in holds something; listen sends, tell receives
-	control.lease = NodeLease + s.slack()
+	control.lease = s.lease
 	g.Go(func() error {
 		defer conn.shutDown(mux) // frees every goroutine that waits for the wire
 		select {
@@ -247,7 +246,7 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 		var m message
 		if err := control.ReadMessage(ctx, &m); err != nil {
 			if errors.Is(err, yamux.ErrTimeout) {
-				return fmt.Errorf("no message from the node for %s", control.lease)
+				return fmt.Errorf("no message from the node for %s", s.lease())
 			}
 			return fmt.Errorf("read from the node: %w", err)
 		}

@@ -3,11 +3,13 @@ package mesh
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -134,12 +136,29 @@ func TestSilenceEndsBothSidesWithinTheLease(t *testing.T) {
 	})
 }
 
-func TestSessionTimeoutsGrowWithTheCluster(t *testing.T) {
-	for nodes, lease := range map[int]time.Duration{500: 4 * time.Second, 1000: 5 * time.Second, 5000: 12 * time.Second} {
+func TestSessionTimeoutsFollowTheClusterSize(t *testing.T) {
+	for _, c := range []struct {
+		before, after int // nodes when the session opens, and when its connection is cut
+		want          time.Duration
+	}{
+		{500, 500, 3 * time.Second},
+		{1000, 1000, 3750 * time.Millisecond},
+		{5000, 5000, 9 * time.Second},
+		{3, 5000, 9 * time.Second},
+		{5000, 3, 3 * time.Second},
+	} {
 		memnet.Test(t, func(t *testing.T) {
-			s := newSessionServer(newWorld())
-			s.nodes = func() int { return nodes }
-			l := connect(t, s, func(l *link) { l.roster = &cluster.Roster{Members: make([]cluster.Member, nodes)} })
+			w := newWorld()
+			s := newSessionServer(w)
+			var nodes atomic.Int64
+			nodes.Store(int64(c.before))
+			s.nodes = func() int { return int(nodes.Load()) }
+			l := connect(t, s, func(l *link) { l.roster = rosterWith(c.before) })
+			synctest.Wait()
+			if c.after != c.before {
+				nodes.Store(int64(c.after))
+				w.setRoster(rosterWith(c.after))
+			}
 			time.Sleep(HeartbeatInterval)
 			synctest.Wait()
 			cutAt := time.Now()
@@ -147,11 +166,19 @@ func TestSessionTimeoutsGrowWithTheCluster(t *testing.T) {
 			<-l.server // the agent closes the connection, unless the server's timeout is too short
 			got := time.Since(cutAt)
 			<-l.run
-			if want := lease - HeartbeatInterval; got != want {
-				t.Errorf("%d nodes: the session ended after %s, want %s", nodes, got, want)
+			if got != c.want {
+				t.Errorf("%d, then %d nodes: the session ended after %s, want %s", c.before, c.after, got, c.want)
 			}
 		})
 	}
+}
+
+func rosterWith(nodes int) *cluster.Roster {
+	r := &cluster.Roster{Index: 1}
+	for i := range nodes {
+		r.Members = append(r.Members, cluster.Member{ID: cluster.NodeID(fmt.Sprintf("%016x", i))})
+	}
+	return r
 }
 
 func TestNewSessionReplacesTheOld(t *testing.T) {

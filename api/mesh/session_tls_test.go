@@ -95,7 +95,7 @@ func sessionOverMutualTLS(t *testing.T) {
 		t.Errorf("serve: got %v", err)
 	}
 	_ = l.Close()
-	<-time.After(sessionCloseWait + sessionPing) // the streams' timers fire here, in fake time
+	<-time.After(sessionCloseWait + NodeLease) // the streams' timers fire here, in fake time
 }
 
 // serveOne serves the first session that arrives at l.

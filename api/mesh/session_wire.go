@@ -27,9 +27,6 @@ const (
 	maxAssignments = 256 << 20
 	// sessionOpening is how long Hello and Welcome may take.
 	sessionOpening = 10 * time.Second
-	// sessionPing: with the heartbeat interval before it, a dead other side is
-	// noticed a second before NodeLease is over, in which another server is found.
-	sessionPing = NodeLease - 2*HeartbeatInterval
 	// sessionCloseWait is how long a stream may stay half closed.
 	sessionCloseWait = 30 * time.Second
 	// maxCalls bounds the calls that one side serves at once.
@@ -67,11 +64,11 @@ type message struct {
 
 // yamuxConfig tunes the multiplexer. The agent's pings find a dead server; a dead
 // agent is found by the silence of its heartbeats.
-func yamuxConfig(log *slog.Logger, slack time.Duration) *yamux.Config {
+func yamuxConfig(log *slog.Logger) *yamux.Config {
 	c := yamux.DefaultConfig()
-	c.KeepAliveInterval = HeartbeatInterval
-	c.ConnectionWriteTimeout = sessionPing + slack
-	c.StreamOpenTimeout = 0 // pings already find dead peers
+	c.EnableKeepAlive = false                       // see AgentSession.keepAlive
+	c.ConnectionWriteTimeout = NodeLease + maxSlack // pings and heartbeats time out first
+	c.StreamOpenTimeout = 0                         // pings already find dead peers
 	c.StreamCloseTimeout = sessionCloseWait
 	c.LogOutput = nil
 	c.Logger = yamuxLog{log}
@@ -89,8 +86,8 @@ func (l yamuxLog) Printf(format string, v ...any) { l.Print(fmt.Sprintf(format, 
 // streamWire carries length-prefixed CBOR messages over one stream of a session.
 type streamWire struct {
 	conn net.Conn
-	// lease ends a read that gets nothing for so long; 0 means never.
-	lease time.Duration
+	// lease returns the timeout of each read; nil means none.
+	lease func() time.Duration
 	// readLimit and writeLimit replace maxMessage unless they are 0.
 	readLimit, writeLimit int
 	mu                    sync.Mutex // one write at a time
@@ -98,8 +95,8 @@ type streamWire struct {
 
 // Read gives every read of the stream the whole lease: bytes are signs of life.
 func (s *streamWire) Read(p []byte) (int, error) {
-	if s.lease > 0 {
-		if err := s.conn.SetReadDeadline(time.Now().Add(s.lease)); err != nil {
+	if s.lease != nil {
+		if err := s.conn.SetReadDeadline(time.Now().Add(s.lease())); err != nil {
 			return 0, err
 		}
 	}

@@ -52,6 +52,14 @@ func (w *world) want(assignments, routes uint64) {
 	w.changed = make(chan struct{})
 }
 
+func (w *world) setRoster(r *cluster.Roster) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.desired.Roster = r
+	close(w.changed)
+	w.changed = make(chan struct{})
+}
+
 func (w *world) NodeJoined(_ context.Context, h Hello) (Welcome, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
