@@ -48,15 +48,15 @@ func (f *Fleet) watchLeases(ctx context.Context) error {
 		t := time.NewTimer(wait)
 		select {
 		case <-t.C:
-			if now := time.Now(); now.Sub(slept) > wait+lateTimer {
-				begun.awake = now
-			}
 		case <-f.heard:
 		case <-ctx.Done():
 			t.Stop()
 			return nil
 		}
 		t.Stop()
+		if now := time.Now(); now.Sub(slept) > wait+lateTimer {
+			begun.awake = now
+		}
 	}
 }
 

@@ -43,15 +43,7 @@ func TestOnlyDeadNodesAreDeclaredDown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				p := controltest.New(t)
-				var joins sync.WaitGroup // concurrent proposals share disk writes
-				for i := range nodes {
-					joins.Go(func() {
-						controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: scale.Node(i)},
-							command.SetNodeState{By: control.Platform(), ID: scale.NodeID(i), State: cluster.NodeUp})
-					})
-				}
-				joins.Wait()
+				p := planeWithNodes(t, nodes)
 				f, began := New(p, Config{}), time.Now()
 				controltest.Run(t, control.Loop{Name: "leases", Run: f.watchLeases})
 				for at := -c.after; at <= c.within+step; at += step {
@@ -75,4 +67,42 @@ func TestOnlyDeadNodesAreDeclaredDown(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestNodesGetTimeToReconnectAfterALongStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nodes = 200
+		f := New(planeWithNodes(t, nodes), Config{})
+		begun := f.newTermStart(time.Now())
+		for i := range nodes {
+			f.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
+		}
+		time.Sleep(time.Minute)
+		begun.awake = time.Now()
+		for _, want := range []cluster.NodeState{cluster.NodeUp, cluster.NodeUp, cluster.NodeDown} {
+			if _, err := f.checkLeases(t.Context(), begun, time.Now()); err != nil {
+				t.Fatal(err)
+			}
+			for n := range f.Store.State().Nodes() {
+				if n.State != want {
+					t.Fatalf("%s is %s %v after the stall, want %s", n.Name, n.State, time.Since(begun.awake), want)
+				}
+			}
+			time.Sleep(nodes * reconnectPerNode / 2)
+		}
+	})
+}
+
+// planeWithNodes returns the Plane of a leader whose nodes are all up.
+func planeWithNodes(t *testing.T, nodes int) *control.Plane {
+	p := controltest.New(t)
+	var joins sync.WaitGroup // concurrent proposals share disk writes
+	for i := range nodes {
+		joins.Go(func() {
+			controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: scale.Node(i)},
+				command.SetNodeState{By: control.Platform(), ID: scale.NodeID(i), State: cluster.NodeUp})
+		})
+	}
+	joins.Wait()
+	return p
 }
