@@ -49,14 +49,15 @@ func (r *releaser) place(ctx context.Context, x oneOff) (in *mesh.RunRequest, no
 	return nil, "", nil, nil, err
 }
 
-// reach waits for a node that is up and not connected: after a start of the server
-// or a broken session its agent is on its way.
+// reach waits for the agent of a node to connect. It gives up on a node that is down after reachTime.
 func (r *releaser) reach(ctx context.Context, node cluster.NodeID) (mesh.NodeCalls, error) {
-	ctx, cancel := context.WithTimeout(ctx, reachTime)
+	ctx, cancel := context.WithTimeout(ctx, reachTime+time.Duration(r.Store.State().NodeCount())*reachPerNode)
 	defer cancel()
-	for {
+	for began := time.Now(); ; {
 		calls, err := r.node(node)
-		if err == nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
+		n, _ := r.Store.State().Node(node) // nil if it was removed
+		lost := (n == nil || n.State == cluster.NodeDown) && time.Since(began) >= reachTime
+		if err == nil || lost || wait.Sleep(ctx, 50*time.Millisecond) != nil {
 			return calls, err
 		}
 	}

@@ -24,8 +24,10 @@ const (
 	// releaseTime bounds a release command; a migration that needs longer is not
 	// one to block deploys with.
 	releaseTime = time.Hour
-	// reachTime is how long an agent may need to come back: its lease and a reconnect.
-	reachTime = 2 * mesh.NodeLease
+	// reachTime is how long an agent may need to come back: its lease and a reconnect. Each node of the cluster adds
+	// reachPerNode, because leases are longer in a large cluster, and all agents reconnect after an election.
+	reachTime    = 2 * mesh.NodeLease
+	reachPerNode = 30 * time.Millisecond
 	// placeTries is how many nodes may be lost one after the other.
 	placeTries = 3
 )
