@@ -1,9 +1,11 @@
 package server
 
 import (
+	"math/rand/v2"
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
@@ -35,47 +37,53 @@ func stoppedWith(b *testing.B, large *cluster.State) *host {
 }
 
 // BenchmarkScaleUnrelatedChange measures a whole leader's CPU time for an audit event, including the write to Raft's
-// log. It compares periods with and without such changes, in turn and with the garbage collector paused.
+// log. It compares short periods with and without such changes, in random order and with the garbage collector paused.
+// Periodic work comes in bursts that cost far more than the changes, so the median varies much less than the mean.
 func BenchmarkScaleUnrelatedChange(b *testing.B) {
-	const period, changes, rounds = metric.SampleInterval, 80, 4 // no loop is rate-limited at 16 changes a second
+	const period, changes, rounds = 250 * time.Millisecond, 4, 120 // no loop is rate-limited at 16 changes a second
 	scale.Run(b, func(b *testing.B, size scale.Size) {
 		h := stoppedWith(b, scale.InUse(size))
 		h.start()
-		alive := func() {
+		spend := func(change bool) float64 {
 			for i := range int(size) {
 				h.server.fleet.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
 			}
-		}
-		spend := func(change func()) time.Duration {
-			runtime.GC()
-			defer debug.SetGCPercent(debug.SetGCPercent(-1))
 			start, cpu := time.Now(), scale.CPUTime()
 			for i := range changes {
-				if change(); i%10 == 0 {
-					alive()
+				if change {
+					event := command.Audit{By: control.Platform(), Action: "scale.test", Text: "unrelated"}
+					if _, err := h.server.Store.Propose(b.Context(), event); err != nil {
+						b.Fatal(err)
+					}
 				}
 				_ = wait.Sleep(b.Context(), time.Until(start.Add(period*time.Duration(i+1)/changes)))
 			}
-			return scale.CPUTime() - cpu
+			return (scale.CPUTime() - cpu).Seconds() * 1000 / changes
 		}
-		audit := func() {
-			event := command.Audit{By: control.Platform(), Action: "scale.test", Text: "unrelated"}
-			if _, err := h.server.Store.Propose(b.Context(), event); err != nil {
-				b.Fatal(err)
+		for range 3 * metric.SampleInterval / period {
+			spend(true) // each loop reads the whole state once
+		}
+		defer debug.SetGCPercent(debug.SetGCPercent(-1))
+		order, sum := rand.New(rand.NewPCG(1, 2)), 0.0
+		var extra []float64
+		for i := range rounds {
+			if i%20 == 0 {
+				runtime.GC()
 			}
-		}
-		for range 3 {
-			spend(audit) // each loop reads the whole state once
-		}
-		var extra time.Duration
-		for range rounds {
-			extra += spend(audit) - spend(func() {})
+			first := order.IntN(2) == 0
+			d := spend(first) - spend(!first)
+			if !first {
+				d = -d
+			}
+			extra, sum = append(extra, d), sum+d
 		}
 		if n := nodesEverDown(h, size); n > 0 {
 			b.Errorf("%d nodes were declared down, which distorts the result", n)
 		}
+		slices.Sort(extra)
 		b.ReportMetric(0, "ns/op")
-		b.ReportMetric(extra.Seconds()*1000/(rounds*changes), "cpu-ms/change")
+		b.ReportMetric(extra[rounds/2], "median-cpu-ms/change")
+		b.ReportMetric(sum/rounds, "mean-cpu-ms/change")
 	})
 }
 
