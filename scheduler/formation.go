@@ -55,7 +55,7 @@ type slot struct {
 type replica struct {
 	a       *cluster.Allocation
 	node    *cluster.Node // nil when it is gone for good
-	host    int           // the index of node in world.hosts
+	host    int           // the index of node in world.hosts; invalid if node is nil
 	rollout cluster.Rollout
 	failed  bool // its release failed
 	fresh   bool // of the target release and generation

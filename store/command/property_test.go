@@ -320,6 +320,7 @@ func TestReplicasOfALogAreEqualAndSnapshotsAreIdentity(t *testing.T) {
 				if err != nil {
 					rt.Fatal(err)
 				}
+				checkIndexes(rt, restored)
 				b.state = restored // from here on one replica goes on from a snapshot
 			}
 		}
