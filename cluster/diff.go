@@ -58,6 +58,12 @@ func (d Diff) Repositories() iter.Seq2[*Repository, *Repository] {
 	return radix.Diff(d.Old.repositories, d.New.repositories)
 }
 
+// VolumesChanged reports whether a volume was written.
+func (d Diff) VolumesChanged() bool { return d.Old.volumes != d.New.volumes }
+
+// ArchivesChanged reports whether an archive was written.
+func (d Diff) ArchivesChanged() bool { return d.Old.archives != d.New.archives }
+
 // NodesChanged reports whether a node, or the list of removed nodes, was written.
 func (d Diff) NodesChanged() bool {
 	return d.Old.nodes != d.New.nodes || d.Old.removed != d.New.removed

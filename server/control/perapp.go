@@ -19,34 +19,48 @@ func ForEachApp(
 	apps := appcache.New(func(st *cluster.State, app *cluster.App) (cluster.AppName, bool) {
 		return app.Name, meets(st, app)
 	})
-	return ForEach(ctx, c, func(st *cluster.State) []cluster.AppName { return slices.Collect(apps.Values(st)) }, work)
+	changed := func(d cluster.Diff) bool { return len(d.ChangedApps()) > 0 }
+	names := func(st *cluster.State) []cluster.AppName { return slices.Collect(apps.Values(st)) }
+	return ForEach(ctx, c, changed, names, work)
 }
 
 // ForEach runs one worker for each key in the state. It cancels a worker when its key disappears or ctx is done.
-func ForEach[K comparable](ctx context.Context, c *Plane, keys func(*cluster.State) []K, work func(context.Context, K)) error {
+// It calls keys only if changed reports that their records were written.
+func ForEach[K comparable](
+	ctx context.Context, c *Plane, changed func(cluster.Diff) bool, keys func(*cluster.State) []K,
+	work func(context.Context, K),
+) error {
 	var all sync.WaitGroup
 	defer all.Wait()
 	var last []K
+	var seen *cluster.State
 	running := map[K]context.CancelFunc{}
+	reconcile := func(now []K) {
+		if slices.Equal(now, last) {
+			return
+		}
+		wanted := map[K]bool{}
+		for _, key := range now {
+			if wanted[key] = true; running[key] == nil {
+				own, cancel := context.WithCancel(ctx)
+				running[key] = cancel
+				all.Go(func() { work(own, key) })
+			}
+		}
+		for _, key := range last {
+			if cancel := running[key]; cancel != nil && !wanted[key] {
+				cancel()
+				delete(running, key)
+			}
+		}
+		last = now
+	}
 	for {
 		st := c.Store.State()
-		if now := keys(st); !slices.Equal(now, last) {
-			wanted := map[K]bool{}
-			for _, key := range now {
-				if wanted[key] = true; running[key] == nil {
-					own, cancel := context.WithCancel(ctx)
-					running[key] = cancel
-					all.Go(func() { work(own, key) })
-				}
-			}
-			for _, key := range last {
-				if cancel := running[key]; cancel != nil && !wanted[key] {
-					cancel()
-					delete(running, key)
-				}
-			}
-			last = now
+		if changed(st.Since(seen)) {
+			reconcile(keys(st))
 		}
+		seen = st
 		if c.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
 			return nil
 		}

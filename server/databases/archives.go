@@ -42,7 +42,7 @@ const (
 
 // Run maintains all archives until ctx ends.
 func (a *Backups) Run(ctx context.Context) error {
-	return control.ForEach(ctx, a.Plane, func(st *cluster.State) (ids []cluster.ArchiveID) {
+	return control.ForEach(ctx, a.Plane, cluster.Diff.ArchivesChanged, func(st *cluster.State) (ids []cluster.ArchiveID) {
 		for x := range st.Archives() {
 			ids = append(ids, x.ID)
 		}

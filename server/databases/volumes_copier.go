@@ -26,7 +26,7 @@ const copyWaitTimeout = 2 * time.Minute
 
 // runCopies drives every copy in the state to its end, until ctx ends.
 func (s *Manager) runCopies(ctx context.Context) error {
-	return control.ForEach(ctx, s.Plane, func(st *cluster.State) (ids []cluster.CopyID) {
+	return control.ForEach(ctx, s.Plane, cluster.Diff.VolumesChanged, func(st *cluster.State) (ids []cluster.CopyID) {
 		for v := range st.Volumes() {
 			if v.Copy != nil {
 				ids = append(ids, v.Copy.ID)
