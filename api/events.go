@@ -64,14 +64,24 @@ func (q EventQuery) Filter() func(*cluster.Event) bool {
 	return func(e *cluster.Event) bool {
 		includes := func(action string) bool { return e.Action == action || strings.HasPrefix(e.Action, action+".") }
 		return (q.App == "" || e.App == q.App) && (len(q.Action) == 0 || slices.ContainsFunc(q.Action, includes)) &&
-			matches(e.Text, e.Actor, string(e.App))
+			(q.Search == "" || matches(e.Text, e.Actor, string(e.App))) // the call allocates
 	}
 }
 
 // Select returns the page of all that q asks for. Both are in chronological order.
 func (q EventQuery) Select(all []cluster.Event) (paging.Page[cluster.Event], error) {
+	pointers := make([]*cluster.Event, len(all))
+	for i := range all {
+		pointers[i] = &all[i]
+	}
+	p, err := q.SelectPointers(pointers)
+	return paging.Map(p, func(e *cluster.Event) cluster.Event { return *e }), err
+}
+
+// SelectPointers is like Select, but copies no event.
+func (q EventQuery) SelectPointers(all []*cluster.Event) (paging.Page[*cluster.Event], error) {
 	matches := q.Filter()
-	p, err := paging.Select("events", q.Paging(), func(yield func(paging.Key, cluster.Event) bool) {
+	p, err := paging.Select("events", q.Paging(), func(yield func(paging.Key, *cluster.Event) bool) {
 		// Events that share an index are numbered from the newest, because the oldest are dropped first.
 		var index uint64
 		n := 0
@@ -79,7 +89,7 @@ func (q EventQuery) Select(all []cluster.Event) (paging.Page[cluster.Event], err
 			if n++; e.Index != index {
 				index, n = e.Index, 0
 			}
-			if matches(&e) && !yield(paging.Key{Rank: -int64(index), Name: strconv.Itoa(n)}, e) {
+			if matches(e) && !yield(paging.Key{Rank: -int64(index), Name: strconv.Itoa(n)}, e) {
 				return
 			}
 		}

@@ -67,3 +67,18 @@ func TestEventPagesNeitherSkipNorRepeat(t *testing.T) {
 		}
 	}
 }
+
+func TestSkippedEventsCauseNoAllocations(t *testing.T) {
+	var all []*cluster.Event
+	for i := range uint64(cluster.KeptEvents) {
+		all = append(all, &cluster.Event{Index: i + 1})
+	}
+	allocations := testing.AllocsPerRun(10, func() {
+		if p, err := (EventQuery{Limit: 8}).SelectPointers(all); err != nil || p.Total != len(all) {
+			t.Fatalf("%d events, error %v", p.Total, err)
+		}
+	})
+	if allocations > cluster.KeptEvents/10 {
+		t.Errorf("%v allocations for a page of 8 events", allocations)
+	}
+}

@@ -19,10 +19,10 @@ func (s *eventService) ListEvents(ctx context.Context, q api.EventQuery) (p pagi
 		return p, err
 	}
 	sees := sight(ctx, q.App)
-	var visible []cluster.Event
+	var visible []*cluster.Event
 	for e := range st.EventsSince(0) {
 		if sees(st, e) {
-			visible = append(visible, toldTo(ctx, e))
+			visible = append(visible, e)
 		}
 	}
 	if q.App != "" && len(visible) == 0 { // a destroyed app has events, so this name may be a typo
@@ -30,7 +30,8 @@ func (s *eventService) ListEvents(ctx context.Context, q api.EventQuery) (p pagi
 			return p, err
 		}
 	}
-	return q.Select(visible)
+	page, err := q.SelectPointers(visible)
+	return paging.Map(page, func(e *cluster.Event) cluster.Event { return redacted(ctx, e) }), err
 }
 
 // FollowEvents implements api.EventService.
@@ -48,7 +49,7 @@ func (s *eventService) FollowEvents(ctx context.Context, app cluster.AppName, si
 			if !sees(st, e) {
 				continue
 			}
-			if err := send(toldTo(ctx, e)); err != nil {
+			if err := send(redacted(ctx, e)); err != nil {
 				return err
 			}
 		}
@@ -93,8 +94,8 @@ func inherited(st *cluster.State, e *cluster.Event) bool {
 	return err == nil && e.At.Before(app.CreatedAt)
 }
 
-// toldTo is e as the caller may know it: where people work from is for operators.
-func toldTo(ctx context.Context, e *cluster.Event) cluster.Event {
+// redacted returns a copy of e for the caller. Only operators see the source address.
+func redacted(ctx context.Context, e *cluster.Event) cluster.Event {
 	told := *e
 	if !rest.ActorFrom(ctx).May(cluster.RoleOperator, "") {
 		told.Source = ""
