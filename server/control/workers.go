@@ -18,13 +18,23 @@ import (
 )
 
 // Repeat calls work at an interval until ctx is done. It logs only the first of consecutive failures.
+//
+// Loops with an interval of up to 1 s share a tick, because each database has some and they rarely find work. Retries
+// and slower loops do I/O, so they stay spread out.
 func (p *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.AppName, message string, work func(context.Context) error) {
-	for failed := false; ctx.Err() == nil; _ = wait.Sleep(ctx, every) {
+	for failed := false; ctx.Err() == nil; {
 		err := work(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
 			p.Log.Warn(message, "app", string(app), "err", err)
 		}
-		failed = err != nil
+		if failed = err != nil; failed || every > time.Second {
+			_ = wait.Sleep(ctx, every)
+			continue
+		}
+		select {
+		case <-wait.Tick(every):
+		case <-ctx.Done():
+		}
 	}
 }
 
