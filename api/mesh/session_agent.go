@@ -47,6 +47,7 @@ type AgentSession struct {
 	mux     *yamux.Session
 	control *streamWire
 	welcome Welcome
+	opened  time.Time
 	server  *peer
 	decoder Decoder      // used only by listen
 	nodes   atomic.Int64 // in the latest roster
@@ -72,6 +73,7 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 	}
 	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, upgrade: cfg.Upgrade, beat: cfg.Heartbeat, log: log, mux: mux,
 		conn:   muxConn{conn},
+		opened: time.Now(),
 		server: &peer{mux: mux, name: "the server"},
 		wake:   make(chan struct{}, 1)}
 	s.decoder.roster = cfg.Roster
@@ -95,6 +97,12 @@ func (s *AgentSession) countNodes(r *cluster.Roster) {
 	}
 }
 
+// tick returns a channel that receives when the next heartbeat is due. Pings share it, so that agent and server wake
+// once for both.
+func (s *AgentSession) tick() <-chan time.Time {
+	return time.After(HeartbeatInterval - time.Since(s.opened)%HeartbeatInterval)
+}
+
 // keepAlive pings the server until the session ends, and ends it if a response is late. Unlike yamux's own keep-alive,
 // its timeout follows the size of the cluster.
 func (s *AgentSession) keepAlive() {
@@ -103,7 +111,7 @@ func (s *AgentSession) keepAlive() {
 		select {
 		case <-s.mux.CloseChan():
 			return
-		case <-time.After(HeartbeatInterval):
+		case <-s.tick():
 		}
 		timeout := time.AfterFunc(pingTimeout(int(s.nodes.Load())), end)
 		if _, err := s.mux.Ping(); err != nil {
@@ -207,14 +215,13 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 
 // talk sends heartbeats, and reports as they come.
 func (s *AgentSession) talk(ctx context.Context) error {
-	tick := time.NewTicker(HeartbeatInterval)
-	defer tick.Stop()
-	for {
+	for tick := s.tick(); ; {
 		var err error
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-tick.C:
+		case <-tick:
+			tick = s.tick()
 			err = s.control.WriteMessage(ctx, heartbeatMessage(s.beat(), s.packer))
 		case <-s.wake:
 			err = s.flush(ctx)
