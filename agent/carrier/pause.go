@@ -5,58 +5,21 @@ import (
 	"errors"
 	"io"
 	"net"
-	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"paas/wait"
 )
 
 const (
-	// pauseTick is the interval at which the carrier reads the clock.
-	pauseTick = 250 * time.Millisecond
-	// minPause is the shortest gap between two ticks that counts as a pause of the host.
+	// minPause is the shortest pause of the host after which databases are probed.
 	minPause = time.Second
 	// fenceDelay is the time that a database's supervisor gets after a pause to suspend the database.
 	fenceDelay = 300 * time.Millisecond
 	// probeTimeout is longer than a supervisor keeps a database suspended.
 	probeTimeout = 3 * time.Minute
 )
-
-// pauseDetector notices that the host did not run for a while. The zero value is ready, and it is safe for
-// concurrent use.
-type pauseDetector struct {
-	mu       sync.Mutex
-	lastTick time.Time
-	resumed  time.Time
-}
-
-// run reads the clock regularly until done is closed.
-func (d *pauseDetector) run(done <-chan struct{}) {
-	tick := time.NewTicker(pauseTick)
-	defer tick.Stop()
-	for {
-		select {
-		case <-done:
-			return
-		case <-tick.C:
-			d.lastResume()
-		}
-	}
-}
-
-// lastResume returns the end of the latest pause, or the zero time. It reads the clock itself, because its caller
-// may be the first goroutine to run after a pause.
-func (d *pauseDetector) lastResume() time.Time {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	now := time.Now()
-	// Only the wall clock advances while a machine is suspended. If it was merely set, that costs one probe.
-	if gap := max(now.Sub(d.lastTick), now.Round(0).Sub(d.lastTick.Round(0))); gap >= minPause && !d.lastTick.IsZero() {
-		d.resumed = now
-	}
-	d.lastTick = now
-	return d.resumed
-}
 
 // fencedReader reads the responses of a database that has a standby.
 //
@@ -65,22 +28,22 @@ func (d *pauseDetector) lastResume() time.Time {
 // the database proves that it still runs.
 type fencedReader struct {
 	side
-	pauses *pauseDetector
+	pauses *wait.PauseDetector
 	// probe returns nil once the database runs, and an error if it has ended.
 	probe func() error
 	// verified is a time at which the database had its lease.
 	verified time.Time
 }
 
-func newFencedReader(db side, pauses *pauseDetector, probe func() error) *fencedReader {
-	pauses.lastResume()
+func newFencedReader(db side, pauses *wait.PauseDetector, probe func() error) *fencedReader {
+	pauses.LastResume()
 	return &fencedReader{side: db, pauses: pauses, probe: probe, verified: time.Now().Add(-fenceDelay)}
 }
 
 func (r *fencedReader) Read(p []byte) (int, error) {
 	n, err := r.side.Read(p)
 	for n > 0 {
-		resumed := r.pauses.lastResume()
+		resumed := r.pauses.LastResume()
 		if !resumed.After(r.verified) {
 			break
 		}
@@ -104,8 +67,8 @@ type Conn interface {
 // held as for Order.Fenced. The result must be closed.
 func Fence(db *net.TCPConn) Conn {
 	ctx, cancel := context.WithCancel(context.Background())
-	pauses := new(pauseDetector)
-	go pauses.run(ctx.Done())
+	pauses := wait.NewPauseDetector(minPause)
+	go pauses.Run(ctx.Done())
 	return fencedConn{db, newFencedReader(db, pauses, func() error { return probeDatabase(ctx, db) }), cancel}
 }
 

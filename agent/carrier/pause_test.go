@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"paas/wait"
 )
 
 // responses is a database that always has a byte to send.
@@ -29,10 +31,10 @@ func TestResponsesAreHeldAfterAPause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var pauses pauseDetector
+				pauses := wait.NewPauseDetector(minPause)
 				probes, paused := 0, make(chan struct{})
-				r := newFencedReader(responses{}, &pauses, func() error { probes++; return c.probeErr })
-				go pauses.run(paused)
+				r := newFencedReader(responses{}, pauses, func() error { probes++; return c.probeErr })
+				go pauses.Run(paused)
 				time.Sleep(c.idle)
 				close(paused)
 				time.Sleep(c.pause)
@@ -55,11 +57,11 @@ func TestResponsesAreHeldAfterAPause(t *testing.T) {
 
 func TestOnlyConnectionsFromRightAfterAPauseAreProbed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var pauses pauseDetector
-		pauses.lastResume()
+		pauses := wait.NewPauseDetector(minPause)
+		pauses.LastResume()
 		time.Sleep(time.Minute)
 		for _, want := range []error{errDatabaseEnded, nil} {
-			r := newFencedReader(responses{}, &pauses, func() error { return errDatabaseEnded })
+			r := newFencedReader(responses{}, pauses, func() error { return errDatabaseEnded })
 			if _, err := r.Read(make([]byte, 1)); !errors.Is(err, want) {
 				t.Errorf("Read: %v, want %v", err, want)
 			}

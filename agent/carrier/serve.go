@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"paas/wait"
 )
 
 // bufferBytes is the buffer size per direction: one TLS record.
@@ -24,10 +26,10 @@ func Serve(agent *os.File) error {
 	if err != nil {
 		return fmt.Errorf("open the socket to the agent: %w", err)
 	}
-	var pauses pauseDetector
+	pauses := wait.NewPauseDetector(minPause)
 	done := make(chan struct{})
 	defer close(done)
-	detectPauses := sync.OnceFunc(func() { go pauses.run(done) })
+	detectPauses := sync.OnceFunc(func() { go pauses.Run(done) })
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer conn.Close()
@@ -66,7 +68,7 @@ func Serve(agent *os.File) error {
 		all.Go(func() {
 			defer routes.Delete([2]*net.TCPConn(pair))
 			defer open.Leave(o.App)
-			carry(o, pair[0], pair[1], &pauses)
+			carry(o, pair[0], pair[1], pauses)
 		})
 	}
 }
@@ -98,7 +100,7 @@ type side interface {
 }
 
 // carry copies both ways until both sides have closed. If one side breaks, the other gets a reset.
-func carry(o Order, container, other *net.TCPConn, pauses *pauseDetector) {
+func carry(o Order, container, other *net.TCPConn, pauses *wait.PauseDetector) {
 	defer container.Close()
 	defer other.Close()
 	var near, far side = container, other
