@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/api/mesh"
 )
 
 const (
@@ -28,6 +30,25 @@ func TestFaultClusterPauses(t *testing.T) {
 	f.pausingServers(f.through(f.members[3]), drillTime(time.Minute), drillTime(3*time.Minute))
 	f.healthy("shop", 3, 30*time.Second)
 	f.exports(10 * time.Second)
+}
+
+// TestFaultClusterPausedOnlyServer pauses a server that stays the leader, for longer than the leases of its agents.
+func TestFaultClusterPausedOnlyServer(t *testing.T) {
+	f := newFleet(t, plan{servers: 1, agents: 2})
+	f.deployProbe("shop", 3)
+	before, server := f.allContainers("shop"), f.leader()
+	for _, pause := range []time.Duration{5 * time.Second, 12 * time.Second, 40 * time.Second} {
+		server.signal(syscall.SIGSTOP)
+		<-time.After(pause)
+		server.signal(syscall.SIGCONT)
+		<-time.After(3 * mesh.NodeLease)
+		if n := strings.Count(server.said(), "node is down"); n > 0 {
+			t.Fatalf("%d nodes were declared down after a pause of %v", n, pause)
+		}
+	}
+	if now := f.allContainers("shop"); !slices.Equal(before, now) {
+		t.Errorf("replicas moved:\n%s\n→\n%s", strings.Join(before, "\n"), strings.Join(now, "\n"))
+	}
 }
 
 // pauses repeatedly stops the process of each member in turn, until the returned function is called.

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -22,19 +23,34 @@ const (
 	// lateTimer is the tolerated timer delay. A longer delay means that this process was paused, and that the nodes'
 	// heartbeats may still be unread.
 	lateTimer = 100 * time.Millisecond
-	// maxLeaseExtension limits how far repeated pauses of this process can extend a lease.
+	// maxLeaseExtension limits how far repeated short pauses of this process can extend a lease.
 	maxLeaseExtension = mesh.NodeLease
 	// maxStateProposals limits the changes of node states that are in flight.
 	maxStateProposals = 64
 )
 
-// watchLeases marks nodes as up or down. It runs on the leader. Leases restart with each term, because this server
-// received no heartbeats before.
+// watchLeases marks nodes as up or down. It runs on the leader.
 func (f *Fleet) watchLeases(ctx context.Context) error {
+	pauses := wait.NewPauseDetector(overdue)
+	var detector sync.WaitGroup
+	defer detector.Wait()
+	detector.Go(func() { pauses.Run(ctx.Done()) })
+	f.expireLeases(ctx, pauses.LastResume)
+	return nil
+}
+
+// expireLeases checks leases until ctx ends. They restart with each term, because this server received no heartbeats
+// before. They also restart after a pause that is long enough for agents to close their sessions: a single server
+// keeps its term through it. lastResume returns the end of the latest such pause.
+func (f *Fleet) expireLeases(ctx context.Context, lastResume func() time.Time) {
 	begun := f.newTermStart(time.Now())
 	failures := 0
 	for {
-		next, err := f.checkLeases(ctx, begun, time.Now())
+		now := time.Now() // first, so that it includes no pause that lastResume omits
+		if resumed := lastResume(); resumed.After(begun.at) {
+			begun = termStart{at: resumed}
+		}
+		next, err := f.checkLeases(ctx, begun, now)
 		if err != nil {
 			failures++
 			next = time.Now().Add(wait.Backoff(failures))
@@ -51,7 +67,7 @@ func (f *Fleet) watchLeases(ctx context.Context) error {
 		case <-f.heard:
 		case <-ctx.Done():
 			t.Stop()
-			return nil
+			return
 		}
 		t.Stop()
 		if now := time.Now(); now.Sub(slept) > wait+lateTimer {
@@ -137,7 +153,7 @@ const headStart = time.Second
 
 // termStart holds the start time of a leader term and the last contact with the previous leader.
 type termStart struct {
-	at time.Time
+	at time.Time // or the end of the latest long pause
 	// predecessor is the previous leader, or "" if unknown. heard is the time of its last message.
 	predecessor cluster.NodeID
 	heard       time.Time

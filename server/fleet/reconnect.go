@@ -27,7 +27,7 @@ const (
 func (f *Fleet) reconnectDeadline(st *cluster.State, begun termStart, now time.Time) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.awaitOverdue(st, begun.awake, now)
+	f.awaitOverdue(st, now)
 	last := f.arrivedAt
 	if last.Before(begun.at) {
 		last = begun.at
@@ -37,7 +37,7 @@ func (f *Fleet) reconnectDeadline(st *cluster.State, begun termStart, now time.T
 
 // awaitOverdue starts a wait for reconnects if many nodes are newly overdue. Each node counts once until it reports
 // again, so a lost zone causes only one wait. The caller holds mu.
-func (f *Fleet) awaitOverdue(st *cluster.State, awake, now time.Time) {
+func (f *Fleet) awaitOverdue(st *cluster.State, now time.Time) {
 	var silent []cluster.NodeID
 	for id, heard := range f.alive {
 		if now.Sub(heard) < overdue || f.awaited[id] {
@@ -51,7 +51,6 @@ func (f *Fleet) awaitOverdue(st *cluster.State, awake, now time.Time) {
 		return
 	}
 	f.Log.Warn("many nodes are silent; waiting for them to reconnect", "nodes", len(silent))
-	f.waitFrom(awake) // no node could reconnect while this process was paused
 	for _, id := range silent {
 		f.awaited[id] = true
 		f.waitFrom(f.alive[id].Add(mesh.NodeLease)) // the same, however many checks it takes to find all of them

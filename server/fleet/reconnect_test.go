@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"context"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -69,28 +70,40 @@ func TestOnlyDeadNodesAreDeclaredDown(t *testing.T) {
 	}
 }
 
-func TestNodesGetTimeToReconnectAfterALongStall(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const nodes = 200
-		f := New(planeWithNodes(t, nodes), Config{})
-		begun := f.newTermStart(time.Now())
-		for i := range nodes {
-			f.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
-		}
-		time.Sleep(time.Minute)
-		begun.awake = time.Now()
-		for _, want := range []cluster.NodeState{cluster.NodeUp, cluster.NodeUp, cluster.NodeDown} {
-			if _, err := f.checkLeases(t.Context(), begun, time.Now()); err != nil {
-				t.Fatal(err)
+// The leader pauses for a minute. Node 0 dies meanwhile, and the others take most of a lease to reconnect.
+func TestLeasesRestartAfterALongPause(t *testing.T) {
+	for _, nodes := range []int{3, 200} {
+		synctest.Test(t, func(t *testing.T) {
+			f, began := New(planeWithNodes(t, nodes), Config{}), time.Now()
+			pausedAt, resumed := began.Add(time.Second), began.Add(time.Minute)
+			lastResume := func() time.Time {
+				if time.Now().Before(pausedAt) {
+					return time.Time{}
+				}
+				time.Sleep(time.Until(resumed))
+				return resumed
+			}
+			controltest.Run(t, control.Loop{Name: "leases", Run: func(ctx context.Context) error {
+				f.expireLeases(ctx, lastResume)
+				return nil
+			}})
+			for i := range nodes {
+				f.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
+			}
+			time.Sleep(time.Until(resumed) + mesh.NodeLease - time.Second)
+			for range 3 {
+				for i := 1; i < nodes; i++ {
+					f.NodeAlive(scale.NodeID(i), mesh.Heartbeat{})
+				}
+				time.Sleep(mesh.HeartbeatInterval)
 			}
 			for n := range f.Store.State().Nodes() {
-				if n.State != want {
-					t.Fatalf("%s is %s %v after the stall, want %s", n.Name, n.State, time.Since(begun.awake), want)
+				if got, want := n.StateAt.After(began), n.ID == scale.NodeID(0); got != want {
+					t.Fatalf("%d nodes: %s declared down: %t, want %t", nodes, n.Name, got, want)
 				}
 			}
-			time.Sleep(nodes * reconnectPerNode / 2)
-		}
-	})
+		})
+	}
 }
 
 // planeWithNodes returns the Plane of a leader whose nodes are all up.
