@@ -113,7 +113,10 @@ func (s *AgentSession) keepAlive() {
 			return
 		case <-s.tick():
 		}
-		timeout := time.AfterFunc(pingTimeout(int(s.nodes.Load())), end)
+		timeout := time.AfterFunc(pingTimeout(int(s.nodes.Load())), func() {
+			s.log.Debug("ping timed out")
+			end()
+		})
 		if _, err := s.mux.Ping(); err != nil {
 			s.log.Debug("ping failed", "err", err)
 			end()

@@ -173,6 +173,28 @@ func TestSessionTimeoutsFollowTheClusterSize(t *testing.T) {
 	}
 }
 
+func TestServerEndsASilentSessionAfterTheCurrentLease(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		s := newSessionServer(newWorld())
+		var nodes atomic.Int64
+		nodes.Store(5000)
+		s.nodes = func() int { return int(nodes.Load()) }
+		l := connect(t, s)
+		synctest.Wait()
+		nodes.Store(3)
+		l.agent.countNodes(rosterWith(5000)) // so the agent waits longer than the server
+		time.Sleep(HeartbeatInterval)
+		synctest.Wait()
+		cutAt := time.Now()
+		close(l.cable.cut)
+		<-l.server
+		if got := time.Since(cutAt); got != NodeLease {
+			t.Errorf("the session ended after %s, want %s", got, NodeLease)
+		}
+		<-l.run
+	})
+}
+
 func rosterWith(nodes int) *cluster.Roster {
 	r := &cluster.Roster{Index: 1}
 	for i := range nodes {
