@@ -44,6 +44,7 @@ func upgradeCluster(t *testing.T, released string) {
 	}
 	traffic.stopButFor(t, func(x failure) bool { return duringRelease(x) && strings.Contains(x.text, "H-broken") })
 	agent := f.members[3] // its router is the one that the requests came through
+	f.deployWithReleasedAgent(agent)
 	agent.end(syscall.SIGTERM)
 	agent.program = f.bin
 	agent.start()
@@ -59,6 +60,22 @@ func upgradeCluster(t *testing.T, released string) {
 		t.Errorf("push after the upgrade:\n%s", said)
 	}
 	f.exports(10 * time.Second)
+}
+
+// deployWithReleasedAgent checks that an agent of a released version applies the assignments and routes of a new leader.
+func (f *fleet) deployWithReleasedAgent(agent *member) {
+	f.t.Helper()
+	f.deployProbe("mixed", 1)
+	f.everywhere("mixed", len(f.members))
+	traffic := f.through(agent).load("https://mixed.localhost/", "version=", 20)
+	before := f.allContainers("mixed")
+	f.must(f.home, "config", "set", "ROUND=2", "-a", "mixed")
+	f.exactly("mixed", len(f.members), time.Minute)
+	if slices.ContainsFunc(f.allContainers("mixed"), func(c string) bool { return slices.Contains(before, c) }) {
+		f.t.Error("a replica of the old release still runs")
+	}
+	f.await("requests were sent", 20*time.Second, func() string { return traffic.atLeast(0, 50) })
+	traffic.stop(f.t)
 }
 
 // replaceServers restarts each server with the program under test, the leader last. It returns how many writes failed
