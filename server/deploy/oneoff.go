@@ -31,8 +31,8 @@ func (r *releaser) runOnce(
 	return calls.Run(ctx, *in, &control.OutputTerminal{Out: out})
 }
 
-// place finds a node for the command and reaches it. One that does not come back in
-// time is down by then: another one is tried, for nothing was sent to it.
+// place finds a node for the command and reaches it. If the node does not reconnect in time, it is usually
+// down by then, and the placement is repeated. That is safe, because nothing was sent to it.
 func (r *releaser) place(ctx context.Context, x oneOff) (in *mesh.RunRequest, node cluster.NodeID, calls mesh.NodeCalls, end func(), err error) {
 	for range placeTries {
 		if in, node, end, err = r.requestInTurn(ctx, x); err != nil {
