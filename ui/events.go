@@ -7,32 +7,44 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
 type eventsPage struct {
 	App    cluster.AppName
-	Apps   []api.AppSummary
+	Apps   web.Choice
 	Events []cluster.Event
-	More   bool
+	Pager  web.Pager
+	Kept   string // the number of events in the state
 }
 
+// The sizes of a page, by default and with the parameter "all".
 const eventsListed, eventsAll = 100, 1000
 
 func showEvents(ctx context.Context, v *web.Visit) (*web.View, error) {
-	p := &eventsPage{App: cluster.AppName(v.Request.URL.Query().Get("app"))}
-	limit := eventsListed
+	p := &eventsPage{Apps: v.Choice("app", "App"), Kept: humanize.Grouped(cluster.KeptEvents)}
+	p.App = cluster.AppName(p.Apps.Selected)
+	q := api.EventQuery{App: p.App, Limit: eventsListed, Cursor: v.Paging().Cursor, Search: v.Paging().Search}
 	if v.Request.URL.Query().Has("all") {
-		limit = eventsAll
+		q.Limit = eventsAll
 	}
-	events, err := v.API.ListEvents(ctx, api.EventQuery{App: p.App, Limit: limit})
+	events, err := v.API.ListEvents(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	if p.Apps, err = v.AppSummaries(ctx, api.AppQuery{}); err != nil {
+	apps, err := v.AppSummaries(ctx, api.AppQuery{})
+	if err != nil {
 		return nil, err
 	}
-	p.Events, p.More = events.Items, len(events.Items) == eventsListed
+	for _, a := range apps {
+		p.Apps.Values = append(p.Apps.Values, string(a.Name))
+	}
+	if p.App != "" && !slices.Contains(p.Apps.Values, p.Apps.Selected) { // a destroyed app still has events
+		p.Apps.Values = append(p.Apps.Values, p.Apps.Selected)
+	}
+	slices.SortFunc(p.Apps.Values, cluster.CompareNames)
+	p.Events, p.Pager = events.Items, web.PagerOf(v, "events", events)
 	slices.Reverse(p.Events)
 	page := v.ClusterView("events", "Events", "/events")
 	page.Command, page.Request, page.Body = "paas events", "/v1/events", p

@@ -49,7 +49,7 @@ func decodeCursor(list, text string) (Key, error) {
 	data, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || json.Unmarshal(data, &c) != nil || c.List != list {
 		return Key{}, cluster.Invalid("cursor", "invalid cursor").Because("it does not come from a page of %s", list).
-			WithHint("pass the header Paas-Next-Cursor of the previous page unchanged, or omit it for the first page")
+			WithHint("remove the cursor to get the first page; in the API, Paas-Next-Cursor has the next one")
 	}
 	return c.Key, nil
 }

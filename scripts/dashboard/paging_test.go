@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -52,6 +53,45 @@ func TestLargeClustersArePagedAndSearched(t *testing.T) {
 		chromedp.WaitReady(chromedp.CSS(`body[data-topic="app-487"]`)))
 	if got := evaluate[string](s, `location.pathname`); !strings.HasSuffix(got, "/releases") {
 		t.Errorf("the palette led to %s", got)
+	}
+}
+
+func TestSearchResultsAreSortedUnderThePointer(t *testing.T) {
+	s := newSite(t, 3, 60, 120)
+	const names = `[...document.querySelectorAll("#apps tbody tr")].map(r => r.id).join()`
+	s.open("/?q=app-2", "light", 1280)
+	want, count := evaluate[string](s, names), evaluate[string](s, `document.querySelector("#pager span").textContent`)
+	s.open("/?q=app-25", "light", 1280)
+	at := evaluate[[2]float64](s, `{
+		const field = document.getElementById("search"), row = document.querySelector("#apps tbody tr")
+		field.focus(); field.setSelectionRange(6, 6); row.scrollIntoView({behavior: "instant", block: "center"})
+		const box = row.getBoundingClientRect(); [box.x + box.width / 2, box.y + box.height / 2]
+	}`)
+	do(t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, at[0], at[1]),
+		chromedp.WaitReady(chromedp.CSS("#apps tbody:hover")), chromedp.KeyEvent(kb.Backspace))
+	s.awaitPager(count)
+	if got := evaluate[string](s, names); got != want {
+		t.Errorf("the rows are %s, want %s", got, want)
+	}
+}
+
+func TestEventsArePagedAndSearched(t *testing.T) {
+	s := newSite(t, 3, 150, 300)
+	s.open("/events", "light", 1280)
+	const hasOld = `!!document.querySelector('#events [href="/apps/app-30"]')`
+	if evaluate[bool](s, hasOld) {
+		t.Fatal("the first page has an old event")
+	}
+	do(t, s.tab, chromedp.SendKeys(chromedp.CSS("#search"), "app-30"))
+	s.awaitPager("1–1 of 1")
+	if !evaluate[bool](s, hasOld) {
+		t.Error("the search does not find an old event")
+	}
+	s.open("/events", "light", 1280)
+	evaluate[int](s, `document.querySelector("a[rel=next]").click(), 0`)
+	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#older")))
+	if !evaluate[bool](s, hasOld) {
+		t.Error("the last page lacks an old event")
 	}
 }
 

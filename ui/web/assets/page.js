@@ -17,6 +17,8 @@ const starts = []
 let shown = new AbortController()
 /** The page that people see. The browser's own address is ahead of it while another page is on its way. */
 let address = here()
+/** The address whose content is in the document. It differs from address until a search has its results. */
+let rendered = address
 let busy = false, timer = 0
 /** When the next fetch is wanted, and when the pause after the last one ends. */
 let due = Infinity, rested = 0
@@ -86,7 +88,10 @@ async function load(left) {
     if (answer.status >= 500) throw new Error(answer.statusText) // what is there is better than an error
     const html = answer.headers.get('Content-Type')?.startsWith('text/html') && await answer.text()
     left.throwIfAborted() // another page may have come with the last of this one
-    if (html && asked === address) put(parse(html), morph)
+    if (!html || asked !== address) return
+    // Rows under the pointer would keep their place, but search results are a new list.
+    if (rendered !== address) for (const rows of document.querySelectorAll('main tbody')) rows.replaceChildren()
+    put(parse(html), morph)
   } catch {
     pause = rest
     if (!left.aborted) refresh(500) // browsers drop connections when a network comes or goes on their host
@@ -130,6 +135,7 @@ export function replace(next, its) {
  * @param {(now: Element, next: Element) => void} change
  */
 function put(next, change) {
+  rendered = address
   document.title = next.title
   attributes(document.body, next.body)
   for (const id of ['crumbs', 'rail', 'main']) {
