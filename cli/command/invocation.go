@@ -74,6 +74,16 @@ func (in *Invocation) prepare(ctx context.Context) error {
 	return nil
 }
 
+// AllApps reports whether --all is set. It warns if that overrides --app or --remote, so call it once.
+func (in *Invocation) AllApps() bool {
+	for _, flag := range []string{"app", "remote"} {
+		if in.Bool("all") && in.IsSet(flag) {
+			in.Out.Warnf("--%s is ignored, because --all selects all apps", flag)
+		}
+	}
+	return in.Bool("all")
+}
+
 // Header prints the selected app and context, before anything is changed.
 func (in *Invocation) Header() {
 	text := "context " + in.Target.Label()

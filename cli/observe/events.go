@@ -29,9 +29,10 @@ func EventsVerb() *command.Verb {
 
 func events(ctx context.Context, in *command.Invocation) error {
 	if n := in.Int("num"); n < 1 || n > 1000 {
-		return cluster.Invalid("num", "--num %d is out of range", n).Because("it must be between 1 and 1000")
+		return cluster.Invalid("num", "--num %d is out of range", n).Because("it must be between 1 and 1000").
+			WithHint("search older events with: paas logs --all --source audit --since 365d")
 	}
-	if !in.Bool("all") {
+	if !in.AllApps() {
 		found, err := in.InferApp(ctx)
 		if err != nil {
 			return err
@@ -59,6 +60,9 @@ func events(ctx context.Context, in *command.Invocation) error {
 		return in.Print(list, func(o *display.Output) {
 			if len(list) == 0 && filtered {
 				o.Notef("No events match.\n")
+			}
+			if len(list) == 0 && q.Action != nil {
+				o.Notef("To see the names of actions, run: paas events --json\n")
 			}
 			PrintEvents(o, list)
 		})

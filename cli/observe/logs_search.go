@@ -55,7 +55,7 @@ func isSearch(in *command.Invocation) bool {
 func parseSearch(in *command.Invocation, process cluster.ProcessType, instance string) (logline.Search, error) {
 	q := logline.Search{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"),
 		Query: in.String("query")}
-	if in.App != "" {
+	if !in.AllApps() && in.App != "" {
 		q.Apps = append([]cluster.AppName{in.App}, in.Others...)
 	}
 	for _, s := range in.StringSlice("source") {

@@ -94,7 +94,7 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 	}
 	step := max(metric.SampleInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}
-	if !in.Bool("all") {
+	if !in.AllApps() {
 		found, err := in.InferApp(ctx)
 		if err != nil {
 			return err

@@ -34,7 +34,7 @@ func TopVerb() *command.Verb {
 }
 
 func top(ctx context.Context, in *command.Invocation) error {
-	if !in.Bool("all") {
+	if !in.AllApps() {
 		found, err := in.InferApp(ctx)
 		if err != nil {
 			return err

@@ -64,7 +64,7 @@ func detachVerb() *command.Verb {
 }
 
 func listVolumes(ctx context.Context, in *command.Invocation) error {
-	all := in.Bool("all")
+	all := in.AllApps()
 	if in.App == "" && !all {
 		if err := in.FindApp(ctx); err != nil {
 			return err
