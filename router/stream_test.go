@@ -118,6 +118,9 @@ func TestStreamsBothWaysAtOnce(t *testing.T) {
 			fmt.Fprintf(w, "got %s\n", sc.Text())
 			_ = rc.Flush()
 		}
+		if err := sc.Err(); err != nil {
+			fmt.Fprintln(w, err) // the client compares each line
+		}
 	})))))
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 		pr, pw := io.Pipe()

@@ -3,10 +3,8 @@
 package host
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -86,12 +84,11 @@ func CheckFree(flag, addr string) error {
 func PortOwner(root string, port int) string {
 	inodes := map[string]bool{}
 	for _, table := range []string{"proc/net/tcp", "proc/net/tcp6"} {
-		f, err := os.Open(filepath.Join(root, table))
+		text, err := os.ReadFile(filepath.Join(root, table))
 		if err != nil {
 			continue
 		}
-		listeners(f, port, inodes)
-		_ = f.Close()
+		listeners(string(text), port, inodes)
 	}
 	fds, err := filepath.Glob(filepath.Join(root, "proc/[0-9]*/fd/*"))
 	if err != nil || len(inodes) == 0 {
@@ -115,10 +112,9 @@ func PortOwner(root string, port int) string {
 
 // listeners collects the inodes of the sockets that listen on port, from a table
 // of proc_net_tcp(5): state 0A is LISTEN.
-func listeners(table io.Reader, port int, inodes map[string]bool) {
-	lines := bufio.NewScanner(table)
-	for lines.Scan() {
-		part := strings.Fields(lines.Text())
+func listeners(table string, port int, inodes map[string]bool) {
+	for line := range strings.Lines(table) {
+		part := strings.Fields(line)
 		if len(part) < 10 || part[3] != "0A" {
 			continue
 		}

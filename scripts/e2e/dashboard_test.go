@@ -5,6 +5,7 @@ package e2e
 import (
 	"bufio"
 	"context"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -175,7 +176,7 @@ func TestDashboard(t *testing.T) {
 		b.shows("The CLI is logged in", 10*time.Second)
 		for lines.Scan() { // until it ends
 		}
-		if err := cmd.Wait(); err != nil {
+		if err := errors.Join(lines.Err(), cmd.Wait()); err != nil {
 			t.Error(err)
 		}
 	})
