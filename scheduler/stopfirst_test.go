@@ -1,10 +1,9 @@
 package scheduler
 
 import (
+	"fmt"
 	"testing"
 	"time"
-
-	"pgregory.net/rapid"
 
 	"paas/cluster"
 )
@@ -39,43 +38,57 @@ func (s *sim) watchSlots(app cluster.AppName, least int) {
 }
 
 func TestStopFirstNeverRunsASlotTwice(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		s := newSim(t)
-		s.node("h1", "a")
-		s.node("h2", "a")
-		typ := rapid.SampledFrom([]cluster.ProcessType{"web", "bot"}).Draw(t, "type")
-		n := rapid.IntRange(1, 3).Draw(t, "replicas")
-		app := s.app("blog", formation{typ: n})
-		s.deployStopFirst(app, fine, typ, 100)
-		s.settle()
-		want := cluster.ReleaseVersion(1)
-		switch rapid.IntRange(0, 5).Draw(t, "change") {
-		case 0:
-			s.deployStopFirst(app, fine, typ, 100)
-			want = 2
-		case 1:
-			s.deployStopFirst(app, rapid.SampledFrom([]fate{crashes, hasNoImage, neverPasses}).Draw(t, "fate"), typ, 100)
-		case 2:
-			s.restart(app, typ)
-		case 3:
-			s.set("h1", draining)
-		case 5:
-			s.deploy(app, fine, typ)
-			want = 2
-		case 4: // it fits nowhere, so nothing stops
-			s.deployStopFirst(app, fine, typ, 5000)
-			s.watchSlots(app, n)
-		}
-		s.watchSlots(app, n-1)
-		record, _ := s.state.App(app)
-		for a := range s.state.AllocationsOf(app) {
-			node, _ := s.state.Node(a.Node)
-			if a.Live() && (a.Release != want || a.Generation != record.Generation[typ] || node.Draining) {
-				t.Fatalf("%s was not replaced\n%s", a.Instance(), s.dump())
+	changes := []string{"deploy", "crash", "no image", "unhealthy", "restart", "drain", "start first", "too large"}
+	for _, change := range changes {
+		for _, typ := range []cluster.ProcessType{"web", "bot"} {
+			for n := 1; n <= 3; n++ {
+				t.Run(fmt.Sprintf("%s/%s=%d", change, typ, n), func(t *testing.T) { checkStopFirst(t, change, typ, n) })
 			}
 		}
+	}
+}
+
+// checkStopFirst applies a change to n replicas that stop first, and watches their replacement.
+func checkStopFirst(t *testing.T, change string, typ cluster.ProcessType, n int) {
+	s := newSim(t)
+	s.node("h1", "a")
+	s.node("h2", "a")
+	app := s.app("blog", formation{typ: n})
+	s.deployStopFirst(app, fine, typ, 100)
+	s.settle()
+	want := cluster.ReleaseVersion(1)
+	switch change {
+	case "deploy":
+		s.deployStopFirst(app, fine, typ, 100)
+		want = 2
+	case "crash":
+		s.deployStopFirst(app, crashes, typ, 100)
+	case "no image":
+		s.deployStopFirst(app, hasNoImage, typ, 100)
+	case "unhealthy":
+		s.deployStopFirst(app, neverPasses, typ, 100)
+	case "restart":
+		s.restart(app, typ)
+	case "drain":
+		s.set("h1", draining)
+	case "start first":
+		s.deploy(app, fine, typ)
+		want = 2
+	case "too large": // it fits nowhere, so nothing stops
+		s.deployStopFirst(app, fine, typ, 5000)
 		s.watchSlots(app, n)
-	})
+	default:
+		t.Fatalf("unknown change %q", change)
+	}
+	s.watchSlots(app, n-1)
+	record, _ := s.state.App(app)
+	for a := range s.state.AllocationsOf(app) {
+		node, _ := s.state.Node(a.Node)
+		if a.Live() && (a.Release != want || a.Generation != record.Generation[typ] || node.Draining) {
+			t.Fatalf("%s was not replaced\n%s", a.Instance(), s.dump())
+		}
+	}
+	s.watchSlots(app, n)
 }
 
 func TestStopFirstReplacesReplicasOfANodeThatIsDown(t *testing.T) {
