@@ -33,6 +33,7 @@ func newClone(h *host, app cluster.AppName) *clone {
 	}
 	c := &clone{h: h, dir: filepath.Join(dir, "tree"), remote: "https://paas:" + h.token + "@" + h.server.Addr().String() + "/git/" + string(app) + ".git",
 		env: []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "GIT_CONFIG_NOSYSTEM=1", "GIT_SSL_CAINFO=" + ca, "GIT_TERMINAL_PROMPT=0",
+			"GIT_SSL_CAPATH=" + h.t.TempDir(), // or each request parses the system's CAs
 			// Maintenance is another process for each commit, and it may outlive the test.
 			"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=maintenance.auto", "GIT_CONFIG_VALUE_0=false", "GIT_TEMPLATE_DIR=",
 			"GIT_AUTHOR_NAME=T", "GIT_AUTHOR_EMAIL=t@example.com", "GIT_COMMITTER_NAME=T", "GIT_COMMITTER_EMAIL=t@example.com"}}
