@@ -44,6 +44,7 @@ func TestDockerKindsOfApps(t *testing.T) {
 	h := newHarness(t, nil)
 	t.Run("static", func(t *testing.T) { staticSite(t, h) })
 	t.Run("node", func(t *testing.T) { nodeApp(t, h) })
+	t.Run("builds see the config", func(t *testing.T) { buildsSeeTheConfig(t, h) })
 	t.Run("python", func(t *testing.T) { pythonApp(t, h) })
 	t.Run("python with dependencies", func(t *testing.T) { pythonDependencies(t, h) })
 }

@@ -10,10 +10,9 @@ import (
 	"paas/cluster"
 )
 
-// TestDockerBuildsSeeTheConfig: detected apps in the steps that build them, Dockerfiles as
-// arguments and secrets, and no secret is left in an image or a log.
-func TestDockerBuildsSeeTheConfig(t *testing.T) {
-	h := newHarness(t, nil)
+// buildsSeeTheConfig checks that detected apps get their variables in the build steps, and Dockerfiles as arguments and
+// secrets. No secret may be left in an image or a log.
+func buildsSeeTheConfig(t *testing.T, h *harness) {
 	const token = "geheim-1234567890"
 	build := func(files map[string]string, config map[string]cluster.Redacted) *Result {
 		t.Helper()
