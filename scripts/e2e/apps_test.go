@@ -12,6 +12,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/coder/websocket"
+
+	"paas/scripts/browser"
 )
 
 // TestApps pushes one app of every kind to one host.
@@ -143,7 +145,7 @@ func webSocket(t *testing.T, h *host) {
 
 // browserTalks opens a WebSocket in a browser, which uses the HTTP/2 connection that it has.
 func browserTalks(t *testing.T, h *host) {
-	b := newTab(t, chromedp.Flag("ignore-certificate-errors", true))
+	b := newTab(t, browser.HeadlessShell, chromedp.Flag("ignore-certificate-errors", true))
 	origin := "https://ws.localhost" + h.httpsAddr[strings.LastIndex(h.httpsAddr, ":"):]
 	b.do(20*time.Second, chromedp.Navigate(origin+"/"))
 	ctx, cancel := context.WithTimeout(b.ctx, 20*time.Second)

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"paas/scripts/browser"
 )
 
 // notesApp is a repository whose app crashes without GREETING, and otherwise serves whether it has a database.
@@ -72,7 +74,7 @@ func (b *tab) query(origin, database, sql, want string) {
 // job and a restored backup. The CLI only prints the first link.
 func TestDashboardWithoutTheCLI(t *testing.T) {
 	t.Parallel()
-	h, b := newServiceHost(t), newTab(t)
+	h, b := newServiceHost(t), newTab(t, browser.HeadlessShell)
 	link := strings.TrimSpace(h.must(h.home, "open", "--dashboard", "--print"))
 	origin, _, _ := strings.Cut(link, "/enter")
 	const password = "correct horse battery"

@@ -78,7 +78,7 @@ func (b *tab) press(text string) {
 func TestDashboard(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	b := newTab(t)
+	b := newTab(t, browser.HeadlessShell)
 	link := strings.TrimSpace(h.must(h.home, "open", "--dashboard", "--print"))
 	b.do(20*time.Second, chromedp.Navigate(link))
 	b.shows("Create the owner's account", 10*time.Second)
@@ -87,7 +87,7 @@ func TestDashboard(t *testing.T) {
 	origin := strings.SplitAfter(link, h.httpAddr[strings.LastIndex(h.httpAddr, ":"):])[0]
 
 	t.Run("the address works once", func(t *testing.T) {
-		other := newTab(t)
+		other := newTab(t, browser.HeadlessShell)
 		other.do(20*time.Second, chromedp.Navigate(link))
 		other.shows("already used", 10*time.Second)
 	})
@@ -142,7 +142,7 @@ func TestDashboard(t *testing.T) {
 		if code != 0 {
 			t.Fatal(out, errs)
 		}
-		other := newTab(t)
+		other := newTab(t, browser.HeadlessShell)
 		other.do(20*time.Second, chromedp.Navigate(strings.TrimSpace(out)))
 		other.shows("shop is healthy", 10*time.Second)
 		other.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/scale"))
@@ -186,7 +186,7 @@ func TestDashboard(t *testing.T) {
 		b.press("Create invitation")
 		b.shows("Send this link to maria", 10*time.Second)
 		link := b.read("#link")
-		other := newTab(t)
+		other := newTab(t, browser.HeadlessShell)
 		other.do(20*time.Second, chromedp.Navigate(link))
 		other.shows("Choose a password", 10*time.Second)
 		other.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("input[name=new]"), "correct horse battery"))

@@ -244,6 +244,11 @@ func (h *host) repo(sample string) string {
 	if out, code := h.git(dir, "init", "-q", "-b", "main"); code != 0 {
 		h.t.Fatalf("git init: %s", out)
 	}
+	if sample == "probe" { // git would compress the program for the commit, and again for the push
+		if out, code := h.git(dir, "config", "core.compression", "0"); code != 0 {
+			h.t.Fatalf("git config: %s", out)
+		}
+	}
 	h.commit(dir, "First")
 	return dir
 }
