@@ -11,9 +11,10 @@ make_go() {
   rm -rf "$work/ctx/go/test" "$work/ctx/go/doc" "$work/ctx/go/api" "$work/ctx/go/src/cmd"
   find "$work/ctx/go/src" \( -name testdata -o -name '*_test.go' \) -prune -exec rm -rf {} +
   # An app's first build compiles its own packages only: what net/http is made of
-  # is there, as "go build -trimpath" makes it, and GODEBUG lets builds look for it.
+  # is there, compiled with the flags of paas's recipe, and GODEBUG lets builds look for it.
   (
-    export GOROOT=$work/ctx/go GOTOOLCHAIN=local GOWORK=off GOFLAGS=-trimpath CGO_ENABLED=0 GODEBUG=installgoroot=all
+    export GOROOT=$work/ctx/go GOTOOLCHAIN=local GOWORK=off CGO_ENABLED=0 GODEBUG=installgoroot=all
+    export GOFLAGS='-trimpath -tags=timetzdata' GOGC=400 GOMEMLIMIT=1GiB
     cd "$work"
     "$GOROOT/bin/go" list -deps net/http | xargs "$GOROOT/bin/go" install
   )
