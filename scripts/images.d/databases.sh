@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 # Raise the revision with each change of this file, so that machines with older images build them again.
-database_revision=2
+database_revision=3
 keep_database() {
   keep "$1" && [ "$(docker image inspect -f '{{index .Config.Labels "paas.test.revision"}}' "$1")" = $database_revision ]
 }
@@ -11,10 +11,10 @@ keep_database() {
 # Debian 13 has the versions. LLVM is removed for its size, so Postgres has no JIT. paas replaces the entrypoint.
 database_base() {
   cat <<D
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 RUN echo $1:x:999: >>/etc/group && echo $1:x:999:999::$2:/bin/sh >>/etc/passwd \\
  && mkdir -p /etc/postgresql-common /usr/share/man/man1 /usr/share/man/man7 && echo create_main_cluster = false >/etc/postgresql-common/createcluster.conf \\
- && sed -i s/bookworm/trixie/ /etc/apt/sources.list && apt-get update -qq \\
+ && apt-get update -qq \\
  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq -o Dpkg::Options::=--force-unsafe-io tzdata $3 \\
  && if [ $1 = postgres ]; then localedef -i en_US -f UTF-8 en_US.UTF-8; fi \\
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/lib/mysql/* /var/lib/mariadb/* /usr/lib/*/libLLVM* /usr/lib/*/libz3* /usr/lib/postgresql/*/lib/llvm* /usr/lib/postgresql/*/lib/bitcode \\
@@ -40,7 +40,7 @@ D
 
 make_postgres() {
   keep_database postgres:17-trixie && return
-  make_debian
+  make_trixie
   build postgres:17-trixie <<D
 $(postgres_base 17 /var/lib/postgresql/data)
 RUN install -d -o postgres -g postgres -m 1777 /var/lib/postgresql/data
@@ -52,7 +52,7 @@ D
 # conda-forge's pgvector under the same package name. It has no PostGIS.
 make_postgres18() {
   keep_database postgres:18-trixie && return
-  make_debian
+  make_trixie
   local root=$work/ctx/18 package=$work/pgvector/usr/lib/postgresql/18
   micromamba create -q -y -p "$root" --relocate-prefix /usr/lib/postgresql/18 --override-channels -c conda-forge postgresql=18 pgvector >/dev/null
   mkdir -p "$package/lib" "$package/share/extension" "$work/pgvector/DEBIAN" "$work/ctx/packages"
@@ -82,7 +82,7 @@ valkey_base() {
 
 make_valkey() {
   keep_database valkey/valkey:8 && return
-  make_debian
+  make_trixie
   build valkey/valkey:8 <<D
 $(valkey_base)
 RUN ln -s /usr/bin/valkey-* /usr/local/bin/ && rm -r /etc/valkey
@@ -91,7 +91,7 @@ D
 
 make_valkey9() { # no release of Debian has it
   keep_database valkey/valkey:9 && return
-  make_debian
+  make_trixie
   micromamba create -q -y -p "$work/ctx/9" --relocate-prefix /opt/valkey --override-channels -c conda-forge valkey-server=9 >/dev/null
   build valkey/valkey:9 <<D
 $(valkey_base)
@@ -102,7 +102,7 @@ D
 
 make_mariadb() {
   keep_database mariadb:11.8 && return
-  make_debian
+  make_trixie
   build mariadb:11.8 <<D
 $(database_base mysql /run/mysqld mariadb-server)
 RUN install -d -o mysql -g mysql /var/lib/mysql
