@@ -166,12 +166,13 @@ vagrant-test: build ## the cluster of the Vagrantfile, with one machine powered 
 	scripts/vagrant-test
 
 TSC = scripts/dashboard/node_modules/.bin/tsc
-check: ## formatting, vet, the types for all TARGETS, and staticcheck; the architecture's rules are tests of the root package
+NICE_GO = $(FEWER_GCS) nice -n 19 go
+check: ## formatting, vet with staticcheck, and the types for all TARGETS; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
-	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
-	$(FEWER_GCS) nice -n 19 go run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	$(FEWER_GCS) nice -n 19 go build -C scripts/staticcheck -o ../../bin/staticcheck tool # "go tool" ignores GOFLAGS
-	GOGC=off GOMEMLIMIT=3GiB nice -n 19 bin/staticcheck -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
+	$(NICE_GO) build -C scripts/staticcheck -buildvcs=false -o ../../bin/staticcheck .
+	$(NICE_GO) vet -vettool=bin/staticcheck -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
+	$(NICE_GO) test -C scripts/staticcheck -count=1 .
+	$(NICE_GO) run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 
 FUZZTIME ?= 20s
