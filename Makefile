@@ -1,15 +1,25 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit simulate quick stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit simulate quick env stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
+CPUS := $(shell nproc 2>/dev/null || sysctl -n hw.ncpu)
+# The linker would discard the debug information, which takes a sixth of a compile. With few CPUs, other packages keep
+# them busy, and a concurrent compiler only adds overhead.
+GCFLAGS = -dwarf=false$(if $(filter 1 2 3 4,$(CPUS)), -c=1)
+# These compile faster without inlining: the API's routes, which only delegate, and libraries that paas calls rarely,
+# never, or only in tests. "make release" inlines everywhere.
+NOT_INLINED = paas/api github.com/chromedp/... github.com/go-git/... github.com/redis/... github.com/aws/... \
+  github.com/Azure... github.com/google/go-tpm/... github.com/google/s2a-go/... cloud.google.com/... k8s.io/... \
+  go.opentelemetry.io/otel/exporters/... go.opentelemetry.io/otel/sdk/... go.opentelemetry.io/otel/semconv/...
 # Tests and checks are compiled as the binary is, so that they take its packages from the build cache.
-# "make check" vets all of them. The linker would discard the debug information, which takes a sixth of a compile.
-export GOFLAGS := $(strip $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off -gcflags=all=-dwarf=false)
+# "make check" vets all of them.
+export GOFLAGS := $(strip $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off "-gcflags=all=$(GCFLAGS)" \
+  $(foreach packages,$(NOT_INLINED),"-gcflags=$(packages)=$(GCFLAGS) -l"))
 # Go's tools trade memory for CPU time, up to a limit for each process.
 FEWER_GCS = env GOGC=400 GOMEMLIMIT=1GiB
 # Tests wait much of the time, so one more than there are processors runs at once.
-AT_ONCE := $(shell expr $$(nproc 2>/dev/null || sysctl -n hw.ncpu) + 1)
+AT_ONCE := $(shell expr $(CPUS) + 1)
 
 BINARY = bin/paas
 build: ## bin/paas: all of paas on Linux, the client elsewhere
@@ -55,10 +65,13 @@ test: build ## install what the tests need, run all of them
 	@scripts/host test
 	$(MAKE) --no-print-directory -j2 check all-tests
 
-# Tests that mostly wait run beside tests that mostly compute. "check" takes the processor time that is left.
+# The first command is "unit" and "acme" in the same binaries, without the package that "dashboard-test" runs completely.
+# The browser does not run beside Docker's tests, whose new interfaces can abort its requests. "check" takes the CPU
+# time that is left.
 all-tests:
-	MAKEFLAGS=--no-print-directory $(MAKE) -j1 unit simulate SEEDS=1-2
-	MAKEFLAGS=--no-print-directory $(MAKE) -j2 acme dashboard-test
+	packages=$$(go list -tags acme $(UNIT)) && \
+	  $(GO_TEST) -tags acme -timeout 20m $$(echo "$$packages" | grep -vx paas/scripts/dashboard)
+	MAKEFLAGS=--no-print-directory $(MAKE) -j2 dashboard-test simulate SEEDS=1-2
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
 
 # SLOW are the tests of "make e2e" that "make test" omits to stay within CI's time. Unit tests cover their logic.
@@ -77,6 +90,9 @@ simulate: ## the control plane in fake time under seeded faults; SEEDS=N replays
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE
 	$(GO_TEST) . $$(scripts/changed $(SINCE))
+
+env: ## shell commands that make a plain "go test" share the build cache: eval "$(make -s env)"
+	@echo "export CGO_ENABLED=0 GOFLAGS='$$GOFLAGS'"
 
 ROUNDS ?= 5
 stress: ## the unit tests ROUNDS times, next to a CPU hog and with random stalls of 2 s
@@ -99,7 +115,7 @@ interop: ## alerts, DNS updates, drains and buckets against real Alertmanager, P
 	dir=$$(scripts/host interop) && PAAS_INTEROP_DIR=$$dir go test -tags interop -count=1 -timeout 10m ./scripts/interop
 
 # TELLING are the apps of "make languages" that show most in little time.
-TELLING = npm_workspaces|vite,_react|no_packages
+TELLING = npm_workspaces|postinstall_reads_the_app|pnpm_workspaces|build_sees_the_config|vite,_react|own_build|no_packages|workspace
 
 docker-test: ## tests of the edges, on the real engine
 	go test -tags docker -timeout 20m -run Docker ./agent ./builder
