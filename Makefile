@@ -187,6 +187,7 @@ check: ## formatting, vet with staticcheck, and the types for all TARGETS; the a
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
 	$(NICE_GO) build -C scripts/staticcheck -buildvcs=false -o ../../bin/staticcheck .
 	$(NICE_GO) vet -vettool=bin/staticcheck -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
+	$(NICE_GO) vet -C scripts/staticcheck -vettool=../../bin/staticcheck .
 	$(NICE_GO) test -C scripts/staticcheck -count=1 .
 	$(NICE_GO) run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi

@@ -1,7 +1,7 @@
 // Command staticcheck is a tool for "go vet -vettool" with the analyzers of vet and the default checks of Staticcheck.
 //
 // Run separately, both would parse and type-check every dependency, and Staticcheck would also compile the tests.
-// It does not support //lint:ignore comments.
+// A //lint:ignore comment works only for unused code (U1000).
 package main
 
 import (
