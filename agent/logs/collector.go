@@ -58,7 +58,8 @@ type Collector struct {
 	pending []*containerReader          // readers that Run has yet to start
 	read    map[string]int64            // by container: time of the last spooled line, in Unix nanoseconds
 	batch   map[string]*logline.Stream
-	size    int // of the batch, in bytes
+	size    int  // of the batch, in bytes
+	failing bool // the last write to the spool failed
 }
 
 // spoolMark is a checkpoint of the read positions. Each spool file begins with one.
@@ -280,54 +281,4 @@ func timeOf(ns int64) time.Time {
 		return time.Time{}
 	}
 	return time.Unix(0, ns)
-}
-
-// flush writes the batch to the spool. It adds a notice of dropped lines for replicas that have been quiet since, or
-// for all replicas if all is set.
-func (o *Collector) flush(all bool) {
-	o.mu.Lock()
-	var streams []logline.Stream
-	for container, s := range o.batch {
-		if r := o.readers[container]; r != nil && r.quota.left > 0 && (all || time.Since(r.quota.leftLast) > time.Second) {
-			left, at := r.quota.told()
-			s.Lines = append(s.Lines, droppedNotice(left, at, r.quota.most))
-		}
-		if len(s.Lines) > 0 {
-			streams = append(streams, *s)
-		} else if r := o.readers[container]; r == nil || r.quota.left == 0 {
-			delete(o.batch, container)
-		}
-		s.Lines = nil
-	}
-	o.size = 0
-	close(o.taken)
-	o.taken = make(chan struct{})
-	o.mu.Unlock()
-	if o.requests != nil {
-		streams = append(streams, o.requests()...)
-	}
-	if len(streams) == 0 {
-		return
-	}
-	text, err := cbor.Marshal(streams)
-	if err == nil {
-		err = o.spool.add(append([]byte{recordLines}, text...))
-	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if err != nil {
-		o.log.Error("cannot spool replica logs; they are lost", "err", err)
-	}
-	for _, s := range streams {
-		container := labelOf(s.Labels, "container")
-		r := o.readers[container]
-		if r == nil {
-			continue // a request log, or a removed container
-		}
-		o.read[container] = s.Lines[len(s.Lines)-1].At
-		if err != nil {
-			r.quota.left += len(s.Lines)
-			r.quota.leftLast = timeOf(o.read[container])
-		}
-	}
 }

@@ -3,8 +3,6 @@ package logs
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strconv"
 	"time"
 
 	"paas/agent/engine"
@@ -22,6 +20,7 @@ type containerReader struct {
 	born      int64         // of its app
 	done      chan struct{} // closed at the end of the logs; replaced if the container restarts
 	quota     logQuota      // guarded by Collector.mu
+	unspooled int           // unreported lines that could not be written to the spool; guarded by Collector.mu
 	last      time.Time     // time of the newest line; used only by its goroutine
 }
 
@@ -60,7 +59,7 @@ func (o *Collector) addLine(r *containerReader, e engine.Entry) {
 		return
 	}
 	if left, at := r.quota.told(); left > 0 {
-		s.Lines = append(s.Lines, droppedNotice(left, at, r.quota.most))
+		s.Lines = append(s.Lines, rateNotice(left, at, r.quota.most))
 	}
 	l := logline.Entry{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", levelOf(e.Text)}}
 	if e.Stderr {
@@ -84,11 +83,4 @@ func (o *Collector) awaitRoom(ctx context.Context) error {
 		}
 	}
 	return ctx.Err()
-}
-
-// droppedNotice returns the line that reports n dropped lines.
-func droppedNotice(n int, at time.Time, most lineRate) logline.Entry {
-	return logline.Entry{At: at.UnixNano(), Fields: []string{"level", "warn", "left_out", strconv.Itoa(n)},
-		Text: fmt.Sprintf("… %s lines dropped: the rate exceeds %s lines or %d MiB per second", thousands(n),
-			thousands(int(most.lines)), int(most.bytes)>>20)}
 }
