@@ -261,6 +261,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	if a.config.Listener != nil {
 		g.Go(func() error { return a.servePort(ctx) })
 	}
+	g.Go(func() error { a.memory.retryWrites(ctx, a.log); return nil })
 	g.Go(func() error { return a.space.run(ctx) })
 	g.Go(func() error { return a.meter.Run(ctx) })
 	if a.logs != nil {

@@ -2,12 +2,15 @@ package agent
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -18,6 +21,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 // memory is what the agent must know without any server: what it was last told,
@@ -27,6 +31,10 @@ type memory struct {
 	db     *bbolt.DB
 	sealer *identity.Sealer
 	encode cbor.EncMode
+	failed chan struct{} // capacity 1; signaled when values remain unsaved
+
+	mu      sync.Mutex
+	unsaved map[string][]byte // the newest values for bucketTold that are not on disk, by key; guarded by mu
 }
 
 var (
@@ -43,6 +51,8 @@ const (
 	memoryKey  = "agent.key"
 	// memoryLock is how long to wait for another agent on the same directory.
 	memoryLock = 2 * time.Second
+	// saveRetryDelay is the delay after a failed write.
+	saveRetryDelay = 5 * time.Second
 )
 
 // openMemory opens or makes the files in dir. A database that is not one is put
@@ -75,7 +85,9 @@ func openMemory(dir string) (*memory, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open agent state %s: %w", path, err)
 	}
-	return &memory{db: db, sealer: sealer, encode: encode}, nil
+	return &memory{
+		db: db, sealer: sealer, encode: encode, failed: make(chan struct{}, 1), unsaved: map[string][]byte{},
+	}, nil
 }
 
 // openIntact opens the database and reads all of it: bbolt panics at a damaged page
@@ -218,11 +230,54 @@ func (m *memory) put(bucket, key []byte, v any) error {
 	if err != nil {
 		return fmt.Errorf("encode agent state: %w", err)
 	}
-	write := func(tx *bbolt.Tx) error { return tx.Bucket(bucket).Put(key, data) }
 	if bytes.Equal(bucket, bucketObserved) {
-		return m.db.Batch(write) // replicas that start together share an fsync
+		// Replicas that start together share an fsync.
+		return m.db.Batch(func(tx *bbolt.Tx) error { return tx.Bucket(bucket).Put(key, data) })
 	}
-	return m.db.Update(write) // Batch would delay new assignments by 10 ms
+	m.mu.Lock()
+	m.unsaved[string(key)] = data
+	m.mu.Unlock()
+	return m.flush()
+}
+
+// flush writes the unsaved values. It does not use Batch, which would delay new assignments by 10 ms.
+func (m *memory) flush() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.unsaved) == 0 {
+		return nil
+	}
+	err := m.db.Update(func(tx *bbolt.Tx) error {
+		for key, data := range m.unsaved {
+			if err := tx.Bucket(bucketTold).Put([]byte(key), data); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		wait.Notify(m.failed)
+		return err
+	}
+	clear(m.unsaved)
+	return nil
+}
+
+// retryWrites repeats failed writes until ctx ends, and once more then. Servers send only changes, so without it a node
+// whose disk was full during a deploy would start the previous release after a reboot.
+func (m *memory) retryWrites(ctx context.Context, log *slog.Logger) {
+	for ctx.Err() == nil {
+		select {
+		case <-m.failed:
+			if wait.Sleep(ctx, saveRetryDelay) == nil && m.flush() == nil {
+				log.Info("agent state is saved again")
+			}
+		case <-ctx.Done():
+		}
+	}
+	if err := m.flush(); err != nil {
+		log.Error("agent state not saved; a restart without a server would use an older one", "err", err)
+	}
 }
 
 // purpose binds what is sealed to its bucket.

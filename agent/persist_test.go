@@ -2,14 +2,18 @@ package agent
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"go.etcd.io/bbolt"
 
 	"paas/agent/engine/enginetest"
 	"paas/agent/images"
@@ -74,6 +78,47 @@ func TestMemory(t *testing.T) {
 				t.Errorf("%s holds %q in plain", f.Name(), secret)
 			}
 		}
+	}
+}
+
+func TestFailedWritesAreRetried(t *testing.T) {
+	for name, trigger := range map[string]func(stop func()){
+		"after a delay": func(func()) { time.Sleep(saveRetryDelay) },
+		"at shutdown":   func(stop func()) { stop() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m, err := openMemory(t.TempDir())
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer m.close()
+				working := m.db
+				m.db = new(bbolt.DB) // not open, so every write fails
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				go m.retryWrites(ctx, slog.New(slog.DiscardHandler))
+
+				older := enginetest.SetOf(enginetest.Assignment("a-1", "true"))
+				newer := enginetest.SetOf(enginetest.Assignment("a-2", "true"))
+				if m.saveAssignments(older) == nil || m.saveAssignments(newer) == nil || m.saveRoster(&cluster.Roster{}) == nil {
+					t.Fatal("a write to a closed database succeeded")
+				}
+				time.Sleep(time.Hour + time.Second)
+				m.mu.Lock()
+				m.db = working
+				m.mu.Unlock()
+				trigger(stop)
+				synctest.Wait()
+
+				if got, err := m.assignments(); err != nil || !cmp.Equal(newer, got) {
+					t.Errorf("assignments: %v %s", err, cmp.Diff(newer, got))
+				}
+				if got, err := m.roster(); got == nil {
+					t.Errorf("the roster is not saved: %v", err)
+				}
+			})
+		})
 	}
 }
 
