@@ -12,6 +12,8 @@ const (
 	silenceTime = 3 * time.Second
 	// downTime lets a database restart in place.
 	downTime = 10 * time.Second
+	// staleTime bounds the time for which a primary still reports a standby that it has lost.
+	staleTime = 10 * time.Second
 	// diskTime is the time for which test writes must fail before the standby takes over.
 	diskTime = 15 * time.Second
 	// agentTime lets paas restart on the host of a primary that still replicates.
@@ -122,13 +124,19 @@ func (v View) alone() Step {
 	case !v.replicating():
 	case p.Status.Followed:
 		// On slow hosts the standby has to keep up for a while, or each attempt would stall commits.
-		if v.past(v.Pair.LeaseTime()-cluster.PairLease, p.Unfollowed) {
+		if v.past(v.Pair.LeaseTime()-cluster.PairLease, p.Unfollowed) && !v.joinWouldStall() {
 			return Step{Phase: cluster.PairJoining}
 		}
 	case v.past(v.scale(stuckTime), v.Began, v.Standby.Moved, p.Followed):
 		return Step{Phase: cluster.PairAlone, Why: "the standby cannot catch up, so it is copying all data again"}
 	}
 	return Step{}
+}
+
+// joinWouldStall reports whether synchronous commits would wait for a standby that receives nothing. The primary's
+// report is not enough: PostgreSQL lists a partitioned standby as streaming until wal_sender_timeout.
+func (v View) joinWouldStall() bool {
+	return v.Pair.Sync && v.Standby.Position < v.Primary.Entry && !v.past(v.scale(staleTime), v.Began)
 }
 
 func (v View) joining() Step {

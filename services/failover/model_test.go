@@ -265,7 +265,14 @@ func (w *world) obey(h *host, o Order) (Status, bool) {
 	if h.standby {
 		return Status{State: Standby, Position: int64(len(h.log)), System: h.system}, true
 	}
-	return Status{State: Primary, Position: int64(len(h.log)), System: h.system, Followed: w.streams(h)}, true
+	return Status{State: Primary, Position: int64(len(h.log)), System: h.system, Followed: w.listsStandby(h)}, true
+}
+
+// listsStandby reports whether pg_stat_replication shows a streaming standby. A partition goes unnoticed until
+// wal_sender_timeout.
+func (w *world) listsStandby(p *host) bool {
+	const walSenderTimeout = 5 * time.Second
+	return w.streams(p) || w.parted && w.now.Sub(w.other(p).lastReceived) < walSenderTimeout
 }
 
 func (w *world) apply(h *host, o Order) {

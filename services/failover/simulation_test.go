@@ -85,6 +85,25 @@ func TestALongerLeaseDoesNotReviveAFormerPrimary(t *testing.T) {
 	}
 }
 
+func TestPartitionedStandbyStallsCommitsOnce(t *testing.T) {
+	for offset := time.Duration(0); offset < 2*time.Second; offset += tick {
+		w := newWorld(0, "")
+		w.recovers()
+		w.run(offset, nil)
+		w.parted = true
+		if !w.run(5*time.Second, func() bool { return w.pair.Phase == cluster.PairAlone && w.lastAckAt.Equal(w.now) }) {
+			t.Fatalf("offset %s: commits did not resume", offset)
+		}
+		if w.run(30*time.Second, func() bool { return w.now.Sub(w.lastAckAt) > time.Second }) {
+			t.Errorf("offset %s: commits stalled again\n%s", offset, strings.Join(w.trace, "\n"))
+		}
+		w.parted = false
+		if w.recovers(); w.violation != "" {
+			t.Errorf("offset %s: %s", offset, w.violation)
+		}
+	}
+}
+
 func simulate(seed uint64, reverted fix) *world {
 	w := newWorld(seed, reverted)
 	w.recovers()
