@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -144,12 +145,21 @@ func (b *pairBed) secondLoss(t *testing.T) {
 // partedThenLost loses the primary when its standby has been ordered to copy it, and removes the standby by mistake.
 func (b *pairBed) partedThenLost(t *testing.T) {
 	before := b.sql("db", "select max(id) from acks")
+	const recopy = "is copying all data again"
+	copies := strings.Count(b.must(b.home, "events", "-a", "db", "-n", "500"), recopy)
+	joins := b.synchronousJoins()
 	b.bed.must(t, "cut", b.primary.index, b.standby.index)
 	b.await("a new copy is ordered", 4*time.Minute, func() string {
 		<-time.After(2 * time.Second)
-		out, _, _ := b.paas(b.home, "events", "-a", "db", "-n", "1")
-		return lacks(out, "is copying all data again")
+		out, _, _ := b.paas(b.home, "events", "-a", "db", "-n", "500")
+		if strings.Count(out, recopy) <= copies {
+			return "the last events are: " + tail(out, 3)
+		}
+		return ""
 	})
+	if b.synchronousJoins() > joins {
+		t.Error("commits waited a second time for the partitioned standby")
+	}
 	b.linkIsDown(b.standby)
 	b.lostNothing()
 	b.primary.powerOff()
@@ -161,6 +171,16 @@ func (b *pairBed) partedThenLost(t *testing.T) {
 	b.primary.powerOn()
 	b.awaitInSync("db")
 	b.reportsLoss()
+}
+
+// synchronousJoins counts the times that a primary has switched to synchronous commits.
+func (b *pairBed) synchronousJoins() int {
+	b.t.Helper()
+	n := strings.Count(b.must(b.home, "logs", "-a", "db", "-n", "5000"), `"synchronous_standby_names" changed to "standby"`)
+	if n == 0 {
+		b.t.Fatal("the log has no change of synchronous_standby_names")
+	}
+	return n
 }
 
 // emptyVolume boots the primary's host first after a power loss, without its disk.
