@@ -3,6 +3,8 @@
 package router
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"paas/router/certs/certstest"
@@ -30,5 +32,33 @@ func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
 		if fresh := p.issued(t, r, host); fresh.Equal(old) || fresh.NotAfter.Before(old.NotAfter) {
 			t.Errorf("the certificate was valid until %v, and is until %v", old.NotAfter, fresh.NotAfter)
 		}
+	}
+}
+
+func TestACMECompletesAnInterruptedRenewal(t *testing.T) {
+	const host, lifeSeconds = "shop.example.com", 600
+	s := certstest.NewStore(t)
+	a, b := start(t, s, nil), start(t, s, func(c *Config) { c.Node = "fedcba9876543210" })
+	p := startPebbleRefusing(t, 0, portOf(a.HTTPAddr()), portOf(a.HTTPSAddr()), map[string]any{
+		"profiles": map[string]any{"default": map[string]any{"description": "short", "validityPeriod": lifeSeconds}}})
+	table := tableOf(1, publicRoute(host, backend(t, "a-1", say("x"))))
+	a.SetACME(p.acme)
+	a.SetTable(table)
+	old := p.issued(t, a, host)
+
+	// A renewal has stored its key, but not its certificate.
+	keys, err := s.ListFiles(t.Context(), "certificates")
+	i := slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(key, host+".key") })
+	if err != nil || i < 0 {
+		t.Fatalf("no private key in %v: %v", keys, err)
+	}
+	if err := s.StoreFile(t.Context(), keys[i], certstest.PrivateKey(t)); err != nil {
+		t.Fatal(err)
+	}
+
+	b.SetACME(p.acme)
+	b.SetTable(table)
+	if p.issued(t, b, host).Equal(old) {
+		t.Error("the certificate was not renewed")
 	}
 }

@@ -2,6 +2,7 @@ package certs
 
 import (
 	"context"
+	"log/slog"
 	"path"
 	"slices"
 	"strings"
@@ -19,15 +20,15 @@ const certificateDir = "certificates"
 // that hold in this process. Certificates of the edge CA live in it: signing
 // another one costs a call, replicating keys would cost a Raft write each.
 type localStorage struct {
-	dir  *statedir.Dir
+	dir  *writeBackDir
 	mu   sync.Mutex
 	held map[string]chan struct{} // closed by Unlock
 }
 
 var _ certmagic.Storage = (*localStorage)(nil)
 
-func newLocalStorage(d *statedir.Dir) *localStorage {
-	return &localStorage{dir: d, held: map[string]chan struct{}{}}
+func newLocalStorage(d *statedir.Dir, log *slog.Logger) *localStorage {
+	return &localStorage{dir: newWriteBackDir(d, log), held: map[string]chan struct{}{}}
 }
 
 func (s *localStorage) Lock(ctx context.Context, name string) error {
@@ -88,10 +89,8 @@ func (s *localStorage) List(_ context.Context, dir string, recursive bool) ([]st
 
 func (s *localStorage) Stat(_ context.Context, key string) (certmagic.KeyInfo, error) {
 	info, err := s.dir.Stat(certificateFile(key))
-	if err != nil {
-		return certmagic.KeyInfo{}, err
-	}
-	return certmagic.KeyInfo{Key: key, Modified: info.ModTime(), Size: info.Size(), IsTerminal: !info.IsDir()}, nil
+	info.Key = key
+	return info, err
 }
 
 func certificateFile(key string) string { return path.Join(certificateDir, key) }

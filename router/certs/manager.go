@@ -99,7 +99,7 @@ const (
 // New returns a Manager. It starts nothing: call Open and then Run.
 func New(cfg Config) *Manager {
 	c := &Manager{
-		config: cfg, log: cfg.Logger, acme: cfg.ACME, local: newLocalStorage(cfg.Dir),
+		config: cfg, log: cfg.Logger, acme: cfg.ACME, local: newLocalStorage(cfg.Dir, cfg.Logger),
 		wake: make(chan struct{}, 1), moved: make(chan struct{}, 1),
 		hosts: map[string]*hostCert{}, issuers: map[string]bool{},
 	}
@@ -151,8 +151,10 @@ func (c *Manager) Run(ctx context.Context) error {
 	for _, cache := range c.caches {
 		defer cache.Stop()
 	}
+	defer c.local.dir.flush()
 	var wg sync.WaitGroup
 	defer wg.Wait()
+	wg.Go(func() { c.local.dir.retryWrites(ctx) })
 	wg.Go(func() { c.fallback.follow(ctx, c, c.moved) })
 	wg.Go(func() { c.deleteExpired(ctx) })
 	slots := [2]chan struct{}{make(chan struct{}, maxConcurrentOrders), make(chan struct{}, maxConcurrentOrders)}

@@ -3,10 +3,12 @@ package certs
 import (
 	"log/slog"
 	"net"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"github.com/caddyserver/certmagic"
 	"go.uber.org/goleak"
 
 	"paas/cluster"
@@ -39,6 +41,11 @@ func (l *hostList) Exact(host string) *cluster.Route {
 // startManager runs a Manager until the test ends. serve replaces the hosts of its table.
 func startManager(t *testing.T, s *certstest.Store, acme ACMEConfig) (m *Manager, serve func(hosts ...cluster.Hostname)) {
 	t.Helper()
+	return startManagerIn(t, statedir.New(certstest.TempDir(t)), s, acme)
+}
+
+func startManagerIn(t *testing.T, dir *statedir.Dir, s *certstest.Store, acme ACMEConfig) (*Manager, func(...cluster.Hostname)) {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0") // occupies the port, so that certmagic does not listen itself
 	if err != nil {
 		t.Fatal(err)
@@ -46,8 +53,8 @@ func startManager(t *testing.T, s *certstest.Store, acme ACMEConfig) (m *Manager
 	t.Cleanup(func() { _ = l.Close() })
 	var table atomic.Pointer[hostList]
 	table.Store(&hostList{})
-	m = New(Config{
-		Node: "n1", Dir: statedir.New(certstest.TempDir(t)), Remote: s, ACME: acme, Lookup: certstest.LookupLoopback,
+	m := New(Config{
+		Node: "n1", Dir: dir, Remote: s, ACME: acme, Lookup: certstest.LookupLoopback,
 		Dial:   certstest.DialRefused,
 		Table:  func() Table { return table.Load() },
 		Addrs:  func() (net.Addr, net.Addr) { return l.Addr(), l.Addr() },
@@ -73,4 +80,29 @@ func TestCertificatesFollowTheTable(t *testing.T) {
 	await.True(t, "the certificate", func() bool { return m.find("a.localhost", kindEdge) != nil })
 	serve()
 	await.True(t, "the certificate to be dropped", func() bool { return m.find("a.localhost", kindEdge) == nil })
+}
+
+func TestEdgeCertificateWithAnotherKeyIsReplaced(t *testing.T) {
+	const host = "a.localhost"
+	m, serve := startManager(t, certstest.NewStore(t), ACMEConfig{})
+	if err := m.signers.Load().edge.ObtainCertSync(t.Context(), host); err != nil {
+		t.Fatal(err)
+	}
+	key := certmagic.StorageKeys.SitePrivateKey(edgeIssuerKey, host)
+	if err := m.local.Store(t.Context(), key, certstest.PrivateKey(t)); err != nil {
+		t.Fatal(err)
+	}
+	serve(host)
+	await.True(t, "the certificate", func() bool { return m.find(host, kindEdge) != nil })
+}
+
+func TestCertificateIsObtainedWhileWritesFail(t *testing.T) {
+	m, serve := startManagerIn(t, unwritableDir(t), certstest.NewStore(t), ACMEConfig{})
+	serve("a.localhost")
+	await.True(t, "the certificate", func() bool { return m.find("a.localhost", kindEdge) != nil })
+}
+
+// unwritableDir returns an empty directory in which writes fail until its Create method is called.
+func unwritableDir(t *testing.T) *statedir.Dir {
+	return statedir.New(filepath.Join(certstest.TempDir(t), "missing"))
 }

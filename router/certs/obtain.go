@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -73,23 +74,37 @@ func (c *Manager) obtainWithRetry(ctx context.Context, cfg *certmagic.Config, ho
 	}
 }
 
-// obtain loads host's certificate from storage, ordering one if there is none.
+// obtain loads host's certificate from storage, ordering one if there is none or it does not match its key.
 func (c *Manager) obtain(ctx context.Context, cfg *certmagic.Config, host string) error {
 	_, err := cfg.CacheManagedCertificate(ctx, host)
 	if err == nil {
 		return nil
 	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	mismatch := isKeyMismatch(err)
+	if !mismatch && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %w", errStorage, err)
 	}
 	if err := checkIssuers(ctx, cfg.Issuers, host); err != nil { // before anything is locked
 		return err
 	}
-	if err := cfg.ObtainCertSync(ctx, host); err != nil {
+	if mismatch {
+		// A public certificate is renewed only if it is still due, because another router may just be storing it.
+		force := cfg.Storage == c.local
+		err = cfg.RenewCertSync(ctx, host, force)
+	} else {
+		err = cfg.ObtainCertSync(ctx, host)
+	}
+	if err != nil {
 		return err
 	}
 	_, err = cfg.CacheManagedCertificate(ctx, host)
 	return err
+}
+
+// isKeyMismatch reports whether a certificate was loaded with the key of another. An interrupted renewal leaves such a
+// pair, because certmagic stores the key first. Package tls has no error value for it.
+func isKeyMismatch(err error) bool {
+	return strings.Contains(err.Error(), "does not match public key")
 }
 
 // activate unblocks handshakes with host's own certificate, and drops its previous ones: the other kind, and any from

@@ -156,7 +156,7 @@ func TestKeysAreThoseOfTheLibrary(t *testing.T) {
 		"https://ca.example.com"} {
 		cache := certmagic.NewCache(certmagic.CacheOptions{GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return nil, certstest.ErrDown }})
 		t.Cleanup(cache.Stop)
-		cfg := certmagic.New(cache, certmagic.Config{Storage: newLocalStorage(statedir.New(t.TempDir()))})
+		cfg := certmagic.New(cache, certmagic.Config{Storage: newLocalStorage(statedir.New(t.TempDir()), discardLog)})
 		issuer := certmagic.NewACMEIssuer(cfg, certmagic.ACMEIssuer{CA: directory})
 		want := certmagic.StorageKeys.SiteCert(issuer.IssuerKey(), "shop.example.com")
 		if got := issuance.CertificateKey(issuance.Authority(directory), "shop.example.com"); got != want {

@@ -19,10 +19,12 @@ import (
 	"paas/router/statedir"
 )
 
+var discardLog = slog.New(slog.DiscardHandler)
+
 func newTestStorage(t testing.TB, s *certstest.Store, node cluster.NodeID) *storage {
 	t.Helper()
 	d := statedir.New(certstest.TempDir(t))
-	return newStorage(newLocalStorage(d), s, node, slog.New(slog.DiscardHandler))
+	return newStorage(newLocalStorage(d, discardLog), s, node, discardLog)
 }
 
 func TestStorageReadsFromDiskWithoutServers(t *testing.T) {
@@ -130,7 +132,7 @@ func TestLeaseIsExclusiveRenewedAndExpires(t *testing.T) {
 }
 
 func TestLocalLocksExclude(t *testing.T) {
-	s := newLocalStorage(statedir.New(t.TempDir()))
+	s := newLocalStorage(statedir.New(t.TempDir()), discardLog)
 	var holders atomic.Int32
 	var wg sync.WaitGroup
 	for range 20 {
