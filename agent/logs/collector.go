@@ -52,14 +52,17 @@ type Collector struct {
 	begin chan struct{} // capacity 1; signaled when pending grows
 	full  chan struct{} // capacity 1; signaled when the batch reaches batchBytes
 
+	flushing sync.Mutex // serializes flush; locked before mu
+
 	mu      sync.Mutex
 	taken   chan struct{}               // closed when the batch goes to the spool
 	readers map[string]*containerReader // by container; guarded by mu, as are taken and the fields below
 	pending []*containerReader          // readers that Run has yet to start
 	read    map[string]int64            // by container: time of the last spooled line, in Unix nanoseconds
 	batch   map[string]*logline.Stream
-	size    int  // of the batch, in bytes
-	failing bool // the last write to the spool failed
+	size    int // of the batch, in bytes
+
+	failedAt time.Time // of the last failed write to the spool; zero outside an outage
 }
 
 // spoolMark is a checkpoint of the read positions. Each spool file begins with one.

@@ -14,9 +14,14 @@ import (
 // droppedField holds the number of lines that a notice stands for.
 const droppedField = "left_out"
 
+// recoveryTime without a failed write ends an outage. Small writes can succeed on a full disk.
+const recoveryTime = time.Minute
+
 // flush writes the batch to the spool. It adds a notice of rate-limited lines for replicas that have been quiet since,
-// or for all replicas if all is set.
+// or for all replicas if all is set. If the write fails, the next batch starts with a notice of the dropped lines.
 func (o *Collector) flush(all bool) {
+	o.flushing.Lock()
+	defer o.flushing.Unlock()
 	streams := o.takeBatch(all)
 	if o.requests != nil {
 		streams = append(streams, o.requests()...)
@@ -30,23 +35,43 @@ func (o *Collector) flush(all bool) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	switch {
-	case err != nil && !o.failing:
-		o.log.Error("cannot write the log spool; dropping replica and request logs", "err", err)
-	case err == nil && o.failing:
-		o.log.Info("the log spool is writable again")
-	}
-	o.failing = err != nil
+	o.logOutage(err)
 	for _, s := range streams {
-		container := labelOf(s.Labels, "container")
-		r := o.readers[container]
-		if r == nil {
-			continue // a request log, or a removed container
+		key := batchKey(s.Labels, s.Born)
+		next := o.batch[key] // takeBatch has kept the entry
+		if next == nil {
+			continue // a request log
 		}
-		o.read[container] = s.Lines[len(s.Lines)-1].At
+		last := s.Lines[len(s.Lines)-1].At
+		if o.readers[key] != nil {
+			o.read[key] = last
+		}
 		if err != nil {
-			r.unspooled += countLines(s.Lines)
+			notice := droppedNotice(countLines(s.Lines), timeOf(last), "the node could not write to its disk")
+			next.Lines = slices.Insert(next.Lines, 0, notice)
 		}
+	}
+}
+
+// batchKey returns a stream's key in the batch: its container, unless it is the output of one-off commands.
+func batchKey(labels []string, born int64) string {
+	if container := labelOf(labels, "container"); container != "" {
+		return container
+	}
+	return fmt.Sprint(labels, born)
+}
+
+// logOutage logs the start and the end of a series of failed writes. The caller holds mu.
+func (o *Collector) logOutage(err error) {
+	switch {
+	case err != nil:
+		if o.failedAt.IsZero() {
+			o.log.Error("cannot write the log spool; dropping replica and request logs", "err", err)
+		}
+		o.failedAt = time.Now()
+	case !o.failedAt.IsZero() && time.Since(o.failedAt) >= recoveryTime:
+		o.log.Info("the log spool is writable again")
+		o.failedAt = time.Time{}
 	}
 }
 
@@ -57,10 +82,6 @@ func (o *Collector) takeBatch(all bool) []logline.Stream {
 	var streams []logline.Stream
 	for container, s := range o.batch {
 		r := o.readers[container]
-		if r != nil && r.unspooled > 0 {
-			notice := droppedNotice(r.unspooled, timeOf(o.read[container]), "the node could not write to its disk")
-			s.Lines, r.unspooled = slices.Insert(s.Lines, 0, notice), 0
-		}
 		if r != nil && r.quota.left > 0 && (all || time.Since(r.quota.leftLast) > time.Second) {
 			left, at := r.quota.told()
 			s.Lines = append(s.Lines, rateNotice(left, at, r.quota.most))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/api/mesh"
+	"paas/cluster/logline"
 )
 
 // failWrites makes the spool's file read-only until restore is called.
@@ -57,7 +58,24 @@ func TestUnwritableSpoolIsReportedOnceWithAllDroppedLines(t *testing.T) {
 			restore()
 			time.Sleep(time.Second)
 		}
+		time.Sleep(recoveryTime)
 		source.print(1)
+		time.Sleep(time.Second)
+
+		restore := failWrites(t, o.spool)
+		source.print(300)
+		time.Sleep(time.Second)
+		o.Forget("c-1")
+		time.Sleep(time.Second)
+		restore()
+		time.Sleep(time.Second)
+
+		restore = failWrites(t, o.spool)
+		for range 2 {
+			o.addDirect([]string{"instance", "run.1"}, 0, logline.Entry{At: time.Now().UnixNano(), Text: "one-off"})
+		}
+		time.Sleep(time.Second)
+		restore()
 		time.Sleep(time.Second)
 		cancel()
 		if err := <-done; err != nil {
@@ -65,12 +83,14 @@ func TestUnwritableSpoolIsReportedOnceWithAllDroppedLines(t *testing.T) {
 		}
 
 		const notice = "web.1 … 300 lines dropped: the node could not write to its disk"
-		if want := []string{notice, notice, "web.1 line 600"}; !slices.Equal(server.texts, want) {
+		const oneOff = "run.1 … 2 lines dropped: the node could not write to its disk"
+		if want := []string{notice, notice, "web.1 line 600", notice, oneOff}; !slices.Equal(server.texts, want) {
 			t.Errorf("stored %q, want %q", server.texts, want)
 		}
-		for _, text := range []string{"level=ERROR", "writable again"} {
-			if n := strings.Count(log.String(), text); n != 2 {
-				t.Errorf("the agent logged %q %d times in 2 outages", text, n)
+		// Failures within recoveryTime are one outage. The second outage has not ended yet.
+		for text, want := range map[string]int{"level=ERROR": 2, "writable again": 1} {
+			if n := strings.Count(log.String(), text); n != want {
+				t.Errorf("the agent logged %q %d times, want %d", text, n, want)
 			}
 		}
 	})

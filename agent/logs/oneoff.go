@@ -2,7 +2,6 @@ package logs
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -61,7 +60,7 @@ func (r *Capture) Flush() {
 func (o *Collector) addDirect(labels []string, born int64, l logline.Entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	key := fmt.Sprint(labels, born)
+	key := batchKey(labels, born)
 	s := o.batch[key]
 	if s == nil {
 		s = &logline.Stream{Labels: labels, Born: born}

@@ -20,7 +20,6 @@ type containerReader struct {
 	born      int64         // of its app
 	done      chan struct{} // closed at the end of the logs; replaced if the container restarts
 	quota     logQuota      // guarded by Collector.mu
-	unspooled int           // unreported lines that could not be written to the spool; guarded by Collector.mu
 	last      time.Time     // time of the newest line; used only by its goroutine
 }
 
