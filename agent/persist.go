@@ -122,7 +122,8 @@ func openIntact(path string) (db *bbolt.DB, err error) {
 	return db, nil
 }
 
-func (m *memory) close() error { return m.db.Close() }
+// close retries failed writes a last time, and closes the file.
+func (m *memory) close() error { return errors.Join(m.flush(), m.db.Close()) }
 
 // assignments is the set last saved; nil if none ever was.
 func (m *memory) assignments() (*mesh.AssignmentSet, error) {
@@ -263,20 +264,17 @@ func (m *memory) flush() error {
 	return nil
 }
 
-// retryWrites repeats failed writes until ctx ends, and once more then. Servers send only changes, so without it a node
+// retryWrites repeats failed writes until ctx ends. Servers send only changes, so without it a node
 // whose disk was full during a deploy would start the previous release after a reboot.
 func (m *memory) retryWrites(ctx context.Context, log *slog.Logger) {
 	for ctx.Err() == nil {
 		select {
 		case <-m.failed:
 			if wait.Sleep(ctx, saveRetryDelay) == nil && m.flush() == nil {
-				log.Info("agent state is saved again")
+				log.Info("saved the pending agent state")
 			}
 		case <-ctx.Done():
 		}
-	}
-	if err := m.flush(); err != nil {
-		log.Error("agent state not saved; a restart without a server would use an older one", "err", err)
 	}
 }
 

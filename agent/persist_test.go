@@ -82,13 +82,11 @@ func TestMemory(t *testing.T) {
 }
 
 func TestFailedWritesAreRetried(t *testing.T) {
-	for name, trigger := range map[string]func(stop func()){
-		"after a delay": func(func()) { time.Sleep(saveRetryDelay) },
-		"at shutdown":   func(stop func()) { stop() },
-	} {
+	for name, restart := range map[string]bool{"after a delay": false, "at shutdown": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				m, err := openMemory(t.TempDir())
+				dir := t.TempDir()
+				m, err := openMemory(dir)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -108,8 +106,17 @@ func TestFailedWritesAreRetried(t *testing.T) {
 				m.mu.Lock()
 				m.db = working
 				m.mu.Unlock()
-				trigger(stop)
-				synctest.Wait()
+				if restart {
+					stop()
+					if err := m.close(); err != nil {
+						t.Fatal(err)
+					}
+					if m, err = openMemory(dir); err != nil {
+						t.Fatal(err)
+					}
+					defer m.close()
+				}
+				time.Sleep(saveRetryDelay)
 
 				if got, err := m.assignments(); err != nil || !cmp.Equal(newer, got) {
 					t.Errorf("assignments: %v %s", err, cmp.Diff(newer, got))
