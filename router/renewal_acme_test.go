@@ -36,9 +36,15 @@ func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
 }
 
 func TestACMECompletesAnInterruptedRenewal(t *testing.T) {
-	const host, lifeSeconds = "shop.example.com", 600
+	t.Run("due", func(t *testing.T) { testInterruptedRenewal(t, 600) })
+	t.Run("no longer due", func(t *testing.T) { testInterruptedRenewal(t, 90*24*3600) })
+}
+
+func testInterruptedRenewal(t *testing.T, lifeSeconds int) {
+	const host = "shop.example.com"
 	s := certstest.NewStore(t)
 	a, b := start(t, s, nil), start(t, s, func(c *Config) { c.Node = "fedcba9876543210" })
+	c := start(t, s, func(c *Config) { c.Node = "00112233aabbccdd" })
 	p := startPebbleRefusing(t, 0, portOf(a.HTTPAddr()), portOf(a.HTTPSAddr()), map[string]any{
 		"profiles": map[string]any{"default": map[string]any{"description": "short", "validityPeriod": lifeSeconds}}})
 	table := tableOf(1, publicRoute(host, backend(t, "a-1", say("x"))))
@@ -56,9 +62,12 @@ func TestACMECompletesAnInterruptedRenewal(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	b.SetACME(p.acme)
-	b.SetTable(table)
-	if p.issued(t, b, host).Equal(old) {
-		t.Error("the certificate was not renewed")
+	orders := p.orders()
+	for _, r := range []*running{b, c} {
+		r.SetACME(p.acme)
+		r.SetTable(table)
+	}
+	if fresh := p.issued(t, b, host); fresh.Equal(old) || !fresh.Equal(p.issued(t, c, host)) {
+		t.Errorf("the routers do not share a renewed certificate after %d orders", p.orders()-orders)
 	}
 }

@@ -88,23 +88,40 @@ func (c *Manager) obtain(ctx context.Context, cfg *certmagic.Config, host string
 		return err
 	}
 	if mismatch {
-		// A public certificate is renewed only if it is still due, because another router may just be storing it.
-		force := cfg.Storage == c.local
-		err = cfg.RenewCertSync(ctx, host, force)
-	} else {
-		err = cfg.ObtainCertSync(ctx, host)
+		return repair(ctx, cfg, host)
 	}
-	if err != nil {
+	if err := cfg.ObtainCertSync(ctx, host); err != nil {
 		return err
 	}
 	_, err = cfg.CacheManagedCertificate(ctx, host)
 	return err
 }
 
+// repair renews and loads a certificate that does not match its key. All routers together order at most one.
+func repair(ctx context.Context, cfg *certmagic.Config, host string) error {
+	lock := "repair_cert_" + host
+	if err := cfg.Storage.Lock(ctx, lock); err != nil {
+		return fmt.Errorf("%w: %w", errStorage, err)
+	}
+	defer func() { _ = cfg.Storage.Unlock(context.WithoutCancel(ctx), lock) }() // the lock also expires
+
+	// The attempt without force waits for a router that is storing the pair right now.
+	for _, force := range []bool{false, true} {
+		if _, err := cfg.CacheManagedCertificate(ctx, host); !isKeyMismatch(err) {
+			return err
+		}
+		if err := cfg.RenewCertSync(ctx, host, force); err != nil {
+			return err
+		}
+	}
+	_, err := cfg.CacheManagedCertificate(ctx, host)
+	return err
+}
+
 // isKeyMismatch reports whether a certificate was loaded with the key of another. An interrupted renewal leaves such a
 // pair, because certmagic stores the key first. Package tls has no error value for it.
 func isKeyMismatch(err error) bool {
-	return strings.Contains(err.Error(), "does not match public key")
+	return err != nil && strings.Contains(err.Error(), "does not match public key")
 }
 
 // activate unblocks handshakes with host's own certificate, and drops its previous ones: the other kind, and any from

@@ -27,9 +27,8 @@ func diskOnly(ctx context.Context) context.Context {
 }
 
 // storage is certmagic's storage in the replicated store, so that any router
-// answers any challenge and each certificate is ordered once. Everything that
-// passes is kept on disk: when no server can be reached, reads come from there.
-// Writes go through, and fail when they cannot.
+// answers any challenge and each certificate is ordered once. Files are cached in
+// local, which serves reads while no server is reachable. Writes need a server.
 type storage struct {
 	local  *localStorage
 	remote Remote

@@ -3,6 +3,7 @@ package certs
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"slices"
@@ -75,6 +76,9 @@ func (d *writeBackDir) Remove(name string) error {
 	d.mu.Lock()
 	maps.DeleteFunc(d.pending, func(n string, _ pendingFile) bool { return n == name || strings.HasPrefix(n, name+"/") })
 	d.mu.Unlock()
+	if _, err := d.disk.Stat(name); errors.Is(err, fs.ErrNotExist) {
+		return nil // a read-only file system would fail the removal even then
+	}
 	return d.disk.Remove(name)
 }
 

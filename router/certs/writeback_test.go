@@ -26,6 +26,8 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		for _, name := range []string{"c/kept", "c/replaced", "c/removed/key", "c/removed-not"} {
 			check(d.Write(name, []byte("old")))
 		}
+		check(d.Write("c/challenge", nil))
+		check(d.Remove("c/challenge"))
 		<-time.After(2*writeRetryInterval + time.Second)
 
 		check(disk.Create())
