@@ -145,20 +145,16 @@ func (b *pairBed) secondLoss(t *testing.T) {
 // partedThenLost loses the primary when its standby has been ordered to copy it, and removes the standby by mistake.
 func (b *pairBed) partedThenLost(t *testing.T) {
 	before := b.sql("db", "select max(id) from acks")
-	const recopy = "is copying all data again"
-	copies := strings.Count(b.must(b.home, "events", "-a", "db", "-n", "500"), recopy)
-	joins := b.synchronousJoins()
+	cut := time.Now()
 	b.bed.must(t, "cut", b.primary.index, b.standby.index)
 	b.await("a new copy is ordered", 4*time.Minute, func() string {
 		<-time.After(2 * time.Second)
-		out, _, _ := b.paas(b.home, "events", "-a", "db", "-n", "500")
-		if strings.Count(out, recopy) <= copies {
-			return "the last events are: " + tail(out, 3)
-		}
-		return ""
+		out, _, _ := b.paas(b.home, "events", "-a", "db")
+		return lacks(linesAfter(out, cut), "is copying all data again")
 	})
-	if b.synchronousJoins() > joins {
-		t.Error("commits waited a second time for the partitioned standby")
+	log := linesAfter(b.must(b.home, "logs", "-a", "db", "-n", "1000"), cut)
+	if n := strings.Count(log, `"synchronous_standby_names" changed`); n != 1 {
+		t.Errorf("the replication mode changed %d times, want once:\n%s", n, log)
 	}
 	b.linkIsDown(b.standby)
 	b.lostNothing()
@@ -173,14 +169,15 @@ func (b *pairBed) partedThenLost(t *testing.T) {
 	b.reportsLoss()
 }
 
-// synchronousJoins counts the times that a primary has switched to synchronous commits.
-func (b *pairBed) synchronousJoins() int {
-	b.t.Helper()
-	n := strings.Count(b.must(b.home, "logs", "-a", "db", "-n", "5000"), `"synchronous_standby_names" changed to "standby"`)
-	if n == 0 {
-		b.t.Fatal("the log has no change of synchronous_standby_names")
+// linesAfter returns the lines of out that start with a timestamp after t.
+func linesAfter(out string, t time.Time) (after string) {
+	for line := range strings.Lines(out) {
+		stamp, _, _ := strings.Cut(line, "Z")
+		if at, err := time.Parse(time.RFC3339, stamp+"Z"); err == nil && at.After(t) {
+			after += line
+		}
 	}
-	return n
+	return after
 }
 
 // emptyVolume boots the primary's host first after a power loss, without its disk.
