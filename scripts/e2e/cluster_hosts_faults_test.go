@@ -204,6 +204,8 @@ func (m *member) endEngine(signal string) {
 // an agent and its router start from disk in that time.
 func TestFaultClusterServersDead(t *testing.T) {
 	f, entry, _ := newDrill(t, plan{})
+	// Routers reach a replica only through paas on its node, so a node that is never killed needs one.
+	f.await("a replica on a surviving agent", 3*time.Minute, func() string { return f.placeOn(f.members[4], "shop") })
 	l := f.newLedger("ledger")
 	traffic := entry.load("https://shop.localhost/", "version=", 200)
 	f.await("the load is on", 20*time.Second, func() string { return traffic.atLeast(0, 400) })
