@@ -148,6 +148,12 @@ func ParseAddress(field, s string) (netip.AddrPort, error) {
 	return ap, nil
 }
 
+// NodeLost reports whether a node is down or removed. Its allocations keep their last reported state, possibly forever.
+func (s *State) NodeLost(id NodeID) bool {
+	n, ok := radix.Get(s.nodes, id)
+	return !ok || n.State == NodeDown
+}
+
 // MinNodePrefix is the minimum length of a unique ID prefix that identifies a node.
 const MinNodePrefix = 4
 

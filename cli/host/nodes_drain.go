@@ -44,7 +44,11 @@ func drainNode(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(n, func(o *display.Output) {
-		o.Done("%s is empty  %s", n.Name, o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+		state := "empty"
+		if len(n.Replicas) > 0 { // a node that is down cannot confirm that they stopped
+			state = "drained"
+		}
+		o.Done("%s is %s  %s", n.Name, state, o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 		o.Next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
 	})
 }

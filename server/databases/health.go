@@ -35,7 +35,7 @@ func (s *Manager) WriteError(st *cluster.State, app *cluster.App) string {
 	if primary == nil || primary.Observed.State != cluster.AllocationHealthy {
 		return ""
 	}
-	if n, err := st.Node(primary.Node); err != nil || n.State == cluster.NodeDown {
+	if st.NodeLost(primary.Node) {
 		return "its node is down"
 	}
 	return s.writeChecks.Of(primary).Error

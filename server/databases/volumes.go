@@ -176,7 +176,7 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 		return err
 	}
 	s.Log.Info("volume destroyed", "app", string(app), "volume", string(v.ID))
-	if n, err := st.Node(v.Node); err != nil || n.State == cluster.NodeDown {
+	if st.NodeLost(v.Node) {
 		return nil // nobody is there to wait for
 	}
 	return s.awaitRemoval(ctx, app, v.ID)

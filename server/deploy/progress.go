@@ -169,7 +169,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 		return changed
 	}
 	for a := range st.ReplicasOf(w.app) {
-		if a.Live() && a.Desired != cluster.DesiredRun {
+		if a.Live() && a.Desired != cluster.DesiredRun && !st.NodeLost(a.Node) {
 			return changed
 		}
 	}

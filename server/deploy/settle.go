@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/fleet"
 )
 
 // settling is the wait until what runs of an app is what is wanted.
@@ -65,6 +66,10 @@ func (w *settling) run(ctx context.Context, watch *watcher) error {
 		}
 		done, again := w.settled(st, app)
 		if done {
+			awaited := slices.DeleteFunc(slices.Collect(st.ReplicasOf(w.app)), func(a *cluster.Allocation) bool {
+				return !w.counts(a.Type)
+			})
+			fleet.WarnUnconfirmedStops(st, watch.r, awaited)
 			return nil
 		}
 		if err := w.hopeless(ctx, st); err != nil {
@@ -98,8 +103,11 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 	}
 	spare := spares(st, app.Name)
 	for a := range st.ReplicasOf(app.Name) {
-		if !w.counts(a.Type) || spare[a.ID] || a.Desired == cluster.DesiredStop && (!a.Live() || a.Observed.StartedAt.IsZero()) {
-			continue // of the last kind nothing runs: its host could not start it
+		if !w.counts(a.Type) || spare[a.ID] || fleet.StopUnconfirmed(st, a) {
+			continue
+		}
+		if a.Desired == cluster.DesiredStop && (!a.Live() || a.Observed.StartedAt.IsZero()) {
+			continue // it has ended, or never started
 		}
 		if a.Desired != cluster.DesiredRun || a.Observed.State != cluster.AllocationHealthy ||
 			a.Release != app.Current || a.Generation < app.Generation[a.Type] {
@@ -154,7 +162,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 // onTheWay reports whether a replica comes up or ends on a node that is there.
 func (w *settling) onTheWay(st *cluster.State) bool {
 	for a := range st.ReplicasOf(w.app) {
-		if n, err := st.Node(a.Node); err != nil || n.State == cluster.NodeDown || !a.Live() || !w.counts(a.Type) {
+		if st.NodeLost(a.Node) || !a.Live() || !w.counts(a.Type) {
 			continue
 		}
 		if a.Desired != cluster.DesiredRun || a.Observed.State < cluster.AllocationHealthy {

@@ -147,7 +147,7 @@ func (c *collector) sampleState(st *cluster.State, now time.Time) {
 	c.newest[""] = readings
 	c.moments = append(c.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
 	for id := range c.newest {
-		if n, err := st.Node(id); id != "" && (err != nil || n.State == cluster.NodeDown) {
+		if id != "" && st.NodeLost(id) {
 			delete(c.newest, id)
 		}
 	}

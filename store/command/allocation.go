@@ -275,7 +275,7 @@ func (c ApplyPlan) removeApps(d *cluster.Draft) int {
 
 func runs(s *cluster.State, app cluster.AppName) bool {
 	for a := range s.AllocationsOf(app) {
-		if n, err := s.Node(a.Node); err == nil && n.State != cluster.NodeDown && a.Live() {
+		if a.Live() && !s.NodeLost(a.Node) {
 			return true
 		}
 	}
