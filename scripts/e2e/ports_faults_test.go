@@ -61,7 +61,9 @@ func (f *fleet) overTCP(from string, m *member) string {
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
-	_, _ = io.WriteString(conn, "GET / HTTP/1.0\r\n\r\n")
+	if _, err := io.WriteString(conn, "GET / HTTP/1.0\r\n\r\n"); err != nil {
+		return err.Error() // the kernel reports a reset only once
+	}
 	_ = conn.(*net.TCPConn).CloseWrite()
 	response, err := io.ReadAll(conn)
 	if err != nil {
@@ -80,6 +82,9 @@ func (f *fleet) checkTCPPort() {
 		contains(f.t, "an address that is not allowed", f.overTCP("0", m), "reset")
 	}
 
+	f.await("the route table is saved", 10*time.Second, func() string { // routers save it in the background
+		return lacks(f.bed.must(f.t, "exec", other.index, "cat", other.data()+"/agent/router/routes.json"), `"ports":`)
+	})
 	server.end(syscall.SIGTERM)
 	other.end(syscall.SIGKILL)
 	other.start()
