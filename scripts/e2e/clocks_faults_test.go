@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -251,7 +252,7 @@ func (b *clockBed) month(t *testing.T) {
 // goToDay sets all clocks, and waits for the scheduled full backup and restore test.
 func (b *clockBed) goToDay(n time.Duration) {
 	b.t.Helper()
-	fulls := len(b.files(b.third, "db", "full"))
+	before := b.files(b.third, "db", "full") // some of them expire, so counting would miss the new one
 	b.setClocks(n*day, nil)
 	b.await("a full backup is made, and one is rehearsed", 3*time.Minute, func() string {
 		<-time.After(time.Second)
@@ -264,7 +265,8 @@ func (b *clockBed) goToDay(n time.Duration) {
 			}
 		}
 		b.into(&info, b.home, "services", "info", "db")
-		last, made := info.Backups[0].Rehearsal, len(b.files(b.third, "db", "full"))-fulls
+		last := info.Backups[0].Rehearsal
+		made := len(slices.DeleteFunc(b.files(b.third, "db", "full"), func(f string) bool { return slices.Contains(before, f) }))
 		if made == 0 || last.Failed || b.now().Sub(last.At) > time.Hour {
 			return fmt.Sprintf("%d new backups; the last rehearsal is %+v", made, last)
 		}
