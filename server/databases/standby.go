@@ -117,13 +117,14 @@ func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluste
 		r.Warn("with fewer than 3 servers, the database stops if the server that runs its primary or standby is lost")
 	}
 	r.Step("Waiting for the standby on %s to catch up", control.NodeName(st, node))
-	return s.awaitInSync(ctx, name)
+	return s.awaitInSync(ctx, r, name)
 }
 
 var errNoPair = errors.New("the database has no standby")
 
 // awaitInSync waits until a standby can take over, or until that has become impossible.
-func (s *Manager) awaitInSync(ctx context.Context, name cluster.AppName) error {
+func (s *Manager) awaitInSync(ctx context.Context, r *control.Report, name cluster.AppName) error {
+	nodes := control.NewNodeWait(r)
 	for {
 		st := s.Store.State()
 		app, err := st.App(name)
@@ -140,8 +141,18 @@ func (s *Manager) awaitInSync(ctx context.Context, name cluster.AppName) error {
 				WithHint(fmt.Sprintf("use that data: paas databases fail-over %s --accept-loss\n"+
 					"or discard it: paas databases standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
 		}
+		checkVolumeNodes(st, nodes, name, app.Service.Volume(), app.Service.StandbyVolume())
 		if err := s.AwaitChange(ctx, st, time.Second); err != nil {
 			return err
+		}
+	}
+}
+
+// checkVolumeNodes warns if the node of one of the given volumes of a database is down.
+func checkVolumeNodes(st *cluster.State, nodes *control.NodeWait, name cluster.AppName, volumes ...cluster.VolumeName) {
+	for v := range st.VolumesOf(name) {
+		if slices.Contains(volumes, v.Name) {
+			nodes.Check(st, v.Node, "if it does not return, see: paas databases info "+string(name))
 		}
 	}
 }

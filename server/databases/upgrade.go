@@ -59,9 +59,22 @@ func (s *Manager) UpgradeService(
 					return "", err
 				}
 			}
-			_, err = awaitApp(ctx, s.Deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
+			err = s.awaitUpgradeEnd(ctx, r, serving)
 			return fmt.Sprintf("%s is now standalone; to remove the other database: paas databases destroy %s", serving, following), err
 		})
+}
+
+// awaitUpgradeEnd waits until settleUpgrade has ended the upgrade of a database, which needs its primary.
+func (s *Manager) awaitUpgradeEnd(ctx context.Context, r *control.Report, name cluster.AppName) error {
+	nodes := control.NewNodeWait(r)
+	return s.Until(ctx, func(st *cluster.State) (bool, error) {
+		app, err := st.App(name)
+		if err != nil || app.Upgrade == nil {
+			return true, err
+		}
+		checkVolumeNodes(st, nodes, name, app.Service.Volume())
+		return false, nil
+	})
 }
 
 // extend restarts a service with further extensions.
