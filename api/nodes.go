@@ -24,8 +24,8 @@ type NodeService interface {
 	// One that runs replicas and is up is KindConflict unless forced, and so is a server
 	// without which the others could not decide anything, even then.
 	RemoveNode(ctx context.Context, node string, in RemoveNode) (*NodeInfo, error)
-	// WatchDrain reports what is left on a draining node until nothing is, or until
-	// what is left can go nowhere: then it is KindUnplaceable and says why.
+	// WatchDrain reports the progress of a drain until all replicas have moved. It returns KindUnplaceable if the rest
+	// cannot move, and does not wait for containers to stop on a node that is down.
 	WatchDrain(ctx context.Context, node string, report func(Progress)) error
 }
 

@@ -24,8 +24,8 @@ type ProcessService interface {
 	// AdjustProcess changes the size or health check of a process type. It returns the deployment that carries the
 	// change, if there is one.
 	AdjustProcess(ctx context.Context, app cluster.AppName, t cluster.ProcessType, in AdjustProcess) (*DeployResult, error)
-	// Settle reports progress until what runs of the given types is what is wanted,
-	// or ctx ends; no types means all.
+	// Settle reports progress until the replicas of the given types match their desired state, or ctx ends; no types
+	// means all. It does not wait for replicas to stop on a node that is down.
 	Settle(ctx context.Context, app cluster.AppName, types []cluster.ProcessType, report func(Progress)) error
 }
 

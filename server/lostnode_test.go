@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ func withLostReplica(t *testing.T, test func(t *testing.T, h, lost *host)) {
 		h, lost := g[leader], g[followers[0]]
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		h.scaleTo("blog", 3)
+		h.scaleWeb(3)
 		if _, err := h.settle("blog"); err != nil {
 			t.Fatal(err)
 		}
@@ -30,6 +31,15 @@ func withLostReplica(t *testing.T, test func(t *testing.T, h, lost *host)) {
 		})
 		test(t, h, lost)
 	})
+}
+
+// scaleWeb scales the app blog without waiting for its replicas.
+func (h *host) scaleWeb(quantity int) {
+	h.t.Helper()
+	change := api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: quantity}}}
+	if _, err := h.client.Scale(h.t.Context(), "blog", change); err != nil {
+		h.t.Fatal(err)
+	}
 }
 
 func (h *host) setSchedule(node *host, s cluster.NodeSchedule) {
@@ -54,12 +64,17 @@ func TestLostNodeDoesNotBlockRestartOrScale(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, quantity := range []int{3, 4, 0} {
-			h.scaleTo("blog", quantity)
+			h.scaleWeb(quantity)
 			n, err := h.settle("blog")
 			if err != nil || h.agent.running("blog") != quantity {
 				t.Fatalf("%d of %d replicas run: %v\n%s", h.agent.running("blog"), quantity, err, n)
 			}
-			contains(t, n.String(), "node "+lost.name+" is down and may still run 1 old replica")
+			contains(t, n.String(), "node "+lost.name+" is down and may still run 1 container")
+			for a := range h.server.Store.State().ReplicasOf("blog") {
+				if a.Desired == cluster.DesiredRun && a.Generation == 0 {
+					t.Errorf("%s was not restarted", a.Instance())
+				}
+			}
 		}
 		lost.startAgent()
 		h.await("the node stops its replica", func() bool { return len(h.server.Store.State().AllocationsOn(lost.server.Self)) == 0 })
@@ -72,10 +87,11 @@ func TestLostNodeDoesNotBlockRestartOrScale(t *testing.T) {
 func TestLostNodeDoesNotBlockItsDrain(t *testing.T) {
 	withLostReplica(t, func(t *testing.T, h, lost *host) {
 		n, err := h.drainAndWatch(lost)
-		if err != nil || strings.Contains(n.String(), "is empty") {
+		if err != nil {
 			t.Fatalf("%v\n%s", err, n)
 		}
-		contains(t, n.String(), "node "+lost.name+" is down and may still run 1 old replica")
+		contains(t, n.String(), "node "+lost.name+" is down and may still run 1 container")
+		contains(t, n.last().Text, "is drained")
 	})
 }
 
@@ -89,7 +105,106 @@ func TestLostNodeDoesNotHideThatADrainLacksRoom(t *testing.T) {
 func TestLostNodeDoesNotHideThatADeployLacksRoom(t *testing.T) {
 	withLostReplica(t, func(t *testing.T, h, _ *host) {
 		h.setSchedule(h, cluster.ScheduleCordoned)
-		_, n, _ := h.deploy("blog", procfile("web: ok\n")) // times out
+		_, n, err := h.deploy("blog", procfile("web: ok\n"))
+		if err == nil {
+			t.Error("the deploy succeeded without room")
+		}
 		contains(t, n.String(), "the rollout times out in 3m")
+	})
+}
+
+// loseAgent stops the agent of a single-node cluster, and waits until the node is down.
+func (h *host) loseAgent() {
+	h.t.Helper()
+	h.stopAgent()
+	h.await("the node is down", func() bool { return h.server.Store.State().NodeLost(h.server.Self) })
+}
+
+func TestLostNodeDoesNotCountAsRunning(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		h.scaleWeb(2)
+		if _, err := h.settle("blog"); err != nil {
+			t.Fatal(err)
+		}
+		h.loseAgent()
+		h.scaleWeb(1)
+		_, err := h.settle("blog")
+		contains(t, wantKind(t, err, cluster.KindUnplaceable, "unplaceable").Reason, "down")
+		_, err = h.drainAndWatch(h)
+		contains(t, wantKind(t, err, cluster.KindUnplaceable, "drain").Hint, "they start elsewhere")
+	})
+}
+
+func TestLostNodeDoesNotReleaseItsVolume(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newGroup(t, 3)[0]
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		h.giveVolume("data")
+		if _, err := h.settle("blog"); err != nil {
+			t.Fatal(err)
+		}
+		h.loseAgent()
+		_, err := h.settle("blog")
+		contains(t, wantKind(t, err, cluster.KindUnplaceable, "unplaceable").Reason, "down")
+		h.scaleWeb(0)
+		if _, err := h.settle("blog"); err != nil {
+			t.Fatal(err)
+		}
+		_, err = h.client.Scale(t.Context(), "blog", api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: 1}}})
+		contains(t, wantKind(t, err, cluster.KindUnplaceable, "unplaceable").Reason, "volume data is on "+h.name)
+		if all := slices.Collect(h.server.Store.State().ReplicasOf("blog")); len(all) != 1 || all[0].Node != h.server.Self {
+			t.Errorf("replicas: %v, want only the one on the lost node", all)
+		}
+	})
+}
+
+func TestLostNodeDoesNotBlockItsDrainWithARun(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		if _, err := h.client.StartRun(t.Context(), "blog", api.StartRun{Command: []string{"hang"}}); err != nil {
+			t.Fatal(err)
+		}
+		h.loseAgent()
+		h.scaleWeb(0)
+		n, err := h.drainAndWatch(h)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, n)
+		}
+		contains(t, n.String(), "may still run 2 containers")
+	})
+}
+
+func TestLostNodeDoesNotStallAnApplySilently(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		p := h.translate(`
+services:
+  migrate: {image: "web:1", command: hang}
+  web: {image: "web:1", depends_on: {migrate: {condition: service_completed_successfully}}}
+`)
+		plan, _ := h.plan(p)
+		if err := h.applySteps(p, 1); err != nil {
+			t.Fatal(err)
+		}
+		app, n, ended := plan.Services[0].App, &news{}, make(chan error, 1)
+		go func() {
+			_, err := h.client.ApplyService(ctx, app, api.ApplyService{Project: p.Name, Service: p.Services[0]}, n.add)
+			ended <- err
+		}()
+		h.await("the run starts", func() bool { return strings.Contains(n.String(), "Running migrate") })
+		h.loseAgent()
+		h.await("the warning", func() bool { return strings.Contains(n.String(), "which is down; to cancel the run") })
+		for a := range h.server.Store.State().AllocationsOf(app) {
+			if err := h.client.StopRun(ctx, app, a.Instance()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		wantKind(t, <-ended, cluster.KindRolloutFailed, "job_failed")
 	})
 }

@@ -40,7 +40,7 @@ func NodesVerb() *command.Verb {
 				About: "Each replacement starts before the old replica stops. The command returns immediately unless you\n" +
 					"pass --watch. If replicas cannot be placed elsewhere, they keep serving, and --watch reports the\n" +
 					"reason for each node (exit 7).",
-				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "wait until the node is empty"},
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "wait until the node is drained"},
 					&cli.DurationFlag{Name: "timeout",
 						Usage: "`DURATION`: stop watching after this time, such as 5m (exit 8); the drain continues"},
 					&cli.StringFlag{Name: "progress",

@@ -41,6 +41,25 @@ func TestFaultClusterHostLost(t *testing.T) {
 	t.Logf("%d writes acknowledged, none may be lost", l.check())
 }
 
+// TestFaultCommandsWithoutANode runs the commands that wait for replicas to stop, while the node of one is off.
+func TestFaultCommandsWithoutANode(t *testing.T) {
+	f := newFleet(t, plan{kind: "lost", servers: 1, agents: 2})
+	f.deployProbe("shop", 3)
+	lost := f.members[2] // the only node of its zone, so it has a replica
+	lost.powerOff()
+	warning := "node " + lost.name + " is down and may still run"
+	for _, command := range []string{"restart", "scale web=2", "ps stop", "ps start"} {
+		contains(t, command, f.told(append(strings.Fields(command), "-a", "shop")...), warning)
+	}
+	output := f.told("nodes", "drain", lost.name, "--watch")
+	t.Log(output)
+	contains(t, "drain", output, warning, lost.name+" is drained")
+	f.must(f.home, "nodes", "remove", lost.name, "--yes")
+	if output := f.told("restart", "-a", "shop"); strings.Contains(output, "is down") {
+		t.Errorf("restart warns about a removed node:\n%s", output)
+	}
+}
+
 // placeOn moves replicas until one is on m: it cordons the other hosts of m's zone
 // and restarts.
 func (f *fleet) placeOn(m *member, app string) string {

@@ -86,9 +86,8 @@ func (w *settling) counts(t cluster.ProcessType) bool {
 	return len(w.types) == 0 || slices.Contains(w.types, t)
 }
 
-// settled reports whether what runs is what is wanted: every wanted slot has one
-// healthy replica of the serving release that began after the last restart, nothing
-// else is left, and the scheduler would change nothing.
+// settled reports whether every desired slot has one healthy replica of the current release that started after the last
+// restart, no other replica runs on a node that is up, and the scheduler would change nothing.
 func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, again time.Duration) {
 	again = time.Second
 	rel, err := st.Release(app.Name, app.Current)
@@ -101,7 +100,7 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 			wanted += app.Quantity(t)
 		}
 	}
-	spare := spares(st, app.Name)
+	spare, lost := spares(st, app.Name), map[cluster.ProcessType]bool{}
 	for a := range st.ReplicasOf(app.Name) {
 		if !w.counts(a.Type) || spare[a.ID] || fleet.StopUnconfirmed(st, a) {
 			continue
@@ -114,11 +113,15 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 			return false, again
 		}
 		wanted--
+		lost[a.Type] = lost[a.Type] || st.NodeLost(a.Node)
 	}
 	if wanted != 0 {
 		return false, again
 	}
 	plan := w.planner.Plan(w.now(st))
+	if slices.ContainsFunc(plan.Unplaced, func(u cluster.Unplaced) bool { return u.App == app.Name && lost[u.Type] }) {
+		return false, again // a replica was healthy when its node went down, and has no replacement
+	}
 	return !slices.ContainsFunc(plan.Place, func(p cluster.Placement) bool { return p.App == app.Name && w.counts(p.Type) && p.Moves == "" }), again
 }
 

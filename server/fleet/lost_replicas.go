@@ -10,10 +10,10 @@ import (
 	"paas/server/control"
 )
 
-// StopUnconfirmed reports whether a was told to stop on a node that is down. Commands must not wait for such a replica,
-// because the node may never return.
+// StopUnconfirmed reports whether a is expected to end on a node that is down: it was told to stop, or is a run.
+// Commands must not wait for that, because the node may never return.
 func StopUnconfirmed(st *cluster.State, a *cluster.Allocation) bool {
-	return a.Desired == cluster.DesiredStop && a.Live() && st.NodeLost(a.Node)
+	return (a.Desired == cluster.DesiredStop || a.Run != nil) && a.Live() && st.NodeLost(a.Node)
 }
 
 // WarnUnconfirmedStops warns once per node about the replicas for which StopUnconfirmed holds, and reports whether
@@ -26,8 +26,8 @@ func WarnUnconfirmedStops(st *cluster.State, r *control.Report, replicas []*clus
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
-		r.Warn(fmt.Sprintf("node %s is down and may still run %s until it reconnects", node,
-			format.Count(counts[node], "old replica")))
+		r.Warn(fmt.Sprintf("node %s is down and may still run %s\nif it is permanently lost: paas nodes remove %[1]s", node,
+			format.Count(counts[node], "container")))
 	}
 	return len(counts) > 0
 }

@@ -114,7 +114,10 @@ func stuck(st *cluster.State, d *api.NodeDetail) bool {
 
 // unmoved returns an error that explains why each remaining replica cannot move.
 func unmoved(st *cluster.State, d *api.NodeDetail) error {
-	hint := "they keep running, and move as soon as there is room"
+	hint, pinned := "they keep running, and move as soon as there is room", "they keep running on this node"
+	if d.State == cluster.NodeDown {
+		hint, pinned = "they start elsewhere as soon as there is room", "they are unavailable while the node is down"
+	}
 	var held []string
 	for i := range d.Replicas {
 		if a := &d.Replicas[i].Allocation; len(a.Mounts) > 0 {
@@ -123,7 +126,7 @@ func unmoved(st *cluster.State, d *api.NodeDetail) error {
 	}
 	switch {
 	case len(held) == len(d.Replicas):
-		hint = "they keep running on this node"
+		hint = pinned
 		fallthrough
 	case len(held) > 0:
 		hint += "; to move those with a volume:\n" + strings.Join(held, "\n")

@@ -117,8 +117,15 @@ func (p *pass) runOnce(ctx context.Context, s *service) error {
 	if len(p.st.ActiveRuns(name, t)) > 0 {
 		p.report.Step("Waiting for the run of %s that is in progress", s.Name)
 	}
+	nodes := control.NewNodeWait(p.report)
+	checkNodes := func(st *cluster.State) {
+		for _, a := range st.ActiveRuns(name, t) {
+			nodes.Check(st, a.Node, fmt.Sprintf("to cancel the run: paas runs stop %s -a %s", a.Instance(), name))
+		}
+	}
 	err := p.Until(ctx, func(st *cluster.State) (bool, error) {
 		p.st = st
+		checkNodes(st)
 		for a := range st.AllocationsOf(name) { // a run is in the history only once its allocation is gone
 			if a.IsJobRun() && !a.Run.Abandoned {
 				return false, nil
@@ -140,6 +147,7 @@ func (p *pass) runOnce(ctx context.Context, s *service) error {
 		if err != nil {
 			return false, err
 		}
+		checkNodes(st)
 		results := app.Jobs[t].Results
 		i := slices.IndexFunc(results, func(r cluster.RunResult) bool { return r.Instance == run.Instance })
 		if i >= 0 && results[i].Status != cluster.RunSucceeded {
