@@ -26,7 +26,7 @@ func WarnUnconfirmedStops(st *cluster.State, r *control.Report, replicas []*clus
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
-		r.Warn(fmt.Sprintf("node %s is down and may still run %s\nif it is permanently lost: paas nodes remove %[1]s", node,
+		r.Warn(fmt.Sprintf("node %s is down and may still run %s; if it is lost: paas nodes remove %[1]s", node,
 			format.Count(counts[node], "container")))
 	}
 	return len(counts) > 0
