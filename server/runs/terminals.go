@@ -190,7 +190,7 @@ func runningInstance(st *cluster.State, app cluster.AppName, name string) *clust
 		return nil
 	}
 	slices.SortFunc(found, func(a, b *cluster.Allocation) int {
-		if x, y := rank(a), rank(b); x != y {
+		if x, y := rank(st, a), rank(st, b); x != y {
 			return x - y
 		}
 		return b.Attempt - a.Attempt
@@ -198,7 +198,11 @@ func runningInstance(st *cluster.State, app cluster.AppName, name string) *clust
 	return found[0]
 }
 
-func rank(a *cluster.Allocation) int {
+// rank orders the candidates of runningInstance; the lowest wins.
+func rank(st *cluster.State, a *cluster.Allocation) int {
+	if st.NodeLost(a.Node) {
+		return 2
+	}
 	if a.Observed.State == cluster.AllocationHealthy && a.Desired == cluster.DesiredRun {
 		return 0
 	}
