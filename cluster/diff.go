@@ -116,6 +116,19 @@ func (d Diff) ChangedApps() map[AppName]bool {
 	return apps
 }
 
+// AffectedApps returns ChangedApps, and the apps with an allocation on a node that was lost or has returned.
+func (d Diff) AffectedApps() map[AppName]bool {
+	apps := d.ChangedApps()
+	for n := range Versions(d.Nodes()) {
+		if d.Old.NodeLost(n.ID) != d.New.NodeLost(n.ID) {
+			for _, a := range d.New.AllocationsOn(n.ID) {
+				apps[a.App] = true
+			}
+		}
+	}
+	return apps
+}
+
 func markApps[V any](apps map[AppName]bool, changes iter.Seq2[*V, *V], app func(*V) AppName) {
 	for v := range Versions(changes) {
 		apps[app(v)] = true
@@ -141,7 +154,7 @@ func (c *Changes) Empty() bool { return len(c.Apps) == 0 && !c.Cluster && !c.All
 // and the routers' certificate storage.
 func ChangesBetween(old, now *State) Changes {
 	d := now.Since(old)
-	return Changes{Index: now.index, Apps: slices.Sorted(maps.Keys(d.ChangedApps())), Cluster: d.clusterChanged()}
+	return Changes{Index: now.index, Apps: slices.Sorted(maps.Keys(d.AffectedApps())), Cluster: d.clusterChanged()}
 }
 
 func (d Diff) clusterChanged() bool {

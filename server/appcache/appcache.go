@@ -20,8 +20,8 @@ type entry[T any] struct {
 	value T
 }
 
-// New returns an empty Cache. compute returns the value of an app, or false if it has none. It may read only the app's
-// own records: those that cluster.Diff.ChangedApps covers.
+// New returns an empty Cache. compute returns the value of an app, or false if it has none. It may read only the state
+// that cluster.Diff.AffectedApps covers.
 func New[T any](compute func(*cluster.State, *cluster.App) (T, bool)) *Cache[T] {
 	return &Cache[T]{compute: compute}
 }
@@ -44,7 +44,7 @@ func (c *Cache[T]) Values(st *cluster.State) iter.Seq[T] {
 
 // update never modifies the old entries, which an iterator may still use.
 func (c *Cache[T]) update(st *cluster.State) {
-	changed := st.Since(c.state).ChangedApps()
+	changed := st.Since(c.state).AffectedApps()
 	if c.state = st; len(changed) == 0 {
 		return
 	}

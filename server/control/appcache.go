@@ -15,7 +15,7 @@ type AppCache[T any] struct {
 }
 
 // At returns a function that returns the value of an app in st. compute must be the same in all calls, and may read
-// only the app's own records: those whose changes cluster.ChangesBetween reports under its name.
+// only state whose changes cluster.ChangesBetween reports under the app's name.
 func (c *AppCache[T]) At(st *cluster.State, compute func(*cluster.State, *cluster.App) T) func(*cluster.App) T {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 )
 
 // ForEachApp runs one worker for each app that meets a condition. It cancels a worker when its app no longer does, or
-// ctx is done. meets may depend only on the app's own records; see appcache.New.
+// ctx is done. meets may depend only on the app's own records; see cluster.Diff.ChangedApps.
 func ForEachApp(
 	ctx context.Context, c *Plane, meets func(*cluster.State, *cluster.App) bool, work func(context.Context, cluster.AppName),
 ) error {

@@ -95,7 +95,9 @@ func appSamples(st *cluster.State, app *cluster.App) ([]metric.SampleSet, bool) 
 			counts[a.Type] = map[cluster.AllocationState]int{}
 		}
 		if a.Desired == cluster.DesiredRun {
-			counts[a.Type][a.Observed.State]++
+			if !st.NodeLost(a.Node) {
+				counts[a.Type][a.Observed.State]++
+			}
 			ends[a.Instance()+"/"+a.Release.String()] = a // a replacement has the same name
 		}
 	}

@@ -48,14 +48,17 @@ func ownersIn(st *cluster.State) (names []cluster.AppName) {
 	return names
 }
 
-// recordsOfApp returns pointers to all records of an app. Records are immutable, so a write changes the pointer.
+// recordsOfApp returns pointers to all records of an app, and which of its nodes are lost. Records are immutable,
+// so a write changes the pointer.
 func recordsOfApp(st *cluster.State, name cluster.AppName) []any {
 	app, _ := st.App(name) // nil if there is none
 	all := []any{app, st.Repository(name)}
 	all = appendRecords(all, st.Releases(name))
 	all = appendRecords(all, st.Builds(name))
 	all = appendRecords(all, st.Deployments(name))
-	all = appendRecords(all, st.AllocationsOf(name))
+	for a := range st.AllocationsOf(name) {
+		all = append(all, a, st.NodeLost(a.Node))
+	}
 	all = appendRecords(all, st.DomainsOf(name))
 	all = appendRecords(all, st.RegistryLoginsOf(name))
 	for v := range st.Volumes() {
