@@ -57,6 +57,8 @@ type JobInfo struct {
 type JobRun struct {
 	cluster.RunResult
 	NodeName string `json:"node_name,omitempty"`
+	// NodeDown is set if the run has not ended and its node is down or removed.
+	NodeDown bool `json:"node_down,omitempty"`
 }
 
 type jobInput struct {

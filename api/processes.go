@@ -62,6 +62,24 @@ type AllocationInfo struct {
 	// SilentSince is zero unless the replica takes requests and answers none, not even
 	// a router's ping: since when. Routers ask it only when there is no other; nobody ends it.
 	SilentSince time.Time `json:"silent_since,omitzero"`
+	// NodeDown is set if the replica has not ended and its node is down or removed. Observed is then the node's last report.
+	NodeDown bool `json:"node_down,omitempty"`
+}
+
+// Healthy reports whether the replica passes its health check on a node that is up.
+func (a *AllocationInfo) Healthy() bool {
+	return a.Observed.State == cluster.AllocationHealthy && !a.NodeDown
+}
+
+// StateUnknown reports whether the replica should run, but its node cannot report on it.
+func (a *AllocationInfo) StateUnknown() bool { return a.NodeDown && a.Desired == cluster.DesiredRun }
+
+// StateReason explains the replica's state. It may be empty.
+func (a *AllocationInfo) StateReason() string {
+	if a.NodeDown {
+		return "its node is down"
+	}
+	return a.Observed.Reason
 }
 
 // Scale changes the quantities of process types.

@@ -185,8 +185,9 @@ func (p *Plan) Empty() bool {
 }
 
 // Waits explains why an app's replicas of release v are not serving yet. It returns one line per reason, prefixed with
-// the affected replicas. all lists the app's replicas, and unplaced the replicas that fit on no node.
-func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
+// the affected replicas. all lists the app's replicas, and unplaced the replicas that fit on no node. lost
+// reports whether a node is down.
+func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced, lost func(NodeID) bool) []string {
 	var reasons []string
 	names := map[string][]string{}
 	add := func(instance, reason string) {
@@ -199,9 +200,16 @@ func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
 		names[reason] = append(names[reason], instance)
 	}
 	for _, a := range all {
-		if a.Run == nil && a.Release == v && a.Desired == DesiredRun {
+		wanted := a.Run == nil && a.Release == v && a.Desired == DesiredRun
+		holdsVolume := a.Desired != DesiredRun && a.Live() && len(a.Mounts) > 0
+		switch {
+		case wanted && lost(a.Node):
+			add(a.Instance(), "its node is down")
+		case wanted:
 			add(a.Instance(), a.waitReason())
-		} else if a.Desired != DesiredRun && a.Live() && len(a.Mounts) > 0 {
+		case holdsVolume && lost(a.Node):
+			add(a.Instance(), fmt.Sprintf("the %s replica holds volume %s on a node that is down", a.Release, a.Mounts[0].Name))
+		case holdsVolume:
 			add(a.Instance(), fmt.Sprintf("the %s replica is still stopping and holds volume %s", a.Release, a.Mounts[0].Name))
 		}
 	}

@@ -20,13 +20,18 @@ func TestWaitsNamesEachReasonOnce(t *testing.T) {
 		replica(5, 1, DesiredRun, Observation{State: AllocationStarting}),
 		replica(6, 2, DesiredStop, Observation{State: AllocationBackoff}),
 		holder,
+		{Type: "worker", Slot: 1, Release: 2, Node: "lost", Desired: DesiredRun, Observed: Observation{State: AllocationHealthy}},
+		{Type: "worker", Slot: 2, Release: 1, Node: "lost", Desired: DesiredStop, Mounts: []Mount{{Name: "queue"}}},
 	}
-	got := Waits(all, 2, []Unplaced{{App: "blog", Type: "job", Slot: 1, Reasons: []string{"n1: full", "n2: full"}}})
+	unplaced := []Unplaced{{App: "blog", Type: "job", Slot: 1, Reasons: []string{"n1: full", "n2: full"}}}
+	got := Waits(all, 2, unplaced, func(id NodeID) bool { return id == "lost" })
 	want := []string{
 		"job.1: cannot be placed yet: n1: full; n2: full",
 		"web.1, web.2, web.10: does not listen on port 8080 yet",
 		"web.3: pulling its image: 40 of 80 MiB",
 		"web.9: the v1 replica is still stopping and holds volume data",
+		"worker.1: its node is down",
+		"worker.2: the v1 replica holds volume queue on a node that is down",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)

@@ -208,3 +208,49 @@ services:
 		wantKind(t, <-ended, cluster.KindRolloutFailed, "job_failed")
 	})
 }
+
+func TestLostNodeHasNoHealthyReplicas(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		check := func(healthy int) {
+			t.Helper()
+			if app, err := h.client.App(ctx, "blog"); err != nil || app.Healthy != healthy {
+				t.Errorf("App = %+v, %v; want %d healthy", app, err, healthy)
+			}
+			if page, err := h.client.AppSummaries(ctx, api.AppQuery{}); err != nil || page.Items[0].Healthy != healthy {
+				t.Errorf("AppSummaries = %+v, %v; want %d healthy", page, err, healthy)
+			}
+			if list, err := h.client.Processes(ctx, "blog"); err != nil || list.Allocations[0].NodeDown != (healthy == 0) {
+				t.Errorf("Processes = %+v, %v; want %d healthy", list, err, healthy)
+			}
+			if node, err := h.client.Node(ctx, h.name); err != nil || node.Replicas[0].NodeDown != (healthy == 0) {
+				t.Errorf("Node = %+v, %v; want %d healthy", node, err, healthy)
+			}
+		}
+		check(1)
+		h.loseAgent()
+		check(0)
+		h.startAgent()
+		h.await("the node is up", func() bool { return !h.server.Store.State().NodeLost(h.server.Self) })
+		if _, err := h.settle("blog"); err != nil {
+			t.Fatal(err)
+		}
+		check(1)
+	})
+}
+
+func TestLostNodeSubtractsADatabaseOnce(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		h.agent.disk.with(func() { h.agent.disk.dump = "all files" }) // makes the stub run database scripts
+		if _, err := h.client.CreateService(ctx, api.CreateService{Kind: "valkey", Name: "db"}, nil); err != nil {
+			t.Fatal(err)
+		}
+		h.loseAgent()
+		if app, err := h.client.App(ctx, "db"); err != nil || app.Healthy != 0 || app.WriteError != "its node is down" {
+			t.Errorf("App = %+v, %v; want 0 healthy and a write error", app, err)
+		}
+	})
+}

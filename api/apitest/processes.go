@@ -36,7 +36,7 @@ func (a *App) CountReplicas() {
 	list := a.processes().Allocations
 	a.Info.Wanted = len(list)
 	a.Info.Healthy = len(filter(list, func(x api.AllocationInfo) bool {
-		return x.Observed.State == cluster.AllocationHealthy
+		return x.Healthy()
 	}))
 }
 

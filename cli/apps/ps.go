@@ -122,12 +122,12 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 	var rows [][]string
 	for _, a := range list.Allocations {
 		up := "-"
-		if !a.Observed.StartedAt.IsZero() && !a.Observed.State.Terminal() {
+		if !a.Observed.StartedAt.IsZero() && !a.Observed.State.Terminal() && !a.NodeDown {
 			up = display.Age(now.Sub(a.Observed.StartedAt))
 		}
 		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
 			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts),
-			format.OneLine(cmp.Or(a.Observed.Reason, LastCrash(&a.Observed, now)))})
+			format.OneLine(cmp.Or(a.StateReason(), LastCrash(&a.Observed, now)))})
 	}
 	return rows
 }
@@ -149,7 +149,7 @@ func LastCrash(o *cluster.Observation, now time.Time) string {
 
 // allocationState returns a replica's state, with the routers' view of it.
 func allocationState(a *api.AllocationInfo, now time.Time) (display.Glyph, string) {
-	g, word := display.ReplicaState(a.Desired, a.Observed.State)
+	g, word := display.AllocationState(a)
 	if a.SilentSince.IsZero() {
 		return g, word
 	}

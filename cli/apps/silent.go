@@ -27,7 +27,7 @@ func tellSilent(in *command.Invocation, list *api.ProcessList) {
 func answerless(list *api.ProcessList, now time.Time) (out []string) {
 	others := map[cluster.ProcessType]bool{}
 	for _, a := range list.Allocations {
-		if a.SilentSince.IsZero() && a.Observed.State == cluster.AllocationHealthy {
+		if a.SilentSince.IsZero() && a.Healthy() {
 			others[a.Type] = true
 		}
 	}

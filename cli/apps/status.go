@@ -123,10 +123,13 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 	waits := []string{"the release command is running"}
 	if x.State != cluster.DeploymentReleasing {
 		var all []*cluster.Allocation
-		for i := range list.Allocations {
-			all = append(all, &list.Allocations[i].Allocation)
+		down := map[cluster.NodeID]bool{}
+		for _, a := range list.Allocations {
+			all = append(all, &a.Allocation)
+			down[a.Node] = down[a.Node] || a.NodeDown
 		}
-		waits = cluster.Waits(all, x.Release, nil) // unplaced replicas are printed below
+		// Unplaced replicas are printed separately.
+		waits = cluster.Waits(all, x.Release, nil, func(id cluster.NodeID) bool { return down[id] })
 	}
 	if deploy.PrintCanary(in, app) {
 		return

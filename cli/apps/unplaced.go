@@ -37,8 +37,7 @@ func tellUnplaced(ctx context.Context, in *command.Invocation, list *api.Process
 func unplaced(list *api.ProcessList) (out []string) {
 	stays := func(u cluster.Unplaced) bool {
 		return slices.ContainsFunc(list.Allocations, func(a api.AllocationInfo) bool {
-			return a.Type == u.Type && a.Slot == u.Slot && a.Desired == cluster.DesiredRun &&
-				a.Observed.State == cluster.AllocationHealthy
+			return a.Type == u.Type && a.Slot == u.Slot && a.Desired == cluster.DesiredRun && a.Healthy()
 		})
 	}
 	for i, u := range list.Unplaced {

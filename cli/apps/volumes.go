@@ -103,7 +103,7 @@ func PrintOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) 
 
 // awaitedVolumes returns the volumes with an operation that may be why replicas of an app do not run.
 func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.ProcessList) []api.VolumeInfo {
-	unhealthy := func(a api.AllocationInfo) bool { return a.Observed.State != cluster.AllocationHealthy }
+	unhealthy := func(a api.AllocationInfo) bool { return !a.Healthy() }
 	if len(list.Allocations) > 0 && len(list.Unplaced)+len(stopped(list)) == 0 &&
 		!slices.ContainsFunc(list.Allocations, unhealthy) {
 		return nil

@@ -3,6 +3,7 @@ package display
 import (
 	"strings"
 
+	"paas/api"
 	"paas/cluster"
 )
 
@@ -77,6 +78,14 @@ func (s Style) Tint(t string) string {
 		return s.Dim(t)
 	}
 	return t
+}
+
+// AllocationState is like ReplicaState, but does not trust the last report of a node that is down.
+func AllocationState(a *api.AllocationInfo) (Glyph, string) {
+	if a.StateUnknown() {
+		return Bad, "unknown"
+	}
+	return ReplicaState(a.Desired, a.Observed.State)
 }
 
 // ReplicaState is a replica's state in one word.

@@ -210,11 +210,11 @@ func nodeRows(o *display.Output, n *api.NodeDetail, now time.Time) [][]string {
 	var rows [][]string
 	for _, r := range n.Replicas {
 		up := "-"
-		if !r.Observed.StartedAt.IsZero() {
+		if !r.Observed.StartedAt.IsZero() && !r.NodeDown {
 			up = display.Age(now.Sub(r.Observed.StartedAt))
 		}
 		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(),
-			o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, format.OneLine(strings.Join(r.Stays, "; "))})
+			o.State(display.AllocationState(&r.AllocationInfo)), up, format.OneLine(strings.Join(r.Stays, "; "))})
 	}
 	return rows
 }

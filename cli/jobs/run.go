@@ -56,6 +56,7 @@ func runJob(ctx context.Context, in *command.Invocation) error {
 
 // awaitResult polls the history until the named run has ended.
 func awaitResult(ctx context.Context, in *command.Invocation, job cluster.ProcessType, name string) (*api.JobRun, error) {
+	warned := false
 	for reached := time.Now(); ; {
 		list, err := in.Client.JobRuns(ctx, in.App, job)
 		i := slices.IndexFunc(list, func(r api.JobRun) bool { return r.Instance == name })
@@ -70,7 +71,11 @@ func awaitResult(ctx context.Context, in *command.Invocation, job cluster.Proces
 		case list[i].Status != cluster.RunPending && list[i].Status != cluster.RunRunning:
 			return &list[i], nil
 		default:
-			reached = time.Now()
+			if list[i].NodeDown && !warned {
+				in.Out.Warnf("node %s is down; waiting for it until %s times out", list[i].NodeName, name)
+				in.Out.Notef("  To cancel the run: paas runs stop %s -a %s\n", name, in.App)
+			}
+			reached, warned = time.Now(), list[i].NodeDown
 		}
 		if err := wait.Sleep(ctx, pollInterval); err != nil {
 			return nil, err

@@ -203,8 +203,9 @@ func (f *tourist) console(s step) {
 			return fmt.Sprintf("exit %d\n%s%s", code, out, errs)
 		}
 		for replica := range strings.Lines(out) {
-			if strings.Contains(replica, "healthy") && slices.ContainsFunc(f.off, func(name string) bool { return strings.Contains(replica, name) }) {
-				return "a host without power has a healthy replica:\n" + out
+			wanted := strings.Contains(replica, "healthy") || strings.Contains(replica, "\tunknown\t")
+			if wanted && slices.ContainsFunc(f.off, func(name string) bool { return strings.Contains(replica, name) }) {
+				return "a host without power has a replica that was not replaced:\n" + out
 			}
 		}
 		return missing(s.shown, out+errs)

@@ -60,6 +60,35 @@ func TestFaultCommandsWithoutANode(t *testing.T) {
 	}
 }
 
+// TestFaultStatusWithoutANode powers off the only node that may run an app, during a run of its job.
+func TestFaultStatusWithoutANode(t *testing.T) {
+	f := newFleet(t, plan{kind: "stale", servers: 1, agents: 1})
+	f.must(f.home, "nodes", "cordon", f.members[0].name)
+	lost, dir := f.members[1], f.deployProbe("shop", 1)
+	f.write(dir, "paas.toml", `process.report = { command = "/probe sleep 1h", schedule = "@yearly", timeout = "3m" }`)
+	f.commit(dir, "Add a job")
+	f.push(dir)
+	job := f.inBackground("jobs", "run", "report", "-a", "shop")
+	f.prints("running", "jobs", "history", "report", "-a", "shop")
+
+	lost.powerOff()
+	f.prints("0/1", "apps")
+	status := f.told("status", "-a", "shop")
+	t.Log(status)
+	contains(t, "status", status, "shop  down", "unknown", "its node is down")
+	contains(t, "nodes info", f.told("nodes", "info", lost.name), "unknown")
+	contains(t, "jobs history", f.told("jobs", "history", "report", "-a", "shop"), "its node is down")
+
+	<-time.After(2 * time.Second) // "jobs run" polls several times
+	lost.powerOn()
+	f.prints("1/1", "apps")
+	output := job()
+	t.Log(output)
+	if n := strings.Count(output, "node "+lost.name+" is down"); n != 1 {
+		t.Errorf("jobs run warned %d times, want once", n)
+	}
+}
+
 // placeOn moves replicas until one is on m: it cordons the other hosts of m's zone
 // and restarts.
 func (f *fleet) placeOn(m *member, app string) string {

@@ -128,8 +128,9 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 	in.Domains = []cluster.Hostname{st.Settings().Host(app.Name)}
 	if app.Service != nil {
 		in.Domains = []cluster.Hostname{app.Name.PrivateHost()}
-		if in.WriteError = s.databases.WriteError(st, app); in.WriteError != "" {
-			in.Healthy--
+		in.WriteError = s.databases.WriteError(st, app)
+		if in.WriteError != "" && !st.NodeLost(st.Member(app.Name, app.Service.Process()).Node) {
+			in.Healthy-- // statusOf has counted the primary
 		}
 	}
 	for d := range st.DomainsOf(app.Name) {
@@ -150,6 +151,7 @@ func statusOf(st *cluster.State, app *cluster.App) *api.AppInfo {
 	for a := range st.ReplicasOf(app.Name) {
 		switch {
 		case a.Desired != cluster.DesiredRun || app.Canary != nil && a.Release == app.Canary.Release: // beside those that are wanted
+		case st.NodeLost(a.Node): // its last report is stale
 		case a.Observed.State == cluster.AllocationHealthy:
 			in.Healthy++
 		case a.Observed.State == cluster.AllocationStarting && a.Observed.Restarts == 0:

@@ -68,7 +68,8 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 		if n, err := st.Node(a.Node); err == nil {
 			info.Zone = n.Zone
 		}
-		if a.Live() {
+		info.NodeDown = a.Live() && st.NodeLost(a.Node)
+		if a.Live() && !info.NodeDown {
 			info.SilentSince = silent[a.ID]
 		}
 		list.Allocations = append(list.Allocations, info)

@@ -150,7 +150,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 		return // its output says more; its end says all
 	}
 	unplaced, _ := w.unplaced.Of(w.app)
-	now := strings.Join(cluster.Waits(instances(st, w.app), x.Release, unplaced), "\n")
+	now := strings.Join(cluster.Waits(instances(st, w.app), x.Release, unplaced, st.NodeLost), "\n")
 	if now == "" && w.waits != "" {
 		now = "its replicas are healthy; updating routers and stopping old replicas"
 	}

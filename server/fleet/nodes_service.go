@@ -65,6 +65,7 @@ func (s *nodeService) detail(st *cluster.State, n *cluster.Node) *api.NodeDetail
 		}
 		reserve(&d.NodeInfo, st, a)
 		r := api.NodeReplica{AllocationInfo: api.AllocationInfo{Allocation: *a, Instance: a.Instance(), NodeName: n.Name, Zone: n.Zone}}
+		r.NodeDown = st.NodeLost(n.ID)
 		if n.Draining {
 			r.Stays = s.stays(st, a)
 		}

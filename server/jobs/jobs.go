@@ -89,7 +89,12 @@ func jobRun(st *cluster.State, r cluster.RunResult) api.JobRun {
 	if r.Node == "" {
 		return api.JobRun{RunResult: r}
 	}
-	return api.JobRun{RunResult: r, NodeName: control.NodeName(st, r.Node)}
+	active := r.Status == cluster.RunPending || r.Status == cluster.RunRunning
+	run := api.JobRun{RunResult: r, NodeName: control.NodeName(st, r.Node)}
+	if active && st.NodeLost(r.Node) {
+		run.NodeDown, run.Reason = true, "its node is down"
+	}
+	return run
 }
 
 func (s *Service) JobRuns(ctx context.Context, name cluster.AppName, t cluster.ProcessType) ([]api.JobRun, error) {

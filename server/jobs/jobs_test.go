@@ -57,3 +57,24 @@ func TestMetricsAndProblemsOfAJob(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyActiveRunsReportADownNode(t *testing.T) {
+	d := (&cluster.State{}).Draft(1)
+	d.PutNode(cluster.Node{ID: "up", State: cluster.NodeUp})
+	d.PutNode(cluster.Node{ID: "down", State: cluster.NodeDown})
+	st := d.State()
+	for _, c := range []struct {
+		node   cluster.NodeID
+		status cluster.RunStatus
+		want   bool
+	}{
+		{"up", cluster.RunRunning, false},
+		{"down", cluster.RunPending, true},
+		{"down", cluster.RunRunning, true},
+		{"down", cluster.RunSucceeded, false},
+	} {
+		if got := jobRun(st, cluster.RunResult{Node: c.node, Status: c.status}).NodeDown; got != c.want {
+			t.Errorf("%s on node %s: NodeDown = %t, want %t", c.status, c.node, got, c.want)
+		}
+	}
+}

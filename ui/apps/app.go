@@ -208,9 +208,11 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 		}
 		nodes[a.NodeName], zones[a.Zone] = true, true
 		r := replicaRow{Name: a.Instance, Condition: health.OfReplica(a), State: health.ReplicaState(a),
-			Reason: format.PlainText(a.Observed.Reason), Node: a.NodeName, CPU: "–", Memory: "–",
+			Reason: format.PlainText(a.StateReason()), Node: a.NodeName, CPU: "–", Memory: "–",
 			Restarts: a.Observed.Restarts, Since: a.Observed.StartedAt}
-		if use, ok := uses[a.Instance]; ok {
+		if a.NodeDown {
+			r.Since = time.Time{}
+		} else if use, ok := uses[a.Instance]; ok {
 			r.CPU, r.Memory = humanize.Percent(float64(use.CPUMilli)/1000), humanize.Bytes(use.MemoryBytes)
 			if use.LimitBytes > 0 {
 				r.Limit = humanize.Bytes(use.LimitBytes)

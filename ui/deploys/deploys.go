@@ -243,8 +243,7 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 	if d.Rollout != nil {
 		for i := range list.Allocations {
 			x := &list.Allocations[i]
-			if x.Release == d.Rollout.Release && x.Desired == cluster.DesiredRun &&
-				x.Observed.State == cluster.AllocationHealthy {
+			if x.Release == d.Rollout.Release && x.Desired == cluster.DesiredRun && x.Healthy() {
 				ready++
 			}
 		}

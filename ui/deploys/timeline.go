@@ -65,14 +65,7 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 			!r.FinishedAt.IsZero() && x.CreatedAt.After(r.FinishedAt) {
 			continue
 		}
-		b := bar{Name: x.Instance, Condition: health.OfReplica(x), Node: x.NodeName, Note: health.ReplicaState(x)}
-		if x.HealthyAt.IsZero() {
-			b.Parts = []barSegment{stretch("live", x.CreatedAt, time.Time{})}
-		} else {
-			b.Parts = []barSegment{stretch("wait", x.CreatedAt, x.HealthyAt), stretch("good", x.HealthyAt, time.Time{})}
-			b.Note = humanize.Elapsed(x.HealthyAt.Sub(x.CreatedAt))
-		}
-		each = append(each, b)
+		each = append(each, replicaBar(x, stretch))
 	}
 	if f := r.Failure; f != nil && f.Instance != "" { // its allocation may be gone, or stopped
 		each = slices.DeleteFunc(each, func(b bar) bool { return b.Name == f.Instance })
@@ -83,6 +76,20 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 		slices.SortStableFunc(each, func(a, b bar) int { return cmp.Compare(a.Condition.Urgency(), b.Condition.Urgency()) })
 	}
 	p.Bars, p.Replicas = append(p.Bars, each...), len(each)
+}
+
+// replicaBar returns the row of a replica. stretch positions a segment on the time axis.
+func replicaBar(x *api.AllocationInfo, stretch func(class string, from, to time.Time) barSegment) bar {
+	b := bar{Name: x.Instance, Condition: health.OfReplica(x), Node: x.NodeName, Note: health.ReplicaState(x)}
+	if x.HealthyAt.IsZero() {
+		b.Parts = []barSegment{stretch("live", x.CreatedAt, time.Time{})}
+		return b
+	}
+	b.Parts = []barSegment{stretch("wait", x.CreatedAt, x.HealthyAt), stretch("good", x.HealthyAt, time.Time{})}
+	if !x.StateUnknown() {
+		b.Note = humanize.Elapsed(x.HealthyAt.Sub(x.CreatedAt))
+	}
+	return b
 }
 
 // elapsedAxis labels the thirds of a duration.

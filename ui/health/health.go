@@ -195,6 +195,9 @@ const RequestsFailing = "requests failing"
 
 // ReplicaState returns a replica's state for display.
 func ReplicaState(a *api.AllocationInfo) string {
+	if a.StateUnknown() {
+		return "unknown"
+	}
 	return api.InstanceNews{State: a.Observed.State, Desired: a.Desired}.Word()
 }
 
@@ -203,7 +206,9 @@ func OfReplica(a *api.AllocationInfo) Condition {
 	switch {
 	case a.Desired != cluster.DesiredRun:
 		return Off
-	case a.Observed.State == cluster.AllocationHealthy:
+	case a.NodeDown:
+		return Broken
+	case a.Healthy():
 		return Healthy
 	case a.Observed.State < cluster.AllocationHealthy && a.Observed.ExitCode == 0: // otherwise it exited and is restarting
 		return Changing

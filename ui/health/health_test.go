@@ -75,3 +75,11 @@ func TestExitedReplicasAreRed(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicaOnADownNodeIsUnknown(t *testing.T) {
+	a := &api.AllocationInfo{NodeDown: true, Allocation: cluster.Allocation{Desired: cluster.DesiredRun,
+		Observed: cluster.Observation{State: cluster.AllocationHealthy}}}
+	if condition, state := OfReplica(a), ReplicaState(a); condition != Broken || state != "unknown" {
+		t.Errorf("got %s, %s; want %s, unknown", condition, state, Broken)
+	}
+}

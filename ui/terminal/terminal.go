@@ -40,7 +40,7 @@ func showTerminal(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	p := &terminalPage{App: a, Shown: v.Request.URL.Query().Get("replica")}
 	for i := range list.Allocations {
-		if x := &list.Allocations[i]; x.Desired == cluster.DesiredRun && x.Observed.State == cluster.AllocationHealthy {
+		if x := &list.Allocations[i]; x.Desired == cluster.DesiredRun && x.Healthy() {
 			p.Replicas = append(p.Replicas, x.Instance)
 		}
 	}
