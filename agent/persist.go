@@ -2,14 +2,17 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,7 +37,14 @@ type memory struct {
 	failed chan struct{} // capacity 1; signaled when values remain unsaved
 
 	mu      sync.Mutex
-	unsaved map[string][]byte // the newest values for bucketTold that are not on disk, by key; guarded by mu
+	unsaved map[recordKey]*pendingWrite // guarded by mu
+}
+
+type recordKey struct{ bucket, key string }
+
+// pendingWrite is the latest change to a record that is not on disk yet.
+type pendingWrite struct {
+	data []byte // nil deletes the record
 }
 
 var (
@@ -86,7 +96,7 @@ func openMemory(dir string) (*memory, error) {
 		return nil, fmt.Errorf("open agent state %s: %w", path, err)
 	}
 	return &memory{
-		db: db, sealer: sealer, encode: encode, failed: make(chan struct{}, 1), unsaved: map[string][]byte{},
+		db: db, sealer: sealer, encode: encode, failed: make(chan struct{}, 1), unsaved: map[recordKey]*pendingWrite{},
 	}, nil
 }
 
@@ -214,7 +224,7 @@ func (m *memory) saveObserved(o mesh.Observed) error {
 }
 
 func (m *memory) forget(id cluster.AllocationID) error {
-	return m.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketObserved).Delete([]byte(id)) })
+	return m.write(m.db.Update, m.enqueue(bucketObserved, []byte(id), nil))
 }
 
 // put seals v into a bucket.
@@ -231,41 +241,63 @@ func (m *memory) put(bucket, key []byte, v any) error {
 	if err != nil {
 		return fmt.Errorf("encode agent state: %w", err)
 	}
+	commit := m.db.Update // Batch would delay new assignments by 10 ms
 	if bytes.Equal(bucket, bucketObserved) {
-		// Replicas that start together share an fsync.
-		return m.db.Batch(func(tx *bbolt.Tx) error { return tx.Bucket(bucket).Put(key, data) })
+		commit = m.db.Batch // replicas that start together share an fsync
 	}
-	m.mu.Lock()
-	m.unsaved[string(key)] = data
-	m.mu.Unlock()
-	return m.flush()
+	return m.write(commit, m.enqueue(bucket, key, data))
 }
 
-// flush writes the unsaved values. It does not use Batch, which would delay new assignments by 10 ms.
-func (m *memory) flush() error {
+// enqueue replaces the pending write of a record.
+func (m *memory) enqueue(bucket, key, data []byte) recordKey {
+	k := recordKey{string(bucket), string(key)}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(m.unsaved) == 0 {
-		return nil
-	}
-	err := m.db.Update(func(tx *bbolt.Tx) error {
-		for key, data := range m.unsaved {
-			if err := tx.Bucket(bucketTold).Put([]byte(key), data); err != nil {
-				return err
-			}
+	m.unsaved[k] = &pendingWrite{data}
+	return k
+}
+
+// write commits the pending write of a record, if it has one. After a failure, it stays pending.
+func (m *memory) write(commit func(func(*bbolt.Tx) error) error, k recordKey) error {
+	var w *pendingWrite
+	err := commit(func(tx *bbolt.Tx) error {
+		// Look it up inside the transaction, so that a retry never overwrites a newer value.
+		m.mu.Lock()
+		w = m.unsaved[k]
+		m.mu.Unlock()
+		if w == nil {
+			return nil
 		}
-		return nil
+		bucket := tx.Bucket([]byte(k.bucket))
+		if w.data == nil {
+			return bucket.Delete([]byte(k.key))
+		}
+		return bucket.Put([]byte(k.key), w.data)
 	})
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if err != nil {
 		wait.Notify(m.failed)
-		return err
+	} else if m.unsaved[k] == w {
+		delete(m.unsaved, k)
 	}
-	clear(m.unsaved)
-	return nil
+	return err
+}
+
+// flush attempts every pending write, and returns the first error.
+func (m *memory) flush() (err error) {
+	m.mu.Lock()
+	keys := slices.Collect(maps.Keys(m.unsaved))
+	m.mu.Unlock()
+	for _, k := range keys {
+		err = cmp.Or(err, m.write(m.db.Update, k))
+	}
+	return err
 }
 
 // retryWrites repeats failed writes until ctx ends. Servers send only changes, so without it a node
-// whose disk was full during a deploy would start the previous release after a reboot.
+// whose disk was full during a deploy would start the previous release after a reboot, and would
+// forget the results of jobs that it has not reported yet.
 func (m *memory) retryWrites(ctx context.Context, log *slog.Logger) {
 	for ctx.Err() == nil {
 		select {

@@ -3,6 +3,7 @@ package agent
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -91,6 +92,11 @@ func TestFailedWritesAreRetried(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer m.close()
+				running := mesh.Observed{ID: "a-job", Observation: cluster.Observation{State: cluster.AllocationHealthy}}
+				finished := mesh.Observed{ID: "a-job", Observation: cluster.Observation{Result: cluster.RunSucceeded}}
+				if err := errors.Join(m.saveObserved(running), m.saveObserved(mesh.Observed{ID: "a-gone"})); err != nil {
+					t.Fatal(err)
+				}
 				working := m.db
 				m.db = new(bbolt.DB) // not open, so every write fails
 				ctx, stop := context.WithCancel(t.Context())
@@ -99,7 +105,8 @@ func TestFailedWritesAreRetried(t *testing.T) {
 
 				older := enginetest.SetOf(enginetest.Assignment("a-1", "true"))
 				newer := enginetest.SetOf(enginetest.Assignment("a-2", "true"))
-				if m.saveAssignments(older) == nil || m.saveAssignments(newer) == nil || m.saveRoster(&cluster.Roster{}) == nil {
+				if m.saveAssignments(older) == nil || m.saveAssignments(newer) == nil || m.saveRoster(&cluster.Roster{}) == nil ||
+					m.saveObserved(finished) == nil || m.forget("a-gone") == nil {
 					t.Fatal("a write to a closed database succeeded")
 				}
 				time.Sleep(time.Hour + time.Second)
@@ -124,8 +131,39 @@ func TestFailedWritesAreRetried(t *testing.T) {
 				if got, err := m.roster(); got == nil {
 					t.Errorf("the roster is not saved: %v", err)
 				}
+				if got, err := m.observed(); err != nil || !cmp.Equal([]mesh.Observed{finished}, got) {
+					t.Errorf("observations: %v %s", err, cmp.Diff([]mesh.Observed{finished}, got))
+				}
 			})
 		})
+	}
+}
+
+func TestRetryDoesNotUndoANewerWrite(t *testing.T) {
+	m, err := openMemory(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.close()
+	key := []byte("a-1")
+	enqueue := func(value string) recordKey { return m.enqueue(bucketObserved, key, []byte(value)) }
+	for name, commit := range map[string]func(func(*bbolt.Tx) error) error{
+		"committed before the retry": func(retry func(*bbolt.Tx) error) error {
+			return errors.Join(m.write(m.db.Update, enqueue("new")), m.db.Update(retry))
+		},
+		"enqueued during the retry": func(retry func(*bbolt.Tx) error) error {
+			defer enqueue("new")
+			return m.db.Update(retry)
+		},
+	} {
+		var got string
+		err := errors.Join(m.write(commit, enqueue("old")), m.flush(), m.db.View(func(tx *bbolt.Tx) error {
+			got = string(tx.Bucket(bucketObserved).Get(key))
+			return nil
+		}))
+		if err != nil || got != "new" || len(m.unsaved) > 0 {
+			t.Errorf("%s: got %q, %v, with %d pending writes", name, got, err, len(m.unsaved))
+		}
 	}
 }
 
