@@ -91,6 +91,30 @@ func TestExpiredBranchLeavesAllServersAndCanBeRestored(t *testing.T) {
 	g.awaitCopies("blog", "refs/heads/idle", idle)
 }
 
+func TestDeletedBranchCanBeRestoredFromTheAuditLog(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.createApp("blog")
+	c := newClone(h, "blog")
+	c.commit(procfile("web: ok\n"))
+	c.must("push", "paas", "main")
+	draft := c.commit(map[string]string{"draft": "the only copy"})
+	c.must("push", "paas", "main:draft")
+	c.must("push", "paas", ":draft")
+
+	var deletion cluster.Event
+	for e := range h.server.Store.State().EventsSince(0) {
+		if e.Action == "refs.deleted" {
+			deletion = *e
+		}
+	}
+	contains(t, deletion.Text, draft)
+	other := newClone(h, "blog")
+	other.must("fetch", "paas", deletion.Before)
+	other.must("push", "paas", "FETCH_HEAD:"+deletion.Target)
+	contains(t, other.must("ls-remote", "paas", "draft"), draft)
+}
+
 // Servers collect at different times, so one may still have a shallow commit that the leader has deleted.
 func TestUnreachableShallowCommitIsNoCorruption(t *testing.T) {
 	t.Parallel()

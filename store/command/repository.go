@@ -34,6 +34,7 @@ func (c MoveRefs) apply(d *cluster.Draft) (Outcome, error) {
 		r = *known
 	}
 	var moved []string
+	var deleted []cluster.RefMove
 	for _, m := range c.Moves {
 		if err := m.Validate(); err != nil {
 			return Outcome{}, err
@@ -46,6 +47,9 @@ func (c MoveRefs) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, refMoved(m, now)
 		}
 		r, moved = r.Moved(m), append(moved, moveText(m))
+		if m.New == "" {
+			deleted = append(deleted, m)
+		}
 	}
 	if len(r.Refs) > cluster.MaxRefs {
 		return Outcome{}, tooManyRefs(len(r.Refs))
@@ -54,6 +58,7 @@ func (c MoveRefs) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutRepository(r)
+	c.auditDeletions(d, deleted)
 	if len(moved) > 0 && d.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers write no event
 		text := list(moved[:min(maxMovesTold, len(moved))])
 		if more := len(moved) - maxMovesTold; more > 0 {
@@ -63,6 +68,20 @@ func (c MoveRefs) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	return Outcome{}, nil
 }
+
+// auditDeletions records the full hashes of deleted refs, which users need to restore them.
+func (c MoveRefs) auditDeletions(d *cluster.Draft, deleted []cluster.RefMove) {
+	if d.State().Settings().FeatureLevel < cluster.LevelRetention { // older servers write no such event
+		return
+	}
+	for _, m := range deleted[:min(len(deleted), maxDeletionEvents)] {
+		c.event(d, cluster.Event{Action: "refs.deleted", App: c.App, Target: oneLine(m.Name), Before: m.Old,
+			Text: fmt.Sprintf("ref at %s deleted: %s", m.Old, m.Name)})
+	}
+}
+
+// maxDeletionEvents keeps one push from displacing all recent events.
+const maxDeletionEvents = 50
 
 // maxMovesTold limits the branches and tags that the event of a push names.
 const maxMovesTold = 5

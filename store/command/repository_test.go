@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,6 +50,30 @@ func TestRefsMoveFromWhereTheyAre(t *testing.T) {
 	r.must(refs(cluster.RefMove{Name: "refs/tags/v1", Old: testHash(7)}, move(testHash(2), testHash(1)))) // forced back, and deleted
 	if got := r.state.Repository("blog"); len(got.Refs) != 1 || got.Hash(mainRef) != testHash(1) {
 		t.Errorf("refs: %+v", got.Refs)
+	}
+}
+
+func TestDeletedRefsAreAudited(t *testing.T) {
+	for name, tt := range map[string]struct{ level, deleted, events int }{
+		"one ref":           {cluster.LevelRetention, 1, 1},
+		"too many refs":     {cluster.LevelRetention, maxDeletionEvents + 1, maxDeletionEvents},
+		"with older server": {cluster.LevelRetention - 1, 1, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := withApp(t)
+			r.forceLevel(tt.level)
+			c := MoveRefs{By: by(11), App: "blog", Born: r.app("blog").CreatedAt}
+			for i := range tt.deleted {
+				r.push(1, fmt.Sprint("tags/", i))
+				c.Moves = append(c.Moves, cluster.RefMove{Name: fmt.Sprint("refs/tags/", i), Old: testHash(1)})
+			}
+			before := r.state.Index()
+			r.must(c, c) // a retry adds no event
+			want := append(slices.Repeat([]string{"refs.deleted"}, tt.events), "refs.moved")
+			if got := r.actions(before); !slices.Equal(got, want) {
+				t.Errorf("got events %v, want %v", got, want)
+			}
+		})
 	}
 }
 
