@@ -1,2 +1,2 @@
-// Package appcache remembers what a periodic loop derives from the records of each app, until one of them changes.
+// Package appcache caches values that are derived from the records of each app, until one of them changes.
 package appcache

@@ -7,13 +7,13 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/server/control"
+	"paas/server/appcache"
 )
 
 // listService implements api.AppListService.
 type listService struct {
 	*appService
-	summaries control.AppCache[api.AppSummary]
+	summaries appcache.Lazy[api.AppSummary]
 }
 
 func (s *listService) ListApps(ctx context.Context, q api.AppQuery) (p paging.Page[api.AppInfo], err error) {

@@ -8,13 +8,14 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/server/appcache"
 	"paas/server/control"
 )
 
 // buildListService implements api.BuildListService.
 type buildListService struct {
 	*control.Plane
-	builds control.AppCache[[]listedBuild]
+	builds appcache.Lazy[[]listedBuild]
 }
 
 // listedBuild holds the fields that select a build, so that a list does not visit the records outside its page.

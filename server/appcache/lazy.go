@@ -1,4 +1,4 @@
-package control
+package appcache
 
 import (
 	"sync"
@@ -6,23 +6,23 @@ import (
 	"paas/cluster"
 )
 
-// AppCache holds a value for each app, and computes it again only after the app's records have changed. The zero
-// AppCache is empty. It is safe for concurrent use.
-type AppCache[T any] struct {
+// Lazy is like Cache, but computes an app's value only on demand, which suits requests for one page of a list. The zero
+// Lazy is empty. It is safe for concurrent use.
+type Lazy[T any] struct {
 	mu     sync.Mutex
 	state  *cluster.State        // guarded by mu
 	values map[cluster.AppName]T // valid in state; guarded by mu
 }
 
 // At returns a function that returns the value of an app in st. compute must be the same in all calls, and may read
-// only state whose changes cluster.ChangesBetween reports under the app's name.
-func (c *AppCache[T]) At(st *cluster.State, compute func(*cluster.State, *cluster.App) T) func(*cluster.App) T {
+// only the state that cluster.Diff.AffectedApps covers.
+func (c *Lazy[T]) At(st *cluster.State, compute func(*cluster.State, *cluster.App) T) func(*cluster.App) T {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.state == nil {
 		c.values = map[cluster.AppName]T{}
 	} else {
-		for _, name := range cluster.ChangesBetween(c.state, st).Apps {
+		for name := range st.Since(c.state).AffectedApps() {
 			delete(c.values, name)
 		}
 	}
