@@ -24,6 +24,7 @@ type replicaLine struct {
 	Zone     string `json:"zone"`
 	Release  int    `json:"release"`
 	Desired  string `json:"desired"`
+	NodeDown bool   `json:"node_down"`
 	Observed struct {
 		State       string `json:"state"`
 		ContainerID string `json:"container_id"`
@@ -107,7 +108,7 @@ func (f *fleet) healthy(app string, n int, within time.Duration) []replicaLine {
 
 func wellOf(list []replicaLine) (well []replicaLine) {
 	for _, r := range list {
-		if r.Desired == "run" && r.Observed.State == "healthy" {
+		if r.Desired == "run" && r.Observed.State == "healthy" && !r.NodeDown {
 			well = append(well, r)
 		}
 	}
