@@ -257,47 +257,49 @@ func (m *memory) enqueue(bucket, key, data []byte) recordKey {
 	return k
 }
 
-// write commits the pending write of a record, if it has one. After a failure, it stays pending.
-func (m *memory) write(commit func(func(*bbolt.Tx) error) error, k recordKey) error {
-	var w *pendingWrite
-	err := commit(func(tx *bbolt.Tx) error {
-		// Look it up inside the transaction, so that a retry never overwrites a newer value.
+// write commits the pending writes of some records in one transaction. After a failure, they stay pending.
+func (m *memory) write(commit func(func(*bbolt.Tx) error) error, keys ...recordKey) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	written := map[recordKey]*pendingWrite{}
+	err := commit(func(tx *bbolt.Tx) (err error) {
+		// Look them up inside the transaction, so that a retry never overwrites a newer value.
 		m.mu.Lock()
-		w = m.unsaved[k]
-		m.mu.Unlock()
-		if w == nil {
-			return nil
+		defer m.mu.Unlock()
+		for _, k := range keys {
+			w, bucket := m.unsaved[k], tx.Bucket([]byte(k.bucket))
+			switch written[k] = w; {
+			case w == nil: // another call has committed it
+			case w.data == nil:
+				err = cmp.Or(err, bucket.Delete([]byte(k.key)))
+			default:
+				err = cmp.Or(err, bucket.Put([]byte(k.key), w.data))
+			}
 		}
-		bucket := tx.Bucket([]byte(k.bucket))
-		if w.data == nil {
-			return bucket.Delete([]byte(k.key))
-		}
-		return bucket.Put([]byte(k.key), w.data)
+		return err
 	})
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err != nil {
 		wait.Notify(m.failed)
-	} else if m.unsaved[k] == w {
-		delete(m.unsaved, k)
+		return err
 	}
-	return err
+	maps.DeleteFunc(m.unsaved, func(k recordKey, w *pendingWrite) bool { return written[k] == w })
+	return nil
 }
 
-// flush attempts every pending write, and returns the first error.
-func (m *memory) flush() (err error) {
+// flush commits all pending writes atomically.
+func (m *memory) flush() error {
 	m.mu.Lock()
 	keys := slices.Collect(maps.Keys(m.unsaved))
 	m.mu.Unlock()
-	for _, k := range keys {
-		err = cmp.Or(err, m.write(m.db.Update, k))
-	}
-	return err
+	return m.write(m.db.Update, keys...)
 }
 
 // retryWrites repeats failed writes until ctx ends. Servers send only changes, so without it a node
 // whose disk was full during a deploy would start the previous release after a reboot, and would
-// forget the results of jobs that it has not reported yet.
+// forget the results of jobs that it has not reported yet. Both still happen if it stops before a write succeeds.
 func (m *memory) retryWrites(ctx context.Context, log *slog.Logger) {
 	for ctx.Err() == nil {
 		select {
