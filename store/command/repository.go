@@ -74,6 +74,9 @@ func (c MoveRefs) auditDeletions(d *cluster.Draft, deleted []cluster.RefMove) {
 	if d.State().Settings().FeatureLevel < cluster.LevelRetention { // older servers write no such event
 		return
 	}
+	if c.Actor == "paas" { // it deletes only refs whose objects are lost, and reports them as git.lost
+		return
+	}
 	for _, m := range deleted[:min(len(deleted), maxDeletionEvents)] {
 		c.event(d, cluster.Event{Action: "refs.deleted", App: c.App, Target: oneLine(m.Name), Before: m.Old,
 			Text: fmt.Sprintf("ref at %s deleted: %s", m.Old, m.Name)})

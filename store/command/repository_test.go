@@ -54,15 +54,20 @@ func TestRefsMoveFromWhereTheyAre(t *testing.T) {
 }
 
 func TestDeletedRefsAreAudited(t *testing.T) {
-	for name, tt := range map[string]struct{ level, deleted, events int }{
-		"one ref":           {cluster.LevelRetention, 1, 1},
-		"too many refs":     {cluster.LevelRetention, maxDeletionEvents + 1, maxDeletionEvents},
-		"with older server": {cluster.LevelRetention - 1, 1, 0},
+	for name, tt := range map[string]struct {
+		actor                  string
+		level, deleted, events int
+	}{
+		"one ref":           {"ann", cluster.LevelRetention, 1, 1},
+		"lost history":      {"paas", cluster.LevelRetention, 1, 0},
+		"too many refs":     {"ann", cluster.LevelRetention, maxDeletionEvents + 1, maxDeletionEvents},
+		"with older server": {"ann", cluster.LevelRetention - 1, 1, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withApp(t)
 			r.forceLevel(tt.level)
 			c := MoveRefs{By: by(11), App: "blog", Born: r.app("blog").CreatedAt}
+			c.Actor = tt.actor
 			for i := range tt.deleted {
 				r.push(1, fmt.Sprint("tags/", i))
 				c.Moves = append(c.Moves, cluster.RefMove{Name: fmt.Sprint("refs/tags/", i), Old: testHash(1)})
