@@ -13,8 +13,9 @@ import './search.js'
 import './tail.js'
 import './shell.js'
 
-// Charts get a new point now and then, although nothing else changes.
-setInterval(() => { if (document.querySelector('svg.spark, .chart')) refresh() }, 10_000)
+// Metrics and relative times change without an event.
+setInterval(() => { if (document.querySelector('svg.spark, svg.meter, .chart')) refresh() }, 10_000)
+setInterval(() => { if (document.querySelector('time[datetime]:not([data-at])')) refresh() }, 60_000)
 // The stream does not report everything that a page waits for, such as late log lines.
 setInterval(() => { if (document.querySelector('[data-poll]')) refresh() }, 2000)
 
