@@ -3,9 +3,11 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -16,6 +18,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // TestFaultClusterTelemetry kills the telemetry processes, fills a server's disk and loses a server, all under load. No
@@ -70,6 +75,39 @@ func TestFaultClusterTelemetry(t *testing.T) {
 	traffic.stop(t)
 }
 
+// TestFaultLogsAreBackfilled checks that a server copies the logs that it missed while it was down or partitioned.
+func TestFaultLogsAreBackfilled(t *testing.T) {
+	f := newFleet(t, plan{servers: 3, disk: "1G"})
+	awaitLine := func(m *member, text string) {
+		t.Helper()
+		f.await(m.name+" has logged "+text, 45*time.Second, func() string {
+			if lines, err := m.storedAudit(); !bytes.Contains(lines, []byte(text)) {
+				return fmt.Sprintf("not in %d bytes: %v", len(lines), err)
+			}
+			return ""
+		})
+	}
+	for round, fault := range []string{"crash", "crash", "crash", "partition"} {
+		leader, absent, app := f.leader(), f.followers()[0], fmt.Sprint(fault, "-", round)
+		if fault == "crash" {
+			absent.end(syscall.SIGKILL)
+		} else {
+			f.bed.must(t, "cut", absent.index)
+			f.awaitTime(time.Now().Add(15 * time.Second)) // until its connections have timed out
+		}
+		f.via(leader).must(f.home, "apps", "create", app)
+		awaitLine(leader, app)
+		f.awaitTime(time.Now().Add(12 * time.Second)) // a backfill always includes the last 10 seconds
+		if fault == "crash" {
+			absent.start()
+		} else {
+			f.bed.must(t, "heal")
+		}
+		f.allUp(time.Minute)
+		awaitLine(absent, app)
+	}
+}
+
 // missingIn reports which of the servers have no sample at a time.
 func (f *fleet) missingIn(servers []*member, at time.Time) string {
 	for _, m := range servers {
@@ -80,14 +118,34 @@ func (f *fleet) missingIn(servers []*member, at time.Time) string {
 	return ""
 }
 
-// storedSamples counts the samples at a time in a server's own store.
-func (m *member) storedSamples(at time.Time) (int, error) {
+// storeClient returns a client for a server's own store.
+func (m *member) storeClient() *http.Client {
 	socket := filepath.Join("/proc", strconv.Itoa(m.telemetry()), "cwd", "telemetry.sock")
-	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true,
+	return &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 		}}}
-	resp, err := client.Get("http://telemetry/api/v1/query?" +
+}
+
+// storedAudit returns the recent audit log in a server's own store.
+func (m *member) storedAudit() ([]byte, error) {
+	search, err := json.Marshal(logline.Search{
+		Sources: []cluster.LogSource{cluster.LogSourceAudit}, Since: time.Now().Add(-time.Hour), Until: time.Now(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	resp, err := m.storeClient().Post("http://telemetry/search", "application/json", bytes.NewReader(search))
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	return io.ReadAll(resp.Body)
+}
+
+// storedSamples counts the samples at a time in a server's own store.
+func (m *member) storedSamples(at time.Time) (int, error) {
+	resp, err := m.storeClient().Get("http://telemetry/api/v1/query?" +
 		url.Values{"query": {"count(last_over_time(paas_node_up[8s]))"}, "time": {fmt.Sprint(at.Unix())}}.Encode())
 	if err != nil {
 		return 0, err

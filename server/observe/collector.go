@@ -53,6 +53,9 @@ type collector struct {
 	// oldest is the earliest start of a gap, in Unix ms. Older data is copied as history.
 	oldest int64
 
+	downSinceOnce sync.Once
+	downSince     int64 // see downtimeStart
+
 	apps         *appcache.Cache[[]metric.SampleSet] // used only by sampleState
 	allAppStarts atomic.Pointer[appStartsAt]
 
@@ -181,7 +184,7 @@ func (c *collector) queueBatch(after, at int64, text []byte) {
 		return
 	}
 	if last == 0 || after > last || at-last > gapTime.Milliseconds() {
-		c.addGap(gap{from: max(last, c.oldest), to: at, lines: last == 0})
+		c.addGap(gap{from: max(last, c.oldest), to: at, lines: true}) // an unreachable server misses logs too
 	}
 	c.waiting = append(c.waiting, queuedBatch{after: last, at: at, text: text})
 	if len(c.waiting) > maxQueuedBatches {
@@ -193,6 +196,7 @@ func (c *collector) queueBatch(after, at int64, text []byte) {
 
 // runWriter writes queued data to the local stores until ctx is done.
 func (c *collector) runWriter(ctx context.Context) error {
+	c.downtimeStart(ctx) // before the first write
 	for ctx.Err() == nil {
 		if err := c.flush(ctx); err != nil {
 			c.Log.Debug("metrics are not stored yet", "err", err)

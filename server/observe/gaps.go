@@ -39,20 +39,31 @@ type gap struct {
 // addGap records a gap. The caller holds mu.
 func (c *collector) addGap(g gap) {
 	if n := len(c.gaps); n > 0 && n >= maxGaps {
-		c.gaps[n-1].to = max(c.gaps[n-1].to, g.to)
+		last := c.gaps[n-1]
+		c.gaps[n-1] = gap{from: min(last.from, g.from), to: max(last.to, g.to), lines: last.lines || g.lines}
 	} else {
 		c.gaps = append(c.gaps, g)
 	}
 	wait.Notify(c.missed)
 }
 
+// downtimeStart returns the time of the newest sample that was stored before this server started, in Unix ms, or 0. It
+// waits for the stores, and must be called before the first batch is written, which would hide the downtime.
+func (c *collector) downtimeStart(ctx context.Context) int64 {
+	c.downSinceOnce.Do(func() {
+		for {
+			var err error
+			if c.downSince, err = c.stores.Newest(ctx); err == nil || wait.Sleep(ctx, time.Second) != nil {
+				return
+			}
+		}
+	})
+	return c.downSince
+}
+
 // backfill copies missing data from the other servers, newest hour first, until ctx is done.
 func (c *collector) backfill(ctx context.Context) error {
-	var floor int64 // time of the newest local sample at startup
-	for known := false; !known; known = known || wait.Sleep(ctx, time.Second) != nil {
-		newest, err := c.stores.Newest(ctx)
-		floor, known = newest, err == nil
-	}
+	floor := c.downtimeStart(ctx)
 	if err := c.recordDowntime(floor); err != nil {
 		c.Log.Warn("failed to backfill metrics from this server's downtime", "err", err)
 	}
@@ -102,7 +113,7 @@ func (c *collector) markFilled(part gap) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range c.gaps {
-		if c.gaps[i].to == part.to {
+		if c.gaps[i].to == part.to && (part.lines || !c.gaps[i].lines) {
 			c.gaps[i].to = part.from
 		}
 	}
