@@ -25,6 +25,7 @@ hangs = { command = "/probe sleep 1h", schedule = "@yearly", timeout = "2s", mem
 
 type jobRun struct {
 	Instance string    `json:"instance"`
+	Node     string    `json:"node_name"`
 	Due      time.Time `json:"due"`
 	Status   string    `json:"status"`
 	Reason   string    `json:"reason"`
@@ -50,6 +51,7 @@ func TestFaultClusterJobsRunOnce(t *testing.T) {
 	l, starts := f.newLedger("ledger"), map[string]string{}
 	first := time.Now().Add(2 * time.Second).Truncate(time.Minute).Add(time.Minute)
 	rounds := drillRounds(10)
+	var victims []string // by round
 	for round := range rounds {
 		offset := time.Duration(rng.IntN(1500)-500) * time.Millisecond
 		if round%3 == 2 {
@@ -58,6 +60,7 @@ func TestFaultClusterJobsRunOnce(t *testing.T) {
 		f.awaitTime(first.Add(time.Duration(round)*time.Minute + offset))
 		killed, _, _ := f.killLeader(l)
 		killed.start()
+		victims = append(victims, killed.name)
 		f.allUp(30 * time.Second)
 		f.collectStarts(starts)
 		t.Logf("round %d: killed %s %v after the due time", round, killed.name, offset)
@@ -65,7 +68,7 @@ func TestFaultClusterJobsRunOnce(t *testing.T) {
 	f.awaitTime(first.Add(time.Duration(rounds)*time.Minute - 10*time.Second))
 	f.collectStarts(starts)
 	for _, job := range []string{"on-h1", "on-h2", "on-h3", "long"} {
-		f.checkJob(job, first, rounds, starts)
+		f.checkJob(job, first, victims, starts)
 	}
 	if list := f.must(dir, "runs"); !strings.Contains(list, detached.Instance) || countStarts(starts, detached.Instance) != 1 {
 		t.Errorf("%s was started %d times; the list is:\n%s", detached.Instance, countStarts(starts, detached.Instance), list)
@@ -118,15 +121,21 @@ func countStarts(starts map[string]string, name string) int {
 	return len(slices.DeleteFunc(slices.Collect(maps.Values(starts)), func(n string) bool { return n != name }))
 }
 
-// checkJob demands one successful run for each of n minutes, and no container start outside the history.
-func (f *fleet) checkJob(job string, first time.Time, n int, starts map[string]string) {
+// checkJob demands one successful run for each minute, and no container start outside the history. Runs are
+// at-most-once, so that minute's victim may lose a run that it was starting.
+func (f *fleet) checkJob(job string, first time.Time, victims []string, starts map[string]string) {
 	f.t.Helper()
 	var history []jobRun
 	f.into(&history, f.home, "jobs", "history", job, "-a", "shop")
 	var delays []time.Duration
-	for i := range n {
+	for i, victim := range victims {
 		due := first.Add(time.Duration(i) * time.Minute)
 		runs := slices.DeleteFunc(slices.Clone(history), func(r jobRun) bool { return !r.Due.Equal(due) })
+		if len(runs) == 1 && runs[0].Node == victim && runs[0].Status == "unknown" &&
+			strings.HasSuffix(runs[0].Reason, "while starting it") && countStarts(starts, runs[0].Instance) <= 1 {
+			f.t.Logf("%s: %s", runs[0].Instance, runs[0].Reason)
+			continue
+		}
 		if len(runs) != 1 || runs[0].Status != "succeeded" || countStarts(starts, runs[0].Instance) != 1 {
 			f.t.Errorf("%s at %s: %+v; all starts: %v", job, due, runs, starts)
 			continue
@@ -143,7 +152,7 @@ func (f *fleet) checkJob(job string, first time.Time, n int, starts map[string]s
 			f.t.Errorf("%s was started, but is not in the history", name)
 		}
 	}
-	f.t.Logf("%s: %d of %d due times ran exactly once", job, len(delays), n)
+	f.t.Logf("%s: %d of %d due times ran exactly once", job, len(delays), len(victims))
 	if len(delays) > 0 {
 		figures(f.t, job+", from the due time to the start", delays, 0, 0)
 	}
