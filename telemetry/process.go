@@ -238,7 +238,7 @@ func (p *Process) FillBlock(ctx context.Context, from io.Reader) (int64, error) 
 	return p.number(ctx, Request{Method: http.MethodPost, Path: "/block", Body: from})
 }
 
-// FillLines adds lines that a search of another server's stores returned.
+// FillLines adds lines that a search of another server's stores returned, and returns how many were missing here.
 func (p *Process) FillLines(ctx context.Context, from io.Reader) (int64, error) {
 	return p.number(ctx, Request{Method: http.MethodPost, Path: "/found", Body: from})
 }

@@ -70,7 +70,10 @@ func (l *lines) add(streams []logline.Stream) error {
 			for i := 0; i+1 < len(line.Fields); i += 2 {
 				f = append(f, logstorage.Field{Name: line.Fields[i], Value: line.Fields[i+1]})
 			}
-			text := line.Text[:min(len(line.Text), logline.MaxText)]
+			text := line.Text
+			if len(text) > logline.MaxText {
+				text = strings.ToValidUTF8(text[:logline.MaxText], "")
+			}
 			if plain := logline.StripColors(text); plain != text && plain != "" {
 				f, text = append(f, logstorage.Field{Name: coloredField, Value: text}), plain
 			}
@@ -132,40 +135,6 @@ func (s *Stores) store(streams []logline.Stream) error {
 	return errors.Join(s.logs.add(output), s.audit.add(audit))
 }
 
-// addFound stores lines from the search result of another server.
-func (s *Stores) addFound(from io.Reader) (added int, err error) {
-	dec, batch := json.NewDecoder(from), []logline.Stream(nil)
-	for {
-		var f logRow
-		if err := dec.Decode(&f); errors.Is(err, io.EOF) {
-			return added + len(batch), s.store(batch)
-		} else if err != nil {
-			return added, fmt.Errorf("read another copy's lines: %w", err)
-		}
-		if batch = append(batch, f.stream()); len(batch) >= maxLast {
-			if err := s.store(batch); err != nil {
-				return added, err
-			}
-			added, batch = added+len(batch), nil
-		}
-	}
-}
-
-// stream converts a found line back to the form in which it was written.
-func (f logRow) stream() logline.Stream {
-	s := logline.Stream{Lines: []logline.Entry{{At: f.at().UnixNano(), Text: f["_msg"]}}}
-	for _, name := range slices.Sorted(maps.Keys(f)) {
-		switch {
-		case strings.HasPrefix(name, "_"):
-		case slices.Contains(streamLabels, name):
-			s.Labels = append(s.Labels, name, f[name])
-		default:
-			s.Lines[0].Fields = append(s.Lines[0].Fields, name, f[name])
-		}
-	}
-	return s
-}
-
 func isAudit(labels []string) bool {
 	for i := 0; i+1 < len(labels); i += 2 {
 		if labels[i] == "source" {
@@ -178,20 +147,25 @@ func isAudit(labels []string) bool {
 // logRow is a line in a search result, as a map from field names to values.
 type logRow map[string]string
 
+// withColors returns the line with its original text.
+func (f logRow) withColors() logRow {
+	if colored, ok := f[coloredField]; ok {
+		f = maps.Clone(f)
+		if delete(f, coloredField); f["_msg"] == logline.StripColors(colored) { // a query may have changed it
+			f["_msg"] = colored
+		}
+	}
+	return f
+}
+
 // emitter returns a function that writes each line as one row of JSON.
 func emitter(w io.Writer) func(logRow) error {
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)
 	enc.SetEscapeHTML(false)
 	return func(f logRow) error {
-		if colored, ok := f[coloredField]; ok {
-			f = maps.Clone(f)
-			if delete(f, coloredField); f["_msg"] == logline.StripColors(colored) { // a query may have changed it
-				f["_msg"] = colored
-			}
-		}
 		buf.Reset()
-		if err := enc.Encode(f); err != nil {
+		if err := enc.Encode(f.withColors()); err != nil {
 			return err
 		}
 		_, err := w.Write(buf.Bytes())

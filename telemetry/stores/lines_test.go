@@ -153,7 +153,7 @@ func TestLinesAreCopied(t *testing.T) {
 		if err := one.search(t.Context(), logline.Search{Sources: sources}, &text); err != nil {
 			t.Fatal(err)
 		}
-		if n, err := other.addFound(&text); n != 1 || err != nil {
+		if n, err := other.addFound(t.Context(), &text); n != 1 || err != nil {
 			t.Fatalf("%d lines copied, %v", n, err)
 		}
 	}
@@ -166,6 +166,36 @@ func TestLinesAreCopied(t *testing.T) {
 		if got := fmt.Sprint(texts(t, other, q)); got != want {
 			t.Errorf("found %s, want %s", got, want)
 		}
+	}
+}
+
+func TestBackfillAddsOnlyMissingLines(t *testing.T) {
+	peer, s := openTemp(t), openTemp(t)
+	at := time.Now().Add(-time.Minute).UnixNano()
+	shared := stream("blog", "web.1", logline.Entry{At: at, Text: "\x1b[31mred", Fields: []string{"level", "error"}})
+	for i := range int64(maxLast) {
+		shared.Lines = append(shared.Lines, logline.Entry{At: at + i, Text: "ok"})
+	}
+	shared.Lines[2].Text = strings.Repeat("x", logline.MaxText-1) + "é" // truncated inside a character
+	wrote(t, s, shared)
+	wrote(t, peer, shared, stream("blog", "web.2", shared.Lines[0], shared.Lines[maxLast]))
+	var found bytes.Buffer
+	if err := peer.search(t.Context(), logline.Search{}, &found); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []int{2, 0} {
+		if n, err := s.addFound(t.Context(), bytes.NewReader(found.Bytes())); n != want || err != nil {
+			t.Errorf("added %d lines, %v; want %d", n, err, want)
+		}
+	}
+	count := logline.Search{Query: "* | stats count() n"}
+	if got, want := texts(t, s, count)[0], fmt.Sprintf(`{"n":"%d"}`, maxLast+3); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+
+	failure, _ := encodeResponse(nil, bad("timed out"))
+	if _, err := s.addFound(t.Context(), bytes.NewReader(failure)); err == nil || !strings.Contains(err.Error(), "timed out") {
+		t.Errorf("copy of a failed search: %v", err)
 	}
 }
 

@@ -96,7 +96,9 @@ func (s *Stores) handler() http.Handler {
 	})
 	m.HandleFunc("POST /lines", func(w http.ResponseWriter, r *http.Request) { respond(w, s.addLogs(r.Body)) })
 	m.HandleFunc("POST /search", s.serveSearch)
-	m.HandleFunc("POST /found", func(w http.ResponseWriter, r *http.Request) { respondCount(w, s.addFound, r) })
+	m.HandleFunc("POST /found", func(w http.ResponseWriter, r *http.Request) {
+		respondCount(w, func(body io.Reader) (int, error) { return s.addFound(r.Context(), body) }, r)
+	})
 	m.HandleFunc("GET /copy", func(w http.ResponseWriter, r *http.Request) {
 		from, err1 := strconv.ParseInt(r.FormValue("from"), 10, 64)
 		to, err2 := strconv.ParseInt(r.FormValue("to"), 10, 64)
