@@ -75,14 +75,18 @@ func TestFaultClusterTelemetry(t *testing.T) {
 	traffic.stop(t)
 }
 
-// TestFaultLogsAreBackfilled checks that a server copies the logs that it missed while it was down or partitioned.
+// TestFaultLogsAreBackfilled checks that a server copies the logs that it missed while it was down or partitioned, and
+// that the others copy the logs that only it has stored.
 func TestFaultLogsAreBackfilled(t *testing.T) {
 	f := newFleet(t, plan{servers: 3, disk: "1G"})
-	awaitLine := func(m *member, text string) {
+	dir := f.repo("probe")
+	f.must(dir, "apps", "create", "shop")
+	f.push(dir)
+	awaitLine := func(m *member, text string, sources ...cluster.LogSource) {
 		t.Helper()
-		f.await(m.name+" has logged "+text, 45*time.Second, func() string {
-			if lines, err := m.storedAudit(); !bytes.Contains(lines, []byte(text)) {
-				return fmt.Sprintf("not in %d bytes: %v", len(lines), err)
+		f.await(m.name+" has logged "+text+" once", 45*time.Second, func() string {
+			if count, err := m.countLines(text, sources...); !bytes.Contains(count, []byte(`"n":"1"`)) {
+				return fmt.Sprintf("%s %v", count, err)
 			}
 			return ""
 		})
@@ -94,9 +98,12 @@ func TestFaultLogsAreBackfilled(t *testing.T) {
 		} else {
 			f.bed.must(t, "cut", absent.index)
 			f.awaitTime(time.Now().Add(15 * time.Second)) // until its connections have timed out
+			f.bed.must(t, "exec", absent.index, "curl", "-sk", "--noproxy", "*", "--max-time", "40",
+				"--resolve", "shop.localhost:443:"+absent.addr, "https://shop.localhost/while-partitioned")
+			awaitLine(absent, "/while-partitioned")
 		}
 		f.via(leader).must(f.home, "apps", "create", app)
-		awaitLine(leader, app)
+		awaitLine(leader, app, cluster.LogSourceAudit)
 		f.awaitTime(time.Now().Add(12 * time.Second)) // a backfill always includes the last 10 seconds
 		if fault == "crash" {
 			absent.start()
@@ -104,7 +111,11 @@ func TestFaultLogsAreBackfilled(t *testing.T) {
 			f.bed.must(t, "heal")
 		}
 		f.allUp(time.Minute)
-		awaitLine(absent, app)
+		awaitLine(absent, app, cluster.LogSourceAudit)
+	}
+	for _, m := range f.servers() {
+		awaitLine(m, "/while-partitioned")
+		awaitLine(m, "partition-3", cluster.LogSourceAudit) // the second backfill has not duplicated it
 	}
 }
 
@@ -127,10 +138,10 @@ func (m *member) storeClient() *http.Client {
 		}}}
 }
 
-// storedAudit returns the recent audit log in a server's own store.
-func (m *member) storedAudit() ([]byte, error) {
+// countLines returns the number of lines with a phrase in a server's own store, as JSON.
+func (m *member) countLines(phrase string, sources ...cluster.LogSource) ([]byte, error) {
 	search, err := json.Marshal(logline.Search{
-		Sources: []cluster.LogSource{cluster.LogSourceAudit}, Since: time.Now().Add(-time.Hour), Until: time.Now(),
+		Sources: sources, Since: time.Now().Add(-time.Hour), Query: strconv.Quote(phrase) + " | stats count() n",
 	})
 	if err != nil {
 		return nil, err

@@ -67,7 +67,8 @@ type collector struct {
 	buffered      [][]byte                              // lines that only another server has stored so far
 	spareSize     int                                   // in bytes
 	droppingSince int64                                 // since when lines are dropped, in Unix ms, or 0
-	gaps          []gap                                 // oldest first
+	gaps          []gap                                 // disjoint, oldest first
+	undelivered   map[cluster.NodeID]gap                // logs that did not reach other servers
 	ownLines      []logline.Stream                      // buffered build and platform lines
 	eventCounts   map[cluster.AppName]map[string]int    // event counts by action in this term
 	eventSets     []metric.SampleSet                    // the samples of eventCounts; nil after a change
@@ -184,11 +185,11 @@ func (c *collector) queueBatch(after, at int64, text []byte) {
 		return
 	}
 	if last == 0 || after > last || at-last > gapTime.Milliseconds() {
-		c.addGap(gap{from: max(last, c.oldest), to: at, lines: true}) // an unreachable server misses logs too
+		c.addGap(gap{from: max(last, c.oldest), to: at, missing: kindAll}) // an unreachable server misses logs too
 	}
 	c.waiting = append(c.waiting, queuedBatch{after: last, at: at, text: text})
 	if len(c.waiting) > maxQueuedBatches {
-		c.addGap(gap{from: c.waiting[0].after, to: c.waiting[0].at})
+		c.addGap(gap{from: c.waiting[0].after, to: c.waiting[0].at, missing: kindMetrics})
 		c.waiting = c.waiting[1:]
 	}
 	wait.Notify(c.fresh)
@@ -241,11 +242,17 @@ func (c *collector) flush(ctx context.Context) error {
 	}
 }
 
-// serveCopy sends another server the local metrics of a time range.
-func (c *collector) serveCopy(w http.ResponseWriter, r *http.Request) {
+// parseRange returns the parameters from and to, which are in Unix ms.
+func parseRange(r *http.Request) (from, to int64, err error) {
 	from, err1 := strconv.ParseInt(r.FormValue("from"), 10, 64)
 	to, err2 := strconv.ParseInt(r.FormValue("to"), 10, 64)
-	if err := errors.Join(err1, err2); err != nil {
+	return from, to, errors.Join(err1, err2)
+}
+
+// serveCopy sends another server the local metrics of a time range.
+func (c *collector) serveCopy(w http.ResponseWriter, r *http.Request) {
+	from, to, err := parseRange(r)
+	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}

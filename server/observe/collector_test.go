@@ -35,7 +35,7 @@ func TestLinesWithoutRoomAreCopiedLater(t *testing.T) {
 	if n := <-kept; n != maxBufferedBytes || len(kept) != 0 {
 		t.Errorf("the stores got %d bytes, and %d more requests", n, len(kept))
 	}
-	if len(m.gaps) != 1 || !m.gaps[0].lines || m.gaps[0].from >= m.gaps[0].to {
+	if len(m.gaps) != 1 || m.gaps[0].missing != kindAll || m.gaps[0].from >= m.gaps[0].to {
 		t.Errorf("gaps %+v, want one with lines", m.gaps)
 	}
 }
@@ -72,13 +72,13 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 		t.Errorf("without room: status %d, and %d parcels wait in memory", code, len(m.buffered))
 	}
 	full.Store(false)
-	if hand(); len(m.gaps) != 1 || !m.gaps[0].lines || m.gaps[0].from >= m.gaps[0].to {
+	if hand(); len(m.gaps) != 1 || m.gaps[0].missing != kindAll || m.gaps[0].from >= m.gaps[0].to {
 		t.Errorf("gaps %+v, want one with lines", m.gaps)
 	}
 
-	m.droppingSince = time.Now().Add(-3 * fillLimit).UnixMilli()
+	m.gaps, m.droppingSince = nil, time.Now().Add(-3*fillLimit).UnixMilli()
 	hand()
-	if text, err := os.ReadFile(historyFile(m.dir)); err != nil || len(m.gaps) != 2 {
+	if text, err := os.ReadFile(historyFile(m.dir)); err != nil || len(m.gaps) != 1 {
 		t.Errorf("after days without room: history %s, %v; gaps %+v", text, err, m.gaps)
 	}
 }

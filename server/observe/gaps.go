@@ -2,11 +2,13 @@ package observe
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -23,6 +25,8 @@ const (
 	fillLimit, lateLimit = 11 * time.Hour, 12*time.Hour - 10*time.Minute
 	// fillRetryDelay is the delay after a failed attempt to fill a gap.
 	fillRetryDelay = 5 * time.Second
+	// fillAttempts limits the attempts to copy from a server that is up, if another server has responded.
+	fillAttempts = 3
 	// lineLag covers the time for which a line is in transit, or only in the memory of a store, where no search finds it
 	// and a crash loses it.
 	lineLag = 10 * time.Second
@@ -30,35 +34,39 @@ const (
 	maxGaps = 100
 )
 
-// gap is a time range, in Unix ms, for which this server lacks metrics.
+// gap is a time range, in Unix ms, for which this server lacks data.
 type gap struct {
 	from, to int64
-	lines    bool // logs are missing too
+	missing  dataKinds
 }
 
-// addGap records a gap. The caller holds mu.
+// dataKinds is a set of the kinds of data that the stores hold.
+type dataKinds uint8
+
+const (
+	kindMetrics dataKinds = 1 << iota
+	kindLogs
+	kindAll = kindMetrics | kindLogs
+)
+
+// union returns the smallest gap that covers g and other.
+func (g gap) union(other gap) gap {
+	return gap{from: min(g.from, other.from), to: max(g.to, other.to), missing: g.missing | other.missing}
+}
+
+// addGap records a gap, and merges it with those that it overlaps. The caller holds mu.
 func (c *collector) addGap(g gap) {
-	if n := len(c.gaps); n > 0 && n >= maxGaps {
-		last := c.gaps[n-1]
-		c.gaps[n-1] = gap{from: min(last.from, g.from), to: max(last.to, g.to), lines: last.lines || g.lines}
-	} else {
-		c.gaps = append(c.gaps, g)
+	all := append(c.gaps, g)
+	slices.SortFunc(all, func(a, b gap) int { return cmp.Compare(a.from, b.from) })
+	c.gaps = nil
+	for _, g := range all {
+		if n := len(c.gaps); n == maxGaps || n > 0 && g.from <= c.gaps[n-1].to {
+			c.gaps[n-1] = c.gaps[n-1].union(g)
+		} else {
+			c.gaps = append(c.gaps, g)
+		}
 	}
 	wait.Notify(c.missed)
-}
-
-// downtimeStart returns the time of the newest sample that was stored before this server started, in Unix ms, or 0. It
-// waits for the stores, and must be called before the first batch is written, which would hide the downtime.
-func (c *collector) downtimeStart(ctx context.Context) int64 {
-	c.downSinceOnce.Do(func() {
-		for {
-			var err error
-			if c.downSince, err = c.stores.Newest(ctx); err == nil || wait.Sleep(ctx, time.Second) != nil {
-				return
-			}
-		}
-	})
-	return c.downSince
 }
 
 // backfill copies missing data from the other servers, newest hour first, until ctx is done.
@@ -68,12 +76,12 @@ func (c *collector) backfill(ctx context.Context) error {
 		c.Log.Warn("failed to backfill metrics from this server's downtime", "err", err)
 	}
 	for ctx.Err() == nil {
-		part, ok := c.newestPart(max(floor, time.Now().Add(-lateLimit).UnixMilli()))
-		if !ok && c.stepHistory(ctx) {
-			continue
-		}
+		c.updateCheckpoint(floor)
+		part, ok := c.takePart(max(floor, time.Now().Add(-lateLimit).UnixMilli()))
 		if !ok {
+			c.updateCheckpoint(floor) // takePart may have discarded gaps
 			select {
+			case <-c.stepHistory(ctx):
 			case <-c.missed:
 			case <-ctx.Done():
 			}
@@ -81,78 +89,86 @@ func (c *collector) backfill(ctx context.Context) error {
 		}
 		if err := c.copyGap(ctx, part); err != nil {
 			c.Log.Debug("a gap in the metrics is not backfilled yet", "err", err)
+			c.mu.Lock()
+			c.addGap(part)
+			c.mu.Unlock()
 			delay := fillRetryDelay
 			if errors.Is(err, telemetry.ErrFull) {
 				delay = historyRetryDelay
 			}
 			_ = wait.Sleep(ctx, delay) // the loop checks ctx
-			continue
 		}
-		c.markFilled(part)
 	}
 	return nil
 }
 
-// newestPart returns up to the last fillSpan of the newest gap. It discards the parts of gaps before floor.
-func (c *collector) newestPart(floor int64) (gap, bool) {
+// takePart removes and returns up to the last fillSpan of the newest gap. It discards the parts of gaps before floor.
+func (c *collector) takePart(floor int64) (gap, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := len(c.gaps); n > 0; n = len(c.gaps) {
 		g := c.gaps[n-1]
-		if g.from = max(g.from, floor); g.from < g.to {
-			g.from = max(g.from, g.to-fillSpan.Milliseconds())
+		if g.from = max(g.from, floor); g.to-g.from > fillSpan.Milliseconds() {
+			g.from = g.to - fillSpan.Milliseconds()
+			c.gaps[n-1].to = g.from
 			return g, true
 		}
-		c.gaps = c.gaps[:n-1]
+		if c.gaps = c.gaps[:n-1]; g.from < g.to {
+			return g, true
+		}
 	}
 	return gap{}, false
 }
 
-// markFilled removes a copied part from its gap.
-func (c *collector) markFilled(part gap) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for i := range c.gaps {
-		if c.gaps[i].to == part.to && (part.lines || !c.gaps[i].lines) {
-			c.gaps[i].to = part.from
-		}
-	}
-}
-
-// copyGap copies samples from every other server, and lines from the first server that has any. It succeeds without
-// copying if there is no other server.
+// copyGap copies from every other server, because each may lack a part. It fails if all of them fail, or the disk
+// is full.
 func (c *collector) copyGap(ctx context.Context, g gap) error {
-	if g.lines {
+	if g.missing&kindLogs != 0 {
 		if err := wait.Sleep(ctx, lineLag-max(0, time.Since(time.UnixMilli(g.to)))); err != nil {
 			return err
 		}
 	}
-	var errs []error
-	var samples, lines int64
-	asked := 0
-	for _, id := range c.NearestServers() {
-		if id == c.Self {
-			continue
+	servers := slices.DeleteFunc(c.NearestServers(), func(id cluster.NodeID) bool { return id == c.Self })
+	copied := false
+	for attempt := 1; ; attempt++ {
+		var errs []error
+		var retry []cluster.NodeID
+		for _, id := range servers {
+			err := asNoStores(c.copyFrom(ctx, id, g))
+			if err != nil && !errors.Is(err, errNoStores) && !c.Store.State().NodeLost(id) {
+				retry = append(retry, id)
+			}
+			copied, errs = copied || err == nil, append(errs, err)
 		}
-		n, err := c.copySamples(ctx, id, g)
-		if err == nil && g.lines && lines == 0 {
-			lines, err = c.copyLines(ctx, id, gap{from: g.from - lineLag.Milliseconds(), to: g.to}) // searches omit duplicates
+		switch err := errors.Join(errs...); {
+		case !copied || errors.Is(err, telemetry.ErrFull):
+			return err
+		case len(retry) == 0:
+			return nil
+		case attempt == fillAttempts:
+			c.Log.Warn("the backfill of logs and metrics may be incomplete", "err", err)
+			return nil
 		}
-		if err != nil {
-			errs = append(errs, err)
-			continue
+		if servers = retry; wait.Sleep(ctx, fillRetryDelay) != nil {
+			return ctx.Err()
 		}
-		samples += n
-		asked++
 	}
-	if asked == 0 && len(errs) > 0 {
-		return errors.Join(errs...)
+}
+
+// copyFrom copies what one server has of g.
+func (c *collector) copyFrom(ctx context.Context, id cluster.NodeID, g gap) (err error) {
+	var samples, lines int64
+	if g.missing&kindMetrics != 0 {
+		samples, err = c.copySamples(ctx, id, g)
+	}
+	if err == nil && g.missing&kindLogs != 0 {
+		lines, err = c.copyLines(ctx, id, gap{from: g.from - lineLag.Milliseconds(), to: g.to})
 	}
 	if samples+lines > 0 {
-		c.Log.Info("backfilled missing metrics from other servers",
+		c.Log.Info("backfilled logs and metrics", "server", id,
 			"samples", samples, "lines", lines, "span", time.Duration(g.to-g.from)*time.Millisecond)
 	}
-	return nil
+	return err
 }
 
 func (c *collector) copySamples(ctx context.Context, id cluster.NodeID, g gap) (int64, error) {

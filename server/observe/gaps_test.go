@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"paas/scripts/await"
 	"paas/telemetry"
@@ -40,9 +41,9 @@ func TestMissedBatchesAreGapsInLogs(t *testing.T) {
 		want            []gap
 	}{
 		"next batch":   {1000, 1000, 3000, nil},
-		"restart":      {0, 1000, 3000, []gap{{0, 3000, true}}},
-		"missed batch": {1000, 3000, 5000, []gap{{1000, 5000, true}}},
-		"no leader":    {1000, 1000, 60_000, []gap{{1000, 60_000, true}}},
+		"restart":      {0, 1000, 3000, []gap{{0, 3000, kindAll}}},
+		"missed batch": {1000, 3000, 5000, []gap{{1000, 5000, kindAll}}},
+		"no leader":    {1000, 1000, 60_000, []gap{{1000, 60_000, kindAll}}},
 	} {
 		c := &collector{stores: new(telemetry.Process), last: tt.last}
 		if c.queueBatch(tt.after, tt.at, nil); !slices.Equal(c.gaps, tt.want) {
@@ -51,19 +52,65 @@ func TestMissedBatchesAreGapsInLogs(t *testing.T) {
 	}
 }
 
-func TestMergedGapCoversBoth(t *testing.T) {
-	c := &collector{gaps: slices.Repeat([]gap{{from: 50, to: 60}}, maxGaps)}
-	c.addGap(gap{from: 10, to: 55, lines: true})
-	if got, _ := c.newestPart(0); got != (gap{10, 60, true}) || len(c.gaps) != maxGaps {
-		t.Errorf("the newest of %d gaps is %v", len(c.gaps), got)
+func TestGapsAreMergedAndTakenNewestFirst(t *testing.T) {
+	hour := fillSpan.Milliseconds()
+	for name, tt := range map[string]struct{ add, want []gap }{
+		"disjoint":     {[]gap{{50, 60, kindAll}, {10, 20, kindMetrics}}, []gap{{50, 60, kindAll}, {10, 20, kindMetrics}}},
+		"same range":   {[]gap{{10, 60, kindAll}, {10, 60, kindMetrics}}, []gap{{10, 60, kindAll}}},
+		"bridged":      {[]gap{{10, 20, kindMetrics}, {50, 60, kindMetrics}, {15, 50, kindAll}}, []gap{{10, 60, kindAll}}},
+		"long":         {[]gap{{10, hour + 20, kindAll}}, []gap{{20, hour + 20, kindAll}, {10, 20, kindAll}}},
+		"before floor": {[]gap{{1, 2, kindAll}, {5, 20, kindAll}}, []gap{{10, 20, kindAll}}},
+	} {
+		c := new(collector)
+		for _, g := range tt.add {
+			c.addGap(g)
+		}
+		var got []gap
+		for part, ok := c.takePart(10); ok; part, ok = c.takePart(10) {
+			got = append(got, part)
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
 	}
 }
 
-func TestCopiedMetricsDoNotFillAGapInLogs(t *testing.T) {
-	logs, metrics := gap{from: 10, to: 60, lines: true}, gap{from: 10, to: 60}
-	c := &collector{gaps: []gap{logs, metrics}}
-	c.markFilled(metrics)
-	if got, _ := c.newestPart(0); got != logs {
-		t.Errorf("next part is %v, want %v", got, logs)
+func TestGapsBeyondTheLimitExtendTheLastOne(t *testing.T) {
+	c := new(collector)
+	for i := range int64(maxGaps + 1) {
+		c.addGap(gap{from: 10 * i, to: 10*i + 1, missing: kindMetrics << (i % 2)})
+	}
+	if got, want := c.gaps[len(c.gaps)-1], (gap{10 * (maxGaps - 1), 10*maxGaps + 1, kindAll}); got != want {
+		t.Errorf("the last gap is %v, want %v", got, want)
+	}
+}
+
+func TestBackfillContinuesAfterARestart(t *testing.T) {
+	var newest atomic.Int64
+	c := collectorWith(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, newest.Add(1000)) })
+	restart := func(when string, want int64) {
+		t.Helper()
+		c.updateCheckpoint(c.downtimeStart(t.Context()))
+		c = &collector{Plane: c.Plane, stores: c.stores, dir: c.dir}
+		if got := c.downtimeStart(t.Context()); got != want {
+			t.Errorf("restart %s: the backfill starts at %d, want %d", when, got, want)
+		}
+	}
+	restart("before the first batch", 1000)
+	c.queueBatch(0, 3000, nil)
+	restart("before the copy", 1000)
+	c.queueBatch(0, 4000, nil)
+	c.takePart(0)
+	restart("after the copy", 4000)
+	later := time.Now().Add(2 * lateLimit).UnixMilli()
+	newest.Store(later)
+	restart("after a long downgrade", later+1000)
+}
+
+func TestCrashOfTheStoresIsAGapInLogs(t *testing.T) {
+	c := collectorWith(t, func(http.ResponseWriter, *http.Request) {})
+	c.handleWriteError([]byte("lines"), telemetry.ErrDown)
+	if err := c.flush(t.Context()); err != nil || len(c.gaps) != 1 || c.gaps[0].missing != kindAll {
+		t.Errorf("got gaps %v, %v; want one with lines", c.gaps, err)
 	}
 }

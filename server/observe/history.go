@@ -13,7 +13,6 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
-	"paas/wait"
 )
 
 const (
@@ -73,12 +72,12 @@ func (h *history) write(dir string) error {
 	return identity.WriteFile(historyFile(dir), text)
 }
 
-// stepHistory copies the newest missing part of the history, and reports whether there may be more. It then sleeps as
-// long as the copy took, to limit the load on the other servers.
-func (c *collector) stepHistory(ctx context.Context) (more bool) {
+// stepHistory copies the newest missing part of the history. It returns when to take the next step, or nil if the
+// history is complete. The pause is as long as the copy took, to limit the load on the other servers.
+func (c *collector) stepHistory(ctx context.Context) <-chan time.Time {
 	text, err := os.ReadFile(historyFile(c.dir))
 	if err != nil {
-		return false // the history is complete
+		return nil
 	}
 	var h history
 	began, rest := time.Now(), time.Duration(0)
@@ -93,7 +92,7 @@ func (c *collector) stepHistory(ctx context.Context) (more bool) {
 		c.Log.Debug("older metrics are not backfilled yet", "err", err)
 		rest = historyRetryDelay
 	}
-	return wait.Sleep(ctx, rest) == nil
+	return time.After(rest)
 }
 
 // copyHistory copies one block of metrics or one day of logs from the first server that responds.

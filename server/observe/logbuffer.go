@@ -13,6 +13,7 @@ func (c *collector) handleWriteError(lines []byte, err error) {
 	switch {
 	case errors.Is(err, telemetry.ErrDown):
 		c.bufferLines(lines)
+		fallthrough // a crash also loses the lines that the stores had only in memory
 	case errors.Is(err, telemetry.ErrFull): // this may last, so copy the lines from a peer later
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -55,5 +56,5 @@ func (c *collector) recordDropped() {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.addGap(gap{from: from, to: now.UnixMilli(), lines: true})
+	c.addGap(gap{from: from, to: now.UnixMilli(), missing: kindAll})
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"iter"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -142,6 +143,11 @@ func (c *collector) replicateLogs(ctx context.Context, streams []logline.Stream)
 	}
 	if kept > 0 {
 		c.handleWriteError(text, errs[0])
+		for i, id := range others {
+			if _, unreachable := errors.AsType[*url.Error](errs[i+1]); unreachable { // otherwise it knows of the failure
+				c.recordUndelivered(id, streams)
+			}
+		}
 	}
 	if kept > 0 || unkept == len(servers) { // if no server has stores, the node may discard the lines too
 		return nil

@@ -42,6 +42,7 @@ func New(p *control.Plane, c Config) (*Observer, error) {
 		newest:      map[cluster.NodeID][]metric.SampleSet{},
 		eventCounts: map[cluster.AppName]map[string]int{},
 		capacities:  map[cluster.NodeID]telemetry.Capacity{},
+		undelivered: map[cluster.NodeID]gap{},
 		apps:        appcache.New(appSamples),
 		fresh:       make(chan struct{}, 1),
 		missed:      make(chan struct{}, 1),
@@ -71,12 +72,14 @@ func (o *Observer) Part() control.Part {
 		p.Always = append(p.Always, control.Loop{Name: "measurement stores", Run: m.stores.Run},
 			control.Loop{Name: "measurements' copy", Run: m.runWriter}, control.Loop{Name: "gaps", Run: m.backfill})
 	}
-	p.Always = append(p.Always, control.Loop{Name: "own output", Run: m.flushOwnLines})
+	p.Always = append(p.Always, control.Loop{Name: "own output", Run: m.flushOwnLines},
+		control.Loop{Name: "undelivered logs", Run: m.reportUndelivered})
 	for pattern, serve := range map[string]http.HandlerFunc{
 		"POST /measurements":        m.serveBatch,
 		"GET /measurements":         m.serveCopy,
 		"GET /measurements/block":   m.serveBlock,
 		"GET /measurements/ask/":    m.serveQuery,
+		"POST /measurements/gap":    m.serveGap,
 		"POST /measurements/lines":  m.serveLines,
 		"POST /measurements/search": m.serveSearch,
 	} {
