@@ -18,22 +18,19 @@ func checkpointFile(dir string) string { return filepath.Join(dir, "backfill-fro
 // downtimeStart returns since when this server lacked data at its start, in Unix ms; 0 if it has none. It waits for the
 // stores, and must be called before the first batch is written, which would hide the downtime.
 func (c *collector) downtimeStart(ctx context.Context) int64 {
-	c.downSinceOnce.Do(func() {
-		since, err := c.stores.Newest(ctx)
-		for ; err != nil; since, err = c.stores.Newest(ctx) {
-			if wait.Sleep(ctx, time.Second) != nil {
-				return
-			}
+	since, err := c.stores.Newest(ctx)
+	for ; err != nil; since, err = c.stores.Newest(ctx) {
+		if wait.Sleep(ctx, time.Second) != nil {
+			return 0
 		}
-		// An older version, which ignores the file, may have run for long since it was written.
-		info, err := os.Stat(checkpointFile(c.dir))
-		if saved, ok := c.readCheckpoint(); ok && err == nil && time.UnixMilli(since).Sub(info.ModTime()) < lateLimit {
-			since = min(since, saved)
-		}
-		c.downSince = since
-		c.writeCheckpoint(since)
-	})
-	return c.downSince
+	}
+	// An older version, which ignores the file, may have run for long since it was written.
+	info, err := os.Stat(checkpointFile(c.dir))
+	if saved, ok := c.readCheckpoint(); ok && err == nil && time.UnixMilli(since).Sub(info.ModTime()) < lateLimit {
+		since = min(since, saved)
+	}
+	c.writeCheckpoint(since)
+	return since
 }
 
 // updateCheckpoint saves the start of the oldest gap, or floor if that is later. No copy may be in progress.

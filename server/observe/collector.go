@@ -53,9 +53,6 @@ type collector struct {
 	// oldest is the earliest start of a gap, in Unix ms. Older data is copied as history.
 	oldest int64
 
-	downSinceOnce sync.Once
-	downSince     int64 // see downtimeStart
-
 	apps         *appcache.Cache[[]metric.SampleSet] // used only by sampleState
 	allAppStarts atomic.Pointer[appStartsAt]
 
@@ -195,9 +192,19 @@ func (c *collector) queueBatch(after, at int64, text []byte) {
 	wait.Notify(c.fresh)
 }
 
+// syncStores writes new data to the local stores and backfills missing data, until ctx is done.
+func (c *collector) syncStores(ctx context.Context) error {
+	floor := c.downtimeStart(ctx)
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	writer.Go(func() { c.runWriter(ctx) })
+	return c.backfill(ctx, floor)
+}
+
 // runWriter writes queued data to the local stores until ctx is done.
-func (c *collector) runWriter(ctx context.Context) error {
-	c.downtimeStart(ctx) // before the first write
+func (c *collector) runWriter(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := c.flush(ctx); err != nil {
 			c.Log.Debug("metrics are not stored yet", "err", err)
@@ -209,7 +216,6 @@ func (c *collector) runWriter(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}
-	return nil
 }
 
 // flush writes the queued metric batches and log lines to the stores, oldest first.

@@ -69,9 +69,8 @@ func (c *collector) addGap(g gap) {
 	wait.Notify(c.missed)
 }
 
-// backfill copies missing data from the other servers, newest hour first, until ctx is done.
-func (c *collector) backfill(ctx context.Context) error {
-	floor := c.downtimeStart(ctx)
+// backfill copies missing data after floor from the other servers, newest hour first, until ctx is done.
+func (c *collector) backfill(ctx context.Context, floor int64) error {
 	if err := c.recordDowntime(floor); err != nil {
 		c.Log.Warn("failed to backfill metrics from this server's downtime", "err", err)
 	}

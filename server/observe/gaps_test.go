@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -25,13 +26,26 @@ func TestFirstBatchDoesNotHideTheDowntime(t *testing.T) {
 			fmt.Fprint(w, newest.Load())
 		}
 	})
-	c.queueBatch(restarted-1, restarted, nil)
+	c.oldest, c.waiting = 0, []queuedBatch{{at: restarted}}
 	var writer sync.WaitGroup
-	writer.Go(func() { _ = c.runWriter(t.Context()) }) // it always returns nil
+	writer.Go(func() { _ = c.syncStores(t.Context()) }) // it always returns nil
 	t.Cleanup(writer.Wait)
 	await.True(t, "the first batch to be stored", func() bool { return newest.Load() == restarted })
-	if got := c.downtimeStart(t.Context()); got != stopped {
+	if got, _ := c.readCheckpoint(); got != stopped {
 		t.Errorf("the backfill starts at %d, want %d", got, stopped)
+	}
+}
+
+func TestSyncStopsWhileTheStoresAreDown(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	c := collectorWith(t, func(w http.ResponseWriter, _ *http.Request) {
+		stop()
+		w.WriteHeader(http.StatusServiceUnavailable)
+	})
+	err := c.syncStores(ctx)
+	if _, saved := c.readCheckpoint(); err != nil || saved {
+		t.Errorf("got %v; checkpoint saved: %t", err, saved)
 	}
 }
 
@@ -88,12 +102,13 @@ func TestGapsBeyondTheLimitExtendTheLastOne(t *testing.T) {
 func TestBackfillContinuesAfterARestart(t *testing.T) {
 	var newest atomic.Int64
 	c := collectorWith(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, newest.Add(1000)) })
+	floor := c.downtimeStart(t.Context())
 	restart := func(when string, want int64) {
 		t.Helper()
-		c.updateCheckpoint(c.downtimeStart(t.Context()))
+		c.updateCheckpoint(floor)
 		c = &collector{Plane: c.Plane, stores: c.stores, dir: c.dir}
-		if got := c.downtimeStart(t.Context()); got != want {
-			t.Errorf("restart %s: the backfill starts at %d, want %d", when, got, want)
+		if floor = c.downtimeStart(t.Context()); floor != want {
+			t.Errorf("restart %s: the backfill starts at %d, want %d", when, floor, want)
 		}
 	}
 	restart("before the first batch", 1000)

@@ -70,7 +70,7 @@ func (o *Observer) Part() control.Part {
 	}
 	if m.stores != nil {
 		p.Always = append(p.Always, control.Loop{Name: "measurement stores", Run: m.stores.Run},
-			control.Loop{Name: "measurements' copy", Run: m.runWriter}, control.Loop{Name: "gaps", Run: m.backfill})
+			control.Loop{Name: "measurements' copy", Run: m.syncStores})
 	}
 	p.Always = append(p.Always, control.Loop{Name: "own output", Run: m.flushOwnLines},
 		control.Loop{Name: "undelivered logs", Run: m.reportUndelivered})
