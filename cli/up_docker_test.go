@@ -19,7 +19,7 @@ import (
 // starts, refuses a second process, says that it runs already, survives down and
 // up with its context, and purge leaves neither process nor file.
 func TestDockerUpInTheBackground(t *testing.T) {
-	exe, err := os.Executable()
+	exe, err := exec.LookPath("paas") // from TestMain; under another name, its child processes would run the tests
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,6 @@ func TestDockerUpInTheBackground(t *testing.T) {
 		t.Helper()
 		var out bytes.Buffer
 		cmd := exec.Command(exe, args...)
-		cmd.Args[0] = "paas"
 		cmd.Env = append(os.Environ(), "PAAS_HOME="+home, "HOME="+dir)
 		cmd.Dir = dir // it gives the repository around it a remote
 		cmd.Stdout, cmd.Stderr = &out, &out
