@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -78,8 +79,8 @@ func OfferedPorts(addresses ...string) []uint16 {
 	return slices.Compact(out)
 }
 
-// run keeps the table as it must be until ctx ends. The table then stays: the
-// containers go on, too. Without the right to make it, it says so once.
+// Run maintains the table until ctx ends. The table then stays, because the containers keep running, but its rules
+// for build steps expire. Without permission to write the table, Run logs one warning.
 func (f *Firewall) Run(ctx context.Context) error {
 	var g errgroup.Group
 	if f.engine != nil {
@@ -91,8 +92,9 @@ func (f *Firewall) Run(ctx context.Context) error {
 
 func (f *Firewall) keep(ctx context.Context) error {
 	var last string
-	for {
+	for turn := 0; ; turn = (turn + 1) % len(leaseSets) {
 		changed, err := f.apply()
+		err = cmp.Or(err, f.renewLease(leaseSets[turn], buildLease)) // also after an error: the old rules still apply
 		switch {
 		case err != nil && err.Error() != last:
 			last = err.Error()
@@ -132,7 +134,11 @@ func (f *Firewall) apply() (changed bool, err error) {
 	c.AddTable(table) // so that there is one to delete
 	c.DelTable(table)
 	c.AddTable(table)
-	for set, elements := range containerSets(table, bridge.Containers) {
+	sets := containerSets(table, bridge.Containers)
+	for _, name := range leaseSets {
+		sets[leaseSet(table, name)] = leaseElements(bridge.Interface, buildLease)
+	}
+	for set, elements := range sets {
 		if err := c.AddSet(set, elements); err != nil {
 			return false, fmt.Errorf("write netfilter table %s: %w", table.Name, err)
 		}
@@ -230,7 +236,7 @@ func (f *Firewall) chains(engines string) []firewallChain {
 		out = append(out, gateway.chain(bridgeName(f.cluster), f.usableShortcuts()))
 	}
 	if engines != "" {
-		out = append(out, f.buildChains(engines)...)
+		out = append(out, f.buildChains()...)
 	}
 	return out
 }
@@ -264,9 +270,18 @@ func refuse() []expr.Any {
 
 // fromElsewhere lets pass what no container of ours sent.
 func fromElsewhere(bridge string) []expr.Any {
-	name := make([]byte, unix.IFNAMSIZ)
-	copy(name, bridge)
-	return []expr.Any{&expr.Meta{Key: expr.MetaKeyIIFNAME, Register: 1}, &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: name}, accept()}
+	return []expr.Any{
+		&expr.Meta{Key: expr.MetaKeyIIFNAME, Register: 1},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: interfaceName(bridge)},
+		accept(),
+	}
+}
+
+// interfaceName pads a name as the kernel does.
+func interfaceName(name string) []byte {
+	padded := make([]byte, unix.IFNAMSIZ)
+	copy(padded, name)
+	return padded
 }
 
 // answers lets pass what belongs to a connection that was let pass: the

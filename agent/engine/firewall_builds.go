@@ -58,8 +58,8 @@ func (f *Firewall) bridge() defaultBridge {
 }
 
 // buildChains are the ways a packet of a build step can take.
-func (f *Firewall) buildChains(bridge string) []firewallChain {
-	known := [][]expr.Any{fromElsewhere(bridge), answers(), from(setOfIPv4), from(setOfIPv6), neighbours()}
+func (f *Firewall) buildChains() []firewallChain {
+	known := [][]expr.Any{withoutLease(), answers(), from(setOfIPv4), from(setOfIPv6), neighbours()}
 	return f.ways("builds", known)
 }
 
