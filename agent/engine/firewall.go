@@ -20,6 +20,7 @@ import (
 	"github.com/google/nftables"
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
+	"github.com/mdlayher/netlink"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
@@ -119,7 +120,7 @@ func (f *Firewall) keep(ctx context.Context) error {
 func (f *Firewall) apply() (changed bool, err error) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	c, err := nftables.New()
+	c, err := nftables.New(nftables.WithSockOptions(growBuffers))
 	if err != nil {
 		return false, fmt.Errorf("open netfilter: %w", err)
 	}
@@ -154,6 +155,15 @@ func (f *Firewall) apply() (changed bool, err error) {
 		return false, fmt.Errorf("write netfilter table %s: %w", table.Name, err)
 	}
 	return true, nil
+}
+
+// growBuffers makes room for a whole transaction and its replies. The default buffers hold about 130 rules.
+func growBuffers(c *netlink.Conn) error {
+	const size = 8 << 20 // a limit, not an allocation
+	// If these fail, small tables still fit, and Flush reports the others.
+	_ = c.SetReadBuffer(size)
+	_ = c.SetWriteBuffer(size)
+	return nil
 }
 
 // stands reports whether the kernel has exactly what is wanted.

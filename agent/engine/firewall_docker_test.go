@@ -178,3 +178,23 @@ func TestDockerFirewallRefusesMetadataOnTheWayThrough(t *testing.T) {
 		t.Errorf("after removal: %q", got)
 	}
 }
+
+func TestDockerFirewallWithManyPorts(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root may write netfilter tables")
+	}
+	d := newEngine(t)
+	f := NewFirewall(d.cluster, nil, d, slog.New(slog.DiscardHandler))
+	for i := range uint16(500) {
+		f.ports = append(f.ports, 1000+i)
+	}
+	t.Cleanup(func() { _ = removeFirewall(d.cluster) })
+	if err := f.look(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []bool{true, false} {
+		if changed, err := f.apply(); err != nil || changed != want {
+			t.Fatalf("apply() = %v, %v; want %v", changed, err, want)
+		}
+	}
+}

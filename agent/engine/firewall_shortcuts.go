@@ -22,7 +22,7 @@ type Shortcut struct {
 	To   netip.AddrPort
 }
 
-// maxShortcuts keeps the table and the kernel's netlink replies within a socket buffer.
+// maxShortcuts limits the size of the table, which every change rewrites.
 const maxShortcuts = 40
 
 // SetShortcuts replaces all shortcuts. They apply to new connections when it returns. It is safe for concurrent use.
