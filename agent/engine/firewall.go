@@ -42,8 +42,9 @@ type Firewall struct {
 	engine  *Docker // nil: builds are not looked after
 	log     *slog.Logger
 
-	known atomic.Pointer[defaultBridge] // see bridge
-	dirty chan struct{}                 // capacity 1: known is new
+	known   atomic.Pointer[defaultBridge] // see bridge
+	dirty   chan struct{}                 // capacity 1: known is new
+	started sync.Once                     // calls findBridge
 
 	gateway   atomic.Pointer[gatewayPorts] // nil while no container has links
 	shortcuts atomic.Pointer[[]Shortcut]   // nil before the first
@@ -120,7 +121,8 @@ func (f *Firewall) keep(ctx context.Context) error {
 func (f *Firewall) apply() (changed bool, err error) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	c, err := nftables.New(nftables.WithSockOptions(growBuffers))
+	f.started.Do(f.findBridge)
+	c, err := openNetfilter()
 	if err != nil {
 		return false, fmt.Errorf("open netfilter: %w", err)
 	}
@@ -157,18 +159,22 @@ func (f *Firewall) apply() (changed bool, err error) {
 	return true, nil
 }
 
-// growBuffers makes room for a whole transaction and its replies. The default buffers hold about 130 rules.
-func growBuffers(c *netlink.Conn) error {
-	const size = 8 << 20 // a limit, not an allocation
-	// If these fail, small tables still fit, and Flush reports the others.
-	_ = c.SetReadBuffer(size)
-	_ = c.SetWriteBuffer(size)
-	return nil
+// openNetfilter returns a connection for one short task.
+func openNetfilter(options ...nftables.ConnOption) (*nftables.Conn, error) {
+	return nftables.New(append(options, nftables.WithSockOptions(func(c *netlink.Conn) error {
+		// A transaction and its replies must fit in the buffers, which by default hold about 130 rules.
+		// If they cannot grow, Flush reports a table that is too large.
+		const size = 8 << 20 // a limit, not an allocation
+		_ = c.SetReadBuffer(size)
+		_ = c.SetWriteBuffer(size)
+		// Flush waits for a reply to each message, but the kernel sends only one if it rejects the whole batch.
+		return c.SetDeadline(time.Now().Add(firewallPoll))
+	}))...)
 }
 
 // stands reports whether the kernel has exactly what is wanted.
 func (f *Firewall) stands(table *nftables.Table, want []firewallChain) bool {
-	c, err := nftables.New(nftables.AsLasting()) // opening and closing a socket costs more than a query
+	c, err := openNetfilter(nftables.AsLasting()) // opening and closing a socket costs more than a query
 	if err != nil {
 		return false
 	}
@@ -191,7 +197,7 @@ func (f *Firewall) stands(table *nftables.Table, want []firewallChain) bool {
 // removeFirewall removes the cluster's table. Who may not make one has none.
 func removeFirewall(id cluster.ClusterID) error {
 	_ = shortcutPass("--delete", id) // most hosts have none
-	c, err := nftables.New()
+	c, err := openNetfilter()
 	if err != nil {
 		return fmt.Errorf("open netfilter: %w", err)
 	}

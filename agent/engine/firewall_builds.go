@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -47,6 +48,19 @@ func (f *Firewall) look(ctx context.Context) error {
 	default:
 	}
 	return nil
+}
+
+// findBridge runs before the first write. Without a bridge, that write would drop the rules for build steps, which
+// may have survived the previous agent.
+func (f *Firewall) findBridge() {
+	if f.engine == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	if b, err := f.engine.DefaultBridge(ctx); err == nil { // follow retries
+		f.known.CompareAndSwap(nil, &b)
+	}
 }
 
 // bridge is the newest look at the engine's own bridge; empty before the first.

@@ -47,7 +47,7 @@ func (f *Firewall) renewLease(name string, d time.Duration) error {
 	if bridge == "" {
 		return nil
 	}
-	c, err := nftables.New()
+	c, err := openNetfilter()
 	if err != nil {
 		return fmt.Errorf("open netfilter: %w", err)
 	}

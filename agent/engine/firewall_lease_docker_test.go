@@ -28,8 +28,12 @@ func TestDockerBuildRulesExpireWithoutAnAgent(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	must(f.look(t.Context()))
-	_, err := f.apply()
+	unknown := newSender(t)
+	gateway := unknown.docker("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", unknown.id)
+	if got := unknown.ask(gateway, port); !strings.HasSuffix(got, "reached") {
+		t.Fatalf("another firewall blocks the default bridge: %q", got)
+	}
+	_, err := f.apply() // even the first write must have the rules for builds
 	must(err)
 	for _, name := range leaseSets {
 		elements, err := new(nftables.Conn).GetSetElements(leaseSet(f.table(), name))
@@ -38,8 +42,9 @@ func TestDockerBuildRulesExpireWithoutAnAgent(t *testing.T) {
 		}
 	}
 
-	unknown := newSender(t)
-	gateway := unknown.docker("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", unknown.id)
+	f.known.Store(&defaultBridge{Interface: f.bridge().Interface}) // no container is exempt
+	_, err = f.apply()
+	must(err)
 	for _, name := range leaseSets {
 		if got := unknown.ask(gateway, port); !refused(got) {
 			t.Fatalf("before %s expires: got %q, want a refusal", name, got)
