@@ -64,7 +64,7 @@ func (n *Node) Schedulable() bool {
 
 // FeatureLevel is this program's: it rises with every version that brings commands
 // or fields which older ones do not know, or that applies commands in another way.
-const FeatureLevel = 4
+const FeatureLevel = 5
 
 // LevelRecovery is the feature level of the commands and fields that protect and recover data: adoption of volumes,
 // scheduled backups of the state, and failover settings.
