@@ -85,8 +85,9 @@ const (
 	maxPackageFiles     = 36
 )
 
-// largePackages may have more source files, because one type joins them: State in cluster, and Router in router.
-var largePackages = map[string]int{"cluster": 40, "router": 40}
+// largePackages may have more source files, because one type joins them: State in cluster, Router in router, Command in
+// store/command, and Client in api.
+var largePackages = map[string]int{"cluster": 42, "router": 40, "store/command": 40, "api": 40}
 
 // longFunctions may be longer, "folder/file.go:Name": reason.
 var longFunctions = map[string]string{}

@@ -17,6 +17,8 @@ type Project struct {
 	Pull  bool `json:"pull,omitempty"`
 	// IfPlan is the ID of the plan that the user has accepted; "" accepts any.
 	IfPlan string `json:"if_plan,omitempty"`
+	// MoveData confirms ProjectPlan.Moves. Without it, a plan that has any is not applied.
+	MoveData bool `json:"move_data,omitempty"`
 }
 
 // ProjectService is one service of a Project. At most one of Image, Build and Database is set. Without any, the app
@@ -139,9 +141,10 @@ type ServiceVariable struct {
 type ApplyService struct {
 	Project cluster.ProjectName `json:"project"`
 	Service ProjectService      `json:"service"`
-	// Skipped and Pull are those of the Project.
-	Skipped []string `json:"skipped,omitempty"`
-	Pull    bool     `json:"pull,omitempty"`
+	// MoveData, Skipped and Pull are those of the Project.
+	MoveData bool     `json:"move_data,omitempty"`
+	Skipped  []string `json:"skipped,omitempty"`
+	Pull     bool     `json:"pull,omitempty"`
 	// IfRelease is ServicePlan.Latest. The request is a conflict if the app has a later release.
 	IfRelease cluster.ReleaseVersion `json:"if_release"`
 	// Source is the gzipped tar of the build context; nil unless ServicePlan.NeedsSource.
@@ -159,6 +162,8 @@ type ProjectPlan struct {
 	Refusals []PlanNote `json:"refusals,omitempty"`
 	// Verdict is nil if there are refusals.
 	Verdict *PlanVerdict `json:"verdict,omitempty"`
+	// Moves lists the changes after which a service uses another database or volume.
+	Moves []DataMove `json:"moves,omitempty"`
 }
 
 // Changed reports whether applying p would change anything.

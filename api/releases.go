@@ -2,10 +2,13 @@ package api
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"paas/api/rest"
 	"paas/cluster"
@@ -16,7 +19,10 @@ type ReleaseService interface {
 	// Releases lists newest first, at most limit; 0 means 15.
 	Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error)
 	Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error)
-	// Rollback makes a new release from an old one; To 0 means the one before.
+	// PlanRollback returns what Rollback would do, and changes nothing.
+	PlanRollback(ctx context.Context, app cluster.AppName, in Rollback) (*RollbackPlan, error)
+	// Rollback makes a new release from an old one; To 0 means the one before. It returns KindConflict if the plan has
+	// moves, unless MoveData is set.
 	Rollback(ctx context.Context, app cluster.AppName, in Rollback) (*DeployResult, error)
 	// Promote releases the image of another app, with this app's config, and follows the rollout like a deploy. It
 	// needs the developer role in both apps. It returns KindConflict if the image was built with other values than
@@ -32,6 +38,54 @@ type Rollback struct {
 	To cluster.ReleaseVersion `json:"to,omitempty"`
 	// Again tries a release once more that failed.
 	Again bool `json:"again,omitempty"`
+	// MoveData confirms RollbackPlan.Moves.
+	MoveData bool `json:"move_data,omitempty" doc:"Confirm that the app moves to another database or volume"`
+}
+
+// RollbackPlan is the preview of a rollback.
+type RollbackPlan struct {
+	// Release is the earlier release with the config and the processes that it would run with.
+	Release cluster.Release `json:"release"`
+	// Kept lists the variables that differ in the earlier release, but stay as they are.
+	Kept []KeptVariable `json:"kept,omitempty"`
+	// Mounts describes each volume that is mounted at a new path.
+	Mounts []string   `json:"mounts,omitempty"`
+	Moves  []DataMove `json:"moves,omitempty"`
+}
+
+// KeptVariable is a variable that a rollback does not change.
+type KeptVariable struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// DataMove is a change after which an app uses another database or volume. It needs a confirmation of its own.
+type DataMove struct {
+	App cluster.AppName `json:"app"`
+	// At is a variable, the path of a file, or the path of a mount.
+	At string `json:"at"`
+	// From and To name the data, as in "database db" or "volume uploads".
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+func (m DataMove) String() string {
+	return fmt.Sprintf("%s of %s moves from %s to %s", m.At, m.App, m.From, m.To)
+}
+
+// DescribeMoves returns the warning for a change with moves.
+func DescribeMoves(moves []DataMove) string {
+	var text strings.Builder
+	for _, m := range moves {
+		text.WriteString(m.String() + "; ")
+	}
+	return text.String() + "no data is copied"
+}
+
+type planRollbackInput struct {
+	App   cluster.AppName        `path:"app" doc:"The app's name"`
+	To    cluster.ReleaseVersion `query:"to" minimum:"0" doc:"The release's number, without v; 0 means the previous one"`
+	Again bool                   `query:"again" doc:"Retry a release that failed"`
 }
 
 // Promote names the release of another app to promote.
@@ -83,6 +137,12 @@ func addReleaseRoutes(t *rest.Table, s ReleaseService) {
 		return s.ReleaseOutput(ctx, in.App, in.Version, w)
 	})
 	rest.Handle(t, rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/rollback/plan", Name: "plan-rollback",
+		Summary: "Preview a rollback", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}, func(ctx context.Context, in *planRollbackInput) (*RollbackPlan, error) {
+		return s.PlanRollback(ctx, in.App, Rollback{To: in.To, Again: in.Again})
+	})
+	rest.Handle(t, rest.Spec{
 		Method: http.MethodPost, Path: "/v1/apps/{app}/rollback", Name: "rollback",
 		Summary: "Roll back to an earlier release", Rule: rest.OnApp(cluster.RoleDeveloper),
 	}, func(ctx context.Context, in *rollbackInput) (*DeployResult, error) {
@@ -104,6 +164,20 @@ func (c *Client) Releases(ctx context.Context, app cluster.AppName, limit int) (
 
 func (c *Client) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
 	return rest.Call[*cluster.Release](ctx, c.rest, rest.Request{Path: appPath(app, "releases", strconv.Itoa(int(v)))})
+}
+
+// PlanRollback returns the unchanged release if the server is too old to have plans, because that is what it restores.
+func (c *Client) PlanRollback(ctx context.Context, app cluster.AppName, in Rollback) (*RollbackPlan, error) {
+	plan, err := rest.Call[*RollbackPlan](ctx, c.rest, rest.Request{Path: appPath(app, "rollback", "plan"),
+		Query: url.Values{"to": {strconv.Itoa(int(in.To))}, "again": {strconv.FormatBool(in.Again)}}})
+	if e, ok := errors.AsType[*cluster.Error](err); !ok || e.Code != "route" || in.To == 0 {
+		return plan, err
+	}
+	r, err := c.Release(ctx, app, in.To)
+	if err != nil {
+		return nil, err
+	}
+	return &RollbackPlan{Release: *r}, nil
 }
 
 func (c *Client) Rollback(ctx context.Context, app cluster.AppName, in Rollback) (*DeployResult, error) {

@@ -5,6 +5,8 @@ var projectCodes = []codeHelp{
 		"The message names the key to change. See: `paas help compose`"},
 	{"plan_refused", "The Compose file needs access to the host, or has a key or a value that paas cannot apply. Nothing was changed.",
 		"Each refusal names its file, line and remedy: `paas plan`"},
+	{"data_move", "A rollback or an apply would move an app to another database or volume.",
+		"Review the preview. If the move is intended, add `--confirm NAME`."},
 	{"plan_stale", "An app or the file has changed since the plan was made.", "Review the new plan: `paas plan`"},
 	{"variable_unset", "The Compose file uses a variable that has no value and no default.", "Set it in .env or in the environment."},
 	{"template", "There is no template with this name.", "List them: `paas templates`"},

@@ -275,6 +275,10 @@ type Deployment struct {
 	// Returns is set if From was healthy when the deployment began. It is restored if Release does not stay up; see
 	// State.OnTrial.
 	Returns bool `json:"returns,omitempty"`
+	// MovesData is set if Release uses another database or volume than From. Returns is then false.
+	MovesData bool `json:"moves_data,omitempty"`
+	// Relink is nil unless the release sets the variables of a link.
+	Relink *Relink `json:"-" cbor:"relink,omitempty"`
 	// Push is the branch update of a git push. It is applied when the deployment succeeds.
 	Push *RefMove `json:"push,omitempty"`
 	// Canary describes the result of its canary, or why a requested canary was skipped.
@@ -283,6 +287,15 @@ type Deployment struct {
 	CommandAt time.Time `json:"command_at,omitzero"`
 	// Index is the Raft index of the last change.
 	Index uint64 `json:"index"`
+}
+
+// LevelDataOwners is the feature level from which an app stays with its data: rollbacks keep the variables of links and
+// manual settings, volumes are restored in place, and projects own their generated secrets.
+const LevelDataOwners = 5
+
+// Relink has an app's links from before a deployment. If that fails, they get their variables back.
+type Relink struct {
+	Before []Link `json:"before,omitempty"`
 }
 
 // Failure is the evidence of a deployment that was reverted. Log lines are not

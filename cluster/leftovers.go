@@ -23,6 +23,19 @@ func (a *App) leftovers() Leftovers {
 	return *a.Leftovers
 }
 
+// HasData reports whether a volume or a backup is stored under the name of an app, which may have been destroyed.
+func (s *State) HasData(app AppName) bool {
+	for range s.VolumesOf(app) {
+		return true
+	}
+	for x := range s.Archives() {
+		if x.App == app {
+			return true
+		}
+	}
+	return false
+}
+
 // IsLeftover reports whether v is unattached, and comes from an earlier app with the name of the current one.
 func (s *State) IsLeftover(v *Volume) bool {
 	app, ok := radix.Get(s.apps, v.App)

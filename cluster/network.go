@@ -25,13 +25,20 @@ type Link struct {
 	Databases []string `json:"databases,omitempty"`
 }
 
-// VariablesOf returns the variables of a link that are set in the app's config.
-func (a *App) VariablesOf(l Link) []string {
-	all := []string{l.Variable}
+// Variables returns the names of the variables that belong to l.
+func (l Link) Variables() (all []string) {
+	if l.Variable != "" {
+		all = append(all, l.Variable)
+	}
 	for _, name := range l.Databases {
 		all = append(all, DatabaseVariable(name))
 	}
-	return slices.DeleteFunc(all, func(key string) bool { _, set := a.Config[key]; return !set })
+	return all
+}
+
+// VariablesOf returns the variables of a link that are set in the app's config.
+func (a *App) VariablesOf(l Link) []string {
+	return slices.DeleteFunc(l.Variables(), func(key string) bool { _, set := a.Config[key]; return !set })
 }
 
 // DatabaseVariable returns the config variable of an additional database as Rails names it: QUEUE_DATABASE_URL for

@@ -91,7 +91,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
-	password, err := host.sealer.Open(kv.Logins[0].Password, databases.LoginPurpose)
+	password, err := host.sealer.Open(kv.Logins[0].Password, control.LoginPurpose)
 	if err != nil || len(password) == 0 {
 		t.Errorf("the password of kv: %v", err)
 	}

@@ -106,7 +106,7 @@ func (a *applier) release(ctx context.Context, s api.ProjectService) error {
 		return nil
 	}
 	request := api.ApplyService{Project: a.file.Project.Name, Service: s, Skipped: a.file.Project.Skipped,
-		Pull: a.file.Project.Pull, IfRelease: plans[i].Latest}
+		Pull: a.file.Project.Pull, MoveData: a.file.Project.MoveData, IfRelease: plans[i].Latest}
 	if dir, builds := a.file.Contexts[s.Name]; builds && plans[i].NeedsSource {
 		r, w := io.Pipe()
 		defer r.Close()

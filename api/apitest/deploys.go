@@ -28,6 +28,14 @@ func (f *Fake) Release(ctx context.Context, app cluster.AppName, v cluster.Relea
 	return r, cmp.Or(err, f.refuse(missing))
 }
 
+// PlanRollback returns the release as it is.
+func (f *Fake) PlanRollback(ctx context.Context, app cluster.AppName, in api.Rollback) (*api.RollbackPlan, error) {
+	a, err := f.readApp(ctx, "PlanRollback", app, in.To)
+	r, missing := find(a.Releases, func(r cluster.Release) bool { return r.Version == in.To },
+		cluster.NotFound("release", "app %s has no release %s", app, in.To))
+	return &api.RollbackPlan{Release: *cmp.Or(r, &cluster.Release{})}, cmp.Or(err, f.refuse(missing))
+}
+
 func (f *Fake) Rollback(ctx context.Context, app cluster.AppName, _ api.Rollback) (*api.DeployResult, error) {
 	return f.deploy(ctx, "Rollback", app)
 }

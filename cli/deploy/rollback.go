@@ -3,8 +3,6 @@ package deploy
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -21,10 +19,12 @@ func RollbackVerb() *command.Verb {
 		Summary: "roll back code and config to an earlier release", Args: "[VERSION]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true,
 		Flags: append(command.WaitFlags(command.YesFlag()),
+			&cli.StringFlag{Name: "confirm", Usage: "`APP`: confirm a rollback that moves the app to another database or volume"},
 			&cli.BoolFlag{Name: "again",
 				Usage: "retry a failed release, for example after fixing a dependency"}), Run: rollback,
 		About: "Creates a new release from an earlier one. VERSION defaults to the previous release. Failed releases\n" +
-			"are not eligible, but you can retry one with --again.",
+			"are not eligible, but you can retry one with --again. The variables of links stay as they are, and so\n" +
+			"do the jobs, sizes and health checks that were set by command.",
 		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again"}}
 }
 
@@ -43,15 +43,12 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	if err := showRollback(ctx, in, rel); err != nil {
-		return err
-	}
-	if err := in.Confirm(ctx, "Return "+string(in.App)+" to "+rel.Version.String()+
-		"? Code and config are rolled back; data is not changed."); err != nil {
+	request, err := confirmRollback(ctx, in, api.Rollback{To: rel.Version})
+	if err != nil {
 		return err
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.Client.Rollback(ctx, in.App, api.Rollback{To: rel.Version})
+		return in.Client.Rollback(ctx, in.App, request)
 	})
 	if err != nil {
 		return err
@@ -65,16 +62,34 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// showRollback prints the target release and the changes that the rollback makes.
-func showRollback(ctx context.Context, in *command.Invocation, to *cluster.Release) error {
+// confirmRollback prints the changes that a rollback makes, asks for a confirmation, and returns the confirmed request.
+func confirmRollback(ctx context.Context, in *command.Invocation, request api.Rollback) (api.Rollback, error) {
 	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
-		return err
+		return request, err
 	}
-	for _, line := range rollbackLines(app.Release, to) {
+	// A deployment in progress can make the current release a valid target by the time that the rollback has its turn.
+	plan := &api.RollbackPlan{}
+	if app.Release != nil && app.Current == request.To {
+		plan.Release = *app.Release
+	} else if plan, err = in.Client.PlanRollback(ctx, in.App, request); err != nil {
+		return request, err
+	}
+	for _, line := range rollbackLines(app.Release, &plan.Release) {
 		in.Out.Notef("  %s\n", line)
 	}
-	return nil
+	for _, kept := range plan.Kept {
+		in.Out.Notef("  stays   %s, because %s\n", kept.Name, kept.Reason)
+	}
+	for _, mount := range plan.Mounts {
+		in.Out.Notef("  mounts  %s\n", mount)
+	}
+	if request.MoveData = len(plan.Moves) > 0; request.MoveData {
+		err = in.ConfirmName(ctx, string(in.App), api.DescribeMoves(plan.Moves))
+	} else if !request.Again {
+		err = in.Confirm(ctx, fmt.Sprintf("Return %s to %s? Code and config are rolled back; data is not changed.", in.App, request.To))
+	}
+	return request, err
 }
 
 // rollbackLines describes the changes from release now, which may be nil, to release to. It names config keys but not
@@ -93,10 +108,8 @@ func rollbackLines(now, to *cluster.Release) []string {
 		code = "unchanged"
 	}
 	lines = append(lines, "code    "+code)
-	for _, t := range slices.Sorted(maps.Keys(to.Processes)) {
-		if p, ok := now.Processes[t]; ok && p.Summary() != to.Processes[t].Summary() {
-			lines = append(lines, fmt.Sprintf("%-7s %s (now %s)", t, format.OneLine(to.Processes[t].Summary()), format.OneLine(p.Summary())))
-		}
+	for _, d := range cluster.ProcessDifferences(now, to) {
+		lines = append(lines, fmt.Sprintf("%-7s %s", d.Type, format.OneLine(d.String())))
 	}
 	for _, d := range cluster.ConfigDifferences(filesOf(now), filesOf(to)) {
 		lines = append(lines, "file    "+describeDifference(d))
@@ -137,8 +150,12 @@ func tryAgain(ctx context.Context, in *command.Invocation, version cluster.Relea
 		return cluster.Invalid("version", "--again requires a failed release").
 			WithHint("list releases: paas releases -a " + string(in.App))
 	}
+	request, err := confirmRollback(ctx, in, api.Rollback{To: version, Again: true})
+	if err != nil {
+		return err
+	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.Client.Rollback(ctx, in.App, api.Rollback{To: version, Again: true})
+		return in.Client.Rollback(ctx, in.App, request)
 	})
 	if err != nil {
 		return err

@@ -51,10 +51,13 @@ func apply(ctx context.Context, in *command.Invocation) error {
 		return cluster.Conflict("plan_stale", "nothing was applied").Because("the plan is now %s, not %.20q", plan.ID, id).
 			WithHint("review the new plan: paas plan")
 	}
-	if plan.Changed() && !in.IsSet("plan") {
-		if err := in.Confirm(ctx, "Apply this plan?"); err != nil {
-			return err
-		}
+	if file.Project.MoveData = len(plan.Moves) > 0; file.Project.MoveData {
+		err = in.ConfirmName(ctx, string(plan.Project), api.DescribeMoves(plan.Moves))
+	} else if plan.Changed() && !in.IsSet("plan") {
+		err = in.Confirm(ctx, "Apply this plan?")
+	}
+	if err != nil {
+		return err
 	}
 	a := &applier{Invocation: in, result: result{Plan: plan}, logs: map[string][]string{}}
 	a.result.Releases, err = spec.Apply(ctx, in.Client, file, plan, a.reporter)

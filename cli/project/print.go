@@ -39,6 +39,14 @@ func printPlan(o *display.Output, plan *api.ProjectPlan) {
 			line("%s", text)
 		}
 	}
+	if len(plan.Moves) > 0 {
+		line("")
+		line("Moves to other data:")
+		for _, m := range plan.Moves {
+			line("  %s", m)
+		}
+		line("  No data is copied. To stay with the data in use, name it in the file.")
+	}
 	if counts[api.ActionKeep] < len(plan.Services) {
 		line("")
 	}

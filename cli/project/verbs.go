@@ -38,6 +38,7 @@ func ApplyVerb() *command.Verb {
 			"release for each changed app, in the order of depends_on. A release that fails is rolled back, and\n" +
 			"the services that depend on it are left as they are. After a failure or an interruption, run it again.",
 		Flags: fileFlags(command.YesFlag(),
+			&cli.StringFlag{Name: "confirm", Usage: "`PROJECT`: confirm a plan that moves a service to another database or volume"},
 			&cli.StringFlag{Name: "plan", Usage: "`ID`: apply only if the plan still has this ID, as paas plan has shown it"}),
 		Examples: []string{"paas apply", "paas apply --yes --prune", "paas apply --template gitea -p code"}}
 }

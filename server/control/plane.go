@@ -205,6 +205,10 @@ func (p *Plane) Seal(app cluster.AppKey, values map[string]cluster.Redacted) (ma
 	return sealed, nil
 }
 
+// LoginPurpose is the purpose of the sealed passwords of databases. It names no database, because both sides of an
+// upgrade have the same logins.
+const LoginPurpose = "services/login"
+
 // Unseal decrypts the config values of an app or a release.
 func (p *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (map[string]cluster.Redacted, error) {
 	plain := make(map[string]cluster.Redacted, len(config))

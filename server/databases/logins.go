@@ -18,12 +18,9 @@ import (
 	"paas/wait"
 )
 
-// LoginPurpose names no service, because both services of an upgrade have the same logins.
-const LoginPurpose = "services/login"
-
 // newLogin generates a password for the database user that follows the given one.
 func newLogin(c *control.Plane, recipe *services.Recipe, after string) (cluster.Login, error) {
-	password, err := c.Sealer.Seal([]byte(identity.NewSecret().Reveal()), LoginPurpose)
+	password, err := c.Sealer.Seal([]byte(identity.NewSecret().Reveal()), control.LoginPurpose)
 	return cluster.Login{User: recipe.UserAfter(after), Password: password}, err
 }
 
@@ -31,7 +28,7 @@ func newLogin(c *control.Plane, recipe *services.Recipe, after string) (cluster.
 func serviceURL(
 	c *control.Plane, app *cluster.App, recipe *services.Recipe, host cluster.Hostname, database string,
 ) (cluster.Redacted, error) {
-	password, err := c.Sealer.Open(app.Logins[0].Password, LoginPurpose)
+	password, err := c.Sealer.Open(app.Logins[0].Password, control.LoginPurpose)
 	process := deploy.ProcessesOf(c.Store.State(), app.Name, app.Current)[app.Service.Process()]
 	return recipe.URLAt(process,
 		services.Address{Host: host, User: app.Logins[0].User, Password: cluster.Redacted(password), Database: database}), err
@@ -62,7 +59,7 @@ func (s *Manager) applyLogins(ctx context.Context, name cluster.AppName) error {
 	}
 	var lines string
 	for _, l := range app.Logins {
-		password, err := s.Sealer.Open(l.Password, LoginPurpose)
+		password, err := s.Sealer.Open(l.Password, control.LoginPurpose)
 		if err != nil {
 			return err
 		}

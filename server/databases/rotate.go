@@ -150,11 +150,11 @@ func renewedValues(c *control.Plane, st *cluster.State, apps []cluster.AppName, 
 type loginChange struct{ old, next string }
 
 func changeOfLogin(c *control.Plane, old, next cluster.Login) (loginChange, error) {
-	from, err := c.Sealer.Open(old.Password, LoginPurpose)
+	from, err := c.Sealer.Open(old.Password, control.LoginPurpose)
 	if err != nil {
 		return loginChange{}, err
 	}
-	to, err := c.Sealer.Open(next.Password, LoginPurpose)
+	to, err := c.Sealer.Open(next.Password, control.LoginPurpose)
 	return loginChange{old.User + ":" + string(from), next.User + ":" + string(to)}, err
 }
 

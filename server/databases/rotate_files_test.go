@@ -59,7 +59,7 @@ func TestRotationStopsBeforeItChangesAnAppWithThePasswordInAFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		login := func(password string) cluster.Login {
-			box, err := p.Sealer.Seal([]byte(password), LoginPurpose)
+			box, err := p.Sealer.Seal([]byte(password), control.LoginPurpose)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -24,6 +24,8 @@ type Override struct {
 	// Mounts and IfLatest are those of command.CreateRelease.
 	Mounts   *cluster.MountSet
 	IfLatest *cluster.ReleaseVersion
+	// MovesData is set if the user has confirmed that the release uses another database or volume.
+	MovesData bool
 	// Pull pulls the image, or the base images, again. IfNewer makes no release if that yields the current image.
 	Pull, IfNewer bool
 }
@@ -102,7 +104,7 @@ func Redeclare(p *control.Plane, st *cluster.State, app *cluster.App, o Override
 // addTo sets the fields of a release that come from o.
 func (o Override) addTo(p *control.Plane, app *cluster.App, c *command.CreateRelease) (err error) {
 	c.Declaration, c.Files, c.SourceDigest, c.IfLatest = o.Declaration, o.Files, o.SourceDigest, o.IfLatest
-	c.UnsetConfig, c.Mounts = o.Config.Unset, o.Mounts
+	c.UnsetConfig, c.Mounts, c.MovesData = o.Config.Unset, o.Mounts, o.MovesData
 	if len(o.Config.Set) > 0 {
 		c.SetConfig, err = p.Seal(app.Key(), o.Config.Set)
 	}

@@ -5,10 +5,8 @@ import (
 	"io"
 	"slices"
 
-	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/store/command"
 )
 
 // releasesShown is the default length of a list of releases.
@@ -43,29 +41,6 @@ func (s *releaseService) Release(ctx context.Context, app cluster.AppName, v clu
 		return nil, err
 	}
 	return st.Release(app, v)
-}
-
-func (s *releaseService) Rollback(ctx context.Context, app cluster.AppName, in api.Rollback) (*api.DeployResult, error) {
-	if _, _, err := s.FindApp(ctx, app); err != nil {
-		return nil, err
-	}
-	leave, err := s.deployer.Turn(ctx, control.NewReport(nil), app, "a rollback by "+s.By(ctx).Actor)
-	if err != nil {
-		return nil, err
-	}
-	defer leave()
-	change := command.Rollback{By: s.By(ctx), App: app, To: in.To, Again: in.Again}
-	if err := s.findImage(ctx, change); err != nil {
-		return nil, err
-	}
-	if err := roomForRollback(s.Store.State(), change); err != nil {
-		return nil, err
-	}
-	out, err := s.Store.Propose(ctx, change)
-	if err != nil {
-		return nil, err
-	}
-	return &api.DeployResult{App: app, Release: out.Release, Deployment: out.Deployment, URL: s.AppURL(s.Store.State(), app)}, nil
 }
 
 func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {

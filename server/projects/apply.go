@@ -41,7 +41,7 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 	}
 	leave() // the release waits for the turn again, and IfRelease catches a concurrent one
 	p, err := m.begin(ctx, api.Project{Name: in.Project, Services: []api.ProjectService{in.Service},
-		Skipped: in.Skipped, Pull: in.Pull}, r)
+		Skipped: in.Skipped, Pull: in.Pull, MoveData: in.MoveData}, r)
 	if err != nil {
 		return nil, err
 	}

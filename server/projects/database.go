@@ -93,6 +93,12 @@ func (p *pass) createDatabase(ctx context.Context, s *service) error {
 		return err
 	}
 	p.noteRenamedDatabase(s)
+	for v := range p.st.VolumesOf(in.Name) {
+		if v.Written && !v.Destroyed && !in.Reuse {
+			p.note(s, "x-paas.managed", "to use that data, name its version in the file, and add reuse: true to x-paas.managed",
+				"the database starts empty, without the data that an earlier one has left in volume %s", v.Name)
+		}
+	}
 	text := fmt.Sprintf("%s, plan %s", create.Service, cmp.Or(db.Plan, services.DefaultPlan))
 	if in.Standby || in.Sync {
 		text += ", " + db.Standby + " standby"

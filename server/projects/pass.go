@@ -33,6 +33,7 @@ type pass struct {
 	orphans []api.ServicePlan
 
 	notes, refusals []api.PlanNote
+	moves           []api.DataMove
 	// failure is the first error of an apply, which ends it.
 	failure error
 }

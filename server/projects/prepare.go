@@ -56,6 +56,10 @@ func (p *pass) checkApp(s *service) error {
 		return refused.Because("the file has defined its process, so it cannot change to code: push").
 			WithHint("use code: keep, which also lets you push its code")
 	case s.Adopt && s.App != name:
+		if _, err := p.st.App(s.App); err == nil {
+			return refused.Because("x-paas.app names %s, which is another app", s.App).
+				WithHint(fmt.Sprintf("to use %s instead, also give the service a new name in the file", s.App))
+		}
 		return refused.Because("x-paas.app names %s", s.App).WithHint(fmt.Sprintf("rename the app first: paas apps rename %s -a %s", s.App, name))
 	}
 	if app.Project != nil && app.Project.Service != s.Name {

@@ -114,7 +114,7 @@ func (m *Manager) PrepareProject(ctx context.Context, in api.Project, send func(
 	defer leave()
 	plan, err := m.plan(ctx, in)
 	if err == nil {
-		err = applicable(plan, in.IfPlan)
+		err = cmp.Or(applicable(plan, in.IfPlan), checkConfirmed(in, plan.Moves))
 	}
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func applicable(plan *api.ProjectPlan, id string) error {
 
 // result returns the plan that a pass has made.
 func (p *pass) result() *api.ProjectPlan {
-	plan := &api.ProjectPlan{Project: p.project.Name, Notes: p.notes, Refusals: p.refusals}
+	plan := &api.ProjectPlan{Project: p.project.Name, Notes: p.notes, Refusals: p.refusals, Moves: p.moves}
 	id := p.Sealer.NewMAC()
 	_ = json.NewEncoder(id).Encode(p.project.Services) // they were decoded from JSON; the changes omit their values
 	for _, s := range p.services {
@@ -169,6 +169,9 @@ func (p *pass) result() *api.ProjectPlan {
 		changes := slices.DeleteFunc(slices.Clone(s.Changes), func(c api.PlanChange) bool { return c.Subject == "wait" || c.Subject == "run" })
 		_, _ = fmt.Fprintf(id, "%s %s %d %d %t %q %q\n", s.Service, s.App, p.before.BornOf(s.App), s.Latest,
 			s.Action == api.ActionDestroy, changes, s.Public) // a hash never fails
+	}
+	for _, m := range plan.Moves {
+		_, _ = fmt.Fprintln(id, m) // a hash never fails
 	}
 	plan.ID = hex.EncodeToString(id.Sum(nil)[:6])
 	return plan

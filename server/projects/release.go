@@ -132,7 +132,7 @@ func (p *pass) compare(s *service) (*update, error) {
 	}
 	u.changed = len(s.plan.Changes) > recorded
 	u.IfNewer = u.IfNewer && !u.changed
-	return u, nil
+	return u, p.compareData(s, u)
 }
 
 func (p *pass) compareImage(s *service, u *update) error {
@@ -234,7 +234,7 @@ func (p *pass) wantedConfig(s *service, values, have map[string]cluster.Redacted
 	for _, l := range links {
 		existing, _ := p.app(s).LinkTo(l.to.Name)
 		old, had := have[l.variable]
-		elsewhere := strings.Contains(old.Reveal(), ".internal") && !strings.Contains(old.Reveal(), string(l.host)) // as after a rollback
+		elsewhere := strings.Contains(old.Reveal(), ".internal") && !strings.Contains(old.Reveal(), string(l.host)) // after an older version's rollback
 		if had && existing.Variable == l.variable && !elsewhere {
 			want[l.variable] = old
 		} else if l.variable != "" && err == nil {

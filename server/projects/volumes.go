@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/datarefs"
 	"paas/store/command"
 )
 
@@ -98,6 +99,9 @@ func (p *pass) arrange(s *service) (err error) {
 	s.recordQuantities(p.app(s), p.current(s), c.Quantities)
 	if !p.followsRelease(s) {
 		if c.Mounts, err = p.compareMounts(s); err != nil {
+			return err
+		}
+		if err := p.recordMoves(datarefs.VolumeMoves(p.st, c.App, c.Mounts)); err != nil {
 			return err
 		}
 		s.plan.Restart = c.Mounts != nil && p.current(s) != nil

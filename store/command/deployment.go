@@ -153,7 +153,7 @@ func settleRelease(b By, d *cluster.Draft, x *cluster.Deployment) {
 		adoptJobs(b, s, &app, found.Current)
 		adoptPolicies(b, d, &app)
 	} else if current, err := s.Release(x.App, app.Current); err == nil {
-		app.Config = cluster.CloneConfig(current.Config)
+		revertConfig(&app, current, x)
 	}
 	d.PutApp(app)
 }
@@ -335,10 +335,10 @@ func recordRelapse(b By, d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	adoptJobs(b, s, &app, old.Current)
 	adoptPolicies(b, d, &app)
 	if next := s.ActiveDeployment(x.App); next == nil {
-		app.Config = cluster.CloneConfig(back.Config)
+		revertConfig(&app, back, &x)
 	} else { // the next deployment is running its release command: it keeps its config, and now replaces the restored release
 		n := *next
-		n.From, n.Returns = x.From, true
+		n.From, n.Returns = x.From, !n.MovesData
 		d.PutDeployment(n)
 	}
 	d.PutApp(app)

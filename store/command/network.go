@@ -47,6 +47,7 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.check(d.State(), &app, link); err != nil {
 		return Outcome{}, err
 	}
+	before := app
 	config := ChangeConfig{By: c.By, App: c.App, Set: map[string]cluster.Secret{c.Variable: c.URL}}
 	added := slices.Sorted(maps.Keys(c.Databases))
 	for _, name := range added {
@@ -71,7 +72,43 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutApp(app)
 	c.event(d, cluster.Event{Action: "link.created", App: c.App, Target: string(c.To),
 		Text: fmt.Sprintf("%s linked to %s at %s", c.App, c.To, link.Host)})
-	return config.apply(d)
+	out, err := config.apply(d)
+	recordRelink(d, out.Deployment, &before, link)
+	return out, err
+}
+
+// recordRelink prepares the deployment that sets the variables of link for its failure. before is the app without that
+// change.
+func recordRelink(d *cluster.Draft, id cluster.DeploymentID, before *cluster.App, link cluster.Link) {
+	found, err := d.State().Deployment(id)
+	if err != nil || d.State().Settings().FeatureLevel < cluster.LevelDataOwners {
+		return
+	}
+	x := *found
+	x.Relink = &cluster.Relink{Before: append([]cluster.Link(nil), before.Links...)}
+	d.PutDeployment(x)
+	was, _ := before.LinkTo(link.To)
+	if slices.ContainsFunc(before.VariablesOf(link), func(key string) bool { return !slices.Contains(was.Variables(), key) }) {
+		skipTrial(d, id) // the link has replaced the address of other data
+	}
+}
+
+// revertConfig gives app the config of the release that serves after x has failed, and returns the variables of its
+// links to those that had them.
+func revertConfig(app *cluster.App, serves *cluster.Release, x *cluster.Deployment) {
+	app.Config = cluster.CloneConfig(serves.Config)
+	if x.Relink == nil {
+		return
+	}
+	app.Links = slices.Clone(app.Links)
+	for i, l := range app.Links {
+		app.Links[i] = withoutVariables(l, app.Config)
+		for _, was := range x.Relink.Before {
+			if was.Host == l.Host {
+				app.Links[i].Variable, app.Links[i].Databases = was.Variable, was.Databases
+			}
+		}
+	}
 }
 
 func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) error {

@@ -2,10 +2,8 @@ package command
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"paas/cluster"
 )
@@ -54,9 +52,14 @@ type CreateRelease struct {
 	Mounts *cluster.MountSet `cbor:",omitempty"`
 	// IfLatest refuses the release unless it is the app's latest release number; nil accepts any.
 	IfLatest *cluster.ReleaseVersion `cbor:",omitempty"`
+	// MovesData marks a release with another database or volume. Once it is live, it is not rolled back automatically.
+	MovesData bool `cbor:",omitempty"`
 }
 
 func (c CreateRelease) fieldLevel() int {
+	if c.MovesData {
+		return cluster.LevelDataOwners
+	}
 	if c.Origin != nil || c.PromotedFrom != "" || len(c.Files) > 0 || c.Declaration != nil || c.SourceDigest != "" ||
 		len(c.SetConfig)+len(c.UnsetConfig) > 0 || c.IfLatest != nil || c.Mounts != nil || c.CommitInfo != nil {
 		return cluster.LevelDelivery
@@ -96,12 +99,16 @@ func (c CreateRelease) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	d.PutApp(app)
-	return startRelease(c.By, d, cluster.Release{
+	out, err := startRelease(c.By, d, cluster.Release{
 		App: c.App, Description: c.Description, Build: c.Build, Commit: c.Commit, Image: c.Image,
 		Processes: c.Processes, Rollout: c.Rollout, Pushed: c.Pushed, Prebuilt: c.Prebuilt, Variants: c.Variants,
 		Origin: c.Origin, PromotedFrom: c.PromotedFrom, Files: c.Files, Declaration: c.Declaration, SourceDigest: c.SourceDigest,
 		Mounts: c.Mounts, CommitInfo: c.CommitInfo,
 	}, c.Push, c.Canary)
+	if c.MovesData {
+		skipTrial(d, out.Deployment)
+	}
+	return out, err
 }
 
 // CheckLatest returns a KindConflict error unless latest is nil or the number of the app's latest release.
@@ -184,113 +191,4 @@ func withDefaults(m map[cluster.ProcessType]cluster.Process) map[cluster.Process
 		out[t] = p
 	}
 	return out
-}
-
-// Rollback makes a new release from an old one, config included. To is 0 for
-// the newest succeeded release before the current one. Only succeeded releases
-// are eligible, or with Again only failed ones: what they lacked may be there now.
-type Rollback struct {
-	By
-	App   cluster.AppName
-	To    cluster.ReleaseVersion
-	Again bool `cbor:",omitempty"`
-}
-
-func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
-	app, err := liveApp(d, c.App)
-	if err != nil {
-		return Outcome{}, err
-	}
-	if err := noActiveDeployment(d, c.App); err != nil {
-		return Outcome{}, err
-	}
-	if c.Again {
-		return c.again(d, &app)
-	}
-	if app.Current == 0 {
-		return Outcome{}, noRelease(c.App)
-	}
-	old, err := c.target(d.State(), &app)
-	if err != nil {
-		return Outcome{}, err
-	}
-	app.Config = cluster.CloneConfig(old.Config)
-	d.PutApp(app)
-	next := *old
-	if next.Mounts, err = restoredMounts(d.State(), old); err != nil {
-		return Outcome{}, err
-	}
-	next.RollbackOf, next.Description = old.Version, fmt.Sprintf("Rollback to %s", old.Version)
-	return startRelease(c.By, d, next, nil, nil)
-}
-
-// again makes a new release from one that failed.
-func (c Rollback) again(d *cluster.Draft, app *cluster.App) (Outcome, error) {
-	old, err := d.State().Release(app.Name, c.To)
-	if err != nil {
-		return Outcome{}, err
-	}
-	if old.State != cluster.ReleaseFailed {
-		return Outcome{}, cluster.Conflict("release_not_failed", "%s of app %s cannot be retried", old.Version, app.Name).Because("it did not fail").
-			WithHint(fmt.Sprintf("roll back to it instead: paas rollback %s -a %s", old.Version, app.Name))
-	}
-	// Before the first success, changes of the config make no release, and a failure does not revert them.
-	if app.Current != 0 || d.State().Settings().FeatureLevel < cluster.LevelDelivery {
-		app.Config = cluster.CloneConfig(old.Config)
-		d.PutApp(*app)
-	}
-	next := *old
-	if next.Mounts, err = restoredMounts(d.State(), old); err != nil {
-		return Outcome{}, err
-	}
-	next.RollbackOf, next.Description = 0, fmt.Sprintf("Try %s again", old.Version)
-	return startRelease(c.By, d, next, nil, nil)
-}
-
-// target finds the release to go back to.
-func (c Rollback) target(s *cluster.State, app *cluster.App) (*cluster.Release, error) {
-	var before *cluster.Release
-	var eligible []string
-	for r := range s.Releases(app.Name) {
-		if r.State != cluster.ReleaseSucceeded || r.Version == app.Current {
-			continue
-		}
-		eligible = append(eligible, r.Version.String())
-		if r.Version < app.Current {
-			before = r
-		}
-	}
-	if c.To == 0 {
-		if before == nil {
-			return nil, cluster.Conflict("no_rollback", "app %s has nothing to roll back to", app.Name).Because("no release before %s succeeded", app.Current)
-		}
-		return before, nil
-	}
-	old, err := s.Release(app.Name, c.To)
-	if err != nil {
-		return nil, err
-	}
-	if old.Version == app.Current {
-		return nil, cluster.Conflict("release_current", "%s of app %s is already the current release", old.Version, app.Name)
-	}
-	if old.State != cluster.ReleaseSucceeded {
-		e := cluster.Conflict("release_failed", "cannot roll back to %s of app %s", old.Version, app.Name).Because("it failed to start, or crashed after going live")
-		if len(eligible) > 0 {
-			e = e.WithHint("choose one of: " + strings.Join(eligible, ", "))
-		}
-		return nil, e
-	}
-	return old, nil
-}
-
-// Target returns the release whose image and config c would bring back in s, or why there is none.
-func (c Rollback) Target(s *cluster.State) (*cluster.Release, error) {
-	app, err := s.App(c.App)
-	if err != nil {
-		return nil, err
-	}
-	if c.Again {
-		return s.Release(c.App, c.To)
-	}
-	return c.target(s, app)
 }

@@ -116,6 +116,7 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 		c.Changes = append(c.Changes, list)
 	}
 	addNotes("Notes", "i", plan.Notes)
+	c.AskAboutMoves(plan.Moves)
 	if plan.Verdict != nil {
 		c.Text = []string{spec.Verdict(plan.Verdict)}
 	}
@@ -141,6 +142,7 @@ func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (*web.Ta
 		return nil, cluster.Conflict("plan_stale", "nothing was applied").Because("the cluster has changed since the plan was made").
 			WithHint("go back, and review the new plan")
 	}
+	file.Project.MoveData = v.Form().Checked("move_data")
 	return &web.Task{Page: v.ClusterView("", "", "/").With("paas apply", nil), Heading: "Applying " + string(plan.Project), Back: "/",
 		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
 			web.Step(report, "Preparing %s", plan.Project)

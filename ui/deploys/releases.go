@@ -3,6 +3,7 @@ package deploys
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -73,10 +74,10 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	var old *cluster.Release
+	var plan *api.RollbackPlan
 	var all []cluster.Release
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() (err error) { old, err = v.API.Release(ctx, a.Name, to); return err })
+	g.Go(func() (err error) { plan, err = v.API.PlanRollback(ctx, a.Name, api.Rollback{To: to}); return err })
 	g.Go(func() (err error) { all, err = v.API.Releases(ctx, a.Name, releasesAll); return err })
 	if err := g.Wait(); err != nil {
 		return nil, err
@@ -88,11 +89,12 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 		Text: []string{fmt.Sprintf("This restores the code and config of %s. The rollout replaces %s one at a time "+
 			"with no downtime.", to, humanize.Replicas(a.Wanted))}}
 	if a.Release != nil {
-		c.Changes = rollbackChanges(a.Release, old, all)
+		c.Changes = append(rollbackChanges(a.Release, &plan.Release, all), planChanges(a.Release, plan)...)
 		if _, ran := a.Release.Processes[cluster.ProcessRelease]; ran {
 			c.Warning = "Changes made by release commands, such as database migrations, are not undone."
 		}
 	}
+	c.AskAboutMoves(plan.Moves)
 	return web.Confirm(v.AppView(a, "", "Rollback", "/releases"), c, fmt.Sprintf("paas rollback %s -a %s", to, a.Name)), nil
 }
 
@@ -120,6 +122,21 @@ func rollbackChanges(now, old *cluster.Release, all []cluster.Release) []web.Cha
 	return []web.Changes{code, config}
 }
 
+// planChanges lists the processes and mounts that a rollback changes, and the variables that it leaves alone.
+func planChanges(now *cluster.Release, plan *api.RollbackPlan) []web.Changes {
+	processes, mounts, kept := web.Changes{Title: "Processes and jobs"}, web.Changes{Title: "Volumes"}, web.Changes{Title: "Not rolled back"}
+	for _, d := range cluster.ProcessDifferences(now, &plan.Release) {
+		processes.Lines = append(processes.Lines, web.Change{Sign: "~", Name: string(d.Type), Text: d.String()})
+	}
+	for _, text := range plan.Mounts {
+		mounts.Lines = append(mounts.Lines, web.Change{Sign: "+", Text: text})
+	}
+	for _, k := range plan.Kept {
+		kept.Lines = append(kept.Lines, web.Change{Sign: "=", Name: k.Name, Text: "stays, because " + k.Reason})
+	}
+	return slices.DeleteFunc([]web.Changes{processes, mounts, kept}, func(c web.Changes) bool { return len(c.Lines) == 0 })
+}
+
 // configChanges lists the keys that differ, without their secret values.
 func configChanges(now, next map[string]cluster.Secret) []web.Change {
 	var out []web.Change
@@ -142,7 +159,7 @@ func rollBack(ctx context.Context, v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	res, err := v.API.Rollback(ctx, app, api.Rollback{To: to})
+	res, err := v.API.Rollback(ctx, app, api.Rollback{To: to, MoveData: v.Form().Checked("move_data")})
 	if err != nil {
 		return "", err
 	}

@@ -3,6 +3,7 @@ package web
 import (
 	"strings"
 
+	"paas/api"
 	"paas/cluster"
 )
 
@@ -69,6 +70,20 @@ type Confirmation struct {
 	// Again is the URL of the original form, which gets Fields for editing; "" offers no way back.
 	Again string
 	Risky bool
+	// MovesData adds the checkbox move_data, which the user must select.
+	MovesData bool
+}
+
+// AskAboutMoves lists the moves to other data first, and requires a separate confirmation if there are any.
+func (c *Confirmation) AskAboutMoves(moves []api.DataMove) {
+	if len(moves) == 0 {
+		return
+	}
+	list := Changes{Title: "Moves to other data"}
+	for _, m := range moves {
+		list.Lines = append(list.Lines, Change{Sign: "!", Text: m.String()})
+	}
+	c.Changes, c.MovesData, c.Risky = append([]Changes{list}, c.Changes...), true, true
 }
 
 // LongField is a text area.

@@ -1,0 +1,183 @@
+package command
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+
+	"paas/cluster"
+)
+
+// Rollback makes a new release from an old one, config included. To is 0 for the newest succeeded release before the
+// current one. Only succeeded releases are eligible, or with Again only failed ones: what they lacked may be there now.
+// From cluster.LevelDataOwners on, the app keeps its manual settings.
+type Rollback struct {
+	By
+	App   cluster.AppName
+	To    cluster.ReleaseVersion
+	Again bool `cbor:",omitempty"`
+	// Keep lists the variables that stay as they are now, set or unset. The proposer chooses them, because it can
+	// decrypt their values.
+	Keep []string `cbor:",omitempty"`
+	// MovesData is as in CreateRelease.
+	MovesData bool `cbor:",omitempty"`
+}
+
+func (c Rollback) fieldLevel() int {
+	if len(c.Keep) > 0 || c.MovesData {
+		return cluster.LevelDataOwners
+	}
+	return 0
+}
+
+func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := noActiveDeployment(d, c.App); err != nil {
+		return Outcome{}, err
+	}
+	next, err := c.Next(d.State())
+	if err != nil {
+		return Outcome{}, err
+	}
+	app.Config = next.Config
+	d.PutApp(app)
+	out, err := startRelease(c.By, d, *next, nil, nil)
+	if c.MovesData {
+		skipTrial(d, out.Deployment)
+	}
+	return out, err
+}
+
+// Next returns the release that c would make in s. It still has the version, author and time of the target, and its
+// Mounts are nil unless they change.
+func (c Rollback) Next(s *cluster.State) (*cluster.Release, error) {
+	app, err := s.App(c.App)
+	if err != nil {
+		return nil, err
+	}
+	old, err := c.Target(s)
+	if err != nil {
+		return nil, err
+	}
+	next, level := *old, s.Settings().FeatureLevel
+	next.RollbackOf, next.Description = old.Version, fmt.Sprintf("Rollback to %s", old.Version)
+	if c.Again {
+		next.RollbackOf, next.Description = 0, fmt.Sprintf("Try %s again", old.Version)
+	}
+	next.Config = cluster.CloneConfig(old.Config)
+	for _, key := range c.Keep {
+		delete(next.Config, key)
+		if value, set := app.Config[key]; set {
+			next.Config[key] = value
+		}
+	}
+	// Before the first success, changes of the config make no release, and a failure does not revert them.
+	if app.Current == 0 && level >= cluster.LevelDelivery {
+		next.Config = app.Config
+	}
+	// A failed release that follows the current one has the newer settings.
+	if current, err := s.Release(c.App, app.Current); err == nil && old.Version < app.Current && level >= cluster.LevelDataOwners {
+		next.Processes = withManualSettings(old, current)
+		if err := cluster.ValidateProcesses(next.Processes); err != nil {
+			return nil, err
+		}
+	}
+	if next.Mounts, err = restoredMounts(s, old); err != nil {
+		return nil, err
+	}
+	return &next, nil
+}
+
+// withManualSettings returns the processes of old with the sizes, health checks and jobs that were set by command in
+// current. As in a deployment, a process type of the source replaces a job of the same name.
+func withManualSettings(old, current *cluster.Release) map[cluster.ProcessType]cluster.Process {
+	all := cluster.CloneConfig(old.Processes)
+	maps.DeleteFunc(all, func(t cluster.ProcessType, p cluster.Process) bool {
+		_, exists := current.Processes[t]
+		return p.ManualJob() != nil && !exists
+	})
+	for t, now := range current.Processes { // each type once: order does not matter
+		p, exists := all[t]
+		switch {
+		case now.ManualJob() != nil && (!exists || p.ManualJob() != nil):
+			base := old.JobProcess()
+			now.Constraints, now.Container = base.Constraints, base.Container
+			all[t] = now
+		case now.Manual != nil && now.ManualJob() == nil && exists:
+			m := *now.Manual
+			if m.Check != nil && (p.Job != nil || p.Port == 0 && m.Check.NeedsPort()) {
+				m.Check = nil
+			}
+			all[t] = p.With(m)
+		}
+	}
+	return all
+}
+
+// Target returns the release whose image and config c would bring back in s, or why there is none.
+func (c Rollback) Target(s *cluster.State) (*cluster.Release, error) {
+	app, err := s.App(c.App)
+	switch {
+	case err != nil:
+		return nil, err
+	case !c.Again && app.Current == 0:
+		return nil, noRelease(c.App)
+	case !c.Again:
+		return c.succeededTarget(s, app)
+	}
+	old, err := s.Release(c.App, c.To)
+	if err == nil && old.State != cluster.ReleaseFailed {
+		return nil, cluster.Conflict("release_not_failed", "%s of app %s cannot be retried", old.Version, app.Name).
+			Because("it did not fail").WithHint(fmt.Sprintf("roll back to it instead: paas rollback %s -a %s", old.Version, app.Name))
+	}
+	return old, err
+}
+
+// succeededTarget finds the release to go back to.
+func (c Rollback) succeededTarget(s *cluster.State, app *cluster.App) (*cluster.Release, error) {
+	var before *cluster.Release
+	var eligible []string
+	for r := range s.Releases(app.Name) {
+		if r.State != cluster.ReleaseSucceeded || r.Version == app.Current {
+			continue
+		}
+		eligible = append(eligible, r.Version.String())
+		if r.Version < app.Current {
+			before = r
+		}
+	}
+	if c.To == 0 {
+		if before == nil {
+			return nil, cluster.Conflict("no_rollback", "app %s has nothing to roll back to", app.Name).Because("no release before %s succeeded", app.Current)
+		}
+		return before, nil
+	}
+	old, err := s.Release(app.Name, c.To)
+	if err != nil {
+		return nil, err
+	}
+	if old.Version == app.Current {
+		return nil, cluster.Conflict("release_current", "%s of app %s is already the current release", old.Version, app.Name)
+	}
+	if old.State != cluster.ReleaseSucceeded {
+		e := cluster.Conflict("release_failed", "cannot roll back to %s of app %s", old.Version, app.Name).Because("it failed to start, or crashed after going live")
+		if len(eligible) > 0 {
+			e = e.WithHint("choose one of: " + strings.Join(eligible, ", "))
+		}
+		return nil, e
+	}
+	return old, nil
+}
+
+// skipTrial keeps a deployment from being rolled back automatically once it is live, because the previous release uses
+// other data. It does nothing if there is no such deployment.
+func skipTrial(d *cluster.Draft, id cluster.DeploymentID) {
+	if found, err := d.State().Deployment(id); err == nil {
+		x := *found
+		x.Returns, x.MovesData = false, true
+		d.PutDeployment(x)
+	}
+}
