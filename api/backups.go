@@ -74,6 +74,9 @@ type CopyVolume struct {
 	Name   cluster.VolumeName `json:"name"`
 	Node   string             `json:"node,omitempty" doc:"Name or ID of the node for the copy"`
 	To     time.Time          `json:"to,omitzero" required:"false" doc:"Restore the last backup before this time; by default the latest"`
+	// InPlace makes the restored data replace the volume. Name is then empty, and the server names the old data.
+	InPlace bool               `json:"in_place,omitempty" doc:"Replace the volume with the restored data, and keep the old data in another volume"`
+	From    cluster.VolumeName `json:"from,omitempty" doc:"With in_place, copy this volume instead of a backup"`
 }
 
 // BackupStorage names the bucket that gets copies of all backups; nil means none.

@@ -38,6 +38,8 @@ type Archive struct {
 	CreatedAt time.Time `json:"created_at"`
 	// EndedAt is set when the volume or its app is destroyed.
 	EndedAt time.Time `json:"ended_at,omitzero"`
+	// Replaced is set if it ended with a restore in place. The next archive of the volume was created at EndedAt.
+	Replaced bool `json:"replaced,omitempty"`
 	// Rehearsal is the latest restore test, or nil before the first.
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	// VerifiedAt is the time of the newest full backup that passed a restore test. Only older backups expire.
@@ -132,6 +134,16 @@ func (s *State) ArchiveOf(app AppName, volume VolumeName) *Archive {
 	return nil
 }
 
+// ArchiveBefore returns the archive that x has succeeded in a restore in place, or nil.
+func (s *State) ArchiveBefore(x *Archive) *Archive {
+	for a := range s.Archives() {
+		if a.Replaced && a.ID != x.ID && a.App == x.App && a.Volume == x.Volume && a.EndedAt.Equal(x.CreatedAt) {
+			return a
+		}
+	}
+	return nil
+}
+
 // BackupSettings returns nil until the first backup or bucket needs them.
 func (s *State) BackupSettings() *BackupSettings { return s.backups }
 
@@ -188,7 +200,24 @@ type VolumeCopy struct {
 	// Plan and Standby ("", "async" or "sync") are the settings of a restored service.
 	Plan    string `json:"plan,omitempty"`
 	Standby string `json:"standby,omitempty"`
+	// InPlaceOf makes a restore or a clone replace that volume. From is then its name.
+	InPlaceOf VolumeID `json:"in_place_of,omitempty"`
 }
+
+// Replaces returns the volume whose name and attachments the target takes over, or "". c may be nil.
+func (c *VolumeCopy) Replaces() VolumeID {
+	switch {
+	case c == nil:
+		return ""
+	case c.Kind == CopyMove:
+		return c.Source
+	}
+	return c.InPlaceOf
+}
+
+// KeptStandby returns the name under which a restore in place keeps the volume of a standby, if the primary's is kept
+// as n.
+func (n VolumeName) KeptStandby() VolumeName { return n + "-b" }
 
 // CopyTarget returns the volume that a copy fills, or nil if the copy has ended.
 func (s *State) CopyTarget(id CopyID) *Volume {
@@ -202,6 +231,9 @@ func (s *State) CopyTarget(id CopyID) *Volume {
 
 // Operation names the copy into v, as in "the move of volume data". v.Copy must be set.
 func (v *Volume) Operation() string {
+	if v.Copy.InPlaceOf != "" {
+		return fmt.Sprintf("the restore of volume %s in place", v.Copy.From)
+	}
 	switch v.Copy.Kind {
 	case CopyService:
 		return fmt.Sprintf("the restore of database %s", v.App)
@@ -229,20 +261,25 @@ func (s *State) CopyObstacle(v *Volume) error {
 	if _, err := s.Node(v.Node); err != nil {
 		return failed.Because("the destination node was removed")
 	}
-	if v.Copy.Source == "" {
+	if v.Copy.Source != "" {
+		source := s.VolumeByID(v.App, v.Copy.Source)
+		if source == nil || source.Destroyed {
+			return failed.Because("volume %s was destroyed", v.Copy.From)
+		}
+		if _, err := s.Node(source.Node); err != nil {
+			return failed.Because("the node of volume %s was removed", source.Name)
+		}
+	}
+	if v.Copy.Replaces() == "" {
 		return nil
 	}
-	source := s.VolumeByID(v.App, v.Copy.Source)
-	if source == nil || source.Destroyed {
-		return failed.Because("volume %s was destroyed", v.Copy.From)
+	old := s.VolumeByID(v.App, v.Copy.Replaces())
+	if old == nil || old.Destroyed || v.Copy.InPlaceOf != "" && old.Name != v.Copy.From {
+		return failed.Because("volume %s was destroyed or replaced", v.Copy.From)
 	}
-	if _, err := s.Node(source.Node); err != nil {
-		return failed.Because("the node of volume %s was removed", source.Name)
-	}
-	for _, a := range source.Attachments() {
-		app, ok := radix.Get(s.apps, source.AppOf(a))
-		if ok && v.Copy.Kind == CopyMove && app.Current != 0 && !app.Stops(a.Process) {
-			return failed.Because("%s was started and may modify the data", a).WithHint("retry the move")
+	for _, a := range old.Attachments() {
+		if app, ok := radix.Get(s.apps, old.AppOf(a)); ok && app.Current != 0 && !app.Stops(a.Process) {
+			return failed.Because("%s was started and may modify the data", a).WithHint("run the command again")
 		}
 	}
 	return nil

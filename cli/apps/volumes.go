@@ -110,7 +110,7 @@ func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.Proce
 	}
 	all, _ := in.Client.Volumes(ctx, list.App) // the replicas are shown anyway
 	return slices.DeleteFunc(all, func(v api.VolumeInfo) bool {
-		return !v.Restoring && (v.Copy == nil || v.Copy.Kind != cluster.CopyMove && v.Copy.Kind != cluster.CopyService)
+		return !v.Restoring && (v.Copy == nil || v.Copy.Replaces() == "" && v.Copy.Kind != cluster.CopyService)
 	})
 }
 

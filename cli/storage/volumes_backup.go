@@ -52,10 +52,10 @@ func volumeDataVerbs() []*command.Verb {
 			Examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
 		{Name: "backups", Summary: "list volume backups, even of a destroyed app", Needs: command.NeedsApp,
 			Run: listBackups, Examples: []string{"paas volumes backups"}},
-		{Name: api.CopyRestore, Summary: "restore a backup to a new volume", Args: "NAME NEW",
-			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
-			Flags:    command.TaskFlags(momentFlag(), dataNodeFlag()),
-			Examples: []string{"paas volumes restore data yesterday --to 1d"}},
+		{Name: api.CopyRestore, Summary: "restore a backup in place, or to a new volume", Args: "NAME [NEW]",
+			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true,
+			Run: restoreWith(copyVolume, restoreVolumeInPlace), Flags: restoreFlags(), About: inPlaceAbout,
+			Examples: []string{"paas volumes restore data --in-place --to 1d", "paas volumes restore data yesterday --to 1d"}},
 		{Name: api.CopyClone, Summary: "copy a volume to a new volume", Args: "NAME NEW",
 			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
 			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes clone data copy"}},
@@ -120,6 +120,8 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	schedule := "only on request"
 	if a.Scheduled {
 		schedule = "automatic"
+	} else if a.Replaced {
+		schedule = "from before a restore in place; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
 	} else if !a.EndedAt.IsZero() {
 		schedule = "of what was destroyed; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
 	}

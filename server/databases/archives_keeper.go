@@ -135,7 +135,7 @@ func backupAge(dated, savedAt time.Time, logs bool) time.Duration {
 func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 	for failures := 0; ctx.Err() == nil; {
 		began, wait := time.Now(), logEvery
-		err := k.saveFull(ctx, func() bool { return k.active() && k.fullDue() })
+		err := k.saveFull(ctx, func() bool { return k.active() && k.fullDue() || k.awaitsFirstBackup() })
 		if err == nil {
 			failures = 0
 		} else if failures++; failures == 1 && ctx.Err() == nil {

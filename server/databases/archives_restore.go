@@ -39,13 +39,29 @@ func (a *Backups) archiveAt(ctx context.Context, app cluster.AppName, volume clu
 	}
 	for _, x := range all { // after a rename, the archive in use may be older than one that ended
 		if x.EndedAt.IsZero() && (moment.IsZero() || !x.CreatedAt.After(moment)) {
-			return a.keeper(ctx, x.ID)
+			return a.keeperWithBackup(ctx, x, moment)
 		}
 	}
 	for len(all) > 1 && !moment.IsZero() && all[len(all)-1].CreatedAt.After(moment) {
 		all = all[:len(all)-1]
 	}
-	return a.keeper(ctx, all[len(all)-1].ID)
+	return a.keeperWithBackup(ctx, all[len(all)-1], moment)
+}
+
+// keeperWithBackup returns the keeper of x. If x follows a restore in place and has no backup yet, it first makes one for
+// a restore of the latest data.
+func (a *Backups) keeperWithBackup(ctx context.Context, x *cluster.Archive, moment time.Time) (*archiveKeeper, error) {
+	k, err := a.keeper(ctx, x.ID)
+	if err == nil && moment.IsZero() && k.awaitsFirstBackup() {
+		err = k.saveFull(ctx, k.awaitsFirstBackup)
+	}
+	return k, err
+}
+
+// awaitsFirstBackup reports whether the data was restored in place, and can now get its first backup. It gets that one
+// even without a schedule, because the backups from which it came expire.
+func (k *archiveKeeper) awaitsFirstBackup() bool {
+	return k.replicator.Summary().Full.Until == 0 && k.Store.State().ArchiveBefore(k.record()) != nil && k.reachable()
 }
 
 // warnOfLoss warns if k holds the backups of a volume that replaced a lost or destroyed one, and the user named no
@@ -56,7 +72,7 @@ func (a *Backups) warnOfLoss(ctx context.Context, r *control.Report, k *archiveK
 		return
 	}
 	for _, x := range slices.Backward(ArchivesOf(st, now.App)) {
-		if x.ID == now.ID || x.Volume != now.Volume || x.Inherited != nil || st.IsLeftoverArchive(x) ||
+		if x.ID == now.ID || x.Volume != now.Volume || x.Inherited != nil || x.Replaced || st.IsLeftoverArchive(x) ||
 			x.EndedAt.IsZero() || x.EndedAt.After(now.CreatedAt) {
 			continue
 		}

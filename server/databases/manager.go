@@ -47,7 +47,7 @@ func (s *Manager) Part() control.Part {
 		},
 		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
 		API: func(all *api.Services) {
-			all.Databases, all.Backups, all.Links = s, a, linkService{s.Deployer, s.scripts}
+			all.Databases, all.Backups, all.Links = s, backupService{a, s}, linkService{s.Deployer, s.scripts}
 			all.Volumes = &volumeService{s.Plane, a.volumes}
 		},
 		Metrics: func(*cluster.State) []metric.SampleSet { return s.readings() },

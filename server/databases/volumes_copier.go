@@ -133,7 +133,7 @@ func (a *Backups) copyFiles(ctx context.Context, r *control.Report, v *cluster.V
 	if err != nil {
 		return copyResult{err: err}
 	}
-	if v.Copy.Kind == cluster.CopyMove {
+	if v.Copy.Replaces() != "" {
 		if err := a.awaitUnused(ctx, r, v); err != nil {
 			return copyResult{err: err}
 		}
@@ -169,6 +169,9 @@ func (c *Backups) writeCopy(ctx context.Context, v *cluster.Volume, backup *rest
 func (a *Backups) transfer(
 	ctx context.Context, r *control.Report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration,
 ) error {
+	if backup != nil && backup.record().Service != nil {
+		return backup.loadInPlace(ctx, r, target)
+	}
 	st := a.Store.State()
 	r.Step("Copying %s to %s", c.From, control.NodeName(st, target.Node))
 	read := func(ctx context.Context, w io.Writer) error {
@@ -192,11 +195,18 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 	if c.Kind == cluster.CopyMove {
 		return fmt.Sprintf("volume %s is now on %s; its old data is kept in volume %s", c.From, control.NodeName(st, target.Node), target.Name)
 	}
-	text := fmt.Sprintf("volume %s contains a copy of %s", target.Name, c.From)
+	var when string
 	if backup != nil {
-		text += " as of " + FormatUTC(backup.moment)
+		when = " as of " + FormatUTC(backup.moment)
 	}
-	return text
+	if c.InPlaceOf == "" {
+		return fmt.Sprintf("volume %s contains a copy of %s%s", target.Name, c.From, when)
+	}
+	restored := "volume " + string(c.From)
+	if app, err := st.App(target.App); err == nil && app.Service != nil {
+		restored = "database " + string(app.Name)
+	}
+	return fmt.Sprintf("%s is restored%s; its old data is kept in volume %s", restored, when, target.Name)
 }
 
 // awaitCopyable waits until the nodes of the copy into v are connected, and returns its backup if it has one. After a
@@ -265,11 +275,11 @@ func (a *Backups) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restorat
 	return nil, fmt.Errorf("no running server has the backup from %s", FormatUTC(c.Moment))
 }
 
-// awaitUnused waits until the replica that has the source of the move into v has stopped.
+// awaitUnused waits until no replica has the volume that v replaces.
 func (a *Backups) awaitUnused(ctx context.Context, r *control.Report, v *cluster.Volume) error {
 	for reported := false; ; reported = true {
 		st := a.Store.State()
-		source := st.VolumeByID(v.App, v.Copy.Source)
+		source := st.VolumeByID(v.App, v.Copy.Replaces())
 		if source == nil || st.HolderOf(source) == nil {
 			return nil
 		}

@@ -166,8 +166,8 @@ func (c AttachVolume) checkSharing(s *cluster.State, app *cluster.App, v *cluste
 		return c.refusal().Because("it is attached to %s at %s", first, first.Path).WithHint(hint)
 	}
 	for other := range s.VolumesOf(c.App) {
-		if other.Copy != nil && other.Copy.Kind == cluster.CopyMove && other.Copy.Source == v.ID {
-			return c.refusal().Because("it is being moved").WithHint("wait for the move; see: paas volumes -a " + string(c.App))
+		if other.Copy.Replaces() == v.ID {
+			return c.refusal().Because("it is being moved or restored").WithHint("wait for that; see: paas volumes -a " + string(c.App))
 		}
 	}
 	for n := range s.Nodes() {

@@ -125,7 +125,10 @@ type FinishVolume struct {
 	Replaces cluster.VolumeName
 }
 
-func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
+func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) { return c.finish(d, "moved") }
+
+// finish applies c. verb tells in events and errors what happens to the volume that is replaced.
+func (c FinishVolume) finish(d *cluster.Draft, verb string) (Outcome, error) {
 	v, err := d.State().Volume(c.App, c.Name)
 	if err != nil {
 		return Outcome{}, err
@@ -147,14 +150,14 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if a := d.State().HolderOf(old); a != nil {
-		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", old.Name).
-			Because("%s started using it during the copy", a.Instance()).WithHint("retry the move")
+		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not %s", old.Name, verb).
+			Because("%s started using it during the copy", a.Instance()).WithHint("run the command again")
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.SetAttachments(old.Attachments()...) })
 	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.SetAttachments() })
 	succeedVolume(d, old, v.ID)
-	c.event(d, cluster.Event{Action: "volume.moved", App: c.App, Target: string(old.Name),
-		Text: fmt.Sprintf("volume %s moved; its old data is kept in volume %s", old.Name, c.Name)})
+	c.event(d, cluster.Event{Action: "volume." + verb, App: c.App, Target: string(old.Name),
+		Text: fmt.Sprintf("volume %s %s; its old data is kept in volume %s", old.Name, verb, c.Name)})
 	return Outcome{}, swapNames(d, c.App, c.Name, c.Replaces)
 }
 
@@ -181,7 +184,8 @@ func swapNames(d *cluster.Draft, app cluster.AppName, a, b cluster.VolumeName) e
 }
 
 // BeginCopy creates the incomplete volume Name on Node, and records the copy that the leader has to make into it. A
-// move also stops the process type of its source. A copy of kind CopyService creates Service instead, with its volume.
+// copy that replaces a volume also stops its process types. A copy of kind CopyService creates Service instead, with its
+// volume.
 type BeginCopy struct {
 	By
 	App     cluster.AppName
@@ -191,17 +195,26 @@ type BeginCopy struct {
 	Service *CreateService
 }
 
+func (c BeginCopy) fieldLevel() int {
+	if c.Copy.InPlaceOf != "" {
+		return cluster.LevelDataOwners
+	}
+	return 0
+}
+
 func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Copy.ID == "" || d.State().CopyTarget(c.Copy.ID) != nil || (c.Copy.Kind == cluster.CopyService) != (c.Service != nil) {
 		return Outcome{}, cluster.Invalid("data_backup", "nothing was copied").Because("the copy is not valid")
 	}
 	var begin Command = BeginVolume{By: c.By, App: c.App, Name: c.Name, Node: c.Node}
-	switch c.Copy.Kind {
-	case cluster.CopyService:
+	switch kind := c.Copy.Kind; {
+	case c.Copy.InPlaceOf != "":
+		begin = beginInPlace(c)
+	case kind == cluster.CopyService:
 		create := *c.Service
 		create.By, create.Restore = c.By, true
 		begin, c.App, c.Name = create, create.Name, create.Service.Volume()
-	case cluster.CopyMove, cluster.CopyClone:
+	case kind == cluster.CopyMove || kind == cluster.CopyClone:
 		source, err := d.State().Volume(c.App, c.Copy.From)
 		if err == nil {
 			err = checkCopySource(d.State(), source)
@@ -224,7 +237,7 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 // checkCopySource refuses a source that is incomplete, or that another copy is about to replace.
 func checkCopySource(s *cluster.State, source *cluster.Volume) error {
 	for v := range s.VolumesOf(source.App) {
-		if v.Copy != nil && (v.ID == source.ID || v.Copy.Kind == cluster.CopyMove && v.Copy.Source == source.ID) {
+		if v.Copy != nil && (v.ID == source.ID || v.Copy.Replaces() == source.ID) {
 			return cluster.Conflict("volume_used", "nothing was copied").Because("%s is in progress", v.Operation()).
 				WithHint(fmt.Sprintf("wait for it; see: paas volumes -a %s\nor roll it back: %s", v.App, v.CancelAdvice()))
 		}
@@ -302,6 +315,9 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 	if v.ID != c.Volume || v.Copy.Phase != cluster.CopyWriting {
 		return Outcome{}, volumeChanged(v.App, c.Volume)
 	}
+	if v.Copy.InPlaceOf != "" {
+		return Outcome{}, finishInPlace(c.By, d, v)
+	}
 	finish := FinishVolume{By: c.By, App: v.App, Name: v.Name}
 	var next *cluster.VolumeCopy
 	switch v.Copy.Kind {
@@ -315,6 +331,7 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	default:
 		recordCopyFinished(c.By, d, v, "")
+		inheritSchedule(c.By, d, v)
 	}
 	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = next })
 	return finish.apply(d)

@@ -1,9 +1,7 @@
 package backups
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -81,7 +79,7 @@ func showArchives(ctx context.Context, v *web.Visit) (*web.View, error) {
 	p, seen, live := &archivesPage{App: v.AppName()}, map[cluster.VolumeName]bool{}, map[cluster.VolumeName]bool{}
 	for _, info := range all {
 		x := archiveOf(info, v.Now.In(v.Zone()))
-		x.Restorable = !seen[info.Volume] && len(info.Spans) > 0
+		x.Restorable = (!seen[info.Volume] || info.Replaced) && len(info.Spans) > 0
 		seen[info.Volume], live[info.Volume] = true, live[info.Volume] || info.EndedAt.IsZero()
 		p.Archives = append(p.Archives, x)
 	}
@@ -123,31 +121,4 @@ func backUp(ctx context.Context, v *web.Visit) (*web.Task, error) {
 			_, err := v.API.BackUp(ctx, v.AppName(), volume, in, report)
 			return &web.Outcome{Heading: backupActions[in.Action][1], Links: []web.Link{{Address: v.AppPath("/backups"), Name: "Continue"}}}, err
 		}}, nil
-}
-
-// restore fills a new database or volume. It overwrites nothing.
-func restore(ctx context.Context, v *web.Visit) (*web.Task, error) {
-	page, _, err := viewOf(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	f := v.Form()
-	name, to := f.Text("name"), f.Time("to", "Time")
-	task := &web.Task{Page: page, Heading: "Restoring to " + name, Back: v.AppPath("/backups")}
-	if f.Checked("database") {
-		task.Run = func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
-			_, err := v.API.CreateService(ctx, api.CreateService{Name: cluster.AppName(name), From: v.AppName(), To: to}, report)
-			return &web.Outcome{Heading: name + " is restored",
-				Line:  fmt.Sprintf("%s is unchanged. To use the restored data, link your apps to %s and replace their variable. Then unlink %[1]s.", v.AppName(), name),
-				Links: []web.Link{{Address: "/apps/" + name + "/connect", Name: "Link apps"}, {Address: "/apps/" + name + "/terminal", Name: "Open console"}}}, err
-		}
-		return task, cmp.Or(f.Err(), cluster.AppName(name).Validate())
-	}
-	task.Run = func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
-		volume := cluster.VolumeName(v.Request.PathValue("volume"))
-		_, err := v.API.CopyVolume(ctx, v.AppName(), volume, api.CopyVolume{Action: api.CopyRestore, Name: cluster.VolumeName(name), To: to}, report)
-		return &web.Outcome{Heading: "Volume " + name + " is restored", Links: []web.Link{{Address: v.AppPath("/volumes"), Name: "View volumes"}},
-			Line: fmt.Sprintf("To use the restored data, detach %s and attach %s at its path.", volume, name)}, err
-	}
-	return task, f.Err()
 }

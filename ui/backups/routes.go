@@ -15,6 +15,8 @@ func Register(s *web.Site) {
 	s.Page("/apps/{app}/backups", showArchives)
 	s.Task("/apps/{app}/backups/{volume}", backUp)
 	s.Task("/apps/{app}/backups/{volume}/restore", restore)
+	s.FormPage("/apps/{app}/backups/{volume}/in-place", askRestoreInPlace)
+	s.Task("/apps/{app}/backups/{volume}/replace", restoreInPlace)
 	s.Page("/backups", showStorage)
 	s.Action("/backups", setStorage)
 	s.Page("/backups/remove", web.Needs("remove-backup-storage", askRemoveStorage))
