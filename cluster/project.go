@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"paas/cluster/radix"
 )
 
 // ProjectName is the name of a Compose project.
@@ -35,6 +37,63 @@ func (n ProjectName) Validate() error {
 	return nil
 }
 
+// Project holds what the services of a Compose project share. It exists from LevelDataOwners on, for as long as the
+// project has a service, a volume or a backup.
+type Project struct {
+	Name ProjectName `json:"name"`
+	// Secrets has the generated values by variable. They are not part of an app, because data that was initialized or
+	// encrypted with one outlives a failed deployment, and the app itself.
+	Secrets map[string]ProjectSecret `json:"secrets,omitempty"`
+	// Former lists the names under which destroyed services have left their data, sorted.
+	Former []AppName `json:"former,omitempty"`
+}
+
+// ProjectSecret is a value that is sealed like a variable of the app with the key SealedFor, which may be gone.
+type ProjectSecret struct {
+	Value     Secret `json:"value"`
+	SealedFor AppKey `json:"sealed_for"`
+}
+
+// Project returns the record of a project. If there is none, only its name is set.
+func (s *State) Project(name ProjectName) (p Project, exists bool) {
+	if found, ok := radix.Get(s.projects, name); ok {
+		return *found, true
+	}
+	return Project{Name: name}, false
+}
+
+// PutProject stores p.
+func (d *Draft) PutProject(p Project) { radix.Set(&d.s.projects, p.Name, &p) }
+
+// AddFormer records that the project may have data under the name of an app.
+func (p *Project) AddFormer(name AppName) {
+	p.Former = slices.Sorted(slices.Values(append(withoutName(p.Former, name), name)))
+}
+
+// renameFormer makes projects follow their data if another app has taken it over, and is renamed.
+func (d *Draft) renameFormer(from, to AppName) {
+	for found := range radix.Values(d.State().projects) {
+		if p := *found; slices.Contains(p.Former, from) {
+			p.AddFormer(to)
+			d.PutProject(p)
+		}
+	}
+}
+
+// RemoveEmptyProjects removes the projects whose last service, volume or backup has gone since the state before.
+func (d *Draft) RemoveEmptyProjects(before *State) {
+	if radix.Len(d.s.apps) >= radix.Len(before.apps) && radix.Len(d.s.volumes) >= radix.Len(before.volumes) &&
+		radix.Len(d.s.archives) >= radix.Len(before.archives) {
+		return
+	}
+	s := d.State()
+	for p := range radix.Values(s.projects) {
+		if len(p.Former) > 0 && len(s.Members(p.Name)) == 0 && !slices.ContainsFunc(p.Former, s.HasData) {
+			radix.Delete(&d.s.projects, p.Name)
+		}
+	}
+}
+
 // ProjectMember makes an app a service of a Compose project.
 type ProjectMember struct {
 	Name    ProjectName `json:"name"`
@@ -45,8 +104,10 @@ type ProjectMember struct {
 	DependsOn []string `json:"depends_on,omitempty"`
 	// Owned is what the file has set.
 	Owned Owned `json:"-" cbor:"owned"`
-	// Generated holds the random values that the service uses, by variable. They are not part of App.Config, which a
-	// failed deployment reverts: a database may have been initialized with one by then.
+	// Secrets names the secrets of the Project that the service uses, sorted.
+	Secrets []string `json:"-" cbor:"secrets,omitempty"`
+	// Generated holds the service's secrets below LevelDataOwners. The next apply moves them to the Project, except for a
+	// value that differs from the project's.
 	Generated map[string]Secret `json:"-" cbor:"generated,omitempty"`
 }
 

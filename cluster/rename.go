@@ -132,6 +132,7 @@ func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
 	d.renameRecords(from, to)
 	d.MoveLinks(from, to)
 	d.renameParent(from, to)
+	d.renameFormer(from, to)
 	for x := range d.State().Archives() {
 		if now := *x; x.App == from && !slices.Contains(stay.Archives, x.ID) {
 			now.App = to

@@ -43,6 +43,7 @@ type Snapshot struct {
 	RegistryLogins []RegistryLogin `json:"registry_logins,omitempty"`
 	HostKey        *HostKey        `json:"host_key,omitempty"`
 	GitHubApp      *GitHubApp      `json:"github_app,omitempty"`
+	Projects       []Project       `json:"projects,omitempty"`
 }
 
 // Snapshot returns s as plain data.
@@ -59,6 +60,7 @@ func (s *State) Snapshot() *Snapshot {
 		Silences: values(s.silences),
 		Provider: s.provider, DNSAccount: s.dnsAccount, Archives: values(s.archives), Backups: s.backups,
 		Upgrade: s.upgrade, RegistryLogins: values(s.registryLogins), HostKey: s.hostKey, GitHubApp: s.gitHubApp,
+		Projects: values(s.projects),
 	}
 }
 
@@ -127,6 +129,9 @@ func (d *Draft) restoreIntegrations(p *Snapshot) {
 	}
 	for _, l := range p.RegistryLogins {
 		d.PutRegistryLogin(l)
+	}
+	for _, x := range p.Projects {
+		d.PutProject(x)
 	}
 	d.PutHostKey(p.HostKey)
 	d.PutGitHubApp(p.GitHubApp)

@@ -40,6 +40,7 @@ type State struct {
 
 	repositories radix.Tree[AppName, Repository]
 	archives     radix.Tree[ArchiveID, Archive]
+	projects     radix.Tree[ProjectName, Project]
 	drains       radix.Tree[DrainName, Drain]
 
 	registryLogins radix.Tree[string, RegistryLogin] // app "/" registry

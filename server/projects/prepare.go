@@ -98,7 +98,7 @@ func (p *pass) join(s *service) error {
 	c.Member.Owned = cluster.Owned{Keys: sorted(was.Keys, now.Keys), Domains: sorted(was.Domains, now.Domains),
 		Links: sorted(was.Links, now.Links), Ports: sorted(was.Ports, now.Ports), Mounts: sorted(was.Mounts, now.Mounts),
 		Volumes: now.Volumes, Autoscale: sorted(was.Autoscale, now.Autoscale)}
-	if c.Member.Generated, err = p.generate(s); err != nil {
+	if err := p.generate(s, &c); err != nil {
 		return err
 	}
 	c.Links, c.Unlinks = p.connect(s, links)

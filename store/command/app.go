@@ -174,6 +174,7 @@ func destroyApp(b By, d *cluster.Draft, name cluster.AppName) {
 	detachAll(d, name)
 	endArchives(b, d, name, "")
 	gone, _ := liveApp(d, name) // read again: the end of a deployment changes it
+	leaveProject(d, &gone)
 	gone.Destroying, gone.Links, gone.Pair, gone.Upgrade, gone.Reviews = true, nil, nil, nil, nil
 	d.PutApp(gone)
 	b.event(d, cluster.Event{Action: "app.destroying", App: name, Target: string(name), Text: fmt.Sprintf("app %s is being destroyed", name)})

@@ -65,6 +65,7 @@ func Apply(s *cluster.State, index uint64, c Command) (*cluster.State, Outcome, 
 	case err != nil:
 		return s, Outcome{}, err
 	}
+	d.RemoveEmptyProjects(s)
 	out.Index = index
 	return d.State(), out, nil
 }

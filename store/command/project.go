@@ -24,6 +24,8 @@ type JoinProject struct {
 	Unlinks []cluster.AppName `cbor:",omitempty"`
 	// Variables sets Link.Variable, by target. The next release sets the values.
 	Variables map[cluster.AppName]string `cbor:",omitempty"`
+	// Secrets are added to the project, or replace its values. They are sealed like the app's config.
+	Secrets map[string]cluster.Secret `cbor:",omitempty"`
 }
 
 func (c JoinProject) apply(d *cluster.Draft) (Outcome, error) {
@@ -50,7 +52,7 @@ func (c JoinProject) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.link(d, &app); err != nil {
 		return Outcome{}, err
 	}
-	if reflect.DeepEqual(before, app) {
+	if stored := c.putProject(d, &app); !stored && reflect.DeepEqual(before, app) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutApp(app)
@@ -65,7 +67,7 @@ func (c JoinProject) check(s *cluster.State, app *cluster.App) error {
 	if err := cmp.Or(c.Member.Validate(), app.NoChild("the app was not added to the project")); err != nil {
 		return err
 	}
-	if err := checkSecrets(c.Member.Generated); err != nil {
+	if err := cmp.Or(checkSecrets(c.Member.Generated), checkSecrets(c.Secrets)); err != nil {
 		return err
 	}
 	refused := cluster.Conflict("project", "%s cannot be service %s of project %s", c.App, c.Member.Service, c.Member.Name)
