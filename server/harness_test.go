@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/pprof"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -510,6 +511,9 @@ type stubAgent struct {
 	telling sync.Mutex
 	// purged are the apps and paths that its router was told to forget.
 	purged []string
+	// started has every assignment that it got. Replicas of the releases in crashing, such as "blog v3", crash.
+	started  []mesh.Assignment
+	crashing []string
 }
 
 type stubReplica struct {
@@ -616,7 +620,7 @@ func (a *stubAgent) reconcile(want []mesh.Assignment) []mesh.Observed {
 		r := a.have[w.ID]
 		if r == nil {
 			r = &stubReplica{a: w}
-			a.have[w.ID] = r
+			a.have[w.ID], a.started = r, append(a.started, w)
 		}
 		r.a = w
 		was := r.obs
@@ -641,6 +645,9 @@ func (a *stubAgent) play(r *stubReplica) {
 		return
 	}
 	verb, arg, _ := strings.Cut(strings.Join(r.a.Process.Command, " "), " ")
+	if slices.Contains(a.crashing, fmt.Sprintf("%s %s", r.a.App, r.a.Release)) {
+		verb, arg = "crash", "1"
+	}
 	if r.a.Desired == cluster.DesiredStop && (verb != "linger" || a.open[arg]) {
 		r.obs = cluster.Observation{State: cluster.AllocationStopped, ContainerID: r.obs.ContainerID}
 		return
@@ -743,7 +750,13 @@ func (a *stubAgent) Logs(ctx context.Context, in mesh.LogsRequest, send func(mes
 
 // Exec implements mesh.NodeCalls.
 func (a *stubAgent) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
-	if a.disk.script(ctx, t) {
+	var volume cluster.VolumeID
+	a.mu.Lock()
+	if r := a.have[in.Allocation]; r != nil && len(r.a.Mounts) > 0 {
+		volume = r.a.Mounts[0].Volume
+	}
+	a.mu.Unlock()
+	if a.disk.script(ctx, t, volume) {
 		return 0, nil
 	}
 	return a.command(ctx, in.Command, map[string]cluster.Redacted{"ALLOCATION": cluster.Redacted(in.Allocation)}, t)

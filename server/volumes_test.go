@@ -32,7 +32,7 @@ type stubDisk struct {
 	files map[cluster.VolumeID]string
 	// hang lets the next write into a volume hang after its first part, and full lets all fail.
 	hang, full bool
-	// dump is the backup of a database. If it is set, the scripts of services succeed.
+	// dump is the backup of a database whose volume has no files. If it is set, the scripts of services succeed.
 	dump string
 }
 
@@ -110,12 +110,12 @@ func (d *stubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Termi
 }
 
 // script plays any script of a service, if dump is set. Its result is the time.
-func (d *stubDisk) script(ctx context.Context, t mesh.Terminal) (played bool) {
+func (d *stubDisk) script(ctx context.Context, t mesh.Terminal, volume cluster.VolumeID) (played bool) {
 	var dump string
 	if d.with(func() { dump = d.dump }); dump == "" {
 		return false
 	}
-	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(dump)})
+	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(cmp.Or(d.read(volume), dump))})
 	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: fmt.Appendln(nil, services.ResultMark, time.Now().UnixMilli())})
 	return true
 }

@@ -1,0 +1,441 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/spec"
+	"paas/spec/compose"
+)
+
+// modelOperation is something that a user does. A refusal is a valid result, and any other error fails the test.
+type modelOperation struct {
+	weight int
+	run    func(m *model, a, b int) error
+}
+
+func modelOperations() map[string]modelOperation {
+	return map[string]modelOperation{
+		"deploy":         {2, onApp((*model).deploy)},
+		"set a variable": {1, onApp((*model).setVariable)},
+		"copy the URL":   {1, onApp((*model).copyURL)},
+		"resize":         {1, onApp((*model).resize)},
+		"set a check":    {1, onApp((*model).setCheck)},
+		"set a job":      {1, onApp((*model).setJob)},
+		"remove a job":   {1, onApp((*model).removeJob)},
+		"restart":        {1, onApp((*model).restartApp)},
+		"promote":        {1, onApp((*model).promote)},
+		"link":           {2, onApp((*model).link)},
+		"link and crash": {1, onApp((*model).linkAndCrash)},
+		"unlink":         {1, onApp((*model).unlink)},
+
+		"roll back":             {6, onApp((*model).rollBack)},
+		"roll back and confirm": {1, onApp((*model).rollBackAndConfirm)},
+		"apply":                 {4, (*model).apply},
+		"apply and confirm":     {2, (*model).applyAndConfirm},
+		"prune":                 {1, (*model).prune},
+
+		"restore a database and link it": {2, onApp((*model).restoreAndLink)},
+		"restore a volume and attach it": {1, onApp((*model).restoreAndAttach)},
+		"restore a volume in place":      {2, onApp((*model).restoreInPlace)},
+		"restore a database in place":    {2, onDatabase((*model).restoreInPlace)},
+		"rotate":                         {1, onDatabase((*model).rotate)},
+		"rename a database":              {1, onDatabase((*model).rename)},
+
+		"rename":               {1, onApp((*model).rename)},
+		"destroy and recreate": {1, (*model).recreate},
+		"review":               {1, (*model).review},
+		"end reviews":          {1, (*model).endReviews},
+		"change the leader":    {2, (*model).changeLeader},
+		"restart the leader":   {1, (*model).restartLeader},
+	}
+}
+
+// newModel starts a cluster with the apps blog and staging, the database db, and the project shop. Only the first
+// server has flags for ACME.
+func newModel(t *testing.T) *model {
+	first := makeHost(t, nil)
+	first.raftTimeout, first.acme = steadyLead, mesh.ACMESettings{Directory: "https://ca.example.com/directory", Email: "ops@example.com"}
+	m := &model{t: t, servers: growGroup(t, first, 3), names: [2]cluster.AppName{"blog", "staging"},
+		labels: map[string]string{}, facts: map[string]string{}, secrets: map[string]string{}}
+	for _, h := range m.servers {
+		h.agent.disk.with(func() { h.agent.disk.dump = "empty" })
+	}
+	schedule := api.BackUp{Action: api.BackUpOn}
+	if err := errors.Join(m.create("blog"), m.create("staging"),
+		errorOf(m.client().CreateService(m.ctx(), api.CreateService{Kind: "valkey", Name: "db", Plan: "tiny"}, nil)),
+		m.link("blog", 0), m.apply(0, 0), m.settle(),
+		errorOf(m.client().BackUp(m.ctx(), "blog", "data", schedule, nil)),
+		errorOf(m.client().BackUp(m.ctx(), "shop-web", "data", schedule, nil))); err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func pick[T any](all []T, n int) (chosen T) {
+	if len(all) == 0 {
+		return chosen
+	}
+	return all[n%len(all)]
+}
+
+// onApp runs an operation on blog, staging or the project's web service.
+func onApp(run func(*model, cluster.AppName, int) error) func(*model, int, int) error {
+	return func(m *model, a, b int) error {
+		web := cmp.Or(m.leader().server.Store.State().Members("shop")["web"], &cluster.App{Name: "shop-web"})
+		app := pick([]cluster.AppName{m.names[0], m.names[1], web.Name}, a)
+		m.title += ": " + string(app)
+		return run(m, app, b)
+	}
+}
+
+func onDatabase(run func(*model, cluster.AppName, int) error) func(*model, int, int) error {
+	return func(m *model, a, b int) error {
+		m.title += ": " + string(m.database(a))
+		return run(m, m.database(a), b)
+	}
+}
+
+func (m *model) database(n int) cluster.AppName {
+	var all []cluster.AppName
+	for app := range m.leader().server.Store.State().Apps() {
+		if app.Service != nil && app.Child == nil {
+			all = append(all, app.Name)
+		}
+	}
+	return pick(all, n)
+}
+
+// create makes an app with the volume data, which an earlier app may have left.
+func (m *model) create(app cluster.AppName) error {
+	c := m.client()
+	if _, err := c.CreateApp(m.ctx(), api.CreateApp{Name: app}); err != nil {
+		return err
+	}
+	_, err := c.Volume(m.ctx(), app, "data")
+	if err != nil {
+		_, err = c.CreateVolume(m.ctx(), app, api.CreateVolume{Name: "data"})
+	}
+	return cmp.Or(err, errorOf(c.AttachVolume(m.ctx(), app, "data", api.AttachVolume{Path: "/data"})), m.deploy(app, 0))
+}
+
+func (m *model) recreate(a, _ int) error {
+	app := pick(m.names[:], a)
+	m.ask(app, "")
+	return cmp.Or(m.client().DestroyApp(m.ctx(), app, app), m.settle(), m.create(app))
+}
+
+func (m *model) deploy(app cluster.AppName, _ int) error {
+	_, _, err := m.leader().deploy(app, map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next())})
+	return err
+}
+
+func (m *model) promote(app cluster.AppName, n int) error {
+	return errorOf(m.client().Promote(m.ctx(), app, api.Promote{From: pick(m.names[:], n+1)}, nil))
+}
+
+func (m *model) set(app cluster.AppName, key, value string) error {
+	return errorOf(m.client().ChangeConfig(m.ctx(), app, api.ChangeConfig{Set: map[string]cluster.Redacted{key: cluster.Redacted(value)}}))
+}
+
+func (m *model) setVariable(app cluster.AppName, n int) error {
+	return m.set(app, "COLOR", fmt.Sprint(n))
+}
+
+func (m *model) copyURL(app cluster.AppName, _ int) error {
+	values, err := m.client().ConfigValues(m.ctx(), app)
+	if err != nil {
+		return err
+	}
+	m.ask(app, "copy")
+	return m.set(app, "COPIED_URL", values["REDIS_URL"])
+}
+
+func (m *model) resize(app cluster.AppName, n int) error {
+	m.ask(app, "size")
+	return errorOf(m.client().AdjustProcess(m.ctx(), app, "web", api.AdjustProcess{MemoryBytes: int64(40+n) << 20}))
+}
+
+func (m *model) setCheck(app cluster.AppName, n int) error {
+	m.ask(app, "check")
+	return errorOf(m.client().AdjustProcess(m.ctx(), app, "web", api.AdjustProcess{Check: &api.AdjustCheck{Path: fmt.Sprint("/up", n)}}))
+}
+
+func (m *model) setJob(app cluster.AppName, n int) error {
+	m.ask(app, "jobs")
+	return errorOf(m.client().SetJob(m.ctx(), app, "report", api.SetJob{Command: "ok", Cron: fmt.Sprintf("%d 0 1 6 *", n)}))
+}
+
+func (m *model) removeJob(app cluster.AppName, _ int) error {
+	m.ask(app, "jobs")
+	return errorOf(m.client().RemoveJob(m.ctx(), app, "report"))
+}
+
+func (m *model) restartApp(app cluster.AppName, _ int) error {
+	return m.client().Restart(m.ctx(), app, api.Restart{})
+}
+
+func (m *model) rename(app cluster.AppName, _ int) error {
+	m.ask(app, "URL")
+	to := cluster.AppName(fmt.Sprintf("%.12s-%d", app+"x", m.next()))
+	_, err := m.client().RenameApp(m.ctx(), app, api.RenameApp{Name: to})
+	if i := slices.Index(m.names[:], app); i >= 0 && err == nil {
+		m.names[i] = to
+	}
+	return err
+}
+
+func (m *model) linkTo(app, to cluster.AppName) error {
+	m.title += " to " + string(to)
+	return errorOf(m.client().Link(m.ctx(), app, api.CreateLink{To: to, Variable: "REDIS_URL", Replace: true}))
+}
+
+func (m *model) link(app cluster.AppName, n int) error {
+	m.ask(app, "database")
+	return m.linkTo(app, m.database(n))
+}
+
+// linkAndCrash replaces the database of an app in a release that fails.
+func (m *model) linkAndCrash(app cluster.AppName, n int) error {
+	info, err := m.client().App(m.ctx(), app)
+	if err != nil {
+		return err
+	}
+	crash := func(releases ...string) {
+		for _, h := range m.servers {
+			h.agent.mu.Lock()
+			h.agent.crashing = releases
+			h.agent.mu.Unlock()
+		}
+	}
+	crash(fmt.Sprintf("%s %s", app, info.Latest+1))
+	defer crash()
+	return cmp.Or(m.linkTo(app, m.database(n)), m.settle())
+}
+
+func (m *model) unlink(app cluster.AppName, n int) error {
+	m.ask(app, "database", "copy")
+	return errorOf(m.client().Unlink(m.ctx(), app, m.database(n)))
+}
+
+func (m *model) rotate(db cluster.AppName, _ int) error {
+	return errorOf(m.client().RotatePassword(m.ctx(), db, nil))
+}
+
+// rollbackTo chooses among the releases that the app still has, the oldest first.
+func (m *model) rollbackTo(app cluster.AppName, n int) api.Rollback {
+	r := cmp.Or(pick(slices.Collect(m.leader().server.Store.State().Releases(app)), n), &cluster.Release{})
+	m.title += " to " + r.Version.String()
+	return api.Rollback{To: r.Version, Again: r.State == cluster.ReleaseFailed}
+}
+
+func (m *model) rollBack(app cluster.AppName, n int) error {
+	return errorOf(m.client().Rollback(m.ctx(), app, m.rollbackTo(app, n)))
+}
+
+func (m *model) rollBackAndConfirm(app cluster.AppName, n int) error {
+	request := m.rollbackTo(app, n)
+	plan, err := m.client().PlanRollback(m.ctx(), app, request)
+	if err != nil {
+		return err
+	}
+	request.MoveData = m.confirm(plan.Moves)
+	return errorOf(m.client().Rollback(m.ctx(), app, request))
+}
+
+// confirm allows exactly the moves of a preview.
+func (m *model) confirm(moves []api.DataMove) bool {
+	for _, move := range moves {
+		m.ask(move.App, "volume at "+move.At, "schedule at "+move.At)
+		if move.At == "REDIS_URL" {
+			m.ask(move.App, "database")
+		}
+	}
+	return true
+}
+
+// modelServices returns the services of the project. The first number chooses a volume, and the second an image.
+func modelServices(a, b int) []string {
+	return []string{
+		fmt.Sprintf(`web: {image: "web:%d", ports: ["3000"], depends_on: [db], volumes: ["%s:/data"],
+    environment: {GENERATED_KEY: $SERVICE_PASSWORD_KEY, DB_HOST: $SERVICE_DATABASE_HOST_DB}}`, b%2, pick([]string{"data", "other", "data"}, a)),
+		`store: {image: "store:1", volumes: ["rows:/rows"], environment: {GENERATED_PASSWORD: $SERVICE_PASSWORD_STORE}}`,
+		`db: {image: "valkey/valkey", x-paas: {managed: {plan: tiny}}}`,
+	}
+}
+
+func (m *model) apply(a, b int) error {
+	return m.applyServices(modelServices(a, b), func([]api.DataMove) bool { return false })
+}
+
+func (m *model) applyAndConfirm(a, b int) error {
+	return m.applyServices(modelServices(a, b), m.confirm)
+}
+
+func (m *model) prune(a, _ int) error {
+	return m.applyServices(slices.Delete(modelServices(0, 0), a%2, a%2+1), m.confirm)
+}
+
+func (m *model) applyServices(services []string, confirm func([]api.DataMove) bool) error {
+	file := &compose.Result{Project: m.leader().translate("services:\n  " + strings.Join(services, "\n  "))}
+	file.Project.Prune = true
+	plan, err := spec.Plan(m.ctx(), m.client(), file)
+	if err != nil {
+		return err
+	}
+	if err := spec.Refusal(plan); err != nil {
+		return fmt.Errorf("the file can no longer be applied: %v", err)
+	}
+	for _, s := range plan.Services {
+		if s.Action == api.ActionDestroy {
+			m.ask(s.App, "")
+		} else if m.facts[m.label(s.App)+" database"] == "" {
+			m.ask(s.App, "database") // it was unlinked, and the file links it again
+		}
+	}
+	file.Project.MoveData = confirm(plan.Moves)
+	return errorOf(spec.Apply(m.ctx(), m.client(), file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
+}
+
+// mounted returns the volume that an app or a database uses.
+func (m *model) mounted(app cluster.AppName) (*cluster.Volume, error) {
+	for v := range m.leader().server.Store.State().VolumesOf(app) {
+		if v.Attached() {
+			return v, nil
+		}
+	}
+	return nil, cluster.NotFound("volume", "%s has no volume", app)
+}
+
+// backUpAndDamage returns an app's volume, with the content and the time of a backup that it no longer matches.
+func (m *model) backUpAndDamage(app cluster.AppName) (v *cluster.Volume, good string, at time.Time, err error) {
+	if v, err = m.mounted(app); err != nil {
+		return nil, "", at, err
+	}
+	good = m.write(v)
+	_, err = m.client().BackUp(m.ctx(), app, v.Name, api.BackUp{Action: api.BackUpNow}, nil)
+	time.Sleep(time.Second)
+	at = time.Now()
+	time.Sleep(time.Second)
+	m.write(v)
+	return v, good, at, err
+}
+
+func (m *model) wantContent(app cluster.AppName, want string) error {
+	v, err := m.mounted(app)
+	if err != nil || m.diskOf(v).read(v.ID) != want {
+		return fmt.Errorf("%s does not have the restored data; %v", app, err)
+	}
+	return nil
+}
+
+func (m *model) restoreAndLink(app cluster.AppName, n int) error {
+	from, to := m.database(n), cluster.AppName(fmt.Sprint("restored-", m.next()))
+	_, good, at, err := m.backUpAndDamage(from)
+	if err == nil {
+		_, err = m.client().CreateService(m.ctx(), api.CreateService{From: from, Name: to, To: at}, nil)
+	}
+	if err != nil {
+		return err
+	}
+	m.ask(app, "database")
+	return cmp.Or(m.wantContent(to, good), m.linkTo(app, to))
+}
+
+func (m *model) restoreAndAttach(app cluster.AppName, _ int) error {
+	c, to := m.client(), cluster.VolumeName(fmt.Sprint("restored-", m.next()))
+	v, good, at, err := m.backUpAndDamage(app)
+	if err == nil {
+		_, err = c.CopyVolume(m.ctx(), app, v.Name, api.CopyVolume{Action: api.CopyRestore, Name: to, To: at}, nil)
+	}
+	if err != nil {
+		return err
+	}
+	m.ask(app, "volume")
+	return cmp.Or(c.DetachVolume(m.ctx(), app, v.Name, ""), errorOf(c.AttachVolume(m.ctx(), app, to, api.AttachVolume{Path: v.Path})),
+		m.wantContent(app, good))
+}
+
+// restoreInPlace also undoes the restore if n is odd.
+func (m *model) restoreInPlace(app cluster.AppName, n int) error {
+	v, good, at, err := m.backUpAndDamage(app)
+	if err != nil {
+		return err
+	}
+	m.ask(app, "volume")
+	m.takeStarted()
+	if _, err := m.client().CopyVolume(m.ctx(), app, v.Name, api.CopyVolume{Action: api.CopyRestore, InPlace: true, To: at}, nil); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(m.takeStarted(), func(a mesh.Assignment) bool { return a.App == app && len(a.Mounts) == 0 }) {
+		return fmt.Errorf("%s ran without its volume", app)
+	}
+	if err := m.wantContent(app, good); err != nil || n%2 == 0 {
+		return err
+	}
+	undo := api.CopyVolume{Action: api.CopyRestore, InPlace: true, From: m.leader().server.Store.State().VolumeByID(app, v.ID).Name}
+	return cmp.Or(errorOf(m.client().CopyVolume(m.ctx(), app, v.Name, undo, nil)), m.wantContent(app, m.diskOf(v).read(v.ID)))
+}
+
+// takeStarted returns the replicas that have started since the last call.
+func (m *model) takeStarted() (all []mesh.Assignment) {
+	for _, h := range m.servers {
+		h.agent.mu.Lock()
+		all, h.agent.started = append(all, h.agent.started...), nil
+		h.agent.mu.Unlock()
+	}
+	return all
+}
+
+// review gives blog the review app of a new branch, in place of any other. It gets a copy of the data if b is odd.
+func (m *model) review(_, b int) error {
+	c, app, branch := m.client(), m.names[0], fmt.Sprint("b", m.next())
+	_ = c.RemoveReviews(m.ctx(), app) // they may be off
+	if err := cmp.Or(m.settle(), m.leader().pushInBubble(app, branch), errorOf(c.SetReviews(m.ctx(), app, cluster.ReviewSettings{CopyData: b%2 == 1})),
+		errorOf(c.DeployReview(m.ctx(), app, api.ReviewRef{ID: cluster.ReviewID("branch:" + branch)}))); err != nil {
+		return err
+	}
+	for range 600 {
+		time.Sleep(time.Second)
+		list, err := c.Reviews(m.ctx(), app)
+		switch {
+		case err != nil || list.Reviews[0].State == api.ReviewLive:
+			return err
+		case list.Reviews[0].State == api.ReviewFailed:
+			return cluster.Conflict("reviews", "%s", list.Reviews[0].Reason)
+		}
+	}
+	return errors.New("the review app is not deployed")
+}
+
+func (m *model) endReviews(int, int) error { return m.client().RemoveReviews(m.ctx(), m.names[0]) }
+
+func (m *model) changeLeader(int, int) error {
+	return m.withoutEffect(func(old *host) error { return old.server.Store.Step(m.ctx()) })
+}
+
+func (m *model) restartLeader(int, int) error {
+	return m.withoutEffect(func(old *host) error { old.stop(); old.start(); return nil })
+}
+
+// withoutEffect requires that an end of the leader's term changes no fact, and replaces no replica.
+func (m *model) withoutEffect(endTerm func(*host) error) error {
+	m.frozen = true
+	m.takeStarted()
+	err := endTerm(m.leader())
+	time.Sleep(5 * steadyLead)
+	if started := m.takeStarted(); len(started) > 0 {
+		return fmt.Errorf("a replica of %s was replaced", started[0].App)
+	}
+	return err
+}

@@ -1,0 +1,155 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"paas/cluster"
+)
+
+// The model test drives 3 servers through their API with random operations of users, in fake time. Before and after
+// each step it collects the facts that users can observe (model_facts_test.go). A step may change only the facts that
+// its operation asks to change (model_operations_test.go). A new feature adds its operations and its facts.
+
+// modelSteps is the length of a random sequence.
+const modelSteps = 60
+
+// modelStep is an operation with two numbers, from which it chooses its arguments. Any subsequence of steps is valid.
+type modelStep struct {
+	operation string
+	a, b      int
+}
+
+func (s modelStep) String() string { return fmt.Sprintf("{%q, %d, %d}", s.operation, s.a, s.b) }
+
+// TestModel runs the seeds in MODEL_SEEDS, such as 7 or 1-100.
+func TestModel(t *testing.T) {
+	var first, last uint64
+	if n, err := fmt.Sscanf(cmp.Or(os.Getenv("MODEL_SEEDS"), "1-3"), "%d-%d", &first, &last); n == 0 {
+		t.Fatalf("MODEL_SEEDS: %v", err)
+	}
+	for seed := first; seed <= max(first, last); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			steps := randomSteps(seed)
+			story, failure := runModel(t, steps)
+			if failure == nil {
+				return
+			}
+			steps = shrink(steps[:len(story)], func(fewer []modelStep) bool {
+				shorter, err := runModel(t, fewer)
+				if err != nil {
+					story, failure = shorter, err
+				}
+				return err != nil
+			})
+			t.Errorf("%v\nafter:\n  %s\nsteps for TestModelScenarios: %v", failure, strings.Join(story, "\n  "), steps)
+		})
+	}
+}
+
+// TestModelScenarios runs fixed sequences, in which only the listed steps are refused. Together they have every operation,
+// so that none can become a step that is always refused.
+func TestModelScenarios(t *testing.T) {
+	unused := modelOperations()
+	for name, c := range map[string]struct {
+		steps   []modelStep
+		refused []int
+	}{
+		"a rollback stays with a restored database": {steps: []modelStep{{"copy the URL", 0, 0}, {"deploy", 0, 0},
+			{"restore a database and link it", 0, 0}, {"copy the URL", 0, 0}, {"roll back", 0, 2}, {"unlink", 0, 0}, {"roll back", 0, 1},
+			{"roll back", 0, 0}, {"rotate", 1, 0}, {"link and crash", 0, 0}, {"link", 0, 0}}},
+		"manual settings survive": {steps: []modelStep{{"set a job", 0, 1}, {"resize", 0, 1}, {"set a check", 0, 1},
+			{"roll back", 0, 0}, {"remove a job", 0, 0}, {"roll back", 0, 2}, {"set a variable", 0, 0}, {"promote", 0, 0},
+			{"review", 0, 1}, {"rename", 0, 0}, {"restart", 0, 0}, {"end reviews", 0, 0}, {"destroy and recreate", 0, 0}}},
+		"an apply does not undo a restore": {refused: []int{1, 4, 6}, steps: []modelStep{{"restore a database and link it", 2, 0},
+			{"apply", 0, 0}, {"apply and confirm", 0, 0}, {"restore a volume and attach it", 2, 0}, {"apply", 0, 0},
+			{"apply and confirm", 1, 0}, {"roll back", 2, 0}, {"roll back and confirm", 2, 0}}},
+		"a restore in place keeps links and schedules": {steps: []modelStep{{"restore a volume in place", 2, 0},
+			{"restore a database in place", 1, 0}, {"apply", 0, 1}, {"roll back", 2, 0}, {"change the leader", 0, 0},
+			{"rename a database", 0, 0}, {"restore a database in place", 0, 1}, {"restore a volume in place", 0, 1}}},
+		"a prune keeps secrets": {steps: []modelStep{{"prune", 0, 0}, {"restart the leader", 0, 0}, {"apply", 0, 0}, {"prune", 1, 0},
+			{"apply", 0, 0}}},
+	} {
+		for _, s := range c.steps {
+			delete(unused, s.operation)
+		}
+		t.Run(name, func(t *testing.T) {
+			story, err := runModel(t, c.steps)
+			for i, line := range story {
+				if strings.Contains(line, refusedMark) != slices.Contains(c.refused, i) {
+					err = errors.Join(err, fmt.Errorf("step %d has the wrong result", i))
+				}
+			}
+			if err != nil {
+				t.Errorf("%v\nafter:\n  %s", err, strings.Join(story, "\n  "))
+			}
+		})
+	}
+	for name := range unused {
+		t.Errorf("no scenario has the operation %q", name)
+	}
+}
+
+func randomSteps(seed uint64) (steps []modelStep) {
+	var names []string
+	for name, op := range modelOperations() {
+		names = append(names, slices.Repeat([]string{name}, op.weight)...)
+	}
+	slices.Sort(names)
+	r := rand.New(rand.NewPCG(seed, 0))
+	for range modelSteps {
+		steps = append(steps, modelStep{names[r.IntN(len(names))], r.IntN(12), r.IntN(12)})
+	}
+	return steps
+}
+
+// shrink removes ever smaller runs of steps, for as long as the rest fails.
+func shrink[T any](steps []T, fails func([]T) bool) []T {
+	for size := max(1, len(steps)/2); size > 0; size /= 2 {
+		for at := 0; at+size <= len(steps); {
+			if fewer := slices.Delete(slices.Clone(steps), at, at+size); fails(fewer) {
+				steps = fewer
+			} else {
+				at += size
+			}
+		}
+	}
+	return steps
+}
+
+func TestShrinkKeepsOnlyTheStepsThatMatter(t *testing.T) {
+	got := shrink([]byte("deploy, link and restart"), func(s []byte) bool { return slices.Contains(s, 'y') && slices.Contains(s, 'k') })
+	if string(got) != "yk" {
+		t.Errorf("got %q", got)
+	}
+}
+
+const refusedMark = " → refused: "
+
+// runModel runs steps on a new cluster until one breaks an invariant. It returns a line for each step that it has begun.
+func runModel(t *testing.T, steps []modelStep) (story []string, failure error) {
+	operations := modelOperations()
+	inBubble(t, func(t *testing.T) {
+		m := newModel(t)
+		failure = m.check()
+		for _, s := range steps {
+			if failure != nil {
+				return
+			}
+			m.title, m.asked, m.frozen = s.operation, nil, false
+			err := operations[s.operation].run(m, s.a, s.b)
+			switch cluster.KindOf(err) {
+			case cluster.KindConflict, cluster.KindNotFound, cluster.KindInvalid, cluster.KindUnplaceable:
+				m.title, err = m.title+refusedMark+err.Error(), nil
+			}
+			story, failure = append(story, m.title), errors.Join(err, m.check())
+		}
+	})
+	return story, failure
+}
