@@ -293,8 +293,10 @@ type Deployment struct {
 // manual settings, volumes are restored in place, and projects own their generated secrets.
 const LevelDataOwners = 5
 
-// Relink has an app's links from before a deployment. If that fails, they get their variables back.
+// Relink is the change of an app's links that a deployment carries. If that fails, each link has the variables that it
+// had before.
 type Relink struct {
+	Link   Link   `json:"link"`
 	Before []Link `json:"before,omitempty"`
 }
 

@@ -236,6 +236,9 @@ func (m *model) rotate(db cluster.AppName, _ int) error {
 func (m *model) rollbackTo(app cluster.AppName, n int) api.Rollback {
 	r := cmp.Or(pick(slices.Collect(m.leader().server.Store.State().Releases(app)), n), &cluster.Release{})
 	m.title += " to " + r.Version.String()
+	if r.State == cluster.ReleaseFailed && m.facts[m.label(app)+" database"] == "" {
+		m.ask(app, "database") // its first link is tried again
+	}
 	return api.Rollback{To: r.Version, Again: r.State == cluster.ReleaseFailed}
 }
 

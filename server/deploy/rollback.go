@@ -29,7 +29,8 @@ func (s *releaseService) planRollback(
 	if err != nil {
 		return nil, change, err
 	}
-	refs, err := datarefs.NewResolver(s.Plane, st, app)
+	relinked, _ := change.Relinked(st, *app)
+	refs, err := datarefs.NewResolver(s.Plane, st, &relinked)
 	if err != nil {
 		return nil, change, err
 	}

@@ -85,7 +85,7 @@ func recordRelink(d *cluster.Draft, id cluster.DeploymentID, before *cluster.App
 		return
 	}
 	x := *found
-	x.Relink = &cluster.Relink{Before: append([]cluster.Link(nil), before.Links...)}
+	x.Relink = &cluster.Relink{Link: link, Before: append([]cluster.Link(nil), before.Links...)}
 	d.PutDeployment(x)
 	was, _ := before.LinkTo(link.To)
 	if slices.ContainsFunc(before.VariablesOf(link), func(key string) bool { return !slices.Contains(was.Variables(), key) }) {
@@ -102,7 +102,7 @@ func revertConfig(app *cluster.App, serves *cluster.Release, x *cluster.Deployme
 	}
 	app.Links = slices.Clone(app.Links)
 	for i, l := range app.Links {
-		app.Links[i] = withoutVariables(l, app.Config)
+		app.Links[i].Variable, app.Links[i].Databases = "", nil
 		for _, was := range x.Relink.Before {
 			if was.Host == l.Host {
 				app.Links[i].Variable, app.Links[i].Databases = was.Variable, was.Databases

@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"paas/cluster"
@@ -42,13 +43,36 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	app.Config = next.Config
-	d.PutApp(app)
+	relinked, link := c.Relinked(d.State(), app)
+	relinked.Config = next.Config
+	d.PutApp(relinked)
 	out, err := startRelease(c.By, d, *next, nil, nil)
+	if link != nil {
+		recordRelink(d, out.Deployment, &app, *link)
+	}
 	if c.MovesData {
 		skipTrial(d, out.Deployment)
 	}
 	return out, err
+}
+
+// Relinked returns app with the links that it has after c. The retry of a link that failed gives it its variables again,
+// unless they are in use. link is nil in all other cases.
+func (c Rollback) Relinked(s *cluster.State, app cluster.App) (_ cluster.App, link *cluster.Link) {
+	for x := range s.Deployments(c.App) {
+		if !c.Again || x.Release != c.To || x.Relink == nil {
+			continue
+		}
+		tried := x.Relink.Link
+		i := slices.IndexFunc(app.Links, func(l cluster.Link) bool { return l.Host == tried.Host && len(l.Variables()) == 0 })
+		taken := slices.ContainsFunc(app.Links, func(l cluster.Link) bool { return l.Variable == tried.Variable })
+		if i >= 0 && !taken && len(app.VariablesOf(tried)) == 0 {
+			app.Links = slices.Clone(app.Links)
+			link = &app.Links[i]
+			link.Variable, link.Databases = tried.Variable, tried.Databases
+		}
+	}
+	return app, link
 }
 
 // Next returns the release that c would make in s. It still has the version, author and time of the target, and its
