@@ -241,9 +241,7 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if app.Service != nil {
 		return Outcome{}, cluster.Conflict("service", "volume %s was not detached", c.Name).Because("database %s would start empty", c.App).
-			WithHint(fmt.Sprintf("move its data to a new database: paas databases restore %s NEW, paas link APP NEW "+
-				"--replace\n"+
-				"then destroy it: paas databases destroy %[1]s", c.App))
+			WithHint(fmt.Sprintf("to replace its data with a backup: paas databases restore %s --in-place", c.App))
 	}
 	if d.State().HolderOf(found) != nil { // an older server may have placed that replica, and recorded no handover
 		d.HandOver(found)
