@@ -15,7 +15,6 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/router/certs"
 	"paas/wait"
 )
 
@@ -136,7 +135,7 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 		return welcomed, fmt.Errorf("dial server %s: %w", server, err)
 	}
 	s, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Hello: a.hello(ctx), Heartbeat: a.heartbeat,
-		Calls: a.calls, Volume: a.calls.Volume, Upgrade: a.upgrade, Roster: a.hosts.now(), Logger: a.log})
+		Calls: a.calls, Volume: a.calls.Volume, Upgrade: a.upgrade, Roster: a.hosts.now(), OnWelcome: a.welcome, Logger: a.log})
 	if err != nil {
 		return welcomed, fmt.Errorf("open session with %s: %w", server, err)
 	}
@@ -202,9 +201,7 @@ func (a *Agent) hello(ctx context.Context) mesh.Hello {
 // welcome takes what the server said of the cluster.
 func (a *Agent) welcome(w mesh.Welcome) {
 	if a.router != nil {
-		a.router.SetACME(certs.ACMEConfig{Directory: w.ACME.Directory, Email: w.ACME.Email, CA: w.ACME.CA,
-			KeyID: w.ACME.KeyID, MACKey: w.ACME.MACKey.Reveal(), Resolver: w.ACME.Resolver, Cluster: w.Cluster, Profile: w.ACME.Profile,
-			Second: certs.FallbackCA{Directory: w.ACME.Second.Directory, KeyID: w.ACME.Second.KeyID, MACKey: w.ACME.Second.MACKey.Reveal()}})
+		a.configureRouter(w)
 	}
 	a.connected.Do(func() { close(a.met) })
 }

@@ -93,6 +93,7 @@ type Services struct {
 	Access       AccessService
 	Joins        JoinService
 	Cluster      ClusterService
+	Settings     SettingsService
 	Upgrades     ClusterUpgradeService
 	Jobs         JobService
 	Sources      SourceService
@@ -105,7 +106,7 @@ type Services struct {
 // Services returns the client as every interface of the API.
 func (c *Client) Services() Services {
 	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
-		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
+		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 
 // Routes lists the server's routes with the right that each demands.

@@ -79,6 +79,7 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []rest.Route, error) {
 	addAuthRoutes(t, &cfg.Services)
 	addJoinRoutes(t, cfg.Services.Joins)
 	addClusterRoutes(t, cfg.Services.Cluster)
+	addSettingsRoutes(t, cfg.Services.Settings)
 	addUpgradeRoutes(t, cfg.Services.Upgrades)
 	if cfg.Git != nil {
 		addGitRoutes(t, cfg.Git)

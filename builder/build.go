@@ -40,7 +40,8 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	defer release()
-	limited, cancel := context.WithTimeout(ctx, b.config.Limits.Time) // only now: another's build is not this one's time
+	timeout := b.limits().Time
+	limited, cancel := context.WithTimeout(ctx, timeout) // only now: another's build is not this one's time
 	defer cancel()
 	b.active.Add(1)
 	defer b.active.Add(-1)
@@ -56,7 +57,7 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 		return nil, fmt.Errorf("build %s: %w", req.App, ctx.Err())
 	}
 	if limited.Err() != nil {
-		return nil, detect.Failed("build_time", "the build timed out after %s", plain.Duration(b.config.Limits.Time)).Wrap(err)
+		return nil, detect.Failed("build_time", "the build timed out after %s", plain.Duration(timeout)).Wrap(err)
 	}
 	var ended *engineError
 	if errors.As(err, &ended) {

@@ -65,7 +65,7 @@ func (j *cacheJournal) update(change func([]period) []period) ([]period, error) 
 
 // recordCacheUse adds a build that ends now to the journal.
 func (b *Builder) recordCacheUse(began time.Time) {
-	if b.config.Limits.CacheAge < 0 {
+	if b.limits().CacheAge < 0 {
 		return
 	}
 	p := period{From: began.UTC(), To: time.Now().Add(releaseTime).UTC()}
@@ -76,8 +76,12 @@ func (b *Builder) recordCacheUse(began time.Time) {
 
 // pruneCacheDaily prunes an hour after the start, and then every day.
 func (b *Builder) pruneCacheDaily(ctx context.Context) {
-	for pause := time.Hour; b.config.Limits.CacheAge > 0 && wait.Sleep(ctx, pause) == nil; pause = 24 * time.Hour {
-		if err := b.pruneCache(ctx, b.config.Limits.CacheAge); err != nil && ctx.Err() == nil {
+	for pause := time.Hour; wait.Sleep(ctx, pause) == nil; pause = 24 * time.Hour {
+		age := b.limits().CacheAge
+		if age <= 0 {
+			continue
+		}
+		if err := b.pruneCache(ctx, age); err != nil && ctx.Err() == nil {
 			b.logger.Warn("build cache not pruned; will retry", "err", err)
 		}
 	}

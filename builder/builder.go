@@ -36,6 +36,8 @@ type Config struct {
 	Binary string
 	Logger *slog.Logger
 	Limits Limits
+	// AdjustLimits changes the time, the memory and the cache age of Limits at each use; it may be nil.
+	AdjustLimits func(Limits) Limits
 }
 
 // RegistryConfig says where the embedded registry listens.

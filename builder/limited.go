@@ -22,7 +22,7 @@ func (b *Builder) limitSteps(ctx context.Context) (group *cgroup.Group, memory i
 	if err != nil {
 		return nil, 0 // the build itself says that the engine is away
 	}
-	l := b.config.Limits
+	l := b.limits()
 	setDefault(&l.MemoryBytes, cgroup.DefaultMemory(f.MemoryBytes))
 	setDefault(&l.CPUMilli, cgroup.DefaultCPU(f.Processors))
 	g, err := cgroup.GroupOf(f, cgroup.Root)

@@ -43,3 +43,11 @@ func setDefault[T comparable](field *T, value T) {
 		*field = value
 	}
 }
+
+// limits returns the limits that apply now.
+func (b *Builder) limits() Limits {
+	if b.config.AdjustLimits == nil {
+		return b.config.Limits
+	}
+	return b.config.AdjustLimits(b.config.Limits)
+}

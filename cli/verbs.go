@@ -16,6 +16,7 @@ import (
 	"paas/cli/project"
 	"paas/cli/reviews"
 	"paas/cli/routing"
+	"paas/cli/settings"
 	"paas/cli/source"
 	"paas/cli/storage"
 )
@@ -35,7 +36,7 @@ func verbs() *command.Verb {
 			routing.DomainsVerb(), routing.PortsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(),
 			routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(),
 			oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
-			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(),
+			settings.Verb(), host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(),
 			observe.DrainsVerb(), deploy.RegistryVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
 			install.Verb(), install.UninstallVerb(), host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(),
 			auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),

@@ -80,7 +80,10 @@ func (s *State) ReviewApp(parent AppName, id ReviewID) *App {
 // needs such a name, because everything under its name is deleted with it.
 func (s *State) NameUnused(name AppName) bool {
 	_, app := radix.Get(s.apps, name)
-	_, domain := radix.Get(s.domains, s.settings.Host(name))
+	domain := slices.ContainsFunc(s.settings.Hosts(name), func(host Hostname) bool {
+		_, custom := radix.Get(s.domains, host)
+		return custom || slices.Contains(s.settings.OwnHosts(), host)
+	})
 	if app || domain || s.CurrentName(name) != name || len(slices.Collect(s.VolumesOf(name))) > 0 {
 		return false
 	}

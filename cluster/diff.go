@@ -157,9 +157,15 @@ func ChangesBetween(old, now *State) Changes {
 	return Changes{Index: now.index, Apps: slices.Sorted(maps.Keys(d.AffectedApps())), Cluster: d.clusterChanged()}
 }
 
+// BaseDomainsChanged reports whether apps have other default host names.
+func (d Diff) BaseDomainsChanged() bool {
+	return d.Old.settings.Domain != d.New.settings.Domain || !slices.Equal(d.Old.settings.OldDomains, d.New.settings.OldDomains)
+}
+
 func (d Diff) clusterChanged() bool {
 	a, b := d.Old, d.New
-	return a.settings.FeatureLevel != b.settings.FeatureLevel || a.settings.Domain != b.settings.Domain ||
+	return a.settings.FeatureLevel != b.settings.FeatureLevel || d.BaseDomainsChanged() ||
+		a.settings.PublicURL != b.settings.PublicURL || !maps.Equal(a.settings.Values, b.settings.Values) ||
 		!a.settings.BackedUpAt.Equal(b.settings.BackedUpAt) || d.NodesChanged() || d.CertificatesChanged() ||
 		a.tokens != b.tokens || a.users != b.users || a.provider != b.provider || a.joins != b.joins ||
 		a.archives != b.archives || a.backups != b.backups || a.drains != b.drains || a.registryLogins != b.registryLogins ||

@@ -70,29 +70,6 @@ const FeatureLevel = 5
 // scheduled backups of the state, and failover settings.
 const LevelRecovery = 4
 
-// Settings are the cluster-wide settings. They are written at bootstrap, and only operators change them later.
-type Settings struct {
-	ID        ClusterID `json:"id"`
-	Domain    Hostname  `json:"domain"` // apps live at NAME.DOMAIN; "localhost" is allowed here
-	CreatedAt time.Time `json:"created_at"`
-	// CACertificate (PEM) signs nodes and the API; EdgeCACertificate signs private
-	// host names that the router serves. Their keys are sealed.
-	CACertificate     string `json:"ca_certificate"`
-	CAKey             Secret `json:"ca_key"`
-	EdgeCACertificate string `json:"edge_ca_certificate"`
-	EdgeCAKey         Secret `json:"edge_ca_key"`
-	// FeatureLevel gates new command types: it rises only when all servers know them.
-	// 0 means 1.
-	FeatureLevel int `json:"feature_level"`
-	// BackedUpAt is the time of the newest backup; zero without one.
-	BackedUpAt time.Time `json:"backed_up_at,omitzero"`
-}
-
-// Host returns the app's default host name.
-func (s *Settings) Host(app AppName) Hostname {
-	return Hostname(string(app) + "." + string(s.Domain))
-}
-
 // HostKey is the SSH host key that all servers share.
 type HostKey struct {
 	// PublicKey is in the format of authorized_keys.

@@ -250,22 +250,22 @@ type AppRoutes struct {
 func (s *State) RoutesOf(app AppName, uploaded Coverage) *AppRoutes {
 	r := &AppRoutes{App: app}
 	if app == "" {
-		if own, ok := s.ownRoute(uploaded); ok {
-			r.Routes = append(r.Routes, own)
-		}
+		r.Routes = s.ownRoutes(uploaded)
 	}
 	a, shared := s.LookupApp(app), s.sharedRoute(app)
 	add := func(h, redirect Hostname, port int) {
 		rt := shared
 		rt.Host, rt.Redirect, rt.Port, rt.Upstreams = h, redirect, port, atPort(shared.Upstreams, port)
 		rt.Internal = h.Private() || h.Wildcard()
-		if c := uploaded.Of(h); c != nil {
-			rt.Certificate, rt.Ends = c.ID, c.Ordered && s.dnsAccount == nil
-		}
+		s.cover(&rt, uploaded)
 		r.Routes = append(r.Routes, rt)
 	}
 	if a != nil && !a.Destroying && a.Service == nil && (a.Child == nil || a.IsReview()) {
-		add(s.settings.Host(app), "", 0)
+		for _, host := range s.settings.Hosts(app) {
+			if d, found := radix.Get(s.domains, host); !found || d.App != app { // it may predate the base domain
+				add(host, "", 0)
+			}
+		}
 	}
 	for d := range s.DomainsOf(app) {
 		add(d.Host, d.Redirect, d.Port)
@@ -298,22 +298,12 @@ func (s *State) sharedRoute(app AppName) Route {
 	return rt
 }
 
-// ownRoute leads from the cluster's own name to its servers, unless an app has that name.
-func (s *State) ownRoute(uploaded Coverage) (Route, bool) {
-	host := s.settings.Domain
-	rt := Route{Host: host, Internal: host.Private()}
-	if _, taken := radix.Get(s.domains, host); taken || host == "" {
-		return rt, false
+// cover gives rt the stored certificate for its host, if there is one. The servers renew only the wildcard certificate
+// of the current base domain.
+func (s *State) cover(rt *Route, uploaded Coverage) {
+	if c := uploaded.Of(rt.Host); c != nil {
+		rt.Certificate, rt.Ends = c.ID, c.Ordered && (s.dnsAccount == nil || c != uploaded["*."+s.settings.Domain])
 	}
-	for n := range s.Servers() {
-		rt.Upstreams = append(rt.Upstreams, Upstream{
-			Allocation: AllocationID("server-" + string(n.ID)), Instance: "server", Node: n.ID, Zone: n.Zone, Server: true,
-		})
-	}
-	if c := uploaded.Of(host); c != nil {
-		rt.Certificate, rt.Ends = c.ID, c.Ordered && s.dnsAccount == nil
-	}
-	return rt, len(rt.Upstreams) > 0
 }
 
 // wakes reports whether a request that waits for a replica of a will get one soon: a scales to zero, or a replica of

@@ -137,8 +137,10 @@ func (o *origin) applyProxyHeaders(trusted access.Proxies, peer netip.Addr, host
 		o.id = id
 	}
 	o.port = "443"
-	if strings.EqualFold(said("X-Forwarded-Proto"), "http") {
+	if proto := said("X-Forwarded-Proto"); strings.EqualFold(proto, "http") {
 		o.scheme, o.port = "http", "80"
+	} else if strings.EqualFold(proto, "https") {
+		o.scheme = "https"
 	}
 	o.public = said("X-Forwarded-Host")
 	for _, authority := range []string{host, o.public, "x:" + said("X-Forwarded-Port")} {

@@ -77,7 +77,7 @@ func (r *Router) peerOf(c interface{ RemoteAddr() net.Addr }) peer {
 	if !ok {
 		return peer{text: remote.String()}
 	}
-	return peer{text: addr.String(), addr: addr, trusted: r.config.Trusted.Trusts(addr)}
+	return peer{text: addr.String(), addr: addr, trusted: r.trusted().Trusts(addr)}
 }
 
 // serveSecure serves a TLS connection whose handshake named sni.

@@ -76,7 +76,7 @@ func (s *http1Conn) begin() {
 		ex.port = cmp.Or(port, "80")
 	}
 	if s.peer.trusted {
-		ex.applyProxyHeaders(s.r.config.Trusted, s.peer.addr, ex.authority, &s.head)
+		ex.applyProxyHeaders(s.r.trusted(), s.peer.addr, ex.authority, &s.head)
 	}
 }
 

@@ -149,7 +149,7 @@ func (st *stream) begin(h *headerDecoder) {
 		st.out = wire.AppendField(st.out, []byte("Cookie"), h.cookie)
 	}
 	if s.peer.trusted {
-		ex.applyProxyHeaders(s.r.config.Trusted, s.peer.addr, ex.authority, st.proxyFields)
+		ex.applyProxyHeaders(s.r.trusted(), s.peer.addr, ex.authority, st.proxyFields)
 		return
 	}
 	if s.host.forwarded == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/mholt/acmez/v3"
 	"golang.org/x/sync/errgroup"
 
+	"paas/router/access"
 	"paas/router/socket"
 )
 
@@ -35,10 +36,10 @@ func (r *Router) serve(ctx context.Context, plain, secure net.Listener) error {
 	r.active.Go(func() { r.clock.Run(base, r.replicas.ExpireIdle) })
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		return r.accept(ctx, r.config.Trusted.Listener(socket.WrapListener(plain), r.limits.Header), r.servePlain)
+		return r.accept(ctx, access.ProxyListener(socket.WrapListener(plain), r.trusted, r.limits.Header), r.servePlain)
 	})
 	g.Go(func() error {
-		return r.acceptTLS(handshakes, r.config.Trusted.Listener(socket.WrapListener(secure), r.limits.Header))
+		return r.acceptTLS(handshakes, access.ProxyListener(socket.WrapListener(secure), r.trusted, r.limits.Header))
 	})
 	g.Go(func() error { return r.quic.serve(ctx) })
 	<-ctx.Done()

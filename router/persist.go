@@ -12,15 +12,15 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/routeset"
-	"paas/router/certs"
 	"paas/wait"
 )
 
-// What a router needs to serve before it reaches any server: the last table,
+// What a router needs to serve before it reaches any server: the last table, the trusted proxies,
 // and who signs certificates, so that it looks for those that it has.
 const (
-	tableFile = "routes.json"
-	acmeFile  = "acme.json"
+	tableFile   = "routes.json"
+	acmeFile    = "acme.json"
+	proxiesFile = "proxies.json"
 )
 
 // decodeTable reads a table file. What it accepts, the router can install.
@@ -55,9 +55,9 @@ func (r *Router) loadTable() {
 	r.install(routeset.FromTable(t))
 }
 
-// loadACME returns the last settings that a server gave, or none.
-func (r *Router) loadACME() (a certs.ACMEConfig) {
-	b, err := r.dir.Read(acmeFile)
+// loadSettings returns the last settings that a server gave for a file, or none.
+func loadSettings[T any](r *Router, file string) (a T) {
+	b, err := r.dir.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return a
 	}
@@ -65,8 +65,8 @@ func (r *Router) loadACME() (a certs.ACMEConfig) {
 		err = json.Unmarshal(b, &a)
 	}
 	if err != nil {
-		r.log.Warn("ACME settings not loaded", "err", err)
-		return certs.ACMEConfig{}
+		r.log.Warn("settings not loaded", "file", file, "err", err)
+		return *new(T)
 	}
 	return a
 }
@@ -108,7 +108,7 @@ func (r *Router) keep(ctx context.Context) error {
 
 // save writes the files whose content differs from their checksum in saved, and returns their size.
 func (r *Router) save(saved map[string][sha256.Size]byte) (size int, err error) {
-	for name, value := range map[string]any{tableFile: r.Table(), acmeFile: r.certs.ACME()} {
+	for name, value := range map[string]any{tableFile: r.Table(), acmeFile: r.ACME(), proxiesFile: r.proxies.Load().cluster} {
 		b, err := json.Marshal(value)
 		sum := sha256.Sum256(b)
 		if err == nil && sum != saved[name] {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -140,5 +141,30 @@ func TestWithoutANameHostDecides(t *testing.T) {
 				t.Errorf("%s %s: %q", proto, host, body)
 			}
 		}
+	}
+}
+
+func TestClusterProxiesApplyAtOnceAndAfterARestart(t *testing.T) {
+	dir := certstest.TempDir(t)
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Dir = dir })
+	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(echoHeader)))))
+	loopback := netip.MustParseAddr("127.0.0.1")
+	r.SetProxies(ClusterProxies{Ranges: Proxies{netip.PrefixFrom(loopback, 8)}})
+	req, _ := http.NewRequest("GET", "http://a.localhost/", nil)
+	req.Header.Set("X-Forwarded-Proto", "https")
+	resp, err := r.client(t).Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := readAll(t, resp); !strings.Contains(got, `"X-Forwarded-Proto":["https"]`) {
+		t.Errorf("behind a proxy that terminates TLS, the app gets %s", got)
+	}
+	r.stop()
+	r = start(t, certstest.NewStore(t), func(c *Config) { trusting("192.0.2.1")(c); c.Dir = dir })
+	if got := r.trusted(); len(got) != 2 || !got.Trusts(loopback) {
+		t.Errorf("after a restart with a flag: %v", got)
+	}
+	if r.SetProxies(ClusterProxies{Exclusive: true}); len(r.trusted()) != 0 {
+		t.Errorf("after a user unset the setting: %v", r.trusted())
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -87,9 +88,10 @@ type Router struct {
 	cache         *responseCache
 	ports         *tcp.Proxy
 
-	table   atomic.Pointer[table] // never nil
-	changed chan struct{}         // capacity 1; signals a change of Status, never closed
-	unsaved chan struct{}         // capacity 1; sent by SetRoutes and SetACME, never closed
+	proxies atomic.Pointer[proxyTrust] // never nil
+	table   atomic.Pointer[table]      // never nil
+	changed chan struct{}              // capacity 1; signals a change of Status, never closed
+	unsaved chan struct{}              // capacity 1; sent by the Set methods, never closed
 
 	mu       sync.Mutex
 	usage    tableUsage
@@ -125,8 +127,9 @@ func New(c Config) (*Router, error) {
 		return nil, errors.Join(err, r.plain.Close(), r.secure.Close())
 	}
 	if c.ACME == (certs.ACMEConfig{}) {
-		r.certs.SetACME(r.loadACME())
+		r.certs.SetACME(loadSettings[certs.ACMEConfig](r, acmeFile))
 	}
+	r.trust(loadSettings[ClusterProxies](r, proxiesFile))
 	r.loadTable()
 	return r, nil
 }
@@ -153,6 +156,7 @@ func newRouter(c Config) *Router {
 		SilenceTimeout: r.limits.Silence, IdleTimeout: r.limits.UpstreamIdle,
 		Changed: func() { wait.Notify(r.changed) },
 	})
+	r.trust(ClusterProxies{})
 	r.table.Store(&table{replaced: make(chan struct{})})
 	r.certs = certs.New(certs.Config{
 		Node: c.Node, Dir: r.dir, Remote: c.Certificates, ACME: c.ACME, Lookup: c.Lookup, Dial: c.Visit, Logger: r.log,
@@ -210,8 +214,40 @@ func (r *Router) SetACME(c certs.ACMEConfig) {
 	}
 }
 
+// ACME returns the current ACME settings.
+func (r *Router) ACME() certs.ACMEConfig { return r.certs.ACME() }
+
 // Proxies are the address ranges of trusted proxies.
 type Proxies = access.Proxies
 
 // ParseProxies parses the values of --trust-proxy; see access.ParseProxies.
 func ParseProxies(words []string) (Proxies, error) { return access.ParseProxies(words) }
+
+// ClusterProxies is the cluster's setting for trusted proxies.
+type ClusterProxies struct {
+	Ranges Proxies
+	// Exclusive makes the router ignore Config.Trusted.
+	Exclusive bool
+}
+
+// proxyTrust is a setting with the ranges that result from it. It is immutable.
+type proxyTrust struct {
+	cluster ClusterProxies
+	all     Proxies
+}
+
+// SetProxies replaces the cluster's trusted proxies, for new connections and for later starts.
+func (r *Router) SetProxies(p ClusterProxies) {
+	r.trust(p)
+	wait.Notify(r.unsaved)
+}
+
+func (r *Router) trust(p ClusterProxies) {
+	all := p.Ranges
+	if !p.Exclusive {
+		all = slices.Concat(all, r.config.Trusted)
+	}
+	r.proxies.Store(&proxyTrust{p, all})
+}
+
+func (r *Router) trusted() Proxies { return r.proxies.Load().all }

@@ -30,9 +30,9 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 	if err != nil {
 		return nil, err
 	}
-	set := st.Settings()
+	set, ports := st.Settings(), s.WebPorts()
 	out := &api.ClusterStatus{ID: set.ID, Domain: set.Domain, Version: s.cfg.Version, Index: st.Index(),
-		HTTPPort: s.cfg.PublicHTTP, HTTPSPort: s.cfg.PublicHTTPS, PlainLoopback: s.cfg.PlainLoopback, EdgeCA: set.EdgeCACertificate}
+		HTTPPort: ports.HTTP, HTTPSPort: ports.HTTPS, PlainLoopback: ports.PlainLoopback, EdgeCA: set.EdgeCACertificate}
 	if id, ok := s.Store.Leader(); ok {
 		out.Leader = control.NodeName(st, id)
 	}

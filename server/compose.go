@@ -24,6 +24,7 @@ import (
 	"paas/server/observe"
 	"paas/server/registries"
 	"paas/server/runs"
+	"paas/server/settings"
 	"paas/server/upgrade"
 )
 
@@ -31,6 +32,7 @@ import (
 func (s *Server) compose(c Config, began time.Time) error {
 	p := s.Plane
 	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
+	s.settings = settings.New(p, s.peers)
 	s.joins = &joinService{Plane: p, authority: s.trust.authority, alone: c.Alone, dial: c.dial}
 	if err := s.openImages(c); err != nil {
 		return err
@@ -51,7 +53,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		return err
 	}
 	passwords := identity.NewPasswords()
-	s.auth = auth.New(p, auth.Config{Passwords: passwords, HTTPSPort: c.PublicHTTPS})
+	s.auth = auth.New(p, auth.Config{Passwords: passwords})
 	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
 	s.data = databases.New(p, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
 		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name,
@@ -68,6 +70,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	}
 	return s.mount(c, sessions, s.join(append([]control.Part{
 		s.clusterPart(s.data.Backups()),
+		s.settings.Part(),
 		s.fleet.Part(),
 		s.auth.Part(),
 		domains.Part(),
@@ -96,12 +99,12 @@ func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.
 	if err != nil {
 		return nil, nil, err
 	}
-	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.welcome, Samples: s.observer.AddSamples})
-	domains = certs.New(s.Plane, certs.Config{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
+	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.settings.Welcome, Samples: s.observer.AddSamples})
+	domains = certs.New(s.Plane, certs.Config{Asker: c.asker, HTTPSPort: c.PublicHTTPS,
 		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
 		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, PlanRestart: s.fleet.PlanRestart,
-		Nodes: func() int { return s.Store.State().NodeCount() }, Logger: c.Logger,
+		Nodes: func() int { return s.Store.State().NodeCount() }, Welcome: s.settings.FollowWelcome, Logger: c.Logger,
 	})
 	return domains, sessions, nil
 }

@@ -31,7 +31,7 @@ func (s *Server) composeDelivery(
 	reviewer := reviews.New(s.Plane, reviews.Config{Checkout: s.git.Checkout, Prepare: temporary.ReviewApp, Deploy: deployer.Deploy,
 		Open: func(ctx context.Context, app *cluster.App) (reviews.Repository, error) { return remotes.Open(ctx, app) }})
 	remotes = sources.New(s.Plane, sources.Config{Deployer: deployer, GitHub: github, TempDir: s.layout.tmp(),
-		HTTPSPort: c.PublicHTTPS, Checked: reviewer.Check})
+		Checked: reviewer.Check})
 	parts = []control.Part{github.Part(), remotes.Part(), reviewer.Part(), ssh.Part(), s.auth.CredentialPart(ssh)}
 	return parts, remotes.Checkout(s.git.Checkout), nil
 }
@@ -53,8 +53,8 @@ func (c Config) openSSHPort() (net.Listener, error) {
 // lfsRepositoryURL returns the HTTPS URL to which SSH clients send large files. It prefers the cluster's domain if that
 // has a public certificate, because the holder of a key may not have the internal CA.
 func (s *Server) lfsRepositoryURL(app cluster.AppName) string {
-	if domain := s.Store.State().Settings().Domain; s.cfg.ACME.Directory != "" && !domain.Private() {
-		return s.cfg.webPorts().SecureURL(domain) + githost.PathPrefix + string(app) + ".git"
+	if domain := s.Store.State().Settings().Domain; s.ACME().Directory != "" && !domain.Private() {
+		return s.WebPorts().SecureURL(domain) + githost.PathPrefix + string(app) + ".git"
 	}
 	return s.GitURL(app)
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"strconv"
 
+	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/jobs"
@@ -19,6 +20,6 @@ func (s *Server) composeProjects(c Config, deployer *deploy.Deployer) []control.
 				":" + strconv.Itoa(c.PublicHTTP), ":" + strconv.Itoa(c.PublicHTTPS)}
 		}})
 	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.data, Jobs: scheduled,
-		CheckPort: public.CheckOwn, URL: c.webPorts().URL})
+		CheckPort: public.CheckOwn, URL: func(host cluster.Hostname) string { return s.WebPorts().URL(host) }})
 	return []control.Part{scheduled.Part(), public.Part(), manager.Part()}
 }

@@ -3,20 +3,24 @@ package server
 import (
 	"encoding/base64"
 	"log/slog"
+	"maps"
 	"net"
 	"net/mail"
 	"net/netip"
 	"net/url"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/cluster"
+	"paas/cluster/setting"
 	"paas/identity/release"
 	"paas/issuance"
 	"paas/server/deploy"
+	"paas/server/settings"
 	"paas/telemetry"
 )
 
@@ -46,7 +50,7 @@ type Config struct {
 	RegistryAddr string
 	// BuildNetwork is the network of builds; "" means the engine's bridge.
 	BuildNetwork string
-	// BuildLimits bound builds; zero fields are the builder's defaults.
+	// BuildLimits bound builds where no setting does; zero fields are the builder's defaults.
 	BuildLimits builder.Limits
 	// Binary is the path of the paas executable, which is static sites' file server
 	// and git's hook; "" means the running one.
@@ -58,7 +62,9 @@ type Config struct {
 	// stay below; without a command this server keeps none.
 	Telemetry       []string
 	TelemetryMemory int64 // the most that it may use, in bytes
-	ACME            mesh.ACMESettings
+	// ACME, Settings and the public ports seed the cluster settings; see setting.Seed.
+	ACME     mesh.ACMESettings
+	Settings setting.Values
 	// PublicHTTP and PublicHTTPS are the router's ports in URLs; 0 means 80 and 443.
 	PublicHTTP, PublicHTTPS int
 	// PlainLoopback says that the router answers private names without TLS on connections that
@@ -77,8 +83,13 @@ type Config struct {
 	images func(builder.Config) (deploy.Images, error)
 }
 
-func (c Config) webPorts() cluster.WebPorts {
-	return cluster.WebPorts{HTTP: c.PublicHTTP, HTTPS: c.PublicHTTPS, PlainLoopback: c.PlainLoopback}
+// seeds returns the cluster settings that c names.
+func (c Config) seeds() setting.Values {
+	v := c.ACME.Values()
+	v[setting.ACMECA] = setting.Certificates(c.ACME.CA)
+	v[setting.HTTPPort], v[setting.HTTPSPort] = strconv.Itoa(c.PublicHTTP), strconv.Itoa(c.PublicHTTPS)
+	maps.Copy(v, c.Settings)
+	return v
 }
 
 func (c Config) openPort() (net.Listener, error) {
@@ -241,6 +252,9 @@ func hostName() string {
 // openImages makes the builder and the registry.
 func (s *Server) openImages(c Config) (err error) {
 	s.images, err = c.images(builder.Config{Dir: s.layout.dir, Cluster: s.trust.settings.ID, Registry: builder.RegistryConfig{Addr: c.RegistryAddr},
-		Sources: mesh.NewImageSource(s.peers.Transport(), s.NearestServers), Network: c.BuildNetwork, Limits: c.BuildLimits, Binary: c.Binary, Logger: c.Logger})
+		Sources: mesh.NewImageSource(s.peers.Transport(), s.NearestServers), Network: c.BuildNetwork, Binary: c.Binary, Logger: c.Logger,
+		Limits: c.BuildLimits, AdjustLimits: func(own builder.Limits) builder.Limits {
+			return settings.BuildLimits(own, s.EffectiveSettings(s.Store.State()))
+		}})
 	return err
 }

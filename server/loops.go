@@ -11,6 +11,7 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/fleet"
+	"paas/server/settings"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -126,7 +127,11 @@ func (l *leader) runLoops(ctx context.Context) error {
 func (l *leader) prepare(ctx context.Context) error {
 	st := l.Store.State()
 	if !st.Bootstrapped() {
-		if _, err := l.Store.Propose(ctx, command.Bootstrap{By: control.Platform(), Settings: l.trust.settings}); err != nil {
+		first, err := settings.WithFlags(l.Plane, l.trust.settings)
+		if err != nil {
+			return err
+		}
+		if _, err := l.Store.Propose(ctx, command.Bootstrap{By: control.Platform(), Settings: first}); err != nil {
 			return fmt.Errorf("bootstrap cluster: %w", err)
 		}
 		l.Log.Info("cluster created", "cluster", string(l.trust.settings.ID))

@@ -24,6 +24,7 @@ import (
 	"paas/server/git"
 	"paas/server/githost"
 	"paas/server/observe"
+	"paas/server/settings"
 	"paas/server/upgrade"
 	"paas/store"
 	"paas/wait"
@@ -50,6 +51,7 @@ type Server struct {
 	observer    *observe.Observer
 	data        *databases.Manager
 	git         *githost.Host
+	settings    *settings.Manager
 	upgrades    *upgrade.Manager
 	always      []control.Loop // the features' loops that run on every server
 	front       *front
@@ -122,7 +124,7 @@ func (s *Server) open(c Config, now time.Time) error {
 	}
 	s.Plane = control.New(control.Config{
 		Store: state, Sealer: s.trust.sealer, Log: log, Self: self, Zone: c.Zone, Book: s.book, Alone: c.Alone,
-		Address: publicAddress(public.String(), s.listener.Addr()), WebPorts: c.webPorts(),
+		Address: publicAddress(public.String(), s.listener.Addr()), Flags: c.seeds(), PlainLoopback: c.PlainLoopback,
 		NodePorts: s.portsBetweenHosts, CaughtUp: s.allApplied,
 	})
 	// The store's lock says that the directory is this process's alone.
@@ -179,11 +181,6 @@ func (s *Server) Measured(all []cluster.Space) { s.fleet.Spaces().Record(s.Self,
 // to containers of this one. It is called before Run, if at all.
 func (s *Server) ServeTunnels(serve func(ctx context.Context, conn *tls.Conn, from mesh.Peer)) {
 	s.front.tunnel = serve
-}
-
-// welcome tells agents of the cluster.
-func (s *Server) welcome() mesh.Welcome {
-	return mesh.Welcome{Cluster: s.trust.settings.ID, Domain: s.Store.State().Settings().Domain, ACME: s.cfg.ACME}
 }
 
 // Registry is where this host's Docker Engine gets images: this server's own registry,

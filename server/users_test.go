@@ -208,7 +208,8 @@ func TestAccess(t *testing.T) {
 // whoMay lists the minimum role of every route, and its scope: the app in the path, the cluster, or any app. Users
 // without the role may call "own" routes for their own records.
 const whoMay = `
-viewer cluster: list-alert-targets list-alerts list-certificates list-nodes list-zones show-node watch-drain
+owner cluster: change-settings
+viewer cluster: list-settings list-alert-targets list-alerts list-certificates list-nodes list-zones show-node watch-drain
 viewer any: list-apps follow-changes status list-registry-logins list-drains show-cache list-events follow-events metrics get-openapi list-routes get-metrics get-usage list-all-volumes
 viewer any: list-app-summaries list-all-builds list-all-domains
 viewer any: prometheus-query prometheus-query-form prometheus-query-range prometheus-query-range-form prometheus-series prometheus-series-form

@@ -62,11 +62,16 @@ type Heartbeat struct {
 	Volumes *VolumeReport
 }
 
-// Welcome is the server's answer to Hello.
+// Welcome is the server's answer to Hello. Nodes with a router get another one when the settings change.
 type Welcome struct {
 	Cluster cluster.ClusterID
 	Domain  cluster.Hostname
 	ACME    ACMESettings
+	// ACMEChosen is set if a user chose ACME. Without it, an empty ACME only means that this server knows none.
+	ACMEChosen bool `cbor:",omitempty"`
+	// Proxies is the setting trust-proxy. It adds to the node's own flag, or replaces it if ProxiesChosen is set.
+	Proxies       string `cbor:",omitempty"`
+	ProxiesChosen bool   `cbor:",omitempty"`
 }
 
 // ACMESettings say how public host names get certificates. Directory "" means

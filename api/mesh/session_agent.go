@@ -27,6 +27,8 @@ type SessionConfig struct {
 	Roster *cluster.Roster
 	// Heartbeat makes the next one; nil says nothing but that the node is alive.
 	Heartbeat func() Heartbeat
+	// OnWelcome receives each Welcome after the first; it may be nil.
+	OnWelcome func(Welcome)
 	// Calls serves what the server asks of the node.
 	Calls   NodeCalls
 	Volume  VolumeCall  // nil if the node has no volumes
@@ -47,6 +49,7 @@ type AgentSession struct {
 	mux     *yamux.Session
 	control *streamWire
 	welcome Welcome
+	updated func(Welcome)
 	opened  time.Time
 	server  *peer
 	decoder Decoder      // used only by listen
@@ -73,7 +76,7 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 	}
 	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, upgrade: cfg.Upgrade, beat: cfg.Heartbeat, log: log, mux: mux,
 		conn:   muxConn{conn},
-		opened: time.Now(),
+		opened: time.Now(), updated: cfg.OnWelcome,
 		server: &peer{mux: mux, name: "the server"},
 		wake:   make(chan struct{}, 1)}
 	s.decoder.roster = cfg.Roster
@@ -255,6 +258,12 @@ func (s *AgentSession) listen(ctx context.Context, in *inbox) error {
 		var m message
 		if err := s.control.ReadMessage(ctx, &m); err != nil {
 			return fmt.Errorf("read from the server: %w", err)
+		}
+		if m.Welcome != nil {
+			if s.updated != nil {
+				s.updated(*m.Welcome)
+			}
+			continue
 		}
 		d, err := s.decoder.apply(&m)
 		if err != nil {

@@ -27,6 +27,8 @@ type SessionServerConfig struct {
 	Sign func(ctx context.Context, node Peer, csr []byte) (chainPEM []byte, err error)
 	// PlanRestart serves AgentSession.PlanRestart; it may be nil.
 	PlanRestart func(ctx context.Context, node cluster.NodeID, process string) error
+	// Welcome returns the current Welcome, and a channel that is closed when it changes; it may be nil.
+	Welcome func() (Welcome, <-chan struct{})
 	// Nodes returns the size of the cluster, for Slack; it may be nil.
 	Nodes  func() int
 	Logger *slog.Logger
@@ -39,6 +41,7 @@ type SessionServer struct {
 	log     *slog.Logger
 	rosters rosterCache
 	nodes   func() int
+	welcome func() (Welcome, <-chan struct{})
 
 	mu       sync.Mutex
 	sessions map[cluster.NodeID]*serverSession // guarded by mu
@@ -65,7 +68,7 @@ func NewSessionServer(cfg SessionServerConfig) *SessionServer {
 			return nothing{}, cfg.PlanRestart(ctx, callerFrom(ctx).ID, process)
 		})
 	}
-	return &SessionServer{events: cfg.Events, methods: methods, nodes: cfg.Nodes,
+	return &SessionServer{events: cfg.Events, methods: methods, nodes: cfg.Nodes, welcome: cfg.Welcome,
 		log: cfg.Logger.With("component", "session"), sessions: map[cluster.NodeID]*serverSession{}}
 }
 
@@ -120,7 +123,7 @@ func (s *SessionServer) Serve(ctx context.Context, conn net.Conn, from Peer) err
 	s.mu.Lock()
 	session.peer = &peer{mux: mux, name: "node " + hello.Node.Name}
 	s.mu.Unlock()
-	err = s.run(ctx, muxConn{conn}, mux, control, &hello, log)
+	err = s.run(ctx, muxConn{conn}, mux, control, &hello, welcome, log)
 	if ctx.Err() != nil {
 		return context.Cause(ctx) // the node may have hung up at the same moment
 	}
@@ -214,7 +217,7 @@ func (s *SessionServer) remove(node cluster.NodeID, session *serverSession) {
 
 // run keeps the session up.
 func (s *SessionServer) run(
-	ctx context.Context, conn muxConn, mux *yamux.Session, control *streamWire, hello *Hello, log *slog.Logger,
+	ctx context.Context, conn muxConn, mux *yamux.Session, control *streamWire, hello *Hello, welcome Welcome, log *slog.Logger,
 ) error {
 	node := hello.Node.ID
 	g, ctx := errgroup.WithContext(ctx)
@@ -233,6 +236,7 @@ func (s *SessionServer) run(
 	g.Go(func() error { return s.listen(ctx, control, node, in, wake) })
 	g.Go(func() error { return s.tell(ctx, node, in, wake) })
 	g.Go(func() error { return s.push(ctx, control, hello) })
+	g.Go(func() error { return s.pushWelcome(ctx, control, &hello.Node, welcome) })
 	g.Go(func() error { return serveCalls(ctx, mux, s.methods, log) })
 	return g.Wait()
 }

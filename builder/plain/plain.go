@@ -2,7 +2,6 @@ package plain
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -74,15 +73,5 @@ func Duration(d time.Duration) string {
 	return text
 }
 
-var bytesRE = cluster.Pattern(`(?i)^([0-9]{1,7}(?:\.[0-9]{1,3})?)([KMGT])(?:i?B)?$`)
-
-// ParseBytes parses sizes such as "256M", "256MiB" and "1.5G". Units are powers of 1024.
-func ParseBytes(s string) (int64, bool) {
-	m := bytesRE().FindStringSubmatch(s)
-	if m == nil {
-		return 0, false
-	}
-	f, err := strconv.ParseFloat(m[1], 64)
-	shift := 10 * (1 + strings.Index("KMGT", strings.ToUpper(m[2])))
-	return int64(f * float64(int64(1)<<shift)), err == nil && f > 0
-}
+// ParseBytes is the inverse of Bytes; see cluster.ParseBytes.
+func ParseBytes(s string) (int64, bool) { return cluster.ParseBytes(s) }

@@ -9,14 +9,14 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"paas/api/rest"
 	"paas/builder"
-	"paas/builder/plain"
 	"paas/cli/command"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/setting"
 	"paas/router"
 )
 
@@ -57,41 +57,25 @@ func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 	return router.ParseProxies(in.StringSlice("trust-proxy"))
 }
 
-// Bounds of what an operator may choose.
-const (
-	minBuildMemory    = 64 << 20
-	maxBuildTime      = 24 * time.Hour
-	maxBuildCacheDays = 3650
-)
-
-// buildLimits parses the per-build limits from buildFlags.
-func buildLimits(in *command.Invocation) (builder.Limits, error) {
-	s, err := hostShare(in)
+// seedFlags returns this node's default limits for builds, and the cluster settings in buildFlags and --trust-proxy.
+func seedFlags(in *command.Invocation) (own builder.Limits, seeds setting.Values, err error) {
+	share, err := hostShare(in)
 	if err != nil {
-		return builder.Limits{}, err
+		return own, nil, err
 	}
-	l := shareOfBuilds(s)
-	if text := in.String("build-memory"); text != "" {
-		n, ok := plain.ParseBytes(text)
-		if !ok || n < minBuildMemory {
-			return l, cluster.Invalid("build-memory", "--build-memory %s is not a valid size of at least 64M",
-				format.OneLine(text)).WithHint("use a value such as 2G or 512M")
+	seeds = setting.Values{setting.TrustProxy: strings.Join(in.StringSlice("trust-proxy"), ",")}
+	codes := map[string]string{setting.BuildMemory: "build-memory", setting.BuildTime: "build-time", setting.BuildCacheDays: "arguments"}
+	for _, key := range setting.Keys() {
+		if codes[key.Name] == "" || !in.IsSet(key.Name) {
+			continue
 		}
-		l.MemoryBytes = n
+		text := in.String(key.Name)
+		if seeds[key.Name], err = key.Parse(text); err != nil {
+			return own, nil, cluster.Invalid(codes[key.Name], "--%s %s is not valid", key.Name, format.OneLine(text)).
+				Because("%s", display.AsError(err).Reason).WithHint("for example: --" + key.Name + " " + key.Example)
+		}
 	}
-	l.Time = in.Duration("build-time")
-	if in.IsSet("build-time") && (l.Time < time.Second || l.Time > maxBuildTime) {
-		return l, cluster.Invalid("build-time", "--build-time %s is not between 1s and 24h", l.Time)
-	}
-	switch days := in.Int("build-cache-days"); {
-	case days < 0 || days > maxBuildCacheDays:
-		return l, cluster.Invalid("arguments", "--build-cache-days %d is not between 0 and %d", days, maxBuildCacheDays)
-	case days > 0:
-		l.CacheAge = time.Duration(days) * 24 * time.Hour
-	case in.IsSet("build-cache-days"):
-		l.CacheAge = -1
-	}
-	return l, nil
+	return shareOfBuilds(share), seeds, nil
 }
 
 // offeredPorts reads --offer.

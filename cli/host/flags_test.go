@@ -14,6 +14,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/server/settings"
 )
 
 // withBuildFlags is an invocation of a command that runs a builder.
@@ -52,7 +53,8 @@ func TestBuildLimitsAreReadAndBounded(t *testing.T) {
 		{[]string{"--build-time=-1m"}, builder.Limits{}, "build-time"},
 		{[]string{"--build-time=24h1ns"}, builder.Limits{}, "build-time"},
 	} {
-		got, err := buildLimits(withBuildFlags(t, c.args...))
+		own, seeds, err := seedFlags(withBuildFlags(t, c.args...))
+		got := settings.BuildLimits(own, seeds)
 		refused(t, c.args, err, c.code)
 		if err == nil && got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.args, got, c.want)

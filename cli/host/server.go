@@ -20,12 +20,10 @@ import (
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/setting"
 	"paas/identity"
 	"paas/server"
 )
-
-// letsEncrypt is the default ACME directory, used if an email address is configured.
-const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 
 func runServer(ctx context.Context, in *command.Invocation) error {
 	logger, err := newLogger(in)
@@ -197,7 +195,7 @@ func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) 
 	if err != nil {
 		return fail(err)
 	}
-	limits, err := buildLimits(in)
+	limits, seeds, err := seedFlags(in)
 	if err != nil {
 		return fail(err)
 	}
@@ -228,7 +226,7 @@ func serverConfig(in *command.Invocation, kept *portStore, logger *slog.Logger) 
 	}
 	cfg := server.Config{Dir: dir, Listen: addrs["listen"], Advertise: in.String("advertise"),
 		Names: lowerAll(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
-		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
+		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits, Settings: seeds,
 		Binary: exe, Version: in.Version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
 	addTelemetry(in, &cfg)
 	cfg.ReleaseKeys, err = releaseKeys(in)
@@ -260,7 +258,7 @@ func acmeSettings(in *command.Invocation) (mesh.ACMESettings, error) {
 		a.Resolver = netip.AddrPortFrom(ip, 53).String()
 	}
 	if a.Directory == "" && a.Email != "" {
-		a.Directory = letsEncrypt
+		a.Directory = setting.LetsEncrypt
 	}
 	if file := in.String("acme-ca"); file != "" {
 		data, err := os.ReadFile(file)

@@ -18,6 +18,7 @@ import (
 	"paas/cli/command"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/setting"
 )
 
 // No replica fits into a smaller share.
@@ -77,7 +78,7 @@ func checkShare(s agent.Share, memory int64, cpus int) error {
 // the builder's own defaults.
 func shareOfBuilds(s agent.Share) (l builder.Limits) {
 	if s.MemoryBytes > 0 {
-		l.MemoryBytes = max(cgroup.DefaultMemory(s.MemoryBytes), minBuildMemory)
+		l.MemoryBytes = max(cgroup.DefaultMemory(s.MemoryBytes), setting.MinBuildMemory)
 	}
 	l.CPUMilli = s.CPUMilli * 3 / 4
 	return l

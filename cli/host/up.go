@@ -51,7 +51,7 @@ func checkUp(in *command.Invocation, dir string) error {
 	if _, err := logLevel(in); err != nil {
 		return err
 	}
-	if _, err := buildLimits(in); err != nil {
+	if _, _, err := seedFlags(in); err != nil {
 		return err
 	}
 	if _, err := offeredPorts(in); err != nil {
@@ -109,7 +109,7 @@ func upHere(ctx context.Context, in *command.Invocation, dir string, news *ready
 		if err := h.writeContext(ctx, files, r); err != nil {
 			return err
 		}
-		r.Ready, r.Took = true, time.Since(began)
+		r.Ready, r.Took, r.Domain = true, time.Since(began), h.server.Store.State().Settings().Domain
 		if err := r.Write(dir); err != nil {
 			return err
 		}
@@ -187,12 +187,12 @@ func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *s
 	if err != nil {
 		return server.Config{}, err
 	}
-	limits, err := buildLimits(in)
+	limits, seeds, err := seedFlags(in)
 	if err != nil {
 		return server.Config{}, err
 	}
 	cfg := server.Config{Dir: dir, Alone: true, Listen: r.Listen, Domain: r.Domain, RegistryAddr: in.String("registry"),
-		BuildNetwork: in.String("build-network"), BuildLimits: limits,
+		BuildNetwork: in.String("build-network"), BuildLimits: limits, Settings: seeds,
 		Binary: exe, Version: in.Version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback,
 		Logger: logger}
 	addTelemetry(in, &cfg)

@@ -50,7 +50,9 @@ func ServerVerb() *command.Verb {
 	return &command.Verb{Name: "server", Group: command.GroupRun,
 		Summary: "run a server node: control plane, router and apps", Run: runServer,
 		About: "Runs in the foreground, for use with systemd. SIGTERM stops the server but leaves apps running, and\n" +
-			"the next start adopts them. On first start, it prints the login command for the first owner.",
+			"the next start adopts them. On first start, it prints the login command for the first owner.\n\n" +
+			"--domain, --trust-proxy, the --acme flags and the build limits seed cluster settings, so one server\n" +
+			"needs them. Change them later with paas settings.",
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "`DIR`: directory for persistent state",
 				EnvVars: []string{"PAAS_DATA"}},

@@ -1,7 +1,6 @@
 package access
 
 import (
-	_ "embed"
 	"net"
 	"net/netip"
 	"slices"
@@ -10,60 +9,15 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
-	"paas/cluster"
+	"paas/cluster/setting"
 )
 
 // Proxies are the address ranges of load balancers and CDNs in front of the router. Forwarding headers from any other
 // address are discarded.
 type Proxies []netip.Prefix
 
-// published are the ranges that operators of large networks publish, a line each:
-// name and prefix. See its comments for sources and dates.
-//
-//go:embed proxies.txt
-var published string
-
 // ParseProxies parses addresses, CIDR prefixes and names of published ranges.
-func ParseProxies(words []string) (Proxies, error) {
-	var all Proxies
-	ranges, names := publishedRanges()
-	for _, word := range words {
-		if known := ranges[strings.ToLower(word)]; known != nil {
-			all = append(all, known...)
-			continue
-		}
-		prefix, err := netip.ParsePrefix(word)
-		if addr, err2 := netip.ParseAddr(word); err2 == nil && addr.Zone() == "" {
-			prefix, err = netip.PrefixFrom(addr, addr.BitLen()), nil
-		}
-		if err != nil {
-			return nil, cluster.Invalid("trust-proxy", "invalid proxy %q", word).
-				Because("it must be an IP address, a CIDR range, or one of %s", strings.Join(names, ", ")).
-				WithHint("write it as --trust-proxy 192.0.2.10, --trust-proxy 10.0.0.0/8 or --trust-proxy " + names[0])
-		}
-		if prefix.Bits() == 0 {
-			return nil, cluster.Invalid("trust-proxy", "%s matches every address", word).
-				Because("any client could then spoof its IP address").WithHint("list only the addresses of your proxies")
-		}
-		all = append(all, netip.PrefixFrom(prefix.Addr().Unmap(), prefix.Bits()).Masked())
-	}
-	return all, nil
-}
-
-func publishedRanges() (ranges map[string]Proxies, names []string) {
-	ranges = map[string]Proxies{}
-	for line := range strings.Lines(published) {
-		name, prefix, ok := strings.Cut(strings.TrimSpace(line), " ")
-		if !ok || name == "#" {
-			continue
-		}
-		if ranges[name] == nil {
-			names = append(names, name)
-		}
-		ranges[name] = append(ranges[name], netip.MustParsePrefix(prefix))
-	}
-	return ranges, names
-}
+func ParseProxies(words []string) (Proxies, error) { return setting.ParseProxies(words) }
 
 // Trusts reports whether a is the address of a trusted proxy.
 func (p Proxies) Trusts(a netip.Addr) bool {
@@ -99,14 +53,14 @@ func ParseAddr(s string) (netip.Addr, bool) {
 // plainAddr removes the zone, which is meaningless on other hosts, and unmaps IPv4 addresses.
 func plainAddr(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
 
-// Listener wraps l so that it accepts the PROXY protocol, versions 1 and 2, from trusted proxies.
-func (p Proxies) Listener(l net.Listener, headerTimeout time.Duration) net.Listener {
-	if len(p) == 0 {
-		return l
-	}
+// ProxyListener wraps l so that it accepts the PROXY protocol, versions 1 and 2, from the proxies that are trusted when
+// they connect. Other connections are returned unwrapped.
+func ProxyListener(l net.Listener, trusted func() Proxies, headerTimeout time.Duration) net.Listener {
 	policy := func(o proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
-		if a, ok := ParseAddr(o.Upstream.String()); ok && p.Trusts(a) {
-			return proxyproto.USE, nil
+		if p := trusted(); len(p) > 0 {
+			if a, ok := ParseAddr(o.Upstream.String()); ok && p.Trusts(a) {
+				return proxyproto.USE, nil
+			}
 		}
 		return proxyproto.SKIP, nil
 	}

@@ -43,6 +43,16 @@ func (a *Service) CredentialPart(ssh SSHServer) control.Part {
 // audience returns the audience that ID tokens must have.
 func audience(st *cluster.State) string { return "https://" + string(st.Settings().Domain) }
 
+// checkValidity also accepts the audience of an old base domain, which existing CI jobs still request.
+func checkValidity(st *cluster.State, id *idtoken.Token, now time.Time) error {
+	for _, domain := range st.Settings().OldDomains {
+		if id.CheckValidity("https://"+string(domain), now) == nil {
+			return nil
+		}
+	}
+	return id.CheckValidity(audience(st), now)
+}
+
 // grantDelegated is grant for a CI rule or an SSH key. They have no secret that could leak, so their default lifetime
 // is the maximum.
 func (s *credentialService) grantDelegated(ctx context.Context, in api.CreateToken) (cluster.Token, error) {
@@ -90,7 +100,7 @@ func (s *credentialService) ExchangeIDToken(ctx context.Context, in api.IDTokenE
 		return nil, err
 	}
 	now := time.Now().UTC()
-	if err := id.CheckValidity(audience(st), now); err != nil {
+	if err := checkValidity(st, id, now); err != nil {
 		return nil, err
 	}
 	rule, err := selectRule(st, rules, id, now)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"paas/api"
@@ -45,13 +44,10 @@ func (s *userService) redirects(st *cluster.State) []string {
 			all = append(all, address)
 		}
 	}
-	domain := st.Settings().Domain
-	if _, err := st.Domain(domain); err != nil && domain != "localhost" { // without an app on it, the domain serves the dashboard
-		base := "https://" + string(domain)
-		if s.httpsPort != 443 {
-			base += ":" + strconv.Itoa(s.httpsPort)
+	for _, domain := range st.Settings().BaseDomains() {
+		if _, err := st.Domain(domain); err != nil && domain != "localhost" { // without an app on it, the domain serves the dashboard
+			add(s.WebPorts().SecureURL(domain))
 		}
-		add(base)
 	}
 	add(s.DashboardURL())
 	for _, address := range s.ServerAddresses() {

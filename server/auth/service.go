@@ -16,8 +16,6 @@ import (
 type Config struct {
 	// Passwords hashes and checks passwords, a limited number at a time.
 	Passwords *identity.Passwords
-	// HTTPSPort is the router's port in the addresses to which an identity provider returns users.
-	HTTPSPort int
 }
 
 // Service authenticates requests, and manages users, tokens and sessions.
@@ -26,7 +24,7 @@ type Service struct{ users *userService }
 // New returns a Service. It starts nothing.
 func New(p *control.Plane, c Config) *Service {
 	return &Service{&userService{
-		tokenService: &tokenService{Plane: p, passwords: c.Passwords}, provider: signin.New(p.Guard(true)), httpsPort: c.HTTPSPort,
+		tokenService: &tokenService{Plane: p, passwords: c.Passwords}, provider: signin.New(p.Guard(true)),
 	}}
 }
 

@@ -19,8 +19,7 @@ const inviteLife = 7 * 24 * time.Hour
 // tokenService, it implements api.SessionService.
 type userService struct {
 	*tokenService
-	provider  *signin.Client
-	httpsPort int // of the router
+	provider *signin.Client
 }
 
 func (s *userService) Users(ctx context.Context) ([]api.UserInfo, error) {

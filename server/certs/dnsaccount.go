@@ -64,7 +64,7 @@ func (s *certificateService) DNSAccount(ctx context.Context) (*api.DNSAccountInf
 	if c := st.Coverage()[in.Host]; c != nil {
 		in.Certificate, in.Expires = c.ID, c.NotAfter
 	}
-	in.LastError = s.hostOrders(st, issuance.Authority(s.cfg.ACME.Directory), string(in.Host)).Problem
+	in.LastError = s.hostOrders(st, issuance.Authority(s.ACME().Directory), string(in.Host)).Problem
 	return in, nil
 }
 
@@ -86,10 +86,10 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	switch {
 	case host == "":
 		return nil, no.Because("public CAs do not issue certificates for %s", st.Settings().Domain).
-			WithHint("the app domain is set when the cluster is created: paas server --domain apps.example.com")
-	case s.cfg.ACME.Directory == "":
+			WithHint("choose a public domain: paas settings set domain=apps.example.com")
+	case s.ACME().Directory == "":
 		return nil, no.Because("the servers are not configured to order public certificates").
-			WithHint("start them with --acme-email ops@example.com")
+			WithHint("turn that on: paas settings set acme-email=ops@example.com")
 	}
 	if a.Secret, err = s.Sealer.Seal([]byte(in.Secret.Reveal()), dnsSecretPurpose); err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (s *certificateService) testAccount(ctx context.Context, a *cluster.DNSAcco
 	if err != nil {
 		return "", err
 	}
-	record, err := zones.Present(ctx, account, s.cfg.ACME.Resolver, zones.Record{Name: name, Value: "paas-" + rand.Text()})
+	record, err := zones.Present(ctx, account, s.ACME().Resolver, zones.Record{Name: name, Value: "paas-" + rand.Text()})
 	if err != nil {
 		return "", err
 	}

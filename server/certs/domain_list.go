@@ -25,8 +25,10 @@ func (s *domainService) ListDomains(ctx context.Context, q api.DomainQuery) (p p
 			if app.Service != nil || app.Destroying {
 				continue
 			}
-			if d.Domain, d.Default = defaultDomain(st, app), true; !offer() {
-				return
+			for _, own := range defaultDomains(st, app) {
+				if d.Domain, d.Default = own, true; !offer() {
+					return
+				}
 			}
 		}
 		for custom := range st.Domains() {
@@ -41,7 +43,10 @@ func (s *domainService) ListDomains(ctx context.Context, q api.DomainQuery) (p p
 	return p, err
 }
 
-// defaultDomain returns the domain that an app has by its name.
-func defaultDomain(st *cluster.State, app *cluster.App) cluster.Domain {
-	return cluster.Domain{Host: st.Settings().Host(app.Name), App: app.Name, CreatedAt: app.CreatedAt, CreatedBy: app.CreatedBy}
+// defaultDomains returns the domains that an app has by its name, starting with the current one.
+func defaultDomains(st *cluster.State, app *cluster.App) (all []cluster.Domain) {
+	for _, host := range st.Settings().Hosts(app.Name) {
+		all = append(all, cluster.Domain{Host: host, App: app.Name, CreatedAt: app.CreatedAt, CreatedBy: app.CreatedBy})
+	}
+	return all
 }

@@ -3,6 +3,7 @@ package certs
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -25,8 +26,11 @@ func (s *domainService) Domains(ctx context.Context, name cluster.AppName) ([]ap
 	if app.Service != nil {
 		return []api.DomainInfo{}, nil
 	}
-	out := []api.DomainInfo{s.info(st, defaultDomain(st, app))}
-	out[0].Default = true
+	var out []api.DomainInfo
+	for i, d := range defaultDomains(st, app) {
+		out = append(out, s.info(st, d))
+		out[i].Default = true
+	}
 	for d := range st.DomainsOf(name) {
 		out = append(out, s.info(st, *d))
 	}
@@ -36,7 +40,7 @@ func (s *domainService) Domains(ctx context.Context, name cluster.AppName) ([]ap
 
 func (s *domainService) info(st *cluster.State, d cluster.Domain) api.DomainInfo {
 	in := api.DomainInfo{Domain: d, TLS: "acme"}
-	if d.Host.Private() || s.cfg.ACME.Directory == "" {
+	if d.Host.Private() || s.ACME().Directory == "" {
 		in.TLS = "internal"
 	}
 	if c := st.Coverage().Of(d.Host); c != nil && c.Ordered {
@@ -117,7 +121,12 @@ func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, 
 		return err
 	}
 	host = written(host)
-	if host == st.Settings().Host(name) {
+	_, err = st.Domain(host) // a custom domain may predate the base domain
+	if err != nil && slices.Contains(st.Settings().Hosts(name)[1:], host) {
+		return cluster.Conflict("domain_default", "domain %s cannot be removed", host).Because("it is under an old base domain").
+			WithHint("an owner can remove those for all apps: paas settings unset old-domains")
+	}
+	if err != nil && host == st.Settings().Host(name) {
 		return cluster.Conflict("domain_default", "domain %s cannot be removed", host).Because("it is the app's default domain").
 			WithHint("add a custom domain with: paas domains add DOMAIN -a " + string(name))
 	}

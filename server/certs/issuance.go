@@ -30,7 +30,7 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 	brief, cancel := context.WithTimeout(ctx, quickCheckTimeout)
 	defer cancel()
 	asker, routers := s.cfg.Asker, routerAddresses(st)
-	asker.Cluster, asker.Resolver = st.Settings().ID, s.cfg.ACME.Resolver
+	asker.Cluster, asker.Resolver = st.Settings().ID, s.ACME().Resolver
 	var wg sync.WaitGroup
 	for i := range list {
 		d := &list[i]
@@ -86,7 +86,7 @@ func (s *domainService) orderDelay(st *cluster.State, authority, host string, no
 	domain := issuance.Registered(host)
 	var d issuance.DomainOrders
 	s.loadJSON(st, issuance.DomainKey(authority, domain), &d)
-	limits := issuance.LimitsOf(s.cfg.ACME.Directory)
+	limits := issuance.LimitsOf(s.ACME().Directory)
 	if next := d.Next(limits, now); next.After(now) {
 		return d.Explain(limits, domain, now), next
 	}

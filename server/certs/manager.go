@@ -12,8 +12,6 @@ import (
 
 // Config configures a Manager.
 type Config struct {
-	// ACME names the public certificate authorities; its zero value means that there is none.
-	ACME mesh.ACMESettings
 	// Asker checks where a domain points. Its zero value uses the system's resolver and network.
 	Asker issuance.Prober
 	// HTTPSPort is the routers' port.

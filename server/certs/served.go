@@ -22,18 +22,18 @@ func (s *domainService) fillCertificate(st *cluster.State, d *api.DomainInfo, no
 		d.Issuer, d.Expires = c.Issuer, c.NotAfter
 		if c.Ordered {
 			d.NextTry = s.wildcardDue(st, time.Time{})
-			d.LastError = s.hostOrders(st, issuance.Authority(s.cfg.ACME.Directory), string(wildcardOf(st))).Problem
+			d.LastError = s.hostOrders(st, issuance.Authority(s.ACME().Directory), string(wildcardOf(st))).Problem
 		}
 		return
 	}
 	if d.TLS != "acme" {
 		return
 	}
-	first, host := issuance.Authority(s.cfg.ACME.Directory), string(d.Host)
+	first, host := issuance.Authority(s.ACME().Directory), string(d.Host)
 	orders := s.hostOrders(st, first, host)
 	d.LastError = orders.Problem
 	var newest *x509.Certificate
-	for _, directory := range []string{s.cfg.ACME.Directory, s.cfg.ACME.Second.Directory} {
+	for _, directory := range []string{s.ACME().Directory, s.ACME().Second.Directory} {
 		key := issuance.CertificateKey(issuance.Authority(directory), host)
 		if leaf := s.leaf(st, key); leaf != nil && (newest == nil || leaf.NotBefore.After(newest.NotBefore)) {
 			newest = leaf

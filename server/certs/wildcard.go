@@ -55,10 +55,10 @@ func (w *wildcardRenewer) Run(ctx context.Context) error {
 func (m *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 	host := wildcardOf(st)
 	old := st.Coverage()[host]
-	if st.DNSAccount() == nil || host == "" || m.cfg.ACME.Directory == "" || old != nil && !old.Ordered {
+	if st.DNSAccount() == nil || host == "" || m.ACME().Directory == "" || old != nil && !old.Ordered {
 		return time.Time{}
 	}
-	due := m.hostOrders(st, issuance.Authority(m.cfg.ACME.Directory), string(host)).Until
+	due := m.hostOrders(st, issuance.Authority(m.ACME().Directory), string(host)).Until
 	if old != nil {
 		renewal := lateRenewal(old.NotBefore, old.NotAfter)
 		if !selected.IsZero() && selected.Before(renewal) {
@@ -83,17 +83,19 @@ func lateRenewal(notBefore, notAfter time.Time) time.Time {
 // order a certificate for each name before the expiry; see cluster.Route.Ends.
 func (w *wildcardRenewer) reconcile(ctx context.Context, st *cluster.State, now time.Time) error {
 	host := wildcardOf(st)
-	if old := st.Coverage()[host]; old != nil && old.Ordered && now.After(old.NotAfter) {
-		_, err := w.Store.Propose(ctx, command.RemoveCertificate{By: control.Platform(), ID: old.ID})
-		return err
+	for old := range st.Certificates() { // including those of earlier base domains
+		if old.Ordered && now.After(old.NotAfter) {
+			_, err := w.Store.Propose(ctx, command.RemoveCertificate{By: control.Platform(), ID: old.ID})
+			return err
+		}
 	}
 	w.refreshWindow(ctx, st.Coverage()[host], now)
 	if due := w.wildcardDue(st, w.window.SelectedTime); due.IsZero() || due.After(now) {
 		return nil
 	}
-	key := issuance.HostKey(issuance.Authority(w.cfg.ACME.Directory), string(host))
-	past := w.hostOrders(st, issuance.Authority(w.cfg.ACME.Directory), string(host))
-	orders := past.Begin(issuance.LimitsOf(w.cfg.ACME.Directory), now)
+	key := issuance.HostKey(issuance.Authority(w.ACME().Directory), string(host))
+	past := w.hostOrders(st, issuance.Authority(w.ACME().Directory), string(host))
+	orders := past.Begin(issuance.LimitsOf(w.ACME().Directory), now)
 	if err := w.storeJSON(ctx, key, orders); err != nil { // the attempt counts even if this server crashes
 		return err
 	}
@@ -134,7 +136,7 @@ func (w *wildcardRenewer) refreshWindow(ctx context.Context, c *cluster.Certific
 	}
 	ctx, cancel := context.WithTimeout(ctx, renewalInfoTimeout)
 	defer cancel()
-	window, err := renewalInfo(ctx, w.cfg.ACME, leaf)
+	window, err := renewalInfo(ctx, w.ACME(), leaf)
 	if err != nil {
 		w.Log.Debug("CA provided no renewal window", "host", string(c.Names[0]), "err", err)
 		return
@@ -171,8 +173,8 @@ func (w *wildcardRenewer) order(ctx context.Context, st *cluster.State, host clu
 	if err != nil {
 		return err
 	}
-	solver := &dnsSolver{account: account, resolver: w.cfg.ACME.Resolver, log: w.Log}
-	chain, err := orderByDNS(ctx, w.cfg.ACME, solver, mine, key, string(host))
+	solver := &dnsSolver{account: account, resolver: w.ACME().Resolver, log: w.Log}
+	chain, err := orderByDNS(ctx, w.ACME(), solver, mine, key, string(host))
 	if err != nil {
 		return err
 	}

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
-	"strconv"
+	"sync/atomic"
 	"time"
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/setting"
 	"paas/identity"
 	"paas/server/outgoing"
 	"paas/store"
@@ -31,8 +32,10 @@ type Config struct {
 	Book *AddressBook
 	// Address is the host:port of this server's API in URLs.
 	Address string
-	// WebPorts are the router's ports in the URLs of apps.
-	WebPorts cluster.WebPorts
+	// Flags are the settings that this server seeds.
+	Flags setting.Values
+	// PlainLoopback is that of cluster.WebPorts.
+	PlainLoopback bool
 	// Alone is set if no other node can join.
 	Alone bool
 	// NodePorts returns the addresses on which nodes listen for each other. Outgoing requests must not reach them.
@@ -49,8 +52,10 @@ type Plane struct {
 	Log    *slog.Logger
 	Self   cluster.NodeID
 
-	config Config
-	term   *leaderTerm
+	config    Config
+	term      *leaderTerm
+	inherited setting.Values
+	settings  atomic.Pointer[settingsView] // caches EffectiveSettings
 }
 
 // New returns a Plane. It starts nothing.
@@ -170,21 +175,7 @@ func (p *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 			return string(app.PrivateHost())
 		}
 	}
-	return p.config.WebPorts.URL(st.Settings().Host(app))
-}
-
-// DashboardURL returns the dashboard's URL. A local cluster uses plain HTTP, because browsers trust that on localhost
-// but do not trust the internal CA.
-func (p *Plane) DashboardURL() string {
-	if p.config.Alone && p.Store.State().Settings().Domain == "localhost" {
-		return "http://localhost:" + strconv.Itoa(p.config.WebPorts.HTTP)
-	}
-	return "https://" + p.config.Address
-}
-
-// GitURL returns the URL of an app's Git remote.
-func (p *Plane) GitURL(app cluster.AppName) string {
-	return fmt.Sprintf("https://%s/git/%s.git", p.config.Address, app)
+	return p.WebPorts().URL(st.Settings().Host(app))
 }
 
 // ConfigPurpose returns the encryption purpose that binds a config value to its app and key.

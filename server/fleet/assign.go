@@ -229,7 +229,7 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version,
 		Image: rel.Image, Process: process, Commit: rel.Commit}
 	if process.Check.Kind == cluster.CheckHTTP {
-		one.Hosts = append(checkHosts(a.state, rel.App), a.state.Settings().Host(rel.App))
+		one.Hosts = append(checkHosts(a.state, rel.App), a.state.Settings().Hosts(rel.App)...)
 	}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {

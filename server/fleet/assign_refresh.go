@@ -96,7 +96,7 @@ func (a *Assigner) refreshVolumes(d cluster.Diff) {
 
 // refreshDomains reassigns the nodes of the apps whose health checks have other host names now.
 func (a *Assigner) refreshDomains(d cluster.Diff) {
-	if d.Old.Settings().Domain != d.New.Settings().Domain {
+	if d.BaseDomainsChanged() {
 		for _, n := range a.nodes {
 			n.reassign()
 		}

@@ -42,7 +42,7 @@ func (a *Assigner) addDependentRoutes(d cluster.Diff, apps appSet) {
 	if parentMayDiffer {
 		maps.Copy(apps, a.children)
 	}
-	if d.CertificatesChanged() || d.Old.Settings().Domain != d.New.Settings().Domain {
+	if d.CertificatesChanged() || d.BaseDomainsChanged() {
 		a.coverage = a.state.Coverage()
 		for r := range a.routes.All() {
 			apps[r.App] = true

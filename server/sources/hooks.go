@@ -111,7 +111,7 @@ func (m *Manager) hookURL(s *cluster.Source) string {
 	if s.GitHubApp {
 		id = githubHook
 	}
-	return cluster.WebPorts{HTTPS: m.config.HTTPSPort}.SecureURL(m.Store.State().Settings().Domain) + api.HookPath + id
+	return m.HomeURL(m.Store.State()) + api.HookPath + id
 }
 
 // ensureHook creates the source's webhook unless it exists. If it cannot, it returns the reason.

@@ -36,8 +36,6 @@ type Config struct {
 	GitHub   GitHubApp
 	// TempDir holds the cache of fetched commits.
 	TempDir string
-	// HTTPSPort is the router's port in the URLs of webhooks.
-	HTTPSPort int
 	// Checked is called at once for each webhook delivery or poll of an app's source, also if the branch has not moved,
 	// the source is paused or a deploy is running. It must not block. It may be nil.
 	Checked func(cluster.AppName)

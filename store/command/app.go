@@ -44,10 +44,15 @@ func nameFree(s *cluster.State, name cluster.AppName) error {
 		}
 		return cluster.Conflict("app_exists", "app %s already exists", name).WithHint("choose another name")
 	}
-	host := s.Settings().Host(name)
-	if x, err := s.Domain(host); err == nil {
-		return cluster.Conflict("domain_taken", "app name %s is not available", name).
-			Because("its domain %s belongs to app %s", host, x.App).WithHint("choose another name")
+	for _, host := range s.Settings().Hosts(name) {
+		if slices.Contains(s.Settings().OwnHosts(), host) {
+			return cluster.Conflict("domain_taken", "app name %s is not available", name).
+				Because("its domain %s serves the dashboard", host).WithHint("choose another name")
+		}
+		if x, err := s.Domain(host); err == nil {
+			return cluster.Conflict("domain_taken", "app name %s is not available", name).
+				Because("its domain %s belongs to app %s", host, x.App).WithHint("choose another name")
+		}
 	}
 	return nil
 }

@@ -57,6 +57,7 @@ func everyCommand() []Command {
 		AttemptCopy{By: by(1), ID: "c", Moment: epoch}, FinishCopy{By: by(1), ID: "c", Volume: "vol-1"}, EndCopy{By: by(1), ID: "c", Why: "why"},
 		PlanRestart{By: by(1), ID: nodeA, Process: "p"}, EndRestart{By: by(1), ID: nodeA, Process: "p"},
 		BeginRollingUpgrade{By: by(1), ID: "u", Version: "v2", Sums: "sums", Signature: "signature"}, CancelRollingUpgrade{By: by(1)},
+		ChangeSettings{By: by(1), Values: map[string]cluster.SettingValue{"build-time": {Text: "1m", Server: nodeA}}},
 		MoveRollingUpgrade{By: by(1), ID: "u", Phase: cluster.RollingFailed, Nodes: []cluster.NodeID{nodeA}, Failure: "why"},
 		PauseFailover{By: by(1), App: "db", Paused: true}, SetLease{By: by(1), App: "db", Version: 1, Lease: 2, Fence: 3},
 		CountLoss{By: by(1), App: "db", Version: 1, Commits: 2},

@@ -206,7 +206,11 @@ func (g *commands) drawNode() Command {
 		return RegisterNode{By: g.by(), Node: cluster.Node{ID: g.node(), Name: "host", Zone: pick(g.t, "zone", "a", "b"), Apps: true,
 			FeatureLevel: pick(g.t, "level", cluster.FeatureLevel, cluster.LevelRenames-1), State: cluster.NodeUp, MemoryBytes: rapid.Int64Range(0, 1<<30).Draw(g.t, "memory"), CPUMilli: 1000, Labels: map[string]string{"disk": "ssd", "rack": "1"}}}
 	}
-	switch rapid.IntRange(0, 5).Draw(g.t, "operator") {
+	switch rapid.IntRange(0, 6).Draw(g.t, "operator") {
+	case 6:
+		name := pick(g.t, "setting", "domain", "old-domains", "build-time", "unknown")
+		text := pick(g.t, "value", "", "example.com", "new.example.com", "1m")
+		return ChangeSettings{By: g.by(), Values: map[string]cluster.SettingValue{name: {Text: text}}}
 	case 4:
 		return pick[Command](g.t, "restart", PlanRestart{By: g.by(), ID: g.node(), Process: "p"},
 			EndRestart{By: g.by(), ID: g.node(), Process: "p"})

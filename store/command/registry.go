@@ -135,6 +135,7 @@ const (
 	typeSetJob
 	typeSetGitRetention
 	typeExpireBranches
+	typeChangeSettings
 	typesEnd // keep last
 )
 
@@ -282,6 +283,8 @@ var registry = [typesEnd]struct {
 
 	typeSetGitRetention: {SetGitRetention{}, 4},
 	typeExpireBranches:  {ExpireBranches{}, 4},
+
+	typeChangeSettings: {ChangeSettings{}, 5},
 }
 
 // commandTypes is the inverse of registry.

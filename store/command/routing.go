@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"paas/cluster"
@@ -123,18 +124,19 @@ func (c AddDomain) checkFree(s *cluster.State) error {
 		return taken.Because("it belongs to app %s", x.App).
 			WithHint(fmt.Sprintf("remove it from that app first: paas domains remove %s -a %s", c.Host, x.App))
 	}
-	domain := s.Settings().Domain
-	if c.Host == domain {
+	if slices.Contains(s.Settings().BaseDomains(), c.Host) {
 		return taken.Because("it is the cluster's app domain")
 	}
-	label, under := strings.CutSuffix(string(c.Host), "."+string(domain))
-	if !under || strings.Contains(label, ".") {
+	if c.Host == s.Settings().PublicHost() {
+		return taken.Because("it is the cluster's public URL")
+	}
+	name := s.Settings().AppOf(c.Host)
+	if name == "" {
 		return nil
 	}
-	if label == "*" {
-		return taken.Because("names directly under %s are reserved for the apps of the same name", domain)
+	if name == "*" {
+		return taken.Because("names directly under %s are reserved for the apps of the same name", c.Host[2:])
 	}
-	name := cluster.AppName(label)
 	switch _, err := s.App(name); {
 	case name == c.App:
 		return taken.Because("it is already the default domain of app %s", name)

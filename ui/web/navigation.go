@@ -39,6 +39,7 @@ var clusterPages = []Entry{
 	{"/certificates", "Certificates", "list-certificates", "ssl tls https wildcard dns provider"},
 	{"/registries", "Registries", "", "docker private images credentials logins"},
 	{"/drains", "Log drains", "list-nodes", "syslog forwarding"},
+	{"/settings", "Cluster settings", "list-settings", "acme letsencrypt base public url trusted proxy"},
 	{},
 	{"/people", "Users", "list-users", "people team members invite roles sso"},
 	{"/tokens", "Tokens", "list-tokens", "api keys sessions ssh ci oidc"},
@@ -63,6 +64,7 @@ var appPages = []Entry{
 	{"/jobs", "Cron jobs", "", "scheduler scheduled tasks"},
 	{"/runs", "One-off jobs", "", "run commands migrations"},
 	{"/drains", "Log drains", "", "syslog forwarding"},
+	{"/settings", "Cluster settings", "list-settings", "acme letsencrypt base public url trusted proxy"},
 	{"/terminal", "Terminal", "exec", "shell console ssh exec"},
 	{},
 	{"/access", "Access", "", "collaborators permissions roles"},
@@ -81,6 +83,7 @@ var databasePages = []Entry{
 	{"/deploys", "Deployments", "", "builds"},
 	{"/volumes", "Volumes", "", "disks storage"},
 	{"/drains", "Log drains", "", "syslog forwarding"},
+	{"/settings", "Cluster settings", "list-settings", "acme letsencrypt base public url trusted proxy"},
 	{"/access", "Access", "", "collaborators permissions roles"},
 	{"/settings", "Settings", "", "delete destroy"},
 }

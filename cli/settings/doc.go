@@ -1,0 +1,2 @@
+// Package settings has the command "paas settings".
+package settings

@@ -1,0 +1,76 @@
+package nodes
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/cluster/setting"
+	"paas/ui/web"
+)
+
+// settingsForm is one section of the settings page.
+type settingsForm struct {
+	ID, Title, Text string
+	Fields          []api.Setting
+	More            []api.Setting // rarely needed
+}
+
+// Open reports whether one of the rare settings has a value.
+func (f *settingsForm) Open() bool {
+	return slices.ContainsFunc(f.More, func(s api.Setting) bool { return s.Set })
+}
+
+type settingsPage struct {
+	Forms    []*settingsForm
+	Editable bool
+}
+
+func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
+	all, err := v.API.Settings(ctx)
+	if err != nil {
+		return nil, err
+	}
+	routing := &settingsForm{ID: "routing", Title: "Domains and proxies",
+		Text: "When the base domain changes, the previous one keeps working until you remove it from old-domains."}
+	acme := &settingsForm{ID: "acme", Title: "Public certificates",
+		Text: "With an email address, routers order certificates for public domains from Let's Encrypt."}
+	builds := &settingsForm{ID: "builds", Title: "Build limits", Text: "They apply from the next build on."}
+	for _, s := range all {
+		list := &routing.Fields
+		switch {
+		case s.Name == setting.ACMEEmail:
+			list = &acme.Fields
+		case strings.HasPrefix(s.Name, "acme-"):
+			list = &acme.More
+		case strings.HasPrefix(s.Name, "build-"):
+			list = &builds.Fields
+		}
+		*list = append(*list, s)
+	}
+	p := &settingsPage{Forms: []*settingsForm{routing, acme, builds}, Editable: v.May("change-settings", "")}
+	return v.ClusterView("cluster-settings", "Cluster settings", "/settings").With("paas settings", p), nil
+}
+
+// changeSettings sends only the fields that the user edited, so that a stale page undoes nothing. Secrets are not
+// shown: an empty field keeps one, and removing its key ID removes it.
+func changeSettings(ctx context.Context, v *web.Visit) (string, error) {
+	f, edited := v.Form(), map[string]cluster.Redacted{}
+	for _, k := range setting.Keys() {
+		if text := f.Verbatim(k.Name); !slices.Equal(strings.Fields(text), strings.Fields(f.Verbatim("was-"+k.Name))) {
+			edited[k.Name] = cluster.Redacted(strings.TrimSpace(text))
+		}
+	}
+	for id, key := range map[string]string{setting.ACMEKeyID: setting.ACMEKey, setting.ACMESecondKeyID: setting.ACMESecondKey} {
+		if text, found := edited[id]; found && text == "" {
+			edited[key] = ""
+		}
+	}
+	if len(edited) == 0 {
+		return "/settings", v.Need("change-settings", "")
+	}
+	_, err := v.API.ChangeSettings(ctx, api.ChangeSettings{Set: edited})
+	return "/settings", err
+}
