@@ -12,6 +12,12 @@ import (
 // AlertNoMetrics fires when no metrics are collected. No query can detect that, so the leader checks it directly.
 const AlertNoMetrics AlertName = "not-measured"
 
+const (
+	alertInternalCertificate AlertName = "certificate-internal"
+	// levelInternalCertificate is the feature level that added that rule.
+	levelInternalCertificate = 5
+)
+
 // DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
 // of the same name.
 func DefaultAlertRules() []AlertRule { return slices.Clone(defaultAlertRules) }
@@ -56,9 +62,11 @@ var defaultAlertRules = []AlertRule{
 		Query: `(paas_certificate_expiry_timestamp_seconds - time()) / 86400 < 14` +
 			` unless paas_certificate_expiry_timestamp_seconds - time() > paas_certificate_life_seconds / 5`,
 		Summary: "the certificate for {{host}} expires in {{value}} days"},
+	{Name: alertInternalCertificate, Severity: SeverityWarning, For: time.Hour, Query: `paas_certificate_internal > 0`,
+		Summary: "{{host}} is served with a certificate of the internal CA, which browsers reject"},
 	{Name: "disk-full", Severity: SeverityCritical, For: 2 * time.Minute,
 		Query:   `100 * paas_node_filesystem_free_bytes / paas_node_filesystem_size_bytes < 10`,
-		Summary: "{{path}} on node {{node}} has {{value}}% free space"},
+		Summary: "{{path}} on node {{node}} has {{value}}% free space; see: paas nodes disk {{node}}"},
 	{Name: "backup-age", Severity: SeverityWarning, Query: `(time() - paas_backup_timestamp_seconds) / 86400 > 7`,
 		Summary: "the latest backup is {{value}} days old"},
 	{Name: "backup-failed", Severity: SeverityCritical, For: 15 * time.Minute, Query: `paas_backup_failed == 1`,
@@ -95,7 +103,7 @@ var defaultAlertRules = []AlertRule{
 		Summary: "the metrics store on {{node}} is full and drops {{value}} series: add memory or a remote write drain; " +
 			"see: paas help metrics store"},
 	{Name: AlertNoMetrics, Severity: SeverityCritical, For: 5 * time.Minute, Query: `absent(paas_servers)`,
-		Summary: "metrics are unavailable, so no other alert can fire"},
+		Summary: "metrics are unavailable, so alerts about replicas and requests, and custom rules, cannot fire"},
 }
 
 // recoveryAlertRules are the default rules that came with LevelRecovery.
@@ -139,6 +147,9 @@ func (s *State) AlertRules() []AlertRule {
 	all := DefaultAlertRules()
 	if s.Settings().FeatureLevel < LevelRecovery { // commands look rules up, and older servers must get the same result
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return slices.Contains(recoveryAlertRules, r.Name) })
+	}
+	if s.Settings().FeatureLevel < levelInternalCertificate {
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertInternalCertificate })
 	}
 	for own := range radix.Values(s.alertRules) {
 		i := slices.IndexFunc(all, func(r AlertRule) bool { return r.Name == own.Name })

@@ -36,6 +36,8 @@ func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	return nil, nil
 }
 
+func (*fakeMetrics) LatestSamples() []metric.SampleSet { return nil }
+
 func (m *fakeMetrics) UnknownMetrics(_ context.Context, query string) ([]metric.UnknownMetric, error) {
 	if strings.Contains(query, "relase") {
 		return []metric.UnknownMetric{{Name: "paas_app_relase", Near: []string{metric.AppRelease}}}, nil

@@ -66,26 +66,27 @@ const (
 	ArchiveUnreadable       = "paas_volume_backup_unreadable"
 	ArchiveUncopied         = "paas_volume_backup_uncopied"
 
-	AppInstances       = "paas_app_instances"
-	AppInstancesWanted = "paas_app_instances_wanted"
-	AppRelease         = "paas_app_release"
-	AppRelapse         = "paas_app_relapse_timestamp_seconds"
-	AppWorse           = "paas_app_canary_failure_timestamp_seconds"
-	AppDeployFailed    = "paas_app_deploy_failed"
-	JobFailed          = "paas_job_failed"
-	JobLate            = "paas_job_late_seconds"
-	JobDuration        = "paas_job_duration_seconds"
-	Events             = "paas_events_total"
-	BuildTime          = "paas_build_seconds"
-	DeploymentTime     = "paas_deployment_seconds"
-	CertificateExpiry  = "paas_certificate_expiry_timestamp_seconds"
-	CertificateLife    = "paas_certificate_life_seconds"
-	BackupTime         = "paas_backup_timestamp_seconds"
-	BackupFailed       = "paas_backup_failed"
-	RaftLeader         = "paas_raft_leader"
-	RaftIndex          = "paas_raft_applied_index"
-	Servers            = "paas_servers"
-	ServersUp          = "paas_servers_up"
+	AppInstances        = "paas_app_instances"
+	AppInstancesWanted  = "paas_app_instances_wanted"
+	AppRelease          = "paas_app_release"
+	AppRelapse          = "paas_app_relapse_timestamp_seconds"
+	AppWorse            = "paas_app_canary_failure_timestamp_seconds"
+	AppDeployFailed     = "paas_app_deploy_failed"
+	JobFailed           = "paas_job_failed"
+	JobLate             = "paas_job_late_seconds"
+	JobDuration         = "paas_job_duration_seconds"
+	Events              = "paas_events_total"
+	BuildTime           = "paas_build_seconds"
+	DeploymentTime      = "paas_deployment_seconds"
+	CertificateExpiry   = "paas_certificate_expiry_timestamp_seconds"
+	CertificateInternal = "paas_certificate_internal"
+	CertificateLife     = "paas_certificate_life_seconds"
+	BackupTime          = "paas_backup_timestamp_seconds"
+	BackupFailed        = "paas_backup_failed"
+	RaftLeader          = "paas_raft_leader"
+	RaftIndex           = "paas_raft_applied_index"
+	Servers             = "paas_servers"
+	ServersUp           = "paas_servers_up"
 
 	StoreSeries        = "paas_metrics_series"
 	StoreSeriesLimit   = "paas_metrics_series_limit"
@@ -173,6 +174,7 @@ var metrics = []Metric{
 	{BuildTime, "gauge", "Duration of the latest build, in seconds"},
 	{DeploymentTime, "gauge", "Duration of the latest deployment from the creation of its release, in seconds"},
 	{CertificateExpiry, "gauge", "Unix time at which a certificate expires"},
+	{CertificateInternal, "gauge", "1 if a public domain is served with a certificate of the internal CA"},
 	{CertificateLife, "gauge", "Total validity period of a certificate, in seconds"},
 	{BackupTime, "gauge", "Unix time of the latest backup, or of the cluster's creation if there is none"},
 	{BackupFailed, "gauge", "1 if the last scheduled backup of the cluster state failed, else 0"},

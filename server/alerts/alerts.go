@@ -21,11 +21,16 @@ import (
 // recorded the notifications that it sent; see notifier.
 const alertsEvery = scheduler.AlertStep
 
+// queriesTimeout limits all queries of one evaluation, so that a metrics store that hangs stops no alert.
+const queriesTimeout = time.Minute
+
 // Querier evaluates metric queries.
 type Querier interface {
 	Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error)
 	// UnknownMetrics returns the metrics in query that have never been recorded.
 	UnknownMetrics(ctx context.Context, query string) ([]metric.UnknownMetric, error)
+	// LatestSamples returns the newest sample of each series from memory, without the metrics store.
+	LatestSamples() []metric.SampleSet
 }
 
 // Alerter evaluates alert rules on the leader. It implements api.AlertService.
@@ -34,7 +39,8 @@ type Alerter struct {
 	metrics  Querier
 	notifier *notifier
 
-	histories map[cluster.AlertName]*ruleHistory // used only by Evaluate
+	histories map[cluster.AlertName]*ruleHistory // used only by Evaluate, as is latest
+	latest    map[cluster.AlertRule]*ruleHistory // see evaluateLatest
 
 	mu           sync.Mutex
 	problems     map[cluster.AlertName]string // errors of failed queries; guarded by mu
@@ -45,6 +51,7 @@ type Alerter struct {
 func (a *Alerter) Run(ctx context.Context) error {
 	a.missingSince = time.Time{}
 	clear(a.histories)
+	clear(a.latest)
 	for wait.Sleep(ctx, alertsEvery) == nil {
 		if a.Store.State().Settings().FeatureLevel < cluster.LevelAlerts {
 			continue // another server has yet to be upgraded
@@ -80,6 +87,9 @@ func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 
 // evaluateRules runs the queries of all enabled rules.
 func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, now time.Time) []scheduler.Finding {
+	a.evaluateLatest(rules, now)
+	limited, cancel := context.WithTimeout(ctx, queriesTimeout)
+	defer cancel()
 	var all []scheduler.Finding
 	problems := map[cluster.AlertName]string{}
 	measured := map[time.Duration][]bool{} // by lookback: the steps at which any metric was recorded
@@ -89,7 +99,7 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 		}
 		back, step := scheduler.AlertSpan(&r)
 		if _, asked := measured[back]; !asked {
-			series, err := a.conditions(ctx, metric.Servers, now, back, step)
+			series, err := a.conditions(limited, metric.Servers, now, back, step)
 			if err != nil || len(series) == 0 {
 				series = []scheduler.Condition{{Held: make([]bool, back/step+1)}}
 			}
@@ -101,9 +111,12 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 		f, evaluated := scheduler.Finding{Rule: r, Step: step, Measured: measured[back]}, true
 		var err error
 		if isWindowed(a.Store.State(), &r) {
-			evaluated, err = a.windowedFinding(ctx, &f, now)
+			evaluated, err = a.windowedFinding(limited, &f, now)
 		} else {
-			f.Series, err = a.conditions(ctx, r.Query, now, back, step)
+			f.Series, err = a.conditions(limited, r.Query, now, back, step)
+		}
+		if (err != nil || !f.Measured[0]) && a.latestFinding(&f, now) {
+			err = nil
 		}
 		if err != nil {
 			problems[r.Name] = err.Error()

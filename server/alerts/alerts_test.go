@@ -46,6 +46,8 @@ func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	return []api.Series{s}, nil
 }
 
+func (*fakeMetrics) LatestSamples() []metric.SampleSet { return nil }
+
 func (*fakeMetrics) UnknownMetrics(context.Context, string) ([]metric.UnknownMetric, error) {
 	return nil, nil
 }

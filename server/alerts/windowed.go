@@ -27,7 +27,7 @@ func isWindowed(st *cluster.State, r *cluster.AlertRule) bool {
 	return (!ok || own.Query == "") && strings.Contains(r.Query, "m])")
 }
 
-// ruleHistory holds the recent evaluations of a windowed rule.
+// ruleHistory holds the recent evaluations of a rule.
 type ruleHistory struct {
 	evaluations []evaluation // oldest first
 	tried       time.Time    // of the last query, even if it failed
@@ -65,7 +65,7 @@ func (a *Alerter) windowedFinding(ctx context.Context, f *scheduler.Finding, now
 		held := slices.DeleteFunc(slices.Clone(series), func(c scheduler.Condition) bool { return !c.Held[i] })
 		h.evaluations = append(h.evaluations, evaluation{now.Add(-time.Duration(i) * step), held})
 	}
-	h.evaluations = slices.DeleteFunc(h.evaluations, func(e evaluation) bool { return now.Sub(e.at) > back+maxEvaluationGap })
+	h.forget(now.Add(-back))
 	a.replay(h, f, now)
 	return true, nil
 }
@@ -98,4 +98,9 @@ func (h *ruleHistory) at(t time.Time) *evaluation {
 		}
 	}
 	return nil
+}
+
+// forget drops the evaluations that apply to no time since oldest.
+func (h *ruleHistory) forget(oldest time.Time) {
+	h.evaluations = slices.DeleteFunc(h.evaluations, func(e evaluation) bool { return oldest.Sub(e.at) > maxEvaluationGap })
 }

@@ -72,6 +72,12 @@ func (e *exposition) samples(ref string) (all []metric.SampleSet, err error) {
 	return all, nil
 }
 
+// LatestSamples returns the newest samples of the cluster and of all nodes that are up. Only the leader has them.
+func (m *Metrics) LatestSamples() []metric.SampleSet {
+	all, _ := (&exposition{m.collector}).samples("") // it fails only for a named node
+	return all
+}
+
 // samplesOfNode selects the cluster-level samples that belong to n. Samples without a node belong to the leader, so
 // that a Prometheus that scrapes every node gets each sample exactly once.
 func samplesOfNode(whole []metric.SampleSet, n *cluster.Node, leader cluster.NodeID) (own []metric.SampleSet) {
