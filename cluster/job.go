@@ -138,7 +138,8 @@ func (p Process) ValidateJob(t ProcessType) error {
 type JobState struct {
 	// Schedule identifies the cron expression and the zone, to detect a change.
 	Schedule string `json:"-" cbor:"schedule"`
-	// LastDue only moves forward: no time up to it runs any more. It is zero after a restore of the state.
+	// No time up to LastDue runs any more. It only moves forward, except by Fire.Rewinds. It is zero after a restore of
+	// the state.
 	LastDue time.Time `json:"last_due"`
 	// SkippedSince is the first due time that was skipped since a run was last placed; zero if there is none.
 	SkippedSince time.Time `json:"-" cbor:"skipped_since"`
@@ -295,4 +296,13 @@ type Fire struct {
 	Skipped string `json:"skipped,omitempty"`
 	// Missed are earlier due times that passed without a decision; nil if there are none.
 	Missed *RunResult `json:"missed,omitempty"`
+	// Rewinds is a LastDue that a wrong clock has put in the future. If the job still has it, its schedule starts again
+	// at Due, without a run.
+	Rewinds *time.Time `json:"rewinds,omitempty"`
 }
+
+// LevelClockCorrection is the feature level from which times that a wrong clock has put in the future are corrected.
+const LevelClockCorrection = 5
+
+// MaxClockLead is how far a recorded time may be in the future before it counts as the result of a wrong clock.
+const MaxClockLead = time.Hour

@@ -346,3 +346,19 @@ func (s *jobSim) checkRecovery() {
 		s.t.Fatalf("%d runs in 2 minutes, %d results\n%s", n, kept, s.dump())
 	}
 }
+
+func TestAJobContinuesAfterAClockThatWasAheadIsCorrected(t *testing.T) {
+	const lead = 5 * 24 * time.Hour
+	s := newJobSim(t, func(*cluster.Job) {})
+	s.now = s.now.Add(lead)
+	s.advance(80 * time.Second)
+	s.now = s.now.Add(-lead)
+	s.lead()
+	rewind, before := Compute(s.input()), len(s.placed)
+	s.advance(2 * time.Minute)
+	s.must(command.ApplyPlan{By: s.by(), Plan: rewind}) // a late copy must not repeat a run
+	s.advance(time.Minute)
+	if n := len(s.placed) - before; n != 3 {
+		t.Errorf("%d runs in the 3 minutes after the correction\n%s", n, s.dump())
+	}
+}

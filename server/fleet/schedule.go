@@ -98,12 +98,15 @@ func (w *leaderWatch) since(now time.Time, counted time.Duration) time.Time {
 	return w.start
 }
 
+// clockCheckInterval limits the wait for a deadline, because timers do not notice that the clock was corrected.
+const clockCheckInterval = 5 * time.Minute
+
 // untilNext is how long the plan is good if nothing happens.
 func (p *planner) untilNext(plan cluster.Plan) time.Duration {
 	if plan.Next.IsZero() {
 		return fullPassInterval
 	}
-	return max(time.Until(plan.Next), scheduleInterval)
+	return min(max(time.Until(plan.Next), scheduleInterval), clockCheckInterval)
 }
 
 // wait blocks until there is a reason to plan again, and at least scheduleInterval.

@@ -149,7 +149,12 @@ func (c StopRun) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-func (c ApplyPlan) fieldLevel() int { return deliveryLevelIf(len(c.Plan.Finish)+len(c.Plan.Fires) > 0) }
+func (c ApplyPlan) fieldLevel() int {
+	if slices.ContainsFunc(c.Plan.Fires, func(f cluster.Fire) bool { return f.Rewinds != nil }) {
+		return cluster.LevelClockCorrection
+	}
+	return deliveryLevelIf(len(c.Plan.Finish)+len(c.Plan.Fires) > 0)
+}
 
 func deliveryLevelIf(used bool) int {
 	if used {
@@ -169,7 +174,11 @@ func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {
 		s := d.State()
 		app, err := liveApp(d, f.App)
 		job, exists := app.Jobs[f.Type]
-		if err != nil || !exists || f.Release != app.Current || !f.Due.After(job.LastDue) {
+		if err == nil && exists && f.Rewinds != nil && f.Rewinds.Equal(job.LastDue) {
+			c.rewind(d, f, job)
+			fired++
+		}
+		if err != nil || !exists || f.Rewinds != nil || f.Release != app.Current || !f.Due.After(job.LastDue) {
 			continue
 		}
 		at := cluster.Placement{App: f.App, Type: f.Type, Slot: job.Runs + 1, Release: f.Release, Node: f.Node}
@@ -189,6 +198,14 @@ func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {
 		fired++
 	}
 	return fired
+}
+
+func (c ApplyPlan) rewind(d *cluster.Draft, f cluster.Fire, job cluster.JobState) {
+	c.event(d, cluster.Event{Action: "job.rescheduled", App: f.App, Target: string(f.Type),
+		Text: fmt.Sprintf("the clock was set back from %s UTC; job %s continues with its next due time",
+			job.LastDue.UTC().Format(time.DateTime), f.Type)})
+	job.LastDue, job.SkippedSince = f.Due, time.Time{}
+	putJob(d, f.App, f.Type, job)
 }
 
 func skipRun(b By, job cluster.JobState, due time.Time, reason string) cluster.JobState {
