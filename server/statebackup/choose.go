@@ -19,12 +19,14 @@ const (
 )
 
 // kept returns the backups of one generation that stay: the newest ones, those younger than pruneAge, and the last one
-// of each day for cluster.BackupsKept. all is ordered by time.
+// of each of the last days that have one. Counting those days keeps a clock that jumps ahead from expiring them all.
 func kept(all []Backup, now time.Time) (stay []Backup) {
 	const day = 24 * time.Hour
-	for i, b := range all {
-		if i >= len(all)-keptNewest || now.Sub(b.At) < pruneAge ||
-			now.Sub(b.At) <= cluster.BackupsKept && !b.At.Truncate(day).Equal(all[i+1].At.Truncate(day)) {
+	days := map[time.Time]bool{}
+	for i, b := range slices.Backward(all) {
+		date := b.At.Truncate(day)
+		daily := !days[date] && (len(days) < int(cluster.BackupsKept/day) || now.Sub(b.correctedAt()) <= cluster.BackupsKept)
+		if days[date] = true; daily || i >= len(all)-keptNewest || now.Sub(b.At).Abs() < pruneAge {
 			stay = append(stay, b)
 		}
 	}
@@ -44,7 +46,8 @@ func Choose(all []Backup, id string) (Backup, error) {
 	newest := all[len(all)-1]
 	rivals, seen := []string{newest.describe()}, map[int64]bool{newest.RestoredAt.UnixMilli(): true}
 	for _, b := range slices.Backward(all) {
-		if !seen[b.RestoredAt.UnixMilli()] && b.At.After(newest.RestoredAt) && newest.At.Sub(b.At) < 2*Every {
+		recent := newest.At.Sub(b.At) < 2*Every || time.Until(newest.At) > cluster.MaxClockLead
+		if !seen[b.RestoredAt.UnixMilli()] && b.At.After(newest.RestoredAt) && recent {
 			rivals = append(rivals, b.describe())
 		}
 		seen[b.RestoredAt.UnixMilli()] = true

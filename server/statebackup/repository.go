@@ -50,7 +50,15 @@ type Backup struct {
 	Fingerprint string `json:"-"`
 
 	piece archive.Piece
+	// lead is the time by which At is ahead of a later backup, because the clock was wrong.
+	lead time.Duration
 }
+
+// correctedAt returns the latest time at which the backup can have been made.
+func (b Backup) correctedAt() time.Time { return b.At.Add(-b.lead) }
+
+// timeOf returns the time at which a piece was written, by its writer's clock.
+func timeOf(p archive.Piece) time.Time { return time.UnixMilli(cmp.Or(p.After, p.Until)).UTC() }
 
 // part is an entry of a backup's list.
 type part struct {
@@ -104,15 +112,21 @@ func (r Repository) List(ctx context.Context) (all []Backup, foreign bool, err e
 		}
 		all = append(all, backupsAmong(pieces, restoredAt)...)
 	}
-	slices.SortFunc(all, func(a, b Backup) int { return cmp.Or(a.At.Compare(b.At), a.RestoredAt.Compare(b.RestoredAt)) })
+	slices.SortStableFunc(all, func(a, b Backup) int {
+		return cmp.Or(a.correctedAt().Compare(b.correctedAt()), a.RestoredAt.Compare(b.RestoredAt))
+	})
 	return all, foreign, nil
 }
 
 func backupsAmong(pieces archive.Pieces, restoredAt time.Time) (all []Backup) {
 	for _, p := range pieces {
 		if fingerprint, ok := strings.CutPrefix(p.Cursor, statePrefix); ok {
-			all = append(all, Backup{p.Time().Format("20060102-150405.000"), p.Time(), restoredAt, fingerprint, p})
+			all = append(all, Backup{ID: timeOf(p).Format("20060102-150405.000"), At: timeOf(p), RestoredAt: restoredAt,
+				Fingerprint: fingerprint, piece: p})
 		}
+	}
+	for i := len(all) - 2; i >= 0; i-- {
+		all[i].lead = max(0, all[i].At.Sub(all[i+1].correctedAt()))
 	}
 	return all
 }

@@ -136,3 +136,29 @@ func TestChooseDoesNotGuessBetweenClustersThatBothRan(t *testing.T) {
 		}
 	}
 }
+
+func TestAClockThatWasAheadNeitherHidesNorExpiresBackups(t *testing.T) {
+	r, _ := newRepository(t)
+	commit := func(at time.Time, name string) {
+		w, err := r.Begin(t.Context(), time.Time{}, t.TempDir())
+		if err == nil {
+			_, err = w.Commit(t.Context(), at, name, func(io.Writer) error { return nil })
+		}
+		if err := errors.Join(err, r.Prune(t.Context(), time.Time{}, at)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	now := time.Now().Truncate(time.Second)
+	commit(now.AddDate(0, 0, -3), "earlier")
+	for i := range keptNewest {
+		commit(now.AddDate(0, 0, 40).Add(time.Duration(i)*time.Second), "ahead")
+	}
+	commit(now, "corrected")
+	all, _, err := r.List(t.Context())
+	if err != nil || all[0].Fingerprint != "earlier" {
+		t.Fatalf("the backup from 3 days ago is gone: %v, %v", all, err)
+	}
+	if b, err := Choose(all, ""); err != nil || b.Fingerprint != "corrected" || !b.At.Equal(now) {
+		t.Errorf("a restore takes %+v, %v", b, err)
+	}
+}

@@ -17,6 +17,8 @@ type Writer struct {
 	temp       string
 	stored     map[string]archive.Piece // by Cursor
 	parts      []part
+	// newest is the position of the last backup of this generation; see Commit.
+	newest int64
 }
 
 // Begin starts a backup of the cluster that was restored at restoredAt, or with zero of the original. Files are staged
@@ -30,6 +32,9 @@ func (r Repository) Begin(ctx context.Context, restoredAt time.Time, temp string
 	w := &Writer{repository: r, restoredAt: restoredAt, vault: vault, temp: temp, stored: map[string]archive.Piece{}}
 	for _, p := range pieces {
 		w.stored[p.Cursor] = p
+	}
+	if all := backupsAmong(pieces, restoredAt); len(all) > 0 {
+		w.newest = all[len(all)-1].piece.Until
 	}
 	return w, err
 }
@@ -50,8 +55,14 @@ func (w *Writer) Add(ctx context.Context, head []byte, key string, fill func(io.
 }
 
 // Commit completes the backup with the state of the time at. fingerprint has at most 64 letters and digits.
+//
+// The backup sorts after all earlier ones, even if a wrong clock has dated them in the future. Its time is then stored
+// in After. The index of the state would not do as the order, because it goes back when a disk is reset to a snapshot.
 func (w *Writer) Commit(ctx context.Context, at time.Time, fingerprint string, state func(io.Writer) error) (Backup, error) {
 	p := archive.Piece{Kind: archive.Full, Until: at.UnixMilli(), Cursor: statePrefix + fingerprint}
+	if p.Until <= w.newest {
+		p.Until, p.After = w.newest+1, p.Until
+	}
 	p, err := w.vault.Put(ctx, p, w.temp, func(to io.Writer) error {
 		if err := json.NewEncoder(to).Encode(w.parts); err != nil {
 			return err
@@ -83,7 +94,7 @@ func (r Repository) Prune(ctx context.Context, restoredAt, now time.Time) error 
 		}
 	}
 	for _, p := range pieces {
-		if needed[p] || now.Sub(p.Time()) < pruneAge {
+		if needed[p] || now.Sub(timeOf(p)).Abs() < pruneAge {
 			continue
 		}
 		if err := vault.Remove(ctx, p); err != nil {
