@@ -51,6 +51,33 @@ type VolumeInfo struct {
 	AppGone  bool   `json:"app_gone,omitempty"` // destroyed; its volumes stay
 	// Restoring is set after a disaster recovery, until a host returns with the data or the backup has replaced it.
 	Restoring bool `json:"restoring,omitempty"`
+	// SingleCopy is set if the loss of the volume's node would destroy data that is in use.
+	SingleCopy SingleCopy `json:"single_copy,omitempty" enum:"no_backups,backups_off,local_backups"`
+}
+
+// SingleCopy is the reason why only one node has the data of a volume.
+type SingleCopy string
+
+// The values of SingleCopy.
+const (
+	NoBackups    SingleCopy = "no_backups"
+	BackupsOff   SingleCopy = "backups_off"
+	LocalBackups SingleCopy = "local_backups"
+)
+
+// SingleCopyText describes a volume whose SingleCopy is set.
+func (v VolumeInfo) SingleCopyText() string {
+	subject := "volume " + string(v.Name) + " of " + string(v.App)
+	if v.Service {
+		subject = "database " + string(v.App)
+	}
+	switch v.SingleCopy {
+	case BackupsOff:
+		return subject + " is not backed up automatically, because its schedule is off"
+	case LocalBackups:
+		return subject + " has no backup outside its own node, " + v.NodeName
+	}
+	return subject + " has no backup schedule"
 }
 
 type createVolumeInput struct {

@@ -23,6 +23,10 @@ func (id ArchiveID) Validate() error {
 	return nil
 }
 
+// LevelBackupDefaults is the feature level from which volumes are backed up by default, and the cursors of database logs
+// have checksums.
+const LevelBackupDefaults = 5
+
 // BackupsKept is the retention period of backups. It also applies after their volume or app is destroyed.
 const BackupsKept = 7 * 24 * time.Hour
 
@@ -36,10 +40,14 @@ type Archive struct {
 	Service   *Service  `json:"service,omitempty"`
 	Scheduled bool      `json:"scheduled"`
 	CreatedAt time.Time `json:"created_at"`
-	// EndedAt is set when the volume or its app is destroyed.
+	// EndedAt is set when the volume or its app is destroyed, or the archive gets a successor.
 	EndedAt time.Time `json:"ended_at,omitzero"`
 	// Replaced is set if it ended with a restore in place. The next archive of the volume was created at EndedAt.
 	Replaced bool `json:"replaced,omitempty"`
+	// Undecided is set if no user has turned the schedule on or off, so that a bucket turns it on.
+	Undecided bool `json:"-" cbor:"undecided,omitempty"`
+	// Successor is the archive that continues this one, which ended because its backups were dated in the future.
+	Successor ArchiveID `json:"successor,omitempty"`
 	// Rehearsal is the latest restore test, or nil before the first.
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	// VerifiedAt is the time of the newest full backup that passed a restore test. Only older backups expire.

@@ -30,6 +30,7 @@ const (
 	Backup Script = "backup"
 	// Log prints the log since the cursor $1; its result is "TIME CURSOR". Without changes it has no result,
 	// unless $2 is "now". It ends with LogLost if the log since the cursor is gone. A TIME before $4 counts as $4.
+	// The result ends with a checksum of the log before CURSOR, which the next call may get as $5; see LogReset.
 	Log   Script = "log"
 	Unlog Script = "unlog" // stops keeping the log for Log
 	// Restore fills an empty volume from its input, the output of Backup and Log. $1 is the moment to stop at, and $2

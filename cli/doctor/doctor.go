@@ -147,6 +147,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	}
 	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
 		out = append(out, apps.CheckVolumes(all)...)
+		out = append(out, checkCopies(all)...)
 	}
 	for _, low := range s.LowSpace {
 		out = append(out, checkLowSpace(low))
@@ -167,6 +168,23 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 		out = append(out, checkNames(ctx, s.HTTPSPort))
 	}
 	return out, true
+}
+
+// checkCopies lists the data that only one node has.
+func checkCopies(all []api.VolumeInfo) (out []display.Finding) {
+	for _, v := range all {
+		hint := "back up all databases and volumes to a bucket: paas backup storage set https://HOST/BUCKET --key-id ID"
+		switch {
+		case v.SingleCopy == "":
+			continue
+		case v.SingleCopy != api.LocalBackups && v.Service:
+			hint = fmt.Sprintf("turn backups on: paas databases backup %s --schedule on", v.App)
+		case v.SingleCopy == api.BackupsOff:
+			hint = fmt.Sprintf("turn backups on: paas volumes backup %s -a %s --schedule on", v.Name, v.App)
+		}
+		out = append(out, display.Warning("backups", hint, "%s", v.SingleCopyText()))
+	}
+	return out
 }
 
 // checkLowSpace reports file systems that are low on space or full.

@@ -15,7 +15,7 @@ func BackupStorageVerb() *command.Verb {
 	return &command.Verb{Name: "storage", Summary: "manage the S3-compatible bucket for backups",
 		About: "The bucket receives scheduled backups of the cluster state and images, and a copy of every database\n" +
 			"and volume backup. All backups are encrypted. With the bucket and the passphrase, you can restore\n" +
-			"the whole cluster.",
+			"the whole cluster. A bucket turns on daily backups of all attached volumes, unless you turned them off.",
 		Examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
 		Verbs: []*command.Verb{
 			{Name: "show", Summary: "show the bucket and its latest cluster backup",
@@ -56,6 +56,7 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 		for _, warning := range storage.Warnings {
 			o.Warnf("%s", format.OneLine(warning))
 		}
+		o.Notef("Databases and attached volumes are backed up automatically. List the exceptions: paas doctor\n")
 		o.Notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")
 	})
 }

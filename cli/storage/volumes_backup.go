@@ -122,6 +122,8 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 		schedule = "automatic"
 	} else if a.Replaced {
 		schedule = "from before a restore in place; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
+	} else if a.Successor != "" {
+		schedule = "from before a clock correction; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
 	} else if !a.EndedAt.IsZero() {
 		schedule = "of what was destroyed; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
 	}

@@ -217,7 +217,9 @@ func (b *clockBed) month(t *testing.T) {
 	nextSecond()
 	moment := b.now().Format(time.RFC3339)
 	b.insert("day-22-later")
-	b.goToDay(31)
+	for n := time.Duration(25); n <= 31; n++ { // retention counts the days that have a backup
+		b.goToDay(n)
+	}
 
 	for _, m := range b.members { // new connections need the renewed certificates
 		m.end(syscall.SIGTERM)
@@ -267,7 +269,7 @@ func (b *clockBed) goToDay(n time.Duration) {
 		b.into(&info, b.home, "services", "info", "db")
 		last := info.Backups[0].Rehearsal
 		made := len(slices.DeleteFunc(b.files(b.third, "db", "full"), func(f string) bool { return slices.Contains(before, f) }))
-		if made == 0 || last.Failed || b.now().Sub(last.At) > time.Hour {
+		if made == 0 || last.Failed || b.now().Sub(last.At) >= 7*day {
 			return fmt.Sprintf("%d new backups; the last rehearsal is %+v", made, last)
 		}
 		return ""

@@ -190,3 +190,18 @@ func (all Pieces) Expired(horizon, proven time.Time) Pieces {
 	}
 	return expired
 }
+
+// Horizon returns the beginning of the retention period of a scheduled archive. Only days with a full backup count, so
+// that a clock that jumps ahead does not expire all backups.
+func (all Pieces) Horizon(now time.Time, kept time.Duration) time.Time {
+	days := map[time.Time]bool{}
+	for _, p := range slices.Backward(all) {
+		if p.Kind != Full {
+			continue
+		}
+		if days[p.Time().Truncate(day)] = true; len(days) > int(kept/day) && now.Sub(p.Time()) >= kept {
+			return p.Time()
+		}
+	}
+	return time.Time{}
+}

@@ -61,6 +61,9 @@ func (s *Replicator) verify(ctx context.Context, name string, place Location, p 
 	return 0, fmt.Errorf("%s cannot be read: %w", p.Name(), err)
 }
 
+// ErrNoIntactCopy is returned for a piece that is damaged or missing in all places.
+var ErrNoIntactCopy = errors.New("no intact copy is left")
+
 // open returns an intact copy, preferably this server's.
 func (s *Replicator) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error) {
 	places := s.places()
@@ -75,7 +78,12 @@ func (s *Replicator) open(ctx context.Context, p Piece) (io.ReadCloser, int64, e
 			return file, size, err
 		}
 	}
-	return nil, 0, failure
+	for name := range places {
+		if _, ok := s.has(name, p); ok { // that copy could not be checked
+			return nil, 0, failure
+		}
+	}
+	return nil, 0, fmt.Errorf("%w; %w", failure, ErrNoIntactCopy)
 }
 
 // Verify reads every copy of pieces, and reports the first fault of each place.

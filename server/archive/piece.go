@@ -26,7 +26,7 @@ type Piece struct {
 	// After is Until of a log piece, or 0. A log piece continues that one without a gap. A full backup began
 	// after it, and needs the log pieces that follow it; with 0 it needs none.
 	After int64
-	// Cursor is the database's position at which the next log piece begins.
+	// Cursor is the database's position at which the next log piece begins; see Position.
 	Cursor string
 	// Sum is the beginning of the file's SHA-256, in hexadecimal.
 	Sum string
@@ -43,6 +43,16 @@ func (p Piece) Name() string {
 
 // Time returns Until.
 func (p Piece) Time() time.Time { return time.UnixMilli(p.Until).UTC() }
+
+// ChecksumMark separates the two parts of a Cursor.
+const ChecksumMark = "-"
+
+// Position returns the two parts of a log piece's Cursor: "FILE.OFFSET…", and the checksum of the log before that place.
+// Pieces of older versions have no checksum.
+func (p Piece) Position() (position, checksum string) {
+	position, checksum, _ = strings.Cut(p.Cursor, ChecksumMark)
+	return position, checksum
+}
 
 // parseName is the inverse of Name. It returns false for the name of any other file.
 func parseName(name string) (Piece, bool) {

@@ -58,7 +58,9 @@ func WithInheritedArchives(st *cluster.State, now time.Time, wait time.Duration)
 		if x.Inherited != nil { // from an earlier restore, which may not have ended
 			inherited = *x.Inherited
 		}
-		if v, err := st.Volume(x.App, x.Volume); err == nil && (x.EndedAt.IsZero() || inherited.Volume != "") {
+		next := st.Archive(x.Successor) // it may have no backup yet
+		current := x.EndedAt.IsZero() || next != nil && next.EndedAt.IsZero()
+		if v, err := st.Volume(x.App, x.Volume); err == nil && (current || inherited.Volume != "") {
 			inherited.Volume = v.ID
 		}
 		if x.EndedAt.IsZero() {

@@ -13,6 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/identity"
 	"paas/scheduler"
 	"paas/server/archive"
 	"paas/server/control"
@@ -37,6 +38,12 @@ const (
 	restoreTestEvery  = 7 * 24 * time.Hour
 	// restoreTestRetry is the delay before the first restore test, and after a failed one.
 	restoreTestRetry = time.Hour
+	// maxArchiveLead is how far backups may be dated in the future before a new archive begins. It allows for a failover
+	// between hosts whose clocks are both wrong by cluster.MaxClockLead.
+	maxArchiveLead = 3 * cluster.MaxClockLead
+	// expiryNotice is the time for which an ended archive must have been about to expire, by the monotonic clock. So a
+	// wrong clock that is corrected within this time deletes none.
+	expiryNotice = 6 * time.Hour
 )
 
 // archiveKeeper maintains one archive.
@@ -47,6 +54,11 @@ type archiveKeeper struct {
 	listed     sync.Once
 	reading    atomic.Pointer[metric.SampleSet]
 	gap        chan struct{} // capacity 1: the log has a new gap
+	// databaseBehind is set if the database's clock was behind the archive when the last log piece was saved.
+	databaseBehind atomic.Bool
+	// substitute is what a recovery restores, because the newest data of this inherited archive is unrestorable.
+	substitute    atomic.Pointer[restoration]
+	expiringSince time.Time // see expiryNotice; guarded by inUse
 
 	saving, logging sync.Mutex   // held while a full backup or a log piece is made
 	savedAt         time.Time    // of this keeper's last full backup; guarded by saving
@@ -131,9 +143,32 @@ func backupAge(dated, savedAt time.Time, logs bool) time.Duration {
 	return time.Since(dated)
 }
 
+func (k *archiveKeeper) featureLevel() int { return k.Store.State().Settings().FeatureLevel }
+
+// restartIfMisdated begins a new archive after a clock that was ahead has been corrected. Pieces are ordered by their
+// times, so this one could only date further backups in the future, where a restore to a time does not find them.
+func (k *archiveKeeper) restartIfMisdated(ctx context.Context) {
+	k.saving.Lock()
+	defer k.saving.Unlock()
+	_, logs := k.schedule()
+	all, x := k.replicator.Pieces(), k.record()
+	if len(all) == 0 || time.Until(all.End()) <= maxArchiveLead || logs && !k.databaseBehind.Load() || !k.active() ||
+		k.featureLevel() < cluster.LevelClockCorrection {
+		return
+	}
+	if time.Now().Before(k.Store.State().Settings().CreatedAt) { // it is the present clock that is wrong
+		return
+	}
+	if _, err := k.Store.Propose(ctx, command.KeepArchive{By: control.Platform(), ID: cluster.ArchiveID(identity.NewID()),
+		App: x.App, Volume: x.Volume, Scheduled: true, Succeeds: k.id}); err != nil && ctx.Err() == nil {
+		k.Log.Warn("failed to begin a new series of backups", "app", string(x.App), "err", err)
+	}
+}
+
 // saveWhenDue makes scheduled full backups until ctx ends, and one immediately after a gap in the log.
 func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 	for failures := 0; ctx.Err() == nil; {
+		k.restartIfMisdated(ctx)
 		began, wait := time.Now(), logEvery
 		err := k.saveFull(ctx, func() bool { return k.active() && k.fullDue() || k.awaitsFirstBackup() })
 		if err == nil {
@@ -208,7 +243,7 @@ func earliestFull(has archive.Summary) int64 { return max(has.Full.Until, has.Lo
 
 // releaseLog lets a database without scheduled backups drop its log.
 func (k *archiveKeeper) releaseLog(ctx context.Context) {
-	if x := k.record(); x.Service != nil && !x.Scheduled {
+	if x := k.record(); x.Service != nil && !x.Scheduled && x.Successor == "" {
 		k.logging.Lock()
 		defer k.logging.Unlock()
 		_ = k.call(ctx, x.App, services.Unlog) // else it keeps a bounded amount
@@ -224,21 +259,39 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 		return nil
 	}
 	defer k.inUse.Unlock()
-	x, horizon := k.record(), time.Now().Add(-cluster.BackupsKept)
-	if x.EndedAt.IsZero() || x.EndedAt.After(horizon) {
-		return k.replicator.Remove(ctx, k.replicator.Pieces().Expired(horizon, x.VerifiedAt))
+	x := k.record()
+	if !k.expired(x) {
+		all := k.replicator.Pieces()
+		horizon := all.Horizon(time.Now(), cluster.BackupsKept)
+		if !x.Scheduled && x.EndedAt.IsZero() {
+			horizon = time.Now().Add(-cluster.BackupsKept)
+		}
+		return k.replicator.Remove(ctx, all.Expired(horizon, x.VerifiedAt))
 	}
 	if err := k.replicator.Refresh(ctx); err != nil {
 		return err
 	}
 	// Pieces from well after the end are another cluster's: this one was restored from a file, and its original runs.
-	if all := k.replicator.Pieces(); len(all) == 0 || all[len(all)-1].Time().Before(x.EndedAt.Add(BackupTimeLimit)) {
+	if all := k.replicator.Pieces(); len(all) == 0 || x.Successor != "" || all.End().Before(x.EndedAt.Add(BackupTimeLimit)) {
 		if err := k.replicator.Remove(ctx, all); err != nil {
 			return err
 		}
 	}
 	_, err := k.Store.Propose(ctx, command.RemoveArchive{By: control.Platform(), ID: k.id})
 	return err
+}
+
+// expired reports whether all of an archive is to be deleted. The caller holds inUse.
+func (k *archiveKeeper) expired(x *cluster.Archive) bool {
+	next := k.Store.State().Archive(x.Successor)
+	if x.EndedAt.IsZero() || time.Since(x.EndedAt) < cluster.BackupsKept-expiryNotice || next != nil && next.VerifiedAt.IsZero() {
+		k.expiringSince = time.Time{}
+		return false
+	}
+	if k.expiringSince.IsZero() {
+		k.expiringSince = time.Now()
+	}
+	return time.Since(k.expiringSince) >= expiryNotice
 }
 
 // measure returns the values that alerts watch; nil for an archive that ended.

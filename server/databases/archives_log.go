@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"paas/cluster"
@@ -96,7 +97,8 @@ func (k *archiveKeeper) followLog(ctx context.Context) {
 
 // retain passes the archive's cursor on to the standby, unless it got that one last. It returns the standby's cursor.
 func (k *archiveKeeper) retain(ctx context.Context, last string) string {
-	cursor, standby := k.replicator.Summary().Log.Cursor, k.standby()
+	cursor, _ := k.replicator.Summary().Log.Position()
+	standby := k.standby()
 	if cursor == last || standby == nil || standby.Observed.State != cluster.AllocationHealthy {
 		return last
 	}
@@ -108,7 +110,11 @@ func (k *archiveKeeper) retain(ctx context.Context, last string) string {
 	return cursor
 }
 
-var errNoChanges = errors.New("the database has not changed")
+var (
+	errNoChanges = errors.New("the database has not changed")
+	errLogReset  = errors.New("the database lacks changes that were backed up, probably because its disk was reset to a " +
+		"snapshot; a restore to a time before the gap has them")
+)
 
 // saveLog saves the new part of the database's log. Without changes it saves a piece only if the last one has the given
 // age.
@@ -121,13 +127,14 @@ func (k *archiveKeeper) saveLog(ctx context.Context, age time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Hour)
 	defer cancel()
 	last, when := k.replicator.Summary().Log, "changed"
-	if age == 0 || time.Since(last.Time()) >= age {
+	if age == 0 || time.Since(last.Time()) >= age || time.Until(last.Time()) > maxArchiveLead {
 		when = "now"
 	}
 	// The order of the pieces must hold when the database's clock is set back, or a host with another one takes over.
 	earliest := max(last.Until, k.replicator.Summary().Full.Until) + 1
 	gap, err := continueLog(k.replicator.Pieces(), func(after archive.Piece) error {
-		args := []string{after.Cursor, when, "closed", strconv.FormatInt(earliest, 10)}
+		cursor, checksum := after.Position()
+		args := []string{cursor, when, "closed", strconv.FormatInt(earliest, 10), checksum}
 		if after != last {
 			args[1] = "now"
 		} else if k.replicator.Summary().Full.Until > last.Until {
@@ -140,6 +147,10 @@ func (k *archiveKeeper) saveLog(ctx context.Context, age time.Duration) error {
 				return p, cmp.Or(err, errNoChanges)
 			}
 			_, err = fmt.Sscan(result, &p.Until, &p.Cursor)
+			if words := strings.Fields(result); len(words) > 2 && k.featureLevel() >= cluster.LevelBackupDefaults {
+				p.Cursor += archive.ChecksumMark + words[2]
+			}
+			k.databaseBehind.Store(p.Until <= earliest)
 			p.Until = max(p.Until, earliest)
 			return p, err
 		})
@@ -163,6 +174,9 @@ func continueLog(all archive.Pieces, save func(after archive.Piece) error) (gap,
 			break
 		}
 		err = save(after)
+	}
+	if exitedWith(err, services.LogReset) {
+		return errLogReset, save(archive.Piece{})
 	}
 	if exitedWith(err, services.LogForked) || exitedWith(err, services.LogLost) {
 		return err, save(archive.Piece{})

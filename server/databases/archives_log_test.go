@@ -80,3 +80,20 @@ func TestAGapIsReportedUntilAnHourAfterItWasClosed(t *testing.T) {
 		}
 	}
 }
+
+func TestADiskThatWasResetBeginsANewLog(t *testing.T) {
+	all := archive.Pieces{logPiece(10, 0), fullPiece(15, 10), logPiece(20, 10), logPiece(30, 20)}
+	gap, err := continueLog(all, func(after archive.Piece) error {
+		if after.Until != 0 {
+			return &scriptError{code: services.LogReset}
+		}
+		all = append(all, logPiece(40, 0))
+		return nil
+	})
+	if has := all.Summary(); gap != errLogReset || err != nil || !has.Broken || !recentGap(has, all.End()) {
+		t.Errorf("gap %v, error %v, %+v", gap, err, has)
+	}
+	if all.For(time.UnixMilli(30)) == nil {
+		t.Error("the changes before the reset cannot be restored")
+	}
+}

@@ -184,6 +184,9 @@ func (a *Backups) newestBackup(ctx context.Context, v *cluster.Volume) (*restora
 		if err != nil {
 			return nil, err
 		}
+		if r := k.substitute.Load(); r != nil {
+			return r, nil
+		}
 		if len(k.replicator.Summary().Spans) > 0 {
 			return k.choose(time.Time{})
 		}
@@ -257,11 +260,31 @@ func (a *Backups) fillReplacement(
 	if app.Service != nil {
 		mount.Path = lost.Path
 		_, err := backup.load(ctx, node, mesh.Assignment{App: app.Name, Image: release.Image, Mounts: []cluster.Mount{mount}})
-		return err
+		return backup.substituteAfter(ctx, err, node, release.Image)
 	}
-	return Piped(ctx, backup.write, func(in io.Reader) error {
+	err = Piped(ctx, backup.write, func(in io.Reader) error {
 		return a.sessions.Volume(ctx, node, mesh.VolumeRequest{App: app.Name, Volume: mount}, &mesh.Bytes{In: in, Out: io.Discard})
 	})
+	return backup.substituteAfter(ctx, err, node, cluster.Image{})
+}
+
+// substituteAfter returns failure, the result of restoring r. If the backup itself is at fault, it first chooses the
+// data for the next attempt.
+func (r *restoration) substituteAfter(ctx context.Context, failure error, node cluster.NodeID, image cluster.Image) error {
+	if !unrestorable(failure) {
+		return failure
+	}
+	x := r.record()
+	last, err := r.fallback(ctx, node, mesh.Assignment{App: x.App, Image: image})
+	if last == nil {
+		return errors.Join(failure, err)
+	}
+	r.substitute.Store(last)
+	r.Log.Warn("the latest backup cannot be restored; using an earlier one", "app", string(x.App), "err", failure)
+	r.Audit(ctx, "restore.fallback", x.App, x.Volume,
+		"the backup of volume %s from %s cannot be restored; falling back to %s, the last time that can, without any later changes",
+		x.Volume, FormatUTC(r.moment), FormatUTC(last.moment))
+	return failure
 }
 
 // nodeForRefill returns the node of another volume of the same process type, else the suitable node with the most room.

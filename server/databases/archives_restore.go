@@ -73,7 +73,7 @@ func (a *Backups) warnOfLoss(ctx context.Context, r *control.Report, k *archiveK
 	}
 	for _, x := range slices.Backward(ArchivesOf(st, now.App)) {
 		if x.ID == now.ID || x.Volume != now.Volume || x.Inherited != nil || x.Replaced || st.IsLeftoverArchive(x) ||
-			x.EndedAt.IsZero() || x.EndedAt.After(now.CreatedAt) {
+			x.Successor != "" || x.EndedAt.IsZero() || x.EndedAt.After(now.CreatedAt) {
 			continue
 		}
 		before, err := a.keeper(ctx, x.ID)
@@ -195,5 +195,16 @@ func (r *restoration) fill(ctx context.Context, progress *control.Report, v *clu
 	progress.Step("Restoring %s as of %s", r.record().App, FormatUTC(r.moment))
 	mounts := []cluster.Mount{r.Store.State().RefOf(v).Mount}
 	_, err := r.load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
+	if unrestorable(err) {
+		progress.Step("That failed; searching for the last time that can be restored")
+		if last, _ := r.fallback(ctx, v.Node, mesh.Assignment{App: v.App, Image: image}); last != nil { // else err says enough
+			to := last.moment
+			if last.pieces[0] != r.pieces[0] { // a later time would select the same full backup again
+				to = scheduler.Earlier(to, r.pieces[0].Time().Add(-time.Millisecond))
+			}
+			return cluster.Conflict("data_backup", "nothing was restored").Because("%s", control.FailureText(err)).
+				WithHint("restore the last time that works: add --to " + to.Format(time.RFC3339Nano))
+		}
+	}
 	return control.Explain(err, "nothing was restored", r.record().App)
 }

@@ -105,8 +105,9 @@ func (a *Backups) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 			WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
 	}
 	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && a.Store.State().ArchiveOf(app, volume) == nil {
+		undecided := action == api.BackUpNow && a.Store.State().Settings().FeatureLevel >= cluster.LevelBackupDefaults
 		if _, err := a.Store.Propose(ctx, command.KeepArchive{By: a.By(ctx), ID: cluster.ArchiveID(identity.NewID()),
-			App: app, Volume: volume, Scheduled: action == api.BackUpOn}); err != nil {
+			App: app, Volume: volume, Scheduled: action == api.BackUpOn, Default: undecided}); err != nil {
 			return nil, err
 		}
 	}

@@ -11,7 +11,9 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/archive"
 	"paas/server/control"
+	"paas/services"
 	"paas/store/command"
 )
 
@@ -23,7 +25,7 @@ func restoreTestDue(x *cluster.Archive, now time.Time) bool {
 			wait = restoreTestEvery
 		}
 	}
-	return x.EndedAt.IsZero() && now.Sub(last) >= wait
+	return x.EndedAt.IsZero() && (now.Sub(last) >= wait || last.Sub(now) > cluster.MaxClockLead)
 }
 
 func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
@@ -96,4 +98,30 @@ func (r *restoration) checkFiles(ctx context.Context) (string, error) {
 		}
 	})
 	return fmt.Sprintf("%d files and directories read", len(names)), err
+}
+
+// unrestorable reports whether a restore failed because of the backup itself, so that another attempt would fail too.
+func unrestorable(err error) bool {
+	return exitedWith(err, services.ReplayFailed) || errors.Is(err, archive.ErrNoIntactCopy)
+}
+
+// fallback returns the latest data that can be restored although r cannot; nil if there is none. It tests databases on
+// a node, in containers like a, which has no mount.
+func (r *restoration) fallback(ctx context.Context, node cluster.NodeID, a mesh.Assignment) (*restoration, error) {
+	found, err := r.replicator.Pieces().LastRestorable(r.pieces, func(pieces archive.Pieces) (ok bool, err error) {
+		candidate := &restoration{r.archiveKeeper, pieces, pieces.End()}
+		if r.record().Service == nil {
+			_, err = candidate.checkFiles(ctx)
+		} else {
+			_, err = candidate.load(ctx, node, a)
+		}
+		if unrestorable(err) {
+			return false, nil
+		}
+		return err == nil, err
+	})
+	if found == nil {
+		return nil, err
+	}
+	return &restoration{r.archiveKeeper, found, found.End()}, nil
 }

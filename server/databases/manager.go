@@ -9,6 +9,7 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/fleet"
+	"paas/server/offsite"
 )
 
 // Config configures a Manager.
@@ -44,6 +45,7 @@ func (s *Manager) Part() control.Part {
 			{Name: "backups", Run: a.Run},
 			{Name: "restore of volumes", Run: a.refill},
 			{Name: "volumes", Run: a.keepVolumes},
+			offsite.Loop(a.Plane),
 		},
 		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
 		API: func(all *api.Services) {

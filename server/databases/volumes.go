@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/fleet"
+	"paas/server/offsite"
 	"paas/store/command"
 )
 
@@ -48,7 +49,7 @@ func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]ap
 
 // info returns a volume with its node, its user and its condition.
 func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeInfo {
-	in := &api.VolumeInfo{Volume: *v, Missing: s.volumes.Missing(st, v)}
+	in := &api.VolumeInfo{Volume: *v, Missing: s.volumes.Missing(st, v), SingleCopy: offsite.SingleCopy(st, v)}
 	if x := pendingArchive(st, v); x != nil {
 		in.Restoring = x.Inherited.Volume == v.ID
 	}

@@ -14,7 +14,8 @@ type NoteBackup struct{ By }
 
 func (c NoteBackup) apply(d *cluster.Draft) (Outcome, error) {
 	s := *d.State().Settings()
-	if !c.At.After(s.BackedUpAt) {
+	misdated := s.FeatureLevel >= cluster.LevelClockCorrection && s.BackedUpAt.Sub(c.At) > cluster.MaxClockLead
+	if !c.At.After(s.BackedUpAt) && !misdated {
 		return Outcome{}, errUnchanged
 	}
 	s.BackedUpAt = c.At
@@ -73,6 +74,36 @@ type KeepArchive struct {
 	App       cluster.AppName
 	Volume    cluster.VolumeName
 	Scheduled bool
+	// Default marks Scheduled as paas's default, which never replaces the choice of a user.
+	Default bool `cbor:",omitempty"`
+	// Succeeds ends that archive and begins ID in its place. Nothing changes unless it is the volume's scheduled archive.
+	Succeeds cluster.ArchiveID `cbor:",omitempty"`
+}
+
+func (c KeepArchive) fieldLevel() int {
+	switch {
+	case c.Succeeds != "":
+		return cluster.LevelClockCorrection
+	case c.Default:
+		return cluster.LevelBackupDefaults
+	}
+	return 0
+}
+
+func (c KeepArchive) endPredecessor(d *cluster.Draft) error {
+	found := d.State().ArchiveOf(c.App, c.Volume)
+	if found == nil || found.ID != c.Succeeds || !found.Scheduled {
+		return errUnchanged
+	}
+	a := *found
+	a.EndedAt, a.Scheduled, a.Successor = c.At, false, c.ID
+	if !a.CreatedAt.Before(c.At) { // archives are ordered by their creation
+		a.CreatedAt = c.At.Add(-time.Second)
+	}
+	d.PutArchive(a)
+	c.event(d, cluster.Event{Action: "backup.restarted", App: c.App, Target: string(c.Volume),
+		Text: fmt.Sprintf("a wrong clock has dated backups of volume %s in the future; a new series begins with a full backup", c.Volume)})
+	return nil
 }
 
 func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
@@ -90,9 +121,15 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 	if err := app.NoService("the volume is not backed up"); err != nil && c.Volume != app.Service.Volume() {
 		return Outcome{}, err
 	}
+	if c.Succeeds != "" {
+		if err := c.endPredecessor(d); err != nil {
+			return Outcome{}, err
+		}
+	}
+	undecided := c.Default && !c.Scheduled
 	a := cluster.Archive{ID: c.ID, App: c.App, Volume: c.Volume, Service: app.Service, CreatedAt: c.At}
 	if found := d.State().ArchiveOf(c.App, c.Volume); found != nil {
-		if a = *found; a.Scheduled == c.Scheduled {
+		if a = *found; a.Scheduled == c.Scheduled && a.Undecided == undecided || c.Default && !a.Undecided {
 			return Outcome{}, errUnchanged
 		}
 	} else if err := c.ID.Validate(); err != nil {
@@ -100,7 +137,7 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 	} else if d.State().IsLeftover(v) {
 		d.AddLeftoverArchive(&a, v)
 	}
-	a.Scheduled = c.Scheduled
+	a.Scheduled, a.Undecided = c.Scheduled, undecided
 	d.PutArchive(a)
 	when := map[bool]string{false: "only on request", true: "on a schedule"}[c.Scheduled]
 	c.event(d, cluster.Event{Action: "backup.scheduled", App: c.App, Target: string(c.Volume),

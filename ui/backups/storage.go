@@ -2,18 +2,29 @@ package backups
 
 import (
 	"context"
+	"slices"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/ui/web"
 )
 
+type storagePage struct {
+	*api.BackupStorageInfo
+	SingleCopies []api.VolumeInfo
+}
+
 func showStorage(ctx context.Context, v *web.Visit) (*web.View, error) {
 	info, err := v.API.BackupStorage(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return v.ClusterView("storage", "Backups", "/backups").With("paas backup storage show", info), nil
+	volumes, err := v.API.Volumes(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	page := storagePage{info, slices.DeleteFunc(volumes, func(v api.VolumeInfo) bool { return v.SingleCopy == "" })}
+	return v.ClusterView("storage", "Backups", "/backups").With("paas backup storage show", page), nil
 }
 
 func setStorage(ctx context.Context, v *web.Visit) (string, error) {
