@@ -110,6 +110,9 @@ const (
 	calmPercent = 2
 )
 
+// FreeSpaceAdvice is the hint for a disk that is low on space.
+const FreeSpaceAdvice = "see what uses the disk, and delete caches: paas nodes disk --free"
+
 // Space is one file system of a node as it was last measured. It is memory of
 // the leader, never part of a State.
 type Space struct {
