@@ -94,6 +94,7 @@ type Services struct {
 	Joins        JoinService
 	Cluster      ClusterService
 	Settings     SettingsService
+	Disks        DiskService
 	Upgrades     ClusterUpgradeService
 	Jobs         JobService
 	Sources      SourceService
@@ -106,7 +107,7 @@ type Services struct {
 // Services returns the client as every interface of the API.
 func (c *Client) Services() Services {
 	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
-		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
+		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 
 // Routes lists the server's routes with the right that each demands.
