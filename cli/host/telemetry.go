@@ -33,9 +33,11 @@ const (
 	seriesMemoryPart = 4
 	// Metrics get 5 % of the disk, and at least metricsDiskMin.
 	metricsDiskMin = 256 << 20
-	// Logs get 10 % of the disk, within these bounds; the last two days are always kept.
+	// Logs get 10 % of the disk, within these bounds, but never more than 20 %.
 	logsDiskMin = 512 << 20
 	logsDiskMax = 50 << 30
+	// Old logs give way well before backups and builds stop, at 10 % free space.
+	logsFreePercent = 15
 	// The stores leave 1/reservePart of the disk free, and at least reserveMin.
 	reservePart = 20
 	reserveMin  = 64 << 20
@@ -83,8 +85,9 @@ func telemetryStoresVerb() *command.Verb {
 			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: min(in.Int64("memory"), most), MaxMemoryBytes: most,
 				MetricsBytes: max(disk/20, metricsDiskMin),
 				ReserveBytes: max(disk/reservePart, reserveMin), Retention: telemetryRetention,
-				LogsBytes: min(max(disk/10, logsDiskMin), logsDiskMax), AuditRetention: auditRetention,
-				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))},
+				LogsBytes: min(max(disk/10, logsDiskMin), logsDiskMax, disk/5), LogsFreePercent: logsFreePercent,
+				AuditRetention: auditRetention,
+				Logger:         slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))},
 				telemetry.Socket, in.Stdin)
 		}}
 }

@@ -40,16 +40,17 @@ const coloredField = "_colored"
 // lines is one log database.
 type lines struct {
 	storage *logstorage.Storage
+	dir     string
 
 	mu   sync.Mutex
 	rows *logstorage.LogRows // guarded by mu
 }
 
 // openLines opens the log database in a folder. It exits the process on failure.
-func openLines(dir string, keep time.Duration, bytes, reserve int64) *lines {
-	return &lines{rows: logstorage.GetLogRows(nil, nil, nil, nil, ""),
+func openLines(dir string, keep time.Duration, reserve int64) *lines {
+	return &lines{dir: dir, rows: logstorage.GetLogRows(nil, nil, nil, nil, ""),
 		storage: logstorage.MustOpenStorage(dir, &logstorage.StorageConfig{
-			Retention: keep, MaxDiskSpaceUsageBytes: bytes, FlushInterval: flushEvery,
+			Retention: keep, FlushInterval: flushEvery,
 			MinFreeDiskSpaceBytes: max(reserve, minReserve), FutureRetention: futureTime})}
 }
 
@@ -109,8 +110,8 @@ func (l *lines) close() { l.storage.MustClose() }
 
 // openLogs opens the apps' logs, and the audit log, which is kept longer.
 func (s *Stores) openLogs() {
-	s.logs = openLines(filepath.Join(s.cfg.Dir, "logs"), s.cfg.Retention, s.cfg.LogsBytes, s.cfg.ReserveBytes)
-	s.audit = openLines(filepath.Join(s.cfg.Dir, "audit"), s.cfg.AuditRetention, 0, s.cfg.ReserveBytes)
+	s.logs = openLines(filepath.Join(s.cfg.Dir, "logs"), s.cfg.Retention, s.cfg.ReserveBytes)
+	s.audit = openLines(filepath.Join(s.cfg.Dir, "audit"), s.cfg.AuditRetention, s.cfg.ReserveBytes)
 }
 
 // addLogs decodes log streams from CBOR and stores them.

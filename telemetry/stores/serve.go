@@ -56,6 +56,7 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 		return nil
 	})
 	g.Go(func() error { return s.sweepLoop(ctx) })
+	g.Go(func() error { return s.quotaLoop(ctx) })
 	_, _ = io.Copy(io.Discard, life) // an error also means the end
 	defer time.AfterFunc(finishTime, cut).Stop()
 	closing, cancel := context.WithTimeout(context.Background(), closingTime)
@@ -63,7 +64,8 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 	if srv.Shutdown(closing) != nil {
 		return nil // a query is stuck: closing the stores would panic, and only the last second of logs is lost
 	}
-	return s.Close()
+	cut()
+	return errors.Join(g.Wait(), s.Close())
 }
 
 // sweepLoop periodically ends the series of silent sources, until ctx ends.

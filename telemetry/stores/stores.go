@@ -32,8 +32,10 @@ type Config struct {
 	MetricsBytes int64
 	// ReserveBytes of the disk stay free. With less, nothing is written.
 	ReserveBytes int64
-	// LogsBytes is the disk quota of logs. The last two days are kept regardless.
+	// LogsBytes is the disk quota of logs. Beyond it, the oldest lines are deleted. 0 means no limit.
 	LogsBytes int64
+	// With less than LogsFreePercent of the disk free, the quota shrinks; see logsLimit.
+	LogsFreePercent int64
 	// Metrics and logs are deleted after Keep, and the audit log after AuditRetention.
 	Retention, AuditRetention time.Duration
 	Logger                    *slog.Logger
