@@ -127,7 +127,7 @@ func TestPushIsRefusedBeforeAnythingIsSent(t *testing.T) {
 				if status != 200 {
 					t.Errorf("fetch: got %d %q", status, body)
 				}
-			} else if status != rest.StatusOf(cluster.KindUnplaceable) || !strings.Contains(body, "98% full") || !strings.Contains(body, "docker builder prune") {
+			} else if status != rest.StatusOf(cluster.KindUnplaceable) || !strings.Contains(body, "98% full") || !strings.Contains(body, "paas nodes disk --free") {
 				t.Errorf("push: got %d %q", status, body)
 			}
 		}

@@ -85,11 +85,11 @@ func TestDoctorKnowsHowMuchDiskIsLittle(t *testing.T) {
 		state, says, do string
 	}{
 		{of(100*gb, 50*gb), "ok", "50.0 GiB of disk are free at /var", ""},
-		{of(100*gb, 15*gb), "warning", "builds stop at 90%", "docker builder prune"},
-		{of(4*gb, gb), "warning", "75% full", "docker system df"}, // little is left of a small disk
-		{of(100*gb, 8*gb), "broken", "builds are paused", "docker builder prune"},
-		{of(100*gb, gb/8), "broken", "writes of state and images", "docker system df"},
-		{files, "broken", "20 of 1000 files left", "docker system df"},
+		{of(100*gb, 15*gb), "warning", "builds stop at 90%", "paas nodes disk --free"},
+		{of(4*gb, gb), "warning", "75% full", "paas nodes disk --free"}, // little is left of a small disk
+		{of(100*gb, 8*gb), "broken", "builds are paused", "paas nodes disk --free"},
+		{of(100*gb, gb/8), "broken", "writes of state and images", "paas nodes disk --free"},
+		{files, "broken", "20 of 1000 files left", "paas nodes disk --free"},
 		{readOnly, "broken", "read-only", "dmesg"},
 	} {
 		expect(t, "disk", judgeDisk(c.f), c.state, c.says, c.do)

@@ -189,7 +189,7 @@ func checkCopies(all []api.VolumeInfo) (out []display.Finding) {
 
 // checkLowSpace reports file systems that are low on space or full.
 func checkLowSpace(low api.NodeSpace) display.Finding {
-	const do = "check usage: docker system df; clear the build cache: docker builder prune"
+	do := cluster.FreeSpaceAdvice + " " + low.Node
 	text := fmt.Sprintf("the disk of node %s at %s is %s", low.Node, low.Path, low.Space)
 	if low.Level == cluster.SpaceFull {
 		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "%s", text).

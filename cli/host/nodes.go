@@ -28,6 +28,7 @@ func NodesVerb() *command.Verb {
 			nodesListVerb(),
 			{Name: "info", Summary: "show a node and its replicas", Args: "NODE", Takes: command.One,
 				Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
+			nodesDiskVerb(),
 			{Name: "label", Summary: "set or remove node labels: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...",
 				Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
 				About: "Placement constraints of process types match on labels. Labels set here override those reported by\n" +

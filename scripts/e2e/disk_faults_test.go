@@ -217,13 +217,13 @@ func (h *host) refusesBuilds(dir, number string) {
 	if code == 0 {
 		h.t.Fatalf("pushed to a full disk:\n%s", out)
 	}
-	contains(h.t, "the push", out, "% full", number, "docker builder prune")
+	contains(h.t, "the push", out, "% full", number, "paas nodes disk --free")
 	h.t.Logf("push refused after %v", time.Since(began).Round(time.Millisecond))
 	_, errs, code := h.paas(dir, "deploy", ".")
 	if code != 7 {
 		h.t.Fatalf("deploy: exit %d\n%s", code, errs)
 	}
-	contains(h.t, "the deploy", errs, "% full", number, "docker builder prune")
+	contains(h.t, "the deploy", errs, "% full", number, "paas nodes disk --free")
 }
 
 // heals demands that the same process takes writes and pushes again.

@@ -62,10 +62,8 @@ func (s *Spaces) worst(node cluster.NodeID) (worst cluster.Space) {
 // codeDiskFull is of errors that go away when a disk is freed.
 const codeDiskFull = "disk_full"
 
-// freeSpace is the hint for a full host. The builder prunes only its own old build cache; the rest may be others'.
-const freeSpace = "free some space: docker builder prune removes build caches, and docker system df shows disk " +
-	"usage;\n" +
-	"builds then resume automatically"
+// freeSpace is the hint for a full host.
+const freeSpace = "builds resume when there is room; " + cluster.FreeSpaceAdvice
 
 // CheckRoom returns an error if a file system of the build node is full. Operations that write much data call it
 // first.
@@ -81,6 +79,12 @@ func (s *Spaces) CheckRoom(node cluster.NodeID, name string) error {
 const (
 	// trimAgain is how often a node that stays short of space is trimmed.
 	trimAgain = 10 * time.Minute
+	// trimCheck is how often a disk that is short of space is checked. It is trimmed when its usage has grown by
+	// trimGrowth percent, and then again with a backoff, because the cache of a running build cannot be deleted yet.
+	trimCheck  = 2 * time.Second
+	trimGrowth = 2
+	// stopDelay is the time that trimming gets to free a full disk before builds are stopped.
+	stopDelay = 6 * time.Second
 	// trimTime bounds the wait for pushes that a collection has to let end.
 	trimTime = 2 * time.Minute
 )
@@ -138,20 +142,25 @@ func (w *ownDisk) Run(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	}
-	for trimmed := (time.Time{}); ; {
+	stopper := time.AfterFunc(stopDelay, w.stopIfFull) // on its own goroutine, because trimming may wait for a build
+	defer stopper.Stop()
+	var was cluster.SpaceLevel
+	var due time.Time
+	for lowest, pause := 0, trimCheck; ; {
 		var again <-chan time.Time // a disk with room asks for nothing
 		worst := w.spaces.worst(w.Self)
-		if worst.Level == cluster.SpaceFull {
-			w.stop(w.stopped(worst))
+		if worst.Level == cluster.SpaceFull && was != cluster.SpaceFull {
+			stopper.Reset(stopDelay)
 		}
-		if worst.Level == cluster.SpaceAmple {
-			trimmed = time.Time{}
-		} else {
-			if time.Since(trimmed) >= trimAgain {
-				trimmed = time.Now()
+		if lowest = min(lowest, worst.Percent()); worst.Level > was || worst.Percent() >= lowest+trimGrowth {
+			lowest, pause, due = worst.Percent(), trimCheck, time.Now()
+		}
+		if was = worst.Level; was != cluster.SpaceAmple {
+			if !time.Now().Before(due) {
 				w.tryTrim(ctx)
+				due, pause = time.Now().Add(pause), min(2*pause, trimAgain)
 			}
-			again = time.After(trimAgain - time.Since(trimmed))
+			again = time.After(trimCheck)
 		}
 		select {
 		case <-w.spaces.here:
@@ -159,6 +168,12 @@ func (w *ownDisk) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
+	}
+}
+
+func (w *ownDisk) stopIfFull() {
+	if worst := w.spaces.worst(w.Self); worst.Level == cluster.SpaceFull {
+		w.stop(w.stopped(worst))
 	}
 }
 

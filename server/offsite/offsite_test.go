@@ -1,6 +1,7 @@
 package offsite
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -46,12 +47,13 @@ func TestABucketTurnsOnTheBackupsThatNobodyTurnedOff(t *testing.T) {
 			d.RemoveNode(n.ID)
 		}
 		d.PutNode(cluster.Node{ID: "a", Server: true})
-		for _, name := range []cluster.VolumeName{"new", "manual", "off", "on", "recovering"} {
-			d.PutVolume(cluster.Volume{ID: cluster.VolumeID(name), App: "blog", Name: name, Node: "a", Process: "web", Written: true})
+		for i, name := range []cluster.VolumeName{"new", "manual", "off", "on", "recovering"} {
+			d.PutVolume(cluster.Volume{ID: cluster.VolumeID(fmt.Sprint("vol-", i+1)), App: "blog", Name: name,
+				Node: "a", Process: "web", Written: true})
 		}
-		d.PutVolume(cluster.Volume{ID: "detached", App: "blog", Name: "detached", Node: "a", Written: true})
+		d.PutVolume(cluster.Volume{ID: "vol-9", App: "blog", Name: "detached", Node: "a", Written: true})
 		d.PutArchive(cluster.Archive{ID: "x", App: "blog", Volume: "recovering", EndedAt: time.Now(),
-			Inherited: &cluster.Inheritance{Volume: "recovering"}})
+			Inherited: &cluster.Inheritance{Volume: "vol-5"}})
 	})
 	keep("manual", command.KeepArchive{Default: true})
 	keep("off", command.KeepArchive{Default: true})

@@ -1,0 +1,81 @@
+package disk
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+)
+
+// folder is a part of the data directory.
+type folder struct{ prefix, kind, cleanup string }
+
+// folders classifies files by their first match.
+var folders = []folder{
+	{"telemetry/logs/", "logs", "oldest first, at the quota or at 85% disk usage"},
+	{"telemetry/", "metrics and audit log", "after 30 days, and after 1 year"},
+	{"registry/", "release images", "with their release; an app keeps 20"},
+	{"backups/", "backups", "after 7 days"},
+	{"git/", "git repositories", "with their app"},
+	{"builds/", "build logs", "--free, except the last 5 of each app"},
+	{"", "state and other files", "automatic"},
+}
+
+// measure returns the usage of this server's disks.
+func (m *Manager) measure(ctx context.Context) *api.DiskUsage {
+	usage := &api.DiskUsage{Space: m.spaces()}
+	for _, f := range folders {
+		usage.Uses = append(usage.Uses, api.DiskUse{Kind: f.kind, Cleanup: f.cleanup})
+	}
+	_ = fs.WalkDir(os.DirFS(m.config.Dir), ".", func(path string, d fs.DirEntry, err error) error { // only ctx ends it
+		if err != nil || d.IsDir() { // files vanish at any time
+			return ctx.Err()
+		}
+		if info, err := d.Info(); err == nil {
+			i := slices.IndexFunc(folders, func(f folder) bool { return strings.HasPrefix(path, f.prefix) })
+			usage.Uses[i].Bytes += min(info.Size(), info.Sys().(*syscall.Stat_t).Blocks*512) // it may be sparse
+		}
+		return nil
+	})
+	if m.config.Engine != nil {
+		m.engine.Lock()
+		defer m.engine.Unlock()
+		e, err := m.config.Engine.EngineUsage(ctx)
+		if usage.Problem = control.FailureText(err); err == nil {
+			usage.Uses = append(usage.Uses,
+				api.DiskUse{Kind: "Docker images", Bytes: e.ImageBytes, Cleanup: "--free, for those of earlier releases"},
+				api.DiskUse{Kind: "build cache", Bytes: e.CacheBytes, Cleanup: "--free; for other builds: docker builder prune"},
+				api.DiskUse{Kind: "container files", Bytes: e.ContainerBytes, Cleanup: "with their replica"},
+				api.DiskUse{Kind: "volumes", Bytes: e.VolumeBytes, Cleanup: "only by you; see: paas volumes --all"})
+		}
+	}
+	slices.SortStableFunc(usage.Uses, func(a, b api.DiskUse) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	return usage
+}
+
+// spaces returns this server's file systems with their present free space, because its agent's report may be 2 s old.
+func (m *Manager) spaces() []cluster.Space {
+	all := slices.Clone(m.config.Spaces(m.Self))
+	for i := range all {
+		var now syscall.Statfs_t
+		if s := &all[i]; syscall.Statfs(s.Path, &now) == nil {
+			s.FreeBytes, s.FreeFiles = int64(now.Bavail)*now.Bsize, int64(now.Ffree)
+			s.Level = s.Judge(s.Level)
+		}
+	}
+	return all
+}
+
+func freeBytes(all []cluster.Space) (sum int64) {
+	for _, s := range all {
+		sum += s.FreeBytes
+	}
+	return sum
+}
