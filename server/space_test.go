@@ -10,14 +10,14 @@ import (
 	"paas/cluster"
 )
 
-// disk is a file system of 100 GB with so much free.
-func disk(freeGB int64) []cluster.Space {
+// diskWith is a file system of 100 GB with so much free.
+func diskWith(freeGB int64) []cluster.Space {
 	return []cluster.Space{{Path: "/var/lib/paas", TotalBytes: 100 << 30, FreeBytes: freeGB << 30}}
 }
 
 // measured is what the host's agent says of its disk.
 func (h *host) measured(freeGB int64) {
-	h.server.Measured(disk(freeGB))
+	h.server.Measured(diskWith(freeGB))
 }
 
 // diskEvents are the audit's lines of disks.
