@@ -66,7 +66,7 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 				return
 			}
 			if list.Release == 0 {
-				o.Next("git push paas main")
+				o.Next(firstDeploy(ctx, in))
 			} else if list.Processes[mainType(list)].Job != nil {
 				o.Next("paas jobs -a " + string(list.App))
 			} else {
@@ -163,4 +163,12 @@ func formation(list *api.ProcessList) string {
 		parts = append(parts, fmt.Sprintf("%s=%d", t, list.Formation[t]))
 	}
 	return strings.Join(parts, " ")
+}
+
+// firstDeploy returns the command that gives the app its first release.
+func firstDeploy(ctx context.Context, in *command.Invocation) string {
+	if app, err := in.Client.App(ctx, in.App); err == nil && app.Project != nil {
+		return "paas apply"
+	}
+	return "git push paas main"
 }

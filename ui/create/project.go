@@ -26,6 +26,10 @@ func readProject(f *web.Form) projectForm {
 	return projectForm{Template: f.Text("template"), Compose: f.Verbatim("compose"), Name: f.Text("name"), Env: f.Text("env")}
 }
 
+func (p projectForm) fields() map[string]string {
+	return map[string]string{"template": p.Template, "compose": p.Compose, "name": p.Name, "env": p.Env}
+}
+
 // showProject shows the form for a template or a Compose file. It also takes the form back from the plan.
 func showProject(_ context.Context, v *web.Visit) (*web.View, error) {
 	p := readProject(v.Form())
@@ -41,8 +45,36 @@ func showProject(_ context.Context, v *web.Visit) (*web.View, error) {
 	return v.ClusterView("new-project", t.Name, "/").With("paas plan --template "+t.Name, p), nil
 }
 
-// projectLoader translates one project at a time, which bounds the memory that pasted files take.
-type projectLoader struct{ mu sync.Mutex }
+// projectLoader translates one project per user at a time. That bounds the memory which a user's pasted files take,
+// and nobody waits for those of another.
+type projectLoader struct {
+	// busy has a channel for each user whose project is being translated. It is closed at the end.
+	busy sync.Map
+}
+
+// enter waits for the user's turn, or until ctx ends.
+func (l *projectLoader) enter(ctx context.Context, user string) (leave func(), err error) {
+	for done := make(chan struct{}); ; {
+		ahead, taken := l.busy.LoadOrStore(user, done)
+		if !taken {
+			return func() { l.busy.Delete(user); close(done) }, nil
+		}
+		select {
+		case <-ahead.(chan struct{}):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+func (l *projectLoader) load(ctx context.Context, user string, p projectForm, content []byte) (*compose.Result, error) {
+	leave, err := l.enter(ctx, user)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	return compose.LoadText(ctx, p.Name, content, []byte(p.Env))
+}
 
 // plan translates a project, and asks the server for its plan.
 func (l *projectLoader) plan(ctx context.Context, v *web.Visit, p projectForm) (*compose.Result, *api.ProjectPlan, error) {
@@ -57,11 +89,7 @@ func (l *projectLoader) plan(ctx context.Context, v *web.Visit, p projectForm) (
 		}
 		content, p.Name = t.Compose, cmp.Or(p.Name, t.Name)
 	}
-	file, err := func() (*compose.Result, error) {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		return compose.LoadText(ctx, p.Name, content, []byte(p.Env))
-	}()
+	file, err := l.load(ctx, v.Actor.Name, p, content)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -77,7 +105,8 @@ func (l *projectLoader) askProject(ctx context.Context, v *web.Visit) (*web.View
 		return nil, err
 	}
 	c := confirmationOf(plan)
-	c.Fields = map[string]string{"template": p.Template, "compose": p.Compose, "name": p.Name, "env": p.Env, "plan": plan.ID}
+	c.Fields = p.fields()
+	c.Fields["plan"] = plan.ID
 	return web.Confirm(v.ClusterView("", "Plan", "/"), c, "paas plan"), nil
 }
 
@@ -144,6 +173,7 @@ func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (*web.Ta
 	}
 	file.Project.MoveData = v.Form().Checked("move_data")
 	return &web.Task{Page: v.ClusterView("", "", "/").With("paas apply", nil), Heading: "Applying " + string(plan.Project), Back: "/",
+		Resume: &web.Resume{Action: "/new/compose/plan", Button: "Plan the remaining changes", Fields: p.fields()},
 		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
 			web.Step(report, "Preparing %s", plan.Project)
 			_, err := spec.Apply(ctx, v.API, file, plan, func(name string) func(api.Progress) {

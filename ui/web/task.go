@@ -19,7 +19,8 @@ import (
 )
 
 // Task is long work that a form starts, such as a deploy or a restore. The response to the form streams its progress
-// and then its outcome, so no server has to remember it. The work continues if the browser leaves.
+// and then its outcome, so no server has to remember it. The work continues if the browser leaves, but not if the
+// server dies. A page whose response ends without an outcome says so.
 type Task struct {
 	// Page has the navigation and the CLI command. Its Template and Body are not used.
 	Page    *View
@@ -30,6 +31,14 @@ type Task struct {
 	Run func(ctx context.Context, report func(api.Progress)) (*Outcome, error)
 	// Extend adds to the outcome, also after a failure. It may be nil.
 	Extend func(*Outcome)
+	// Resume is offered after an interruption. It may be nil.
+	Resume *Resume
+}
+
+// Resume is a form that finishes an interrupted task. The page has the only copy of its fields.
+type Resume struct {
+	Action, Button string
+	Fields         map[string]string
 }
 
 const (
