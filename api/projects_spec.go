@@ -84,6 +84,8 @@ type ServiceFile struct {
 	UID     int    `json:"uid,omitempty"`
 	GID     int    `json:"gid,omitempty"`
 	Content []byte `json:"content,omitempty"`
+	// Seed marks a file of a local directory that becomes a volume.
+	Seed bool `json:"seed,omitempty"`
 }
 
 // ServiceMount mounts a volume of the project.
@@ -97,6 +99,9 @@ type ServiceMount struct {
 	Owner string `json:"owner,omitempty"`
 	// Anonymous is set if the file gives the volume no name. The volume that the app has at Path then replaces Volume.
 	Anonymous bool `json:"anonymous,omitempty"`
+	// Undelivered tells why the files of a local directory are not sent. The mount is refused unless the service has
+	// its data already.
+	Undelivered string `json:"undelivered,omitempty"`
 }
 
 // ServiceLink is a link with a variable, or to an app outside the project.

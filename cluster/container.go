@@ -10,6 +10,9 @@ import (
 // LevelProjects is the feature level of projects, container options, files, command checks and public ports.
 const LevelProjects = 4
 
+// LevelMountOptions is the feature level of read-only and seeded mounts.
+const LevelMountOptions = 5
+
 // Container has the options of a process type's containers. None of them grants access to the host.
 type Container struct {
 	// NoInit makes the image's program process 1.
@@ -41,6 +44,24 @@ type Container struct {
 	// AdaptCommand keeps the adjustments of a process without options: a shell forwards the stop signal, and Apache's
 	// stop signal is replaced for other programs. Without it, the command runs exactly as Docker would run it.
 	AdaptCommand bool `json:"adapt_command,omitempty"`
+	// ReadOnlyMounts are the paths at which a volume is mounted read-only.
+	ReadOnlyMounts []string `json:"read_only_mounts,omitempty"`
+	// SeededMounts are the paths at which a volume starts with the release's files instead of the image's. A later
+	// release updates only those files that no replica has changed.
+	SeededMounts []string `json:"seeded_mounts,omitempty"`
+}
+
+// MountsReadOnly reports whether the volume at a path is read-only. c may be nil.
+func (c *Container) MountsReadOnly(at string) bool {
+	return c != nil && slices.Contains(c.ReadOnlyMounts, at)
+}
+
+// Seeds reports whether a path is one of SeededMounts. c may be nil.
+func (c *Container) Seeds(at string) bool { return c != nil && slices.Contains(c.SeededMounts, at) }
+
+// HasTmpfs reports whether a tmpfs is mounted at a path. c may be nil.
+func (c *Container) HasTmpfs(at string) bool {
+	return c != nil && slices.ContainsFunc(c.Tmpfs, func(t Tmpfs) bool { return t.Path == at })
 }
 
 // Tmpfs is a file system in memory.
@@ -97,7 +118,7 @@ func (c *Container) Validate() error {
 		return bad.Because("stop signal %s must be a name such as SIGTERM, SIGINT or SIGQUIT", Quote(c.StopSignal))
 	case c.Hostname != "" && (len(c.Hostname) > 64 || !containerHostRE().MatchString(c.Hostname)):
 		return bad.Because("host name %s must be at most 64 letters, digits, '.', '_' and '-'", Quote(c.Hostname))
-	case max(len(c.Groups), len(c.Tmpfs), len(c.ExtraHosts), len(c.Capabilities)) > maxListed:
+	case max(len(c.Groups), len(c.Tmpfs), len(c.ExtraHosts), len(c.Capabilities), len(c.ReadOnlyMounts), len(c.SeededMounts)) > maxListed:
 		return bad.Because("a list has more than %d entries", maxListed)
 	}
 	return c.validateLists(bad)
@@ -124,6 +145,11 @@ func (c *Container) validateLists(bad *Error) error {
 		}
 		if slices.ContainsFunc(c.Tmpfs[:i], func(o Tmpfs) bool { return o.Path == t.Path }) {
 			return bad.Because("tmpfs %s is listed twice", t.Path)
+		}
+	}
+	for _, at := range slices.Concat(c.ReadOnlyMounts, c.SeededMounts) {
+		if err := ValidateMountPath(at); err != nil {
+			return err
 		}
 	}
 	for _, entry := range c.ExtraHosts {
@@ -162,6 +188,9 @@ func ValidateExtraHost(entry string) error {
 
 // NodeLevel returns the lowest feature level of a node that can run p.
 func (p Process) NodeLevel() int {
+	if c := p.Container; c != nil && len(c.ReadOnlyMounts)+len(c.SeededMounts) > 0 {
+		return LevelMountOptions
+	}
 	refers := slices.ContainsFunc(p.Command, func(word string) bool { return len(References(word)) > 0 })
 	if p.Container != nil || p.Check.Kind >= CheckCommand || refers {
 		return LevelProjects
@@ -172,7 +201,7 @@ func (p Process) NodeLevel() int {
 // NodeLevel returns the lowest feature level of a node that can run process type t of r.
 func (r *Release) NodeLevel(t ProcessType) int {
 	if len(r.Files) > 0 {
-		return LevelProjects
+		return max(LevelProjects, r.Processes[t].NodeLevel())
 	}
 	return r.Processes[t].NodeLevel()
 }

@@ -201,6 +201,14 @@ func (d *Declaration) Type() ProcessType {
 	return ProcessMain
 }
 
+// Container returns the container options of the service, or nil. d may be nil.
+func (d *Declaration) Container() *Container {
+	if d == nil {
+		return nil
+	}
+	return d.Processes[d.Type()].Container
+}
+
 // Resolve fills in the defaults. base is the web process of the image or its source, and memoryBytes the default limit.
 func (d *Declaration) Resolve(base Process, memoryBytes int64) (map[ProcessType]Process, Rollout) {
 	all, rollout := maps.Clone(d.Processes), d.Rollout

@@ -71,7 +71,7 @@ func (d *Docker) Create(ctx context.Context, s Spec) (string, error) {
 	if err := d.ownNewVolumes(ctx, id, s, image.User); err != nil {
 		return id, err
 	}
-	return id, d.copyReleaseFiles(ctx, id, s)
+	return id, d.copyReleaseFiles(ctx, id, s, image.User)
 }
 
 func (d *Docker) create(ctx context.Context, s Spec, g gifts, host string, image ImageConfig) (string, error) {

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	dockercontainer "github.com/docker/docker/api/types/container"
+
+	"paas/cluster"
 )
 
 type fileOwner struct{ uid, gid int }
@@ -27,6 +29,9 @@ func (d *Docker) ownNewVolumes(ctx context.Context, id string, s Spec, user stri
 		return err
 	}
 	for _, m := range s.Assignment.Mounts {
+		if s.Assignment.Process.Container.MountsReadOnly(m.Path) {
+			continue
+		}
 		dir, empty, err := d.statDir(ctx, id, m.Path)
 		if err == nil && dir.Uid == 0 && (empty || m.Fresh) {
 			err = d.chownDir(ctx, id, s, dir, owner)
@@ -121,8 +126,8 @@ func findAccount(file, name string) []string {
 	return nil
 }
 
-// maxAccountFileBytes limits how much of /etc/passwd or /etc/group is read.
-const maxAccountFileBytes = 1 << 20
+// maxReadBytes limits how much of a container's file is read. It exceeds the size of any file of a release.
+const maxReadBytes = cluster.MaxFileBytes + 1<<10
 
 func (d *Docker) readFile(ctx context.Context, id, file string) (string, error) {
 	at, err := d.statPath(ctx, id, file)
@@ -138,6 +143,6 @@ func (d *Docker) readFile(ctx context.Context, id, file string) (string, error) 
 	if _, err := archive.Next(); err != nil {
 		return "", err
 	}
-	data, err := io.ReadAll(io.LimitReader(archive, maxAccountFileBytes))
+	data, err := io.ReadAll(io.LimitReader(archive, maxReadBytes))
 	return string(data), err
 }

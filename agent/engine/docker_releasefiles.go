@@ -63,16 +63,18 @@ func mountFileDirs(h *dockercontainer.HostConfig, s Spec) {
 }
 
 // copyReleaseFiles copies the files of s into its container. Docker creates missing parent directories.
-func (d *Docker) copyReleaseFiles(ctx context.Context, id string, s Spec) error {
+func (d *Docker) copyReleaseFiles(ctx context.Context, id string, s Spec, user string) error {
 	byDir := map[string][]mesh.File{}
 	for _, f := range s.Assignment.Files {
 		dir, _ := s.fileTarget(f.Path)
 		byDir[dir] = append(byDir[dir], f)
 	}
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
-		archive, err := archiveFiles(dir, byDir[dir])
-		if err == nil {
-			err = d.engineError(d.client().CopyToContainer(ctx, id, dir, archive, dockercontainer.CopyToContainerOptions{}))
+		seeded, err := d.isSeeded(ctx, id, s, dir)
+		if seeded {
+			err = d.seed(ctx, id, dir, byDir[dir], user)
+		} else if err == nil {
+			err = d.extract(ctx, id, dir, byDir[dir])
 		}
 		if err != nil {
 			return fmt.Errorf("copy the release's files to %s: %w", dir, err)
@@ -81,7 +83,15 @@ func (d *Docker) copyReleaseFiles(ctx context.Context, id string, s Spec) error 
 	return nil
 }
 
-// archiveFiles returns a tar of files with names relative to dir.
+func (d *Docker) extract(ctx context.Context, id, dir string, files []mesh.File) error {
+	archive, err := archiveFiles(dir, files)
+	if err != nil {
+		return err
+	}
+	return d.engineError(d.client().CopyToContainer(ctx, id, dir, archive, dockercontainer.CopyToContainerOptions{}))
+}
+
+// archiveFiles returns a tar of files with names relative to dir. A path that ends in a slash is a directory.
 func archiveFiles(dir string, files []mesh.File) (*bytes.Buffer, error) {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
@@ -91,6 +101,9 @@ func archiveFiles(dir string, files []mesh.File) (*bytes.Buffer, error) {
 		}
 		h := &tar.Header{Typeflag: tar.TypeReg, Name: strings.TrimPrefix(strings.TrimPrefix(f.Path, dir), "/"),
 			Mode: int64(f.Mode), Uid: f.UID, Gid: f.GID, Size: int64(len(f.Content)), ModTime: time.Now()}
+		if strings.HasSuffix(f.Path, "/") {
+			h.Typeflag = tar.TypeDir
+		}
 		if err := w.WriteHeader(h); err != nil {
 			return nil, err
 		}

@@ -41,6 +41,9 @@ func (d *Deployer) makeRelease(
 			return nil, err
 		}
 	}
+	if err := d.mountImageVolumes(ctx, r, &j, app, made.Volumes); err != nil {
+		return nil, err
+	}
 	if j.Prepare != nil {
 		if err := j.Prepare(made.Image); err != nil {
 			return nil, err
@@ -99,7 +102,7 @@ func adapt(st *cluster.State, r *control.Report, j Job, app *cluster.App, made *
 		fitReview(st, app, made)
 	}
 	dropped := applyManualSettings(made, st.ManualSettingsOf(app))
-	for _, w := range slices.Concat(dropped, architectureWarnings(st, made), volumeWarnings(st, app.Name, made, j.Override.Mounts)) {
+	for _, w := range slices.Concat(dropped, architectureWarnings(st, made), volumeWarnings(st, app.Name, made, j.Override)) {
 		r.Warn(w)
 	}
 	return true

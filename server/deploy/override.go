@@ -26,6 +26,8 @@ type Override struct {
 	IfLatest *cluster.ReleaseVersion
 	// MovesData is set if the user has confirmed that the release uses another database or volume.
 	MovesData bool
+	// MaxReplicas is the highest replica count that a Compose file sets after the release.
+	MaxReplicas int
 	// Pull pulls the image, or the base images, again. IfNewer makes no release if that yields the current image.
 	Pull, IfNewer bool
 }

@@ -10,10 +10,10 @@ import (
 )
 
 // volumeWarnings warns of data that a release would lose: that in an image's VOLUME without a volume, and what the
-// release command writes to the path of a volume. next is nil unless the release changes the mounts.
-func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result, next *cluster.MountSet) (warnings []string) {
+// release command writes to the path of a volume. A Compose service gets volumes from ImageVolumes instead.
+func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result, o Override) (warnings []string) {
 	var mounted []string
-	for _, m := range cmp.Or(next, &cluster.MountSet{}).All {
+	for _, m := range cmp.Or(o.Mounts, &cluster.MountSet{}).All {
 		mounted = append(mounted, m.Path)
 	}
 	for _, v := range slices.AppendSeq(guestVolumes(st, app), st.VolumesOf(app)) {
@@ -29,7 +29,7 @@ func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result
 	}
 	for _, path := range made.Volumes {
 		// Docker mounts an anonymous volume at the exact path, even if a volume covers its parent.
-		if !slices.Contains(mounted, path) && cluster.ValidateMountPath(path) == nil {
+		if !slices.Contains(mounted, path) && cluster.ValidateMountPath(path) == nil && o.Declaration == nil {
 			warnings = append(warnings, fmt.Sprintf("the image declares VOLUME %s, whose files are lost at each restart; to keep them: "+
 				"paas volumes create NAME -a %s && paas volumes attach NAME %[1]s -a %[2]s", path, app))
 		}

@@ -113,7 +113,7 @@ func validate(in api.Project) error {
 		}
 		seen[s.Name] = true
 	}
-	return nil
+	return checkSize(in)
 }
 
 func declaresService(d *cluster.Declaration) bool {

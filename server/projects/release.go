@@ -41,7 +41,7 @@ func (p *pass) planRelease(s *service) error {
 	}
 	if u.newImage || u.changed {
 		s.plan.Pending, s.plan.NeedsSource = true, s.plan.NeedsSource || u.newImage && s.Build != nil
-		if err := p.do(p.commandFor(s, u)); err != nil {
+		if err := cmp.Or(command.CheckLevel(p.st, p.commandFor(s, u)), p.do(p.commandFor(s, u))); err != nil {
 			return err
 		}
 		p.serve(s)
@@ -132,6 +132,9 @@ func (p *pass) compare(s *service) (*update, error) {
 	}
 	u.changed = len(s.plan.Changes) > recorded
 	u.IfNewer = u.IfNewer && !u.changed
+	if err := p.mountImageVolumes(s, u); err != nil {
+		return nil, at("volumes", err)
+	}
 	return u, p.compareData(s, u)
 }
 

@@ -38,7 +38,7 @@ func (p *pass) resolveMounts(s *service) error {
 			s.mounts = append(s.mounts, mount{owner, m.Volume, cmp.Or(m.Process, s.processType()), m.Path})
 		}
 	}
-	return nil
+	return p.resolveDirectories(s, have)
 }
 
 // ownerOf returns the app that has a volume of the file. An existing volume always wins, or a change of the file could
@@ -138,7 +138,8 @@ func (p *pass) compareMounts(s *service) (*cluster.MountSet, error) {
 			s.record(change, "volume", "%s moves from %s to %s", m.volume, m.process, t)
 			m.process, have[i].process = t, t
 		}
-		replaced := slices.ContainsFunc(s.mounts, func(o mount) bool { return o.process == m.process && o.path == m.path })
+		replaced := slices.ContainsFunc(s.mounts, func(o mount) bool { return o.process == m.process && o.path == m.path }) ||
+			s.Declaration.Container().HasTmpfs(m.path)
 		switch {
 		case slices.Contains(s.mounts, m):
 		case !replaced && !slices.Contains(owned, m.path):
@@ -222,7 +223,7 @@ func (p *pass) releasing(s *service, m mount) (found *service) {
 // empty, fills up on the user's machine.
 func (p *pass) checkNotShadowed(s *service, m mount) error {
 	v, err := p.st.Volume(m.owner, m.volume)
-	if err != nil || !v.Written || !slices.ContainsFunc(s.Files, func(f api.ServiceFile) bool { return cluster.WithinPath(f.Path, m.path) }) {
+	if err != nil || !v.Written || !slices.ContainsFunc(s.Files, func(f api.ServiceFile) bool { return !f.Seed && cluster.WithinPath(f.Path, m.path) }) {
 		return nil
 	}
 	return cluster.Conflict("project", "local files would replace volume %s at %s", m.volume, m.path).Because("the volume has data").
@@ -233,8 +234,14 @@ func (p *pass) checkNotShadowed(s *service, m mount) error {
 // describe tells where the data of a new mount comes from.
 func (p *pass) describe(s *service, m mount) string {
 	text := ", empty"
+	if s.Declaration.Container().Seeds(m.path) {
+		text = ", with the local files"
+	}
 	if v, err := p.before.Volume(m.owner, m.volume); err == nil && v.Written {
 		text = ", with its existing data"
+	}
+	if s.Declaration.Container().MountsReadOnly(m.path) {
+		text += ", read-only"
 	}
 	if m.owner != s.plan.App {
 		text += ", shared with " + string(m.owner)

@@ -29,6 +29,7 @@ type document struct {
 	path  string
 	text  string
 	roots []*yaml.Node
+	uses  map[string]int // the result of firstUses, or nil
 }
 
 func invalid(format string, args ...any) *cluster.Error {
@@ -56,6 +57,9 @@ func (l *loader) readFile(path string, limit int) (data []byte, whole bool, err 
 
 // readText returns the text of a file in any of the encodings that editors save.
 func (l *loader) readText(path string) (string, error) {
+	if l.budget.err != nil {
+		return "", l.budget.err
+	}
 	data, virtual := l.virtual[path]
 	if !virtual {
 		var whole bool
@@ -73,7 +77,8 @@ func (l *loader) readText(path string) (string, error) {
 	if err != nil {
 		return "", invalid("cannot read %s", l.shown(path)).Because("%v", err).WithHint("save it as UTF-8")
 	}
-	return l.expand(text), nil
+	text = l.expand(text)
+	return text, l.budget.err
 }
 
 // shown returns a path as the user would type it.
@@ -107,10 +112,9 @@ func (l *loader) parse(path string) (*document, error) {
 		} else if err != nil {
 			return nil, invalid("%s is not valid YAML", l.shown(path)).Because("%s", strings.TrimPrefix(err.Error(), "yaml: "))
 		}
-		if total = total.add(expandedSize(&n, sizes)); total.exceeded() {
-			return nil, invalid("%s is too complex", l.shown(path)).
-				Because("its aliases refer to themselves, or expand to more than %d values or %d MiB", maxNodes, maxExpandedBytes>>20).
-				WithHint("use fewer nested anchors")
+		if total = total.add(expandedSize(&n, sizes)); total.excess() != "" {
+			return nil, invalid("%s is too complex", l.shown(path)).Because("%s", total.excess()).
+				WithHint("simplify it; for the limits, see: paas help compose")
 		}
 		d.roots = append(d.roots, n.Content...)
 	}
@@ -118,7 +122,7 @@ func (l *loader) parse(path string) (*document, error) {
 		return nil, errOtherFiles()
 	}
 	for _, other := range d.references() {
-		if _, err := l.parse(resolve(filepath.Dir(path), other)); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
+		if _, err := l.parse(resolve(filepath.Dir(path), target(other).Value)); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
 			return nil, err // the loader resolves the path itself, and reports a missing file
 		}
 	}
@@ -130,30 +134,6 @@ func resolve(dir, path string) string {
 		return filepath.Clean(path)
 	}
 	return filepath.Join(dir, path)
-}
-
-type size struct{ nodes, bytes int }
-
-func (s size) add(o size) size { return size{s.nodes + o.nodes, s.bytes + o.bytes} }
-func (s size) exceeded() bool  { return s.nodes > maxNodes || s.bytes > maxExpandedBytes }
-
-// expandedSize measures n with its aliases expanded, in linear time. It stops counting at the limit.
-func expandedSize(n *yaml.Node, known map[*yaml.Node]size) size {
-	if n.Alias != nil {
-		n = n.Alias
-	}
-	if s, ok := known[n]; ok {
-		return s
-	}
-	known[n] = size{nodes: maxNodes + 1} // a cycle finds this
-	s := size{1, len(n.Value)}
-	for _, child := range n.Content {
-		if s = s.add(expandedSize(child, known)); s.exceeded() {
-			break
-		}
-	}
-	known[n] = s
-	return s
 }
 
 // entry is a key of a mapping with its value.
@@ -211,28 +191,28 @@ func child(n *yaml.Node, keys ...string) *yaml.Node {
 // services returns the services and jobs of d.
 func (d *document) services() (all []entry) {
 	for _, root := range d.roots {
-		all = slices.Concat(all, entries(child(root, "services")), entries(child(root, "jobs")))
+		all = append(append(all, entries(child(root, "services"))...), entries(child(root, "jobs"))...)
 	}
 	return all
 }
 
-// references returns the files that d includes or extends.
-func (d *document) references() (paths []string) {
-	var nodes []*yaml.Node
+// includes returns the entries of include.
+func (d *document) includes() (nodes []*yaml.Node) {
 	for _, root := range d.roots {
-		for _, include := range items(child(root, "include")) {
-			nodes = append(append(nodes, include), items(child(include, "path"))...)
-		}
+		nodes = append(nodes, items(child(root, "include"))...)
+	}
+	return nodes
+}
+
+// references returns the paths of the files that d includes or extends.
+func (d *document) references() (paths []*yaml.Node) {
+	for _, include := range d.includes() {
+		paths = append(append(paths, include), items(child(include, "path"))...)
 	}
 	for _, s := range d.services() {
-		nodes = append(nodes, items(child(s.value, "extends", "file"))...)
+		paths = append(paths, items(child(s.value, "extends", "file"))...)
 	}
-	for _, n := range nodes {
-		if n = target(n); n.Kind == yaml.ScalarNode && n.Value != "" {
-			paths = append(paths, n.Value)
-		}
-	}
-	return paths
+	return slices.DeleteFunc(paths, func(n *yaml.Node) bool { return target(n).Value == "" })
 }
 
 // content returns the text for the loader. The keys that Coolify adds become extensions, which the schema accepts.
@@ -333,11 +313,9 @@ func mentions(n *yaml.Node, text string) bool {
 
 // search returns the service and the key in which a variable is used, and its position.
 func (l *loader) search(variable string) (service, key, file string, line int) {
-	uses := func(text string) bool { return slices.Contains(plainVariables(text), variable) }
 	for _, d := range l.documents {
-		lines := strings.Split(d.text, "\n")
-		i := slices.IndexFunc(lines, func(s string) bool { return uses(s) && !strings.HasPrefix(strings.TrimSpace(s), "#") })
-		if i < 0 {
+		i, used := d.firstUses()[variable]
+		if !used {
 			continue
 		}
 		for _, s := range d.services() {
@@ -350,4 +328,19 @@ func (l *loader) search(variable string) (service, key, file string, line int) {
 		return service, key, l.shown(d.path), i + 1
 	}
 	return "", "", "", 0
+}
+
+// firstUses returns the index of the first line that uses each variable without a default.
+func (d *document) firstUses() map[string]int {
+	if d.uses == nil {
+		d.uses = map[string]int{}
+		for i, line := range slices.Backward(strings.Split(d.text, "\n")) {
+			if !strings.HasPrefix(strings.TrimSpace(line), "#") {
+				for _, name := range plainVariables(line) {
+					d.uses[name] = i
+				}
+			}
+		}
+	}
+	return d.uses
 }

@@ -109,7 +109,7 @@ func (x *expander) expand(owner, text string, depth int) string {
 					x.done[name] = x.expand(name, fmt.Sprint(value), depth+1)
 				}
 				size += len(x.done[name])
-				return x.done[name]
+				return x.loader.expand(x.done[name])
 			}
 		}
 		v, suffix, known := helper(m[1], m[2])

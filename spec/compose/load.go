@@ -80,14 +80,18 @@ type loader struct {
 	// templateEnv is the .env of a Dokploy template; nil without one.
 	templateEnv map[string]string
 
-	// expanded counts the bytes that variables and env files have produced.
-	expanded int
+	budget *budget
+	// includedEnv has the variables of the env files of includes. They are only used to measure the project.
+	includedEnv map[string]string
 
 	model    *types.Project
 	services []*service
 	// volumes maps the name of each volume to its source in the file, to find collisions.
 	volumes map[cluster.VolumeName]string
 	digests map[string][]byte
+	// writable and middlewares are the results of writablePaths and definedMiddlewares.
+	writable    []string
+	middlewares map[string]restriction
 }
 
 // Load reads and translates a project. It returns an error if the files cannot be read as a Compose project.
@@ -95,19 +99,22 @@ func Load(ctx context.Context, o Options) (r *Result, err error) {
 	logrus.SetOutput(io.Discard) // compose-go warns of what the notes cover
 	l := &loader{Options: o, virtual: map[string][]byte{}, env: map[string]string{}, defaults: map[string]string{},
 		variables: map[string]api.ServiceVariable{}, secrets: map[string]string{}, volumes: map[cluster.VolumeName]string{},
-		digests: map[string][]byte{}}
+		digests: map[string][]byte{}, budget: fileBudget(), includedEnv: map[string]string{}}
 	if o.isolated {
-		l.virtual[filepath.Join(o.Dir, ".env")] = o.dotenv
+		l.virtual[filepath.Join(o.Dir, ".env")], l.budget = o.dotenv, textBudget()
 	}
 	l.Contexts, l.Result.loader = map[string]string{}, l
 	defer func() {
-		if o.isolated && l.expanded > maxTextExpansion {
-			r, err = nil, errTooComplex("its variables expand to more than %d MiB", maxTextExpansion>>20)
+		if l.budget.err != nil {
+			r, err = nil, l.budget.err
 		}
 	}()
 	details, err := l.read()
-	if err == nil && o.isolated {
-		err = l.checkSize(l.documents[0])
+	if err == nil {
+		err = l.measureIncludes()
+	}
+	if err == nil {
+		err = l.measureServices()
 	}
 	if err != nil {
 		return nil, err
@@ -234,16 +241,22 @@ func (l *loader) load(ctx context.Context, details types.ConfigDetails) (keys ma
 	return keys, err
 }
 
+// maxExplained limits the unset variables that explain lists, each of which needs a search of all files.
+const maxExplained = 50
+
 // explain turns an error of compose-go into the result of Load. Unset variables are its usual cause.
 func (l *loader) explain(err error) (*Result, error) {
-	if e, ours := err.(*cluster.Error); ours {
+	if e, ours := cmp.Or(l.budget.err, err).(*cluster.Error); ours {
 		return nil, e
 	}
 	text := strings.ReplaceAll(err.Error(), l.Dir+string(filepath.Separator), "")
 	for _, name := range slices.Sorted(maps.Keys(l.variables)) {
+		if l.variables[name].Kind != api.VariableUnset || len(l.Refusals) == maxExplained {
+			continue
+		}
 		n := unsetNote(name)
 		n.Service, n.Key, n.File, n.Line = l.search(name)
-		if l.variables[name].Kind == api.VariableUnset && (n.Key != "environment" || strings.Contains(text, name)) {
+		if n.Key != "environment" || strings.Contains(text, name) {
 			l.Refusals = append(l.Refusals, n)
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -26,12 +24,6 @@ const (
 	// fileExtensions mark a missing mount as a forgotten file, rather than a directory for data.
 	fileExtensions = ".cfg .cnf .conf .crt .env .ini .js .json .key .pem .php .properties .py .sh .sql .toml .txt .xml .yaml .yml"
 )
-
-// dataFileRE matches the files of databases, whose directory must be a volume.
-var dataFileRE = cluster.Pattern(`\.(db|sqlite3?|rdb|aof|wt|mdb)$|^(PG_VERSION|ibdata1)$`)
-
-// errData reports a directory that holds data rather than configuration.
-var errData = errors.New("the directory holds data")
 
 // readMounts translates volumes, tmpfs, configs and secrets.
 func (s *service) readMounts() {
@@ -55,12 +47,8 @@ func (s *service) readMounts() {
 		case v.Source == "" && slices.ContainsFunc(development, func(dir string) bool { return cluster.WithinPath(v.Target, dir) }):
 			s.note(key, "", "%s is ignored, like the mount around it", v.Target)
 		default:
-			n := len(s.out.Mounts)
-			if s.mountVolume(key, cmp.Or(v.Source, s.name+v.Target), v.Target, ""); len(s.out.Mounts) > n {
-				s.out.Mounts[n].Anonymous = v.Source == ""
-			}
-			if v.ReadOnly {
-				s.note(key, "", "volumes are always writable")
+			if m := s.mountWithOptions(key, cmp.Or(v.Source, s.name+v.Target), v); m != nil {
+				m.Anonymous = v.Source == ""
 			}
 		}
 	}
@@ -85,14 +73,48 @@ func (s *service) readMounts() {
 	s.reviewFilesInVolumes()
 }
 
-// reviewFilesInVolumes notes the files that are written into a volume, where Docker would only cover them.
+// reviewFilesInVolumes reports the files that are written into a volume, where Docker would only cover them.
 func (s *service) reviewFilesInVolumes() {
-	for _, m := range s.out.Mounts {
-		if i := slices.IndexFunc(s.out.Files, func(f api.ServiceFile) bool { return cluster.WithinPath(f.Path, m.Path) }); i >= 0 {
-			s.note("volumes:"+m.Path, "", "%s overwrites that file in volume %s at each start, and all users of the volume can read it",
-				s.out.Files[i].Path, m.Volume)
+	reported := map[string]bool{}
+	for _, f := range s.out.Files {
+		var in api.ServiceMount
+		for _, m := range s.out.Mounts {
+			if cluster.WithinPath(f.Path, m.Path) && len(m.Path) > len(in.Path) {
+				in = m
+			}
 		}
+		switch key := "volumes:" + in.Path; {
+		case in.Path == "" || reported[in.Path]:
+		case s.process.Container.MountsReadOnly(in.Path):
+			s.refuse(key, "mount the file at another path, or in a service that writes to the volume",
+				"%s cannot be written into the read-only volume %s", f.Path, in.Volume)
+		case !s.process.Container.Seeds(in.Path):
+			s.note(key, "", "%s overwrites that file in volume %s at each start, and all users of the volume can read it", f.Path, in.Volume)
+		}
+		reported[in.Path] = true
 	}
+}
+
+// seededKey marks the mount of a named volume as one of cluster.Container.SeededMounts. Exports use it.
+const seededKey = "x-seeded"
+
+// mountWithOptions mounts a volume as v describes. It returns nil if the mount is refused.
+func (s *service) mountWithOptions(key, source string, v types.ServiceVolumeConfig) *api.ServiceMount {
+	n, c := len(s.out.Mounts), s.process.Container
+	if c == nil && v.ReadOnly {
+		s.refuse(key, "use code: keep, or remove :ro", "pushed code cannot have a read-only volume")
+		return nil
+	}
+	if s.mountVolume(key, source, v.Target, ""); len(s.out.Mounts) == n {
+		return nil
+	}
+	if v.ReadOnly {
+		c.ReadOnlyMounts = append(c.ReadOnlyMounts, v.Target)
+	}
+	if c != nil && v.Extensions[seededKey] == true {
+		c.SeededMounts = append(c.SeededMounts, v.Target)
+	}
+	return &s.out.Mounts[n]
 }
 
 // isSource reports whether a mounted path is the service's build context, or contains it.
@@ -147,12 +169,13 @@ func (s *service) mountVolume(key, source, target string, t cluster.ProcessType)
 	s.out.Mounts = append(s.out.Mounts, api.ServiceMount{Volume: name, Path: target, Process: t, Owner: pinned.Service})
 }
 
-// mountPath translates the mount of a local path. Configuration becomes files of the release, and data a volume.
+// mountPath translates the mount of a local path. A file or a read-only directory becomes files of the release, and a
+// writable directory a volume.
 func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 	local := resolve(s.root, v.Source)
 	if content, inline := v.Extensions["x-content"].(string); inline {
 		mode, _ := strconv.ParseUint(fmt.Sprint(v.Extensions["x-mode"]), 8, 32) // 0 if there is none
-		s.addFile(key, v.Target, []byte(content), uint32(mode))
+		s.addFile(key, api.ServiceFile{Path: v.Target, Content: []byte(content), Mode: uint32(mode)})
 		return
 	}
 	switch {
@@ -167,75 +190,27 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 		return
 	}
 	files, err := s.localFiles(local)
-	isFile := len(files) == 1 && files[0].Path == "."
-	switch {
-	case errors.Is(err, errData) && (v.ReadOnly || isFile):
-		s.refuse(key, "copy it into the image, or into a volume; see: paas help cp", "%s is too large for config files, or holds a database", v.Source)
-	case err != nil && !errors.Is(err, errData):
+	reason, undelivered := errors.AsType[undeliverable](err)
+	single := len(files) == 1 && files[0].Path == "."
+	switch copied := single || v.ReadOnly && !s.anyWrites(local); {
+	case undelivered && copied:
+		s.refuse(key, "copy it into the image with a Dockerfile, or into a named volume; see: paas help cp",
+			"%s cannot be delivered, because %s", v.Source, reason)
+	case err != nil && !undelivered:
 		s.accept(key, err)
 	case len(files) == 0 && among(fileExtensions, path.Ext(v.Target)) && v.Extensions["x-is_directory"] == nil:
 		s.refuse(key, "create it, or remove the mount", "file %s not found", v.Source)
-	case err != nil || len(files) == 0:
-		rel, _ := filepath.Rel(s.root, local) // both are absolute
-		s.mountVolume(key, "./"+filepath.ToSlash(rel), v.Target, "")
-		s.note(key, "to fill it: paas cp --help", "%s becomes a volume, which starts empty", v.Source)
+	case copied && slices.ContainsFunc(files, hasContent):
+		s.copyFiles(key, v, files)
 	default:
-		for _, f := range files {
-			s.addFile(key, path.Join(v.Target, f.Path), f.Content, f.Mode)
-		}
-		if !v.ReadOnly {
-			s.note(key, "for data, use a named volume; for config files, add :ro", "%s is copied into each container, and changes there are lost", v.Source)
-		}
+		s.mountDirectory(key, v, files, reason)
 	}
-}
-
-// localFiles returns the files at or below a path, with relative paths. It returns errData for a directory that is too
-// large, or that a database or another user writes to.
-func (s *service) localFiles(root string) (files []api.ServiceFile, err error) {
-	for _, name := range slices.Sorted(maps.Keys(s.virtual)) {
-		if rel, err := filepath.Rel(root, name); err == nil && filepath.IsLocal(rel) {
-			files = append(files, api.ServiceFile{Path: filepath.ToSlash(rel), Content: s.virtual[name]})
-		}
-	}
-	if s.isolated {
-		return files, nil
-	}
-	if root, err = filepath.EvalSymlinks(root); len(files) > 0 || errors.Is(err, fs.ErrNotExist) {
-		return files, nil
-	} else if err != nil {
-		return nil, err
-	}
-	left := cluster.MaxFileBytes
-	err = filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || among(".gitkeep .keep .gitignore .DS_Store", d.Name()) && name != root {
-			return err
-		}
-		rel, _ := filepath.Rel(root, name) // name is below root
-		info, err := os.Lstat(name)
-		if err == nil && !info.Mode().IsRegular() { // a link could lead to any file of the user
-			return invalid("%s is a link or a special file", s.shown(name)).WithHint("replace it with a regular file")
-		}
-		content, whole, err := s.readFile(name, left)
-		if err != nil {
-			return err
-		}
-		left -= len(content)
-		files = append(files, api.ServiceFile{Path: filepath.ToSlash(rel), Content: content, Mode: uint32(info.Mode() & 0o100)})
-		if !whole || len(files) > cluster.MaxFiles || dataFileRE().MatchString(d.Name()) {
-			return errData
-		}
-		return nil
-	})
-	if errors.Is(err, fs.ErrPermission) && !isFile(root) {
-		err = errData
-	}
-	return files, err
 }
 
 // addFile adds a file that every user of the container can read, because its owner there is not the local one.
-func (s *service) addFile(key, target string, content []byte, mode uint32) {
-	f := api.ServiceFile{Path: target, Mode: 0o644, Content: content}
-	if mode&0o100 != 0 || strings.HasPrefix(string(content), "#!") {
+func (s *service) addFile(key string, f api.ServiceFile) {
+	executable := f.Mode&0o100 != 0 || strings.HasPrefix(string(f.Content), "#!")
+	if f.Mode = 0o644; executable {
 		f.Mode = 0o755
 	}
 	s.putFile(key, f)
@@ -243,6 +218,9 @@ func (s *service) addFile(key, target string, content []byte, mode uint32) {
 
 // putFile adds a file. It replaces one that an enclosing mount has at its path.
 func (s *service) putFile(key string, f api.ServiceFile) {
+	if !s.budget.expand(len(f.Content)) {
+		return
+	}
 	if s.out.Declaration == nil {
 		s.refuse(key, "add the file to the app's source", "pushed code cannot have mounted files")
 	} else if s.accept(key, cluster.ValidateFilePath(f.Path)) {

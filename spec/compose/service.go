@@ -28,6 +28,8 @@ type service struct {
 	triggers *types.TriggerConfig
 
 	ext extension
+	// labels has the labels of all sources, with keys in lower case.
+	labels map[string]label
 	// public lists the HTTP ports, the main one first. A port of 0 is the one that the image exposes.
 	public []int
 	// envPort is the variable PORT.
@@ -43,11 +45,13 @@ func (l *loader) translate(ctx context.Context) {
 			Env: map[string]cluster.Redacted{}, Variables: map[string]api.ServiceVariable{}}
 		s.readExtension()
 		s.reviewKeys()
+		s.readLabels()
 		if s.out.Database == nil {
 			s.readEnvironment()
 		}
 	}
 	l.findRoutes()
+	l.writable, l.middlewares = l.writablePaths(), l.definedMiddlewares()
 	for _, s := range l.services {
 		s.readNetworks()
 		s.readDependencies()
@@ -58,6 +62,7 @@ func (l *loader) translate(ctx context.Context) {
 			s.readImage(ctx)
 			s.readProcess()
 			s.readMounts()
+			s.reviewLabels()
 		}
 	}
 	l.resolveAddresses()

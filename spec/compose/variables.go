@@ -2,6 +2,7 @@ package compose
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -94,12 +95,15 @@ func (l *loader) substitute(text string, inner template.Mapping) (string, error)
 	if !strings.Contains(text, "$") {
 		return text, nil
 	}
+	if !l.budget.interpolate(text) {
+		return "", l.budget.err
+	}
 	lookup := func(name string) (string, bool) {
 		if value, ok := l.lookup(name); ok {
 			return value, true
 		}
 		value, ok := inner(name)
-		return l.remember(name, value), ok
+		return l.remember(name, l.expand(value)), ok
 	}
 	text = variableRE().ReplaceAllStringFunc(text, func(use string) string {
 		names := plainVariables(use)
@@ -127,14 +131,30 @@ func (l *loader) shareDefaults(d *document) {
 	}
 }
 
+// parseEnv parses an env file within the budget. outer has the variables that take precedence over the file's own.
+func (l *loader) parseEnv(text string, outer dotenv.LookupFn) (map[string]string, error) {
+	// Between double quotes, escapes can spell the start of a variable.
+	if !l.budget.interpolate(strings.NewReplacer(`\\`, "__", `\$`, "$$", `\0044`, "$", `\0173`, "{").Replace(text)) {
+		return nil, l.budget.err
+	}
+	env := map[string]string{}
+	return env, dotenv.ParseWithFormat(strings.NewReader(text), "", env, func(name string) (string, bool) {
+		if value, ok := outer(name); ok {
+			return value, true
+		}
+		value, ok := env[name]
+		return l.expand(value), ok
+	}, dotenv.DotEnv)
+}
+
 // readEnv parses a file of variables, in which earlier ones and the project's can be used.
 func (l *loader) readEnv(path string, earlier map[string]string) (map[string]string, error) {
 	text, err := l.readText(path)
-	if err := cmp.Or(err, l.checkReferences(text)); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	unset := map[string]bool{}
-	env, err := dotenv.UnmarshalWithLookup(text, func(name string) (string, bool) {
+	env, err := l.parseEnv(text, func(name string) (string, bool) {
 		if value, ok := l.lookup(name); ok {
 			return value, true
 		}
@@ -146,7 +166,7 @@ func (l *loader) readEnv(path string, earlier map[string]string) (map[string]str
 		env[name] = l.expand(value)
 	}
 	if err != nil { // its text may quote a value
-		where, _, _ := strings.Cut(err.Error(), ":")
+		where, _, _ := strings.Cut(cmp.Or(errors.Unwrap(err), err).Error(), ":")
 		if !strings.HasPrefix(where, "line ") {
 			where = "a quote or a variable"
 		}

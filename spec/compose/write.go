@@ -186,9 +186,17 @@ func (x *writer) volume(m api.ServiceMount) string {
 }
 
 func (x *writer) mounts(s api.ProjectService, m *mapping) {
-	var volumes []string
+	var volumes []any
 	for _, v := range s.Mounts {
-		volumes = append(volumes, x.volume(v))
+		switch c, short := s.Declaration.Container(), x.volume(v); {
+		case c.Seeds(v.Path):
+			volumes = append(volumes, newMapping().put("type", "volume").put("source", strings.TrimSuffix(short, ":"+v.Path)).
+				put("target", v.Path).set("read_only", c.MountsReadOnly(v.Path)).put(seededKey, true))
+		case c.MountsReadOnly(v.Path):
+			volumes = append(volumes, short+":ro")
+		default:
+			volumes = append(volumes, short)
+		}
 	}
 	var configs []any
 	for i, f := range s.Files {

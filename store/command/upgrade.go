@@ -244,7 +244,7 @@ func projectLevel(c Command) (level int) {
 		}
 	}
 	if slices.ContainsFunc(keys, func(key string) bool { return !cluster.IsShellName(key) }) {
-		return cluster.LevelProjects
+		return max(level, cluster.LevelProjects)
 	}
 	return level
 }

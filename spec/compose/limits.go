@@ -1,0 +1,251 @@
+package compose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+// compose-go cannot be interrupted, and needs quadratic or exponential time for some input. So all that multiplies is
+// measured before it gets there.
+const (
+	// maxDepth limits the nesting of mappings and lists, and maxKeys the keys of one mapping.
+	maxDepth, maxKeys = 32, 2000
+	// maxVariableDepth limits ${A:-${B:-…}}, and maxExtends a chain of services that extend each other.
+	maxVariableDepth, maxExtends = 16, 16
+	// maxScanBytes limits the text that is scanned for defaults: each one costs the rest of its line.
+	maxScanBytes = 1 << 20
+)
+
+// budget has the limits that differ between files and pasted text, and counts their use.
+type budget struct {
+	maxValues, maxServices, maxPorts, maxVariables int
+	// maxBytes limits what aliases and extends produce, and separately what variables and files produce.
+	maxBytes      int
+	message, hint string
+
+	bytes, scanned, variables int
+	// err reports the first limit that was exceeded. Load returns it, whatever has failed as a consequence.
+	err error
+}
+
+func fileBudget() *budget {
+	return &budget{maxValues: maxNodes, maxServices: 2 * cluster.MaxServices, maxPorts: 2000, maxVariables: 20_000,
+		maxBytes: maxExpandedBytes, message: "the project is too complex", hint: "simplify it, or split it; see: paas help compose"}
+}
+
+func textBudget() *budget {
+	return &budget{maxValues: 5000, maxServices: 50, maxPorts: 200, maxVariables: 5000, maxBytes: 2 << 20,
+		message: "the project is too large to paste", hint: "simplify it, or run paas apply in its directory"}
+}
+
+func (b *budget) refusal(format string, args ...any) error {
+	return invalid("%s", b.message).Because(format, args...).WithHint(b.hint)
+}
+
+// require records a refusal unless ok is set. It reports whether all limits have held so far.
+func (b *budget) require(ok bool, format string, args ...any) bool {
+	if !ok && b.err == nil {
+		b.err = b.refusal(format, args...)
+	}
+	return b.err == nil
+}
+
+func (b *budget) expand(bytes int) bool {
+	b.bytes += bytes
+	return b.require(b.bytes <= b.maxBytes, "its variables and files expand to more than %d MiB", b.maxBytes>>20)
+}
+
+// interpolate counts the variables of a text, in linear time.
+func (b *budget) interpolate(text string) bool {
+	deepest := 0
+	for line := range strings.Lines(text) {
+		for i, depth := 0, 0; i < len(line); i++ {
+			switch rest := line[i:]; {
+			case strings.HasPrefix(rest, "$$"):
+				b.variables++
+				i++
+			case strings.HasPrefix(rest, "${"):
+				b.variables++
+				depth++
+				if deepest = max(deepest, depth); !strings.HasPrefix(strings.TrimLeftFunc(rest[2:], isNameRune), "}") {
+					b.scanned += len(rest)
+				}
+			case rest[0] == '$':
+				b.variables++
+			case rest[0] == '}':
+				depth = max(0, depth-1)
+			}
+		}
+	}
+	return b.require(deepest <= maxVariableDepth, "variables are nested more than %d levels deep", maxVariableDepth) &&
+		b.require(b.variables <= b.maxVariables, "it uses variables more than %d times", b.maxVariables) &&
+		b.require(b.scanned <= maxScanBytes, "it has too many variables with a default in long lines")
+}
+
+func isNameRune(r rune) bool {
+	return r == '_' || r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+}
+
+// expand counts text against the budget. It returns "" beyond it.
+func (l *loader) expand(text string) string {
+	if !l.budget.expand(len(text)) {
+		return ""
+	}
+	return text
+}
+
+// size describes a YAML node with its aliases expanded. keys is that of its largest mapping.
+type size struct{ nodes, bytes, depth, keys int }
+
+func (s size) add(o size) size {
+	return size{s.nodes + o.nodes, s.bytes + o.bytes, max(s.depth, o.depth), max(s.keys, o.keys)}
+}
+
+// excess names the limit that s exceeds, or returns "".
+func (s size) excess() string {
+	switch {
+	case s.nodes > maxNodes || s.bytes > maxExpandedBytes:
+		return fmt.Sprintf("its aliases refer to themselves, or it expands to more than %d values or %d MiB", maxNodes, maxExpandedBytes>>20)
+	case s.depth > maxDepth:
+		return fmt.Sprintf("it is nested more than %d levels deep", maxDepth)
+	case s.keys > maxKeys:
+		return fmt.Sprintf("a mapping has more than %d keys", maxKeys)
+	}
+	return ""
+}
+
+// expandedSize measures n in linear time. It stops counting at a limit.
+func expandedSize(n *yaml.Node, known map[*yaml.Node]size) size {
+	n = target(n)
+	if s, ok := known[n]; ok {
+		return s
+	}
+	known[n] = size{nodes: maxNodes + 1} // a cycle finds this
+	s := size{nodes: 1, bytes: len(n.Value)}
+	for _, child := range n.Content {
+		if s = s.add(expandedSize(child, known)); s.excess() != "" {
+			break
+		}
+	}
+	if n.Kind == yaml.MappingNode {
+		s.keys = max(s.keys, len(n.Content)/2)
+	}
+	if n.Kind == yaml.MappingNode || n.Kind == yaml.SequenceNode {
+		s.depth++
+	}
+	known[n] = s
+	return s
+}
+
+// interpolated returns the value of a scalar with its variables replaced, or "". n may be nil.
+func (l *loader) interpolated(n *yaml.Node) string {
+	if n = target(n); n == nil {
+		return ""
+	}
+	// Only compose-go's own pass decides which variables are unset, and reports errors.
+	defer func(known map[string]api.ServiceVariable) { l.variables = known }(l.variables)
+	l.variables = map[string]api.ServiceVariable{}
+	text, _ := l.substitute(n.Value, func(name string) (string, bool) { value, ok := l.includedEnv[name]; return value, ok })
+	return text
+}
+
+// measureIncludes reads the files that compose-go reads itself, without limits: the env files of includes, and the
+// Compose files whose path has a variable.
+func (l *loader) measureIncludes() error {
+	for i := 0; i < len(l.documents); i++ { // parse appends to them
+		d := l.documents[i]
+		dir := filepath.Dir(d.path)
+		for _, n := range d.references() {
+			if _, err := l.parse(resolve(dir, l.interpolated(n))); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
+				return err
+			}
+		}
+		for _, include := range d.includes() {
+			for _, name := range l.envFilesOf(include) {
+				if path := resolve(dir, name); isFile(path) {
+					text, err := l.readText(path)
+					if err != nil {
+						return err
+					}
+					env, _ := l.parseEnv(text, func(name string) (string, bool) { // compose-go reports the error
+						value, ok := l.includedEnv[name]
+						return l.expand(value), ok
+					})
+					maps.Copy(l.includedEnv, env)
+				}
+			}
+		}
+	}
+	return l.budget.err
+}
+
+func (l *loader) envFilesOf(include *yaml.Node) (names []string) {
+	for _, n := range items(child(include, "env_file")) {
+		names = append(names, l.interpolated(n))
+	}
+	if names != nil {
+		return names
+	}
+	first := l.interpolated(cmp.Or(cmp.Or(items(child(include, "path"))...), include))
+	return []string{filepath.Join(cmp.Or(l.interpolated(child(include, "project_directory")), filepath.Dir(first)), ".env")}
+}
+
+// measureServices refuses a project that is too large once its services have inherited from each other.
+func (l *loader) measureServices() error {
+	var total size
+	b, sizes, byName, roots := l.budget, map[*yaml.Node]size{}, map[string][]*yaml.Node{}, 0
+	for _, d := range l.documents {
+		for _, root := range d.roots {
+			total, roots = total.add(expandedSize(root, sizes)), roots+1
+		}
+		for _, s := range d.services() {
+			byName[s.key.Value] = append(byName[s.key.Value], s.value)
+		}
+	}
+	fits := func() bool {
+		return b.require(total.nodes <= b.maxValues && total.bytes <= b.maxBytes && max(len(byName), roots) <= b.maxServices,
+			"the limit is %d services, %d values and %d MiB, with aliases and extends expanded", b.maxServices, b.maxValues, b.maxBytes>>20)
+	}
+	ports := 0
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		for chain, i := []string{name}, 0; i < len(chain) && fits(); i++ {
+			for _, n := range byName[chain[i]] {
+				if ports += l.countRangePorts(n); i > 0 {
+					total = total.add(expandedSize(n, sizes))
+				}
+				base := l.interpolated(cmp.Or(child(n, "extends", "service"), child(n, "extends")))
+				if base != "" && !slices.Contains(chain, base) {
+					chain = append(chain, base)
+				}
+			}
+			b.require(i <= maxExtends, "service %.60q extends more than %d others", name, maxExtends)
+		}
+	}
+	if fits() {
+		b.require(ports <= b.maxPorts, "its port ranges have more than %d ports", b.maxPorts)
+	}
+	return b.err
+}
+
+var rangeRE = cluster.Pattern(`(\d+)-(\d+)`)
+
+func (l *loader) countRangePorts(service *yaml.Node) (ports int) {
+	for _, item := range slices.Concat(items(child(service, "ports")), items(child(service, "expose"))) {
+		for _, m := range rangeRE().FindAllStringSubmatch(l.interpolated(item), -1) {
+			from, _ := strconv.ParseUint(m[1], 10, 16) // the highest port if it is out of range
+			to, _ := strconv.ParseUint(m[2], 10, 16)
+			ports += max(0, int(to)-int(from))
+		}
+	}
+	return ports
+}
