@@ -139,7 +139,7 @@ func (a *Agent) newCalls() *calls.Handler {
 	c := calls.Config{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint,
 		Assignment: a.reconciler.Assignment, Observed: a.board.Get, VolumesChanged: a.inventory.Refresh,
-		Pins: a.pins, Archive: a.archive, Logs: a.logs,
+		Pins: a.pins, Archive: a.archive, Logs: a.logs, Running: claimed,
 	}
 	if a.router != nil {
 		c.Router = a.router
@@ -285,6 +285,7 @@ func (a *Agent) runApps(ctx context.Context) error {
 	g.Go(func() error { return a.reconciler.Watch(ctx) })
 	g.Go(func() error { return a.disks.Run(ctx) })
 	g.Go(func() error { return a.inventory.Run(ctx, a.runtime.Volumes, a.log) })
+	g.Go(func() error { return a.inventory.Protect(ctx, a.runtime.Custody, a.log) })
 	g.Go(func() error {
 		return a.reconciler.Run(ctx, func() { a.once.Do(func() { close(a.settled) }) })
 	})

@@ -127,6 +127,15 @@ func (id VolumeID) Validate() error {
 	return nil
 }
 
+// In returns the ID by which users refer to the volume id of another cluster.
+func (id VolumeID) In(other ClusterID) VolumeID { return VolumeID(fmt.Sprintf("%.8s.%s", other, id)) }
+
+// Foreign reports whether id is a result of In.
+func (id VolumeID) Foreign() bool {
+	_, own, _ := strings.Cut(string(id), ".")
+	return VolumeID(own).Validate() == nil
+}
+
 // ValidateMountPath reports why p cannot be where a replica finds a volume.
 func ValidateMountPath(p string) error {
 	bad := func(format string, args ...any) error {
@@ -239,6 +248,14 @@ type HeldVolume struct {
 	Born       int64         `json:"-" cbor:"born,omitempty"`
 	DockerName string        `json:"docker_name"`
 	Content    VolumeContent `json:"content,omitempty"`
+}
+
+// temporarySuffixRE matches the end of a name that a volume had when it was created as a standby, or for a refill.
+var temporarySuffixRE = Pattern(`-(standby|restore-[0-9a-f]{4})$`)
+
+// DefaultName returns the name under which h is adopted.
+func (h HeldVolume) DefaultName() VolumeName {
+	return VolumeName(temporarySuffixRE().ReplaceAllString(string(h.Name), ""))
 }
 
 // VolumeContent describes a volume's directory.

@@ -21,7 +21,8 @@ type Config struct {
 	Registry       func() cluster.RegistryEndpoint // where the engine pulls images
 	Assignment     func(cluster.AllocationID) (mesh.Assignment, bool)
 	Observed       func(cluster.AllocationID) (mesh.Observed, bool)
-	VolumesChanged func() // is called after a volume was read or filled
+	VolumesChanged func()                       // is called after a volume was read or filled
+	Running        func(cluster.ClusterID) bool // reports whether another cluster runs on this host
 	Pins           *images.Pins
 	Archive        *logs.Archive
 	Logs           *logs.Collector // nil keeps no logs of one-off commands

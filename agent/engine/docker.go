@@ -33,6 +33,7 @@ type Docker struct {
 	gives   atomic.Pointer[gifts] // nil: the engine was not asked yet, or has to be asked again
 	network chan struct{}         // capacity 1: one at a time makes the network
 	volume  chan struct{}         // likewise for volumes, which replicas may share
+	keeper  chan struct{}         // likewise for the keeper
 	images  imageCache
 }
 
@@ -42,14 +43,14 @@ func NewDocker(id cluster.ClusterID) (*Docker, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Docker{cluster: id, network: make(chan struct{}, 1), volume: make(chan struct{}, 1)}
+	d := &Docker{cluster: id, network: make(chan struct{}, 1), volume: make(chan struct{}, 1), keeper: make(chan struct{}, 1)}
 	d.agreed.Store(&versionedClient{client: c})
 	return d, nil
 }
 
 // Runtime offers d by what it is asked for.
 func (d *Docker) Runtime() Runtime {
-	return Runtime{Images: d, Containers: d, Volumes: d, Engine: d, Terminals: d, Logs: d, Files: d, VolumeData: d}
+	return Runtime{Images: d, Containers: d, Volumes: d, Engine: d, Terminals: d, Logs: d, Files: d, VolumeData: d, Custody: d}
 }
 
 // Info describes the engine.

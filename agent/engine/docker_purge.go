@@ -24,13 +24,13 @@ func VolumeNames(ctx context.Context, id cluster.ClusterID) ([]string, error) {
 	}
 	var out []string
 	for _, v := range all {
-		out = append(out, v.Name)
+		out = append(out, v.names...)
 	}
 	slices.Sort(out)
 	return out, nil
 }
 
-// Purge removes a cluster's containers, network and firewall table from this host. Named volumes stay. It continues
+// Purge removes a cluster's containers, keeper, network and firewall table from this host. Named volumes stay. It continues
 // after errors and returns all of them.
 func Purge(ctx context.Context, id cluster.ClusterID) error {
 	d, err := NewDocker(id)
@@ -42,7 +42,7 @@ func Purge(ctx context.Context, id cluster.ClusterID) error {
 	if err != nil {
 		return fmt.Errorf("purge: list containers: %w", err)
 	}
-	return errors.Join(removeAll(ctx, d, all), d.removeNetwork(ctx), removeFirewall(id))
+	return errors.Join(removeAll(ctx, d, all), d.removeKeeper(ctx, id), d.removeNetwork(ctx), removeFirewall(id))
 }
 
 // maxParallelRemovals limits concurrent container removals. Sequential removal takes minutes on a host with many apps.

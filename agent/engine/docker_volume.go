@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	cerrdefs "github.com/containerd/errdefs"
@@ -20,11 +19,16 @@ import (
 )
 
 // volumeMounts returns the Docker mounts of s. They are always named volumes, never host directories. As usual in
-// Docker, an empty volume is initialized with the image's files at its path, including their owners.
+// Docker, an empty volume is initialized with the image's files at its path, including their owners, unless it is seeded.
 func volumeMounts(s Spec) []mount.Mount {
 	var out []mount.Mount
 	for _, m := range s.Assignment.Mounts {
-		out = append(out, mount.Mount{Type: mount.TypeVolume, Source: s.volumeName(m), Target: m.Path})
+		o := s.Assignment.Process.Container
+		one := mount.Mount{Type: mount.TypeVolume, Source: s.volumeName(m), Target: m.Path, ReadOnly: o.MountsReadOnly(m.Path)}
+		if o.Seeds(m.Path) {
+			one.VolumeOptions = &mount.VolumeOptions{NoCopy: true}
+		}
+		out = append(out, one)
 	}
 	return out
 }
@@ -78,7 +82,7 @@ func lostVolume(app cluster.AppName, m cluster.Mount) error {
 }
 
 // findVolume returns the volume that ref identifies, or nil if Docker does not have it.
-func (d *Docker) findVolume(ctx context.Context, ref cluster.VolumeRef) (*volume.Volume, error) {
+func (d *Docker) findVolume(ctx context.Context, ref cluster.VolumeRef) (*storedVolume, error) {
 	if err := ref.Volume.Validate(); err != nil {
 		return nil, err // an empty ID would match every volume
 	}
@@ -93,7 +97,7 @@ func (d *Docker) findVolume(ctx context.Context, ref cluster.VolumeRef) (*volume
 	return nil, err
 }
 
-func heldVolume(v *volume.Volume) cluster.HeldVolume {
+func heldVolume(v *storedVolume) cluster.HeldVolume {
 	born, _ := strconv.ParseInt(v.Labels[labelBorn], 10, 64) // 0 without the label
 	return cluster.HeldVolume{ID: cluster.VolumeID(v.Labels[labelVolume]), App: cluster.AppName(v.Labels[labelApp]),
 		Name: cluster.VolumeName(v.Labels[labelName]), Born: born, DockerName: v.Name}
@@ -115,7 +119,7 @@ func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) 
 	return out, err
 }
 
-func (d *Docker) content(ctx context.Context, v *volume.Volume) (cluster.VolumeContent, error) {
+func (d *Docker) content(ctx context.Context, v *storedVolume) (cluster.VolumeContent, error) {
 	return volumemark.Inspect(v.Mountpoint, func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) })
 }
 
@@ -175,35 +179,30 @@ func (d *Docker) Thaw(ctx context.Context, id string) error {
 }
 
 // ownVolumes returns the cluster's volumes with an ID, or all of them if id is "".
-func (d *Docker) ownVolumes(ctx context.Context, id cluster.VolumeID) ([]*volume.Volume, error) {
-	if err := d.negotiate(ctx); err != nil {
-		return nil, err
-	}
-	f := d.own()
-	if id != "" {
-		f.Add("label", labelVolume+"="+string(id))
-	} else {
-		f.Add("label", labelVolume)
-	}
-	list, err := d.client().VolumeList(ctx, volume.ListOptions{Filters: f})
-	if err != nil {
-		return nil, d.engineError(err)
-	}
-	all := slices.DeleteFunc(list.Volumes, func(v *volume.Volume) bool { return v.Labels[labelCluster] != string(d.cluster) })
-	slices.SortFunc(all, func(a, b *volume.Volume) int { return strings.Compare(a.Name, b.Name) })
-	return all, nil
+func (d *Docker) ownVolumes(ctx context.Context, id cluster.VolumeID) ([]*storedVolume, error) {
+	all, err := d.storedVolumes(ctx)
+	return slices.DeleteFunc(all, func(v *storedVolume) bool {
+		return v.cluster() != d.cluster || id != "" && v.Labels[labelVolume] != string(id)
+	}), err
 }
 
 // DestroyVolume removes the volume that ref means, and no other one with its ID.
 func (d *Docker) DestroyVolume(ctx context.Context, ref cluster.VolumeRef) error {
-	found, err := d.findVolume(ctx, ref)
-	if found == nil {
-		return err
-	}
-	if err := d.client().VolumeRemove(ctx, found.Name, noForce); err != nil && !cerrdefs.IsNotFound(err) {
-		return d.engineError(err)
-	}
-	return nil
+	return d.withKeeper(ctx, func() error {
+		found, err := d.findVolume(ctx, ref)
+		if found == nil {
+			return err
+		}
+		if err := d.releaseVolume(ctx, found); err != nil {
+			return err
+		}
+		for _, name := range slices.Backward(found.names) { // the data first, or an interruption would return it to its old cluster
+			if err := d.client().VolumeRemove(ctx, name, noForce); err != nil && !cerrdefs.IsNotFound(err) {
+				return d.engineError(err)
+			}
+		}
+		return nil
+	})
 }
 
 // noForce keeps a volume that a container still uses.

@@ -40,6 +40,7 @@ type Runtime struct {
 	Logs       LogSource
 	Files      Files
 	VolumeData VolumeData
+	Custody    Custody // may be nil
 }
 
 // Images makes images present, and takes those away that were.
@@ -96,6 +97,16 @@ type Volumes interface {
 	// ListVolumes returns all volumes in a fixed order, and updates their marks. The list is nil only if the engine
 	// could not be asked. An error next to a list is about a mark.
 	ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error)
+}
+
+// Custody keeps volumes from being pruned, and takes over those of other clusters.
+type Custody interface {
+	// ProtectVolumes makes all volumes count as in use. It does nothing if they do already.
+	ProtectVolumes(ctx context.Context) error
+	// ForeignVolumes returns the volumes of all other clusters, and changes nothing.
+	ForeignVolumes(ctx context.Context) ([]mesh.ForeignVolume, error)
+	// AdoptVolume is KindConflict while a container runs with the volume.
+	AdoptVolume(ctx context.Context, in mesh.AdoptRequest) error
 }
 
 // VolumeData reaches the files of volumes. It needs root on the engine's host.
@@ -280,6 +291,8 @@ const (
 	labelVolume     = "paas.volume"  // of a volume: its ID
 	labelVolumes    = "paas.volumes" // of a container: those that it has
 	labelBorn       = "paas.born"    // of a volume: cluster.Volume.Born
+	labelAdopts     = "paas.adopts"  // of a volume: the Docker name of the volume that it stands for
+	labelKeeper     = "paas.keeper"  // of a keeper: its cluster
 	labelName       = "paas.name"    // of a volume; informational
 )
 

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -15,7 +16,8 @@ import (
 // Inventory keeps the list of this node's volumes for the leader. Listing them also updates their marks.
 // It is safe for concurrent use.
 type Inventory struct {
-	dirty chan struct{} // capacity 1: list them again
+	dirty   chan struct{} // capacity 1: list them again
+	changed chan struct{} // capacity 1: the list has changed
 
 	mu     sync.Mutex
 	newest *mesh.VolumeReport // nil before the first list; guarded by mu
@@ -23,7 +25,9 @@ type Inventory struct {
 }
 
 // NewInventory returns an empty Inventory.
-func NewInventory() *Inventory { return &Inventory{dirty: make(chan struct{}, 1)} }
+func NewInventory() *Inventory {
+	return &Inventory{dirty: make(chan struct{}, 1), changed: make(chan struct{}, 1)}
+}
 
 // Refresh makes Run list the volumes again. It does nothing if v is nil.
 func (v *Inventory) Refresh() {
@@ -56,11 +60,37 @@ func (v *Inventory) Run(ctx context.Context, volumes engine.Volumes, log *slog.L
 	}
 }
 
+// protectInterval is how soon a keeper that was stopped by hand, or could not start, is replaced.
+const protectInterval = time.Minute
+
+// Protect keeps the listed volumes from being pruned, until ctx ends. It does not run within Run, so that a hung disk
+// cannot delay reports.
+func (v *Inventory) Protect(ctx context.Context, custody engine.Custody, log *slog.Logger) error {
+	for warned := false; custody != nil; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-v.changed:
+		case <-time.After(protectInterval):
+		}
+		limited, cancel := context.WithTimeout(ctx, protectInterval)
+		err := custody.ProtectVolumes(limited)
+		cancel()
+		failed := err != nil && ctx.Err() == nil && !errors.Is(err, engine.ErrDown)
+		if failed && !warned {
+			log.Warn("volumes are not protected from docker system prune", "err", err)
+		}
+		warned = failed
+	}
+	return nil
+}
+
 func (v *Inventory) put(r *mesh.VolumeReport) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.newest == nil || v.newest.Unknown != r.Unknown || !slices.Equal(v.newest.Held, r.Held) {
 		v.newest, v.sent = r, false
+		wait.Notify(v.changed)
 	}
 }
 

@@ -71,6 +71,15 @@ func Inspect(dir string, usedUntil func() time.Time) (cluster.VolumeContent, err
 	return next.Content, write(dir, next)
 }
 
+// Peek returns the content of the volume in dir without changing its mark. It is for volumes of other clusters.
+func Peek(dir string) cluster.VolumeContent {
+	now, err := statDir(dir)
+	if err != nil {
+		return cluster.ContentUnknown
+	}
+	return classify(read(dir), now, func() time.Time { return time.Time{} })
+}
+
 // classify compares a directory with its mark, which is zero for a volume of an older version.
 func classify(last mark, now dirState, usedUntil func() time.Time) cluster.VolumeContent {
 	switch {

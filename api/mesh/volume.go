@@ -31,3 +31,51 @@ func (s *SessionServer) Volume(ctx context.Context, id cluster.NodeID, in Volume
 	}
 	return err
 }
+
+// LevelAdoption is the feature level of nodes that have AdoptionCalls.
+const LevelAdoption = 5
+
+// ForeignVolume is a volume that another cluster has left on a node.
+type ForeignVolume struct {
+	Cluster cluster.ClusterID  `cbor:"1,keyasint"`
+	Held    cluster.HeldVolume `cbor:"2,keyasint"`
+}
+
+// AdoptRequest makes a foreign volume the volume As of the node's cluster.
+type AdoptRequest struct {
+	Volume ForeignVolume      `cbor:"1,keyasint"`
+	As     cluster.HeldVolume `cbor:"2,keyasint"`
+}
+
+// AdoptionCalls may be implemented in addition to NodeCalls.
+type AdoptionCalls interface {
+	// ForeignVolumes omits the volumes of clusters that run on the node's host.
+	ForeignVolumes(ctx context.Context) ([]ForeignVolume, error)
+	// AdoptVolume is KindConflict if the other cluster or a container uses the volume.
+	AdoptVolume(ctx context.Context, in AdoptRequest) error
+}
+
+func addAdoptionMethods(methods map[string]method, calls NodeCalls) {
+	if a, ok := calls.(AdoptionCalls); ok {
+		methods["volume.foreign"] = unary(func(ctx context.Context, _ nothing) ([]ForeignVolume, error) { return a.ForeignVolumes(ctx) })
+		methods["volume.adopt"] = unary(func(ctx context.Context, in AdoptRequest) (nothing, error) { return nothing{}, a.AdoptVolume(ctx, in) })
+	}
+}
+
+// ForeignVolumes asks a connected node for the volumes of other clusters.
+func (s *SessionServer) ForeignVolumes(ctx context.Context, id cluster.NodeID) ([]ForeignVolume, error) {
+	node, err := s.Node(id)
+	if err != nil {
+		return nil, err
+	}
+	return callPeer[[]ForeignVolume](ctx, node.(remoteNode).peer, "volume.foreign", nothing{})
+}
+
+// AdoptVolume asks a connected node to take over the volume of another cluster.
+func (s *SessionServer) AdoptVolume(ctx context.Context, id cluster.NodeID, in AdoptRequest) error {
+	node, err := s.Node(id)
+	if err == nil {
+		_, err = callPeer[nothing](ctx, node.(remoteNode).peer, "volume.adopt", in)
+	}
+	return err
+}

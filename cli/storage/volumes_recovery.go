@@ -20,7 +20,8 @@ func volumeRecoveryVerbs() []*command.Verb {
 	}
 	return []*command.Verb{
 		{Name: "orphans", Summary: "list volumes on nodes that belong to no app", Needs: command.NeedsServer, Run: listOrphans,
-			About:    "Most orphans were created after the backup that the cluster state was restored from.",
+			About: "Most orphans were created after the backup that the cluster state was restored from.\n" +
+				"An ID such as 3f9a1c2e.vol-12 belongs to another cluster, which no longer runs on that node.",
 			Examples: []string{"paas volumes orphans"}},
 		{Name: "adopt", Summary: "assign an orphaned volume to an app", Args: "ID [NAME]",
 			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: adoptVolume,
@@ -67,6 +68,9 @@ func listOrphans(ctx context.Context, in *command.Invocation) error {
 				cmp.Or(string(v.Content), "unknown"), copyOf})
 		}
 		o.Table([]string{"ID", "NODE", "APP", "VOLUME", "CONTENT", "COPY OF"}, rows)
+		if list[len(list)-1].ID.Foreign() {
+			o.Notef("An ID with a prefix belongs to another cluster, which is lost or stopped. Adopting it takes it from that cluster.\n")
+		}
 		o.Next(fmt.Sprintf("paas volumes adopt %s -a %s", list[0].ID, list[0].App))
 	})
 }
@@ -93,7 +97,7 @@ func adoptVolume(ctx context.Context, in *command.Invocation) error {
 
 func destroyOrphan(ctx context.Context, in *command.Invocation) error {
 	id := cluster.VolumeID(in.Arg(0))
-	if err := id.Validate(); err != nil {
+	if err := id.Validate(); err != nil && !id.Foreign() {
 		return err
 	}
 	if err := in.ConfirmName(ctx, string(id),

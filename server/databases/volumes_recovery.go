@@ -86,9 +86,6 @@ func (s *volumeService) orphan(st *cluster.State, id cluster.VolumeID, node stri
 	return found[0], nil
 }
 
-// temporarySuffixRE matches the end of a name that a volume had when it was created as a standby, or for a refill.
-var temporarySuffixRE = cluster.Pattern(`-(standby|restore-[0-9a-f]{4})$`)
-
 // AdoptVolume gives an orphan a record, or points the record that it is a copy of to its node.
 func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in api.AdoptVolume) (*api.VolumeInfo, error) {
 	st, err := s.ReadState(ctx)
@@ -101,7 +98,7 @@ func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in
 	}
 	v := o.CopyOf
 	if v == nil {
-		name := cmp.Or(in.Name, cluster.VolumeName(temporarySuffixRE().ReplaceAllString(string(o.Name), "")))
+		name := cmp.Or(in.Name, o.DefaultName())
 		return s.change(ctx, in.App, name, command.AdoptVolume{By: s.By(ctx), App: in.App, Name: name, Node: o.Node, Held: o.HeldVolume})
 	}
 	if in.App != v.App || cmp.Or(in.Name, v.Name) != v.Name {
