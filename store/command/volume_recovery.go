@@ -218,8 +218,9 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	endArchives(c.By, d, c.App, v.Name)
 	c.event(d, cluster.Event{Action: "volume.lost", App: c.App, Target: string(v.Name),
 		Text: fmt.Sprintf("the loss of volume %s (%s) was accepted; it starts empty", v.Name, lost.ID)})
-	if archive := s.ArchiveOf(c.App, v.Name); archive != nil && archive.Scheduled {
-		return KeepArchive{By: c.By, ID: c.Archive, App: c.App, Volume: v.Name, Scheduled: true}.apply(d)
+	archive := s.ArchiveOf(c.App, v.Name)
+	if archive != nil && (archive.Scheduled || !archive.Undecided && s.Settings().FeatureLevel >= cluster.LevelBackupDefaults) {
+		return KeepArchive{By: c.By, ID: c.Archive, App: c.App, Volume: v.Name, Scheduled: archive.Scheduled}.apply(d)
 	}
 	return Outcome{}, nil
 }
