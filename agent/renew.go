@@ -23,7 +23,7 @@ func (a *Agent) keepCertificate(ctx context.Context) error {
 	warned := false
 	for wait.Sleep(ctx, renewCheck) == nil {
 		n := a.config.Node()
-		if time.Now().Before(n.RenewAt()) {
+		if !n.NeedsRenewal(time.Now()) {
 			continue
 		}
 		fresh, err := a.renewed(ctx, n)

@@ -48,7 +48,7 @@ func NewAuthority(name string, now time.Time) (*Authority, error) {
 	template := &x509.Certificate{
 		SerialNumber:          newSerial(),
 		Subject:               pkix.Name{CommonName: name, Organization: []string{"paas"}},
-		NotBefore:             now.Add(-NodeSkew),
+		NotBefore:             now.Add(-authorityLife), // the clock may be ahead, and a CA is never reissued
 		NotAfter:              now.Add(authorityLife),
 		IsCA:                  true,
 		BasicConstraintsValid: true,
@@ -116,6 +116,9 @@ func (a *Authority) LogValue() slog.Value { return slog.StringValue(a.String()) 
 func (a *Authority) sign(template *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
 	template.SerialNumber = newSerial()
 	template.BasicConstraintsValid = true
+	if RoleIn(template) == RoleAgent { // it could never connect to replace a certificate from a clock that was ahead
+		template.NotBefore = a.cert.NotBefore
+	}
 	if template.NotAfter.After(a.cert.NotAfter) {
 		template.NotAfter = a.cert.NotAfter
 	}

@@ -98,15 +98,18 @@ func (n *Node) Save(dir string) error {
 		return fmt.Errorf("save node %s: %w", n.ID, err)
 	}
 	data := slices.Concat(encodeCertificate(n.cert.Raw), encodeCertificate(n.ca.Raw), encodeKey(n.key))
-	if err := WriteFile(filepath.Join(dir, nodeFile), data); err != nil {
+	if err := WriteFile(NodePath(dir), data); err != nil {
 		return fmt.Errorf("save node %s: %w", n.ID, err)
 	}
 	return nil
 }
 
+// NodePath returns the file that Save writes in dir.
+func NodePath(dir string) string { return filepath.Join(dir, nodeFile) }
+
 // LoadNode reads the identity that Save wrote; fs.ErrNotExist when there is none.
 func LoadNode(dir string) (*Node, error) {
-	path := filepath.Join(dir, nodeFile)
+	path := NodePath(dir)
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("load node identity: %w", err)
@@ -159,6 +162,11 @@ func (n *Node) NotAfter() time.Time { return n.cert.NotAfter }
 
 // RenewAt is when the certificate should be replaced: two thirds of its life.
 func (n *Node) RenewAt() time.Time { return n.cert.NotAfter.Add(-NodeLife / 3) }
+
+// NeedsRenewal reports whether RenewAt has come, or the certificate was issued by a clock that was ahead.
+func (n *Node) NeedsRenewal(now time.Time) bool {
+	return !now.Before(n.RenewAt()) || now.Before(n.cert.NotBefore) || n.cert.NotAfter.Sub(now) > NodeLife+NodeSkew
+}
 
 // AuthorityPEM is the certificate of the authority that n trusts.
 func (n *Node) AuthorityPEM() string { return string(encodeCertificate(n.ca.Raw)) }

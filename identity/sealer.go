@@ -49,17 +49,26 @@ func NewSealer(key []byte) (*Sealer, error) {
 // there (0600) when there is none. A file of the wrong size is an error, never
 // replaced: what it sealed would be lost.
 func LoadOrCreateSealKey(path string) ([]byte, error) {
-	text, err := os.ReadFile(path)
+	found, err := LoadSealKey(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		key := NewSealKey()
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return nil, fmt.Errorf("create encryption key: %w", err)
 		}
-		if err := WriteFile(path, []byte(hex.EncodeToString(key)+"\n")); err != nil {
+		if err := WriteFile(path, EncodeSealKey(key)); err != nil {
 			return nil, fmt.Errorf("create encryption key: %w", err)
 		}
 		return key, nil
 	}
+	return found, err
+}
+
+// EncodeSealKey returns the content of a key file.
+func EncodeSealKey(key []byte) []byte { return []byte(hex.EncodeToString(key) + "\n") }
+
+// LoadSealKey reads the key file at path.
+func LoadSealKey(path string) ([]byte, error) {
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("load encryption key: %w", err)
 	}

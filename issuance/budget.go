@@ -44,6 +44,8 @@ type HostOrders struct {
 	Problem string `json:"problem,omitempty"`
 	// Refused is set if the CA rejected the order or was unreachable. Another CA may then be tried.
 	Refused bool `json:"refused,omitempty"`
+	// At is the time of the last order, by the clock that set Until.
+	At time.Time `json:"at,omitzero"`
 }
 
 // DomainOrders records the orders of a registered domain, shared by all routers.
@@ -52,6 +54,8 @@ type DomainOrders struct {
 	Issued []time.Time `json:"issued,omitempty"`
 	// Until is the earliest time at which the CA accepts the next request.
 	Until time.Time `json:"until,omitzero"`
+	// At is the time of the last order, by the clock that set Until.
+	At time.Time `json:"at,omitzero"`
 }
 
 // Authority returns the name of the CA with the given directory in keys of the replicated certificate storage. It
@@ -99,6 +103,24 @@ const (
 	refusedPause = 15 * time.Minute
 )
 
+// inFuture reports whether t comes from a clock that was ahead by more than the clocks of routers may differ.
+func inFuture(t, now time.Time) bool { return t.Sub(now) > time.Hour }
+
+// AsOf returns o without a pause that a wrong clock has set.
+func (o HostOrders) AsOf(now time.Time) HostOrders {
+	if inFuture(o.At, now) {
+		o.Until = time.Time{}
+	}
+	return o
+}
+
+func (o DomainOrders) asOf(now time.Time) DomainOrders {
+	if inFuture(o.At, now) {
+		o.Until = time.Time{}
+	}
+	return o
+}
+
 // Begin records an order that starts now. It counts as failed until the record is deleted, so the budget stays correct
 // if the router dies during the order.
 func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
@@ -111,7 +133,7 @@ func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 	if o.Tries > triesBeforeLongPause {
 		pause = longPause
 	}
-	o.Until = now.Add(pause)
+	o.At, o.Until = now, now.Add(pause)
 	if len(o.Failed) >= l.Failures {
 		o.Until = latest(o.Until, o.Failed[len(o.Failed)-l.Failures].Add(l.FailureWindow))
 	}
@@ -122,13 +144,14 @@ func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 // unreachable.
 func (o HostOrders) Refuse(now time.Time) HostOrders {
 	o.Tries, o.Refused = o.Tries+1, true
-	o.Until = now.Add(min(time.Minute<<min(o.Tries-1, 8), refusedPause))
+	o.At, o.Until = now, now.Add(min(time.Minute<<min(o.Tries-1, 8), refusedPause))
 	return o
 }
 
 // Begin records an order for a new name.
 func (o DomainOrders) Begin(l Limits, now time.Time) DomainOrders {
-	o.Issued = append(within(o.Issued, l.CertificateWindow, now), now)
+	o = o.asOf(now)
+	o.At, o.Issued = now, append(within(o.Issued, l.CertificateWindow, now), now)
 	return o
 }
 
@@ -140,6 +163,7 @@ func (o DomainOrders) Undo(began time.Time) DomainOrders {
 
 // Next returns the earliest time at which a new name may be ordered. A time that is not after now means immediately.
 func (o DomainOrders) Next(l Limits, now time.Time) time.Time {
+	o = o.asOf(now)
 	recent := within(o.Issued, l.CertificateWindow, now)
 	if l.Certificates == 0 || len(recent) < l.Certificates {
 		return o.Until
@@ -158,7 +182,7 @@ func (o DomainOrders) Explain(l Limits, domain string, now time.Time) string {
 
 // within returns a new slice with the times that are less than d old.
 func within(times []time.Time, d time.Duration, now time.Time) []time.Time {
-	return slices.DeleteFunc(slices.Clone(times), func(t time.Time) bool { return now.Sub(t) >= d })
+	return slices.DeleteFunc(slices.Clone(times), func(t time.Time) bool { return now.Sub(t) >= d || inFuture(t, now) })
 }
 
 func latest(a, b time.Time) time.Time {

@@ -19,6 +19,7 @@ import (
 	"paas/cli/apps"
 	"paas/cli/display"
 	"paas/cli/routing"
+	"paas/identity"
 )
 
 // Who renews which certificate, by itself and long before its end.
@@ -50,7 +51,11 @@ func judgeCertificates(all []routing.CertFacts, now time.Time) []display.Finding
 
 // certificateOf is what a parsed certificate says.
 func certificateOf(of, do string, c *x509.Certificate) routing.CertFacts {
-	return routing.CertFacts{Of: of, Do: do, NotBefore: c.NotBefore, NotAfter: c.NotAfter}
+	f := routing.CertFacts{Of: of, Do: do, NotBefore: c.NotBefore, NotAfter: c.NotAfter}
+	if identity.RoleIn(c) == identity.RoleAgent { // it is backdated, but renewed like a server's
+		f.NotBefore = c.NotAfter.Add(-identity.NodeLife - identity.NodeSkew)
+	}
+	return f
 }
 
 // readNodeCertificate reads the certificate of the server whose state lies in

@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"net/http"
@@ -45,6 +46,9 @@ func (c *Manager) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, 
 	case <-hello.Context().Done(): // the handshake timed out
 		return nil, fmt.Errorf("no certificate for %s yet: %w", host, hello.Context().Err())
 	}
+	if kept := h.keptPublic(); kept != nil {
+		return cmp.Or(c.cached(host, kindACME), kept), nil
+	}
 	if cert := c.find(host, h.kind); cert != nil {
 		return cert, nil
 	}
@@ -54,9 +58,17 @@ func (c *Manager) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, 
 // find returns host's certificate of the kind k, else of the other kind, else nil.
 func (c *Manager) find(host string, k certKind) *tls.Certificate {
 	for _, kind := range []certKind{k, 1 - k, k} { // k may have replaced the other kind between two lookups
-		for _, cert := range c.caches[kind].AllMatchingCertificates(host) {
-			return &cert.Certificate
+		if cert := c.cached(host, kind); cert != nil {
+			return cert
 		}
+	}
+	return nil
+}
+
+// cached returns host's certificate of the kind k, or nil.
+func (c *Manager) cached(host string, k certKind) *tls.Certificate {
+	for _, cert := range c.caches[k].AllMatchingCertificates(host) {
+		return &cert.Certificate
 	}
 	return nil
 }

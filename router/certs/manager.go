@@ -2,6 +2,7 @@ package certs
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -73,10 +74,12 @@ func (s *signers) config(k certKind) *certmagic.Config {
 
 // hostCert is the certificate of one host.
 type hostCert struct {
-	kind   certKind
-	ready  chan struct{}      // closed when a certificate is in memory, of any kind
-	own    bool               // a certificate of this kind is in memory
-	cancel context.CancelFunc // stops its goroutine; nil if that has not started
+	kind    certKind
+	ready   chan struct{}                   // closed when a certificate is in memory, of any kind
+	signers *signers                        // that its goroutine uses
+	kept    atomic.Pointer[tls.Certificate] // see keepPublic
+	own     bool                            // a certificate of this kind is in memory
+	cancel  context.CancelFunc              // stops its goroutine; nil if that has not started
 }
 
 // release unblocks the waiting handshakes. The caller holds Manager.mu.
@@ -157,6 +160,7 @@ func (c *Manager) Run(ctx context.Context) error {
 	wg.Go(func() { c.local.dir.retryWrites(ctx) })
 	wg.Go(func() { c.fallback.follow(ctx, c, c.moved) })
 	wg.Go(func() { c.deleteExpired(ctx) })
+	wg.Go(func() { c.replacePremature(ctx) })
 	slots := [2]chan struct{}{make(chan struct{}, maxConcurrentOrders), make(chan struct{}, maxConcurrentOrders)}
 	c.Refresh()
 	for {
@@ -169,7 +173,7 @@ func (c *Manager) Run(ctx context.Context) error {
 			c.uploads.reconcile(ctx, t.Table(), &wg)
 		}
 		for host, h := range c.reconcile(ctx) {
-			wg.Go(func() { c.provide(h.ctx, host, h.hostCert, slots) })
+			wg.Go(func() { c.provide(h.ctx, host, h, slots) })
 		}
 	}
 }
@@ -226,7 +230,8 @@ func (c *Manager) configFor(k certKind) func(certmagic.Certificate) (*certmagic.
 
 type startedCert struct {
 	*hostCert
-	ctx context.Context
+	ctx     context.Context
+	issuers func() []string // see storedIssuers
 }
 
 // reconcile drops the hosts that left the table, and returns the hosts that need a goroutine.
@@ -238,18 +243,19 @@ func (c *Manager) reconcile(ctx context.Context) map[string]startedCert {
 		if rt := routes.Exact(host); rt == nil {
 			c.stopLocked(host, h)
 			c.drop(host, kindEdge, kindACME)
-		} else if h.kind != signers.kind(rt) {
-			c.stopLocked(host, h) // its certificate serves until the other kind is there
+		} else if h.kind != signers.kind(rt) || h.kind == kindACME && h.signers != signers {
+			c.stopLocked(host, h) // its certificate serves until the next one is there
+			c.hostLocked(signers, host, rt).kept.CompareAndSwap(nil, h.kept.Load())
 		}
 	}
-	start := map[string]startedCert{}
+	start, issuers := map[string]startedCert{}, c.storedIssuers(ctx)
 	for _, rt := range routes.Source().Table().Routes {
 		host := strings.ToLower(string(rt.Host))
 		h := c.hostLocked(signers, host, routes.Exact(host))
 		if h.cancel == nil {
 			var hctx context.Context
 			hctx, h.cancel = context.WithCancel(ctx)
-			start[host] = startedCert{h, hctx}
+			start[host] = startedCert{h, hctx, issuers}
 		}
 	}
 	return start
@@ -272,7 +278,8 @@ func (c *Manager) stopLocked(host string, h *hostCert) {
 func (c *Manager) hostLocked(s *signers, host string, rt *cluster.Route) *hostCert {
 	h := c.hosts[host]
 	if h == nil {
-		h = &hostCert{kind: s.kind(rt), ready: make(chan struct{})}
+		h = &hostCert{kind: s.kind(rt), signers: s, ready: make(chan struct{})}
+		h.kept.Store(c.cached(host, kindACME))
 		if c.find(host, h.kind) != nil {
 			close(h.ready) // the other kind serves meanwhile
 		}

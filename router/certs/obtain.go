@@ -17,10 +17,11 @@ import (
 
 // provide loads host's certificate into memory: from disk, which needs no server, or else from the storage or the
 // issuer. It retries until ctx ends.
-func (c *Manager) provide(ctx context.Context, host string, h *hostCert, slots [2]chan struct{}) {
-	cfg := c.signers.Load().config(h.kind)
-	if cfg == nil { // ACME has just been turned off, and reconcile comes again
-		return
+func (c *Manager) provide(ctx context.Context, host string, started startedCert, slots [2]chan struct{}) {
+	h := started.hostCert
+	cfg := h.signers.config(h.kind)
+	if h.kind == kindEdge {
+		c.keepPublic(ctx, host, started)
 	}
 	if cert, err := cfg.CacheManagedCertificate(diskOnly(ctx), host); err == nil {
 		c.activate(host, h)
@@ -30,6 +31,7 @@ func (c *Manager) provide(ctx context.Context, host string, h *hostCert, slots [
 		return
 	}
 	if h.kind == kindACME {
+		c.keepPublic(ctx, host, started)
 		if _, err := cfg.CacheManagedCertificate(ctx, host); err == nil { // another router ordered it
 			c.activate(host, h)
 			return

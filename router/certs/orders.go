@@ -77,7 +77,7 @@ func (o *orders) ready(ctx context.Context, host string) (*order, error) {
 	if err := o.load(ctx, issuance.HostKey(o.authority, host), &out.past); err != nil {
 		return nil, err
 	}
-	if out.past.Until.After(now) {
+	if out.past.AsOf(now).Until.After(now) {
 		return nil, &waitError{out.past.Until, out.past.Problem, out.past.Refused}
 	}
 	if !out.renewal {

@@ -95,7 +95,7 @@ func (s *domainService) orderDelay(st *cluster.State, authority, host string, no
 
 func (m *Manager) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
 	m.loadJSON(st, issuance.HostKey(authority, host), &h)
-	return h
+	return h.AsOf(time.Now())
 }
 
 // loadJSON decodes a file of the certificate storage. It leaves into unchanged if the file is missing or unreadable.

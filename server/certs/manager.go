@@ -4,6 +4,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/metric"
 	"paas/cluster/routeset"
 	"paas/identity"
 	"paas/issuance"
@@ -33,6 +34,7 @@ func New(p *control.Plane, c Config) *Manager { return &Manager{p, c} }
 
 // Part returns the loops, API services and metrics for domains and certificates.
 func (m *Manager) Part() control.Part {
+	expiries := &expiryCache{sealer: m.Sealer, known: map[string]expiry{}}
 	return control.Part{
 		Leading: []control.Loop{
 			{Name: "wildcard certificate", Run: (&wildcardRenewer{Manager: m}).Run},
@@ -41,7 +43,9 @@ func (m *Manager) Part() control.Part {
 		API: func(s *api.Services) {
 			s.Domains, s.DomainLists, s.Certificates = &domainService{m}, &domainService{m}, &certificateService{m}
 		},
-		Metrics: (&expiryCache{sealer: m.Sealer, known: map[string]expiry{}}).samples,
+		Metrics: func(st *cluster.State) []metric.SampleSet {
+			return append(expiries.samples(st), m.internalSamples(st, expiries)...)
+		},
 	}
 }
 

@@ -89,6 +89,11 @@ func (n *nodeCalls) Lock(ctx context.Context, name, holder string, ttl time.Dura
 	if name == "" || holder == "" || ttl < 0 || ttl > maxLockTTL {
 		return cluster.Invalid("lock", "the lease cannot be granted").Because("it requires a name, a holder and a duration of at most %s", maxLockTTL)
 	}
+	if held, found := n.Store.State().Lock(name); found && time.Until(held.ExpiresAt) > 2*maxLockTTL { // the clock was ahead
+		if _, err := n.Store.Propose(ctx, command.ReleaseLock{By: control.Platform(), Name: name, Holder: held.Holder}); err != nil {
+			return err
+		}
+	}
 	var cmd command.Command = command.AcquireLock{By: control.Platform(), Name: name, Holder: holder, TTL: ttl}
 	if ttl == 0 {
 		cmd = command.ReleaseLock{By: control.Platform(), Name: name, Holder: holder}

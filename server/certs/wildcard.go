@@ -69,7 +69,9 @@ func (m *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 		}
 	}
 	if due.IsZero() {
-		due = st.DNSAccount().CreatedAt
+		if due = st.DNSAccount().CreatedAt; time.Until(due) > 0 { // the clock was ahead
+			due = time.Now().Add(-time.Minute)
+		}
 	}
 	return due
 }

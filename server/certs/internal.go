@@ -1,0 +1,46 @@
+package certs
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/cluster"
+	"paas/cluster/metric"
+	"paas/cluster/setting"
+)
+
+// internalSamples reports the public domains that have no valid public certificate, for an alert. The default domains
+// of apps are reported together as *.DOMAIN, because they fail for one reason.
+func (m *Manager) internalSamples(st *cluster.State, expiries *expiryCache) (all []metric.SampleSet) {
+	if v := m.EffectiveSettings(st); v.Directory() == "" && v[setting.TrustProxy] != "" {
+		return nil // the proxy has the public certificates
+	}
+	valid, now := map[string]bool{}, time.Now()
+	for f := range st.Files("certificates/") {
+		if name, ok := strings.CutSuffix(path.Base(f.Key), ".crt"); ok && expiries.get(f).until.After(now) {
+			valid[name] = true
+		}
+	}
+	hosts := map[string]bool{}
+	for app := range m.cfg.Routes(st).All() {
+		for _, rt := range app.Routes {
+			host := string(rt.Host)
+			if rt.Host.Private() || rt.Certificate != "" || valid[host] || rt.Idle && !rt.Wakes {
+				continue
+			}
+			if rt.App != "" && st.Settings().AppOf(rt.Host) == rt.App {
+				host = "*" + strings.TrimPrefix(host, string(rt.App))
+			}
+			hosts[host] = true
+		}
+	}
+	for _, host := range slices.Sorted(maps.Keys(hosts)) {
+		s := metric.SampleSet{Labels: []string{"host", host}}
+		s.Add(metric.CertificateInternal, 1)
+		all = append(all, s)
+	}
+	return all
+}
