@@ -40,7 +40,7 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 	if in.Images {
 		err = s.saver.writeFull(ctx, w, st, in.Passphrase)
 	} else {
-		err = s.saver.layout.writeStateBackup(w, st, in.Passphrase)
+		err = s.saver.trust.writeStateBackup(w, st, in.Passphrase)
 	}
 	if err != nil {
 		return err
@@ -52,16 +52,12 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 }
 
 // writeBackup writes an encrypted backup file in a format. body writes what follows the head.
-func (l layout) writeBackup(w io.Writer, format int, passphrase cluster.Redacted, body func(io.Writer) error) error {
-	key, err := identity.LoadOrCreateSealKey(l.sealKey())
-	if err != nil {
-		return err
-	}
+func (t *trust) writeBackup(w io.Writer, format int, passphrase cluster.Redacted, body func(io.Writer) error) error {
 	enc, err := identity.EncryptBackup(w, passphrase)
 	if err != nil {
 		return err
 	}
-	if err := backupfile.WriteHead(enc, backupfile.Head{Format: format, SealKey: key}); err != nil {
+	if err := backupfile.WriteHead(enc, backupfile.Head{Format: format, SealKey: t.sealKey}); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
 	if err := body(enc); err != nil {
@@ -71,8 +67,8 @@ func (l layout) writeBackup(w io.Writer, format int, passphrase cluster.Redacted
 }
 
 // writeStateBackup writes a backup file without repositories and images.
-func (l layout) writeStateBackup(w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
-	return l.writeBackup(w, backupfile.StateFormat, passphrase, func(w io.Writer) error { return codec.WriteBackup(w, st) })
+func (t *trust) writeStateBackup(w io.Writer, st *cluster.State, passphrase cluster.Redacted) error {
+	return t.writeBackup(w, backupfile.StateFormat, passphrase, func(w io.Writer) error { return codec.WriteBackup(w, st) })
 }
 
 // writeFull writes a backup file with repositories and images.
@@ -81,7 +77,7 @@ func (a *saver) writeFull(ctx context.Context, w io.Writer, st *cluster.State, p
 	if err != nil {
 		return err
 	}
-	return a.layout.writeBackup(w, backupfile.FullFormat, passphrase, func(w io.Writer) error {
+	return a.trust.writeBackup(w, backupfile.FullFormat, passphrase, func(w io.Writer) error {
 		return a.write(ctx, backupfile.PartWriter{Writer: w}, st, images)
 	})
 }
@@ -91,6 +87,7 @@ type saver struct {
 	*control.Plane
 	images deploy.Images
 	git    *githost.Host
+	trust  *trust
 	layout layout
 }
 

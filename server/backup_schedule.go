@@ -16,7 +16,6 @@ import (
 	"paas/api"
 	"paas/builder/registry"
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/backupfile"
 	"paas/server/control"
 	"paas/server/databases"
@@ -112,7 +111,7 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 	}
 	// A backup after another cluster's restore shows a later restore that this cluster outlived it.
 	if p.newest.Fingerprint == fingerprint(s.Store.State()) && !p.fork.After(p.newest.At) &&
-		time.Since(p.newest.At) < statebackup.Every-2*stateListEvery {
+		time.Since(p.newest.At).Abs() < statebackup.Every-2*stateListEvery {
 		return false, nil
 	}
 	if err := s.save(ctx, repository, p); err != nil {
@@ -163,14 +162,11 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	}
 	by, mark := control.Platform(), fingerprint(st)
 	if lacks = cmp.Or(s.addRepositories(ctx, w, st), s.addImages(ctx, w, st), lacks); lacks != nil {
-		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At) < statebackup.Every {
+		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At).Abs() < statebackup.Every {
 			return lacks
 		}
 	}
-	head := backupfile.Head{Format: backupfile.FullFormat}
-	if head.SealKey, err = identity.LoadOrCreateSealKey(s.layout.sealKey()); err != nil {
-		return err
-	}
+	head := backupfile.Head{Format: backupfile.FullFormat, SealKey: s.trust.sealKey}
 	made, err := w.Commit(ctx, by.At, mark, func(to io.Writer) error {
 		if err := backupfile.WriteHead(to, head); err != nil {
 			return err

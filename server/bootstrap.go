@@ -14,16 +14,18 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/backupfile"
 )
 
 const (
-	purposeCA     = "settings/ca"
+	purposeCA     = backupfile.PurposeCA
 	purposeEdgeCA = "settings/edge-ca"
 )
 
 // trust is who this server is and what it can vouch for.
 type trust struct {
 	settings  cluster.Settings // as at bootstrap; the state's are the newest
+	sealKey   []byte           // backups and new servers get it from here, whatever happens to its file
 	sealer    *identity.Sealer
 	authority *identity.Authority // signs nodes
 	edge      *identity.Authority // signs private host names
@@ -34,11 +36,15 @@ type trust struct {
 // on first start. Every step writes its file whole before the next one begins, so
 // a start that was cut off continues.
 func openTrust(l layout, domain cluster.Hostname, as sans, now time.Time) (*trust, error) {
-	key, err := identity.LoadOrCreateSealKey(l.sealKey())
+	load := identity.LoadSealKey
+	if missing(l.settings()) {
+		load = identity.LoadOrCreateSealKey
+	}
+	key, err := load(l.sealKey())
 	if err != nil {
 		return nil, err
 	}
-	t := &trust{}
+	t := &trust{sealKey: key}
 	if t.sealer, err = identity.NewSealer(key); err != nil {
 		return nil, err
 	}
@@ -126,7 +132,7 @@ func (t *trust) openNode(l layout, as sans, now time.Time) (*identity.Node, erro
 	n, err := identity.LoadNode(l.node())
 	id := cluster.NodeID(identity.NewID())
 	switch {
-	case err == nil && now.Before(n.RenewAt()) && as.in(n):
+	case err == nil && !n.NeedsRenewal(now) && as.in(n):
 		return n, nil
 	case err == nil:
 		id = n.ID

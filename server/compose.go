@@ -62,7 +62,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	manager := apps.New(p, apps.Config{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
 		Passwords: passwords, Node: sessions.Node})
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
-		Order: sessions.Upgrade, WriteBackup: s.layout.writeStateBackup})
+		Order: sessions.Upgrade, WriteBackup: s.trust.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
 	delivery, checkout, err := s.composeDelivery(c, deployer, temporary)
 	if err != nil {
@@ -111,7 +111,7 @@ func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.
 
 // clusterPart returns this package's own features: membership, status and backups of the state.
 func (s *Server) clusterPart(data *databases.Backups) control.Part {
-	backups := &saver{Plane: s.Plane, images: s.images, git: s.git, layout: s.layout}
+	backups := &saver{Plane: s.Plane, images: s.images, git: s.git, trust: s.trust, layout: s.layout}
 	return control.Part{
 		Leading: []control.Loop{
 			{Name: "servers", Run: (&members{s.Plane, s.peers}).Run},

@@ -135,6 +135,7 @@ func TestDashboardRunsTheCluster(t *testing.T) {
 	u.submit("/certificates", "The certificate is in use", "certificate", strings.ReplaceAll(certificate, "\n", "\r\n"), "private-key", key)
 	u.submit("/apps/blog/domains", "uploaded", "host", "*.shop.example.com")
 
+	u.submit("/settings/builds", `value="33m"`, "build-time", "33m")
 	u.submit("/registries", "registry.example.com</th>", "registry", "registry.example.com", "username", "ci", "password", "right", "app", "blog")
 	u.submit("/registries/remove?registry=registry.example.com&app=blog", "No registry logins")
 	u.submit("/apps/blog/ports", "192.0.2.0/24</td>", "port", "2222", "target", "22", "allow", "192.0.2.0/24")

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -44,6 +45,9 @@ func Join(ctx context.Context, c Config, j identity.JoinString) (*cluster.Roster
 		return nil, err
 	}
 	l := layout{c.Dir}
+	if err := l.checkComplete(); err != nil && missing(l.joinKey()) {
+		return nil, err
+	}
 	if err := l.make(); err != nil {
 		return nil, err
 	}
@@ -98,7 +102,7 @@ func (l layout) admit(n *identity.Node, r *cluster.Roster, t *joinTrust) error {
 // is half of something, and a server that began with it would make another cluster.
 func (l layout) settled() error {
 	if _, err := os.Stat(l.joinKey()); errors.Is(err, fs.ErrNotExist) {
-		return l.ours()
+		return cmp.Or(l.ours(), l.checkComplete())
 	} else if err != nil {
 		return fmt.Errorf("inspect data directory: %w", err)
 	}
@@ -130,14 +134,13 @@ type joinTrust struct {
 // seen its certificate, and that it was not removed.
 func (s *Server) serveTrust(w http.ResponseWriter, _ *http.Request) {
 	settings, err := os.ReadFile(s.layout.settings())
-	key, errKey := os.ReadFile(s.layout.sealKey())
-	if err = errors.Join(err, errKey); err != nil {
+	if err != nil {
 		s.Log.Error("failed to send the cluster's keys to a new server", "err", err)
 		http.Error(w, "the keys cannot be read", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(joinTrust{Settings: settings, SealKey: key}) // who left asks again
+	_ = json.NewEncoder(w).Encode(joinTrust{Settings: settings, SealKey: identity.EncodeSealKey(s.trust.sealKey)}) // who left asks again
 }
 
 // fetchTrust asks the servers, one after the other, as n.

@@ -2,13 +2,17 @@ package server
 
 import (
 	"context"
+	"crypto/x509"
+	"errors"
 	"log/slog"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"paas/identity"
 	"paas/server/control"
+	"paas/store/command"
 )
 
 // TestCertificateIsRenewed: at two thirds of its life, and in the file too, so that
@@ -43,6 +47,37 @@ func TestCertificateIsRenewed(t *testing.T) {
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+func TestCertificatesFromAClockThatWasAheadHaveNoLastingEffect(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ahead := makeHost(t, nil), time.Now().AddDate(0, 0, 40)
+		created, err := openTrust(layout{h.dir}, "localhost", sans{ips: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}}, ahead)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.start()
+		h.login()
+
+		h.server.node.Store(created.node) // as if it were renewed while the server runs
+		time.Sleep(renewCheck + time.Second)
+		agent, err := created.authority.NewNode("0123456789abcdef", identity.RoleAgent, nil, ahead)
+		if err != nil || !agent.NeedsRenewal(time.Now()) {
+			t.Fatalf("an agent would keep its certificate: %v", err)
+		}
+		for _, n := range []*identity.Node{h.server.Node(), agent} {
+			c := n.ServerConfig()
+			if _, err := c.Certificates[0].Leaf.Verify(x509.VerifyOptions{Roots: c.ClientCAs}); err != nil {
+				t.Errorf("%s: %v", n, err)
+			}
+		}
+
+		_, err = h.server.Store.Propose(t.Context(),
+			command.AcquireLock{By: command.By{Actor: "paas", At: ahead}, Name: "order", Holder: "dead", TTL: time.Minute})
+		if err = errors.Join(err, h.session().Lock(t.Context(), "order", "alive", time.Minute)); err != nil {
+			t.Errorf("the lock of an order: %v", err)
 		}
 	})
 }

@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"paas/builder"
@@ -37,9 +37,10 @@ func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.
 	}
 	absent := err != nil
 	for _, e := range entries {
-		if e.Name() != restoring { // left by an interrupted restore
+		// These are left by an interrupted restore, a refused start and mkfs.
+		if !slices.Contains([]string{restoring, "lock", "lost+found"}, e.Name()) {
 			return nil, cluster.Conflict("data", "the backup was not restored to %s", dir).Because("the directory is not empty").
-				WithHint("choose a new one with: --data DIR")
+				WithHint("move it aside, or choose a new one with: --data DIR")
 		}
 	}
 	b, err := backupfile.Open(passphrase, r)
@@ -160,7 +161,7 @@ func (l layout) adopt(h backupfile.Head, st *cluster.State, body []byte) error {
 	if err := store.RestoreBackup(l.raft(), id, bytes.NewReader(body)); err != nil {
 		return err
 	}
-	if err := identity.WriteFile(l.sealKey(), []byte(hex.EncodeToString(h.SealKey)+"\n")); err != nil {
+	if err := identity.WriteFile(l.sealKey(), identity.EncodeSealKey(h.SealKey)); err != nil {
 		return err
 	}
 	if _, err := t.issueNode(l, id, sans{}, time.Now()); err != nil {

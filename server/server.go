@@ -88,14 +88,14 @@ func New(c Config) (_ *Server, err error) {
 // open takes the data directory, the identity and the port.
 func (s *Server) open(c Config, now time.Time) error {
 	l := layout{c.Dir}
+	if err := l.settled(); err != nil {
+		return err
+	}
 	if err := l.make(); err != nil {
 		return err
 	}
 	public, as, err := c.sans()
 	if err != nil {
-		return err
-	}
-	if err := l.settled(); err != nil {
 		return err
 	}
 	if s.trust, err = openTrust(l, c.Domain, as, now); err != nil {
@@ -127,18 +127,27 @@ func (s *Server) open(c Config, now time.Time) error {
 		Address: publicAddress(public.String(), s.listener.Addr()), Flags: c.seeds(), PlainLoopback: c.PlainLoopback,
 		NodePorts: s.portsBetweenHosts, CaughtUp: s.allApplied,
 	})
+	if err := s.bootstrap(); err != nil {
+		return err
+	}
 	// The store's lock says that the directory is this process's alone.
-	return errors.Join(s.bootstrap(), l.clean(), git.LinkHook(l.hooks(), c.Binary))
+	return errors.Join(l.clean(), git.LinkHook(l.hooks(), c.Binary))
 }
 
 // bootstrap makes a group of this server alone, if it is the one that made the
 // cluster. Who joined one gets its group from the others.
 func (s *Server) bootstrap() error {
 	_, err := os.Stat(s.layout.joined())
-	if errors.Is(err, fs.ErrNotExist) {
-		return s.Store.Bootstrap()
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	return err
+	if found, err := s.Store.HasState(); found || err != nil {
+		return err
+	}
+	if s.layout.wasUsed() {
+		return s.layout.errLost(store.LogPath(s.layout.raft()))
+	}
+	return s.Store.Bootstrap()
 }
 
 // addressesOf returns the addresses at which a node may be, for this server its own listener's.
@@ -275,7 +284,7 @@ const renewCheck = time.Minute
 func (s *Server) renew(ctx context.Context) error {
 	for wait.Sleep(ctx, renewCheck) == nil {
 		n := s.node.Load()
-		if time.Now().Before(n.RenewAt()) {
+		if !n.NeedsRenewal(time.Now()) {
 			continue
 		}
 		fresh, err := s.trust.issueNode(s.layout, n.ID, s.sans, time.Now())

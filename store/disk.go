@@ -21,7 +21,7 @@ type disk struct {
 	raft.LogStore
 	stable raft.StableStore
 	logger *slog.Logger
-	fault  func() error // Config.DiskFault
+	fault  func() error // see watchLog
 
 	mu      sync.Mutex
 	term    uint64 // not on disk yet; 0: none

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 
+	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
@@ -56,4 +58,30 @@ func intact(path string) (err error) {
 		err = errors.Join(err, fmt.Errorf("close raft log: %w", closed))
 	}
 	return err
+}
+
+// LogPath returns the file with the Raft log of the store in dir.
+func LogPath(dir string) string { return filepath.Join(dir, logFile) }
+
+// HasState reports whether the store was ever bootstrapped or has received anything. Call it before Run.
+func (s *Store) HasState() (bool, error) {
+	return raft.HasExistingState(s.stores.disk, s.stores.disk, s.stores.snapshots)
+}
+
+// watchLog returns a check that fails while path is not the log that was just opened: a write to a deleted file
+// succeeds, and is lost. The check then calls fault, which may be nil.
+func watchLog(path string, fault func() error) (func() error, error) {
+	opened, err := os.Stat(path)
+	if err != nil {
+		return nil, fmt.Errorf("open raft log: %w", err)
+	}
+	return func() error {
+		if now, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(opened, now) {
+			return fmt.Errorf("%s was deleted, moved or replaced while paas was running", path)
+		}
+		if fault == nil {
+			return nil
+		}
+		return fault()
+	}, nil
 }

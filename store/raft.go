@@ -63,7 +63,7 @@ func openStores(c Config) (*stores, error) {
 	if err := ownSnapshots(c.Dir); err != nil {
 		return nil, fmt.Errorf("open store: %w", err)
 	}
-	path := filepath.Join(c.Dir, logFile)
+	path := LogPath(c.Dir)
 	if err := intact(path); err != nil {
 		return nil, err
 	}
@@ -79,10 +79,14 @@ func openStores(c Config) (*stores, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open snapshots: %w", err), bolt.Close())
 	}
+	inPlace, err := watchLog(path, c.DiskFault)
+	if err != nil {
+		return nil, errors.Join(err, bolt.Close())
+	}
 	reserve := func() { reserveLog(path) }
 	reserve()
 	return &stores{
-		disk:      &disk{LogStore: bolt, stable: bolt, logger: c.Logger, reserve: reserve, fault: c.DiskFault},
+		disk:      &disk{LogStore: bolt, stable: bolt, logger: c.Logger, reserve: reserve, fault: inPlace},
 		snapshots: snapshots,
 		transport: c.transport(),
 		close:     bolt.Close,

@@ -82,8 +82,26 @@ func Open(passphrase cluster.Redacted, r io.Reader) (*Reader, error) {
 	if b.Snapshot, err = io.ReadAll(state); err != nil {
 		return nil, Explain(fmt.Errorf("read backup: %w", err))
 	}
-	b.header, b.State, err = codec.ReadBackup(bytes.NewReader(b.Snapshot))
-	return b, err
+	if b.header, b.State, err = codec.ReadBackup(bytes.NewReader(b.Snapshot)); err != nil {
+		return nil, err
+	}
+	return b, b.checkKey()
+}
+
+// PurposeCA is the encryption purpose of the key of the cluster's CA.
+const PurposeCA = "settings/ca"
+
+// checkKey decrypts the one secret that every cluster has.
+func (b *Reader) checkKey() error {
+	sealer, err := identity.NewSealer(b.SealKey)
+	if err == nil {
+		_, err = sealer.Open(b.State.Settings().CAKey, PurposeCA)
+	}
+	if err != nil {
+		return Damaged("its encryption key does not decrypt its secrets").
+			WithHint("use an older backup, from before seal.key was replaced; in a bucket, choose one with --backup ID").Wrap(err)
+	}
+	return nil
 }
 
 // Each calls take for every part after the state, and returns the summary of the whole backup.
