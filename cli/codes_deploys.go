@@ -95,7 +95,7 @@ var deployCodes = []codeHelp{
 		"The source contains paths or symlinks that point outside it, or exceeds the size limit.",
 		"Exclude unneeded files with .gitignore. See the limits: `paas help limits`"},
 	{"build_time", "A build step exceeded the build time limit.",
-		"Speed up the build, or start the server with a higher --build-time."},
+		"Speed up the build, or raise the limit: `paas settings set build-time=40m`"},
 	{"build_network", "The build network is invalid.", "Use default, host or none: `paas server --build-network default`"},
 	{"store image_copies image_content images",
 		"The image could not be stored, replicated to a majority of the servers, found, or deleted.",

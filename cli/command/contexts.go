@@ -15,6 +15,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"paas/cluster"
+	"paas/identity"
 )
 
 // Settings are the command line's own files, in PAAS_HOME:
@@ -332,4 +333,16 @@ func (in *Invocation) ContextNames() []string {
 		return nil
 	}
 	return slices.Sorted(maps.Keys(f.Context))
+}
+
+// SameCluster reports whether a context has the same cluster CA as t, as it has after a restore on another host.
+func (s Settings) SameCluster(name string, t *Target) bool {
+	saved, err := os.ReadFile(s.CAFile(name))
+	if err != nil {
+		return false
+	}
+	theirs, errTheirs := identity.ParseCertificate(saved)
+	ours, err := identity.ParseCertificate([]byte(t.CA))
+	// Several clusters may be behind proxies with one company's CA.
+	return err == nil && errTheirs == nil && ours.Equal(theirs) && slices.Contains(ours.Subject.Organization, "paas")
 }

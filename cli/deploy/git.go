@@ -103,7 +103,7 @@ func otherRemote(in *command.Invocation, old, at string) string {
 	return ""
 }
 
-// otherCluster reports whether a URL points to the server of another context.
+// otherCluster reports whether a URL points to the server of another cluster's context.
 func otherCluster(in *command.Invocation, at string) bool {
 	files, err := command.OpenSettings(in.Env)
 	if err != nil {
@@ -115,7 +115,8 @@ func otherCluster(in *command.Invocation, at string) bool {
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		if t := (&command.Target{Server: f.Context[name].Server,
-			Others: f.Context[name].Servers}); name != in.Target.Name && t.Server != in.Target.Server && t.RemoteApp(at) != "" {
+			Others: f.Context[name].Servers}); name != in.Target.Name && t.Server != in.Target.Server && t.RemoteApp(at) != "" &&
+			!files.SameCluster(name, in.Target) {
 			return true
 		}
 	}

@@ -69,9 +69,9 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 	link := LinkRemote
 	if in.Bool("ssh") {
 		link = linkSSHRemote
-		if now := in.Target.RemoteApp(command.GitRemotes(ctx, root)[remote]); now != "" && in.Arg(0) == "" && !in.IsSet("app") {
-			name = now
-		}
+	}
+	if now := in.Target.RemoteApp(command.GitRemotes(ctx, root)[remote]); now != "" && in.Arg(0) == "" && !in.IsSet("app") {
+		name = now
 	}
 	app, err := in.Client.App(ctx, name)
 	if err != nil {

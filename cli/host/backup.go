@@ -43,7 +43,7 @@ func BackupVerb() *command.Verb {
 					"paas backup create all.backup --with-images"}},
 			{Name: "restore", Summary: "restore a backup into a new data directory", Args: "FILE|URL",
 				Takes: command.One, Run: restoreBackup,
-				Flags: append(restoreFlags(),
+				Flags: append(RestoreFlags(),
 					&cli.StringFlag{Name: "data", Usage: "`DIR`: data directory of the new server; must be empty"}),
 				About: "Run this on the new server's host before you start the server. Then start the server with the same\n" +
 					"directory; it prints a login command. The restored cluster has the same identity, so stop the\n" +

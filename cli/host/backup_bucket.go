@@ -3,7 +3,6 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -11,24 +10,25 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
 	"paas/server"
 )
 
-// bucketSource reads those restoreFlags that the command has.
-func bucketSource(in *command.Invocation, url string) (from server.BucketSource, err error) {
-	from.Backup = in.String("backup")
-	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
-		return from, cluster.Invalid("backup", "--wait-for-hosts is not a valid duration").
-			WithHint("for example: --wait-for-hosts 10m")
+// bucketSource is ReadRestore for package server.
+func bucketSource(in *command.Invocation, url string) (server.BucketSource, error) {
+	r, err := ReadRestore(in, url)
+	if err != nil {
+		return server.BucketSource{}, err
 	}
-	if from.Bucket, from.Secret, err = in.BucketAt(url); err != nil {
-		return from, err
-	}
-	from.Passphrase, err = backupPassphrase(in)
-	return from, err
+	return sourceOf(r), nil
+}
+
+func sourceOf(r *service.Restore) server.BucketSource {
+	return server.BucketSource{Bucket: &cluster.Bucket{URL: r.URL, KeyID: r.KeyID, Region: r.Region, CA: r.CA},
+		Secret: r.Secret, Passphrase: r.Passphrase, Backup: r.Backup, Wait: r.Wait}
 }
 
 func listBucket(ctx context.Context, in *command.Invocation) error {
@@ -81,43 +81,57 @@ func printBucketContents(o *display.Output, b *server.BucketBackup) {
 
 // restoreBucket fills dir from the bucket at url.
 func restoreBucket(ctx context.Context, in *command.Invocation, dir, url string) error {
-	from, err := bucketSource(in, url)
+	from, err := ReadRestore(in, url)
 	if err != nil {
 		return err
 	}
 	in.Out.Notef("Reading the backup from %s …\n", url)
-	b, err := server.RestoreBucket(ctx, dir, from)
+	b, err := fillFromBucket(ctx, dir, from)
 	if err != nil {
-		return err
-	}
-	if err := identity.WriteFile(filepath.Join(dir, restoredMark), []byte(url)); err != nil {
 		return err
 	}
 	return in.Print(struct {
 		Data string `json:"data"`
 		*server.BucketBackup
-	}{dir, b}, func(o *display.Output) {
-		o.Done("%s restored from backup %s, %s%s", dir, b.Backup.ID, format.Count(b.Apps, "app"), withImages(b.Verified))
-		printBucketContents(o, b)
-		if len(b.Volumes) > 0 {
-			o.Notef("The server waits %s for nodes that still have these volumes, then restores the rest from the "+
-				"bucket.\n", from.Wait)
-			o.Notef("Follow the progress: paas events --all\n")
-		}
-	})
+	}{dir, b}, func(o *display.Output) { printRestored(o, dir, b, from) })
+}
+
+// Restore fills dir from a bucket for "paas install", and reports the result as progress.
+func Restore(ctx context.Context, in *command.Invocation, dir string, from *service.Restore) error {
+	b, err := fillFromBucket(ctx, dir, from)
+	if err == nil && !in.Out.JSON {
+		printRestored(in.Out, dir, b, from)
+	}
+	return err
+}
+
+func fillFromBucket(ctx context.Context, dir string, from *service.Restore) (*server.BucketBackup, error) {
+	b, err := server.RestoreBucket(ctx, dir, sourceOf(from))
+	if err != nil {
+		return nil, err
+	}
+	return b, identity.WriteFile(filepath.Join(dir, restoredMark), []byte(from.URL))
+}
+
+func printRestored(o *display.Output, dir string, b *server.BucketBackup, from *service.Restore) {
+	o.Done("%s restored from backup %s, %s%s", dir, b.Backup.ID, format.Count(b.Apps, "app"), withImages(b.Verified))
+	printBucketContents(o, b)
+	if len(b.Volumes) > 0 {
+		o.Notef("The server waits %s for nodes that still have these volumes, then restores the rest from the "+
+			"bucket.\n", from.Wait)
+		o.Notef("Follow the progress: paas events --all\n")
+	}
 }
 
 // restoredMark is the file in a data directory that names the bucket from which it was restored.
-const restoredMark = "restored-from"
+const restoredMark = service.RestoredFile
 
 // checkRestore rejects invalid combinations of a server's restore flags before anything starts.
 func checkRestore(in *command.Invocation, join *identity.JoinString) error {
 	url := in.String("restore")
 	switch {
-	case url == "" && in.IsSet("passphrase-file"):
-		return cluster.Invalid("bucket", "--passphrase-file requires a bucket URL").WithHint("add: --restore URL")
 	case url == "":
-		return noBucketFlags(in, "add: --restore URL")
+		return NoRestoreFlags(in)
 	case join != nil:
 		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").
 			WithHint("omit either --restore or --join")
@@ -126,8 +140,11 @@ func checkRestore(in *command.Invocation, join *identity.JoinString) error {
 	return err
 }
 
-// restoreAndLock locks a server's data directory. A restore comes first, because it needs the directory empty.
+// restoreAndLock locks a server's data directory. A restore, or the refusal to create a cluster, comes first.
 func restoreAndLock(ctx context.Context, in *command.Invocation, dir string) (*command.DataLock, error) {
+	if err := checkNoLostCluster(ctx, in, dir); err != nil {
+		return nil, err
+	}
 	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
 	if url := in.String("restore"); url != "" && string(was) == url {
 		in.Out.Notef("%s is already restored; --restore is no longer needed.\n", dir)

@@ -43,7 +43,7 @@ const accessPurpose = "up's access"
 func accessFile(dir string) string { return filepath.Join(dir, "up.access") }
 
 func accessSealer(dir string) (*identity.Sealer, error) {
-	key, err := identity.LoadOrCreateSealKey(filepath.Join(dir, "seal.key"))
+	key, err := identity.LoadSealKey(filepath.Join(dir, "seal.key"))
 	if err != nil {
 		return nil, err
 	}

@@ -92,10 +92,12 @@ func ServerVerb() *command.Verb {
 			telemetryFlag(),
 			joinFlag(),
 			releaseKeyFlag(),
+			&cli.StringSliceFlag{Name: "ignore-cluster",
+				Usage: "`ID`: create a new cluster although Docker has traces of this one, or of all; repeatable"},
 			&cli.StringFlag{Name: "restore", Usage: "`URL`: restore the cluster from this bucket before the first start"},
 			trustFlag(),
 			http3Flag(),
-		}, slices.Concat(restoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
+		}, slices.Concat(RestoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
 		Examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
 			"paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b --join 'paas://…'"}}
 }

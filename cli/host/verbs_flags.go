@@ -89,8 +89,8 @@ func sourceFlags() []cli.Flag {
 		&cli.StringFlag{Name: "backup", Usage: "`ID`: backup in the bucket to use; defaults to the latest"})
 }
 
-// restoreFlags returns the flags of a restore from a bucket.
-func restoreFlags() []cli.Flag {
+// RestoreFlags returns the flags of a restore from a bucket.
+func RestoreFlags() []cli.Flag {
 	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
 		Usage: "`DURATION`: how long to wait for nodes that still have volumes before restoring those from the bucket"})
 }

@@ -48,18 +48,24 @@ func install(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	defer t.close()
+	if name := in.String("context"); r.Restore != nil && slices.Contains(in.ContextNames(), name) {
+		return cluster.Conflict("context", "context %s already exists", name).
+			WithHint("omit --context; the contexts of the restored cluster follow it automatically")
+	}
 	if name := in.String("context"); !t.installed() && r.Join == "" && slices.Contains(in.ContextNames(), name) {
 		return cluster.Conflict("context", "context %s already exists", name).
 			Because("without --join, the host would become a new cluster with that name").
 			WithHint("add --join server or --join agent, or choose another name")
 	}
-	if !t.installed() && r.Join == "" && r.Values("domain") == nil && !r.DryRun && in.MayAsk() {
-		if err := in.Confirm(ctx, "No --domain given, and it cannot be changed later. Use a free name from sslip.io?"); err != nil {
+	if !t.installed() && r.Join == "" && r.Restore == nil && r.Values("domain") == nil && !r.DryRun && in.MayAsk() {
+		if err := in.Confirm(ctx, "No --domain given. Use a free name from sslip.io?"); err != nil {
 			return err
 		}
 	}
 	t.locate(ctx, r)
-	r.LoggedIn = loggedIn(in)
+	if r.Restore == nil { // a backup may be older than the saved token
+		r.LoggedIn = loggedIn(in)
+	}
 	if err := j.admit(ctx, r, t); err != nil {
 		return err
 	}

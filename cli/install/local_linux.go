@@ -53,6 +53,9 @@ func (l local) perform(ctx context.Context, r *service.Request, _ string) (*serv
 		Run:  service.Run, Console: service.AskConsole, Has: hasProgram, Inspect: inspect,
 		CheckDocker: checkDocker, CheckPort: host.CheckFree, CheckJoin: api.CheckJoinAt, CheckFlags: host.CheckNodeFlags,
 		FreeBytes: freeBytes, SourceAddress: sourceAddress, Lookup: lookup,
+		Restore: func(ctx context.Context, dir string, from *service.Restore) error {
+			return host.Restore(ctx, l.in, dir, from)
+		},
 		Notef: l.in.Out.Notef, Warnf: l.in.Out.Warnf,
 	}
 	if r.Uninstall {

@@ -73,6 +73,10 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 			o.Done("logged in on context %s", s.Context)
 			o.Printf("  Apps       https://APP.%s\n  Dashboard  %s\n", s.Domain, s.Dashboard)
 			o.Notef("  The link signs you in once, within 10 minutes. Expect a certificate warning.\n")
+			if r.Restore != nil {
+				printAfterRestore(o, s.Domain)
+				return
+			}
 			o.Next("paas sample hello && cd hello && paas apps create && git push paas main")
 		case r.Join != "" && len(s.Steps) > 0:
 			o.Next("paas nodes")
@@ -82,7 +86,8 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 
 // login exchanges the node's one-time token, and saves the context.
 func login(ctx context.Context, in *command.Invocation, r *service.Request, n *service.Node, s *summary) error {
-	if _, err := command.OpenSettings(in.Env); err != nil { // as under cloud-init
+	files, err := command.OpenSettings(in.Env)
+	if err != nil { // as under cloud-init
 		in.Out.Warnf("not logged in, because HOME is not set; the login command is in: journalctl -u paas")
 		return nil
 	}
@@ -95,6 +100,11 @@ func login(ctx context.Context, in *command.Invocation, r *service.Request, n *s
 		Server: "https://" + net.JoinHostPort(address, port), CA: n.CA, Token: cluster.Redacted(n.Token)}
 	if _, err := auth.SaveLogin(ctx, in, t); err != nil {
 		return err
+	}
+	if r.Restore != nil {
+		if err := followRestore(files, t); err != nil {
+			return err
+		}
 	}
 	client, err := t.Client(in.Version)
 	if err != nil {

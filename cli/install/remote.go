@@ -161,6 +161,9 @@ func (h *remote) perform(ctx context.Context, r *service.Request, version string
 	if err != nil {
 		return nil, err
 	}
+	if err := h.checkSupport(ctx, program, r); err != nil {
+		return nil, err
+	}
 	request, err := json.Marshal(r)
 	if err != nil {
 		return nil, err
@@ -195,6 +198,18 @@ func (h *remote) perform(ctx context.Context, r *service.Request, version string
 		return nil, result.Error
 	}
 	return result, nil
+}
+
+// checkSupport refuses a restore by an older paas, which would ignore it and create a new cluster.
+func (h *remote) checkSupport(ctx context.Context, program string, r *service.Request) error {
+	if r.Restore == nil {
+		return nil
+	}
+	help, err := h.ssh.output(ctx, nil, program+" install --help")
+	if err != nil || strings.Contains(help, "--restore") {
+		return err
+	}
+	return cluster.Conflict("install", "the paas on %s is too old for --restore", h.name()).WithHint("send a newer one: --binary FILE")
 }
 
 // provideBinary returns the shell word for the paas that carries out the request. That is the host's own unless the user

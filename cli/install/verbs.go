@@ -43,10 +43,12 @@ func Verb() *command.Verb {
 			&cli.BoolFlag{Name: "no-login", Usage: "do not log in to the host's cluster"},
 			&cli.StringFlag{Name: "context", Aliases: []string{"c"},
 				Usage: "`NAME`: context of the cluster to join, or the name for that of a new cluster"},
-		}, sharedFlags()...),
+			&cli.StringFlag{Name: "restore", Usage: "`URL`: rebuild a lost server from the backups in this bucket"},
+		}, append(host.RestoreFlags(), sharedFlags()...)...),
 		Examples: []string{"paas install root@203.0.113.10 --domain apps.example.com --acme-email ops@example.com",
 			"paas install root@203.0.113.11 --join server --zone b", "sudo paas install --set host-memory=2G --dry-run",
-			"paas install root@203.0.113.10 --set ssh=:2222"}}
+			"paas install root@203.0.113.10 --set ssh=:2222",
+			"paas install root@203.0.113.12 --restore https://s3.example.com/backups --key-id ID --passphrase-file key.txt"}}
 }
 
 // UninstallVerb returns the command "paas uninstall".
@@ -113,6 +115,9 @@ func readRequest(in *command.Invocation) (*service.Request, error) {
 	}
 	var err error
 	if r.Set, err = readSettings(in); err != nil {
+		return nil, err
+	}
+	if r.Restore, err = readRestore(in); err != nil {
 		return nil, err
 	}
 	for _, name := range r.Unset {

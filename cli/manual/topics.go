@@ -66,6 +66,7 @@ var commandRefs = []struct{ names, ref string }{
 	{"maintenance traffic", "router.md"},
 	{"plan apply export templates", "compose.md"},
 	{"promote", "pipelines.md#promote-from-staging-to-production"},
+	{"settings", "settings.md"},
 	{"reviews", "review-apps.md"},
 	{"ps run runs exec cp proxy", "processes.md"},
 	{"source", "sources.md"},

@@ -206,7 +206,7 @@ func acmeNote(d *api.DomainInfo) string {
 	if d.Host.Private() {
 		return ""
 	}
-	return "\n               (for public certificates, start the server with --acme-email ADDRESS)"
+	return "\n               (for public certificates: paas settings set acme-email=EMAIL)"
 }
 
 func removeDomain(ctx context.Context, in *command.Invocation) error {

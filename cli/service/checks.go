@@ -34,7 +34,7 @@ func (in *installation) checkIdentity() error {
 		return refused.Because("--join cannot change its role to %s", r.Join)
 	case domain != nil && in.old.get("domain") != "" && domain[0] != in.old.get("domain"):
 		return refused.Because("--domain applies only to a new cluster").
-			WithHint("give an app another domain: paas domains add DOMAIN")
+			WithHint("change the base domain: paas settings set domain=DOMAIN")
 	}
 	return nil
 }

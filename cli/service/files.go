@@ -132,7 +132,7 @@ func (in *installation) startStep() step {
 	if in.active {
 		s.text = "restart paas and wait until it is healthy"
 	}
-	isNew := !in.exists(in.next.dataDir())
+	isNew := !in.exists(in.next.dataDir()) && in.request.Restore == nil
 	s.undo = func(ctx context.Context) error {
 		in.stopped = true
 		err := in.command(systemctl("stop", "paas"))(ctx)
@@ -175,7 +175,7 @@ func (in *installation) start(ctx context.Context) error {
 	}
 	log, _ := in.Run(ctx, "journalctl", "--unit=paas", "--identifier=paas", "--output=cat", "--no-pager",
 		fmt.Sprintf("--since=@%d", began.Unix())) // the hint names the command
-	e = e.Because("its last messages were:\n%s", lastLines(log, 4)).WithHint("read the whole log on the host: journalctl -u paas")
+	e = e.Because("its last messages were:\n%s", lastLines(log, 8)).WithHint("read the whole log on the host: journalctl -u paas")
 	if in.join != nil {
 		e.Hint += "\nif the cluster lists this host, remove it: paas nodes remove NODE"
 	}

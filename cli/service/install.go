@@ -39,7 +39,7 @@ func (h *Host) Install(ctx context.Context, r *Request) (*Result, error) {
 	if err := in.inspect(ctx); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(in.checkIdentity(), in.checkDowngrade(), in.chooseSettings()); err != nil {
+	if err := cmp.Or(in.checkIdentity(), in.checkRestore(), in.checkDowngrade(), in.chooseSettings()); err != nil {
 		return nil, err
 	}
 	if err := cmp.Or(in.checkDisk(), in.checkPorts(), in.checkDNS(ctx)); err != nil {
@@ -61,7 +61,8 @@ func (h *Host) Install(ctx context.Context, r *Request) (*Result, error) {
 	}
 	result.Node, err = in.describeNode(ctx)
 	if domain := r.Values("domain"); err == nil && domain != nil && domain[0] != result.Node.Domain {
-		h.Warnf("--domain applies only to a new cluster; this one has %s", result.Node.Domain)
+		h.Warnf("--domain applies only to a new cluster; this one has %s; to change it: paas settings set domain=%s",
+			result.Node.Domain, domain[0])
 	}
 	return result, err
 }
@@ -116,6 +117,9 @@ func (in *installation) chooseSettings() (err error) {
 	if in.next, err = r.apply(in.old); err != nil {
 		return err
 	}
+	if r.Restore != nil && in.next.role() != "server" {
+		in.next = in.next.withVariable("PAAS_MODE", "server")
+	}
 	if in.node != nil && in.node.Role.String() != in.next.role() { // the settings were lost, but not the data
 		in.next = in.next.withVariable("PAAS_MODE", in.node.Role.String())
 	}
@@ -129,7 +133,7 @@ func (in *installation) chooseSettings() (err error) {
 	if in.node == nil && r.Join != "" && in.join == nil && !r.DryRun {
 		return cluster.Invalid("join", "no join token for this host").WithHint("create one: paas join create")
 	}
-	if in.node == nil {
+	if in.node == nil || r.Restore != nil && in.old == "" { // an earlier run may have failed after the restore
 		if err := in.addDefaults(); err != nil {
 			return err
 		}
@@ -166,7 +170,7 @@ func (in *installation) addDefaults() (err error) {
 			return err
 		}
 	}
-	if r.Join == "" && in.next.get("domain") == "" && in.next.variable("PAAS_JOIN") == "" && advertised.IsValid() {
+	if r.Join == "" && r.Restore == nil && in.next.get("domain") == "" && in.next.variable("PAAS_JOIN") == "" && advertised.IsValid() {
 		ip := append(slices.Clone(r.PublicIPs), advertised)[0]
 		domain := strings.NewReplacer(".", "-", ":", "-").Replace(ip.StringExpanded()) + ".sslip.io"
 		in.Notef("Apps will be at APP.%s, a name from the public DNS service sslip.io; to use your own: --domain DOMAIN\n", domain)
@@ -200,7 +204,7 @@ func (in *installation) plan(ctx context.Context) ([]step, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := in.fileSteps()
+	files := append(in.restoreSteps(), in.fileSteps()...)
 	steps = slices.Concat(steps, dependencies, files)
 	if _, disabled := in.Run(ctx, systemctl("is-enabled", "paas")...); in.unit == "" || disabled != nil {
 		steps = append(steps, step{text: "enable the service", do: in.command(systemctl("enable", "paas")),

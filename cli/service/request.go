@@ -16,6 +16,8 @@ type Request struct {
 	JoinToken string `json:"join_token,omitempty"`
 	// Cluster is the CA fingerprint of the cluster to join, if it is known.
 	Cluster string `json:"cluster,omitempty"`
+	// Restore is the backup from which the host becomes a server; nil for none.
+	Restore *Restore `json:"restore,omitempty"`
 	// Set replaces the values of the flags that it names, but adds release keys. Unset removes flags.
 	Set   []Flag   `json:"set,omitempty"`
 	Unset []string `json:"unset,omitempty"`

@@ -60,6 +60,8 @@ type Host struct {
 	Lookup func(ctx context.Context, name string) ([]netip.Addr, error)
 	// Console asks the node in a data directory about itself, like the function AskConsole.
 	Console func(ctx context.Context, dataDir string, q ConsoleQuery) (*Node, error)
+	// Restore fills an empty data directory from a backup.
+	Restore func(ctx context.Context, dataDir string, from *Restore) error
 	// Notef reports progress, and Warnf a problem that does not stop the installation.
 	Notef, Warnf func(format string, args ...any)
 }

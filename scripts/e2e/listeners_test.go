@@ -40,7 +40,7 @@ func TestListeners(t *testing.T) {
 		h := placeHost(t)
 		t.Cleanup(h.purge)
 		h.log = &bytes.Buffer{}
-		h.cmd = h.command(context.Background(), h.bin, "server", "--data", h.data, "--http", h.httpAddr, "--https", h.httpsAddr, "--listen", h.listen)
+		h.cmd = h.command(context.Background(), h.bin, "server", "--ignore-cluster", "all", "--data", h.data, "--http", h.httpAddr, "--https", h.httpsAddr, "--listen", h.listen)
 		h.cmd.Env, h.cmd.Stdout, h.cmd.Stderr = h.env(), h.log, h.log
 		h.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		if err := h.cmd.Start(); err != nil {
