@@ -5,6 +5,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/server/adoption"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -50,7 +51,8 @@ func (s *Manager) Part() control.Part {
 		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
 		API: func(all *api.Services) {
 			all.Databases, all.Backups, all.Links = s, backupService{a, s}, linkService{s.Deployer, s.scripts}
-			all.Volumes = &volumeService{s.Plane, a.volumes}
+			all.Volumes = adoption.New(s.Plane, adoption.Config{Volumes: &volumeService{s.Plane, a.volumes}, Nodes: a.sessions,
+				Filled: a.volumes.NoteFilled})
 		},
 		Metrics: func(*cluster.State) []metric.SampleSet { return s.readings() },
 	}
