@@ -63,7 +63,7 @@ func (s *Spaces) worst(node cluster.NodeID) (worst cluster.Space) {
 const codeDiskFull = "disk_full"
 
 // freeSpace is the hint for a full host.
-const freeSpace = "builds resume when there is room; " + cluster.FreeSpaceAdvice
+const freeSpace = "builds resume when there is room;\n" + cluster.FreeSpaceAdvice
 
 // CheckRoom returns an error if a file system of the build node is full. Operations that write much data call it
 // first.
