@@ -66,6 +66,7 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []rest.Route, error) {
 	addLogRoutes(t, cfg.Services.Logs)
 	addOutputRoutes(t, cfg.Services.Output)
 	addRegistryRoutes(t, cfg.Services.Registries)
+	addDiskRoutes(t, cfg.Services.Disks)
 	addDrainRoutes(t, cfg.Services.Drains)
 	addCacheRoutes(t, cfg.Services.Caches)
 	addTerminalRoutes(t, cfg.Services.Terminals)

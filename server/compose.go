@@ -78,7 +78,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		deployer.Part(checkout),
 		registries.New(p, registries.Config{Check: s.images.CheckLogin}).Part(),
 		manager.Part(),
-		s.fleet.DiskGuard(deployer.StopBuilds, manager.Trim),
+		s.diskPart(deployer.StopBuilds, manager.Trim),
 		s.observer.Part(),
 		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),

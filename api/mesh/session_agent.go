@@ -208,6 +208,7 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 			"connect": attached(s.calls.Connect),
 			"cache":   unary(s.calls.Cache),
 		}
+		addAdoptionMethods(methods, s.calls)
 		if s.volume != nil {
 			methods["volume"] = attached(s.volume)
 		}
