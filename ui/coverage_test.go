@@ -27,7 +27,7 @@ var withoutPage = map[string]string{
 	"they produce a file for the CLI; the Backups page sets up scheduled backups":                              "backup export export-project export-config",
 	"they recover from a lost disk or a restored cluster, which starts with commands on a host": `list-orphaned-volumes adopt-volume
 		destroy-orphaned-volume accept-volume-loss`,
-	"servers free their disks automatically, and the page of a node shows how full they are": "show-disk free-disk",
+	"servers free their disks automatically, and the list of nodes shows how full they are": "show-disk free-disk",
 	"pages show the same through lists that update live":                                     "show-build follow-events watch-drain",
 	"the statistics of the response cache are for tuning it with the CLI":                    "show-cache",
 }
