@@ -144,6 +144,29 @@ func TestANewLeaderFinishesACopy(t *testing.T) {
 	}
 }
 
+func TestANewLeaderFinishesARestoreInPlace(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, source, other := withTwoNodes(t, "web: ok\n")
+		h.agent.disk.write(source.ID, "all files")
+		if _, err := h.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpNow}, nil); err != nil {
+			t.Fatal(err)
+		}
+		h.agent.disk.write(source.ID, "damaged files")
+		p := startCopy(h, other, "blog", func(ctx context.Context, c *api.Client) error {
+			return errorOf(c.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, InPlace: true, Node: string(other.agent.node.ID)}, nil))
+		})
+		p.changeLeader()
+		p.awaitEnd("volume data restored")
+		p.wantFiles("blog", "data")
+		h.awaitVolume("data-old", "has the old data", func(v *api.VolumeInfo) bool { return v.ID == source.ID })
+		h.awaitVolume("data", "is used", inUse)
+		h.await("the restored data has a backup, although it has no schedule", func() bool {
+			all, _ := h.client.Archives(t.Context(), "blog")
+			return slices.ContainsFunc(all, func(x api.ArchiveInfo) bool { return x.Volume == "data" && x.EndedAt.IsZero() && len(x.Spans) > 0 })
+		})
+	})
+}
+
 func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, source, other := withTwoNodes(t, "web: ok\n")

@@ -24,7 +24,7 @@ func LeftBehind(v *api.VolumeInfo, node string) string {
 // giveUpAdvice is the command that continues without a volume whose node was removed. A service cannot detach one.
 func giveUpAdvice(v *api.VolumeInfo) string {
 	if v.Service {
-		return "paas databases restore " + string(v.App) + " NEW"
+		return "paas databases restore " + string(v.App) + " --in-place"
 	}
 	return cluster.DetachAdvice(v.App, v.Name)
 }
@@ -116,9 +116,9 @@ func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.Proce
 
 // RecoveryOptions returns the ways to recover from the loss of v's data, with their commands.
 func RecoveryOptions(v *api.VolumeInfo) string {
-	restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, v.App)
+	restore := fmt.Sprintf("paas volumes restore %s --in-place -a %s", v.Name, v.App)
 	if v.Service {
-		restore = fmt.Sprintf("paas databases restore %s NEW", v.App)
+		restore = fmt.Sprintf("paas databases restore %s --in-place", v.App)
 	}
 	return "mount its disk again, restore a backup (" + restore + "), or start empty: " +
 		cluster.AcceptLossAdvice(v.App, string(v.Name))

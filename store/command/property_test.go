@@ -88,7 +88,8 @@ func (g *commands) drawConfig() Command {
 
 func (g *commands) drawRelease() Command {
 	if rapid.IntRange(0, 3).Draw(g.t, "rollback") == 0 {
-		return Rollback{By: g.by(), App: g.app(), To: cluster.ReleaseVersion(rapid.IntRange(0, 4).Draw(g.t, "to"))}
+		return Rollback{By: g.by(), App: g.app(), To: cluster.ReleaseVersion(rapid.IntRange(0, 4).Draw(g.t, "to")),
+			Keep: pick(g.t, "keep", nil, []string{"A"})}
 	}
 	c := CreateRelease{By: g.by(), App: g.app(), Description: "Deploy", Image: testImage, Processes: g.processes(), DefaultConfig: g.config()}
 	if rapid.Bool().Draw(g.t, "canary") {

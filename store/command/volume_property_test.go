@@ -30,7 +30,7 @@ func (g *commands) drawVolume() Command {
 	case 7, 8, 9:
 		return g.drawVolumeRecovery(app, name)
 	case 14:
-		return JoinProject{By: g.by(), App: app, Member: cluster.ProjectMember{Name: "shop", Service: "any"}}
+		return JoinProject{By: g.by(), App: app, Member: cluster.ProjectMember{Name: "shop", Service: "any"}, Secrets: g.config()}
 	case 15:
 		return AttachVolume{By: g.by(), App: app, Name: name, Guest: g.app(), Process: g.typ(), Path: "/in", Share: true}
 	case 16:
@@ -60,7 +60,8 @@ func (g *commands) drawCopy(app cluster.AppName, name cluster.VolumeName) Comman
 	switch rapid.IntRange(0, 3).Draw(g.t, "copy command") {
 	case 0:
 		kind := pick(g.t, "kind", cluster.CopyMove, cluster.CopyClone, cluster.CopyRestore, cluster.CopyService)
-		return BeginCopy{By: g.by(), App: app, Name: g.volume(), Node: g.node(), Copy: cluster.VolumeCopy{ID: id, Kind: kind, From: name}}
+		return BeginCopy{By: g.by(), App: app, Name: g.volume(), Node: g.node(), Copy: cluster.VolumeCopy{ID: id, Kind: kind, From: name,
+			InPlaceOf: pick(g.t, "in place", "", cluster.VolumeID(g.id("vol")))}}
 	case 1:
 		return AttemptCopy{By: g.by(), ID: id}
 	case 2:

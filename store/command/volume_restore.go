@@ -24,7 +24,7 @@ func (c beginInPlace) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	old := d.State().VolumeByID(c.App, c.Copy.InPlaceOf)
-	if old == nil || old.Destroyed || old.Incomplete || old.Name != c.Copy.From {
+	if old == nil || old.Destroyed || old.Incomplete || old.Name != c.Copy.From || c.Service != nil || c.Copy.Kind == cluster.CopyMove {
 		return Outcome{}, volumeChanged(c.App, c.Copy.InPlaceOf)
 	}
 	err = cmp.Or(checkCopySource(d.State(), old), app.NoUpgrade(notRestored), noActiveDeployment(d, c.App))
