@@ -19,6 +19,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -514,6 +515,8 @@ type stubAgent struct {
 	// started has every assignment that it got. Replicas of the releases in crashing, such as "blog v3", crash.
 	started  []mesh.Assignment
 	crashing []string
+	// welcome has the settings that its router got last.
+	welcome atomic.Pointer[mesh.Welcome]
 }
 
 type stubReplica struct {
@@ -548,10 +551,11 @@ func (a *stubAgent) connect(ctx context.Context, s *Server) error {
 	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Heartbeat: a.disk.heartbeat, Volume: a.disk.copy, Logger: slog.New(slog.DiscardHandler), Hello: mesh.Hello{
 		Node: cluster.Node{ID: node.ID, Name: name, Zone: zone, Router: a.node == nil, Apps: true, Address: s.Addr().String(),
 			FeatureLevel: cluster.FeatureLevel, Arch: "amd64", MemoryBytes: 1 << 30, CPUMilli: 4000},
-		Observed: a.observed(nil)}})
+		Observed: a.observed(nil)}, OnWelcome: func(w mesh.Welcome) { a.welcome.Store(&w) }})
 	if err != nil {
 		return err
 	}
+	a.welcome.Store(new(sess.Welcome()))
 	a.mu.Lock()
 	a.sess = sess
 	a.mu.Unlock()

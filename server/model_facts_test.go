@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/api"
@@ -66,10 +67,16 @@ func (m *model) ask(app cluster.AppName, subjects ...string) {
 	}
 }
 
+// passTime advances the fake time, and waits for what that has caused.
+func passTime(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
 // settle waits until nothing is in progress.
 func (m *model) settle() (err error) {
 	for range 1500 {
-		time.Sleep(200 * time.Millisecond)
+		passTime(200 * time.Millisecond)
 		if err = m.busy(); err == nil {
 			return nil
 		}
@@ -269,7 +276,16 @@ func (m *model) write(v *cluster.Volume) string {
 	return content
 }
 
-// observeSettings records the cluster's settings, and those that each router has.
+// observeSettings records the cluster's settings, and requires that each router has them.
 func (m *model) observeSettings() error {
-	return nil
+	all, err := m.client().Settings(m.ctx())
+	for _, s := range all {
+		m.facts["setting "+s.Name] = s.Value
+	}
+	for _, h := range m.servers {
+		if got, want := h.agent.welcome.Load().ACME.Email, m.facts["setting acme-email"]; got != want || got == "" {
+			return fmt.Errorf("the router of %s has the ACME account %q, and the setting is %q", h.name, got, want)
+		}
+	}
+	return err
 }

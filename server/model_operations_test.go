@@ -54,6 +54,7 @@ func modelOperations() map[string]modelOperation {
 		"destroy and recreate": {1, (*model).recreate},
 		"review":               {1, (*model).review},
 		"end reviews":          {1, (*model).endReviews},
+		"change a setting":     {1, (*model).changeSetting},
 		"change the leader":    {2, (*model).changeLeader},
 		"restart the leader":   {1, (*model).restartLeader},
 	}
@@ -327,9 +328,9 @@ func (m *model) backUpAndDamage(app cluster.AppName) (v *cluster.Volume, good st
 	}
 	good = m.write(v)
 	_, err = m.client().BackUp(m.ctx(), app, v.Name, api.BackUp{Action: api.BackUpNow}, nil)
-	time.Sleep(time.Second)
+	passTime(time.Second)
 	at = time.Now()
-	time.Sleep(time.Second)
+	passTime(time.Second)
 	m.write(v)
 	return v, good, at, err
 }
@@ -409,7 +410,7 @@ func (m *model) review(_, b int) error {
 		return err
 	}
 	for range 600 {
-		time.Sleep(time.Second)
+		passTime(time.Second)
 		list, err := c.Reviews(m.ctx(), app)
 		switch {
 		case err != nil || list.Reviews[0].State == api.ReviewLive:
@@ -422,6 +423,12 @@ func (m *model) review(_, b int) error {
 }
 
 func (m *model) endReviews(int, int) error { return m.client().RemoveReviews(m.ctx(), m.names[0]) }
+
+func (m *model) changeSetting(a, b int) error {
+	name, value, _ := strings.Cut(fmt.Sprintf(pick([]string{"acme-email=ops%d@example.com", "trust-proxy=192.0.2.%d", "build-time=1%dm"}, a), b), "=")
+	m.asked = append(m.asked, "setting "+name)
+	return errorOf(m.client().ChangeSettings(m.ctx(), api.ChangeSettings{Set: map[string]cluster.Redacted{name: cluster.Redacted(value)}}))
+}
 
 func (m *model) changeLeader(int, int) error {
 	return m.withoutEffect(func(old *host) error { return old.server.Store.Step(m.ctx()) })
@@ -436,7 +443,7 @@ func (m *model) withoutEffect(endTerm func(*host) error) error {
 	m.frozen = true
 	m.takeStarted()
 	err := endTerm(m.leader())
-	time.Sleep(5 * steadyLead)
+	passTime(5 * steadyLead)
 	if started := m.takeStarted(); len(started) > 0 {
 		return fmt.Errorf("a replica of %s was replaced", started[0].App)
 	}

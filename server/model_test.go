@@ -73,7 +73,8 @@ func TestModelScenarios(t *testing.T) {
 		"a restore in place keeps links and schedules": {steps: []modelStep{{"restore a volume in place", 2, 0},
 			{"restore a database in place", 1, 0}, {"apply", 0, 1}, {"roll back", 2, 0}, {"change the leader", 0, 0},
 			{"rename a database", 0, 0}, {"restore a database in place", 0, 1}, {"restore a volume in place", 0, 1}}},
-		"a prune keeps secrets": {steps: []modelStep{{"prune", 0, 0}, {"restart the leader", 0, 0}, {"apply", 0, 0}, {"prune", 1, 0},
+		"secrets and settings survive": {steps: []modelStep{{"change a setting", 0, 0}, {"change a setting", 1, 0}, {"change a setting", 2, 0},
+			{"prune", 0, 0}, {"restart the leader", 0, 0}, {"apply", 0, 0}, {"prune", 1, 0},
 			{"apply", 0, 0}}},
 	} {
 		for _, s := range c.steps {

@@ -48,7 +48,7 @@ func TestTheSecretOfARemovedServiceNeedsAClusterRole(t *testing.T) {
 		}
 		file := "services:" + withKey("b")
 		h.wantPlan(file, "keeps the value that a removed service had", "!refusals")
-		h.client = h.as(string(token.Secret))
+		h.client = h.as(token.Text)
 		if plan, err := h.client.PlanProject(t.Context(), h.translate(file)); err != nil || len(plan.Refusals) == 0 {
 			t.Errorf("the plan is %+v, %v", plan, err)
 		}

@@ -37,6 +37,10 @@ func TestManualSettingsAreThoseOfTheServingRelease(t *testing.T) {
 	r.end(7, r.must(resize(7, "web", 8<<20)).Deployment, cluster.DeploymentFailed)
 	inherited(1 << 30)
 	r.end(8, r.must(Rollback{By: by(8), App: "blog", To: 1}).Deployment, cluster.DeploymentSucceeded)
+	inherited(1 << 30)
+
+	r.forceLevel(cluster.LevelProcessSettings) // the log of an older version must replay to the same state
+	r.end(9, r.must(Rollback{By: by(9), App: "blog", To: 1}).Deployment, cluster.DeploymentSucceeded)
 	inherited(0)
 }
 
