@@ -3,9 +3,12 @@ package server
 import (
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 
+	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
 )
@@ -88,6 +91,28 @@ func TestFollowerTrimsItsOwnDisk(t *testing.T) {
 		full.measured(5) // no news
 		if trims(g[at]) != 0 || trims(idle) != 0 {
 			t.Errorf("servers with room were trimmed, too: %d and %d times", trims(g[at]), trims(idle))
+		}
+	})
+}
+
+func TestTheDiskOfAFollowerCanBeShownAndFreed(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newGroup(t, 3)
+		at, others := g.leader()
+		follower := g[others[0]]
+		if err := os.WriteFile(follower.dir+"/builds/filler", []byte("12345"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		usage, err := g[at].client.FreeDisk(t.Context(), follower.name)
+		if err != nil || !slices.ContainsFunc(usage.Uses, func(u api.DiskUse) bool { return u.Kind == "build logs" && u.Bytes == 5 }) {
+			t.Errorf("got %+v, %v", usage, err)
+		}
+		_, err = g[at].client.DiskUsage(t.Context(), "nowhere")
+		wantKind(t, err, cluster.KindNotFound, "node")
+		follower.images.mu.Lock()
+		defer follower.images.mu.Unlock()
+		if follower.images.trimmed != 1 {
+			t.Errorf("the follower was trimmed %d times", follower.images.trimmed)
 		}
 	})
 }

@@ -208,3 +208,18 @@ func TestDoctorReportsCrashes(t *testing.T) {
 		}
 	}
 }
+
+func TestDataWithOneCopyIsListedWithItsRemedy(t *testing.T) {
+	data := cluster.Volume{App: "blog", Name: "data"}
+	found := checkCopies([]api.VolumeInfo{{Volume: data}, {Volume: data, SingleCopy: api.NoBackups},
+		{Volume: data, SingleCopy: api.BackupsOff}, {Volume: data, Service: true, SingleCopy: api.LocalBackups}})
+	want := []string{"paas backup storage set", "paas volumes backup data -a blog --schedule on", "paas backup storage set"}
+	if len(found) != len(want) {
+		t.Fatalf("got %+v", found)
+	}
+	for i, f := range found {
+		if f.State != "warning" || !strings.Contains(f.Text, "blog") || !strings.Contains(f.Hint, want[i]) {
+			t.Errorf("got %+v, want the hint %q", f, want[i])
+		}
+	}
+}

@@ -55,7 +55,7 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 		Action: "release.created", App: name, Text: fmt.Sprintf("%s created: %s", version, a.Info.Release.Description)}
 	a.Events = append([]cluster.Event{released}, m.pastRuns(name)...)
 	d.Apps, d.Events = append(d.Apps, a), append(d.Events, released)
-	d.Volumes = append(d.Volumes, api.VolumeInfo{NodeName: d.Nodes[0].Name, UsedBy: "web.1",
+	d.Volumes = append(d.Volumes, api.VolumeInfo{NodeName: d.Nodes[0].Name, UsedBy: "web.1", SingleCopy: api.BackupsOff,
 		Volume: cluster.Volume{ID: "v-1", App: name, Name: "uploads", Process: "web", Path: "/data", CreatedAt: m.now}},
 		api.VolumeInfo{NodeName: d.Nodes[0].Name, Volume: cluster.Volume{ID: "v-2", App: name, Name: "archive", CreatedAt: m.now}})
 	for k, x := range a.Allocations {

@@ -197,7 +197,7 @@ func (r *restoration) fill(ctx context.Context, progress *control.Report, v *clu
 	_, err := r.load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
 	if unrestorable(err) {
 		progress.Step("That failed; searching for the last time that can be restored")
-		if last, _ := r.fallback(ctx, v.Node, mesh.Assignment{App: v.App, Image: image}); last != nil { // else err says enough
+		if last, _ := r.fallback(ctx, v.Node, mesh.Assignment{App: v.App, Image: image}); last != nil { // else the first error is reported
 			to := last.moment
 			if last.pieces[0] != r.pieces[0] { // a later time would select the same full backup again
 				to = scheduler.Earlier(to, r.pieces[0].Time().Add(-time.Millisecond))
