@@ -44,8 +44,10 @@ type Resume struct {
 const (
 	// taskLines limits the lines of output that a task sends. Steps and warnings are always sent.
 	taskLines = 5000
-	// taskHeartbeat keeps proxies from closing the response of a silent task.
-	taskHeartbeat = 10 * time.Second
+	// taskHeartbeat keeps proxies from closing the response of a silent task, and tells task.js that it is alive.
+	taskHeartbeat = 3 * time.Second
+	// taskWriteTime is how long a browser may take to read.
+	taskWriteTime = 30 * time.Second
 	// taskGap marks the places in the page at which the progress and the outcome are inserted. User input cannot
 	// produce it, because it is markup.
 	taskGap = "<template></template>"
@@ -192,7 +194,7 @@ func (o *taskWriter) write(text string) {
 		o.started, text = true, o.parts[0]+text
 	}
 	rc := http.NewResponseController(o.w)
-	_ = rc.SetWriteDeadline(time.Now().Add(3 * taskHeartbeat)) // fails only on a dead connection
+	_ = rc.SetWriteDeadline(time.Now().Add(taskWriteTime)) // fails only on a dead connection
 	_, err := io.WriteString(o.w, text)
 	o.ended = err != nil || rc.Flush() != nil
 }
@@ -201,7 +203,7 @@ func (o *taskWriter) beat(ctx context.Context) {
 	for wait.Sleep(ctx, taskHeartbeat) == nil {
 		o.mu.Lock()
 		if o.started {
-			o.write("\n")
+			o.write("<!---->\n")
 		}
 		o.mu.Unlock()
 	}
