@@ -182,11 +182,17 @@ func resolve(doc, s schema) schema {
 	return s
 }
 
-// TestReleasedAPIStaysValid holds the document of the first release, commit f6c8638:
+// TestReleasedAPIStaysValid holds the documents of commits f6c8638 and 1f2dbb25 (format 3), made like this:
 //
 //	git show f6c8638:api/testdata/openapi.golden | gzip -9n >api/testdata/released.json.gz
 func TestReleasedAPIStaysValid(t *testing.T) {
-	f, err := os.Open("testdata/released.json.gz")
+	for _, name := range []string{"released", "format3"} {
+		t.Run(name, func(t *testing.T) { checkReleasedAPI(t, "testdata/"+name+".json.gz") })
+	}
+}
+
+func checkReleasedAPI(t *testing.T, file string) {
+	f, err := os.Open(file)
 	if err != nil {
 		t.Fatal(err)
 	}

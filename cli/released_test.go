@@ -6,6 +6,7 @@ import (
 	_ "embed"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,11 @@ import (
 //go:embed testdata/released.commands
 var released string
 
+// format3Commands is the same list for commit 1f2dbb25.
+//
+//go:embed testdata/format3.commands
+var format3Commands string
+
 // corrected are spellings that led to a wrong command. With a build as argument, "releases output" prints its log as
 // before.
 var corrected = map[string]string{"releases:output": "releases output"}
@@ -35,9 +41,14 @@ var corrected = map[string]string{"releases:output": "releases output"}
 // TestReleasedCommandsAreAccepted reads every command with every flag, as the program
 // does.
 func TestReleasedCommandsAreAccepted(t *testing.T) {
+	t.Run("f6c8638", func(t *testing.T) { checkReleasedCommands(t, released) })
+	t.Run("1f2dbb25", func(t *testing.T) { checkReleasedCommands(t, format3Commands) })
+}
+
+func checkReleasedCommands(t *testing.T, list string) {
 	var everywhere []string
 	commands := 0
-	for line := range strings.Lines(released) {
+	for line := range strings.Lines(list) {
 		line = strings.TrimSpace(line)
 		parts := strings.Split(line, "; ")
 		code, isExit := strings.CutPrefix(line, "exit ")
@@ -79,10 +90,11 @@ func checkExitCode(t *testing.T, line string) {
 // checkCommand tries a command under all its names, and each of its flags.
 func checkCommand(t *testing.T, names, takes string, flags []string) {
 	t.Helper()
+	root := verbs()
 	all := strings.Split(names, "|")
 	path := strings.Fields(all[0])
 	if takes == "-" {
-		if a, err := command.Arrange(verbs(), path); err != nil || a.Verb.Path() != all[0] {
+		if a, err := command.Arrange(root, path); err != nil || a.Verb.Path() != all[0] {
 			t.Errorf("paas %s is gone", all[0])
 		}
 		return
@@ -96,23 +108,25 @@ func checkCommand(t *testing.T, names, takes string, flags []string) {
 	}
 	for _, name := range append([]string{path[len(path)-1]}, all[1:]...) {
 		for _, n := range []int{least, most} {
-			accept(t, all[0], "", append(append(slices.Clone(path[:len(path)-1]), name), slices.Repeat([]string{"x"}, n)...), n)
+			accept(t, root, all[0], "", append(append(slices.Clone(path[:len(path)-1]), name), slices.Repeat([]string{"x"}, n)...), n)
 		}
 	}
 	for _, flag := range flags {
 		names, kind, _ := strings.Cut(flag, " ")
 		kind, variable, _ := strings.Cut(kind, " $")
+		value := map[string]string{"int": "7", "int64": "7", "float64": "1.5", "duration": "90s", "string": "x", "stringslice": "x"}[kind]
 		for name := range strings.SplitSeq(names, "|") {
 			words := append(slices.Clone(path), dashed(name))
-			if value := map[string]string{"int": "7", "duration": "90s", "string": "x", "stringslice": "x"}[kind]; value != "" {
+			if value != "" {
 				words = append(words, value)
 			}
-			accept(t, all[0], name, append(words, slices.Repeat([]string{"x"}, least)...), least)
+			accept(t, root, all[0], name, append(words, slices.Repeat([]string{"x"}, least)...), least)
 		}
 		if variable != "" {
-			t.Setenv(variable, "x")
-			accept(t, all[0], strings.Split(names, "|")[0],
+			t.Setenv(variable, cmp.Or(value, "true"))
+			accept(t, root, all[0], strings.Split(names, "|")[0],
 				append(slices.Clone(path), slices.Repeat([]string{"x"}, least)...), least)
+			_ = os.Unsetenv(variable) // Setenv restores it
 		}
 	}
 }
@@ -126,9 +140,8 @@ func dashed(flag string) string {
 
 // accept parses words as the program does, and checks the command's path, the number of arguments, and that flag is
 // set.
-func accept(t *testing.T, path, flag string, words []string, arguments int) {
+func accept(t *testing.T, root *command.Verb, path, flag string, words []string, arguments int) {
 	t.Helper()
-	root := verbs()
 	a, err := command.Arrange(root, words)
 	if err == nil {
 		err = command.CheckArity(a)
@@ -147,6 +160,9 @@ func accept(t *testing.T, path, flag string, words []string, arguments int) {
 	app := &cli.App{Name: "paas", Writer: io.Discard, ErrWriter: io.Discard, HideHelp: true, HideVersion: true,
 		ExitErrHandler: func(*cli.Context, error) {}}
 	for _, v := range root.Verbs {
+		if v.Name != strings.Fields(path)[0] {
+			continue
+		}
 		app.Commands = append(app.Commands, v.Command(func(_ context.Context, v *command.Verb, c *cli.Context) error {
 			ran = true
 			if v.Path() != path || c.Args().Len() != arguments || flag != "" && !c.IsSet(flag) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/api"
@@ -55,21 +56,17 @@ func TestTheVolumeOfAnImageKeepsItsData(t *testing.T) {
 		// Without its volume, the service is like one that an older version has applied.
 		for _, m := range h.server.Store.State().MountsOf("shop-db", cluster.ProcessMain) {
 			if m.Volume.Name != "data" {
-				h.proposeNow(command.DetachVolume{By: h.server.By(t.Context()), App: "shop-db", Name: m.Volume.Name})
+				detach := command.DetachVolume{By: h.server.By(t.Context()), App: "shop-db", Name: m.Volume.Name}
+				if _, err := h.server.Store.Propose(t.Context(), detach); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
+		time.Sleep(time.Minute)
+		synctest.Wait()
 		h.wantPlan(file("image: 'db:2'"), "a restart deletes its files", "!changes", "!refusals")
 		h.wantPlan(file("image: 'db:3'"), "refusals", "would delete its files in /var/lib/db/data")
 	})
-}
-
-// proposeNow stores a command, and waits for its effects.
-func (h *host) proposeNow(c command.Command) {
-	h.t.Helper()
-	if _, err := h.server.Store.Propose(h.t.Context(), c); err != nil {
-		h.t.Fatal(err)
-	}
-	time.Sleep(time.Minute)
 }
 
 // withDirectory returns a project with a mount. Its directory ./files has one file, unless content is "".

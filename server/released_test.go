@@ -32,7 +32,7 @@ func TestReleasedServerDataOpens(t *testing.T) { released.Each(t, checkReleasedS
 func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	l := layout{filepath.Join(dir, "data")}
 	// The test's date is within the certificate's validity; after that it would be renewed.
-	made := time.Date(2026, 12, map[int]int{1: 18, 2: 26}[format], 0, 0, 0, 0, time.UTC)
+	made := time.Date(2026, 12, map[int]int{1: 18, 2: 26, 3: 32}[format], 0, 0, 0, 0, time.UTC)
 	identity, err := openTrust(l, "other.example.test", sans{ips: []net.IP{net.IPv4(172, 17, 0, 1)}}, made)
 	if err != nil {
 		t.Fatal(err)
@@ -69,6 +69,10 @@ func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	if format > 1 {
 		checkReleasedSecrets(t, identity, st)
 		checkReleasedDataBackups(t, identity, l, st)
+	}
+	if format > 2 {
+		checkReleasedProject(t, identity, st)
+		checkReleasedDelivery(t, identity, st)
 	}
 }
 
@@ -174,22 +178,27 @@ func releasedState(t *testing.T, l layout, self cluster.NodeID) *cluster.State {
 func TestReleasedBackupOpens(t *testing.T) {
 	released.Each(t, func(t *testing.T, format int, dir string) {
 		t.Parallel()
-		f, err := os.Open(filepath.Join(dir, map[int]string{1: "state.backup", 2: "final.backup"}[format]))
+		f, err := os.Open(filepath.Join(dir, map[int]string{1: "state.backup", 2: "final.backup", 3: "final.backup"}[format]))
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer f.Close()
 		l := layout{filepath.Join(dir, "restored")}
-		if v, err := Restore(t.Context(), l.dir, released.Passphrase, f); err != nil || v.Apps != map[int]int{1: 2, 2: 5}[format] {
+		if v, err := Restore(t.Context(), l.dir, released.Passphrase, f); err != nil || v.Apps != map[int]int{1: 2, 2: 5, 3: 12}[format] {
 			t.Fatalf("got %+v, %v", v, err)
 		}
 		host, err := openTrust(l, "other.example.test", sans{ips: []net.IP{net.IPv4(172, 17, 0, 1)}}, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st := releasedState(t, l, host.node.ID); format > 1 {
+		st := releasedState(t, l, host.node.ID)
+		if format > 1 {
 			checkReleasedSecrets(t, host, st)
 			checkReleasedDataBackups(t, host, layout{filepath.Join(dir, "data")}, st)
+		}
+		if format > 2 {
+			checkReleasedProject(t, host, st)
+			checkReleasedDelivery(t, host, st)
 		}
 	})
 }

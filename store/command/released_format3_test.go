@@ -1,0 +1,79 @@
+package command
+
+import (
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// These list the stored structs of commit 1f2dbb25, as storedFields returned them there, and the numbers of its
+// commands. They never change.
+var (
+	//go:embed testdata/format3.fields
+	format3Fields string
+	//go:embed testdata/format3.commands
+	format3Commands string
+)
+
+// addedSinceFormat3 tells for each newer field why a server below level 5 never meets it.
+var addedSinceFormat3 = map[string]string{
+	"cluster.Archive.replaced":           "only a restore in place sets it, which has level 5",
+	"cluster.Archive.successor":          "only a KeepArchive with Succeeds sets it",
+	"cluster.Archive.undecided":          "only a KeepArchive with Default sets it",
+	"cluster.Container.read_only_mounts": "CheckLevel refuses a release with it below level 5",
+	"cluster.Container.seeded_mounts":    "CheckLevel refuses a release with it below level 5",
+	"cluster.Deployment.moves_data":      "only a command with MovesData sets it",
+	"cluster.Deployment.relink":          "LinkApp sets it from level 5 on",
+	"cluster.Fire.rewinds":               "CheckLevel refuses a plan with it below level 5",
+	"cluster.ProjectMember.secrets":      "CheckLevel refuses a JoinProject with it below level 5",
+	"cluster.Settings.old_domains":       "only ChangeSettings sets it, which has level 5",
+	"cluster.Settings.public_url":        "only ChangeSettings sets it, which has level 5",
+	"cluster.Settings.values":            "only ChangeSettings and the Bootstrap of a cluster at level 5 set it",
+	"cluster.Snapshot.projects":          "commands fill it from level 5 on",
+	"cluster.VolumeCopy.in_place_of":     "CheckLevel refuses a BeginCopy with it below level 5",
+	"command.CreateRelease.MovesData":    "CheckLevel refuses it below level 5",
+	"command.JoinProject.Secrets":        "CheckLevel refuses it below level 5",
+	"command.KeepArchive.Default":        "CheckLevel refuses it below level 5",
+	"command.KeepArchive.Succeeds":       "CheckLevel refuses it below level 5",
+	"command.Rollback.Keep":              "CheckLevel refuses it below level 5",
+	"command.Rollback.MovesData":         "CheckLevel refuses it below level 5",
+}
+
+func TestReleasedCommandsOfFormat3KeepTheirNumbersAndLevels(t *testing.T) {
+	lines := slices.Collect(strings.Lines(format3Commands))
+	for i := typeUnknown + 1; i < typesEnd; i++ {
+		released := int(i) <= len(lines)
+		if released && fmt.Sprintf("%d %T\n", i, newCommand(i)) != lines[i-1] {
+			t.Errorf("command %d is %T, was: %s", i, newCommand(i), lines[i-1])
+		}
+		if released != (levelOf(i) <= 4) {
+			t.Errorf("%T has level %d, but level 4 is exactly what 1f2dbb25 knows", newCommand(i), levelOf(i))
+		}
+	}
+}
+
+// TestReleasedFieldsOfFormat3AreRead is TestReleasedFieldsAreRead for servers at feature level 4.
+func TestReleasedFieldsOfFormat3AreRead(t *testing.T) {
+	stored := storedFields()
+	for line := range strings.Lines(format3Fields) {
+		name, list, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		old, _ := fieldKinds(list)
+		now, optional := fieldKinds(stored[name])
+		for key, kind := range old {
+			if now[key] != kind {
+				t.Errorf("%s.%s is %q, was %q: stored data cannot be read", name, key, now[key], kind)
+			}
+		}
+		for key := range now {
+			switch field := name + "." + key; {
+			case old[key] != "", key == "":
+			case !optional[key]:
+				t.Errorf("%s is new and always encoded: add omitempty or omitzero, or older servers stop", field)
+			case addedSinceFormat3[field] == "":
+				t.Errorf("%s is new: say in addedSinceFormat3 why servers at level 4 never meet it", field)
+			}
+		}
+	}
+}
