@@ -53,7 +53,7 @@ var hostCodes = []codeHelp{
 	{"lock lock_held file_key", "Two routers tried to order the same certificate.", "No action is needed. One of them completes the order."},
 	{"cluster_setting", "A cluster setting does not exist, or its value is not valid.", "See the settings: `paas settings set --help`"},
 	{"state_missing", "A server's data directory is empty or incomplete, although the host belonged to a cluster.",
-		"Mount its disk, put the files back, or restore a backup: `paas help missing state`"},
+		"Mount its disk, put the files back, or restore a backup: `paas help missing-state`"},
 	{"log_write", "A server cannot write to its disk.", "Check for a full or failing disk: `paas doctor`"},
 	{"acme-ca acme_eab acme_email acme_resolver acme_second",
 		"The server's ACME settings are invalid or incomplete.",

@@ -172,13 +172,16 @@ func TestRoutesThatHoldRequests(t *testing.T) {
 
 // A wildcard certificate that paas ordered cannot be renewed without the DNS provider account.
 func TestRoutesMarkCertificatesThatCannotBeRenewed(t *testing.T) {
-	for name, c := range map[string]struct{ ordered, account, ends bool }{
+	for name, c := range map[string]struct{ ordered, account, moved, ends bool }{
 		"uploaded": {}, "renewed": {ordered: true, account: true}, "without an account": {ordered: true, ends: true},
+		"of an old base domain": {ordered: true, account: true, moved: true, ends: true},
 	} {
 		d := (&State{}).Draft(7)
 		d.PutApp(App{Name: "shop"})
-		d.PutDomain(Domain{Host: "shop.example.com", App: "shop"})
-		d.PutCertificate(Certificate{ID: "00000000000a", Names: []Hostname{"shop.example.com"}, Ordered: c.ordered})
+		if d.PutSettings(Settings{Domain: "example.com"}); c.moved {
+			d.PutSettings(Settings{Domain: "example.org", OldDomains: []Hostname{"example.com"}})
+		}
+		d.PutCertificate(Certificate{ID: "00000000000a", Names: []Hostname{"*.example.com"}, Ordered: c.ordered})
 		if c.account {
 			d.PutDNSAccount(&DNSAccount{})
 		}

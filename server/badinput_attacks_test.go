@@ -82,6 +82,7 @@ var bodies = map[string]string{
 	"set-job":               `{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}`,
 	"start-run":             `{"command":["ok"],"env":{"LEVEL":"info"}}`,
 	"purge-cache":           `{"paths":["/blog/*"]}`,
+	"change-settings":       `{"set":{"build-time":"30m"}}`,
 	"change-config":         `{"set":{"KEY":"value"},"unset":["SECRET"]}`,
 	"create-token":          `{"name":"ci","scope":"read","apps":["blog"],"password":"","ttl_ns":3600000000000}`,
 	"login":                 `{"name":"maria","session":true}`,
@@ -248,6 +249,8 @@ func tamed(a *attack) string {
 		return "git knows such branches"
 	case key == "update-app body.folder" && (a.value == `json ""` || isFolder(text)):
 		return "folders may be named so"
+	case key == "change-settings body.set.build-time" && (isText && text == "" || a.value == `json ""`):
+		return "an empty value restores the default"
 	case (key == "change-config body.set.KEY" || key == "start-run body.env.LEVEL") && (isText && !strings.ContainsRune(text, 0) || a.value == `json ""` || a.value == `json "\ud800"`):
 		return "values are free text"
 	case key == "backup body.passphrase" && text != "" && (isText || a.value == `json "\ud800"`):

@@ -46,7 +46,8 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 	if cfg.SSH, err = sshAddress(in); err != nil {
 		return err
 	}
-	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join), checkRestore(in, join)); err != nil {
+	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join), checkRestore(in, join),
+		checkIgnored(in.StringSlice("ignore-cluster")...)); err != nil {
 		return err
 	}
 	if err := engineFor(ctx, in, cfg.Dir); err != nil {

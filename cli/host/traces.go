@@ -49,3 +49,14 @@ func checkNoLostCluster(ctx context.Context, in *command.Invocation, dir string)
 			"or, if other servers are up, join again: paas join create --role server\n" +
 			"or create a new cluster, which can adopt the volumes: paas server " + strings.Join(flags, " "))
 }
+
+// checkIgnored validates --ignore-cluster.
+func checkIgnored(ids ...string) error {
+	for _, id := range ids {
+		if id != "all" && cluster.ClusterID(id).Validate() != nil {
+			return cluster.Invalid("flag", "--ignore-cluster %s is not a cluster ID", cluster.Quote(id)).
+				WithHint("start the server without the flag, and use the ID in its error")
+		}
+	}
+	return nil
+}

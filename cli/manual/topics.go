@@ -25,6 +25,7 @@ var topics = []struct{ names, ref string }{
 	{"heroku dyno dynos dokku", "from-heroku.md"},
 	{"image images", "deploying.md#deploy-a-docker-image"},
 	{"limits", "limits.md"},
+	{"missing-state", "install.md#missing-state-or-unmounted-disk"},
 	{"paas.toml toml", "paas-toml.md"},
 	{"pipelines pipeline staging", "pipelines.md"},
 	{"procfile", "processes.md#procfile-and-background-workers"},

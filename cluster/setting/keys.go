@@ -112,11 +112,11 @@ func (k Key) Parse(text string) (value string, err error) {
 	if k.File {
 		limit = MaxFileBytes
 	}
-	switch text = strings.TrimSpace(text); {
+	switch {
 	case len(text) > limit:
 		err = fmt.Errorf("it is longer than %d KiB", limit>>10)
 	case text != "" || k.Name == Domain:
-		value, err = k.parse(text)
+		value, err = k.parse(strings.TrimSpace(text))
 	}
 	if err != nil {
 		return "", cluster.Invalid("cluster_setting", "the value of %s is not valid", k.Name).Because("%v", err).
