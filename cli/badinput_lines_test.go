@@ -57,6 +57,7 @@ var goodLines = map[string][]string{
 	"jobs": {}, "jobs list": {}, "jobs history": {"cleanup"}, "jobs run": {"cleanup", "--detach"},
 	"jobs set": {"cleanup", "@daily", "ok"}, "jobs remove": {"cleanup"},
 	"runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
+	"settings": {}, "settings list": {}, "settings set": {"build-time=30m"}, "settings unset": {"build-time"},
 	"nodes": {}, "nodes list": {}, "nodes disk": {"node-1"}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"},
 	"nodes cordon": {"node-1"}, "nodes drain": {"node-1"},
 	"nodes uncordon": {"node-1"}, "nodes remove": {"node-1", "--yes"}, "token": {}, "token list": {},

@@ -160,11 +160,14 @@ func settleRelease(b By, d *cluster.Draft, x *cluster.Deployment) {
 
 // pruneReleases keeps the newest keptReleases, the newest keptGood that succeeded, and all releases in use: the serving
 // release, both ends of the active deployment, and the releases of existing replicas.
-func pruneReleases(d *cluster.Draft, name cluster.AppName) {
+func pruneReleases(d *cluster.Draft, name cluster.AppName) { keepReleases(d, name, keptReleases) }
+
+// keepReleases is pruneReleases with a limit of its own. It returns the number of releases that it removed.
+func keepReleases(d *cluster.Draft, name cluster.AppName, limit int) (removed int) {
 	s := d.State()
 	app, err := s.App(name)
 	if err != nil {
-		return
+		return 0
 	}
 	inUse := map[cluster.ReleaseVersion]bool{app.Current: true, app.Latest: true}
 	if x := s.ActiveDeployment(name); x != nil {
@@ -180,14 +183,16 @@ func pruneReleases(d *cluster.Draft, name cluster.AppName) {
 			good = append(good, r.Version)
 		}
 	}
-	for _, v := range good[max(0, len(good)-keptGood):] {
+	for _, v := range good[max(0, len(good)-min(keptGood, limit)):] {
 		inUse[v] = true
 	}
-	for _, v := range all[:max(0, len(all)-keptReleases)] {
+	for _, v := range all[:max(0, len(all)-limit)] {
 		if !inUse[v] {
 			d.RemoveRelease(name, v)
+			removed++
 		}
 	}
+	return removed
 }
 
 // pruneDeployments keeps the newest keptDeployments and the active one.
