@@ -68,6 +68,8 @@ func (s *Store) HasState() (bool, error) {
 	return raft.HasExistingState(s.stores.disk, s.stores.disk, s.stores.snapshots)
 }
 
+var errLogGone = errors.New("was deleted, moved or replaced while paas was running")
+
 // watchLog returns a check that fails while path is not the log that was just opened: a write to a deleted file
 // succeeds, and is lost. The check then calls fault, which may be nil.
 func watchLog(path string, fault func() error) (func() error, error) {
@@ -77,7 +79,7 @@ func watchLog(path string, fault func() error) (func() error, error) {
 	}
 	return func() error {
 		if now, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(opened, now) {
-			return fmt.Errorf("%s was deleted, moved or replaced while paas was running", path)
+			return fmt.Errorf("%s %w", path, errLogGone)
 		}
 		if fault == nil {
 			return nil

@@ -112,8 +112,12 @@ func (s *Store) notLeading(err error) error {
 }
 
 func logWrite(err error) error {
+	hint := "free some space on the server's data disk; the server then recovers automatically"
+	if errors.Is(err, errLogGone) {
+		hint = "put the file back, or restore a backup: paas help missing-state"
+	}
 	return cluster.Errorf(cluster.KindUnavailable, "log_write", "the change could not be written to disk").
-		Because("%v", err).WithHint("free some space on the server's data disk; the server then recovers automatically").Wrap(err)
+		Because("%v", err).WithHint(hint).Wrap(err)
 }
 
 // codeNotLeader and codeNotRead are the codes of errors of a server that did not lead when

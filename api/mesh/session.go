@@ -62,7 +62,7 @@ type Heartbeat struct {
 	Volumes *VolumeReport
 }
 
-// Welcome is the server's answer to Hello. Nodes with a router get another one when the settings change.
+// Welcome is the server's response to Hello. Nodes with a router get another one when the settings change.
 type Welcome struct {
 	Cluster cluster.ClusterID
 	Domain  cluster.Hostname
