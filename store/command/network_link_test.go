@@ -18,7 +18,7 @@ func (g *commands) drawLink() Command {
 	case 4:
 		return pick[Command](g.t, "data", SetBackupKey{By: g.by(), Key: sealed("key")},
 			KeepArchive{By: g.by(), ID: archiveID, App: g.app(), Volume: postgres.Volume(), Scheduled: true},
-			NoteRehearsal{By: g.by(), ID: archiveID}, RemoveArchive{By: g.by(), ID: archiveID},
+			NoteRehearsal{By: g.by(), ID: archiveID}, RemoveArchive{By: g.by(), ID: archiveID}, PruneReleases{By: g.by(), Keep: 2},
 			AddExtensions{By: g.by(), App: g.app(), Names: []string{pick(g.t, "extension", "pgvector", "postgis", "no name")}},
 			LinkApp{By: g.by(), App: g.app(), To: g.app(), Variable: "A", URL: sealed("url"), Databases: set("queue", "url")},
 			BeginUpgrade{By: g.by(), App: g.app(), New: g.app()},

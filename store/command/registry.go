@@ -136,6 +136,7 @@ const (
 	typeSetGitRetention
 	typeExpireBranches
 	typeChangeSettings
+	typePruneReleases
 	typesEnd // keep last
 )
 
@@ -285,6 +286,7 @@ var registry = [typesEnd]struct {
 	typeExpireBranches:  {ExpireBranches{}, 4},
 
 	typeChangeSettings: {ChangeSettings{}, 5},
+	typePruneReleases:  {PruneReleases{}, 5},
 }
 
 // commandTypes is the inverse of registry.
