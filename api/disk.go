@@ -13,7 +13,17 @@ type DiskService interface {
 	DiskUsage(ctx context.Context, node string) (*DiskUsage, error)
 	// FreeDisk deletes what a server can build or pull again, and returns the usage afterwards. It returns KindConflict
 	// for a node that is not a server.
-	FreeDisk(ctx context.Context, node string) (*DiskUsage, error)
+	FreeDisk(ctx context.Context, node string, in FreeDisk) (*DiskUsage, error)
+}
+
+// FreeDisk selects what is deleted in addition to caches.
+type FreeDisk struct {
+	KeepReleases *int `json:"keep_releases,omitempty" doc:"Delete all but this many releases of each app in the cluster; at least 2"`
+}
+
+type freeDiskInput struct {
+	Node string `path:"node" doc:"The node's name or ID"`
+	Body FreeDisk
 }
 
 // DiskUsage describes what uses the disks of a node.
@@ -44,13 +54,17 @@ func addDiskRoutes(t *rest.Table, s DiskService) {
 	rest.Handle(t, rest.Spec{
 		Method: http.MethodPost, Path: "/v1/nodes/{node}/disk/free", Name: "free-disk",
 		Summary: "Delete the build cache and spare images of a server", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *nodeInput) (*DiskUsage, error) { return s.FreeDisk(ctx, in.Node) })
+	}, func(ctx context.Context, in *freeDiskInput) (*DiskUsage, error) {
+		return s.FreeDisk(ctx, in.Node, in.Body)
+	})
 }
 
 func (c *Client) DiskUsage(ctx context.Context, node string) (*DiskUsage, error) {
 	return rest.Call[*DiskUsage](ctx, c.rest, rest.Request{Path: escapedPath("/v1/nodes", node, "disk")})
 }
 
-func (c *Client) FreeDisk(ctx context.Context, node string) (*DiskUsage, error) {
-	return rest.Call[*DiskUsage](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: escapedPath("/v1/nodes", node, "disk", "free")})
+func (c *Client) FreeDisk(ctx context.Context, node string, in FreeDisk) (*DiskUsage, error) {
+	return rest.Call[*DiskUsage](ctx, c.rest, rest.Request{
+		Method: http.MethodPost, Path: escapedPath("/v1/nodes", node, "disk", "free"), Body: in,
+	})
 }

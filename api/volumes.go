@@ -73,7 +73,7 @@ func (v VolumeInfo) SingleCopyText() string {
 	}
 	switch v.SingleCopy {
 	case BackupsOff:
-		return subject + " is not backed up automatically, because its schedule is off"
+		return subject + " has its backups turned off"
 	case LocalBackups:
 		return subject + " has no backup outside its own node, " + v.NodeName
 	}

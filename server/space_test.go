@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paas/api"
 	"paas/api/rest"
@@ -103,7 +104,7 @@ func TestTheDiskOfAFollowerCanBeShownAndFreed(t *testing.T) {
 		if err := os.WriteFile(follower.dir+"/builds/filler", []byte("12345"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		usage, err := g[at].client.FreeDisk(t.Context(), follower.name)
+		usage, err := g[at].client.FreeDisk(t.Context(), follower.name, api.FreeDisk{})
 		if err != nil || !slices.ContainsFunc(usage.Uses, func(u api.DiskUse) bool { return u.Kind == "build logs" && u.Bytes == 5 }) {
 			t.Errorf("got %+v, %v", usage, err)
 		}
@@ -113,6 +114,28 @@ func TestTheDiskOfAFollowerCanBeShownAndFreed(t *testing.T) {
 		defer follower.images.mu.Unlock()
 		if follower.images.trimmed != 1 {
 			t.Errorf("the follower was trimmed %d times", follower.images.trimmed)
+		}
+	})
+}
+
+func TestOldReleasesAreDeletedOnlyOnRequest(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		for _, text := range []string{"1", "2", "3", "4"} {
+			h.mustDeploy("blog", map[string]string{"Procfile": "web: ok", "a": text})
+		}
+		<-time.After(time.Minute) // until the records of old replicas are gone
+		for _, c := range []struct {
+			keep    *int
+			refused bool
+			left    int
+		}{{nil, false, 4}, {new(0), true, 4}, {new(1), true, 4}, {new(2), false, 2}, {new(2), false, 2}} {
+			_, err := h.client.FreeDisk(t.Context(), h.name, api.FreeDisk{KeepReleases: c.keep})
+			left := slices.Collect(h.server.Store.State().Releases("blog"))
+			if (err != nil) != c.refused || len(left) != c.left || left[len(left)-1].Version != 4 {
+				t.Errorf("%+v: %d releases are left, %v", c, len(left), err)
+			}
 		}
 	})
 }

@@ -11,7 +11,7 @@ func (f *Fake) DiskUsage(ctx context.Context, node string) (*api.DiskUsage, erro
 	return f.disk(ctx, "DiskUsage", node)
 }
 
-func (f *Fake) FreeDisk(ctx context.Context, node string) (*api.DiskUsage, error) {
+func (f *Fake) FreeDisk(ctx context.Context, node string, _ api.FreeDisk) (*api.DiskUsage, error) {
 	return f.disk(ctx, "FreeDisk", node)
 }
 

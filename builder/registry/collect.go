@@ -35,6 +35,11 @@ func (r *Registry) Hold(keep map[cluster.Image]bool) {
 		}
 	}
 	r.mu.Lock()
+	for k := range r.fresh {
+		if wanted[k] && !r.keep[k] { // its release has been created, and decides from now on
+			delete(r.fresh, k)
+		}
+	}
 	r.keep = wanted
 	r.mu.Unlock()
 	r.telling.Do(func() { close(r.told) })

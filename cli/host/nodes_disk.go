@@ -2,11 +2,14 @@ package host
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cluster"
 	"paas/cluster/format"
 )
 
@@ -15,13 +18,15 @@ func nodesDiskVerb() *command.Verb {
 		Needs: command.NeedsServer, Run: showDisk,
 		About: "The default node is the leader, which runs the builds. --free deletes the build cache of paas, Docker's\n" +
 			"copies of the images of earlier releases, and old build logs. It keeps all volumes and backups, and\n" +
-			"rollbacks still work. A server does this automatically when its disk is 80% full.",
-		Flags:    []cli.Flag{&cli.BoolFlag{Name: "free", Usage: "delete caches first"}},
-		Examples: []string{"paas nodes disk", "paas nodes disk web-3 --free"}}
+			"rollbacks still work. A server does this automatically when its disk is 80% full.\n" +
+			"If release images fill the disk, add --keep-releases. You cannot roll back to a deleted release.",
+		Flags: []cli.Flag{&cli.BoolFlag{Name: "free", Usage: "delete caches first"}, command.YesFlag(),
+			&cli.IntFlag{Name: "keep-releases", DefaultText: "all", Usage: "`N`: with --free, delete all but the last N releases of every app"}},
+		Examples: []string{"paas nodes disk", "paas nodes disk web-3 --free", "paas nodes disk --free --keep-releases 5"}}
 }
 
 func showDisk(ctx context.Context, in *command.Invocation) error {
-	node, request := in.Arg(0), in.Client.DiskUsage
+	node := in.Arg(0)
 	if node == "" {
 		status, err := in.Client.Status(ctx)
 		if err != nil {
@@ -29,11 +34,7 @@ func showDisk(ctx context.Context, in *command.Invocation) error {
 		}
 		node = status.Leader
 	}
-	if in.Bool("free") {
-		in.Header()
-		request = in.Client.FreeDisk
-	}
-	usage, err := request(ctx, node)
+	usage, err := requestDisk(ctx, in, node)
 	if err != nil {
 		return err
 	}
@@ -55,4 +56,24 @@ func showDisk(ctx context.Context, in *command.Invocation) error {
 			o.Warnf("%s", format.OneLine(usage.Problem))
 		}
 	})
+}
+
+// requestDisk frees the space that the flags ask for, and returns the usage.
+func requestDisk(ctx context.Context, in *command.Invocation, node string) (*api.DiskUsage, error) {
+	switch {
+	case !in.Bool("free") && in.IsSet("keep-releases"):
+		return nil, cluster.Invalid("release", "--keep-releases requires --free").
+			WithHint("for example: paas nodes disk --free --keep-releases 5")
+	case !in.Bool("free"):
+		return in.Client.DiskUsage(ctx, node)
+	}
+	in.Header()
+	var free api.FreeDisk
+	if in.IsSet("keep-releases") {
+		free.KeepReleases = new(in.Int("keep-releases"))
+		if err := in.Confirm(ctx, fmt.Sprintf("Delete all but the last %d releases of every app?", *free.KeepReleases)); err != nil {
+			return nil, err
+		}
+	}
+	return in.Client.FreeDisk(ctx, node, free)
 }

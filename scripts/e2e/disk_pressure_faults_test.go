@@ -47,6 +47,8 @@ func TestFaultDiskPressure(t *testing.T) {
 	t.Log(freed)
 	contains(t, "paas nodes disk", freed, "Freed", "release images", "build cache")
 	f.must(dir, "rollback", "v2", "-a", "big", "--yes")
+	t.Log(f.must(f.home, "nodes", "disk", "--free", "--keep-releases", "2", "--yes"))
+	m.shell(`[ "$(du -sm "$1/registry" | cut -f1)" -lt 130 ]`, m.data())
 
 	deployAndBackUp("echo FLOOD-$((1+1)); while :; do head -c 2400000 /dev/urandom | base64 -w 3000; sleep .5; done")
 	f.prints("FLOOD-2", firstFloodLine...)

@@ -14,6 +14,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/store/command"
 )
 
 // Engine is the Docker Engine of this server.
@@ -113,7 +114,12 @@ func (m *Manager) DiskUsage(ctx context.Context, node string) (*api.DiskUsage, e
 	return m.request(ctx, http.MethodGet, node)
 }
 
-func (m *Manager) FreeDisk(ctx context.Context, node string) (*api.DiskUsage, error) {
+func (m *Manager) FreeDisk(ctx context.Context, node string, in api.FreeDisk) (*api.DiskUsage, error) {
+	if n, err := m.Store.State().FindNode(node); err == nil && n.Server && in.KeepReleases != nil { // else request refuses
+		if _, err := m.Store.Propose(ctx, command.PruneReleases{By: m.By(ctx), Keep: *in.KeepReleases}); err != nil {
+			return nil, err
+		}
+	}
 	usage, err := m.request(ctx, http.MethodPost, node)
 	if err == nil {
 		m.Audit(ctx, "disk.freed", "", "", "the build cache and spare images of node %s were deleted", usage.Node)
