@@ -12,7 +12,7 @@ import (
 // TestFaultClusterDowngrade upgrades three servers and goes back to the released version, as the manual says. Volumes
 // on servers keep the data that was written in between.
 func TestFaultClusterDowngrade(t *testing.T) {
-	for _, release := range []string{firstRelease, secondRelease} {
+	for _, release := range []string{firstRelease, secondRelease, thirdRelease} {
 		t.Run(release, func(t *testing.T) { downgradeCluster(t, releasedProgram(t, release)) })
 	}
 }
@@ -32,7 +32,7 @@ func downgradeCluster(t *testing.T, released string) {
 		m.start()
 		f.allUp(time.Minute)
 	}
-	f.prints("No orphaned volumes", "volumes", "orphans") // all servers have the new feature level
+	f.awaitFeatureLevel()
 	f.deployProbe("later", 1)
 	f.workerPrints("files", "echo upgraded >>/data/file; echo $(cat /data/file)", "before upgraded")
 

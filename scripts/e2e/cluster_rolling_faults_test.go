@@ -3,10 +3,13 @@
 package e2e
 
 import (
+	"fmt"
 	"slices"
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/cluster"
 )
 
 // TestFaultClusterRollingUpgrade takes three servers and an agent from the released version to this one by hand, and on
@@ -50,7 +53,7 @@ func TestFaultClusterRollingUpgrade(t *testing.T) {
 			b.awaitInSync("db")
 			traffic.stop(f.t)
 		}
-		b.prints("feature level 4", "events")
+		f.awaitFeatureLevel()
 	})
 	scenario("bad releases", f.refusesBadReleases)
 	scenario("rolling", func() { f.upgradeUnderLoad("v9.0.1", "shop", "solo") })
@@ -67,4 +70,42 @@ func TestFaultClusterRollingUpgrade(t *testing.T) {
 		leader.start()
 		b.prints("all nodes run v9.0.2", "cluster", "upgrade", "--status")
 	})
+}
+
+// awaitFeatureLevel waits until all servers support the commands of this version.
+func (f *fleet) awaitFeatureLevel() {
+	f.t.Helper()
+	f.prints(fmt.Sprint("feature level ", cluster.FeatureLevel), "events")
+}
+
+// TestFaultClusterRollingFromRelease lets the last release upgrade itself with "paas cluster upgrade". No request
+// fails, and a project that it has applied keeps its data, even that inside containers.
+func TestFaultClusterRollingFromRelease(t *testing.T) {
+	released := releasedProgram(t, thirdRelease)
+	f := newFleet(t, plan{kind: "rollingold", servers: 3, agents: 1, program: released})
+	current := f.bin
+	f.bin = released
+	for _, m := range f.members {
+		m.end(syscall.SIGTERM)
+		m.installProgram()
+		m.start()
+		f.allUp(time.Minute)
+	}
+	f.loadImage("busybox")
+	f.deployProbe("shop", 3)
+	f.deployProbe("solo", 1)
+	dir := f.applyMountsProject()
+	f.servicePrints("app", "echo $KEY | tee /data/f /storage/f /data/store/f | wc -c", "33")
+	f.upgradeUnderLoad("v9.0.1", "shop", "solo")
+	f.bin = current
+	f.awaitFeatureLevel()
+
+	out, errs, _ := f.paas(dir, "apply", "--yes")
+	contains(t, "the refusal", out+errs, "paas ps stop")
+	f.servicePrints("app", "cat /data/f /storage/f /data/store/f | grep -c $KEY | sed s/^/kept:/", "kept:3")
+	f.must(dir, "ps", "stop", "-a", "mounts-app")
+	f.must(dir, "apply", "--yes")
+	f.must(dir, "ps", "start", "-a", "mounts-app")
+	f.servicePrints("app", "grep -c $KEY /data/f | sed s/^/kept:/", "kept:1")
+	f.checkMountsProject(dir)
 }

@@ -14,19 +14,19 @@ import (
 )
 
 // The released commits, from which every later version must upgrade.
-const firstRelease, secondRelease = "f6c8638", "fe16b46"
+const firstRelease, secondRelease, thirdRelease = "f6c8638", "fe16b46", "1f2dbb25"
 
 // TestFaultClusterUpgrade replaces the program of a running cluster, host by host, with
 // the one under test, and then restarts that one host by host. No request fails, no
 // acknowledged write is lost, and no replica is replaced.
 func TestFaultClusterUpgrade(t *testing.T) {
-	for _, release := range []string{firstRelease, secondRelease} {
-		t.Run(release, func(t *testing.T) { upgradeCluster(t, releasedProgram(t, release)) })
+	for _, release := range []string{firstRelease, secondRelease, thirdRelease} {
+		t.Run(release, func(t *testing.T) { upgradeCluster(t, release) })
 	}
 }
 
-func upgradeCluster(t *testing.T, released string) {
-	f := newFleet(t, plan{servers: 3, agents: 1, program: released})
+func upgradeCluster(t *testing.T, release string) {
+	f := newFleet(t, plan{servers: 3, agents: 1, program: releasedProgram(t, release)})
 	dir := f.deployProbe("shop", 3)
 	entry := f.through(f.members[3])
 	before := f.allContainers("shop")
@@ -34,15 +34,15 @@ func upgradeCluster(t *testing.T, released string) {
 	traffic := entry.load("https://shop.localhost/", "version=", 50)
 	f.await("the load is on", 20*time.Second, func() string { return traffic.atLeast(0, 50) })
 	began := time.Now()
-	if n := f.replaceServers(l); n > 0 {
+	if n := f.replaceServers(l, release); n > 0 {
 		t.Logf("%d writes through other servers failed while the released version stopped:\n%s", n, l.writeErrors())
 	}
-	// A released version may close a tunnel in a way that looks like a crash of the replica.
+	// The first two releases may close a tunnel in a way that looks like a crash of the replica.
 	duringRelease := inFlight(span{began, time.Now()})
-	if n := f.replaceServers(l); n > 0 {
+	if n := f.replaceServers(l, release); n > 0 {
 		t.Errorf("%d writes through other servers failed while a server was restarted:\n%s", n, l.writeErrors())
 	}
-	traffic.stopButFor(t, func(x failure) bool { return duringRelease(x) && strings.Contains(x.text, "H-broken") })
+	traffic.stopButFor(t, func(x failure) bool { return release != thirdRelease && duringRelease(x) && strings.Contains(x.text, "H-broken") })
 	agent := f.members[3] // its router is the one that the requests came through
 	f.deployWithReleasedAgent(agent)
 	agent.end(syscall.SIGTERM)
@@ -80,12 +80,14 @@ func (f *fleet) deployWithReleasedAgent(agent *member) {
 
 // replaceServers restarts each server with the program under test, the leader last. It returns how many writes failed
 // through a server that kept running.
-func (f *fleet) replaceServers(l *ledger) (failed int) {
+func (f *fleet) replaceServers(l *ledger, release string) (failed int) {
 	f.t.Helper()
 	leader := f.leader()
 	order := slices.DeleteFunc(f.servers(), func(m *member) bool { return m == leader })
 	for _, m := range append(order, leader) {
-		if m == leader && m.program != f.bin && f.leader() == m {
+		if older := m == leader && m.program != f.bin && f.leader() == m; older && release == thirdRelease {
+			f.via(order[0]).fails("upgrade "+m.name, "settings")
+		} else if older {
 			f.via(order[0]).fails("upgrade "+m.name, "volumes", "orphans")
 			f.via(m).fails("paas nodes", "volumes", "orphans")
 		}

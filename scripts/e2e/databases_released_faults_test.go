@@ -18,8 +18,14 @@ func (h *host) mariaSQL(service, statements string) string {
 // TestFaultBackupsOfAReleasedVersion restores the Postgres and MariaDB backups that are too large for scripts/released.
 // The released version writes them. Of each kind, one service is destroyed before the upgrade and one continues its log.
 func TestFaultBackupsOfAReleasedVersion(t *testing.T) {
+	for _, release := range []string{secondRelease, thirdRelease} {
+		t.Run(release, func(t *testing.T) { restoreReleasedBackups(t, release) })
+	}
+}
+
+func restoreReleasedBackups(t *testing.T, release string) {
 	current := placeHost(t).bin
-	t.Setenv("PAAS_BINARY", releasedProgram(t, secondRelease))
+	t.Setenv("PAAS_BINARY", releasedProgram(t, release))
 	h := newServiceHost(t)
 	kinds := map[string]func(service, statements string) string{"postgres": h.sql, "mariadb": h.mariaSQL}
 	for kind, sql := range kinds {

@@ -52,6 +52,7 @@ func newGuestbook(t *testing.T) (*delivery, *gitea.Repo, gitea.Files) {
 	id := d.cluster()
 	t.Cleanup(func() {
 		d.shell(d.home, "docker ps -aq --filter label=paas.cluster="+id+" | xargs -r docker rm -f; "+
+			"docker ps -aq --filter label=paas.keeper="+id+" | xargs -r docker rm -f; "+
 			"docker volume ls -q --filter label=paas.cluster="+id+" | xargs -r docker volume rm")
 	})
 	repo := d.team.Repo("guestbook")
