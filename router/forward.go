@@ -66,6 +66,9 @@ func (r *Router) forward(ex *exchange, q *request) (reply, error) {
 			return nil, errEnded
 		}
 		up, err := r.find(ex, q.progress, tried)
+		if err != nil && upstream.Abandoned(last) { // no other host has a replica, so the slow one is the best
+			up, err = r.find(ex, q.progress, tried[:len(tried)-1])
+		}
 		if err != nil {
 			if last != nil {
 				err = last // there is no other replica

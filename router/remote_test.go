@@ -23,7 +23,8 @@ import (
 type farHost struct {
 	id      cluster.NodeID
 	off     atomic.Bool
-	refuses atomic.Bool // its process is gone, but the host is there
+	refuses atomic.Bool   // its process is gone, but the host is there
+	delay   time.Duration // of each new connection
 	served  atomic.Int64
 	probes  atomic.Int64
 	back    *handoff
@@ -60,6 +61,13 @@ func (f *farHost) connect(ctx context.Context, serve func(net.Conn)) (net.Conn, 
 	if f.off.Load() {
 		<-ctx.Done()
 		return nil, &upstream.HostError{Err: ctx.Err()}
+	}
+	if f.delay > 0 {
+		select {
+		case <-time.After(f.delay):
+		case <-ctx.Done():
+			return nil, &upstream.HostError{Err: ctx.Err()}
+		}
 	}
 	near, wire := net.Pipe()
 	far, served := net.Pipe()
@@ -197,6 +205,20 @@ func TestDeadHostCostsNoRequest(t *testing.T) {
 		b.load(t, "GET", time.Second)()
 		if got := hosts[0].served.Load() - before; got < 20 {
 			t.Errorf("back again it got %d of 200 requests", got)
+		}
+	})
+}
+
+// A router that has just restarted opens many tunnels at once, so that even its probe is slow.
+func TestASlowHostWithTheOnlyReplicaCostsNoRequest(t *testing.T) {
+	amongHosts(t, answerIn(0), func(t *testing.T, b *bubble, hosts []*farHost) {
+		hosts[0].delay = time.Second
+		b.r.SetTable(tableOf(2, routeTo("a.localhost", hosts[0].upstream(1))))
+		for _, o := range b.load(t, "POST", time.Second)() {
+			if o.status != 200 {
+				t.Errorf("a request at %v got %d after %v", o.at, o.status, o.took)
+				break
+			}
 		}
 	})
 }

@@ -27,6 +27,10 @@ var (
 	errHostDoubt = errors.New("the replica's node is not responding")
 )
 
+// Abandoned reports whether a dial was cancelled so that another host could take the request. Its own host may only be
+// slow.
+func Abandoned(err error) bool { return errors.Is(err, errHostDoubt) }
+
 // remote is another host as this router reaches it. What befalls the host befalls all
 // its replicas, and is found out once for all of them: see watchHost.
 type remote struct {
