@@ -85,14 +85,16 @@ func TestFaultClusterRollingFromRelease(t *testing.T) {
 	f := newFleet(t, plan{kind: "rollingold", servers: 3, agents: 1, program: released})
 	current := f.bin
 	f.bin = released
+	f.loadImage("busybox")
+	f.deployProbe("shop", 3)
 	for _, m := range f.members {
 		m.end(syscall.SIGTERM)
 		m.installProgram()
+		m.shell(`: >"$1"`, m.log)
 		m.start()
+		f.await(m.name+" is back", time.Minute, func() string { return lacks(m.said(), "session started") })
 		f.allUp(time.Minute)
 	}
-	f.loadImage("busybox")
-	f.deployProbe("shop", 3)
 	f.deployProbe("solo", 1)
 	dir := f.applyMountsProject()
 	f.servicePrints("app", "echo $KEY | tee /data/f /storage/f /data/store/f | wc -c", "33")
