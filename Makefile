@@ -1,5 +1,5 @@
-# paas: make up, make test. Everything else is for those who change it.
-.PHONY: build install release vagrant-test man up down purge test all-tests dashboard-test unit simulate quick env stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
+# paas: make up, make test. Everything else is for those who change it; "make help" lists it.
+.PHONY: build install release vagrant-test man up down purge help test test-full test-rest slow-tests model dashboard-test unit simulate quick env stress race acme interop docker-test languages generators e2e delivery terraform ansible templates faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-scale bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore docs fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -61,20 +61,37 @@ purge: ## remove every container, network, image and file that "make up" made; s
 	@scripts/host stop
 	@rm -rf bin; if [ -e .paas/dockerd.pid ]; then find .paas -mindepth 1 -maxdepth 1 ! -name 'dockerd.*' -exec rm -rf {} +; else rm -rf .paas; fi
 
-test: build ## install what the tests need, run all of them
-	@scripts/host test
-	$(MAKE) --no-print-directory -j2 check all-tests
+help: ## list these targets
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' Makefile
 
-# The first command is "unit" and "acme" in the same binaries, without the package that "dashboard-test" runs completely.
+# LONG matches the tests without Docker that "make test" omits: exhaustive or random input, and those with the tag acme.
+LONG = ^TestBadInput(OfEveryCommand)?ChangesNothing$$|^TestModel$$|ACME|AnyRouter
+WITH_TESTS = go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
+
+test: build ## the unit and architecture tests, and a push, request and rollback on Docker
+	@scripts/host docker
+	@packages=$$($(WITH_TESTS) $(UNIT)) && $(GO_TEST) -skip '$(LONG)' $$(echo "$$packages" | grep -vx paas/scripts/dashboard)
+	@PAAS_BINARY=$(CURDIR)/bin/paas go test -tags smoke -count=1 ./scripts/e2e
+	@echo 'Passed. Skipped, and part of "make test-full":'
+	@echo '  vet, staticcheck and type checks; exhaustive tests with bad input; random sequences of the model test;'
+	@echo '  certificates from an ACME server; the simulation; the dashboard in a browser; other Docker and end-to-end tests'
+
+test-full: test ## everything that CI runs; installs base images and a browser
+	@$(MAKE) --no-print-directory test-rest
+
+test-rest: build ## only what "make test" skips
+	@scripts/host test
+	$(MAKE) --no-print-directory -j2 check slow-tests
+
 # The browser does not run beside Docker's tests, whose new interfaces can abort its requests. "check" takes the CPU
 # time that is left.
-all-tests:
-	packages=$$(go list -tags acme $(UNIT)) && \
-	  $(GO_TEST) -tags acme -timeout 20m $$(echo "$$packages" | grep -vx paas/scripts/dashboard)
+slow-tests:
+	$(GO_TEST) -tags acme -timeout 20m -run '$(LONG)' $$(git grep -o '^func Test[A-Za-z0-9_]*' -- '*_test.go' ':!scripts/dashboard' | \
+	  awk -F ':func ' '$$2 ~ /$(LONG)/ { print "./" $$1 }' | xargs dirname | sort -u)
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 dashboard-test simulate SEEDS=1-2
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
 
-# SLOW are the tests of "make e2e" that "make test" omits to stay within CI's time. Unit tests cover their logic.
+# SLOW are the tests of "make e2e" that "make test-full" omits to stay within CI's time. Unit tests cover their logic.
 SLOW = TestClusterRollingUpgrade|TestReleaseThatCrashesLaterIsRolledBack
 
 # The packages with the longest tests begin first, so that none of them runs alone at the end.
@@ -86,6 +103,9 @@ unit: ## tests without Docker; properties with the same cases in every run, so t
 SEEDS ?= 1-200
 simulate: ## the control plane in fake time under seeded faults; SEEDS=N replays one, RUNS=2 checks that replays are exact
 	$(FEWER_GCS) RUNS=$(RUNS) scripts/simulate $(SEEDS)
+
+model: ## random operations of users on 3 servers in fake time; SEEDS=N repeats one sequence
+	MODEL_SEEDS=$(SEEDS) $(GO_TEST) -count=1 -timeout 0 -run '^TestModel$$' ./server
 
 SINCE ?= HEAD
 quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE
@@ -186,11 +206,11 @@ NICE_GO = $(FEWER_GCS) nice -n 19 go
 check: ## formatting, vet with staticcheck, and the types for all TARGETS; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
 	$(NICE_GO) build -C scripts/staticcheck -buildvcs=false -o ../../bin/staticcheck .
-	$(NICE_GO) vet -vettool=bin/staticcheck -tags docker,e2e,acme,faults,bench,interop,generators,delivery,iac ./...
+	$(NICE_GO) vet -vettool=bin/staticcheck -tags docker,e2e,smoke,acme,faults,bench,interop,generators,delivery,iac ./...
 	$(NICE_GO) vet -C scripts/staticcheck -vettool=../../bin/staticcheck .
 	$(NICE_GO) test -C scripts/staticcheck -count=1 .
 	$(NICE_GO) run ./scripts/crosscheck $(filter-out linux/amd64,$(TARGETS))
-	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
+	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test-full installs what that needs'; fi
 
 FUZZTIME ?= 20s
 fuzz: ## every fuzz target in turn, each for FUZZTIME
@@ -210,7 +230,7 @@ bench-dashboard: ## how long pages of 50 nodes and 1,000 replicas take to show: 
 docs: ## regenerate the references in docs: commands, paas.toml and its JSON Schema, metrics, error codes
 	UPDATE=1 go test ./cli -count=1 -run TestReferencesAreCurrent
 
-fmt:
+fmt: ## format all Go files
 	gofmt -w $$(git ls-files '*.go')
 
 soak: ## half an hour of all kinds of requests to the router, with the race detector
@@ -239,7 +259,7 @@ bench-cluster: build ## replicas on several hosts, an update, the loss of a host
 bench-load: build ## how replicas follow ten times the load, through the router; draws docs/autoscaling.svg
 	cd scripts/load && go run . -paas $(CURDIR)/bin/paas -chart $(CURDIR)/docs/autoscaling.svg
 
-bench-store:
+bench-store: ## proposals, snapshots and the log of the store
 	go test -run xxx -bench . -benchtime 2s ./store/...
 
 bench-scheduler: ## placement, and what a server spends on 300 hosts (PAAS_BENCH_HOSTS)

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || smoke
 
 package e2e
 
@@ -162,6 +162,7 @@ func (h *host) purge() {
 
 func (h *host) env() []string {
 	return append(withoutCA(os.Environ()), "PAAS_HOME="+h.home, "HOME="+h.home, "NO_COLOR=1", "PAAS_APP=", "PAAS_CONTEXT=",
+		"PAAS_SERVER=", "PAAS_TOKEN=", "PAAS_CA_FILE=",
 		"GIT_AUTHOR_NAME=Test", "GIT_AUTHOR_EMAIL=test@example.com", "GIT_COMMITTER_NAME=Test",
 		"GIT_COMMITTER_EMAIL=test@example.com", "GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_NOSYSTEM=1")
 }
