@@ -93,7 +93,7 @@ var bodies = map[string]string{
 	"allow-device":          `{}`,
 	"add-domain":            `{"host":"other.example.com","redirect":"blog.localhost","port":0}`,
 	"open-port":             `{"target":22,"allow":["192.0.2.0/24"]}`,
-	"rollback":              `{"to":1,"again":true}`,
+	"rollback":              `{"to":1,"again":true,"move_data":false}`,
 	"backup":                `{"passphrase":"correct horse","images":true}`,
 	"deploy":                `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
@@ -103,7 +103,7 @@ var bodies = map[string]string{
 	"change-standby":        `{"action":"off","node":"","accept_loss":false}`,
 	"upgrade-service":       `{"action":"finish","version":"18","name":"next","extensions":["pgvector"]}`,
 	"back-up-volume":        `{"action":"off"}`,
-	"copy-volume":           `{"action":"clone","name":"copy","node":"","to":"2026-01-02T03:04:05Z"}`,
+	"copy-volume":           `{"action":"clone","name":"copy","node":"","in_place":false,"from":"","to":"2026-01-02T03:04:05Z"}`,
 	"set-backup-storage":    `{"bucket":{"url":"http://127.0.0.1","key_id":"id","region":"","ca":""},"secret":"hunter2"}`, // without a bucket's name nothing is sent
 	"scale-service":         `{"plan":"tiny","connections":20}`,
 	"create-volume":         `{"name":"data","node":"node-1"}`,

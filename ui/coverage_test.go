@@ -28,8 +28,8 @@ var withoutPage = map[string]string{
 	"they recover from a lost disk or a restored cluster, which starts with commands on a host": `list-orphaned-volumes adopt-volume
 		destroy-orphaned-volume accept-volume-loss`,
 	"servers free their disks automatically, and the list of nodes shows how full they are": "show-disk free-disk",
-	"pages show the same through lists that update live":                                     "show-build follow-events watch-drain",
-	"the statistics of the response cache are for tuning it with the CLI":                    "show-cache",
+	"pages show the same through lists that update live":                                    "show-build show-release follow-events watch-drain",
+	"the statistics of the response cache are for tuning it with the CLI":                   "show-cache",
 }
 
 // operationsOf calls each method of the client, and returns the names of the routes that it requests.

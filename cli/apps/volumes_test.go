@@ -39,7 +39,7 @@ func TestStrandedVolumesAreListedWithHints(t *testing.T) {
 func TestAdviceForTheVolumeOfAService(t *testing.T) {
 	v := api.VolumeInfo{Volume: cluster.Volume{App: "db", Name: "postgres-17", Process: "postgres"}, NodeGone: true,
 		Service: true}
-	if got := lostVolumes([]api.VolumeInfo{v}); !slices.Equal(got, []string{"paas databases restore db NEW"}) {
+	if got := lostVolumes([]api.VolumeInfo{v}); !slices.Equal(got, []string{"paas databases restore db --in-place"}) {
 		t.Errorf("next is %q, but a service refuses detach", got)
 	}
 	v.NodeGone, v.Missing = false, true

@@ -78,8 +78,8 @@ func TestDataThatWouldBeLostIsNamed(t *testing.T) {
 	d := mixedCluster()
 	d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Process: "web", Path: "/data"})
 	made := &builder.Result{Volumes: []string{"/data", "/data/deep", "/run"}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made, nil), "VOLUME /data/deep")
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Override{}), "VOLUME /data/deep")
 	made = &builder.Result{Processes: map[cluster.ProcessType]cluster.Process{cluster.ProcessRelease: {}}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made, nil), "the release command runs without volume data")
-	wantWarnings(t, volumeWarnings(d.State(), "shop", made, nil))
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Override{}), "the release command runs without volume data")
+	wantWarnings(t, volumeWarnings(d.State(), "shop", made, Override{}))
 }

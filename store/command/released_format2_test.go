@@ -52,9 +52,6 @@ var addedSinceFormat2 = map[string]string{
 	"cluster.Snapshot.github_app":          "only SetGitHubApp fills it, which has level 4",
 	"cluster.App.source":                   "only SetSource fills it, which has level 4",
 	"cluster.Node.restart":                 "only PlanRestart sets it, which has level 4",
-	"cluster.Settings.old_domains":         "only ChangeSettings sets it, which has level 5",
-	"cluster.Settings.public_url":          "only ChangeSettings sets it, which has level 5",
-	"cluster.Settings.values":              "only ChangeSettings and the Bootstrap of a cluster at level 5 set it",
 	"cluster.Snapshot.upgrade":             "only BeginRollingUpgrade sets it, which has level 4",
 	"cluster.TrafficRules.cached":          "package server sets it from level 4 on",
 	"cluster.Archive.inherited":            "only a restore sets it, which leaves this server as the only one",
@@ -115,6 +112,7 @@ func TestReleasedFieldsOfFormat2AreRead(t *testing.T) {
 			case old[key] != "", key == "":
 			case !optional[key]:
 				t.Errorf("%s is new and always encoded: add omitempty or omitzero, or older servers stop", field)
+			case addedSinceFormat3[field] != "":
 			case addedSinceFormat2[field] == "" && (addedFields[field] == "" || strings.Contains(addedFields[field], "level 3")):
 				t.Errorf("%s is new: say in addedSinceFormat2 why servers at level 3 never meet it", field)
 			}

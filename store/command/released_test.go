@@ -65,9 +65,6 @@ var addedFields = map[string]string{
 	"cluster.Snapshot.github_app":        "only SetGitHubApp fills it, which has level 4",
 	"cluster.App.source":                 "only SetSource fills it, which has level 4",
 	"cluster.Node.restart":               "only PlanRestart sets it, which has level 4",
-	"cluster.Settings.old_domains":       "only ChangeSettings sets it, which has level 5",
-	"cluster.Settings.public_url":        "only ChangeSettings sets it, which has level 5",
-	"cluster.Settings.values":            "only ChangeSettings and the Bootstrap of a cluster at level 5 set it",
 	"cluster.Snapshot.upgrade":           "only BeginRollingUpgrade sets it, which has level 4",
 	"cluster.Snapshot.registry_logins":   "only SetRegistryLogin fills it, which has level 4",
 	"cluster.App.child":                  "only CreateChild and a CreateService with a parent fill it, which have level 4",
@@ -211,7 +208,7 @@ func TestReleasedFieldsAreRead(t *testing.T) {
 			case old[bare]:
 			case bare == key:
 				t.Errorf("%s.%s is new and always encoded: add omitempty or omitzero, or older servers stop", name, key)
-			case addedFields[name+"."+bare] == "":
+			case addedFields[name+"."+bare] == "" && addedSinceFormat3[name+"."+bare] == "":
 				t.Errorf("%s.%s is new: say in addedFields why older servers never meet it", name, bare)
 			}
 		}

@@ -130,15 +130,15 @@ func checkVolumes(rt *rapid.T, before, after *cluster.State, c Command) {
 		switch c.(type) {
 		case RollBackCopy, AttemptCopy, EndCopy:
 			destroys = old.Incomplete
-			if _, err := before.Node(old.Node); err != nil && destroys {
-				continue // no node is left to remove the partial data
-			}
+		}
+		if _, err := before.Node(old.Node); err != nil && destroys && v == nil {
+			continue // no node has data to remove
 		}
 		lost, _ := c.(AcceptVolumeLoss)
 		found, _ := c.(ReattachVolume)
 		switch {
 		case v == nil && lost.ID == old.ID, v != nil && found.ID == old.ID && v.Node == found.To:
-		case v == nil && !(destroys && old.Node == "") && !(forgets && old.Destroyed):
+		case v == nil && !(forgets && old.Destroyed):
 			rt.Fatalf("%T ended volume %s", c, old.ID)
 		case v == nil:
 		case old.Node != "" && v.Node != old.Node:
