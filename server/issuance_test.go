@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"net"
 	"net/http"
@@ -78,7 +79,8 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 			t.Errorf("after a refusal: %+v", d)
 		}
 		key := issuance.CertificateKey(authority, "new.example.com")
-		if err := s.StoreFile(t.Context(), key, []byte(h.server.trust.authority.CertificatePEM())); err != nil {
+		leaf := &pem.Block{Type: "CERTIFICATE", Bytes: h.server.Node().ServerConfig().Certificates[0].Leaf.Raw}
+		if err := s.StoreFile(t.Context(), key, pem.EncodeToMemory(leaf)); err != nil {
 			t.Fatal(err)
 		}
 		d := domain()
@@ -89,7 +91,7 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 		if left := d.Expires.Sub(now); left < time.Hour || d.NextTry.Before(now.Add(left/2)) {
 			t.Errorf("it ends at %v, and is renewed at %v", d.Expires, d.NextTry)
 		}
-		selected := now.Add(30 * 24 * time.Hour)
+		selected := now.Add(10 * 24 * time.Hour)
 		keep(strings.TrimSuffix(key, ".crt")+".json",
 			map[string]any{"issuer_data": map[string]any{"renewal_info": map[string]any{"_selectedTime": selected}}})
 		if d := domain(); !d.NextTry.Equal(selected) {
