@@ -282,8 +282,9 @@ func TestVolumesKeepTheirDataWhateverTheFileDoes(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		h.wantPlan(first, "SERVICE_PASSWORD_X cannot be generated")
-		h.apply(strings.Replace(first, "$SERVICE_PASSWORD_X", "known", 1))
+		h.wantPlan(strings.Replace(first, "PASSWORD_X", "PASSWORD_Y", 1), "SERVICE_PASSWORD_Y cannot be generated")
+		h.wantPlan(first, "SERVICE_PASSWORD_X keeps the value")
+		h.apply(first)
 		if got, want := volumes(), id+" shop-m [main]"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -363,7 +364,7 @@ func TestRenamingAndPruningTellWhatHappensToData(t *testing.T) {
 		h.apply(renamed)
 		pruned := h.translate("services: {b: {image: x}}")
 		pruned.Prune = true
-		if _, got := h.plan(pruned); !strings.Contains(got, "SERVICE_PASSWORD_A is lost") {
+		if _, got := h.plan(pruned); !strings.Contains(got, "its data is kept") || strings.Contains(got, "is lost") {
 			t.Errorf("the plan: %s", got)
 		}
 	})
