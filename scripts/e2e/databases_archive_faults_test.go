@@ -37,9 +37,11 @@ func (b *archiveBed) drill(t *testing.T) {
 	b.must(b.home, "databases", "create", b.kind, "db", "--plan", "tiny")
 	b.query("db", "create table marks (name text); insert into marks values ('a')")
 	b.must(b.home, "databases", "backup", "db")
-	b.resetToSnapshots()
-	b.dateInTheFuture()
-	b.damageLog()
+	defer func() { b.t = t }()
+	run := func(name string, steps func()) bool { return t.Run(name, func(t *testing.T) { b.t = t; steps() }) }
+	if run("reset", func() { b.resetToSnapshots(); b.dateInTheFuture() }) {
+		run("damage", b.damageLog)
+	}
 }
 
 func (b *archiveBed) query(db, text string) string {
@@ -125,8 +127,11 @@ func (b *archiveBed) dateInTheFuture() {
 
 // damageLog overwrites a commit in the database's log before it is backed up.
 func (b *archiveBed) damageLog() {
+	b.query("db", "delete from marks")
+	b.mark("intact")
 	b.must(b.home, "databases", "backup", "db", "--schedule", "off")
 	b.query("db", "insert into marks values ('unreadable')")
+	b.query("db", "create table later as "+b.manyRows) // Postgres would send recent WAL from its memory
 	b.members[0].shell(`find "$1" -path "$2" -exec grep -Habo unreadable {} + | while IFS=: read -r file offset _; do
 		printf XXXX | dd of="$file" bs=1 seek="$offset" conv=notrunc; done`, b.members[0].volumeDir("db"), b.logFiles)
 	b.must(b.home, "databases", "backup", "db", "--schedule", "on")
@@ -137,5 +142,5 @@ func (b *archiveBed) damageLog() {
 	if advice == nil {
 		b.t.Fatal("the restore names no time that works")
 	}
-	b.wantRestored("fallback", "a b c d e", "--to", advice[1])
+	b.wantRestored("fallback", "intact", "--to", advice[1])
 }
