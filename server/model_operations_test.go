@@ -47,6 +47,7 @@ func modelOperations() map[string]modelOperation {
 		"restore a volume and attach it": {1, onApp((*model).restoreAndAttach)},
 		"restore a volume in place":      {2, onApp((*model).restoreInPlace)},
 		"restore a database in place":    {2, onDatabase((*model).restoreInPlace)},
+		"retry a restore in place":       {1, onDatabase((*model).retryRestore)},
 		"rotate":                         {1, onDatabase((*model).rotate)},
 		"rename a database":              {1, onDatabase((*model).rename)},
 
@@ -225,7 +226,7 @@ func (m *model) linkAndCrash(app cluster.AppName, n int) error {
 }
 
 func (m *model) unlink(app cluster.AppName, n int) error {
-	m.ask(app, "database", "copy")
+	m.ask(app, "database", "host", "copy")
 	return errorOf(m.client().Unlink(m.ctx(), app, m.database(n)))
 }
 
@@ -293,7 +294,7 @@ func (m *model) prune(a, _ int) error {
 func (m *model) applyServices(services []string, confirm func([]api.DataMove) bool) error {
 	file := &compose.Result{Project: m.leader().translate("services:\n  " + strings.Join(services, "\n  "))}
 	file.Project.Prune = true
-	plan, err := spec.Plan(m.ctx(), m.client(), file)
+	plan, err := m.client().PlanProject(m.ctx(), file.Project)
 	if err != nil {
 		return err
 	}
@@ -389,6 +390,27 @@ func (m *model) restoreInPlace(app cluster.AppName, n int) error {
 	}
 	undo := api.CopyVolume{Action: api.CopyRestore, InPlace: true, From: m.leader().server.Store.State().VolumeByID(app, v.ID).Name}
 	return cmp.Or(errorOf(m.client().CopyVolume(m.ctx(), app, v.Name, undo, nil)), m.wantContent(app, m.diskOf(v).read(v.ID)))
+}
+
+// retryRestore restores the latest backup in place. The first attempt fails, because the disk is full.
+func (m *model) retryRestore(app cluster.AppName, _ int) error {
+	v, good, _, err := m.backUpAndDamage(app)
+	if err != nil {
+		return err
+	}
+	disk := m.diskOf(v)
+	for _, full := range []bool{true, false} {
+		disk.with(func() { disk.full = full })
+		_, err := m.client().CopyVolume(m.ctx(), app, v.Name, api.CopyVolume{Action: api.CopyRestore, InPlace: true}, nil)
+		if (err != nil) != full {
+			return fmt.Errorf("the disk is full: %t; the restore returns %v", full, err)
+		}
+		if err := m.check(); err != nil {
+			return err
+		}
+		m.ask(app, "volume")
+	}
+	return m.wantContent(app, good)
 }
 
 // takeStarted returns the replicas that have started since the last call.

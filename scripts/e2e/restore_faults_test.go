@@ -34,22 +34,24 @@ services:
 	run := func(lines ...string) {
 		t.Helper()
 		for _, line := range lines {
-			t.Log(line, "\n", h.told(strings.Fields(line)...))
+			h.must(h.home, strings.Fields(line)...)
 		}
 	}
 	write("good")
 	run("databases backup shop-db", "databases backup shop-kv", "volumes backup data -a shop-web")
 	moment := nextSecond()
 	write("damaged")
+	run("apps create jobs --no-remote", "link jobs shop-db --databases queue")
 	h.must(h.home, "databases", "restore", "shop-db", "--in-place", "--yes", "--to", moment)
 	run("databases restore shop-kv --in-place --yes", "volumes restore data --in-place --yes -a shop-web")
 	contains(t, "the next apply", h.must(h.home, "apply", "--yes"), "No changes")
 	want("good")
+	contains(t, "the databases", h.sql("shop-db", "select datname from pg_database"), "app_queue")
 	h.must(h.home, "databases", "backup", "shop-db")
 	h.must(h.home, "databases", "backup", "shop-db", "--verify")
 
 	run("databases restore shop-db --in-place --yes --from postgres-17-old", "databases restore shop-kv --in-place --yes --from valkey-8-old",
-		"volumes restore data --in-place --yes --from data-old -a shop-web", "databases backups shop-db")
+		"volumes restore data --in-place --yes --from data-old -a shop-web")
 	want("damaged")
 	h.must(h.home, "databases", "restore", "shop-db", "--in-place", "--yes", "--to", moment)
 	contains(t, "Postgres, from the backups before both restores", h.sql("shop-db", "select v from t"), "good")

@@ -25,8 +25,9 @@ type serviceState struct {
 	measured  atomic.Pointer[metric.SampleSet]
 	upgrading sync.Mutex // held while a request or the loop works on the upgrade of a service that serves
 
-	mu       sync.Mutex
-	admitted map[cluster.ProcessType][sha256.Size]byte // sums of container and logins; guarded by mu
+	mu        sync.Mutex
+	admitted  map[cluster.ProcessType][sha256.Size]byte // sums of container and logins; guarded by mu
+	completed cluster.AllocationID                      // the primary that addLinkedDatabases has handled; guarded by mu
 }
 
 func (s *Manager) stateOf(name cluster.AppName) *serviceState {
@@ -43,7 +44,9 @@ func (s *Manager) Run(ctx context.Context) error {
 			defer jobs.Wait()
 			jobs.Go(func() {
 				s.Repeat(ctx, time.Second, name, "failed to set a database's logins", func(ctx context.Context) error {
-					if err := s.applyLogins(ctx, name); !errors.Is(err, errServiceDown) {
+					if err := s.applyLogins(ctx, name); err == nil {
+						return s.addLinkedDatabases(ctx, name)
+					} else if !errors.Is(err, errServiceDown) {
 						return err
 					}
 					return nil

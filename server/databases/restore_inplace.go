@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/services"
 	"paas/store/command"
 )
 
@@ -90,10 +91,14 @@ func (a *Backups) planInPlace(
 		begin.Copy.Kind = cluster.CopyClone
 		begin.Copy.Source, err = sourceInPlace(st, app, old, in.From)
 	}
-	if err = cmp.Or(err, a.absentNode(st, begin.Node, st.VolumeByID(name, begin.Copy.Source))); err == nil && app.Service != nil {
+	if err := cmp.Or(err, a.absentNode(st, begin.Node, st.VolumeByID(name, begin.Copy.Source))); err != nil {
+		return begin, err
+	}
+	// Without a log, this would make the damaged data the latest backup, which a second attempt would restore.
+	if _, recipe, err := serviceIn(st, name); err == nil && recipe.Has(services.Log) {
 		a.SaveLast(ctx, name)
 	}
-	return begin, err
+	return begin, nil
 }
 
 // keptPrefix begins the names of the volumes with the replaced data. That of a primary is marked, because it has the
@@ -227,15 +232,37 @@ func (s backupService) awaitRestart(ctx context.Context, r *control.Report, name
 	if app, err := st.App(name); err != nil || app.Service == nil || app.Stops(app.Service.Process()) {
 		return err
 	}
-	linked := api.CreateLink{To: name} // the backup may predate an additional database
-	for app := range st.Apps() {
-		l, _ := app.LinkTo(name)
-		linked.Databases = append(linked.Databases, l.Databases...)
-	}
-	if err := s.databases.applyLoginsWhenUp(ctx, name); err != nil {
+	return cmp.Or(s.databases.applyLoginsWhenUp(ctx, name), s.databases.addLinkedDatabases(ctx, name))
+}
+
+// addLinkedDatabases creates the additional databases of links after a restore in place, whose backup may predate them.
+// It does so once for each container, until the restored data has had a restore test.
+func (s *Manager) addLinkedDatabases(ctx context.Context, name cluster.AppName) error {
+	care, st := s.stateOf(name), s.Store.State()
+	care.mu.Lock()
+	defer care.mu.Unlock()
+	app, _, err := serviceIn(st, name)
+	if err != nil {
 		return err
 	}
-	return linkService{s.databases.Deployer, s.scripts}.addDatabases(ctx, linked)
+	primary := st.Member(name, app.Service.Process())
+	if primary == nil || primary.ID == care.completed {
+		return nil
+	}
+	if x := st.ArchiveOf(name, app.Service.Volume()); x != nil && x.Rehearsal == nil && st.ArchiveBefore(x) != nil && app.Upgrade == nil {
+		linked := api.CreateLink{To: name}
+		for from := range st.Apps() {
+			l, _ := from.LinkTo(name)
+			linked.Databases = append(linked.Databases, l.Databases...)
+		}
+		ctx, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		if err := (linkService{s.Deployer, s.scripts}).addDatabases(ctx, linked); err != nil {
+			return err
+		}
+	}
+	care.completed = primary.ID
+	return nil
 }
 
 // usersAreHealthy reports whether each process type that should run with a volume does. It fails if one keeps crashing.
