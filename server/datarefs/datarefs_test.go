@@ -60,12 +60,11 @@ func TestOnlyAReplacementOfDataIsAMove(t *testing.T) {
 		{uses{"/a": "x"}, uses{"/a": "x", "/b": "y"}, "[]"},
 		{uses{"/a": "x", "/b": "y"}, uses{"/a": "x"}, "[]"},
 		{uses{"/a": "x"}, uses{"/b": "x"}, "[]"},
-		{uses{"URL": otherDatabase}, uses{"URL": ""}, "[]"},
 		{uses{"/a": "x"}, uses{"/a": "y"}, "[/a of blog moves from x to y]"},
 		{uses{"/a": "x"}, uses{"/b": "y"}, "[/a of blog moves from x to y at /b]"},
 		{uses{"/a": "x", "/b": "y"}, uses{"/a": "y", "/b": "x"}, "[/a of blog moves from x to y /b of blog moves from y to x]"},
 		{uses{"HOST": "x"}, uses{"HOST": ""}, "[HOST of blog moves from x to another database]"},
-		{uses{"URL": otherDatabase}, uses{"URL": "x"}, "[URL of blog moves from another database to x]"},
+		{uses{"URL": unmanagedDatabase + "host"}, uses{"URL": "x"}, "[URL of blog moves from an unmanaged database to x]"},
 	} {
 		if got := fmt.Sprint(compare("blog", c.before, c.after)); got != c.want {
 			t.Errorf("%v to %v: got %s, want %s", c.before, c.after, got, c.want)

@@ -1,7 +1,6 @@
 package datarefs
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +12,19 @@ import (
 
 // otherDatabase stands for a value that refers to no managed database.
 const otherDatabase = "another database"
+
+// unmanagedDatabase stands for the URL of a database that paas does not manage. In uses, its host and path follow, which
+// a preview must not show.
+const unmanagedDatabase = "an unmanaged database"
+
+var databaseURLRE = cluster.Pattern(`^(?:jdbc:)?(?:postg|mysql|mariadb|redis|valkey|mongodb|sqlserver|mssql)[a-z0-9+]*://(?:.*@)?([^?;]*)`)
+
+func withoutAddress(data string) string {
+	if strings.HasPrefix(data, unmanagedDatabase) {
+		return unmanagedDatabase
+	}
+	return data
+}
 
 // uses maps variables or paths to the data that they refer to, which is "" for none.
 type uses map[string]string
@@ -46,9 +58,9 @@ func (r *Resolver) databases(release *cluster.Release) (uses, error) {
 	values, err := r.plane.Unseal(r.app.Key(), sealed)
 	all := uses{}
 	for key, value := range values {
-		_, variable := release.Config[key]
-		if all[key] = r.database(key, value); all[key] == "" && variable && strings.Contains(value.Reveal(), "://") {
-			all[key] = otherDatabase
+		url := databaseURLRE().FindStringSubmatch(value.Reveal())
+		if all[key] = r.database(key, value); all[key] == "" && url != nil {
+			all[key] = unmanagedDatabase + url[1]
 		}
 	}
 	return all, err
@@ -106,19 +118,22 @@ func volumes(st *cluster.State, app cluster.AppName, mounts []cluster.ServiceMou
 func compare(app cluster.AppName, before, after uses) (moves []api.DataMove) {
 	var added []string
 	for _, at := range slices.Sorted(maps.Keys(after)) {
-		if data := after[at]; before[at] == "" && data != "" && data != otherDatabase && !before.has(data) {
-			added = append(added, fmt.Sprintf("%s at %s", data, at))
+		if data := after[at]; before[at] == "" && data != "" && !before.has(data) {
+			added = append(added, fmt.Sprintf("%s at %s", withoutAddress(data), at))
 		}
 	}
 	for _, at := range slices.Sorted(maps.Keys(before)) {
 		from := before[at]
 		to, stays := after[at]
 		switch {
-		case from == "" || from == to || from == otherDatabase && to == "":
+		case from == "" || from == to:
 		case stays:
-			moves = append(moves, api.DataMove{App: app, At: at, From: from, To: cmp.Or(to, otherDatabase)})
+			if to == "" || withoutAddress(to) == unmanagedDatabase {
+				to = otherDatabase
+			}
+			moves = append(moves, api.DataMove{App: app, At: at, From: withoutAddress(from), To: to})
 		case !after.has(from) && len(added) > 0:
-			moves = append(moves, api.DataMove{App: app, At: at, From: from, To: added[0]})
+			moves = append(moves, api.DataMove{App: app, At: at, From: withoutAddress(from), To: added[0]})
 		}
 	}
 	return moves

@@ -186,9 +186,10 @@ func (p *pass) checkNewMount(s *service, m mount) error {
 		return cluster.Conflict("project", "volume %s is still attached to service %s", m.volume, other.Name).
 			WithHint(fmt.Sprintf("remove it from %s in one apply, and add it to %s in the next", other.Name, s.Name))
 	}
+	project, _ := p.before.Project(p.project.Name)
 	for v := range p.before.Volumes() {
 		if _, gone := p.before.App(v.App); gone != nil && v.Written && !v.Destroyed && v.Name == m.volume && v.App != m.owner &&
-			strings.HasPrefix(string(v.App), string(p.project.Name)+"-") {
+			(slices.Contains(project.Former, v.App) || strings.HasPrefix(string(v.App), string(p.project.Name)+"-")) {
 			p.note(s, "volumes", fmt.Sprintf("to use that data, add x-paas: {app: %s}", v.App), "the destroyed app %s has left a volume %s", v.App, v.Name)
 		}
 	}

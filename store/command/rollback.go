@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -105,6 +106,7 @@ func (c Rollback) Next(s *cluster.State) (*cluster.Release, error) {
 	// A failed release that follows the current one has the newer settings.
 	if current, err := s.Release(c.App, app.Current); err == nil && old.Version < app.Current && level >= cluster.LevelDataOwners {
 		next.Processes = withManualSettings(old, current)
+		keepReadOnly(&next, current)
 		if err := cluster.ValidateProcesses(next.Processes); err != nil {
 			return nil, err
 		}
@@ -113,6 +115,34 @@ func (c Rollback) Next(s *cluster.State) (*cluster.Release, error) {
 		return nil, err
 	}
 	return &next, nil
+}
+
+// keepReadOnly keeps the volumes read-only that were added to a Compose service after the release next, because a
+// rollback leaves them mounted. next.Processes must be a copy.
+func keepReadOnly(next, current *cluster.Release) {
+	if current.Declaration == nil {
+		return
+	}
+	now := cmp.Or(current.Processes[current.Declaration.Type()].Container, &cluster.Container{})
+	added := slices.DeleteFunc(slices.Clone(now.ReadOnlyMounts), func(path string) bool {
+		return next.Declaration != nil && slices.Contains(next.Declaration.Mounts, path)
+	})
+	if len(added) == 0 {
+		return
+	}
+	protect := func(all map[cluster.ProcessType]cluster.Process) {
+		for t, p := range all { // each type once: order does not matter
+			c := *cmp.Or(p.Container, &cluster.Container{AdaptCommand: true})
+			c.ReadOnlyMounts = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.ReadOnlyMounts, added))))
+			p.Container = &c
+			all[t] = p
+		}
+	}
+	if protect(next.Processes); next.Declaration != nil { // a later push takes its processes from there
+		next.Declaration = new(*next.Declaration)
+		next.Declaration.Processes = cluster.CloneConfig(next.Declaration.Processes)
+		protect(next.Declaration.Processes)
+	}
 }
 
 // withManualSettings returns the processes of old with the sizes, health checks and jobs that were set by command in
