@@ -189,6 +189,9 @@ type Declaration struct {
 	// the next apply must know that they came from the file.
 	Keys   []string `json:"keys,omitempty"`
 	Mounts []string `json:"mounts,omitempty"`
+	// CopiedDirs are the paths of read-only directories whose files are in the release. A VOLUME there holds no data.
+	// It is stored from LevelMountOptions on.
+	CopiedDirs []string `json:"copied_dirs,omitempty"`
 	// Once makes paas apply run the job for each new release.
 	Once bool `json:"once,omitempty"`
 }

@@ -123,3 +123,43 @@ func TestTheServerLimitsTheExpansionOfAProject(t *testing.T) {
 		wantKind(t, err, cluster.KindInvalid, "project")
 	})
 }
+
+func TestTheVolumeOfAnImageReplacesNoOtherData(t *testing.T) {
+	start := func(t *testing.T) *host {
+		return newHostWith(t, func(s *stubImages, _ builder.Config) (deploy.Images, error) { return declaringImages{s}, nil })
+	}
+	const bare = "services: {db: {image: 'db:2', x-paas: {app: shop-db}}}"
+	for _, image := range []string{"db:1", "other:1"} {
+		runInBubble(t, "a removed mount of "+image, func(t *testing.T) {
+			h := start(t)
+			h.apply("services: {db: {image: '" + image + "', volumes: ['data:/var/lib/db/data']}}")
+			before := h.mountsOfApp("shop-db")
+			if wantKind(t, h.applySteps(h.translate(bare), 9), cluster.KindConflict, "data_move"); h.mountsOfApp("shop-db") != before {
+				t.Error("the mounts have changed")
+			}
+		})
+	}
+	runInBubble(t, "a read-only directory", func(t *testing.T) {
+		h := start(t)
+		p := h.withDirectory("./files:/var/lib/db/data:ro", "config")
+		p.Services[0].Image = "db:1"
+		if err := h.applySteps(p, 9); err != nil || strings.Contains(h.mountsOfApp("shop-app"), "/var/lib") {
+			t.Errorf("%v; mounts: %s", err, h.mountsOfApp("shop-app"))
+		}
+	})
+	runInBubble(t, "that of a destroyed app", func(t *testing.T) {
+		h := start(t)
+		h.apply(bare)
+		if err := h.client.DestroyApp(t.Context(), "shop-db", "shop-db"); err != nil {
+			t.Fatal(err)
+		}
+		h.await("the app is gone", func() bool { _, err := h.server.Store.State().App("shop-db"); return err != nil })
+		h.createApp("shop-db")
+		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop-db"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.client = h.as(token.Text)
+		wantKind(t, h.applySteps(h.translate("name: own\n"+bare), 9), cluster.KindForbidden, "volume_exists")
+	})
+}

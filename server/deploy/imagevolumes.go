@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/store/command"
@@ -35,7 +36,8 @@ func (o Override) Unmounted(st *cluster.State, app cluster.AppName, declared []s
 		at = path.Join("/", at)
 		mounted := slices.ContainsFunc(mounts, func(m cluster.ServiceMount) bool { return m.Path == at && m.Process == o.Declaration.Type() })
 		scratch := slices.ContainsFunc(strings.Fields(scratchPaths), func(dir string) bool { return cluster.WithinPath(at, dir) })
-		if !mounted && !scratch && !o.Declaration.Container().HasTmpfs(at) && cluster.ValidateMountPath(at) == nil && !slices.Contains(paths, at) {
+		covered := o.Declaration.Container().HasTmpfs(at) || slices.Contains(o.Declaration.CopiedDirs, at)
+		if !mounted && !scratch && !covered && cluster.ValidateMountPath(at) == nil && !slices.Contains(paths, at) {
 			paths = append(paths, at)
 		}
 	}
@@ -71,8 +73,8 @@ func SaveAdvice(at string) string {
 }
 
 // ImageVolumes returns the volumes that a release with o needs for the VOLUME paths of its image. It refuses a release
-// that would delete files, or that has too many replicas for a volume.
-func (o Override) ImageVolumes(st *cluster.State, app *cluster.App, declared []string) (all []ImageVolume, err error) {
+// that would delete files, has too many replicas for a volume, or would give actor the data of a destroyed app.
+func (o Override) ImageVolumes(st *cluster.State, actor rest.Actor, app *cluster.App, declared []string) (all []ImageVolume, err error) {
 	if lost := o.Unmounted(st, app.Name, UnsavedPaths(st, app)); len(lost) > 0 {
 		return nil, cluster.Conflict("project", "a new release of %s would delete its files in %s", app.Name, lost[0]).
 			Because("the image declares a VOLUME there, but the running replica has no volume for it").WithHint(SaveAdvice(lost[0]))
@@ -82,6 +84,11 @@ func (o Override) ImageVolumes(st *cluster.State, app *cluster.App, declared []s
 			return nil, cluster.Conflict("volume_single", "%s cannot have more than 1 replica", app.Name).
 				Because("its image declares VOLUME %s, which becomes a volume", at).
 				WithHint(fmt.Sprintf("run 1 replica; or if %s holds no data, add it to the service's tmpfs", at))
+		}
+		if v, err := st.Volume(app.Name, imageVolumeName(at)); err == nil && st.IsLeftover(v) && !actor.May(cluster.RoleDeveloper, "") {
+			return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "volume %s belongs to a previous app %s", v.Name, app.Name).
+				Because("mounting it at the image's VOLUME %s requires the cluster-wide role developer", at).
+				WithHint("mount a named volume there, or ask an owner to attach or destroy that volume")
 		}
 		all = append(all, ImageVolume{imageVolumeName(at), at})
 	}
@@ -113,9 +120,14 @@ func (o *Override) Mount(
 	return nil
 }
 
+// Replaces reports whether a new volume at a path would take the place of one that the app mounts now.
+func Replaces(st *cluster.State, app cluster.AppName, at string) bool {
+	return slices.ContainsFunc(st.MountSetOf(app).All, func(m cluster.ServiceMount) bool { return m.Path == path.Join("/", at) })
+}
+
 // mountImageVolumes gives the job of a Compose service the volumes that its image declares.
 func (d *Deployer) mountImageVolumes(ctx context.Context, r *control.Report, j *Job, app *cluster.App, declared []string) error {
-	all, err := j.Override.ImageVolumes(d.Store.State(), app, declared)
+	all, err := j.Override.ImageVolumes(d.Store.State(), rest.ActorFrom(ctx), app, declared)
 	if err != nil || j.Override.Declaration == nil {
 		return err
 	}
@@ -125,6 +137,11 @@ func (d *Deployer) mountImageVolumes(ctx context.Context, r *control.Report, j *
 		}
 	}
 	for _, v := range all {
+		if Replaces(d.Store.State(), app.Name, v.Path) { // no plan has shown that, so no confirmation covers it
+			return cluster.Conflict("data_move", "%s would get an empty volume at %s", app.Name, v.Path).
+				Because("the file no longer mounts its volume there, and the new image declares a VOLUME").
+				WithHint("keep the mount; or remove it in one apply, and change the image in the next")
+		}
 		r.Step("Mounting volume %s at %s, which the image declares as a VOLUME", v.Name, v.Path)
 		err := j.Override.Mount(d.Store.State(), app.Name, v, func(c command.CreateVolume) (*cluster.State, error) {
 			c.By = d.By(ctx)

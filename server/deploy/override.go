@@ -107,6 +107,10 @@ func Redeclare(p *control.Plane, st *cluster.State, app *cluster.App, o Override
 func (o Override) addTo(p *control.Plane, app *cluster.App, c *command.CreateRelease) (err error) {
 	c.Declaration, c.Files, c.SourceDigest, c.IfLatest = o.Declaration, o.Files, o.SourceDigest, o.IfLatest
 	c.UnsetConfig, c.Mounts, c.MovesData = o.Config.Unset, o.Mounts, o.MovesData
+	if o.Declaration != nil && p.Store.State().Settings().FeatureLevel < cluster.LevelMountOptions {
+		c.Declaration = new(*o.Declaration)
+		c.Declaration.CopiedDirs = nil
+	}
 	if len(o.Config.Set) > 0 {
 		c.SetConfig, err = p.Seal(app.Key(), o.Config.Set)
 	}

@@ -102,20 +102,21 @@ func (p *pass) noteRemovedSeeds(s *service, m api.ServiceMount) {
 func (p *pass) mountImageVolumes(s *service, u *update) error {
 	app, t := p.app(s), s.processType()
 	if !u.newImage && !u.changed {
-		for _, at := range deploy.UnsavedPaths(p.st, app) {
+		for _, at := range u.Unmounted(p.st, app.Name, deploy.UnsavedPaths(p.st, app)) {
 			p.note(s, "volumes", deploy.SaveAdvice(at), "the image's VOLUME %s has no volume, so a restart deletes its files", at)
 		}
 		return nil
 	}
-	var declared []string
+	declared := cmp.Or(u.release.Origin, &cluster.Origin{}).Volumes
 	unknown := api.PlanNote{Key: "image", Text: "each VOLUME that a new image declares becomes a volume, unless the file mounts its path"}
-	if !u.newImage {
-		declared = cmp.Or(u.release.Origin, &cluster.Origin{}).Volumes
-	} else if !slices.Contains(p.notes, unknown) {
-		p.notes = append(p.notes, unknown)
+	if u.newImage { // it probably declares the same paths, and replacing a volume there needs a confirmation
+		declared = slices.DeleteFunc(slices.Clone(declared), func(at string) bool { return !deploy.Replaces(p.st, app.Name, at) })
+		if !slices.Contains(p.notes, unknown) {
+			p.notes = append(p.notes, unknown)
+		}
 	}
 	u.MaxReplicas = max(s.Replicas[t], s.Autoscale[t].Max)
-	all, err := u.ImageVolumes(p.st, app, declared)
+	all, err := u.ImageVolumes(p.st, p.actor, app, declared)
 	if err != nil {
 		return err
 	}

@@ -24,6 +24,9 @@ func checkSize(in api.Project) error {
 		if max(len(s.Mounts), len(s.Files), len(s.Links), len(s.Networks), len(s.Domains), len(s.Ports)) > maxListed {
 			return refused.Because("service %s has more than %d mounts, files, links, networks, domains or ports", s.Name, maxListed)
 		}
+		if s.Declaration != nil && len(s.Declaration.CopiedDirs) > cluster.MaxFiles {
+			return refused.Because("service %s mounts more than %d directories", s.Name, cluster.MaxFiles)
+		}
 		var texts []string
 		for _, value := range s.Env {
 			texts = append(texts, value.Reveal())

@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -48,6 +49,32 @@ func (l *loader) writablePaths() (paths []string) {
 // anyWrites reports whether a service writes to a local path. Those that read it must then mount the same volume.
 func (l *loader) anyWrites(local string) bool { return slices.Contains(l.writable, local) }
 
+func (s *service) mountsPath(local string) bool {
+	return slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool {
+		return v.Type == types.VolumeTypeBind && resolve(s.root, v.Source) == local
+	})
+}
+
+// sharesDirectory reports whether another service mounts a local path too.
+func (s *service) sharesDirectory(source string) bool {
+	return slices.ContainsFunc(s.services, func(o *service) bool { return o != s && o.mountsPath(resolve(s.root, source)) })
+}
+
+// noteOverlap reports a path inside or around one that another service writes to. Docker would share those files.
+func (s *service) noteOverlap(key, source string) {
+	local := resolve(s.root, source)
+	within := func(name, dir string) bool {
+		return len(name) > len(dir) && strings.HasPrefix(name, dir) && contains(dir, name)
+	}
+	for _, written := range s.writable {
+		if (within(local, written) || within(written, local)) && !s.mountsPath(written) {
+			s.note(key, "to share files, mount the same directory in both services",
+				"%s is a separate copy, and does not show what another service writes to %s", source, s.shown(written))
+			return
+		}
+	}
+}
+
 func contains(dir, name string) bool {
 	rel, err := filepath.Rel(dir, name)
 	return err == nil && filepath.IsLocal(rel)
@@ -60,6 +87,9 @@ func (s *service) copyFiles(key string, v types.ServiceVolumeConfig, files []api
 			f.Path = path.Join(v.Target, f.Path)
 			s.addFile(key, f)
 		}
+	}
+	if d := s.out.Declaration; d != nil && files[0].Path != "." {
+		d.CopiedDirs = append(d.CopiedDirs, v.Target)
 	}
 	if !v.ReadOnly {
 		s.note(key, "for data, mount its directory; for a config file, add :ro", "%s is copied into each container, and changes there are lost", v.Source)

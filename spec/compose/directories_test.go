@@ -44,6 +44,7 @@ func TestAPublicServiceNeverLosesTheAccessRuleOfALabel(t *testing.T) {
 		"labels: [" + router + "middlewares=zip]":                      "",
 		"labels: ['traefik.http.routers.auth.rule=Host(`a`)']":         "",
 		"label_file: labels\nx-paas: {traffic: {allow: [10.0.0.0/8]}}": "",
+		"label_file: labels\nx-paas: {traffic: {deny: [10.0.0.1]}}":    byAddress,
 		"label_file: labels\nx-paas: {public: false}":                  "",
 	} {
 		t.Run(keys, func(t *testing.T) {
@@ -53,5 +54,18 @@ func TestAPublicServiceNeverLosesTheAccessRuleOfALabel(t *testing.T) {
 			}
 			check(t, files{"compose.yaml": withKeys("ports: ['80']\n"+keys) + other, "labels": middleware + "ipallowlist.sourcerange=10.0.0.0/8"}, wants...)
 		})
+	}
+}
+
+func TestDirectoriesOfTwoServices(t *testing.T) {
+	for mounts, wants := range map[[2]string][]string{
+		{"./dir:/d, ./key:/d/key:ro", "./dir:/d:ro"}: {"refused", "other services could read it"},
+		{"./dir:/d, ./key:/d/key:ro", ""}:            {"/d/key is written into volume dir"},
+		{"./dir:/d", "./dir/sub:/d:ro"}:              {"b volumes: ./dir/sub is a separate copy"},
+		{"./dir/sub:/d", "./dir:/d:ro"}:              {"b volumes: ./dir is a separate copy"},
+		{"./dir:/d", "./dir:/d:ro"}:                  {"!separate copy"},
+	} {
+		check(t, files{"compose.yaml": withKeys("volumes: ["+mounts[0]+"]") + "  b: {image: x, volumes: [" + mounts[1] + "]}",
+			"dir/sub/a": "text", "key": "secret"}, wants...)
 	}
 }

@@ -117,7 +117,7 @@ func (l *loader) restrictions(name, value string) (all []restriction) {
 // may be password hashes.
 func (s *service) reviewLabels() {
 	traffic := cmp.Or(s.process.Traffic, &cluster.TrafficRules{})
-	done := map[restriction]bool{"": true, byAddress: len(traffic.Allow)+len(traffic.Deny) > 0, byRate: traffic.Rate != cluster.Rate{}}
+	done := map[restriction]bool{"": true, byAddress: len(traffic.Allow) > 0, byRate: traffic.Rate != cluster.Rate{}}
 	report := s.note
 	if s.processType() == cluster.ProcessWeb || len(s.out.Ports) > 0 {
 		report = s.refuse

@@ -83,13 +83,21 @@ func (s *service) reviewFilesInVolumes() {
 				in = m
 			}
 		}
+		i := slices.IndexFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool { return path.Clean(v.Target) == in.Path })
+		if i < 0 || reported[in.Path] || f.Seed || s.Volumes[i].Extensions[seededKey] == true { // an export has its seeds as configs
+			continue
+		}
 		switch key := "volumes:" + in.Path; {
-		case in.Path == "" || reported[in.Path]:
 		case s.process.Container.MountsReadOnly(in.Path):
 			s.refuse(key, "mount the file at another path, or in a service that writes to the volume",
 				"%s cannot be written into the read-only volume %s", f.Path, in.Volume)
 		case !s.process.Container.Seeds(in.Path):
 			s.note(key, "", "%s overwrites that file in volume %s at each start, and all users of the volume can read it", f.Path, in.Volume)
+		case s.sharesDirectory(s.Volumes[i].Source):
+			s.refuse(key, "mount the file at another path, or add :ro to the directory in all services",
+				"%s would be written into volume %s, where other services could read it", f.Path, in.Volume)
+		default:
+			s.note(key, "", "%s is written into volume %s, and stays there and in its backups", f.Path, in.Volume)
 		}
 		reported[in.Path] = true
 	}
@@ -191,6 +199,7 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 	}
 	files, err := s.localFiles(local)
 	reason, undelivered := errors.AsType[undeliverable](err)
+	s.noteOverlap(key, v.Source)
 	single := len(files) == 1 && files[0].Path == "."
 	switch copied := single || v.ReadOnly && !s.anyWrites(local); {
 	case undelivered && copied:

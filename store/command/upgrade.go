@@ -178,6 +178,9 @@ func levelNeeded(c Command) int {
 				level = max(level, cluster.LevelProcessSettings)
 			}
 		}
+		if r.Declaration != nil && len(r.Declaration.CopiedDirs) > 0 {
+			level = max(level, cluster.LevelMountOptions)
+		}
 		if len(r.Variants) > 0 {
 			level = max(level, cluster.LevelVariants)
 		}
