@@ -48,12 +48,21 @@ type Archive struct {
 	Undecided bool `json:"-" cbor:"undecided,omitempty"`
 	// Successor is the archive that continues this one, which ended because its backups were dated in the future.
 	Successor ArchiveID `json:"successor,omitempty"`
+	// Origin is the backup that a restore in place has put into the volume, or nil. A recovery uses it while the archive
+	// has no backup of its own.
+	Origin *BackupPoint `json:"-" cbor:"origin,omitempty"`
 	// Rehearsal is the latest restore test, or nil before the first.
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	// VerifiedAt is the time of the newest full backup that passed a restore test. Only older backups expire.
 	VerifiedAt time.Time `json:"proven,omitzero"`
 	// Inherited is nil unless the archive came with a restore from the bucket. Only that restore writes it.
 	Inherited *Inheritance `json:"-" cbor:"inherited,omitempty"`
+}
+
+// BackupPoint identifies the data of an archive at one moment.
+type BackupPoint struct {
+	Archive ArchiveID `json:"archive"`
+	Moment  time.Time `json:"moment"`
 }
 
 // Inheritance marks an archive as read-only because it belongs to another cluster, which may still be running.
@@ -150,6 +159,17 @@ func (s *State) ArchiveBefore(x *Archive) *Archive {
 		}
 	}
 	return nil
+}
+
+// ArchiveNeeded reports whether an archive that follows x has no verified backup yet, so that x must not expire.
+func (s *State) ArchiveNeeded(x *Archive) bool {
+	for next := range s.Archives() {
+		if next.VerifiedAt.IsZero() && (next.ID == x.Successor || next.Origin != nil && next.Origin.Archive == x.ID ||
+			x.Replaced && next.App == x.App && s.ArchiveBefore(next) == x) {
+			return true
+		}
+	}
+	return false
 }
 
 // BackupSettings returns nil until the first backup or bucket needs them.

@@ -186,8 +186,8 @@ func volumesIn(ctx context.Context, repository statebackup.Repository, restored,
 			continue
 		}
 		found := RestoredVolume{App: v.App, Name: v.Name}
-		for _, x := range databases.InheritedBy(restored, v) {
-			vault, err := archive.NewVault(repository.Storage, x.ID, repository.Key)
+		for _, point := range databases.RecoveryPoints(restored, v) {
+			vault, err := archive.NewVault(repository.Storage, point.Archive, repository.Key)
 			if err != nil {
 				return nil, err
 			}
@@ -196,7 +196,9 @@ func volumesIn(ctx context.Context, repository statebackup.Repository, restored,
 				return nil, err
 			}
 			if spans := pieces.Summary().Spans; len(spans) > 0 {
-				found.Until = spans[len(spans)-1].To
+				if found.Until = spans[len(spans)-1].To; !point.Moment.IsZero() && point.Moment.Before(found.Until) {
+					found.Until = point.Moment
+				}
 				break
 			}
 		}

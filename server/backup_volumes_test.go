@@ -106,3 +106,42 @@ func TestARecoveryFallsBackToAnIntactBackupAndSaysSo(t *testing.T) {
 		t.Errorf("restored %.10q", h.agent.disk.read(v.ID))
 	}
 }
+
+func TestARecoveryRightAfterARestoreInPlaceReturnsTheRestoredData(t *testing.T) {
+	t.Parallel()
+	h, s3 := newHostWith(t, realRegistry), &fakeS3{}
+	h.createApp("blog")
+	h.mustDeploy("blog", procfile("web: ok\n"))
+	data := h.giveVolume("data")
+	want := h.backUpFiles(data, "good")
+	wish := api.CopyVolume{Action: api.CopyRestore, InPlace: true, To: time.Now()}
+	from := h.useBucket(s3)
+	h.backUpFiles(data, "damaged")
+	s3.mu.Lock()
+	s3.refuses = "_full_0__" // backups of volumes
+	s3.mu.Unlock()
+	if _, err := h.client.CopyVolume(t.Context(), "blog", "data", wish, nil); err != nil {
+		t.Fatal(err)
+	}
+	restored, st := time.Now(), h.server.Store.State()
+	if !st.ArchiveNeeded(st.ArchiveBefore(st.ArchiveOf("blog", "data"))) {
+		t.Error("the only backups may expire")
+	}
+	h.createApp("marker")
+	h.await("the state is backed up", func() bool { return h.server.Store.State().Settings().BackedUpAt.After(restored) })
+	h.stop()
+
+	h.dir, h.listen, h.agent = filepath.Join(t.TempDir(), "data"), heldport.Address(t), newStubAgent(t)
+	if _, err := RestoreBucket(t.Context(), h.dir, from); err != nil {
+		t.Fatal(err)
+	}
+	h.start()
+	h.await("the volume is restored", func() bool { return h.recorded("restore.refilled") })
+	if v, _ := h.server.Store.State().Volume("blog", "data"); h.agent.disk.read(v.ID) != want {
+		t.Errorf("restored %.10q", h.agent.disk.read(v.ID))
+	}
+	h.await("the default schedule applies", func() bool {
+		x := h.server.Store.State().ArchiveOf("blog", "data")
+		return x != nil && x.Scheduled
+	})
+}

@@ -205,3 +205,13 @@ func (all Pieces) Horizon(now time.Time, kept time.Duration) time.Time {
 	}
 	return time.Time{}
 }
+
+// LastUntil returns the time of the last piece that is not after moment; zero if there is none.
+func (all Pieces) LastUntil(moment time.Time) time.Time {
+	for _, p := range slices.Backward(all) {
+		if !p.Time().After(moment) {
+			return p.Time()
+		}
+	}
+	return time.Time{}
+}

@@ -21,6 +21,16 @@ func InheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
 	return all
 }
 
+// RecoveryPoints returns what a recovery may restore into a volume, the best first. A zero moment means the latest.
+func RecoveryPoints(st *cluster.State, v *cluster.Volume) (all []cluster.BackupPoint) {
+	for _, x := range InheritedBy(st, v) {
+		if all = append(all, cluster.BackupPoint{Archive: x.ID}); x.Origin != nil && st.Archive(x.Origin.Archive) != nil {
+			all = append(all, *x.Origin)
+		}
+	}
+	return all
+}
+
 // keepInherited maintains an inherited archive until ctx ends. The original cluster may still use its files, so nothing
 // is ever written to it or deleted from it.
 func (k *archiveKeeper) keepInherited(ctx context.Context) {
@@ -39,7 +49,7 @@ func (k *archiveKeeper) keepInherited(ctx context.Context) {
 // inheritanceOver reports whether an inherited archive is old, and its volume is gone or has a verified backup of its
 // own.
 func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool {
-	if x.Inherited == nil || now.Sub(x.EndedAt) < cluster.BackupsKept {
+	if x.Inherited == nil || now.Sub(x.EndedAt) < cluster.BackupsKept || st.ArchiveNeeded(x) {
 		return false
 	}
 	v, err := st.Volume(x.App, x.Volume)

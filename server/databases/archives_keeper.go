@@ -260,6 +260,9 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 	}
 	defer k.inUse.Unlock()
 	x := k.record()
+	if !x.EndedAt.IsZero() && k.Store.State().ArchiveNeeded(x) {
+		return nil
+	}
 	if !k.expired(x) {
 		all := k.replicator.Pieces()
 		horizon := all.Horizon(time.Now(), cluster.BackupsKept)
@@ -283,8 +286,9 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 
 // expired reports whether all of an archive is to be deleted. The caller holds inUse.
 func (k *archiveKeeper) expired(x *cluster.Archive) bool {
-	next := k.Store.State().Archive(x.Successor)
-	if x.EndedAt.IsZero() || time.Since(x.EndedAt) < cluster.BackupsKept-expiryNotice || next != nil && next.VerifiedAt.IsZero() {
+	// If the clock was behind instead of ahead when the archive got its successor, EndedAt is too early.
+	recent := x.Successor != "" && time.Since(k.replicator.Pieces().LastUntil(time.Now())) < cluster.BackupsKept
+	if x.EndedAt.IsZero() || time.Since(x.EndedAt) < cluster.BackupsKept-expiryNotice || recent {
 		k.expiringSince = time.Time{}
 		return false
 	}

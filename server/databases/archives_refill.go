@@ -165,7 +165,7 @@ func (a *Backups) settle(ctx context.Context, app cluster.AppName, name cluster.
 		}
 	}
 	_, err = a.Store.Propose(ctx, command.KeepArchive{By: control.Platform(), ID: cluster.ArchiveID(identity.NewID()), App: app,
-		Volume: name, Scheduled: x.Inherited.Scheduled})
+		Volume: name, Scheduled: x.Inherited.Scheduled, Default: x.Undecided})
 	return err
 }
 
@@ -176,8 +176,8 @@ func refillName(x *cluster.Archive) cluster.VolumeName {
 
 // newestBackup returns the newest data that a volume has inherited; nil if there is none.
 func (a *Backups) newestBackup(ctx context.Context, v *cluster.Volume) (*restoration, error) {
-	for _, x := range InheritedBy(a.Store.State(), v) {
-		k, err := a.keeper(ctx, x.ID)
+	for _, point := range RecoveryPoints(a.Store.State(), v) {
+		k, err := a.keeper(ctx, point.Archive)
 		if err == nil {
 			err = k.replicator.Refresh(ctx) // a place that cannot be listed may have newer data
 		}
@@ -187,8 +187,8 @@ func (a *Backups) newestBackup(ctx context.Context, v *cluster.Volume) (*restora
 		if r := k.substitute.Load(); r != nil {
 			return r, nil
 		}
-		if len(k.replicator.Summary().Spans) > 0 {
-			return k.choose(time.Time{})
+		if spans := k.replicator.Summary().Spans; len(spans) > 0 { // the bucket may lack the last seconds
+			return k.choose(scheduler.Earlier(point.Moment, spans[len(spans)-1].To))
 		}
 	}
 	return nil, nil

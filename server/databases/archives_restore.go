@@ -55,7 +55,32 @@ func (a *Backups) keeperWithBackup(ctx context.Context, x *cluster.Archive, mome
 	if err == nil && moment.IsZero() && k.awaitsFirstBackup() {
 		err = k.saveFull(ctx, k.awaitsFirstBackup)
 	}
-	return k, err
+	if err != nil {
+		return nil, err
+	}
+	return a.keeperOrPredecessor(ctx, k, moment)
+}
+
+// keeperOrPredecessor returns the archive from before a clock correction if k has no backup near the moment, and that one
+// has a nearer one. Their dates overlap, so the time of their creation does not decide.
+func (a *Backups) keeperOrPredecessor(ctx context.Context, k *archiveKeeper, moment time.Time) (*archiveKeeper, error) {
+	near, logs := k.schedule()
+	if logs {
+		near = idleLogEvery
+	}
+	own := k.replicator.Pieces().LastUntil(moment)
+	if moment.IsZero() || moment.Sub(own) <= near+BackupRetry {
+		return k, nil
+	}
+	for _, x := range ArchivesOf(a.Store.State(), k.record().App) {
+		if x.Successor != k.id {
+			continue
+		}
+		if before, err := a.keeper(ctx, x.ID); err != nil || before.replicator.Pieces().LastUntil(moment).After(own) {
+			return before, err
+		}
+	}
+	return k, nil
 }
 
 // awaitsFirstBackup reports whether the data was restored in place, and can now get its first backup. It gets that one

@@ -101,6 +101,9 @@ func finishInPlace(b By, d *cluster.Draft, v *cluster.Volume) error {
 		ended, next := *found, *found
 		ended.EndedAt, ended.Scheduled, ended.Replaced = b.At, false, true
 		next.ID, next.CreatedAt, next.Rehearsal, next.VerifiedAt = archiveIDOf(v.Copy), b.At, nil, time.Time{}
+		if next.Origin = nil; v.Copy.Archive != "" {
+			next.Origin = &cluster.BackupPoint{Archive: v.Copy.Archive, Moment: v.Copy.Moment}
+		}
 		d.PutArchive(ended)
 		d.PutArchive(next)
 		if d.State().IsLeftoverArchive(found) {
