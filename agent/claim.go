@@ -156,7 +156,7 @@ func askHolder(name *net.UnixAddr) (*ClaimedError, error) {
 	return h, nil
 }
 
-// claimed reports whether a process works for a cluster on this host, whoever its user is.
+// claimed reports whether a process works for a cluster on this host, under any user.
 func claimed(id cluster.ClusterID) bool {
 	sockets, err := os.ReadFile("/proc/self/net/unix")
 	return err != nil || strings.Contains(string(sockets), claimPrefix+string(id)+"\n")

@@ -19,6 +19,7 @@ var (
 
 // addedSinceFormat3 tells for each newer field why a server below level 5 never meets it.
 var addedSinceFormat3 = map[string]string{
+	"cluster.Archive.origin":             "only a restore in place sets it, which has level 5",
 	"cluster.Archive.replaced":           "only a restore in place sets it, which has level 5",
 	"cluster.Archive.successor":          "only a KeepArchive with Succeeds sets it",
 	"cluster.Archive.undecided":          "only a KeepArchive with Default sets it",

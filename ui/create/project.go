@@ -46,7 +46,7 @@ func showProject(_ context.Context, v *web.Visit) (*web.View, error) {
 }
 
 // projectLoader translates one project per user at a time. That bounds the memory which a user's pasted files take,
-// and nobody waits for those of another.
+// and no user waits for those of another.
 type projectLoader struct {
 	// busy has a channel for each user whose project is being translated. It is closed at the end.
 	busy sync.Map

@@ -20,7 +20,7 @@ import (
 
 // Task is long work that a form starts, such as a deploy or a restore. The response to the form streams its progress
 // and then its outcome, so no server has to remember it. The work continues if the browser leaves, but not if the
-// server dies. A page whose response ends without an outcome says so.
+// server dies. A page whose response ends without an outcome reports the interruption.
 type Task struct {
 	// Page has the navigation and the CLI command. Its Template and Body are not used.
 	Page    *View
