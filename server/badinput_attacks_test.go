@@ -82,6 +82,7 @@ var bodies = map[string]string{
 	"set-job":               `{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}`,
 	"start-run":             `{"command":["ok"],"env":{"LEVEL":"info"}}`,
 	"purge-cache":           `{"paths":["/blog/*"]}`,
+	"free-disk":             `{"keep_releases":5}`,
 	"change-settings":       `{"set":{"build-time":"30m"}}`,
 	"change-config":         `{"set":{"KEY":"value"},"unset":["SECRET"]}`,
 	"create-token":          `{"name":"ci","scope":"read","apps":["blog"],"password":"","ttl_ns":3600000000000}`,

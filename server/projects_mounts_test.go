@@ -163,3 +163,24 @@ func TestTheVolumeOfAnImageReplacesNoOtherData(t *testing.T) {
 		wantKind(t, h.applySteps(h.translate("name: own\n"+bare), 9), cluster.KindForbidden, "volume_exists")
 	})
 }
+
+func TestTheNamedVolumeOfADestroyedAppNeedsAClusterRole(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const file = "services: {a: {image: x, volumes: ['data:/data']}}"
+		h := newHost(t)
+		h.apply(file)
+		if err := h.client.DestroyApp(t.Context(), "shop-a", "shop-a"); err != nil {
+			t.Fatal(err)
+		}
+		h.apply("services: {a: {image: x}}")
+		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop-a"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		request := api.ApplyService{Project: "shop", Service: h.translate(file).Services[0], IfRelease: 1}
+		if _, err := h.as(token.Text).ApplyService(t.Context(), "shop-a", request, nil); cluster.KindOf(err) != cluster.KindForbidden {
+			t.Errorf("a developer of the app got %v", err)
+		}
+		h.apply(file)
+	})
+}

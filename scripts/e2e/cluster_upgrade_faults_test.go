@@ -42,7 +42,9 @@ func upgradeCluster(t *testing.T, release string) {
 	if n := f.replaceServers(l, release); n > 0 {
 		t.Errorf("%d writes through other servers failed while a server was restarted:\n%s", n, l.writeErrors())
 	}
-	traffic.stopButFor(t, func(x failure) bool { return release != thirdRelease && duringRelease(x) && strings.Contains(x.text, "H-broken") })
+	traffic.stopButFor(t, func(x failure) bool {
+		return release != thirdRelease && duringRelease(x) && strings.Contains(x.text, "H-broken")
+	})
 	agent := f.members[3] // its router is the one that the requests came through
 	f.deployWithReleasedAgent(agent)
 	agent.end(syscall.SIGTERM)
