@@ -45,6 +45,9 @@ type BackupSpan struct {
 	To   time.Time `json:"to"`
 }
 
+// First returns the first whole second that selects s in a restore.
+func (s BackupSpan) First() time.Time { return s.From.Add(time.Second - 1).Truncate(time.Second) }
+
 // BackupCopy describes the copy of an archive on a server or in the bucket.
 type BackupCopy struct {
 	Place   string `json:"place"`

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -112,7 +113,11 @@ func rollbackLines(now, to *cluster.Release) []string {
 		lines = append(lines, fmt.Sprintf("%-7s %s", d.Type, format.OneLine(d.String())))
 	}
 	for _, d := range cluster.ConfigDifferences(filesOf(now), filesOf(to)) {
-		lines = append(lines, "file    "+describeDifference(d))
+		if !seeded(now, d.Key) {
+			lines = append(lines, "file    "+describeDifference(d))
+		} else if d.Has { // nothing is deleted from a volume
+			lines = append(lines, "file    "+describeDifference(d)+", unless the app has changed it")
+		}
 	}
 	differ := cluster.ConfigDifferences(now.Config, to.Config)
 	if len(differ) == 0 {
@@ -123,6 +128,16 @@ func rollbackLines(now, to *cluster.Release) []string {
 		lines, head = append(lines, head+describeDifference(d)), "        "
 	}
 	return lines
+}
+
+// seeded reports whether a release writes a file into a volume.
+func seeded(r *cluster.Release, path string) bool {
+	for _, p := range r.Processes {
+		if p.Container != nil && slices.ContainsFunc(p.Container.SeededMounts, func(at string) bool { return cluster.WithinPath(path, at) }) {
+			return true
+		}
+	}
+	return false
 }
 
 func describeDifference(d cluster.ConfigDifference) string {

@@ -82,8 +82,11 @@ func set(ctx context.Context, in *command.Invocation) error {
 			}
 		}
 		if strings.TrimSpace(value) == "" { // such as an undefined shell variable
-			return cluster.Invalid("cluster_setting", "%s has no value", name).
-				WithHint("give one: paas settings set " + name + "=" + key.Example + "\nor restore the default: paas settings unset " + name)
+			hint := "give one: paas settings set " + name + "=" + key.Example
+			if key.Default != "" {
+				hint += "\nor restore the default: paas settings unset " + name
+			}
+			return cluster.Invalid("cluster_setting", "%s has no value", name).WithHint(hint)
 		}
 		values[name] = cluster.Redacted(value)
 	}

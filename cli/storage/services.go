@@ -323,11 +323,17 @@ func destroyService(ctx context.Context, in *command.Invocation, s service) erro
 	if err := in.Client.DestroyApp(ctx, s.Name, s.Name); err != nil {
 		return err
 	}
+	volumes, _ := in.Client.Volumes(ctx, s.Name) // they only add hints
 	return in.Print(map[string]any{"service": s.Name, "destroyed": true, "volume": s.Service.Volume()}, func(o *display.Output) {
 		o.Done("Database %s destroyed; its data is kept in volume %s", s.Name, s.Service.Volume())
 		o.Notef("  To delete the data:           paas volumes destroy %s -a %s\n", s.Service.Volume(), s.Name)
 		if s.Pair != nil {
 			o.Notef("  To delete the standby's data: paas volumes destroy %s -a %s\n", s.Service.StandbyVolume(), s.Name)
+		}
+		for _, v := range volumes {
+			if v.Name != s.Service.Volume() && (s.Pair == nil || v.Name != s.Service.StandbyVolume()) {
+				o.Notef("  To delete earlier data:       paas volumes destroy %s -a %s\n", v.Name, s.Name)
+			}
 		}
 		o.Notef("  To recreate the database:     %s --reuse\n", s.createLine())
 	})

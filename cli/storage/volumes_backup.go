@@ -135,7 +135,7 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 		fields = append(fields, [2]string{"Restorable", "nothing: the first backup is not complete"})
 	}
 	for _, s := range a.Spans {
-		first := s.From.Add(time.Second - 1).Truncate(time.Second) // a time that --to accepts
+		first := s.First()
 		text := first.Local().Format(form)
 		if s.To.After(first) {
 			text = "any second from " + text + " to " + s.To.Local().Format(form)

@@ -163,9 +163,8 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	}
 	pieces := all.For(moment)
 	if pieces == nil {
-		return nil, refused.Because("no backup covers %s; the earliest is from %s, the latest from %s", FormatUTC(moment),
-			FormatUTC(spans[0].From.Add(time.Second-1)), FormatUTC(newest)).
-			WithHint("choose a time in that range, or omit --to for the latest data")
+		return nil, refused.Because("no backup covers %s", FormatUTC(moment)).
+			WithHint("omit --to for the latest data, or list the times that can be restored: paas volumes backups -a " + string(k.record().App))
 	}
 	return &restoration{k, pieces, scheduler.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
 }

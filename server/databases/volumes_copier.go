@@ -173,7 +173,8 @@ func (a *Backups) transfer(
 		return backup.loadInPlace(ctx, r, target)
 	}
 	st := a.Store.State()
-	r.Step("Copying %s to %s", c.From, control.NodeName(st, target.Node))
+	from := cmp.Or(st.VolumeByID(target.App, c.Source), &cluster.Volume{Name: c.From})
+	r.Step("Copying %s to %s", from.Name, control.NodeName(st, target.Node))
 	read := func(ctx context.Context, w io.Writer) error {
 		if backup != nil {
 			return backup.write(ctx, w)
@@ -206,7 +207,7 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 	if app, err := st.App(target.App); err == nil && app.Service != nil {
 		restored = "database " + string(app.Name)
 	}
-	return fmt.Sprintf("%s is restored%s; its old data is kept in volume %s", restored, when, target.Name)
+	return fmt.Sprintf("%s is restored%s; its old data is kept, and --in-place --from %s brings it back", restored, when, target.Name)
 }
 
 // awaitCopyable waits until the nodes of the copy into v are connected, and returns its backup if it has one. After a

@@ -45,7 +45,7 @@ func archiveOf(info api.ArchiveInfo, now time.Time) archive {
 	start := now.Add(-whole)
 	for _, s := range info.Spans {
 		x, width := float64(s.From.Sub(start))/float64(whole)*100, max(least, float64(s.To.Sub(s.From))/float64(whole)*100)
-		from := s.From.Add(time.Second - 1).Unix() // a time before the period cannot be restored
+		from := s.First().Unix()
 		a.Timeline = append(a.Timeline, span{chart.Coordinate(min(x, 100-width)) + "%", chart.Coordinate(width) + "%", from, max(from, s.To.Unix())})
 	}
 	a.Ticks = chart.Ticks(start, now)

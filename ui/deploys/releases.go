@@ -86,8 +86,8 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 	c := &web.Confirmation{Question: fmt.Sprintf("Roll back %s to %s?", a.Name, to), Button: "Roll back to " + to.String(),
 		Keep: "Keep " + a.Current.String(), Back: back,
 		Action: fmt.Sprintf("%s/%s/back", back, to),
-		Text: []string{fmt.Sprintf("This restores the code and config of %s. The rollout replaces %s one at a time "+
-			"with no downtime.", to, humanize.Replicas(a.Wanted))}}
+		Text: []string{fmt.Sprintf("This restores the code and config of %s, and replaces %s.", to, humanize.Replicas(a.Wanted)),
+			"Links stay as they are, and so do the jobs, sizes and health checks that were set here or with the CLI."}}
 	if a.Release != nil {
 		c.Changes = append(rollbackChanges(a.Release, &plan.Release, all), planChanges(a.Release, plan)...)
 		if _, ran := a.Release.Processes[cluster.ProcessRelease]; ran {

@@ -64,7 +64,6 @@ var appPages = []Entry{
 	{"/jobs", "Cron jobs", "", "scheduler scheduled tasks"},
 	{"/runs", "One-off jobs", "", "run commands migrations"},
 	{"/drains", "Log drains", "", "syslog forwarding"},
-	{"/settings", "Cluster settings", "list-settings", "acme letsencrypt base public url trusted proxy"},
 	{"/terminal", "Terminal", "exec", "shell console ssh exec"},
 	{},
 	{"/access", "Access", "", "collaborators permissions roles"},
@@ -83,7 +82,6 @@ var databasePages = []Entry{
 	{"/deploys", "Deployments", "", "builds"},
 	{"/volumes", "Volumes", "", "disks storage"},
 	{"/drains", "Log drains", "", "syslog forwarding"},
-	{"/settings", "Cluster settings", "list-settings", "acme letsencrypt base public url trusted proxy"},
 	{"/access", "Access", "", "collaborators permissions roles"},
 	{"/settings", "Settings", "", "delete destroy"},
 }
