@@ -64,16 +64,16 @@ purge: ## remove every container, network, image and file that "make up" made; s
 help: ## list these targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' Makefile
 
-# LONG matches the tests without Docker that "make test" omits: exhaustive or random input, and those with the tag acme.
-LONG = ^TestBadInput(OfEveryCommand)?ChangesNothing$$|^TestModel$$|ACME|AnyRouter
+# The tests of these packages run whole servers, the whole CLI or a browser, so "make test" omits them.
+INTEGRATION = paas/server|paas/cli|paas/scripts/dashboard
 WITH_TESTS = go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
 
 test: build ## the unit and architecture tests, and a push, request and rollback on Docker
 	@scripts/host docker
-	@packages=$$($(WITH_TESTS) $(UNIT)) && $(GO_TEST) -skip '$(LONG)' $$(echo "$$packages" | grep -vx paas/scripts/dashboard)
+	@packages=$$($(WITH_TESTS) $(UNIT)) && $(GO_TEST) $$(echo "$$packages" | grep -Evx '$(INTEGRATION)')
 	@PAAS_BINARY=$(CURDIR)/bin/paas go test -tags smoke -count=1 ./scripts/e2e
 	@echo 'Passed. Skipped, and part of "make test-full":'
-	@echo '  vet, staticcheck and type checks; exhaustive tests with bad input; random sequences of the model test;'
+	@echo '  vet, staticcheck and type checks; the integration tests in ./server and ./cli, with the model test;'
 	@echo '  certificates from an ACME server; the simulation; the dashboard in a browser; other Docker and end-to-end tests'
 
 test-full: test ## everything that CI runs; installs base images and a browser
@@ -86,8 +86,8 @@ test-rest: build ## only what "make test" skips
 # The browser does not run beside Docker's tests, whose new interfaces can abort its requests. "check" takes the CPU
 # time that is left.
 slow-tests:
-	$(GO_TEST) -tags acme -timeout 20m -run '$(LONG)' $$(git grep -o '^func Test[A-Za-z0-9_]*' -- '*_test.go' ':!scripts/dashboard' | \
-	  awk -F ':func ' '$$2 ~ /$(LONG)/ { print "./" $$1 }' | xargs dirname | sort -u)
+	$(GO_TEST) -tags acme -timeout 20m ./server ./cli
+	$(GO_TEST) -tags acme -timeout 10m -run 'ACME|AnyRouter' ./router
 	MAKEFLAGS=--no-print-directory $(MAKE) -j2 dashboard-test simulate SEEDS=1-2
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e SKIP='$(SLOW)'
 
