@@ -134,9 +134,9 @@ func (b *tab) checkRestore(origin string) {
 	b.query(origin, "db", "create table notes as select 6 * 7 as n;", "SELECT 1")
 	before := nextSecond()[:len("2006-01-02T15:04:05")] // local time, as in the browser
 	b.query(origin, "db", "delete from notes;", "DELETE 1")
-	b.submit(origin+"/apps/db/backups", "Restore", "to", "", "name", "db")
+	b.submit(origin+"/apps/db/backups", "Restore a copy", "to", "", "name", "db")
 	b.do(20*time.Second, chromedp.WaitReady(chromedp.CSS("#form-problem"))) // it overwrites nothing
-	b.submit(origin+"/apps/db/backups", "Restore", "to", before)
+	b.submit(origin+"/apps/db/backups", "Restore a copy", "to", before)
 	b.shows("db-restored is restored", 2*time.Minute)
 	b.query(origin, "db-restored", "select 'found ' || n from notes;", "found 42")
 }
