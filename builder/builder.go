@@ -78,6 +78,9 @@ type Request struct {
 	Commit string
 	// Logins are the credentials for pulls. The first one whose registry contains an image is used.
 	Logins []Login
+	// CheckRegistry returns an error if the build may not contact the registry of a repository, which is like
+	// "registry.example.com:5000/team/shop". Nil allows all.
+	CheckRegistry func(ctx context.Context, repository string) error
 	// Archs are the architectures for which a prebuilt image is wanted; nil means the engine's.
 	Archs []string
 	// AcceptStale uses the engine's copy of a prebuilt image even after a rate limit or a rejected login.
