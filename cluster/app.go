@@ -10,6 +10,8 @@ import (
 
 // App is one deployable application.
 type App struct {
+	// ID is "" below LevelAppIDs; see Identity.
+	ID        AppID     `json:"id,omitempty"`
 	Name      AppName   `json:"name"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
@@ -19,7 +21,7 @@ type App struct {
 	FixedKey AppKey `json:"-" cbor:"fixed_key,omitempty"`
 	// NamedAt records when a renamed app got its name and each of its former names; see State.NamedAt.
 	NamedAt map[AppName]time.Time `json:"-" cbor:"named_at,omitempty"`
-	// Leftovers is nil unless earlier apps left data under its name.
+	// Leftovers is nil unless earlier apps left data under its name, and from LevelAppIDs on.
 	Leftovers *Leftovers `json:"-" cbor:"leftovers,omitempty"`
 
 	// DeployBranch is the branch whose pushes deploy; "" means main and master.

@@ -36,6 +36,8 @@ type Archive struct {
 	ID     ArchiveID  `json:"id"`
 	App    AppName    `json:"app"`
 	Volume VolumeName `json:"volume"`
+	// Owner is like Volume.Owner.
+	Owner AppID `json:"-" cbor:"owner,omitempty"`
 	// Service is nil if the backups hold plain files.
 	Service   *Service  `json:"service,omitempty"`
 	Scheduled bool      `json:"scheduled"`

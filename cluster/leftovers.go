@@ -9,7 +9,8 @@ import (
 )
 
 // Leftovers records the volumes and backups that earlier apps left under an app's name. A role in the app gives no
-// right to them. Older servers recorded nothing, so an unlisted item is a leftover if it is older than the app.
+// right to them. Older servers recorded nothing, so an unlisted item is a leftover if it is older than the app. From
+// LevelAppIDs on, Volume.Owner and Archive.Owner replace this record.
 type Leftovers struct {
 	// Volumes is true for a leftover, and false for a volume that was handed over to the app.
 	Volumes  map[VolumeID]bool `json:"volumes,omitempty"`
@@ -43,6 +44,9 @@ func (s *State) IsLeftover(v *Volume) bool {
 }
 
 func (a *App) isForeignVolume(v *Volume) bool {
+	if a.ID != "" {
+		return v.Owner != a.ID
+	}
 	if left, listed := a.leftovers().Volumes[v.ID]; listed {
 		return left
 	}
@@ -52,13 +56,33 @@ func (a *App) isForeignVolume(v *Volume) bool {
 // IsLeftoverArchive reports whether x holds backups of an earlier app with the name of the current one.
 func (s *State) IsLeftoverArchive(x *Archive) bool {
 	app, ok := radix.Get(s.apps, x.App)
+	if ok && app.ID != "" {
+		return x.Owner != app.ID
+	}
 	return ok && (slices.Contains(app.leftovers().Archives, x.ID) || x.CreatedAt.Before(app.CreatedAt))
 }
 
+// LeftBehind returns the volumes and backups that stay under the app's name when it is renamed.
+func (s *State) LeftBehind(app *App) Leftovers {
+	if app.ID == "" {
+		return app.leftovers()
+	}
+	l := Leftovers{Volumes: map[VolumeID]bool{}}
+	for v := range s.VolumesOf(app.Name) {
+		l.Volumes[v.ID] = v.Owner != app.ID
+	}
+	for x := range s.Archives() {
+		if x.App == app.Name && x.Owner != app.ID {
+			l.Archives = append(l.Archives, x.ID)
+		}
+	}
+	return l
+}
+
 // LeftoversFor returns the Leftovers of an app that takes a free name. before is that app, or nil for a new app. The
-// result is nil if there are no leftovers, and below LevelRecovery.
+// result is nil if there are no leftovers, below LevelRecovery, and from LevelAppIDs on.
 func (s *State) LeftoversFor(name AppName, before *App) *Leftovers {
-	if s.settings.FeatureLevel < LevelRecovery {
+	if level := s.settings.FeatureLevel; level < LevelRecovery || level >= LevelAppIDs {
 		return nil
 	}
 	l := Leftovers{Volumes: CloneConfig(before.leftovers().Volumes)}
@@ -105,6 +129,10 @@ func (d *Draft) HandOver(v *Volume) {
 	if !ok || !app.isForeignVolume(v) {
 		return
 	}
+	if app.ID != "" {
+		d.setOwner(v, app.ID)
+		return
+	}
 	d.changeLeftovers(*app, func(l *Leftovers) {
 		l.Volumes[v.ID] = false
 		if x := d.State().ArchiveOf(v.App, v.Name); x != nil {
@@ -113,16 +141,33 @@ func (d *Draft) HandOver(v *Volume) {
 	})
 }
 
+// setOwner sets the owner of a volume, and of the archive that receives its new backups.
+func (d *Draft) setOwner(v *Volume, owner AppID) {
+	now := *d.State().VolumeByID(v.App, v.ID)
+	now.Owner = owner
+	d.PutVolume(now)
+	if found := d.State().ArchiveOf(now.App, now.Name); found != nil {
+		x := *found
+		x.Owner = owner
+		d.PutArchive(x)
+	}
+}
+
 // AddLeftoverVolume records v as a leftover, whatever its age.
 func (d *Draft) AddLeftoverVolume(v *Volume) {
-	if app, ok := radix.Get(d.s.apps, v.App); ok {
+	if app, ok := radix.Get(d.s.apps, v.App); ok && app.ID != "" {
+		d.setOwner(v, "")
+	} else if ok {
 		d.changeLeftovers(*app, func(l *Leftovers) { l.Volumes[v.ID] = true })
 	}
 }
 
-// AddLeftoverArchive records that a new archive holds backups of the leftover volume v. A rename leaves both behind.
+// AddLeftoverArchive records that the new archive x, which the caller stores next, holds backups of the leftover volume
+// v. A rename leaves both behind.
 func (d *Draft) AddLeftoverArchive(x *Archive, v *Volume) {
-	if app, ok := radix.Get(d.s.apps, x.App); ok {
+	if app, ok := radix.Get(d.s.apps, x.App); ok && app.ID != "" {
+		x.Owner = v.Owner
+	} else if ok {
 		d.changeLeftovers(*app, func(l *Leftovers) { l.Volumes[v.ID], l.Archives = true, append(l.Archives, x.ID) })
 	}
 }

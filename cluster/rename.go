@@ -19,8 +19,8 @@ const (
 	maxFormerNames = 20
 )
 
-// AppKey is the name under which servers store an app's repository and encrypt its config values. An app's key is
-// unique and never changes.
+// AppKey is the name under which servers store an app's repository and encrypt its config values. An app's key never
+// changes, but unlike an AppID it can pass to a later app.
 type AppKey string
 
 var appKeyRE = Pattern(`^[a-z]([a-z0-9-]{0,38}[a-z0-9])?(_[0-9]{1,20})?$`)
@@ -99,7 +99,7 @@ func withoutName(names []AppName, name AppName) []AppName {
 // RenameApp renames app to a free name, along with all records stored under its old name. Its Leftovers stay under the
 // old name.
 func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
-	from, stay := app.Name, app.leftovers()
+	from, stay := app.Name, d.State().LeftBehind(&app)
 	since := d.State().NamedAt(d.State().WithFormer([]AppName{from}))
 	if _, had := since[to]; !had {
 		since[to] = at

@@ -98,6 +98,8 @@ type Token struct {
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 	ExpiresAt time.Time `json:"expires_at,omitzero"` // zero means never
+	// AppIDs are the apps that Apps meant when the token was created; see State.ScopeOf. It is nil below LevelAppIDs.
+	AppIDs []AppID `json:"-" cbor:"app_ids,omitempty"`
 	// Once makes the token good for a single exchange into a lasting one: the first
 	// admin's one-time login.
 	Once bool `json:"once,omitempty"`
@@ -175,6 +177,22 @@ func (r *CIRule) RepositoryClaim() string {
 		return ClaimProjectID
 	}
 	return ClaimRepositoryID
+}
+
+// Overlaps reports whether one ID token can match both r and other.
+func (r *CIRule) Overlaps(other *CIRule) bool {
+	for name, value := range r.Claims { // all must be compatible: order does not matter
+		if theirs, both := other.Claims[name]; both && !claimIncludes(value, theirs) && !claimIncludes(theirs, value) {
+			return false
+		}
+	}
+	return r.Issuer == other.Issuer
+}
+
+// claimIncludes reports whether the claim pattern wide matches all values that narrow matches.
+func claimIncludes(wide, narrow string) bool {
+	prefix, wildcard := strings.CutSuffix(wide, "*")
+	return wide == narrow || wildcard && strings.HasPrefix(narrow, prefix)
 }
 
 // Validate rejects a rule that is unsafe or can never match. It does not contact the issuer.

@@ -137,7 +137,7 @@ func (s *State) Users() iter.Seq[*User] { return radix.Values(s.users) }
 
 // RightsOf returns a token's effective rights: the rights it was created with, limited to its user's current rights.
 func (s *State) RightsOf(t *Token) Rights {
-	own := ScopeRights(t.Scope, t.Apps)
+	own := ScopeRights(s.ScopeOf(t))
 	if t.User == "" {
 		return own
 	}

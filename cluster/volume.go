@@ -22,6 +22,8 @@ type Volume struct {
 	ID   VolumeID   `json:"id"`
 	App  AppName    `json:"app"`
 	Name VolumeName `json:"name"`
+	// Owner is the app whose data it holds, which may be an earlier one than App. It is "" if that app had no ID.
+	Owner AppID `json:"-" cbor:"owner,omitempty"`
 	// Node has the data, or will; "" until the first replica is placed.
 	Node NodeID `json:"node,omitempty"`
 	// Process is the type of App that it is attached to, "" if to none; Path is where its replica

@@ -23,6 +23,31 @@ type Call struct {
 	Port uint16          `cbor:"3,keyasint"`
 	// Exact is mesh.Link.Exact.
 	Exact bool `cbor:"4,keyasint,omitempty"`
+	// FromID and ToID identify the two apps. They are "" in calls from public ports and from older nodes.
+	FromID cluster.AppID `cbor:"5,keyasint,omitempty"`
+	ToID   cluster.AppID `cbor:"6,keyasint,omitempty"`
+}
+
+// newCall returns the call of a container over one of its links.
+func newCall(caller *mesh.Assignment, l mesh.Link, port uint16) Call {
+	return Call{From: caller.App, FromID: caller.AppID, To: l.To, ToID: l.ToID, Port: port, Exact: l.Exact}
+}
+
+// isFor reports whether a is a replica of the called app. Names count only if a side lacks IDs, because a node that was
+// cut off from the servers may still run an app whose name has passed to another.
+func (c Call) isFor(a *mesh.Assignment) bool {
+	if c.ToID == "" || a.AppID == "" {
+		return a.App == c.To
+	}
+	return a.AppID == c.ToID
+}
+
+// isAllowedBy reports whether the calling app is linked to that of a.
+func (c Call) isAllowedBy(a *mesh.Assignment) bool {
+	if c.FromID == "" || a.AppID == "" {
+		return slices.Contains(a.Callers, c.From)
+	}
+	return slices.Contains(a.CallerIDs, c.FromID)
 }
 
 // Connect opens a connection to a healthy replica of this host, if the caller is linked to its app.
@@ -57,7 +82,7 @@ func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.
 		all := g.config.Assignments()
 		for _, i := range rand.Perm(len(all)) {
 			a := &all[i]
-			if a.App != call.To || a.Desired != cluster.DesiredRun || !slices.Contains(a.Callers, call.From) {
+			if !call.isFor(a) || a.Desired != cluster.DesiredRun || !call.isAllowedBy(a) {
 				continue
 			}
 			address, ok := g.config.Healthy(ctx, a.ID)
@@ -81,7 +106,7 @@ func (g *Gateway) Accept(tunnel *tls.Conn, call Call, replica *net.TCPConn) erro
 // is exempt: it continues while the primary is suspended.
 func (g *Gateway) isFenced(call Call) bool {
 	return call.From != call.To &&
-		slices.ContainsFunc(g.config.Assignments(), func(a mesh.Assignment) bool { return a.App == call.To && a.Fenced })
+		slices.ContainsFunc(g.config.Assignments(), func(a mesh.Assignment) bool { return call.isFor(&a) && a.Fenced })
 }
 
 // carryOver hands the socket under a tunnel to the carrier, with a secret that only the tunnel's two ends know (RFC

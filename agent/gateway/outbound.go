@@ -50,7 +50,7 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 			g.activity.call(link.To, conn)
 			timeout.Reset(time.Until(deadline))
 		}
-		call := Call{From: caller.App, To: caller.Links[i].To, Port: to.Port(), Exact: caller.Links[i].Exact}
+		call := newCall(&caller, caller.Links[i], to.Port())
 		for _, host := range g.nearestFirst(caller.Links[i].Hosts) {
 			if last = g.join(ctx, conn, host, call); last == nil {
 				g.outages.succeeded(linkKey{call.From, call.To})

@@ -106,3 +106,24 @@ func BenchmarkExternalName(b *testing.B) {
 		}
 	}
 }
+
+func TestALinkIsAuthorizedByTheIDsOfBothApps(t *testing.T) {
+	current := &mesh.Assignment{App: "db", AppID: "db_2", Callers: []cluster.AppName{"blog"}, CallerIDs: []cluster.AppID{"blog_2"}}
+	old := &mesh.Assignment{App: "db", Callers: []cluster.AppName{"blog"}}
+	for name, c := range map[string]struct {
+		call    Call
+		replica *mesh.Assignment
+		ok      bool
+	}{
+		"linked":                      {Call{From: "blog", FromID: "blog_2", To: "db", ToID: "db_2"}, current, true},
+		"a destroyed caller":          {Call{From: "blog", FromID: "blog_1", To: "db", ToID: "db_2"}, current, false},
+		"a destroyed target":          {Call{From: "blog", FromID: "blog_2", To: "db", ToID: "db_1"}, current, false},
+		"both were renamed":           {Call{From: "news", FromID: "blog_2", To: "pg", ToID: "db_2"}, current, true},
+		"from an older node":          {Call{From: "blog", To: "db"}, current, true},
+		"assigned by an older server": {Call{From: "blog", FromID: "blog_2", To: "db", ToID: "db_2"}, old, true},
+	} {
+		if got := c.call.isFor(c.replica) && c.call.isAllowedBy(c.replica); got != c.ok {
+			t.Errorf("%s: accepted = %t, want %t", name, got, c.ok)
+		}
+	}
+}

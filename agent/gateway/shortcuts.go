@@ -62,7 +62,8 @@ func (g *Gateway) renewShortcuts(ctx context.Context) {
 	var wanted []engine.Shortcut
 	for container, caller := range g.linkedContainers() {
 		for _, l := range caller.Links {
-			call := Call{From: caller.App, To: l.To, Port: cluster.LinkedWebPort}
+			call := newCall(&caller, l, cluster.LinkedWebPort)
+			call.Exact = false // the shortcut leads to the port of the database
 			if !g.isLocalService(l) || g.isFenced(call) {
 				continue
 			}

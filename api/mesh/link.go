@@ -5,6 +5,8 @@ import "paas/cluster"
 // Link is an app's link as the gateways of its hosts see it.
 type Link struct {
 	cluster.Link
+	// ToID identifies the linked app; "" if an older server sent the link.
+	ToID cluster.AppID `cbor:",omitempty"`
 	// Hosts run replicas of the linked app. Each of them chooses among its own.
 	Hosts []LinkHost
 	// Service is set if the link points to one database, on at most one host. Connections to any other host are stale.

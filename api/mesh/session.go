@@ -149,6 +149,9 @@ type Assignment struct {
 	// Both change while the container runs.
 	Links   []Link            `cbor:",omitempty"`
 	Callers []cluster.AppName `cbor:",omitempty"`
+	// AppID and CallerIDs identify App and the apps among Callers. They are empty if an older server sent the assignment.
+	AppID     cluster.AppID   `cbor:",omitempty"`
+	CallerIDs []cluster.AppID `cbor:",omitempty"`
 	// Fenced marks a primary database that has callers and a standby. It changes while the container runs.
 	Fenced bool `cbor:",omitempty"`
 	// Hosts are the app's host names, for an HTTP health check. They change while the container runs.

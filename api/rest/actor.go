@@ -31,6 +31,10 @@ type Actor struct {
 	GitOnly bool `json:"-"`
 	// Parents maps review apps, test apps and their databases to the app whose roles apply to them.
 	Parents map[cluster.AppName]cluster.AppName `json:"-"`
+	// AppNames has the apps in which the actor has a role, with the names that they had when the request began.
+	AppNames map[cluster.AppID]cluster.AppName `json:"-"`
+	// Platform marks the control plane itself, which no permission limits.
+	Platform bool `json:"-"`
 }
 
 // EffectiveRights returns a's rights, including those that child apps inherit.

@@ -44,8 +44,13 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (rest.Ac
 // actorWithParents is actorOf with the roles that child apps inherit.
 func actorWithParents(st *cluster.State, t *cluster.Token) rest.Actor {
 	a := actorOf(st, t)
-	if len(a.EffectiveRights().Apps) > 0 {
-		a.Parents = parents(st)
+	if apps := a.EffectiveRights().Apps; len(apps) > 0 {
+		a.Parents, a.AppNames = parents(st), map[cluster.AppID]cluster.AppName{}
+		for name := range apps {
+			if id := st.IdentityOf(name); id != "" {
+				a.AppNames[id] = name
+			}
+		}
 	}
 	return a
 }
@@ -66,7 +71,8 @@ func parents(st *cluster.State) (all map[cluster.AppName]cluster.AppName) {
 // actorOf returns the actor of t with its rights in st.
 func actorOf(st *cluster.State, t *cluster.Token) rest.Actor {
 	if t.User == "" {
-		return rest.Actor{Token: t.ID, Name: t.Name, Scope: t.Scope, Apps: t.Apps, Once: t.Once}
+		scope, apps := st.ScopeOf(t)
+		return rest.Actor{Token: t.ID, Name: t.Name, Scope: scope, Apps: apps, Once: t.Once}
 	}
 	rights := st.RightsOf(t)
 	a := rest.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(),

@@ -101,7 +101,14 @@ func (p *Plane) By(ctx context.Context) command.By {
 
 // AsPlatform returns ctx with the control plane as its actor, which has admin rights.
 func AsPlatform(ctx context.Context) context.Context {
-	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeAdmin})
+	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeAdmin, Platform: true})
+}
+
+// AsDeveloperOf returns ctx for work that a commit starts. The control plane is its actor, but has only the rights of a
+// developer of app.
+func AsDeveloperOf(ctx context.Context, app *cluster.App) context.Context {
+	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{app.Name},
+		AppNames: map[cluster.AppID]cluster.AppName{app.Identity(): app.Name}})
 }
 
 // Platform returns the attribution for changes that the control plane makes without a request.

@@ -227,13 +227,13 @@ func (a *Assigner) OneOff(rel *cluster.Release, t cluster.ProcessType, slot int,
 // assignment returns the assignment of one replica. The platform's variables override the release's config.
 func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
 	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version,
-		Image: rel.Image, Process: process, Commit: rel.Commit}
+		Image: rel.Image, Process: process, Commit: rel.Commit, AppID: a.state.IdentityOf(rel.App)}
 	if process.Check.Kind == cluster.CheckHTTP {
 		one.Hosts = append(checkHosts(a.state, rel.App), a.state.Settings().Hosts(rel.App)...)
 	}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {
-		one.Callers, one.Fenced = links.callers, links.fenced
+		one.Callers, one.CallerIDs, one.Fenced = links.callers, links.callerIDs, links.fenced
 	}
 	config, ok := a.envs[rel]
 	if !ok {

@@ -11,16 +11,18 @@ import (
 
 // appLinks holds the link information that the nodes of one app need.
 type appLinks struct {
-	app     *cluster.App // the record that out was computed from
-	out     []mesh.Link
-	callers []cluster.AppName   // apps by name, then public ports
-	primary cluster.ProcessType // set for a database with callers
-	fenced  bool                // that database has a standby
-	target  linkTarget          // set for an app with callers
+	app       *cluster.App // the record that out was computed from
+	out       []mesh.Link
+	callers   []cluster.AppName   // apps by name, then public ports
+	callerIDs []cluster.AppID     // the same apps
+	primary   cluster.ProcessType // set for a database with callers
+	fenced    bool                // that database has a standby
+	target    linkTarget          // set for an app with callers
 }
 
 // linkTarget is what all links to one app have in common.
 type linkTarget struct {
+	id                      cluster.AppID
 	exists, service, sleeps bool
 	holds                   bool // only replication may connect
 	project                 *cluster.ProjectMember
@@ -49,7 +51,8 @@ func (a *Assigner) refreshLinks(d cluster.Diff, apps appSet) {
 				stale[caller] = true
 			}
 		}
-		if old.primary != l.primary || old.fenced != l.fenced || !slices.Equal(old.callers, l.callers) {
+		if old.primary != l.primary || old.fenced != l.fenced || !slices.Equal(old.callers, l.callers) ||
+			!slices.Equal(old.callerIDs, l.callerIDs) {
 			a.eachNodeOf(name, (*nodeAssignments).reassign)
 		}
 	}
@@ -69,7 +72,7 @@ func (a *Assigner) refreshLinks(d cluster.Diff, apps appSet) {
 // indexLinks updates linkedFrom for a changed app, and adds the targets of its links to apps. old or now may be nil.
 func (a *Assigner) indexLinks(old, now *cluster.App, apps appSet) {
 	was, is := linkTargets(old), linkTargets(now)
-	if slices.Equal(was, is) {
+	if slices.Equal(was, is) && (len(is) == 0 || old.Identity() == now.Identity()) {
 		return
 	}
 	for _, to := range was {
@@ -103,6 +106,9 @@ func (a *Assigner) incomingLinks(name cluster.AppName) appLinks {
 		return appLinks{}
 	}
 	l := appLinks{app: app, callers: slices.Clone(a.linkedFrom[name])}
+	for _, caller := range l.callers {
+		l.callerIDs = append(l.callerIDs, a.state.IdentityOf(caller))
+	}
 	for _, p := range app.Ports {
 		l.callers = append(l.callers, cluster.PublicCaller(p.Target))
 	}
@@ -134,7 +140,7 @@ func outgoingLinks(app *cluster.App, all map[cluster.AppName]appLinks) []mesh.Li
 		if !to.target.exists {
 			continue // the other database of a finishing upgrade
 		}
-		link := mesh.Link{Link: l, Service: to.target.service, Sleeps: to.target.sleeps}
+		link := mesh.Link{Link: l, ToID: to.target.id, Service: to.target.service, Sleeps: to.target.sleeps}
 		if !to.target.holds || app.Service != nil {
 			link.Hosts = to.target.hosts
 		}
@@ -150,7 +156,7 @@ func outgoingLinks(app *cluster.App, all map[cluster.AppName]appLinks) []mesh.Li
 // linkTarget describes an app to those that are linked to it.
 func (a *Assigner) linkTarget(app *cluster.App) linkTarget {
 	t := linkTarget{exists: true, service: app.Service != nil, sleeps: app.Sleeps(), holds: app.HoldsConnections(),
-		project: app.Project}
+		id: app.Identity(), project: app.Project}
 	for x := range a.state.AllocationsOf(app.Name) {
 		if n, err := a.state.Node(x.Node); err == nil && a.state.AcceptsLinks(app, x) {
 			t.hosts = append(t.hosts, mesh.LinkHost{Node: n.ID, Zone: n.Zone})

@@ -68,10 +68,10 @@ func TestServicesOfAProjectGetEachOthersAliases(t *testing.T) {
 	on := func(node int) []mesh.LinkHost { return []mesh.LinkHost{{Node: benchNode(node)}} }
 	got := all.Assignments.Assignments[0]
 	if diff := cmp.Diff([]mesh.Link{
-		{Link: app.Links[0], Hosts: on(1), Aliases: []string{"s1"}, Exact: true},
-		{Link: app.Links[1], Hosts: on(2), Aliases: []string{"s2"}},
-		{Link: app.Links[2]},
-		{Link: cluster.OwnLink("p-s0"), Hosts: on(0), Aliases: []string{"s0"}, Exact: true},
+		{Link: app.Links[0], ToID: "p-s1", Hosts: on(1), Aliases: []string{"s1"}, Exact: true},
+		{Link: app.Links[1], ToID: "p-s2", Hosts: on(2), Aliases: []string{"s2"}},
+		{Link: app.Links[2], ToID: "outsider"},
+		{Link: cluster.OwnLink("p-s0"), ToID: "p-s0", Hosts: on(0), Aliases: []string{"s0"}, Exact: true},
 	}, got.Links); diff != "" {
 		t.Errorf("links (-want +got):\n%s", diff)
 	}

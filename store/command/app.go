@@ -29,8 +29,8 @@ func (c CreateApp) apply(d *cluster.Draft) (Outcome, error) {
 	endAlerts(c.By, d, c.Name)
 	d.ForgetFormerName(c.Name)
 	d.ClaimName(c.Name)
-	d.PutApp(cluster.App{Name: c.Name, CreatedAt: c.At, CreatedBy: c.Actor, DeployBranch: c.DeployBranch, FixedKey: d.NewKey(c.Name),
-		Leftovers: d.State().LeftoversFor(c.Name, nil)})
+	d.PutApp(cluster.App{ID: d.NewAppID(c.Name, c.At), Name: c.Name, CreatedAt: c.At, CreatedBy: c.Actor,
+		DeployBranch: c.DeployBranch, FixedKey: d.NewKey(c.Name), Leftovers: d.State().LeftoversFor(c.Name, nil)})
 	d.PutRepository(cluster.Repository{App: c.Name})
 	c.event(d, cluster.Event{Action: "app.created", App: c.Name, Target: string(c.Name), Text: fmt.Sprintf("app %s created", c.Name)})
 	return Outcome{}, nil
@@ -265,8 +265,9 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 // checkVolumes checks that the app's volumes can be found under its new name. They cannot if a destroyed app left a
 // volume of the same name, or if the volume's host is too old and looks it up by the old name.
 func (c RenameApp) checkVolumes(s *cluster.State, app *cluster.App) error {
+	stay := s.LeftBehind(app)
 	for v := range s.VolumesOf(c.Name) {
-		if v.Destroyed || app.Leftovers != nil && app.Leftovers.Volumes[v.ID] {
+		if v.Destroyed || stay.Volumes[v.ID] {
 			continue
 		}
 		if _, err := s.Volume(c.To, v.Name); err == nil {
@@ -314,13 +315,14 @@ func endAlerts(b By, d *cluster.Draft, name cluster.AppName) {
 // settleLeftovers prepares a rename, and returns the changed app. Leftovers that it uses go with it. The others stay
 // under the old name, where no app makes new backups of them.
 func settleLeftovers(b By, d *cluster.Draft, app cluster.App) cluster.App {
-	if app.Leftovers == nil {
+	if app.ID == "" && app.Leftovers == nil {
 		return app
 	}
+	stay := d.State().LeftBehind(&app)
 	for v := range d.State().VolumesOf(app.Name) {
 		if v.Attached() {
 			d.HandOver(v)
-		} else if app.Leftovers.Volumes[v.ID] && !v.Destroyed {
+		} else if stay.Volumes[v.ID] && !v.Destroyed {
 			endArchives(b, d, app.Name, v.Name)
 		}
 	}

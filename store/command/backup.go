@@ -127,7 +127,7 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	undecided := c.Default && !c.Scheduled
-	a := cluster.Archive{ID: c.ID, App: c.App, Volume: c.Volume, Service: app.Service, CreatedAt: c.At}
+	a := cluster.Archive{ID: c.ID, App: c.App, Owner: app.ID, Volume: c.Volume, Service: app.Service, CreatedAt: c.At}
 	if found := d.State().ArchiveOf(c.App, c.Volume); found != nil {
 		if a = *found; a.Scheduled == c.Scheduled && a.Undecided == undecided || c.Default && !a.Undecided {
 			return Outcome{}, errUnchanged

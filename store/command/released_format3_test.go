@@ -19,6 +19,10 @@ var (
 
 // addedSinceFormat3 tells for each newer field why a server below level 5 never meets it.
 var addedSinceFormat3 = map[string]string{
+	"cluster.App.id":                     "commands set it from level 5 on",
+	"cluster.Archive.owner":              "it is a copy of App.id",
+	"cluster.Token.app_ids":              "they are copies of App.id",
+	"cluster.Volume.owner":               "it is a copy of App.id",
 	"cluster.Archive.origin":             "only a restore in place sets it, which has level 5",
 	"cluster.Archive.replaced":           "only a restore in place sets it, which has level 5",
 	"cluster.Archive.successor":          "only a KeepArchive with Succeeds sets it",

@@ -88,7 +88,7 @@ func newToken(b By, s *cluster.State, t cluster.Token) (cluster.Token, error) {
 	if !t.ExpiresAt.IsZero() && !t.ExpiresAt.After(b.At) {
 		return t, cluster.Invalid("expires_at", "the expiry time of token %s is in the past", t.Name)
 	}
-	t.CreatedAt, t.CreatedBy = b.At, b.Actor
+	t.CreatedAt, t.CreatedBy, t.AppIDs = b.At, b.Actor, s.AppIDs(t.Apps)
 	return t, nil
 }
 

@@ -314,6 +314,9 @@ func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
 				Because("server %s is at level %d", n.Name, n.FeatureLevel)
 		}
 	}
+	if s.FeatureLevel < cluster.LevelAppIDs && c.Level >= cluster.LevelAppIDs {
+		d.AssignAppIDs()
+	}
 	s.FeatureLevel = c.Level
 	d.PutSettings(s)
 	c.event(d, cluster.Event{Action: "cluster.upgraded", Target: fmt.Sprint(c.Level), Text: fmt.Sprintf("all servers are upgraded: feature level %d", c.Level)})

@@ -41,7 +41,7 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 				WithHint("list the nodes with: paas nodes")
 		}
 	}
-	d.PutVolume(cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: c.Name, Node: c.Node,
+	d.PutVolume(cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: c.Name, Node: c.Node, Owner: s.LookupApp(c.App).ID,
 		CreatedAt: c.At, CreatedBy: c.Actor})
 	c.event(d, cluster.Event{Action: "volume.created", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s created", c.Name)})
 	return Outcome{}, nil

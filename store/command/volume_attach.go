@@ -245,6 +245,7 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if d.State().HolderOf(found) != nil { // an older server may have placed that replica, and recorded no handover
 		d.HandOver(found)
+		found = d.State().VolumeByID(found.App, found.ID)
 	}
 	var kept []cluster.Attachment
 	var detached []cluster.ProcessType

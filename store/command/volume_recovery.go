@@ -113,6 +113,9 @@ func (c AdoptVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	v.App, v.Name = c.App, c.Name
+	if app := s.LookupApp(c.App); app != nil && !v.CreatedAt.Before(app.CreatedAt) { // older data is a leftover
+		v.Owner = app.ID
+	}
 	d.PutVolume(v)
 	if n, err := strconv.ParseUint(strings.TrimPrefix(string(v.ID), "vol-"), 10, 63); err == nil {
 		d.SkipSequence(n)
@@ -201,7 +204,7 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	if err := checkReplaceable(&app, lost, node); err != nil {
 		return Outcome{}, err
 	}
-	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: lost.Name, CreatedAt: c.At, CreatedBy: c.Actor}
+	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Owner: app.ID, Name: lost.Name, CreatedAt: c.At, CreatedBy: c.Actor}
 	v.SetAttachments(lost.Attachments()...)
 	if gone == nil {
 		v.Node = node.ID

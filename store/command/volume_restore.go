@@ -106,9 +106,6 @@ func finishInPlace(b By, d *cluster.Draft, v *cluster.Volume) error {
 		}
 		d.PutArchive(ended)
 		d.PutArchive(next)
-		if d.State().IsLeftoverArchive(found) {
-			d.AddLeftoverArchive(&next, v)
-		}
 	}
 	return renewStandby(b, d, v)
 }
