@@ -22,7 +22,7 @@ const longWait = 10 * time.Second
 
 // result is the JSON output of paas apply.
 type result struct {
-	Plan *api.ProjectPlan `json:"plan"`
+	Plan localPlan `json:"plan"`
 	// Releases has the new release of each service that got one.
 	Releases map[string]cluster.ReleaseVersion `json:"releases"`
 }
@@ -41,8 +41,9 @@ func apply(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	shown := localPlan{plan, file.LocalFiles}
 	if !in.Out.JSON {
-		printPlan(in.Out, plan)
+		printPlan(in.Out, shown)
 	}
 	if err := spec.Refusal(plan); err != nil {
 		return err
@@ -59,7 +60,7 @@ func apply(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	a := &applier{Invocation: in, result: result{Plan: plan}, logs: map[string][]string{}}
+	a := &applier{Invocation: in, result: result{Plan: shown}, logs: map[string][]string{}}
 	a.result.Releases, err = spec.Apply(ctx, in.Client, file, plan, a.reporter)
 	if failed, ok := errors.AsType[*spec.ServiceError](err); ok {
 		err = &display.LogError{Err: failed.Err, Log: a.logs[failed.Service]}

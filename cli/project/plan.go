@@ -13,14 +13,22 @@ import (
 	"paas/spec/templates"
 )
 
+// localPlan is a plan with the sources of its files, which the server does not know.
+type localPlan struct {
+	*api.ProjectPlan
+	LocalFiles []compose.LocalFile `json:"local_files,omitempty"`
+}
+
 // load translates the files that the command line selects.
 func load(ctx context.Context, in *command.Invocation) (*compose.Result, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, fmt.Errorf("get the current directory: %w", err)
 	}
+	home, _ := os.UserHomeDir() // "" if there is none
 	o := compose.Options{Dir: dir, Files: in.StringSlice("file"), EnvFiles: in.StringSlice("env-file"), Name: in.String("project"),
 		Profiles: in.StringSlice("profile"), Skip: in.StringSlice("skip"),
+		AllowRead: in.StringSlice("allow-read"), Home: home, CommandLine: in.RetryLine(),
 		Lookup: func(name string) (string, bool) {
 			inherited, set := os.LookupEnv(name) // in.Env cannot tell an empty variable from an unset one
 			value := in.Env(name)
@@ -50,11 +58,12 @@ func makePlan(ctx context.Context, in *command.Invocation) (*compose.Result, *ap
 }
 
 func showPlan(ctx context.Context, in *command.Invocation) error {
-	_, plan, err := makePlan(ctx, in)
+	file, plan, err := makePlan(ctx, in)
 	if err != nil {
 		return err
 	}
-	if err := in.Print(plan, func(o *display.Output) { printPlan(o, plan) }); err != nil {
+	shown := localPlan{plan, file.LocalFiles}
+	if err := in.Print(shown, func(o *display.Output) { printPlan(o, shown) }); err != nil {
 		return err
 	}
 	if err := spec.Refusal(plan); err != nil && in.Out.JSON { // the plan is the one object of the output

@@ -13,12 +13,13 @@ import (
 var marks = map[string]string{"add": "+", "create": "+", "change": "~", "update": "~", "remove": "-", "destroy": "-", "orphan": "?"}
 
 // printPlan prints a plan, the verdict last. Its texts come from a file, so they are made printable.
-func printPlan(o *display.Output, plan *api.ProjectPlan) {
+func printPlan(o *display.Output, plan localPlan) {
 	line := func(format string, args ...any) { o.Printf("%s\n", display.Visible(fmt.Sprintf(format, args...))) }
 	printNotes(line, "Notes:", plan.Notes)
 	if printNotes(line, "Refused:", plan.Refusals); len(plan.Refusals) > 0 {
 		return
 	}
+	printLocalFiles(line, plan)
 	counts := map[api.PlanAction]int{}
 	var public []string
 	for _, s := range plan.Services {
@@ -62,6 +63,17 @@ func printPlan(o *display.Output, plan *api.ProjectPlan) {
 		}
 		line("%s", spec.Verdict(v))
 	}
+}
+
+func printLocalFiles(line func(string, ...any), plan localPlan) {
+	if len(plan.LocalFiles) == 0 || !plan.Changed() {
+		return
+	}
+	line("Local files:")
+	for _, f := range plan.LocalFiles {
+		line("  %s → %s", f.Path, strings.TrimPrefix(f.Service+": "+f.Use, ": "))
+	}
+	line("")
 }
 
 func headline(s api.ServicePlan) string {

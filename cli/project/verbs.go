@@ -12,6 +12,7 @@ func fileFlags(own ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "project", Aliases: []string{"p"}, Usage: "`NAME`: the project's name; by default name in the file, or its directory"},
 		&cli.StringFlag{Name: "template", Usage: "`NAME`: start from one of paas templates; --file is merged over it"},
 		&cli.StringSliceFlag{Name: "env-file", Usage: "`FILE`: read variables from this file instead of .env"},
+		&cli.StringSliceFlag{Name: "allow-read", Usage: "`PATH`: let the project read this file or directory outside its own; repeatable"},
 		&cli.StringSliceFlag{Name: "profile", Usage: "`NAME`: include the services of this profile"},
 		&cli.StringSliceFlag{Name: "skip", Usage: "`SERVICE`: leave this service as it is, such as a proxy or an updater"},
 		&cli.BoolFlag{Name: "prune", Usage: "destroy the project's services that are not in the file; their volumes are kept"},

@@ -48,6 +48,10 @@ func (s *service) readImage(ctx context.Context) {
 		s.refuse("build", "", "directory %s not found", s.shown(dir))
 		return
 	}
+	if _, _, err := s.admit(dir); !s.accept("build.context", err) {
+		return
+	}
+	s.listFile(s.name, dir, "build context")
 	b := &api.ServiceBuild{Inline: build.DockerfileInline, Target: build.Target, Args: map[string]cluster.Redacted{}}
 	for name, value := range build.Args {
 		if value != nil {
@@ -72,9 +76,10 @@ func (s *service) findDockerfile(dir, name string, b *api.ServiceBuild) (err err
 	path := resolve(dir, cmp.Or(name, "Dockerfile"))
 	rel, _ := filepath.Rel(dir, path) // both are absolute
 	switch {
-	case isFile(path) && filepath.IsLocal(rel):
+	case isFile(path) && filepath.IsLocal(rel) && contains(realPath(dir), realPath(path)):
 		b.Dockerfile = filepath.ToSlash(rel)
 	case isFile(path) || name != "" && name != "Dockerfile" || b.Target != "" || len(b.Args) > 0:
+		s.listFile(s.name, path, "Dockerfile")
 		b.Inline, err = s.readText(path)
 	}
 	return err

@@ -142,10 +142,7 @@ func (s *service) localFiles(root string) (files []api.ServiceFile, err error) {
 			files = append(files, api.ServiceFile{Path: filepath.ToSlash(rel), Content: s.virtual[name]})
 		}
 	}
-	if s.isolated {
-		return files, nil
-	}
-	if root, err = filepath.EvalSymlinks(root); len(files) > 0 || errors.Is(err, fs.ErrNotExist) {
+	if _, root, err = s.admit(root); len(files) > 0 || errors.Is(err, fs.ErrNotExist) {
 		return files, nil
 	} else if err != nil {
 		return nil, err

@@ -36,43 +36,33 @@ func invalid(format string, args ...any) *cluster.Error {
 	return cluster.Invalid("compose", format, args...)
 }
 
-// readFile returns up to limit bytes of a regular file, and whether that is all.
-func (l *loader) readFile(path string, limit int) (data []byte, whole bool, err error) {
-	if l.isolated {
-		return nil, false, os.ErrNotExist
-	}
-	if info, err := os.Stat(path); err != nil {
-		return nil, false, err
-	} else if !info.Mode().IsRegular() { // opening a pipe would block
-		return nil, false, errors.New("it is not a regular file")
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, false, err
-	}
-	defer f.Close()
-	data, err = io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	return data, len(data) <= limit, err
-}
-
 // readText returns the text of a file in any of the encodings that editors save.
 func (l *loader) readText(path string) (string, error) {
+	if data, virtual := l.virtual[path]; virtual && l.budget.err == nil {
+		return l.decodeText(path, data)
+	}
+	return l.readDiskText(path)
+}
+
+func (l *loader) readDiskText(path string) (string, error) {
 	if l.budget.err != nil {
 		return "", l.budget.err
 	}
-	data, virtual := l.virtual[path]
-	if !virtual {
-		var whole bool
-		var err error
-		switch data, whole, err = l.readFile(path, maxDocumentBytes); {
-		case errors.Is(err, os.ErrNotExist):
-			return "", cluster.NotFound("compose", "file %s not found", l.shown(path))
-		case err != nil:
-			return "", invalid("cannot read %s", l.shown(path)).Because("%v", err)
-		case !whole:
-			return "", invalid("%s is too large", l.shown(path)).Because("the limit is %d MiB", maxDocumentBytes>>20)
-		}
+	data, whole, err := l.readFile(path, maxDocumentBytes)
+	switch _, outside := errors.AsType[outsidePath](err); {
+	case outside:
+		return "", err
+	case errors.Is(err, os.ErrNotExist):
+		return "", cluster.NotFound("compose", "file %s not found", l.shown(path))
+	case err != nil:
+		return "", invalid("cannot read %s", l.shown(path)).Because("%v", err)
+	case !whole:
+		return "", invalid("%s is too large", l.shown(path)).Because("the limit is %d MiB", maxDocumentBytes>>20)
 	}
+	return l.decodeText(path, data)
+}
+
+func (l *loader) decodeText(path string, data []byte) (string, error) {
 	text, err := plain.Text(data)
 	if err != nil {
 		return "", invalid("cannot read %s", l.shown(path)).Because("%v", err).WithHint("save it as UTF-8")
@@ -89,7 +79,7 @@ func (l *loader) shown(path string) string {
 	return path
 }
 
-// parse reads a file and those that it includes or extends, and refuses one that expands without bound.
+// parse reads a Compose file, and refuses one that expands without bound.
 func (l *loader) parse(path string) (*document, error) {
 	if i := slices.IndexFunc(l.documents, func(d *document) bool { return d.path == path }); i >= 0 {
 		return l.documents[i], nil
@@ -120,11 +110,6 @@ func (l *loader) parse(path string) (*document, error) {
 	}
 	if l.isolated && slices.ContainsFunc(d.roots, func(root *yaml.Node) bool { return child(root, "include") != nil }) {
 		return nil, errOtherFiles()
-	}
-	for _, other := range d.references() {
-		if _, err := l.parse(resolve(filepath.Dir(path), target(other).Value)); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
-			return nil, err // the loader resolves the path itself, and reports a missing file
-		}
 	}
 	return d, nil
 }
@@ -194,25 +179,6 @@ func (d *document) services() (all []entry) {
 		all = append(append(all, entries(child(root, "services"))...), entries(child(root, "jobs"))...)
 	}
 	return all
-}
-
-// includes returns the entries of include.
-func (d *document) includes() (nodes []*yaml.Node) {
-	for _, root := range d.roots {
-		nodes = append(nodes, items(child(root, "include"))...)
-	}
-	return nodes
-}
-
-// references returns the paths of the files that d includes or extends.
-func (d *document) references() (paths []*yaml.Node) {
-	for _, include := range d.includes() {
-		paths = append(append(paths, include), items(child(include, "path"))...)
-	}
-	for _, s := range d.services() {
-		paths = append(paths, items(child(s.value, "extends", "file"))...)
-	}
-	return slices.DeleteFunc(paths, func(n *yaml.Node) bool { return target(n).Value == "" })
 }
 
 // content returns the text for the loader. The keys that Coolify adds become extensions, which the schema accepts.

@@ -49,6 +49,7 @@ func (l *loader) readDokploy() error {
 	if err != nil {
 		return err
 	}
+	l.listFile("", path, "template")
 	var t dokployTemplate
 	if _, err := toml.Decode(text, &t); err != nil {
 		return invalid("%s is not a valid Dokploy template", l.shown(path)).Because("%v", err)
@@ -62,12 +63,12 @@ func (l *loader) readDokploy() error {
 	maps.Copy(l.env, l.templateEnv)
 	for i, m := range t.Config.Mounts {
 		if m.FilePath != "" {
-			l.virtual[filepath.Join(l.root, "..", "files", m.FilePath)] = []byte(x.expand(fmt.Sprint("file_", i), m.Content, 0))
+			l.virtual[filepath.Join(l.root, "..", "files", m.FilePath)] = []byte(l.tracer.reveal(x.expand(fmt.Sprint("file_", i), m.Content, 0)))
 		}
 	}
 	for i, d := range t.Config.Domains {
-		host := x.expand(fmt.Sprint("domain_", i), d.Host, 0)
-		port, _ := strconv.Atoi(x.expand("port", fmt.Sprint(d.Port), 0)) // 0 is the service's main port
+		host := l.tracer.reveal(x.expand(fmt.Sprint("domain_", i), d.Host, 0))
+		port, _ := strconv.Atoi(l.tracer.reveal(x.expand("port", fmt.Sprint(d.Port), 0))) // 0 is the service's main port
 		r := route{service: d.ServiceName, port: port, id: cmp.Or(cluster.References(host)...)}
 		if host != cluster.Reference(r.id) || len(d.Path) > 1 {
 			l.Notes = append(l.Notes, api.PlanNote{Service: d.ServiceName, File: l.shown(path), Hint: "add your own with x-paas.domains",
@@ -109,7 +110,7 @@ func (x *expander) expand(owner, text string, depth int) string {
 					x.done[name] = x.expand(name, fmt.Sprint(value), depth+1)
 				}
 				size += len(x.done[name])
-				return x.loader.expand(x.done[name])
+				return x.trace(m[1], x.done[name])
 			}
 		}
 		v, suffix, known := helper(m[1], m[2])
@@ -120,7 +121,9 @@ func (x *expander) expand(owner, text string, depth int) string {
 		if n++; n > 1 {
 			name += fmt.Sprint("_", n)
 		}
-		if value, ok := x.Lookup(name); ok {
+		if value, ok := x.Lookup(name); ok && among("password base64 jwt", m[1]) {
+			return x.tracer.mark(origin{name: name, value: value, credential: true})
+		} else if ok {
 			return value
 		}
 		x.variables[name] = v

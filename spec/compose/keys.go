@@ -101,7 +101,9 @@ func (s *service) reviewKey(key string, value any) {
 		for _, sub := range slices.Sorted(maps.Keys(nested)) {
 			s.reviewKey(key+"."+sub, nested[sub])
 		}
-	case among(placeholderKeys, key), key == "restart" && text == "no", key == "container_name", key == "hostname":
+	case among(placeholderKeys, key), key == "restart" && text == "no":
+	case key == "container_name", key == "hostname":
+		s.refuseCredentials(key, text)
 	case among(translatedKeys, key):
 		s.checkPlaceholders(key, text)
 	default:
@@ -109,8 +111,9 @@ func (s *service) reviewKey(key string, value any) {
 	}
 }
 
-// checkPlaceholders refuses a key that uses a variable whose value is not known here.
+// checkPlaceholders refuses a key that uses a variable whose value is not known here, or is a credential.
 func (s *service) checkPlaceholders(key, text string) {
+	s.refuseCredentials(key, text)
 	for _, name := range slices.Compact(cluster.References(text)) {
 		v, known := s.variables[name]
 		switch n := unsetNote(name); {

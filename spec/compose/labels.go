@@ -46,6 +46,7 @@ func (s *service) readLabels() {
 	for _, name := range s.LabelFiles {
 		all, err := s.readEnvFile(resolve(s.root, name), "raw", nil)
 		s.accept("label_file", err)
+		s.listFile(s.name, resolve(s.root, name), "labels")
 		add("label_file", all)
 	}
 	add("labels", s.Labels)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -157,47 +156,6 @@ func (l *loader) interpolated(n *yaml.Node) string {
 	l.variables = map[string]api.ServiceVariable{}
 	text, _ := l.substitute(n.Value, func(name string) (string, bool) { value, ok := l.includedEnv[name]; return value, ok })
 	return text
-}
-
-// measureIncludes reads the files that compose-go reads itself, without limits: the env files of includes, and the
-// Compose files whose path has a variable.
-func (l *loader) measureIncludes() error {
-	for i := 0; i < len(l.documents); i++ { // parse appends to them
-		d := l.documents[i]
-		dir := filepath.Dir(d.path)
-		for _, n := range d.references() {
-			if _, err := l.parse(resolve(dir, l.interpolated(n))); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
-				return err
-			}
-		}
-		for _, include := range d.includes() {
-			for _, name := range l.envFilesOf(include) {
-				if path := resolve(dir, name); isFile(path) {
-					text, err := l.readText(path)
-					if err != nil {
-						return err
-					}
-					env, _ := l.parseEnv(text, func(name string) (string, bool) { // compose-go reports the error
-						value, ok := l.includedEnv[name]
-						return l.expand(value), ok
-					})
-					maps.Copy(l.includedEnv, env)
-				}
-			}
-		}
-	}
-	return l.budget.err
-}
-
-func (l *loader) envFilesOf(include *yaml.Node) (names []string) {
-	for _, n := range items(child(include, "env_file")) {
-		names = append(names, l.interpolated(n))
-	}
-	if names != nil {
-		return names
-	}
-	first := l.interpolated(cmp.Or(cmp.Or(items(child(include, "path"))...), include))
-	return []string{filepath.Join(cmp.Or(l.interpolated(child(include, "project_directory")), filepath.Dir(first)), ".env")}
 }
 
 // measureServices refuses a project that is too large once its services have inherited from each other.

@@ -35,6 +35,12 @@ type Options struct {
 	Profiles, Skip    []string
 	// Lookup reads the environment.
 	Lookup func(name string) (string, bool)
+	// AllowRead names the files and directories outside the project's directory that it may read.
+	AllowRead []string
+	// Home is the user's home directory. It is not readable just because it is the current directory.
+	Home string
+	// CommandLine is the user's command, for hints that add a flag to it.
+	CommandLine string
 
 	// isolated is set if no file may be read from the disk.
 	isolated bool
@@ -49,6 +55,8 @@ type Result struct {
 	Notes, Refusals []api.PlanNote
 	// Contexts has the build directory of each service with a build.
 	Contexts map[string]string
+	// LocalFiles lists what was read, besides the Compose files that the user has selected.
+	LocalFiles []LocalFile
 
 	loader *loader
 }
@@ -68,9 +76,13 @@ type loader struct {
 	// root is the project's directory, and documents are its files.
 	root      string
 	documents []*document
+	// readable has the paths at and below which files may be read, and outside those that were refused.
+	readable, outside []string
+	// visited identifies the includes that have been read.
+	visited map[[sha256.Size]byte]bool
 	// virtual holds the files that are not on disk, by absolute path.
 	virtual map[string][]byte
-	// env has the variables of env files and templates, and defaults those of shareDefaults.
+	// env has the variables of env files and templates with their marks, and defaults those of shareDefaults.
 	env, defaults map[string]string
 	// variables describes the placeholders. secrets has the values of the variables in use that look secret.
 	variables map[string]api.ServiceVariable
@@ -83,6 +95,15 @@ type loader struct {
 	budget *budget
 	// includedEnv has the variables of the env files of includes. They are only used to measure the project.
 	includedEnv map[string]string
+
+	tracer *tracer
+	// substituted is the last result of substitute, with its marks.
+	substituted string
+	// includedMarks restores the marks of a variable of an include, by its name and value.
+	includedMarks map[[2]string]string
+	// secretSources is the result of findSecretSources, and commands has the words for each handle of deferCommand.
+	secretSources map[string]bool
+	commands      map[string][]word
 
 	model    *types.Project
 	services []*service
@@ -99,7 +120,8 @@ func Load(ctx context.Context, o Options) (r *Result, err error) {
 	logrus.SetOutput(io.Discard) // compose-go warns of what the notes cover
 	l := &loader{Options: o, virtual: map[string][]byte{}, env: map[string]string{}, defaults: map[string]string{},
 		variables: map[string]api.ServiceVariable{}, secrets: map[string]string{}, volumes: map[cluster.VolumeName]string{},
-		digests: map[string][]byte{}, budget: fileBudget(), includedEnv: map[string]string{}}
+		digests: map[string][]byte{}, budget: fileBudget(), includedEnv: map[string]string{}, visited: map[[sha256.Size]byte]bool{},
+		tracer: newTracer(), includedMarks: map[[2]string]string{}, secretSources: map[string]bool{}, commands: map[string][]word{}}
 	if o.isolated {
 		l.virtual[filepath.Join(o.Dir, ".env")], l.budget = o.dotenv, textBudget()
 	}
@@ -108,10 +130,14 @@ func Load(ctx context.Context, o Options) (r *Result, err error) {
 		if l.budget.err != nil {
 			r, err = nil, l.budget.err
 		}
+		l.completeHints(err)
 	}()
 	details, err := l.read()
 	if err == nil {
-		err = l.measureIncludes()
+		err = l.findName()
+	}
+	if err == nil {
+		err = l.readIncludes()
 	}
 	if err == nil {
 		err = l.measureServices()
@@ -123,7 +149,6 @@ func Load(ctx context.Context, o Options) (r *Result, err error) {
 	if err != nil {
 		return l.explain(err)
 	}
-	l.Project.Name = cluster.ProjectName(l.model.Name)
 	if err := cmp.Or(l.Project.Name.Validate(), l.selectServices(keys)); err != nil {
 		return nil, err
 	}
@@ -139,6 +164,7 @@ func (l *loader) read() (details types.ConfigDetails, err error) {
 		return details, err
 	}
 	l.root = filepath.Dir(paths[0])
+	l.findReadable()
 	details = types.ConfigDetails{WorkingDir: l.root, Environment: types.Mapping{}}
 	for _, path := range paths {
 		d, err := l.parse(path)
@@ -146,6 +172,7 @@ func (l *loader) read() (details types.ConfigDetails, err error) {
 			return details, err
 		}
 		l.shareDefaults(d)
+		l.findSecretSources(d)
 		content, err := d.content()
 		if err != nil {
 			return details, err
@@ -165,6 +192,7 @@ func (l *loader) read() (details types.ConfigDetails, err error) {
 			return details, err
 		}
 		maps.Copy(l.env, env)
+		l.listFile("", resolve(l.Dir, path), "variables")
 	}
 	return details, nil
 }
@@ -200,6 +228,24 @@ func (l *loader) findFiles() (paths []string, err error) {
 	return []string{filepath.Join(l.Dir, names[i])}, nil
 }
 
+// findName sets the project's name. The paths of includes can use it, so it is needed before compose-go runs.
+func (l *loader) findName() error {
+	name, _ := l.lookupMarked("COMPOSE_PROJECT_NAME")
+	if l.Project.Name = cluster.ProjectName(cmp.Or(l.Name, l.tracer.conceal(name))); l.Project.Name != "" {
+		return l.Project.Name.Validate()
+	}
+	for _, d := range l.documents {
+		for _, root := range d.roots {
+			if n := child(root, "name"); n != nil && n.Value != "" && n.Tag != "!!null" {
+				name = l.interpolated(n)
+			}
+		}
+	}
+	normalize := composeloader.NormalizeProjectName
+	l.Project.Name = cluster.ProjectName(cmp.Or(normalize(name), normalize(cmp.Or(l.DefaultName, filepath.Base(l.root))), "project"))
+	return nil
+}
+
 // load runs compose-go. It returns the keys that each service has in the file, which its structs do not tell.
 func (l *loader) load(ctx context.Context, details types.ConfigDetails) (keys map[string]map[string]any, err error) {
 	defer func() {
@@ -207,23 +253,17 @@ func (l *loader) load(ctx context.Context, details types.ConfigDetails) (keys ma
 			err = fmt.Errorf("a key has a value of the wrong type (%v)", p)
 		}
 	}()
-	name, _ := l.lookup("COMPOSE_PROJECT_NAME")
-	name = cmp.Or(l.Name, name)
-	if name != "" {
-		if err := cluster.ProjectName(name).Validate(); err != nil {
-			return nil, err
-		}
-	}
 	var used *composeloader.Options
 	configure := func(o *composeloader.Options) {
-		o.SetProjectName(cmp.Or(name, composeloader.NormalizeProjectName(cmp.Or(l.DefaultName, filepath.Base(l.root))), "project"), name != "")
+		o.SetProjectName(string(l.Project.Name), true)
 		o.SkipConsistencyCheck, o.SkipNormalization, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true, true
 		if l.isolated {
 			o.ResourceLoaders = slices.Insert(o.ResourceLoaders, 0, composeloader.ResourceLoader(noFiles{}))
 		}
 		o.SkipInclude = l.isolated
 		o.ResolvePaths = false // an absolute path is a host path, a relative one is not
-		o.Interpolate.Substitute, o.Profiles, used = l.substitute, l.Profiles, o
+		o.Profiles, used = l.Profiles, o
+		l.routeSecrets(o.Interpolate)
 	}
 	dict, err := composeloader.LoadModelWithContext(ctx, details, configure)
 	if err != nil {
@@ -249,7 +289,7 @@ func (l *loader) explain(err error) (*Result, error) {
 	if e, ours := cmp.Or(l.budget.err, err).(*cluster.Error); ours {
 		return nil, e
 	}
-	text := strings.ReplaceAll(err.Error(), l.Dir+string(filepath.Separator), "")
+	text := strings.ReplaceAll(l.tracer.conceal(err.Error()), l.Dir+string(filepath.Separator), "")
 	for _, name := range slices.Sorted(maps.Keys(l.variables)) {
 		if l.variables[name].Kind != api.VariableUnset || len(l.Refusals) == maxExplained {
 			continue

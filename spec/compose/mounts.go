@@ -199,7 +199,9 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 	}
 	files, err := s.localFiles(local)
 	reason, undelivered := errors.AsType[undeliverable](err)
-	s.noteOverlap(key, v.Source)
+	if s.noteOverlap(key, v.Source); err == nil && len(files) > 0 {
+		s.listFile(s.name, local, v.Target)
+	}
 	single := len(files) == 1 && files[0].Path == "."
 	switch copied := single || v.ReadOnly && !s.anyWrites(local); {
 	case undelivered && copied:
@@ -259,6 +261,7 @@ func (s *service) mountObject(section string, ref types.FileReferenceConfig, obj
 		}
 		f.Content = []byte(value)
 	case object.File != "":
+		s.listFile(s.name, resolve(s.root, object.File), f.Path)
 		content, whole, err := s.readFile(resolve(s.root, object.File), cluster.MaxFileBytes)
 		if f.Content = content; errors.Is(err, fs.ErrNotExist) {
 			s.refuse(key, "", "file %s not found", object.File)

@@ -191,7 +191,7 @@ func (s *service) check(stated *cluster.Check) cluster.Check {
 		case test[0] == "CMD" && len(h.Test) > 1:
 			c.Kind, c.Command = cluster.CheckCommand, s.hide(h.Test[1:])
 		case test[0] == "CMD-SHELL" && len(h.Test) > 1:
-			c.Kind, c.Command = cluster.CheckCommand, s.hide([]string{"/bin/sh", "-c", strings.Join(h.Test[1:], " ")})
+			c.Kind, c.Command = cluster.CheckCommand, []string{"/bin/sh", "-c", strings.Join(s.hide(h.Test[1:]), " ")}
 		case len(h.Test) > 0:
 			s.refuse("healthcheck.test", `write it as ["CMD", "PROGRAM", "ARGUMENT"]`, "it must be NONE, or CMD or CMD-SHELL with a command")
 		}
@@ -214,7 +214,7 @@ func (s *service) container() *cluster.Container {
 	if c.StopSignal != "" && c.StopSignal[0] >= 'A' && !strings.HasPrefix(c.StopSignal, "SIG") {
 		c.StopSignal = "SIG" + c.StopSignal
 	}
-	if cluster.References(c.Hostname) != nil {
+	if cluster.References(c.Hostname) != nil && concealedVariables(c.Hostname) == nil {
 		c.Hostname = ""
 		s.note("hostname", "", "ignored, because it uses a variable without a value")
 	}

@@ -34,8 +34,10 @@ type service struct {
 	public []int
 	// envPort is the variable PORT.
 	envPort int
-	process cluster.Process
-	out     api.ProjectService
+	// secretParts counts the variables that hold a part of a secret.
+	secretParts int
+	process     cluster.Process
+	out         api.ProjectService
 }
 
 // translate translates the services. Each stage needs the one before it for all of them.
@@ -106,6 +108,9 @@ func (s *service) refuse(key, hint, format string, args ...any) {
 
 // accept refuses a key if err is not nil, and reports whether it is.
 func (s *service) accept(key string, err error) bool {
+	if !s.skipped {
+		s.noteOutside(err)
+	}
 	if e, ours := errors.AsType[*cluster.Error](err); ours {
 		s.refuse(key, e.Hint, "%s", strings.TrimSuffix(e.Message+": "+e.Reason, ": "))
 	} else if err != nil {
@@ -128,6 +133,7 @@ func (s *service) readEnvironment() {
 			continue
 		}
 		s.accept("env_file:"+filepath.Base(f.Path), err)
+		s.listFile(s.name, path, "variables")
 		maps.Copy(env, more)
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.Environment)) {
@@ -140,11 +146,11 @@ func (s *service) readEnvironment() {
 		} else if passed, ok := s.lookup(key); ok {
 			env[key] = passed
 		} else {
-			s.note("environment."+key, "", "not set, because it has no value in the environment or in .env")
+			s.note("environment."+s.shownName(key), "", "not set, because it has no value in the environment or in .env")
 		}
 	}
 	for key, value := range env {
-		s.out.Env[key] = cluster.Redacted(value)
+		s.out.Env[key] = cluster.Redacted(s.tracer.reveal(value))
 	}
 	s.readPortVariable()
 }

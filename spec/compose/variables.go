@@ -3,7 +3,6 @@ package compose
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +25,6 @@ var (
 	randomRE   = cluster.Pattern(`^SERVICE_(PASSWORD|PASSWORDWITHSYMBOLS|USER|LOWERCASEUSER|BASE64|REALBASE64|HEX)_(?:(16|32|64|128)_)?\w+$`)
 	addressRE  = cluster.Pattern(`^SERVICE_(URL|FQDN)_([\w-]+?)(?:_([0-9]{1,5}))?$`)
 	databaseRE = cluster.Pattern(`^SERVICE_DATABASE_(URL|HOST|PORT|USER|PASSWORD|NAME)_(\w+)$`)
-	secretRE   = cluster.Pattern(`(?i)PASS|PWD|SECRET|TOKEN|KEY|SALT|AUTH|CREDENTIAL|URL|URI|DSN`)
 )
 
 // plainVariables returns the variables that text uses without a default.
@@ -39,8 +37,15 @@ func plainVariables(text string) (names []string) {
 	return names
 }
 
-// lookup returns the value of a variable: from the environment, from an env file, from a template, or a placeholder.
+// lookup returns the value of a variable, for a place where it is encrypted.
 func (l *loader) lookup(name string) (string, bool) {
+	value, ok := l.lookupMarked(name)
+	return l.tracer.reveal(value), ok
+}
+
+// lookupMarked returns the value of a variable with its marks: from the environment, from an env file, from a template,
+// or a placeholder.
+func (l *loader) lookupMarked(name string) (string, bool) {
 	if name, unset := strings.CutPrefix(name, unsetPrefix); unset {
 		l.variables[name] = api.ServiceVariable{Kind: api.VariableUnset}
 		return cluster.Reference(name), true
@@ -52,10 +57,10 @@ func (l *loader) lookup(name string) (string, bool) {
 	switch {
 	case randomRE().MatchString(name) && (!ok || value != "" && cluster.References(value) == nil):
 		v := randomVariable(name)
-		v.Value = cluster.Redacted(value)
+		v.Value = cluster.Redacted(l.tracer.reveal(value))
 		l.variables[name] = v
 	case ok:
-		return l.remember(name, l.expand(value)), true
+		return l.remember(name, value), true
 	case addressRE().MatchString(name), databaseRE().MatchString(name):
 		if _, known := l.variables[name]; !known {
 			l.variables[name] = api.ServiceVariable{} // resolveAddresses completes it
@@ -66,12 +71,15 @@ func (l *loader) lookup(name string) (string, bool) {
 	return cluster.Reference(name), true
 }
 
-// remember records the value of a variable whose name looks secret, and returns it.
-func (l *loader) remember(name, value string) string {
-	if secretRE().MatchString(name) && len(value) >= 4 && cluster.References(value) == nil {
+// remember records the value of a variable whose name looks secret, and returns it with its marks.
+func (l *loader) remember(name, marked string) string {
+	if l.budget.err != nil {
+		return ""
+	}
+	if value := l.tracer.reveal(marked); mayBeSecret(name, value) {
 		l.secrets[name] = value
 	}
-	return value
+	return l.trace(name, marked)
 }
 
 func randomVariable(name string) api.ServiceVariable {
@@ -89,21 +97,21 @@ func randomVariable(name string) api.ServiceVariable {
 	return v
 }
 
-// substitute interpolates like Docker Compose, except that an unset variable becomes a placeholder instead of "".
-// inner has the variables of an included file.
+// substitute interpolates like Docker Compose, except that an unset variable becomes a placeholder instead of "",
+// and so does a credential. inner has the variables of an included file.
 func (l *loader) substitute(text string, inner template.Mapping) (string, error) {
-	if !strings.Contains(text, "$") {
+	if l.substituted = text; !strings.Contains(text, "$") {
 		return text, nil
 	}
 	if !l.budget.interpolate(text) {
 		return "", l.budget.err
 	}
 	lookup := func(name string) (string, bool) {
-		if value, ok := l.lookup(name); ok {
+		if value, ok := l.lookupMarked(name); ok {
 			return value, true
 		}
 		value, ok := inner(name)
-		return l.remember(name, l.expand(value)), ok
+		return l.remember(name, cmp.Or(l.includedMarks[[2]string{name, value}], value)), ok
 	}
 	text = variableRE().ReplaceAllStringFunc(text, func(use string) string {
 		names := plainVariables(use)
@@ -118,7 +126,9 @@ func (l *loader) substitute(text string, inner template.Mapping) (string, error)
 		}
 		return "${" + unsetPrefix + names[0] + "}"
 	})
-	return template.SubstituteWithOptions(text, lookup, template.WithoutLogging)
+	var err error
+	l.substituted, err = template.SubstituteWithOptions(text, lookup, template.WithoutLogging)
+	return l.tracer.conceal(l.substituted), err
 }
 
 // shareDefaults makes a variable's default apply to all of its uses, if the file is one of Coolify's templates.
@@ -131,46 +141,49 @@ func (l *loader) shareDefaults(d *document) {
 	}
 }
 
-// parseEnv parses an env file within the budget. outer has the variables that take precedence over the file's own.
-func (l *loader) parseEnv(text string, outer dotenv.LookupFn) (map[string]string, error) {
+// parseEnv parses an env file into env, within the budget. outer has the variables that take precedence over those.
+func (l *loader) parseEnv(path, text string, env map[string]string, outer dotenv.LookupFn) error {
 	// Between double quotes, escapes can spell the start of a variable.
 	if !l.budget.interpolate(strings.NewReplacer(`\\`, "__", `\$`, "$$", `\0044`, "$", `\0173`, "{").Replace(text)) {
-		return nil, l.budget.err
+		return l.budget.err
 	}
-	env := map[string]string{}
-	return env, dotenv.ParseWithFormat(strings.NewReader(text), "", env, func(name string) (string, bool) {
+	err := dotenv.ParseWithFormat(strings.NewReader(text), "", env, func(name string) (string, bool) {
 		if value, ok := outer(name); ok {
 			return value, true
 		}
 		value, ok := env[name]
-		return l.expand(value), ok
+		return l.trace(name, value), ok
 	}, dotenv.DotEnv)
+	if err == nil {
+		return nil
+	}
+	where, _, _ := strings.Cut(cmp.Or(errors.Unwrap(err), err).Error(), ":") // the rest may quote a value
+	if !strings.HasPrefix(where, "line ") {
+		where = "a quote or a variable"
+	}
+	return invalid("%s is not a valid env file", l.shown(path)).Because("%s is malformed", where).WithHint("write each line as KEY=value")
 }
 
-// readEnv parses a file of variables, in which earlier ones and the project's can be used.
+// readEnv parses a file of variables, in which earlier ones and the project's can be used. The values have marks.
 func (l *loader) readEnv(path string, earlier map[string]string) (map[string]string, error) {
 	text, err := l.readText(path)
 	if err != nil {
 		return nil, err
 	}
-	unset := map[string]bool{}
-	env, err := l.parseEnv(text, func(name string) (string, bool) {
-		if value, ok := l.lookup(name); ok {
+	env, unset := map[string]string{}, map[string]bool{}
+	err = l.parseEnv(path, text, env, func(name string) (string, bool) {
+		if value, ok := l.lookupMarked(name); ok {
 			return value, true
 		}
 		value, ok := earlier[name]
 		unset[name] = !ok
-		return l.expand(value), ok
+		return l.trace(name, value), ok
 	})
 	for name, value := range env {
 		env[name] = l.expand(value)
 	}
-	if err != nil { // its text may quote a value
-		where, _, _ := strings.Cut(cmp.Or(errors.Unwrap(err), err).Error(), ":")
-		if !strings.HasPrefix(where, "line ") {
-			where = "a quote or a variable"
-		}
-		return nil, invalid("%s is not a valid env file", l.shown(path)).Because("%s is malformed", where).WithHint("write each line as KEY=value")
+	if err != nil {
+		return nil, err
 	}
 	for i, line := range strings.Split(text, "\n") {
 		_, value, _ := strings.Cut(line, "=")
@@ -184,42 +197,6 @@ func (l *loader) readEnv(path string, earlier map[string]string) (map[string]str
 		}
 	}
 	return env, nil
-}
-
-// hide replaces the values of secret variables in a command with placeholders, because commands are stored and shown
-// in plain text. It adds those variables to the service's environment, from which the node fills them in.
-func (s *service) hide(command []string) []string {
-	names := slices.SortedFunc(maps.Keys(s.secrets), func(a, b string) int {
-		return cmp.Or(len(s.secrets[b])-len(s.secrets[a]), cmp.Compare(a, b))
-	})
-	command = slices.Clone(command)
-	for i, arg := range command {
-		var pairs []string
-		for _, name := range cluster.References(arg) {
-			if _, known := s.variables[name]; known {
-				pairs = append(pairs, cluster.Reference(name), cluster.Reference(s.envKey(name, cluster.Reference(name))))
-			}
-		}
-		for _, name := range names {
-			if value := s.secrets[name]; strings.Contains(arg, value) && s.commandsUse(name) {
-				pairs = append(pairs, value, cluster.Reference(s.envKey(name, value)))
-			}
-		}
-		command[i] = strings.NewReplacer(pairs...).Replace(arg)
-	}
-	return command
-}
-
-// commandsUse reports whether one of the service's commands names a variable in the file.
-func (s *service) commandsUse(name string) bool {
-	for _, definition := range s.definitions(s.name) {
-		for _, key := range []string{"command", "entrypoint", "healthcheck", "x-paas"} {
-			if n := child(definition.value, key); n != nil && (mentions(n, "$"+name) || mentions(n, "${"+name)) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // envKey returns a variable of the service's environment that has value, and adds it if necessary.
