@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/hostnet"
 )
 
 // Verdict is the result of checking where a host name points.
@@ -177,6 +178,9 @@ func isLocal(ip netip.Addr) bool {
 func (a Prober) probeScheme(ctx context.Context, scheme, host string, ip netip.Addr) Verdict {
 	dial := a.Dial
 	if dial == nil {
+		if local, err := hostnet.Read(); err != nil || local.IsContainer(ip) { // any developer can point a domain there
+			return Unclear
+		}
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
 	transport := &http.Transport{

@@ -68,8 +68,9 @@ func (s *Sender) post(ctx context.Context, a Access, at time.Time, content any) 
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "paas")
 	outgoing.Sign(req.Header, a.Key, at, body)
-	transport := &http.Transport{TLSClientConfig: a.tlsConfig(), DisableKeepAlives: true, ForceAttemptHTTP2: true}
-	client := &http.Client{Transport: s.guard.Transport(transport, dialTimeout),
+	transport := s.guard.Transport(&http.Transport{TLSClientConfig: a.tlsConfig(), DisableKeepAlives: true,
+		ForceAttemptHTTP2: true}, dialTimeout)
+	client := &http.Client{Transport: transport,
 		// Notifications go only to the configured address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := client.Do(req)

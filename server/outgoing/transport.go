@@ -6,14 +6,10 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"strconv"
 	"time"
 )
-
-// lookupTimeout limits the DNS lookup that precedes a request through a proxy.
-const lookupTimeout = 2 * time.Second
 
 // Transport is an http.RoundTripper that enforces a Guard. It honors HTTPS_PROXY, HTTP_PROXY and NO_PROXY. The operator
 // chose the proxy, so only the final destination is checked. It is safe for concurrent use.
@@ -21,14 +17,13 @@ type Transport struct {
 	guard           Guard
 	direct, proxied *http.Transport
 	proxy           func(*http.Request) (*url.URL, error)
-	lookup          func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
 // Transport returns a guarded Transport with the settings of t, and takes ownership of t. timeout limits dialing.
 func (g Guard) Transport(t *http.Transport, timeout time.Duration) *Transport {
 	t.TLSClientConfig = t.TLSClientConfig.Clone() // net/http adds ALPN protocols, and the caller may share the config
 	t.Proxy, t.DialContext = nil, g.Dialer(timeout).DialContext
-	w := &Transport{guard: g, direct: t, proxied: t.Clone(), proxy: http.ProxyFromEnvironment, lookup: net.DefaultResolver.LookupNetIP}
+	w := &Transport{guard: g, direct: t, proxied: t.Clone(), proxy: http.ProxyFromEnvironment}
 	w.proxied.Proxy = func(r *http.Request) (*url.URL, error) { return w.proxy(r) }
 	w.proxied.DialContext = (&net.Dialer{Timeout: timeout, KeepAlive: keepAlive}).DialContext
 	return w
@@ -60,8 +55,7 @@ func (w *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.proxied.RoundTrip(r)
 }
 
-// checkProxied returns an error if the guard blocks the destination of a proxied request. It allows names that this
-// host cannot resolve, which is common behind a proxy.
+// checkProxied returns an error if the guard blocks the destination of a proxied request.
 func (w *Transport) checkProxied(ctx context.Context, to *url.URL) error {
 	port := uint64(80)
 	if to.Scheme == "https" {
@@ -73,16 +67,5 @@ func (w *Transport) checkProxied(ctx context.Context, to *url.URL) error {
 			return fmt.Errorf("read the port to connect to: %w", err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	all, err := w.lookup(ctx, "ip", to.Hostname()) // an IP address resolves to itself
-	if err != nil {
-		return nil
-	}
-	for _, ip := range all {
-		if err := w.guard.check(netip.AddrPortFrom(ip, uint16(port)).String()); err != nil {
-			return err
-		}
-	}
-	return nil
+	return w.guard.CheckHost(ctx, to.Hostname(), uint16(port))
 }

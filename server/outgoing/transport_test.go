@@ -27,7 +27,7 @@ func TestAllowedRequestsUseTheProxy(t *testing.T) {
 	}
 	web := Guard{}.Transport(&http.Transport{}, time.Minute) // blocks even this host's own addresses, including the proxy's
 	web.proxy = func(*http.Request) (*url.URL, error) { return at, nil }
-	web.lookup = func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
+	web.guard.Lookup = func(context.Context, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
 	client := &http.Client{Transport: web}
 	defer client.CloseIdleConnections()
 	resp, err := client.Get("http://logs.example.com/lines")
@@ -85,7 +85,7 @@ func TestProxyCarriesTLS(t *testing.T) {
 	web := Guard{}.Transport(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}, time.Minute)
 	web.direct = nil // no request may bypass the proxy
 	web.proxy = func(*http.Request) (*url.URL, error) { return at, nil }
-	web.lookup = func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
+	web.guard.Lookup = func(context.Context, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
 	resp, err := (&http.Client{Transport: web}).Get("https://example.com/lines")
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +111,7 @@ func TestTargetsBehindProxy(t *testing.T) {
 		"127.0.0.1":         {netip.MustParseAddr("127.0.0.1")},
 		"fe80::1":           {netip.MustParseAddr("fe80::1")},
 	}
-	web.lookup = func(_ context.Context, _, host string) ([]netip.Addr, error) {
+	web.guard.Lookup = func(_ context.Context, host string) ([]netip.Addr, error) {
 		if all := names[host]; all != nil {
 			return all, nil
 		}

@@ -1,0 +1,3 @@
+// Package hostnet finds the addresses of this host, and the networks of its containers. It reads them from the network
+// interfaces, so it needs no Docker Engine and is never out of date.
+package hostnet
