@@ -10,7 +10,6 @@ import (
 	"github.com/distribution/reference"
 	"github.com/docker/docker/api/types/registry"
 
-	"paas/builder/plain"
 	"paas/cluster"
 )
 
@@ -48,7 +47,7 @@ func (b *Builder) CheckLogin(ctx context.Context, l Login) error {
 	if err := unreachable("log in to "+string(l.Registry), err); ctx.Err() != nil || cluster.KindOf(err) == cluster.KindUnavailable {
 		return err
 	}
-	failed = failed.Because("%s", plain.Line(engineText(err)))
+	failed = failed.Because("%s", registryText(err))
 	if failure := classifyPull(err); failure == pullUnreachable || failure == pullNotFound {
 		return failed.WithHint("check the registry's name, and that Docker on the servers can reach it and trusts its certificate")
 	}
@@ -63,6 +62,9 @@ func repositoryName(ref string) string {
 	}
 	return named.Name()
 }
+
+// RepositoryName returns the repository of an image in the form that Request.CheckRegistry gets.
+func RepositoryName(ref string) string { return repositoryName(ref) }
 
 // isOfficial reports whether ref is an official image of Docker Hub. These are public, even if pulled with a login.
 func isOfficial(ref string) bool { return strings.HasPrefix(repositoryName(ref), "docker.io/library/") }

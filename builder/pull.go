@@ -60,8 +60,10 @@ func classifyPull(err error) pullFailure {
 // pullError is a pull that the registry failed.
 type pullError struct {
 	failure pullFailure
-	text    string // the engine's message
-	at      time.Time
+	text    string // the engine's message, without a response body
+	// withheld is set if the engine's message had more than text.
+	withheld bool
+	at       time.Time
 }
 
 func (e *pullError) Error() string { return e.text }
@@ -75,6 +77,38 @@ func pullFailedWith(err error, reasons ...pullFailure) bool {
 // engineText returns the engine's message without the client's prefix.
 func engineText(err error) string {
 	return strings.TrimPrefix(err.Error(), "Error response from daemon: ")
+}
+
+// The engine quotes whatever a server responds, and a registry can redirect it to any server.
+var (
+	// foreignRE matches the start of a quotation of something that no registry sends, and captures its HTTP status.
+	foreignRE = cluster.Pattern(`error parsing HTTP ([0-9]{3}) response body|malformed (?:HTTP|MIME)|invalid character|json: cannot unmarshal`)
+	// ambiguousRE matches the codes that newer engines put before a plain body as well as before a registry's message.
+	ambiguousRE = cluster.Pattern(`(?:^|: |\n)(?:unknown|unauthorized|denied|toomanyrequests|error from registry): `)
+	// registryMessageRE matches the messages with these codes that are known to come from registries.
+	registryMessageRE = cluster.Pattern(`(?i)^(authentication required|incorrect username or password|access forbidden|` +
+		`requested access to the resource is denied|access to the requested resource is not authorized|HTTP Basic: Access denied|` +
+		`your authorization token has expired|too many requests|you have reached your (unauthenticated )?pull rate limit)\.?`)
+)
+
+// registryText returns the engine's message about a request to a registry, up to where it may quote a response body
+// that is not a registry error.
+func registryText(err error) string {
+	text := engineText(err)
+	if at := foreignRE().FindStringSubmatchIndex(text); at != nil {
+		status := ""
+		if at[2] >= 0 {
+			status = " (HTTP " + text[at[2]:at[3]] + ")"
+		}
+		text = text[:at[0]] + "the response is not that of a registry" + status
+	}
+	if at := ambiguousRE().FindStringIndex(text); at != nil {
+		text = strings.TrimSuffix(text[:at[1]]+registryMessageRE().FindString(text[at[1]:]), ": ")
+	}
+	if text == "unknown" {
+		return "the response is not a known registry error"
+	}
+	return plain.Line(text)
 }
 
 // pull fetches an image for an architecture; "" is the engine's own. A registry's failure is a *pullError.
@@ -108,12 +142,19 @@ func (e *engine) pull(ctx context.Context, ref, arch string, login Login, out *o
 	case strings.Contains(strings.ToLower(err.Error()), noSpace):
 		return source.DiskFull("cannot pull image "+ref, err)
 	}
-	return &pullError{failure: classifyPull(err), text: plain.Line(engineText(err)), at: time.Now()}
+	text := registryText(err)
+	return &pullError{failure: classifyPull(err), text: text, withheld: text != plain.Line(engineText(err)), at: time.Now()}
 }
 
 // pull fetches an image with the app's login, and records the app's right to it. usableBefore is the ID of the
 // engine's copy, if the app may use it.
 func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.ImageFacts, error) {
+	optional := usableBefore != "" || arch != "" // the build has an image even if this pull fails
+	if refusal := j.checkRegistry(ctx, ref); refusal != nil && optional {
+		return detect.ImageFacts{}, refusal.Wrap(&pullError{failure: pullUnreachable, text: refusal.Reason})
+	} else if refusal != nil { // no *pullError: a build may go on after one, and the engine would then pull by itself
+		return detect.ImageFacts{}, refusal
+	}
 	j.step("Pulling %s", strings.TrimSuffix(ref+" for "+arch, " for "))
 	undo, err := j.beginPull(ref)
 	if err != nil {
@@ -124,6 +165,9 @@ func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.
 		undo()
 		if arch == "" {
 			j.b.miss(ref, failed)
+		}
+		if failed.withheld && !optional && j.found.Method == detect.MethodDockerfile {
+			return detect.ImageFacts{}, j.pullFailed(ref, failed).Wrap(nil) // the engine's own pull would quote the body
 		}
 		return detect.ImageFacts{}, j.pullFailed(ref, failed)
 	}
@@ -139,6 +183,21 @@ func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.
 		return facts, err
 	}
 	return facts, j.recordPull(ctx, ref, facts, usableBefore)
+}
+
+// checkRegistry returns an error if the build may not contact the registry of ref.
+func (j *job) checkRegistry(ctx context.Context, ref string) *cluster.Error {
+	repository := repositoryName(ref)
+	if j.req.CheckRegistry == nil || repository == "" { // Docker's client refuses to pull an invalid name
+		return nil
+	}
+	err := j.req.CheckRegistry(ctx, repository)
+	if err == nil {
+		return nil
+	}
+	return detect.Failed("image", "cannot pull image %s", ref).Because("%s", err).
+		WithHint(fmt.Sprintf("if the registry runs on a server, an owner can allow it: paas registry login %s --username USER -a %s",
+			cluster.Registry(repository).Host(), j.req.App))
 }
 
 // pullFailed explains a failed pull to the user.

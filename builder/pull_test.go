@@ -120,3 +120,47 @@ func TestAnImageThatOnlyRunsAnotherAppIsClosed(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyRegistryErrorsAreQuoted(t *testing.T) {
+	const get, foreign = `Get "http://example.com/v2/": `, "the response is not that of a registry"
+	for text, want := range map[string]string{
+		saysRateLimit:   saysRateLimit,
+		saysUnreachable: saysUnreachable,
+		`manifest for a:1 not found: manifest unknown: no such tag`:                                              `manifest for a:1 not found: manifest unknown: no such tag`,
+		`error parsing HTTP 400 response body: invalid character 'B' looking for beginning of value: "BODY"`:     foreign + " (HTTP 400)",
+		`error parsing HTTP 404 response body: no error details found in HTTP response body: "{\"a\":\"BODY\"}"`: foreign + " (HTTP 404)",
+		get + `malformed HTTP response "BODY"`:                                                                   get + foreign,
+		get + "unauthorized: incorrect username or password":                                                     get + "unauthorized: incorrect username or password",
+		get + "unauthorized: authentication required BODY":                                                       get + "unauthorized: authentication required",
+		get + "denied: BODY\nBODY":                                                                               get + "denied",
+		"unknown: BODY invalid character":                                                                        "the response is not a known registry error",
+	} {
+		if got := registryText(errors.New(text)); got != want {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestARefusedRegistryIsNotContacted(t *testing.T) {
+	const ref = "registry.example.com:5000/team/base:1"
+	j := jobOnEngine(t, detect.MethodDockerfile, saysRateLimit)
+	j.req.CheckRegistry = func(_ context.Context, repository string) error { return errors.New(repository + " is refused") }
+	_, base := j.fetchBase(t.Context(), ref)
+	_, prebuilt := j.fetchPrebuilt(t.Context(), ref)
+	_, refresh := j.pull(t.Context(), ref, "", "sha256:local")
+	for use, err := range map[string]error{"FROM": base, "--image": prebuilt, "COPY": j.fetchSource(t.Context(), ref), "refresh": refresh} {
+		if e, ok := errors.AsType[*cluster.Error](err); !ok || e.Reason != "registry.example.com:5000/team/base is refused" {
+			t.Errorf("%s: got %v", use, err)
+		}
+	}
+	if !pullFailedWith(refresh, pullUnreachable) || len(j.b.misses) > 0 {
+		t.Errorf("the local image is not used after %v, or other apps are affected by %v", refresh, j.b.misses)
+	}
+}
+
+func TestTheEngineDoesNotRepeatAPullThatQuotesABody(t *testing.T) {
+	j := jobOnEngine(t, detect.MethodDockerfile, "unknown: BODY")
+	if err := j.fetchSource(t.Context(), "example.com/a:1"); err == nil || strings.Contains(err.Error(), "BODY") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -76,7 +76,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		domains.Part(),
 		s.git.Part(),
 		deployer.Part(checkout),
-		registries.New(p, registries.Config{Check: s.images.CheckLogin}).Part(),
+		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.asker.Lookup}).Part(),
 		manager.Part(),
 		s.diskPart(deployer.StopBuilds, manager.Trim),
 		s.observer.Part(),

@@ -103,7 +103,8 @@ func (d *Deployer) buildLogged(
 // buildRequest returns the builder's request for a job, without its output.
 func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builder.Request, err error) {
 	st := d.Store.State()
-	req = builder.Request{App: j.App, Key: app.Key(), Dir: dir, Image: j.Image, Commit: j.Commit, Keys: map[string]bool{},
+	req = builder.Request{App: j.App, Key: cluster.AppKey(app.Identity()), Dir: dir,
+		Image: j.Image, Commit: j.Commit, Keys: map[string]bool{},
 		Renew: j.renew, Before: j.serves, Archs: architectures(st, app), AcceptStale: app.Service != nil, Service: j.Override.Build}
 	if j.Fresh {
 		req.Renew = time.Now()
@@ -121,6 +122,7 @@ func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builde
 	if req.Logins, err = registries.LoginsFor(d.Plane, st, app.Name); err != nil {
 		return req, err
 	}
+	req.CheckRegistry = registries.PullCheck(d.Plane, app, req.Logins)
 	req.Config, err = d.configFor(j, app)
 	return req, err
 }

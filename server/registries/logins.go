@@ -3,6 +3,7 @@ package registries
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -21,6 +22,8 @@ const checkTimeout = 45 * time.Second
 type Config struct {
 	// Check asks a registry whether it accepts a login.
 	Check func(context.Context, builder.Login) error
+	// Lookup resolves a registry's name; nil means the system's resolver.
+	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 }
 
 // Manager implements api.RegistryService.
@@ -84,6 +87,12 @@ func (m *Manager) LogInToRegistry(ctx context.Context, in api.RegistryCredential
 }
 
 func (m *Manager) check(ctx context.Context, l builder.Login) error {
+	guard := m.Guard(byOwner(ctx))
+	guard.Lookup = m.config.Lookup
+	if err := checkHost(ctx, guard, l.Registry.Host()); err != nil {
+		return cluster.Conflict("registry_login", "cannot log in to %s", l.Registry).Because("%s", err).
+			WithHint("use another registry; if this one runs on a server, ask an owner to add the login")
+	}
 	limited, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	err := m.config.Check(limited, l)

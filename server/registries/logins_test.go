@@ -18,7 +18,7 @@ import (
 func TestAppsGetTheirOwnLoginsFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := controltest.New(t)
-		m := New(p, Config{Check: func(_ context.Context, l builder.Login) error {
+		m := New(p, Config{Lookup: noAddresses, Check: func(_ context.Context, l builder.Login) error {
 			if l.Password != "secret" {
 				return cluster.Conflict("registry_login", "rejected")
 			}
