@@ -61,8 +61,12 @@ type AppInfo struct {
 	Last *cluster.Deployment `json:"last_deployment,omitempty"`
 }
 
-// Private reports whether the app is a service of a project that has no web process, so that nothing serves URL.
+// Private reports whether nothing serves URL, because the app is a service of a project that has no web process, or a
+// child without a route.
 func (a *AppInfo) Private() bool {
+	if a.Child != nil {
+		return a.URL == string(a.Name.PrivateHost())
+	}
 	if a.Project == nil || a.Service != nil || a.Release == nil {
 		return false
 	}

@@ -17,7 +17,7 @@ type ReviewService interface {
 	RemoveReviews(ctx context.Context, app cluster.AppName) error
 	// DeployReview deploys the newest commit of a pull request again, or creates the review app of a branch.
 	DeployReview(ctx context.Context, app cluster.AppName, in ReviewRef) (*ReviewInfo, error)
-	// ApproveReview allows one commit of a pull request from a fork. It returns KindConflict unless that is the full
+	// ApproveReview allows one commit of a pull request that is not trusted. It returns KindConflict unless that is the full
 	// hash of the newest commit.
 	ApproveReview(ctx context.Context, app cluster.AppName, in ReviewApproval) (*ReviewInfo, error)
 	// DestroyReview destroys a review app with its data. A pull request gets a new one with its next commit.
@@ -52,7 +52,7 @@ type ReviewInfo struct {
 	State ReviewState `json:"state"`
 	// Reason explains the state, unless it is deploying or live.
 	Reason string `json:"reason,omitempty"`
-	// App and URL are "" while the review has no app.
+	// App and URL are "" while the review has no app. URL is the private host name of an app without a route.
 	App cluster.AppName `json:"app,omitempty"`
 	URL string          `json:"url,omitempty"`
 }
@@ -110,7 +110,7 @@ func addReviewRoutes(t *rest.Table, s ReviewService) {
 	})
 	rest.Handle(t, rest.Spec{
 		Method: http.MethodPost, Path: path + "/approve", Name: "approve-review",
-		Summary: "Approve a commit from a fork", Rule: develop,
+		Summary: "Approve a commit of a pull request", Rule: develop,
 	}, func(ctx context.Context, in *reviewApprovalInput) (*ReviewInfo, error) {
 		return s.ApproveReview(ctx, in.App, in.Body)
 	})

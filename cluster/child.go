@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,6 +13,9 @@ import (
 
 // LevelDelivery is the feature level of jobs, sources, child apps, promotion, CI rules and SSH keys.
 const LevelDelivery = 4
+
+// LevelReviewAuthors is the feature level of ReviewHead.Unverified.
+const LevelReviewAuthors = 5
 
 // Child marks a review app, a test app, or a database of one of them. A child has the roles of its parent, and no
 // backups, alerts, jobs or custom domains. It is destroyed with its parent, and its volumes are destroyed with it.
@@ -64,6 +68,34 @@ func (s *State) RootOf(a *App) *App {
 		a = parent
 	}
 	return a
+}
+
+// ParentRelease returns the release that a child takes after: the current one of its permanent app, or the latest if
+// none is live yet. It returns nil if there is none.
+func (s *State) ParentRelease(child *App) *Release {
+	root := s.RootOf(child)
+	if root == nil {
+		return nil
+	}
+	r, _ := radix.Get(s.releases, releaseKey(root.Name, cmp.Or(root.Current, root.Latest)))
+	return r
+}
+
+// ServesWeb reports whether a, or the permanent app that it belongs to, has a web process. Before the first release, only
+// a Compose service is assumed to have none.
+func (s *State) ServesWeb(a *App) bool {
+	if r := s.ParentRelease(a); r != nil {
+		_, web := r.Processes[ProcessWeb]
+		return web
+	}
+	root := s.RootOf(a)
+	return root != nil && root.Project == nil
+}
+
+// PrivateChild reports whether a is a child without routes. Only a review app has any, and only while its parent has a
+// web process.
+func (s *State) PrivateChild(a *App) bool {
+	return a.Child != nil && (!a.IsReview() || !s.ServesWeb(a))
 }
 
 // ReviewApp returns the app of a review, or nil if it has none or that is being destroyed.
@@ -256,8 +288,11 @@ type ReviewHead struct {
 	// Ref is the ref that has Commit, and Base the branch that a pull request targets.
 	Ref  string `json:"ref,omitempty"`
 	Base string `json:"base,omitempty"`
-	// Trusted is set if Branch of the app's own repository points to Commit, which only its writers can achieve.
+	// Trusted is set if Branch of the app's own repository points to Commit, and the author of the pull request can
+	// write to the repository.
 	Trusted bool `json:"trusted,omitempty"`
+	// Unverified is set instead of Trusted if only the author is in doubt, and gives the reason.
+	Unverified string `json:"unverified,omitempty"`
 }
 
 // ReviewResult is the outcome of deploying a commit of a review.
@@ -281,3 +316,7 @@ func (r *Review) Outdated() bool {
 func (r *Review) Allowed() bool {
 	return r.Head.Commit != "" && (r.Head.Trusted || r.Approved == r.Head.Commit)
 }
+
+// Inherits reports whether the review's newest commit may have the parent's variables, data, links and registry logins.
+// An approval makes up for the author, but never for a commit from outside the repository.
+func (r *Review) Inherits() bool { return r.Head.Trusted || r.Head.Unverified != "" && r.Allowed() }

@@ -246,13 +246,18 @@ type AppRoutes struct {
 // RoutesOf computes the routes of an app, or returns nil if it has none. uploaded is the state's Coverage.
 //
 // The result depends on the settings, the certificates, the app with its releases, allocations and domains, the apps
-// that it is a child of, and the nodes of its allocations. For "", it depends on all domains and the servers instead.
+// that it is a child of with their releases, and the nodes of its allocations. For "", it depends on all domains and
+// the servers instead.
 func (s *State) RoutesOf(app AppName, uploaded Coverage) *AppRoutes {
 	r := &AppRoutes{App: app}
 	if app == "" {
 		r.Routes = s.ownRoutes(uploaded)
 	}
-	a, shared := s.LookupApp(app), s.sharedRoute(app)
+	a := s.LookupApp(app)
+	if a != nil && s.PrivateChild(a) {
+		return nil
+	}
+	shared := s.sharedRoute(app)
 	add := func(h, redirect Hostname, port int) {
 		rt := shared
 		rt.Host, rt.Redirect, rt.Port, rt.Upstreams = h, redirect, port, atPort(shared.Upstreams, port)
@@ -260,7 +265,7 @@ func (s *State) RoutesOf(app AppName, uploaded Coverage) *AppRoutes {
 		s.cover(&rt, uploaded)
 		r.Routes = append(r.Routes, rt)
 	}
-	if a != nil && !a.Destroying && a.Service == nil && (a.Child == nil || a.IsReview()) {
+	if a != nil && !a.Destroying && a.Service == nil {
 		for _, host := range s.settings.Hosts(app) {
 			if d, found := radix.Get(s.domains, host); !found || d.App != app { // it may predate the base domain
 				add(host, "", 0)

@@ -43,6 +43,11 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 		return cluster.Conflict("service", "%s has no web page", app.Name).Because("it is a %s database", app.Service.Kind).
 			WithHint("open a console: paas databases console " + string(app.Name))
 	}
+	if app.Private() && app.Child != nil {
+		return cluster.Conflict("service", "%s has no web page", app.Name).
+			Because("it is a private review app or a test app of %s", app.Child.Parent).
+			WithHint("forward one of its ports instead: paas proxy 8080 -a " + string(app.Name))
+	}
 	if app.Private() {
 		return cluster.Conflict("service", "%s has no web page", app.Name).
 			Because("it is a private service of project %s", app.Project.Name).

@@ -46,10 +46,12 @@ func Verb() *command.Verb {
 				About: "The branch is in the app's source, or without one in the repository that you push to. Its review app\n" +
 					"follows it until the branch is deleted.",
 				Flags: []cli.Flag{branch}, Run: create, Examples: []string{"paas reviews create --branch new-prices", "paas reviews create 12"}},
-			{Name: "approve", Summary: "allow one commit of a pull request from a fork", Args: "NUMBER", Takes: command.One,
+			{Name: "approve", Summary: "allow one commit of a pull request that is not trusted", Args: "NUMBER", Takes: command.One,
 				NumberFirst: true, Needs: command.NeedsApp, Changes: true, Run: approve,
-				About: "Read the commit first: it will be built and run on your nodes. It gets no inherited variables, data,\n" +
-					"links or registry logins. Each later commit needs its own approval.",
+				About: "Read the commit first: it will be built and run on your nodes. A commit from a fork gets no inherited\n" +
+					"variables, data, links or registry logins. A commit in a branch of the repository gets them; it needs an\n" +
+					"approval if the pull request's author is a bot, or is not known to have write access. Each later commit\n" +
+					"needs its own approval.",
 				Flags:    []cli.Flag{&cli.StringFlag{Name: "commit", Usage: "`HASH`: the full hash of the commit that you have read"}},
 				Examples: []string{"paas reviews approve 12 --commit 4f2c9e1d8b7a6c5e4f3a2b1c0d9e8f7a6b5c4d3e"}},
 			{Name: "destroy", Aliases: []string{"rm"}, Summary: "destroy a review app with its data", Args: "[NUMBER]",
@@ -104,6 +106,9 @@ func explain(o *display.Output, app cluster.AppName, r api.ReviewInfo) {
 	o.Notef("%s: %s\n", r.ID.Describe(), format.OneLine(r.Reason))
 	switch {
 	case r.State == api.ReviewUnapproved:
+		if r.Head.Unverified != "" {
+			o.Notef("An approval gives it the variables and data that review apps inherit.\n")
+		}
 		o.Next(fmt.Sprintf("paas reviews approve %s --commit %s -a %s", r.ID, r.Head.Commit, app))
 	case r.State == api.ReviewFailed && r.App != "" && r.Result.Build != "":
 		o.Next(fmt.Sprintf("paas builds logs %s -a %s", r.Result.Build, r.App))

@@ -197,7 +197,7 @@ func (m *fakeCluster) pastRuns(app cluster.AppName) (all []cluster.Event) {
 // addSource connects an app to a repository with two pull requests, and gives it a registry login.
 func (m *fakeCluster) addSource(a *apitest.App) {
 	a.Info.Source = &cluster.Source{URL: "https://git.example.com/team/shop.git"}
-	head := cluster.ReviewHead{Commit: "9b1c7e02aa", Title: m.notes[0], Author: "kim"}
+	head := cluster.ReviewHead{Commit: "9b1c7e02aa4f2c9e1d8b7a6c5e4f3a2b1c0d9e8f", Title: m.notes[0], Author: "kim"}
 	a.ReviewList = api.ReviewList{Settings: &cluster.ReviewSettings{Inherit: []string{"LOG_LEVEL"}}, Reviews: []api.ReviewInfo{
 		{Review: cluster.Review{ID: "12", Head: head}, State: api.ReviewLive, App: a.Info.Name},
 		{Review: cluster.Review{ID: "14", Head: head}, State: api.ReviewUnapproved, Reason: "it comes from a fork"}}}

@@ -156,6 +156,33 @@ func TestDeliveryOfPullRequestsFromStrangers(t *testing.T) {
 	d.wantNoChildren()
 }
 
+func TestDeliveryTrustsOnlyAuthorsWithWriteAccess(t *testing.T) {
+	d := newDelivery(t)
+	repo := d.team.Repo("site")
+	first := repo.Push("main", gitea.Files{"Dockerfile": "FROM busybox\nEXPOSE 8080\nCMD [\"httpd\", \"-f\", \"-p\", \"8080\"]\n"})
+	d.must(d.home, "apps", "create", "shop", "--no-remote")
+	d.must(d.home, "config", "set", "KEY=sandbox", "-a", "shop")
+	d.setSource("shop", repo.URL)
+	d.awaitCommit("shop", first, "deployed")
+	d.must(d.home, "reviews", "on", "--inherit", "KEY", "-a", "shop")
+	reader, writer := d.gitea.User("reader"), d.gitea.User("writer")
+	repo.AllowRead(reader)
+	repo.Call("PUT", "/collaborators/writer", map[string]string{"permission": "write"}, nil)
+
+	old := repo.Push("old", gitea.Files{"note": "abandoned"})
+	repo.OpenPull(repo.As(reader), "old", "An abandoned branch")
+	contains(t, "the reason", d.awaitReview(d.home, "1", api.ReviewUnapproved, "-a", "shop").Reason, "has no write access")
+	d.must(d.home, "reviews", "approve", "1", "--commit", old, "-a", "shop")
+	for _, author := range []*gitea.User{writer, d.team} {
+		repo.Push(author.Name, gitea.Files{"note": author.Name})
+		repo.OpenPull(repo.As(author), author.Name, "A change")
+	}
+	for _, number := range []string{"1", "2", "3"} {
+		d.awaitReview(d.home, number, api.ReviewLive, "-a", "shop")
+		d.wantVariables("shop-pr-"+number, "KEY")
+	}
+}
+
 // The build takes next to no time, so the start of the database is not hidden behind it.
 func TestBenchDeliveryTestDatabase(t *testing.T) {
 	h, dir := newServiceHost(t), t.TempDir()

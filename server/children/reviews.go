@@ -47,7 +47,7 @@ func (m *Manager) ReviewApp(ctx context.Context, parent cluster.AppName, review 
 // the parent's secrets or data, nor leaves anything for trusted code.
 func (m *Manager) ensureReviewApp(ctx context.Context, parent cluster.AppName, review cluster.Review) (*cluster.App, error) {
 	app := m.Store.State().ReviewApp(parent, review.ID)
-	if app != nil && app.Child.Trusted == review.Head.Trusted {
+	if app != nil && app.Child.Trusted == review.Inherits() {
 		return app, nil
 	}
 	if app != nil {
@@ -62,7 +62,7 @@ func (m *Manager) ensureReviewApp(ctx context.Context, parent cluster.AppName, r
 	if branch, ok := review.ID.Branch(); ok {
 		suffix = "br-" + branch
 	}
-	return m.create(ctx, suffix, cluster.Child{Parent: parent, Review: review.ID, Trusted: review.Head.Trusted})
+	return m.create(ctx, suffix, cluster.Child{Parent: parent, Review: review.ID, Trusted: review.Inherits()})
 }
 
 // await waits until done returns true, or at most for limit.

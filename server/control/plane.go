@@ -82,7 +82,7 @@ func (p *Plane) CaughtUp() <-chan struct{} { return p.config.CaughtUp }
 // Address returns the host:port of this server's API in URLs.
 func (p *Plane) Address() string { return p.config.Address }
 
-// Guard returns the policy for outgoing connections. local allows this host's own addresses.
+// Guard returns the policy for outgoing connections. local allows this host's own addresses and its containers.
 func (p *Plane) Guard(local bool) outgoing.Guard {
 	return outgoing.Guard{Inside: local, Ports: p.config.NodePorts}
 }
@@ -173,11 +173,13 @@ func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 // AppURL returns an app's URL. For a database, it returns the private host:port without a scheme, and for a private
-// service of a project its private host name.
+// service of a project or a child without a route its private host name.
 func (p *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 	if a, err := st.App(app); err == nil && a.Service != nil {
 		return fmt.Sprintf("%s:%d", app.PrivateHost(), a.Service.Port)
-	} else if err == nil && a.Project != nil {
+	} else if err == nil && st.PrivateChild(a) {
+		return string(app.PrivateHost())
+	} else if err == nil && (a.Project != nil || a.IsReview()) {
 		if r, err := st.Release(app, a.Current); err == nil && r.Declaration != nil && r.Declaration.Type() != cluster.ProcessWeb {
 			return string(app.PrivateHost())
 		}

@@ -41,8 +41,10 @@ func (d *Deployer) makeRelease(
 			return nil, err
 		}
 	}
-	if err := d.mountImageVolumes(ctx, r, &j, app, made.Volumes); err != nil {
-		return nil, err
+	if !app.IsReview() { // a review app has no volumes
+		if err := d.mountImageVolumes(ctx, r, &j, app, made.Volumes); err != nil {
+			return nil, err
+		}
 	}
 	if j.Prepare != nil {
 		if err := j.Prepare(made.Image); err != nil {
@@ -65,6 +67,11 @@ func (d *Deployer) buildJob(
 ) (id cluster.BuildID, made *builder.Result, embedded map[string]cluster.Redacted, err error) {
 	if app.IsReview() && dir != "" {
 		if app, err = d.setReviewVariables(ctx, app, readSettings(j, app, dir).Review().Env); err != nil {
+			return "", nil, nil, err
+		}
+	}
+	if app.IsReview() {
+		if err := checkReviewService(d.Store.State(), app); err != nil {
 			return "", nil, nil, err
 		}
 	}

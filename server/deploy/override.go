@@ -43,7 +43,7 @@ func CheckConfig(c api.ChangeConfig) error {
 }
 
 // withOverride completes a job when its turn has come. A release of a Compose service keeps its declaration and files,
-// however its image is deployed.
+// however its image is deployed. A review app has its parent's declaration.
 func (j Job) withOverride(st *cluster.State, app *cluster.App) (Job, error) {
 	o := &j.Override
 	for _, key := range o.Config.Unset { // before the build
@@ -63,6 +63,9 @@ func (j Job) withOverride(st *cluster.State, app *cluster.App) (Job, error) {
 		if o.IfNewer {
 			j.serves = current.Image
 		}
+	}
+	if app.IsReview() {
+		o.Declaration = reviewDeclaration(st.ParentRelease(app))
 	}
 	if o.Declaration != nil {
 		service := *cmp.Or(o.Build, &builder.Service{})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"paas/builder"
 	"paas/cluster"
@@ -38,6 +39,43 @@ func (d *Deployer) setReviewVariables(ctx context.Context, app *cluster.App, env
 	return d.Store.State().App(app.Name)
 }
 
+// reviewDeclaration returns the declaration for a review app, or nil unless parent is a release of a Compose service. It
+// omits what refers to the parent's variables, files and volumes.
+func reviewDeclaration(parent *cluster.Release) *cluster.Declaration {
+	if parent == nil || parent.Declaration == nil {
+		return nil
+	}
+	d := &cluster.Declaration{Processes: maps.Clone(parent.Declaration.Processes), Rollout: parent.Declaration.Rollout}
+	for t, p := range d.Processes {
+		if p.Container != nil {
+			p.Container = new(*p.Container)
+			p.Container.ReadOnlyMounts, p.Container.SeededMounts = nil, nil
+			d.Processes[t] = p
+		}
+	}
+	return d
+}
+
+// checkReviewService refuses the review app of a Compose service if it lacks a secret of the service's commands, because
+// it would run with a password that anyone can guess.
+func checkReviewService(st *cluster.State, app *cluster.App) error {
+	parent := st.ParentRelease(app)
+	if parent == nil || parent.Declaration == nil {
+		return nil
+	}
+	for _, t := range slices.Sorted(maps.Keys(parent.Declaration.Processes)) {
+		p := parent.Declaration.Processes[t]
+		for _, key := range cluster.References(strings.Join(slices.Concat(p.Command, p.Check.Command), " ")) {
+			if _, set := app.Config[key]; !set {
+				return cluster.NotFound("config_key", "a command of %s needs the variable %s", parent.App, key).
+					Because("the review app neither inherits it nor has it in [review] env of paas.toml").
+					WithHint("set it there, or inherit it: paas reviews on --inherit " + key + " -a " + string(parent.App))
+			}
+		}
+	}
+	return nil
+}
+
 // fitReview gives a review app one replica of each process type that its parent runs. A pull request can change
 // paas.toml, so sizes are limited to the parent's, and constraints are the parent's.
 func fitReview(st *cluster.State, app *cluster.App, made *builder.Result) {
@@ -45,8 +83,7 @@ func fitReview(st *cluster.State, app *cluster.App, made *builder.Result) {
 	if err != nil {
 		return // the release will be refused
 	}
-	current, _ := st.Release(parent.Name, parent.Current)
-	current = cmp.Or(current, &cluster.Release{})
+	current := cmp.Or(st.ParentRelease(app), &cluster.Release{})
 	manual := maps.Clone(st.ManualSettingsOf(parent))
 	maps.DeleteFunc(manual, func(_ cluster.ProcessType, m cluster.ManualSettings) bool { return m.Job != nil }) // nothing is scheduled here
 	applyManualSettings(made, manual)
@@ -81,6 +118,9 @@ func (d *Deployer) seed(ctx context.Context, r *control.Report, name cluster.App
 	}
 	r.Step("Running the seed command")
 	process, web := *seed, rel.Processes[cluster.ProcessWeb]
+	if rel.Declaration != nil {
+		web = rel.Processes[rel.Declaration.Type()]
+	}
 	process.MemoryBytes, process.Constraints = max(process.MemoryBytes, web.MemoryBytes), web.Constraints
 	var last []string
 	lines := &control.LineWriter{Line: func(line string) {

@@ -36,8 +36,7 @@ func (a *Assigner) addDependentRoutes(d cluster.Diff, apps appSet) {
 		if now != nil && now.Child != nil {
 			a.children[now.Name] = true
 		}
-		parentMayDiffer = parentMayDiffer || old == nil || now == nil ||
-			old.Traffic != now.Traffic || old.Child != now.Child || old.Destroying != now.Destroying || old.Born() != now.Born()
+		parentMayDiffer = parentMayDiffer || old == nil || now == nil || affectsChildren(d, old, now)
 	}
 	if parentMayDiffer {
 		maps.Copy(apps, a.children)
@@ -48,6 +47,12 @@ func (a *Assigner) addDependentRoutes(d cluster.Diff, apps appSet) {
 			apps[r.App] = true
 		}
 	}
+}
+
+// affectsChildren reports whether the change of an app can change the routes of its children.
+func affectsChildren(d cluster.Diff, old, now *cluster.App) bool {
+	return old.Traffic != now.Traffic || old.Child != now.Child || old.Destroying != now.Destroying ||
+		old.Born() != now.Born() || d.Old.ServesWeb(old) != d.New.ServesWeb(now)
 }
 
 // lastWebChange returns the highest index at which one of the changed web replicas was observed or ordered to stop.

@@ -223,7 +223,7 @@ func writeSomething(t *rapid.T, d *cluster.Draft, nodes []cluster.NodeID) {
 func writeRouting(t *rapid.T, d *cluster.Draft, app cluster.App) {
 	n := rapid.IntRange(1, 2).Draw(t, "variant")
 	host := cluster.Hostname(fmt.Sprintf("d%d.example.com", n))
-	switch rapid.IntRange(0, 6).Draw(t, "routing") {
+	switch rapid.IntRange(0, 7).Draw(t, "routing") {
 	case 0:
 		d.PutSettings(cluster.Settings{Domain: host})
 	case 1:
@@ -244,6 +244,10 @@ func writeRouting(t *rapid.T, d *cluster.Draft, app cluster.App) {
 	case 6:
 		app.Service, app.Pair = &cluster.Service{Kind: "web"}, &cluster.Pair{}
 		d.PutApp(app)
+	case 7: // the app becomes private
+		app.Current, app.Latest = 2, 2
+		d.PutApp(app)
+		d.PutRelease(cluster.Release{App: app.Name, Version: 2, Processes: map[cluster.ProcessType]cluster.Process{"main": {}}})
 	}
 }
 

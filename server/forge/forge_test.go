@@ -228,3 +228,29 @@ func FuzzVerify(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyPeopleWhoCanPushHaveWriteAccess(t *testing.T) {
+	eachForge(t, func(t *testing.T, f fixture) {
+		users := []forgetest.Member{{ID: 1, Name: "writer", Writes: true}, {ID: 2, Name: "reader"},
+			{ID: 3, Name: "updates", Writes: true, Bot: true}, {ID: 4, Name: "stranger"}}
+		var pulls []forge.PullRequest
+		for i, u := range users {
+			pulls = append(pulls, forge.PullRequest{Number: i + 1, Author: u.Name, AuthorID: u.ID, Bot: u.Bot})
+		}
+		f.project.SetMembers(users[:3]...)
+		f.project.SetPullRequests(pulls...)
+		pulls, err := f.PullRequests(t.Context())
+		check(t, err)
+		for i, want := range []forge.Access{forge.AccessWrite, forge.AccessRead, forge.AccessBot, forge.AccessRead} {
+			if got, err := f.AuthorAccess(t.Context(), pulls[i]); got != want || err != nil {
+				t.Errorf("%s: got %d, %v; want %d", pulls[i].Author, got, err, want)
+			}
+		}
+		for _, token := range []cluster.Redacted{"", "revoked"} {
+			got, err := forge.New(f.kind, parse(t, f.project.URL), token, http.DefaultTransport).AuthorAccess(t.Context(), pulls[0])
+			if got != forge.AccessUnknown || err == nil {
+				t.Errorf("with the token %q: got %d, %v", token.Reveal(), got, err)
+			}
+		}
+	})
+}

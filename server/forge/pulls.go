@@ -16,6 +16,9 @@ type PullRequest struct {
 	Title, Author, URL, Branch, Commit, BaseBranch string
 	// Ref is the ref of the base repository that points to Commit.
 	Ref string
+	// AuthorID is the forge's number for Author. Bot is set if the list of pull requests shows that Author is no person.
+	AuthorID int64
+	Bot      bool
 }
 
 // PullRequests returns all open pull requests by number, or an error.
@@ -46,10 +49,13 @@ func (c *Client) PullRequests(ctx context.Context) ([]PullRequest, error) {
 
 // pull is a pull request of GitHub or Gitea.
 type pull struct {
-	Number     int
-	Title      string
-	URL        string `json:"html_url"`
-	User       struct{ Login string }
+	Number int
+	Title  string
+	URL    string `json:"html_url"`
+	User   struct {
+		ID          int64 // negative for the system users of Gitea, such as that of its Actions
+		Login, Type string
+	}
 	Head, Base struct{ Ref, SHA string }
 }
 
@@ -57,7 +63,8 @@ func (c *Client) pulls(ctx context.Context) (all []PullRequest, err error) {
 	found, err := list(ctx, c, "/pulls?state=open&", array[pull])
 	for _, p := range found {
 		all = append(all, PullRequest{Number: p.Number, Title: p.Title, Author: p.User.Login, URL: p.URL, Branch: p.Head.Ref,
-			Commit: p.Head.SHA, BaseBranch: p.Base.Ref, Ref: fmt.Sprintf("refs/pull/%d/head", p.Number)})
+			Commit: p.Head.SHA, BaseBranch: p.Base.Ref, Ref: fmt.Sprintf("refs/pull/%d/head", p.Number),
+			AuthorID: p.User.ID, Bot: p.User.Type == "Bot" || p.User.ID < 0})
 	}
 	return all, err
 }
@@ -68,7 +75,10 @@ type mergeRequest struct {
 	URL        string `json:"web_url"`
 	Source     string `json:"source_branch"`
 	Target     string `json:"target_branch"`
-	Author     struct{ Username string }
+	Author     struct {
+		ID       int64
+		Username string
+	}
 }
 
 func (c *Client) mergeRequests(ctx context.Context) (all []PullRequest, err error) {
@@ -80,7 +90,7 @@ func (c *Client) mergeRequests(ctx context.Context) (all []PullRequest, err erro
 	}
 	for _, m := range found {
 		all = append(all, PullRequest{Number: m.IID, Title: m.Title, Author: m.Author.Username, URL: m.URL, Branch: m.Source,
-			Commit: m.SHA, BaseBranch: m.Target, Ref: fmt.Sprintf("refs/merge-requests/%d/head", m.IID)})
+			Commit: m.SHA, BaseBranch: m.Target, Ref: fmt.Sprintf("refs/merge-requests/%d/head", m.IID), AuthorID: m.Author.ID})
 	}
 	return all, err
 }

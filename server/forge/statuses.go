@@ -29,6 +29,16 @@ type Status struct {
 	Description, URL string
 }
 
+// At returns s with a link to an app's URL. A private host name is no URL, so it goes into the description instead.
+func (s Status) At(address string) Status {
+	if strings.Contains(address, "://") {
+		s.URL = address
+	} else if address != "" {
+		s.Description += " at the private host " + address
+	}
+	return s
+}
+
 // PostStatus sets a status of a commit. It cuts the description to GitHub's limit of 140 characters.
 func (c *Client) PostStatus(ctx context.Context, commit string, s Status) error {
 	body := map[string]string{"state": string(s.State), "context": s.Context, "description": fmt.Sprintf("%.140s", s.Description)}

@@ -64,7 +64,7 @@ func skip(ctx context.Context, repo Repository, r api.ReviewInfo) (bool, error) 
 
 func job(repo Commits, app cluster.AppName, r cluster.Review) deploy.Job {
 	unpack := repo.UnpackUntrusted
-	if r.Head.Trusted {
+	if r.Inherits() {
 		unpack = repo.Unpack
 	}
 	return deploy.Job{App: app, Commit: r.Head.Commit, Description: fmt.Sprintf("Deploy %.7s of %.100s", r.Head.Commit, r.ID.Describe()),

@@ -32,6 +32,8 @@ type Repository interface {
 	Commits
 	// PullRequests returns all open ones, or errors.ErrUnsupported for a plain Git server.
 	PullRequests(ctx context.Context) ([]forge.PullRequest, error)
+	// AuthorAccess returns the access of a pull request's author to the repository.
+	AuthorAccess(ctx context.Context, pr forge.PullRequest) (forge.Access, error)
 	// Touches reports whether a pull request changes watched files of the app.
 	Touches(ctx context.Context, pr forge.PullRequest) (bool, error)
 	PostStatus(ctx context.Context, commit string, s forge.Status) error
@@ -54,11 +56,12 @@ type Manager struct {
 
 	mu       sync.Mutex
 	watchers map[cluster.AppName]*watcher // while this server leads; guarded by mu
+	verified map[authorship]time.Time     // when the forge confirmed write access; guarded by mu
 }
 
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager {
-	return &Manager{Plane: p, config: c, watchers: map[cluster.AppName]*watcher{}}
+	return &Manager{Plane: p, config: c, watchers: map[cluster.AppName]*watcher{}, verified: map[authorship]time.Time{}}
 }
 
 // Part returns the leader's loop and the API service.
@@ -168,6 +171,10 @@ func (ownRepository) UnpackUntrusted(context.Context, string, string) error {
 
 func (ownRepository) PullRequests(context.Context) ([]forge.PullRequest, error) {
 	return nil, errors.ErrUnsupported
+}
+
+func (ownRepository) AuthorAccess(context.Context, forge.PullRequest) (forge.Access, error) {
+	return forge.AccessUnknown, errors.ErrUnsupported
 }
 
 func (ownRepository) Fetch(context.Context, string, string) error { return nil }

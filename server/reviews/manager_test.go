@@ -39,6 +39,8 @@ type bed struct {
 	pulls    map[int]forge.PullRequest
 	refs     map[string]string
 	down     bool
+	access   verdict                // of all authors
+	asked    int                    // for it
 	plain    bool                   // the server has no API
 	statuses map[string]forge.State // by commit
 	deployed []string               // "APP COMMIT", with "untrusted" if submodules got no credentials
@@ -56,6 +58,7 @@ func newBed(t *testing.T, settings cluster.ReviewSettings) *bed {
 			Source: cluster.Source{ID: hash("1")[:32], URL: "https://git.example.com/team/shop.git", Forge: cluster.ForgeGitea}},
 		command.SetReviews{By: control.Platform(), App: "shop", Settings: &settings})
 	b := &bed{t: t, pulls: map[int]forge.PullRequest{}, refs: map[string]string{}, statuses: map[string]forge.State{}}
+	b.access.access = forge.AccessWrite
 	b.Manager = New(p, Config{Prepare: children.New(p, nil).ReviewApp, Deploy: b.runJob,
 		Open: func(context.Context, *cluster.App) (Repository, error) { return b, nil }})
 	b.lead()

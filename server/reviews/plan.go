@@ -12,7 +12,7 @@ import (
 )
 
 // observe compares an app's reviews with its repository. refs has the branches, and pulls all open pull requests. It
-// returns the head of each open review, and the reviews that have ended.
+// returns the head of each open review, and the reviews that have ended. verifyAuthors has to check the trusted heads.
 func observe(
 	open []cluster.Review, refs map[string]string, pulls []forge.PullRequest,
 ) (heads map[cluster.ReviewID]cluster.ReviewHead, closed []cluster.ReviewID) {
@@ -62,7 +62,7 @@ func describe(st *cluster.State, app *cluster.App, now time.Time) []api.ReviewIn
 		case !r.Outdated():
 			info.State, info.Reason = resultState(r.Result, info.App)
 		case !r.Allowed():
-			info.State, info.Reason = api.ReviewUnapproved, "its commit is not in a branch of the app's repository"
+			info.State, info.Reason = api.ReviewUnapproved, approvalReason(st, r.Head)
 		case info.App != "":
 		case places <= 0:
 			info.State, info.Reason = api.ReviewQueued, fmt.Sprintf("the app is at its limit of %s", format.Count(limit, "review app"))
@@ -105,12 +105,16 @@ func statusOf(parent cluster.AppName, r api.ReviewInfo, dashboard string) (forge
 	switch r.State {
 	case api.ReviewUnapproved:
 		s.Description, s.URL = "Waiting for a developer to approve this commit", ""
+		if r.Head.Unverified != "" {
+			s.Description = "Waiting for approval, because " + r.Head.Unverified
+		}
 	case api.ReviewQueued:
 		s.Description = "Waiting: " + r.Reason
 	case api.ReviewDeploying:
 		s.Description, s.URL = "Deploying the review app", ""
 	case api.ReviewLive:
-		s.State, s.Description, s.URL = forge.Success, "The review app is live", r.URL
+		s.State, s.Description = forge.Success, "The review app is live"
+		s = s.At(r.URL)
 	case api.ReviewSkipped:
 		s.State, s.Description = forge.Success, "No watched file has changed"
 	case api.ReviewFailed:

@@ -135,6 +135,7 @@ func (m *Manager) record(ctx context.Context, name cluster.AppName) error {
 	}
 	change := command.RecordReviews{By: control.Platform(), App: name}
 	change.Heads, change.Closed = observe(app.Reviews.Open, refs, pulls)
+	m.verifyAuthors(ctx, app, repo, pulls, change.Heads)
 	st := m.Store.State()
 	change.Closed = slices.DeleteFunc(change.Closed, func(id cluster.ReviewID) bool {
 		_, branch := id.Branch()

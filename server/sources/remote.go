@@ -142,6 +142,15 @@ func (r *Remote) PullRequests(ctx context.Context) ([]forge.PullRequest, error) 
 	return client.PullRequests(ctx)
 }
 
+// AuthorAccess returns the access of a pull request's author to the repository.
+func (r *Remote) AuthorAccess(ctx context.Context, pr forge.PullRequest) (forge.Access, error) {
+	client, err := r.api(ctx)
+	if err != nil {
+		return forge.AccessUnknown, err
+	}
+	return client.AuthorAccess(ctx, pr)
+}
+
 // PostStatus sets a commit status. It does nothing without a forge or a token.
 func (r *Remote) PostStatus(ctx context.Context, commit string, s forge.Status) error {
 	if !r.canPost() {

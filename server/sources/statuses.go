@@ -98,7 +98,8 @@ func (m *Manager) statusOf(app cluster.AppName, c cluster.SourceCommit) forge.St
 	}
 	switch c.State {
 	case cluster.CommitDeployed:
-		s.State, s.Description, s.URL = forge.Success, "Deployed as "+c.Release.String(), m.AppURL(m.Store.State(), app)
+		s.State, s.Description = forge.Success, "Deployed as "+c.Release.String()
+		s = s.At(m.AppURL(m.Store.State(), app))
 	case cluster.CommitSkipped: // a required check must not stay pending
 		s.State, s.Description = forge.Success, "Skipped: "+c.Reason
 	case cluster.CommitFailed:

@@ -29,6 +29,7 @@ var addedSinceFormat3 = map[string]string{
 	"cluster.Archive.undecided":          "only a KeepArchive with Default sets it",
 	"cluster.Container.read_only_mounts": "CheckLevel refuses a release with it below level 5",
 	"cluster.Container.seeded_mounts":    "CheckLevel refuses a release with it below level 5",
+	"cluster.ReviewHead.unverified":      "CheckLevel refuses a RecordReviews with it below level 5",
 	"cluster.Declaration.copied_dirs":    "CheckLevel refuses a release with it below level 5",
 	"cluster.Deployment.moves_data":      "only a command with MovesData sets it",
 	"cluster.Deployment.relink":          "LinkApp sets it from level 5 on",

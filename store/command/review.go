@@ -106,6 +106,15 @@ type RecordReviews struct {
 	Closed []cluster.ReviewID
 }
 
+func (c RecordReviews) fieldLevel() int {
+	for _, head := range c.Heads { // any of them: order does not matter
+		if head.Unverified != "" {
+			return cluster.LevelReviewAuthors
+		}
+	}
+	return 0
+}
+
 func (c RecordReviews) apply(d *cluster.Draft) (Outcome, error) {
 	app, reviews, err := liveReviews(d, c.App)
 	if err != nil {
@@ -117,11 +126,14 @@ func (c RecordReviews) apply(d *cluster.Draft) (Outcome, error) {
 		if err := cmp.Or(id.Validate(), cluster.ValidateCommit(head.Commit)); err != nil {
 			return Outcome{}, err
 		}
-		for _, text := range []*string{&head.Branch, &head.Title, &head.Author, &head.URL, &head.Ref, &head.Base} {
+		for _, text := range []*string{&head.Branch, &head.Title, &head.Author, &head.URL, &head.Ref, &head.Base, &head.Unverified} {
 			*text = oneLine(*text)
 		}
 		_, branch := id.Branch()
 		if r := reviews.Find(id); r != nil {
+			if head.Unverified != "" && r.Head.Unverified == "" {
+				r.Approved = "" // it was given for an app that inherits nothing
+			}
 			r.Head = head
 		} else if !branch && len(reviews.Open) < cluster.MaxReviews {
 			reviews.Open = append(reviews.Open, cluster.Review{ID: id, Head: head})

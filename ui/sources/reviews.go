@@ -62,8 +62,27 @@ func deployReview(ctx context.Context, v *web.Visit) (string, error) {
 // askApproval names the commit that the user has seen, so that a later one is not approved in its place.
 func askApproval(ctx context.Context, v *web.Visit) (*web.View, error) {
 	query := v.Request.URL.Query()
-	return ask("/reviews", fmt.Sprintf("Approve commit %.7s of pull request %.20s?", query.Get("commit"), query.Get("id")),
-		"It comes from a fork. Its code is built and runs in your cluster, without the app's variables.", "Approve", "paas reviews")(ctx, v)
+	list, err := v.API.Reviews(ctx, v.AppName())
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range list.Reviews {
+		if string(r.ID) == query.Get("id") && r.Head.Commit == query.Get("commit") {
+			return ask("/reviews", "Approve this commit of "+r.ID.Describe()+"?", approvalEffect(r.Head), "Approve",
+				fmt.Sprintf("paas reviews approve %s --commit %s", r.ID, r.Head.Commit))(ctx, v)
+		}
+	}
+	return nil, cluster.Conflict("review_commit", "the commit cannot be approved").
+		Because("its pull request is closed, or has a newer commit").WithHint("list the commits: paas reviews -a " + string(v.AppName()))
+}
+
+// approvalEffect has the full hash, because a short one can be forged.
+func approvalEffect(head cluster.ReviewHead) string {
+	if head.Unverified == "" {
+		return fmt.Sprintf("Commit %s is built and runs in your cluster, without the app's variables and data.", head.Commit)
+	}
+	return fmt.Sprintf("Commit %s is built and runs in your cluster, with the variables and data that review apps inherit. "+
+		"The pull request needs an approval because %s.", head.Commit, head.Unverified)
 }
 
 func approveReview(ctx context.Context, v *web.Visit) (string, error) {

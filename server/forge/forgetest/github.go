@@ -28,6 +28,7 @@ func (s *Server) addGitHubRoutes() {
 		return http.StatusOK, object{"id": 1, "full_name": p.name, "private": !p.public}
 	})
 	s.route("GET"+repo+"/pulls", githubPulls)
+	s.route("GET"+repo+"/collaborators/{user}/permission", githubPermission)
 	s.route("POST"+repo+"/statuses/{sha}", githubPostStatus)
 	s.route("GET"+repo+"/commits/{sha}/status", githubCombinedStatus)
 	s.route("GET"+repo+"/commits/{sha}/check-runs", githubCheckRuns)
@@ -42,9 +43,27 @@ func githubPulls(p *Project, w http.ResponseWriter, r *http.Request) (int, any) 
 	}
 	return http.StatusOK, page(w, r, p.pulls, func(pr forge.PullRequest) any {
 		return object{"id": 9000 + pr.Number, "number": pr.Number, "state": "open", "title": pr.Title,
-			"url": "http://" + r.Host + r.URL.Path, "html_url": pr.URL, "user": object{"login": pr.Author},
+			"url": "http://" + r.Host + r.URL.Path, "html_url": pr.URL, "user": githubUser(pr),
 			"head": object{"ref": pr.Branch, "sha": pr.Commit}, "base": object{"ref": pr.BaseBranch}}
 	})
+}
+
+func githubUser(pr forge.PullRequest) object {
+	user := object{"id": pr.AuthorID, "login": pr.Author, "type": "User"}
+	if pr.Bot {
+		user["type"] = "Bot"
+	}
+	return user
+}
+
+func githubPermission(p *Project, _ http.ResponseWriter, r *http.Request) (int, any) {
+	switch i := slices.IndexFunc(p.members, func(m Member) bool { return m.Name == r.PathValue("user") }); {
+	case i >= 0 && p.members[i].Writes:
+		return http.StatusOK, object{"permission": "write", "role_name": "maintain"}
+	case i >= 0 || p.public:
+		return http.StatusOK, object{"permission": "read", "role_name": "read"}
+	}
+	return http.StatusOK, object{"permission": "none", "role_name": ""}
 }
 
 func githubPostStatus(p *Project, _ http.ResponseWriter, r *http.Request) (int, any) {

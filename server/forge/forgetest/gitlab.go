@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"paas/server/forge"
@@ -17,6 +18,8 @@ func (s *Server) addGitLabRoutes() {
 		return http.StatusOK, object{"id": 1, "path_with_namespace": p.name}
 	})
 	s.route("GET"+project+"/merge_requests", gitlabMergeRequests)
+	s.route("GET"+project+"/members/all/{id}", gitlabMember)
+	s.mux.HandleFunc("GET /api/v4/users/{id}", s.gitlabUser)
 	s.route("POST"+project+"/statuses/{sha}", gitlabPostStatus)
 	s.route("GET"+project+"/repository/commits/{sha}/statuses", func(p *Project, w http.ResponseWriter, r *http.Request) (int, any) {
 		return http.StatusOK, page(w, r, p.latest(r.PathValue("sha")), gitlabStatus)
@@ -35,8 +38,38 @@ func gitlabMergeRequests(p *Project, w http.ResponseWriter, r *http.Request) (in
 	}
 	return http.StatusOK, page(w, r, p.pulls, func(pr forge.PullRequest) any {
 		return object{"id": 9000 + pr.Number, "iid": pr.Number, "state": "opened", "title": pr.Title, "web_url": pr.URL,
-			"author": object{"username": pr.Author}, "source_branch": pr.Branch, "target_branch": pr.BaseBranch, "sha": pr.Commit}
+			"author":        object{"id": pr.AuthorID, "username": pr.Author},
+			"source_branch": pr.Branch, "target_branch": pr.BaseBranch, "sha": pr.Commit}
 	})
+}
+
+func (p *Project) member(id string) *Member {
+	if i := slices.IndexFunc(p.members, func(m Member) bool { return strconv.FormatInt(m.ID, 10) == id }); i >= 0 {
+		return &p.members[i]
+	}
+	return nil
+}
+
+func gitlabMember(p *Project, _ http.ResponseWriter, r *http.Request) (int, any) {
+	m, level := p.member(r.PathValue("id")), 20
+	if m == nil {
+		return http.StatusNotFound, message("404 Not found")
+	} else if m.Writes {
+		level = 30
+	}
+	return http.StatusOK, object{"id": m.ID, "username": m.Name, "state": "active", "access_level": level}
+}
+
+func (s *Server) gitlabUser(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.projects {
+		if m := p.member(r.PathValue("id")); m != nil && r.Header.Get("Authorization") == "Bearer "+Token {
+			_ = json.NewEncoder(w).Encode(object{"id": m.ID, "username": m.Name, "bot": m.Bot}) // the client has left
+			return
+		}
+	}
+	http.NotFound(w, r)
 }
 
 func gitlabPostStatus(p *Project, _ http.ResponseWriter, r *http.Request) (int, any) {

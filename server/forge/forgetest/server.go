@@ -44,6 +44,7 @@ type Project struct {
 
 	public   bool // guarded by the server's mu, as is the rest
 	pulls    []forge.PullRequest
+	members  []Member
 	statuses []record
 	runs     []record
 	hooks    []Hook
@@ -136,6 +137,19 @@ func (p *Project) SetPublic() {
 func (p *Project) SetPullRequests(all ...forge.PullRequest) {
 	defer p.lock()()
 	p.pulls = all
+}
+
+// Member is a user with access to a repository.
+type Member struct {
+	ID          int64
+	Name        string
+	Writes, Bot bool
+}
+
+// SetMembers replaces the users with access.
+func (p *Project) SetMembers(all ...Member) {
+	defer p.lock()()
+	p.members = all
 }
 
 // AddStatus adds a commit status of a CI system. state is the forge's own word.
