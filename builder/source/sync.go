@@ -21,8 +21,8 @@ import (
 )
 
 // BuildKit reads the Dockerfile from the uploaded context, so COPY . . would include it. A Dockerfile that
-// .dockerignore lists must stay out of the image. In that case BuildKit fetches the context and the Dockerfile
-// separately, file by file, as it does from docker build.
+// .dockerignore lists must stay out of the image, and so must one with cache keys. In that case BuildKit fetches the
+// context and the Dockerfile separately, file by file, as it does from docker build.
 
 const (
 	// SyncedDockerfile is the Dockerfile's name in its separate folder.
@@ -63,16 +63,17 @@ func (t *Context) Syncable() bool {
 
 // SyncProvider offers the context and its Dockerfile to a BuildKit session. sent is called after each file.
 func (t *Context) SyncProvider(dockerfile []byte, sent func()) session.Attachable {
-	text := func(name string, data []byte) syncedFile {
-		return syncedFile{&types.Stat{Path: name, Mode: 0o644, Size: int64(len(data))}, func() (io.ReadCloser, error) {
-			return io.NopCloser(bytes.NewReader(data)), nil
-		}}
-	}
 	return filesync.NewFSSyncProvider(filesync.StaticDirSource{
 		"context": t.synced(sent),
-		"dockerfile": syncedFiles{text(SyncedDockerfile, dockerfile),
-			text(SyncedDockerfile+DockerIgnoreFile, []byte(emptyIgnoreFile))},
+		"dockerfile": syncedFiles{textFile(SyncedDockerfile, dockerfile),
+			textFile(SyncedDockerfile+DockerIgnoreFile, []byte(emptyIgnoreFile))},
 	})
+}
+
+func textFile(name string, data []byte) syncedFile {
+	return syncedFile{&types.Stat{Path: name, Mode: 0o644, Size: int64(len(data))}, func() (io.ReadCloser, error) {
+		return io.NopCloser(bytes.NewReader(data)), nil
+	}}
 }
 
 // synced lists the whole context. If a ! pattern includes a file whose folder is excluded, the folder is synthesized.
@@ -88,9 +89,13 @@ func (t *Context) synced(sent func()) syncedFiles {
 		}
 	}
 	for _, f := range t.files {
-		folder(path.Dir(f.name))
+		name := t.nameOf(f)
+		if _, replaced := t.extra[name]; replaced {
+			continue
+		}
+		folder(path.Dir(name))
 		info := plainInfo{f.info}
-		s := &types.Stat{Path: f.name, Mode: uint32(info.Mode()), ModTime: info.ModTime().Unix() * 1e9, Linkname: f.link}
+		s := &types.Stat{Path: name, Mode: uint32(info.Mode()), ModTime: info.ModTime().Unix() * 1e9, Linkname: f.link}
 		file := syncedFile{Stat: s}
 		if info.Mode().IsRegular() {
 			s.Size = info.Size()
@@ -102,9 +107,14 @@ func (t *Context) synced(sent func()) syncedFiles {
 				return &sentFile{opened, sent}, nil
 			}
 		}
-		folders[f.name] = info.IsDir()
+		folders[name] = info.IsDir()
 		out = append(out, file)
 	}
+	for name, data := range t.extra {
+		folder(path.Dir(name))
+		out = append(out, textFile(name, data))
+	}
+	slices.SortFunc(out, func(a, b syncedFile) int { return fsutil.ComparePath(a.Path, b.Path) })
 	return out
 }
 

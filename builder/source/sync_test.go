@@ -103,3 +103,19 @@ func TestSyncedFilesWalk(t *testing.T) {
 		})
 	}
 }
+
+func TestSyncedContextHasGeneratedFilesAndItsFolder(t *testing.T) {
+	spec := Spec{Dir: ".", Under: "src", Extra: map[string][]byte{"paas/x": nil, "src/b": []byte("new")}}
+	tree, err := List(t.Context(), folder(t, map[string]string{"a": "1", "b": "2"}), spec, Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := tree.synced(func() {})
+	var names []string
+	for _, f := range files {
+		names = append(names, f.Path)
+	}
+	if !slices.Equal(names, []string{"paas", "paas/x", "src", "src/a", "src/b"}) || files[4].Size != 3 {
+		t.Errorf("got %v", files)
+	}
+}
