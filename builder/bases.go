@@ -51,13 +51,17 @@ func (j *job) ofAnother(facts detect.ImageFacts) bool {
 // vetDockerfile refuses a Dockerfile that would make the engine reach where the
 // build's own steps cannot, and returns what it uses.
 func (j *job) vetDockerfile(ctx context.Context, text []byte) (detect.DockerfileUse, error) {
-	if _, err := j.b.engine.best(ctx, j.b.config.Engine, j.b.config.Network); err != nil {
+	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.b.config.Network)
+	if err != nil {
 		return detect.DockerfileUse{}, err // and it now knows the engine's version
+	}
+	args, err := j.engineArgs(kind, j.dockerfileArgs(text)) // with any others, FROM could name another image
+	if err != nil {
+		return detect.DockerfileUse{}, err
 	}
 	rules := detect.DockerfileRules{
 		File: j.found.Dockerfile, Target: j.settings.Manifest.Build.Target, Ours: j.b.ours,
-		Args:        j.config().args(j.settings.Manifest.Build.Args, j.req.Keys), // any of them may be declared
-		HostNetwork: j.b.config.Network == "host", Modern: j.b.engine.modern(),
+		Args: args, HostNetwork: j.b.config.Network == "host", Modern: j.b.engine.modern(),
 	}
 	use, err := rules.Check(text)
 	if err != nil {
@@ -80,11 +84,14 @@ func (j *job) vetDockerfile(ctx context.Context, text []byte) (detect.Dockerfile
 		}
 	}
 	for _, ref := range append(use.Bases, use.Other...) {
-		if facts, ok, err := j.b.engine.facts(ctx, ref); err != nil {
+		facts, ok, err := j.b.engine.facts(ctx, ref)
+		if err != nil {
 			return use, err
-		} else if ok && j.ofAnother(facts) {
+		}
+		if ok && j.ofAnother(facts) {
 			return use, detect.NotYours(ref)
 		}
+		j.triggers = append(j.triggers, facts.Triggers...)
 	}
 	return use, j.begins(ctx, use.Bases...)
 }
@@ -210,7 +217,7 @@ func (j *job) begins(ctx context.Context, refs ...string) error {
 		}
 		if ok {
 			b := cluster.Base{Name: ref, Digest: cmp.Or(facts.Digest, facts.ID)}
-			j.bases = append(j.bases, b)
+			j.bases, j.triggers = append(j.bases, b), append(j.triggers, facts.Triggers...)
 			j.out.indented("base image " + b.Name + ", " + b.Digest)
 		}
 	}

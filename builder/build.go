@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/builder/detect"
+	"paas/builder/mask"
 	"paas/builder/plain"
 	"paas/builder/recipe"
 	"paas/builder/source"
@@ -25,7 +26,7 @@ const passingTag = ":build-"
 // Build makes an image of a source tree, or takes a prebuilt one, and puts it into
 // the registry. What the author of the source can repair is of KindBuildFailed;
 // an engine that does not answer is KindUnavailable. When ctx ends the build
-// stops, leaves nothing behind, and Build returns ctx's error.
+// stops, leaves nothing behind, and Build returns ctx's error. Secrets are masked in the output and the error.
 func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 	if err := req.App.Validate(); err != nil {
 		return nil, err
@@ -34,7 +35,14 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 	if err := req.Key.Validate(); err != nil {
 		return nil, err
 	}
-	j := &job{b: b, req: req, out: newOutput(req.Log, b.config.Limits.LogBytes, buildConfig(req.Config).masker()), phases: map[string]time.Duration{}}
+	masker := buildConfig(req.Config).masker()
+	j := &job{b: b, req: req, masker: masker, out: newOutput(req.Log, b.config.Limits.LogBytes, masker), phases: map[string]time.Duration{}}
+	res, err := b.runJob(ctx, j)
+	return res, masker.Error(err)
+}
+
+// runJob waits for a slot, and builds within the time limit.
+func (b *Builder) runJob(ctx context.Context, j *job) (*Result, error) {
 	release, err := j.slot(ctx)
 	if err != nil {
 		return nil, err
@@ -46,7 +54,7 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 	b.active.Add(1)
 	defer b.active.Add(-1)
 	res, err := j.run(limited)
-	if err == nil && req.Test != nil {
+	if err == nil && j.req.Test != nil {
 		res.Test, err = j.testImage(limited, res.Image)
 	}
 	if err == nil {
@@ -54,7 +62,7 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 		return res, nil
 	}
 	if ctx.Err() != nil {
-		return nil, fmt.Errorf("build %s: %w", req.App, ctx.Err())
+		return nil, fmt.Errorf("build %s: %w", j.req.App, ctx.Err())
 	}
 	if limited.Err() != nil {
 		return nil, detect.Failed("build_time", "the build timed out after %s", plain.Duration(timeout)).Wrap(err)
@@ -74,6 +82,7 @@ type job struct {
 	b        *Builder
 	req      Request
 	out      *output
+	masker   *mask.Masker
 	settings detect.Settings
 	found    detect.Detection
 	recipe   *recipe.Recipe // nil unless the Dockerfile is generated
@@ -82,6 +91,7 @@ type job struct {
 	facts    detect.ImageFacts    // of the finished image
 	site     bool                 // the image serves the files that the build of a detected app made
 	bases    []cluster.Base
+	triggers []string // ONBUILD instructions of the images that the build uses
 	fetched  []string // images that fetchOnce has fetched
 	phases   map[string]time.Duration
 }
@@ -106,7 +116,7 @@ func (j *job) slot(ctx context.Context) (release func(), err error) {
 func (j *job) step(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if j.req.Step != nil {
-		j.req.Step(text)
+		j.req.Step(j.masker.Replace(text))
 		return
 	}
 	j.out.line("-----> " + text)
@@ -114,7 +124,7 @@ func (j *job) step(format string, args ...any) {
 
 func (j *job) warn(text string) {
 	if j.req.Warn != nil {
-		j.req.Warn(text)
+		j.req.Warn(j.masker.Replace(text))
 		return
 	}
 	j.out.line(" !     " + text)
@@ -125,7 +135,7 @@ func (j *job) buildFailed(e *engineError) error {
 	if engineOutOfSpace(e) {
 		return source.DiskFull("cannot build", e)
 	}
-	reason := plain.Line(strings.ReplaceAll(plainBuildError(e.text), "\n", "; "))
+	reason := plain.Line(strings.ReplaceAll(plainBuildError(j.masker.Replace(e.text)), "\n", "; "))
 	j.out.lineOnce(" !     ", reason)
 	return detect.Failed("build", "the build failed").Because("%s", reason).WithHint(j.buildHint(e)).Wrap(e)
 }
@@ -159,6 +169,7 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 	if j.settings, err = j.req.Service.read(root); err != nil {
 		return nil, err
 	}
+	maskValues(j.masker, j.settings.Manifest.Build.Args)
 	if _, err := j.settings.Env(j.req.Keys); err != nil {
 		return nil, err
 	}
@@ -208,14 +219,7 @@ func (j *job) ownSpec(ctx context.Context, root *os.Root) (spec buildSpec, err e
 	if j.use, err = j.vetDockerfile(ctx, text); err != nil {
 		return spec, err
 	}
-	spec = buildSpec{dockerfile: j.found.Dockerfile, target: b.Target, args: j.config().args(b.Args, j.use.Args)}
-	for _, name := range cluster.CommitVariables() {
-		_, declared := j.use.Args[name]
-		if _, set := spec.args[name]; declared && !set && j.req.Commit != "" {
-			spec.args = cluster.CloneConfig(spec.args)
-			spec.args[name] = j.req.Commit
-		}
-	}
+	spec = buildSpec{dockerfile: j.found.Dockerfile, source: text, target: b.Target, args: j.dockerfileArgs(text)}
 	spec.context, spec.apart, err = j.contextOf(ctx, root, text)
 	return spec, err
 }
@@ -261,7 +265,7 @@ func (j *job) withImage(ctx context.Context, began time.Time, s buildSpec, use f
 	s.labels = cluster.CloneConfig(s.labels)
 	s.labels[labelCluster], s.labels[labelApp] = string(j.b.config.Cluster), string(j.req.Key)
 	s.tag = j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
-	s.anew = !j.req.Renew.IsZero()
+	s.anew, s.cacheFrom = !j.req.Renew.IsZero(), j.stagesPrefix()
 	j.step("Building (%s in %s)", plain.Bytes(s.context.Bytes()), format.Count(s.context.Len(), "file"))
 	defer j.untag(ctx, s.tag)
 	id, err := j.build(ctx, began, s)
@@ -292,8 +296,7 @@ func (j *job) untag(ctx context.Context, ref string) {
 func (j *job) build(ctx context.Context, began time.Time, s buildSpec) (string, error) {
 	var sent atomic.Int64
 	s.limits, s.network, s.covered = j.b.config.Limits, j.b.config.Network, j.b.config.Cluster.Network()
-	s.caches = cacheSpace(j.b.Endpoint().Password, j.req.Key)
-	s.config, s.configVersion = j.config(), j.config().version(j.b.Endpoint().Password)
+	s.config = j.config()
 	s.sent = func() { sent.Store(int64(time.Since(began))) }
 	kind, err := j.b.engine.best(ctx, j.b.config.Engine, s.network)
 	if err != nil {
@@ -306,9 +309,17 @@ func (j *job) build(ctx context.Context, began time.Time, s buildSpec) (string, 
 	return id, err
 }
 
-func (j *job) buildWith(ctx context.Context, kind Engine, s buildSpec) (string, error) {
+// buildWith hands a build to the engine. Every build passes through it.
+func (j *job) buildWith(ctx context.Context, kind Engine, s buildSpec) (id string, err error) {
 	if s.text != nil {
-		s.context.Add(s.dockerfile, []byte(s.text(kind)))
+		s.source = []byte(s.text(kind))
+		s.context.Add(s.dockerfile, s.source)
+	}
+	if kind == EngineBuildKit {
+		j.isolate(ctx, &s)
+	}
+	if s.args, err = j.engineArgs(kind, s.args); err != nil {
+		return "", err
 	}
 	if kind == EngineClassic {
 		return j.b.engine.classic(ctx, s, j.out)

@@ -117,7 +117,7 @@ func TestDockerGo(t *testing.T) {
 			files["main.go"] += "// changed\n"
 			h.must(t, files)
 			stages := dockerCommand(t, "images", "-q", stagesRepository(h.id))
-			if engine == EngineClassic && len(strings.Fields(stages)) != 1 || engine == EngineBuildKit && stages != "" {
+			if engine == EngineClassic && len(strings.Fields(stages)) != 2 || engine == EngineBuildKit && stages != "" {
 				t.Errorf("stages kept: %s", stages)
 			}
 			dangling(t, h)

@@ -11,7 +11,9 @@ import (
 	"github.com/moby/buildkit/session"
 	"github.com/moby/buildkit/session/secrets/secretsprovider"
 
+	"paas/builder/cachekey"
 	"paas/builder/detect"
+	"paas/builder/mask"
 	"paas/cluster"
 )
 
@@ -24,9 +26,6 @@ const (
 	// configVersionArg is the build argument that changes with the config. BuildKit does not rerun a step when only a
 	// secret changed.
 	configVersionArg = "CONFIG_VERSION"
-	// minMaskedLength is the minimum length of values that are masked in the build log. Shorter values, such as
-	// "production", appear in logs anyway.
-	minMaskedLength = 12
 )
 
 // registryNames are the name prefixes of variables that give package managers access to registries.
@@ -70,7 +69,7 @@ func (c buildConfig) version(key cluster.Redacted) string {
 	for _, name := range slices.Sorted(maps.Keys(c)) {
 		m.Write([]byte(name + "\x00" + c[name].Reveal() + "\x00"))
 	}
-	return hex.EncodeToString(m.Sum(nil)[:8])
+	return hex.EncodeToString(m.Sum(nil)[:16])
 }
 
 // args returns the build arguments for a Dockerfile: the config values that it declares with ARG, overridden by the
@@ -86,20 +85,55 @@ func (c buildConfig) args(own map[string]string, declared map[string]bool) map[s
 	return args
 }
 
-// masker returns a replacer that masks secret values in the build log.
-func (c buildConfig) masker() *strings.Replacer {
-	var pairs []string
-	for name, value := range c {
-		if detect.Public(name) {
+// ignoredArgs are common in Compose files, and only affect features of BuildKit that paas does not use.
+var ignoredArgs = []string{"BUILDKIT_INLINE_CACHE", "BUILDKIT_CONTEXT_KEEP_GIT_DIR"}
+
+// engineArgs validates an app's build arguments, and returns those that the engine gets.
+func (j *job) engineArgs(kind Engine, own map[string]string) (map[string]string, error) {
+	args := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(own)) {
+		if slices.Contains(ignoredArgs, name) {
 			continue
 		}
-		for line := range strings.Lines(value.Reveal()) {
-			if line = strings.TrimSpace(line); len(line) >= minMaskedLength {
-				pairs = append(pairs, line, value.String())
-			}
+		if err := detect.CheckArg(name, own[name]); err != nil {
+			return nil, err.WithHint("remove it from the build arguments, or remove its ARG instruction from the Dockerfile")
+		}
+		args[name] = own[name]
+	}
+	if kind == EngineBuildKit {
+		args[cacheSpaceArg] = cacheSpace(j.b.Endpoint().Password, j.req.Key)
+		args[configVersionArg] = j.cacheKey("config version", cachekey.Config)
+		j.masker.Add(args[cacheSpaceArg])
+	}
+	return args, nil
+}
+
+// dockerfileArgs returns the build arguments for the app's own Dockerfile.
+func (j *job) dockerfileArgs(text []byte) map[string]string {
+	declared := detect.DeclaredArgs(text)
+	args := j.config().args(j.settings.Manifest.Build.Args, declared)
+	for _, name := range cluster.CommitVariables() {
+		if _, set := args[name]; declared[name] && !set && j.req.Commit != "" {
+			args[name] = j.req.Commit
 		}
 	}
-	return strings.NewReplacer(pairs...)
+	return args
+}
+
+// masker returns a masker for the config.
+func (c buildConfig) masker() *mask.Masker {
+	m := &mask.Masker{}
+	maskValues(m, c)
+	return m
+}
+
+// maskValues adds variables or build arguments to m, except public ones.
+func maskValues[V ~string](m *mask.Masker, values map[string]V) {
+	for name, value := range values {
+		if !detect.Public(name) {
+			m.Add(string(value))
+		}
+	}
 }
 
 func (j *job) config() buildConfig { return j.req.Config }
@@ -108,7 +142,7 @@ func (j *job) config() buildConfig { return j.req.Config }
 func (j *job) warnAboutArgs(use detect.DockerfileUse) {
 	for _, name := range slices.Sorted(maps.Keys(use.Args)) {
 		value, ok := j.req.Config[name]
-		if ok && use.Args[name] && len(value.Reveal()) >= minMaskedLength && !detect.Public(name) {
+		if ok && use.Args[name] && len(value.Reveal()) >= mask.MinLength && !detect.Public(name) {
 			j.warn(name + " is an ARG of the last stage, so its value is visible in the image; mount it instead: RUN " +
 				"--mount=type=secret,id=" + name)
 		}

@@ -25,6 +25,9 @@ type Config struct {
 	// Cluster goes into the labels and names of what is made in the engine.
 	Cluster  cluster.ClusterID
 	Registry RegistryConfig
+	// CacheSecret is the key from which the cache keys of apps are derived. It is the same on all servers of a cluster.
+	// "" means the registry's password.
+	CacheSecret cluster.Redacted
 	// Sources are the other servers' registries; nil if there can be none.
 	Sources registry.Sources
 	// Network is the network of build steps: "" is the engine's default bridge,
@@ -59,7 +62,8 @@ const (
 // Request is one build. Exactly one of Dir and Image is set.
 type Request struct {
 	App cluster.AppName
-	// Key names the app's images and caches, which are closed to builds of other apps; "" means App.
+	// Key names the app's images and caches, which are closed to builds of other apps. It is the app's
+	// Identity, which a later app of the same name does not have; "" means App.
 	Key cluster.AppKey
 	Dir string // unpacked source tree
 	// Folder of the tree that the app lies in; "" is what the tree's paas.toml says, else

@@ -20,24 +20,23 @@ import (
 // buildSpec is one build in the engine.
 type buildSpec struct {
 	dockerfile string              // path in the context
-	apart      []byte              // its text, if the context lacks it: for BuildKit only
+	source     []byte              // its text; nil if no step runs code of the app
+	apart      []byte              // replaces the one in the context, which may lack it: for BuildKit only
 	text       func(Engine) string // writes it, unless it is in the tree
 	target     string
 	args       map[string]string
 	labels     map[string]string
 	tag        string // a name that lasts as long as the build
 	stages     string // beginning of the names of earlier stages, for the classic builder
+	cacheFrom  string // beginning of the names of the only images that the classic builder may use as a cache
 	anew       bool   // no step comes from the cache
 	network    string
 	hosts      []string // "NAME:ADDRESS" for the steps' /etc/hosts
 	covered    string   // the cluster's network, where the node's firewall is
-	caches     string   // name space of cache mounts
 	config     buildConfig
-	// configVersion changes with config.
-	configVersion string
-	limits        Limits
-	parent        string // control group of the classic builder's containers, "" for the engine's own
-	context       *source.Context
+	limits     Limits
+	parent     string // control group of the classic builder's containers, "" for the engine's own
+	context    *source.Context
 	// sent is called by other goroutines when the engine has the whole context, and may be
 	// before that.
 	sent func()
@@ -141,7 +140,6 @@ func (e *engine) upload(ctx context.Context, s buildSpec, id string) error {
 // solve runs the build and returns the image's ID.
 func (e *engine) solve(ctx context.Context, s buildSpec, id, sessionID string, out *output) (string, error) {
 	o := s.options(id)
-	o.BuildArgs[cacheSpaceArg], o.BuildArgs[configVersionArg] = &s.caches, &s.configVersion
 	o.Version, o.SessionID, o.RemoteContext = build.BuilderBuildKit, sessionID, "upload-request"
 	if s.apart != nil {
 		o.RemoteContext, o.Dockerfile = "client-session", source.SyncedDockerfile

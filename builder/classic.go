@@ -1,6 +1,7 @@
 package builder
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,6 +24,9 @@ var (
 	classicStageRE = cluster.Pattern(`^Step [0-9]+/[0-9]+ : FROM `)
 )
 
+// cacheTag is part of the names of the images that the classic builder uses as a cache.
+const cacheTag = "cache_"
+
 // classic builds with the engine's own old builder and returns the image's ID.
 func (e *engine) classic(ctx context.Context, s buildSpec, out *output) (string, error) {
 	r, w := io.Pipe()
@@ -38,6 +42,9 @@ func (e *engine) classic(ctx context.Context, s buildSpec, out *output) (string,
 	}()
 	image, stages, err := e.classicBuild(ctx, s, r, out)
 	e.nameStages(ctx, s.stages, stages)
+	if err == nil && s.stages != "" {
+		_ = e.tag(ctx, image, s.stages+cacheTag+"image") // a cache that is not found again costs time only
+	}
 	_ = r.Close() // never fails; ends WriteTar when the engine does not read on
 	<-done
 	if written != nil && err != nil && !errors.Is(written, io.ErrClosedPipe) {
@@ -58,17 +65,20 @@ func (e *engine) classicBuild(ctx context.Context, s buildSpec, r io.Reader, out
 	if s.limits.CPUMilli > 0 {
 		o.CPUPeriod, o.CPUQuota = 100_000, s.limits.CPUMilli*100
 	}
+	if o.CacheFrom, err = e.cacheImages(ctx, s.cacheFrom); err != nil {
+		return "", nil, err
+	}
 	resp, err := e.client().ImageBuild(ctx, r, o)
 	if err != nil {
 		return "", nil, refused("start the build", err)
 	}
 	defer resp.Body.Close()
-	layer := ""
+	layer, base := "", "" // the last and the first image of the current stage
 	lines := lineBuffer{emit: func(line string) {
 		if m := classicLayerRE().FindStringSubmatch(line); m != nil {
-			layer = m[1]
+			layer, base = m[1], cmp.Or(base, m[1])
 		} else if classicStageRE().MatchString(line) && layer != "" {
-			stages = append(stages, layer)
+			stages, layer, base = append(stages, layer), "", ""
 		}
 		if line = strings.TrimRight(line, " \r"); line != "" && !classicNoiseRE().MatchString(line) {
 			out.line("       " + line)
@@ -82,10 +92,31 @@ func (e *engine) classicBuild(ctx context.Context, s buildSpec, r io.Reader, out
 		}
 		return nil
 	})
+	if _, failed := errors.AsType[*engineError](err); failed && layer != base {
+		stages = append(stages, layer) // the next attempt continues from here
+	}
 	if err == nil && image == "" {
 		err = errors.New("no image was reported by Docker")
 	}
 	return image, stages, err
+}
+
+// cacheImages returns the names of the cache images under prefix. With an empty list the engine would use the layers of
+// all apps, so the first name is one that no image has. Only the prefix "" allows all layers.
+func (e *engine) cacheImages(ctx context.Context, prefix string) ([]string, error) {
+	if prefix == "" {
+		return nil, nil
+	}
+	names := []string{prefix + cacheTag + "none"}
+	images, err := e.images(ctx, "", []string{prefix})
+	for _, image := range images {
+		for _, ref := range image.Refs {
+			if rest, own := strings.CutPrefix(ref, prefix); own && strings.Contains(rest, cacheTag) {
+				names = append(names, ref)
+			}
+		}
+	}
+	return names, err
 }
 
 // nameStages gives the stages of a multi-stage build a name under prefix, since
@@ -98,12 +129,13 @@ func (e *engine) nameStages(ctx context.Context, prefix string, stages []string)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	for i, id := range stages {
-		ref := prefix + strconv.Itoa(i+1)
+		_, _ = e.remove(ctx, prefix+strconv.Itoa(i+1)) // the name that older versions gave to a shared stage
+		ref := prefix + cacheTag + strconv.Itoa(i+1)
 		before, had, err := e.facts(ctx, ref)
 		if err != nil || e.tag(ctx, id, ref) != nil {
 			continue // a cache that is not found again costs time only
 		}
-		if now, ok, err := e.facts(ctx, ref); had && ok && err == nil && now.ID != before.ID {
+		if now, ok, err := e.facts(ctx, ref); had && ok && err == nil && now.ID != before.ID && len(before.Names) == 1 {
 			_, _ = e.remove(ctx, before.ID) // as above
 		}
 	}

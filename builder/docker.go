@@ -98,6 +98,17 @@ func (e *engine) modern() bool {
 	return versions.GreaterThanOrEqualTo(e.client().ClientVersion(), "1.42")
 }
 
+// keysMounts reports whether the mounts of a step are known to be part of its cache key. Early releases of BuildKit
+// omitted them, and 20.10.24 is the oldest engine that was tested.
+func (e *engine) keysMounts(ctx context.Context) bool {
+	if e.modern() {
+		return true
+	}
+	v, err := e.client().ServerVersion(ctx)
+	number, _, _ := strings.Cut(v.Version, "+") // Debian appends +dfsg1
+	return err == nil && versions.GreaterThanOrEqualTo(number, "20.10.24")
+}
+
 // controlGroups says where the engine's builds run.
 func (e *engine) controlGroups(ctx context.Context) (cgroup.Engine, error) {
 	info, err := e.client().Info(ctx)

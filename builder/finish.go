@@ -25,7 +25,11 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 		Method: string(j.found.Method), Reason: j.found.Reason, Rollout: s.Manifest.Rollout, Canary: s.Manifest.Canary(),
 		Formation: s.Formation(), Declared: s.Declared(), Volumes: facts.Volumes,
 		DeployBranch: s.Manifest.DeployBranch, GitRetentionDays: s.Manifest.GitRetentionDays,
-		Bases: j.bases, Phases: j.phases,
+		Phases: j.phases,
+	}
+	for _, base := range j.bases {
+		base.Name = j.masker.Replace(base.Name) // FROM may use an argument
+		res.Bases = append(res.Bases, base)
 	}
 	var err error
 	runs := j.found.Method

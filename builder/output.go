@@ -16,7 +16,7 @@ import (
 type output struct {
 	mu    sync.Mutex
 	w     io.Writer
-	hide  *strings.Replacer // of secret values
+	hide  replacer // of secret values
 	left  int64
 	full  bool     // the bound was reached and said so
 	last  string   // the newest line
@@ -24,10 +24,12 @@ type output struct {
 	tail  []string // the newest lines, also those that a full log leaves out
 }
 
+type replacer interface{ Replace(text string) string }
+
 // tailLines reaches from the complaint of a package manager past its list of packages.
 const tailLines = 1000
 
-func newOutput(w io.Writer, limit int64, hide *strings.Replacer) *output {
+func newOutput(w io.Writer, limit int64, hide replacer) *output {
 	if w == nil {
 		w = io.Discard
 	}
@@ -42,7 +44,7 @@ func (o *output) line(text string) {
 }
 
 func (o *output) lineLocked(text string) {
-	text = plain.Line(o.hide.Replace(text))
+	text = o.hide.Replace(plain.Line(o.hide.Replace(text))) // Line may cut a secret, or join one that had colors
 	o.tail = append(o.tail[max(0, len(o.tail)+1-tailLines):], text)
 	if o.full {
 		return

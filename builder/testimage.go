@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/builder/detect"
+	"paas/builder/mask"
 	"paas/builder/recipe"
 	"paas/cluster"
 )
@@ -28,6 +29,8 @@ type TestImage struct {
 	Process cluster.Process
 	// Env has the defaults of the app's variables, new random secrets, and the variables of [test].
 	Env map[string]cluster.Redacted
+	// Masker is that of the build, for the output of the tests.
+	Masker *mask.Masker
 }
 
 // testImage returns the image for the tests: a generated one, the stage "test" of the app's Dockerfile, or else its
@@ -46,7 +49,7 @@ func (j *job) testImage(ctx context.Context, released cluster.Image) (*TestImage
 	if err != nil {
 		return nil, err
 	}
-	test := &TestImage{Image: released, Env: env}
+	test := &TestImage{Image: released, Env: env, Masker: j.masker}
 	facts := j.facts
 	if j.recipe != nil || j.use.Stages[testStage] || len(j.config().args(nil, j.use.Args)) > 0 { // ENV may have copied an ARG
 		j.step("Preparing the test image")

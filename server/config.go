@@ -251,9 +251,12 @@ func hostName() string {
 
 // openImages makes the builder and the registry.
 func (s *Server) openImages(c Config) (err error) {
+	secret := s.Sealer.NewMAC()
+	secret.Write([]byte("build cache"))
 	s.images, err = c.images(builder.Config{Dir: s.layout.dir, Cluster: s.trust.settings.ID, Registry: builder.RegistryConfig{Addr: c.RegistryAddr},
 		Sources: mesh.NewImageSource(s.peers.Transport(), s.NearestServers), Network: c.BuildNetwork, Binary: c.Binary, Logger: c.Logger,
-		Limits: c.BuildLimits, AdjustLimits: func(own builder.Limits) builder.Limits {
+		CacheSecret: cluster.Redacted(secret.Sum(nil)),
+		Limits:      c.BuildLimits, AdjustLimits: func(own builder.Limits) builder.Limits {
 			return settings.BuildLimits(own, s.EffectiveSettings(s.Store.State()))
 		}})
 	return err

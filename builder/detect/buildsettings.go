@@ -75,9 +75,6 @@ func readBuild(t tomlTable) BuildSettings {
 // argRE matches the names that a Dockerfile can refer to.
 var argRE = cluster.Pattern(`^[A-Za-z_][A-Za-z0-9_]{0,127}$`)
 
-// buildKitArgs is the prefix of arguments that control BuildKit itself, such as its frontend or cache namespace.
-const buildKitArgs = "BUILDKIT_"
-
 // maxArgBytes limits the value of one argument. It becomes an environment variable of each step, and Linux allows 128
 // KiB.
 const maxArgBytes = 32 << 10
@@ -90,17 +87,15 @@ func readArgs(build tomlTable) map[string]string {
 	args := build.texts("args")
 	t := build.table("args")
 	for _, name := range slices.Sorted(maps.Keys(args)) {
-		switch {
+		switch refused := CheckArg(name, args[name]); {
 		case !argRE().MatchString(name):
 			t.failHint(name, "use letters, digits and _, and do not start with a digit", "invalid build argument name %s",
 				plain.Quote(name))
-		case strings.HasPrefix(strings.ToUpper(name), buildKitArgs):
-			t.failHint(name, "remove it from [build] args",
-				"build argument %s is reserved: names that start with %s configure the builder", plain.Quote(name),
-				buildKitArgs)
 		case len(args[name]) > maxArgBytes || strings.ContainsRune(args[name], 0):
 			t.failHint(name, "put long values in a file in the source tree",
 				"the value of build argument %s contains a NUL byte or exceeds %d bytes", plain.Quote(name), maxArgBytes)
+		case refused != nil: // the build would refuse it too, but without the line
+			t.failHint(name, "remove it from [build] args", "%s", refused.Message)
 		}
 	}
 	return args

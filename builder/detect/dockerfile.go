@@ -90,6 +90,11 @@ func (r DockerfileRules) Check(text []byte) (DockerfileUse, error) {
 		return DockerfileUse{}, Failed("dockerfile", "cannot parse %s", r.File).Because("%s", plain.Line(err.Error())).Wrap(err)
 	}
 	d := &dockerfileReader{DockerfileRules: r, lex: shell.NewLex(parsed.EscapeToken), args: platformArgs()}
+	for name := range d.args {
+		if given, ok := r.Args[name]; ok { // predefined arguments need no ARG
+			d.args[name] = given
+		}
+	}
 	d.DockerfileUse.Args, d.Stages = map[string]bool{}, map[string]bool{}
 	for _, n := range parsed.AST.Children {
 		d.line = n.StartLine

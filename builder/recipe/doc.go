@@ -21,5 +21,5 @@
 //
 // Steps that build the app see its config as the secret "config", in shell lines NAME='value'. It is stored in no
 // layer. BuildKit does not rerun a step when only a secret changed, so the argument CONFIG_VERSION before the step
-// changes with the values.
+// changes with the values. Package cachekey keeps the step's layer from other apps.
 package recipe

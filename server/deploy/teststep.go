@@ -115,7 +115,9 @@ func (d *Deployer) runTests(
 	maps.Copy(config, app.Config)
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	lines := &control.LineWriter{Line: func(line string) { _, _ = io.WriteString(req.Log, "       "+line+"\n") }}
+	lines := &control.LineWriter{Line: func(line string) {
+		_, _ = io.WriteString(req.Log, "       "+test.Masker.Replace(line)+"\n")
+	}}
 	rel := &cluster.Release{App: app.Name, Image: test.Image, Commit: req.Commit, Config: config}
 	code, err := d.releaser.runOnce(limited, rel, detect.TestProcess, test.Process, lines)
 	lines.Flush()

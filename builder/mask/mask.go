@@ -1,0 +1,94 @@
+package mask
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"paas/builder/plain"
+	"paas/cluster"
+)
+
+// MinLength is the length from which a value is masked. Shorter values, such as "production", appear in logs anyway.
+const MinLength = 12
+
+// Masker replaces secrets in text. The zero value and nil mask nothing. It is safe for concurrent use.
+type Masker struct {
+	mu       sync.Mutex
+	secrets  map[string]bool
+	replacer *strings.Replacer // nil after Add
+}
+
+// Add masks each line of a value from now on, and its password if it is a URL.
+func (m *Masker) Add(value string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.replacer = nil; m.secrets == nil {
+		m.secrets = map[string]bool{}
+	}
+	parts := strings.Split(value, "\n")
+	if u, err := url.Parse(value); err == nil {
+		password, _ := u.User.Password()
+		parts = append(parts, password)
+	}
+	for _, part := range parts {
+		if part = strings.TrimSpace(part); len(part) < MinLength {
+			continue
+		}
+		for _, form := range forms(part) {
+			m.secrets[form] = true
+		}
+	}
+}
+
+// forms returns a value as messages and the names of steps may show it: escaped, shortened or with single spaces.
+func forms(value string) []string {
+	inner := func(quoted string) string { return quoted[1 : len(quoted)-1] }
+	return []string{value, inner(strconv.Quote(value)), inner(plain.Quote(value)), strings.Join(strings.Fields(value), " ")}
+}
+
+// Replace returns text with its secrets masked.
+func (m *Masker) Replace(text string) string {
+	if m == nil {
+		return text
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.replacer == nil {
+		var pairs []string
+		longestFirst := func(a, b string) int { return cmp.Compare(len(b), len(a)) } // one secret may begin with another
+		for _, secret := range slices.SortedFunc(maps.Keys(m.secrets), longestFirst) {
+			pairs = append(pairs, secret, cluster.Redacted(secret).String())
+		}
+		m.replacer = strings.NewReplacer(pairs...)
+	}
+	return m.replacer.Replace(text)
+}
+
+// Error returns err with the secrets masked in its text and in its *cluster.Error. errors.Is still finds its causes.
+func (m *Masker) Error(err error) error {
+	if err == nil {
+		return nil
+	}
+	known, ok := errors.AsType[*cluster.Error](err)
+	if !ok {
+		return &maskedError{m.Replace(err.Error()), err}
+	}
+	e := *known
+	e.Message, e.Reason, e.Hint, e.Err = m.Replace(e.Message), m.Replace(e.Reason), m.Replace(e.Hint), m.Error(e.Err)
+	return &e
+}
+
+type maskedError struct {
+	text  string
+	cause error
+}
+
+func (e *maskedError) Error() string { return e.text }
+
+func (e *maskedError) Unwrap() error { return e.cause }
