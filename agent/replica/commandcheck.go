@@ -100,7 +100,8 @@ func (c *commandCheck) exec(ctx context.Context, container string) error {
 	return fmt.Errorf("its health check could not run%s", c.excerpt(err.Error()))
 }
 
-// excerpt returns ": " and the start of a check's output, or "". The text becomes part of the state, so it is masked.
+// excerpt returns ": " and the start of a check's output, or "". It is masked, and the leader keeps it out of the state:
+// server/fleet/checkoutput.go recognizes it by the words that precede it.
 func (c *commandCheck) excerpt(output string) string {
 	a := c.r.assignment()
 	secrets := secretsOf(&a)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -117,7 +118,15 @@ func (r *replica) proberFor(ctx context.Context, p cluster.Process) func(context
 		return r.newCommandCheck(ctx, p.Check).run
 	}
 	return func(ctx context.Context, o cluster.Observation) error {
-		return r.probeHosts(ctx, p, o.Address, r.assignment().Hosts)
+		a := r.assignment()
+		err := r.probeHosts(ctx, p, o.Address, a.Hosts)
+		if _, status := errors.AsType[*statusError](err); err == nil || status {
+			return err
+		}
+		if before, response, ok := strings.Cut(err.Error(), `"`); ok { // net/http quotes a malformed response
+			return errors.New(before + `"` + mask(response, secretsOf(&a), len(response)))
+		}
+		return err
 	}
 }
 

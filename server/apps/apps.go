@@ -10,6 +10,7 @@ import (
 	"paas/server/control"
 	"paas/server/databases"
 	"paas/server/deploy"
+	"paas/server/fleet"
 	"paas/server/githost"
 	"paas/services"
 	"paas/store/command"
@@ -23,6 +24,7 @@ type appService struct {
 	git       *githost.Host
 	sweeper   *sweeper
 	runs      api.RunService
+	crashLogs *fleet.CrashLogs // may be nil
 }
 
 func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppInfo, error) {
@@ -83,6 +85,9 @@ func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInf
 		return nil, err
 	}
 	info := s.info(st, app)
+	if s.crashLogs != nil {
+		info.Last = s.crashLogs.ExplainDeployment(ctx, info.Last)
+	}
 	info.Warnings = services.ConnectionWarnings(st, name)
 	return info, nil
 }

@@ -47,6 +47,7 @@ func (m *Manager) Part() control.Part {
 		API: func(s *api.Services) {
 			apps := &appService{
 				Plane: p, deployer: c.Deployer, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,
+				crashLogs: c.Fleet.CrashLogs(),
 			}
 			s.Apps, s.AppLists = apps, &listService{appService: apps}
 			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}

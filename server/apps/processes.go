@@ -35,7 +35,12 @@ func (s *processService) Processes(ctx context.Context, name cluster.AppName) (*
 	if err != nil {
 		return nil, err
 	}
-	return s.list(st, app), nil
+	list := s.list(st, app)
+	for i := range list.Allocations {
+		a := &list.Allocations[i]
+		a.Observed.Reason = s.fleet.CrashLogs().Explain(ctx, app.Name, a.ID, a.Observed.Reason)
+	}
+	return list, nil
 }
 
 func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessList {

@@ -2,10 +2,12 @@ package fleet
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -14,6 +16,8 @@ const (
 	// maxCrashLines and CrashLogBytes limit the log of one replica.
 	maxCrashLines = 100
 	CrashLogBytes = 32 << 10
+	// maxReason limits a reason with the output of a health check.
+	maxReason = 1000
 	// CrashLogLines is the number of log lines that a failed deployment shows.
 	CrashLogLines = 20
 	// crashLogWait limits a new leader's wait for the agent that has the logs. Agents and clients reconnect at the
@@ -29,10 +33,13 @@ type CrashLogs struct {
 	order []cluster.AllocationID            // oldest first; guarded by mu
 	heard map[cluster.NodeID]bool           // nodes that have reported in this term; guarded by mu
 	more  chan struct{}                     // closed when heard grows; guarded by mu
+	// reasons holds the last reason with the output of a health check, for some keys of lines; guarded by mu.
+	reasons map[cluster.AllocationID]string
 }
 
 func newCrashLogs() *CrashLogs {
-	return &CrashLogs{lines: map[cluster.AllocationID][]string{}, heard: map[cluster.NodeID]bool{}, more: make(chan struct{})}
+	return &CrashLogs{lines: map[cluster.AllocationID][]string{}, heard: map[cluster.NodeID]bool{}, more: make(chan struct{}),
+		reasons: map[cluster.AllocationID]string{}}
 }
 
 // keep stores the log lines that came with a node's observations.
@@ -40,16 +47,26 @@ func (c *CrashLogs) keep(node cluster.NodeID, observed []mesh.Observed) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, o := range observed {
-		if len(o.Log) == 0 {
+		_, output := splitCheckOutput(o.Observation.Reason)
+		if last, _ := splitCheckOutput(c.reasons[o.ID]); last == o.Observation.Reason {
+			delete(c.reasons, o.ID) // the same failure, now without output
+		}
+		if len(o.Log) == 0 && output == "" {
 			continue
 		}
 		if _, known := c.lines[o.ID]; !known {
 			c.order = append(c.order, o.ID)
 		}
-		c.lines[o.ID] = Tail(o.Log, maxCrashLines, CrashLogBytes)
+		lines := o.Log
+		if output != "" {
+			c.reasons[o.ID] = format.Excerpt(o.Observation.Reason, maxReason)
+			lines = append(slices.Clip(lines), "health check: "+output)
+		}
+		c.lines[o.ID] = Tail(lines, maxCrashLines, CrashLogBytes)
 	}
 	for len(c.order) > maxCrashLogs {
 		delete(c.lines, c.order[0])
+		delete(c.reasons, c.order[0])
 		c.order = c.order[1:]
 	}
 	if !c.heard[node] {

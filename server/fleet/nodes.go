@@ -119,6 +119,7 @@ func (f *Fleet) observe(ctx context.Context, by command.By, node cluster.NodeID,
 			continue // a node may report only its own replicas
 		}
 		own = append(own, o)
+		o.Observation.Reason, _ = splitCheckOutput(o.Observation.Reason)
 		if !sameObservation(a.Observed, o.Observation) {
 			news = append(news, command.AllocationObservation{ID: o.ID, Observation: o.Observation})
 		}
