@@ -49,3 +49,16 @@ func DeclaredArgs(text []byte) map[string]bool {
 	}
 	return names
 }
+
+// variableRE captures the name of a variable in a word, or its name and an operator that distinguishes unset from empty.
+var variableRE = cluster.Pattern(`\$\{([\pL\pN_]+)([-+])|\$\{?([\pL\pN_]+)`)
+
+// varies reports whether versions of BuildKit expand a word differently, so that it cannot be checked.
+func (d *dockerfileReader) varies(word string) bool {
+	for _, m := range variableRE().FindAllStringSubmatch(word, -1) {
+		if name := m[1] + m[3]; d.varying[name] || m[2] != "" && d.args[name] == "" {
+			return true
+		}
+	}
+	return false
+}

@@ -48,11 +48,13 @@ type DockerfileUse struct {
 type dockerfileReader struct {
 	DockerfileRules
 	DockerfileUse
-	lex   *shell.Lex
-	args  map[string]string // known to FROM
-	line  int
-	begun bool // a FROM was read
-	kept  bool // the stage becomes the image, as far as was read
+	lex  *shell.Lex
+	args map[string]string // known to FROM
+	// varying marks the args whose value differs between versions of BuildKit.
+	varying map[string]bool
+	line    int
+	begun   bool // a FROM was read
+	kept    bool // the stage becomes the image, as far as was read
 }
 
 // dockerfileLimit bounds a Dockerfile; real ones have a few kilobytes.
@@ -90,6 +92,7 @@ func (r DockerfileRules) Check(text []byte) (DockerfileUse, error) {
 		return DockerfileUse{}, Failed("dockerfile", "cannot parse %s", r.File).Because("%s", plain.Line(err.Error())).Wrap(err)
 	}
 	d := &dockerfileReader{DockerfileRules: r, lex: shell.NewLex(parsed.EscapeToken), args: platformArgs()}
+	d.varying = map[string]bool{"TARGETSTAGE": true}
 	for name := range d.args {
 		if given, ok := r.Args[name]; ok { // predefined arguments need no ARG
 			d.args[name] = given
@@ -198,13 +201,15 @@ func following(n *parser.Node) []string {
 // arg learns what FROM may use, which comes before the first one, and what stages declare.
 func (d *dockerfileReader) arg(words []string) {
 	for _, w := range words {
-		name, value, _ := strings.Cut(w, "=")
+		name, value, hasDefault := strings.Cut(w, "=")
 		if d.begun {
 			d.DockerfileUse.Args[name] = d.DockerfileUse.Args[name] || d.kept
 			continue
 		}
+		// Without a default, old versions clear an earlier value, and new ones keep it.
+		d.varying[name] = d.varies(value) || !hasDefault && (d.varying[name] || d.args[name] != "")
 		if given, ok := d.DockerfileRules.Args[name]; ok {
-			value = given
+			value, d.varying[name] = given, false
 		} else if expanded, err := d.expand(value); err == nil {
 			value = expanded
 		}
@@ -232,6 +237,10 @@ func (d *dockerfileReader) from(words, flags []string) error {
 				return d.refuse("platform %s does not match this node", plain.Quote(value)).WithHint("remove --platform, or use --platform=$BUILDPLATFORM")
 			}
 		}
+	}
+	if d.varies(words[0]) {
+		return d.refuse("the image of FROM %s depends on the version of Docker", plain.Quote(words[0])).
+			WithHint("declare each ARG once, with a default; do not declare predefined ones such as TARGETARCH, or use TARGETSTAGE")
 	}
 	ref, err := d.expand(words[0])
 	if err != nil {
