@@ -88,6 +88,9 @@ func (c buildConfig) args(own map[string]string, declared map[string]bool) map[s
 // ignoredArgs are common in Compose files, and only affect features of BuildKit that paas does not use.
 var ignoredArgs = []string{"BUILDKIT_INLINE_CACHE", "BUILDKIT_CONTEXT_KEEP_GIT_DIR"}
 
+// credentialRE matches the names of arguments that are masked even if they are short.
+var credentialRE = cluster.Pattern(`(?i)(PASS|PASSWD|PASSWORD|SECRET|TOKEN|KEY)(_|$)`)
+
 // engineArgs validates an app's build arguments, and returns those that the engine gets.
 func (j *job) engineArgs(kind Engine, own map[string]string) (map[string]string, error) {
 	args := map[string]string{}
@@ -99,6 +102,9 @@ func (j *job) engineArgs(kind Engine, own map[string]string) (map[string]string,
 			return nil, err.WithHint("remove it from the build arguments, or remove its ARG instruction from the Dockerfile")
 		}
 		args[name] = own[name]
+		if credentialRE().MatchString(name) && !detect.Public(name) {
+			j.masker.AddPassword(own[name])
+		}
 	}
 	if kind == EngineBuildKit {
 		args[cacheSpaceArg] = cacheSpace(j.b.Endpoint().Password, j.req.Key)

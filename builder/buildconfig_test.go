@@ -59,3 +59,11 @@ func TestConfigVersionFollowsTheValues(t *testing.T) {
 		t.Error("the version can be computed without the key")
 	}
 }
+
+func TestShortPasswordsInArgumentsAreMasked(t *testing.T) {
+	j := &job{masker: buildConfig(nil).masker()}
+	_, err := j.engineArgs(EngineClassic, map[string]string{"DB_PASSWORD": "hunter2", "USE_KEY": "false", "MODE": "staging"})
+	if got := j.masker.Replace("hunter2 false staging"); err != nil || got != "•••••• false staging" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

@@ -25,7 +25,12 @@ type Masker struct {
 }
 
 // Add masks each line of a value from now on, and its password if it is a URL.
-func (m *Masker) Add(value string) {
+func (m *Masker) Add(value string) { m.add(value, MinLength) }
+
+// AddPassword is Add for a value that is known to be a credential. It skips only values as short as "false".
+func (m *Masker) AddPassword(value string) { m.add(value, len("false")+1) }
+
+func (m *Masker) add(value string, minLength int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.replacer = nil; m.secrets == nil {
@@ -37,7 +42,7 @@ func (m *Masker) Add(value string) {
 		parts = append(parts, password)
 	}
 	for _, part := range parts {
-		if part = strings.TrimSpace(part); len(part) < MinLength {
+		if part = strings.TrimSpace(part); len(part) < minLength {
 			continue
 		}
 		for _, form := range forms(part) {
