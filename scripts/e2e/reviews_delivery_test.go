@@ -5,6 +5,8 @@ package e2e
 import (
 	"fmt"
 	"maps"
+	"net/http"
+	"net/url"
 	"os"
 	"slices"
 	"strconv"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cluster"
 	"paas/scripts/gitea"
 	"paas/server/forge"
 )
@@ -180,6 +183,39 @@ func TestDeliveryTrustsOnlyAuthorsWithWriteAccess(t *testing.T) {
 	for _, number := range []string{"1", "2", "3"} {
 		d.awaitReview(d.home, number, api.ReviewLive, "-a", "shop")
 		d.wantVariables("shop-pr-"+number, "KEY")
+	}
+}
+
+func TestDeliveryReadsTheAccessOfGiteaTeams(t *testing.T) {
+	type object = map[string]any
+	server := gitea.Start(t)
+	admin := server.User("boss")
+	admin.Call("POST", "/orgs", object{"username": "acme"}, nil)
+	var repo struct {
+		URL string `json:"clone_url"`
+	}
+	admin.Call("POST", "/orgs/acme/repos", object{"name": "shop", "private": true}, &repo)
+	address, err := url.Parse(repo.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ask := func(as *gitea.User, author string) (forge.Access, error) {
+		token := cluster.Redacted(as.NewToken("write:repository", "read:organization"))
+		client := forge.New(cluster.ForgeGitea, address, token, http.DefaultTransport)
+		return client.AuthorAccess(t.Context(), forge.PullRequest{Author: author})
+	}
+	for code, want := range map[string]forge.Access{"read": forge.AccessRead, "write": forge.AccessWrite} {
+		var team struct{ ID int }
+		admin.Call("POST", "/orgs/acme/teams", object{"name": code, "permission": "read", "includes_all_repositories": true,
+			"units_map": object{"repo.code": code, "repo.pulls": "write", "repo.wiki": "read"}}, &team)
+		member := server.User("may-" + code)
+		admin.Call("PUT", fmt.Sprintf("/teams/%d/members/%s", team.ID, member.Name), nil, nil)
+		if got, err := ask(admin, member.Name); got != want {
+			t.Errorf("%s: got %d, %v; want %d", member.Name, got, err, want)
+		}
+		if _, err := ask(member, admin.Name); !forge.HasStatus(err, http.StatusForbidden) {
+			t.Errorf("with the token of %s: %v", member.Name, err)
+		}
 	}
 }
 

@@ -57,10 +57,49 @@ func (c *Client) AuthorAccess(ctx context.Context, pr PullRequest) (Access, erro
 func (c *Client) collaboratorAccess(ctx context.Context, pr PullRequest) (Access, error) {
 	var found struct{ Permission string }
 	_, err := c.do(ctx, http.MethodGet, "/collaborators/"+url.PathEscape(pr.Author)+"/permission", nil, &found)
-	if slices.Contains([]string{"write", "admin", "owner"}, found.Permission) {
+	if writes(found.Permission) {
 		return AccessWrite, err
 	}
+	if err == nil && c.kind == cluster.ForgeGitea {
+		return c.teamAccess(ctx, pr)
+	}
 	return AccessRead, err
+}
+
+// teamAccess looks for the author in Gitea's teams that can push. A user's permission omits what a team grants for only
+// some parts of a repository.
+func (c *Client) teamAccess(ctx context.Context, pr PullRequest) (Access, error) {
+	var teams []struct {
+		ID    int64
+		Units map[string]string `json:"units_map"`
+	}
+	_, failure := c.do(ctx, http.MethodGet, "/teams", nil, &teams)
+	if HasStatus(failure, http.StatusMethodNotAllowed) { // no organization owns the repository
+		return AccessRead, nil
+	}
+	for _, team := range teams {
+		if !writes(team.Units["repo.code"]) {
+			continue
+		}
+		member := fmt.Sprintf("/teams/%d/members/%s", team.ID, url.PathEscape(pr.Author))
+		if _, err := c.above(3).do(ctx, http.MethodGet, member, nil, nil); err == nil { // repos/OWNER/NAME
+			return AccessWrite, nil
+		} else if !HasStatus(err, http.StatusNotFound) {
+			failure = err
+		}
+	}
+	return AccessRead, failure
+}
+
+func writes(permission string) bool {
+	return slices.Contains([]string{"write", "admin", "owner"}, permission)
+}
+
+// above returns a client for the URL that is some path segments above the repository's.
+func (c *Client) above(segments int) *Client {
+	up, parts := *c, strings.Split(c.base, "/")
+	up.base = strings.Join(parts[:len(parts)-segments], "/")
+	return &up
 }
 
 // memberAccess asks GitLab, where access tokens and service accounts are members too. Only the user's record tells them
@@ -74,8 +113,7 @@ func (c *Client) memberAccess(ctx context.Context, pr PullRequest) (Access, erro
 	if err != nil || member.Level < gitlabDeveloper || member.State != "active" {
 		return AccessRead, err
 	}
-	instance := *c
-	instance.base = c.base[:strings.LastIndex(c.base, "/projects/")]
+	instance := c.above(2) // projects/PATH
 	var user struct{ Bot bool }
 	if _, err = instance.do(ctx, http.MethodGet, fmt.Sprintf("/users/%d", pr.AuthorID), nil, &user); user.Bot {
 		return AccessBot, err
