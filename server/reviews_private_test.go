@@ -39,6 +39,9 @@ func TestAReviewAppIsAsPrivateAsItsParent(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if domains, err := h.client.Domains(t.Context(), child); err != nil || (len(domains) == 0) != want {
+				t.Errorf("its domains are %v, %v", domains, err)
+			}
 			routed := slices.ContainsFunc(h.server.Store.State().Routes().Routes, func(r cluster.Route) bool { return r.App == child })
 			if routed == want || info.Private() != want || info.Healthy != 1 {
 				t.Fatalf("routed is %t, with %d replicas at %s", routed, info.Healthy, info.URL)

@@ -82,6 +82,7 @@ func pages() map[string]string {
 		"databases": "/databases", "database-new": "/databases/new", "links": "/apps/shop/databases", "connect": "/apps/db/connect",
 		"plan": "/apps/db/plan", "archives": "/apps/db/backups", "storage": "/backups", "process": "/apps/shop/scale/web",
 		"jobs": "/apps/shop/jobs", "job": "/apps/shop/jobs/cleanup", "source": "/apps/shop/source", "reviews": "/apps/shop/reviews",
+		"approve":          "/apps/shop/reviews/approve?id=14&commit=9b1c7e02aa4f2c9e1d8b7a6c5e4f3a2b1c0d9e8f",
 		"cluster-settings": "/settings",
 		"registries":       "/registries", "certificates": "/certificates", "join": "/cluster/add", "upgrade": "/upgrade",
 		"tokens": "/tokens", "token-new": "/tokens/new", "token": "/tokens/new|Create", "setup": "/setup",

@@ -45,6 +45,9 @@ func (s *domainService) ListDomains(ctx context.Context, q api.DomainQuery) (p p
 
 // defaultDomains returns the domains that an app has by its name, starting with the current one.
 func defaultDomains(st *cluster.State, app *cluster.App) (all []cluster.Domain) {
+	if st.PrivateChild(app) {
+		return nil
+	}
 	for _, host := range st.Settings().Hosts(app.Name) {
 		all = append(all, cluster.Domain{Host: host, App: app.Name, CreatedAt: app.CreatedAt, CreatedBy: app.CreatedBy})
 	}
