@@ -87,7 +87,7 @@ const (
 
 // largePackages may have more source files, because one type joins them: State in cluster, Router in router, Command in
 // store/command, and Client in api.
-var largePackages = map[string]int{"cluster": 41, "router": 40, "store/command": 41, "api": 38}
+var largePackages = map[string]int{"cluster": 44, "router": 40, "store/command": 45, "api": 38}
 
 // longFunctions may be longer, "folder/file.go:Name": reason.
 var longFunctions = map[string]string{}

@@ -125,7 +125,7 @@ type copyVolumeInput struct {
 	Body CopyVolume
 }
 
-func addBackupRoutes(t *rest.Table, s BackupService, volumes VolumeService) {
+func addBackupRoutes(t *rest.Table, s BackupService) {
 	rest.Handle(t, rest.Spec{
 		Method: http.MethodGet, Path: "/v1/apps/{app}/backups", Name: "list-backups",
 		Summary: "List the backups of an app's volumes", Rule: rest.OnApp(cluster.RoleViewer),
@@ -144,11 +144,6 @@ func addBackupRoutes(t *rest.Table, s BackupService, volumes VolumeService) {
 		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/copies", Name: "copy-volume",
 		Summary: "Restore, clone or move a volume", Rule: rest.OnApp(cluster.RoleDeveloper),
 	}, rest.NDJSON, func(ctx context.Context, in *copyVolumeInput, w *rest.StreamWriter) error {
-		if !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, "") { // the volume may be an earlier app's; a restore needs none
-			if _, err := volumes.Volume(ctx, in.App, in.Name); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
-				return err
-			}
-		}
 		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.CopyVolume(ctx, in.App, in.Name, in.Body, report)
 		})

@@ -253,7 +253,7 @@ func addDataRoutes(t *rest.Table, s Services) {
 	addLinkRoutes(t, s.Links)
 	addPortRoutes(t, s.Ports)
 	addDatabaseRoutes(t, s.Databases)
-	addBackupRoutes(t, s.Backups, s.Volumes)
+	addBackupRoutes(t, s.Backups)
 }
 
 // inApp is the path parameter of everything that belongs to an app.

@@ -137,19 +137,6 @@ func DrainRole(app cluster.AppName) cluster.Role {
 	return cluster.RoleDeveloper
 }
 
-// NeedDrain returns an error unless a may manage the drains of app.
-func NeedDrain(a rest.Actor, app cluster.AppName) error {
-	switch role := DrainRole(app); {
-	case app != "":
-		return a.Need(role, app)
-	case !a.May(role, ""):
-		return cluster.Errorf(cluster.KindForbidden, "scope", "permission denied for this token").
-			Because("a cluster-wide log drain requires the cluster-wide operator role, or an admin token").
-			WithHint("add a log drain for one app: paas drains add URL -a APP")
-	}
-	return nil
-}
-
 // DrainState holds a drain's counters since the servers were started.
 type DrainState struct {
 	Sent    uint64 `json:"sent"`

@@ -10,7 +10,7 @@ import (
 	"paas/store/command"
 )
 
-// Propose commits c and waits until it is applied here. Errors of apply are
+// Propose commits c and waits until it is applied here. Errors of command.Authorize and of apply are
 // *cluster.Error of their own kind and have changed nothing. KindUnavailable with
 // code "not_leader", "log_write" or "shutting_down" means that nothing was
 // changed either, so the next leader can be asked; with code "outcome_unknown" c may or
@@ -23,6 +23,9 @@ func (s *Store) Propose(ctx context.Context, c command.Command) (command.Outcome
 }
 
 func (s *Store) propose(ctx context.Context, c command.Command) (command.Outcome, error) {
+	if err := command.Authorize(s.State(), c); err != nil {
+		return command.Outcome{}, err
+	}
 	if err := command.CheckLevel(s.State(), c); err != nil {
 		return command.Outcome{}, err
 	}

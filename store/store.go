@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/store/command"
 	"paas/wait"
 )
 
@@ -72,6 +73,9 @@ type Store struct {
 
 // Open opens the log and the snapshots in c.Dir. The store must be Run or Closed.
 func Open(c Config) (*Store, error) {
+	if err := command.CheckRules(); err != nil {
+		return nil, err
+	}
 	if err := c.Node.Validate(); err != nil {
 		return nil, err
 	}

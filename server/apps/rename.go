@@ -2,13 +2,10 @@ package apps
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
-	"paas/server/databases"
 	"paas/store/command"
 )
 
@@ -18,11 +15,6 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	}
 	if _, _, err := s.FindApp(ctx, name); err != nil {
 		return nil, err
-	}
-	if leftData(s.Store.State(), in.Name) && !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
-		return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", name).
-			Because("it would inherit the volumes or backups of a previous app %s", in.Name).
-			WithHint("choose another name, or ask a user with the cluster-wide developer role")
 	}
 	busy := cluster.Conflict("app_busy", "app %s cannot be renamed now", name)
 	leave, err := s.deployer.TryTurn(name, "a rename by "+s.By(ctx).Actor, busy)
@@ -38,12 +30,6 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	}
 	s.Log.Info("app renamed", "app", string(in.Name), "before", string(name))
 	return s.App(ctx, in.Name)
-}
-
-// leftData reports whether a destroyed app left volumes or backups under a name.
-func leftData(st *cluster.State, name cluster.AppName) bool {
-	app, gone := st.App(name)
-	return (gone != nil || app.Destroying) && len(databases.ArchivesOf(st, name))+len(slices.Collect(st.VolumesOf(name))) > 0
 }
 
 // noRuns returns busy with a reason if one-off commands run under the app's name.

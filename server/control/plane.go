@@ -14,7 +14,6 @@ import (
 	"paas/identity"
 	"paas/server/outgoing"
 	"paas/store"
-	"paas/store/command"
 )
 
 // CleanupTime limits the writes that continue after a caller has disconnected.
@@ -86,33 +85,6 @@ func (p *Plane) Address() string { return p.config.Address }
 func (p *Plane) Guard(local bool) outgoing.Guard {
 	return outgoing.Guard{Inside: local, Ports: p.config.NodePorts}
 }
-
-// By returns the actor, time, source address and request ID of ctx for the audit log.
-func (p *Plane) By(ctx context.Context) command.By {
-	b := command.By{Actor: rest.ActorFrom(ctx).Name, At: time.Now().UTC()}
-	if b.Actor == "" {
-		b.Actor = "paas"
-	}
-	if p.Store.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers reject these fields
-		b.Source, b.Request = rest.Address(ctx), rest.RequestID(ctx)
-	}
-	return b
-}
-
-// AsPlatform returns ctx with the control plane as its actor, which has admin rights.
-func AsPlatform(ctx context.Context) context.Context {
-	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeAdmin, Platform: true})
-}
-
-// AsDeveloperOf returns ctx for work that a commit starts. The control plane is its actor, but has only the rights of a
-// developer of app.
-func AsDeveloperOf(ctx context.Context, app *cluster.App) context.Context {
-	return rest.WithActor(ctx, rest.Actor{Name: "paas", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{app.Name},
-		AppNames: map[cluster.AppID]cluster.AppName{app.Identity(): app.Name}})
-}
-
-// Platform returns the attribution for changes that the control plane makes without a request.
-func Platform() command.By { return command.By{Actor: "paas", At: time.Now().UTC()} }
 
 // ReadState returns a state that includes every acknowledged write, or the local state if the caller allows stale
 // reads.

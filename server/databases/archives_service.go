@@ -93,7 +93,7 @@ func (a *Backups) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 	if err != nil {
 		return nil, err
 	}
-	if err := mayUseVolume(ctx, a.Store.State(), cluster.RoleDeveloper, app, volume); err != nil {
+	if err := a.Authorize(command.KeepArchive{By: a.By(ctx), App: app, Volume: volume}); err != nil {
 		return nil, err
 	}
 	if pendingArchive(a.Store.State(), v) != nil {

@@ -215,7 +215,7 @@ func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 	if err != nil || app.Service == nil || app.Current != 0 || st.ActiveDeployment(name) != nil {
 		return err
 	}
-	if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.By(ctx), Name: name}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.CleanupBy(ctx), Name: name}); err != nil {
 		return err
 	}
 	err = s.Until(ctx, func(st *cluster.State) (bool, error) {
@@ -227,7 +227,7 @@ func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 	}
 	volume, err := s.Store.State().Volume(name, app.Service.Volume())
 	if err == nil && !volume.Written {
-		_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.By(ctx), App: name, Name: volume.Name})
+		_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.CleanupBy(ctx), App: name, Name: volume.Name})
 	}
 	return err
 }

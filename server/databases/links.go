@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
@@ -26,10 +25,8 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 	if err := cmp.Or(in.To.Validate(), cluster.ValidateLinkedDatabases(in.Databases)); err != nil {
 		return nil, err
 	}
-	if !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, in.To) { // a link opens all its ports, and shows a service's password
-		return nil, cluster.Errorf(cluster.KindForbidden, "link", "%s was not linked to %s", name, in.To).
-			Because("this requires the developer role on both").
-			WithHint(fmt.Sprintf("ask an owner of %s for access: paas access add YOU -a %[1]s", in.To))
+	if err := s.Authorize(command.LinkApp{By: s.By(ctx), App: name, To: in.To}); err != nil {
+		return nil, err
 	}
 	return s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		to, err := st.App(in.To)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -95,15 +94,4 @@ func (s *Manager) applyLoginsWhenUp(ctx context.Context, name cluster.AppName) e
 			return control.Explain(err, "apps cannot log in with the new password yet", name)
 		}
 	}
-}
-
-// mayDevelop refuses a caller without the developer role in each of apps.
-func mayDevelop(ctx context.Context, refusal string, apps ...cluster.AppName) error {
-	for _, app := range apps {
-		if !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, app) {
-			return cluster.Errorf(cluster.KindForbidden, "link", "%s", refusal).
-				Because("this also requires the developer role on %.60q", app).WithHint("ask one of its owners: paas access add YOU")
-		}
-	}
-	return nil
 }

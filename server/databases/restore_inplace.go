@@ -87,7 +87,7 @@ func (a *Backups) planInPlace(
 	}
 	if in.From == "" {
 		err = a.chooseInPlace(ctx, r, app, &begin.Copy, in.To)
-	} else if err = mayUseVolume(ctx, st, cluster.RoleDeveloper, name, in.From); err == nil {
+	} else if err = a.Authorize(command.BeginCopy{By: a.By(ctx), App: name, Copy: cluster.VolumeCopy{From: in.From}}); err == nil {
 		begin.Copy.Kind = cluster.CopyClone
 		begin.Copy.Source, err = sourceInPlace(st, app, old, in.From)
 	}

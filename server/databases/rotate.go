@@ -20,9 +20,6 @@ func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send
 		}
 		defer leave()
 		app, recipe, err := serviceIn(s.Store.State(), name)
-		if err == nil {
-			err = mayDevelop(ctx, "the password was not changed", s.Store.State().LinkedTo(name)...)
-		}
 		if err != nil {
 			return "", err
 		}

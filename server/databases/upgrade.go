@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/services"
@@ -44,7 +43,7 @@ func (s *Manager) UpgradeService(
 					WithHint(fmt.Sprintf("start an upgrade: paas databases upgrade %s --version VERSION", name))
 			}
 			serving, following := name, app.Upgrade.Other
-			if err := mayDevelop(ctx, "the upgrade cannot continue", following); err != nil {
+			if err := s.Authorize(command.MoveUpgrade{By: s.By(ctx), App: name}); err != nil {
 				return "", err
 			}
 			if !app.Upgrade.Serves {
@@ -116,13 +115,13 @@ func (s *Manager) take(ctx context.Context, steps []upgradeStep) error {
 }
 
 // successorOf describes the new service of an upgrade.
-func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (api.CreateService, error) {
+func (s *Manager) successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (api.CreateService, error) {
 	const refusal = "the upgrade was not started"
 	wish := api.CreateService{Kind: recipe.Kind, Version: in.Version, Standby: app.Pair != nil, Sync: app.Pair != nil && app.Pair.Sync,
 		Name:       cmp.Or(in.Name, cluster.AppName(strings.TrimSuffix(string(app.Name), "-"+app.Service.Version)+"-"+in.Version)),
 		Extensions: app.Service.Extensions}
 	switch {
-	case !rest.ActorFrom(ctx).May(cluster.RoleDeveloper, ""):
+	case s.Authorize(command.BeginUpgrade{By: s.By(ctx)}) != nil:
 		return wish, cluster.Errorf(cluster.KindForbidden, "link", refusal).
 			Because("it creates a database, which requires the cluster-wide developer role").WithHint("ask an owner")
 	case !recipe.Has(services.Publish):
@@ -142,7 +141,7 @@ func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe,
 func (s *Manager) beginUpgrade(
 	ctx context.Context, r *control.Report, app *cluster.App, recipe *services.Recipe, in api.UpgradeService,
 ) (string, error) {
-	wish, err := successorOf(ctx, app, recipe, in)
+	wish, err := s.successorOf(ctx, app, recipe, in)
 	if err == nil {
 		err = s.scripts.call(ctx, app.Name, services.Upgradable)
 	}

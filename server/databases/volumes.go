@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/fleet"
@@ -82,9 +81,8 @@ func (s *volumeService) Volume(ctx context.Context, app cluster.AppName, name cl
 	if err != nil {
 		return nil, noVolume(st, app, err)
 	}
-	// The route that copies a volume relies on this check.
-	if err := mayUseVolume(ctx, st, min(rest.ActorFrom(ctx).EffectiveRights().In(app), cluster.RoleDeveloper), app, name); err != nil {
-		return nil, err
+	if st.IsLeftover(v) && !seesVolume(ctx, st, v) {
+		return nil, command.LeftoverRefusal(v, cluster.RoleViewer)
 	}
 	return s.info(st, v), nil
 }
@@ -117,13 +115,6 @@ func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, i
 
 // change proposes c and returns the volume after it.
 func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cluster.VolumeName, c command.Command) (*api.VolumeInfo, error) {
-	role := cluster.RoleDeveloper
-	if _, replaces := c.(command.AcceptVolumeLoss); replaces {
-		role = cluster.RoleOperator
-	}
-	if err := mayUseVolume(ctx, s.Store.State(), role, app, name); err != nil {
-		return nil, err
-	}
 	if _, err := s.Store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
@@ -166,14 +157,15 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 	if err != nil {
 		return noVolume(st, app, err)
 	}
-	if err := mayUseVolume(ctx, st, cluster.RoleOperator, app, name); err != nil {
+	destroy := command.DestroyVolume{By: s.By(ctx), App: app, Name: name}
+	if err := s.Authorize(destroy); err != nil {
 		return err
 	}
 	if confirm != name {
 		return cluster.Invalid("confirm", "volume %s was not destroyed", name).Because("the confirmation does not match its name").
 			WithHint("repeat the name: paas volumes destroy " + string(name) + " -a " + string(app) + " --confirm " + string(name))
 	}
-	if _, err := s.Store.Propose(ctx, command.DestroyVolume{By: s.By(ctx), App: app, Name: name}); err != nil {
+	if _, err := s.Store.Propose(ctx, destroy); err != nil {
 		return err
 	}
 	s.Log.Info("volume destroyed", "app", string(app), "volume", string(v.ID))

@@ -40,7 +40,10 @@ func (a *Backups) planCopy(
 	ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume,
 ) (begin command.BeginCopy, backup *restoration, err error) {
 	st := a.Store.State()
-	begin = command.BeginCopy{App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
+	begin = command.BeginCopy{By: a.By(ctx), App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
+	if err := a.Authorize(begin); err != nil {
+		return begin, nil, err
+	}
 	source, err := copyable(st, app, name, in.Action)
 	if err != nil {
 		return begin, nil, err
@@ -81,7 +84,8 @@ func (a *Backups) CopyInRequest(ctx context.Context, r *control.Report, c comman
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if err != nil {
-		_, _ = a.Store.Propose(ctx, command.DestroyVolume{By: a.By(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
+		// If this fails, keepVolumes destroys it after the upgrade.
+		_, _ = a.Store.Propose(ctx, command.DestroyVolume{By: a.CleanupBy(ctx), App: c.App, Name: c.Name})
 		return "", err
 	}
 	a.volumes.NoteFilled(target.ID)

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/store/command"
@@ -73,8 +73,8 @@ func SaveAdvice(at string) string {
 }
 
 // ImageVolumes returns the volumes that a release with o needs for the VOLUME paths of its image. It refuses a release
-// that would delete files, has too many replicas for a volume, or would give actor the data of a destroyed app.
-func (o Override) ImageVolumes(st *cluster.State, actor rest.Actor, app *cluster.App, declared []string) (all []ImageVolume, err error) {
+// that would delete files, has too many replicas for a volume, or needs a volume that by may not attach.
+func (o Override) ImageVolumes(st *cluster.State, by command.By, app *cluster.App, declared []string) (all []ImageVolume, err error) {
 	if lost := o.Unmounted(st, app.Name, UnsavedPaths(st, app)); len(lost) > 0 {
 		return nil, cluster.Conflict("project", "a new release of %s would delete its files in %s", app.Name, lost[0]).
 			Because("the image declares a VOLUME there, but the running replica has no volume for it").WithHint(SaveAdvice(lost[0]))
@@ -85,10 +85,9 @@ func (o Override) ImageVolumes(st *cluster.State, actor rest.Actor, app *cluster
 				Because("its image declares VOLUME %s, which becomes a volume", at).
 				WithHint(fmt.Sprintf("run 1 replica; or if %s holds no data, add it to the service's tmpfs", at))
 		}
-		if v, err := st.Volume(app.Name, imageVolumeName(at)); err == nil && st.IsLeftover(v) && !actor.May(cluster.RoleDeveloper, "") {
-			return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "volume %s belongs to a previous app %s", v.Name, app.Name).
-				Because("mounting it at the image's VOLUME %s requires the cluster-wide role developer", at).
-				WithHint("mount a named volume there, or ask an owner to attach or destroy that volume")
+		attach := command.AttachVolume{By: by, App: app.Name, Name: imageVolumeName(at)}
+		if denied, ok := errors.AsType[*cluster.Error](command.Authorize(st, attach)); ok {
+			return nil, denied.WithHint(fmt.Sprintf("mount a named volume at the image's VOLUME %s, or ask an owner to deploy", at))
 		}
 		all = append(all, ImageVolume{imageVolumeName(at), at})
 	}
@@ -127,7 +126,7 @@ func Replaces(st *cluster.State, app cluster.AppName, at string) bool {
 
 // mountImageVolumes gives the job of a Compose service the volumes that its image declares.
 func (d *Deployer) mountImageVolumes(ctx context.Context, r *control.Report, j *Job, app *cluster.App, declared []string) error {
-	all, err := j.Override.ImageVolumes(d.Store.State(), rest.ActorFrom(ctx), app, declared)
+	all, err := j.Override.ImageVolumes(d.Store.State(), d.By(ctx), app, declared)
 	if err != nil || j.Override.Declaration == nil {
 		return err
 	}

@@ -34,7 +34,8 @@ func (s *releaseService) Promote(
 		return nil, err
 	}
 	actor := rest.ActorFrom(ctx)
-	if denied, ok := errors.AsType[*cluster.Error](actor.Need(cluster.RoleDeveloper, in.From)); ok && actor.User == "" {
+	promotion := command.CreateRelease{By: s.By(ctx), App: to, PromotedFrom: in.From}
+	if denied, ok := errors.AsType[*cluster.Error](s.Authorize(promotion)); ok && actor.User == "" {
 		return nil, denied.WithHint(fmt.Sprintf("ask an owner for a token for both apps: paas token create NAME --app %s --app %s", in.From, to))
 	} else if ok {
 		return nil, denied

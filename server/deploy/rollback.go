@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -26,7 +27,7 @@ func (s *releaseService) planRollback(
 		return nil, change, err
 	}
 	old, err := change.Target(st)
-	if err != nil {
+	if err = cmp.Or(err, command.Authorize(st, change)); err != nil {
 		return nil, change, err
 	}
 	relinked, _ := change.Relinked(st, *app)

@@ -231,7 +231,7 @@ func withoutTarget(d *cluster.Drain) cluster.Drain {
 }
 
 func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewDrain, error) {
-	if err := api.NeedDrain(rest.ActorFrom(ctx), in.App); err != nil {
+	if err := s.Authorize(command.AddDrain{By: s.By(ctx), Drain: cluster.Drain{App: in.App}}); err != nil {
 		return nil, err
 	}
 	t := cluster.DrainTarget{URL: in.URL.Reveal(), CA: in.CA, Headers: map[string]string{}}
@@ -340,5 +340,5 @@ func (s *drainService) findEditable(ctx context.Context, name cluster.DrainName)
 	if err != nil {
 		return nil, err
 	}
-	return d, api.NeedDrain(rest.ActorFrom(ctx), d.App)
+	return d, command.Authorize(st, command.RemoveDrain{By: s.By(ctx), Name: name})
 }

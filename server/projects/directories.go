@@ -116,7 +116,7 @@ func (p *pass) mountImageVolumes(s *service, u *update) error {
 		}
 	}
 	u.MaxReplicas = max(s.Replicas[t], s.Autoscale[t].Max)
-	all, err := u.ImageVolumes(p.st, p.actor, app, declared)
+	all, err := u.ImageVolumes(p.st, p.by, app, declared)
 	if err != nil {
 		return err
 	}

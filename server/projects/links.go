@@ -7,6 +7,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/services"
+	"paas/store/command"
 )
 
 // link is a resolved api.ServiceLink.
@@ -29,7 +30,7 @@ func (p *pass) links(s *service) (all []link, err error) {
 		if other := p.service(l.To); other != nil && other.refused || p.apps[l.To] == "" && slices.Contains(p.project.Skipped, l.To) {
 			continue
 		}
-		if err := p.actor.Need(cluster.RoleDeveloper, name); err != nil && p.apps[l.To] == "" {
+		if err := command.Authorize(p.st, command.LinkApp{By: p.by, App: app.Name, To: name}); err != nil {
 			return nil, err
 		}
 		to, err := p.st.App(name)

@@ -76,13 +76,14 @@ func (m *Manager) begin(ctx context.Context, in api.Project, r *control.Report) 
 	return p, p.authorize()
 }
 
-// authorize requires the developer role in all apps of the project, because they share links, volumes and secrets.
+// authorize refuses a caller who may not change the project, before a plan reveals anything about its apps.
 func (p *pass) authorize() error {
 	for _, name := range slices.Sorted(maps.Values(p.apps)) {
-		if _, err := p.st.App(name); err != nil {
-			name = "" // creating an app requires the role in the cluster
+		join := command.JoinProject{By: p.by, App: name, Member: cluster.ProjectMember{Name: p.project.Name}}
+		if p.st.LookupApp(name) == nil {
+			join.App, join.Create = "", true // a role in an app that does not exist would be no advice
 		}
-		if err := p.actor.Need(cluster.RoleDeveloper, name); err != nil {
+		if err := command.Authorize(p.st, join); err != nil {
 			return err
 		}
 	}
@@ -126,6 +127,9 @@ func declaresService(d *cluster.Declaration) bool {
 // do proposes a command, or in a plan applies it to the private state.
 func (p *pass) do(c command.Command) (err error) {
 	if p.report == nil {
+		if err := command.Authorize(p.st, c); err != nil {
+			return err
+		}
 		p.st, _, err = command.Apply(p.st, p.st.Index()+1, c)
 		return err
 	}

@@ -194,9 +194,6 @@ func (p *pass) listOrphans() {
 // prune orders the orphans so that an app is destroyed before those whose links or volumes it uses.
 func (p *pass) prune() {
 	destroy := func(o api.ServicePlan) error {
-		if err := p.actor.Need(cluster.RoleOperator, o.App); err != nil {
-			return err
-		}
 		for v := range p.st.VolumesOf(o.App) {
 			o.Changes = append(o.Changes, api.PlanChange{Op: remove, Subject: "volume", Text: string(v.Name) + " is detached; its data is kept"})
 		}

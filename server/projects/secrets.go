@@ -137,8 +137,11 @@ func (p *pass) firstValue(s *service, name string, v api.ServiceVariable) (clust
 	}
 	switch from := p.userOf(name); {
 	case from != nil:
-		if p.service(from.Project.Service) == nil && v.Value == "" {
-			s.record(add, "secret", "%s is taken from %s", name, from.Name)
+		if !p.inFile(from) && v.Value == "" {
+			return "", cluster.Conflict("project", "%s cannot be generated", name).
+				Because("app %s of project %s has that secret, and is not in this file", from.Name, p.project.Name).
+				WithHint(fmt.Sprintf("to share it, keep service %s in the file, or set %s in .env\n"+
+					"if this is another project, give it its own name: paas plan -p NAME", from.Project.Service, name))
 		}
 		shared, err := p.secretsOf(from)
 		return cmp.Or(v.Value, stored, shared[name]), err
@@ -154,18 +157,26 @@ func (p *pass) firstValue(s *service, name string, v api.ServiceVariable) (clust
 	return fresh, cmp.Or(p.checkNoOldData(name), p.checkNotInUse(name))
 }
 
-// userOf returns a service of the project that has a secret, or nil.
-func (p *pass) userOf(secret string) *cluster.App {
+// userOf returns a service of the project that has a secret, or nil. It prefers one that is in the file.
+func (p *pass) userOf(secret string) (user *cluster.App) {
 	for _, name := range slices.Sorted(maps.Values(p.apps)) {
 		app, _ := p.st.App(name)
 		if app == nil || app.Project == nil || app.Project.Name != p.project.Name {
 			continue
 		}
 		if _, own := app.Project.Generated[secret]; own || slices.Contains(app.Project.Secrets, secret) {
-			return app
+			if p.inFile(app) {
+				return app
+			}
+			user = cmp.Or(user, app)
 		}
 	}
-	return nil
+	return user
+}
+
+// inFile reports whether the file has the service of an app, even if this apply skips it.
+func (p *pass) inFile(app *cluster.App) bool {
+	return p.service(app.Project.Service) != nil || slices.Contains(p.project.Skipped, app.Project.Service)
 }
 
 // checkNotInUse refuses a new value for a config variable that has one, with which a database may be initialized.

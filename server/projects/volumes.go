@@ -155,7 +155,7 @@ func (p *pass) compareMounts(s *service) (*cluster.MountSet, error) {
 	for _, m := range want {
 		v, err := p.st.Volume(m.owner, m.volume)
 		if !slices.Contains(have, m) && err == nil {
-			err = cmp.Or(p.checkLeftover(v), p.checkNewMount(s, m))
+			err = cmp.Or(command.Authorize(p.st, command.AttachVolume{By: p.by, App: v.App, Name: v.Name}), p.checkNewMount(s, m))
 			s.record(add, "volume", "%s at %s%s", m.volume, m.path, p.describe(s, m))
 		}
 		if err != nil {
@@ -168,16 +168,6 @@ func (p *pass) compareMounts(s *service) (*cluster.MountSet, error) {
 	}
 	s.plan.Downtime = len(have) > 0 && !s.isJob() && p.current(s) != nil
 	return set, nil
-}
-
-// checkLeftover refuses the volume of an earlier app of the same name, unless the caller has a role in the cluster.
-func (p *pass) checkLeftover(v *cluster.Volume) error {
-	if !p.st.IsLeftover(v) || p.actor.May(cluster.RoleDeveloper, "") {
-		return nil
-	}
-	return cluster.Errorf(cluster.KindForbidden, "volume_exists", "volume %s belongs to a previous app %s", v.Name, v.App).
-		Because("mounting it requires the cluster-wide role developer").
-		WithHint("choose another volume name, or ask an owner to attach or destroy that volume")
 }
 
 // checkNewMount refuses the volume of a service that has left the file, or that gives it up in the same apply. Both

@@ -114,16 +114,10 @@ func (m *Manager) LogOutOfRegistry(ctx context.Context, name string, app cluster
 
 // authorize checks that the caller may change the logins of app, and parses the registry's name.
 func (m *Manager) authorize(ctx context.Context, name string, app cluster.AppName) (cluster.Registry, error) {
-	actor := rest.ActorFrom(ctx)
-	if app == "" && !actor.May(cluster.RoleOperator, "") {
-		return "", cluster.Errorf(cluster.KindForbidden, "scope", "permission denied").
-			Because("a login for all apps requires the cluster-wide operator role, or an admin token").
-			WithHint("select one app with -a APP")
+	if err := m.Authorize(command.SetRegistryLogin{By: m.By(ctx), Login: cluster.RegistryLogin{App: app}}); err != nil {
+		return "", err
 	}
 	if app != "" {
-		if err := actor.Need(cluster.RoleDeveloper, app); err != nil {
-			return "", err
-		}
 		if _, _, err := m.FindApp(ctx, app); err != nil {
 			return "", err
 		}

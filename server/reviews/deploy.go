@@ -36,7 +36,7 @@ func (m *Manager) deploy(ctx context.Context, parent *cluster.App, r api.ReviewI
 	app, err := m.config.Prepare(ctx, parent.Name, r.Review)
 	if err == nil {
 		var res *api.DeployResult
-		if res, err = m.config.Deploy(ctx, control.NewReport(nil), job(repo, app.Name, r.Review)); res != nil {
+		if res, err = m.config.Deploy(control.AsDeveloperOf(ctx, app), control.NewReport(nil), job(repo, app.Name, r.Review)); res != nil {
 			result.Build = res.Build
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/api/rest"
 	"paas/cluster"
 	"paas/store/command"
 )
@@ -62,16 +61,8 @@ func warnings(st *cluster.State, app *cluster.App) (all []string) {
 }
 
 func (m *Manager) SetReviews(ctx context.Context, name cluster.AppName, in cluster.ReviewSettings) (*api.ReviewList, error) {
-	st, app, err := m.FindApp(ctx, name)
-	if err != nil {
+	if _, _, err := m.FindApp(ctx, name); err != nil {
 		return nil, err
-	}
-	for _, l := range app.Links {
-		if to, err := st.App(l.To); err == nil && to.Service != nil && in.CopyData { // as for a restore
-			if err := rest.ActorFrom(ctx).Need(cluster.RoleDeveloper, l.To); err != nil {
-				return nil, err
-			}
-		}
 	}
 	if _, err := m.Store.Propose(ctx, command.SetReviews{By: m.By(ctx), App: name, Settings: &in}); err != nil {
 		return nil, err

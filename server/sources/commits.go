@@ -111,6 +111,7 @@ func (f *follower) deploy(ctx context.Context, app *cluster.App, remote *Remote,
 	if err := remote.fetchAll(ctx, "", c.Commit); err != nil {
 		return f.fail(ctx, c, err)
 	}
+	ctx = control.AsDeveloperOf(ctx, app)
 	res, err := f.config.Deployer.Deploy(ctx, control.NewReport(nil), deploy.Job{App: app.Name, Commit: c.Commit, Kept: true,
 		CommitInfo: remote.Describe(ctx, c.Commit),
 		Unpack:     func(ctx context.Context, dir string) error { return remote.Unpack(ctx, c.Commit, dir) }})

@@ -24,7 +24,7 @@ func (m *Manager) SetSource(ctx context.Context, name cluster.AppName, in api.So
 	if err != nil {
 		return nil, err
 	}
-	if err := checkSettings(ctx, st, app, in); err != nil {
+	if err := m.checkSettings(ctx, st, app, in); err != nil {
 		return nil, err
 	}
 	s, err := m.draft(ctx, app, in.RepositoryAccess)
@@ -60,7 +60,7 @@ func (m *Manager) SetSource(ctx context.Context, name cluster.AppName, in api.So
 }
 
 // checkSettings refuses what is wrong without asking the Git server.
-func checkSettings(ctx context.Context, st *cluster.State, app *cluster.App, in api.SourceSettings) error {
+func (m *Manager) checkSettings(ctx context.Context, st *cluster.State, app *cluster.App, in api.SourceSettings) error {
 	errs := []error{command.CheckLevel(st, command.SetSource{}), command.CheckSourceApp(app)}
 	if in.Branch != "" {
 		errs = append(errs, cluster.ValidateBranch(in.Branch))
@@ -74,8 +74,8 @@ func checkSettings(ctx context.Context, st *cluster.State, app *cluster.App, in 
 			errs = append(errs, cluster.Invalid("git_source", "the app cannot wait for %s", statusContext(app.Name)).Because("it is its own status"))
 		}
 	}
-	if in.GitHubApp { // otherwise a role in one app would give access to all repositories of the App
-		errs = append(errs, rest.ActorFrom(ctx).Need(cluster.RoleDeveloper, ""))
+	if in.GitHubApp {
+		errs = append(errs, m.Authorize(command.SetSource{By: m.By(ctx), App: app.Name, Source: cluster.Source{GitHubApp: true}}))
 		if in.Token != "" || in.Username != "" || in.Forge != "" && in.Forge != cluster.ForgeGitHub || !strings.HasPrefix(in.URL, "http") {
 			errs = append(errs, cluster.Invalid("git_source", "the source is not valid").
 				Because("the GitHub App needs an https:// URL, and takes no token, user name or other forge"))

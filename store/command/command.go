@@ -44,6 +44,8 @@ type By struct {
 	// Source and Request are copied to cluster.Event. They are set from the feature level cluster.LevelUsers on.
 	Source  string `json:"source,omitempty"`
 	Request string `json:"request,omitempty"`
+	// Caller is whom Authorize checks, or nil if the control plane makes the change itself. It is not stored.
+	Caller Caller `json:"-"`
 }
 
 // errUnchanged is returned by apply if there is nothing to change. The proposer sees success. The state and its index

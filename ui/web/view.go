@@ -103,7 +103,7 @@ func (f frame) May(route string) bool { return f.visit.May(route, f.App) }
 func (f frame) MayIn(route string, app cluster.AppName) bool { return f.visit.May(route, app) }
 
 // MayDrain reports whether the user may handle drains of an app; "" means the whole cluster.
-func (f frame) MayDrain(app cluster.AppName) bool { return api.NeedDrain(*f.Me, app) == nil }
+func (f frame) MayDrain(app cluster.AppName) bool { return f.Me.May(api.DrainRole(app), app) }
 
 // RequiredRole returns the lowest role that may call a route, in the plural.
 func (f frame) RequiredRole(route string) string { return f.visit.RequiredRole(route) }

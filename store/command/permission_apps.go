@@ -1,0 +1,196 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"paas/cluster"
+)
+
+// A new name needs the role that creates apps. Otherwise its taker would get the code and the secrets that others send
+// to that name.
+func (c RenameApp) authorize(p permission) error {
+	app := p.state.LookupApp(c.Name)
+	switch taken := p.state.LookupApp(c.To); {
+	case app == nil || c.To == c.Name || p.has(cluster.RoleDeveloper, ""):
+		return nil
+	case p.state.HasData(c.To) && (taken == nil || taken.Destroying):
+		return cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", c.Name).
+			Because("it would inherit the volumes or backups of a previous app %s", c.To).
+			WithHint("ask a user with the cluster-wide developer role")
+	case slices.Contains(app.FormerNames, c.To):
+		return nil
+	}
+	return refusedAs(p.needDeveloper(""), "app %s cannot take the new name %s", c.Name, c.To)
+}
+
+// The apps of a project share links, volumes and secrets, so a change of one needs the role in all.
+func (c JoinProject) authorize(p permission) error {
+	denied := p.needDeveloper("")
+	if denied == nil || c.Create {
+		return denied
+	}
+	members := p.state.Members(c.Member.Name)
+	if len(members) == 0 {
+		return refusedAs(denied, "project %s cannot be created", c.Member.Name)
+	}
+	for _, service := range slices.Sorted(maps.Keys(members)) {
+		if err := p.needDeveloper(members[service].Name); err != nil {
+			return err
+		}
+	}
+	for _, to := range slices.Concat(c.Links, slices.Sorted(maps.Keys(c.Variables))) {
+		if err := (LinkApp{App: c.App, To: to}).authorize(p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A link opens all ports of its target, and reveals a database's password.
+func (c LinkApp) authorize(p permission) error {
+	return p.needOthers(fmt.Sprintf("%s was not linked to %s", c.App, c.To), c.To)
+}
+
+// needOthers requires the developer role in the further apps that a change affects.
+func (p permission) needOthers(refusal string, apps ...cluster.AppName) error {
+	for _, app := range apps {
+		if !p.has(cluster.RoleDeveloper, app) {
+			return cluster.Errorf(cluster.KindForbidden, "link", "%s", refusal).
+				Because("this also requires the developer role in %s", app).
+				WithHint(fmt.Sprintf("ask an owner of %s for access: paas access add YOU -a %[1]s", app))
+		}
+	}
+	return nil
+}
+
+// A new password restarts the linked apps.
+func (c SetLogins) authorize(p permission) error {
+	return p.needOthers("the password was not changed", p.state.LinkedTo(c.App)...)
+}
+
+func (c MoveUpgrade) authorize(p permission) error {
+	if app := p.state.LookupApp(c.App); app != nil && app.Upgrade != nil {
+		return p.needOthers("the upgrade cannot continue", app.Upgrade.Other)
+	}
+	return nil
+}
+
+// An open port is taken on every router. Closing one concerns only the app.
+func (c SetPorts) authorize(p permission) error {
+	app := p.state.LookupApp(c.App)
+	for _, port := range c.Ports {
+		if app == nil || !slices.ContainsFunc(app.Ports, port.Equal) {
+			return p.need(cluster.RoleOperator, "")
+		}
+	}
+	return nil
+}
+
+// A promotion takes another app's image, unless the app already runs it.
+func (c CreateRelease) authorize(p permission) error {
+	if app := p.state.LookupApp(c.App); app != nil && c.PromotedFrom != "" {
+		if current, err := p.state.Release(c.App, app.Current); err != nil || current.Image.Digest != c.Image.Digest {
+			return cmp.Or(p.needDeveloper(c.PromotedFrom), p.needMounts(c.App, c.Mounts))
+		}
+	}
+	return p.needMounts(c.App, c.Mounts)
+}
+
+func (c FinishBuild) authorize(p permission) error {
+	if b, err := p.state.Build(c.ID); err == nil {
+		return p.needDeveloper(b.App)
+	}
+	return nil
+}
+
+func (c StopRun) authorize(p permission) error {
+	if a, err := p.state.Allocation(c.ID); err == nil {
+		return p.needDeveloper(a.App)
+	}
+	return nil
+}
+
+// A caller can cancel or promote a deployment. All other parts of a plan are the scheduler's.
+func (c ApplyPlan) authorize(p permission) error {
+	for _, update := range c.Plan.Deployments {
+		if x, err := p.state.Deployment(update.ID); err == nil && !p.has(cluster.RoleDeveloper, x.App) {
+			return p.needDeveloper(x.App)
+		}
+	}
+	if c.Plan.Deployments = nil; !c.Plan.Empty() {
+		return errPlatformOnly()
+	}
+	return nil
+}
+
+// A source keeps what others have allowed for its URL. The GitHub App can read the repositories of all apps.
+func (c SetSource) authorize(p permission) error {
+	var had cluster.Source
+	if app := p.state.LookupApp(c.App); app != nil && app.Source != nil && app.Source.URL == c.Source.URL {
+		had = *app.Source
+	}
+	switch {
+	case c.Source.Inside && !had.Inside:
+		return p.needOwner()
+	case c.Source.GitHubApp && !had.GitHubApp:
+		return p.needDeveloper("")
+	}
+	return nil
+}
+
+// Copying the data of a database needs the same role as restoring it.
+func (c SetReviews) authorize(p permission) error {
+	app := p.state.LookupApp(c.App)
+	if app == nil || c.Settings == nil || !c.Settings.CopyData {
+		return nil
+	}
+	for _, l := range app.Links {
+		if to := p.state.LookupApp(l.To); to != nil && to.Service != nil && !p.has(cluster.RoleDeveloper, l.To) {
+			return p.needDeveloper(l.To)
+		}
+	}
+	return nil
+}
+
+// A child's links are derived from its parent, never requested.
+func (c ConfigureChild) authorize(permission) error {
+	if c.Setup != nil {
+		return errPlatformOnly()
+	}
+	return nil
+}
+
+func (c AddDrain) authorize(p permission) error {
+	if c.Drain.Inside {
+		return p.needOwner()
+	}
+	return p.needAppOrAll("log drain", c.Drain.App)
+}
+
+func (c RemoveDrain) authorize(p permission) error {
+	if d, err := p.state.Drain(c.Name); err == nil {
+		return p.needAppOrAll("log drain", d.App)
+	}
+	return nil
+}
+
+func (c SetRegistryLogin) authorize(p permission) error {
+	return p.needAppOrAll("registry login", c.Login.App)
+}
+
+func (c RemoveRegistryLogin) authorize(p permission) error {
+	return p.needAppOrAll("registry login", c.App)
+}
+
+// needAppOrAll checks a setting that applies to one app, or to all if app is "".
+func (p permission) needAppOrAll(setting string, app cluster.AppName) error {
+	if app == "" && !p.has(cluster.RoleOperator, "") {
+		return cluster.Errorf(cluster.KindForbidden, "scope", "permission denied").
+			Because("a %s for all apps requires the cluster-wide operator role, or an admin token", setting).
+			WithHint("select one app with -a APP")
+	}
+	return p.needDeveloper(app)
+}
