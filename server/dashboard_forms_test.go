@@ -22,15 +22,38 @@ type dashboardUser struct {
 	key string
 }
 
-func signInToDashboard(h *host) *dashboardUser {
-	link, err := h.client.CreateLoginLink(h.t.Context())
+func signInToDashboard(h *host) *dashboardUser { return h.signInAs(h.client, "Create the owner") }
+
+// signInAs opens the dashboard with the rights of c, and requires its first page to contain want.
+func (h *host) signInAs(c *api.Client, want string) *dashboardUser {
+	link, err := c.CreateLoginLink(h.t.Context())
 	if err != nil {
 		h.t.Fatal(err)
 	}
 	u := &dashboardUser{host: h, web: h.browser()}
 	_, token, _ := strings.Cut(link.URL, "token=")
-	u.key = hiddenField(u.submit("/enter", "Create the owner", "token", token), "key")
+	u.submit("/enter", want, "token", token)
+	page, err := readPage(u.web, "https://"+h.server.Addr().String()+"/account", "")
+	if u.key = hiddenField(page, "key"); err != nil || u.key == "" {
+		h.t.Fatalf("the account page has no form: %v", err)
+	}
 	return u
+}
+
+// readPage returns the body at an address. The dashboard uses the cookie of web, and the API uses token.
+func readPage(web *http.Client, address, token string) (string, error) {
+	request, err := http.NewRequest(http.MethodGet, address, nil)
+	if err != nil {
+		return "", err
+	}
+	request.Header.Set("Authorization", "Bearer "+token)
+	response, err := web.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	return string(body), err
 }
 
 func hiddenField(page, name string) string {

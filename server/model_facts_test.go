@@ -23,8 +23,8 @@ type model struct {
 	servers group
 	// names has the present names of the apps blog and staging.
 	names [2]cluster.AppName
-	// labels identify apps across renames, by their creation time and first name.
-	labels  map[string]string
+	// labels identify apps across renames, by their IDs.
+	labels  map[cluster.AppID]string
 	counter int
 
 	// facts were observed after the last step. secrets has the first value of each generated variable.
@@ -34,6 +34,13 @@ type model struct {
 	title  string
 	asked  []string
 	frozen bool
+
+	// user makes the requests of the running step, and nil means the cluster's owner. actor made those of the last step.
+	user, actor *modelUser
+	users       []*modelUser
+	// markers has every secret that has existed, by value. shared has "LABEL VALUE" for each that an app was given.
+	markers map[string]marker
+	shared  map[string]bool
 }
 
 func (m *model) ctx() context.Context { return m.t.Context() }
@@ -43,7 +50,12 @@ func (m *model) leader() *host {
 	return m.servers[at]
 }
 
-func (m *model) client() *api.Client { return m.leader().client }
+func (m *model) client() *api.Client {
+	if m.user != nil {
+		return m.user.clientOf(m.leader())
+	}
+	return m.leader().client
+}
 
 func (m *model) next() int { m.counter++; return m.counter }
 
@@ -53,7 +65,7 @@ func (m *model) label(name cluster.AppName) string {
 	if err != nil {
 		return ""
 	}
-	key := fmt.Sprint(app.Key(), app.CreatedAt.UnixNano())
+	key := app.ID
 	if m.labels[key] == "" {
 		m.labels[key] = fmt.Sprintf("%s#%d", name, m.next())
 	}
@@ -111,7 +123,7 @@ func (m *model) check() error {
 	}
 	before := m.facts
 	m.facts = map[string]string{}
-	errs := []error{m.observeApps(), m.observeVolumes(), m.observeSettings()}
+	errs := []error{m.observeApps(), m.observeVolumes(), m.observeSettings(), m.checkReach()}
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		asked := slices.ContainsFunc(m.asked, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 		if before[key] != m.facts[key] && !asked {

@@ -23,7 +23,7 @@ type modelOperation struct {
 }
 
 func modelOperations() map[string]modelOperation {
-	return map[string]modelOperation{
+	return withUsers(map[string]modelOperation{
 		"deploy":         {2, onApp((*model).deploy)},
 		"set a variable": {1, onApp((*model).setVariable)},
 		"copy the URL":   {1, onApp((*model).copyURL)},
@@ -48,6 +48,7 @@ func modelOperations() map[string]modelOperation {
 		"restore a volume in place":      {2, onApp((*model).restoreInPlace)},
 		"restore a database in place":    {2, onDatabase((*model).restoreInPlace)},
 		"retry a restore in place":       {1, onDatabase((*model).retryRestore)},
+		"attach an old volume":           {1, onApp((*model).attachOld)},
 		"rotate":                         {1, onDatabase((*model).rotate)},
 		"rename a database":              {1, onDatabase((*model).rename)},
 
@@ -58,7 +59,7 @@ func modelOperations() map[string]modelOperation {
 		"change a setting":     {1, (*model).changeSetting},
 		"change the leader":    {2, (*model).changeLeader},
 		"restart the leader":   {1, (*model).restartLeader},
-	}
+	})
 }
 
 // newModel starts a cluster with the apps blog and staging, the database db, and the project shop. Only the first
@@ -67,14 +68,15 @@ func newModel(t *testing.T) *model {
 	first := makeHost(t, nil)
 	first.raftTimeout, first.acme = steadyLead, mesh.ACMESettings{Directory: "https://ca.example.com/directory", Email: "ops@example.com"}
 	m := &model{t: t, servers: growGroup(t, first, 3), names: [2]cluster.AppName{"blog", "staging"},
-		labels: map[string]string{}, facts: map[string]string{}, secrets: map[string]string{}}
+		labels: map[cluster.AppID]string{}, facts: map[string]string{}, secrets: map[string]string{},
+		markers: map[string]marker{}, shared: map[string]bool{}}
 	for _, h := range m.servers {
 		h.agent.disk.with(func() { h.agent.disk.dump = "empty" })
 	}
 	schedule := api.BackUp{Action: api.BackUpOn}
 	if err := errors.Join(m.create("blog"), m.create("staging"),
 		errorOf(m.client().CreateService(m.ctx(), api.CreateService{Kind: "valkey", Name: "db", Plan: "tiny"}, nil)),
-		m.link("blog", 0), m.apply(0, 0), m.settle(),
+		m.link("blog", 0), m.apply(0, 0), m.settle(), m.createUsers(),
 		errorOf(m.client().BackUp(m.ctx(), "blog", "data", schedule, nil)),
 		errorOf(m.client().BackUp(m.ctx(), "shop-web", "data", schedule, nil))); err != nil {
 		t.Fatal(err)
@@ -128,7 +130,8 @@ func (m *model) create(app cluster.AppName) error {
 	if err != nil {
 		_, err = c.CreateVolume(m.ctx(), app, api.CreateVolume{Name: "data"})
 	}
-	return cmp.Or(err, errorOf(c.AttachVolume(m.ctx(), app, "data", api.AttachVolume{Path: "/data"})), m.deploy(app, 0))
+	return cmp.Or(err, errorOf(c.AttachVolume(m.ctx(), app, "data", api.AttachVolume{Path: "/data"})),
+		m.set(app, "MARKER", fmt.Sprintf("marker-%d-x", m.next())), m.deploy(app, 0))
 }
 
 func (m *model) recreate(a, _ int) error {
@@ -138,7 +141,10 @@ func (m *model) recreate(a, _ int) error {
 }
 
 func (m *model) deploy(app cluster.AppName, _ int) error {
-	_, _, err := m.leader().deploy(app, map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next())})
+	h := m.leader()
+	defer func(own *api.Client) { h.client = own }(h.client)
+	h.client = m.client()
+	_, _, err := h.deploy(app, map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next())})
 	return err
 }
 
@@ -274,7 +280,8 @@ func modelServices(a, b int) []string {
 	return []string{
 		fmt.Sprintf(`web: {image: "web:%d", ports: ["3000"], depends_on: [db], volumes: ["%s:/data"],
     environment: {GENERATED_KEY: $SERVICE_PASSWORD_KEY, DB_HOST: $SERVICE_DATABASE_HOST_DB}}`, b%2, pick([]string{"data", "other", "data"}, a)),
-		`store: {image: "store:1", volumes: ["rows:/rows"], environment: {GENERATED_PASSWORD: $SERVICE_PASSWORD_STORE}}`,
+		`store: {image: "store:1", volumes: ["rows:/rows"], command: "ok $SERVICE_PASSWORD_STORE",
+    environment: {GENERATED_PASSWORD: $SERVICE_PASSWORD_STORE}}`,
 		`db: {image: "valkey/valkey", x-paas: {managed: {plan: tiny}}}`,
 	}
 }
@@ -298,7 +305,9 @@ func (m *model) applyServices(services []string, confirm func([]api.DataMove) bo
 	if err != nil {
 		return err
 	}
-	if err := spec.Refusal(plan); err != nil {
+	if err := spec.Refusal(plan); err != nil && m.user != nil && namesARole.MatchString(err.Error()) {
+		return errorOf(m.client().PrepareProject(m.ctx(), file.Project, nil))
+	} else if err != nil {
 		return fmt.Errorf("the file can no longer be applied: %v", err)
 	}
 	for _, s := range plan.Services {
@@ -369,6 +378,19 @@ func (m *model) restoreAndAttach(app cluster.AppName, _ int) error {
 	m.ask(app, "volume")
 	return cmp.Or(c.DetachVolume(m.ctx(), app, v.Name, ""), errorOf(c.AttachVolume(m.ctx(), app, to, api.AttachVolume{Path: v.Path})),
 		m.wantContent(app, good))
+}
+
+// attachOld mounts an unattached volume for a moment, which an earlier app may have left.
+func (m *model) attachOld(app cluster.AppName, n int) error {
+	old := pick(slices.DeleteFunc(slices.Collect(m.leader().server.Store.State().VolumesOf(app)), (*cluster.Volume).Attached), n)
+	if old == nil {
+		return cluster.NotFound("volume", "%s has no unattached volume", app)
+	}
+	c := m.client()
+	if _, err := c.AttachVolume(m.ctx(), app, old.Name, api.AttachVolume{Path: "/old"}); err != nil {
+		return err
+	}
+	return errors.Join(m.settle(), m.checkReach(), c.DetachVolume(m.ctx(), app, old.Name, ""))
 }
 
 // restoreInPlace also undoes the restore if n is odd.

@@ -15,10 +15,11 @@ import (
 
 // The model test drives 3 servers through their API with random operations of users, in fake time. Before and after
 // each step it collects the facts that users can observe (model_facts_test.go). A step may change only the facts that
-// its operation asks to change (model_operations_test.go). A new feature adds its operations and its facts.
+// its operation asks to change (model_operations_test.go). No user may come to know a secret of an app in which they
+// have no role (model_users_test.go). A new feature adds its operations and its facts.
 
 // modelSteps is the length of a random sequence.
-const modelSteps = 60
+const modelSteps = 75
 
 // modelStep is an operation with two numbers, from which it chooses its arguments. Any subsequence of steps is valid.
 type modelStep struct {
@@ -74,12 +75,20 @@ func TestModelScenarios(t *testing.T) {
 			{"restore a database in place", 1, 0}, {"apply", 0, 1}, {"roll back", 2, 0}, {"change the leader", 0, 0},
 			{"rename a database", 0, 0}, {"restore a database in place", 0, 1}, {"restore a volume in place", 0, 1},
 			{"retry a restore in place", 0, 0}}},
+		"a role ends with its app": {refused: []int{2, 5, 7, 11}, steps: []modelStep{{"restore a volume and attach it", 0, 0},
+			{"blog's developer: attach an old volume", 0, 0}, {"staging's owner: deploy", 0, 0}, {"look around", 0, 0},
+			{"destroy and recreate", 0, 0}, {"blog's developer: deploy", 0, 0}, {"grant roles", 0, 0},
+			{"blog's developer: attach an old volume", 0, 0}, {"developer: attach an old volume", 0, 0}, {"rename", 0, 0},
+			{"blog's developer: attach an old volume", 0, 0}, {"viewer: restart", 0, 0}, {"look around", 2, 0}}},
+		"a user stays within their apps": {refused: []int{0, 1, 2, 3, 4, 5}, steps: []modelStep{{"staging's owner: link", 1, 0},
+			{"staging's owner: promote", 1, 1}, {"claim a project", 0, 0}, {"claim a project", 0, 1}, {"shop's developer: prune", 1, 0},
+			{"blog's developer: apply", 0, 1}, {"shop's developer: apply", 0, 1}, {"review", 0, 1}, {"look around", 3, 0}, {"look around", 4, 0}}},
 		"secrets and settings survive": {steps: []modelStep{{"change a setting", 0, 0}, {"change a setting", 1, 0}, {"change a setting", 2, 0},
 			{"prune", 0, 0}, {"restart the leader", 0, 0}, {"apply", 0, 0}, {"prune", 1, 0},
 			{"apply", 0, 0}}},
 	} {
 		for _, s := range c.steps {
-			delete(unused, s.operation)
+			delete(unused, s.operation[strings.LastIndex(": "+s.operation, ": "):])
 		}
 		t.Run(name, func(t *testing.T) {
 			story, err := runModel(t, c.steps)
@@ -94,7 +103,9 @@ func TestModelScenarios(t *testing.T) {
 		})
 	}
 	for name := range unused {
-		t.Errorf("no scenario has the operation %q", name)
+		if !strings.Contains(name, ": ") { // the same operation by another user
+			t.Errorf("no scenario has the operation %q", name)
+		}
 	}
 }
 
@@ -106,7 +117,11 @@ func randomSteps(seed uint64) (steps []modelStep) {
 	slices.Sort(names)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range modelSteps {
-		steps = append(steps, modelStep{names[r.IntN(len(names))], r.IntN(12), r.IntN(12)})
+		s := modelStep{names[r.IntN(len(names))], r.IntN(12), r.IntN(12)}
+		if slices.Contains(userOperations(), s.operation) && r.IntN(2) == 0 {
+			s.operation = pick(modelUsers(), r.Int()).title + ": " + s.operation
+		}
+		steps = append(steps, s)
 	}
 	return steps
 }
@@ -144,10 +159,10 @@ func runModel(t *testing.T, steps []modelStep) (story []string, failure error) {
 			if failure != nil {
 				return
 			}
-			m.title, m.asked, m.frozen = s.operation, nil, false
+			m.title, m.asked, m.frozen, m.actor = s.operation, nil, false, nil
 			err := operations[s.operation].run(m, s.a, s.b)
 			switch cluster.KindOf(err) {
-			case cluster.KindConflict, cluster.KindNotFound, cluster.KindInvalid, cluster.KindUnplaceable:
+			case cluster.KindConflict, cluster.KindNotFound, cluster.KindInvalid, cluster.KindUnplaceable, cluster.KindForbidden:
 				m.title, err = m.title+refusedMark+err.Error(), nil
 			}
 			story, failure = append(story, m.title), errors.Join(err, m.check())

@@ -154,7 +154,7 @@ func TestTheVolumeOfAnImageReplacesNoOtherData(t *testing.T) {
 			t.Fatal(err)
 		}
 		h.await("the app is gone", func() bool { _, err := h.server.Store.State().App("shop-db"); return err != nil })
-		h.createApp("shop-db")
+		h.apply("name: own\nservices: {db: {x-paas: {app: shop-db, code: push}}}")
 		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop-db"}})
 		if err != nil {
 			t.Fatal(err)

@@ -57,3 +57,16 @@ func TestTheSecretOfARemovedServiceNeedsAClusterRole(t *testing.T) {
 		}
 	})
 }
+
+func TestAFileTakesNoSecretFromAServiceThatItOmits(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const tool, db = "tool: {image: x, environment: {P: $SERVICE_PASSWORD_DB}}", "db: {image: x, environment: {P: $SERVICE_PASSWORD_DB}}"
+		h := newHost(t)
+		h.apply("services: {" + tool + "}")
+		h.wantPlan("services: {"+db+"}", "refusals", "app shop-tool of project shop has that secret, and is not in this file")
+		h.apply("services: {" + tool + ", " + db + "}")
+		if h.configOf("shop-db")["P"] != h.configOf("shop-tool")["P"] {
+			t.Error("the services of one file have different values")
+		}
+	})
+}

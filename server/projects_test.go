@@ -489,7 +489,7 @@ func TestProjectsNeedTheRoleInAllTheirApps(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.apply(plainShop)
-		h.createApp("mine")
+		h.apply("name: own\nservices: {x: {x-paas: {app: mine, code: push}}}")
 		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"mine"}})
 		if err != nil {
 			t.Fatal(err)
@@ -501,7 +501,8 @@ func TestProjectsNeedTheRoleInAllTheirApps(t *testing.T) {
 			"name: own\nservices: {x: {image: x, x-paas: {app: mine, links: {shop-web: URL}}}}",
 			"name: own\nservices: {x: {image: x, x-paas: {app: mine, tcp: [{port: 15000, allow: [192.0.2.1]}]}}}",
 		} {
-			if _, err := c.PrepareProject(t.Context(), h.translate(file), nil); err == nil || !strings.Contains(err.Error(), "permission denied") {
+			if _, err := c.PrepareProject(t.Context(), h.translate(file), nil); err == nil ||
+				!strings.Contains(err.Error(), "permission denied") && !namesARole.MatchString(err.Error()) {
 				t.Errorf("%s: %v", file, err)
 			}
 		}

@@ -9,21 +9,20 @@ import (
 	"paas/cluster"
 )
 
-// A new name needs the role that creates apps. Otherwise its taker would get the code and the secrets that others send
-// to that name.
+// A name that still leads to another app, or to its data, needs the role that creates apps. Its taker would get the
+// pushes and requests that were meant for that app.
 func (c RenameApp) authorize(p permission) error {
-	app := p.state.LookupApp(c.Name)
 	switch taken := p.state.LookupApp(c.To); {
-	case app == nil || c.To == c.Name || p.has(cluster.RoleDeveloper, ""):
+	case p.has(cluster.RoleDeveloper, ""):
 		return nil
 	case p.state.HasData(c.To) && (taken == nil || taken.Destroying):
 		return cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", c.Name).
 			Because("it would inherit the volumes or backups of a previous app %s", c.To).
-			WithHint("ask a user with the cluster-wide developer role")
-	case slices.Contains(app.FormerNames, c.To):
+			WithHint("choose another name, or ask a user with the cluster-wide developer role")
+	case slices.Contains([]cluster.AppName{c.Name, c.To}, p.state.CurrentName(c.To)):
 		return nil
 	}
-	return refusedAs(p.needDeveloper(""), "app %s cannot take the new name %s", c.Name, c.To)
+	return refusedAs(p.needDeveloper(""), "app %s cannot take %s, which is a former name of another app", c.Name, c.To)
 }
 
 // The apps of a project share links, volumes and secrets, so a change of one needs the role in all.
