@@ -92,11 +92,15 @@ func applyApp(ctx context.Context, s *session, c change[appModel]) error {
 	if err != nil {
 		return err
 	}
+	s.remember(app)
 	s.created, c.planned.URL = true, types.StringValue(app.URL)
 	c.planned.Fingerprints = fingerprintsValue(nil)
 	for _, step := range []func(context.Context, *api.AppInfo, appModel, appModel) error{
 		s.removeSource, s.relink, s.resize, s.release, s.setSource, s.scale,
 	} {
+		if _, err := s.App(ctx, m.Name); err != nil { // the name may have passed on during a long step
+			return err
+		}
 		if err := step(ctx, app, old, m); err != nil {
 			return err
 		}
@@ -105,6 +109,7 @@ func applyApp(ctx context.Context, s *session, c change[appModel]) error {
 		return err
 	}
 	c.planned.Fingerprints = fingerprintsValue(newFingerprints(app, old, m))
+	s.retain(append(slices.Clone(m.Links), m.Name)...)
 	return nil
 }
 
@@ -134,7 +139,7 @@ func (s *session) relink(ctx context.Context, app *api.AppInfo, old, m appModel)
 			continue
 		}
 		to, err := s.find(ctx, name)
-		if errors.Is(err, errGone) {
+		if errors.Is(err, errGone) || errors.Is(err, errNameTaken) {
 			continue
 		} else if err != nil {
 			return err
@@ -159,7 +164,7 @@ func (s *session) relink(ctx context.Context, app *api.AppInfo, old, m appModel)
 }
 
 func readApp(ctx context.Context, s *session, m *appModel) error {
-	app, err := s.find(ctx, m.Name)
+	app, err := s.findOwn(ctx, m.Name)
 	if err != nil {
 		return err
 	}
@@ -176,6 +181,9 @@ func readApp(ctx context.Context, s *session, m *appModel) error {
 	m.refreshSource(app)
 	m.refreshVariables(app)
 	m.refreshProcesses(app)
+	for _, to := range m.Links {
+		_, _ = s.find(ctx, to) // only refreshes its identity; an apply that needs the app reports the error
+	}
 	m.Links = slices.DeleteFunc(m.Links, func(to cluster.AppName) bool { return !linked(app, to) })
 	return nil
 }

@@ -32,6 +32,17 @@ func newDomain() resource.Resource {
 }
 
 func applyDomain(ctx context.Context, s *session, c change[domainModel]) error {
+	_, err := s.App(ctx, c.planned.App)
+	if err == nil {
+		err = setDomain(ctx, s, c)
+	}
+	if err == nil {
+		s.retain(c.planned.App)
+	}
+	return err
+}
+
+func setDomain(ctx context.Context, s *session, c change[domainModel]) error {
 	m, old := *c.planned, value(c.old)
 	if c.old == nil {
 		return s.addDomain(ctx, m)

@@ -68,6 +68,7 @@ func applyLink(ctx context.Context, s *session, c change[linkModel]) error {
 			return err
 		}
 	}
+	s.retain(m.App, m.To)
 	return readLink(ctx, s, m)
 }
 
@@ -102,12 +103,12 @@ func linked(app *api.AppInfo, to cluster.AppName) bool {
 
 // link creates a link. It may take over the variable of a link to an obsolete app, but no other variable.
 func (s *session) link(ctx context.Context, app *api.AppInfo, in api.CreateLink, obsolete ...cluster.AppName) error {
+	to, err := s.App(ctx, in.To)
+	if err != nil {
+		return err
+	}
 	variable := in.Variable
 	if variable == "" && obsolete != nil {
-		to, err := s.App(ctx, in.To)
-		if err != nil {
-			return err
-		}
 		if recipe, err := services.Find(value(to.Service).Kind); err == nil { // an app's variable has the app's name
 			variable = recipe.Variable
 		}

@@ -87,7 +87,7 @@ func (r *paasResource[M]) Create(ctx context.Context, req resource.CreateRequest
 	c := change[M]{planned: new(M)}
 	resp.Diagnostics.Append(req.Config.Get(ctx, &c.config)...)
 	resp.Diagnostics.Append(req.Plan.Get(ctx, c.planned)...)
-	r.run(ctx, &resp.Diagnostics, func(ctx context.Context, s *session) error {
+	r.run(ctx, &resp.Diagnostics, resp.Private, func(ctx context.Context, s *session) error {
 		err := r.apply(ctx, s, c)
 		if err == nil || s.created {
 			resp.Diagnostics.Append(resp.State.Set(ctx, c.planned)...)
@@ -102,7 +102,7 @@ func (r *paasResource[M]) Update(ctx context.Context, req resource.UpdateRequest
 	resp.Diagnostics.Append(req.State.Get(ctx, &c.old)...)
 	resp.Diagnostics.Append(req.Config.Get(ctx, &c.config)...)
 	resp.Diagnostics.Append(req.Plan.Get(ctx, c.planned)...)
-	r.run(ctx, &resp.Diagnostics, func(ctx context.Context, s *session) error {
+	r.run(ctx, &resp.Diagnostics, resp.Private, func(ctx context.Context, s *session) error {
 		err := r.apply(ctx, s, c)
 		if err == nil {
 			resp.Diagnostics.Append(resp.State.Set(ctx, c.planned)...)
@@ -114,7 +114,7 @@ func (r *paasResource[M]) Update(ctx context.Context, req resource.UpdateRequest
 func (r *paasResource[M]) Read(ctx context.Context, req resource.ReadRequest, resp *resource.ReadResponse) {
 	var m M
 	resp.Diagnostics.Append(req.State.Get(ctx, &m)...)
-	r.run(ctx, &resp.Diagnostics, func(ctx context.Context, s *session) error {
+	r.run(ctx, &resp.Diagnostics, resp.Private, func(ctx context.Context, s *session) error {
 		err := r.read(ctx, s, &m)
 		if errors.Is(err, errGone) {
 			resp.State.RemoveResource(ctx)
@@ -129,8 +129,8 @@ func (r *paasResource[M]) Read(ctx context.Context, req resource.ReadRequest, re
 func (r *paasResource[M]) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {
 	var m M
 	resp.Diagnostics.Append(req.State.Get(ctx, &m)...)
-	r.run(ctx, &resp.Diagnostics, func(ctx context.Context, s *session) error {
-		if err := r.delete(ctx, s, m); !errors.Is(err, errGone) {
+	r.run(ctx, &resp.Diagnostics, resp.Private, func(ctx context.Context, s *session) error {
+		if err := r.delete(ctx, s, m); !errors.Is(err, errGone) && !errors.Is(err, errNameTaken) {
 			return err
 		}
 		return nil
@@ -153,7 +153,8 @@ func (r *paasResource[M]) ImportState(ctx context.Context, req resource.ImportSt
 }
 
 // run performs an operation, unless its input has errors.
-func (r *paasResource[M]) run(ctx context.Context, diags *diag.Diagnostics, operation func(context.Context, *session) error) {
+func (r *paasResource[M]) run(ctx context.Context, diags *diag.Diagnostics, private privateState,
+	operation func(context.Context, *session) error) {
 	if diags.HasError() {
 		return
 	}
@@ -165,7 +166,12 @@ func (r *paasResource[M]) run(ctx context.Context, diags *diag.Diagnostics, oper
 	ctx, cancel := context.WithTimeout(ctx, operationTime)
 	defer cancel()
 	s := &session{Client: r.client, diags: diags}
-	report(diags, operation(ctx, s), s.log...)
+	if report(diags, s.loadIdentities(ctx, private)) {
+		return
+	}
+	err := operation(ctx, s)
+	report(diags, err, s.log...)
+	s.saveIdentities(ctx, private)
 }
 
 // report adds err to diags, followed by details. It reports whether there was an error.

@@ -87,6 +87,7 @@ func applyService(ctx context.Context, s *session, c change[serviceModel]) (err 
 		return err
 	}
 	m.Version, m.Plan = live.Version, live.Plan
+	s.retain(m.Name)
 	return nil
 }
 
@@ -118,7 +119,7 @@ func (s *session) updateService(ctx context.Context, old, m serviceModel) error 
 }
 
 func readService(ctx context.Context, s *session, m *serviceModel) error {
-	app, err := s.find(ctx, m.Name)
+	app, err := s.findOwn(ctx, m.Name)
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -19,6 +18,8 @@ type session struct {
 	log []string
 	// created is set when a new object exists, although its creation may still fail.
 	created bool
+	// identities has the app that each name in the resource's state stands for.
+	identities map[cluster.AppName]appIdentity
 }
 
 // maxLogLines limits the build output in an error.
@@ -47,39 +48,25 @@ func (s *session) await(ctx context.Context, change func() (*api.DeployResult, e
 	return s.WatchDeployment(ctx, result.App, result.Deployment, s.progress)
 }
 
-// find returns an app or database by its current or a former name, so that a rename is drift and not a loss.
-func (s *session) find(ctx context.Context, name cluster.AppName) (*api.AppInfo, error) {
-	if err := name.Validate(); err != nil {
-		return nil, err
-	}
-	app, err := s.App(ctx, name)
-	if cluster.KindOf(err) != cluster.KindNotFound {
-		return app, err
-	}
-	all, err := s.Apps(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, a := range all {
-		if slices.Contains(a.FormerNames, name) {
-			return s.App(ctx, a.Name)
-		}
-	}
-	return nil, fmt.Errorf("app %s: %w", name, errGone)
-}
-
 // rename gives the app that was called old a name, and returns it.
 func (s *session) rename(ctx context.Context, old, name cluster.AppName) (*api.AppInfo, error) {
 	app, err := s.find(ctx, old)
 	if err != nil || app.Name == name {
 		return app, err
 	}
-	return s.RenameApp(ctx, app.Name, api.RenameApp{Name: name})
+	if app, err = s.RenameApp(ctx, app.Name, api.RenameApp{Name: name}); err == nil {
+		s.remember(app)
+	}
+	return app, err
 }
 
 // destroy destroys an app or database, and warns of the volumes that stay. It does not follow a rename.
 func (s *session) destroy(ctx context.Context, name cluster.AppName) error {
-	if err := s.DestroyApp(ctx, name, name); cluster.KindOf(err) == cluster.KindNotFound {
+	_, err := s.App(ctx, name)
+	if err == nil {
+		err = s.DestroyApp(ctx, name, name)
+	}
+	if cluster.KindOf(err) == cluster.KindNotFound {
 		return errGone
 	} else if err != nil {
 		return err
