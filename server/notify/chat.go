@@ -3,6 +3,8 @@ package notify
 import (
 	"fmt"
 	"strings"
+
+	"paas/cluster"
 )
 
 const (
@@ -31,10 +33,30 @@ func (n *Notification) chatLines(escape func(string) string) []string {
 	return append(lines, n.footer())
 }
 
-// slackMessage escapes the text, so that Slack does not read a summary as a link or a channel mention.
 func (n *Notification) slackMessage() map[string]string {
-	escape := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
-	return map[string]string{"text": strings.Join(n.chatLines(escape), "\n")}
+	return map[string]string{"text": strings.Join(n.chatLines(escapeChat), "\n")}
+}
+
+var (
+	// atSignRE matches the middle of an email address or an image reference, or else an at sign alone.
+	atSignRE = cluster.Pattern(`[A-Za-z0-9]@[A-Za-z0-9-]+[.:]|@`)
+	// linkTargetRE matches the joint between the text and the target of a Markdown link.
+	linkTargetRE = cluster.Pattern(`\]([^!-~\pL]*\()`)
+)
+
+// escapeChat keeps a line from mentioning anyone, and from hiding the target of a link. Discord and Mattermost accept
+// Slack's format, but also read Markdown and bare mentions. The three have no common escape, and may drop invisible
+// characters, so those signs become their full-width forms.
+func escapeChat(line string) string {
+	line = strings.Join(strings.Fields(line), " ") // a line of its own could define a link
+	line = atSignRE().ReplaceAllStringFunc(line, func(at string) string {
+		if at == "@" || strings.Contains(at, "@everyone") || strings.Contains(at, "@here") { // Discord finds these within words
+			return strings.Replace(at, "@", "＠", 1)
+		}
+		return at
+	})
+	line = linkTargetRE().ReplaceAllString(line, "］$1")
+	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(line)
 }
 
 // teamsMessage returns an Adaptive Card, the only body that a Teams workflow posts. A TextRun is not read as Markdown.
