@@ -49,7 +49,7 @@ var imports = map[string][]string{
 // without a row is free.
 var modules = map[string][]string{
 	"cluster":   {},
-	"identity":  {"golang.org/x/crypto/"},
+	"identity":  {"golang.org/x/crypto/", "golang.org/x/mod/semver"},
 	"issuance":  {"golang.org/x/net/", "github.com/miekg/dns"},
 	"scheduler": {},
 }

@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/mod/semver"
 
 	"paas/api"
 	"paas/cli/command"
@@ -15,6 +13,7 @@ import (
 	"paas/cli/dist"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/identity/release/version"
 )
 
 // Verb returns the command "paas cluster upgrade".
@@ -104,7 +103,7 @@ func start(ctx context.Context, in *command.Invocation) error {
 // confirmDowngrade asks before a node goes back to an earlier version, as it would with a stale copy of the latest release.
 // Nodes themselves refuse a version that cannot read the state.
 func confirmDowngrade(ctx context.Context, in *command.Invocation, plan *api.UpgradePlan) error {
-	i := slices.IndexFunc(plan.Nodes, func(n api.NodeUpgrade) bool { return older(plan.Version, n.Version) })
+	i := slices.IndexFunc(plan.Nodes, func(n api.NodeUpgrade) bool { return version.Older(plan.Version, n.Version) })
 	if i < 0 {
 		return nil
 	}
@@ -113,19 +112,6 @@ func confirmDowngrade(ctx context.Context, in *command.Invocation, plan *api.Upg
 		return nil
 	}
 	return in.Confirm(ctx, "Downgrade the cluster?")
-}
-
-// older reports whether version a has a lower number than b. It ignores suffixes, because "git describe" adds them to
-// later commits.
-func older(a, b string) bool {
-	number := func(version string) string {
-		version, _, _ = strings.Cut("v"+strings.TrimPrefix(version, "v"), "-")
-		if strings.Count(version, ".") != 2 { // a commit's hash
-			return ""
-		}
-		return semver.Canonical(version)
-	}
-	return number(a) != "" && number(b) != "" && semver.Compare(number(a), number(b)) < 0
 }
 
 func printNodes(o *display.Output, nodes []api.NodeUpgrade) {

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"paas/api/apitest"
 )
 
 // The files of a release reach the API unchanged, although the archive is larger than other forms may be.
@@ -38,6 +40,18 @@ func TestUpgradeUploadsARelease(t *testing.T) {
 		s.checkAccessibility("the plan of an upgrade")
 		if got := upload("Upload and start", file, "[type=file]"); !strings.Contains(got, want) {
 			t.Errorf("after the upload of %s, the page lacks %q: %s", file, want, got)
+		}
+	}
+	_ = s.Update(func(d *apitest.Data) error { d.Nodes[0].Version = "1.2.0"; return nil })
+	for change, want := range map[string]string{"required = false": "downgrade was not confirmed", "checked = true": "has started"} {
+		s.open("/upgrade", "light", 1280)
+		if got := upload("Review plan", "sums", "[name=sums]", "[name=signature]"); !strings.Contains(got, "1.1.0 is older than 1.2.0") {
+			t.Errorf("the plan does not warn of the downgrade: %s", got)
+		}
+		s.checkAccessibility("the plan of a downgrade")
+		evaluate[bool](s, `document.querySelector("[name=downgrade]").`+change)
+		if got := upload("Upload and start", "archive", "[type=file]"); !strings.Contains(got, want) {
+			t.Errorf("with %s, the page lacks %q: %s", change, want, got)
 		}
 	}
 }

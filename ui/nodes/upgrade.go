@@ -8,7 +8,9 @@ import (
 	"mime/multipart"
 
 	"paas/api"
+	"paas/cluster"
 	"paas/identity/release"
+	"paas/identity/release/version"
 	"paas/ui/health"
 	"paas/ui/web"
 )
@@ -26,6 +28,33 @@ type upgradePage struct {
 func (*upgradePage) Condition(state string) health.Condition {
 	return cmp.Or(map[string]health.Condition{api.NodeUpgradeDone: health.Healthy, api.NodeUpgradeRestarting: health.Changing,
 		api.NodeUpgradeDown: health.Broken}[state], health.Off)
+}
+
+// NewerNode returns a node for which the plan is a downgrade, or nil.
+func (p *upgradePage) NewerNode() *api.NodeUpgrade {
+	for _, n := range p.Plan.Nodes {
+		if version.Older(p.Plan.Version, n.Version) {
+			return &n
+		}
+	}
+	return nil
+}
+
+// confirmDowngrade requires the ticked checkbox as the next part of the form, if the release is older than a node's.
+func confirmDowngrade(ctx context.Context, v *web.Visit, signed api.SignedRelease, parts *multipart.Reader) error {
+	plan, err := v.API.PlanClusterUpgrade(ctx, signed)
+	if err != nil {
+		return err
+	}
+	n := (&upgradePage{Plan: plan}).NewerNode()
+	if n == nil {
+		return nil
+	}
+	if part, err := parts.NextPart(); err == nil && part.FormName() == "downgrade" {
+		return nil
+	}
+	return cluster.Invalid("confirm", "the downgrade was not confirmed").
+		Because("%s is older than %s, which node %s runs", plan.Version, n.Version, n.Name).WithHint("review the plan again")
 }
 
 func upgradeView(v *web.Visit, p *upgradePage) *web.View {
@@ -77,6 +106,9 @@ func planUpgrade(ctx context.Context, v *web.Visit, parts *multipart.Reader) (*w
 func startUpgrade(ctx context.Context, v *web.Visit, parts *multipart.Reader) (*web.View, error) {
 	signed, err := readRelease(parts)
 	if err != nil {
+		return nil, err
+	}
+	if err := confirmDowngrade(ctx, v, signed, parts); err != nil {
 		return nil, err
 	}
 	for {

@@ -1,0 +1,2 @@
+// Package version orders the versions of paas.
+package version
