@@ -13,7 +13,7 @@ import (
 
 var (
 	// blockLine is a command in a block of a document: behind a prompt, or alone.
-	blockLine = regexp.MustCompile(`(?m)^ {4,7}(?:\$ |h\d# )?((?:.*&& )?paas [^=].*)$`)
+	blockLine = regexp.MustCompile(`(?m)^ {4,7}(?:\$ |h\d# )?(?:PAAS_JOIN=\S+ )?((?:.*&& )?paas [^=].*)$`)
 	// span is a command in the text.
 	span = regexp.MustCompile("`(paas [^`]*)`")
 )

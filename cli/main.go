@@ -26,6 +26,7 @@ func runProgram(p *command.Program, args []string, stdin io.Reader, stdout, stde
 	}
 	p.Stdin, p.Out, p.Env, p.Root = stdin, display.NewOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
 	p.Version, p.ReleaseKey, p.ReleaseURL = version, releaseKey, cmp.Or(p.Env("PAAS_RELEASE_URL"), releaseURL)
+	command.HideSecretArguments(p.Root, args)
 	var words []string
 	if len(args) > 1 {
 		words = args[1:]

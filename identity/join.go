@@ -71,7 +71,7 @@ func ParseJoinString(text string) (JoinString, error) {
 	text = strings.TrimSpace(text)
 	bad := func(why string) (JoinString, error) {
 		return JoinString{}, cluster.Invalid("join", "the join token is malformed").Because("%s", why).
-			WithHint("copy the whole token, in quotes: --join 'paas://…'\nor create a new one on a server: paas join create")
+			WithHint("copy the whole token, in quotes: PAAS_JOIN='paas://…'\nor create a new one on a server: paas join create")
 	}
 	rest, ok := strings.CutPrefix(text, joinScheme)
 	if !ok || len(text) > maxJoinText {

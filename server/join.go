@@ -107,7 +107,7 @@ func (l layout) settled() error {
 		return fmt.Errorf("inspect data directory: %w", err)
 	}
 	return cluster.Conflict("join_unfinished", "the server cannot start yet").Because("%s has an unfinished attempt to join a cluster", l.dir).
-		WithHint("run the join command again: paas server --join 'paas://…'\n" +
+		WithHint("run the join command again: PAAS_JOIN='paas://…' paas server\n" +
 			"or use an empty directory to create a new cluster: --data DIR")
 }
 

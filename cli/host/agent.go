@@ -240,8 +240,8 @@ func joinAgent(ctx context.Context, in *command.Invocation, s agentSettings) (*a
 	m, err := agent.LoadMembership(s.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, cluster.Invalid("join", "the agent cannot start").Because("the data directory %s has not joined a cluster", s.dir).
-			WithHint("create a join token: paas join create\nthen start the agent with it: paas agent --data " +
-				display.ShellWord(s.dir) + " --join 'paas://…'")
+			WithHint("create a join token: paas join create\nthen start the agent with it: PAAS_JOIN='paas://…' paas agent --data " +
+				display.ShellWord(s.dir))
 	}
 	if err != nil {
 		return nil, err

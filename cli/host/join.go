@@ -53,7 +53,7 @@ func createJoin(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(made)
 	}
-	in.Out.Notef("Join token %s admits one node as %s until %s. It will not be shown again. On the new host, run:\n%s\n",
+	in.Out.Notef("Join token %s admits one node as %s until %s. It will not be shown again. On the new host, run as root:\n%s\n",
 		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime),
 		in.Out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
@@ -68,9 +68,10 @@ func joinAs(j *cluster.Join) string {
 	return "agent"
 }
 
-// joinCommand is what is typed on the host that joins; text is the string, quoted.
-func joinCommand(j *cluster.Join, text string) string {
-	return "paas " + joinAs(j) + " --data /var/lib/paas --advertise IP --zone ZONE --join " + text
+// joinCommand returns the command for the host that joins. The quoted token is not an argument, which other users of
+// that host could read.
+func joinCommand(j *cluster.Join, token string) string {
+	return "PAAS_JOIN=" + token + " paas " + joinAs(j) + " --data /var/lib/paas --advertise IP --zone ZONE"
 }
 
 func listJoins(ctx context.Context, in *command.Invocation) error {

@@ -42,7 +42,7 @@ func needsJoin(in *command.Invocation, j *identity.JoinString, dir string, role 
 	n, err := loadNode(dir)
 	begun, settled := present(filepath.Join(dir, "join.key")), present(filepath.Join(dir, "cluster.cbor"))
 	elsewhere := cluster.Conflict("joined", "cannot join the cluster").
-		WithHint("specify an empty directory: --data DIR\nor omit --join to start with the existing state")
+		WithHint("specify an empty directory: --data DIR\nor omit the join token to start with the existing state")
 	switch {
 	case begun:
 		return true, nil // it goes on where it was cut off
@@ -62,7 +62,7 @@ func needsJoin(in *command.Invocation, j *identity.JoinString, dir string, role 
 			Because("its certificate expired at %s, while it was offline", n.NotAfter().UTC().Format(time.RFC3339)).
 			WithHint("rejoin with an empty directory (--data DIR), and remove the old node: paas nodes remove NODE")
 	}
-	in.Out.Notef("This host has already joined as node %s; --join is no longer needed.\n"+
+	in.Out.Notef("This host has already joined as node %s; the join token is no longer needed.\n"+
 		"If the node was removed, empty its data directory to rejoin: %s\n", n.ID, format.OneLine(dir))
 	return false, nil
 }

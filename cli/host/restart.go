@@ -163,7 +163,7 @@ func (l *lifecycle) execStaged() error {
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool {
 		return strings.HasPrefix(v, "LISTEN_") || strings.HasPrefix(v, portsVariable+"=")
 	})
-	err := syscall.Exec(l.upgrader.Staged(), os.Args, append(env, l.ports.passOn()))
+	err := syscall.Exec(l.upgrader.Staged(), command.WithoutSecretFlags(os.Args), append(env, l.ports.passOn()))
 	return fmt.Errorf("run %s: %w", l.upgrader.Staged(), err)
 }
 

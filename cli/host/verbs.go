@@ -99,7 +99,7 @@ func ServerVerb() *command.Verb {
 			http3Flag(),
 		}, slices.Concat(RestoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
 		Examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
-			"paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b --join 'paas://…'"}}
+			"PAAS_JOIN='paas://…' paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b"}}
 }
 
 // AgentVerb returns the command "paas agent".
@@ -130,6 +130,6 @@ func AgentVerb() *command.Verb {
 			&cli.StringFlag{Name: "offer",
 				Usage: "`PORTS`: additional TCP ports on this host that apps may reach, comma-separated"},
 		}, append(shareFlags(), logFlags("info")...)...),
-		Examples: []string{"paas agent --data /var/lib/paas --advertise 192.0.2.20 --zone b --join 'paas://…'",
+		Examples: []string{"PAAS_JOIN='paas://…' paas agent --data /var/lib/paas --advertise 192.0.2.20 --zone b",
 			"paas agent --data /var/lib/paas --router --label disk=ssd"}}
 }

@@ -54,7 +54,7 @@ func telemetryFlag() cli.Flag {
 // joinFlag is that of the verbs that make a host join.
 func joinFlag() cli.Flag {
 	return &cli.StringFlag{Name: "join",
-		Usage:   "`TOKEN`: join token from paas join create, used on first start",
+		Usage:   "`TOKEN`: join token for the first start; prefer the variable, which other users cannot see",
 		EnvVars: []string{"PAAS_JOIN"}}
 }
 

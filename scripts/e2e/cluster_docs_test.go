@@ -36,6 +36,7 @@ func clusterDocument(t *testing.T) (tour, rest string) {
 }
 
 func startsHost(line string) bool {
+	line = strings.TrimPrefix(line, "PAAS_JOIN='paas://…' ")
 	return strings.HasPrefix(line, "paas server ") || strings.HasPrefix(line, "paas agent ")
 }
 
@@ -120,6 +121,8 @@ func (f *tourist) take(s step) {
 		f.off = append(f.off, s.prompt)
 	case words[0] == "curl":
 		f.ask(words[len(words)-1], s.shown)
+	case strings.HasPrefix(s.line, "PAAS_JOIN="):
+		f.begin(append(words[2:], "--join", "TOKEN"), s.shown)
 	case startsHost(s.line):
 		f.begin(words[1:], s.shown)
 	case strings.HasPrefix(s.line, "paas cluster recover "):

@@ -32,7 +32,7 @@ func showJoins(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return v.ClusterView("join", "Add a node", "/cluster").With("paas join create --role agent", p), err
 }
 
-// createJoin shows the command for the new host once.
+// createJoin shows the command for the new host once. The token is not an argument of sudo, which other users could read.
 func createJoin(ctx context.Context, v *web.Visit) (*web.View, error) {
 	f := v.Form()
 	in := api.CreateJoin{Role: identity.RoleAgent, TTL: f.Duration("ttl", "Valid for")}
@@ -51,7 +51,7 @@ func createJoin(ctx context.Context, v *web.Visit) (*web.View, error) {
 		Line: fmt.Sprintf("The host needs Linux with systemd, and the paas program of version %s. The token admits 1 node, within %s.",
 			v.Status.Version, humanize.Span(made.ExpiresAt.Sub(v.Now).Round(time.Minute))),
 		Values: []web.Value{{ID: "install", Title: "Command", Once: true,
-			Text: fmt.Sprintf("sudo PAAS_JOIN=%s paas install --join %s --zone %s", token, in.Role, zone)}},
+			Text: fmt.Sprintf("PAAS_JOIN=%s sudo --preserve-env=PAAS_JOIN paas install --join %s --zone %s", token, in.Role, zone)}},
 		Links: []web.Link{{Address: "/cluster", Name: "Watch it join"}}}, "paas join create --role "+in.Role.String()), nil
 }
 
