@@ -13,6 +13,9 @@ import (
 	"paas/cluster"
 )
 
+// wordBytes estimates the memory for a word of a command with secrets, which can become a variable.
+const wordBytes = 100
+
 // word is an argument of a command, with the origins of its text.
 type word []span
 
@@ -35,6 +38,9 @@ func (l *loader) deferCommand(split splitter) interpolation.Cast {
 			return text, nil
 		}
 		if handles[marked] == "" {
+			if !l.budget.expand(wordBytes * len(strings.Fields(marked))) {
+				return nil, l.budget.err
+			}
 			words, err := l.tracer.split(marked, split)
 			if err != nil {
 				return `"`, nil // compose-go reports this invalid line, unless another file overrides it
@@ -96,24 +102,36 @@ func (s *service) hide(command []string) (hidden []string) {
 // hideWord replaces the generated values and the named secrets of a word, and then all other text with a secret origin.
 func (s *service) hideWord(w word, named []origin) string {
 	text := joinSpans(w)
-	whole := s.wholeValues(text, named)
+	if len(w) == 1 && len(named) == 0 && cluster.References(text) == nil {
+		return s.hideSpan(w[0])
+	}
+	whole := newTracer()
+	var pairs []string
+	for _, o := range s.wholeValues(text, named) {
+		pairs = append(pairs, o.value, whole.mark(o))
+	}
 	var b strings.Builder
-	at, end := 0, 0
-	for _, part := range w {
-		for end += len(part.text); at < end; {
-			start, found := at, -1
-			for ; at < end; at++ {
-				if found = slices.IndexFunc(whole, func(o origin) bool { return strings.HasPrefix(text[at:], o.value) }); found >= 0 {
-					break
-				}
-			}
-			if b.WriteString(s.hideSpan(span{text[start:at], part.origin})); found >= 0 {
-				b.WriteString(cluster.Reference(whole[found].name))
-				at += len(whole[found].value)
-			}
+	w = slices.Clone(w)
+	for _, piece := range whole.spans(strings.NewReplacer(pairs...).Replace(text), origin{}) {
+		var head word
+		if head, w = w.cut(len(piece.text)); piece.name != "" {
+			b.WriteString(cluster.Reference(piece.name))
+			continue
+		}
+		for _, part := range head {
+			b.WriteString(s.hideSpan(part))
 		}
 	}
 	return b.String()
+}
+
+// cut divides w after n bytes. It changes w.
+func (w word) cut(n int) (head, rest word) {
+	for ; n > len(w[0].text); w = w[1:] {
+		head, n = append(head, w[0]), n-len(w[0].text)
+	}
+	head, w[0].text = append(head, span{w[0].text[:n], w[0].origin}), w[0].text[n:]
+	return head, w
 }
 
 // wholeValues returns the generated values and named secrets in text, under their names in the service's environment.
