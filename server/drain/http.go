@@ -32,6 +32,9 @@ type httpTarget struct {
 	literal *url.URL
 	format  format
 	client  *http.Client
+	// quotes shows the start of response bodies. Only an owner's drain does, or any developer could read the services of
+	// the private network with one.
+	quotes bool
 }
 
 // format describes one of the protocols over HTTP.
@@ -48,7 +51,7 @@ type format struct {
 }
 
 func newHTTPTarget(t *cluster.DrainTarget, end *cluster.DrainEnd, g outgoing.Guard, trust *tls.Config) *httpTarget {
-	return &httpTarget{config: t, url: end.URL, literal: end.Literal, format: formatOf(end.Protocol), client: &http.Client{
+	return &httpTarget{config: t, url: end.URL, literal: end.Literal, format: formatOf(end.Protocol), quotes: g.Inside, client: &http.Client{
 		Transport: g.Transport(&http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: dialTimeout, ForceAttemptHTTP2: true,
 			MaxIdleConnsPerHost: 1, IdleConnTimeout: 90 * time.Second, DisableCompression: true}, dialTimeout),
 		// A redirect could send the logs and credentials anywhere.
@@ -116,8 +119,10 @@ func (h *httpTarget) post(ctx context.Context, to *url.URL, p Payload) (string, 
 	if err != nil && resp.StatusCode/100 == 2 {
 		return "", fmt.Errorf("read the destination's response: %w", err)
 	}
-	status := "HTTP " + strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode)
-	answer := strings.TrimSuffix(status+": "+outgoing.Excerpt(string(body)), ": ")
+	answer := "HTTP " + strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode)
+	if h.quotes {
+		answer = strings.TrimSuffix(answer+": "+outgoing.Excerpt(string(body)), ": ")
+	}
 	if no := responseError(resp, answer); no != nil {
 		no.Suspect = no.status == http.StatusInternalServerError && !h.format.retriesAll
 		return "", no

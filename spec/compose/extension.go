@@ -108,7 +108,7 @@ func decode(value, into any) error {
 		err = decodeJSON(data, into)
 	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("%s cannot be a %s", cmp.Or(wrong.Field, "it"), wrong.Value).WithHint("see the keys: paas help x-paas")
+		return invalid("%s cannot be of type %s", cmp.Or(wrong.Field, "it"), wrong.Value).WithHint("see the keys: paas help x-paas")
 	} else if err != nil {
 		return invalid("%s", strings.Replace(err.Error(), "json: unknown field", "unknown key", 1)).WithHint("see the keys: paas help x-paas")
 	}
