@@ -186,7 +186,7 @@ func (r *CIRule) Overlaps(other *CIRule) bool {
 			return false
 		}
 	}
-	return r.Issuer == other.Issuer
+	return r.Issuer == other.Issuer && r.RepositoryClaim() == other.RepositoryClaim() // no issuer sends both
 }
 
 // claimIncludes reports whether the claim pattern wide matches all values that narrow matches.

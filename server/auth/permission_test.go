@@ -22,6 +22,7 @@ func TestACIRuleCannotOverlapAnotherUsers(t *testing.T) {
 		"repository_id=7 ref=refs/heads/release-2": true,
 		"repository_id=7 ref=refs/heads/main":      false,
 		"repository_id=7 ref=refs/tags/*":          false,
+		"project_id=7":                             false,
 		"repository_id=70":                         false,
 	} {
 		rule := cluster.Token{Name: claims, User: "vera", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog"},

@@ -65,7 +65,8 @@ func (p permission) checkOverlap(t *cluster.Token, now time.Time) error {
 		return nil
 	}
 	for other := range p.state.Tokens() {
-		if other.CI == nil || other.User == t.User || other.Expired(now) || !t.CI.Overlaps(other.CI) {
+		if other.CI == nil || other.User == t.User || other.Expired(now) || !t.CI.Overlaps(other.CI) ||
+			p.state.RightsOf(other).Highest() == cluster.RoleNone {
 			continue
 		}
 		refused := cluster.Conflict("ci_rule", "CI rule %s was not created", t.Name)
