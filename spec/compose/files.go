@@ -35,7 +35,9 @@ func (l *loader) findReadable() {
 	if contains(dir, realPath(l.root)) && dir != filepath.Dir(dir) && (l.Home == "" || !contains(dir, realPath(l.Home))) {
 		l.readable = []string{dir}
 	}
-	for _, path := range slices.Concat([]string{l.root}, l.Files, l.EnvFiles, l.AllowRead) {
+	// An env file in the project may be a link that came with it, so its name does not allow its target.
+	named := slices.DeleteFunc(slices.Clone(l.EnvFiles), func(path string) bool { return contains(l.root, resolve(l.Dir, path)) })
+	for _, path := range slices.Concat([]string{l.root}, l.Files, named, l.AllowRead) {
 		if path != "" { // an unset variable of a script allows nothing
 			l.readable = append(l.readable, realPath(resolve(l.Dir, path)))
 		}

@@ -229,6 +229,7 @@ func (l *loader) visit(path, use string, in scope) error {
 		return err
 	}
 	l.listFile("", path, use)
+	l.findSecretSources(d)
 	return l.follow(d, in)
 }
 
