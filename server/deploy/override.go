@@ -65,7 +65,7 @@ func (j Job) withOverride(st *cluster.State, app *cluster.App) (Job, error) {
 		}
 	}
 	if app.IsReview() {
-		o.Declaration = reviewDeclaration(st.ParentRelease(app))
+		o.Declaration = reviewDeclaration(st, app)
 	}
 	if o.Declaration != nil {
 		service := *cmp.Or(o.Build, &builder.Service{})

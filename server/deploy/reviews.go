@@ -39,9 +39,11 @@ func (d *Deployer) setReviewVariables(ctx context.Context, app *cluster.App, env
 	return d.Store.State().App(app.Name)
 }
 
-// reviewDeclaration returns the declaration for a review app, or nil unless parent is a release of a Compose service. It
-// omits what refers to the parent's variables, files and volumes.
-func reviewDeclaration(parent *cluster.Release) *cluster.Declaration {
+// reviewDeclaration returns the declaration for a review app, or nil unless its parent is a Compose service. It omits
+// what refers to the parent's variables, files and volumes. A fork gets no commands either, because they can contain
+// literal passwords.
+func reviewDeclaration(st *cluster.State, app *cluster.App) *cluster.Declaration {
+	parent := st.ParentRelease(app)
 	if parent == nil || parent.Declaration == nil {
 		return nil
 	}
@@ -50,8 +52,16 @@ func reviewDeclaration(parent *cluster.Release) *cluster.Declaration {
 		if p.Container != nil {
 			p.Container = new(*p.Container)
 			p.Container.ReadOnlyMounts, p.Container.SeededMounts = nil, nil
-			d.Processes[t] = p
 		}
+		if !app.Child.Trusted {
+			if p.Command, p.KeepEntrypoint = nil, false; len(p.Check.Command) > 0 {
+				p.Check = cluster.Check{Kind: cluster.CheckImage}
+			}
+		}
+		d.Processes[t] = p
+	}
+	if !app.Child.Trusted {
+		delete(d.Processes, cluster.ProcessRelease)
 	}
 	return d
 }
@@ -60,7 +70,7 @@ func reviewDeclaration(parent *cluster.Release) *cluster.Declaration {
 // it would run with a password that anyone can guess.
 func checkReviewService(st *cluster.State, app *cluster.App) error {
 	parent := st.ParentRelease(app)
-	if parent == nil || parent.Declaration == nil {
+	if parent == nil || parent.Declaration == nil || !app.Child.Trusted {
 		return nil
 	}
 	for _, t := range slices.Sorted(maps.Keys(parent.Declaration.Processes)) {

@@ -119,6 +119,13 @@ func (m *Manager) ApproveReview(ctx context.Context, name cluster.AppName, in ap
 	if len(in.Commit) < 7 || cluster.ValidateCommit(in.Commit) != nil {
 		return nil, cluster.Invalid("commit", "the commit is not a hash").WithHint("list the commits: paas reviews -a " + string(name))
 	}
+	// Older servers cannot tell an unverified author from a fork, whose approval replaces the review app and its data.
+	st := m.Store.State()
+	if app := st.ReviewApp(name, in.ID); app != nil && app.Child.Trusted && st.Settings().FeatureLevel < cluster.LevelReviewAuthors {
+		return nil, cluster.Conflict("upgrade", "the commit was not approved").
+			Because("until all servers are upgraded, that would replace %s and its databases", app.Name).
+			WithHint("finish the upgrade, or destroy the review app first; see: paas reviews -a " + string(name))
+	}
 	return m.change(ctx, command.ChangeReview{App: name, ID: in.ID, Action: command.ReviewApprove, Commit: in.Commit})
 }
 
