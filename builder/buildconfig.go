@@ -102,10 +102,8 @@ func (j *job) engineArgs(kind Engine, own map[string]string) (map[string]string,
 			return nil, err.WithHint("remove it from the build arguments, or remove its ARG instruction from the Dockerfile")
 		}
 		args[name] = own[name]
-		if credentialRE().MatchString(name) && !detect.Public(name) {
-			j.masker.AddPassword(own[name])
-		}
 	}
+	maskCredentials(j.masker, args)
 	if kind == EngineBuildKit {
 		args[cacheSpaceArg] = cacheSpace(j.b.Endpoint().Password, j.req.Key)
 		args[configVersionArg] = j.cacheKey("config version", cachekey.Config)
@@ -138,6 +136,15 @@ func maskValues[V ~string](m *mask.Masker, values map[string]V) {
 	for name, value := range values {
 		if !detect.Public(name) {
 			m.Add(string(value))
+		}
+	}
+}
+
+// maskCredentials adds the arguments to m whose names say that they are credentials.
+func maskCredentials(m *mask.Masker, args map[string]string) {
+	for name, value := range args {
+		if credentialRE().MatchString(name) && !detect.Public(name) {
+			m.AddPassword(value)
 		}
 	}
 }

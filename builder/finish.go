@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/builder/detect"
+	"paas/builder/mask"
 	"paas/builder/plain"
 	"paas/builder/recipe"
 	"paas/cluster"
@@ -27,8 +28,10 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 		DeployBranch: s.Manifest.DeployBranch, GitRetentionDays: s.Manifest.GitRetentionDays,
 		Phases: j.phases,
 	}
+	var credentials mask.Masker // FROM may use an argument, but most of those are just the name of an image
+	maskCredentials(&credentials, j.config().args(s.Manifest.Build.Args, j.use.Args))
 	for _, base := range j.bases {
-		base.Name = j.masker.Replace(base.Name) // FROM may use an argument
+		base.Name = credentials.Replace(base.Name)
 		res.Bases = append(res.Bases, base)
 	}
 	var err error

@@ -4,6 +4,8 @@ package builder
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -230,5 +232,28 @@ func TestDockerFailuresAndLogsMaskVariablesAndArguments(t *testing.T) {
 				t.Errorf("%s, %s: %v\n%s", engine, req.App, err, &log)
 			}
 		}
+	}
+}
+
+func TestDockerRecordedBasesMaskOnlyCredentials(t *testing.T) {
+	h := newHarness(t, nil)
+	for name, want := range map[string]string{"BASE": "busybox:latest", "TOKEN": "••••••"} {
+		res, err := h.Build(t.Context(), Request{App: "blog", Dir: dockerfileTree(t, "ARG "+name+"\nFROM $"+name+"\n"),
+			Service: &Service{Dockerfile: "Dockerfile", Args: map[string]string{name: "busybox:latest"}}})
+		if err != nil || res.Bases[0].Name != want {
+			t.Errorf("%s: got %+v, %v", name, res, err)
+		}
+	}
+}
+
+func TestDockerCopyFromARefusedRegistryIsNotUsed(t *testing.T) {
+	p := newPuller(t)
+	ref, digest := p.push("app:1", "one")
+	p.succeeds(Request{App: "prod", Image: ref})
+	refuse := func(context.Context, string) error { return errors.New("it is on the server") }
+	for _, req := range []Request{{Image: ref}, {Image: p.registry.Host + "/app@" + digest},
+		{Dir: dockerfileTree(t, "FROM "+ref+"\n")}, {Dir: dockerfileTree(t, "FROM scratch\nCOPY --from="+ref+" / /\n")}} {
+		req.App, req.CheckRegistry = "blog", refuse
+		p.fails(req, "an owner can allow it")
 	}
 }
