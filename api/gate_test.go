@@ -318,6 +318,10 @@ func TestGitSendsTheTokenAsPassword(t *testing.T) {
 	if res, _ := s.ask(t, "GET", "/git/blog.git/info/refs?service=git-upload-pack", "", "", "", basic("read")); res.StatusCode != 200 {
 		t.Errorf("fetch as read: got %d, want 200", res.StatusCode)
 	}
+	res, body := s.ask(t, "GET", path, "", "", "", basic("read"), func(r *http.Request) { r.Header.Set("User-Agent", "git/2.39.5") })
+	if !strings.HasPrefix(res.Header.Get("Content-Type"), "text/plain") || !strings.Contains(body, "requires deploy") {
+		t.Errorf("git cannot show the refusal: %s", body)
+	}
 }
 
 func TestEscapedPathsMeanTheSameToRuleAndHandler(t *testing.T) {

@@ -98,7 +98,7 @@ func (a Actor) requireUserRole(role cluster.Role, app cluster.AppName) error {
 	}
 	if app == "" {
 		return e.Because("this requires the cluster-wide role %s; your role is %s", role, held).
-			WithHint(fmt.Sprintf("ask an owner to run: paas users set %s --role %s", a.User, role))
+			WithHint(fmt.Sprintf("ask an owner to do it for you, or to give you that role in every app: paas users set %s --role %s", a.User, role))
 	}
 	return e.Because("this requires the role %s in app %s; your role is %s", role, app, held.In(app)).
 		WithHint(fmt.Sprintf("ask an owner to run: paas access add %s --role %s -a %s", a.User, role, app))

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -26,6 +27,10 @@ func (r *Route) Allow(a Actor, app cluster.AppName) error {
 		return nil
 	case r.Filtered && a.EffectiveRights().Highest() >= r.Role:
 		return nil
+	case r.Filtered && a.Personal:
+		return cluster.Errorf(cluster.KindForbidden, "role", "permission denied").
+			Because("this requires the role %s in the apps that it concerns; your role is %s", r.Role, a.EffectiveRights()).
+			WithHint(fmt.Sprintf("ask an owner to run: paas access add %s --role %s -a APP", a.User, r.Role))
 	case r.Filtered || !r.App:
 		app = ""
 	}

@@ -110,6 +110,9 @@ func (g *gate) fail(c echo.Context, err error) {
 	case errors.As(err, &told):
 	case errors.As(err, &cut), c.Response().Committed:
 		panic(http.ErrAbortHandler) // the only way left to say that the answer is not whole
+	case cluster.KindOf(err) == cluster.KindForbidden && strings.HasPrefix(c.Request().UserAgent(), "git/"):
+		p := problemOf(err, RequestID(ctx)) // git shows a response only if it is plain text
+		http.Error(c.Response(), strings.TrimSuffix(p.Message+": "+p.Reason, ": ")+"\n"+p.Hint, p.Status)
 	default:
 		WriteProblem(c.Response(), err, RequestID(ctx))
 	}

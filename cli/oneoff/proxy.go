@@ -64,7 +64,7 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 		}
 		if instance = string(cluster.ProcessWeb); app.Service != nil {
 			instance = string(app.Service.Process())
-		} else if app.Project != nil && app.Scaled(cluster.ProcessMain) > 0 {
+		} else if (app.Project != nil || app.Child != nil) && app.Scaled(cluster.ProcessMain) > 0 {
 			instance = string(cluster.ProcessMain)
 		}
 	}

@@ -108,7 +108,7 @@ func reserved(st *cluster.State, name cluster.AppName, host cluster.Hostname, la
 	switch {
 	case host == st.Settings().Host(name):
 		return e.Because("it is already the app's default domain").WithHint("see: paas domains -a " + string(name))
-	case host != st.Settings().Domain && cluster.AppName(label).Validate() == nil:
+	case host != st.Settings().Domain && cluster.AppName(label).Validate() == nil && st.LookupApp(cluster.AppName(label)) == nil:
 		return e.WithHint("create an app with that name: paas apps create " + label + "\nor use a subdomain: paas domains add www." + string(host) + " -a " + string(name))
 	}
 	return e.WithHint("use a subdomain: paas domains add www." + string(name) + "." + string(st.Settings().Domain) + " -a " + string(name))

@@ -83,8 +83,10 @@ func (p *pass) authorize() error {
 		if p.st.LookupApp(name) == nil {
 			join.App, join.Create = "", true // a role in an app that does not exist would be no advice
 		}
-		if err := command.Authorize(p.st, join); err != nil {
-			return err
+		if denied, ok := errors.AsType[*cluster.Error](command.Authorize(p.st, join)); ok && join.Create {
+			return denied.Because("the file creates app %s; %s", name, denied.Reason)
+		} else if ok {
+			return denied
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"paas/cluster"
 )
@@ -43,6 +44,16 @@ func (c JoinProject) authorize(p permission) error {
 	for _, to := range slices.Concat(c.Links, slices.Sorted(maps.Keys(c.Variables))) {
 		if err := (LinkApp{App: c.App, To: to}).authorize(p); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// The subdomains of an app's default domain are its own, because they can get its cookies.
+func (c AddDomain) authorize(p permission) error {
+	for _, parent, more := strings.Cut(string(c.Host), "."); more; _, parent, more = strings.Cut(parent, ".") {
+		if app := p.state.LookupApp(p.state.Settings().AppOf(cluster.Hostname(parent))); app != nil {
+			return refusedAs(p.needDeveloper(app.Name), "domain %s is below that of app %s", c.Host, app.Name)
 		}
 	}
 	return nil

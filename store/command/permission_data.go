@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"paas/cluster"
@@ -13,7 +12,7 @@ import (
 func LeftoverRefusal(v *cluster.Volume, role cluster.Role) error {
 	return cluster.Errorf(cluster.KindForbidden, "volume_exists", "volume %s belongs to a previous app %s", v.Name, v.App).
 		Because("this requires the cluster-wide role %s", role).
-		WithHint(fmt.Sprintf("use another name: paas volumes create NAME -a %s\nor ask an owner to attach or destroy that volume", v.App))
+		WithHint("choose another volume name, or ask an owner to attach or destroy that volume")
 }
 
 // needVolume requires role in the app that owns v, which may be nil.

@@ -58,12 +58,12 @@ func TestPermissionsThatDependOnTheContent(t *testing.T) {
 	const anyone, inBlog, inBoth, developer, operator, owner, nobody = 0, 1, 2, 3, 4, 5, 6
 	for least, commands := range map[int][]Command{
 		anyone: {SetPassword{Name: "ann"}, ExchangeToken{Once: "own"}},
-		inBlog: {RenameApp{Name: "blog", To: "news"}, RenameApp{Name: "blog", To: "free"},
+		inBlog: {RenameApp{Name: "blog", To: "news"}, RenameApp{Name: "blog", To: "free"}, AddDomain{App: "blog", Host: "www.blog.apps.example.com"},
 			SetPorts{App: "blog"}, SetSource{App: "blog"}, AddDrain{Drain: cluster.Drain{App: "blog"}},
 			UpdateUser{Apps: blog.Apps}, CreateToken{Token: cluster.Token{User: "ann", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}}},
 		inBoth: {LinkApp{App: "blog", To: "shop"}, FinishBuild{ID: build}, CreateRelease{App: "blog", PromotedFrom: "shop"},
 			CreateRelease{App: "blog", Mounts: mounts}, ArrangeService{App: "blog", Mounts: mounts},
-			AttachVolume{App: "blog", Name: "data", Guest: "shop"}},
+			AttachVolume{App: "blog", Name: "data", Guest: "shop"}, AddDomain{App: "blog", Host: "a.www.shop.apps.example.com"}},
 		developer: {RenameApp{Name: "blog", To: "wiki"}, JoinProject{App: "blog", Member: cluster.ProjectMember{Name: "new"}},
 			SetSource{App: "blog", Source: cluster.Source{GitHubApp: true}}, BeginCopy{App: "blog", Service: &CreateService{}}},
 		operator: {SetPorts{App: "blog", Ports: []cluster.PublicPort{{Public: 2222}}}, AddDrain{}, SetRegistryLogin{}, CreateJoin{}},
