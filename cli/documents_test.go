@@ -110,7 +110,7 @@ func namesCommands(t *testing.T, where, text string, form *regexp.Regexp, whole 
 }
 
 func TestTheSamplesPageNamesCommandsThatExist(t *testing.T) {
-	page, err := os.ReadFile("../spec/sample/site/index.html")
+	page, err := os.ReadFile("../project/sample/site/index.html")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/spec"
-	"paas/spec/compose"
+	"paas/project"
+	"paas/project/compose"
 )
 
 // modelOperation is something that a user does. A refusal is a valid result, and any other error fails the test.
@@ -305,7 +305,7 @@ func (m *model) applyServices(services []string, confirm func([]api.DataMove) bo
 	if err != nil {
 		return err
 	}
-	if err := spec.Refusal(plan); err != nil && m.user != nil && namesARole.MatchString(err.Error()) {
+	if err := project.Refusal(plan); err != nil && m.user != nil && namesARole.MatchString(err.Error()) {
 		return errorOf(m.client().PrepareProject(m.ctx(), file.Project, nil))
 	} else if err != nil {
 		return fmt.Errorf("the file can no longer be applied: %v", err)
@@ -318,7 +318,7 @@ func (m *model) applyServices(services []string, confirm func([]api.DataMove) bo
 		}
 	}
 	file.Project.MoveData = confirm(plan.Moves)
-	return errorOf(spec.Apply(m.ctx(), m.client(), file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
+	return errorOf(project.Apply(m.ctx(), m.client(), file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
 }
 
 // mounted returns the volume that an app or a database uses.

@@ -13,8 +13,8 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/cluster"
+	"paas/project/compose"
 	"paas/server/deploy"
-	"paas/spec/compose"
 	"paas/store/command"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/spec/compose"
+	"paas/project/compose"
 )
 
 const shopFile = `

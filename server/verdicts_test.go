@@ -13,10 +13,10 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/cluster"
+	"paas/project"
+	"paas/project/compose"
 	"paas/server/deploy"
 	"paas/server/forge/forgetest"
-	"paas/spec"
-	"paas/spec/compose"
 )
 
 // A trial is one attempt at a change, with apps of its own. APP and SIDE are the services of a project. APP has the
@@ -267,7 +267,7 @@ func (x *trial) applyAs(c *api.Client, text string) error {
 	if err != nil || len(plan.Refusals) > 0 {
 		return errorOf(c.PrepareProject(x.t.Context(), file.Project, nil))
 	}
-	return errorOf(spec.Apply(x.t.Context(), c, file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
+	return errorOf(project.Apply(x.t.Context(), c, file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
 }
 
 func (x *trial) withEveryRole(c change, attempt func(*trial) string) {

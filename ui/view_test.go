@@ -34,7 +34,7 @@ func TestPagesUseExistingRoutes(t *testing.T) {
 
 // source returns the text of the package and its templates.
 func source(t *testing.T) (all string) {
-	for _, files := range []string{"*.go", "pages/*.html", "*/*.go", "*/pages/*.html", "../spec/*.go"} {
+	for _, files := range []string{"*.go", "pages/*.html", "*/*.go", "*/pages/*.html", "../project/*.go"} {
 		names, err := filepath.Glob(files)
 		if err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/spec/sample"
+	"paas/project/sample"
 )
 
 // SampleVerb returns the command "paas sample".

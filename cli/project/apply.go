@@ -13,8 +13,8 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/spec"
-	"paas/spec/templates"
+	"paas/project"
+	"paas/project/templates"
 )
 
 // longWait is the time without progress after which apply prints what a service is waiting for.
@@ -45,7 +45,7 @@ func apply(ctx context.Context, in *command.Invocation) error {
 	if !in.Out.JSON {
 		printPlan(in.Out, shown)
 	}
-	if err := spec.Refusal(plan); err != nil {
+	if err := project.Refusal(plan); err != nil {
 		return err
 	}
 	if id := in.String("plan"); in.IsSet("plan") && id != plan.ID {
@@ -61,8 +61,8 @@ func apply(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	a := &applier{Invocation: in, result: result{Plan: shown}, logs: map[string][]string{}}
-	a.result.Releases, err = spec.Apply(ctx, in.Client, file, plan, a.reporter)
-	if failed, ok := errors.AsType[*spec.ServiceError](err); ok {
+	a.result.Releases, err = project.Apply(ctx, in.Client, file, plan, a.reporter)
+	if failed, ok := errors.AsType[*project.ServiceError](err); ok {
 		err = &display.LogError{Err: failed.Err, Log: a.logs[failed.Service]}
 	}
 	if ctx.Err() != nil {

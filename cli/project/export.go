@@ -8,7 +8,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/spec/compose"
+	"paas/project/compose"
 )
 
 func export(ctx context.Context, in *command.Invocation) error {

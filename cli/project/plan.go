@@ -8,9 +8,9 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/spec"
-	"paas/spec/compose"
-	"paas/spec/templates"
+	"paas/project"
+	"paas/project/compose"
+	"paas/project/templates"
 )
 
 // localPlan is a plan with the sources of its files, which the server does not know.
@@ -53,7 +53,7 @@ func makePlan(ctx context.Context, in *command.Invocation) (*compose.Result, *ap
 	if err != nil {
 		return nil, nil, err
 	}
-	plan, err := spec.Plan(ctx, in.Client, file)
+	plan, err := project.Plan(ctx, in.Client, file)
 	return file, plan, err
 }
 
@@ -66,7 +66,7 @@ func showPlan(ctx context.Context, in *command.Invocation) error {
 	if err := in.Print(shown, func(o *display.Output) { printPlan(o, shown) }); err != nil {
 		return err
 	}
-	if err := spec.Refusal(plan); err != nil && in.Out.JSON { // the plan is the one object of the output
+	if err := project.Refusal(plan); err != nil && in.Out.JSON { // the plan is the one object of the output
 		return display.ExitStatus(display.ExitCode(err))
 	} else if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cli/display"
-	"paas/spec"
+	"paas/project"
 )
 
 var marks = map[string]string{"add": "+", "create": "+", "change": "~", "update": "~", "remove": "-", "destroy": "-", "orphan": "?"}
@@ -61,7 +61,7 @@ func printPlan(o *display.Output, plan localPlan) {
 		for _, u := range v.Unplaced {
 			line("No room for %s.%d of %s: %s", u.Type, u.Slot, u.App, strings.Join(u.Reasons, "; "))
 		}
-		line("%s", spec.Verdict(v))
+		line("%s", project.Verdict(v))
 	}
 }
 
@@ -107,7 +107,7 @@ func printNotes(line func(string, ...any), title string, notes []api.PlanNote) {
 		if len(others) > 0 {
 			first.Text += " (also in " + strings.Join(others, ", ") + ")"
 		}
-		if line("  %s: %s", spec.Place(first), first.Text); first.Hint != "" {
+		if line("  %s: %s", project.Place(first), first.Text); first.Hint != "" {
 			for hint := range strings.SplitSeq(first.Hint, "\n") {
 				line("      %s", hint)
 			}

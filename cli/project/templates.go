@@ -6,7 +6,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/spec/templates"
+	"paas/project/templates"
 )
 
 // templateInfo is the JSON output of paas templates.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/spec/templates"
+	"paas/project/templates"
 )
 
 // exchange is a request to a template's app. In its body, PASSWORD stands for the admin's password.

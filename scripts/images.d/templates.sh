@@ -1,4 +1,4 @@
-# Test images for the templates in spec/templates. Sourced by scripts/images.
+# Test images for the templates in project/templates. Sourced by scripts/images.
 # They have the real programs, and the official images' entrypoints, users, ports and paths.
 # shellcheck shell=bash
 

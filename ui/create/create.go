@@ -8,7 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/spec/sample"
+	"paas/project/sample"
 	"paas/ui/apps"
 	"paas/ui/deploys"
 	"paas/ui/health"

@@ -9,9 +9,9 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/spec"
-	"paas/spec/compose"
-	"paas/spec/templates"
+	"paas/project"
+	"paas/project/compose"
+	"paas/project/templates"
 	"paas/ui/web"
 )
 
@@ -93,7 +93,7 @@ func (l *projectLoader) plan(ctx context.Context, v *web.Visit, p projectForm) (
 	if err != nil {
 		return nil, nil, err
 	}
-	plan, err := spec.Plan(ctx, v.API, file)
+	plan, err := project.Plan(ctx, v.API, file)
 	return file, plan, err
 }
 
@@ -119,7 +119,7 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 	addNotes := func(title, sign string, notes []api.PlanNote) {
 		list := web.Changes{Title: title}
 		for _, n := range notes {
-			list.Lines = append(list.Lines, web.Change{Sign: sign, Name: spec.Place(n) + ":", Text: strings.TrimSuffix(n.Text+"; "+n.Hint, "; ")})
+			list.Lines = append(list.Lines, web.Change{Sign: sign, Name: project.Place(n) + ":", Text: strings.TrimSuffix(n.Text+"; "+n.Hint, "; ")})
 		}
 		if len(notes) > 0 {
 			c.Changes = append(c.Changes, list)
@@ -147,9 +147,9 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 	addNotes("Notes", "i", plan.Notes)
 	c.AskAboutMoves(plan.Moves)
 	if plan.Verdict != nil {
-		c.Text = []string{spec.Verdict(plan.Verdict)}
+		c.Text = []string{project.Verdict(plan.Verdict)}
 	}
-	if spec.Refusal(plan) != nil {
+	if project.Refusal(plan) != nil {
 		c.Question, c.Button = "The project cannot be applied", ""
 		for _, u := range cmp.Or(plan.Verdict, &api.PlanVerdict{}).Unplaced {
 			c.Text = append(c.Text, fmt.Sprintf("No node has room for %s.%d of %s. %s", u.Type, u.Slot, u.App, strings.Join(u.Reasons, "; ")))
@@ -164,7 +164,7 @@ func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (*web.Ta
 	if err != nil {
 		return nil, err
 	}
-	if err := spec.Refusal(plan); err != nil {
+	if err := project.Refusal(plan); err != nil {
 		return nil, err
 	}
 	if plan.ID != v.Form().Text("plan") {
@@ -176,7 +176,7 @@ func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (*web.Ta
 		Resume: &web.Resume{Action: "/new/compose/plan", Button: "Plan the remaining changes", Fields: p.fields()},
 		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
 			web.Step(report, "Preparing %s", plan.Project)
-			_, err := spec.Apply(ctx, v.API, file, plan, func(name string) func(api.Progress) {
+			_, err := project.Apply(ctx, v.API, file, plan, func(name string) func(api.Progress) {
 				return func(line api.Progress) {
 					if line.Text != "" {
 						line.Text = name + ": " + line.Text

@@ -1,4 +1,4 @@
-package spec
+package project
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/builder/source"
 	"paas/cluster"
-	"paas/spec/compose"
+	"paas/project/compose"
 )
 
 // maxParallel limits the services that are released at the same time.

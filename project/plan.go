@@ -1,4 +1,4 @@
-package spec
+package project
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/spec/compose"
+	"paas/project/compose"
 )
 
 // Plan returns the plan of a file, with the notes of its translation. A file with refusals is not sent to the server.

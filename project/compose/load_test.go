@@ -11,7 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/spec/templates"
+	"paas/project/templates"
 )
 
 type files map[string]string

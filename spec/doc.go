@@ -1,3 +1,0 @@
-// Package spec plans and applies Compose projects through the API, for the CLI and the dashboard. Its subpackages
-// translate Compose files, and hold the templates and the sample.
-package spec
