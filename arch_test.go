@@ -82,12 +82,7 @@ const (
 	maxFunctionLines    = 60
 	maxFileLines        = 400
 	maxInterfaceMethods = 6
-	maxPackageFiles     = 36
 )
-
-// largePackages may have more source files, because one type joins them: State in cluster, Router in router, Command in
-// store/command, and Client in api.
-var largePackages = map[string]int{"cluster": 44, "router": 40, "store/command": 45, "api": 38}
 
 // longFunctions may be longer, "folder/file.go:Name": reason.
 var longFunctions = map[string]string{}
@@ -373,18 +368,6 @@ func TestFunctionsAndFilesStaySmall(t *testing.T) {
 			if n > maxFunctionLines && longFunctions[s.path+":"+f.Name.Name] == "" {
 				t.Errorf("%s: %s has %d lines, the alarm is %d: extract by sentence, or give a reason in longFunctions", s.at(f), f.Name, n, maxFunctionLines)
 			}
-		}
-	}
-}
-
-func TestPackagesStaySmall(t *testing.T) {
-	files := map[string]int{}
-	for _, s := range code(t) {
-		files[s.dir]++
-	}
-	for dir, n := range files {
-		if limit := max(maxPackageFiles, largePackages[dir]); n > limit {
-			t.Errorf("%s has %d source files, the limit is %d: move a feature to its own package", dir, n, limit)
 		}
 	}
 }

@@ -62,60 +62,6 @@ func (n *Node) Schedulable() bool {
 	return n.Apps && n.State == NodeUp && !n.Cordoned && !n.Draining
 }
 
-// FeatureLevel is this program's: it rises with every version that brings commands
-// or fields which older ones do not know, or that applies commands in another way.
-const FeatureLevel = 5
-
-// LevelRecovery is the feature level of the commands and fields that protect and recover data: adoption of volumes,
-// scheduled backups of the state, and failover settings.
-const LevelRecovery = 4
-
-// HostKey is the SSH host key that all servers share.
-type HostKey struct {
-	// PublicKey is in the format of authorized_keys.
-	PublicKey string `json:"public_key"`
-	// Seed is the Ed25519 private key of RFC 8032.
-	Seed Secret `json:"seed"`
-}
-
-// HostKey returns the cluster's SSH host key, or nil before it is first needed.
-func (s *State) HostKey() *HostKey { return s.hostKey }
-
-// PutHostKey replaces the SSH host key.
-func (d *Draft) PutHostKey(k *HostKey) { d.s.hostKey = k }
-
-// Event is an entry of the audit log. Every command that makes a change visible to users records one.
-type Event struct {
-	Index  uint64    `json:"index"` // Raft index: the SSE event id
-	At     time.Time `json:"at"`
-	Actor  string    `json:"actor"`  // user or token name, "scheduler", "agent NAME", "paas"
-	Action string    `json:"action"` // "app.created", "release.created", "deployment.failed", "config.set", …
-	App    AppName   `json:"app,omitempty"`
-	Target string    `json:"target,omitempty"` // "v7", "web.3", "shop.example.com"
-	Text   string    `json:"text"`             // one line for users; never a secret
-	// Before and After are the old and the new value, if they are short.
-	Before string `json:"before,omitempty"`
-	After  string `json:"after,omitempty"`
-	// Source is the client's address, and Request the ID of its request, as in the response and the log. Both are "" if
-	// no request caused the change.
-	Source  string `json:"source,omitempty"`
-	Request string `json:"request,omitempty"`
-}
-
-// File is an entry of the replicated certificate storage.
-type File struct {
-	Key        string    `json:"key"`
-	Value      Secret    `json:"value"`
-	ModifiedAt time.Time `json:"modified_at"`
-}
-
-// Lock is a lease in the replicated certificate storage.
-type Lock struct {
-	Name      string    `json:"name"`
-	Holder    string    `json:"holder"`
-	ExpiresAt time.Time `json:"expires_at"`
-}
-
 // ParseAddress checks that s is IP:port or host:port with a port in range.
 func ParseAddress(field, s string) (netip.AddrPort, error) {
 	ap, err := netip.ParseAddrPort(s)

@@ -2,7 +2,6 @@ package command
 
 import (
 	"fmt"
-	"slices"
 
 	"paas/cluster"
 )
@@ -93,59 +92,4 @@ func pruneBuilds(d *cluster.Draft, app cluster.AppName) {
 			d.RemoveBuild(b)
 		}
 	}
-}
-
-// SetRegistryLogin stores a login, and replaces an earlier one for the same registry and app. It is refused if the
-// app or the cluster already has cluster.MaxRegistryLogins.
-type SetRegistryLogin struct {
-	By
-	Login cluster.RegistryLogin // CreatedAt and CreatedBy are By's
-}
-
-func (c SetRegistryLogin) apply(d *cluster.Draft) (Outcome, error) {
-	l, s := c.Login, d.State()
-	if err := l.Registry.Validate(); err != nil {
-		return Outcome{}, err
-	}
-	if err := cluster.ValidateRegistryUser(l.Username); err != nil {
-		return Outcome{}, err
-	}
-	if len(l.Password.Box) == 0 {
-		return Outcome{}, cluster.Invalid("registry_password", "the password is not encrypted")
-	}
-	if l.App != "" {
-		if _, err := liveApp(d, l.App); err != nil {
-			return Outcome{}, err
-		}
-	}
-	if s.RegistryLogin(l.App, l.Registry) == nil && len(slices.Collect(s.RegistryLoginsOf(l.App))) >= cluster.MaxRegistryLogins {
-		return Outcome{}, cluster.Conflict("registry_logins", "the login was not saved").
-			Because("there are already %d logins for %s", cluster.MaxRegistryLogins, l.Scope()).
-			WithHint("remove one: paas registry logout REGISTRY")
-	}
-	l.CreatedAt, l.CreatedBy = c.At, c.Actor
-	d.PutRegistryLogin(l)
-	c.event(d, cluster.Event{Action: "registry.login", App: l.App, Target: string(l.Registry),
-		Text: fmt.Sprintf("logged in to %s as %s for %s", l.Registry, l.Username, l.Scope())})
-	return Outcome{}, nil
-}
-
-// RemoveRegistryLogin removes the login of an app, or the cluster-wide login if App is "".
-type RemoveRegistryLogin struct {
-	By
-	App      cluster.AppName
-	Registry cluster.Registry
-}
-
-func (c RemoveRegistryLogin) apply(d *cluster.Draft) (Outcome, error) {
-	l := d.State().RegistryLogin(c.App, c.Registry)
-	if l == nil {
-		scope := (&cluster.RegistryLogin{App: c.App}).Scope()
-		return Outcome{}, cluster.NotFound("registry", "there is no login to %.255q for %s", c.Registry, scope).
-			WithHint("list the logins with: paas registry list")
-	}
-	d.RemoveRegistryLogin(l)
-	c.event(d, cluster.Event{Action: "registry.logout", App: l.App, Target: string(l.Registry),
-		Text: fmt.Sprintf("logged out of %s for %s", l.Registry, l.Scope())})
-	return Outcome{}, nil
 }

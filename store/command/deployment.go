@@ -352,3 +352,30 @@ func recordRelapse(b By, d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 		Text: fmt.Sprintf("%s %s: %s; rolled back to %s", x.Release, x.FailureText(), x.Failure.Message, x.From)})
 	return true
 }
+
+// BeginCommand records that a deployment's release command is about to be run. It is
+// refused with CodeCommandBegun when it was before: nobody knows then what became of it.
+type BeginCommand struct {
+	By
+	Deployment cluster.DeploymentID
+}
+
+// CodeCommandBegun is of a release command that is not run a second time.
+const CodeCommandBegun = "command_begun"
+
+func (c BeginCommand) apply(d *cluster.Draft) (Outcome, error) {
+	found, err := d.State().Deployment(c.Deployment)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if found.State != cluster.DeploymentReleasing {
+		return Outcome{}, cluster.Conflict("deployment_state", "the release command of %s cannot start", found.Release).Because("deployment %s is %s", found.ID, found.State)
+	}
+	if !found.CommandAt.IsZero() {
+		return Outcome{}, cluster.Conflict(CodeCommandBegun, "the release command of %s cannot start", found.Release).Because("it has already been started, and runs only once")
+	}
+	x := *found
+	x.CommandAt, x.ProgressAt = c.At, c.At
+	d.PutDeployment(x)
+	return Outcome{}, nil
+}

@@ -1,0 +1,56 @@
+package cluster
+
+import (
+	"time"
+)
+
+// Deployment moves an app from one release to another. At most one per app is
+// not ended.
+type Deployment struct {
+	ID         DeploymentID    `json:"id"`
+	App        AppName         `json:"app"`
+	Release    ReleaseVersion  `json:"release"`
+	From       ReleaseVersion  `json:"from"` // 0 for the first
+	State      DeploymentState `json:"state"`
+	CreatedAt  time.Time       `json:"created_at"`
+	ProgressAt time.Time       `json:"progress_at"` // last step forward; the deadline counts from here
+	FinishedAt time.Time       `json:"finished_at,omitzero"`
+	Failure    *Failure        `json:"failure,omitempty"`
+	// Returns is set if From was healthy when the deployment began. It is restored if Release does not stay up; see
+	// State.OnTrial.
+	Returns bool `json:"returns,omitempty"`
+	// MovesData is set if Release uses another database or volume than From. Returns is then false.
+	MovesData bool `json:"moves_data,omitempty"`
+	// Relink is nil unless the release sets the variables of a link.
+	Relink *Relink `json:"-" cbor:"relink,omitempty"`
+	// Push is the branch update of a git push. It is applied when the deployment succeeds.
+	Push *RefMove `json:"push,omitempty"`
+	// Canary describes the result of its canary, or why a requested canary was skipped.
+	Canary string `json:"canary,omitempty"`
+	// CommandAt is the start time of the release command, which runs only once; zero until then.
+	CommandAt time.Time `json:"command_at,omitzero"`
+	// Index is the Raft index of the last change.
+	Index uint64 `json:"index"`
+}
+
+// LevelDataOwners is the feature level from which an app stays with its data: rollbacks keep the variables of links and
+// manual settings, volumes are restored in place, and projects own their generated secrets.
+const LevelDataOwners = 5
+
+// Relink is the change of an app's links that a deployment carries. If that fails, each link has the variables that it
+// had before.
+type Relink struct {
+	Link   Link   `json:"link"`
+	Before []Link `json:"before,omitempty"`
+}
+
+// Failure is the evidence of a deployment that was reverted. Log lines are not
+// part of it: they may hold an app's secrets and never go through Raft.
+type Failure struct {
+	Code       string       `json:"code"` // "rollout.crashed", "rollout.unhealthy", "rollout.oom", "rollout.unplaceable", "rollout.deadline", "rollout.image", "release.failed", "live.crashed", "canary.errors", "canary.slow", "cancelled"
+	Message    string       `json:"message"`
+	Allocation AllocationID `json:"allocation,omitempty"`
+	Instance   string       `json:"instance,omitempty"` // "web.3"
+	Node       NodeID       `json:"node,omitempty"`
+	ExitCode   int          `json:"exit_code,omitempty"`
+}

@@ -1,0 +1,132 @@
+package command
+
+import (
+	"fmt"
+
+	"paas/cluster"
+)
+
+// SetTraffic replaces an app's traffic rules; nil removes them. It is refused if the rules have a user without a
+// password.
+type SetTraffic struct {
+	By
+	App   cluster.AppName
+	Rules *cluster.TrafficRules `cbor:",omitempty"`
+	// Expected holds the rules that the proposer read. If the app's rules have changed since, the command is refused, so
+	// that the other change is not lost. If nil, any rules are replaced.
+	Expected *cluster.TrafficRules `cbor:"Instead,omitempty"`
+}
+
+func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := app.NoChild("the traffic rules were not changed"); err != nil {
+		return Outcome{}, err
+	}
+	var was, now cluster.TrafficRules
+	if app.Traffic != nil {
+		was = *app.Traffic
+	}
+	if c.Rules != nil {
+		now = *c.Rules
+	}
+	if c.Expected != nil && !was.Equal(*c.Expected) {
+		return Outcome{}, cluster.Conflict("traffic_changed", "the traffic rules were not changed").
+			Because("they were changed concurrently").WithHint("try again")
+	}
+	if err := now.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if (now.User == "") != (now.PasswordHash == "") {
+		return Outcome{}, cluster.Invalid("password", "the traffic rules were not changed").
+			Because("basic auth requires both a user name and a password")
+	}
+	if was.Equal(now) {
+		return Outcome{}, errUnchanged
+	}
+	if app.Traffic = nil; !now.Empty() {
+		app.Traffic = &now
+	}
+	if app.OwnTraffic != nil {
+		own := app.OwnTraffic.With(was, now)
+		app.OwnTraffic = &own
+	}
+	d.PutApp(app)
+	c.event(d, cluster.Event{Action: "traffic.set", App: c.App, Text: "requests: " + now.String(), Before: was.String(),
+		After: now.String()})
+	return Outcome{}, nil
+}
+
+// adoptTraffic applies the rules of the release r that now serves. If it has none, the rules that users set by command
+// apply. The password is kept.
+func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) {
+	var was cluster.TrafficRules
+	if app.Traffic != nil {
+		was = *app.Traffic
+	}
+	now := was
+	if app.OwnTraffic != nil {
+		now = *app.OwnTraffic
+	}
+	word := "rules of paas.toml"
+	if from := r.Processes[cluster.ProcessWeb].Traffic; from != nil {
+		own := now.With(cluster.TrafficRules{}, cluster.TrafficRules{})
+		app.OwnTraffic, now = &own, *from
+	} else {
+		app.OwnTraffic, word = nil, fmt.Sprintf("%s has no traffic rules in paas.toml", r.Version)
+	}
+	now.User, now.PasswordHash = was.User, was.PasswordHash
+	if app.Traffic = nil; !now.Empty() {
+		app.Traffic = &now
+	}
+	if text := now.Since(was, word); text != "" {
+		b.event(d, cluster.Event{Action: "traffic.set", App: app.Name, Target: r.Version.String(), Text: text,
+			Before: was.String(), After: now.String()})
+	}
+}
+
+// SetMaintenance turns an app's maintenance mode on or off. Page is a custom page, or "" for the routers' default.
+type SetMaintenance struct {
+	By
+	App  cluster.AppName
+	On   bool
+	Page string
+}
+
+func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	was := app.Maintenance
+	if !c.On {
+		if was == nil {
+			return Outcome{}, errUnchanged
+		}
+		app.Maintenance = nil
+		d.PutApp(app)
+		c.event(d, cluster.Event{Action: "maintenance.ended", App: c.App, Text: "maintenance mode turned off"})
+		return Outcome{}, nil
+	}
+	if c.Page != "" {
+		if err := cluster.ValidatePage(c.Page); err != nil {
+			return Outcome{}, err
+		}
+	}
+	e := cluster.Event{Action: "maintenance.began", App: c.App,
+		Text: "maintenance mode turned on"}
+	now := cluster.Maintenance{Since: c.At, By: c.Actor, Page: c.Page, Own: c.Page != ""}
+	if was != nil {
+		if was.Page == c.Page {
+			return Outcome{}, errUnchanged
+		}
+		now.Since, now.By = was.Since, was.By
+		e = cluster.Event{Action: "maintenance.page", App: c.App, Text: "maintenance page changed"}
+	}
+	app.Maintenance = &now
+	d.PutApp(app)
+	c.event(d, e)
+	return Outcome{}, nil
+}
