@@ -68,7 +68,10 @@ func (v *visitor) read(at, from string) {
 	v.seen[at] = true
 	page := v.request(http.MethodGet, at, from, nil)
 	for _, link := range links.FindAllStringSubmatch(page, -1) {
-		address, _, _ := strings.Cut(html.UnescapeString(link[1]), "?")
+		address := html.UnescapeString(link[1])
+		if !strings.Contains(address, "commit=") { // other parameters only filter a page
+			address, _, _ = strings.Cut(address, "?")
+		}
 		v.read(address, at)
 	}
 	for _, form := range forms.FindAllStringSubmatch(page, -1) {
