@@ -25,6 +25,7 @@ func loadPages(files *assets, sources []fs.FS) (map[string]*template.Template, e
 	if err != nil {
 		return nil, err
 	}
+	removeIndentation(shared)
 	all := map[string]*template.Template{}
 	for _, source := range sources {
 		names, err := fs.Glob(source, "pages/*.html")
@@ -50,6 +51,7 @@ func loadPages(files *assets, sources []fs.FS) (map[string]*template.Template, e
 			if all[name], err = t.ParseFS(source, append(common, file)...); err != nil {
 				return nil, err
 			}
+			removeIndentation(t)
 		}
 	}
 	return all, nil
