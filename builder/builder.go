@@ -255,8 +255,7 @@ func (b *Builder) Run(ctx context.Context) error {
 // recollect tries again after a failed collection, with growing pauses, and comes
 // back for what was too fresh or in use.
 func (b *Builder) recollect(ctx context.Context) {
-	pause := retryEvery
-	for {
+	for failures := 0; ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -265,19 +264,17 @@ func (b *Builder) recollect(ctx context.Context) {
 				continue
 			}
 		case <-b.dirty:
-			select {
-			case <-ctx.Done():
+			if wait.Sleep(ctx, wait.Delay(retryEvery, retryMost, failures+1)) != nil {
 				return
-			case <-time.After(pause):
 			}
 		}
 		if err := b.collect(ctx); err != nil && ctx.Err() == nil {
 			b.logger.Warn("images not cleaned up, trying again", "err", err)
-			pause = min(2*pause, retryMost)
+			failures++
 			wait.Notify(b.dirty)
 			continue
 		}
-		pause = retryEvery
+		failures = 0
 	}
 }
 

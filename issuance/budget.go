@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/net/publicsuffix"
+
+	"paas/wait"
 )
 
 // Limits are the rate limits of a CA.
@@ -128,7 +130,7 @@ func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 	o.Tries, o.Problem, o.Refused = o.Tries+1, "", false
 	pause := time.Minute
 	if o.Tries > 1 {
-		pause = min(5*time.Minute<<min(o.Tries-2, 8), maxPause)
+		pause = wait.Delay(5*time.Minute, maxPause, o.Tries-1)
 	}
 	if o.Tries > triesBeforeLongPause {
 		pause = longPause
@@ -144,7 +146,7 @@ func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 // unreachable.
 func (o HostOrders) Refuse(now time.Time) HostOrders {
 	o.Tries, o.Refused = o.Tries+1, true
-	o.At, o.Until = now, now.Add(min(time.Minute<<min(o.Tries-1, 8), refusedPause))
+	o.At, o.Until = now, now.Add(wait.Delay(time.Minute, refusedPause, o.Tries))
 	return o
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"paas/router/access"
 	"paas/router/socket"
+	"paas/wait"
 )
 
 const (
@@ -68,22 +69,20 @@ func (r *Router) acceptTLS(ctx context.Context, l net.Listener) error {
 func (r *Router) accept(ctx context.Context, l net.Listener, serve func(net.Conn)) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for pause := time.Duration(0); ; {
+	backoff := wait.Backoff{First: 5 * time.Millisecond, Limit: time.Second}
+	for {
 		c, err := l.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return nil
 		}
 		if err != nil { // out of file descriptors, most likely
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
 			r.log.Warn("connection not accepted", "err", err)
-			select {
-			case <-ctx.Done():
+			if wait.Sleep(ctx, backoff.Next()) != nil {
 				return nil
-			case <-time.After(pause):
 			}
 			continue
 		}
-		pause = 0
+		backoff.Reset()
 		wg.Go(func() { serve(c) })
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Replacements of a replica that its agent gave up on come no faster than this,
@@ -233,17 +234,9 @@ func (p *pass) want(v *appView, g *group) {
 
 // tooSoon reports whether the replacement of a given-up replica has to wait.
 func (p *pass) tooSoon(r *replica) bool {
-	at := r.a.CreatedAt.Add(retryAfter(r.a.Attempt))
+	at := r.a.CreatedAt.Add(wait.Delay(minRetry, maxRetry, r.a.Attempt))
 	p.wake(at)
 	return at.After(p.now)
-}
-
-// retryAfter is the least age of a given-up attempt before the next one.
-func retryAfter(attempt int) time.Duration {
-	if attempt > 6 {
-		return maxRetry
-	}
-	return min(maxRetry, minRetry<<max(0, attempt-1))
 }
 
 // emptySince returns the time at which a slot lost its replica. The oldest need is met first.

@@ -70,7 +70,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 		}
 		switch {
 		case err != nil:
-			waiting, cancel := context.WithTimeout(ctx, min(stateGap<<min(p.failures-1, 10), databases.BackupRetry))
+			waiting, cancel := context.WithTimeout(ctx, wait.Delay(stateGap, databases.BackupRetry, p.failures))
 			_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
 			cancel()
 		case made: // a large state takes at most 20 % of the time

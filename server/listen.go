@@ -97,16 +97,13 @@ func (f *front) serveRaft(conn *tls.Conn, peer mesh.Peer) {
 // followRoster keeps the book, and closes the connections of who was removed.
 func (f *front) followRoster(ctx context.Context, port *mesh.Port) error {
 	var seen *cluster.State
-	for failures := 0; ; {
+	var backoff wait.Backoff
+	var again <-chan time.Time
+	for {
 		st := f.Store.State()
-		var again <-chan time.Time
 		// The book refuses the roster of a state that is still catching up with it.
-		if seen == nil || failures > 0 || seen.Index() < f.book.Roster().Index || st.Since(seen).RosterChanged() {
-			if failures++; f.book.Update(st.Roster()) {
-				failures = 0
-			} else {
-				again = time.After(wait.Backoff(failures))
-			}
+		if seen == nil || again != nil || seen.Index() < f.book.Roster().Index || st.Since(seen).RosterChanged() {
+			again = backoff.After(!f.book.Update(st.Roster()))
 			port.Expel()
 		}
 		seen = st

@@ -82,7 +82,7 @@ func (l *leader) lead(ctx context.Context) *term {
 // serve prepares, then runs the loops. A write that was not taken is tried again
 // until ctx ends: who loses the lead for a moment only may never be told that it did.
 func (l *leader) serve(ctx context.Context) error {
-	for failures := 1; ; failures++ {
+	for range wait.Attempts(ctx) {
 		err := l.prepare(ctx)
 		if err == nil {
 			return l.preside(ctx)
@@ -94,8 +94,8 @@ func (l *leader) serve(ctx context.Context) error {
 			return err
 		}
 		l.Log.Warn("failed to start the leader's tasks; will retry", "err", err)
-		_ = wait.Sleep(ctx, wait.Backoff(failures)) // prepare sees the end
 	}
+	return nil
 }
 
 // preside opens the doors and runs the loops. Builds that run here end with the

@@ -29,30 +29,18 @@ type members struct {
 
 // Run works while this server leads.
 func (m *members) Run(ctx context.Context) error {
-	failures := 0
-	for {
+	wait.Loop(ctx, func() error {
 		st := m.Store.State()
 		pending, err := m.pass(ctx, st)
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case err != nil:
-			failures++
-			m.Log.Warn("raft membership is not up to date yet", "err", err)
-		default:
-			failures = 0
+		if err != nil {
+			return err
 		}
-		pace := time.Hour // a look now and then repairs what nobody thought of
 		if pending {
-			pace = memberInterval
+			return m.AwaitChange(ctx, st, memberInterval)
 		}
-		if failures > 0 && wait.Sleep(ctx, wait.Backoff(failures)) == nil {
-			continue
-		}
-		if m.AwaitChange(ctx, st, pace) != nil {
-			return nil
-		}
-	}
+		return m.AwaitChange(ctx, st, time.Hour) // an occasional pass repairs unforeseen differences
+	}, func(err error) { m.Log.Warn("raft membership is not up to date yet", "err", err) })
+	return nil
 }
 
 // pass does the next step for each server: it becomes a learner once it answers, and

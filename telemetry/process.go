@@ -103,7 +103,7 @@ func (p *Process) Close() error {
 // Run keeps the process running until ctx ends.
 func (p *Process) Run(ctx context.Context) error {
 	defer p.Close()
-	delay, deaths := restartFirst, 0
+	backoff, deaths := wait.Backoff{First: restartFirst, Limit: restartLimit}, 0
 	for ctx.Err() == nil {
 		began, kills := time.Now(), p.oomKills()
 		err := p.runOnce(ctx)
@@ -111,9 +111,11 @@ func (p *Process) Run(ctx context.Context) error {
 			return nil
 		}
 		if time.Since(began) > stableTime {
-			delay, deaths = restartFirst, 0
+			backoff.Reset()
+			deaths = 0
 		}
 		deaths++
+		delay := backoff.Next()
 		p.log.Warn("the metrics and logs process exited; restarting it", "err", err, "wait", delay, "said",
 			p.stderr.last())
 		if wasKilled(err) && p.oomKills() > kills {
@@ -125,7 +127,6 @@ func (p *Process) Run(ctx context.Context) error {
 			}
 		}
 		_ = wait.Sleep(ctx, delay) // the loop checks ctx
-		delay = min(2*delay, restartLimit)
 	}
 	return nil
 }

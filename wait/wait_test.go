@@ -3,6 +3,7 @@ package wait
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,12 +25,31 @@ func TestSleepEndsWithItsContext(t *testing.T) {
 
 func TestBackoffDoublesUpToItsLimit(t *testing.T) {
 	for failures, want := range map[int]time.Duration{
-		1: 100 * time.Millisecond, 2: 200 * time.Millisecond, 7: 5 * time.Second, 1000: 5 * time.Second,
+		0: 100 * time.Millisecond, 1: 100 * time.Millisecond, 2: 200 * time.Millisecond,
+		6: 3200 * time.Millisecond, 7: 5 * time.Second, 1000: 5 * time.Second,
 	} {
-		if got := Backoff(failures); got != want {
-			t.Errorf("Backoff(%d) = %v, want %v", failures, got, want)
+		if got := Delay(100*time.Millisecond, 5*time.Second, failures); got != want {
+			t.Errorf("after %d failures: got %v, want %v", failures, got, want)
 		}
 	}
+}
+
+func TestLoopBacksOffUntilAPassSucceeds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
+		defer cancel()
+		var passes []int64
+		began, reports := time.Now(), 0
+		Loop(ctx, func() error {
+			if passes = append(passes, time.Since(began).Milliseconds()); len(passes) == 3 {
+				return nil
+			}
+			return errors.New("unavailable")
+		}, func(error) { reports++ })
+		if want := []int64{0, 100, 300, 300, 400, 600}; !slices.Equal(passes, want) || reports != 5 {
+			t.Errorf("got passes at %v ms and %d reports, want %v and 5", passes, reports, want)
+		}
+	})
 }
 
 func TestNotifyMergesSignals(t *testing.T) {

@@ -109,10 +109,9 @@ func (r *replica) fetch(ctx, live context.Context) (happening, []string) {
 
 // rest waits before the next start, longer each time.
 func (r *replica) rest(ctx, live context.Context) (happening, []string) {
-	if wait.Sleep(live, r.backoff) != nil {
+	if wait.Sleep(live, r.backoff.Next()) != nil {
 		return nothing, nil
 	}
-	r.backoff = min(2*r.backoff, backoffLimit)
 	return r.launch(ctx, live)
 }
 
@@ -183,7 +182,7 @@ func (r *replica) imageError(live context.Context, err error) (happening, []stri
 func (r *replica) refused(c engine.Container, err error) happening {
 	reason := "cannot start: " + oneLine(r.maskReferences(err.Error()))
 	if errors.Is(err, engine.ErrNoVolume) {
-		r.backoff = min(r.backoff, volumeRetry)
+		r.backoff = backoffFrom(min(r.backoff.Next(), volumeRetry))
 		if r.phase == phaseBackoff && r.obs.Reason == reason {
 			return nothing
 		}

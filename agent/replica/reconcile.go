@@ -126,29 +126,23 @@ func (m *Reconciler) Run(ctx context.Context, settled func()) error {
 	defer m.work.Wait()
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
-	delay := reconcileRetry
-	retry := time.NewTimer(0) // the first pass
-	defer retry.Stop()
+	backoff := wait.Backoff{First: reconcileRetry, Limit: pollInterval}
+	retry := time.After(0) // the first pass
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-m.dirty: // also when Docker is back, without waiting for the retry
-		case <-retry.C:
+		case <-retry:
 		case <-tick.C:
 		}
 		fresh, err := m.pass(ctx)
+		retry = backoff.After(err != nil)
 		switch {
 		case err != nil && ctx.Err() == nil:
 			m.log.Debug("reconcile pass failed", "err", err) // the watcher warns once that Docker is down
-			retry.Reset(delay)
-			delay = min(2*delay, pollInterval)
-		case err == nil:
-			retry.Stop()
-			delay = reconcileRetry
-			if fresh {
-				settled()
-			}
+		case err == nil && fresh:
+			settled()
 		}
 	}
 }

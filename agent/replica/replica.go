@@ -77,7 +77,7 @@ type replica struct {
 	// The rest belongs to run's goroutine.
 	phase       phase
 	obs         cluster.Observation
-	backoff     time.Duration
+	backoff     wait.Backoff
 	failures    int       // of checks, in a row
 	tries       int       // of fetching the image
 	healthyFrom time.Time // monotonic twin of obs.HealthySince
@@ -104,7 +104,7 @@ func newReplica(s *shared, want mesh.Assignment, found string) *replica {
 		found:   found,
 		poke:    make(chan struct{}, 1),
 		stop:    make(chan struct{}),
-		backoff: backoffFirst,
+		backoff: backoffFrom(backoffFirst),
 	}
 	if last, ok := s.board.Get(want.ID); ok {
 		r.obs = last.Observation
@@ -235,7 +235,7 @@ func (r *replica) account(h happening, to phase) {
 		r.obs.HealthySince, r.healthyFrom = time.Time{}, time.Time{}
 	}
 	if to == phaseBackoff && r.healthyFor >= backoffReset {
-		r.backoff, r.healthyFor = backoffFirst, 0
+		r.backoff, r.healthyFor = backoffFrom(backoffFirst), 0
 	}
 	if !running(to) {
 		r.obs.Address, r.obs.Ailing, r.pid = "", false, 0
@@ -245,7 +245,9 @@ func (r *replica) account(h happening, to phase) {
 
 // anew forgets the ends before one that was the platform's: they say nothing of
 // whether it stays up from now on.
-func (r *replica) anew() { r.obs.Restarts, r.backoff = 0, backoffFirst }
+func (r *replica) anew() { r.obs.Restarts, r.backoff = 0, backoffFrom(backoffFirst) }
+
+func backoffFrom(d time.Duration) wait.Backoff { return wait.Backoff{First: d, Limit: backoffLimit} }
 
 // ended decides what follows an end. One that was not the replica's own doing leads to a
 // start at once, unless the last did a moment ago: what ends it may do so all the time.

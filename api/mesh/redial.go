@@ -1,6 +1,10 @@
 package mesh
 
-import "time"
+import (
+	"time"
+
+	"paas/wait"
+)
 
 const (
 	// redialFirst and redialLimit bound the delay between attempts in a cluster of up to redialNodes nodes.
@@ -20,7 +24,7 @@ func RedialDelay(failures, nodes int) time.Duration {
 	if failures <= 1 {
 		return redialFirst
 	}
-	delay := min(redialFirst<<min(failures-1, 4), redialLimit)
+	delay := wait.Delay(redialFirst, redialLimit, failures)
 	return min(max(delay, delay*time.Duration(nodes)/redialNodes), MaxRedialDelay)
 }
 

@@ -262,27 +262,21 @@ const (
 
 // catchUp copies what is to be kept and is not here, whenever that may have changed.
 func (r *Registry) catchUp(ctx context.Context) {
-	delay, warned := catchUpFirst, false
+	backoff := wait.Backoff{First: catchUpFirst, Limit: catchUpMost}
+	var retry <-chan time.Time
 	for {
-		again := time.Hour
-		if err := r.fill(ctx); err != nil && ctx.Err() == nil {
-			if !warned {
-				r.logger.Warn("release images are missing on this server, retrying", "err", err)
-			}
-			again, warned = delay, true
-			delay = min(2*delay, catchUpMost)
-		} else {
-			delay, warned = catchUpFirst, false
+		err := r.fill(ctx)
+		if err != nil && ctx.Err() == nil && retry == nil {
+			r.logger.Warn("release images are missing on this server, retrying", "err", err)
 		}
-		t := time.NewTimer(again)
+		retry = backoff.After(err != nil)
 		select {
 		case <-r.wanting:
-		case <-t.C:
+		case <-retry:
+		case <-time.After(time.Hour):
 		case <-ctx.Done():
-			t.Stop()
 			return
 		}
-		t.Stop()
 	}
 }
 

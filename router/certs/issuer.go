@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"paas/issuance"
+	"paas/wait"
 )
 
 // errStorage marks failures of the storage rather than of the issuer.
@@ -30,15 +31,14 @@ type retry struct {
 // next records a failure and returns the delay and the log level. Storage failures are retried within seconds; orders
 // decides when a CA may be contacted again.
 func (r *retry) next(err error) (time.Duration, slog.Level) {
-	var wait *waitError
-	if errors.As(err, &wait) {
-		return min(max(time.Until(wait.until), time.Second), maxWait), r.level(wait.why)
+	if w, ok := errors.AsType[*waitError](err); ok {
+		return min(max(time.Until(w.until), time.Second), maxWait), r.level(w.why)
 	}
 	if r.kind == kindACME && !errors.Is(err, errStorage) {
 		return recheckInterval, r.level(err.Error())
 	}
 	r.failures++
-	return min(200*time.Millisecond<<min(r.failures-1, 8), 15*time.Second), r.level("storage")
+	return wait.Delay(200*time.Millisecond, 15*time.Second, r.failures), r.level("storage")
 }
 
 // level returns Warn only for a new reason. Unreachable servers are reported elsewhere, and a DNS record may be missing

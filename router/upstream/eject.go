@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"paas/wait"
 )
 
 // A replica that refuses connections is left out for ejectFirst, doubling up to
@@ -36,9 +38,8 @@ func (e *ejection) strike(now time.Time) bool {
 	if e.ejected(now) {
 		return false
 	}
-	out := min(ejectFirst<<min(e.streak, 10), ejectMost)
 	e.streak++
-	e.until.Store(now.Add(out).UnixNano())
+	e.until.Store(now.Add(wait.Delay(ejectFirst, ejectMost, e.streak)).UnixNano())
 	return true
 }
 

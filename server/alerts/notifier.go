@@ -89,8 +89,8 @@ func (n *notifier) end(t *cluster.AlertTarget, err error, now time.Time) {
 	if t.Kind == cluster.TargetAlertmanager { // its alerts expire without updates
 		longest = notify.RepeatInterval
 	}
-	w.until = now.Add(min(alertsEvery<<min(w.failures, 6), longest))
 	w.failures++
+	w.until = now.Add(wait.Delay(alertsEvery, longest, w.failures))
 }
 
 // resetBackoff allows an immediate attempt, after a target was changed or has passed a test.
@@ -198,17 +198,16 @@ func TargetPurpose(name cluster.TargetName) string { return "alert-target/" + st
 // recordDelivery records a delivery through the current leader. It retries until it succeeds, or until shortly after
 // ctx is done.
 func (n *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTold) {
-	for failures := 1; ; failures++ {
+	for attempt := range wait.Attempts(context.WithoutCancel(ctx)) {
 		err := n.proposeDelivery(ctx, told)
 		if err == nil {
 			return
 		}
-		if ctx.Err() != nil && failures > 5 {
+		if ctx.Err() != nil && attempt > 5 {
 			n.Log.Warn("failed to record an alert notification; it may be sent again",
 				"target", string(told.Target), "err", err)
 			return
 		}
-		_ = wait.Sleep(context.WithoutCancel(ctx), wait.Backoff(failures)) // the context is never canceled
 	}
 }
 

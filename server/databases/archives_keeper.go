@@ -169,7 +169,7 @@ func (k *archiveKeeper) restartIfMisdated(ctx context.Context) {
 func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 	for failures := 0; ctx.Err() == nil; {
 		k.restartIfMisdated(ctx)
-		began, wait := time.Now(), logEvery
+		began, delay := time.Now(), logEvery
 		err := k.saveFull(ctx, func() bool { return k.active() && k.fullDue() || k.awaitsFirstBackup() })
 		if err == nil {
 			failures = 0
@@ -178,12 +178,12 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 		}
 		switch has := k.replicator.Summary(); {
 		case has.Broken && !has.GapEnd.IsZero():
-			wait = min(gapRetry<<min(failures, 10), BackupRetry)
+			delay = wait.Delay(gapRetry, BackupRetry, failures+1)
 		case err != nil && time.Since(began) > logEvery: // back off after an expensive attempt
-			wait = BackupRetry
+			delay = BackupRetry
 		}
 		select {
-		case <-time.After(wait):
+		case <-time.After(delay):
 		case <-k.gap:
 		case <-ctx.Done():
 		}

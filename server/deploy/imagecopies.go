@@ -157,16 +157,15 @@ func (c *imageCopies) spread(ctx context.Context, r *control.Report, image clust
 // insist is ensureOn for a server that may be about to come back.
 func (c *imageCopies) insist(ctx context.Context, node cluster.NodeID, image cluster.Image) error {
 	began := time.Now()
-	for failures := 1; ; failures++ {
-		err := c.ensureOn(ctx, node, image)
+	var err error
+	for range wait.Attempts(ctx) {
+		err = c.ensureOn(ctx, node, image)
 		var failed *failedCopy
-		if err == nil || errors.As(err, &failed) || ctx.Err() != nil || time.Since(began) >= imagePatience {
-			return err
-		}
-		if wait.Sleep(ctx, wait.Backoff(failures)) != nil {
-			return err
+		if err == nil || errors.As(err, &failed) || time.Since(began) >= imagePatience {
+			break
 		}
 	}
+	return err
 }
 
 // tooFew says which servers did not take the image, and why.

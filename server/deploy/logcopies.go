@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/wait"
@@ -94,16 +95,16 @@ func (c *logCopier) Run(ctx context.Context) error {
 	}
 	var seen *cluster.State
 	pending := map[string]endedLog{}
-	for failures := 0; ; {
+	var backoff wait.Backoff
+	for {
 		st := c.Store.State()
 		delay := time.Hour
 		updatePending(pending, st.Since(seen))
 		if seen = st; c.pass(ctx, pending) {
-			failures = 0
+			backoff.Reset()
 		} else { // a busy cluster's changes make no storm of questions
-			failures++
 			delay = logAgain
-			_ = wait.Sleep(ctx, wait.Backoff(failures)) // newer sees the end
+			_ = wait.Sleep(ctx, backoff.Next()) // newer sees the end
 		}
 		if c.AwaitChange(ctx, st, delay) != nil {
 			return nil
@@ -164,16 +165,15 @@ func (c *logCopier) fetch(ctx context.Context, from cluster.NodeID, name string)
 	if resp.StatusCode == http.StatusNoContent {
 		return false, nil
 	}
-	f, err := os.CreateTemp(c.tmp, "log-")
+	f, err := atomicfile.Create(c.tmp)
 	if err != nil {
 		return false, fmt.Errorf("copy log: %w", err)
 	}
-	defer os.Remove(f.Name()) // the next start empties the folder
-	_, err = io.Copy(f, io.LimitReader(resp.Body, 2*maxLogBytes))
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil { // a log that is here is not asked for again
+	defer f.Discard()
+	if _, err := io.Copy(f, io.LimitReader(resp.Body, 2*maxLogBytes)); err != nil {
 		return false, fmt.Errorf("copy log: %w", err)
 	}
-	if err := os.Rename(f.Name(), c.logs.path(name)); err != nil {
+	if err := f.Commit(c.logs.path(name)); err != nil {
 		return false, fmt.Errorf("copy log: %w", err)
 	}
 	return true, nil

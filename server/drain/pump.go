@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/wait"
 )
 
 const (
@@ -149,7 +150,8 @@ func (p *Pump) deliver(ctx context.Context) bool {
 		return false
 	}
 	parcel, suspect := p.target.Pack(batch), 0
-	for pause := 250 * time.Millisecond; ; pause = min(2*pause, maxRetryDelay) {
+	backoff := wait.Backoff{First: 250 * time.Millisecond, Limit: maxRetryDelay}
+	for {
 		_, err := p.target.Send(ctx, parcel)
 		if ctx.Err() != nil && err != nil {
 			return false
@@ -167,13 +169,9 @@ func (p *Pump) deliver(ctx context.Context) bool {
 		p.recordFailure(err)
 		p.mu.Unlock()
 		if refused && no.After > 0 {
-			pause = min(no.After, maxRetryDelay)
+			backoff = wait.Backoff{First: no.After, Limit: maxRetryDelay}
 		}
-		t := time.NewTimer(pause)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if wait.Sleep(ctx, backoff.Next()) != nil {
 			return false
 		}
 	}

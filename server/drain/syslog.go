@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"paas/server/outgoing"
+	"paas/wait"
 )
 
 // syslog is a Target that receives RFC 5424 messages over TCP, framed by octet counting (RFC 6587, 3.4.1).
@@ -114,7 +115,8 @@ var errTargetEnded = errors.New("the destination closed the connection")
 // would be lost silently.
 func (s *syslog) awaitAck(ctx context.Context) error {
 	looks := pollsAfterEOF
-	for wait := time.Millisecond; ; wait = min(2*wait, 100*time.Millisecond) {
+	backoff := wait.Backoff{First: time.Millisecond, Limit: 100 * time.Millisecond}
+	for {
 		n, err := unackedBytes(s.conn)
 		if err != nil || n == 0 {
 			return err
@@ -126,12 +128,8 @@ func (s *syslog) awaitAck(ctx context.Context) error {
 			}
 		default:
 		}
-		t := time.NewTimer(wait)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
-			return ctx.Err()
+		if err := wait.Sleep(ctx, backoff.Next()); err != nil {
+			return err
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (f *Fleet) watchLeases(ctx context.Context) error {
 // keeps its term through it. lastResume returns the end of the latest such pause.
 func (f *Fleet) expireLeases(ctx context.Context, lastResume func() time.Time) {
 	begun := f.newTermStart(time.Now())
-	failures := 0
+	var backoff wait.Backoff
 	for {
 		now := time.Now() // first, so that it includes no pause that lastResume omits
 		if resumed := lastResume(); resumed.After(begun.at) {
@@ -52,13 +52,12 @@ func (f *Fleet) expireLeases(ctx context.Context, lastResume func() time.Time) {
 		}
 		next, err := f.checkLeases(ctx, begun, now)
 		if err != nil {
-			failures++
-			next = time.Now().Add(wait.Backoff(failures))
+			next = time.Now().Add(backoff.Next())
 			if ctx.Err() == nil {
 				f.Log.Warn("failed to record the state of a node", "err", err)
 			}
 		} else {
-			failures = 0
+			backoff.Reset()
 		}
 		wait, slept := max(time.Until(next), 10*time.Millisecond), time.Now()
 		t := time.NewTimer(wait)

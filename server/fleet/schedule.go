@@ -63,7 +63,7 @@ func (p *planner) Run(ctx context.Context) error {
 			delay = scheduleInterval
 		}
 		if futile > 0 {
-			if wait.Sleep(ctx, wait.Backoff(futile)) != nil {
+			if wait.Sleep(ctx, wait.Delay(100*time.Millisecond, 5*time.Second, futile)) != nil {
 				return nil
 			}
 			continue

@@ -107,14 +107,9 @@ type toldLevels struct{ logged, recorded cluster.SpaceLevel }
 // Run watches while this server leads.
 func (w *diskWatch) Run(ctx context.Context) error {
 	told := map[spaceKey]toldLevels{}
-	for failures := 0; ; {
-		var again <-chan time.Time // only a change asks for more
-		if err := w.tell(ctx, told); err != nil && ctx.Err() == nil {
-			failures++
-			again = time.After(wait.Backoff(failures))
-		} else {
-			failures = 0
-		}
+	var backoff wait.Backoff
+	for {
+		again := backoff.After(w.tell(ctx, told) != nil)
 		select {
 		case <-w.spaces.changed:
 		case <-again:
@@ -146,19 +141,21 @@ func (w *ownDisk) Run(ctx context.Context) error {
 	defer stopper.Stop()
 	var was cluster.SpaceLevel
 	var due time.Time
-	for lowest, pause := 0, trimCheck; ; {
+	backoff := wait.Backoff{First: trimCheck, Limit: trimAgain}
+	for lowest := 0; ; {
 		var again <-chan time.Time // a disk with room asks for nothing
 		worst := w.spaces.worst(w.Self)
 		if worst.Level == cluster.SpaceFull && was != cluster.SpaceFull {
 			stopper.Reset(stopDelay)
 		}
 		if lowest = min(lowest, worst.Percent()); worst.Level > was || worst.Percent() >= lowest+trimGrowth {
-			lowest, pause, due = worst.Percent(), trimCheck, time.Now()
+			lowest, due = worst.Percent(), time.Now()
+			backoff.Reset()
 		}
 		if was = worst.Level; was != cluster.SpaceAmple {
 			if !time.Now().Before(due) {
 				w.tryTrim(ctx)
-				due, pause = time.Now().Add(pause), min(2*pause, trimAgain)
+				due = time.Now().Add(backoff.Next())
 			}
 			again = time.After(trimCheck)
 		}

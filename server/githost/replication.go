@@ -63,27 +63,16 @@ func (c *copier) Run(ctx context.Context) error {
 	}
 	var seen *cluster.State
 	done, pending := map[cluster.AppName]wanted{}, map[cluster.AppName]bool{}
-	for failures := 0; ; {
+	wait.Loop(ctx, func() error {
 		st := c.Store.State()
 		maps.Copy(pending, st.Since(seen).ChangedApps())
 		seen = st
-		err := c.pass(ctx, st, pending, done)
-		if ctx.Err() != nil {
-			return nil
+		if err := c.pass(ctx, st, pending, done); err != nil {
+			return err
 		}
-		if err != nil {
-			failures++
-			c.Log.Warn("git repositories are not in sync yet", "err", err)
-			if wait.Sleep(ctx, wait.Backoff(failures)) != nil {
-				return nil
-			}
-			continue
-		}
-		failures = 0
-		if c.AwaitChange(ctx, st, time.Hour) != nil {
-			return nil
-		}
-	}
+		return c.AwaitChange(ctx, st, time.Hour)
+	}, func(err error) { c.Log.Warn("git repositories are not in sync yet", "err", err) })
+	return nil
 }
 
 // pass aligns the repositories of the pending apps that differ from done. The apps for which that fails stay pending.

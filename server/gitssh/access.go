@@ -54,15 +54,15 @@ func (s *Server) EnsureHostKey(ctx context.Context) error {
 // provideHostKey creates the host key as soon as all servers support it.
 func (s *Server) provideHostKey(ctx context.Context) error {
 	supported := func(st *cluster.State) (bool, error) { return st.Settings().FeatureLevel >= cluster.LevelDelivery, nil }
-	for failures := 1; s.Until(ctx, supported) == nil; failures++ {
-		err := s.EnsureHostKey(ctx)
-		if err == nil || ctx.Err() != nil {
-			break
+	wait.Loop(ctx, func() error {
+		if s.Until(ctx, supported) == nil {
+			if err := s.EnsureHostKey(ctx); err != nil {
+				return err
+			}
 		}
-		s.Log.Warn("cannot create the SSH host key; retrying", "err", err)
-		_ = wait.Sleep(ctx, wait.Backoff(failures)) // the next pass ends if ctx is done
-	}
-	<-ctx.Done()
+		<-ctx.Done()
+		return nil
+	}, func(err error) { s.Log.Warn("cannot create the SSH host key; retrying", "err", err) })
 	return nil
 }
 

@@ -71,20 +71,14 @@ func (s *Server) accept(ctx context.Context) error {
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	context.AfterFunc(ctx, func() { _ = s.config.Listener.Close() }) // Accept reports it
-	for failures := 0; ; {
+	wait.Loop(ctx, func() error {
 		conn, err := s.config.Listener.Accept()
-		switch {
-		case err == nil:
-			failures = 0
+		if err == nil {
 			serving.Go(func() { s.serve(ctx, conn) })
-		case ctx.Err() != nil:
-			return nil
-		default:
-			failures++
-			s.Log.Warn("cannot accept an SSH connection; retrying", "err", err)
-			_ = wait.Sleep(ctx, wait.Backoff(failures)) // the next Accept fails if ctx is done
 		}
-	}
+		return err
+	}, func(err error) { s.Log.Warn("cannot accept an SSH connection; retrying", "err", err) })
+	return nil
 }
 
 // serve runs the commands of one connection.

@@ -77,16 +77,16 @@ func mergeStreams(all []logline.Stream) []logline.Stream {
 // writeAuditTrail copies cluster events to the log stores. It runs on the leader. Every event becomes a platform log
 // line, and a change by a user also becomes an audit line.
 func (c *collector) writeAuditTrail(ctx context.Context) error {
-	for failures := 0; ctx.Err() == nil; {
+	var backoff wait.Backoff
+	for ctx.Err() == nil {
 		last, err := c.lastEvent(ctx)
 		if err == nil {
-			failures = 0
+			backoff.Reset()
 			err = c.writeEventsAfter(ctx, last)
 		}
 		if err != nil && ctx.Err() == nil {
-			failures++
 			c.Log.Debug("the audit log is not stored yet", "err", err)
-			_ = wait.Sleep(ctx, wait.Backoff(failures)) // the loop checks ctx
+			_ = wait.Sleep(ctx, backoff.Next()) // the loop checks ctx
 		}
 	}
 	return nil

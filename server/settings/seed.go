@@ -40,12 +40,12 @@ func (m *Manager) seedFlags(ctx context.Context) error {
 		return st.Settings().FeatureLevel >= cluster.LevelSettings &&
 			len(setting.Seed(st, m.StoredSettings(st), m.Self, m.Flags())) > 0, nil
 	}
-	for tries := 1; m.Until(ctx, due) == nil; tries++ {
+	for range wait.Attempts(ctx) { // also after a success, because a follower needs time to see the result
+		if m.Until(ctx, due) != nil {
+			break
+		}
 		if err := m.sendFlags(ctx); err != nil && ctx.Err() == nil {
 			m.Log.Warn("flags not stored as cluster settings; will retry", "err", err)
-		}
-		if wait.Sleep(ctx, wait.Backoff(tries)) != nil { // a follower also needs time to see the result
-			break
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"paas/server/deploy"
 	"paas/server/forge"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // maxAttempts limits the deploys of a commit that end without a result, in case the commit itself is the cause.
@@ -42,7 +43,7 @@ func (f *follower) handle(ctx context.Context, remote *Remote, ref, commit strin
 	if c.Attempts >= maxAttempts {
 		return f.record(ctx, c, cluster.CommitFailed, fmt.Sprintf("its deploy was interrupted %d times", c.Attempts))
 	}
-	if c.State == cluster.CommitDeploying && c.Reason != "" && time.Since(c.At) < retryDelay<<max(c.Attempts-1, 0) {
+	if c.State == cluster.CommitDeploying && c.Reason != "" && time.Since(c.At) < wait.Delay(retryDelay, time.Hour, c.Attempts) {
 		return nil // the next poll tries again; the attempt's own status triggers a webhook at once
 	}
 	base := serving

@@ -51,7 +51,8 @@ func (q *statusQueue) remove(c cluster.SourceCommit) {
 // postStatuses posts the queued statuses until ctx is done. It retries, unless the forge has refused one.
 func (f *follower) postStatuses(ctx context.Context) {
 	var retry <-chan time.Time
-	for failures := 0; ; {
+	backoff := wait.Backoff{First: 2 * time.Second, Limit: hookedInterval}
+	for {
 		select {
 		case <-f.posts.added:
 		case <-retry:
@@ -61,12 +62,9 @@ func (f *follower) postStatuses(ctx context.Context) {
 		for _, c := range f.posts.all() {
 			err := f.post(ctx, c)
 			f.tracker.update(func(a *api.SourceActivity) { a.StatusError = userError(err) })
-			if err != nil && !forge.Refused(err) {
-				failures++
-				retry = time.After(min(time.Second<<min(failures, 10), hookedInterval))
+			if retry = backoff.After(err != nil && !forge.Refused(err)); retry != nil {
 				break
 			}
-			failures = 0
 			f.posts.remove(c)
 		}
 	}

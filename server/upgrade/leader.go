@@ -32,22 +32,16 @@ const (
 // lead advances the active upgrade, until ctx ends.
 func (m *Manager) lead(ctx context.Context) error {
 	elected := time.Now()
-	for failures := 0; ctx.Err() == nil; {
+	wait.Loop(ctx, func() error {
 		st := m.Store.State()
 		if !st.RollingUpgrade().Active() {
-			_ = m.AwaitChange(ctx, st, time.Hour) // the loop checks ctx
-			continue
+			return m.AwaitChange(ctx, st, time.Hour)
 		}
-		pause := pollInterval
-		if err := m.advance(ctx, st, elected); err != nil && ctx.Err() == nil {
-			failures++
-			pause = wait.Backoff(failures)
-			m.Log.Warn("failed to record the progress of the upgrade", "err", err)
-		} else {
-			failures = 0
+		if err := m.advance(ctx, st, elected); err != nil {
+			return err
 		}
-		_ = wait.Sleep(ctx, pause) // the loop checks ctx
-	}
+		return wait.Sleep(ctx, pollInterval)
+	}, func(err error) { m.Log.Warn("failed to record the progress of the upgrade", "err", err) })
 	return nil
 }
 
