@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"paas/api"
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -84,7 +85,8 @@ func settle(dir string, n *identity.Node, m *Membership) error {
 	if err != nil {
 		return fmt.Errorf("encode membership: %w", err)
 	}
-	if err := errors.Join(identity.WriteFile(filepath.Join(dir, membershipFile), append(data, '\n')), n.Save(filepath.Join(dir, nodeDir))); err != nil {
+	if err := errors.Join(atomicfile.Write(filepath.Join(dir, membershipFile), append(data, '\n'), 0o600),
+		n.Save(filepath.Join(dir, nodeDir))); err != nil {
 		return fmt.Errorf("save membership: %w", err)
 	}
 	return os.Remove(filepath.Join(dir, joinKeyFile))

@@ -17,7 +17,7 @@ import (
 	"github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/api/types/filters"
 
-	"paas/identity"
+	"paas/atomicfile"
 	"paas/wait"
 )
 
@@ -60,7 +60,7 @@ func (j *cacheJournal) update(change func([]period) []period) ([]period, error) 
 	if data, err = json.Marshal(changed); err != nil {
 		return nil, err
 	}
-	return changed, identity.WriteFile(j.file, data)
+	return changed, atomicfile.Write(j.file, data, 0o600)
 }
 
 // recordCacheUse adds a build that ends now to the journal.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"paas/atomicfile"
 	"paas/builder/recipe"
 	"paas/cluster"
 	"paas/identity"
@@ -33,5 +34,5 @@ func (r packageRetries) record(app cluster.AppKey, output string) error {
 	if err := os.MkdirAll(r.dir, 0o700); err != nil {
 		return err
 	}
-	return identity.WriteFile(filepath.Join(r.dir, string(app)), []byte(identity.NewID()))
+	return atomicfile.Write(filepath.Join(r.dir, string(app)), []byte(identity.NewID()), 0o600)
 }

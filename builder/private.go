@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 
+	"paas/atomicfile"
 	"paas/builder/detect"
-	"paas/identity"
 )
 
 // privateImages records the images that entered the engine through a login. All apps share the engine, so without it
@@ -55,7 +55,7 @@ func (p *privateImages) update(change func(grants) bool) error {
 	if err != nil {
 		return err
 	}
-	return identity.WriteFile(p.file, data)
+	return atomicfile.Write(p.file, data, 0o600)
 }
 
 // mayUse reports whether the engine's image for ref is public, or was pulled with the app's login for ref.

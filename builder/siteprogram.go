@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+
+	"paas/atomicfile"
 )
 
 //go:embed siteprogram
@@ -48,16 +50,5 @@ func (b *Builder) sitePath() (string, error) {
 	if was, err := os.ReadFile(path); err == nil && bytes.Equal(was, program) {
 		return path, nil
 	}
-	f, err := os.CreateTemp(b.config.Dir, "site-server-*") // two builds may get here concurrently
-	if err != nil {
-		return "", err
-	}
-	_, err = f.Write(program)
-	if err = errors.Join(err, f.Chmod(0o755), f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return "", errors.Join(err, os.Remove(f.Name()))
-	}
-	return path, nil
+	return path, atomicfile.Write(path, program, 0o755) // two builds may get here concurrently
 }

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
 )
 
@@ -98,7 +99,7 @@ func (n *Node) Save(dir string) error {
 		return fmt.Errorf("save node %s: %w", n.ID, err)
 	}
 	data := slices.Concat(encodeCertificate(n.cert.Raw), encodeCertificate(n.ca.Raw), encodeKey(n.key))
-	if err := WriteFile(NodePath(dir), data); err != nil {
+	if err := atomicfile.Write(NodePath(dir), data, 0o600); err != nil {
 		return fmt.Errorf("save node %s: %w", n.ID, err)
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
 )
 
@@ -55,7 +56,7 @@ func LoadOrCreateKey(path string) (*Key, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("create node key: %w", err)
 	}
-	return k, WriteFile(path, encodeKey(k.key))
+	return k, atomicfile.Write(path, encodeKey(k.key), 0o600)
 }
 
 // Request is the certificate request (DER, PKCS #10). It says nothing but the key,

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
+	"paas/atomicfile"
 	"paas/cluster"
 )
 
@@ -55,7 +56,7 @@ func LoadOrCreateSealKey(path string) ([]byte, error) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return nil, fmt.Errorf("create encryption key: %w", err)
 		}
-		if err := WriteFile(path, EncodeSealKey(key)); err != nil {
+		if err := atomicfile.Write(path, EncodeSealKey(key), 0o600); err != nil {
 			return nil, fmt.Errorf("create encryption key: %w", err)
 		}
 		return key, nil

@@ -256,32 +256,6 @@ func TestBackupThatCannotBeWrittenSaysSo(t *testing.T) {
 	}
 }
 
-func TestFileIsReplacedWhole(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "f")
-	for _, text := range []string{"one", "two"} {
-		if err := WriteFile(path, []byte(text)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got, err := os.ReadFile(path); err != nil || string(got) != "two" {
-		t.Errorf("read %q, %v", got, err)
-	}
-	if err := WriteFile(filepath.Join(dir, "none", "f"), nil); err == nil {
-		t.Error("wrote into a directory that is not there")
-	}
-	if err := os.Mkdir(filepath.Join(dir, "d"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := WriteFile(filepath.Join(dir, "d"), []byte("x")); err == nil {
-		t.Error("replaced a directory")
-	}
-	entries, err := os.ReadDir(dir)
-	if err != nil || len(entries) != 2 {
-		t.Errorf("files left: %v, %v", entries, err)
-	}
-}
-
 func TestNewSecretIsNobodysGuess(t *testing.T) {
 	a, b := NewSecret(), NewSecret()
 	if a == b || !regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString(a.Reveal()) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/backupfile"
@@ -90,7 +91,7 @@ func writeSettings(l layout, s cluster.Settings) error {
 	if err != nil {
 		return fmt.Errorf("encode cluster settings: %w", err)
 	}
-	return identity.WriteFile(l.settings(), data)
+	return atomicfile.Write(l.settings(), data, 0o600)
 }
 
 // newSettings makes a cluster: its ID and its two authorities, whose keys are

@@ -16,6 +16,7 @@ import (
 
 	"paas/api"
 	"paas/api/rest"
+	"paas/atomicfile"
 	"paas/builder"
 	"paas/cluster"
 	"paas/identity"
@@ -242,7 +243,7 @@ func TestRecoveryThatDidNotHappenRemovesNobody(t *testing.T) {
 		g := newGroup(t, 3)
 		first, others := g.leader()
 		for _, i := range others {
-			if err := identity.WriteFile(layout{g[i].dir}.recovered(), nil); err != nil {
+			if err := atomicfile.Write(layout{g[i].dir}.recovered(), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -20,6 +20,7 @@ import (
 
 	"paas/api"
 	"paas/api/mesh"
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -90,12 +91,12 @@ func (l layout) admit(n *identity.Node, r *cluster.Roster, t *joinTrust) error {
 	if err != nil {
 		return fmt.Errorf("encode node list: %w", err)
 	}
-	err = errors.Join(identity.WriteFile(l.sealKey(), t.SealKey), identity.WriteFile(l.settings(), t.Settings), identity.WriteFile(l.roster(), roster),
-		identity.WriteFile(l.joined(), nil), n.Save(l.node()))
+	err = errors.Join(atomicfile.Write(l.sealKey(), t.SealKey, 0o600), atomicfile.Write(l.settings(), t.Settings, 0o600),
+		atomicfile.Write(l.roster(), roster, 0o600), atomicfile.Write(l.joined(), nil, 0o600), n.Save(l.node()))
 	if err != nil {
 		return fmt.Errorf("save the join response: %w", err)
 	}
-	return errors.Join(os.Remove(l.joinKey()), identity.SyncDir(l.dir))
+	return errors.Join(os.Remove(l.joinKey()), atomicfile.SyncDir(l.dir))
 }
 
 // settled reports that a join was begun here and has not ended: what is on the disk

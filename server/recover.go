@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/api/mesh"
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
@@ -48,7 +49,7 @@ func Recover(dir string, log *slog.Logger) ([]cluster.Member, error) {
 	}
 	// First the mark: should the host die between the two, it is alone and knows it, or
 	// neither.
-	if err := identity.WriteFile(l.recovered(), nil); err != nil {
+	if err := atomicfile.Write(l.recovered(), nil, 0o600); err != nil {
 		return nil, fmt.Errorf("mark the recovery: %w", err)
 	}
 	if err := store.Recover(store.Config{Dir: l.raft(), Node: n.ID, Logger: log}); err != nil {

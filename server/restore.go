@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"paas/atomicfile"
 	"paas/builder"
 	"paas/builder/registry"
 	"paas/cluster"
@@ -144,7 +145,7 @@ func (l layout) moveTo(dir string) error {
 			return fmt.Errorf("restore backup: %w", err)
 		}
 	}
-	return errors.Join(os.Remove(l.dir), os.Chmod(dir, 0o700), identity.SyncDir(dir))
+	return errors.Join(os.Remove(l.dir), os.Chmod(dir, 0o700), atomicfile.SyncDir(dir))
 }
 
 // adopt makes l the data directory of a new server of the cluster in a backup.
@@ -161,7 +162,7 @@ func (l layout) adopt(h backupfile.Head, st *cluster.State, body []byte) error {
 	if err := store.RestoreBackup(l.raft(), id, bytes.NewReader(body)); err != nil {
 		return err
 	}
-	if err := identity.WriteFile(l.sealKey(), identity.EncodeSealKey(h.SealKey)); err != nil {
+	if err := atomicfile.Write(l.sealKey(), identity.EncodeSealKey(h.SealKey), 0o600); err != nil {
 		return err
 	}
 	if _, err := t.issueNode(l, id, sans{}, time.Now()); err != nil {

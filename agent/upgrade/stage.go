@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"paas/api/mesh"
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 	"paas/identity/release"
 )
 
@@ -93,7 +93,7 @@ func unpack(ctx context.Context, archive release.Archive, download Download, pat
 		return fmt.Errorf("stage the binary: %w", err)
 	}
 	err = release.ExtractBinary(binary, io.NewSectionReader(saved, 0, release.MaxArchiveBytes))
-	return errors.Join(err, binary.Chmod(0o755), binary.Sync(), binary.Close(), identity.SyncDir(filepath.Dir(path)))
+	return errors.Join(err, binary.Chmod(0o755), binary.Sync(), binary.Close(), atomicfile.SyncDir(filepath.Dir(path)))
 }
 
 // Build describes a paas binary.

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 	"paas/wait"
 )
 
@@ -55,7 +55,7 @@ func (t *trial) write(dir string) error {
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err == nil {
-		err = identity.WriteFile(trialFile(dir), data)
+		err = atomicfile.Write(trialFile(dir), data, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", trialFile(dir), err)
@@ -100,5 +100,5 @@ func replaceByLink(path, source string) error {
 	if err := os.Rename(next, path); err != nil {
 		return err
 	}
-	return identity.SyncDir(filepath.Dir(path))
+	return atomicfile.SyncDir(filepath.Dir(path))
 }

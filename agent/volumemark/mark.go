@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 const markFile = "paas-mark.json"
@@ -142,7 +142,7 @@ func read(dir string) (m mark) {
 func write(dir string, m mark) error {
 	data, err := json.Marshal(m)
 	if err == nil {
-		err = identity.WriteFile(filepath.Join(filepath.Dir(dir), markFile), data)
+		err = atomicfile.Write(filepath.Join(filepath.Dir(dir), markFile), data, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("mark volume: %w", err)

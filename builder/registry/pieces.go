@@ -11,8 +11,8 @@ import (
 
 	"github.com/distribution/distribution/v3"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // Piece is a blob or a manifest of an image that is being exported or imported.
@@ -115,7 +115,7 @@ func Put(dir string, p Piece) error {
 	if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
 		return fmt.Errorf("store %s: %w", p.Content, err)
 	}
-	return identity.WriteFile(link, []byte(p.Digest))
+	return atomicfile.Write(link, []byte(p.Digest), 0o600)
 }
 
 // writeContent copies r to a file and syncs it.

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"paas/atomicfile"
 	"paas/cli/display"
 )
 
@@ -31,7 +32,7 @@ func (s Settings) WriteAuthority(name, authority string) error {
 	if authority == "" {
 		return s.dropAuthority(name)
 	}
-	if err := ReplaceFile(s.CAFile(name), []byte(authority), 0o644); err != nil {
+	if err := atomicfile.Write(s.CAFile(name), []byte(authority), 0o644); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(s.caDir(name), 0o755); err != nil {
@@ -41,7 +42,7 @@ func (s Settings) WriteAuthority(name, authority string) error {
 	if hash, err := subjectHash(authority); err == nil {
 		file = hash + ".0" // a form of subject that we cannot hash is still read by GnuTLS
 	}
-	if err := ReplaceFile(filepath.Join(s.caDir(name), file), []byte(authority), 0o644); err != nil {
+	if err := atomicfile.Write(filepath.Join(s.caDir(name), file), []byte(authority), 0o644); err != nil {
 		return err
 	}
 	return s.dropOthers(name, file)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -272,24 +273,7 @@ func writeTOML(path string, v any, mode fs.FileMode) error {
 	if err := toml.NewEncoder(&b).Encode(v); err != nil {
 		return fmt.Errorf("encode %s: %w", path, err)
 	}
-	return ReplaceFile(path, b.Bytes(), mode)
-}
-
-// ReplaceFile writes a file that is whole at any time.
-func ReplaceFile(path string, data []byte, mode fs.FileMode) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".new-*")
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	_, err = f.Write(data)
-	err = errors.Join(err, f.Chmod(mode), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, errors.Join(err, os.Remove(f.Name())))
-	}
-	return nil
+	return atomicfile.Write(path, b.Bytes(), mode)
 }
 
 // RemoveFile deletes a file if it is there.

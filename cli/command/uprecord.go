@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
 )
 
@@ -87,7 +88,7 @@ func (r *UpRecord) Write(dir string) error {
 		return err
 	}
 	data = append(data, '\n')
-	err = ReplaceFile(recordFile(dir), data, 0o600)
+	err = atomicfile.Write(recordFile(dir), data, 0o600)
 	if errors.Is(err, syscall.ENOSPC) {
 		return overwrite(recordFile(dir), data, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/service"
@@ -110,7 +111,7 @@ func fillFromBucket(ctx context.Context, dir string, from *service.Restore) (*se
 	if err != nil {
 		return nil, err
 	}
-	return b, identity.WriteFile(filepath.Join(dir, restoredMark), []byte(from.URL))
+	return b, atomicfile.Write(filepath.Join(dir, restoredMark), []byte(from.URL), 0o600)
 }
 
 func printRestored(o *display.Output, dir string, b *server.BucketBackup, from *service.Restore) {

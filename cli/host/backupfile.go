@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/atomicfile"
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/backupfile"
 )
 
@@ -25,26 +25,23 @@ func saveBackup(ctx context.Context, in *command.Invocation, name string, ask ap
 	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, taken
 	}
-	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*") // readable by its owner only
+	f, err := atomicfile.Create(filepath.Dir(name))
 	if err != nil {
 		return nil, 0, cluster.Invalid("file", "cannot write %s", name).Because("%v", err)
 	}
-	defer os.Remove(f.Name()) // after os.Link the file has both names
+	defer f.Discard()
 	v, size, err := makeBackup(ctx, in, f, ask)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+	if err != nil {
 		return nil, 0, err
 	}
-	err = os.Link(f.Name(), name) // never overwrites
+	err = f.CommitNew(name)
 	if errors.Is(err, fs.ErrExist) {
 		return nil, 0, taken
 	}
-	if err != nil { // some file systems have no hard links
-		err = os.Rename(f.Name(), name)
-	}
 	if err != nil {
 		return nil, 0, cluster.Invalid("file", "cannot write %s", name).Because("%v", err)
 	}
-	return v, size, identity.SyncDir(filepath.Dir(name))
+	return v, size, nil
 }
 
 // makeBackup writes a backup to w and verifies it on the way. It returns a summary and the size in bytes.

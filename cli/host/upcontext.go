@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 
+	"paas/atomicfile"
 	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cluster"
@@ -72,7 +73,7 @@ func (a access) write(dir string) error {
 	if err != nil {
 		return fmt.Errorf("encode local credentials: %w", err)
 	}
-	return command.ReplaceFile(accessFile(dir), text, 0o600)
+	return atomicfile.Write(accessFile(dir), text, 0o600)
 }
 
 // readAccess returns what write kept. An absent file is fs.ErrNotExist.

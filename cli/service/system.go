@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/atomicfile"
 	"paas/identity"
 )
 
@@ -107,16 +108,7 @@ func (h *Host) write(name, content string, mode fs.FileMode) error {
 	if err := os.MkdirAll(dir, mode|mode&0o444>>2); err != nil { // searchable by those who may read the file
 		return err
 	}
-	f, err := os.CreateTemp(dir, ".paas-new-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // unless it was renamed
-	_, err = f.WriteString(content)
-	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return errors.Join(os.Rename(f.Name(), h.path(name)), identity.SyncDir(dir))
+	return atomicfile.Write(h.path(name), []byte(content), mode)
 }
 
 func (h *Host) remove(name string) error {

@@ -13,6 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/api/rest"
+	"paas/atomicfile"
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -92,18 +93,17 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 	if _, err := os.Lstat(name); err == nil {
 		return unsaved.Because("the file already exists")
 	}
-	f, err := os.CreateTemp(filepath.Dir(name), ".dump-*")
+	f, err := atomicfile.Create(filepath.Dir(name))
 	if err != nil {
 		return unsaved.Because("%v", rest.RootCause(err))
 	}
-	defer os.Remove(f.Name())
-	defer f.Close()
+	defer f.Discard()
 	if err := transferData(ctx, in, request, strings.NewReader(""), f, unsaved.Message); err != nil {
 		return err
 	}
 	size, err := f.Seek(0, io.SeekCurrent)
-	if err = errors.Join(err, f.Sync()); err == nil {
-		err = os.Rename(f.Name(), name)
+	if err == nil {
+		err = f.Commit(name)
 	}
 	if err != nil {
 		return unsaved.Because("%v", rest.RootCause(err))

@@ -2,12 +2,12 @@ package statedir
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
-	"math/rand/v2"
 	"os"
 	"path"
 	"strings"
+
+	"paas/atomicfile"
 )
 
 // Dir is a directory of private files (0600, in directories of 0700) that are replaced atomically. No name can escape
@@ -45,25 +45,8 @@ func (d *Dir) Write(name string, b []byte) error {
 		if err := root.MkdirAll(path.Dir(name), 0o700); err != nil {
 			return err
 		}
-		temp := fmt.Sprintf("%s.%08x.tmp", name, rand.Uint32())
-		err := writeSynced(root, temp, b)
-		if err == nil {
-			err = root.Rename(temp, name)
-		}
-		if err != nil {
-			_ = root.Remove(temp)
-		}
-		return err
+		return atomicfile.WriteIn(root, name, b, 0o600)
 	})
-}
-
-func writeSynced(root *os.Root, name string, b []byte) error {
-	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(b)
-	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // Remove deletes a file or a directory tree.
@@ -84,7 +67,7 @@ func (d *Dir) Stat(name string) (info fs.FileInfo, err error) {
 func (d *Dir) List(dir string) (names []string, err error) {
 	err = d.within(func(root *os.Root) error {
 		return fs.WalkDir(root.FS(), dir, func(name string, e fs.DirEntry, err error) error {
-			if err == nil && e.Type().IsRegular() && !strings.HasSuffix(name, ".tmp") {
+			if err == nil && e.Type().IsRegular() && !strings.HasSuffix(name, atomicfile.TempSuffix) {
 				names = append(names, name)
 			}
 			return err

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // Folder is the Location on this server's disk.
@@ -58,13 +58,12 @@ func (f Folder) Remove(_ context.Context, id cluster.ArchiveID, p Piece) error {
 
 // write stores the output of fill atomically and durably. The file is named after p when fill has returned.
 func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error) (size int64, err error) {
-	file, err := os.CreateTemp(f.Temp, "backup-")
+	file, err := atomicfile.Create(f.Temp)
 	if err != nil {
 		return 0, err
 	}
-	defer os.Remove(file.Name())
-	defer file.Close()
-	w := &reservingWriter{file: file}
+	defer file.Discard()
+	w := &reservingWriter{file: file.File}
 	if err := fill(w); err != nil {
 		return 0, err
 	}
@@ -72,10 +71,10 @@ func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error
 		return 0, fmt.Errorf("%.200q is not a valid backup name", p.Name())
 	}
 	dir := filepath.Join(f.Dir, string(id))
-	if err := errors.Join(file.Sync(), os.MkdirAll(dir, 0o700)); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return 0, err
 	}
-	return w.written, errors.Join(os.Rename(file.Name(), f.path(id, *p)), identity.SyncDir(dir), identity.SyncDir(f.Dir))
+	return w.written, errors.Join(file.Commit(f.path(id, *p)), atomicfile.SyncDir(f.Dir))
 }
 
 // reservingWriter leaves 10 % of the disk free, up to reserveBytes, because the cluster state is on the same disk.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // AddressBook holds the addresses of the nodes, from the state, from a file of the previous run and from recent
@@ -54,7 +54,7 @@ func (b *AddressBook) Update(r *cluster.Roster) (saved bool) {
 	}
 	data, err := json.Marshal(r)
 	if err == nil {
-		err = identity.WriteFile(b.path, data)
+		err = atomicfile.Write(b.path, data, 0o600)
 	}
 	if err != nil && !b.unsaved { // logged once, although it is retried until it succeeds
 		b.log.Warn("failed to save the node list; after a restart, nodes that moved will be tried at their old "+

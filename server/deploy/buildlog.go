@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"paas/api/mesh"
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/control"
 	"paas/server/fleet"
 )
@@ -86,7 +86,7 @@ func (b *buildLogs) create(name string, labels ...string) (*logWriter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create log: %w", err)
 	}
-	if err := identity.SyncDir(b.dir); err != nil {
+	if err := atomicfile.SyncDir(b.dir); err != nil {
 		return nil, errors.Join(fmt.Errorf("create log: %w", err), f.Close())
 	}
 	notes := &mesh.Lines{Take: func(string) {}}

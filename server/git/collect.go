@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/identity"
 )
 
 // A collection sets the modification time of everything that is in use to the present. It deletes what is unused and
@@ -76,7 +76,7 @@ func (r *Repositories) Collect(ctx context.Context, repo string, keep []string) 
 		}
 	}
 	marker := filepath.Join(repo, collectedFile)
-	if err := identity.WriteFile(marker, nil); err != nil {
+	if err := atomicfile.Write(marker, nil, 0o600); err != nil {
 		return deletedLFS, fmt.Errorf("record collection: %w", err)
 	}
 	return deletedLFS, os.Chtimes(marker, began, began)

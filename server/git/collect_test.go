@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // history is a real repository whose files can be made older.
@@ -78,7 +78,7 @@ func (h *history) ageCruft(path string, d time.Duration) {
 	}
 	sum := sha1.Sum(data[:len(data)-sha1.Size])
 	copy(data[len(data)-sha1.Size:], sum[:])
-	h.check(identity.WriteFile(path, data))
+	h.check(atomicfile.Write(path, data, 0o600))
 }
 
 func (h *history) nextMonth(keep ...string) {

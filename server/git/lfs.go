@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // MaxLFSBytes limits an LFS object to the size of a push (receive.maxInputSize).
@@ -81,7 +81,7 @@ func ExpectLFS(repo string) error {
 	if err := os.MkdirAll(filepath.Join(repo, lfsDir), 0o700); err != nil {
 		return fmt.Errorf("record expected LFS files: %w", err)
 	}
-	if err := identity.SyncDir(repo); err != nil {
+	if err := atomicfile.SyncDir(repo); err != nil {
 		return fmt.Errorf("record expected LFS files: %w", err)
 	}
 	return nil
@@ -98,17 +98,12 @@ var ErrHashMismatch = errors.New("its content does not match its hash")
 
 // StoreLFS stores an LFS object atomically and durably. id must be valid, and tmp must be a directory on the
 // repository's file system.
-func StoreLFS(repo, tmp, id string, from io.Reader) (err error) {
-	f, err := os.CreateTemp(tmp, "large-")
+func StoreLFS(repo, tmp, id string, from io.Reader) error {
+	f, err := atomicfile.Create(tmp)
 	if err != nil {
 		return fmt.Errorf("store LFS file: %w", err)
 	}
-	defer func() {
-		if err != nil {
-			_ = f.Close() // may be closed already
-			_ = os.Remove(f.Name())
-		}
-	}()
+	defer f.Discard()
 	hash := sha256.New()
 	n, err := io.Copy(io.MultiWriter(f, hash), io.LimitReader(from, MaxLFSBytes+1))
 	switch {
@@ -117,18 +112,15 @@ func StoreLFS(repo, tmp, id string, from io.Reader) (err error) {
 	case n > MaxLFSBytes || hex.EncodeToString(hash.Sum(nil)) != id:
 		return ErrHashMismatch
 	}
-	if err := errors.Join(f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("store LFS file: %w", err)
-	}
 	path := lfsPath(repo, id)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("store LFS file: %w", err)
 	}
-	if err := os.Rename(f.Name(), path); err != nil {
+	if err := f.Commit(path); err != nil {
 		return fmt.Errorf("store LFS file: %w", err)
 	}
-	for dir := filepath.Dir(path); len(dir) >= len(repo); dir = filepath.Dir(dir) { // they may be new
-		if err := identity.SyncDir(dir); err != nil {
+	for dir := filepath.Dir(filepath.Dir(path)); len(dir) >= len(repo); dir = filepath.Dir(dir) { // they may be new
+		if err := atomicfile.SyncDir(dir); err != nil {
 			return fmt.Errorf("store LFS file: %w", err)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // objectRE are the files of an object store that hold objects, or make packs
@@ -48,7 +48,7 @@ func KeepObjects(from, to string) error {
 		dirs[dir] = true
 	}
 	for dir := range dirs {
-		if err := identity.SyncDir(dir); err != nil {
+		if err := atomicfile.SyncDir(dir); err != nil {
 			return err
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/identity"
 )
 
 // Refs returns the refs in a repository on disk.
@@ -172,5 +172,5 @@ func SetShallow(repo string, commits []string) error {
 		}
 		return nil
 	}
-	return identity.WriteFile(path, []byte(strings.Join(commits, "\n")+"\n"))
+	return atomicfile.Write(path, []byte(strings.Join(commits, "\n")+"\n"), 0o600)
 }

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/identity"
 )
 
 // Repositories are the bare repositories of one server, one for each app. It is safe for concurrent use.
@@ -75,7 +75,7 @@ func (r *Repositories) Initialize(ctx context.Context, dir string, app *cluster.
 	if err := syncTree(dir); err != nil { // git init does not sync, and a power loss can leave HEAD empty
 		return fmt.Errorf("create repository of %s: %w", app.Name, err)
 	}
-	return identity.WriteFile(filepath.Join(dir, bornFile), []byte(bornText(app.CreatedAt)))
+	return atomicfile.Write(filepath.Join(dir, bornFile), []byte(bornText(app.CreatedAt)), 0o600)
 }
 
 // Path returns the path of an app's repository, which need not exist. The key must be valid.
@@ -105,7 +105,7 @@ func (r *Repositories) repairHead(dir, branch string) error {
 	if len(now) == 0 {
 		r.log.Warn("repaired a repository's missing HEAD", "app", strings.TrimSuffix(filepath.Base(dir), ".git"))
 	}
-	if err := identity.WriteFile(file, []byte(want)); err != nil {
+	if err := atomicfile.Write(file, []byte(want), 0o600); err != nil {
 		return fmt.Errorf("repair repository: %w", err)
 	}
 	return nil
@@ -117,7 +117,7 @@ func syncTree(dir string) error {
 		if err != nil {
 			return err
 		}
-		return identity.SyncDir(path) // files are opened and synced the same way
+		return atomicfile.SyncDir(path) // files are opened and synced the same way
 	})
 }
 
@@ -149,7 +149,7 @@ func (r *Repositories) Replace(repo, fresh, old string) error {
 	if err := os.Rename(fresh, repo); err != nil {
 		return fmt.Errorf("install repository copy: %w", err)
 	}
-	return identity.SyncDir(r.dir)
+	return atomicfile.SyncDir(r.dir)
 }
 
 // ManyPacks is git's own limit: gc --auto does nothing below.

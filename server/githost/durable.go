@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/identity"
+	"paas/atomicfile"
 	"paas/server/control"
 )
 
@@ -70,7 +70,7 @@ func syncOnce(done map[string]bool, dir string) error {
 		return nil
 	}
 	done[dir] = true
-	if err := identity.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := atomicfile.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

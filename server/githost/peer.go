@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git"
@@ -205,7 +205,7 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 	if err := git.SetShallow(repo, slices.Concat(head.Shallow, onlyHere)); err != nil {
 		return err
 	}
-	if err := identity.SyncDir(filepath.Join(repo, "objects", "pack")); err != nil {
+	if err := atomicfile.SyncDir(filepath.Join(repo, "objects", "pack")); err != nil {
 		return fmt.Errorf("store objects: %w", err)
 	}
 	if !c.git.repos.Complete(ctx, repo, tips) {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"paas/identity"
+	"paas/atomicfile"
 	"paas/wait"
 )
 
@@ -62,7 +62,7 @@ func (c *collector) writeCheckpoint(since int64) {
 	if saved, ok := c.readCheckpoint(); ok && saved == since {
 		return
 	}
-	if err := identity.WriteFile(checkpointFile(c.dir), strconv.AppendInt(nil, since, 10)); err != nil {
+	if err := atomicfile.Write(checkpointFile(c.dir), strconv.AppendInt(nil, since, 10), 0o600); err != nil {
 		c.Log.Warn("failed to save the backfill checkpoint; a restart now would leave a gap in logs and metrics", "err", err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 )
 
 const (
@@ -69,7 +69,7 @@ func (h *history) write(dir string) error {
 	if err != nil {
 		return err
 	}
-	return identity.WriteFile(historyFile(dir), text)
+	return atomicfile.Write(historyFile(dir), text, 0o600)
 }
 
 // stepHistory copies the newest missing part of the history. It returns when to take the next step, or nil if the

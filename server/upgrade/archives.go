@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api/mesh"
+	"paas/atomicfile"
 	"paas/cluster"
-	"paas/identity"
 	"paas/identity/release"
 	"paas/server/control"
 )
@@ -67,25 +67,21 @@ func (m *Manager) saveArchive(sha256 string, r io.Reader) error {
 	return err
 }
 
-// replaceFile writes a file atomically and durably.
+// replaceFile stores the output of write, and creates its directory if needed.
 func replaceFile(path string, write func(io.Writer) error) error {
 	dir := filepath.Dir(path)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(dir, ".new-*")
+	f, err := atomicfile.Create(dir)
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // unless it was renamed
-	defer f.Close()
+	defer f.Discard()
 	if err := write(f); err != nil {
 		return err
 	}
-	if err := errors.Join(f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return errors.Join(os.Rename(f.Name(), path), identity.SyncDir(dir))
+	return f.Commit(path)
 }
 
 // eachOtherServer calls do for the other servers concurrently, and returns the first error.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"github.com/VictoriaMetrics/VictoriaLogs/lib/logstorage"
+
+	"paas/atomicfile"
 )
 
 // The log database has a quota of its own, but exempts the last two days, and its deletion of single lines needs free
@@ -114,14 +115,11 @@ func keepNewestParts(dir string, roomBytes int64) (kept int, err error) {
 			kept++
 		}
 	}
-	file, err := os.Create(list + ".new")
+	data, err := json.Marshal(names[:kept])
 	if err != nil {
 		return 0, err
 	}
-	if err := errors.Join(json.NewEncoder(file).Encode(names[:kept]), file.Sync(), file.Close()); err != nil {
-		return 0, err
-	}
-	return kept, os.Rename(file.Name(), list)
+	return kept, atomicfile.Write(list, data, 0o600)
 }
 
 func readJSON(path string, into any) error {
