@@ -13,7 +13,9 @@ import (
 	"github.com/docker/docker/api/types/build"
 
 	"paas/builder/cgroup"
+	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // classicNoiseRE matches the builder's talk of its own containers and images.
@@ -74,7 +76,7 @@ func (e *engine) classicBuild(ctx context.Context, s buildSpec, r io.Reader, out
 	}
 	defer resp.Body.Close()
 	layer, base := "", "" // the last and the first image of the current stage
-	lines := lineBuffer{emit: func(line string) {
+	lines := logline.Writer{MaxBytes: plain.MaxLineBytes, Line: func(line string) {
 		if m := classicLayerRE().FindStringSubmatch(line); m != nil {
 			layer, base = m[1], cmp.Or(base, m[1])
 		} else if classicStageRE().MatchString(line) && layer != "" {
@@ -84,7 +86,7 @@ func (e *engine) classicBuild(ctx context.Context, s buildSpec, r io.Reader, out
 			out.line("       " + line)
 		}
 	}}
-	defer lines.flush()
+	defer lines.Flush()
 	err = readMessages(resp.Body, func(m message) error {
 		_, _ = lines.Write([]byte(m.Stream)) // never fails
 		if len(m.Aux) > 0 {

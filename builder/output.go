@@ -1,7 +1,6 @@
 package builder
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -80,37 +79,5 @@ func (o *output) linef(format string, args ...any) { o.line(fmt.Sprintf(format, 
 func (o *output) indented(text string) {
 	for line := range strings.Lines(text) {
 		o.line(strings.TrimRight("       "+line, " \t\r\n"))
-	}
-}
-
-// lineBuffer joins pieces of output into lines.
-type lineBuffer struct {
-	emit func(line string)
-	rest []byte
-}
-
-// Write never fails.
-func (l *lineBuffer) Write(p []byte) (int, error) {
-	n := len(p)
-	for {
-		i := bytes.IndexByte(p, '\n')
-		if i < 0 {
-			break
-		}
-		l.emit(string(append(l.rest, p[:i]...)))
-		l.rest, p = l.rest[:0], p[i+1:]
-	}
-	l.rest = append(l.rest, p...)
-	if len(l.rest) > plain.MaxLineBytes {
-		l.flush()
-	}
-	return n, nil
-}
-
-// flush emits what has no newline yet.
-func (l *lineBuffer) flush() {
-	if len(l.rest) > 0 {
-		l.emit(string(l.rest))
-		l.rest = l.rest[:0]
 	}
 }

@@ -13,7 +13,9 @@ import (
 	control "github.com/moby/buildkit/api/services/control"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"paas/builder/plain"
 	"paas/builder/recipe"
+	"paas/cluster/logline"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -38,14 +40,14 @@ func TestOutputIsCleanAndBounded(t *testing.T) {
 
 func TestLineBuffer(t *testing.T) {
 	var got []string
-	l := lineBuffer{emit: func(s string) { got = append(got, s) }}
+	l := logline.Writer{MaxBytes: plain.MaxLineBytes, Line: func(s string) { got = append(got, s) }}
 	for _, s := range []string{"a", "b\nc", "\n\n", "d"} {
 		if _, err := l.Write([]byte(s)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	l.flush()
-	l.flush()
+	l.Flush()
+	l.Flush()
 	if strings.Join(got, "|") != "ab|c||d" {
 		t.Errorf("%q", got)
 	}

@@ -6,8 +6,10 @@ import (
 
 	control "github.com/moby/buildkit/api/services/control"
 
+	"paas/builder/plain"
 	"paas/builder/recipe"
 	"paas/cluster"
+	"paas/cluster/logline"
 )
 
 // trace turns BuildKit's progress messages into lines that are only appended:
@@ -24,7 +26,7 @@ type traceStep struct {
 	hidden   bool
 	shown    bool
 	finished bool
-	buffer   lineBuffer
+	buffer   logline.Writer
 }
 
 func newTrace(out *output) *trace { return &trace{out: out, steps: map[string]*traceStep{}} }
@@ -71,7 +73,8 @@ func (t *trace) vertex(v *control.Vertex) {
 	s := t.steps[v.Digest]
 	if s == nil {
 		s = newTraceStep(v.Name)
-		s.buffer.emit = func(line string) { t.said(s, line) }
+		s.buffer.MaxBytes = plain.MaxLineBytes
+		s.buffer.Line = func(line string) { t.said(s, line) }
 		t.steps[v.Digest] = s
 	}
 	if v.Started != nil && !v.Cached {
@@ -81,7 +84,7 @@ func (t *trace) vertex(v *control.Vertex) {
 		return
 	}
 	s.finished = true
-	s.buffer.flush()
+	s.buffer.Flush()
 	switch {
 	case v.Error != "" && !s.hidden:
 		t.out.linef("       ERROR %s: %s", s.tag, exitRE().ReplaceAllString(plainBuildError(v.Error), "$1"))
@@ -114,7 +117,7 @@ func (t *trace) said(s *traceStep, line string) {
 // finish writes what has no newline yet.
 func (t *trace) finish() {
 	for _, s := range t.steps {
-		s.buffer.flush()
+		s.buffer.Flush()
 	}
 }
 

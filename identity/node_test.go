@@ -299,7 +299,7 @@ func TestNodeIsSavedWholeAndPrivately(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.ID != n.ID || got.Role != n.Role || !got.NotAfter().Equal(n.NotAfter()) || got.AuthorityPEM() != a.CertificatePEM() {
+	if got.ID != n.ID || got.Role != n.Role || !got.NotAfter().Equal(n.NotAfter()) || got.AuthorityFingerprint() != a.Fingerprint() {
 		t.Errorf("loaded %s, want %s", got, n)
 	}
 	if _, _, err := handshake(t, got.ServerConfig("h2"), newNode(t, a, agentID, RoleAgent).ClientConfig("h2")); err != nil {

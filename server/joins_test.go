@@ -58,7 +58,7 @@ func TestHostJoinsOnceAndGetsALostAnswerAgain(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if n.Role != role || n.AuthorityPEM() != h.server.CAPEM() {
+			if n.Role != role || n.AuthorityFingerprint() != j.Fingerprint {
 				t.Errorf("joined as %s of another authority", n)
 			}
 			rec, err := h.server.Store.State().Node(n.ID)

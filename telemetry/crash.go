@@ -1,11 +1,10 @@
 package telemetry
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"regexp"
-	"sync"
+	"strings"
 	"time"
 )
 
@@ -16,45 +15,19 @@ const (
 	tailBytes = 16 << 10
 )
 
-// tailBuffer is a writer that keeps the last tailBytes of its input.
-type tailBuffer struct {
-	mu   sync.Mutex
-	text []byte
-}
-
-func (w *tailBuffer) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.text = append(w.text, p...)
-	w.text = w.text[max(0, len(w.text)-tailBytes):]
-	return len(p), nil
-}
-
-func (w *tailBuffer) reset() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.text = nil
-}
-
-func (w *tailBuffer) all() []byte {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return bytes.Clone(w.text)
-}
-
-// last returns the line that explains the exit: a panic's message, or else the last line.
-func (w *tailBuffer) last() string {
-	var out []byte
-	for line := range bytes.Lines(w.all()) {
-		line = bytes.TrimSpace(line)
+// exitLine returns the line of a process's output that explains the exit: a panic's message, or else the last line.
+func exitLine(output string) string {
+	var out string
+	for line := range strings.Lines(output) {
+		line = strings.TrimSpace(line)
 		if len(line) > 0 {
 			out = line
 		}
-		if bytes.HasPrefix(line, []byte("panic:")) {
+		if strings.HasPrefix(line, "panic:") {
 			break
 		}
 	}
-	return string(out[:min(len(out), 300)])
+	return out[:min(len(out), 300)]
 }
 
 // Damaged is the name prefix of folders that the stores cannot read. They are deleted after a while.
@@ -77,7 +50,7 @@ var damagedDay = regexp.MustCompile(`(logs|audit)/partitions/(\d{8})\b`)
 // quarantineLogs sets aside the day of logs that crashes the process at every start. It reports whether it found such a
 // day.
 func (p *Process) quarantineLogs() bool {
-	m := damagedDay.FindSubmatch(p.stderr.all())
+	m := damagedDay.FindSubmatch([]byte(p.stderr.String()))
 	if m == nil {
 		return false
 	}

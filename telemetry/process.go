@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"paas/cluster/logline"
 	"paas/wait"
 )
 
@@ -62,7 +63,7 @@ type Process struct {
 	dir    *os.File
 	client *http.Client
 	pid    atomic.Int64 // 0 while it is not running
-	stderr *tailBuffer
+	stderr *logline.Tail
 	// capacity is from the last response to Write.
 	capacity atomic.Pointer[Capacity]
 
@@ -87,8 +88,8 @@ func New(cfg Config) (*Process, error) {
 	t := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}, MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute}
-	return &Process{cfg: cfg, log: cfg.Logger, dir: dir, client: &http.Client{Transport: t}, stderr: &tailBuffer{},
-		memoryBytes: cfg.MemoryBytes, oomKills: countOOMKills}, nil
+	return &Process{cfg: cfg, log: cfg.Logger, dir: dir, client: &http.Client{Transport: t},
+		stderr: &logline.Tail{MaxBytes: tailBytes}, memoryBytes: cfg.MemoryBytes, oomKills: countOOMKills}, nil
 }
 
 // Close releases the resources of New. After Run it does nothing.
@@ -117,7 +118,7 @@ func (p *Process) Run(ctx context.Context) error {
 		deaths++
 		delay := backoff.Next()
 		p.log.Warn("the metrics and logs process exited; restarting it", "err", err, "wait", delay, "said",
-			p.stderr.last())
+			exitLine(p.stderr.String()))
 		if wasKilled(err) && p.oomKills() > kills {
 			p.shrink(time.Now())
 		}
@@ -136,7 +137,7 @@ func (p *Process) runOnce(ctx context.Context) error {
 	c := exec.CommandContext(ctx, p.cfg.Command[0], p.cfg.Command[1:]...)
 	c.Dir = p.cfg.Dir
 	c.Env = append(os.Environ(), "GOMEMLIMIT="+strconv.FormatInt(p.memoryBytes, 10), "GOGC=50")
-	p.stderr.reset()
+	p.stderr.Reset()
 	c.Stderr = p.stderr
 	life, err := c.StdinPipe() // closed when this process exits, however it exits
 	if err != nil {

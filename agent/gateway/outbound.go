@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -15,6 +14,8 @@ import (
 
 	"paas/agent/carrier"
 	"paas/api/mesh"
+	"paas/cluster"
+	"paas/router/tcp"
 	"paas/wait"
 )
 
@@ -66,19 +67,8 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 
 // nearestFirst sorts hosts: this host, then its zone, then the rest. Ties are shuffled.
 func (g *Gateway) nearestFirst(hosts []mesh.LinkHost) []mesh.LinkHost {
-	distance := func(h mesh.LinkHost) int {
-		switch {
-		case h.Node == g.config.Node:
-			return 0
-		case h.Zone == g.config.Zone:
-			return 1
-		}
-		return 2
-	}
-	hosts = slices.Clone(hosts)
-	rand.Shuffle(len(hosts), func(i, j int) { hosts[i], hosts[j] = hosts[j], hosts[i] })
-	slices.SortStableFunc(hosts, func(a, b mesh.LinkHost) int { return distance(a) - distance(b) })
-	return hosts
+	return tcp.NearestFirst(cluster.PortNode{ID: g.config.Node, Zone: g.config.Zone}, hosts,
+		func(h mesh.LinkHost) cluster.PortNode { return cluster.PortNode{ID: h.Node, Zone: h.Zone} })
 }
 
 // join hands conn to the carrier, together with a connection to a replica on host.

@@ -35,7 +35,8 @@ func (p *Proxy) connect(ctx context.Context, c *connection) (net.Conn, error) {
 		p.mu.Lock()
 		route := p.routes[c.port]
 		p.mu.Unlock()
-		for _, node := range p.nearestFirst(route.Nodes) {
+		self := cluster.PortNode{ID: p.config.Node, Zone: p.config.Zone}
+		for _, node := range NearestFirst(self, route.Nodes, func(n cluster.PortNode) cluster.PortNode { return n }) {
 			attempt, cancel := context.WithTimeout(ctx, nodeTime)
 			replica, err := p.config.Dial(attempt, node.ID, c.app, c.target)
 			cancel()
@@ -66,22 +67,22 @@ func (p *Proxy) connected(c *connection, node cluster.NodeID) bool {
 	return p.allows(c)
 }
 
-// nearestFirst sorts nodes: this one, its zone, the rest, and those that are down. Ties are shuffled.
-func (p *Proxy) nearestFirst(nodes []cluster.PortNode) []cluster.PortNode {
-	distance := func(n cluster.PortNode) int {
-		switch {
-		case n.ID == p.config.Node:
+// NearestFirst returns a sorted copy of nodes: self, its zone, the rest, and those that are down. Ties are shuffled.
+func NearestFirst[N any](self cluster.PortNode, nodes []N, locate func(N) cluster.PortNode) []N {
+	distance := func(node N) int {
+		switch n := locate(node); {
+		case n.ID == self.ID:
 			return 0
 		case n.Down:
 			return 3
-		case n.Zone == p.config.Zone:
+		case n.Zone == self.Zone:
 			return 1
 		}
 		return 2
 	}
 	nodes = slices.Clone(nodes)
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-	slices.SortStableFunc(nodes, func(a, b cluster.PortNode) int { return distance(a) - distance(b) })
+	slices.SortStableFunc(nodes, func(a, b N) int { return distance(a) - distance(b) })
 	return nodes
 }
 

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/logline"
 )
 
 // maxLineBytes limits the length of an output line in a progress report.
@@ -103,42 +103,8 @@ func PlainLine(s string) string {
 	return format.OneLine(s)
 }
 
-// LineWriter splits its input into lines and calls Line for each. It is safe for concurrent use.
-type LineWriter struct {
-	Line func(string)
-	mu   sync.Mutex
-	rest []byte // guarded by mu
-}
-
-func (w *LineWriter) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	n := len(p)
-	for {
-		i := bytes.IndexByte(p, '\n')
-		if i < 0 {
-			break
-		}
-		w.Line(string(append(w.rest, p[:i]...)))
-		w.rest, p = w.rest[:0], p[i+1:]
-	}
-	w.rest = append(w.rest, p...)
-	if len(w.rest) > maxLineBytes { // split overlong lines
-		w.Line(string(w.rest))
-		w.rest = w.rest[:0]
-	}
-	return n, nil
-}
-
-// Flush passes on an unterminated last line.
-func (w *LineWriter) Flush() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if len(w.rest) > 0 {
-		w.Line(string(w.rest))
-		w.rest = nil
-	}
-}
+// LineWriter splits the output of a command into the lines of a Report.
+type LineWriter = logline.Writer
 
 // ErrorLine formats err as one line for users. It hides the text of internal and unclassified errors.
 func ErrorLine(err error) string {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/services"
@@ -65,10 +66,10 @@ func (s *Manager) Run(ctx context.Context) error {
 func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	ctx, cancel := context.WithTimeout(ctx, measureEvery)
 	defer cancel()
-	var out tailBuffer
+	out := logline.Tail{MaxBytes: maxTailBytes}
 	_, err := s.scripts.inPrimary(ctx, name, script{name: services.Measure, out: &out})
 	r := &metric.SampleSet{Labels: []string{"app", string(name)}}
-	for line := range strings.Lines(string(out)) {
+	for line := range strings.Lines(out.String()) {
 		var series string
 		var value float64
 		if _, err := fmt.Sscan("paas_service_"+line, &series, &value); err == nil &&

@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/logline"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/services"
@@ -85,29 +86,21 @@ func (s scripts) exec(ctx context.Context, a *cluster.Allocation, command []stri
 
 // run connects the script's streams to a call, and returns the script's result.
 func (run script) run(call func(mesh.Terminal) (int, error)) (string, error) {
-	var said tailBuffer
+	said := logline.Tail{MaxBytes: maxTailBytes}
 	code, err := call(&mesh.Bytes{In: cmp.Or[io.Reader](run.in, strings.NewReader("")), Out: cmp.Or(run.out, io.Discard), Err: &said})
 	if err != nil {
 		return "", err
 	}
 	if code != 0 {
-		return "", &scriptError{code, format.Excerpt(strings.Join(strings.Fields(string(said)), " "), maxTailBytes)}
+		return "", &scriptError{code, format.Excerpt(strings.Join(strings.Fields(said.String()), " "), maxTailBytes)}
 	}
-	_, result, _ := strings.Cut("\n"+string(said), "\n"+services.ResultMark)
+	_, result, _ := strings.Cut("\n"+said.String(), "\n"+services.ResultMark)
 	result, _, _ = strings.Cut(result, "\n")
 	return result, nil
 }
 
-// tailBuffer keeps the last bytes that are written to it.
-type tailBuffer []byte
-
+// maxTailBytes limits what is kept of a script's output.
 const maxTailBytes = 400
-
-func (w *tailBuffer) Write(p []byte) (int, error) {
-	all := append(*w, p...)
-	*w = all[max(0, len(all)-maxTailBytes):]
-	return len(p), nil
-}
 
 // readVolume writes the snapshot of a volume.
 func (s scripts) readVolume(ctx context.Context, v *cluster.Volume, to io.Writer) error {

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"paas/server/control"
+	"paas/cluster/logline"
 	"paas/server/outgoing"
 )
 
@@ -158,7 +158,7 @@ func (r *relay) uploadPack(ctx context.Context, conn net.Conn) error {
 	}
 	_ = session.Setenv("GIT_PROTOCOL", "version=2") // git falls back to version 0
 	var complaint string
-	stderr := &control.LineWriter{Line: func(line string) { complaint = outgoing.Excerpt(complaint + " " + line) }}
+	stderr := &logline.Writer{Line: func(line string) { complaint = outgoing.Excerpt(complaint + " " + line) }}
 	session.Stdin, session.Stderr = conn, stderr
 	stdout, err := session.StdoutPipe()
 	if err == nil {
