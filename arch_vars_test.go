@@ -10,7 +10,7 @@ import (
 // constructors make values that nobody changes afterwards.
 var constructors = []string{"errors.New", "fmt.Errorf", "regexp.MustCompile", "template.Must", "strings.NewReplacer",
 	"netip.MustParsePrefix", "netip.MustParseAddr", "cluster.Errorf", "cluster.Invalid", "cluster.NotFound",
-	"cluster.Conflict", "cluster.Pattern", "time.Date", "big.NewInt"}
+	"cluster.Conflict", "cluster.Pattern", "rest.Declare", "time.Date", "big.NewInt"}
 
 func TestNoMutablePackageVariables(t *testing.T) {
 	sources := code(t)
@@ -65,6 +65,9 @@ func constantValue(x ast.Expr) bool {
 	case *ast.CompositeLit:
 		return true
 	case *ast.CallExpr:
+		if generic, ok := v.Fun.(*ast.IndexListExpr); ok {
+			return constantValue(&ast.CallExpr{Fun: generic.X})
+		}
 		if sel, ok := v.Fun.(*ast.SelectorExpr); ok {
 			if p, ok := sel.X.(*ast.Ident); ok {
 				return slices.Contains(constructors, p.Name+"."+sel.Sel.Name)

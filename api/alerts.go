@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"paas/api/rest"
@@ -101,77 +100,52 @@ type silenceAlertsInput struct {
 	Body SilenceAlerts
 }
 
-func addAlertRoutes(t *rest.Table, s AlertService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/alerts", Name: "list-alerts",
-		Summary: "List firing alerts and all alert rules", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) (*AlertList, error) { return s.Alerts(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/alerts/rules/{name}", Name: "set-alert-rule",
-		Summary: "Add or replace an alert rule", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *setAlertRuleInput) (*cluster.AlertRule, error) {
-		return s.SetAlertRule(ctx, in.Name, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/alerts/rules/{name}", Name: "switch-alert-rule",
-		Summary: "Enable or disable an alert rule", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *switchAlertRuleInput) (*cluster.AlertRule, error) {
-		return s.SwitchAlertRule(ctx, in.Name, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/alerts/rules/{name}", Name: "remove-alert-rule",
-		Summary: "Remove a custom alert rule", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *alertRuleInput) error {
-		return s.RemoveAlertRule(ctx, in.Name)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/alerts/rules/{name}/silence", Name: "silence-alerts",
-		Summary: "Silence an alert rule temporarily", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *silenceAlertsInput) (*cluster.Silence, error) {
-		return s.SilenceAlerts(ctx, in.Name, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/alerts/rules/{name}/check", Name: "check-alert-rule",
-		Summary: "Evaluate an alert rule without saving it", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *setAlertRuleInput) (*AlertCheck, error) {
-		return s.CheckAlertRule(ctx, in.Name, in.Body)
-	})
-}
+var (
+	listAlertsRoute = rest.Declare[noInput, *AlertList]("GET /v1/alerts", "list-alerts",
+		"List firing alerts and all alert rules", rest.OnCluster(cluster.RoleViewer))
+	setAlertRuleRoute = rest.Declare[setAlertRuleInput, *cluster.AlertRule]("PUT /v1/alerts/rules/{name}",
+		"set-alert-rule", "Add or replace an alert rule", rest.OnCluster(cluster.RoleOperator))
+	switchAlertRuleRoute = rest.Declare[switchAlertRuleInput, *cluster.AlertRule]("PATCH /v1/alerts/rules/{name}",
+		"switch-alert-rule", "Enable or disable an alert rule", rest.OnCluster(cluster.RoleOperator))
+	removeAlertRuleRoute = rest.Declare[alertRuleInput, rest.NoContent]("DELETE /v1/alerts/rules/{name}",
+		"remove-alert-rule", "Remove a custom alert rule", rest.OnCluster(cluster.RoleOperator))
+	silenceAlertsRoute = rest.Declare[silenceAlertsInput, *cluster.Silence]("POST /v1/alerts/rules/{name}/silence",
+		"silence-alerts", "Silence an alert rule temporarily", rest.OnCluster(cluster.RoleOperator))
+	checkAlertRuleRoute = rest.Declare[setAlertRuleInput, *AlertCheck]("POST /v1/alerts/rules/{name}/check",
+		"check-alert-rule", "Evaluate an alert rule without saving it", rest.OnCluster(cluster.RoleOperator))
+)
 
-func alertRulePath(name cluster.AlertName, more ...string) string {
-	return escapedPath("/v1/alerts/rules", append([]string{string(name)}, more...)...)
+func addAlertRoutes(t *rest.Table, s AlertService) {
+	rest.Handle(t, listAlertsRoute, s.Alerts)
+	rest.Handle(t, setAlertRuleRoute, s.SetAlertRule)
+	rest.Handle(t, switchAlertRuleRoute, s.SwitchAlertRule)
+	rest.Perform(t, removeAlertRuleRoute, s.RemoveAlertRule)
+	rest.Handle(t, silenceAlertsRoute, s.SilenceAlerts)
+	rest.Handle(t, checkAlertRuleRoute, s.CheckAlertRule)
 }
 
 func (c *Client) Alerts(ctx context.Context) (*AlertList, error) {
-	return rest.Call[*AlertList](ctx, c.rest, rest.Request{Path: "/v1/alerts"})
+	return listAlertsRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) SetAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*cluster.AlertRule, error) {
-	return rest.Call[*cluster.AlertRule](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: alertRulePath(name), Body: in,
-	})
+	return setAlertRuleRoute.Call(ctx, c.rest, setAlertRuleInput{name, in})
 }
 
 func (c *Client) SwitchAlertRule(ctx context.Context, name cluster.AlertName, in SwitchAlertRule) (*cluster.AlertRule, error) {
-	return rest.Call[*cluster.AlertRule](ctx, c.rest, rest.Request{
-		Method: http.MethodPatch, Path: alertRulePath(name), Body: in,
-	})
+	return switchAlertRuleRoute.Call(ctx, c.rest, switchAlertRuleInput{name, in})
 }
 
 func (c *Client) RemoveAlertRule(ctx context.Context, name cluster.AlertName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: alertRulePath(name)})
+	return removeAlertRuleRoute.Send(ctx, c.rest, alertRuleInput{name})
 }
 
 func (c *Client) SilenceAlerts(ctx context.Context, name cluster.AlertName, in SilenceAlerts) (*cluster.Silence, error) {
-	return rest.Call[*cluster.Silence](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: alertRulePath(name, "silence"), Body: in,
-	})
+	return silenceAlertsRoute.Call(ctx, c.rest, silenceAlertsInput{name, in})
 }
 
 func (c *Client) CheckAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*AlertCheck, error) {
-	return rest.Call[*AlertCheck](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: alertRulePath(name, "check"), Body: in,
-	})
+	return checkAlertRuleRoute.Call(ctx, c.rest, setAlertRuleInput{name, in})
 }
 
 // AlertTargetService manages the channels that are notified of alerts.
@@ -240,48 +214,40 @@ type testAlertTargetsInput struct {
 	}
 }
 
+var (
+	listAlertTargetsRoute = rest.Declare[noInput, []AlertTargetInfo]("GET /v1/alerts/targets", "list-alert-targets",
+		"List notification channels", rest.OnCluster(cluster.RoleViewer))
+	setAlertTargetRoute = rest.Declare[setAlertTargetInput, *SavedAlertTarget]("PUT /v1/alerts/targets/{name}",
+		"set-alert-target", "Add or replace a notification channel", rest.OnCluster(cluster.RoleOperator))
+	removeAlertTargetRoute = rest.Declare[alertTargetInput, rest.NoContent]("DELETE /v1/alerts/targets/{name}",
+		"remove-alert-target", "Remove a notification channel", rest.OnCluster(cluster.RoleOperator))
+	testAlertTargetsRoute = rest.Declare[testAlertTargetsInput, []TargetAnswer]("POST /v1/alerts/test",
+		"test-alert-targets", "Send a test notification and return the results", rest.OnCluster(cluster.RoleOperator))
+)
+
 func addAlertTargetRoutes(t *rest.Table, s AlertTargetService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/alerts/targets", Name: "list-alert-targets",
-		Summary: "List notification channels", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) {
-		return list(s.AlertTargets(ctx))
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/alerts/targets/{name}", Name: "set-alert-target",
-		Summary: "Add or replace a notification channel", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *setAlertTargetInput) (*SavedAlertTarget, error) {
-		return s.SetAlertTarget(ctx, in.Name, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/alerts/targets/{name}", Name: "remove-alert-target",
-		Summary: "Remove a notification channel", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *alertTargetInput) error {
-		return s.RemoveAlertTarget(ctx, in.Name)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/alerts/test", Name: "test-alert-targets",
-		Summary: "Send a test notification and return the results", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {
-		return list(s.TestAlertTargets(ctx, in.Body.Target))
+	rest.Handle(t, listAlertTargetsRoute, s.AlertTargets)
+	rest.Handle(t, setAlertTargetRoute, s.SetAlertTarget)
+	rest.Perform(t, removeAlertTargetRoute, s.RemoveAlertTarget)
+	rest.Handle(t, testAlertTargetsRoute, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {
+		return s.TestAlertTargets(ctx, in.Body.Target)
 	})
 }
 
 func (c *Client) AlertTargets(ctx context.Context) ([]AlertTargetInfo, error) {
-	return rest.Call[[]AlertTargetInfo](ctx, c.rest, rest.Request{Path: "/v1/alerts/targets"})
+	return listAlertTargetsRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) SetAlertTarget(ctx context.Context, name cluster.TargetName, in SetAlertTarget) (*SavedAlertTarget, error) {
-	return rest.Call[*SavedAlertTarget](ctx, c.rest,
-		rest.Request{Method: http.MethodPut, Path: escapedPath("/v1/alerts/targets", string(name)), Body: in})
+	return setAlertTargetRoute.Call(ctx, c.rest, setAlertTargetInput{name, in})
 }
 
 func (c *Client) RemoveAlertTarget(ctx context.Context, name cluster.TargetName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/alerts/targets", string(name))})
+	return removeAlertTargetRoute.Send(ctx, c.rest, alertTargetInput{name})
 }
 
 func (c *Client) TestAlertTargets(ctx context.Context, name cluster.TargetName) ([]TargetAnswer, error) {
-	in := testAlertTargetsInput{}.Body
-	in.Target = name
-	return rest.Call[[]TargetAnswer](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/alerts/test", Body: in})
+	var in testAlertTargetsInput
+	in.Body.Target = name
+	return testAlertTargetsRoute.Call(ctx, c.rest, in)
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 
 	"paas/api/paging"
@@ -73,20 +72,20 @@ func (q AppQuery) Select(all []AppInfo) (paging.Page[AppInfo], error) {
 	})
 }
 
+var (
+	listAppsRoute = rest.Declare[AppQuery, []AppInfo]("GET /v1/apps", "list-apps",
+		"List the apps visible to the token", rest.Filtered(cluster.RoleViewer))
+	listAppSummariesRoute = rest.Declare[AppQuery, []AppSummary]("GET /v1/app-summaries", "list-app-summaries",
+		"List the names and the health of the apps visible to the token", rest.Filtered(cluster.RoleViewer))
+)
+
 func addAppListRoutes(t *rest.Table, s AppListService) {
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps", Name: "list-apps",
-		Summary: "List the apps visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error) { return s.ListApps(ctx, q) })
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/app-summaries", Name: "list-app-summaries",
-		Summary: "List the names and the health of the apps visible to the token",
-		Rule:    rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error) { return s.AppSummaries(ctx, q) })
+	rest.HandleList(t, listAppsRoute, s.ListApps)
+	rest.HandleList(t, listAppSummariesRoute, s.AppSummaries)
 }
 
 func (c *Client) ListApps(ctx context.Context, q AppQuery) (paging.Page[AppInfo], error) {
-	p, err := rest.CallList[AppInfo](ctx, c.rest, "/v1/apps", q)
+	p, err := rest.CallList(ctx, c.rest, listAppsRoute, q)
 	if !lacksPaging(err) {
 		return p, err
 	}
@@ -98,7 +97,7 @@ func (c *Client) ListApps(ctx context.Context, q AppQuery) (paging.Page[AppInfo]
 }
 
 func (c *Client) AppSummaries(ctx context.Context, q AppQuery) (paging.Page[AppSummary], error) {
-	if p, err := rest.CallList[AppSummary](ctx, c.rest, "/v1/app-summaries", q); !lacksPaging(err) {
+	if p, err := rest.CallList(ctx, c.rest, listAppSummariesRoute, q); !lacksPaging(err) {
 		return p, err
 	}
 	p, err := c.ListApps(ctx, q)
@@ -107,7 +106,7 @@ func (c *Client) AppSummaries(ctx context.Context, q AppQuery) (paging.Page[AppS
 
 // Apps lists all apps that the caller may see.
 func (c *Client) Apps(ctx context.Context) ([]AppInfo, error) {
-	return rest.Call[[]AppInfo](ctx, c.rest, rest.Request{Path: "/v1/apps"})
+	return listAppsRoute.Call(ctx, c.rest, AppQuery{})
 }
 
 // AppHealth classifies apps for lists.

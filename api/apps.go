@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 
 	"paas/api/rest"
 	"paas/cluster"
@@ -88,71 +86,50 @@ func (a *AppInfo) OnlyJobs() (only bool) {
 	return only
 }
 
-type createAppInput struct{ Body CreateApp }
-
-type updateAppInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body UpdateApp
-}
-
-type renameAppInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body RenameApp
-}
-
 type destroyAppInput struct {
 	App     cluster.AppName `path:"app" doc:"The app's name"`
 	Confirm cluster.AppName `query:"confirm" required:"true" doc:"The app's name, as confirmation"`
 }
 
+var (
+	createAppRoute = rest.Declare[withBody[CreateApp], *AppInfo]("POST /v1/apps", "create-app",
+		"Create an app", rest.OnCluster(cluster.RoleDeveloper))
+	showAppRoute = rest.Declare[inApp, *AppInfo]("GET /v1/apps/{app}", "show-app",
+		"Show an app", rest.OnApp(cluster.RoleViewer))
+	updateAppRoute = rest.Declare[appBody[UpdateApp], *AppInfo]("PATCH /v1/apps/{app}", "update-app",
+		"Change an app's settings", rest.OnApp(cluster.RoleDeveloper))
+	renameAppRoute = rest.Declare[appBody[RenameApp], *AppInfo]("POST /v1/apps/{app}/rename", "rename-app",
+		"Rename an app", rest.OnApp(cluster.RoleOperator))
+	destroyAppRoute = rest.Declare[destroyAppInput, rest.NoContent]("DELETE /v1/apps/{app}", "destroy-app",
+		"Destroy an app and all its resources", rest.OnApp(cluster.RoleOperator)).WithTimeout(rest.LongTimeout)
+)
+
 func addAppRoutes(t *rest.Table, s AppService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps", Name: "create-app",
-		Summary: "Create an app", Rule: rest.OnCluster(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *createAppInput) (*AppInfo, error) { return s.CreateApp(ctx, in.Body) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}", Name: "show-app",
-		Summary: "Show an app", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) (*AppInfo, error) { return s.App(ctx, in.App) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/apps/{app}", Name: "update-app",
-		Summary: "Change an app's settings", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *updateAppInput) (*AppInfo, error) {
-		return s.UpdateApp(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/rename", Name: "rename-app",
-		Summary: "Rename an app", Rule: rest.OnApp(cluster.RoleOperator),
-	}, func(ctx context.Context, in *renameAppInput) (*AppInfo, error) {
-		return s.RenameApp(ctx, in.App, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}", Name: "destroy-app",
-		Summary: "Destroy an app and all its resources", Rule: rest.OnApp(cluster.RoleOperator),
-	}, func(ctx context.Context, in *destroyAppInput) error {
-		return s.DestroyApp(ctx, in.App, in.Confirm)
-	})
+	rest.Handle(t, createAppRoute, s.CreateApp)
+	rest.Handle(t, showAppRoute, s.App)
+	rest.Handle(t, updateAppRoute, s.UpdateApp)
+	rest.Handle(t, renameAppRoute, s.RenameApp)
+	rest.Perform(t, destroyAppRoute, s.DestroyApp)
 }
 
 func (c *Client) CreateApp(ctx context.Context, in CreateApp) (*AppInfo, error) {
-	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/apps", Body: in})
+	return createAppRoute.Call(ctx, c.rest, withBody[CreateApp]{in})
 }
 
 func (c *Client) UpdateApp(ctx context.Context, app cluster.AppName, in UpdateApp) (*AppInfo, error) {
-	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Method: http.MethodPatch, Path: appPath(app), Body: in})
+	return updateAppRoute.Call(ctx, c.rest, appBody[UpdateApp]{app, in})
 }
 
 func (c *Client) RenameApp(ctx context.Context, app cluster.AppName, in RenameApp) (*AppInfo, error) {
-	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: appPath(app, "rename"), Body: in})
+	return renameAppRoute.Call(ctx, c.rest, appBody[RenameApp]{app, in})
 }
 
 func (c *Client) App(ctx context.Context, app cluster.AppName) (*AppInfo, error) {
-	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{Path: appPath(app)})
+	return showAppRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) DestroyApp(ctx context.Context, app, confirm cluster.AppName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app),
-		Query: url.Values{"confirm": {string(confirm)}}, Timeout: rest.LongTimeout})
+	return destroyAppRoute.Send(ctx, c.rest, destroyAppInput{app, confirm})
 }
 
 // ConfigService reads and changes config variables. Values are write-only in
@@ -197,50 +174,37 @@ type configKeyInput struct {
 	Key string          `path:"key" doc:"The variable's name"`
 }
 
-type changeConfigInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body ChangeConfig
-}
+var (
+	listConfigRoute = rest.Declare[inApp, *ConfigList]("GET /v1/apps/{app}/config", "list-config",
+		"List environment variables, without values", rest.OnApp(cluster.RoleViewer))
+	revealConfigRoute = rest.Declare[configKeyInput, *ConfigValue]("GET /v1/apps/{app}/config/{key}", "reveal-config",
+		"Reveal an environment variable (audited)", rest.OnApp(cluster.RoleDeveloper))
+	exportConfigRoute = rest.Declare[inApp, map[string]string]("GET /v1/apps/{app}/environment", "export-config",
+		"Reveal all environment variables (audited)", rest.OnApp(cluster.RoleDeveloper))
+	changeConfigRoute = rest.Declare[appBody[ChangeConfig], *DeployResult]("PATCH /v1/apps/{app}/config",
+		"change-config", "Set and unset environment variables in one release", rest.OnApp(cluster.RoleDeveloper)).
+		WithTimeout(rest.LongTimeout)
+)
 
 func addConfigRoutes(t *rest.Table, s ConfigService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/config", Name: "list-config",
-		Summary: "List environment variables, without values", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) (*ConfigList, error) { return s.Config(ctx, in.App) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/config/{key}", Name: "reveal-config",
-		Summary: "Reveal an environment variable (audited)", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *configKeyInput) (*ConfigValue, error) {
-		return s.ConfigValue(ctx, in.App, in.Key)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/environment", Name: "export-config",
-		Summary: "Reveal all environment variables (audited)", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *inApp) (map[string]string, error) {
-		return s.ConfigValues(ctx, in.App)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/apps/{app}/config", Name: "change-config",
-		Summary: "Set and unset environment variables in one release", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *changeConfigInput) (*DeployResult, error) {
-		return s.ChangeConfig(ctx, in.App, in.Body)
-	})
+	rest.Handle(t, listConfigRoute, s.Config)
+	rest.Handle(t, revealConfigRoute, s.ConfigValue)
+	rest.Handle(t, exportConfigRoute, s.ConfigValues)
+	rest.Handle(t, changeConfigRoute, s.ChangeConfig)
 }
 
 func (c *Client) Config(ctx context.Context, app cluster.AppName) (*ConfigList, error) {
-	return rest.Call[*ConfigList](ctx, c.rest, rest.Request{Path: appPath(app, "config")})
+	return listConfigRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) ConfigValue(ctx context.Context, app cluster.AppName, key string) (*ConfigValue, error) {
-	return rest.Call[*ConfigValue](ctx, c.rest, rest.Request{Path: appPath(app, "config", key)})
+	return revealConfigRoute.Call(ctx, c.rest, configKeyInput{app, key})
 }
 
 func (c *Client) ConfigValues(ctx context.Context, app cluster.AppName) (map[string]string, error) {
-	return rest.Call[map[string]string](ctx, c.rest, rest.Request{Path: appPath(app, "environment")})
+	return exportConfigRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) ChangeConfig(ctx context.Context, app cluster.AppName, in ChangeConfig) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodPatch, Path: appPath(app, "config"), Body: in, Timeout: rest.LongTimeout,
-	})
+	return changeConfigRoute.Call(ctx, c.rest, appBody[ChangeConfig]{app, in})
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"time"
 
 	"paas/api/rest"
@@ -111,8 +110,6 @@ type BackupKey struct {
 	Key string `json:"key"`
 }
 
-type storageInput struct{ Body BackupStorage }
-
 type backUpInput struct {
 	App  cluster.AppName    `path:"app" doc:"The name of the app or database"`
 	Name cluster.VolumeName `path:"volume" doc:"The volume's name"`
@@ -125,83 +122,63 @@ type copyVolumeInput struct {
 	Body CopyVolume
 }
 
+var (
+	listBackupsRoute = rest.Declare[inApp, []ArchiveInfo]("GET /v1/apps/{app}/backups", "list-backups",
+		"List the backups of an app's volumes", rest.OnApp(cluster.RoleViewer))
+	backUpVolumeRoute = rest.Declare[backUpInput, Progress]("POST /v1/apps/{app}/volumes/{volume}/backups",
+		"back-up-volume", "Create, verify or schedule backups", rest.OnApp(cluster.RoleDeveloper))
+	copyVolumeRoute = rest.Declare[copyVolumeInput, Progress]("POST /v1/apps/{app}/volumes/{volume}/copies",
+		"copy-volume", "Restore, clone or move a volume", rest.OnApp(cluster.RoleDeveloper))
+	getBackupStorageRoute = rest.Declare[noInput, *BackupStorageInfo]("GET /v1/backup-storage", "get-backup-storage",
+		"Show the backup bucket", rest.OnCluster(cluster.RoleOwner))
+	removeBackupStorageRoute = rest.Declare[noInput, rest.NoContent]("DELETE /v1/backup-storage",
+		"remove-backup-storage", "Stop copying backups to the bucket", rest.OnCluster(cluster.RoleOwner))
+	setBackupStorageRoute = rest.Declare[withBody[BackupStorage], rest.NoContent]("PUT /v1/backup-storage",
+		"set-backup-storage", "Set the backup bucket", rest.OnCluster(cluster.RoleOwner))
+	revealBackupKeyRoute = rest.Declare[noInput, *BackupKey]("GET /v1/backup-key", "reveal-backup-key",
+		"Show the backup encryption key", rest.OnCluster(cluster.RoleOwner))
+)
+
 func addBackupRoutes(t *rest.Table, s BackupService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/backups", Name: "list-backups",
-		Summary: "List the backups of an app's volumes", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]ArchiveInfo, error) {
-		return list(s.Archives(ctx, in.App))
-	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/backups", Name: "back-up-volume",
-		Summary: "Create, verify or schedule backups", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *backUpInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return s.BackUp(ctx, in.App, in.Name, in.Body, report)
-		})
-	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/copies", Name: "copy-volume",
-		Summary: "Restore, clone or move a volume", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *copyVolumeInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return s.CopyVolume(ctx, in.App, in.Name, in.Body, report)
-		})
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/backup-storage", Name: "get-backup-storage",
-		Summary: "Show the backup bucket", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, _ *noInput) (*BackupStorageInfo, error) {
-		return s.BackupStorage(ctx)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/backup-storage", Name: "remove-backup-storage",
-		Summary: "Stop copying backups to the bucket", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, _ *noInput) error {
+	rest.Handle(t, listBackupsRoute, s.Archives)
+	handleProgress(t, backUpVolumeRoute, s.BackUp)
+	handleProgress(t, copyVolumeRoute, s.CopyVolume)
+	rest.Handle(t, getBackupStorageRoute, s.BackupStorage)
+	rest.Perform(t, removeBackupStorageRoute, func(ctx context.Context, _ *noInput) error {
 		return s.SetBackupStorage(ctx, BackupStorage{})
 	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/backup-storage", Name: "set-backup-storage",
-		Summary: "Set the backup bucket", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *storageInput) error {
+	rest.Perform(t, setBackupStorageRoute, func(ctx context.Context, in *withBody[BackupStorage]) error {
 		in.Body.Bucket = cmp.Or(in.Body.Bucket, &cluster.Bucket{}) // a body without one is not valid, and removes nothing
 		return s.SetBackupStorage(ctx, in.Body)
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/backup-key", Name: "reveal-backup-key",
-		Summary: "Show the backup encryption key", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, _ *noInput) (*BackupKey, error) {
-		return s.BackupKey(ctx)
-	})
+	rest.Handle(t, revealBackupKeyRoute, s.BackupKey)
 }
 
 func (c *Client) Archives(ctx context.Context, app cluster.AppName) ([]ArchiveInfo, error) {
-	return rest.Call[[]ArchiveInfo](ctx, c.rest, rest.Request{Path: appPath(app, "backups")})
+	return listBackupsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in BackUp,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(volume), "backups"),
-		Body: in}, report)
+	return c.progress(ctx, backUpVolumeRoute.Request(backUpInput{app, volume, in}), report)
 }
 
 func (c *Client) CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(volume), "copies"),
-		Body: in}, report)
+	return c.progress(ctx, copyVolumeRoute.Request(copyVolumeInput{app, volume, in}), report)
 }
 
 func (c *Client) BackupStorage(ctx context.Context) (*BackupStorageInfo, error) {
-	return rest.Call[*BackupStorageInfo](ctx, c.rest, rest.Request{Path: "/v1/backup-storage"})
+	return getBackupStorageRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) SetBackupStorage(ctx context.Context, in BackupStorage) error {
 	if in.Bucket == nil {
-		return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/backup-storage"})
+		return removeBackupStorageRoute.Send(ctx, c.rest, noInput{})
 	}
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPut, Path: "/v1/backup-storage", Body: in})
+	return setBackupStorageRoute.Send(ctx, c.rest, withBody[BackupStorage]{in})
 }
 
 func (c *Client) BackupKey(ctx context.Context) (*BackupKey, error) {
-	return rest.Call[*BackupKey](ctx, c.rest, rest.Request{Path: "/v1/backup-key"})
+	return revealBackupKeyRoute.Call(ctx, c.rest, noInput{})
 }

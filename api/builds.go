@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"io"
-	"net/http"
-	"net/url"
 	"time"
 
 	"paas/api/rest"
@@ -36,67 +34,51 @@ type Rebuild struct {
 	Since time.Time `json:"since,omitzero"`
 }
 
-type rebuildInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body Rebuild
-}
-
 type buildInput struct {
 	App cluster.AppName `path:"app" doc:"The app's name"`
 	ID  cluster.BuildID `path:"id" doc:"The build's ID"`
 }
 
-func addBuildRoutes(t *rest.Table, s BuildService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/builds", Name: "list-builds",
-		Summary: "List builds, newest first", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]cluster.Build, error) { return list(s.Builds(ctx, in.App)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/builds/{id}", Name: "show-build",
-		Summary: "Show a build", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *buildInput) (*cluster.Build, error) {
-		return s.Build(ctx, in.App, in.ID)
-	})
+var (
+	listBuildsRoute = rest.Declare[inApp, []cluster.Build]("GET /v1/apps/{app}/builds", "list-builds",
+		"List builds, newest first", rest.OnApp(cluster.RoleViewer))
+	showBuildRoute = rest.Declare[buildInput, *cluster.Build]("GET /v1/apps/{app}/builds/{id}", "show-build",
+		"Show a build", rest.OnApp(cluster.RoleViewer))
 	// Whatever a build prints may hold secrets, so reading is not enough.
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/builds/{id}/log", Name: "read-build-log",
-		Summary: "Stream a build's log", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.Text, func(ctx context.Context, in *buildInput, w *rest.StreamWriter) error {
-		return s.BuildLog(ctx, in.App, in.ID, w)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/builds/{id}/cancel", Name: "cancel-build",
-		Summary: "Cancel a build", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *buildInput) error { return s.CancelBuild(ctx, in.App, in.ID) })
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/rebuild", Name: "rebuild",
-		Summary: "Rebuild the current release on updated base images and deploy it",
-		Rule:    rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *rebuildInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return s.Rebuild(ctx, in.App, in.Body, report)
-		})
-	})
+	readBuildLogRoute = rest.Declare[buildInput, rest.Streamed]("GET /v1/apps/{app}/builds/{id}/log", "read-build-log",
+		"Stream a build's log", rest.OnApp(cluster.RoleDeveloper))
+	cancelBuildRoute = rest.Declare[buildInput, rest.NoContent]("POST /v1/apps/{app}/builds/{id}/cancel",
+		"cancel-build", "Cancel a build", rest.OnApp(cluster.RoleDeveloper))
+	rebuildRoute = rest.Declare[appBody[Rebuild], Progress]("POST /v1/apps/{app}/rebuild", "rebuild",
+		"Rebuild the current release on updated base images and deploy it", rest.OnApp(cluster.RoleDeveloper))
+)
+
+func addBuildRoutes(t *rest.Table, s BuildService) {
+	rest.Handle(t, listBuildsRoute, s.Builds)
+	rest.Handle(t, showBuildRoute, s.Build)
+	rest.Stream(t, readBuildLogRoute, rest.Text, s.BuildLog)
+	rest.Perform(t, cancelBuildRoute, s.CancelBuild)
+	handleProgress(t, rebuildRoute, s.Rebuild)
 }
 
 func (c *Client) Builds(ctx context.Context, app cluster.AppName) ([]cluster.Build, error) {
-	return rest.Call[[]cluster.Build](ctx, c.rest, rest.Request{Path: appPath(app, "builds")})
+	return listBuildsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) Build(ctx context.Context, app cluster.AppName, id cluster.BuildID) (*cluster.Build, error) {
-	return rest.Call[*cluster.Build](ctx, c.rest, rest.Request{Path: appPath(app, "builds", string(id))})
+	return showBuildRoute.Call(ctx, c.rest, buildInput{app, id})
 }
 
 func (c *Client) BuildLog(ctx context.Context, app cluster.AppName, id cluster.BuildID, w io.Writer) error {
-	return c.rest.CopyTo(ctx, rest.Request{Path: appPath(app, "builds", string(id), "log")}, w)
+	return c.rest.CopyTo(ctx, readBuildLogRoute.Request(buildInput{app, id}), w)
 }
 
 func (c *Client) CancelBuild(ctx context.Context, app cluster.AppName, id cluster.BuildID) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "builds", string(id), "cancel")})
+	return cancelBuildRoute.Send(ctx, c.rest, buildInput{app, id})
 }
 
 func (c *Client) Rebuild(ctx context.Context, app cluster.AppName, in Rebuild, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "rebuild"), Body: in}, report)
+	return c.progress(ctx, rebuildRoute.Request(appBody[Rebuild]{app, in}), report)
 }
 
 // CacheService inspects and purges the routers' response caches.
@@ -133,32 +115,24 @@ type CachePurge struct {
 	Silent []string `json:"silent,omitempty"`
 }
 
-type purgeCacheInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body PurgeCache
-}
+var (
+	showCacheRoute = rest.Declare[noInput, *CacheReport]("GET /v1/cache", "show-cache",
+		"Show response cache usage and hit rates", rest.Filtered(cluster.RoleViewer))
+	purgeCacheRoute = rest.Declare[appBody[PurgeCache], *CachePurge]("POST /v1/apps/{app}/cache/purge", "purge-cache",
+		"Purge an app's cached responses on all routers", rest.OnApp(cluster.RoleDeveloper))
+)
 
 func addCacheRoutes(t *rest.Table, s CacheService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/cache", Name: "show-cache",
-		Summary: "Show response cache usage and hit rates", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) (*CacheReport, error) { return s.Caches(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/cache/purge", Name: "purge-cache",
-		Summary: "Purge an app's cached responses on all routers", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *purgeCacheInput) (*CachePurge, error) {
-		return s.PurgeCache(ctx, in.App, in.Body)
-	})
+	rest.Handle(t, showCacheRoute, s.Caches)
+	rest.Handle(t, purgeCacheRoute, s.PurgeCache)
 }
 
 func (c *Client) Caches(ctx context.Context) (*CacheReport, error) {
-	return rest.Call[*CacheReport](ctx, c.rest, rest.Request{Path: "/v1/cache"})
+	return showCacheRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) PurgeCache(ctx context.Context, app cluster.AppName, in PurgeCache) (*CachePurge, error) {
-	return rest.Call[*CachePurge](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "cache", "purge"), Body: in,
-	})
+	return purgeCacheRoute.Call(ctx, c.rest, appBody[PurgeCache]{app, in})
 }
 
 // RegistryService manages the logins with which builds pull private images. An app's logins need the developer role,
@@ -180,48 +154,35 @@ type RegistryCredentials struct {
 	Password cluster.Redacted `json:"password" doc:"A password or an access token"`
 }
 
-type registryLoginInput struct{ Body RegistryCredentials }
-
 type registryLogoutInput struct {
 	Registry string          `query:"registry" required:"true" doc:"The registry"`
 	App      cluster.AppName `query:"app" doc:"The login's app; by default the cluster-wide login"`
 }
 
+var (
+	listRegistryLoginsRoute = rest.Declare[noInput, []cluster.RegistryLogin]("GET /v1/registry-logins",
+		"list-registry-logins", "List registry logins, without passwords", rest.Filtered(cluster.RoleViewer))
+	addRegistryLoginRoute = rest.Declare[withBody[RegistryCredentials], *cluster.RegistryLogin](
+		"POST /v1/registry-logins", "add-registry-login", "Log in to an image registry",
+		rest.Filtered(cluster.RoleDeveloper))
+	removeRegistryLoginRoute = rest.Declare[registryLogoutInput, rest.NoContent]("DELETE /v1/registry-logins",
+		"remove-registry-login", "Log out of an image registry", rest.Filtered(cluster.RoleDeveloper))
+)
+
 func addRegistryRoutes(t *rest.Table, s RegistryService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/registry-logins", Name: "list-registry-logins",
-		Summary: "List registry logins, without passwords", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) ([]cluster.RegistryLogin, error) {
-		return list(s.RegistryLogins(ctx))
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/registry-logins", Name: "add-registry-login",
-		Summary: "Log in to an image registry", Rule: rest.Filtered(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *registryLoginInput) (*cluster.RegistryLogin, error) {
-		return s.LogInToRegistry(ctx, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/registry-logins", Name: "remove-registry-login",
-		Summary: "Log out of an image registry", Rule: rest.Filtered(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *registryLogoutInput) error {
-		return s.LogOutOfRegistry(ctx, in.Registry, in.App)
-	})
+	rest.Handle(t, listRegistryLoginsRoute, s.RegistryLogins)
+	rest.Handle(t, addRegistryLoginRoute, s.LogInToRegistry)
+	rest.Perform(t, removeRegistryLoginRoute, s.LogOutOfRegistry)
 }
 
 func (c *Client) RegistryLogins(ctx context.Context) ([]cluster.RegistryLogin, error) {
-	return rest.Call[[]cluster.RegistryLogin](ctx, c.rest, rest.Request{Path: "/v1/registry-logins"})
+	return listRegistryLoginsRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) LogInToRegistry(ctx context.Context, in RegistryCredentials) (*cluster.RegistryLogin, error) {
-	return rest.Call[*cluster.RegistryLogin](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: "/v1/registry-logins", Body: in,
-	})
+	return addRegistryLoginRoute.Call(ctx, c.rest, withBody[RegistryCredentials]{in})
 }
 
 func (c *Client) LogOutOfRegistry(ctx context.Context, registry string, app cluster.AppName) error {
-	query := url.Values{"registry": {registry}}
-	if app != "" {
-		query.Set("app", string(app))
-	}
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/registry-logins", Query: query})
+	return removeRegistryLoginRoute.Send(ctx, c.rest, registryLogoutInput{registry, app})
 }

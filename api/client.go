@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/url"
 
 	"paas/api/rest"
 	"paas/cluster"
@@ -34,83 +33,10 @@ func (c *Client) ServerVersion() string { return c.rest.ServerVersion() }
 // Close closes idle connections.
 func (c *Client) Close() { c.rest.Close() }
 
-// appPath builds "/v1/apps/NAME/…" with every part escaped.
-func appPath(app cluster.AppName, parts ...string) string {
-	return escapedPath("/v1/apps", append([]string{string(app)}, parts...)...)
-}
-
-func escapedPath(prefix string, parts ...string) string {
-	for _, p := range parts {
-		prefix += "/" + url.PathEscape(p)
-	}
-	return prefix
-}
-
-// Services is everything the API offers. *Client satisfies each interface over
-// HTTP; package server implements them on the store.
-type Services struct {
-	Apps         AppService
-	AppLists     AppListService
-	Processes    ProcessService
-	Autoscale    AutoscaleService
-	Traffic      TrafficService
-	Usage        UsageService
-	Metrics      MetricsService
-	Alerts       AlertService
-	AlertTargets AlertTargetService
-	Config       ConfigService
-	Releases     ReleaseService
-	Deploys      DeployService
-	Builds       BuildService
-	BuildLists   BuildListService
-	Registries   RegistryService
-	Logs         LogService
-	Output       OutputService
-	Drains       DrainService
-	Caches       CacheService
-	Terminals    TerminalService
-	Runs         RunService
-	Domains      DomainService
-	DomainLists  DomainListService
-	Ports        PortService
-	Certificates CertificateService
-	Volumes      VolumeServices
-	Links        LinkService
-	Databases    DatabaseService
-	Backups      BackupService
-	Events       EventService
-	Changes      ChangeService
-	Nodes        NodeService
-	NodeLists    NodeListService
-	Tokens       TokenService
-	Sessions     SessionService
-	Devices      DeviceService
-	Factors      FactorService
-	Passkeys     PasskeyService
-	Users        UserService
-	Provider     ProviderService
-	SignIn       SignInService
-	Access       AccessService
-	Joins        JoinService
-	Cluster      ClusterService
-	Settings     SettingsService
-	Disks        DiskService
-	Upgrades     ClusterUpgradeService
-	Jobs         JobService
-	Sources      SourceService
-	GitHub       GitHubService
-	Credentials  CredentialService
-	Reviews      ReviewService
-	Projects     ComposeService
-}
-
 // Services returns the client as every interface of the API.
-func (c *Client) Services() Services {
-	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c,
-		c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
-}
+func (c *Client) Services() Services { return ServicesOf(c) }
 
 // Routes lists the server's routes with the right that each demands.
 func (c *Client) Routes(ctx context.Context) ([]rest.Route, error) {
-	return rest.Call[[]rest.Route](ctx, c.rest, rest.Request{Path: "/v1/routes"})
+	return listRoutesRoute.Call(ctx, c.rest, noInput{})
 }

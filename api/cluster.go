@@ -72,8 +72,6 @@ type NodeSpace struct {
 	cluster.Space
 }
 
-type backupInput struct{ Body MakeBackup }
-
 // MakeBackup says what goes into a backup.
 type MakeBackup struct {
 	Passphrase cluster.Redacted `json:"passphrase" minLength:"1" doc:"Required to restore the backup"`
@@ -81,34 +79,32 @@ type MakeBackup struct {
 	Images bool `json:"images,omitempty" required:"false" doc:"Include Git repositories and the images of current releases"`
 }
 
+var (
+	statusRoute = rest.Declare[noInput, *ClusterStatus]("GET "+rest.StatusPath, "status",
+		"Show the cluster status", rest.Filtered(cluster.RoleViewer))
+	exportRoute = rest.Declare[noInput, rest.Streamed]("GET /v1/export", "export",
+		"Export the cluster state in canonical form", rest.OnCluster(cluster.RoleOwner))
+	backupRoute = rest.Declare[withBody[MakeBackup], rest.Streamed]("POST /v1/backup", "backup",
+		"Create an encrypted backup of the cluster state", rest.OnCluster(cluster.RoleOwner))
+)
+
 func addClusterRoutes(t *rest.Table, s ClusterService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/status", Name: "status",
-		Summary: "Show the cluster status", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) (*ClusterStatus, error) { return s.Status(ctx) })
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/export", Name: "export",
-		Summary: "Export the cluster state in canonical form", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, rest.JSON, func(ctx context.Context, _ *noInput, w *rest.StreamWriter) error { return s.Export(ctx, w) })
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/backup", Name: "backup",
-		Summary: "Create an encrypted backup of the cluster state", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, rest.Binary, func(ctx context.Context, in *backupInput, w *rest.StreamWriter) error {
-		return s.Backup(ctx, in.Body, w)
-	})
+	rest.Handle(t, statusRoute, s.Status)
+	rest.Stream(t, exportRoute, rest.JSON, s.Export)
+	rest.Stream(t, backupRoute, rest.Binary, s.Backup)
 }
 
 func (c *Client) Status(ctx context.Context) (*ClusterStatus, error) {
-	return rest.Call[*ClusterStatus](ctx, c.rest, rest.Request{Path: "/v1/status"})
+	return statusRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) Export(ctx context.Context, w io.Writer) error {
-	return c.rest.CopyTo(ctx, rest.Request{Path: "/v1/export"}, w)
+	return c.rest.CopyTo(ctx, exportRoute.Request(noInput{}), w)
 }
 
 // Backup implements ClusterService. When it fails, what w got is not a backup.
 func (c *Client) Backup(ctx context.Context, in MakeBackup, w io.Writer) error {
-	return c.rest.CopyTo(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/backup", Body: in}, w)
+	return c.rest.CopyTo(ctx, backupRoute.Request(withBody[MakeBackup]{in}), w)
 }
 
 // StatusOf returns the local status of the server at address (host:port), without forwarding to the leader.
@@ -170,23 +166,28 @@ type UpgradeStatus struct {
 	Waiting string `json:"waiting,omitempty"`
 }
 
-type signedReleaseInput struct{ Body SignedRelease }
-
-func addUpgradeRoutes(t *rest.Table, s ClusterUpgradeService) {
-	owner := rest.OnCluster(cluster.RoleOwner)
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/upgrade/plan", Name: "plan-cluster-upgrade", Rule: owner,
-		Summary: "Verify a release of paas and list the nodes that it would upgrade",
-	}, func(ctx context.Context, in *signedReleaseInput) (*UpgradePlan, error) {
-		return s.PlanClusterUpgrade(ctx, in.Body)
-	})
-	rest.Raw(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/upgrade/archives/{sha256}", Name: "upload-archive", Rule: owner,
-		Summary: "Upload an archive of a release of paas", Accepts: []string{gzipType}, Unlimited: true,
+var (
+	planClusterUpgradeRoute = rest.Declare[withBody[SignedRelease], *UpgradePlan]("POST /v1/upgrade/plan",
+		"plan-cluster-upgrade", "Verify a release of paas and list the nodes that it would upgrade",
+		rest.OnCluster(cluster.RoleOwner))
+	uploadArchiveRoute = rest.Spec{
+		Method: http.MethodPut, Path: "/v1/upgrade/archives/{sha256}", Name: "upload-archive", Rule: rest.OnCluster(cluster.RoleOwner),
+		Summary: "Upload an archive of a release of paas", Accepts: []string{gzipType}, Unlimited: true, Timeout: archiveCopyTime,
 		Describe: func(op *huma.Operation, _ huma.Registry) {
 			op.Parameters = []*huma.Param{{Name: "sha256", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString}}}
 		},
-	},
+	}
+	startClusterUpgradeRoute = rest.Declare[withBody[SignedRelease], *UpgradeStatus]("POST /v1/upgrade",
+		"start-cluster-upgrade", "Start a rolling upgrade of paas on all nodes", rest.OnCluster(cluster.RoleOwner))
+	clusterUpgradeRoute = rest.Declare[noInput, *UpgradeStatus]("GET /v1/upgrade", "cluster-upgrade",
+		"Show the progress of the latest rolling upgrade", rest.OnCluster(cluster.RoleOperator))
+	cancelClusterUpgradeRoute = rest.Declare[noInput, rest.NoContent]("DELETE /v1/upgrade", "cancel-cluster-upgrade",
+		"Stop the rolling upgrade after the nodes that are restarting", rest.OnCluster(cluster.RoleOwner))
+)
+
+func addUpgradeRoutes(t *rest.Table, s ClusterUpgradeService) {
+	rest.Handle(t, planClusterUpgradeRoute, s.PlanClusterUpgrade)
+	rest.Raw(t, uploadArchiveRoute,
 		map[string]*huma.Response{"204": {Description: "No Content"}},
 		func(c echo.Context) error {
 			if err := s.UploadArchive(c.Request().Context(), c.Param("sha256"), c.Request().Body); err != nil {
@@ -194,44 +195,30 @@ func addUpgradeRoutes(t *rest.Table, s ClusterUpgradeService) {
 			}
 			return c.NoContent(http.StatusNoContent)
 		})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/upgrade", Name: "start-cluster-upgrade", Rule: owner,
-		Summary: "Start a rolling upgrade of paas on all nodes",
-	}, func(ctx context.Context, in *signedReleaseInput) (*UpgradeStatus, error) {
-		return s.StartClusterUpgrade(ctx, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/upgrade", Name: "cluster-upgrade", Rule: rest.OnCluster(cluster.RoleOperator),
-		Summary: "Show the progress of the latest rolling upgrade",
-	}, func(ctx context.Context, _ *noInput) (*UpgradeStatus, error) { return s.ClusterUpgrade(ctx) })
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/upgrade", Name: "cancel-cluster-upgrade", Rule: owner,
-		Summary: "Stop the rolling upgrade after the nodes that are restarting",
-	}, func(ctx context.Context, _ *noInput) error { return s.CancelClusterUpgrade(ctx) })
+	rest.Handle(t, startClusterUpgradeRoute, s.StartClusterUpgrade)
+	rest.Handle(t, clusterUpgradeRoute, s.ClusterUpgrade)
+	rest.Perform(t, cancelClusterUpgradeRoute, s.CancelClusterUpgrade)
 }
 
 func (c *Client) PlanClusterUpgrade(ctx context.Context, in SignedRelease) (*UpgradePlan, error) {
-	return rest.Call[*UpgradePlan](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/upgrade/plan", Body: in})
+	return planClusterUpgradeRoute.Call(ctx, c.rest, withBody[SignedRelease]{in})
 }
 
 // archiveCopyTime is how long the leader may take to copy an uploaded archive to the other servers.
 const archiveCopyTime = 5 * time.Minute
 
 func (c *Client) UploadArchive(ctx context.Context, sha256 string, r io.Reader) error {
-	return c.rest.Send(ctx, rest.Request{
-		Method: http.MethodPut, Path: escapedPath("/v1/upgrade/archives", sha256), Upload: r, MediaType: gzipType,
-		Timeout: archiveCopyTime,
-	})
+	return c.rest.Send(ctx, uploadArchiveRoute.At(sha256).WithUpload(gzipType, r))
 }
 
 func (c *Client) StartClusterUpgrade(ctx context.Context, in SignedRelease) (*UpgradeStatus, error) {
-	return rest.Call[*UpgradeStatus](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/upgrade", Body: in})
+	return startClusterUpgradeRoute.Call(ctx, c.rest, withBody[SignedRelease]{in})
 }
 
 func (c *Client) ClusterUpgrade(ctx context.Context) (*UpgradeStatus, error) {
-	return rest.Call[*UpgradeStatus](ctx, c.rest, rest.Request{Path: "/v1/upgrade"})
+	return clusterUpgradeRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) CancelClusterUpgrade(ctx context.Context) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/upgrade"})
+	return cancelClusterUpgradeRoute.Send(ctx, c.rest, noInput{})
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"paas/api/rest"
@@ -76,54 +75,44 @@ type SSHServer struct {
 // tokenExchangePath is the route that CI jobs call, usually at the cluster's domain.
 const tokenExchangePath = "/v1/token-exchange"
 
-type createCIRuleInput struct{ Body CreateCIRule }
-
-type idTokenExchangeInput struct{ Body IDTokenExchange }
-
-type addSSHKeyInput struct{ Body AddSSHKey }
+var (
+	createCIRuleRoute = rest.Declare[withBody[CreateCIRule], *NewCIRule]("POST /v1/ci-rules", "create-ci-rule",
+		"Allow CI jobs to log in with an OpenID Connect ID token", rest.Own(rest.OnCluster(cluster.RoleOwner)))
+	exchangeIDTokenRoute = rest.Declare[withBody[IDTokenExchange], *NewToken]("POST "+tokenExchangePath,
+		"exchange-id-token", "Exchange a CI job's ID token for a token that lasts 1 hour",
+		rest.Public("the job has no token yet; the body contains a signed ID token"))
+	addSSHKeyRoute = rest.Declare[withBody[AddSSHKey], *cluster.Token]("POST /v1/ssh-keys", "add-ssh-key",
+		"Add an SSH public key for git", rest.Own(rest.OnCluster(cluster.RoleOwner)))
+	showSSHRoute = rest.Declare[noInput, *SSHAccess]("GET /v1/ssh", "show-ssh",
+		"Show the SSH addresses and the host key", rest.Own(rest.Filtered(cluster.RoleViewer)))
+)
 
 func addCredentialRoutes(t *rest.Table, s CredentialService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/ci-rules", Name: "create-ci-rule",
-		Summary: "Allow CI jobs to log in with an OpenID Connect ID token",
-		Rule:    rest.Own(rest.OnCluster(cluster.RoleOwner)),
-	}, func(ctx context.Context, in *createCIRuleInput) (*NewCIRule, error) {
+	rest.Handle(t, createCIRuleRoute, func(ctx context.Context, in *withBody[CreateCIRule]) (*NewCIRule, error) {
 		return rest.GuessPassword(ctx, t.Throttle(), in.Body.Password, func() (*NewCIRule, error) { return s.CreateCIRule(ctx, in.Body) })
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: tokenExchangePath, Name: "exchange-id-token",
-		Summary: "Exchange a CI job's ID token for a token that lasts 1 hour",
-		Rule:    rest.Public("the job has no token yet; the body contains a signed ID token"),
-	}, func(ctx context.Context, in *idTokenExchangeInput) (*NewToken, error) {
+	rest.Handle(t, exchangeIDTokenRoute, func(ctx context.Context, in *withBody[IDTokenExchange]) (*NewToken, error) {
 		made, err := s.ExchangeIDToken(ctx, in.Body)
 		return made, t.Throttle().Guessed(ctx, err)
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/ssh-keys", Name: "add-ssh-key",
-		Summary: "Add an SSH public key for git", Rule: rest.Own(rest.OnCluster(cluster.RoleOwner)),
-	}, func(ctx context.Context, in *addSSHKeyInput) (*cluster.Token, error) {
+	rest.Handle(t, addSSHKeyRoute, func(ctx context.Context, in *withBody[AddSSHKey]) (*cluster.Token, error) {
 		return rest.GuessPassword(ctx, t.Throttle(), in.Body.Password, func() (*cluster.Token, error) { return s.AddSSHKey(ctx, in.Body) })
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/ssh", Name: "show-ssh",
-		Summary: "Show the SSH addresses and the host key", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
-	}, func(ctx context.Context, _ *noInput) (*SSHAccess, error) {
-		return s.SSHAccess(ctx)
-	})
+	rest.Handle(t, showSSHRoute, s.SSHAccess)
 }
 
 func (c *Client) CreateCIRule(ctx context.Context, in CreateCIRule) (*NewCIRule, error) {
-	return rest.Call[*NewCIRule](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/ci-rules", Body: in})
+	return createCIRuleRoute.Call(ctx, c.rest, withBody[CreateCIRule]{in})
 }
 
 func (c *Client) ExchangeIDToken(ctx context.Context, in IDTokenExchange) (*NewToken, error) {
-	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: tokenExchangePath, Body: in})
+	return exchangeIDTokenRoute.Call(ctx, c.rest, withBody[IDTokenExchange]{in})
 }
 
 func (c *Client) AddSSHKey(ctx context.Context, in AddSSHKey) (*cluster.Token, error) {
-	return rest.Call[*cluster.Token](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/ssh-keys", Body: in})
+	return addSSHKeyRoute.Call(ctx, c.rest, withBody[AddSSHKey]{in})
 }
 
 func (c *Client) SSHAccess(ctx context.Context) (*SSHAccess, error) {
-	return rest.Call[*SSHAccess](ctx, c.rest, rest.Request{Path: "/v1/ssh"})
+	return showSSHRoute.Call(ctx, c.rest, noInput{})
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"paas/api/rest"
@@ -92,8 +91,6 @@ type ScaleService struct {
 	Connections *int   `json:"connections,omitempty" doc:"Connection limit; 0 restores that of the plan"`
 }
 
-type createServiceInput struct{ Body CreateService }
-
 type scaleServiceInput struct {
 	App  cluster.AppName `path:"app" doc:"The database's name"`
 	Body ScaleService
@@ -117,78 +114,54 @@ type upgradeInput struct {
 	Body UpgradeService
 }
 
+var (
+	revealServiceURLRoute = rest.Declare[inApp, *ServiceURL]("GET /v1/apps/{app}/service-url", "reveal-service-url",
+		"Show a database's URL, including the password", rest.OnApp(cluster.RoleDeveloper))
+	rotatePasswordRoute = rest.Declare[rotateInput, Progress]("POST /v1/apps/{app}/password", "rotate-password",
+		"Rotate a database's password and update linked apps", rest.OnApp(cluster.RoleDeveloper))
+	changeStandbyRoute = rest.Declare[standbyInput, Progress]("POST /v1/apps/{app}/standby", "change-standby",
+		"Add, change or remove a standby, or fail over", rest.OnApp(cluster.RoleDeveloper))
+	upgradeServiceRoute = rest.Declare[upgradeInput, Progress]("POST /v1/apps/{app}/upgrade", "upgrade-service",
+		"Run one step of a major version upgrade, or add extensions", rest.OnApp(cluster.RoleDeveloper))
+	createServiceRoute = rest.Declare[withBody[CreateService], Progress]("POST /v1/services", "create-service",
+		"Create and start a database", rest.OnCluster(cluster.RoleDeveloper))
+	scaleServiceRoute = rest.Declare[scaleServiceInput, *DeployResult]("POST /v1/apps/{app}/plan", "scale-service",
+		"Change a database's plan or connection limit", rest.OnApp(cluster.RoleDeveloper))
+)
+
 func addDatabaseRoutes(t *rest.Table, s DatabaseService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/service-url", Name: "reveal-service-url",
-		Summary: "Show a database's URL, including the password", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *inApp) (*ServiceURL, error) {
-		return s.ServiceURL(ctx, in.App)
-	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/password", Name: "rotate-password",
-		Summary: "Rotate a database's password and update linked apps", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *rotateInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.RotatePassword(ctx, in.App, report) })
-	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/standby", Name: "change-standby",
-		Summary: "Add, change or remove a standby, or fail over", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *standbyInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return s.ChangeStandby(ctx, in.App, in.Body, report)
-		})
-	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/upgrade", Name: "upgrade-service",
-		Summary: "Run one step of a major version upgrade, or add extensions", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *upgradeInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return s.UpgradeService(ctx, in.App, in.Body, report)
-		})
-	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/services", Name: "create-service",
-		Summary: "Create and start a database", Rule: rest.OnCluster(cluster.RoleDeveloper),
-	}, rest.NDJSON,
-		func(ctx context.Context, in *createServiceInput, w *rest.StreamWriter) error {
-			return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.CreateService(ctx, in.Body, report) })
-		})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/plan", Name: "scale-service",
-		Summary: "Change a database's plan or connection limit", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *scaleServiceInput) (*DeployResult, error) {
-		return s.ScaleService(ctx, in.App, in.Body)
-	})
+	rest.Handle(t, revealServiceURLRoute, s.ServiceURL)
+	handleProgress(t, rotatePasswordRoute, s.RotatePassword)
+	handleProgress(t, changeStandbyRoute, s.ChangeStandby)
+	handleProgress(t, upgradeServiceRoute, s.UpgradeService)
+	handleProgress(t, createServiceRoute, s.CreateService)
+	rest.Handle(t, scaleServiceRoute, s.ScaleService)
 }
 
 func (c *Client) CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/services", Body: in}, report)
+	return c.progress(ctx, createServiceRoute.Request(withBody[CreateService]{in}), report)
 }
 
 func (c *Client) ScaleService(ctx context.Context, name cluster.AppName, in ScaleService) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(name, "plan"), Body: in,
-	})
+	return scaleServiceRoute.Call(ctx, c.rest, scaleServiceInput{name, in})
 }
 
 func (c *Client) ServiceURL(ctx context.Context, name cluster.AppName) (*ServiceURL, error) {
-	return rest.Call[*ServiceURL](ctx, c.rest, rest.Request{Path: appPath(name, "service-url")})
+	return revealServiceURLRoute.Call(ctx, c.rest, inApp{name})
 }
 
 func (c *Client) RotatePassword(ctx context.Context, name cluster.AppName, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{
-		Method: http.MethodPost, Path: appPath(name, "password"), Body: RotatePassword{},
-	}, report)
+	return c.progress(ctx, rotatePasswordRoute.Request(rotateInput{App: name}), report)
 }
 
 func (c *Client) ChangeStandby(ctx context.Context, name cluster.AppName, in ChangeStandby,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(name, "standby"), Body: in}, report)
+	return c.progress(ctx, changeStandbyRoute.Request(standbyInput{name, in}), report)
 }
 
 func (c *Client) UpgradeService(ctx context.Context, name cluster.AppName, in UpgradeService,
 	report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(name, "upgrade"), Body: in}, report)
+	return c.progress(ctx, upgradeServiceRoute.Request(upgradeInput{name, in}), report)
 }
 
 // LinkService lets apps connect to other apps and to services. An app's links are part of AppInfo.
@@ -211,39 +184,27 @@ type CreateLink struct {
 	Databases []string `json:"databases,omitempty" doc:"For each NAME, create the database app_NAME and set NAME_DATABASE_URL"`
 }
 
-type createLinkInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body CreateLink
-}
-
 type removeLinkInput struct {
 	App cluster.AppName `path:"app" doc:"The app's name"`
 	To  cluster.AppName `path:"to" doc:"The name of the linked app or database"`
 }
 
+var (
+	linkRoute = rest.Declare[appBody[CreateLink], *DeployResult]("POST /v1/apps/{app}/links", "link",
+		"Link an app to another app or a database", rest.OnApp(cluster.RoleDeveloper))
+	unlinkRoute = rest.Declare[removeLinkInput, *DeployResult]("DELETE /v1/apps/{app}/links/{to}", "unlink",
+		"Remove a link", rest.OnApp(cluster.RoleDeveloper))
+)
+
 func addLinkRoutes(t *rest.Table, s LinkService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/links", Name: "link",
-		Summary: "Link an app to another app or a database", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *createLinkInput) (*DeployResult, error) {
-		return s.Link(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/links/{to}", Name: "unlink",
-		Summary: "Remove a link", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *removeLinkInput) (*DeployResult, error) {
-		return s.Unlink(ctx, in.App, in.To)
-	})
+	rest.Handle(t, linkRoute, s.Link)
+	rest.Handle(t, unlinkRoute, s.Unlink)
 }
 
 func (c *Client) Link(ctx context.Context, app cluster.AppName, in CreateLink) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "links"), Body: in,
-	})
+	return linkRoute.Call(ctx, c.rest, appBody[CreateLink]{app, in})
 }
 
 func (c *Client) Unlink(ctx context.Context, app, to cluster.AppName) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodDelete, Path: appPath(app, "links", string(to)),
-	})
+	return unlinkRoute.Call(ctx, c.rest, removeLinkInput{app, to})
 }

@@ -81,42 +81,34 @@ type deploymentInput struct {
 	ID  cluster.DeploymentID `path:"id" doc:"The deployment's ID"`
 }
 
-func addDeployRoutes(t *rest.Table, s DeployService) {
-	rest.Raw(t, rest.Spec{
+var (
+	deployRoute = rest.Spec{
 		Method: http.MethodPost, Path: "/v1/apps/{app}/deploys", Name: "deploy",
 		Summary: "Deploy a source tree (gzipped tar) or a prebuilt image (JSON: DeployImage)",
 		Accepts: []string{gzipType, rest.JSONType}, Unlimited: true, Describe: describeDeploy,
 		Rule: rest.OnApp(cluster.RoleDeveloper),
-	},
+	}
+	listDeploymentsRoute = rest.Declare[inApp, []cluster.Deployment]("GET /v1/apps/{app}/deployments",
+		"list-deployments", "List deployments, newest first", rest.OnApp(cluster.RoleViewer))
+	// Progress quotes the output of replicas that failed, so reading is not enough.
+	watchDeploymentRoute = rest.Declare[deploymentInput, Progress]("GET /v1/apps/{app}/deployments/{id}/watch",
+		"watch-deployment", "Follow a deployment until it finishes", rest.OnApp(cluster.RoleDeveloper))
+	cancelDeploymentRoute = rest.Declare[deploymentInput, rest.NoContent](
+		"POST /v1/apps/{app}/deployments/{id}/cancel", "cancel-deployment", "Cancel a deployment and roll it back",
+		rest.OnApp(cluster.RoleDeveloper))
+	promoteDeploymentRoute = rest.Declare[deploymentInput, rest.NoContent](
+		"POST /v1/apps/{app}/deployments/{id}/promote", "promote-deployment",
+		"Promote a canary to the current release", rest.OnApp(cluster.RoleDeveloper))
+)
+
+func addDeployRoutes(t *rest.Table, s DeployService) {
+	rest.Raw(t, deployRoute,
 		map[string]*huma.Response{"200": {Description: rest.NDJSON.Description, Content: map[string]*huma.MediaType{rest.NDJSON.MediaType: {}}}},
 		func(c echo.Context) error { return serveDeploy(c, s) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/deployments", Name: "list-deployments",
-		Summary: "List deployments, newest first", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]cluster.Deployment, error) {
-		return list(s.Deployments(ctx, in.App))
-	})
-	// Progress quotes the output of replicas that failed, so reading is not enough.
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/deployments/{id}/watch", Name: "watch-deployment",
-		Summary: "Follow a deployment until it finishes", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *deploymentInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return nil, s.WatchDeployment(ctx, in.App, in.ID, report)
-		})
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/deployments/{id}/cancel", Name: "cancel-deployment",
-		Summary: "Cancel a deployment and roll it back", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *deploymentInput) error {
-		return s.CancelDeployment(ctx, in.App, in.ID)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/deployments/{id}/promote", Name: "promote-deployment",
-		Summary: "Promote a canary to the current release", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *deploymentInput) error {
-		return s.PromoteDeployment(ctx, in.App, in.ID)
-	})
+	rest.Handle(t, listDeploymentsRoute, s.Deployments)
+	handleWatch(t, watchDeploymentRoute, s.WatchDeployment)
+	rest.Perform(t, cancelDeploymentRoute, s.CancelDeployment)
+	rest.Perform(t, promoteDeploymentRoute, s.PromoteDeployment)
 }
 
 const (
@@ -245,28 +237,25 @@ func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in Deplo
 	if in.Fresh {
 		h.Set(freshHeader, "true")
 	}
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deploys"),
-		Upload: in.Archive, MediaType: gzipType, Header: h}, report)
+	return c.progress(ctx, deployRoute.At(string(app)).WithUpload(gzipType, in.Archive).WithHeader(h), report)
 }
 
 func (c *Client) DeployImage(ctx context.Context, app cluster.AppName, in DeployImage, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deploys"), Body: in}, report)
+	return c.progress(ctx, deployRoute.At(string(app)).WithBody(in), report)
 }
 
 func (c *Client) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, report func(Progress)) error {
-	return c.watch(ctx, rest.Request{Path: appPath(app, "deployments", string(id), "watch")}, report)
+	return c.watch(ctx, watchDeploymentRoute.Request(deploymentInput{app, id}), report)
 }
 
 func (c *Client) Deployments(ctx context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
-	return rest.Call[[]cluster.Deployment](ctx, c.rest, rest.Request{Path: appPath(app, "deployments")})
+	return listDeploymentsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) CancelDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deployments", string(id), "cancel")})
+	return cancelDeploymentRoute.Send(ctx, c.rest, deploymentInput{app, id})
 }
 
 func (c *Client) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	return c.rest.Send(ctx, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "deployments", string(id), "promote"),
-	})
+	return promoteDeploymentRoute.Send(ctx, c.rest, deploymentInput{app, id})
 }

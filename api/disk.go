@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"paas/api/rest"
 	"paas/cluster"
@@ -46,25 +45,22 @@ type DiskUse struct {
 	Cleanup string `json:"cleanup"`
 }
 
+var (
+	showDiskRoute = rest.Declare[nodeInput, *DiskUsage]("GET /v1/nodes/{node}/disk", "show-disk",
+		"Show what uses the disk of a node", rest.OnCluster(cluster.RoleOperator))
+	freeDiskRoute = rest.Declare[freeDiskInput, *DiskUsage]("POST /v1/nodes/{node}/disk/free", "free-disk",
+		"Delete the build cache and spare images of a server", rest.OnCluster(cluster.RoleOperator))
+)
+
 func addDiskRoutes(t *rest.Table, s DiskService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/nodes/{node}/disk", Name: "show-disk",
-		Summary: "Show what uses the disk of a node", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *nodeInput) (*DiskUsage, error) { return s.DiskUsage(ctx, in.Node) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/nodes/{node}/disk/free", Name: "free-disk",
-		Summary: "Delete the build cache and spare images of a server", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *freeDiskInput) (*DiskUsage, error) {
-		return s.FreeDisk(ctx, in.Node, in.Body)
-	})
+	rest.Handle(t, showDiskRoute, s.DiskUsage)
+	rest.Handle(t, freeDiskRoute, s.FreeDisk)
 }
 
 func (c *Client) DiskUsage(ctx context.Context, node string) (*DiskUsage, error) {
-	return rest.Call[*DiskUsage](ctx, c.rest, rest.Request{Path: escapedPath("/v1/nodes", node, "disk")})
+	return showDiskRoute.Call(ctx, c.rest, nodeInput{node})
 }
 
 func (c *Client) FreeDisk(ctx context.Context, node string, in FreeDisk) (*DiskUsage, error) {
-	return rest.Call[*DiskUsage](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: escapedPath("/v1/nodes", node, "disk", "free"), Body: in,
-	})
+	return freeDiskRoute.Call(ctx, c.rest, freeDiskInput{node, in})
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -113,45 +112,36 @@ func (d DomainInfo) Astray() string {
 	return "may not point to this cluster, because the DNS lookup failed: it needs " + record
 }
 
-type addDomainInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body AddDomain
-}
-
 type domainInput struct {
 	App  cluster.AppName  `path:"app" doc:"The app's name"`
 	Host cluster.Hostname `path:"host" doc:"The domain"`
 }
 
+var (
+	listDomainsRoute = rest.Declare[inApp, []DomainInfo]("GET /v1/apps/{app}/domains", "list-domains",
+		"List an app's domains", rest.OnApp(cluster.RoleViewer))
+	addDomainRoute = rest.Declare[appBody[AddDomain], *DomainInfo]("POST /v1/apps/{app}/domains", "add-domain",
+		"Add a domain to an app", rest.OnApp(cluster.RoleDeveloper))
+	removeDomainRoute = rest.Declare[domainInput, rest.NoContent]("DELETE /v1/apps/{app}/domains/{host}",
+		"remove-domain", "Remove a domain", rest.OnApp(cluster.RoleDeveloper))
+)
+
 func addDomainRoutes(t *rest.Table, s DomainService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/domains", Name: "list-domains",
-		Summary: "List an app's domains", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]DomainInfo, error) { return list(s.Domains(ctx, in.App)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/domains", Name: "add-domain",
-		Summary: "Add a domain to an app", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *addDomainInput) (*DomainInfo, error) {
-		return s.AddDomain(ctx, in.App, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/domains/{host}", Name: "remove-domain",
-		Summary: "Remove a domain", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *domainInput) error { return s.RemoveDomain(ctx, in.App, in.Host) })
+	rest.Handle(t, listDomainsRoute, s.Domains)
+	rest.Handle(t, addDomainRoute, s.AddDomain)
+	rest.Perform(t, removeDomainRoute, s.RemoveDomain)
 }
 
 func (c *Client) Domains(ctx context.Context, app cluster.AppName) ([]DomainInfo, error) {
-	return rest.Call[[]DomainInfo](ctx, c.rest, rest.Request{Path: appPath(app, "domains")})
+	return listDomainsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) AddDomain(ctx context.Context, app cluster.AppName, in AddDomain) (*DomainInfo, error) {
-	return rest.Call[*DomainInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "domains"), Body: in,
-	})
+	return addDomainRoute.Call(ctx, c.rest, appBody[AddDomain]{app, in})
 }
 
 func (c *Client) RemoveDomain(ctx context.Context, app cluster.AppName, host cluster.Hostname) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "domains", string(host))})
+	return removeDomainRoute.Send(ctx, c.rest, domainInput{app, host})
 }
 
 // CertificateService manages uploaded certificates and the DNS provider account.
@@ -208,75 +198,61 @@ type AddedCertificate struct {
 	Alone bool `json:"alone,omitempty"`
 }
 
-type addCertificateInput struct{ Body AddCertificate }
-
-type setDNSAccountInput struct{ Body SetDNSAccount }
-
 type certificateInput struct {
 	ID cluster.CertificateID `path:"id" doc:"The certificate's ID"`
 }
 
+var (
+	listCertificatesRoute = rest.Declare[paging.Query, []cluster.Certificate]("GET /v1/certificates",
+		"list-certificates", "List uploaded certificates, without private keys", rest.OnCluster(cluster.RoleViewer))
+	addCertificateRoute = rest.Declare[withBody[AddCertificate], *AddedCertificate]("POST /v1/certificates",
+		"add-certificate", "Upload a certificate for the domains it covers", rest.OnCluster(cluster.RoleOperator))
+	removeCertificateRoute = rest.Declare[certificateInput, rest.NoContent]("DELETE /v1/certificates/{id}",
+		"remove-certificate", "Remove an uploaded certificate", rest.OnCluster(cluster.RoleOperator))
+	showDNSAccountRoute = rest.Declare[noInput, *DNSAccountInfo]("GET /v1/dns-account", "show-dns-account",
+		"Show the DNS provider account used for DNS-01 challenges", rest.OnCluster(cluster.RoleOperator))
+	setDNSAccountRoute = rest.Declare[withBody[SetDNSAccount], *DNSAccountInfo]("PUT /v1/dns-account",
+		"set-dns-account", "Set a DNS provider and order a wildcard certificate for the apps domain",
+		rest.OnCluster(cluster.RoleOperator)).WithTimeout(3 * time.Minute) // providers apply changes slowly
+	removeDNSAccountRoute = rest.Declare[noInput, rest.NoContent]("DELETE /v1/dns-account", "remove-dns-account",
+		"Remove the DNS provider account", rest.OnCluster(cluster.RoleOperator))
+)
+
 func addCertificateRoutes(t *rest.Table, s CertificateService) {
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/certificates", Name: "list-certificates",
-		Summary: "List uploaded certificates, without private keys", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, searchable("certificates",
-		func(ctx context.Context) ([]cluster.Certificate, error) { return s.Certificates(ctx) },
+	rest.HandleList(t, listCertificatesRoute, searchable("certificates",
+		s.Certificates,
 		func(c *cluster.Certificate) (paging.Key, string) {
 			return paging.Key{Text: string(c.ID)}, fmt.Sprint(c.Names)
 		}))
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/certificates", Name: "add-certificate",
-		Summary: "Upload a certificate for the domains it covers", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *addCertificateInput) (*AddedCertificate, error) {
-		return s.AddCertificate(ctx, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/certificates/{id}", Name: "remove-certificate",
-		Summary: "Remove an uploaded certificate", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *certificateInput) error { return s.RemoveCertificate(ctx, in.ID) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/dns-account", Name: "show-dns-account",
-		Summary: "Show the DNS provider account used for DNS-01 challenges", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, _ *noInput) (*DNSAccountInfo, error) { return s.DNSAccount(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/dns-account", Name: "set-dns-account",
-		Summary: "Set a DNS provider and order a wildcard certificate for the apps domain",
-		Rule:    rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *setDNSAccountInput) (*DNSAccountInfo, error) {
-		return s.SetDNSAccount(ctx, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/dns-account", Name: "remove-dns-account",
-		Summary: "Remove the DNS provider account", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, _ *noInput) error { return s.RemoveDNSAccount(ctx) })
+	rest.Handle(t, addCertificateRoute, s.AddCertificate)
+	rest.Perform(t, removeCertificateRoute, s.RemoveCertificate)
+	rest.Handle(t, showDNSAccountRoute, s.DNSAccount)
+	rest.Handle(t, setDNSAccountRoute, s.SetDNSAccount)
+	rest.Perform(t, removeDNSAccountRoute, s.RemoveDNSAccount)
 }
 
 func (c *Client) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
-	return rest.Call[[]cluster.Certificate](ctx, c.rest, rest.Request{Path: "/v1/certificates"})
+	return listCertificatesRoute.Call(ctx, c.rest, paging.Query{})
 }
 
 func (c *Client) AddCertificate(ctx context.Context, in AddCertificate) (*AddedCertificate, error) {
-	return rest.Call[*AddedCertificate](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: "/v1/certificates", Body: in,
-	})
+	return addCertificateRoute.Call(ctx, c.rest, withBody[AddCertificate]{in})
 }
 
 func (c *Client) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/certificates", string(id))})
+	return removeCertificateRoute.Send(ctx, c.rest, certificateInput{id})
 }
 
 func (c *Client) DNSAccount(ctx context.Context) (*DNSAccountInfo, error) {
-	return rest.Call[*DNSAccountInfo](ctx, c.rest, rest.Request{Path: "/v1/dns-account"})
+	return showDNSAccountRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) SetDNSAccount(ctx context.Context, in SetDNSAccount) (*DNSAccountInfo, error) {
-	return rest.Call[*DNSAccountInfo](ctx, c.rest, rest.Request{Method: http.MethodPut, Path: "/v1/dns-account", Body: in,
-		Timeout: 3 * time.Minute}) // providers apply changes slowly
+	return setDNSAccountRoute.Call(ctx, c.rest, withBody[SetDNSAccount]{in})
 }
 
 func (c *Client) RemoveDNSAccount(ctx context.Context) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/dns-account"})
+	return removeDNSAccountRoute.Send(ctx, c.rest, noInput{})
 }
 
 // ParseHost normalizes a host name. It accepts a URL copied from a browser, upper case, and internationalized names

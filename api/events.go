@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -100,24 +99,25 @@ func (q EventQuery) SelectPointers(all []*cluster.Event) (paging.Page[*cluster.E
 
 type followEventsInput struct {
 	App   cluster.AppName `query:"app" doc:"Filter by app"`
-	Since uint64          `query:"since" doc:"Start after this Raft index"`
+	Since uint64          `query:"since" send:"always" doc:"Start after this Raft index"`
 	Last  uint64          `header:"Last-Event-ID" doc:"Resume after this event; overrides since"`
 }
 
+var (
+	listEventsRoute = rest.Declare[EventQuery, []cluster.Event]("GET /v1/events", "list-events",
+		"List recent events visible to the token", rest.Filtered(cluster.RoleViewer))
+	followEventsRoute = rest.Declare[followEventsInput, rest.Streamed]("GET /v1/events/stream", "follow-events",
+		"Stream events visible to the token", rest.Filtered(cluster.RoleViewer))
+)
+
 func addEventRoutes(t *rest.Table, s EventService) {
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/events", Name: "list-events",
-		Summary: "List recent events visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
+	rest.HandleList(t, listEventsRoute, func(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
 		if err := mayFilter(ctx, q.App); err != nil {
 			return paging.Page[cluster.Event]{}, err
 		}
 		return s.ListEvents(ctx, q)
 	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/events/stream", Name: "follow-events",
-		Summary: "Stream events visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
-	}, rest.EventStream, func(ctx context.Context, in *followEventsInput, w *rest.StreamWriter) error {
+	rest.Stream(t, followEventsRoute, rest.EventStream, func(ctx context.Context, in *followEventsInput, w *rest.StreamWriter) error {
 		if err := mayFilter(ctx, in.App); err != nil {
 			return err
 		}
@@ -151,7 +151,7 @@ func mayFilter(ctx context.Context, app cluster.AppName) error {
 
 // ListEvents searches only the newest 1,000 events of a server that has no paging.
 func (c *Client) ListEvents(ctx context.Context, q EventQuery) (paging.Page[cluster.Event], error) {
-	p, err := rest.CallList[cluster.Event](ctx, c.rest, "/v1/events", q)
+	p, err := rest.CallList(ctx, c.rest, listEventsRoute, q)
 	if !lacksPaging(err) {
 		return p, err
 	}
@@ -164,7 +164,7 @@ func (c *Client) ListEvents(ctx context.Context, q EventQuery) (paging.Page[clus
 
 // Events returns the newest events, oldest first. An empty app selects the whole cluster.
 func (c *Client) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
-	p, err := rest.CallList[cluster.Event](ctx, c.rest, "/v1/events", EventQuery{App: app, Limit: limit})
+	p, err := rest.CallList(ctx, c.rest, listEventsRoute, EventQuery{App: app, Limit: limit})
 	return p.Items, err
 }
 
@@ -218,20 +218,15 @@ type follower struct {
 
 // once follows over one connection until it ends.
 func (f *follower) once(ctx context.Context) error {
-	q := url.Values{"since": {strconv.FormatUint(f.since, 10)}}
-	if f.app != "" {
-		q.Set("app", string(f.app))
-	}
 	h := http.Header{"Accept": {"text/event-stream"}}
 	if f.since != 0 {
 		h.Set("Last-Event-ID", strconv.FormatUint(f.since, 10))
 	}
 	skip := f.had
 	var failed bool
-	opened := func() { f.connected = true }
-	return f.client.rest.Lines(ctx, rest.Request{
-		Path: "/v1/events/stream", Query: q, Header: h, Opened: opened,
-	}, func(line []byte) error {
+	q := followEventsRoute.Request(followEventsInput{App: f.app, Since: f.since}).WithHeader(h)
+	q.Opened = func() { f.connected = true }
+	return f.client.rest.Lines(ctx, q, func(line []byte) error {
 		name, value, _ := bytes.Cut(line, []byte(": "))
 		switch string(name) {
 		case "event":
@@ -283,15 +278,15 @@ type ChangeService interface {
 }
 
 type followChangesInput struct {
-	Since uint64 `query:"since" doc:"Start after this Raft index"`
+	Since uint64 `query:"since" send:"always" doc:"Start after this Raft index"`
 	Last  uint64 `header:"Last-Event-ID" doc:"Resume after this event; overrides since"`
 }
 
+var followChangesRoute = rest.Declare[followChangesInput, rest.Streamed]("GET /v1/changes", "follow-changes",
+	"Stream the names of apps as they change", rest.Filtered(cluster.RoleViewer))
+
 func addChangeRoutes(t *rest.Table, s ChangeService) {
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/changes", Name: "follow-changes",
-		Summary: "Stream the names of apps as they change", Rule: rest.Filtered(cluster.RoleViewer),
-	}, rest.EventStream, func(ctx context.Context, in *followChangesInput, w *rest.StreamWriter) error {
+	rest.Stream(t, followChangesRoute, rest.EventStream, func(ctx context.Context, in *followChangesInput, w *rest.StreamWriter) error {
 		w.Begin()
 		return s.FollowChanges(ctx, max(in.Since, in.Last), func(c cluster.Changes) error {
 			body, err := json.Marshal(c)
@@ -306,10 +301,9 @@ func addChangeRoutes(t *rest.Table, s ChangeService) {
 
 // FollowChanges uses one connection, and returns when it closes.
 func (c *Client) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
-	q := url.Values{"since": {strconv.FormatUint(since, 10)}}
-	return c.rest.Lines(ctx, rest.Request{
-		Path: "/v1/changes", Query: q, Header: http.Header{"Accept": {"text/event-stream"}},
-	}, func(line []byte) error {
+	q := followChangesRoute.Request(followChangesInput{Since: since})
+	q.Header = http.Header{"Accept": {"text/event-stream"}}
+	return c.rest.Lines(ctx, q, func(line []byte) error {
 		data, ok := bytes.CutPrefix(line, []byte("data: "))
 		if !ok {
 			return nil

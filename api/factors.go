@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"paas/api/rest"
@@ -79,81 +78,66 @@ type FinishSession struct {
 	Name string `json:"name"`
 }
 
-type turnOnCodesInput struct{ Body TurnOnCodes }
-
-type codeInput struct{ Body Code }
-
-type finishSessionInput struct{ Body FinishSession }
+var (
+	listFactorsRoute = rest.Declare[noInput, *Factors]("GET /v1/factors", "list-factors",
+		"Show the current user's sign-in methods", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	startCodesRoute = rest.Declare[emptyInput, *StartedCodes]("POST /v1/factors/codes", "start-codes",
+		"Generate a secret for an authenticator app", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	turnOnCodesRoute = rest.Declare[withBody[TurnOnCodes], *RecoveryCodes]("PUT /v1/factors/codes", "turn-on-codes",
+		"Enable two-factor authentication; recovery codes are shown once", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	renewRecoveryCodesRoute = rest.Declare[withBody[Code], *RecoveryCodes]("POST /v1/factors/recovery-codes",
+		"renew-recovery-codes", "Regenerate recovery codes; they are shown once",
+		rest.Own(rest.Filtered(cluster.RoleViewer)))
+	turnOffCodesRoute = rest.Declare[withBody[Code], rest.NoContent]("POST /v1/factors/codes/off", "turn-off-codes",
+		"Disable two-factor authentication", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	finishSessionRoute = rest.Declare[withBody[FinishSession], *NewToken]("POST /v1/sessions/second-factor",
+		"finish-session", "Complete a password sign-in with a second factor",
+		rest.Public("the user has no token yet; the ticket in the body proves the password was correct"))
+)
 
 func addFactorRoutes(t *rest.Table, s FactorService) {
-	self := rest.Own(rest.Filtered(cluster.RoleViewer))
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/factors", Name: "list-factors",
-		Summary: "Show the current user's sign-in methods", Rule: self,
-	}, func(ctx context.Context, _ *noInput) (*Factors, error) { return s.Factors(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/factors/codes", Name: "start-codes",
-		Summary: "Generate a secret for an authenticator app", Rule: self,
-	}, func(ctx context.Context, _ *emptyInput) (*StartedCodes, error) { return s.StartCodes(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/factors/codes", Name: "turn-on-codes",
-		Summary: "Enable two-factor authentication; recovery codes are shown once", Rule: self,
-	}, func(ctx context.Context, in *turnOnCodesInput) (*RecoveryCodes, error) {
+	rest.Handle(t, listFactorsRoute, s.Factors)
+	rest.Handle(t, startCodesRoute, s.StartCodes)
+	rest.Handle(t, turnOnCodesRoute, func(ctx context.Context, in *withBody[TurnOnCodes]) (*RecoveryCodes, error) {
 		return rest.GuessCode(ctx, t.Throttle(), rest.ActorFrom(ctx).User, func() (*RecoveryCodes, error) { return s.TurnOnCodes(ctx, in.Body) })
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/factors/recovery-codes", Name: "renew-recovery-codes",
-		Summary: "Regenerate recovery codes; they are shown once", Rule: self,
-	}, func(ctx context.Context, in *codeInput) (*RecoveryCodes, error) {
+	rest.Handle(t, renewRecoveryCodesRoute, func(ctx context.Context, in *withBody[Code]) (*RecoveryCodes, error) {
 		return rest.GuessCode(ctx, t.Throttle(), rest.ActorFrom(ctx).User, func() (*RecoveryCodes, error) {
 			return s.RenewRecoveryCodes(ctx, in.Body)
 		})
 	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/factors/codes/off", Name: "turn-off-codes",
-		Summary: "Disable two-factor authentication", Rule: self,
-	}, func(ctx context.Context, in *codeInput) error {
+	rest.Perform(t, turnOffCodesRoute, func(ctx context.Context, in *withBody[Code]) error {
 		_, err := rest.GuessCode(ctx, t.Throttle(), rest.ActorFrom(ctx).User,
 			func() (struct{}, error) { return struct{}{}, s.TurnOffCodes(ctx, in.Body) })
 		return err
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/sessions/second-factor", Name: "finish-session",
-		Summary: "Complete a password sign-in with a second factor",
-		Rule:    rest.Public("the user has no token yet; the ticket in the body proves the password was correct"),
-	}, func(ctx context.Context, in *finishSessionInput) (*NewToken, error) {
+	rest.Handle(t, finishSessionRoute, func(ctx context.Context, in *withBody[FinishSession]) (*NewToken, error) {
 		return rest.GuessCode(ctx, t.Throttle(), in.Body.User, func() (*NewToken, error) { return s.FinishSession(ctx, in.Body) })
 	})
 }
 
 func (c *Client) Factors(ctx context.Context) (*Factors, error) {
-	return rest.Call[*Factors](ctx, c.rest, rest.Request{Path: "/v1/factors"})
+	return listFactorsRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) StartCodes(ctx context.Context) (*StartedCodes, error) {
-	return rest.Call[*StartedCodes](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/factors/codes"})
+	return startCodesRoute.Call(ctx, c.rest, emptyInput{})
 }
 
 func (c *Client) TurnOnCodes(ctx context.Context, in TurnOnCodes) (*RecoveryCodes, error) {
-	return rest.Call[*RecoveryCodes](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: "/v1/factors/codes", Body: in,
-	})
+	return turnOnCodesRoute.Call(ctx, c.rest, withBody[TurnOnCodes]{in})
 }
 
 func (c *Client) RenewRecoveryCodes(ctx context.Context, in Code) (*RecoveryCodes, error) {
-	return rest.Call[*RecoveryCodes](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: "/v1/factors/recovery-codes", Body: in,
-	})
+	return renewRecoveryCodesRoute.Call(ctx, c.rest, withBody[Code]{in})
 }
 
 func (c *Client) TurnOffCodes(ctx context.Context, in Code) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/factors/codes/off", Body: in})
+	return turnOffCodesRoute.Send(ctx, c.rest, withBody[Code]{in})
 }
 
 func (c *Client) FinishSession(ctx context.Context, in FinishSession) (*NewToken, error) {
-	return rest.Call[*NewToken](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: "/v1/sessions/second-factor", Body: in,
-	})
+	return finishSessionRoute.Call(ctx, c.rest, withBody[FinishSession]{in})
 }
 
 // PasskeyService manages WebAuthn passkeys. Any server can verify the browser's response to a challenge.
@@ -224,70 +208,54 @@ type PasskeyInfo struct {
 	UsedAt time.Time `json:"used_at,omitzero"`
 }
 
-type passkeyOriginInput struct{ Body PasskeyOrigin }
-
-type usePasskeyInput struct{ Body UsePasskey }
-
-type addPasskeyInput struct{ Body AddPasskey }
-
 type passkeyInput struct {
 	ID string `path:"id" maxLength:"1400" doc:"The passkey's ID"`
 }
 
+var (
+	askPasskeyRoute = rest.Declare[withBody[PasskeyOrigin], *PasskeyQuestion]("POST /v1/passkey-questions",
+		"ask-passkey", "Start a passkey sign-in",
+		rest.Public("the user has no token yet and authenticates with a passkey"))
+	usePasskeyRoute = rest.Declare[withBody[UsePasskey], *NewToken]("POST /v1/sessions/passkey", "use-passkey",
+		"Sign in with a passkey", rest.Public("the user has no token yet and authenticates with a passkey"))
+	startPasskeyRoute = rest.Declare[withBody[PasskeyOrigin], *PasskeyQuestion]("POST /v1/factors/passkeys/start",
+		"start-passkey", "Start registering a passkey for the current user",
+		rest.Own(rest.Filtered(cluster.RoleViewer)))
+	addPasskeyRoute = rest.Declare[withBody[AddPasskey], rest.NoContent]("POST /v1/factors/passkeys", "add-passkey",
+		"Register a passkey for the current user", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	removePasskeyRoute = rest.Declare[passkeyInput, rest.NoContent]("DELETE /v1/factors/passkeys/{id}",
+		"remove-passkey", "Remove a passkey of the current user", rest.Own(rest.Filtered(cluster.RoleViewer)))
+)
+
 func addPasskeyRoutes(t *rest.Table, s PasskeyService) {
-	self, strangers := rest.Own(rest.Filtered(cluster.RoleViewer)),
-		rest.Public("the user has no token yet and authenticates with a passkey")
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/passkey-questions", Name: "ask-passkey",
-		Summary: "Start a passkey sign-in", Rule: strangers,
-	}, func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
-		return s.AskPasskey(ctx, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/sessions/passkey", Name: "use-passkey",
-		Summary: "Sign in with a passkey", Rule: strangers,
-	}, func(ctx context.Context, in *usePasskeyInput) (*NewToken, error) {
+	rest.Handle(t, askPasskeyRoute, s.AskPasskey)
+	rest.Handle(t, usePasskeyRoute, func(ctx context.Context, in *withBody[UsePasskey]) (*NewToken, error) {
 		made, err := s.UsePasskey(ctx, in.Body)
 		return made, t.Throttle().Guessed(ctx, err)
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/factors/passkeys/start", Name: "start-passkey",
-		Summary: "Start registering a passkey for the current user", Rule: self,
-	}, func(ctx context.Context, in *passkeyOriginInput) (*PasskeyQuestion, error) {
-		return s.StartPasskey(ctx, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/factors/passkeys", Name: "add-passkey",
-		Summary: "Register a passkey for the current user", Rule: self,
-	}, func(ctx context.Context, in *addPasskeyInput) error {
+	rest.Handle(t, startPasskeyRoute, s.StartPasskey)
+	rest.Perform(t, addPasskeyRoute, func(ctx context.Context, in *withBody[AddPasskey]) error {
 		return t.Throttle().Guess(ctx, rest.ActorFrom(ctx).User, func() error { return s.AddPasskey(ctx, in.Body) })
 	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/factors/passkeys/{id}", Name: "remove-passkey",
-		Summary: "Remove a passkey of the current user", Rule: self,
-	}, func(ctx context.Context, in *passkeyInput) error { return s.RemovePasskey(ctx, in.ID) })
+	rest.Perform(t, removePasskeyRoute, s.RemovePasskey)
 }
 
 func (c *Client) AskPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error) {
-	return rest.Call[*PasskeyQuestion](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: "/v1/passkey-questions", Body: in,
-	})
+	return askPasskeyRoute.Call(ctx, c.rest, withBody[PasskeyOrigin]{in})
 }
 
 func (c *Client) UsePasskey(ctx context.Context, in UsePasskey) (*NewToken, error) {
-	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sessions/passkey", Body: in})
+	return usePasskeyRoute.Call(ctx, c.rest, withBody[UsePasskey]{in})
 }
 
 func (c *Client) StartPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error) {
-	return rest.Call[*PasskeyQuestion](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: "/v1/factors/passkeys/start", Body: in,
-	})
+	return startPasskeyRoute.Call(ctx, c.rest, withBody[PasskeyOrigin]{in})
 }
 
 func (c *Client) AddPasskey(ctx context.Context, in AddPasskey) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/factors/passkeys", Body: in})
+	return addPasskeyRoute.Send(ctx, c.rest, withBody[AddPasskey]{in})
 }
 
 func (c *Client) RemovePasskey(ctx context.Context, id string) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/factors/passkeys", id)})
+	return removePasskeyRoute.Send(ctx, c.rest, passkeyInput{id})
 }

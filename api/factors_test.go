@@ -21,7 +21,7 @@ func TestClientReachesTheSecondFactor(t *testing.T) {
 			return second(s.client(t, "").UsePasskey(ctx, UsePasskey{PasskeyResponse: PasskeyResponse{Ticket: "t"}}))
 		},
 		"StartPasskey https://a": func() error { return second(c.StartPasskey(ctx, PasskeyOrigin{Origin: "https://a"})) },
-		"AddPasskey laptop {}": func() error {
+		"AddPasskey {} laptop": func() error {
 			return c.AddPasskey(ctx, AddPasskey{Name: "laptop", PasskeyResponse: PasskeyResponse{Credential: "{}"}})
 		},
 		"RemovePasskey a-_b": func() error { return c.RemovePasskey(ctx, "a-_b") },

@@ -50,38 +50,9 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []rest.Route, error) {
 		Servers: cfg.Servers, Version: cfg.Version, Logger: cfg.Logger.With("component", "api"),
 	})
 
+	services := cfg.Services.withDefault((*Client)(nil)) // a missing service fails only when it is called
 	addMetaRoutes(t)
-	addAppRoutes(t, cfg.Services.Apps)
-	addListRoutes(t, &cfg.Services)
-	addProcessRoutes(t, cfg.Services.Processes)
-	addAutoscaleRoutes(t, cfg.Services.Autoscale)
-	addTrafficRoutes(t, cfg.Services.Traffic)
-	addUsageRoutes(t, cfg.Services.Usage)
-	addMetricsRoutes(t, cfg.Services.Metrics)
-	addAlertRoutes(t, cfg.Services.Alerts)
-	addAlertTargetRoutes(t, cfg.Services.AlertTargets)
-	addConfigRoutes(t, cfg.Services.Config)
-	addReleaseRoutes(t, cfg.Services.Releases)
-	addDeliveryRoutes(t, &cfg.Services)
-	addLogRoutes(t, cfg.Services.Logs)
-	addOutputRoutes(t, cfg.Services.Output)
-	addRegistryRoutes(t, cfg.Services.Registries)
-	addDiskRoutes(t, cfg.Services.Disks)
-	addDrainRoutes(t, cfg.Services.Drains)
-	addCacheRoutes(t, cfg.Services.Caches)
-	addTerminalRoutes(t, cfg.Services.Terminals)
-	addRunRoutes(t, cfg.Services.Runs)
-	addDomainRoutes(t, cfg.Services.Domains)
-	addCertificateRoutes(t, cfg.Services.Certificates)
-	addDataRoutes(t, cfg.Services)
-	addEventRoutes(t, cfg.Services.Events)
-	addChangeRoutes(t, cfg.Services.Changes)
-	addNodeRoutes(t, cfg.Services.Nodes)
-	addAuthRoutes(t, &cfg.Services)
-	addJoinRoutes(t, cfg.Services.Joins)
-	addClusterRoutes(t, cfg.Services.Cluster)
-	addSettingsRoutes(t, cfg.Services.Settings)
-	addUpgradeRoutes(t, cfg.Services.Upgrades)
+	addServiceRoutes(t, &services)
 	if cfg.Git != nil {
 		addGitRoutes(t, cfg.Git)
 	}
@@ -99,38 +70,6 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []rest.Route, error) {
 	}
 	handler, err := t.Handler()
 	return handler, t.Routes(), err
-}
-
-// addListRoutes adds the lists that span the cluster.
-func addListRoutes(t *rest.Table, s *Services) {
-	addAppListRoutes(t, s.AppLists)
-	addNodeListRoutes(t, s.NodeLists)
-	addResourceListRoutes(t, s)
-}
-
-// addDeliveryRoutes adds the routes for builds, deploys and their automation.
-func addDeliveryRoutes(t *rest.Table, s *Services) {
-	addDeployRoutes(t, s.Deploys)
-	addBuildRoutes(t, s.Builds)
-	addJobRoutes(t, s.Jobs)
-	addProjectRoutes(t, s.Projects)
-	addSourceRoutes(t, s.Sources)
-	addGitHubRoutes(t, s.GitHub)
-	addCredentialRoutes(t, s.Credentials)
-	addReviewRoutes(t, s.Reviews)
-}
-
-// addAuthRoutes adds all that is about who may do what, and how they get in.
-func addAuthRoutes(t *rest.Table, s *Services) {
-	addTokenRoutes(t, s.Tokens)
-	addSessionRoutes(t, s.Sessions)
-	addDeviceRoutes(t, s.Devices)
-	addFactorRoutes(t, s.Factors)
-	addPasskeyRoutes(t, s.Passkeys)
-	addUserRoutes(t, s.Users)
-	addProviderRoutes(t, s.Provider)
-	addSignInRoutes(t, s.SignIn)
-	addAccessRoutes(t, s.Access)
 }
 
 // aliasEnums lets the schemas of enumerations list their words.
@@ -175,7 +114,8 @@ func (enumSchema[T]) Schema(huma.Registry) *huma.Schema {
 	}
 }
 
-type noInput struct{}
+var listRoutesRoute = rest.Declare[noInput, []rest.Route]("GET /v1/routes", "list-routes",
+	"List all routes and their required permissions", rest.Filtered(cluster.RoleViewer))
 
 // addMetaRoutes adds what describes the API itself.
 func addMetaRoutes(t *rest.Table) {
@@ -197,10 +137,7 @@ func addMetaRoutes(t *rest.Table) {
 			}
 			return c.Blob(http.StatusOK, "application/openapi+json", body)
 		})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/routes", Name: "list-routes",
-		Summary: "List all routes and their required permissions", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(context.Context, *noInput) ([]rest.Route, error) { return t.Routes(), nil })
+	rest.Handle(t, listRoutesRoute, func(context.Context, *noInput) ([]rest.Route, error) { return t.Routes(), nil })
 }
 
 // addGitRoutes mounts git's smart HTTP protocol: reading needs the read scope,
@@ -247,26 +184,20 @@ func addGitRoutes(t *rest.Table, git http.Handler) {
 	}, serve)
 }
 
-// addDataRoutes adds those of volumes, services, their links and their backups.
-func addDataRoutes(t *rest.Table, s Services) {
-	addVolumeRoutes(t, s.Volumes)
-	addLinkRoutes(t, s.Links)
-	addPortRoutes(t, s.Ports)
-	addDatabaseRoutes(t, s.Databases)
-	addBackupRoutes(t, s.Backups)
-}
-
 // inApp is the path parameter of everything that belongs to an app.
 type inApp struct {
 	App cluster.AppName `path:"app" doc:"The app's name"`
 }
 
-// list makes an empty list of none: clients get [] and never null.
-func list[T any](items []T, err error) ([]T, error) {
-	if items == nil && err == nil {
-		items = []T{}
-	}
-	return items, err
+type noInput struct{}
+
+// withBody is the input of a route that has only a body.
+type withBody[T any] struct{ Body T }
+
+// appBody is the input of a route that has an app and a body.
+type appBody[T any] struct {
+	App  cluster.AppName `path:"app" doc:"The app's name"`
+	Body T
 }
 
 // WithDashboard routes the API's paths to the API, and all others to the dashboard.

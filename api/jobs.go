@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"paas/api/rest"
@@ -72,61 +71,43 @@ type setJobInput struct {
 	Body SetJob
 }
 
+var (
+	listJobsRoute = rest.Declare[inApp, []JobInfo]("GET /v1/apps/{app}/jobs", "list-jobs",
+		"List cron jobs", rest.OnApp(cluster.RoleViewer))
+	listJobRunsRoute = rest.Declare[jobInput, []JobRun]("GET /v1/apps/{app}/jobs/{job}/runs", "list-job-runs",
+		"List the recent runs of a cron job", rest.OnApp(cluster.RoleViewer))
+	runJobRoute = rest.Declare[jobInput, *JobRun]("POST /v1/apps/{app}/jobs/{job}/runs", "run-job",
+		"Run a cron job now", rest.OnApp(cluster.RoleDeveloper))
+	setJobRoute = rest.Declare[setJobInput, *DeployResult]("PUT /v1/apps/{app}/jobs/{job}", "set-job",
+		"Add or replace a cron job", rest.OnApp(cluster.RoleDeveloper))
+	removeJobRoute = rest.Declare[jobInput, *DeployResult]("DELETE /v1/apps/{app}/jobs/{job}", "remove-job",
+		"Remove a cron job", rest.OnApp(cluster.RoleDeveloper))
+)
+
 func addJobRoutes(t *rest.Table, s JobService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/jobs", Name: "list-jobs",
-		Summary: "List cron jobs", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]JobInfo, error) {
-		return list(s.Jobs(ctx, in.App))
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/jobs/{job}/runs", Name: "list-job-runs",
-		Summary: "List the recent runs of a cron job", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *jobInput) ([]JobRun, error) {
-		return list(s.JobRuns(ctx, in.App, in.Job))
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/jobs/{job}/runs", Name: "run-job",
-		Summary: "Run a cron job now", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *jobInput) (*JobRun, error) {
-		return s.RunJob(ctx, in.App, in.Job)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/apps/{app}/jobs/{job}", Name: "set-job",
-		Summary: "Add or replace a cron job", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *setJobInput) (*DeployResult, error) {
-		return s.SetJob(ctx, in.App, in.Job, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/jobs/{job}", Name: "remove-job",
-		Summary: "Remove a cron job", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *jobInput) (*DeployResult, error) {
-		return s.RemoveJob(ctx, in.App, in.Job)
-	})
+	rest.Handle(t, listJobsRoute, s.Jobs)
+	rest.Handle(t, listJobRunsRoute, s.JobRuns)
+	rest.Handle(t, runJobRoute, s.RunJob)
+	rest.Handle(t, setJobRoute, s.SetJob)
+	rest.Handle(t, removeJobRoute, s.RemoveJob)
 }
 
 func (c *Client) Jobs(ctx context.Context, app cluster.AppName) ([]JobInfo, error) {
-	return rest.Call[[]JobInfo](ctx, c.rest, rest.Request{Path: appPath(app, "jobs")})
+	return listJobsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) JobRuns(ctx context.Context, app cluster.AppName, job cluster.ProcessType) ([]JobRun, error) {
-	return rest.Call[[]JobRun](ctx, c.rest, rest.Request{Path: appPath(app, "jobs", string(job), "runs")})
+	return listJobRunsRoute.Call(ctx, c.rest, jobInput{app, job})
 }
 
 func (c *Client) RunJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*JobRun, error) {
-	return rest.Call[*JobRun](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "jobs", string(job), "runs"),
-	})
+	return runJobRoute.Call(ctx, c.rest, jobInput{app, job})
 }
 
 func (c *Client) SetJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType, in SetJob) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: appPath(app, "jobs", string(job)), Body: in,
-	})
+	return setJobRoute.Call(ctx, c.rest, setJobInput{app, job, in})
 }
 
 func (c *Client) RemoveJob(ctx context.Context, app cluster.AppName, job cluster.ProcessType) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodDelete, Path: appPath(app, "jobs", string(job)),
-	})
+	return removeJobRoute.Call(ctx, c.rest, jobInput{app, job})
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"net/netip"
 	"time"
 
@@ -84,52 +83,40 @@ type Joined struct {
 	Roster cluster.Roster `json:"roster"`
 }
 
-type createJoinInput struct{ Body CreateJoin }
-
-type joinInput struct{ Body JoinRequest }
-
-type joinCheckInput struct{ Body JoinCheck }
-
 type joinIDInput struct {
 	ID cluster.TokenID `path:"id" doc:"The join token's ID"`
 }
 
+var (
+	listJoinsRoute = rest.Declare[noInput, []cluster.Join]("GET /v1/joins", "list-joins",
+		"List join tokens, without secrets", rest.OnCluster(cluster.RoleOperator))
+	createJoinRoute = rest.Declare[withBody[CreateJoin], *NewJoin]("POST /v1/joins", "create-join",
+		"Create a join token; it is shown once", rest.OnCluster(cluster.RoleOperator))
+	revokeJoinRoute = rest.Declare[joinIDInput, rest.NoContent]("DELETE /v1/joins/{id}", "revoke-join",
+		"Revoke a join token", rest.OnCluster(cluster.RoleOperator))
+	joinRoute = rest.Declare[withBody[JoinRequest], *Joined]("POST /v1/join", "join",
+		"Join the cluster as a node",
+		rest.Public("a joining host has no API token yet; the body contains the secret of its single-use join token"))
+	checkJoinRoute = rest.Declare[withBody[JoinCheck], rest.NoContent]("POST /v1/join/check", "check-join",
+		"Check that a host could join, without using its join token",
+		rest.Public("a joining host has no API token yet; the body contains the secret of its single-use join token"))
+)
+
 func addJoinRoutes(t *rest.Table, s JoinService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/joins", Name: "list-joins",
-		Summary: "List join tokens, without secrets", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, _ *noInput) ([]cluster.Join, error) {
-		return list(s.Joins(ctx))
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/joins", Name: "create-join",
-		Summary: "Create a join token; it is shown once", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *createJoinInput) (*NewJoin, error) {
-		return s.CreateJoin(ctx, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/joins/{id}", Name: "revoke-join",
-		Summary: "Revoke a join token", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *joinIDInput) error { return s.RevokeJoin(ctx, in.ID) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/join", Name: "join",
-		Summary: "Join the cluster as a node",
-		Rule:    rest.Public("a joining host has no API token yet; the body contains the secret of its single-use join token"),
-	}, func(ctx context.Context, in *joinInput) (*Joined, error) {
+	rest.Handle(t, listJoinsRoute, s.Joins)
+	rest.Handle(t, createJoinRoute, s.CreateJoin)
+	rest.Perform(t, revokeJoinRoute, s.RevokeJoin)
+	rest.Handle(t, joinRoute, func(ctx context.Context, in *withBody[JoinRequest]) (*Joined, error) {
 		joined, err := s.Join(ctx, in.Body)
 		return joined, t.Throttle().Guessed(ctx, err)
 	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/join/check", Name: "check-join",
-		Summary: "Check that a host could join, without using its join token",
-		Rule:    rest.Public("a joining host has no API token yet; the body contains the secret of its single-use join token"),
-	}, func(ctx context.Context, in *joinCheckInput) error {
+	rest.Perform(t, checkJoinRoute, func(ctx context.Context, in *withBody[JoinCheck]) error {
 		return t.Throttle().Guessed(ctx, s.CheckJoin(ctx, in.Body))
 	})
 }
 
 func (c *Client) CheckJoin(ctx context.Context, in JoinCheck) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/join/check", Body: in})
+	return checkJoinRoute.Send(ctx, c.rest, withBody[JoinCheck]{in})
 }
 
 // CheckJoinAt calls CheckJoin on the first server of j that responds. A server that lacks the route counts as success.
@@ -149,21 +136,21 @@ func CheckJoinAt(ctx context.Context, j identity.JoinString, role identity.Role,
 }
 
 func (c *Client) CreateJoin(ctx context.Context, in CreateJoin) (*NewJoin, error) {
-	return rest.Call[*NewJoin](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/joins", Body: in})
+	return createJoinRoute.Call(ctx, c.rest, withBody[CreateJoin]{in})
 }
 
 func (c *Client) Joins(ctx context.Context) ([]cluster.Join, error) {
-	return rest.Call[[]cluster.Join](ctx, c.rest, rest.Request{Path: "/v1/joins"})
+	return listJoinsRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) RevokeJoin(ctx context.Context, id cluster.TokenID) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/joins", string(id))})
+	return revokeJoinRoute.Send(ctx, c.rest, joinIDInput{id})
 }
 
 // Join implements JoinService. The server is known by its certificate, whatever
 // address it was reached at.
 func (c *Client) Join(ctx context.Context, in JoinRequest) (*Joined, error) {
-	return rest.Call[*Joined](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/join", Body: in})
+	return joinRoute.Call(ctx, c.rest, withBody[JoinRequest]{in})
 }
 
 const (

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -132,29 +131,29 @@ func (q VolumeQuery) Filter() func(*VolumeInfo) (paging.Key, bool) {
 	}
 }
 
+var (
+	listAllBuildsRoute = rest.Declare[BuildQuery, []cluster.Build]("GET /v1/builds", "list-all-builds",
+		"List the builds visible to the token, newest first", rest.Filtered(cluster.RoleViewer))
+	listAllDomainsRoute = rest.Declare[DomainQuery, []DomainInfo]("GET /v1/domains", "list-all-domains",
+		"List the domains visible to the token", rest.Filtered(cluster.RoleViewer))
+	listAllVolumesRoute = rest.Declare[VolumeQuery, []VolumeInfo]("GET /v1/volumes", "list-all-volumes",
+		"List the volumes visible to the token", rest.Filtered(cluster.RoleViewer))
+)
+
 func addResourceListRoutes(t *rest.Table, s *Services) {
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/builds", Name: "list-all-builds",
-		Summary: "List the builds visible to the token, newest first", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, q BuildQuery) (p paging.Page[cluster.Build], err error) {
+	rest.HandleList(t, listAllBuildsRoute, func(ctx context.Context, q BuildQuery) (p paging.Page[cluster.Build], err error) {
 		if err := mayFilter(ctx, q.App); err != nil {
 			return p, err
 		}
 		return s.BuildLists.ListBuilds(ctx, q)
 	})
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/domains", Name: "list-all-domains",
-		Summary: "List the domains visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, q DomainQuery) (p paging.Page[DomainInfo], err error) {
+	rest.HandleList(t, listAllDomainsRoute, func(ctx context.Context, q DomainQuery) (p paging.Page[DomainInfo], err error) {
 		if err := mayFilter(ctx, q.App); err != nil {
 			return p, err
 		}
 		return s.DomainLists.ListDomains(ctx, q)
 	})
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/volumes", Name: "list-all-volumes",
-		Summary: "List the volumes visible to the token", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, q VolumeQuery) (p paging.Page[VolumeInfo], err error) {
+	rest.HandleList(t, listAllVolumesRoute, func(ctx context.Context, q VolumeQuery) (p paging.Page[VolumeInfo], err error) {
 		if err := mayFilter(ctx, q.App); err != nil {
 			return p, err
 		}
@@ -163,7 +162,7 @@ func addResourceListRoutes(t *rest.Table, s *Services) {
 }
 
 func (c *Client) ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[cluster.Build], error) {
-	p, err := rest.CallList[cluster.Build](ctx, c.rest, "/v1/builds", q)
+	p, err := rest.CallList(ctx, c.rest, listAllBuildsRoute, q)
 	if !lacksPaging(err) {
 		return p, err
 	}
@@ -183,7 +182,7 @@ func (c *Client) ListBuilds(ctx context.Context, q BuildQuery) (paging.Page[clus
 }
 
 func (c *Client) ListDomains(ctx context.Context, q DomainQuery) (paging.Page[DomainInfo], error) {
-	p, err := rest.CallList[DomainInfo](ctx, c.rest, "/v1/domains", q)
+	p, err := rest.CallList(ctx, c.rest, listAllDomainsRoute, q)
 	if !lacksPaging(err) {
 		return p, err
 	}
@@ -211,7 +210,7 @@ func ignoreDestroyed(err error) error {
 }
 
 func (c *Client) ListVolumes(ctx context.Context, q VolumeQuery) (paging.Page[VolumeInfo], error) {
-	p, err := rest.CallList[VolumeInfo](ctx, c.rest, "/v1/volumes", q)
+	p, err := rest.CallList(ctx, c.rest, listAllVolumesRoute, q)
 	if !lacksPaging(err) {
 		return p, err
 	}

@@ -2,9 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 
 	"paas/api/mesh"
@@ -30,11 +27,11 @@ type logsInput struct {
 	Follow   bool                `query:"follow" doc:"Stream new lines until the client disconnects"`
 }
 
+var readLogsRoute = rest.Declare[logsInput, rest.Streamed]("GET /v1/apps/{app}/logs", "read-logs",
+	"Read the logs of an app's replicas", rest.OnApp(cluster.RoleDeveloper))
+
 func addLogRoutes(t *rest.Table, s LogService) {
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/logs", Name: "read-logs",
-		Summary: "Read the logs of an app's replicas", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *logsInput, w *rest.StreamWriter) error {
+	rest.Stream(t, readLogsRoute, rest.NDJSON, func(ctx context.Context, in *logsInput, w *rest.StreamWriter) error {
 		return s.Logs(ctx, mesh.LogsRequest{App: in.App, Type: in.Type, Instance: in.Instance, Lines: in.Lines,
 			Follow: in.Follow},
 			func(l mesh.LogLine) error { return w.Encode(l) })
@@ -43,20 +40,9 @@ func addLogRoutes(t *rest.Table, s LogService) {
 
 // Logs implements LogService. The server alone fills in.Allocations.
 func (c *Client) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.LogLine) error) error {
-	q := url.Values{}
-	if in.Type != "" {
-		q.Set("type", string(in.Type))
-	}
-	if in.Instance != "" {
-		q.Set("instance", in.Instance)
-	}
-	if in.Lines != 0 {
-		q.Set("lines", strconv.Itoa(in.Lines))
-	}
-	if in.Follow {
-		q.Set("follow", "true")
-	}
-	return rest.ReadNDJSON(ctx, c.rest, rest.Request{Path: appPath(in.App, "logs"), Query: q}, send)
+	return rest.ReadNDJSON(ctx, c.rest, readLogsRoute.Request(logsInput{
+		App: in.App, Type: in.Type, Instance: in.Instance, Lines: in.Lines, Follow: in.Follow,
+	}), send)
 }
 
 // OutputService searches the stored logs of apps, routers, builds and the platform. They outlive replicas and hosts.
@@ -80,11 +66,11 @@ type outputInput struct {
 	Last     int                 `query:"last" minimum:"0" maximum:"10000" doc:"Number of most recent lines; 0 means all"`
 }
 
+var searchLogsRoute = rest.Declare[outputInput, rest.Streamed]("GET /v1/logs", "search-logs",
+	"Search stored app, router, build and platform logs", rest.Filtered(cluster.RoleDeveloper))
+
 func addOutputRoutes(t *rest.Table, s OutputService) {
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/logs", Name: "search-logs",
-		Summary: "Search stored app, router, build and platform logs", Rule: rest.Filtered(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *outputInput, w *rest.StreamWriter) error {
+	rest.Stream(t, searchLogsRoute, rest.NDJSON, func(ctx context.Context, in *outputInput, w *rest.StreamWriter) error {
 		return s.SearchOutput(ctx, logline.Search{Apps: in.App, Sources: in.Source, Process: in.Type,
 			Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
 			Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last}, func(l mesh.LogLine) error { return w.Encode(l) })
@@ -92,30 +78,10 @@ func addOutputRoutes(t *rest.Table, s OutputService) {
 }
 
 func (c *Client) SearchOutput(ctx context.Context, in logline.Search, send func(mesh.LogLine) error) error {
-	q := url.Values{}
-	for _, app := range in.Apps {
-		q.Add("app", string(app))
-	}
-	for _, source := range in.Sources {
-		q.Add("source", string(source))
-	}
-	for name, value := range map[string]string{"type": string(in.Process), "instance": in.Instance, "level": in.Level,
-		"grep": in.Grep, "query": in.Query} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	for name, value := range map[string]int{"release": int(in.Release), "last": in.Last} {
-		if value != 0 {
-			q.Set(name, strconv.Itoa(value))
-		}
-	}
-	for name, at := range map[string]time.Time{"since": in.Since, "until": in.Until} {
-		if !at.IsZero() {
-			q.Set(name, at.UTC().Format(time.RFC3339Nano))
-		}
-	}
-	return rest.ReadNDJSON(ctx, c.rest, rest.Request{Path: "/v1/logs", Query: q}, send)
+	return rest.ReadNDJSON(ctx, c.rest, searchLogsRoute.Request(outputInput{
+		App: in.Apps, Source: in.Sources, Type: in.Process, Instance: in.Instance, Release: int(in.Release),
+		Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last,
+	}), send)
 }
 
 // DrainService manages log drains, which forward logs to servers outside the cluster.
@@ -192,45 +158,40 @@ type DrainTest struct {
 	Took   time.Duration     `json:"took_ns"`
 }
 
-type addDrainInput struct{ Body AddDrain }
-
 type drainInput struct {
 	Name cluster.DrainName `path:"name" doc:"The log drain's name"`
 }
 
+var (
+	listDrainsRoute = rest.Declare[noInput, []DrainInfo]("GET /v1/drains", "list-drains",
+		"List log drains, without secrets", rest.Filtered(cluster.RoleViewer))
+	addDrainRoute = rest.Declare[withBody[AddDrain], *NewDrain]("POST /v1/drains", "add-drain",
+		"Add a log drain", rest.Filtered(cluster.RoleDeveloper))
+	testDrainRoute = rest.Declare[drainInput, *DrainTest]("POST /v1/drains/{name}/test", "test-drain",
+		"Send a test line to a log drain and return the result", rest.Filtered(cluster.RoleDeveloper))
+	removeDrainRoute = rest.Declare[drainInput, rest.NoContent]("DELETE /v1/drains/{name}", "remove-drain",
+		"Remove a log drain", rest.Filtered(cluster.RoleDeveloper))
+)
+
 func addDrainRoutes(t *rest.Table, s DrainService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/drains", Name: "list-drains",
-		Summary: "List log drains, without secrets", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) ([]DrainInfo, error) { return list(s.Drains(ctx)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/drains", Name: "add-drain",
-		Summary: "Add a log drain", Rule: rest.Filtered(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *addDrainInput) (*NewDrain, error) { return s.AddDrain(ctx, in.Body) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/drains/{name}/test", Name: "test-drain",
-		Summary: "Send a test line to a log drain and return the result", Rule: rest.Filtered(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *drainInput) (*DrainTest, error) { return s.TestDrain(ctx, in.Name) })
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/drains/{name}", Name: "remove-drain",
-		Summary: "Remove a log drain", Rule: rest.Filtered(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *drainInput) error { return s.RemoveDrain(ctx, in.Name) })
+	rest.Handle(t, listDrainsRoute, s.Drains)
+	rest.Handle(t, addDrainRoute, s.AddDrain)
+	rest.Handle(t, testDrainRoute, s.TestDrain)
+	rest.Perform(t, removeDrainRoute, s.RemoveDrain)
 }
 
 func (c *Client) Drains(ctx context.Context) ([]DrainInfo, error) {
-	return rest.Call[[]DrainInfo](ctx, c.rest, rest.Request{Path: "/v1/drains"})
+	return listDrainsRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) AddDrain(ctx context.Context, in AddDrain) (*NewDrain, error) {
-	return rest.Call[*NewDrain](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/drains", Body: in})
+	return addDrainRoute.Call(ctx, c.rest, withBody[AddDrain]{in})
 }
 
 func (c *Client) TestDrain(ctx context.Context, name cluster.DrainName) (*DrainTest, error) {
-	return rest.Call[*DrainTest](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: escapedPath("/v1/drains", string(name), "test"),
-	})
+	return testDrainRoute.Call(ctx, c.rest, drainInput{name})
 }
 
 func (c *Client) RemoveDrain(ctx context.Context, name cluster.DrainName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/drains", string(name))})
+	return removeDrainRoute.Send(ctx, c.rest, drainInput{name})
 }

@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -49,24 +47,20 @@ type metricsInput struct {
 	Step  int             `query:"step" required:"true" minimum:"1" maximum:"31536000" doc:"Seconds between values"`
 }
 
+var getMetricsRoute = rest.Declare[metricsInput, []Series]("GET /v1/metrics", "get-metrics",
+	"Query metrics over a time range", rest.Filtered(cluster.RoleViewer))
+
 func addMetricsRoutes(t *rest.Table, s MetricsService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/metrics", Name: "get-metrics",
-		Summary: "Query metrics over a time range", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, in *metricsInput) ([]Series, error) {
-		return list(s.Metrics(ctx, MetricsQuery{Query: in.Query, App: in.App, Start: in.Start, End: in.End,
-			Step: time.Duration(in.Step) * time.Second}))
+	rest.Handle(t, getMetricsRoute, func(ctx context.Context, in *metricsInput) ([]Series, error) {
+		return s.Metrics(ctx, MetricsQuery{Query: in.Query, App: in.App, Start: in.Start, End: in.End,
+			Step: time.Duration(in.Step) * time.Second})
 	})
 }
 
 func (c *Client) Metrics(ctx context.Context, q MetricsQuery) ([]Series, error) {
-	form := url.Values{"query": {q.Query}, "start": {q.Start.UTC().Format(time.RFC3339Nano)},
-		"end":  {q.End.UTC().Format(time.RFC3339Nano)},
-		"step": {strconv.Itoa(int(q.Step / time.Second))}}
-	if q.App != "" {
-		form.Set("app", string(q.App))
-	}
-	return rest.Call[[]Series](ctx, c.rest, rest.Request{Path: "/v1/metrics", Query: form})
+	return getMetricsRoute.Call(ctx, c.rest, metricsInput{
+		Query: q.Query, App: q.App, Start: q.Start, End: q.End, Step: int(q.Step / time.Second),
+	})
 }
 
 // prometheusRoot is the address that Grafana gets as a data source.
@@ -185,11 +179,11 @@ func firstMatches[T any](all []T, limit int, match func(*T) bool) (found []T) {
 	return found
 }
 
+var getUsageRoute = rest.Declare[usageInput, *Usage]("GET /v1/usage", "get-usage",
+	"Show current resource usage of nodes, apps and replicas", rest.Filtered(cluster.RoleViewer))
+
 func addUsageRoutes(t *rest.Table, s UsageService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/usage", Name: "get-usage",
-		Summary: "Show current resource usage of nodes, apps and replicas", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, in *usageInput) (*Usage, error) {
+	rest.Handle(t, getUsageRoute, func(ctx context.Context, in *usageInput) (*Usage, error) {
 		if err := paging.ValidateText("search", in.Search); err != nil {
 			return nil, err
 		}
@@ -199,9 +193,5 @@ func addUsageRoutes(t *rest.Table, s UsageService) {
 }
 
 func (c *Client) Usage(ctx context.Context, app cluster.AppName) (*Usage, error) {
-	q := rest.Request{Path: "/v1/usage"}
-	if app != "" {
-		q.Query = map[string][]string{"app": {string(app)}}
-	}
-	return rest.Call[*Usage](ctx, c.rest, q)
+	return getUsageRoute.Call(ctx, c.rest, usageInput{App: app})
 }

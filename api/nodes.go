@@ -3,8 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -90,53 +88,40 @@ type removeNodeInput struct {
 	Force bool   `query:"force" doc:"Remove the node even if it runs replicas"`
 }
 
+var (
+	showNodeRoute = rest.Declare[nodeInput, *NodeDetail]("GET /v1/nodes/{node}", "show-node",
+		"Show a node and its replicas", rest.OnCluster(cluster.RoleViewer))
+	updateNodeRoute = rest.Declare[updateNodeInput, *NodeDetail]("PATCH /v1/nodes/{node}", "update-node",
+		"Cordon, drain or label a node", rest.OnCluster(cluster.RoleOperator))
+	removeNodeRoute = rest.Declare[removeNodeInput, *NodeInfo]("DELETE /v1/nodes/{node}", "remove-node",
+		"Remove a node from the cluster", rest.OnCluster(cluster.RoleOperator))
+	watchDrainRoute = rest.Declare[nodeInput, Progress]("GET /v1/nodes/{node}/drain", "watch-drain",
+		"Follow a draining node until it is empty", rest.OnCluster(cluster.RoleViewer))
+)
+
 func addNodeRoutes(t *rest.Table, s NodeService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/nodes/{node}", Name: "show-node",
-		Summary: "Show a node and its replicas", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, func(ctx context.Context, in *nodeInput) (*NodeDetail, error) { return s.Node(ctx, in.Node) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/nodes/{node}", Name: "update-node",
-		Summary: "Cordon, drain or label a node", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *updateNodeInput) (*NodeDetail, error) {
-		return s.UpdateNode(ctx, in.Node, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/nodes/{node}", Name: "remove-node",
-		Summary: "Remove a node from the cluster", Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *removeNodeInput) (*NodeInfo, error) {
+	rest.Handle(t, showNodeRoute, s.Node)
+	rest.Handle(t, updateNodeRoute, s.UpdateNode)
+	rest.Handle(t, removeNodeRoute, func(ctx context.Context, in *removeNodeInput) (*NodeInfo, error) {
 		return s.RemoveNode(ctx, in.Node, RemoveNode{Force: in.Force})
 	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/nodes/{node}/drain", Name: "watch-drain",
-		Summary: "Follow a draining node until it is empty", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, rest.NDJSON, func(ctx context.Context, in *nodeInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return nil, s.WatchDrain(ctx, in.Node, report) })
-	})
+	handleWatch(t, watchDrainRoute, s.WatchDrain)
 }
 
 func (c *Client) Node(ctx context.Context, node string) (*NodeDetail, error) {
-	return rest.Call[*NodeDetail](ctx, c.rest, rest.Request{Path: escapedPath("/v1/nodes", node)})
+	return showNodeRoute.Call(ctx, c.rest, nodeInput{node})
 }
 
 func (c *Client) UpdateNode(ctx context.Context, node string, in UpdateNode) (*NodeDetail, error) {
-	return rest.Call[*NodeDetail](ctx, c.rest, rest.Request{
-		Method: http.MethodPatch, Path: escapedPath("/v1/nodes", node), Body: in,
-	})
+	return updateNodeRoute.Call(ctx, c.rest, updateNodeInput{node, in})
 }
 
 func (c *Client) RemoveNode(ctx context.Context, node string, in RemoveNode) (*NodeInfo, error) {
-	q := url.Values{}
-	if in.Force {
-		q.Set("force", "true")
-	}
-	return rest.Call[*NodeInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodDelete, Path: escapedPath("/v1/nodes", node), Query: q,
-	})
+	return removeNodeRoute.Call(ctx, c.rest, removeNodeInput{node, in.Force})
 }
 
 func (c *Client) WatchDrain(ctx context.Context, node string, report func(Progress)) error {
-	return c.watch(ctx, rest.Request{Path: escapedPath("/v1/nodes", node, "drain")}, report)
+	return c.watch(ctx, watchDrainRoute.Request(nodeInput{node}), report)
 }
 
 // NodeListService lists nodes and zones, by name.
@@ -290,21 +275,20 @@ func (q NodeQuery) Select(all []NodeInfo, usage *Usage) (paging.Page[NodeInfo], 
 	return p, err
 }
 
+var (
+	listNodesRoute = rest.Declare[NodeQuery, []NodeInfo]("GET /v1/nodes", "list-nodes",
+		"List nodes", rest.OnCluster(cluster.RoleViewer))
+	listZonesRoute = rest.Declare[noInput, []ZoneInfo]("GET /v1/zones", "list-zones",
+		"List zones with the sums of their nodes", rest.OnCluster(cluster.RoleViewer))
+)
+
 func addNodeListRoutes(t *rest.Table, s NodeListService) {
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/nodes", Name: "list-nodes",
-		Summary: "List nodes", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, func(ctx context.Context, q NodeQuery) (paging.Page[NodeInfo], error) {
-		return s.ListNodes(ctx, q)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/zones", Name: "list-zones",
-		Summary: "List zones with the sums of their nodes", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) ([]ZoneInfo, error) { return list(s.Zones(ctx)) })
+	rest.HandleList(t, listNodesRoute, s.ListNodes)
+	rest.Handle(t, listZonesRoute, s.Zones)
 }
 
 func (c *Client) ListNodes(ctx context.Context, q NodeQuery) (paging.Page[NodeInfo], error) {
-	p, err := rest.CallList[NodeInfo](ctx, c.rest, "/v1/nodes", q)
+	p, err := rest.CallList(ctx, c.rest, listNodesRoute, q)
 	if !lacksPaging(err) {
 		return p, err
 	}
@@ -320,7 +304,7 @@ func (c *Client) ListNodes(ctx context.Context, q NodeQuery) (paging.Page[NodeIn
 }
 
 func (c *Client) Zones(ctx context.Context) ([]ZoneInfo, error) {
-	if zones, err := rest.Call[[]ZoneInfo](ctx, c.rest, rest.Request{Path: "/v1/zones"}); !lacksPaging(err) {
+	if zones, err := listZonesRoute.Call(ctx, c.rest, noInput{}); !lacksPaging(err) {
 		return zones, err
 	}
 	p, err := c.ListNodes(ctx, NodeQuery{Usage: true})
@@ -329,5 +313,5 @@ func (c *Client) Zones(ctx context.Context) ([]ZoneInfo, error) {
 
 // Nodes lists all nodes.
 func (c *Client) Nodes(ctx context.Context) ([]NodeInfo, error) {
-	return rest.Call[[]NodeInfo](ctx, c.rest, rest.Request{Path: "/v1/nodes"})
+	return listNodesRoute.Call(ctx, c.rest, NodeQuery{})
 }

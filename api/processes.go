@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -138,95 +136,59 @@ type adjustInput struct {
 	Body AdjustProcess
 }
 
-type stopInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body Stop
-}
-
-type scaleInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body Scale
-}
-
-type restartInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body Restart
-}
-
 type settleInput struct {
 	App   cluster.AppName       `path:"app" doc:"The app's name"`
 	Types []cluster.ProcessType `query:"type,explode" maxItems:"100" doc:"Process types to wait for; by default all"`
 }
 
-func addProcessRoutes(t *rest.Table, s ProcessService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/processes", Name: "list-processes",
-		Summary: "Show running and desired replicas", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) (*ProcessList, error) { return s.Processes(ctx, in.App) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/scale", Name: "scale",
-		Summary: "Scale process types", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *scaleInput) (*ProcessList, error) {
-		return s.Scale(ctx, in.App, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/restart", Name: "restart",
-		Summary: "Restart replicas with a rolling replacement", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *restartInput) error { return s.Restart(ctx, in.App, in.Body) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/stop", Name: "stop",
-		Summary: "Stop or start process types", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *stopInput) (*ProcessList, error) { return s.Stop(ctx, in.App, in.Body) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/apps/{app}/processes/{type}", Name: "adjust-process",
-		Summary: "Change the memory, CPU or health check of a process type in a new release",
-		Rule:    rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *adjustInput) (*DeployResult, error) {
-		return s.AdjustProcess(ctx, in.App, in.Type, in.Body)
-	})
+var (
+	listProcessesRoute = rest.Declare[inApp, *ProcessList]("GET /v1/apps/{app}/processes", "list-processes",
+		"Show running and desired replicas", rest.OnApp(cluster.RoleViewer))
+	scaleRoute = rest.Declare[appBody[Scale], *ProcessList]("POST /v1/apps/{app}/scale", "scale",
+		"Scale process types", rest.OnApp(cluster.RoleDeveloper))
+	restartRoute = rest.Declare[appBody[Restart], rest.NoContent]("POST /v1/apps/{app}/restart", "restart",
+		"Restart replicas with a rolling replacement", rest.OnApp(cluster.RoleDeveloper))
+	stopRoute = rest.Declare[appBody[Stop], *ProcessList]("POST /v1/apps/{app}/stop", "stop",
+		"Stop or start process types", rest.OnApp(cluster.RoleDeveloper))
+	adjustProcessRoute = rest.Declare[adjustInput, *DeployResult]("PATCH /v1/apps/{app}/processes/{type}",
+		"adjust-process", "Change the memory, CPU or health check of a process type in a new release",
+		rest.OnApp(cluster.RoleDeveloper))
 	// Progress quotes the output of replicas that failed, so reading is not enough.
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/settle", Name: "settle",
-		Summary: "Follow replicas until they match the desired state", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *settleInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
-			return nil, s.Settle(ctx, in.App, in.Types, report)
-		})
-	})
+	settleRoute = rest.Declare[settleInput, Progress]("GET /v1/apps/{app}/settle", "settle",
+		"Follow replicas until they match the desired state", rest.OnApp(cluster.RoleDeveloper))
+)
+
+func addProcessRoutes(t *rest.Table, s ProcessService) {
+	rest.Handle(t, listProcessesRoute, s.Processes)
+	rest.Handle(t, scaleRoute, s.Scale)
+	rest.Perform(t, restartRoute, s.Restart)
+	rest.Handle(t, stopRoute, s.Stop)
+	rest.Handle(t, adjustProcessRoute, s.AdjustProcess)
+	handleWatch(t, settleRoute, s.Settle)
 }
 
 func (c *Client) Processes(ctx context.Context, app cluster.AppName) (*ProcessList, error) {
-	return rest.Call[*ProcessList](ctx, c.rest, rest.Request{Path: appPath(app, "processes")})
+	return listProcessesRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) Scale(ctx context.Context, app cluster.AppName, in Scale) (*ProcessList, error) {
-	return rest.Call[*ProcessList](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "scale"), Body: in,
-	})
+	return scaleRoute.Call(ctx, c.rest, appBody[Scale]{app, in})
 }
 
 func (c *Client) Restart(ctx context.Context, app cluster.AppName, in Restart) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "restart"), Body: in})
+	return restartRoute.Send(ctx, c.rest, appBody[Restart]{app, in})
 }
 
 func (c *Client) Stop(ctx context.Context, app cluster.AppName, in Stop) (*ProcessList, error) {
-	return rest.Call[*ProcessList](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "stop"), Body: in,
-	})
+	return stopRoute.Call(ctx, c.rest, appBody[Stop]{app, in})
 }
 
 func (c *Client) AdjustProcess(ctx context.Context, app cluster.AppName, t cluster.ProcessType, in AdjustProcess) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodPatch, Path: appPath(app, "processes", string(t)), Body: in,
-	})
+	return adjustProcessRoute.Call(ctx, c.rest, adjustInput{app, t, in})
 }
 
 func (c *Client) Settle(ctx context.Context, app cluster.AppName, types []cluster.ProcessType, report func(Progress)) error {
-	q := url.Values{}
-	for _, t := range types {
-		q.Add("type", string(t))
-	}
-	_, err := c.progress(ctx, rest.Request{Path: appPath(app, "settle"), Query: q}, report)
+	_, err := c.progress(ctx, settleRoute.Request(settleInput{app, types}), report)
 	return err
 }
 
@@ -261,34 +223,30 @@ type setAutoscaleInput struct {
 	Body cluster.Autoscale
 }
 
+var (
+	listAutoscaleRoute = rest.Declare[inApp, []AutoscaleInfo]("GET /v1/apps/{app}/autoscale", "list-autoscale",
+		"Show autoscaling settings and the reason for each replica count", rest.OnApp(cluster.RoleViewer))
+	setAutoscaleRoute = rest.Declare[setAutoscaleInput, *AutoscaleInfo]("PUT /v1/apps/{app}/autoscale/{type}",
+		"set-autoscale", "Enable autoscaling for a process type", rest.OnApp(cluster.RoleDeveloper))
+	endAutoscaleRoute = rest.Declare[autoscaleInput, rest.NoContent]("DELETE /v1/apps/{app}/autoscale/{type}",
+		"end-autoscale", "Disable autoscaling for a process type", rest.OnApp(cluster.RoleDeveloper))
+)
+
 func addAutoscaleRoutes(t *rest.Table, s AutoscaleService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/autoscale", Name: "list-autoscale",
-		Summary: "Show autoscaling settings and the reason for each replica count", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]AutoscaleInfo, error) { return list(s.Autoscales(ctx, in.App)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/apps/{app}/autoscale/{type}", Name: "set-autoscale",
-		Summary: "Enable autoscaling for a process type", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *setAutoscaleInput) (*AutoscaleInfo, error) {
-		return s.SetAutoscale(ctx, in.App, in.Type, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/autoscale/{type}", Name: "end-autoscale",
-		Summary: "Disable autoscaling for a process type", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *autoscaleInput) error { return s.EndAutoscale(ctx, in.App, in.Type) })
+	rest.Handle(t, listAutoscaleRoute, s.Autoscales)
+	rest.Handle(t, setAutoscaleRoute, s.SetAutoscale)
+	rest.Perform(t, endAutoscaleRoute, s.EndAutoscale)
 }
 
 func (c *Client) Autoscales(ctx context.Context, app cluster.AppName) ([]AutoscaleInfo, error) {
-	return rest.Call[[]AutoscaleInfo](ctx, c.rest, rest.Request{Path: appPath(app, "autoscale")})
+	return listAutoscaleRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType,
 	policy cluster.Autoscale) (*AutoscaleInfo, error) {
-	return rest.Call[*AutoscaleInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: appPath(app, "autoscale", string(t)), Body: policy,
-	})
+	return setAutoscaleRoute.Call(ctx, c.rest, setAutoscaleInput{app, t, policy})
 }
 
 func (c *Client) EndAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "autoscale", string(t))})
+	return endAutoscaleRoute.Send(ctx, c.rest, autoscaleInput{app, t})
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"mime/multipart"
 	"net/http"
-	"net/url"
 	"reflect"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -43,11 +42,34 @@ type exportInput struct {
 	Apps    []cluster.AppName   `query:"app,explode" maxItems:"200" doc:"The apps to describe"`
 }
 
+var (
+	prepareProjectRoute = rest.Spec{
+		Method: http.MethodPost, Path: "/v1/projects/prepare", Name: "prepare-project",
+		Summary: "Create the apps, databases, volumes, links and domains of a project", Describe: describeProject,
+		Accepts: []string{rest.JSONType}, Unlimited: true, Rule: rest.Filtered(cluster.RoleDeveloper),
+	}
+	planProjectRoute = rest.Spec{
+		Method: http.MethodPost, Path: "/v1/projects/plan", Name: "plan-project",
+		Summary: "Compare a Compose project with the cluster", Describe: describeProject,
+		Accepts: []string{rest.JSONType}, Unlimited: true, Rule: rest.Filtered(cluster.RoleDeveloper),
+	}
+	applyServiceRoute = rest.Spec{
+		Method: http.MethodPost, Path: "/v1/apps/{app}/apply", Name: "apply-service",
+		Summary: "Release a service of a project (parts: service, as JSON: ApplyService; source, an optional gzipped tar)",
+		Accepts: []string{formType}, Unlimited: true, Rule: rest.OnApp(cluster.RoleDeveloper),
+		Describe: func(_ *huma.Operation, r huma.Registry) {
+			r.Schema(reflect.TypeFor[ApplyService](), true, "ApplyService")
+		},
+	}
+	exportProjectRoute = rest.Declare[exportInput, *ProjectExport]("GET /v1/projects/export", "export-project",
+		"Describe apps as a Compose project", rest.Filtered(cluster.RoleViewer))
+)
+
 func addProjectRoutes(t *rest.Table, s ComposeService) {
 	lines := map[string]*huma.Response{"200": {Description: rest.NDJSON.Description, Content: map[string]*huma.MediaType{rest.NDJSON.MediaType: {}}}}
 	plan := map[string]*huma.Response{"200": {Description: "The plan", Content: map[string]*huma.MediaType{rest.JSONType: {
 		Schema: t.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[ProjectPlan](), true, "ProjectPlan")}}}}
-	rest.Raw(t, projectSpec("plan", "Compare a Compose project with the cluster"), plan, func(c echo.Context) error {
+	rest.Raw(t, planProjectRoute, plan, func(c echo.Context) error {
 		var in Project
 		if err := decodeProject(c.Request().Body, &in); err != nil {
 			return err
@@ -58,7 +80,7 @@ func addProjectRoutes(t *rest.Table, s ComposeService) {
 		}
 		return c.JSON(http.StatusOK, out)
 	})
-	rest.Raw(t, projectSpec("prepare", "Create the apps, databases, volumes, links and domains of a project"), lines, func(c echo.Context) error {
+	rest.Raw(t, prepareProjectRoute, lines, func(c echo.Context) error {
 		var in Project
 		if err := decodeProject(c.Request().Body, &in); err != nil {
 			return err
@@ -67,32 +89,14 @@ func addProjectRoutes(t *rest.Table, s ComposeService) {
 			return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.PrepareProject(ctx, in, report) })
 		})
 	})
-	rest.Raw(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/apply", Name: "apply-service",
-		Summary: "Release a service of a project (parts: service, as JSON: ApplyService; source, an optional gzipped tar)",
-		Accepts: []string{formType}, Unlimited: true, Rule: rest.OnApp(cluster.RoleDeveloper),
-		Describe: func(_ *huma.Operation, r huma.Registry) {
-			r.Schema(reflect.TypeFor[ApplyService](), true, "ApplyService")
-		},
-	},
+	rest.Raw(t, applyServiceRoute,
 		lines, func(c echo.Context) error { return serveApply(c, s) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/projects/export", Name: "export-project",
-		Summary: "Describe apps as a Compose project", Rule: rest.Filtered(cluster.RoleViewer),
-	}, func(ctx context.Context, in *exportInput) (*ProjectExport, error) {
-		return s.ExportProject(ctx, in.Project, in.Apps)
-	})
+	rest.Handle(t, exportProjectRoute, s.ExportProject)
 }
 
-// projectSpec describes a route whose body is a Project. The service checks the roles in its apps.
-func projectSpec(verb, summary string) rest.Spec {
-	return rest.Spec{
-		Method: http.MethodPost, Path: "/v1/projects/" + verb, Name: verb + "-project",
-		Summary: summary, Accepts: []string{rest.JSONType}, Unlimited: true, Rule: rest.Filtered(cluster.RoleDeveloper),
-		Describe: func(op *huma.Operation, r huma.Registry) {
-			op.RequestBody.Content[rest.JSONType].Schema = r.Schema(reflect.TypeFor[Project](), true, "Project")
-		},
-	}
+// describeProject describes a route whose body is a Project. The service checks the roles in its apps.
+func describeProject(op *huma.Operation, r huma.Registry) {
+	op.RequestBody.Content[rest.JSONType].Schema = r.Schema(reflect.TypeFor[Project](), true, "Project")
 }
 
 // decodeProject reads exactly one JSON value. Errors do not quote the body, which has secrets.
@@ -147,11 +151,11 @@ func serveApply(c echo.Context, s ComposeService) error {
 }
 
 func (c *Client) PlanProject(ctx context.Context, in Project) (*ProjectPlan, error) {
-	return rest.Call[*ProjectPlan](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/projects/plan", Body: in})
+	return rest.Call[*ProjectPlan](ctx, c.rest, planProjectRoute.At().WithBody(in))
 }
 
 func (c *Client) PrepareProject(ctx context.Context, in Project, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/projects/prepare", Body: in}, report)
+	return c.progress(ctx, prepareProjectRoute.At().WithBody(in), report)
 }
 
 func (c *Client) ApplyService(ctx context.Context, app cluster.AppName, in ApplyService, report func(Progress)) (*DeployResult, error) {
@@ -159,9 +163,7 @@ func (c *Client) ApplyService(ctx context.Context, app cluster.AppName, in Apply
 	defer r.Close() // ends the writer if the server does not read the source
 	form := multipart.NewWriter(w)
 	go func() { w.CloseWithError(writeApply(form, in)) }()
-	return c.progress(ctx, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "apply"), Upload: r, MediaType: form.FormDataContentType(),
-	}, report)
+	return c.progress(ctx, applyServiceRoute.At(string(app)).WithUpload(form.FormDataContentType(), r), report)
 }
 
 func writeApply(form *multipart.Writer, in ApplyService) error {
@@ -181,12 +183,5 @@ func writeApply(form *multipart.Writer, in ApplyService) error {
 }
 
 func (c *Client) ExportProject(ctx context.Context, project cluster.ProjectName, apps []cluster.AppName) (*ProjectExport, error) {
-	query := url.Values{}
-	if project != "" {
-		query.Set("project", string(project))
-	}
-	for _, app := range apps {
-		query.Add("app", string(app))
-	}
-	return rest.Call[*ProjectExport](ctx, c.rest, rest.Request{Path: "/v1/projects/export", Query: query})
+	return exportProjectRoute.Call(ctx, c.rest, exportInput{project, apps})
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"paas/api/rest"
@@ -97,70 +96,59 @@ type FinishSignIn struct {
 	Name string `json:"name"`
 }
 
-type setProviderInput struct{ Body SetProvider }
-
-type beginSignInInput struct{ Body BeginSignIn }
-
-type finishSignInInput struct{ Body FinishSignIn }
+var (
+	showProviderRoute = rest.Declare[noInput, *ProviderInfo]("GET /v1/provider", "show-provider",
+		"Show the SSO identity provider", rest.OnCluster(cluster.RoleOwner))
+	setProviderRoute = rest.Declare[withBody[SetProvider], *ProviderInfo]("PUT /v1/provider", "set-provider",
+		"Set the SSO identity provider", rest.OnCluster(cluster.RoleOwner))
+	removeProviderRoute = rest.Declare[noInput, rest.NoContent]("DELETE /v1/provider", "remove-provider",
+		"Remove the identity provider and disable SSO", rest.OnCluster(cluster.RoleOwner))
+)
 
 func addProviderRoutes(t *rest.Table, s ProviderService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/provider", Name: "show-provider",
-		Summary: "Show the SSO identity provider", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, _ *noInput) (*ProviderInfo, error) { return s.Provider(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/provider", Name: "set-provider",
-		Summary: "Set the SSO identity provider", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *setProviderInput) (*ProviderInfo, error) {
-		return s.SetProvider(ctx, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/provider", Name: "remove-provider",
-		Summary: "Remove the identity provider and disable SSO", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, _ *noInput) error { return s.RemoveProvider(ctx) })
+	rest.Handle(t, showProviderRoute, s.Provider)
+	rest.Handle(t, setProviderRoute, s.SetProvider)
+	rest.Perform(t, removeProviderRoute, s.RemoveProvider)
 }
 
+var (
+	listSignInWaysRoute = rest.Declare[noInput, *SignInWays]("GET /v1/sign-in", "list-sign-in-ways",
+		"List the sign-in methods other than passwords", rest.Public("the user has no token yet"))
+	beginSignInRoute = rest.Declare[withBody[BeginSignIn], *BegunSignIn]("POST /v1/sign-in", "begin-sign-in",
+		"Start an SSO sign-in", rest.Public("the user has no token yet"))
+	finishSignInRoute = rest.Declare[withBody[FinishSignIn], *NewToken]("POST /v1/sign-in/answer", "finish-sign-in",
+		"Complete an SSO sign-in with the identity provider's response", rest.Public("the user has no token yet"))
+)
+
 func addSignInRoutes(t *rest.Table, s SignInService) {
-	strangers := rest.Public("the user has no token yet")
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/sign-in", Name: "list-sign-in-ways",
-		Summary: "List the sign-in methods other than passwords", Rule: strangers,
-	}, func(ctx context.Context, _ *noInput) (*SignInWays, error) { return s.SignInWays(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/sign-in", Name: "begin-sign-in",
-		Summary: "Start an SSO sign-in", Rule: strangers,
-	}, func(ctx context.Context, in *beginSignInInput) (*BegunSignIn, error) {
-		return s.BeginSignIn(ctx, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/sign-in/answer", Name: "finish-sign-in",
-		Summary: "Complete an SSO sign-in with the identity provider's response", Rule: strangers,
-	}, func(ctx context.Context, in *finishSignInInput) (*NewToken, error) {
+	rest.Handle(t, listSignInWaysRoute, s.SignInWays)
+	rest.Handle(t, beginSignInRoute, s.BeginSignIn)
+	rest.Handle(t, finishSignInRoute, func(ctx context.Context, in *withBody[FinishSignIn]) (*NewToken, error) {
 		made, err := s.FinishSignIn(ctx, in.Body)
 		return made, t.Throttle().Guessed(ctx, err)
 	})
 }
 
 func (c *Client) Provider(ctx context.Context) (*ProviderInfo, error) {
-	return rest.Call[*ProviderInfo](ctx, c.rest, rest.Request{Path: "/v1/provider"})
+	return showProviderRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) SetProvider(ctx context.Context, in SetProvider) (*ProviderInfo, error) {
-	return rest.Call[*ProviderInfo](ctx, c.rest, rest.Request{Method: http.MethodPut, Path: "/v1/provider", Body: in})
+	return setProviderRoute.Call(ctx, c.rest, withBody[SetProvider]{in})
 }
 
 func (c *Client) RemoveProvider(ctx context.Context) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: "/v1/provider"})
+	return removeProviderRoute.Send(ctx, c.rest, noInput{})
 }
 
 func (c *Client) SignInWays(ctx context.Context) (*SignInWays, error) {
-	return rest.Call[*SignInWays](ctx, c.rest, rest.Request{Path: "/v1/sign-in"})
+	return listSignInWaysRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) BeginSignIn(ctx context.Context, in BeginSignIn) (*BegunSignIn, error) {
-	return rest.Call[*BegunSignIn](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sign-in", Body: in})
+	return beginSignInRoute.Call(ctx, c.rest, withBody[BeginSignIn]{in})
 }
 
 func (c *Client) FinishSignIn(ctx context.Context, in FinishSignIn) (*NewToken, error) {
-	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sign-in/answer", Body: in})
+	return finishSignInRoute.Call(ctx, c.rest, withBody[FinishSignIn]{in})
 }

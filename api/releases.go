@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 
 	"paas/api/rest"
@@ -84,8 +81,8 @@ func DescribeMoves(moves []DataMove) string {
 
 type planRollbackInput struct {
 	App   cluster.AppName        `path:"app" doc:"The app's name"`
-	To    cluster.ReleaseVersion `query:"to" minimum:"0" doc:"The release's number, without v; 0 means the previous one"`
-	Again bool                   `query:"again" doc:"Retry a release that failed"`
+	To    cluster.ReleaseVersion `query:"to" send:"always" minimum:"0" doc:"The release's number, without v; 0 means the previous one"`
+	Again bool                   `query:"again" send:"always" doc:"Retry a release that failed"`
 }
 
 // Promote names the release of another app to promote.
@@ -94,11 +91,6 @@ type Promote struct {
 	Release cluster.ReleaseVersion `json:"release,omitempty" minimum:"0" doc:"Its release; by default the current one"`
 	Canary  string                 `json:"canary,omitempty" doc:"The initial share of requests for a canary, such as 10%"`
 	Anyway  bool                   `json:"anyway,omitempty" doc:"Accept an image that was built with other config values"`
-}
-
-type promoteInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body Promote
 }
 
 type releasesInput struct {
@@ -111,65 +103,44 @@ type releaseInput struct {
 	Version cluster.ReleaseVersion `path:"version" minimum:"1" doc:"The release's number, without v"`
 }
 
-type rollbackInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body Rollback
-}
+var (
+	listReleasesRoute = rest.Declare[releasesInput, []cluster.Release]("GET /v1/apps/{app}/releases", "list-releases",
+		"List releases, newest first", rest.OnApp(cluster.RoleViewer))
+	showReleaseRoute = rest.Declare[releaseInput, *cluster.Release]("GET /v1/apps/{app}/releases/{version}",
+		"show-release", "Show a release", rest.OnApp(cluster.RoleViewer))
+	// A command may print secrets, so reading is not enough.
+	readReleaseOutputRoute = rest.Declare[releaseInput, rest.Streamed]("GET /v1/apps/{app}/releases/{version}/output",
+		"read-release-output", "Stream the output of a release command", rest.OnApp(cluster.RoleDeveloper))
+	planRollbackRoute = rest.Declare[planRollbackInput, *RollbackPlan]("GET /v1/apps/{app}/rollback/plan",
+		"plan-rollback", "Preview a rollback", rest.OnApp(cluster.RoleDeveloper))
+	rollbackRoute = rest.Declare[appBody[Rollback], *DeployResult]("POST /v1/apps/{app}/rollback", "rollback",
+		"Roll back to an earlier release", rest.OnApp(cluster.RoleDeveloper)).WithTimeout(rest.LongTimeout)
+	promoteRoute = rest.Declare[appBody[Promote], Progress]("POST /v1/apps/{app}/promote", "promote",
+		"Release the image of another app", rest.OnApp(cluster.RoleDeveloper))
+)
 
 func addReleaseRoutes(t *rest.Table, s ReleaseService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/releases", Name: "list-releases",
-		Summary: "List releases, newest first", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *releasesInput) ([]cluster.Release, error) {
-		return list(s.Releases(ctx, in.App, in.Limit))
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/releases/{version}", Name: "show-release",
-		Summary: "Show a release", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *releaseInput) (*cluster.Release, error) {
-		return s.Release(ctx, in.App, in.Version)
-	})
-	// A command may print secrets, so reading is not enough.
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/releases/{version}/output", Name: "read-release-output",
-		Summary: "Stream the output of a release command", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.Text, func(ctx context.Context, in *releaseInput, w *rest.StreamWriter) error {
-		return s.ReleaseOutput(ctx, in.App, in.Version, w)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/rollback/plan", Name: "plan-rollback",
-		Summary: "Preview a rollback", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *planRollbackInput) (*RollbackPlan, error) {
+	rest.Handle(t, listReleasesRoute, s.Releases)
+	rest.Handle(t, showReleaseRoute, s.Release)
+	rest.Stream(t, readReleaseOutputRoute, rest.Text, s.ReleaseOutput)
+	rest.Handle(t, planRollbackRoute, func(ctx context.Context, in *planRollbackInput) (*RollbackPlan, error) {
 		return s.PlanRollback(ctx, in.App, Rollback{To: in.To, Again: in.Again})
 	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/rollback", Name: "rollback",
-		Summary: "Roll back to an earlier release", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *rollbackInput) (*DeployResult, error) {
-		return s.Rollback(ctx, in.App, in.Body)
-	})
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/promote", Name: "promote",
-		Summary: "Release the image of another app", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, rest.NDJSON, func(ctx context.Context, in *promoteInput, w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.Promote(ctx, in.App, in.Body, report) })
-	})
+	rest.Handle(t, rollbackRoute, s.Rollback)
+	handleProgress(t, promoteRoute, s.Promote)
 }
 
 func (c *Client) Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
-	return rest.Call[[]cluster.Release](ctx, c.rest, rest.Request{
-		Path: appPath(app, "releases"), Query: limitQuery(limit),
-	})
+	return listReleasesRoute.Call(ctx, c.rest, releasesInput{app, limit})
 }
 
 func (c *Client) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
-	return rest.Call[*cluster.Release](ctx, c.rest, rest.Request{Path: appPath(app, "releases", strconv.Itoa(int(v)))})
+	return showReleaseRoute.Call(ctx, c.rest, releaseInput{app, v})
 }
 
 // PlanRollback returns the unchanged release if the server is too old to have plans, because that is what it restores.
 func (c *Client) PlanRollback(ctx context.Context, app cluster.AppName, in Rollback) (*RollbackPlan, error) {
-	plan, err := rest.Call[*RollbackPlan](ctx, c.rest, rest.Request{Path: appPath(app, "rollback", "plan"),
-		Query: url.Values{"to": {strconv.Itoa(int(in.To))}, "again": {strconv.FormatBool(in.Again)}}})
+	plan, err := planRollbackRoute.Call(ctx, c.rest, planRollbackInput{app, in.To, in.Again})
 	if e, ok := errors.AsType[*cluster.Error](err); !ok || e.Code != "route" || in.To == 0 {
 		return plan, err
 	}
@@ -181,22 +152,13 @@ func (c *Client) PlanRollback(ctx context.Context, app cluster.AppName, in Rollb
 }
 
 func (c *Client) Rollback(ctx context.Context, app cluster.AppName, in Rollback) (*DeployResult, error) {
-	return rest.Call[*DeployResult](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "rollback"), Body: in, Timeout: rest.LongTimeout,
-	})
+	return rollbackRoute.Call(ctx, c.rest, appBody[Rollback]{app, in})
 }
 
 func (c *Client) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
-	return c.rest.CopyTo(ctx, rest.Request{Path: appPath(app, "releases", strconv.Itoa(int(v)), "output")}, w)
-}
-
-func limitQuery(limit int) url.Values {
-	if limit == 0 {
-		return nil
-	}
-	return url.Values{"limit": {strconv.Itoa(limit)}}
+	return c.rest.CopyTo(ctx, readReleaseOutputRoute.Request(releaseInput{app, v}), w)
 }
 
 func (c *Client) Promote(ctx context.Context, app cluster.AppName, in Promote, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "promote"), Body: in}, report)
+	return c.progress(ctx, promoteRoute.Request(appBody[Promote]{app, in}), report)
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"paas/api/rest"
 	"paas/cluster"
@@ -68,84 +67,50 @@ type ReviewApproval struct {
 	Commit string           `json:"commit" doc:"The full hash of its newest commit"`
 }
 
-type reviewSettingsInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body cluster.ReviewSettings
-}
-
-type reviewInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body ReviewRef
-}
-
-type reviewApprovalInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body ReviewApproval
-}
+var (
+	listReviewsRoute = rest.Declare[inApp, *ReviewList]("GET /v1/apps/{app}/reviews", "list-reviews",
+		"List review apps and their settings", rest.OnApp(cluster.RoleViewer))
+	setReviewsRoute = rest.Declare[appBody[cluster.ReviewSettings], *ReviewList]("PUT /v1/apps/{app}/reviews",
+		"set-reviews", "Turn on review apps, or change their settings", rest.OnApp(cluster.RoleDeveloper))
+	removeReviewsRoute = rest.Declare[inApp, rest.NoContent]("DELETE /v1/apps/{app}/reviews", "remove-reviews",
+		"Turn off and destroy review apps", rest.OnApp(cluster.RoleDeveloper))
+	deployReviewRoute = rest.Declare[appBody[ReviewRef], *ReviewInfo]("POST /v1/apps/{app}/reviews/deploy",
+		"deploy-review", "Deploy a review app", rest.OnApp(cluster.RoleDeveloper))
+	approveReviewRoute = rest.Declare[appBody[ReviewApproval], *ReviewInfo]("POST /v1/apps/{app}/reviews/approve",
+		"approve-review", "Approve a commit of a pull request", rest.OnApp(cluster.RoleDeveloper))
+	destroyReviewRoute = rest.Declare[appBody[ReviewRef], rest.NoContent]("POST /v1/apps/{app}/reviews/destroy",
+		"destroy-review", "Destroy a review app", rest.OnApp(cluster.RoleDeveloper))
+)
 
 func addReviewRoutes(t *rest.Table, s ReviewService) {
-	const path = "/v1/apps/{app}/reviews"
-	develop := rest.OnApp(cluster.RoleDeveloper)
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: path, Name: "list-reviews",
-		Summary: "List review apps and their settings", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) (*ReviewList, error) {
-		return s.Reviews(ctx, in.App)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: path, Name: "set-reviews",
-		Summary: "Turn on review apps, or change their settings", Rule: develop,
-	}, func(ctx context.Context, in *reviewSettingsInput) (*ReviewList, error) {
-		return s.SetReviews(ctx, in.App, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: path, Name: "remove-reviews",
-		Summary: "Turn off and destroy review apps", Rule: develop,
-	}, func(ctx context.Context, in *inApp) error { return s.RemoveReviews(ctx, in.App) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: path + "/deploy", Name: "deploy-review",
-		Summary: "Deploy a review app", Rule: develop,
-	}, func(ctx context.Context, in *reviewInput) (*ReviewInfo, error) {
-		return s.DeployReview(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: path + "/approve", Name: "approve-review",
-		Summary: "Approve a commit of a pull request", Rule: develop,
-	}, func(ctx context.Context, in *reviewApprovalInput) (*ReviewInfo, error) {
-		return s.ApproveReview(ctx, in.App, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: path + "/destroy", Name: "destroy-review",
-		Summary: "Destroy a review app", Rule: develop,
-	}, func(ctx context.Context, in *reviewInput) error { return s.DestroyReview(ctx, in.App, in.Body) })
+	rest.Handle(t, listReviewsRoute, s.Reviews)
+	rest.Handle(t, setReviewsRoute, s.SetReviews)
+	rest.Perform(t, removeReviewsRoute, s.RemoveReviews)
+	rest.Handle(t, deployReviewRoute, s.DeployReview)
+	rest.Handle(t, approveReviewRoute, s.ApproveReview)
+	rest.Perform(t, destroyReviewRoute, s.DestroyReview)
 }
 
 func (c *Client) Reviews(ctx context.Context, app cluster.AppName) (*ReviewList, error) {
-	return rest.Call[*ReviewList](ctx, c.rest, rest.Request{Path: appPath(app, "reviews")})
+	return listReviewsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) SetReviews(ctx context.Context, app cluster.AppName, in cluster.ReviewSettings) (*ReviewList, error) {
-	return rest.Call[*ReviewList](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: appPath(app, "reviews"), Body: in,
-	})
+	return setReviewsRoute.Call(ctx, c.rest, appBody[cluster.ReviewSettings]{app, in})
 }
 
 func (c *Client) RemoveReviews(ctx context.Context, app cluster.AppName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "reviews")})
+	return removeReviewsRoute.Send(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) DeployReview(ctx context.Context, app cluster.AppName, in ReviewRef) (*ReviewInfo, error) {
-	return rest.Call[*ReviewInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "reviews", "deploy"), Body: in,
-	})
+	return deployReviewRoute.Call(ctx, c.rest, appBody[ReviewRef]{app, in})
 }
 
 func (c *Client) ApproveReview(ctx context.Context, app cluster.AppName, in ReviewApproval) (*ReviewInfo, error) {
-	return rest.Call[*ReviewInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "reviews", "approve"), Body: in,
-	})
+	return approveReviewRoute.Call(ctx, c.rest, appBody[ReviewApproval]{app, in})
 }
 
 func (c *Client) DestroyReview(ctx context.Context, app cluster.AppName, in ReviewRef) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "reviews", "destroy"), Body: in})
+	return destroyReviewRoute.Send(ctx, c.rest, appBody[ReviewRef]{app, in})
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"net/netip"
 	"net/url"
 	"strings"
@@ -86,40 +85,30 @@ func (l LoginLink) Local() bool {
 	return u.Hostname() == "localhost" || err == nil && ip.IsLoopback()
 }
 
-type loginInput struct{ Body Login }
-
 // emptyInput is a body without fields: one that has some is refused.
 type emptyInput struct{ Body struct{} }
 
-type createSessionInput struct{ Body CreateSession }
-
-type changePasswordInput struct{ Body ChangePassword }
+var (
+	loginRoute = rest.Declare[withBody[Login], *NewToken]("POST /v1/login", "login",
+		"Exchange a one-time token for a long-lived token", rest.Once())
+	createLoginLinkRoute = rest.Declare[emptyInput, *LoginLink]("POST /v1/login-links", "create-login-link",
+		"Create a single-use dashboard link with the token's permissions", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	whoamiRoute = rest.Declare[noInput, *rest.Actor]("GET /v1/whoami", "whoami",
+		"Show the identity of the current token", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	logoutRoute = rest.Declare[emptyInput, rest.NoContent]("POST /v1/logout", "logout",
+		"Revoke the current token", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	createSessionRoute = rest.Declare[withBody[CreateSession], *NewSession]("POST /v1/sessions", "create-session",
+		"Sign in with a password", rest.Public("the user has no token yet; the body contains the password"))
+	changePasswordRoute = rest.Declare[withBody[ChangePassword], rest.NoContent]("PUT /v1/password", "change-password",
+		"Change the current user's password", rest.Own(rest.Filtered(cluster.RoleViewer)))
+)
 
 func addSessionRoutes(t *rest.Table, s SessionService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/login", Name: "login",
-		Summary: "Exchange a one-time token for a long-lived token", Rule: rest.Once(),
-	}, func(ctx context.Context, in *loginInput) (*NewToken, error) { return s.Login(ctx, in.Body) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/login-links", Name: "create-login-link",
-		Summary: "Create a single-use dashboard link with the token's permissions",
-		Rule:    rest.Own(rest.Filtered(cluster.RoleViewer)),
-	}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) {
-		return s.CreateLoginLink(ctx)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/whoami", Name: "whoami",
-		Summary: "Show the identity of the current token", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
-	}, func(ctx context.Context, _ *noInput) (*rest.Actor, error) { return s.Whoami(ctx) })
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/logout", Name: "logout",
-		Summary: "Revoke the current token", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
-	}, func(ctx context.Context, _ *emptyInput) error { return s.Logout(ctx) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/sessions", Name: "create-session",
-		Summary: "Sign in with a password",
-		Rule:    rest.Public("the user has no token yet; the body contains the password"),
-	}, func(ctx context.Context, in *createSessionInput) (*NewSession, error) {
+	rest.Handle(t, loginRoute, s.Login)
+	rest.Handle(t, createLoginLinkRoute, s.CreateLoginLink)
+	rest.Handle(t, whoamiRoute, s.Whoami)
+	rest.Perform(t, logoutRoute, s.Logout)
+	rest.Handle(t, createSessionRoute, func(ctx context.Context, in *withBody[CreateSession]) (*NewSession, error) {
 		in.Body.User = cluster.UserName(strings.ToLower(string(in.Body.User)))
 		var made *NewSession
 		err := t.Throttle().Guess(ctx, in.Body.User, func() (err error) {
@@ -128,36 +117,33 @@ func addSessionRoutes(t *rest.Table, s SessionService) {
 		})
 		return made, err
 	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/password", Name: "change-password",
-		Summary: "Change the current user's password", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
-	}, func(ctx context.Context, in *changePasswordInput) error {
+	rest.Perform(t, changePasswordRoute, func(ctx context.Context, in *withBody[ChangePassword]) error {
 		return t.Throttle().Guess(ctx, rest.ActorFrom(ctx).User, func() error { return s.ChangePassword(ctx, in.Body) })
 	})
 }
 
 func (c *Client) Login(ctx context.Context, in Login) (*NewToken, error) {
-	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/login", Body: in})
+	return loginRoute.Call(ctx, c.rest, withBody[Login]{in})
 }
 
 func (c *Client) CreateSession(ctx context.Context, in CreateSession) (*NewSession, error) {
-	return rest.Call[*NewSession](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/sessions", Body: in})
+	return createSessionRoute.Call(ctx, c.rest, withBody[CreateSession]{in})
 }
 
 func (c *Client) ChangePassword(ctx context.Context, in ChangePassword) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPut, Path: "/v1/password", Body: in})
+	return changePasswordRoute.Send(ctx, c.rest, withBody[ChangePassword]{in})
 }
 
 func (c *Client) CreateLoginLink(ctx context.Context) (*LoginLink, error) {
-	return rest.Call[*LoginLink](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/login-links"})
+	return createLoginLinkRoute.Call(ctx, c.rest, emptyInput{})
 }
 
 func (c *Client) Whoami(ctx context.Context) (*rest.Actor, error) {
-	return rest.Call[*rest.Actor](ctx, c.rest, rest.Request{Path: "/v1/whoami"})
+	return whoamiRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) Logout(ctx context.Context) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: "/v1/logout"})
+	return logoutRoute.Send(ctx, c.rest, emptyInput{})
 }
 
 // DeviceService logs the CLI in through a browser that is signed in. The CLI prints a URL with a code, and the user
@@ -209,10 +195,6 @@ type DeviceToken struct {
 	Token cluster.Redacted `json:"token"`
 }
 
-type startDeviceInput struct{ Body StartDevice }
-
-type deviceSecretInput struct{ Body DeviceSecret }
-
 type deviceInput struct {
 	Code string `path:"code" maxLength:"20" doc:"The code shown by the CLI"`
 }
@@ -222,46 +204,36 @@ type allowDeviceInput struct {
 	Body struct{}
 }
 
+var (
+	startDeviceRoute = rest.Declare[withBody[StartDevice], *StartedDevice]("POST /v1/devices", "start-device",
+		"Start a CLI login to be approved in a browser", rest.Public("the CLI has no token yet"))
+	getDeviceTokenRoute = rest.Declare[withBody[DeviceSecret], *DeviceToken]("POST /v1/device-token",
+		"get-device-token", "Get the one-time token of an approved CLI login", rest.Public("the CLI has no token yet"))
+	showDeviceRoute = rest.Declare[deviceInput, *Device]("GET /v1/devices/{code}", "show-device",
+		"Show a pending CLI login", rest.Own(rest.Filtered(cluster.RoleViewer)))
+	allowDeviceRoute = rest.Declare[allowDeviceInput, rest.NoContent]("POST /v1/devices/{code}", "allow-device",
+		"Approve a CLI login as the current user", rest.Own(rest.Filtered(cluster.RoleViewer)))
+)
+
 func addDeviceRoutes(t *rest.Table, s DeviceService) {
-	strangers := rest.Public("the CLI has no token yet")
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/devices", Name: "start-device",
-		Summary: "Start a CLI login to be approved in a browser", Rule: strangers,
-	}, func(ctx context.Context, in *startDeviceInput) (*StartedDevice, error) {
-		return s.StartDevice(ctx, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/device-token", Name: "get-device-token",
-		Summary: "Get the one-time token of an approved CLI login", Rule: strangers,
-	}, func(ctx context.Context, in *deviceSecretInput) (*DeviceToken, error) {
-		return s.DeviceToken(ctx, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/devices/{code}", Name: "show-device",
-		Summary: "Show a pending CLI login", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
-	}, func(ctx context.Context, in *deviceInput) (*Device, error) {
-		return s.Device(ctx, in.Code)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/devices/{code}", Name: "allow-device",
-		Summary: "Approve a CLI login as the current user", Rule: rest.Own(rest.Filtered(cluster.RoleViewer)),
-	}, func(ctx context.Context, in *allowDeviceInput) error {
-		return s.AllowDevice(ctx, in.Code)
-	})
+	rest.Handle(t, startDeviceRoute, s.StartDevice)
+	rest.Handle(t, getDeviceTokenRoute, s.DeviceToken)
+	rest.Handle(t, showDeviceRoute, s.Device)
+	rest.Perform(t, allowDeviceRoute, s.AllowDevice)
 }
 
 func (c *Client) StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error) {
-	return rest.Call[*StartedDevice](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/devices", Body: in})
+	return startDeviceRoute.Call(ctx, c.rest, withBody[StartDevice]{in})
 }
 
 func (c *Client) Device(ctx context.Context, code string) (*Device, error) {
-	return rest.Call[*Device](ctx, c.rest, rest.Request{Path: escapedPath("/v1/devices", code)})
+	return showDeviceRoute.Call(ctx, c.rest, deviceInput{code})
 }
 
 func (c *Client) AllowDevice(ctx context.Context, code string) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodPost, Path: escapedPath("/v1/devices", code)})
+	return allowDeviceRoute.Send(ctx, c.rest, allowDeviceInput{Code: code})
 }
 
 func (c *Client) DeviceToken(ctx context.Context, in DeviceSecret) (*DeviceToken, error) {
-	return rest.Call[*DeviceToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/device-token", Body: in})
+	return getDeviceTokenRoute.Call(ctx, c.rest, withBody[DeviceSecret]{in})
 }

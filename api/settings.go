@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"strings"
 
 	"paas/api/rest"
@@ -35,27 +34,24 @@ type ChangeSettings struct {
 	Set map[string]cluster.Redacted `json:"set" minProperties:"1" doc:"An empty value restores the default"`
 }
 
-type changeSettingsInput struct{ Body ChangeSettings }
+var (
+	listSettingsRoute = rest.Declare[noInput, []Setting]("GET /v1/settings", "list-settings",
+		"List the cluster settings", rest.OnCluster(cluster.RoleViewer))
+	changeSettingsRoute = rest.Declare[withBody[ChangeSettings], []Setting]("PATCH /v1/settings", "change-settings",
+		"Change cluster settings", rest.OnCluster(cluster.RoleOwner))
+)
 
 func addSettingsRoutes(t *rest.Table, s SettingsService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/settings", Name: "list-settings",
-		Summary: "List the cluster settings", Rule: rest.OnCluster(cluster.RoleViewer),
-	}, func(ctx context.Context, _ *noInput) ([]Setting, error) { return list(s.Settings(ctx)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/settings", Name: "change-settings",
-		Summary: "Change cluster settings", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *changeSettingsInput) ([]Setting, error) {
-		return list(s.ChangeSettings(ctx, in.Body))
-	})
+	rest.Handle(t, listSettingsRoute, s.Settings)
+	rest.Handle(t, changeSettingsRoute, s.ChangeSettings)
 }
 
 func (c *Client) Settings(ctx context.Context) ([]Setting, error) {
-	return rest.Call[[]Setting](ctx, c.rest, rest.Request{Path: "/v1/settings"})
+	return listSettingsRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) ChangeSettings(ctx context.Context, in ChangeSettings) ([]Setting, error) {
-	return rest.Call[[]Setting](ctx, c.rest, rest.Request{Method: http.MethodPatch, Path: "/v1/settings", Body: in})
+	return changeSettingsRoute.Call(ctx, c.rest, withBody[ChangeSettings]{in})
 }
 
 // DescribeSettings lists all settings with their values, except for those of secrets.

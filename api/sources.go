@@ -113,50 +113,35 @@ const (
 	sourceWait = 3 * time.Minute
 )
 
-type sourceInput[T any] struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body T
-}
-
-func addSourceRoutes(t *rest.Table, s SourceService) {
-	const path = "/v1/apps/{app}/source"
-	developer := rest.OnApp(cluster.RoleDeveloper)
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: path, Name: "get-source",
-		Summary: "Get the Git source and its last commit", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) (*SourceStatus, error) { return s.Source(ctx, in.App) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: path, Name: "set-source",
-		Summary: "Deploy each commit of a Git repository", Rule: developer,
-	}, func(ctx context.Context, in *sourceInput[SourceSettings]) (*SourceSetup, error) {
-		return s.SetSource(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: path, Name: "update-source",
-		Summary: "Pause or resume the Git source", Rule: developer,
-	}, func(ctx context.Context, in *sourceInput[SourceUpdate]) (*SourceStatus, error) {
-		return s.UpdateSource(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: path + "/check", Name: "check-source",
-		Summary: "Check the Git source for a new commit", Rule: developer,
-	}, func(ctx context.Context, in *inApp) (*SourceStatus, error) { return s.CheckSource(ctx, in.App) })
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: path, Name: "remove-source",
-		Summary: "Remove the Git source", Rule: developer,
-	}, func(ctx context.Context, in *inApp) error { return s.RemoveSource(ctx, in.App) })
-	rest.Stream(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/deploys/git", Name: "deploy-git",
-		Summary: "Deploy one commit of a Git repository", Rule: developer,
-	}, rest.NDJSON, func(ctx context.Context, in *sourceInput[DeployGit], w *rest.StreamWriter) error {
-		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.DeployGit(ctx, in.App, in.Body, report) })
-	})
-	rest.Raw(t, rest.Spec{
+var (
+	getSourceRoute = rest.Declare[inApp, *SourceStatus]("GET /v1/apps/{app}/source", "get-source",
+		"Get the Git source and its last commit", rest.OnApp(cluster.RoleViewer))
+	setSourceRoute = rest.Declare[appBody[SourceSettings], *SourceSetup]("PUT /v1/apps/{app}/source", "set-source",
+		"Deploy each commit of a Git repository", rest.OnApp(cluster.RoleDeveloper)).WithTimeout(sourceWait)
+	updateSourceRoute = rest.Declare[appBody[SourceUpdate], *SourceStatus]("PATCH /v1/apps/{app}/source",
+		"update-source", "Pause or resume the Git source", rest.OnApp(cluster.RoleDeveloper))
+	checkSourceRoute = rest.Declare[inApp, *SourceStatus]("POST /v1/apps/{app}/source/check", "check-source",
+		"Check the Git source for a new commit", rest.OnApp(cluster.RoleDeveloper)).WithTimeout(sourceWait)
+	removeSourceRoute = rest.Declare[inApp, rest.NoContent]("DELETE /v1/apps/{app}/source", "remove-source",
+		"Remove the Git source", rest.OnApp(cluster.RoleDeveloper))
+	deployGitRoute = rest.Declare[appBody[DeployGit], Progress]("POST /v1/apps/{app}/deploys/git", "deploy-git",
+		"Deploy one commit of a Git repository", rest.OnApp(cluster.RoleDeveloper))
+	receiveHookRoute = rest.Spec{
 		Method: http.MethodPost, Path: HookPath + "{id}", Name: "receive-hook",
 		Summary: "Receive a webhook delivery of GitHub, GitLab or Gitea", Describe: describeHook,
 		Accepts: []string{rest.JSONType, "application/x-www-form-urlencoded"}, Unlimited: true,
 		Rule: rest.Public("forges call it; a delivery is signed with the webhook's secret, and only triggers a check"),
-	},
+	}
+)
+
+func addSourceRoutes(t *rest.Table, s SourceService) {
+	rest.Handle(t, getSourceRoute, s.Source)
+	rest.Handle(t, setSourceRoute, s.SetSource)
+	rest.Handle(t, updateSourceRoute, s.UpdateSource)
+	rest.Handle(t, checkSourceRoute, s.CheckSource)
+	rest.Perform(t, removeSourceRoute, s.RemoveSource)
+	handleProgress(t, deployGitRoute, s.DeployGit)
+	rest.Raw(t, receiveHookRoute,
 		map[string]*huma.Response{"202": {Description: "The source will be checked."}},
 		func(c echo.Context) error { return serveHook(c, t.Throttle(), s) })
 }
@@ -177,40 +162,31 @@ func serveHook(c echo.Context, throttle *rest.Throttle, s SourceService) error {
 }
 
 func (c *Client) Source(ctx context.Context, app cluster.AppName) (*SourceStatus, error) {
-	return rest.Call[*SourceStatus](ctx, c.rest, rest.Request{Path: appPath(app, "source")})
+	return getSourceRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) SetSource(ctx context.Context, app cluster.AppName, in SourceSettings) (*SourceSetup, error) {
-	return rest.Call[*SourceSetup](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: appPath(app, "source"), Body: in, Timeout: sourceWait,
-	})
+	return setSourceRoute.Call(ctx, c.rest, appBody[SourceSettings]{app, in})
 }
 
 func (c *Client) UpdateSource(ctx context.Context, app cluster.AppName, in SourceUpdate) (*SourceStatus, error) {
-	return rest.Call[*SourceStatus](ctx, c.rest, rest.Request{
-		Method: http.MethodPatch, Path: appPath(app, "source"), Body: in,
-	})
+	return updateSourceRoute.Call(ctx, c.rest, appBody[SourceUpdate]{app, in})
 }
 
 func (c *Client) CheckSource(ctx context.Context, app cluster.AppName) (*SourceStatus, error) {
-	return rest.Call[*SourceStatus](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "source", "check"), Timeout: sourceWait,
-	})
+	return checkSourceRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) RemoveSource(ctx context.Context, app cluster.AppName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "source")})
+	return removeSourceRoute.Send(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) DeployGit(ctx context.Context, app cluster.AppName, in DeployGit, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, rest.Request{Method: http.MethodPost, Path: appPath(app, "deploys", "git"), Body: in}, report)
+	return c.progress(ctx, deployGitRoute.Request(appBody[DeployGit]{app, in}), report)
 }
 
 func (c *Client) ReceiveHook(ctx context.Context, id string, header http.Header, body io.Reader) error {
-	return c.rest.Send(ctx, rest.Request{
-		Method: http.MethodPost, Path: escapedPath("/v1/hooks", id), Header: header, Upload: body,
-		MediaType: rest.JSONType,
-	})
+	return c.rest.Send(ctx, receiveHookRoute.At(id).WithUpload(rest.JSONType, body).WithHeader(header))
 }
 
 // GitHubService manages the cluster's GitHub App, which is created from a manifest in a browser.
@@ -262,51 +238,37 @@ type CreateGitHubApp struct {
 	State string           `json:"state"`
 }
 
-type gitHubManifestInput struct{ Body GitHubManifestRequest }
-
-type createGitHubAppInput struct{ Body CreateGitHubApp }
-
-const gitHubAppPath = "/v1/github-app"
+var (
+	showGitHubAppRoute = rest.Declare[noInput, *GitHubAppInfo]("GET /v1/github-app", "show-github-app",
+		"Show the cluster's GitHub App", rest.OnCluster(cluster.RoleDeveloper))
+	createGitHubManifestRoute = rest.Declare[withBody[GitHubManifestRequest], *GitHubManifest](
+		"POST /v1/github-app/manifest", "create-github-manifest", "Get the form that registers a GitHub App",
+		rest.OnCluster(cluster.RoleOwner))
+	createGitHubAppRoute = rest.Declare[withBody[CreateGitHubApp], *GitHubAppInfo]("POST /v1/github-app",
+		"create-github-app", "Complete the registration of a GitHub App", rest.OnCluster(cluster.RoleOwner))
+	removeGitHubAppRoute = rest.Declare[noInput, rest.NoContent]("DELETE /v1/github-app", "remove-github-app",
+		"Remove the cluster's GitHub App", rest.OnCluster(cluster.RoleOwner))
+)
 
 func addGitHubRoutes(t *rest.Table, s GitHubService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: gitHubAppPath, Name: "show-github-app",
-		Summary: "Show the cluster's GitHub App", Rule: rest.OnCluster(cluster.RoleDeveloper),
-	}, func(ctx context.Context, _ *noInput) (*GitHubAppInfo, error) {
-		return s.GitHubApp(ctx)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: gitHubAppPath + "/manifest", Name: "create-github-manifest",
-		Summary: "Get the form that registers a GitHub App", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *gitHubManifestInput) (*GitHubManifest, error) {
-		return s.GitHubManifest(ctx, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: gitHubAppPath, Name: "create-github-app",
-		Summary: "Complete the registration of a GitHub App", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *createGitHubAppInput) (*GitHubAppInfo, error) {
-		return s.CreateGitHubApp(ctx, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: gitHubAppPath, Name: "remove-github-app",
-		Summary: "Remove the cluster's GitHub App", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, _ *noInput) error { return s.RemoveGitHubApp(ctx) })
+	rest.Handle(t, showGitHubAppRoute, s.GitHubApp)
+	rest.Handle(t, createGitHubManifestRoute, s.GitHubManifest)
+	rest.Handle(t, createGitHubAppRoute, s.CreateGitHubApp)
+	rest.Perform(t, removeGitHubAppRoute, s.RemoveGitHubApp)
 }
 
 func (c *Client) GitHubApp(ctx context.Context) (*GitHubAppInfo, error) {
-	return rest.Call[*GitHubAppInfo](ctx, c.rest, rest.Request{Path: gitHubAppPath})
+	return showGitHubAppRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) GitHubManifest(ctx context.Context, in GitHubManifestRequest) (*GitHubManifest, error) {
-	return rest.Call[*GitHubManifest](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: gitHubAppPath + "/manifest", Body: in,
-	})
+	return createGitHubManifestRoute.Call(ctx, c.rest, withBody[GitHubManifestRequest]{in})
 }
 
 func (c *Client) CreateGitHubApp(ctx context.Context, in CreateGitHubApp) (*GitHubAppInfo, error) {
-	return rest.Call[*GitHubAppInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: gitHubAppPath, Body: in})
+	return createGitHubAppRoute.Call(ctx, c.rest, withBody[CreateGitHubApp]{in})
 }
 
 func (c *Client) RemoveGitHubApp(ctx context.Context) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: gitHubAppPath})
+	return removeGitHubAppRoute.Send(ctx, c.rest, noInput{})
 }

@@ -26,40 +26,47 @@ type TerminalService interface {
 	Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error)
 }
 
+var (
+	runRoute = rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/run", Name: "run",
+		Summary: "Run a command in a new container (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}
+	execRoute = rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/exec", Name: "exec",
+		Summary: "Run a command in a running replica (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}
+	copyRoute = rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/copy", Name: "copy",
+		Summary: "Copy files to or from a running replica as tar (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}
+	connectRoute = rest.Spec{
+		Method: http.MethodGet, Path: "/v1/apps/{app}/connect", Name: "connect",
+		Summary: "Connect to a port of a running replica (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
+	}
+)
+
 func addTerminalRoutes(t *rest.Table, s TerminalService) {
 	upgraded := map[string]*huma.Response{"101": {Description: "A WebSocket of binary CBOR messages: the request, " +
 		"followed by frames"}}
-	rest.Raw(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/run", Name: "run",
-		Summary: "Run a command in a new container (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, upgraded, func(c echo.Context) error {
+	rest.Raw(t, runRoute, upgraded, func(c echo.Context) error {
 		return rest.ServeSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.RunRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Assignment = app, nil // the path was authorised; the assignment is the server's to make
 			return s.Run(ctx, in, t)
 		})
 	})
-	rest.Raw(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/exec", Name: "exec",
-		Summary: "Run a command in a running replica (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, upgraded, func(c echo.Context) error {
+	rest.Raw(t, execRoute, upgraded, func(c echo.Context) error {
 		return rest.ServeSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
 			return s.Exec(ctx, in, t)
 		})
 	})
-	rest.Raw(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/copy", Name: "copy",
-		Summary: "Copy files to or from a running replica as tar (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, upgraded, func(c echo.Context) error {
+	rest.Raw(t, copyRoute, upgraded, func(c echo.Context) error {
 		return rest.ServeSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
 			return s.Copy(ctx, in, t)
 		})
 	})
-	rest.Raw(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/connect", Name: "connect",
-		Summary: "Connect to a port of a running replica (WebSocket)", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, upgraded, func(c echo.Context) error {
+	rest.Raw(t, connectRoute, upgraded, func(c echo.Context) error {
 		return rest.ServeSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.ConnectRequest,
 			t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
@@ -69,19 +76,19 @@ func addTerminalRoutes(t *rest.Table, s TerminalService) {
 }
 
 func (c *Client) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (int, error) {
-	return c.rest.Attach(ctx, appPath(in.App, "run"), in, t)
+	return c.rest.Attach(ctx, runRoute.At(string(in.App)).Path, in, t)
 }
 
 func (c *Client) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
-	return c.rest.Attach(ctx, appPath(in.App, "exec"), in, t)
+	return c.rest.Attach(ctx, execRoute.At(string(in.App)).Path, in, t)
 }
 
 func (c *Client) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
-	return c.rest.Attach(ctx, appPath(in.App, "copy"), in, t)
+	return c.rest.Attach(ctx, copyRoute.At(string(in.App)).Path, in, t)
 }
 
 func (c *Client) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
-	return c.rest.Attach(ctx, appPath(in.App, "connect"), in, t)
+	return c.rest.Attach(ctx, connectRoute.At(string(in.App)).Path, in, t)
 }
 
 // RunService starts detached one-off commands, and lists and stops all one-off commands. Detached commands
@@ -114,41 +121,34 @@ type OneOffRun struct {
 	Detached bool `json:"detached"`
 }
 
-type startRunInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body StartRun
-}
-
 type runInput struct {
 	App      cluster.AppName `path:"app" doc:"The app's name"`
 	Instance string          `path:"instance" doc:"The job's name, such as run.4711"`
 }
 
+var (
+	startRunRoute = rest.Declare[appBody[StartRun], *OneOffRun]("POST /v1/apps/{app}/runs", "start-run",
+		"Start a detached one-off job", rest.OnApp(cluster.RoleDeveloper))
+	listRunsRoute = rest.Declare[inApp, []OneOffRun]("GET /v1/apps/{app}/runs", "list-runs",
+		"List running one-off jobs", rest.OnApp(cluster.RoleViewer))
+	stopRunRoute = rest.Declare[runInput, rest.NoContent]("DELETE /v1/apps/{app}/runs/{instance}", "stop-run",
+		"Stop a one-off job", rest.OnApp(cluster.RoleDeveloper))
+)
+
 func addRunRoutes(t *rest.Table, s RunService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/runs", Name: "start-run",
-		Summary: "Start a detached one-off job", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *startRunInput) (*OneOffRun, error) {
-		return s.StartRun(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/runs", Name: "list-runs",
-		Summary: "List running one-off jobs", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]OneOffRun, error) { return list(s.Runs(ctx, in.App)) })
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/runs/{instance}", Name: "stop-run",
-		Summary: "Stop a one-off job", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *runInput) error { return s.StopRun(ctx, in.App, in.Instance) })
+	rest.Handle(t, startRunRoute, s.StartRun)
+	rest.Handle(t, listRunsRoute, s.Runs)
+	rest.Perform(t, stopRunRoute, s.StopRun)
 }
 
 func (c *Client) StartRun(ctx context.Context, app cluster.AppName, in StartRun) (*OneOffRun, error) {
-	return rest.Call[*OneOffRun](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: appPath(app, "runs"), Body: in})
+	return startRunRoute.Call(ctx, c.rest, appBody[StartRun]{app, in})
 }
 
 func (c *Client) Runs(ctx context.Context, app cluster.AppName) ([]OneOffRun, error) {
-	return rest.Call[[]OneOffRun](ctx, c.rest, rest.Request{Path: appPath(app, "runs")})
+	return listRunsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "runs", instance)})
+	return stopRunRoute.Send(ctx, c.rest, runInput{app, instance})
 }

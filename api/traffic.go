@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"strconv"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -25,11 +23,6 @@ type TrafficService interface {
 type SetMaintenance struct {
 	On   bool   `json:"on"`
 	Page string `json:"page,omitempty" doc:"Custom HTML maintenance page of at most 64 KiB; defaults to the router's page"`
-}
-
-type setMaintenanceInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body SetMaintenance
 }
 
 // TrafficInfo is an app's rules.
@@ -55,28 +48,19 @@ type ChangeTraffic struct {
 	CacheAll *bool `json:"cache_all,omitempty" doc:"With cache true: cache all responses that are marked for shared caches"`
 }
 
-type changeTrafficInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body ChangeTraffic
-}
+var (
+	showTrafficRoute = rest.Declare[inApp, *TrafficInfo]("GET /v1/apps/{app}/traffic", "show-traffic",
+		"Show an app's traffic settings", rest.OnApp(cluster.RoleViewer))
+	changeTrafficRoute = rest.Declare[appBody[ChangeTraffic], *TrafficInfo]("PATCH /v1/apps/{app}/traffic",
+		"change-traffic", "Change an app's traffic settings", rest.OnApp(cluster.RoleDeveloper))
+	setMaintenanceRoute = rest.Declare[appBody[SetMaintenance], *AppInfo]("PUT /v1/apps/{app}/maintenance",
+		"set-maintenance", "Turn maintenance mode on or off", rest.OnApp(cluster.RoleDeveloper))
+)
 
 func addTrafficRoutes(t *rest.Table, s TrafficService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/traffic", Name: "show-traffic",
-		Summary: "Show an app's traffic settings", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) (*TrafficInfo, error) { return s.Traffic(ctx, in.App) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/apps/{app}/traffic", Name: "change-traffic",
-		Summary: "Change an app's traffic settings", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *changeTrafficInput) (*TrafficInfo, error) {
-		return s.ChangeTraffic(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/apps/{app}/maintenance", Name: "set-maintenance",
-		Summary: "Turn maintenance mode on or off", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *setMaintenanceInput) (*AppInfo, error) {
-		return s.SetMaintenance(ctx, in.App, in.Body)
-	})
+	rest.Handle(t, showTrafficRoute, s.Traffic)
+	rest.Handle(t, changeTrafficRoute, s.ChangeTraffic)
+	rest.Handle(t, setMaintenanceRoute, s.SetMaintenance)
 }
 
 // rateSchema stands for cluster.Rate in the API's description: it is sent as text.
@@ -87,19 +71,15 @@ func (rateSchema) Schema(huma.Registry) *huma.Schema {
 }
 
 func (c *Client) Traffic(ctx context.Context, app cluster.AppName) (*TrafficInfo, error) {
-	return rest.Call[*TrafficInfo](ctx, c.rest, rest.Request{Path: appPath(app, "traffic")})
+	return showTrafficRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) ChangeTraffic(ctx context.Context, app cluster.AppName, in ChangeTraffic) (*TrafficInfo, error) {
-	return rest.Call[*TrafficInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPatch, Path: appPath(app, "traffic"), Body: in,
-	})
+	return changeTrafficRoute.Call(ctx, c.rest, appBody[ChangeTraffic]{app, in})
 }
 
 func (c *Client) SetMaintenance(ctx context.Context, app cluster.AppName, in SetMaintenance) (*AppInfo, error) {
-	return rest.Call[*AppInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: appPath(app, "maintenance"), Body: in,
-	})
+	return setMaintenanceRoute.Call(ctx, c.rest, appBody[SetMaintenance]{app, in})
 }
 
 // PortService manages the public TCP ports of apps and databases.
@@ -137,38 +117,29 @@ type openPortInput struct {
 	Body OpenPort
 }
 
+var (
+	listPortsRoute = rest.Declare[inApp, []PortInfo]("GET /v1/apps/{app}/ports", "list-ports",
+		"List an app's public TCP ports", rest.OnApp(cluster.RoleViewer))
+	openPortRoute = rest.Declare[openPortInput, *PortInfo]("PUT /v1/apps/{app}/ports/{port}", "open-port",
+		"Open a public TCP port for a list of addresses", rest.OnCluster(cluster.RoleOperator)).AsClusterResource()
+	closePortRoute = rest.Declare[publicPortInput, rest.NoContent]("DELETE /v1/apps/{app}/ports/{port}", "close-port",
+		"Close a public TCP port", rest.OnApp(cluster.RoleDeveloper))
+)
+
 func addPortRoutes(t *rest.Table, s PortService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/ports", Name: "list-ports",
-		Summary: "List an app's public TCP ports", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]PortInfo, error) {
-		return list(s.Ports(ctx, in.App))
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/apps/{app}/ports/{port}", Name: "open-port",
-		Summary: "Open a public TCP port for a list of addresses", ClusterResource: true,
-		Rule: rest.OnCluster(cluster.RoleOperator),
-	}, func(ctx context.Context, in *openPortInput) (*PortInfo, error) {
-		return s.OpenPort(ctx, in.App, in.Port, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/ports/{port}", Name: "close-port",
-		Summary: "Close a public TCP port", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *publicPortInput) error {
-		return s.ClosePort(ctx, in.App, in.Port)
-	})
+	rest.Handle(t, listPortsRoute, s.Ports)
+	rest.Handle(t, openPortRoute, s.OpenPort)
+	rest.Perform(t, closePortRoute, s.ClosePort)
 }
 
 func (c *Client) Ports(ctx context.Context, app cluster.AppName) ([]PortInfo, error) {
-	return rest.Call[[]PortInfo](ctx, c.rest, rest.Request{Path: appPath(app, "ports")})
+	return listPortsRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) OpenPort(ctx context.Context, app cluster.AppName, port int, in OpenPort) (*PortInfo, error) {
-	return rest.Call[*PortInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: appPath(app, "ports", strconv.Itoa(port)), Body: in,
-	})
+	return openPortRoute.Call(ctx, c.rest, openPortInput{app, port, in})
 }
 
 func (c *Client) ClosePort(ctx context.Context, app cluster.AppName, port int) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "ports", strconv.Itoa(port))})
+	return closePortRoute.Send(ctx, c.rest, publicPortInput{app, port})
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -94,78 +93,61 @@ type inviteUserInput struct {
 	Body struct{}
 }
 
-type createUserInput struct{ Body CreateUser }
-
 type updateUserInput struct {
 	User cluster.UserName `path:"user" doc:"The user's name"`
 	Body UpdateUser
 }
 
+var (
+	listUsersRoute = rest.Declare[paging.Query, []UserInfo]("GET /v1/users", "list-users",
+		"List users", rest.OnCluster(cluster.RoleOwner))
+	createUserRoute = rest.Declare[withBody[CreateUser], *UserInfo]("POST /v1/users", "create-user",
+		"Create a user", rest.OnCluster(cluster.RoleOwner))
+	updateUserRoute = rest.Declare[updateUserInput, *UserInfo]("PATCH /v1/users/{user}", "update-user",
+		"Change a user's name or roles", rest.OnCluster(cluster.RoleOwner))
+	removeUserRoute = rest.Declare[userInput, rest.NoContent]("DELETE /v1/users/{user}", "remove-user",
+		"Remove a user and revoke their tokens", rest.OnCluster(cluster.RoleOwner))
+	inviteUserRoute = rest.Declare[inviteUserInput, *LoginLink]("POST /v1/users/{user}/invitation", "invite-user",
+		"Create a single-use invitation link for a user", rest.OnCluster(cluster.RoleOwner))
+	resetLoginRoute = rest.Declare[inviteUserInput, *LoginLink]("POST /v1/users/{user}/reset", "reset-login",
+		"Reset a user's credentials and invite them again", rest.OnCluster(cluster.RoleOwner))
+)
+
 func addUserRoutes(t *rest.Table, s UserService) {
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/users", Name: "list-users",
-		Summary: "List users", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, searchable("users",
-		func(ctx context.Context) ([]UserInfo, error) { return s.Users(ctx) },
+	rest.HandleList(t, listUsersRoute, searchable("users",
+		s.Users,
 		func(u *UserInfo) (paging.Key, string) {
 			return paging.Key{Text: string(u.Name)}, string(u.Name) + " " + u.FullName
 		}))
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/users", Name: "create-user",
-		Summary: "Create a user", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) {
-		return s.CreateUser(ctx, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPatch, Path: "/v1/users/{user}", Name: "update-user",
-		Summary: "Change a user's name or roles", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *updateUserInput) (*UserInfo, error) {
-		return s.UpdateUser(ctx, in.User, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/users/{user}", Name: "remove-user",
-		Summary: "Remove a user and revoke their tokens", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *userInput) error { return s.RemoveUser(ctx, in.User) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/users/{user}/invitation", Name: "invite-user",
-		Summary: "Create a single-use invitation link for a user", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
-		return s.InviteUser(ctx, in.User)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/users/{user}/reset", Name: "reset-login",
-		Summary: "Reset a user's credentials and invite them again", Rule: rest.OnCluster(cluster.RoleOwner),
-	}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) {
-		return s.ResetLogin(ctx, in.User)
-	})
-}
-
-func userPath(name cluster.UserName, rest ...string) string {
-	return escapedPath("/v1/users", append([]string{string(name)}, rest...)...)
+	rest.Handle(t, createUserRoute, s.CreateUser)
+	rest.Handle(t, updateUserRoute, s.UpdateUser)
+	rest.Perform(t, removeUserRoute, s.RemoveUser)
+	rest.Handle(t, inviteUserRoute, s.InviteUser)
+	rest.Handle(t, resetLoginRoute, s.ResetLogin)
 }
 
 func (c *Client) Users(ctx context.Context) ([]UserInfo, error) {
-	return rest.Call[[]UserInfo](ctx, c.rest, rest.Request{Path: "/v1/users"})
+	return listUsersRoute.Call(ctx, c.rest, paging.Query{})
 }
 
 func (c *Client) CreateUser(ctx context.Context, in CreateUser) (*UserInfo, error) {
-	return rest.Call[*UserInfo](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/users", Body: in})
+	return createUserRoute.Call(ctx, c.rest, withBody[CreateUser]{in})
 }
 
 func (c *Client) UpdateUser(ctx context.Context, name cluster.UserName, in UpdateUser) (*UserInfo, error) {
-	return rest.Call[*UserInfo](ctx, c.rest, rest.Request{Method: http.MethodPatch, Path: userPath(name), Body: in})
+	return updateUserRoute.Call(ctx, c.rest, updateUserInput{name, in})
 }
 
 func (c *Client) RemoveUser(ctx context.Context, name cluster.UserName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: userPath(name)})
+	return removeUserRoute.Send(ctx, c.rest, userInput{name})
 }
 
 func (c *Client) InviteUser(ctx context.Context, name cluster.UserName) (*LoginLink, error) {
-	return rest.Call[*LoginLink](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: userPath(name, "invitation")})
+	return inviteUserRoute.Call(ctx, c.rest, inviteUserInput{User: name})
 }
 
 func (c *Client) ResetLogin(ctx context.Context, name cluster.UserName) (*LoginLink, error) {
-	return rest.Call[*LoginLink](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: userPath(name, "reset")})
+	return resetLoginRoute.Call(ctx, c.rest, inviteUserInput{User: name})
 }
 
 // AccessService manages the roles in one app. The app's owners grant them to existing users of the cluster.
@@ -204,37 +186,31 @@ type setAccessInput struct {
 	Body SetAccess
 }
 
+var (
+	listAccessRoute = rest.Declare[inApp, []Access]("GET /v1/apps/{app}/access", "list-access",
+		"List users and their roles in an app", rest.OnApp(cluster.RoleViewer))
+	setAccessRoute = rest.Declare[setAccessInput, *Access]("PUT /v1/apps/{app}/access/{user}", "set-access",
+		"Grant a user a role in an app", rest.OnApp(cluster.RoleOwner))
+	removeAccessRoute = rest.Declare[accessInput, rest.NoContent]("DELETE /v1/apps/{app}/access/{user}",
+		"remove-access", "Revoke a user's role in an app", rest.OnApp(cluster.RoleOwner))
+)
+
 func addAccessRoutes(t *rest.Table, s AccessService) {
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/access", Name: "list-access",
-		Summary: "List users and their roles in an app", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]Access, error) { return list(s.Access(ctx, in.App)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPut, Path: "/v1/apps/{app}/access/{user}", Name: "set-access",
-		Summary: "Grant a user a role in an app", Rule: rest.OnApp(cluster.RoleOwner),
-	}, func(ctx context.Context, in *setAccessInput) (*Access, error) {
-		return s.SetAccess(ctx, in.App, in.User, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/access/{user}", Name: "remove-access",
-		Summary: "Revoke a user's role in an app", Rule: rest.OnApp(cluster.RoleOwner),
-	}, func(ctx context.Context, in *accessInput) error {
-		return s.RemoveAccess(ctx, in.App, in.User)
-	})
+	rest.Handle(t, listAccessRoute, s.Access)
+	rest.Handle(t, setAccessRoute, s.SetAccess)
+	rest.Perform(t, removeAccessRoute, s.RemoveAccess)
 }
 
 func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
-	return rest.Call[[]Access](ctx, c.rest, rest.Request{Path: appPath(app, "access")})
+	return listAccessRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in SetAccess) (*Access, error) {
-	return rest.Call[*Access](ctx, c.rest, rest.Request{
-		Method: http.MethodPut, Path: appPath(app, "access", string(name)), Body: in,
-	})
+	return setAccessRoute.Call(ctx, c.rest, setAccessInput{app, name, in})
 }
 
 func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "access", string(name))})
+	return removeAccessRoute.Send(ctx, c.rest, accessInput{app, name})
 }
 
 // TokenService creates and revokes API tokens. Cluster owners manage all tokens, other users their own.
@@ -265,42 +241,40 @@ type NewToken struct {
 	Text string `json:"text"`
 }
 
-type createTokenInput struct{ Body CreateToken }
-
 type tokenInput struct {
 	ID cluster.TokenID `path:"id" doc:"The token's ID"`
 }
 
+var (
+	listTokensRoute = rest.Declare[paging.Query, []cluster.Token]("GET /v1/tokens", "list-tokens",
+		"List tokens, without secrets; only owners see other users' tokens",
+		rest.Own(rest.OnCluster(cluster.RoleOwner)))
+	createTokenRoute = rest.Declare[withBody[CreateToken], *NewToken]("POST /v1/tokens", "create-token",
+		"Create a token; it is shown once", rest.Own(rest.OnCluster(cluster.RoleOwner)))
+	revokeTokenRoute = rest.Declare[tokenInput, rest.NoContent]("DELETE /v1/tokens/{id}", "revoke-token",
+		"Revoke a token", rest.Own(rest.OnCluster(cluster.RoleOwner)))
+)
+
 func addTokenRoutes(t *rest.Table, s TokenService) {
-	rest.HandleList(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/tokens", Name: "list-tokens",
-		Summary: "List tokens, without secrets; only owners see other users' tokens",
-		Rule:    rest.Own(rest.OnCluster(cluster.RoleOwner)),
-	}, searchable("tokens",
-		func(ctx context.Context) ([]cluster.Token, error) { return s.Tokens(ctx) },
+	rest.HandleList(t, listTokensRoute, searchable("tokens",
+		s.Tokens,
 		func(t *cluster.Token) (paging.Key, string) {
 			return paging.Key{Text: string(t.ID)}, t.Name + " " + string(t.User)
 		}))
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/tokens", Name: "create-token",
-		Summary: "Create a token; it is shown once", Rule: rest.Own(rest.OnCluster(cluster.RoleOwner)),
-	}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
+	rest.Handle(t, createTokenRoute, func(ctx context.Context, in *withBody[CreateToken]) (*NewToken, error) {
 		return rest.GuessPassword(ctx, t.Throttle(), in.Body.Password, func() (*NewToken, error) { return s.CreateToken(ctx, in.Body) })
 	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/tokens/{id}", Name: "revoke-token",
-		Summary: "Revoke a token", Rule: rest.Own(rest.OnCluster(cluster.RoleOwner)),
-	}, func(ctx context.Context, in *tokenInput) error { return s.RevokeToken(ctx, in.ID) })
+	rest.Perform(t, revokeTokenRoute, s.RevokeToken)
 }
 
 func (c *Client) CreateToken(ctx context.Context, in CreateToken) (*NewToken, error) {
-	return rest.Call[*NewToken](ctx, c.rest, rest.Request{Method: http.MethodPost, Path: "/v1/tokens", Body: in})
+	return createTokenRoute.Call(ctx, c.rest, withBody[CreateToken]{in})
 }
 
 func (c *Client) Tokens(ctx context.Context) ([]cluster.Token, error) {
-	return rest.Call[[]cluster.Token](ctx, c.rest, rest.Request{Path: "/v1/tokens"})
+	return listTokensRoute.Call(ctx, c.rest, paging.Query{})
 }
 
 func (c *Client) RevokeToken(ctx context.Context, id cluster.TokenID) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: escapedPath("/v1/tokens", string(id))})
+	return revokeTokenRoute.Send(ctx, c.rest, tokenInput{id})
 }

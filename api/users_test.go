@@ -35,7 +35,7 @@ func TestClientReachesUserServices(t *testing.T) {
 		"RemoveAccess blog maria":         func() error { return c.RemoveAccess(ctx, "blog", "maria") },
 		"Logout":                          func() error { return c.Logout(ctx) },
 		"CreateLoginLink":                 func() error { return second(c.CreateLoginLink(ctx)) },
-		"ChangePassword old":              func() error { return c.ChangePassword(ctx, ChangePassword{Old: "old", New: "x"}) },
+		"ChangePassword old x":            func() error { return c.ChangePassword(ctx, ChangePassword{Old: "old", New: "x"}) },
 		"CreateSession maria@example.com": func() error { return second(s.client(t, "").CreateSession(ctx, login("Maria@Example.com"))) },
 	} {
 		if err := call(); err != nil || s.fake.LastCall() != want {

@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 
 	"paas/api/rest"
 	"paas/cluster"
@@ -80,11 +78,6 @@ func (v VolumeInfo) SingleCopyText() string {
 	return subject + " has no backup schedule"
 }
 
-type createVolumeInput struct {
-	App  cluster.AppName `path:"app" doc:"The app's name"`
-	Body CreateVolume
-}
-
 type detachVolumeInput struct {
 	App     cluster.AppName     `path:"app" doc:"The app's name"`
 	Name    cluster.VolumeName  `path:"volume" doc:"The volume's name"`
@@ -108,80 +101,58 @@ type destroyVolumeInput struct {
 	Confirm cluster.VolumeName `query:"confirm" required:"true" doc:"The volume's name, as confirmation"`
 }
 
+var (
+	listVolumesRoute = rest.Declare[inApp, []VolumeInfo]("GET /v1/apps/{app}/volumes", "list-volumes",
+		"List an app's volumes", rest.OnApp(cluster.RoleViewer))
+	getVolumeRoute = rest.Declare[volumeInput, *VolumeInfo]("GET /v1/apps/{app}/volumes/{volume}", "get-volume",
+		"Show a volume", rest.OnApp(cluster.RoleViewer))
+	createVolumeRoute = rest.Declare[appBody[CreateVolume], *VolumeInfo]("POST /v1/apps/{app}/volumes",
+		"create-volume", "Create a volume", rest.OnApp(cluster.RoleDeveloper))
+	attachVolumeRoute = rest.Declare[attachVolumeInput, *VolumeInfo]("POST /v1/apps/{app}/volumes/{volume}/attachment",
+		"attach-volume", "Attach a volume to a process type", rest.OnApp(cluster.RoleDeveloper))
+	detachVolumeRoute = rest.Declare[detachVolumeInput, rest.NoContent](
+		"DELETE /v1/apps/{app}/volumes/{volume}/attachment", "detach-volume", "Detach a volume from its process type",
+		rest.OnApp(cluster.RoleDeveloper))
+	destroyVolumeRoute = rest.Declare[destroyVolumeInput, rest.NoContent]("DELETE /v1/apps/{app}/volumes/{volume}",
+		"destroy-volume", "Destroy a volume and its data", rest.OnApp(cluster.RoleOperator))
+)
+
 func addVolumeRoutes(t *rest.Table, s VolumeServices) {
 	addVolumeRecoveryRoutes(t, s)
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/volumes", Name: "list-volumes",
-		Summary: "List an app's volumes", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *inApp) ([]VolumeInfo, error) { return list(s.Volumes(ctx, in.App)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: "/v1/apps/{app}/volumes/{volume}", Name: "get-volume",
-		Summary: "Show a volume", Rule: rest.OnApp(cluster.RoleViewer),
-	}, func(ctx context.Context, in *volumeInput) (*VolumeInfo, error) {
-		return s.Volume(ctx, in.App, in.Name)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes", Name: "create-volume",
-		Summary: "Create a volume", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *createVolumeInput) (*VolumeInfo, error) {
-		return s.CreateVolume(ctx, in.App, in.Body)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/attachment", Name: "attach-volume",
-		Summary: "Attach a volume to a process type", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *attachVolumeInput) (*VolumeInfo, error) {
-		return s.AttachVolume(ctx, in.App, in.Name, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/volumes/{volume}/attachment", Name: "detach-volume",
-		Summary: "Detach a volume from its process type", Rule: rest.OnApp(cluster.RoleDeveloper),
-	}, func(ctx context.Context, in *detachVolumeInput) error {
-		return s.DetachVolume(ctx, in.App, in.Name, in.Process)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: "/v1/apps/{app}/volumes/{volume}", Name: "destroy-volume",
-		Summary: "Destroy a volume and its data", Rule: rest.OnApp(cluster.RoleOperator),
-	}, func(ctx context.Context, in *destroyVolumeInput) error {
-		return s.DestroyVolume(ctx, in.App, in.Name, in.Confirm)
-	})
+	rest.Handle(t, listVolumesRoute, s.Volumes)
+	rest.Handle(t, getVolumeRoute, s.Volume)
+	rest.Handle(t, createVolumeRoute, s.CreateVolume)
+	rest.Handle(t, attachVolumeRoute, s.AttachVolume)
+	rest.Perform(t, detachVolumeRoute, s.DetachVolume)
+	rest.Perform(t, destroyVolumeRoute, s.DestroyVolume)
 }
 
 func (c *Client) Volumes(ctx context.Context, app cluster.AppName) ([]VolumeInfo, error) {
 	if app == "" {
-		return rest.Call[[]VolumeInfo](ctx, c.rest, rest.Request{Path: "/v1/volumes"})
+		return listAllVolumesRoute.Call(ctx, c.rest, VolumeQuery{})
 	}
-	return rest.Call[[]VolumeInfo](ctx, c.rest, rest.Request{Path: appPath(app, "volumes")})
+	return listVolumesRoute.Call(ctx, c.rest, inApp{app})
 }
 
 func (c *Client) Volume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) (*VolumeInfo, error) {
-	return rest.Call[*VolumeInfo](ctx, c.rest, rest.Request{Path: appPath(app, "volumes", string(name))})
+	return getVolumeRoute.Call(ctx, c.rest, volumeInput{app, name})
 }
 
 func (c *Client) CreateVolume(ctx context.Context, app cluster.AppName, in CreateVolume) (*VolumeInfo, error) {
-	return rest.Call[*VolumeInfo](ctx, c.rest, rest.Request{
-		Method: http.MethodPost, Path: appPath(app, "volumes"), Body: in,
-	})
+	return createVolumeRoute.Call(ctx, c.rest, appBody[CreateVolume]{app, in})
 }
 
 func (c *Client) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
 	in AttachVolume) (*VolumeInfo, error) {
-	return rest.Call[*VolumeInfo](ctx, c.rest,
-		rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(name), "attachment"), Body: in})
+	return attachVolumeRoute.Call(ctx, c.rest, attachVolumeInput{app, name, in})
 }
 
 func (c *Client) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, t cluster.ProcessType) error {
-	query := url.Values{}
-	if t != "" {
-		query.Set("process", string(t))
-	}
-	return c.rest.Send(ctx, rest.Request{
-		Method: http.MethodDelete, Path: appPath(app, "volumes", string(name), "attachment"), Query: query,
-	})
+	return detachVolumeRoute.Send(ctx, c.rest, detachVolumeInput{app, name, t})
 }
 
 func (c *Client) DestroyVolume(ctx context.Context, app cluster.AppName, name, confirm cluster.VolumeName) error {
-	return c.rest.Send(ctx, rest.Request{Method: http.MethodDelete, Path: appPath(app, "volumes", string(name)),
-		Query: url.Values{"confirm": {string(confirm)}}})
+	return destroyVolumeRoute.Send(ctx, c.rest, destroyVolumeInput{app, name, confirm})
 }
 
 // VolumeServices are all operations on volumes.
@@ -243,56 +214,40 @@ type acceptVolumeLossInput struct {
 	Body AcceptVolumeLoss
 }
 
-const orphansPath = "/v1/orphaned-volumes"
+var (
+	// An orphan may hold the data of any app, so its routes are for owners.
+	listOrphanedVolumesRoute = rest.Declare[noInput, []OrphanedVolume]("GET /v1/orphaned-volumes",
+		"list-orphaned-volumes", "List orphaned volumes, which belong to no app", rest.OnCluster(cluster.RoleOwner))
+	adoptVolumeRoute = rest.Declare[adoptVolumeInput, *VolumeInfo]("POST /v1/orphaned-volumes/{id}/adoption",
+		"adopt-volume", "Adopt an orphaned volume into an app", rest.OnCluster(cluster.RoleOwner))
+	destroyOrphanedVolumeRoute = rest.Declare[destroyOrphanInput, rest.NoContent]("DELETE /v1/orphaned-volumes/{id}",
+		"destroy-orphaned-volume", "Destroy an orphaned volume and its data", rest.OnCluster(cluster.RoleOwner))
+	acceptVolumeLossRoute = rest.Declare[acceptVolumeLossInput, *VolumeInfo](
+		"POST /v1/apps/{app}/volumes/{volume}/loss", "accept-volume-loss", "Replace a lost volume with an empty one",
+		rest.OnApp(cluster.RoleOperator))
+)
 
 func addVolumeRecoveryRoutes(t *rest.Table, s VolumeRecoveryService) {
-	owner := rest.OnCluster(cluster.RoleOwner) // an orphan may hold the data of any app
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodGet, Path: orphansPath, Name: "list-orphaned-volumes",
-		Summary: "List orphaned volumes, which belong to no app", Rule: owner,
-	}, func(ctx context.Context, _ *noInput) ([]OrphanedVolume, error) { return list(s.OrphanedVolumes(ctx)) })
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: orphansPath + "/{id}/adoption", Name: "adopt-volume",
-		Summary: "Adopt an orphaned volume into an app", Rule: owner,
-	}, func(ctx context.Context, in *adoptVolumeInput) (*VolumeInfo, error) {
-		return s.AdoptVolume(ctx, in.ID, in.Body)
-	})
-	rest.Perform(t, rest.Spec{
-		Method: http.MethodDelete, Path: orphansPath + "/{id}", Name: "destroy-orphaned-volume",
-		Summary: "Destroy an orphaned volume and its data", Rule: owner,
-	}, func(ctx context.Context, in *destroyOrphanInput) error {
-		return s.DestroyOrphanedVolume(ctx, in.ID, in.Node, in.Confirm)
-	})
-	rest.Handle(t, rest.Spec{
-		Method: http.MethodPost, Path: "/v1/apps/{app}/volumes/{volume}/loss", Name: "accept-volume-loss",
-		Summary: "Replace a lost volume with an empty one", Rule: rest.OnApp(cluster.RoleOperator),
-	}, func(ctx context.Context, in *acceptVolumeLossInput) (*VolumeInfo, error) {
-		return s.AcceptVolumeLoss(ctx, in.App, in.Name, in.Body)
-	})
+	rest.Handle(t, listOrphanedVolumesRoute, s.OrphanedVolumes)
+	rest.Handle(t, adoptVolumeRoute, s.AdoptVolume)
+	rest.Perform(t, destroyOrphanedVolumeRoute, s.DestroyOrphanedVolume)
+	rest.Handle(t, acceptVolumeLossRoute, s.AcceptVolumeLoss)
 }
 
 // OrphanedVolumes lists the volumes that nodes have and no app does.
 func (c *Client) OrphanedVolumes(ctx context.Context) ([]OrphanedVolume, error) {
-	return rest.Call[[]OrphanedVolume](ctx, c.rest, rest.Request{Path: orphansPath})
+	return listOrphanedVolumesRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) AdoptVolume(ctx context.Context, id cluster.VolumeID, in AdoptVolume) (*VolumeInfo, error) {
-	return rest.Call[*VolumeInfo](ctx, c.rest,
-		rest.Request{Method: http.MethodPost, Path: orphansPath + "/" + url.PathEscape(string(id)) + "/adoption", Body: in})
+	return adoptVolumeRoute.Call(ctx, c.rest, adoptVolumeInput{id, in})
 }
 
 func (c *Client) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, node string, confirm cluster.VolumeID) error {
-	query := url.Values{"confirm": {string(confirm)}}
-	if node != "" {
-		query.Set("node", node)
-	}
-	return c.rest.Send(ctx, rest.Request{
-		Method: http.MethodDelete, Path: orphansPath + "/" + url.PathEscape(string(id)), Query: query,
-	})
+	return destroyOrphanedVolumeRoute.Send(ctx, c.rest, destroyOrphanInput{id, node, confirm})
 }
 
 func (c *Client) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
 	in AcceptVolumeLoss) (*VolumeInfo, error) {
-	return rest.Call[*VolumeInfo](ctx, c.rest,
-		rest.Request{Method: http.MethodPost, Path: appPath(app, "volumes", string(name), "loss"), Body: in})
+	return acceptVolumeLossRoute.Call(ctx, c.rest, acceptVolumeLossInput{app, name, in})
 }

@@ -198,8 +198,8 @@ func TestClientReachesEveryService(t *testing.T) {
 		"ChangeStandby db sync":     func() error { return second(c.ChangeStandby(ctx, "db", ChangeStandby{Action: StandbySync}, nil)) },
 		"UpgradeService db switch":  func() error { return second(c.UpgradeService(ctx, "db", UpgradeService{Action: UpgradeSwitch}, nil)) },
 		"Archives db":               func() error { return second(c.Archives(ctx, "db")) },
-		"BackUp db now":             func() error { return second(c.BackUp(ctx, "db", "data", BackUp{Action: BackUpNow}, nil)) },
-		"CopyVolume db clone": func() error {
+		"BackUp db data now":        func() error { return second(c.BackUp(ctx, "db", "data", BackUp{Action: BackUpNow}, nil)) },
+		"CopyVolume db data clone copy": func() error {
 			return second(c.CopyVolume(ctx, "db", "data", CopyVolume{Action: CopyClone, Name: "copy"}, nil))
 		},
 		"BackupStorage":        func() error { return second(c.BackupStorage(ctx)) },

@@ -60,24 +60,6 @@ func (f *Fake) RemoveNode(ctx context.Context, node string, in api.RemoveNode) (
 	return &n.NodeInfo, err
 }
 
-func (f *Fake) WatchDrain(ctx context.Context, node string, _ func(api.Progress)) error {
-	return f.record(ctx, "WatchDrain", node)
-}
-
-func (f *Fake) CreateJoin(ctx context.Context, _ api.CreateJoin) (*api.NewJoin, error) {
-	return &api.NewJoin{}, f.record(ctx, "CreateJoin")
-}
-
-func (f *Fake) Joins(ctx context.Context) ([]cluster.Join, error) { return nil, f.record(ctx, "Joins") }
-
-func (f *Fake) RevokeJoin(ctx context.Context, id cluster.TokenID) error {
-	return f.record(ctx, "RevokeJoin", id)
-}
-
-func (f *Fake) Join(ctx context.Context, in api.JoinRequest) (*api.Joined, error) {
-	return &api.Joined{}, f.record(ctx, "Join", in.Name)
-}
-
 // ListEvents selects from App.Events for an app, and Data.Events for the cluster.
 func (f *Fake) ListEvents(ctx context.Context, q api.EventQuery) (paging.Page[cluster.Event], error) {
 	d, err := f.read(ctx, "Events", q.App)
@@ -114,10 +96,6 @@ func (f *Fake) FollowChanges(ctx context.Context, since uint64, send func(cluste
 	}
 }
 
-func (f *Fake) CheckJoin(ctx context.Context, in api.JoinCheck) error {
-	return f.record(ctx, "CheckJoin", in.Address)
-}
-
 // PlanClusterUpgrade returns a plan without nodes.
 func (f *Fake) PlanClusterUpgrade(ctx context.Context, _ api.SignedRelease) (*api.UpgradePlan, error) {
 	return &api.UpgradePlan{Version: f.Snapshot().Status.Version}, f.record(ctx, "PlanClusterUpgrade")
@@ -138,8 +116,4 @@ func (f *Fake) ClusterUpgrade(ctx context.Context) (*api.UpgradeStatus, error) {
 
 func (f *Fake) finishedUpgrade() *api.UpgradeStatus {
 	return &api.UpgradeStatus{RollingUpgrade: cluster.RollingUpgrade{Version: f.Snapshot().Status.Version, Phase: cluster.RollingDone}}
-}
-
-func (f *Fake) CancelClusterUpgrade(ctx context.Context) error {
-	return f.record(ctx, "CancelClusterUpgrade")
 }

@@ -51,5 +51,3 @@ func (f *Fake) GitHubManifest(ctx context.Context, in api.GitHubManifestRequest)
 func (f *Fake) CreateGitHubApp(ctx context.Context, in api.CreateGitHubApp) (*api.GitHubAppInfo, error) {
 	return gitHubApp(), f.record(ctx, "CreateGitHubApp", in.Code.Reveal(), in.State)
 }
-
-func (f *Fake) RemoveGitHubApp(ctx context.Context) error { return f.record(ctx, "RemoveGitHubApp") }

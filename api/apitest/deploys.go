@@ -36,14 +36,6 @@ func (f *Fake) PlanRollback(ctx context.Context, app cluster.AppName, in api.Rol
 	return &api.RollbackPlan{Release: *cmp.Or(r, &cluster.Release{})}, cmp.Or(err, f.refuse(missing))
 }
 
-func (f *Fake) Rollback(ctx context.Context, app cluster.AppName, _ api.Rollback) (*api.DeployResult, error) {
-	return f.deploy(ctx, "Rollback", app)
-}
-
-func (f *Fake) Promote(ctx context.Context, app cluster.AppName, _ api.Promote, _ func(api.Progress)) (*api.DeployResult, error) {
-	return f.deploy(ctx, "Promote", app)
-}
-
 // ReleaseOutput writes a line like "output of v3".
 func (f *Fake) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
 	_, err := fmt.Fprintf(w, "output of %s\n", v)
@@ -60,22 +52,9 @@ func (f *Fake) DeployImage(ctx context.Context, app cluster.AppName, _ api.Deplo
 	return f.deploy(ctx, "DeployImage", app)
 }
 
-func (f *Fake) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID,
-	_ func(api.Progress)) error {
-	return f.record(ctx, "WatchDeployment", app, id)
-}
-
 func (f *Fake) Deployments(ctx context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
 	a, err := f.readApp(ctx, "Deployments", app)
 	return a.Deployments, err
-}
-
-func (f *Fake) CancelDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	return f.record(ctx, "CancelDeployment", app, id)
-}
-
-func (f *Fake) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	return f.record(ctx, "PromoteDeployment", app, id)
 }
 
 func (f *Fake) Builds(ctx context.Context, app cluster.AppName) ([]cluster.Build, error) {
@@ -93,13 +72,4 @@ func (f *Fake) BuildLog(ctx context.Context, app cluster.AppName, id cluster.Bui
 		_, err = io.WriteString(w, a.BuildLogs[id])
 	}
 	return err
-}
-
-func (f *Fake) CancelBuild(ctx context.Context, app cluster.AppName, id cluster.BuildID) error {
-	return f.record(ctx, "CancelBuild", app, id)
-}
-
-func (f *Fake) Rebuild(ctx context.Context, app cluster.AppName, _ api.Rebuild,
-	_ func(api.Progress)) (*api.DeployResult, error) {
-	return f.deploy(ctx, "Rebuild", app)
 }

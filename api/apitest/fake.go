@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +16,9 @@ import (
 // Fake serves a dataset through every interface of api.Services, and records the calls. It is safe for concurrent use,
 // but its fields must not be set during a call.
 type Fake struct {
+	// The client supplies the methods that Fake does not define; see respond. Services sets it.
+	*api.Client
+
 	// Data is the dataset; use Snapshot and Update while calls run. If it is nil, the fake only records: it accepts any
 	// input, stores nothing and returns empty results.
 	Data *Data
@@ -29,13 +31,10 @@ type Fake struct {
 	changed chan struct{} // closed at the next change; nil if nobody waits
 }
 
-// Services returns fake, a *Fake or a type that embeds one, as every service. It panics if a method is missing.
-func Services(fake any) api.Services {
-	var all api.Services
-	for _, service := range reflect.ValueOf(&all).Elem().Fields() {
-		service.Set(reflect.ValueOf(fake))
-	}
-	return all
+// Services returns fake, a *Fake or a type that embeds one, as every service.
+func Services(fake interface{ stubClient() }) api.Services {
+	fake.stubClient()
+	return api.ServicesOf(fake)
 }
 
 // Calls returns the calls so far, oldest first. Each is the method's name and its main arguments, separated by spaces

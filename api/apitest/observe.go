@@ -13,10 +13,6 @@ import (
 	"paas/cluster/logline"
 )
 
-func (f *Fake) Logs(ctx context.Context, in mesh.LogsRequest, _ func(mesh.LogLine) error) error {
-	return f.record(ctx, "Logs", in.App)
-}
-
 func (f *Fake) SearchOutput(ctx context.Context, q logline.Search, _ func(mesh.LogLine) error) error {
 	return f.record(ctx, "SearchOutput", q.Apps, q.Grep)
 }
@@ -87,11 +83,6 @@ func (f *Fake) SetAlertRule(ctx context.Context, name cluster.AlertName,
 	return &rule, cmp.Or(f.record(ctx, "SetAlertRule", name, in.Query), f.refuse(rule.Validate()))
 }
 
-func (f *Fake) CheckAlertRule(ctx context.Context, name cluster.AlertName,
-	in api.SetAlertRule) (*api.AlertCheck, error) {
-	return &api.AlertCheck{}, f.record(ctx, "CheckAlertRule", name, in.Query)
-}
-
 func (f *Fake) SwitchAlertRule(ctx context.Context, name cluster.AlertName,
 	in api.SwitchAlertRule) (*cluster.AlertRule, error) {
 	var rule cluster.AlertRule
@@ -101,10 +92,6 @@ func (f *Fake) SwitchAlertRule(ctx context.Context, name cluster.AlertName,
 		rule = r.AlertRule
 		return err
 	})
-}
-
-func (f *Fake) RemoveAlertRule(ctx context.Context, name cluster.AlertName) error {
-	return f.record(ctx, "RemoveAlertRule", name)
 }
 
 // SilenceAlerts replaces all silences. It uses the real clock, because clients compare the end with theirs.
@@ -130,10 +117,6 @@ func (f *Fake) SetAlertTarget(ctx context.Context, name cluster.TargetName,
 	in api.SetAlertTarget) (*api.SavedAlertTarget, error) {
 	return &api.SavedAlertTarget{AlertTarget: cluster.AlertTarget{Name: name, Kind: in.Kind}},
 		f.record(ctx, "SetAlertTarget", name, in.URL.Reveal())
-}
-
-func (f *Fake) RemoveAlertTarget(ctx context.Context, name cluster.TargetName) error {
-	return f.record(ctx, "RemoveAlertTarget", name)
 }
 
 // TestAlertTargets returns the entry of Data.TargetTests with this name, or those of Data.AlertTargets.

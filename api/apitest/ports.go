@@ -21,7 +21,3 @@ func (f *Fake) OpenPort(ctx context.Context, app cluster.AppName, port int, in a
 	info := &api.PortInfo{PublicPort: cluster.PublicPort{Public: port, Target: cmp.Or(in.Target, port), Allow: in.Allow}}
 	return info, f.record(ctx, "OpenPort", app, port, in.Target, in.Allow)
 }
-
-func (f *Fake) ClosePort(ctx context.Context, app cluster.AppName, port int) error {
-	return f.record(ctx, "ClosePort", app, port)
-}

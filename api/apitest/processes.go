@@ -88,10 +88,6 @@ func (f *Fake) Stop(ctx context.Context, app cluster.AppName, in api.Stop) (*api
 	return a.processes(), err
 }
 
-func (f *Fake) Restart(ctx context.Context, app cluster.AppName, _ api.Restart) error {
-	return f.record(ctx, "Restart", app)
-}
-
 // AdjustProcess records its input as JSON, and makes no release.
 func (f *Fake) AdjustProcess(ctx context.Context, app cluster.AppName, t cluster.ProcessType, in api.AdjustProcess) (*api.DeployResult, error) {
 	text, _ := json.Marshal(in) // numbers and strings always encode

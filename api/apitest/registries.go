@@ -16,7 +16,3 @@ func (f *Fake) LogInToRegistry(ctx context.Context, in api.RegistryCredentials) 
 	login := &cluster.RegistryLogin{Registry: cluster.Registry(in.Registry), App: in.App, Username: in.Username}
 	return login, f.record(ctx, "LogInToRegistry", in.Registry, in.App, in.Username, in.Password.Reveal())
 }
-
-func (f *Fake) LogOutOfRegistry(ctx context.Context, registry string, app cluster.AppName) error {
-	return f.record(ctx, "LogOutOfRegistry", registry, app)
-}

@@ -17,20 +17,12 @@ func (f *Fake) SetReviews(ctx context.Context, app cluster.AppName, in cluster.R
 	return &api.ReviewList{Settings: &in}, f.record(ctx, "SetReviews", app, strings.Join(in.Inherit, ","), in.Max, in.CopyData)
 }
 
-func (f *Fake) RemoveReviews(ctx context.Context, app cluster.AppName) error {
-	return f.record(ctx, "RemoveReviews", app)
-}
-
 func (f *Fake) DeployReview(ctx context.Context, app cluster.AppName, in api.ReviewRef) (*api.ReviewInfo, error) {
 	return deploying(in.ID), f.record(ctx, "DeployReview", app, in.ID)
 }
 
 func (f *Fake) ApproveReview(ctx context.Context, app cluster.AppName, in api.ReviewApproval) (*api.ReviewInfo, error) {
 	return deploying(in.ID), f.record(ctx, "ApproveReview", app, in.ID, in.Commit)
-}
-
-func (f *Fake) DestroyReview(ctx context.Context, app cluster.AppName, in api.ReviewRef) error {
-	return f.record(ctx, "DestroyReview", app, in.ID)
 }
 
 func deploying(id cluster.ReviewID) *api.ReviewInfo {

@@ -18,32 +18,6 @@ func (f *Fake) AddDomain(ctx context.Context, app cluster.AppName, in api.AddDom
 		cmp.Or(f.record(ctx, "AddDomain", app, in.Host, in.Redirect), f.refuse(in.Host.ValidateRoute()))
 }
 
-func (f *Fake) RemoveDomain(ctx context.Context, app cluster.AppName, host cluster.Hostname) error {
-	return f.record(ctx, "RemoveDomain", app, host)
-}
-
-func (f *Fake) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
-	return nil, f.record(ctx, "Certificates")
-}
-
-func (f *Fake) AddCertificate(ctx context.Context, _ api.AddCertificate) (*api.AddedCertificate, error) {
-	return &api.AddedCertificate{}, f.record(ctx, "AddCertificate")
-}
-
-func (f *Fake) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
-	return f.record(ctx, "RemoveCertificate", id)
-}
-
-func (f *Fake) DNSAccount(ctx context.Context) (*api.DNSAccountInfo, error) {
-	return &api.DNSAccountInfo{}, f.record(ctx, "DNSAccount")
-}
-
-func (f *Fake) SetDNSAccount(ctx context.Context, in api.SetDNSAccount) (*api.DNSAccountInfo, error) {
-	return &api.DNSAccountInfo{}, f.record(ctx, "SetDNSAccount", in.Provider, in.Secret.Reveal())
-}
-
-func (f *Fake) RemoveDNSAccount(ctx context.Context) error { return f.record(ctx, "RemoveDNSAccount") }
-
 func (f *Fake) Traffic(ctx context.Context, app cluster.AppName) (*api.TrafficInfo, error) {
 	a, err := f.readApp(ctx, "Traffic", app)
 	return &a.Traffic, err

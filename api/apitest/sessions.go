@@ -30,28 +30,6 @@ func (f *Fake) Whoami(ctx context.Context) (*rest.Actor, error) {
 	return new(rest.ActorFrom(ctx)), f.record(ctx, "Whoami")
 }
 
-func (f *Fake) Logout(ctx context.Context) error { return f.record(ctx, "Logout") }
-
-func (f *Fake) ChangePassword(ctx context.Context, in api.ChangePassword) error {
-	return f.record(ctx, "ChangePassword", in.Old.Reveal())
-}
-
-func (f *Fake) StartDevice(ctx context.Context, _ api.StartDevice) (*api.StartedDevice, error) {
-	return &api.StartedDevice{}, f.record(ctx, "StartDevice")
-}
-
-func (f *Fake) Device(ctx context.Context, code string) (*api.Device, error) {
-	return &api.Device{}, f.record(ctx, "Device", code)
-}
-
-func (f *Fake) AllowDevice(ctx context.Context, code string) error {
-	return f.record(ctx, "AllowDevice", code)
-}
-
-func (f *Fake) DeviceToken(ctx context.Context, _ api.DeviceSecret) (*api.DeviceToken, error) {
-	return &api.DeviceToken{}, f.record(ctx, "DeviceToken")
-}
-
 func (f *Fake) Factors(ctx context.Context) (*api.Factors, error) {
 	d, err := f.read(ctx, "Factors")
 	if factors, ok := d.Factors[rest.ActorFrom(ctx).User]; ok {
@@ -75,41 +53,17 @@ func (f *Fake) RenewRecoveryCodes(ctx context.Context, in api.Code) (*api.Recove
 	return &d.RecoveryCodes, err
 }
 
-func (f *Fake) TurnOffCodes(ctx context.Context, in api.Code) error {
-	return f.record(ctx, "TurnOffCodes", in.Code.Reveal())
-}
-
 func (f *Fake) FinishSession(ctx context.Context, in api.FinishSession) (*api.NewToken, error) {
 	return f.token(ctx, cluster.Token{Name: in.Name}, "FinishSession", in.User, in.Code.Reveal())
-}
-
-func (f *Fake) AskPasskey(ctx context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
-	return &api.PasskeyQuestion{}, f.record(ctx, "AskPasskey", in.Origin)
 }
 
 func (f *Fake) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.NewToken, error) {
 	return f.token(ctx, cluster.Token{Name: in.Name}, "UsePasskey", in.Ticket.Reveal())
 }
 
-func (f *Fake) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
-	return &api.PasskeyQuestion{}, f.record(ctx, "StartPasskey", in.Origin)
-}
-
-func (f *Fake) AddPasskey(ctx context.Context, in api.AddPasskey) error {
-	return f.record(ctx, "AddPasskey", in.Name, in.Credential.Reveal())
-}
-
-func (f *Fake) RemovePasskey(ctx context.Context, id string) error {
-	return f.record(ctx, "RemovePasskey", id)
-}
-
 func (f *Fake) SignInWays(ctx context.Context) (*api.SignInWays, error) {
 	d, err := f.read(ctx, "SignInWays")
 	return &api.SignInWays{Provider: d.Provider.Name}, err
-}
-
-func (f *Fake) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*api.BegunSignIn, error) {
-	return &api.BegunSignIn{}, f.record(ctx, "BeginSignIn", in.Redirect)
 }
 
 func (f *Fake) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*api.NewToken, error) {

@@ -41,10 +41,6 @@ func (f *Fake) CheckSource(ctx context.Context, app cluster.AppName) (*api.Sourc
 	return sourceStatus(app, sourceURL), f.record(ctx, "CheckSource", app)
 }
 
-func (f *Fake) RemoveSource(ctx context.Context, app cluster.AppName) error {
-	return f.record(ctx, "RemoveSource", app)
-}
-
 func (f *Fake) DeployGit(ctx context.Context, app cluster.AppName, in api.DeployGit, _ func(api.Progress)) (*api.DeployResult, error) {
 	return &api.DeployResult{App: app}, f.record(ctx, "DeployGit", app, in.URL, in.Ref, in.Token.Reveal())
 }

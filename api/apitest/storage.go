@@ -42,10 +42,6 @@ func (f *Fake) DetachVolume(ctx context.Context, app cluster.AppName, name clust
 	return f.record(ctx, "DetachVolume", app, name)
 }
 
-func (f *Fake) DestroyVolume(ctx context.Context, app cluster.AppName, name, confirm cluster.VolumeName) error {
-	return f.record(ctx, "DestroyVolume", app, name, confirm)
-}
-
 func (f *Fake) OrphanedVolumes(ctx context.Context) ([]api.OrphanedVolume, error) {
 	d, err := f.read(ctx, "OrphanedVolumes")
 	return d.Orphans, err
@@ -56,22 +52,9 @@ func (f *Fake) AdoptVolume(ctx context.Context, id cluster.VolumeID, in api.Adop
 		f.record(ctx, "AdoptVolume", id, in.App)
 }
 
-func (f *Fake) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, node string,
-	confirm cluster.VolumeID) error {
-	return f.record(ctx, "DestroyOrphanedVolume", id, node, confirm)
-}
-
 func (f *Fake) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
 	_ api.AcceptVolumeLoss) (*api.VolumeInfo, error) {
 	return f.volume(ctx, "AcceptVolumeLoss", app, name)
-}
-
-func (f *Fake) Link(ctx context.Context, app cluster.AppName, in api.CreateLink) (*api.DeployResult, error) {
-	return f.deploy(ctx, "Link", app, in.To)
-}
-
-func (f *Fake) Unlink(ctx context.Context, app, to cluster.AppName) (*api.DeployResult, error) {
-	return f.deploy(ctx, "Unlink", app, to)
 }
 
 func (f *Fake) CreateService(ctx context.Context, in api.CreateService,
@@ -79,52 +62,11 @@ func (f *Fake) CreateService(ctx context.Context, in api.CreateService,
 	return f.deploy(ctx, "CreateService", in.Name)
 }
 
-func (f *Fake) ScaleService(ctx context.Context, name cluster.AppName, in api.ScaleService) (*api.DeployResult, error) {
-	return f.deploy(ctx, "ScaleService", name, in.Plan)
-}
-
-func (f *Fake) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
-	return &api.ServiceURL{}, f.record(ctx, "ServiceURL", name)
-}
-
-func (f *Fake) RotatePassword(ctx context.Context, name cluster.AppName,
-	_ func(api.Progress)) (*api.DeployResult, error) {
-	return f.deploy(ctx, "RotatePassword", name)
-}
-
-func (f *Fake) ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby,
-	_ func(api.Progress)) (*api.DeployResult, error) {
-	return f.deploy(ctx, "ChangeStandby", name, in.Action)
-}
-
-func (f *Fake) UpgradeService(ctx context.Context, name cluster.AppName, in api.UpgradeService,
-	_ func(api.Progress)) (*api.DeployResult, error) {
-	return f.deploy(ctx, "UpgradeService", name, in.Action)
-}
-
 func (f *Fake) Archives(ctx context.Context, app cluster.AppName) ([]api.ArchiveInfo, error) {
 	a, err := f.readApp(ctx, "Archives", app)
 	return a.Archives, err
 }
 
-func (f *Fake) BackUp(ctx context.Context, app cluster.AppName, _ cluster.VolumeName, in api.BackUp,
-	_ func(api.Progress)) (*api.DeployResult, error) {
-	return f.deploy(ctx, "BackUp", app, in.Action)
-}
-
-func (f *Fake) CopyVolume(ctx context.Context, app cluster.AppName, _ cluster.VolumeName, in api.CopyVolume,
-	_ func(api.Progress)) (*api.DeployResult, error) {
-	return f.deploy(ctx, "CopyVolume", app, in.Action)
-}
-
-func (f *Fake) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, error) {
-	return &api.BackupStorageInfo{}, f.record(ctx, "BackupStorage")
-}
-
 func (f *Fake) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
 	return f.record(ctx, "SetBackupStorage", in.Secret.Reveal())
-}
-
-func (f *Fake) BackupKey(ctx context.Context) (*api.BackupKey, error) {
-	return &api.BackupKey{}, f.record(ctx, "BackupKey")
 }

@@ -114,10 +114,6 @@ func (f *Fake) Tokens(ctx context.Context) ([]cluster.Token, error) {
 	return d.Tokens, err
 }
 
-func (f *Fake) RevokeToken(ctx context.Context, id cluster.TokenID) error {
-	return f.record(ctx, "RevokeToken", id)
-}
-
 func (f *Fake) Provider(ctx context.Context) (*api.ProviderInfo, error) {
 	d, err := f.read(ctx, "Provider")
 	return &d.Provider, err

@@ -36,6 +36,8 @@ type ClientConfig struct {
 	// Dial connects to the server when both are in one process; nil: over the network.
 	Dial    func(ctx context.Context) (net.Conn, error)
 	Version string // of the program, for the User-Agent
+	// Stub, if not nil, responds in place of a server, except to WebSockets. Package apitest sets it.
+	Stub func(context.Context, Request) (*http.Response, error)
 }
 
 // Client sends requests to a server, and fails over to the others. It is safe for concurrent use.

@@ -225,6 +225,9 @@ func (c *Client) knowsLeader(ctx context.Context, address string) bool {
 	return err == nil && st.Leader != ""
 }
 
+// StatusPath is the route at which a client asks a server for its leader.
+const StatusPath = "/v1/status"
+
 // LocalStatus returns the status of the server at address (host:port), without forwarding to the leader.
 func LocalStatus[T any](ctx context.Context, c *Client, address string) (status T, err error) {
 	cfg := c.config
@@ -234,7 +237,7 @@ func LocalStatus[T any](ctx context.Context, c *Client, address string) (status 
 		return status, err
 	}
 	defer other.Close()
-	return Call[T](ctx, other, Request{Path: "/v1/status"})
+	return Call[T](ctx, other, Request{Path: StatusPath})
 }
 
 // outage records that a dashboard request has already found no leader.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"reflect"
 	"sync"
 	"time"
 
@@ -28,22 +29,50 @@ type Request struct {
 	Opened    func()        // called when a stream was granted; may be nil
 	stale     bool          // any server may respond from its own copy
 	brief     bool          // wait only briefly for a leader
+
+	// Input is the input struct of the request's Endpoint, and Output its response type. Only ClientConfig.Stub reads
+	// them. They are nil for a raw route.
+	Input  any
+	Output reflect.Type
+}
+
+// WithBody returns q with a JSON body.
+func (q Request) WithBody(body any) Request {
+	q.Body = body
+	return q
+}
+
+// WithUpload returns q with a body that is read from r.
+func (q Request) WithUpload(mediaType string, r io.Reader) Request {
+	q.MediaType, q.Upload = mediaType, r
+	return q
+}
+
+// WithHeader returns q with these headers.
+func (q Request) WithHeader(h http.Header) Request {
+	q.Header = h
+	return q
 }
 
 // Call sends a request and decodes its JSON response.
 func Call[T any](ctx context.Context, c *Client, q Request) (T, error) {
 	var out T
+	err := c.call(ctx, q, &out)
+	return out, err
+}
+
+func (c *Client) call(ctx context.Context, q Request, out any) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	res, err := c.doWithFailover(ctx, q)
 	if err != nil {
-		return out, err
+		return err
 	}
 	defer res.Body.Close()
-	if err := json.NewDecoder(io.LimitReader(res.Body, maxResponse)).Decode(&out); err != nil {
-		return out, c.InterruptedError(ctx, fmt.Errorf("read response: %w", err))
+	if err := json.NewDecoder(io.LimitReader(res.Body, maxResponse)).Decode(out); err != nil {
+		return c.InterruptedError(ctx, fmt.Errorf("read response: %w", err))
 	}
-	return out, nil
+	return nil
 }
 
 // Send sends a request whose response has no body.
@@ -91,6 +120,9 @@ func (t *writeError) Write(p []byte) (int, error) {
 // open sends a request, and returns the response if it is a success. It tries another server if the first knows no
 // leader. ctx must stay valid until the body is read.
 func (c *Client) open(ctx context.Context, q Request) (*http.Response, error) {
+	if c.config.Stub != nil {
+		return c.config.Stub(ctx, q)
+	}
 	res, err := c.openOnce(ctx, q)
 	if shouldRetry(q, err) {
 		res, err = c.openOnce(ctx, q)

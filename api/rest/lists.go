@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"reflect"
 	"slices"
 	"strconv"
@@ -35,9 +34,9 @@ type pageResponse[T any] struct {
 }
 
 // HandleList registers a list with paging and filters.
-func HandleList[Q ListQuery, T any](t *Table, s Spec, fn func(context.Context, Q) (paging.Page[T], error)) {
-	t.Add(s)
-	op := s.operation(http.StatusOK)
+func HandleList[Q ListQuery, T any](t *Table, e *Endpoint[Q, []T], fn func(context.Context, Q) (paging.Page[T], error)) {
+	t.Add(e.Spec)
+	op := e.operation(http.StatusOK)
 	op.Middlewares = huma.Middlewares{refuseRepeatedParameters}
 	huma.Register(t.huma, op, func(ctx context.Context, q *Q) (*pageResponse[T], error) {
 		if err := (*q).Validate(); err != nil {
@@ -75,13 +74,13 @@ func refuseRepeatedParameters(hc huma.Context, next func(huma.Context)) {
 }
 
 // CallList requests a page.
-func CallList[T any](ctx context.Context, c *Client, path string, q ListQuery) (p paging.Page[T], err error) {
+func CallList[Q ListQuery, T any](ctx context.Context, c *Client, e *Endpoint[Q, []T], q Q) (p paging.Page[T], err error) {
 	if err := ValidateQuery(q); err != nil { // a server without paging never sees the filters
 		return p, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	res, err := c.doWithFailover(ctx, Request{Path: path, Query: parametersOf(q)})
+	res, err := c.doWithFailover(ctx, e.Request(q))
 	if err != nil {
 		return p, err
 	}
@@ -114,21 +113,4 @@ func ValidateQuery(q ListQuery) error {
 		}
 	}
 	return q.Validate()
-}
-
-// parametersOf encodes the fields of a struct that have the tag "query" and are not zero.
-func parametersOf(q any) url.Values {
-	values, v := url.Values{}, reflect.ValueOf(q)
-	for _, f := range reflect.VisibleFields(v.Type()) {
-		name, field := f.Tag.Get("query"), v.FieldByIndex(f.Index)
-		if name == "" || field.IsZero() {
-			continue
-		}
-		if list, ok := field.Interface().([]string); ok {
-			values.Set(name, strings.Join(list, ","))
-		} else {
-			values.Set(name, fmt.Sprint(field.Interface()))
-		}
-	}
-	return values
 }

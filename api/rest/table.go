@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humaecho"
@@ -31,6 +33,8 @@ type Spec struct {
 	Accepts []string
 	// Unlimited lifts the 1 MiB limit of the body: the service limits it.
 	Unlimited bool
+	// Timeout is the Request.Timeout of clients.
+	Timeout time.Duration
 	// Describe completes the description of a raw route.
 	Describe func(*huma.Operation, huma.Registry)
 }
@@ -183,20 +187,25 @@ func (s Spec) operation(status int) huma.Operation {
 // response is a JSON response.
 type response[T any] struct{ Body T }
 
-// Handle registers a route with a JSON response. I is a huma input struct: path, query and header fields, and Body.
-func Handle[I, O any](t *Table, s Spec, fn func(context.Context, *I) (O, error)) {
+// Handle registers a route with a JSON response. See Bind for method. A nil slice is sent as [].
+func Handle[I, O any](t *Table, e *Endpoint[I, O], method any) {
+	s, fn := e.Spec, Bind[func(context.Context, *I) (O, error)](t, e.Spec, method)
 	t.Add(s)
 	huma.Register(t.huma, s.operation(http.StatusOK), func(ctx context.Context, in *I) (*response[O], error) {
 		out, err := fn(ctx, in)
 		if err != nil {
 			return nil, problemOf(err, RequestID(ctx))
 		}
+		if v := reflect.ValueOf(&out).Elem(); v.Kind() == reflect.Slice && v.IsNil() {
+			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
+		}
 		return &response[O]{Body: out}, nil
 	})
 }
 
 // Perform registers a route that responds with status 204.
-func Perform[I any](t *Table, s Spec, fn func(context.Context, *I) error) {
+func Perform[I any](t *Table, e *Endpoint[I, NoContent], method any) {
+	s, fn := e.Spec, Bind[func(context.Context, *I) error](t, e.Spec, method)
 	t.Add(s)
 	huma.Register(t.huma, s.operation(http.StatusNoContent), func(ctx context.Context, in *I) (*struct{}, error) {
 		if err := fn(ctx, in); err != nil {
@@ -206,8 +215,9 @@ func Perform[I any](t *Table, s Spec, fn func(context.Context, *I) error) {
 	})
 }
 
-// Stream registers a route with a streamed response.
-func Stream[I any](t *Table, s Spec, f Format, fn func(context.Context, *I, *StreamWriter) error) {
+// Stream registers a route with a streamed response. The last parameter of method receives a *StreamWriter.
+func Stream[I, O any](t *Table, e *Endpoint[I, O], f Format, method any) {
+	s, fn := e.Spec, Bind[func(context.Context, *I, *StreamWriter) error](t, e.Spec, method)
 	t.Add(s)
 	op := s.operation(http.StatusOK)
 	op.Responses = map[string]*huma.Response{"200": {Description: f.Description,
