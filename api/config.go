@@ -1,0 +1,85 @@
+package api
+
+import (
+	"context"
+
+	"paas/api/rest"
+	"paas/cluster"
+)
+
+// ConfigService reads and changes config variables. Values are write-only in
+// every list; ConfigValue and ConfigValues are the audited ways to read them.
+type ConfigService interface {
+	Config(ctx context.Context, app cluster.AppName) (*ConfigList, error)
+	// ConfigValue reveals one value; it makes an audit event.
+	ConfigValue(ctx context.Context, app cluster.AppName, key string) (*ConfigValue, error)
+	// ConfigValues reveals all values by their keys; it makes one audit event.
+	ConfigValues(ctx context.Context, app cluster.AppName) (map[string]string, error)
+	// ChangeConfig returns the deployment that carries the change, if there is one.
+	ChangeConfig(ctx context.Context, app cluster.AppName, in ChangeConfig) (*DeployResult, error)
+}
+
+// ConfigList names an app's config variables.
+type ConfigList struct {
+	App  cluster.AppName `json:"app"`
+	Keys []ConfigKey     `json:"keys"` // sorted
+}
+
+// ConfigKey is a config variable without its value.
+type ConfigKey struct {
+	Key string `json:"key"`
+	// Since is the release that first carried this value; 0 if none did yet.
+	Since cluster.ReleaseVersion `json:"since"`
+}
+
+// ConfigValue is a revealed variable.
+type ConfigValue struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+}
+
+// ChangeConfig sets and unsets variables in one release.
+type ChangeConfig struct {
+	Set   map[string]cluster.Redacted `json:"set,omitempty"`
+	Unset []string                    `json:"unset,omitempty"`
+}
+
+type configKeyInput struct {
+	App cluster.AppName `path:"app" doc:"The app's name"`
+	Key string          `path:"key" doc:"The variable's name"`
+}
+
+var (
+	listConfigRoute = rest.Declare[inApp, *ConfigList]("GET /v1/apps/{app}/config", "list-config",
+		"List environment variables, without values", rest.OnApp(cluster.RoleViewer))
+	revealConfigRoute = rest.Declare[configKeyInput, *ConfigValue]("GET /v1/apps/{app}/config/{key}", "reveal-config",
+		"Reveal an environment variable (audited)", rest.OnApp(cluster.RoleDeveloper))
+	exportConfigRoute = rest.Declare[inApp, map[string]string]("GET /v1/apps/{app}/environment", "export-config",
+		"Reveal all environment variables (audited)", rest.OnApp(cluster.RoleDeveloper))
+	changeConfigRoute = rest.Declare[appBody[ChangeConfig], *DeployResult]("PATCH /v1/apps/{app}/config",
+		"change-config", "Set and unset environment variables in one release", rest.OnApp(cluster.RoleDeveloper)).
+		WithTimeout(rest.LongTimeout)
+)
+
+func addConfigRoutes(t *rest.Table, s ConfigService) {
+	rest.Handle(t, listConfigRoute, s.Config)
+	rest.Handle(t, revealConfigRoute, s.ConfigValue)
+	rest.Handle(t, exportConfigRoute, s.ConfigValues)
+	rest.Handle(t, changeConfigRoute, s.ChangeConfig)
+}
+
+func (c *Client) Config(ctx context.Context, app cluster.AppName) (*ConfigList, error) {
+	return listConfigRoute.Call(ctx, c.rest, inApp{app})
+}
+
+func (c *Client) ConfigValue(ctx context.Context, app cluster.AppName, key string) (*ConfigValue, error) {
+	return revealConfigRoute.Call(ctx, c.rest, configKeyInput{app, key})
+}
+
+func (c *Client) ConfigValues(ctx context.Context, app cluster.AppName) (map[string]string, error) {
+	return exportConfigRoute.Call(ctx, c.rest, inApp{app})
+}
+
+func (c *Client) ChangeConfig(ctx context.Context, app cluster.AppName, in ChangeConfig) (*DeployResult, error) {
+	return changeConfigRoute.Call(ctx, c.rest, appBody[ChangeConfig]{app, in})
+}
