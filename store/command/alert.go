@@ -1,7 +1,6 @@
 package command
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -38,8 +37,7 @@ func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 			Because("the limit is %d rules", n).WithHint("remove one: paas alerts remove NAME")
 	}
 	d.PutAlertRule(c.Rule)
-	c.event(d, cluster.Event{Action: "alert.set", Target: string(c.Rule.Name),
-		Text: "alert " + string(c.Rule.Name) + " set with query: " + c.Rule.Query})
+	c.record(d, cluster.Event{Action: "alert.set", Target: string(c.Rule.Name)}, c.Rule.Name, c.Rule.Query)
 	return Outcome{}, nil
 }
 
@@ -127,8 +125,7 @@ func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 		t.DeploysNotified = d.State().Index()
 	}
 	d.PutAlertTarget(t)
-	c.event(d, cluster.Event{Action: "alert.target", Target: string(t.Name),
-		Text: fmt.Sprintf("notification channel %s set (%s, %s)", t.Name, t.Kind, t.Shown)})
+	c.record(d, cluster.Event{Action: "alert.target", Target: string(t.Name)}, t.Name, t.Kind, t.Shown)
 	return Outcome{}, nil
 }
 
@@ -144,8 +141,7 @@ func (c RemoveAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.RemoveAlertTarget(c.Name)
 	d.ForgetAlerts(c.At)
-	c.event(d, cluster.Event{Action: "alert.target-removed", Target: string(c.Name),
-		Text: string(c.Name) + " is no longer a notification channel"})
+	c.record(d, cluster.Event{Action: "alert.target-removed", Target: string(c.Name)}, c.Name)
 	return Outcome{}, nil
 }
 
@@ -166,12 +162,12 @@ func (c SilenceAlerts) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	x.By = c.Actor
 	d.PutSilence(x, c.At)
-	text := fmt.Sprintf("alert %s silenced until %s", x.Rule, x.Until.UTC().Format(time.DateTime))
+	text := sentence(d, "alert.silenced", x.Rule, x.Until.UTC().Format(time.DateTime))
 	if x.Reason != "" {
 		text += ": " + x.Reason
 	}
 	if !x.Until.After(c.At) {
-		text = fmt.Sprintf("alert %s is no longer silenced", x.Rule)
+		text = sentence(d, "alert.silenced/ended", x.Rule)
 	}
 	c.event(d, cluster.Event{Action: "alert.silenced", Target: string(x.Rule), Text: text})
 	return Outcome{}, nil
@@ -195,8 +191,8 @@ func (c ChangeAlerts) apply(d *cluster.Draft) (Outcome, error) {
 		ended := *a
 		ended.Ended, changed = c.At, true
 		d.PutAlert(ended)
-		c.event(d, cluster.Event{Action: "alert.ended", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule),
-			Text: "resolved: " + a.Summary})
+		c.record(d, cluster.Event{Action: "alert.ended", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule)},
+			a.Summary)
 	}
 	for _, a := range c.Begun {
 		if alertExists(d.State(), &a) {

@@ -89,7 +89,7 @@ func (c Observe) audit(d *cluster.Draft, before, after *cluster.Allocation) {
 	if crashes > everyCrash {
 		e.Text += fmt.Sprintf(" (%d times)", crashes)
 		if canGoBack(d.State(), after) {
-			e.Text += "; to roll back: paas rollback -a " + string(after.App)
+			e.Text += sentence(d, "instance.crashed/hint", after.App)
 		}
 	}
 	c.event(d, e)

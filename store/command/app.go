@@ -72,8 +72,7 @@ func dropTokens(b By, d *cluster.Draft, name cluster.AppName) {
 			continue
 		}
 		d.RemoveToken(t.ID)
-		b.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID),
-			Text: fmt.Sprintf("token %s revoked: its app %s no longer exists", t.Name, name)})
+		b.record(d, cluster.Event{Action: "token.revoked/app", Target: string(t.ID)}, t.Name, name)
 	}
 }
 
@@ -108,16 +107,16 @@ func (c UpdateApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.PutApp(app)
 	if app.DeployBranch != before.DeployBranch {
-		text := "deploy branches set to main and master"
+		text := sentence(d, "app.updated/branches")
 		if app.DeployBranch != "" {
-			text = "deploy branch set to " + app.DeployBranch
+			text = sentence(d, "app.updated/branch", app.DeployBranch)
 		}
 		c.updated(d, text, before.DeployBranch, app.DeployBranch)
 	}
 	if app.Folder != before.Folder {
-		text := "app directory unset"
+		text := sentence(d, "app.updated/no-folder")
 		if app.Folder != "" {
-			text = "app directory set to " + app.Folder
+			text = sentence(d, "app.updated/folder", app.Folder)
 		}
 		c.updated(d, text, before.Folder, app.Folder)
 	}

@@ -42,8 +42,7 @@ func (c SetAutoscale) apply(d *cluster.Draft) (Outcome, error) {
 	app.Formation = cluster.CloneConfig(app.Formation)
 	app.Formation[c.Of] = n
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "autoscale.set", App: c.App, Target: string(c.Of),
-		Text: fmt.Sprintf("autoscaling of %s set: %s", c.Of, c.Policy)})
+	c.record(d, cluster.Event{Action: "autoscale.set", App: c.App, Target: string(c.Of)}, c.Of, c.Policy)
 	return Outcome{}, nil
 }
 
@@ -55,8 +54,7 @@ func (c SetAutoscale) end(d *cluster.Draft, app cluster.App) (Outcome, error) {
 	app.Autoscale = cluster.CloneConfig(app.Autoscale)
 	delete(app.Autoscale, c.Of)
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "autoscale.ended", App: c.App, Target: string(c.Of),
-		Text: fmt.Sprintf("autoscaling of %s turned off; it stays at %d", c.Of, app.Scaled(c.Of))})
+	c.record(d, cluster.Event{Action: "autoscale.ended", App: c.App, Target: string(c.Of)}, c.Of, app.Scaled(c.Of))
 	return Outcome{}, nil
 }
 

@@ -33,7 +33,7 @@ func (c SetBackupKey) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutBackupSettings(&cluster.BackupSettings{Key: c.Key})
-	c.event(d, cluster.Event{Action: "backup.keyed", Text: "encryption key for backups created"})
+	c.record(d, cluster.Event{Action: "backup.keyed"})
 	return Outcome{}, nil
 }
 
@@ -46,7 +46,7 @@ type SetBucket struct {
 
 func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
 	was := d.State().BackupSettings()
-	event := cluster.Event{Action: "bucket.removed", Text: "backup bucket removed"}
+	event := cluster.Event{Action: "bucket.removed", Text: sentence(d, "bucket.removed")}
 	switch {
 	case c.Bucket == nil && (was == nil || was.Bucket == nil):
 		return Outcome{}, errUnchanged
@@ -56,7 +56,7 @@ func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
 		if _, _, _, err := c.Bucket.Parts(); err != nil {
 			return Outcome{}, err
 		}
-		event = cluster.Event{Action: "bucket.set", Text: "backup bucket set to " + c.Bucket.URL}
+		event = cluster.Event{Action: "bucket.set", Text: sentence(d, "bucket.set", c.Bucket.URL)}
 	}
 	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret,
 		RestoredAt: was.RestoredAt})
@@ -99,8 +99,7 @@ func (c KeepArchive) endPredecessor(d *cluster.Draft) error {
 		a.CreatedAt = c.At.Add(-time.Second)
 	}
 	d.PutArchive(a)
-	c.event(d, cluster.Event{Action: "backup.restarted", App: c.App, Target: string(c.Volume),
-		Text: fmt.Sprintf("a wrong clock has dated backups of volume %s in the future; a new series begins with a full backup", c.Volume)})
+	c.record(d, cluster.Event{Action: "backup.restarted", App: c.App, Target: string(c.Volume)}, c.Volume)
 	return nil
 }
 
@@ -156,16 +155,15 @@ func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
 	if found == nil {
 		return Outcome{}, errUnchanged
 	}
-	a, action, text := *found, "backup.failed", "the backup of %s failed its restore test: %s"
+	a, action := *found, "backup.failed"
 	if a.Rehearsal = &c.Rehearsal; !c.Rehearsal.Failed {
-		action, text = "backup.rehearsed", "the backup of %s passed its restore test: %s"
+		action = "backup.rehearsed"
 	}
 	if !c.Backup.IsZero() {
 		a.VerifiedAt = c.Backup
 	}
 	d.PutArchive(a)
-	c.event(d, cluster.Event{Action: action, App: a.App, Target: string(a.Volume),
-		Text: fmt.Sprintf(text, a.Volume, c.Rehearsal.Result)})
+	c.record(d, cluster.Event{Action: action, App: a.App, Target: string(a.Volume)}, a.Volume, c.Rehearsal.Result)
 	return Outcome{}, nil
 }
 
@@ -181,8 +179,7 @@ func (c RemoveArchive) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.RemoveArchive(c.ID)
-	c.event(d, cluster.Event{Action: "backup.expired", App: a.App, Target: string(a.Volume),
-		Text: fmt.Sprintf("backups of volume %s deleted", a.Volume)})
+	c.record(d, cluster.Event{Action: "backup.expired", App: a.App, Target: string(a.Volume)}, a.Volume)
 	return Outcome{}, nil
 }
 

@@ -30,8 +30,8 @@ func (c PutCertificate) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	x.CreatedAt, x.CreatedBy = c.At, c.Actor
 	d.PutCertificate(x)
-	c.event(d, cluster.Event{Action: "certificate.added", Target: string(x.ID),
-		Text: fmt.Sprintf("certificate for %s added, valid until %s", nameText(x.Names), x.NotAfter.Format(time.DateOnly))})
+	c.record(d, cluster.Event{Action: "certificate.added", Target: string(x.ID)},
+		nameText(x.Names), x.NotAfter.Format(time.DateOnly))
 	return Outcome{}, nil
 }
 
@@ -57,8 +57,7 @@ func (c RemoveCertificate) apply(d *cluster.Draft) (Outcome, error) {
 					"or remove the domain: paas domains remove '%s' -a %s", dom.Host, dom.App))
 		}
 	}
-	c.event(d, cluster.Event{Action: "certificate.removed", Target: string(c.ID),
-		Text: "certificate for " + nameText(x.Names) + " removed"})
+	c.record(d, cluster.Event{Action: "certificate.removed", Target: string(c.ID)}, nameText(x.Names))
 	return Outcome{}, nil
 }
 

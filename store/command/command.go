@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -85,11 +86,19 @@ func admit(s *cluster.State, c Command) error {
 
 func (b By) by() By { return b }
 
+// record adds e to the audit log, with the sentence of its action as its text. The action may end in "/variant", which
+// selects the sentence and is not stored.
+func (b By) record(d *cluster.Draft, e cluster.Event, args ...any) {
+	e.Text = sentence(d, e.Action, args...)
+	e.Action, _, _ = strings.Cut(e.Action, "/")
+	b.event(d, e)
+}
+
 // event adds e to the audit log, with b as its actor. Below cluster.LevelUsers it omits the newer fields, because
 // servers of the first version stop at unknown fields.
 func (b By) event(d *cluster.Draft, e cluster.Event) {
 	e.Actor = b.Actor
-	e.Text = oneLine(releasedText(d.State(), e.Action, e.Text))
+	e.Text = oneLine(e.Text)
 	e.Before, e.After, e.Source, e.Request = oneLine(e.Before), oneLine(e.After), oneLine(b.Source), oneLine(b.Request)
 	if d.State().Settings().FeatureLevel < cluster.LevelUsers {
 		e.Before, e.After, e.Source, e.Request = "", "", "", ""
@@ -118,7 +127,7 @@ func (c Bootstrap) apply(d *cluster.Draft) (Outcome, error) {
 		s.CreatedAt = c.At
 	}
 	d.PutSettings(s)
-	c.event(d, cluster.Event{Action: "cluster.created", Target: string(s.ID), Text: "cluster created with app domain " + string(s.Domain)})
+	c.record(d, cluster.Event{Action: "cluster.created", Target: string(s.ID)}, s.Domain)
 	return Outcome{}, nil
 }
 

@@ -53,7 +53,7 @@ func startRelease(b By, d *cluster.Draft, r cluster.Release, push *cluster.RefMo
 		app.Formation[cluster.ProcessWeb] = 1
 	}
 	r.Version, r.State = app.Latest, cluster.ReleasePending
-	canary, without := canaryFor(d.State(), found, &r, wish)
+	canary, without := canaryFor(d, found, &r, wish)
 	app.Canary = canary
 	d.PutApp(app)
 
@@ -66,7 +66,7 @@ func startRelease(b By, d *cluster.Draft, r cluster.Release, push *cluster.RefMo
 		ID:  cluster.DeploymentID(fmt.Sprintf("d-%d", d.NextSequence())),
 		App: r.App, Release: r.Version, From: app.Current, State: cluster.DeploymentRolling,
 		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: canServeAgain(d.State(), found, b.At),
-		Canary: releasedText(d.State(), noCanary, without),
+		Canary: without,
 	}
 	if _, ok := r.Processes[cluster.ProcessRelease]; ok {
 		x.State = cluster.DeploymentReleasing
@@ -116,7 +116,7 @@ func endDeployment(b By, d *cluster.Draft, x cluster.Deployment, state cluster.D
 	settleRelease(b, d, &x)
 	revertMounts(b, d, x.App)
 	e := cluster.Event{Action: "deployment." + state.String(), App: x.App, Target: x.Release.String(),
-		Text: fmt.Sprintf("%s is live", x.Release)}
+		Text: sentence(d, "deployment.succeeded", x.Release)}
 	if x.Failure != nil {
 		e.Text = fmt.Sprintf("%s %s: %s", x.Release, state, x.Failure.Message)
 	}
@@ -210,10 +210,11 @@ func pruneDeployments(d *cluster.Draft, app cluster.AppName) {
 
 // canaryFor returns the canary with which release r of app begins. If a canary was requested but there is nothing to
 // compare r with, it returns nil and the reason.
-func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *cluster.Canary) (c *cluster.Canary, why string) {
+func canaryFor(d *cluster.Draft, app *cluster.App, r *cluster.Release, wish *cluster.Canary) (c *cluster.Canary, why string) {
 	if wish == nil || wish.Percent == 0 {
 		return nil, ""
 	}
+	s := d.State()
 	_, web := r.Processes[cluster.ProcessWeb]
 	current, err := s.Release(app.Name, app.Current)
 	if err == nil && web {
@@ -221,13 +222,13 @@ func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *clu
 	}
 	switch {
 	case err != nil:
-		return nil, "the app has no current release"
+		return nil, sentence(d, "no-canary/first")
 	case !web:
-		return nil, "a canary requires a web process in both releases"
+		return nil, sentence(d, "no-canary/no-web")
 	case app.Asleep() || app.Quantity(cluster.ProcessWeb) == 0:
-		return nil, "no web replica is running to compare it with"
+		return nil, sentence(d, "no-canary/idle")
 	case len(s.AttachedTo(app.Name, cluster.ProcessWeb)) > 0:
-		return nil, "the web process has a volume, which only one replica can use at a time"
+		return nil, sentence(d, "no-canary/volume")
 	case current.Mounts != nil:
 		return nil, "the release changes the app's volumes"
 	case r.Processes[cluster.ProcessWeb].StopFirst:
@@ -248,8 +249,7 @@ func stepCanary(b By, d *cluster.Draft, x cluster.Deployment, u cluster.Deployme
 	case u.Canary == cluster.CanaryServes && c.Since.IsZero():
 		c.Since = b.At
 		app.Canary = &c
-		e.Action, e.Text = "canary.started", fmt.Sprintf("%s gets %d%% of requests until %s", x.Release, c.Percent,
-			c.Ends().UTC().Format("15:04:05 UTC"))
+		e.Action, e.Text = "canary.started", sentence(d, "canary.started", x.Release, c.Percent, c.Ends().UTC().Format("15:04:05 UTC"))
 	case u.Canary == cluster.CanaryEnds:
 		app.Canary, x.Canary = nil, oneLine(u.Verdict)
 		e.Action, e.Text = "canary.promoted", fmt.Sprintf("%s replaces %s: %s", x.Release, app.Current, x.Canary)
@@ -348,8 +348,8 @@ func recordRelapse(b By, d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	}
 	d.PutApp(app)
 	revertMounts(b, d, x.App)
-	b.event(d, cluster.Event{Action: "deployment.failed", App: x.App, Target: x.Release.String(),
-		Text: fmt.Sprintf("%s %s: %s; rolled back to %s", x.Release, x.FailureText(), x.Failure.Message, x.From)})
+	b.record(d, cluster.Event{Action: "deployment.failed/relapsed", App: x.App, Target: x.Release.String()},
+		x.Release, x.Failure.Message, x.From)
 	return true
 }
 

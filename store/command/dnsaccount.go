@@ -21,8 +21,7 @@ func (c SetDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	a.CreatedAt, a.CreatedBy = c.At, c.Actor
 	d.PutDNSAccount(&a)
-	c.event(d, cluster.Event{Action: "dns_account.set", Target: a.Provider,
-		Text: "the wildcard certificate for apps will be ordered through " + a.Provider})
+	c.record(d, cluster.Event{Action: "dns_account.set", Target: a.Provider}, a.Provider)
 	return Outcome{}, nil
 }
 
@@ -35,7 +34,6 @@ func (c RemoveDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutDNSAccount(nil)
-	c.event(d, cluster.Event{Action: "dns_account.removed", Target: a.Provider,
-		Text: "DNS account at " + a.Provider + " removed"})
+	c.record(d, cluster.Event{Action: "dns_account.removed", Target: a.Provider}, a.Provider)
 	return Outcome{}, nil
 }

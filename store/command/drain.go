@@ -1,8 +1,6 @@
 package command
 
 import (
-	"fmt"
-
 	"paas/cluster"
 )
 
@@ -41,8 +39,7 @@ func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	x.CreatedAt, x.CreatedBy = c.At, c.Actor
 	d.PutDrain(x)
-	c.event(d, cluster.Event{Action: "drain.added", App: x.App, Target: string(x.Name),
-		Text: fmt.Sprintf("logs of %s are sent to %s", of, x.Address)})
+	c.record(d, cluster.Event{Action: "drain.added", App: x.App, Target: string(x.Name)}, of, x.Address)
 	return Outcome{}, nil
 }
 
@@ -58,7 +55,6 @@ func (c RemoveDrain) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	d.RemoveDrain(c.Name)
-	c.event(d, cluster.Event{Action: "drain.removed", App: x.App, Target: string(x.Name),
-		Text: "log drain to " + x.Address + " removed"})
+	c.record(d, cluster.Event{Action: "drain.removed", App: x.App, Target: string(x.Name)}, x.Address)
 	return Outcome{}, nil
 }

@@ -201,9 +201,8 @@ func (c ApplyPlan) fire(d *cluster.Draft) (fired int) {
 }
 
 func (c ApplyPlan) rewind(d *cluster.Draft, f cluster.Fire, job cluster.JobState) {
-	c.event(d, cluster.Event{Action: "job.rescheduled", App: f.App, Target: string(f.Type),
-		Text: fmt.Sprintf("the clock was set back from %s UTC; job %s continues with its next due time",
-			job.LastDue.UTC().Format(time.DateTime), f.Type)})
+	c.record(d, cluster.Event{Action: "job.rescheduled", App: f.App, Target: string(f.Type)},
+		job.LastDue.UTC().Format(time.DateTime), f.Type)
 	job.LastDue, job.SkippedSince = f.Due, time.Time{}
 	putJob(d, f.App, f.Type, job)
 }

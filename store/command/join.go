@@ -34,7 +34,7 @@ func (c CreateJoin) apply(d *cluster.Draft) (Outcome, error) {
 	pruneMembership(c.By, d)
 	j.CreatedAt, j.CreatedBy, j.Key, j.UsedAt, j.Node = c.At, c.Actor, nil, time.Time{}, ""
 	d.PutJoin(j)
-	c.event(d, cluster.Event{Action: "join.created", Target: string(j.ID), Text: fmt.Sprintf("join token %s created for %s", j.ID, joiner(j.Server))})
+	c.record(d, cluster.Event{Action: "join.created", Target: string(j.ID)}, j.ID, joiner(j.Server))
 	return Outcome{}, nil
 }
 
@@ -80,7 +80,8 @@ func (c RedeemJoin) apply(d *cluster.Draft) (Outcome, error) {
 	pruneMembership(c.By, d)
 	d.PutJoin(used)
 	d.PutNode(n)
-	c.event(d, cluster.Event{Action: "node.joined", Target: string(n.ID), Text: fmt.Sprintf("node %s joined in zone %s as %s, with join token %s", n.Name, n.Zone, joiner(n.Server), j.ID)})
+	c.record(d, cluster.Event{Action: "node.joined/token", Target: string(n.ID)},
+		n.Name, n.Zone, joiner(n.Server), j.ID)
 	return Outcome{Node: n.ID}, nil
 }
 
@@ -120,7 +121,7 @@ func (c RevokeJoin) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	d.RemoveJoin(j.ID)
-	c.event(d, cluster.Event{Action: "join.revoked", Target: string(j.ID), Text: fmt.Sprintf("join token %s revoked", j.ID)})
+	c.record(d, cluster.Event{Action: "join.revoked", Target: string(j.ID)}, j.ID)
 	return Outcome{}, nil
 }
 

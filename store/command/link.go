@@ -195,7 +195,7 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 			WithHint("list its links: paas links -a " + string(c.App))
 	}
 	app.Links = withoutLink(app.Links, c.To)
-	text := fmt.Sprintf("%s unlinked from %s", c.App, c.To)
+	text := sentence(d, "link.removed", c.App, c.To)
 	if to, err := d.State().App(c.To); err == nil && app.SameProject(to) && !app.ProjectLink(link, to) {
 		app.Links = append(app.Links, cluster.Link{To: link.To, Host: link.Host, Number: link.Number})
 		text = fmt.Sprintf("the link from %s to %s no longer sets variables", c.App, c.To)

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"fmt"
 	"slices"
 
 	"paas/cluster"
@@ -21,14 +20,14 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	u, text := *old, "turned on two-factor authentication"
+	u, text := *old, sentence(d, "user.second_factor/on", c.Name)
 	switch {
 	case old.Codes != nil:
 		if u, err = u.Spend(c.Proof); err != nil {
 			return Outcome{}, err
 		}
-		if text = "has new recovery codes"; c.Codes == nil {
-			text = "turned off two-factor authentication"
+		if text = string(c.Name) + " has new recovery codes"; c.Codes == nil {
+			text = sentence(d, "user.second_factor/off", c.Name)
 		}
 	case c.Codes == nil:
 		return Outcome{}, errUnchanged
@@ -44,7 +43,7 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 		u.Codes = &kept
 	}
 	d.PutUser(u)
-	c.event(d, cluster.Event{Action: "user.second_factor", Target: string(c.Name), Text: string(c.Name) + " " + text})
+	c.event(d, cluster.Event{Action: "user.second_factor", Target: string(c.Name), Text: text})
 	return Outcome{}, nil
 }
 
@@ -72,8 +71,7 @@ func (c LogIn) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutUser(u)
 	replaceOldest(c.By, d, &t)
 	d.PutToken(t)
-	c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
-		Text: fmt.Sprintf("%s signed in with %s: %s", t.User, c.Proof, t.Name)})
+	c.record(d, cluster.Event{Action: "user.login/proof", Target: string(t.User)}, t.User, c.Proof, t.Name)
 	return Outcome{}, nil
 }
 
@@ -97,9 +95,7 @@ func (c ResetLogin) apply(d *cluster.Draft) (Outcome, error) {
 			d.RemoveToken(t.ID)
 		}
 	}
-	c.event(d, cluster.Event{Action: "user.reset", Target: string(c.Name),
-		Text: string(c.Name) + " was reset: password, two-factor authentication, passkeys and browser sessions " +
-			"removed; tokens kept"})
+	c.record(d, cluster.Event{Action: "user.reset", Target: string(c.Name)}, c.Name)
 	return Outcome{}, nil
 }
 
@@ -133,8 +129,7 @@ func (c AddPasskey) apply(d *cluster.Draft) (Outcome, error) {
 	u := *old
 	u.Passkeys = append(slices.Clone(old.Passkeys), k)
 	d.PutUser(u)
-	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name),
-		Text: fmt.Sprintf("%s added a passkey: %s", c.Name, k.Name), After: k.Name})
+	c.record(d, cluster.Event{Action: "user.passkey/added", Target: string(c.Name), After: k.Name}, c.Name, k.Name)
 	return Outcome{}, nil
 }
 
@@ -157,7 +152,6 @@ func (c RemovePasskey) apply(d *cluster.Draft) (Outcome, error) {
 	u, name := *old, old.Passkeys[i].Name
 	u.Passkeys = slices.Delete(slices.Clone(old.Passkeys), i, i+1)
 	d.PutUser(u)
-	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name),
-		Text: fmt.Sprintf("%s removed passkey %s", c.Name, name), Before: name})
+	c.record(d, cluster.Event{Action: "user.passkey/removed", Target: string(c.Name), Before: name}, c.Name, name)
 	return Outcome{}, nil
 }

@@ -42,7 +42,7 @@ func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutNode(n)
-	c.event(d, cluster.Event{Action: "node.updated", Target: string(n.ID), Text: fmt.Sprintf("node %s updated", n.Name)})
+	c.record(d, cluster.Event{Action: "node.updated", Target: string(n.ID)}, n.Name)
 	return Outcome{}, nil
 }
 

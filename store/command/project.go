@@ -88,7 +88,7 @@ func (c JoinProject) link(d *cluster.Draft, app *cluster.App) error {
 	app.Links = slices.Clone(app.Links)
 	for _, to := range c.Unlinks {
 		if l, exists := app.LinkTo(to); exists && l.Variable != "" {
-			c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(to), Text: fmt.Sprintf("%s unlinked from %s", c.App, to)})
+			c.record(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(to)}, c.App, to)
 		}
 		app.Links = withoutLink(app.Links, to)
 	}

@@ -25,24 +25,23 @@ func (c SetProvider) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	p.CreatedAt, p.CreatedBy = c.At, c.Actor
 	d.PutProvider(&p)
-	c.event(d, cluster.Event{Action: "provider.set", Target: p.Name,
-		Text: fmt.Sprintf("identity provider set to %s, %s: %s", p.Name, p.Issuer, rolesText(&p))})
+	c.record(d, cluster.Event{Action: "provider.set", Target: p.Name}, p.Name, p.Issuer, rolesText(d, &p))
 	return Outcome{}, nil
 }
 
 // rolesText describes the provider's role mapping: "ops=operator, all viewer".
-func rolesText(p *cluster.Provider) string {
+func rolesText(d *cluster.Draft, p *cluster.Provider) string {
 	var parts []string
 	for _, g := range p.Groups {
 		parts = append(parts, g.String())
 	}
 	switch {
 	case p.Default > cluster.RoleNone && len(p.Domains) > 0:
-		parts = append(parts, fmt.Sprintf("users at %s get %s", strings.Join(p.Domains, ", "), p.Default))
+		parts = append(parts, sentence(d, "provider.set/domains", strings.Join(p.Domains, ", "), p.Default))
 	case p.Default > cluster.RoleNone:
-		parts = append(parts, "all users get "+p.Default.String())
+		parts = append(parts, sentence(d, "provider.set/all", p.Default.String()))
 	case len(parts) == 0:
-		return "invited users only"
+		return sentence(d, "provider.set/invited")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -57,7 +56,7 @@ func (c RemoveProvider) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutProvider(nil)
-	c.event(d, cluster.Event{Action: "provider.removed", Target: p.Name, Text: "identity provider removed: " + p.Name})
+	c.record(d, cluster.Event{Action: "provider.removed", Target: p.Name}, p.Name)
 	return Outcome{}, nil
 }
 
@@ -112,8 +111,7 @@ func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	replaceOldest(c.By, d, &t)
 	d.PutToken(t)
-	c.event(d, cluster.Event{Action: "user.login", Target: string(u.Name),
-		Text: fmt.Sprintf("%s signed in through %s: %s", u.Name, p.Name, t.Name)})
+	c.record(d, cluster.Event{Action: "user.login/provider", Target: string(u.Name)}, u.Name, p.Name, t.Name)
 	return Outcome{}, nil
 }
 

@@ -44,9 +44,8 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 	if err := app.NoUpgrade("the password was not changed"); err != nil {
 		return Outcome{}, err
 	}
-	text := map[int]string{1: "the old password of %s was revoked",
-		2: "%s has a new password; the old one is still valid"}[len(c.Logins)]
-	if text == "" {
+	action := map[int]string{1: "service.rotated/revoked", 2: "service.rotated/added"}[len(c.Logins)]
+	if action == "" {
 		return Outcome{}, cluster.Invalid("service", "a database must have 1 or 2 logins, not %d", len(c.Logins))
 	}
 	for _, v := range c.Renewed {
@@ -59,7 +58,7 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	app.Logins = c.Logins
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "service.rotated", App: c.App, Text: fmt.Sprintf(text, c.App)})
+	c.record(d, cluster.Event{Action: action, App: c.App}, c.App)
 	return Outcome{}, nil
 }
 
@@ -229,8 +228,7 @@ func (c BeginUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("linked", "the upgrade was not started").
 			Because("apps are already linked to %s", c.New).WithHint("choose another name with --as")
 	}
-	c.event(d, cluster.Event{Action: "upgrade.begun", App: c.App, Target: string(c.New),
-		Text: fmt.Sprintf("%s is replicating from %s", c.New, c.App)})
+	c.record(d, cluster.Event{Action: "upgrade.begun", App: c.App, Target: string(c.New)}, c.New, c.App)
 	return Outcome{}, nil
 }
 
@@ -258,8 +256,7 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	if c.To == cluster.UpgradeEnded {
 		app.Upgrade = nil
 		d.PutApp(app)
-		c.event(d, cluster.Event{Action: "upgrade.ended", App: c.App, Target: string(was.Other),
-			Text: fmt.Sprintf("replication between %s and %s stopped", c.App, was.Other)})
+		c.record(d, cluster.Event{Action: "upgrade.ended", App: c.App, Target: string(was.Other)}, c.App, was.Other)
 		return Outcome{}, nil
 	}
 	other, err := liveService(d, was.Other)
@@ -273,8 +270,8 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutApp(other)
 	if c.Switch {
 		d.MoveLinks(app.Name, other.Name)
-		c.event(d, cluster.Event{Action: "upgrade.switched", App: c.App, Target: string(other.Name),
-			Text: fmt.Sprintf("%s now serves the apps of %s, which replicates from it", other.Name, c.App)})
+		c.record(d, cluster.Event{Action: "upgrade.switched", App: c.App, Target: string(other.Name)},
+			other.Name, c.App)
 	}
 	return Outcome{}, nil
 }

@@ -29,8 +29,7 @@ func (c CreateToken) apply(d *cluster.Draft) (Outcome, error) {
 		c.event(d, cluster.Event{Action: "user.invited", Target: string(t.User),
 			Text: fmt.Sprintf("%s is invited until %s", t.User, t.ExpiresAt.Format(time.DateOnly))})
 	case t.User != "" && t.Session:
-		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
-			Text: fmt.Sprintf("%s signed in with a password: %s", t.User, t.Name)})
+		c.record(d, cluster.Event{Action: "user.login/password", Target: string(t.User)}, t.User, t.Name)
 	default:
 		c.event(d, cluster.Event{Action: "token.created", Target: string(t.ID), Text: fmt.Sprintf("token %s created with scope %s", t.Name, t.Scope)})
 	}
@@ -121,8 +120,7 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 	replaceOldest(c.By, d, &t)
 	d.PutToken(t)
 	if t.User != "" {
-		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
-			Text: fmt.Sprintf("%s signed in with a link: %s", t.User, t.Name)})
+		c.record(d, cluster.Event{Action: "user.login/link", Target: string(t.User)}, t.User, t.Name)
 		return Outcome{}, nil
 	}
 	c.event(d, cluster.Event{Action: "token.exchanged", Target: string(t.ID), Text: fmt.Sprintf("one-time token %s exchanged for token %s with scope %s", once.ID, t.Name, t.Scope)})

@@ -1,8 +1,6 @@
 package command
 
 import (
-	"fmt"
-
 	"paas/cluster"
 )
 
@@ -75,7 +73,7 @@ func adoptTraffic(b By, d *cluster.Draft, r *cluster.Release, app *cluster.App) 
 		own := now.With(cluster.TrafficRules{}, cluster.TrafficRules{})
 		app.OwnTraffic, now = &own, *from
 	} else {
-		app.OwnTraffic, word = nil, fmt.Sprintf("%s has no traffic rules in paas.toml", r.Version)
+		app.OwnTraffic, word = nil, sentence(d, "traffic.set/no-rules", r.Version)
 	}
 	now.User, now.PasswordHash = was.User, was.PasswordHash
 	if app.Traffic = nil; !now.Empty() {
@@ -107,7 +105,7 @@ func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		app.Maintenance = nil
 		d.PutApp(app)
-		c.event(d, cluster.Event{Action: "maintenance.ended", App: c.App, Text: "maintenance mode turned off"})
+		c.record(d, cluster.Event{Action: "maintenance.ended", App: c.App})
 		return Outcome{}, nil
 	}
 	if c.Page != "" {
@@ -115,18 +113,17 @@ func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	e := cluster.Event{Action: "maintenance.began", App: c.App,
-		Text: "maintenance mode turned on"}
+	e := cluster.Event{Action: "maintenance.began", App: c.App}
 	now := cluster.Maintenance{Since: c.At, By: c.Actor, Page: c.Page, Own: c.Page != ""}
 	if was != nil {
 		if was.Page == c.Page {
 			return Outcome{}, errUnchanged
 		}
 		now.Since, now.By = was.Since, was.By
-		e = cluster.Event{Action: "maintenance.page", App: c.App, Text: "maintenance page changed"}
+		e = cluster.Event{Action: "maintenance.page", App: c.App}
 	}
 	app.Maintenance = &now
 	d.PutApp(app)
-	c.event(d, e)
+	c.record(d, e)
 	return Outcome{}, nil
 }

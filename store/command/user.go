@@ -83,8 +83,7 @@ func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Unlink && u.Account != nil {
 		u.Account = nil
-		c.event(d, cluster.Event{Action: "user.unlinked", Target: string(u.Name),
-			Text: string(u.Name) + " was unlinked from the identity provider"})
+		c.record(d, cluster.Event{Action: "user.unlinked", Target: string(u.Name)}, u.Name)
 	}
 	if u.FullName == old.FullName && u.Account == old.Account && old.Covers(u.Rights) && u.Covers(old.Rights) {
 		return Outcome{}, errUnchanged
@@ -92,8 +91,8 @@ func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutUser(u)
 	recordRoleChanges(c.By, d, old, &u, "")
 	if old.FullName != u.FullName {
-		c.event(d, cluster.Event{Action: "user.named", Target: string(u.Name),
-			Text: string(u.Name) + " has a new full name: " + u.FullName, Before: old.FullName, After: u.FullName})
+		c.record(d, cluster.Event{Action: "user.named", Target: string(u.Name), Before: old.FullName,
+			After: u.FullName}, u.Name, u.FullName)
 	}
 	return Outcome{}, checkOwnerRemains(c.By, s, d)
 }
@@ -221,8 +220,7 @@ func (c ForgetTokens) apply(d *cluster.Draft) (Outcome, error) {
 		unchanged = nil
 		d.RemoveToken(id)
 		if !t.Once && !t.Session && t.Rule == "" { // its owner may look for it
-			c.event(d, cluster.Event{Action: "token.expired", Target: string(id),
-				Text: "token " + t.Name + " expired and was deleted"})
+			c.record(d, cluster.Event{Action: "token.expired", Target: string(id)}, t.Name)
 		}
 	}
 	return Outcome{}, unchanged

@@ -72,7 +72,7 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		d.RemoveVolume(found)
 	case err != nil:
 		d.RemoveVolume(found)
-		text += fmt.Sprintf("; its data remains on node %s, which has left the cluster", found.Node)
+		text += sentence(d, "volume.destroyed/node-left", found.Node)
 	default:
 		v := *found
 		v.Destroyed, v.Copy = true, nil
@@ -129,7 +129,7 @@ func (c ForgetVolumes) apply(d *cluster.Draft) (Outcome, error) {
 			continue
 		}
 		d.RemoveVolume(v)
-		c.event(d, cluster.Event{Action: "volume.removed", App: v.App, Target: string(v.Name), Text: fmt.Sprintf("data of volume %s deleted", v.Name)})
+		c.record(d, cluster.Event{Action: "volume.removed", App: v.App, Target: string(v.Name)}, v.Name)
 		changed = true
 	}
 	if !changed {

@@ -263,8 +263,8 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 	v := *found
 	v.SetAttachments(kept...)
 	d.PutVolume(v)
-	c.event(d, cluster.Event{Action: "volume.detached", App: c.App, Target: string(c.Name),
-		Text: fmt.Sprintf("volume %s detached from %s; its data is kept", c.Name, joinTypes(detached))})
+	c.record(d, cluster.Event{Action: "volume.detached", App: c.App, Target: string(c.Name)},
+		c.Name, joinTypes(detached))
 	return Outcome{}, nil
 }
 

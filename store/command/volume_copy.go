@@ -157,7 +157,7 @@ func (c FinishVolume) finish(d *cluster.Draft, verb string) (Outcome, error) {
 	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.SetAttachments() })
 	succeedVolume(d, old, v.ID)
 	c.event(d, cluster.Event{Action: "volume." + verb, App: c.App, Target: string(old.Name),
-		Text: fmt.Sprintf("volume %s %s; its old data is kept in volume %s", old.Name, verb, c.Name)})
+		Text: sentence(d, "volume.moved", old.Name, verb, c.Name)})
 	return Outcome{}, swapNames(d, c.App, c.Name, c.Replaces)
 }
 
