@@ -47,6 +47,8 @@ type DeploySource struct {
 	// Canary is the share of the requests that the release gets until it has shown that it does
 	// well: "10%". "" is what paas.toml says, "0" none.
 	Canary string `json:"canary,omitempty"`
+	// DryRun builds the image, and returns DeployResult.Preview instead of making a release.
+	DryRun bool `json:"-"`
 	// AppFolder says that the tree is the app's folder itself: the folder that the app's
 	// settings choose is not looked for in it.
 	AppFolder bool `json:"app_folder,omitempty"`
@@ -63,6 +65,8 @@ type DeployImage struct {
 	Canary string `json:"canary,omitempty"`
 	// Fresh pulls the image also if the engine has one of that name.
 	Fresh bool `json:"fresh,omitempty"`
+	// DryRun is that of DeploySource.
+	DryRun bool `json:"-"`
 	// Config changes the app's config in the same release.
 	Config *ChangeConfig `json:"config,omitempty"`
 }
@@ -74,6 +78,8 @@ type DeployResult struct {
 	Release    cluster.ReleaseVersion `json:"release,omitempty"`
 	Deployment cluster.DeploymentID   `json:"deployment,omitempty"`
 	URL        string                 `json:"url,omitempty"`
+	// Preview is set after a dry run.
+	Preview *Preview `json:"preview,omitempty"`
 }
 
 type deploymentInput struct {
@@ -101,10 +107,22 @@ var (
 		"Promote a canary to the current release", rest.OnApp(cluster.RoleDeveloper))
 )
 
+// deployRouteFor returns the route of a deployment. A dry run has its own, because an older server would ignore a
+// header, and deploy.
+func deployRouteFor(dryRun bool) *rest.Spec {
+	s := deployRoute
+	if dryRun {
+		s.Path, s.Name, s.Summary = s.Path+"/preview", "preview-deploy", "Build like a deploy, and show what the release would do"
+	}
+	return &s
+}
+
 func addDeployRoutes(t *rest.Table, s DeployService) {
-	rest.Raw(t, deployRoute,
-		map[string]*huma.Response{"200": {Description: rest.NDJSON.Description, Content: map[string]*huma.MediaType{rest.NDJSON.MediaType: {}}}},
-		func(c echo.Context) error { return serveDeploy(c, s) })
+	for _, dryRun := range []bool{false, true} {
+		stream := &huma.Response{Description: rest.NDJSON.Description, Content: map[string]*huma.MediaType{rest.NDJSON.MediaType: {}}}
+		rest.Raw(t, *deployRouteFor(dryRun), map[string]*huma.Response{"200": stream},
+			func(c echo.Context) error { return serveDeploy(c, s, dryRun) })
+	}
 	rest.Handle(t, listDeploymentsRoute, s.Deployments)
 	handleWatch(t, watchDeploymentRoute, s.WatchDeployment)
 	rest.Perform(t, cancelDeploymentRoute, s.CancelDeployment)
@@ -138,7 +156,7 @@ func describeDeploy(op *huma.Operation, registry huma.Registry) {
 
 // serveDeploy tells the two kinds of deploy apart by their media type. The
 // commit and the description of a source tree travel as headers.
-func serveDeploy(c echo.Context, s DeployService) error {
+func serveDeploy(c echo.Context, s DeployService, dryRun bool) error {
 	r := c.Request()
 	appFolder, err := truth(r.Header, appFolderHeader, "app_folder")
 	if err != nil {
@@ -158,6 +176,7 @@ func serveDeploy(c echo.Context, s DeployService) error {
 		if err != nil {
 			return err
 		}
+		in.DryRun = dryRun
 		return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
 			return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 				return s.DeployImage(ctx, rest.AppOf(c), in, report)
@@ -177,7 +196,7 @@ func serveDeploy(c echo.Context, s DeployService) error {
 		c.Response().Writer.WriteHeader(http.StatusContinue)
 	}
 	in := DeploySource{Archive: r.Body, Commit: r.Header.Get(commitHeader), Description: description,
-		Canary: r.Header.Get(canaryHeader), AppFolder: appFolder, Fresh: fresh, NoTest: noTest}
+		Canary: r.Header.Get(canaryHeader), AppFolder: appFolder, Fresh: fresh, NoTest: noTest, DryRun: dryRun}
 	return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
 		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.DeploySource(ctx, rest.AppOf(c), in, report)
@@ -237,11 +256,11 @@ func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in Deplo
 	if in.Fresh {
 		h.Set(freshHeader, "true")
 	}
-	return c.progress(ctx, deployRoute.At(string(app)).WithUpload(gzipType, in.Archive).WithHeader(h), report)
+	return c.progress(ctx, deployRouteFor(in.DryRun).At(string(app)).WithUpload(gzipType, in.Archive).WithHeader(h), report)
 }
 
 func (c *Client) DeployImage(ctx context.Context, app cluster.AppName, in DeployImage, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, deployRoute.At(string(app)).WithBody(in), report)
+	return c.progress(ctx, deployRouteFor(in.DryRun).At(string(app)).WithBody(in), report)
 }
 
 func (c *Client) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, report func(Progress)) error {

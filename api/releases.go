@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -16,9 +15,7 @@ type ReleaseService interface {
 	// Releases lists newest first, at most limit; 0 means 15.
 	Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error)
 	Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error)
-	// PlanRollback returns what Rollback would do, and changes nothing.
-	PlanRollback(ctx context.Context, app cluster.AppName, in Rollback) (*RollbackPlan, error)
-	// Rollback makes a new release from an old one; To 0 means the one before. It returns KindConflict if the plan has
+	// Rollback makes a new release from an old one; To 0 means the one before. It returns KindConflict if the preview has
 	// moves, unless MoveData is set.
 	Rollback(ctx context.Context, app cluster.AppName, in Rollback) (*DeployResult, error)
 	// Promote releases the image of another app, with this app's config, and follows the rollout like a deploy. It
@@ -35,19 +32,8 @@ type Rollback struct {
 	To cluster.ReleaseVersion `json:"to,omitempty"`
 	// Again tries a release once more that failed.
 	Again bool `json:"again,omitempty"`
-	// MoveData confirms RollbackPlan.Moves.
+	// MoveData confirms Preview.Moves.
 	MoveData bool `json:"move_data,omitempty" doc:"Confirm that the app moves to another database or volume"`
-}
-
-// RollbackPlan is the preview of a rollback.
-type RollbackPlan struct {
-	// Release is the earlier release with the config and the processes that it would run with.
-	Release cluster.Release `json:"release"`
-	// Kept lists the variables that differ in the earlier release, but stay as they are.
-	Kept []KeptVariable `json:"kept,omitempty"`
-	// Mounts describes each volume that is mounted at a new path.
-	Mounts []string   `json:"mounts,omitempty"`
-	Moves  []DataMove `json:"moves,omitempty"`
 }
 
 // KeptVariable is a variable that a rollback does not change.
@@ -79,12 +65,6 @@ func DescribeMoves(moves []DataMove) string {
 	return text.String() + "no data is copied"
 }
 
-type planRollbackInput struct {
-	App   cluster.AppName        `path:"app" doc:"The app's name"`
-	To    cluster.ReleaseVersion `query:"to" send:"always" minimum:"0" doc:"The release's number, without v; 0 means the previous one"`
-	Again bool                   `query:"again" send:"always" doc:"Retry a release that failed"`
-}
-
 // Promote names the release of another app to promote.
 type Promote struct {
 	From    cluster.AppName        `json:"from" doc:"The app whose image to release"`
@@ -111,8 +91,6 @@ var (
 	// A command may print secrets, so reading is not enough.
 	readReleaseOutputRoute = rest.Declare[releaseInput, rest.Streamed]("GET /v1/apps/{app}/releases/{version}/output",
 		"read-release-output", "Stream the output of a release command", rest.OnApp(cluster.RoleDeveloper))
-	planRollbackRoute = rest.Declare[planRollbackInput, *RollbackPlan]("GET /v1/apps/{app}/rollback/plan",
-		"plan-rollback", "Preview a rollback", rest.OnApp(cluster.RoleDeveloper))
 	rollbackRoute = rest.Declare[appBody[Rollback], *DeployResult]("POST /v1/apps/{app}/rollback", "rollback",
 		"Roll back to an earlier release", rest.OnApp(cluster.RoleDeveloper)).WithTimeout(rest.LongTimeout)
 	promoteRoute = rest.Declare[appBody[Promote], Progress]("POST /v1/apps/{app}/promote", "promote",
@@ -123,9 +101,6 @@ func addReleaseRoutes(t *rest.Table, s ReleaseService) {
 	rest.Handle(t, listReleasesRoute, s.Releases)
 	rest.Handle(t, showReleaseRoute, s.Release)
 	rest.Stream(t, readReleaseOutputRoute, rest.Text, s.ReleaseOutput)
-	rest.Handle(t, planRollbackRoute, func(ctx context.Context, in *planRollbackInput) (*RollbackPlan, error) {
-		return s.PlanRollback(ctx, in.App, Rollback{To: in.To, Again: in.Again})
-	})
 	rest.Handle(t, rollbackRoute, s.Rollback)
 	handleProgress(t, promoteRoute, s.Promote)
 }
@@ -136,19 +111,6 @@ func (c *Client) Releases(ctx context.Context, app cluster.AppName, limit int) (
 
 func (c *Client) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
 	return showReleaseRoute.Call(ctx, c.rest, releaseInput{app, v})
-}
-
-// PlanRollback returns the unchanged release if the server is too old to have plans, because that is what it restores.
-func (c *Client) PlanRollback(ctx context.Context, app cluster.AppName, in Rollback) (*RollbackPlan, error) {
-	plan, err := planRollbackRoute.Call(ctx, c.rest, planRollbackInput{app, in.To, in.Again})
-	if e, ok := errors.AsType[*cluster.Error](err); !ok || e.Code != "route" || in.To == 0 {
-		return plan, err
-	}
-	r, err := c.Release(ctx, app, in.To)
-	if err != nil {
-		return nil, err
-	}
-	return &RollbackPlan{Release: *r}, nil
 }
 
 func (c *Client) Rollback(ctx context.Context, app cluster.AppName, in Rollback) (*DeployResult, error) {

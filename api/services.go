@@ -20,6 +20,7 @@ type Services struct {
 	AlertTargets AlertTargetService
 	Config       ConfigService
 	Releases     ReleaseService
+	Previews     PreviewService
 	Deploys      DeployService
 	Builds       BuildService
 	BuildLists   BuildListService
@@ -121,6 +122,7 @@ func addListRoutes(t *rest.Table, s *Services) {
 // addDeliveryRoutes adds the routes for builds, deploys and their automation.
 func addDeliveryRoutes(t *rest.Table, s *Services) {
 	addDeployRoutes(t, s.Deploys)
+	addPreviewRoutes(t, s.Previews)
 	addBuildRoutes(t, s.Builds)
 	addJobRoutes(t, s.Jobs)
 	addProjectRoutes(t, s.Projects)

@@ -101,6 +101,7 @@ type DeployGit struct {
 	Canary      string `json:"canary,omitempty" doc:"The initial share of requests for a canary, such as 10%"`
 	Fresh       bool   `json:"fresh,omitempty" doc:"Pull base images again and build without the cache"`
 	NoTest      bool   `json:"no_test,omitempty" doc:"Skip the test step"`
+	DryRun      bool   `json:"dry_run,omitempty" doc:"Build the image, and preview its release"`
 }
 
 const (

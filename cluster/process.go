@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -183,40 +182,4 @@ func (p Process) Summary() string {
 		return text + ", schedule " + p.Job.Cron
 	}
 	return text + ", check " + p.Check.String()
-}
-
-// ProcessDifference describes a process type that two releases do not share, or whose Summary differs. Now or Next is ""
-// if that release lacks the type.
-type ProcessDifference struct {
-	Type      ProcessType
-	Now, Next string
-}
-
-// String describes the change to Next.
-func (d ProcessDifference) String() string {
-	switch {
-	case d.Next == "":
-		return "removed"
-	case d.Now == "":
-		return "added: " + d.Next
-	}
-	return fmt.Sprintf("%s (now %s)", d.Next, d.Now)
-}
-
-// ProcessDifferences compares the process types of two releases. The result is sorted by type.
-func ProcessDifferences(now, next *Release) (all []ProcessDifference) {
-	summary := func(r *Release, t ProcessType) string {
-		if p, ok := r.Processes[t]; ok {
-			return p.Summary()
-		}
-		return ""
-	}
-	types := slices.AppendSeq(slices.Collect(maps.Keys(now.Processes)), maps.Keys(next.Processes))
-	slices.Sort(types)
-	for _, t := range slices.Compact(types) {
-		if d := (ProcessDifference{t, summary(now, t), summary(next, t)}); d.Now != d.Next {
-			all = append(all, d)
-		}
-	}
-	return all
 }

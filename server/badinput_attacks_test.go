@@ -97,6 +97,8 @@ var bodies = map[string]string{
 	"rollback":              `{"to":1,"again":true,"move_data":false}`,
 	"backup":                `{"passphrase":"correct horse","images":true}`,
 	"deploy":                `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]}}`,
+	"preview-deploy":        `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]}}`,
+	"preview":               `{"rollback":{},"promote":{"from":"shop"},"config":{},"restart":{},"link":{"to":"shop"}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
 	"link":                  `{"to":"missing","variable":"API_URL","replace":false,"databases":["queue"]}`,
 	"create-service":        `{"name":"blog","kind":"postgres","version":"17","plan":"tiny","reuse":false,"node":"","cache":false,"standby":false,"sync":false,"extensions":["pgvector"],"connections":20,"from":"","to":"2026-01-02T03:04:05Z"}`,
@@ -169,7 +171,7 @@ var bodies = map[string]string{
 	"set-source": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main","forge":"gitea",` +
 		`"github_app":false,"after":["ci"],"no_hook":false,"paused":false}`,
 	"deploy-git": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","ref":"main",` +
-		`"description":"d","canary":"10%","fresh":false,"no_test":false}`,
+		`"description":"d","canary":"10%","fresh":false,"no_test":false,"dry_run":false}`,
 	"update-source": `{"paused":true}`,
 	// The scheme is wrong, so that no attack makes the server send anything anywhere.
 	"add-drain": `{"name":"logs","app":"blog","sources":["build"],"url":"none://logs.example.com","headers":{"X-Team":"a"},"ca":""}`,
@@ -182,7 +184,7 @@ func tamed(a *attack) string {
 	text := strings.TrimPrefix(a.value, "text ")
 	isText := text != a.value
 	line := isText && cluster.ValidateLine("name", text) == nil
-	switch key := strings.Replace(a.name, "check-alert-rule", "set-alert-rule", 1) + " " + a.field; {
+	switch key := strings.NewReplacer("check-alert-rule", "set-alert-rule", "preview-deploy", "deploy").Replace(a.name) + " " + a.field; {
 	case a.value == "json null" && a.optional:
 		return "as if it were not there"
 	case (a.field == "path app" || a.field == "query app" || key == "create-app body.name" || key == "create-service body.name" || key == "rename-app body.name" || key == "create-token body.apps[0]") && isText && cluster.AppName(text).Validate() == nil:

@@ -22,6 +22,7 @@ import (
 	"paas/server/fleet"
 	"paas/server/githost"
 	"paas/server/observe"
+	"paas/server/pipeline"
 	"paas/server/registries"
 	"paas/server/runs"
 	"paas/server/settings"
@@ -64,7 +65,8 @@ func (s *Server) compose(c Config, began time.Time) error {
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
 		Order: sessions.Upgrade, WriteBackup: s.trust.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
-	delivery, checkout, err := s.composeDelivery(c, deployer, temporary)
+	code := pipeline.Pipeline{Deployer: deployer}
+	delivery, checkout, err := s.composeDelivery(c, code, temporary)
 	if err != nil {
 		return err
 	}
@@ -75,7 +77,8 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.auth.Part(),
 		domains.Part(),
 		s.git.Part(),
-		deployer.Part(checkout),
+		deployer.Part(),
+		code.Part(pipeline.Config{Databases: s.data, Apps: apps.Decider{Plane: p}, Checkout: checkout}),
 		registries.New(p, registries.Config{Check: s.images.CheckLogin, Lookup: c.asker.Lookup}).Part(),
 		manager.Part(),
 		s.diskPart(deployer.StopBuilds, manager.Trim),

@@ -8,18 +8,18 @@ import (
 	"paas/cluster"
 	"paas/server/children"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/githost"
 	"paas/server/githubapp"
 	"paas/server/gitssh"
+	"paas/server/pipeline"
 	"paas/server/reviews"
 	"paas/server/sources"
 )
 
 // composeDelivery builds the features for continuous delivery. checkout gets a pushed commit or one of a Git source.
 func (s *Server) composeDelivery(
-	c Config, deployer *deploy.Deployer, temporary *children.Manager,
-) (parts []control.Part, checkout deploy.CheckoutFunc, err error) {
+	c Config, deployer pipeline.Pipeline, temporary *children.Manager,
+) (parts []control.Part, checkout pipeline.CheckoutFunc, err error) {
 	if s.sshListener, err = c.openSSHPort(); err != nil {
 		return nil, nil, err
 	}

@@ -55,7 +55,7 @@ func TestADeployThatLosesWebIsToldSo(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
-		const gone = "has no web process, so https://blog.localhost:8443 will stop responding"
+		const gone = "has no web process, so blog.localhost will stop responding"
 		const idle = "worker has no replicas yet; start one: paas scale worker=1 -a blog"
 		for v, c := range []struct {
 			files map[string]string

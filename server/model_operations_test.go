@@ -53,6 +53,7 @@ func modelOperations() map[string]modelOperation {
 		"rename a database":              {1, onDatabase((*model).rename)},
 
 		"rename":               {1, onApp((*model).rename)},
+		"detach the volume":    {1, (*model).detach},
 		"destroy and recreate": {1, (*model).recreate},
 		"review":               {1, (*model).review},
 		"end reviews":          {1, (*model).endReviews},
@@ -141,19 +142,21 @@ func (m *model) recreate(a, _ int) error {
 }
 
 func (m *model) deploy(app cluster.AppName, _ int) error {
-	h := m.leader()
-	defer func(own *api.Client) { h.client = own }(h.client)
-	h.client = m.client()
-	_, _, err := h.deploy(app, map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next())})
-	return err
+	files := map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next())}
+	dry, refusal := m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files), DryRun: true}, nil)
+	return m.compareWith(app, cmp.Or(dry, &api.DeployResult{}).Preview, refusal, func() error {
+		return errorOf(m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files)}, nil))
+	})
 }
 
 func (m *model) promote(app cluster.AppName, n int) error {
-	return errorOf(m.client().Promote(m.ctx(), app, api.Promote{From: pick(m.names[:], n+1)}, nil))
+	in := api.Promote{From: pick(m.names[:], n+1)}
+	return m.previewed(app, api.PreviewRequest{Promote: &in}, func() error { return errorOf(m.client().Promote(m.ctx(), app, in, nil)) })
 }
 
 func (m *model) set(app cluster.AppName, key, value string) error {
-	return errorOf(m.client().ChangeConfig(m.ctx(), app, api.ChangeConfig{Set: map[string]cluster.Redacted{key: cluster.Redacted(value)}}))
+	in := api.ChangeConfig{Set: map[string]cluster.Redacted{key: cluster.Redacted(value)}}
+	return m.previewed(app, api.PreviewRequest{Config: &in}, func() error { return errorOf(m.client().ChangeConfig(m.ctx(), app, in)) })
 }
 
 func (m *model) setVariable(app cluster.AppName, n int) error {
@@ -190,7 +193,8 @@ func (m *model) removeJob(app cluster.AppName, _ int) error {
 }
 
 func (m *model) restartApp(app cluster.AppName, _ int) error {
-	return m.client().Restart(m.ctx(), app, api.Restart{})
+	in := api.Restart{}
+	return m.previewed(app, api.PreviewRequest{Restart: &in}, func() error { return m.client().Restart(m.ctx(), app, in) })
 }
 
 func (m *model) rename(app cluster.AppName, _ int) error {
@@ -210,7 +214,8 @@ func (m *model) linkTo(app, to cluster.AppName) error {
 
 func (m *model) link(app cluster.AppName, n int) error {
 	m.ask(app, "database")
-	return m.linkTo(app, m.database(n))
+	in := api.CreateLink{To: m.database(n), Variable: "REDIS_URL", Replace: true}
+	return m.previewed(app, api.PreviewRequest{Link: &in}, func() error { return m.linkTo(app, in.To) })
 }
 
 // linkAndCrash replaces the database of an app in a release that fails.
@@ -251,17 +256,18 @@ func (m *model) rollbackTo(app cluster.AppName, n int) api.Rollback {
 }
 
 func (m *model) rollBack(app cluster.AppName, n int) error {
-	return errorOf(m.client().Rollback(m.ctx(), app, m.rollbackTo(app, n)))
+	in := m.rollbackTo(app, n)
+	return m.previewed(app, api.PreviewRequest{Rollback: &in}, func() error { return errorOf(m.client().Rollback(m.ctx(), app, in)) })
 }
 
 func (m *model) rollBackAndConfirm(app cluster.AppName, n int) error {
 	request := m.rollbackTo(app, n)
-	plan, err := m.client().PlanRollback(m.ctx(), app, request)
+	plan, err := m.client().Preview(m.ctx(), app, api.PreviewRequest{Rollback: &request})
 	if err != nil {
 		return err
 	}
 	request.MoveData = m.confirm(plan.Moves)
-	return errorOf(m.client().Rollback(m.ctx(), app, request))
+	return m.compareWith(app, plan, nil, func() error { return errorOf(m.client().Rollback(m.ctx(), app, request)) })
 }
 
 // confirm allows exactly the moves of a preview.
@@ -378,6 +384,16 @@ func (m *model) restoreAndAttach(app cluster.AppName, _ int) error {
 	m.ask(app, "volume")
 	return cmp.Or(c.DetachVolume(m.ctx(), app, v.Name, ""), errorOf(c.AttachVolume(m.ctx(), app, to, api.AttachVolume{Path: v.Path})),
 		m.wantContent(app, good))
+}
+
+// detach leaves staging without a volume, so that its replicas can overlap.
+func (m *model) detach(int, int) error {
+	v, err := m.mounted(m.names[1])
+	if err != nil {
+		return err
+	}
+	m.ask(v.App, "volume", "schedule")
+	return m.client().DetachVolume(m.ctx(), v.App, v.Name, "")
 }
 
 // attachOld mounts an unattached volume for a moment, which an earlier app may have left.

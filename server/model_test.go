@@ -16,7 +16,8 @@ import (
 // The model test drives 3 servers through their API with random operations of users, in fake time. Before and after
 // each step it collects the facts that users can observe (model_facts_test.go). A step may change only the facts that
 // its operation asks to change (model_operations_test.go). No user may come to know a secret of an app in which they
-// have no role (model_users_test.go). A new feature adds its operations and its facts.
+// have no role (model_users_test.go), and each preview must equal what then happens (model_previews_test.go).
+// A new feature adds its operations and its facts.
 
 // modelSteps is the length of a random sequence.
 const modelSteps = 75
@@ -75,6 +76,9 @@ func TestModelScenarios(t *testing.T) {
 			{"restore a database in place", 1, 0}, {"apply", 0, 1}, {"roll back", 2, 0}, {"change the leader", 0, 0},
 			{"rename a database", 0, 0}, {"restore a database in place", 0, 1}, {"restore a volume in place", 0, 1},
 			{"retry a restore in place", 0, 0}}},
+		"previews tell whether there is downtime": {steps: []modelStep{{"restart", 1, 0}, {"detach the volume", 0, 0}, {"restart", 1, 0},
+			{"set a variable", 1, 0}, {"set a variable", 1, 0}, {"set a variable", 1, 1}, {"set a variable", 1, 0}, {"roll back", 1, 1},
+			{"deploy", 1, 0}, {"link", 1, 0}, {"promote", 1, 1}}},
 		"a role ends with its app": {refused: []int{2, 5, 7, 11}, steps: []modelStep{{"restore a volume and attach it", 0, 0},
 			{"blog's developer: attach an old volume", 0, 0}, {"staging's owner: deploy", 0, 0}, {"look around", 0, 0},
 			{"destroy and recreate", 0, 0}, {"blog's developer: deploy", 0, 0}, {"grant roles", 0, 0},

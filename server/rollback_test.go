@@ -19,7 +19,7 @@ func TestARollbackToAnotherExternalDatabaseNeedsAConfirmation(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if plan, err := h.client.PlanRollback(t.Context(), "blog", api.Rollback{}); err != nil || len(plan.Moves) > 0 {
+		if plan, err := h.client.Preview(t.Context(), "blog", api.PreviewRequest{Rollback: &api.Rollback{}}); err != nil || len(plan.Moves) > 0 {
 			t.Errorf("another password is a move: %+v, %v", plan, err)
 		}
 		_, err := h.client.Rollback(t.Context(), "blog", api.Rollback{To: 1})

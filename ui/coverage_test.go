@@ -29,6 +29,7 @@ var withoutPage = map[string]string{
 		destroy-orphaned-volume accept-volume-loss`,
 	"servers free their disks automatically, and the list of nodes shows how full they are": "show-disk free-disk",
 	"pages show the same through lists that update live":                                    "show-build show-release follow-events watch-drain",
+	"it costs a whole build, which is for scripts and the CLI":                              "preview-deploy",
 	"the statistics of the response cache are for tuning it with the CLI":                   "show-cache",
 }
 

@@ -28,14 +28,6 @@ func (f *Fake) Release(ctx context.Context, app cluster.AppName, v cluster.Relea
 	return r, cmp.Or(err, f.refuse(missing))
 }
 
-// PlanRollback returns the release as it is.
-func (f *Fake) PlanRollback(ctx context.Context, app cluster.AppName, in api.Rollback) (*api.RollbackPlan, error) {
-	a, err := f.readApp(ctx, "PlanRollback", app, in.To)
-	r, missing := find(a.Releases, func(r cluster.Release) bool { return r.Version == in.To },
-		cluster.NotFound("release", "app %s has no release %s", app, in.To))
-	return &api.RollbackPlan{Release: *cmp.Or(r, &cluster.Release{})}, cmp.Or(err, f.refuse(missing))
-}
-
 // ReleaseOutput writes a line like "output of v3".
 func (f *Fake) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
 	_, err := fmt.Fprintf(w, "output of %s\n", v)

@@ -28,12 +28,12 @@ func ConfigVerb() *command.Verb {
 				Examples: []string{"paas config list"}, Run: listConfig},
 			{Name: "set", Summary: "set environment variables and restart the app", Args: "KEY=VALUE...", Takes: command.OneOrMore,
 				Needs: command.NeedsApp, Changes: true,
-				Flags: command.WaitFlags(), Run: setConfig,
+				Flags: command.WaitFlags(command.DryRunFlag()), Run: setConfig,
 				About:    "KEY=- reads the value from stdin, which keeps it out of your shell history.",
 				Examples: []string{"paas config set LOG_LEVEL=info WORKERS=4", "paas config set API_KEY=- < key.txt"}},
 			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove environment variables and restart the app", Args: "KEY...",
 				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
-				Flags: command.WaitFlags(), Run: unsetConfig, Examples: []string{"paas config unset OLD_FLAG"}},
+				Flags: command.WaitFlags(command.DryRunFlag()), Run: unsetConfig, Examples: []string{"paas config unset OLD_FLAG"}},
 			{Name: "get", Summary: "print the value of an environment variable", Args: "KEY", Takes: command.One,
 				Needs: command.NeedsApp, Run: getConfig,
 				Examples: []string{"paas config get DATABASE_URL"}},
@@ -142,6 +142,9 @@ func unsetConfig(ctx context.Context, in *command.Invocation) error {
 }
 
 func changeConfig(ctx context.Context, in *command.Invocation, change api.ChangeConfig) error {
+	if in.Bool("dry-run") {
+		return in.DryRun(ctx, api.PreviewRequest{Config: &change})
+	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
 		return in.Client.ChangeConfig(ctx, in.App, change)
 	})

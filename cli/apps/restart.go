@@ -12,8 +12,8 @@ import (
 // RestartVerb returns the command "paas restart".
 func RestartVerb() *command.Verb {
 	return &command.Verb{Name: "restart", Group: command.GroupChange,
-		Summary: "restart replicas one at a time, without downtime", Args: "[TYPE]...",
-		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Flags: command.WaitFlags(), Run: restart,
+		Summary: "restart replicas one at a time", Args: "[TYPE]...",
+		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Flags: command.WaitFlags(command.DryRunFlag()), Run: restart,
 		Examples: []string{"paas restart", "paas restart worker -a blog"}}
 }
 
@@ -21,6 +21,9 @@ func restart(ctx context.Context, in *command.Invocation) error {
 	types, err := processTypes(in)
 	if err != nil {
 		return err
+	}
+	if in.Bool("dry-run") {
+		return in.DryRun(ctx, api.PreviewRequest{Restart: &api.Restart{Types: types}})
 	}
 	began := time.Now()
 	if err := in.Client.Restart(ctx, in.App, api.Restart{Types: types}); err != nil {

@@ -25,11 +25,12 @@ func Verb() *command.Verb {
 			"defaults to the whole repository, unless you pass -a. Ctrl-C cancels the deployment until the\n" +
 			"rollout starts; after that, it continues in the background. With --canary, or canary under [deploy]\n" +
 			"in paas.toml, the new release runs alongside the current one for 5 minutes, and is rolled back if it\n" +
-			"has more errors or slower responses.",
+			"has more errors or slower responses. --dry-run builds and tests the image, but does not release it.",
 		Flags: append(command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "`TEXT`: release description"},
 			&cli.StringFlag{Name: "canary",
 				Usage: "`PERCENT`: send this share of requests to the new release first, such as 10%; 0 disables the canary"},
+			command.DryRunFlag(),
 			&cli.BoolFlag{Name: "no-test", Usage: "skip the test step"},
 			&cli.BoolFlag{Name: "fresh", Usage: "pull base images again and build without the cache"}), gitFlags()...),
 		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%",
@@ -58,7 +59,7 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 	d := &Rollout{Invocation: in}
 	send := func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		return in.Client.DeployImage(ctx, in.App,
-			api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh")}, report)
+			api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh"), DryRun: in.Bool("dry-run")}, report)
 	}
 	if repository != nil {
 		send = sendGit(in, repository)
@@ -81,6 +82,9 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 	began := time.Now()
 	if err := in.Follow(ctx, d.Leave, func(ctx context.Context, report func(api.Progress)) error { return d.Run(ctx, report, send) }); err != nil {
 		return err
+	}
+	if d.Result != nil && d.Result.Preview != nil && !in.JSONStream() {
+		return in.PrintPreview(d.Result.Preview)
 	}
 	return in.Report(d.Result, time.Since(began))
 }
@@ -125,7 +129,7 @@ func (d *Rollout) Leave() command.DetachNotice {
 // upload sends the tree while it is read.
 func (d *Rollout) upload(ctx context.Context, tree sourceTree, report func(api.Progress)) (*api.DeployResult, error) {
 	request := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder,
-		Fresh: d.Bool("fresh"), NoTest: d.Bool("no-test")}
+		Fresh: d.Bool("fresh"), NoTest: d.Bool("no-test"), DryRun: d.Bool("dry-run")}
 	if hash, dirty := gitHead(ctx, tree.dir); hash != "" && !dirty {
 		request.Commit = hash
 	}

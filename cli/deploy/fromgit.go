@@ -32,7 +32,7 @@ func gitRequest(in *command.Invocation) (*api.DeployGit, error) {
 	}
 	access, ref, err := source.ReadAccess(in, in.String("git"))
 	return &api.DeployGit{RepositoryAccess: access, Ref: ref, Description: in.String("message"), Canary: in.String("canary"),
-		Fresh: in.Bool("fresh"), NoTest: in.Bool("no-test")}, err
+		Fresh: in.Bool("fresh"), NoTest: in.Bool("no-test"), DryRun: in.Bool("dry-run")}, err
 }
 
 func sendGit(in *command.Invocation, request *api.DeployGit) func(context.Context, func(api.Progress)) (*api.DeployResult, error) {

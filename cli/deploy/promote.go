@@ -20,7 +20,7 @@ func PromoteVerb() *command.Verb {
 			"It requires the developer role in both apps. If the image may contain variables whose values differ in\n" +
 			"TO, such as VITE_API or a build argument, it is refused unless you pass --anyway.\n" +
 			"To end a canary instead, see: paas deployments promote --help",
-		Flags: command.WaitFlags(
+		Flags: command.WaitFlags(command.DryRunFlag(),
 			&cli.StringFlag{Name: "release", Usage: "`VERSION`: the release of FROM; by default the current one"},
 			&cli.StringFlag{Name: "canary",
 				Usage: "`PERCENT`: send this share of requests to the new release first, such as 10%; 0 disables the canary"},
@@ -43,6 +43,9 @@ func promote(ctx context.Context, in *command.Invocation) (err error) {
 		if _, err := cluster.ParsePercent(request.Canary); err != nil {
 			return err
 		}
+	}
+	if in.Bool("dry-run") {
+		return in.DryRun(ctx, api.PreviewRequest{Promote: &request})
 	}
 	d, began := &Rollout{Invocation: in}, time.Now()
 	err = in.Follow(ctx, d.Leave, func(ctx context.Context, report func(api.Progress)) error {

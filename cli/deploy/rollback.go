@@ -2,8 +2,9 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,7 +20,7 @@ func RollbackVerb() *command.Verb {
 	return &command.Verb{Name: "rollback", Group: command.GroupChange,
 		Summary: "roll back code and config to an earlier release", Args: "[VERSION]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true,
-		Flags: append(command.WaitFlags(command.YesFlag()),
+		Flags: append(command.WaitFlags(command.YesFlag(), command.DryRunFlag()),
 			&cli.StringFlag{Name: "confirm", Usage: "`APP`: confirm a rollback that moves the app to another database or volume"},
 			&cli.BoolFlag{Name: "again",
 				Usage: "retry a failed release, for example after fixing a dependency"}), Run: rollback,
@@ -37,14 +38,22 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	if in.Bool("again") {
-		return tryAgain(ctx, in, to)
+	request := api.Rollback{To: to, Again: in.Bool("again")}
+	if request.Again && to == 0 {
+		return cluster.Invalid("version", "--again requires a failed release").
+			WithHint("list releases: paas releases -a " + string(in.App))
+	} else if !request.Again {
+		rel, err := RollbackTarget(ctx, in, to)
+		if err != nil {
+			return err
+		}
+		request.To = rel.Version
+		in.Out.Notef("  to %s  %s  by %s, %s\n", rel.Version, format.OneLine(rel.Description), rel.CreatedBy, display.Ago(rel.CreatedAt))
 	}
-	rel, err := RollbackTarget(ctx, in, to)
-	if err != nil {
-		return err
+	if in.Bool("dry-run") {
+		return in.DryRun(ctx, api.PreviewRequest{Rollback: &request})
 	}
-	request, err := confirmRollback(ctx, in, api.Rollback{To: rel.Version})
+	request, err := confirmRollback(ctx, in, request)
 	if err != nil {
 		return err
 	}
@@ -57,125 +66,29 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	if err := in.Finish(ctx, res); err != nil {
 		return err
 	}
-	if !in.Out.JSON && res.Deployment != "" {
+	if !in.Out.JSON && res.Deployment != "" && !request.Again {
 		in.Out.Notef("  to undo the rollback of code and config: paas rollback\n")
 	}
 	return nil
 }
 
-// confirmRollback prints the changes that a rollback makes, asks for a confirmation, and returns the confirmed request.
+// confirmRollback prints the preview of a rollback, asks for a confirmation, and returns the confirmed request.
 func confirmRollback(ctx context.Context, in *command.Invocation, request api.Rollback) (api.Rollback, error) {
-	app, err := in.Client.App(ctx, in.App)
-	if err != nil {
+	p, err := in.Client.Preview(ctx, in.App, api.PreviewRequest{Rollback: &request})
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Code == "route" {
+		in.Out.Warnf("the server is too old to list the changes")
+		p, err = &api.Preview{}, nil
+	} else if err != nil {
 		return request, err
+	} else {
+		in.Out.Notef("%s\n", strings.Join(command.PreviewLines(p), "\n"))
 	}
-	// A deployment in progress can make the current release a valid target by the time that the rollback has its turn.
-	plan := &api.RollbackPlan{}
-	if app.Release != nil && app.Current == request.To {
-		plan.Release = *app.Release
-	} else if plan, err = in.Client.PlanRollback(ctx, in.App, request); err != nil {
-		return request, err
-	}
-	for _, line := range rollbackLines(app.Release, &plan.Release) {
-		in.Out.Notef("  %s\n", line)
-	}
-	for _, kept := range plan.Kept {
-		in.Out.Notef("  stays   %s, because %s\n", kept.Name, kept.Reason)
-	}
-	for _, mount := range plan.Mounts {
-		in.Out.Notef("  mounts  %s\n", mount)
-	}
-	if request.MoveData = len(plan.Moves) > 0; request.MoveData {
-		err = in.ConfirmName(ctx, string(in.App), api.DescribeMoves(plan.Moves))
+	if request.MoveData = len(p.Moves) > 0; request.MoveData {
+		err = in.ConfirmName(ctx, string(in.App), api.DescribeMoves(p.Moves))
 	} else if !request.Again {
 		err = in.Confirm(ctx, fmt.Sprintf("Return %s to %s? Code and config are rolled back; data is not changed.", in.App, request.To))
 	}
 	return request, err
-}
-
-// rollbackLines describes the changes from release now, which may be nil, to release to. It names config keys but not
-// their secret values.
-func rollbackLines(now, to *cluster.Release) []string {
-	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, format.OneLine(to.Description), to.CreatedBy,
-		display.Ago(to.CreatedAt))}
-	if now == nil {
-		return lines
-	}
-	code := "the image of " + to.Version.String()
-	if to.Commit != "" {
-		code += ", commit " + shortHash(to.Commit)
-	}
-	if now.Image.Digest == to.Image.Digest {
-		code = "unchanged"
-	}
-	lines = append(lines, "code    "+code)
-	for _, d := range cluster.ProcessDifferences(now, to) {
-		lines = append(lines, fmt.Sprintf("%-7s %s", d.Type, format.OneLine(d.String())))
-	}
-	for _, d := range cluster.ConfigDifferences(filesOf(now), filesOf(to)) {
-		if !seeded(now, d.Key) {
-			lines = append(lines, "file    "+describeDifference(d))
-		} else if d.Has { // nothing is deleted from a volume
-			lines = append(lines, "file    "+describeDifference(d)+", unless the app has changed it")
-		}
-	}
-	differ := cluster.ConfigDifferences(now.Config, to.Config)
-	if len(differ) == 0 {
-		return append(lines, "config  unchanged")
-	}
-	head := "config  "
-	for _, d := range differ {
-		lines, head = append(lines, head+describeDifference(d)), "        "
-	}
-	return lines
-}
-
-// seeded reports whether a release writes a file into a volume.
-func seeded(r *cluster.Release, path string) bool {
-	for _, p := range r.Processes {
-		if p.Container != nil && slices.ContainsFunc(p.Container.SeededMounts, func(at string) bool { return cluster.WithinPath(path, at) }) {
-			return true
-		}
-	}
-	return false
-}
-
-func describeDifference(d cluster.ConfigDifference) string {
-	switch {
-	case !d.Has:
-		return "- " + d.Key + " removed"
-	case !d.Had:
-		return "+ " + d.Key + " restored"
-	}
-	return "~ " + d.Key + " reverted"
-}
-
-// filesOf returns the encrypted contents of a release's files, by path.
-func filesOf(r *cluster.Release) map[string]cluster.Secret {
-	files := map[string]cluster.Secret{}
-	for _, f := range r.Files {
-		files[f.Path] = f.Content
-	}
-	return files
-}
-
-// tryAgain starts a release that failed.
-func tryAgain(ctx context.Context, in *command.Invocation, version cluster.ReleaseVersion) error {
-	if version == 0 {
-		return cluster.Invalid("version", "--again requires a failed release").
-			WithHint("list releases: paas releases -a " + string(in.App))
-	}
-	request, err := confirmRollback(ctx, in, api.Rollback{To: version, Again: true})
-	if err != nil {
-		return err
-	}
-	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.Client.Rollback(ctx, in.App, request)
-	})
-	if err != nil {
-		return err
-	}
-	return in.Finish(ctx, res)
 }
 
 // RollbackTarget returns the release to, or without one the newest earlier release that became healthy, which is also

@@ -29,7 +29,8 @@ func LinkVerb() *command.Verb {
 			"except for a group of which they set a variable themselves. JDBC_SOURCE names the variable that\n" +
 			"these are derived from: set it to DATABASE_URL for a Dockerfile, or to off. For .NET, convert\n" +
 			"the URL to Host=OTHER.internal;Database=app;Username=USER;Password=PASSWORD.",
-		Flags: command.WaitFlags(append(command.AppFlags(), &cli.StringFlag{Name: "as", Usage: "`NAME`: environment variable for the URL"},
+		Flags: command.WaitFlags(append(command.AppFlags(), command.DryRunFlag(),
+			&cli.StringFlag{Name: "as", Usage: "`NAME`: environment variable for the URL"},
 			&cli.StringSliceFlag{Name: "databases", Usage: "`NAMES`: additional databases, separated by commas"},
 			&cli.BoolFlag{Name: "replace", Usage: "overwrite variables that are already set"})...),
 		Examples: []string{"paas link blog db", "paas link blog shop", "paas link blog archive --as ARCHIVE_URL",
@@ -84,10 +85,11 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.Client.Link(ctx, in.App, api.CreateLink{To: to, Variable: in.String("as"), Replace: in.Bool("replace"),
-			Databases: in.StringSlice("databases")})
-	})
+	request := api.CreateLink{To: to, Variable: in.String("as"), Replace: in.Bool("replace"), Databases: in.StringSlice("databases")}
+	if in.Bool("dry-run") {
+		return in.DryRun(ctx, api.PreviewRequest{Link: &request})
+	}
+	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) { return in.Client.Link(ctx, in.App, request) })
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 		chromedp.SendKeys(chromedp.CSS(`[name=env]`), "TAXES='on'\nEMPTY="))
 	s.press("Review changes", "5 variables will change")
 	if text := evaluate[string](s, `document.querySelector("main").innerText`); strings.Contains(text, "debug") ||
-		!strings.Contains(text, "one release, v3") {
+		!strings.Contains(text, "This creates v3") {
 		t.Errorf("the preview says:\n%s", text)
 	}
 	s.checkAccessibility("preview")

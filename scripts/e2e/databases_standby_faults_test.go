@@ -269,7 +269,9 @@ func TestFaultMajorUpgrade(t *testing.T) {
 	old := h.password("db-18")
 	within(t, "a new password", w.pause("db-18", func() { h.must(h.home, "services", "rotate", "db-18") }), time.Second)
 	h.fails("authentication failed", "services", "psql", "db-18", "--", "postgresql://app:"+old+"@127.0.0.1/app", "-c", "select")
-	contains(t, "a rollback to before the new password", h.told("rollback", "--yes", "-a", "client"), "config  unchanged")
+	if told := h.told("rollback", "--yes", "-a", "client"); strings.Contains(told, "~ env") {
+		t.Errorf("a rollback to before the new password changes a variable:\n%s", told)
+	}
 	h.must(h.home, "run", "-a", "client", "--", "sh", "-c", `psql "$DATABASE_URL" -c "alter table more add m int"`)
 	h.must(h.home, "services", "backup", "db-18")
 	h.must(h.home, "services", "backup", "db-18", "--verify")

@@ -2,6 +2,7 @@ package apps
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -104,35 +106,44 @@ func unknownKey(app *cluster.App, key string) error {
 	return e.WithHint("list them with: paas config -a " + string(app.Name))
 }
 
-// ChangeConfig implements api.ConfigService.
 func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, in api.ChangeConfig) (*api.DeployResult, error) {
+	if err := checkChange(in); err != nil { // before waiting for the turn
+		return nil, err
+	}
+	return s.deployer.Change(ctx, name, "a config change", Decider{s.Plane}.DecideConfig(ctx, in))
+}
+
+func checkChange(in api.ChangeConfig) error {
 	if len(in.Set)+len(in.Unset) == 0 {
-		return nil, cluster.Invalid("config", "no environment variables to change").WithHint("try: paas config set KEY=VALUE")
+		return cluster.Invalid("config", "no environment variables to change").WithHint("try: paas config set KEY=VALUE")
 	}
-	for key, v := range in.Set {
-		if err := cluster.ValidateConfigKey(key); err != nil {
-			return nil, err
-		}
-		if err := cluster.ValidateConfigValue(key, v.Reveal()); err != nil {
-			return nil, err
-		}
-		if slices.Contains(in.Unset, key) {
-			return nil, cluster.Invalid("config", "%s cannot be both set and unset", key)
+	err := releaseplan.CheckConfig(in)
+	for _, key := range in.Unset {
+		if _, set := in.Set[key]; set && err == nil {
+			return cluster.Invalid("config", "%s cannot be both set and unset", key)
 		}
 	}
-	return s.deployer.Change(ctx, name, "a config change", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
+	return err
+}
+
+// Decider turns requests into commands, for a change and for its preview.
+type Decider struct{ *control.Plane }
+
+// DecideConfig returns the decision for a change of variables.
+func (s Decider) DecideConfig(ctx context.Context, in api.ChangeConfig) deploy.Decision {
+	return func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		cmd, err := s.changes(app, in)
-		if err != nil || len(cmd.Set)+len(cmd.Unset) == 0 {
+		if err = cmp.Or(checkChange(in), err); err != nil || len(cmd.Set)+len(cmd.Unset) == 0 {
 			return nil, err
 		}
 		cmd.By = s.By(ctx)
 		return *cmd, nil
-	})
+	}
 }
 
 // changes keeps of a request what would change something: a value that is there
 // already makes no release.
-func (s *configService) changes(app *cluster.App, in api.ChangeConfig) (*command.ChangeConfig, error) {
+func (s Decider) changes(app *cluster.App, in api.ChangeConfig) (*command.ChangeConfig, error) {
 	cmd := &command.ChangeConfig{App: app.Name}
 	have, err := s.Unseal(app.Key(), app.Config)
 	if err != nil {

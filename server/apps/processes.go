@@ -178,20 +178,27 @@ func (s *processService) Restart(ctx context.Context, name cluster.AppName, in a
 	if err != nil {
 		return err
 	}
-	for _, t := range in.Types {
-		if err := control.CheckProcessType(st, app, t); err != nil {
-			return err
-		}
+	restart, err := Decider{s.Plane}.DecideRestart(ctx, in)(st, app)
+	if err == nil {
+		_, err = s.Store.Propose(ctx, restart)
 	}
-	if app.Current == 0 {
-		return cluster.Conflict("no_release", "app %s has nothing to restart", name).Because("it has no current release").
-			WithHint("deploy it: git push paas main")
-	}
-	if err := restartable(st, app, in.Types); err != nil {
-		return err
-	}
-	_, err = s.Store.Propose(ctx, command.Restart{By: s.By(ctx), App: name, Types: in.Types})
 	return err
+}
+
+// DecideRestart returns the decision for a restart.
+func (s Decider) DecideRestart(ctx context.Context, in api.Restart) deploy.Decision {
+	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		for _, t := range in.Types {
+			if err := control.CheckProcessType(st, app, t); err != nil {
+				return nil, err
+			}
+		}
+		if app.Current == 0 {
+			return nil, cluster.Conflict("no_release", "app %s has nothing to restart", app.Name).Because("it has no current release").
+				WithHint("deploy it: git push paas main")
+		}
+		return command.Restart{By: s.By(ctx), App: app.Name, Types: in.Types}, restartable(st, app, in.Types)
+	}
 }
 
 func (s *processService) Settle(ctx context.Context, app cluster.AppName, types []cluster.ProcessType, send func(api.Progress)) error {

@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
-	"paas/server/deploy"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -87,7 +87,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			"To cache more, run with a current CLI: paas traffic set --cache on")
 	}
 	if early {
-		info.Notes = append(info.Notes, deploy.CacheTooEarly+"run this command again afterwards")
+		info.Notes = append(info.Notes, releaseplan.CacheTooEarly+"run this command again afterwards")
 	}
 	return info, nil
 }

@@ -13,7 +13,6 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
-	"paas/cluster/logline"
 )
 
 // maxLineBytes limits the length of an output line in a progress report.
@@ -102,9 +101,6 @@ func PlainLine(s string) string {
 	}
 	return format.OneLine(s)
 }
-
-// LineWriter splits the output of a command into the lines of a Report.
-type LineWriter = logline.Writer
 
 // ErrorLine formats err as one line for users. It hides the text of internal and unclassified errors.
 func ErrorLine(err error) string {

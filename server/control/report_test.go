@@ -5,6 +5,8 @@ import (
 	"testing"
 	"unicode"
 	"unicode/utf8"
+
+	"paas/cluster/logline"
 )
 
 func TestPlain(t *testing.T) {
@@ -49,7 +51,7 @@ func FuzzPlain(f *testing.F) {
 
 func TestLineWriter(t *testing.T) {
 	var got []string
-	w := LineWriter{Line: func(s string) { got = append(got, s) }}
+	w := logline.Writer{Line: func(s string) { got = append(got, s) }}
 	for _, piece := range []string{"on", "e\ntwo\n\nthr", "ee"} {
 		if n, err := w.Write([]byte(piece)); n != len(piece) || err != nil {
 			t.Fatal(n, err)

@@ -36,11 +36,16 @@ func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send 
 	if in.From != "" {
 		return s.restore(ctx, r, in)
 	}
-	j, err := s.creation(ctx, r, in, nil)
-	if err != nil {
+	return s.createAndReport(ctx, r, in, nil)
+}
+
+// createAndReport is create with a report of the result. A request that is refused before anything is recorded has none.
+func (s *Manager) createAndReport(ctx context.Context, r *control.Report, in api.CreateService, backup *restoration) (*api.DeployResult, error) {
+	res, err := s.create(ctx, r, in, nil, backup)
+	if res == nil {
 		return nil, err
 	}
-	return s.Deploy(ctx, r, j)
+	return s.Finish(ctx, r, in.Name, res, err)
 }
 
 // planOf returns the plan of a service; the zero value if it is gone.
@@ -53,22 +58,34 @@ func planOf(st *cluster.State, name cluster.AppName) services.Plan {
 	return services.Plan{}
 }
 
-// creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
-// Other creations of the name wait until the job's Live or Failed was called.
-func (s *Manager) creation(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
+// create records a new service and starts it. It gets the passwords of twin and the data of backup, which may be nil.
+// Other creations of the name wait until it runs or is removed again.
+func (s *Manager) create(
+	ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App, backup *restoration,
+) (*api.DeployResult, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
-		return deploy.Job{}, err
+		return nil, err
 	}
-	j, err := s.recordService(ctx, r, in, twin)
+	leave = sync.OnceFunc(leave)
+	defer leave()
+	record, l, err := s.describeService(ctx, in, twin)
 	if err != nil {
-		leave()
-		return deploy.Job{}, err
+		return nil, err
 	}
-	live, undo, done := j.Live, j.Failed, sync.OnceFunc(leave)
-	j.Live = func() error { done(); return live() }
-	j.Failed = func() { undo(); done() }
-	return j, nil
+	if _, err = s.Store.Propose(ctx, record); err != nil &&
+		(record.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, record.Service)) {
+		return nil, err
+	}
+	res, err := s.start(ctx, r, in.Name, l, backup)
+	if err != nil {
+		if err := s.undo(ctx, in.Name); err != nil {
+			s.Log.Warn("failed to remove a database that did not start", "app", string(in.Name), "err", err)
+		}
+		return cmp.Or(res, &api.DeployResult{App: in.Name}), err
+	}
+	leave()
+	return res, s.openService(ctx, r, in.Name, standbyOf(in))
 }
 
 // creationTurn waits until no other request creates a service of the name.
@@ -77,53 +94,34 @@ func (s *Manager) creationTurn(ctx context.Context, r *control.Report, name clus
 	return s.creations.Enter(ctx, name, what, func(ahead string) { r.Step("Waiting for %s", ahead) })
 }
 
-// describeService checks a new service, and returns the command that records it and the job that starts it.
+// describeService checks a new service, and returns the command that records it and its first release.
 func (s *Manager) describeService(
 	ctx context.Context, in api.CreateService, twin *cluster.App,
-) (create command.CreateService, j deploy.Job, err error) {
+) (create command.CreateService, l launch, err error) {
 	recipe, err := services.Find(in.Kind)
 	if err != nil {
-		return create, j, err
+		return create, l, err
 	}
 	plan, err := services.FindPlan(in.Plan)
 	if err == nil {
 		plan, err = recipe.WithConnections(plan, in.Connections)
 	}
 	if err != nil {
-		return create, j, err
+		return create, l, err
 	}
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
-		return create, j, err
+		return create, l, err
 	}
-	j = deploy.ServiceJob(in.Name, recipe, create.Service, plan)
-	j.Description = fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)
+	l = launch{recipe: recipe, service: create.Service, plan: plan}
+	l.Description = fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)
 	if create.By = s.By(ctx); twin == nil {
 		create.Login, err = newLogin(s.Deployer.Plane, recipe, "")
 	} else {
 		var config map[string]cluster.Redacted
 		config, err = s.Unseal(twin.Key(), twin.Config)
-		create.Login, j.PeerPassword = twin.Logins[0], config[services.PeerPassword]
+		create.Login, l.peerPassword = twin.Logins[0], config[services.PeerPassword]
 	}
-	return create, j, err
-}
-
-// recordService is creation for the request whose turn it is.
-func (s *Manager) recordService(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
-	create, j, err := s.describeService(ctx, in, twin)
-	if err != nil {
-		return deploy.Job{}, err
-	}
-	if _, err = s.Store.Propose(ctx, create); err != nil &&
-		(create.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, create.Service)) {
-		return deploy.Job{}, err
-	}
-	j.Live = func() error { return s.openService(ctx, r, in.Name, standbyOf(in)) }
-	j.Failed = func() {
-		if err := s.undo(ctx, in.Name); err != nil {
-			s.Log.Warn("failed to remove a database that did not start", "app", string(in.Name), "err", err)
-		}
-	}
-	return j, nil
+	return create, l, err
 }
 
 // openService lets apps log in to a new service that runs, and adds its standby unless that is "".
@@ -172,7 +170,7 @@ func createCommand(
 			return c, err
 		}
 	}
-	if err := deploy.RoomFor(st, in.Name, c.Service, plan); err != nil {
+	if err := RoomFor(st, in.Name, c.Service, plan); err != nil {
 		return c, err
 	}
 	if c.Node == "" && !in.Reuse && (c.Restore || standbyOf(in) != "") {
@@ -185,7 +183,7 @@ func createCommand(
 			_, err = nodeForStandby(st, c.Node, plan, "")
 		}
 	}
-	return c, cmp.Or(err, deploy.RoomOn(st, in.Name, plan, c.Node))
+	return c, cmp.Or(err, roomOn(st, in.Name, plan, c.Node))
 }
 
 // formerExtensions returns the extensions of the last service that used the volume of s, as far as its archive is kept.

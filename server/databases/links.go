@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/releaseplan"
 	"paas/services"
 	"paas/store/command"
 )
@@ -22,13 +23,37 @@ type linkService struct {
 }
 
 func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.CreateLink) (*api.DeployResult, error) {
-	if err := cmp.Or(in.To.Validate(), cluster.ValidateLinkedDatabases(in.Databases)); err != nil {
-		return nil, err
-	}
-	if err := s.Authorize(command.LinkApp{By: s.By(ctx), App: name, To: in.To}); err != nil {
+	if err := s.checkRequest(ctx, name, in); err != nil { // before waiting for the turn
 		return nil, err
 	}
 	return s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		change, err := s.decide(ctx, in)(st, app)
+		if err == nil && change != nil { // a link that is refused must not leave databases behind
+			_, err = releaseplan.Simulate(st, change)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return change, s.addDatabases(ctx, in) // even without a change, because one may have been dropped
+	})
+}
+
+func (s linkService) checkRequest(ctx context.Context, name cluster.AppName, in api.CreateLink) error {
+	return cmp.Or(in.To.Validate(), cluster.ValidateLinkedDatabases(in.Databases),
+		s.Authorize(command.LinkApp{By: s.By(ctx), App: name, To: in.To}))
+}
+
+// DecideLink returns the decision for a link. It creates no additional database.
+func (s *Manager) DecideLink(ctx context.Context, in api.CreateLink) deploy.Decision {
+	return linkService{s.Deployer, s.scripts}.decide(ctx, in)
+}
+
+func (s linkService) decide(ctx context.Context, in api.CreateLink) deploy.Decision {
+	return func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		name := app.Name
+		if err := s.checkRequest(ctx, name, in); err != nil {
+			return nil, err
+		}
 		to, err := st.App(in.To)
 		if err != nil {
 			return nil, err
@@ -50,20 +75,12 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 		}
 		urls[variable] = url
 		change, err := s.linkCommand(app, link, variable, urls, in)
-		if err != nil {
+		if change == nil {
 			return nil, err
-		} else if change == nil {
-			return nil, s.addDatabases(ctx, in) // one may have been dropped
 		}
 		change.By = s.By(ctx)
-		if len(in.Databases) > 0 { // a link that is refused must not leave databases behind
-			_, _, err = command.Apply(st, st.Index()+1, *change)
-			if err = cmp.Or(command.CheckLevel(st, *change), err); err == nil {
-				err = s.addDatabases(ctx, in)
-			}
-		}
-		return *change, err
-	})
+		return *change, nil
+	}
 }
 
 // linkCommand returns the command that sets the variables of urls; nil if the link has set them already.

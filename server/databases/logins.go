@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
-	"paas/server/deploy"
+	"paas/server/releaseplan"
 	"paas/services"
 	"paas/store/command"
 	"paas/wait"
@@ -28,7 +28,7 @@ func serviceURL(
 	c *control.Plane, app *cluster.App, recipe *services.Recipe, host cluster.Hostname, database string,
 ) (cluster.Redacted, error) {
 	password, err := c.Sealer.Open(app.Logins[0].Password, control.LoginPurpose)
-	process := deploy.ProcessesOf(c.Store.State(), app.Name, app.Current)[app.Service.Process()]
+	process := releaseplan.ProcessesOf(c.Store.State(), app.Name, app.Current)[app.Service.Process()]
 	return recipe.URLAt(process,
 		services.Address{Host: host, User: app.Logins[0].User, Password: cluster.Redacted(password), Database: database}), err
 }

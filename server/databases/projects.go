@@ -5,21 +5,16 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/services"
 	"paas/store/command"
 )
 
 // DraftService checks a new service without creating it. It returns the commands that would record and release it, the
 // latter without an image.
 func (s *Manager) DraftService(ctx context.Context, in api.CreateService) (command.CreateService, command.CreateRelease, error) {
-	create, j, err := s.describeService(ctx, in, nil)
-	release := command.CreateRelease{By: create.By, App: in.Name, Description: j.Description}
-	if err != nil {
-		return create, release, err
-	}
-	recipe, err := services.Find(in.Kind)
+	create, l, err := s.describeService(ctx, in, nil)
+	release := command.CreateRelease{By: create.By, App: in.Name, Description: l.Description}
 	if err == nil {
-		release.Processes, release.Rollout = recipe.Release(create.Service, *j.Plan)
+		release.Processes, release.Rollout = l.recipe.Release(l.service, l.plan)
 	}
 	return create, release, err
 }

@@ -54,22 +54,23 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 		return s.beginRestore(ctx, r, in, backup)
 	}
 	// Older servers cannot store a copy, so the request does the work, and undoInterrupted cleans up after it.
-	j, err := s.creation(ctx, r, in, nil)
-	if err != nil {
-		return nil, err
-	}
-	j.Description = backup.description()
-	j.Prepare = func(image cluster.Image) error {
-		v, err := s.Store.State().Volume(in.Name, was.Volume())
-		if err == nil {
-			err = backup.fill(ctx, r, v, image)
-		}
-		if err == nil {
-			_, err = s.Store.Propose(ctx, command.FinishVolume{By: s.By(ctx), App: v.App, Name: v.Name})
-		}
+	return s.createAndReport(ctx, r, in, backup)
+}
+
+// fill writes a backup into the incomplete volume of a new service.
+func (s *Manager) fill(ctx context.Context, session *deploy.Session, backup *restoration, image cluster.Image) error {
+	v, err := s.Store.State().Volume(session.App.Name, session.App.Service.Volume())
+	write := func(target *cluster.Volume) error { return backup.fill(ctx, session.Report, target, image) }
+	switch {
+	case err != nil:
 		return err
+	case v.Copy != nil:
+		return s.archives.writeCopy(ctx, v, backup, write)
 	}
-	return s.Deploy(ctx, r, j)
+	if err = write(v); err == nil {
+		_, err = s.Store.Propose(ctx, command.FinishVolume{By: s.By(ctx), App: v.App, Name: v.Name})
+	}
+	return err
 }
 
 // beginRestore records the new service with the copy that fills it, and follows that.
@@ -82,7 +83,7 @@ func (s *Manager) beginRestore(
 	}
 	leave = sync.OnceFunc(leave)
 	defer leave()
-	create, j, err := s.describeService(ctx, in, nil)
+	create, l, err := s.describeService(ctx, in, nil)
 	if err == nil {
 		err = s.archives.absentNode(s.Store.State(), create.Node, nil)
 	}
@@ -91,7 +92,7 @@ func (s *Manager) beginRestore(
 	}
 	begin := command.BeginCopy{App: in.Name, Service: &create,
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
-			Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.Plan.Name, Standby: standbyOf(in)}}
+			Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: l.plan.Name, Standby: standbyOf(in)}}
 	res, err := s.archives.followCopy(ctx, r, begin, leave)
 	if err == nil {
 		return res, nil
@@ -151,15 +152,9 @@ func (s *Manager) fillAndRelease(
 			plan = source // with its connection limit
 		}
 	}
-	j := deploy.ServiceJob(v.App, recipe, *app.Service, plan)
-	j.Description = restoreDescription(s.Store.State().Archive(v.Copy.Archive), v.Copy.Moment)
-	if backup != nil {
-		j.Description = backup.description()
-		j.Prepare = func(image cluster.Image) error {
-			return s.archives.writeCopy(ctx, v, backup, func(target *cluster.Volume) error { return backup.fill(ctx, r, target, image) })
-		}
-	}
-	return s.RunJob(ctx, r, j)
+	l := launch{recipe: recipe, service: *app.Service, plan: plan}
+	l.Description = restoreDescription(s.Store.State().Archive(v.Copy.Archive), v.Copy.Moment)
+	return s.start(ctx, r, v.App, l, backup)
 }
 
 func (r *restoration) description() string { return restoreDescription(r.record(), r.moment) }

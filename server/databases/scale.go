@@ -8,7 +8,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/deploy"
 	"paas/services"
 	"paas/store/command"
 )
@@ -39,14 +38,15 @@ func (s *Manager) ScaleService(ctx context.Context, name cluster.AppName, in api
 				Because("the installation of %s is unfinished", strings.Join(missing, " and ")).
 				WithHint("finish it first: paas databases upgrade " + string(name))
 		}
-		if err := deploy.RoomFor(st, name, *app.Service, plan); err != nil {
+		if err := RoomFor(st, name, *app.Service, plan); err != nil {
 			return nil, err
 		}
 		next := command.CreateRelease{By: s.By(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
 		if plan.Connections != was.Connections {
 			next.Description += fmt.Sprintf(", %d connections", plan.ConnectionLimit())
 		}
-		err = deploy.AsService(s.Deployer.Plane, &next, app, plan, "")
+		next.Processes, next.Rollout = recipe.Release(*app.Service, plan)
+		next.DefaultConfig, err = s.defaults(app, "")
 		if plan.MemoryBytes < was.MemoryBytes {
 			next.Rollout.MinHealthy = plan.FillTime()
 		}

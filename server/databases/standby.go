@@ -12,7 +12,6 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/services"
 	"paas/services/failover"
 	"paas/store/command"
@@ -176,7 +175,7 @@ func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node clus
 		node = left.Node
 	}
 	if node != "" {
-		return node, deploy.RoomOn(st, app.Name, services.PlanOf(*app.Service, release), node)
+		return node, roomOn(st, app.Name, services.PlanOf(*app.Service, release), node)
 	}
 	v, err := st.Volume(app.Name, app.Service.Volume())
 	if err != nil {

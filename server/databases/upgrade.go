@@ -87,10 +87,11 @@ func (s *Manager) extend(ctx context.Context, r *control.Report, name cluster.Ap
 		return nil, err
 	}
 	service, err := recipe.WithExtensions(*app.Service, names)
-	if err != nil {
+	if err := cmp.Or(err, command.CheckLevel(s.Store.State(), command.AddExtensions{})); err != nil {
 		return nil, err
 	}
-	return s.ExtendService(ctx, r, name, service.Extensions)
+	res, err := s.renew(ctx, r, name, time.Now(), service.Extensions)
+	return s.Finish(ctx, r, name, res, err)
 }
 
 func (s *Manager) moveUpgrade(ctx context.Context, name cluster.AppName, from, to cluster.UpgradePhase) error {
@@ -153,12 +154,7 @@ func (s *Manager) beginUpgrade(
 	defer care.upgrading.Unlock()
 	plan := planOf(s.Store.State(), old)
 	wish.Plan, wish.Connections = plan.Name, plan.Connections
-	j, err := s.creation(ctx, r, wish, app)
-	if err != nil {
-		return "", err
-	}
-	if _, err := s.RunJob(ctx, r, j); err != nil {
-		j.Failed()
+	if _, err := s.create(ctx, r, wish, app, nil); err != nil {
 		return "", err
 	}
 	if _, err := s.Store.Propose(ctx, command.BeginUpgrade{By: s.By(ctx), App: old, New: next}); err != nil {

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
-	"paas/server/deploy"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -147,7 +147,7 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 	}
 	for _, a := range v.Attachments() {
 		if app, err := st.App(v.AppOf(a)); err == nil {
-			if reasons := scheduler.NoRoomFor(st, "", deploy.ProcessesOf(st, app.Name, app.Current)[a.Process], node); reasons != nil {
+			if reasons := scheduler.NoRoomFor(st, "", releaseplan.ProcessesOf(st, app.Name, app.Current)[a.Process], node); reasons != nil {
 				return refused.Because("%s", strings.Join(reasons, "; "))
 			}
 		}

@@ -79,20 +79,6 @@ func VolumeMoves(st *cluster.State, app cluster.AppName, next *cluster.MountSet)
 	return compare(app, volumes(st, app, now), volumes(st, app, next.All))
 }
 
-// NewMounts describes the mounts of next that the app does not have, sorted by path. next may be nil.
-func NewMounts(st *cluster.State, app cluster.AppName, next *cluster.MountSet) (all []string) {
-	if next == nil {
-		return nil
-	}
-	before, after := volumes(st, app, st.MountSetOf(app).All), volumes(st, app, next.All)
-	for _, path := range slices.Sorted(maps.Keys(after)) {
-		if before[path] != after[path] {
-			all = append(all, after[path]+" at "+path)
-		}
-	}
-	return all
-}
-
 func volumes(st *cluster.State, app cluster.AppName, mounts []cluster.ServiceMount) uses {
 	all := uses{}
 	for v := range st.Volumes() {

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"paas/builder"
-	"paas/builder/detect"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/server/control"
 	"paas/server/registries"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -21,38 +22,40 @@ var HashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 // errBuildCancelled ends a build that a user has cancelled.
 var errBuildCancelled = cluster.Errorf(cluster.KindBuildFailed, "build.cancelled", "the build was cancelled")
 
-// build makes the job's image. It always records the end of the build.
-func (d *Deployer) build(
-	ctx context.Context, r *control.Report, j Job, app *cluster.App, dir string,
-) (cluster.BuildID, *builder.Result, error) {
-	out, err := d.startBuild(ctx, j)
+// Build builds or pulls an image, and runs its tests. It adds the app, its registry logins, its architectures and the
+// output to req. It always records the end of the build.
+func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (*builder.Result, error) {
+	d, r := s.d, s.Report
+	req.App, req.Key, req.Archs = s.App.Name, cluster.AppKey(s.App.Identity()), releaseplan.Architectures(d.Store.State(), s.App)
+	out, err := d.startBuild(ctx, req)
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
+	s.Result.Build = out.Build
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	d.track(out.Build, cancel)
 	defer d.untrack(out.Build)
 
 	began := time.Now()
-	result, err := d.buildLogged(ctx, r, j, app, out.Build, dir)
+	result, err := d.buildLogged(ctx, r, req, s.App, out.Build, tests)
 	if err == nil {
 		recordPhases(r, result, time.Since(began))
 	}
 	if ferr := d.finishBuild(ctx, out.Build, result, err); ferr != nil && err == nil {
 		err = ferr
 	}
-	return out.Build, result, err
+	return result, err
 }
 
 // startBuild records a build. It outlives ctx, so that a client that disconnects leaves no unfinished record.
-func (d *Deployer) startBuild(ctx context.Context, j Job) (command.Outcome, error) {
+func (d *Deployer) startBuild(ctx context.Context, req builder.Request) (command.Outcome, error) {
 	if ctx.Err() != nil {
 		return command.Outcome{}, context.Cause(ctx)
 	}
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	return d.Store.Propose(ctx, command.StartBuild{By: d.By(ctx), App: j.App, Commit: j.Commit, Node: d.Self})
+	return d.Store.Propose(ctx, command.StartBuild{By: d.By(ctx), App: req.App, Commit: req.Commit, Node: d.Self})
 }
 
 func recordPhases(r *control.Report, result *builder.Result, total time.Duration) {
@@ -66,30 +69,29 @@ func recordPhases(r *control.Report, result *builder.Result, total time.Duration
 
 // buildLogged runs the builder, and sends its output to the build log and to the client.
 func (d *Deployer) buildLogged(
-	ctx context.Context, r *control.Report, j Job, app *cluster.App, id cluster.BuildID, dir string,
+	ctx context.Context, r *control.Report, req builder.Request, app *cluster.App, id cluster.BuildID, tests Tests,
 ) (*builder.Result, error) {
 	log, err := d.logs.create(BuildLogName(id), "app", string(app.Name), "build", string(id))
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
-	lines := &control.LineWriter{Line: r.Line}
+	lines := &logline.Writer{Line: r.Line}
 	defer lines.Flush()
-	req, err := d.buildRequest(j, app, dir)
-	if err != nil {
+	if req.Logins, err = registries.LoginsFor(d.Plane, d.Store.State(), app.Name); err != nil {
 		return nil, err
 	}
+	req.CheckRegistry = registries.PullCheck(d.Plane, app, req.Logins)
 	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, control.PlainLine(text)) } // a log never fails its build
-	if had := d.existingImage(ctx, j, app); had != nil {
-		say("----->", had.Reason)
-		return had, nil
-	}
 	req.Log = io.MultiWriter(log, lines)
 	req.Step = func(text string) { say("----->", text); r.Step("%s", text) }
 	req.Warn = func(text string) { say(" !    ", text); r.Warn(text) }
 	var result *builder.Result
-	if test := testStep(d.Store.State(), j, app, dir, req.Warn); test != nil {
-		result, err = d.buildAndTest(ctx, req, app, id, test)
+	if tests.Skipped != "" {
+		req.Warn(tests.Skipped)
+	}
+	if tests.TestSettings != nil {
+		result, err = d.buildAndTest(ctx, req, app, id, tests)
 	} else {
 		result, err = d.images.Build(ctx, req)
 	}
@@ -98,50 +100,6 @@ func (d *Deployer) buildLogged(
 		say(" !    ", control.ErrorLine(err))
 	}
 	return result, err
-}
-
-// buildRequest returns the builder's request for a job, without its output.
-func (d *Deployer) buildRequest(j Job, app *cluster.App, dir string) (req builder.Request, err error) {
-	st := d.Store.State()
-	req = builder.Request{App: j.App, Key: cluster.AppKey(app.Identity()), Dir: dir,
-		Image: j.Image, Commit: j.Commit, Keys: map[string]bool{},
-		Renew: j.renew, Before: j.serves, Archs: architectures(st, app), AcceptStale: app.Service != nil, Service: j.Override.Build}
-	if j.Fresh {
-		req.Renew = time.Now()
-	}
-	req.Folder = j.folder(app)
-	for k := range app.Config {
-		req.Keys[k] = true
-	}
-	for k := range j.Override.Config.Set {
-		req.Keys[k] = true
-	}
-	for _, l := range app.Links {
-		req.LinkHosts = append(req.LinkHosts, string(l.Host))
-	}
-	if req.Logins, err = registries.LoginsFor(d.Plane, st, app.Name); err != nil {
-		return req, err
-	}
-	req.CheckRegistry = registries.PullCheck(d.Plane, app, req.Logins)
-	req.Config, err = d.configFor(j, app)
-	return req, err
-}
-
-// folder returns the app's folder in the job's source.
-func (j Job) folder(app *cluster.App) string {
-	if j.appFolder {
-		return ""
-	}
-	return app.Folder
-}
-
-// readSettings returns the settings of a job's source. Invalid settings are empty, and the build reports them.
-func readSettings(j Job, app *cluster.App, dir string) detect.Settings {
-	s, err := builder.ReadSettings(dir, j.folder(app))
-	if err != nil {
-		return detect.Settings{Manifest: &detect.Manifest{}}
-	}
-	return s
 }
 
 // buildError returns the error of a build for the user. If the context has ended, its cause replaces the builder's error.
@@ -159,8 +117,8 @@ func buildError(ctx context.Context, id cluster.BuildID, err error) error {
 	return ErrDeployCancelled.Wrap(err) // the client has disconnected
 }
 
-// cancelled reports whether err comes from a cancellation by a user.
-func cancelled(err error) bool {
+// Cancelled reports whether err comes from a cancellation by a user.
+func Cancelled(err error) bool {
 	var e *cluster.Error
 	return errors.As(err, &e) && (e.Code == errBuildCancelled.Code || e.Code == ErrDeployCancelled.Code)
 }
@@ -171,7 +129,7 @@ func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *
 	switch {
 	case err == nil:
 		cmd.Method, cmd.Reason, cmd.Image, cmd.Bases = result.Method, result.Reason, result.Image, result.Bases
-	case cancelled(err):
+	case Cancelled(err):
 		cmd.State, cmd.Failure = cluster.BuildCancelled, "cancelled"
 	default:
 		cmd.State, cmd.Failure = cluster.BuildFailed, control.ErrorLine(err)

@@ -12,7 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/atomicfile"
 	"paas/cluster"
-	"paas/server/control"
+	"paas/cluster/logline"
 	"paas/server/fleet"
 )
 
@@ -228,7 +228,7 @@ func (b *buildLogs) lastLines(name string) []string {
 		return nil
 	}
 	var lines []string
-	split := control.LineWriter{Line: func(s string) { lines = append(lines, s) }}
+	split := logline.Writer{Line: func(s string) { lines = append(lines, s) }}
 	_, _ = split.Write(data) // cannot fail
 	split.Flush()
 	return fleet.Tail(lines, fleet.CrashLogLines, fleet.CrashLogBytes)

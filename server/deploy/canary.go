@@ -40,22 +40,6 @@ func canaryOf(st *cluster.State, x *cluster.Deployment) *cluster.Canary {
 	return app.Canary
 }
 
-// CanaryRequest returns the canary settings of a deploy. A requested percentage overrides the one in paas.toml.
-func CanaryRequest(asked string, written *cluster.Canary) (*cluster.Canary, error) {
-	if asked == "" {
-		return written, nil
-	}
-	percent, err := cluster.ParsePercent(asked)
-	if err != nil || percent == 0 {
-		return nil, err
-	}
-	c := cluster.Canary{Percent: percent}
-	if written != nil {
-		c.Time = written.Time
-	}
-	return &c, nil
-}
-
 // canaryReportInterval is the interval between progress messages about a canary.
 const canaryReportInterval = 2 * time.Second
 

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"sync"
 
 	"paas/api"
 	"paas/api/mesh"
@@ -25,8 +26,27 @@ type Config struct {
 	LogWriter func(labels []string) *mesh.Lines
 }
 
-// CheckoutFunc fills dir with a commit of an app that was deployed before.
-type CheckoutFunc func(ctx context.Context, app *cluster.App, commit, dir string) error
+// Deployer turns source and images into running releases.
+type Deployer struct {
+	*control.Plane
+	images    Images
+	copies    *imageCopies
+	queue     *Queue
+	logs      *buildLogs
+	spaces    *fleet.Spaces
+	crashLogs *fleet.CrashLogs
+	canaries  *fleet.Canaries
+	unplaced  *fleet.Unplaced
+	routers   func() map[cluster.NodeID]cluster.RouterStatus
+	tmp       string // holds the sources of running builds
+	releaser  *releaser
+	logCopies *logCopier
+	testApp   TestAppFunc
+
+	mu      sync.Mutex
+	running map[cluster.BuildID]context.CancelCauseFunc // guarded by mu
+	sources map[string]bool                             // directories of sources in use; guarded by mu
+}
 
 // New returns a Deployer. It starts nothing.
 func New(p *control.Plane, c Config) *Deployer {
@@ -44,8 +64,8 @@ func New(p *control.Plane, c Config) *Deployer {
 	return d
 }
 
-// Part returns the loops, routes and API services for builds, releases and deployments. Rebuilds use checkout.
-func (d *Deployer) Part(checkout CheckoutFunc) control.Part {
+// Part returns the loops and peer routes. Package pipeline completes the API services that Deployer begins.
+func (d *Deployer) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "release commands", Run: d.releaser.Run}},
 		Always: []control.Loop{
@@ -58,9 +78,7 @@ func (d *Deployer) Part(checkout CheckoutFunc) control.Part {
 			control.ServerRoute("GET /logs/{name}", d.logCopies.serveLog),
 		},
 		API: func(s *api.Services) {
-			s.Deploys, s.Builds = d, &buildService{d, d.logCopies, checkout}
 			s.BuildLists = &buildListService{Plane: d.Plane}
-			s.Releases = &releaseService{d.Plane, d, d.logCopies}
 		},
 	}
 }

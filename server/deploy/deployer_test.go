@@ -110,48 +110,6 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 	}
 }
 
-// Releases of earlier versions do not record their source.
-func TestSourceOfReleasesOfEarlierVersions(t *testing.T) {
-	const commit = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
-	st := (&cluster.Snapshot{
-		Apps: []cluster.App{{Name: "blog"}},
-		Releases: []cluster.Release{{App: "blog", Version: 1, Build: "b-1", Commit: commit},
-			{App: "blog", Version: 2, Build: "b-1", Commit: commit},
-			{App: "blog", Version: 3, Build: "b-2", Commit: commit}, {App: "blog", Version: 4, Build: "b-3"}, {App: "blog",
-				Version: 5, Build: "b-4"}},
-		Builds: []cluster.Build{{ID: "b-1", App: "blog", Method: "go", Reason: "go.mod"},
-			{ID: "b-2", App: "blog", Method: "go", Reason: "go.mod"},
-			{ID: "b-3", App: "blog", Method: "image", Reason: "nginx:1"}, {ID: "b-4", App: "blog", Method: "image",
-				Reason: "paas.toml names nginx:1"}},
-		Deployments: []cluster.Deployment{{ID: "d-1", App: "blog", Release: 1,
-			Push: &cluster.RefMove{Name: "refs/heads/main", New: commit}}, {ID: "d-2", App: "blog", Release: 2}},
-	}).State()
-	for version, want := range map[cluster.ReleaseVersion]struct {
-		pushed   bool
-		prebuilt string
-	}{1: {true, ""}, 2: {true, ""}, 3: {false, ""}, 4: {false, "nginx:1"}, 5: {false, ""}} {
-		rel, err := st.Release("blog", version)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if pushed, prebuilt := keptSource(st, rel); pushed != want.pushed || prebuilt != want.prebuilt {
-			t.Errorf("%s: pushed %t, image %q", version, pushed, prebuilt)
-		}
-	}
-}
-
-func TestCacheOptInWaitsForOlderServers(t *testing.T) {
-	asked := map[cluster.ProcessType]cluster.Process{cluster.ProcessWeb: {Traffic: &cluster.TrafficRules{Cached: true, Sticky: true}}}
-	for level, stored := range map[int]bool{cluster.LevelRecovery - 1: false, cluster.LevelRecovery: true} {
-		warned := false
-		st := (&cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: level}}).State()
-		got := storableTraffic(st, control.NewReport(func(api.Progress) { warned = true }), asked)[cluster.ProcessWeb].Traffic
-		if got.Cached != stored || !got.Sticky || warned == stored {
-			t.Errorf("level %d: %+v, warned %v", level, got, warned)
-		}
-	}
-}
-
 func TestWrongPortHint(t *testing.T) {
 	f := &cluster.Failure{Code: "rollout.unhealthy",
 		Message: "web.1 on vm " + cluster.NotListening(8080, time.Minute, []string{"localhost:8080"})}
@@ -178,7 +136,8 @@ func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 			<-p.Store.Changed(began)
 			hangUp()
 		}()
-		_, _, err := d.build(ctx, control.NewReport(func(api.Progress) {}), Job{App: "blog", Image: "blog:1"}, app, "")
+		s := &Session{App: app, Report: control.NewReport(nil), Result: &api.DeployResult{}, d: d}
+		_, err := s.Build(ctx, builder.Request{Image: "blog:1"}, Tests{})
 		hangUp()
 		_ = err // the build may have finished first
 	}
@@ -186,25 +145,5 @@ func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 		if !b.State.Ended() {
 			t.Errorf("build %s is %s", b.ID, b.State)
 		}
-	}
-}
-
-func TestWishOf(t *testing.T) {
-	written := &cluster.Canary{Percent: 10, Time: 60e9}
-	for _, c := range []struct {
-		asked   string
-		written *cluster.Canary
-		want    *cluster.Canary
-	}{
-		{"", nil, nil}, {"", written, written}, {"0", written, nil}, {"25%", written,
-			&cluster.Canary{Percent: 25, Time: 60e9}}, {"25", nil, &cluster.Canary{Percent: 25}},
-	} {
-		got, err := CanaryRequest(c.asked, c.written)
-		if err != nil || (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
-			t.Errorf("%q with %+v: %+v, %v; want %+v", c.asked, c.written, got, err, c.want)
-		}
-	}
-	if _, err := CanaryRequest("all", nil); cluster.KindOf(err) != cluster.KindInvalid {
-		t.Errorf("all: %v", err)
 	}
 }

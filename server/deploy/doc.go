@@ -1,6 +1,11 @@
-// Package deploy turns sources and images into releases, and follows their rollout.
+// Package deploy builds images, commits releases and follows their rollouts.
 //
-//	queue → build → tests → replicate the image → release command → rollout
+// A caller begins a Session, which holds the app's turn, and passes values through three stages:
 //
-// One change of an app runs at a time. The package also keeps build logs and replicates them between servers.
+//  1. Source: it makes a releaseplan.Artifact, usually with Session.Build, and replicates its images.
+//  2. Plan: releaseplan.PlanRelease turns the artifact into a command and a preview.
+//  3. Commit and watch: Session.Release proposes the command, and follows the release command and the rollout.
+//
+// The caller runs its own steps between the stages, so this package treats all apps alike. Package pipeline is the
+// caller for the code of apps. This package also keeps build logs and replicates them between servers.
 package deploy

@@ -32,3 +32,8 @@ type ImageStore interface {
 	// Contents returns the handler that serves images to other nodes.
 	Contents() http.Handler
 }
+
+// EnsureImage copies an image to this server. It returns KindNotFound if no server has it.
+func (d *Deployer) EnsureImage(ctx context.Context, image cluster.Image) error {
+	return d.images.Ensure(ctx, image)
+}

@@ -7,6 +7,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/identity"
 	"paas/server/control"
 	"paas/wait"
@@ -92,4 +93,25 @@ func (r *releaser) request(x oneOff) (in *mesh.RunRequest, node cluster.NodeID, 
 	}
 	a.ID, a.Image = cluster.AllocationID(string(x.typ)+"-"+identity.NewID()), image
 	return &mesh.RunRequest{App: x.release.App, Command: x.process.Command, Assignment: a}, node, end, nil
+}
+
+// RunChecked runs a command of a release once, with the time limit of a release command, and reports its output. If it
+// does not succeed, the error is failed with a reason and the last lines.
+func (s *Session) RunChecked(ctx context.Context, rel *cluster.Release, t cluster.ProcessType, p cluster.Process, failed *cluster.Error) error {
+	const kept = 20
+	var last []string
+	lines := &logline.Writer{Line: func(line string) {
+		s.Report.Line(line)
+		last = append(last[max(0, len(last)+1-kept):], line)
+	}}
+	ctx, cancel := context.WithTimeout(ctx, releaseTime)
+	defer cancel()
+	code, err := s.d.releaser.runOnce(ctx, rel, t, p, lines)
+	lines.Flush()
+	if err != nil {
+		return failed.Because("%s", control.ErrorLine(err)).Wrap(err)
+	} else if code != 0 {
+		return &loggedError{failed.Because("it exited with code %d", code), last}
+	}
+	return nil
 }

@@ -10,8 +10,10 @@ import (
 	"paas/builder/plain"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/logline"
 	"paas/server/control"
 	"paas/server/fleet"
+	"paas/server/releaseplan"
 )
 
 // watcher tells one caller how one deployment goes: it compares each state with
@@ -34,7 +36,7 @@ type watcher struct {
 	again                 <-chan time.Time
 
 	output *logReader // of the release command; nil if there is none
-	lines  control.LineWriter
+	lines  logline.Writer
 	grown  <-chan struct{}
 }
 
@@ -73,7 +75,7 @@ func (d *Deployer) LiveText(name cluster.AppName, v cluster.ReleaseVersion) stri
 // the evidence.
 func (d *Deployer) Watch(ctx context.Context, r *control.Report, app cluster.AppName, id cluster.DeploymentID) error {
 	w := &watcher{Deployer: d, r: r, app: app, id: id, told: map[cluster.AllocationID]api.InstanceNews{},
-		lines: control.LineWriter{Line: r.Line}}
+		lines: logline.Writer{Line: r.Line}}
 	defer w.close()
 	for {
 		st := d.Store.State()
@@ -212,7 +214,7 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 			text = fmt.Sprintf("no room for a second replica: stopping %s first; it is down until the new one is "+
 				"healthy", a.Instance())
 		}
-		if ProcessesOf(st, x.App, x.Release)[a.Type].StopFirst || ProcessesOf(st, x.App, a.Release)[a.Type].StopFirst {
+		if releaseplan.ProcessesOf(st, x.App, x.Release)[a.Type].StopFirst || releaseplan.ProcessesOf(st, x.App, a.Release)[a.Type].StopFirst {
 			w.r.Line(fmt.Sprintf("stopping %s before its successor starts", a.Instance()))
 		} else {
 			w.r.Warn(text)

@@ -182,20 +182,3 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 	}
 	return f
 }
-
-// storableTraffic returns processes without an opt-in to the cache while older servers could not read it.
-func storableTraffic(st *cluster.State, r *control.Report, all map[cluster.ProcessType]cluster.Process) map[cluster.ProcessType]cluster.Process {
-	web := all[cluster.ProcessWeb]
-	if web.Traffic == nil || !web.Traffic.Cached || st.Settings().FeatureLevel >= cluster.LevelRecovery {
-		return all
-	}
-	r.Warn(CacheTooEarly + "deploy again afterwards")
-	rules := *web.Traffic
-	rules.Cached = false
-	web.Traffic, all = &rules, cluster.CloneConfig(all)
-	all[cluster.ProcessWeb] = web
-	return all
-}
-
-// CacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
-const CacheTooEarly = "the cache keeps its default setting until all servers are upgraded: "

@@ -6,21 +6,13 @@ import (
 	"slices"
 
 	"paas/cluster"
-	"paas/server/control"
 )
 
 // releasesShown is the default length of a list of releases.
 const releasesShown = 15
 
-// releaseService lists releases and rolls back.
-type releaseService struct {
-	*control.Plane
-	deployer *Deployer
-	copies   *logCopier
-}
-
-func (s *releaseService) Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
-	st, _, err := s.FindApp(ctx, app)
+func (d *Deployer) Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
+	st, _, err := d.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -35,16 +27,16 @@ func (s *releaseService) Releases(ctx context.Context, app cluster.AppName, limi
 	return out[:min(limit, len(out))], nil
 }
 
-func (s *releaseService) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
-	st, _, err := s.FindApp(ctx, app)
+func (d *Deployer) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
+	st, _, err := d.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
 	return st.Release(app, v)
 }
 
-func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
-	st, _, err := s.FindApp(ctx, app)
+func (d *Deployer) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
+	st, _, err := d.FindApp(ctx, app)
 	if err != nil {
 		return err
 	}
@@ -54,14 +46,14 @@ func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName,
 	}
 	name := releaseLogName(x.ID)
 	if x.State != cluster.DeploymentReleasing { // a running command writes its log on this server
-		if err := s.copies.need(ctx, endedLog{name: name}, "the release command of "+v.String()); err != nil {
+		if err := d.logCopies.need(ctx, endedLog{name: name}, "the release command of "+v.String()); err != nil {
 			return err
 		}
 	}
-	return s.deployer.logs.follow(ctx, name, w, func() (bool, <-chan struct{}) {
-		st := s.Store.State()
+	return d.logs.follow(ctx, name, w, func() (bool, <-chan struct{}) {
+		st := d.Store.State()
 		x, err := st.Deployment(x.ID)
-		return err != nil || x.State != cluster.DeploymentReleasing, s.Store.Changed(st.Index())
+		return err != nil || x.State != cluster.DeploymentReleasing, d.Store.Changed(st.Index())
 	})
 }
 

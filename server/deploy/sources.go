@@ -10,20 +10,18 @@ import (
 	"paas/server/control"
 )
 
-// receive unpacks the job's source into a new directory, and returns it; "" for an image.
-func (d *Deployer) receive(ctx context.Context, r *control.Report, j Job) (dir string, err error) {
-	if j.Unpack == nil {
-		return "", nil
+// A Tree writes the files of a source into an empty directory.
+type Tree func(ctx context.Context, dir string) error
+
+// Receive unpacks a tree into a new directory, or returns "" for nil. The caller must call discard, even after an error.
+func (s *Session) Receive(ctx context.Context, tree Tree) (dir string, discard func(), err error) {
+	if tree != nil {
+		defer s.Report.Timed("receive")()
+		if dir, err = s.d.sourceDir(); err == nil {
+			err = tree(ctx, dir)
+		}
 	}
-	defer r.Timed("receive")()
-	if dir, err = d.sourceDir(); err != nil {
-		return "", err
-	}
-	if err := j.Unpack(ctx, dir); err != nil {
-		d.discard(dir)
-		return "", err
-	}
-	return dir, nil
+	return dir, func() { s.d.discard(dir) }, err
 }
 
 // CheckRoom refuses builds while a disk of this host is full.

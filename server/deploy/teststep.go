@@ -14,8 +14,8 @@ import (
 	"paas/builder"
 	"paas/builder/detect"
 	"paas/builder/plain"
-	"paas/builder/schema"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/scheduler"
 	"paas/server/control"
 )
@@ -27,39 +27,18 @@ const CodeTestsFailed = "build.tests_failed"
 // is detect.TestSettings.Services. The store destroys the app when the build ends.
 type TestAppFunc func(ctx context.Context, parent *cluster.App, build cluster.BuildID, services []string) (*cluster.App, error)
 
-// testStep returns the tests that a job has to run, or nil.
-func testStep(st *cluster.State, j Job, app *cluster.App, dir string, warn func(string)) *detect.TestSettings {
-	if dir == "" || app.Service != nil {
-		return nil
-	}
-	settings := readSettings(j, app, dir)
-	test := settings.Test()
-	switch {
-	case test == nil:
-	case j.NoTest:
-		warn("the tests are skipped")
-		return nil
-	case settings.Manifest.Test == nil && st.Settings().FeatureLevel < cluster.LevelDelivery: // older versions deploy it
-		warn("the tests of app.json are skipped until all servers are upgraded")
-		return nil
-	}
-	return test
-}
-
-// limitReviewTests gives the tests of an untrusted review app no more memory than the default or its parent's web process.
-func limitReviewTests(st *cluster.State, app *cluster.App, p *cluster.Process) {
-	limit := int64(schema.DefaultTestBytes)
-	if root := st.RootOf(app); root != nil {
-		if current, err := st.Release(root.Name, root.Current); err == nil {
-			limit = max(limit, current.Processes[cluster.ProcessWeb].MemoryBytes)
-		}
-	}
-	p.MemoryBytes = min(p.MemoryBytes, limit)
+// Tests is the test step of a build. The zero value runs none.
+type Tests struct {
+	*detect.TestSettings
+	// MaxMemoryBytes limits what the settings may ask for; 0 means no limit.
+	MaxMemoryBytes int64
+	// Skipped is a warning that the source has tests which do not run.
+	Skipped string
 }
 
 // buildAndTest builds the image and runs the tests. Their databases start during the build.
 func (d *Deployer) buildAndTest(
-	ctx context.Context, req builder.Request, app *cluster.App, id cluster.BuildID, test *detect.TestSettings,
+	ctx context.Context, req builder.Request, app *cluster.App, id cluster.BuildID, test Tests,
 ) (made *builder.Result, err error) {
 	here := d.onThisNode()
 	_, noRoom := scheduler.PickNode(d.Store.State(), cluster.Process{MemoryBytes: cluster.DefaultMemoryBytes, Constraints: here}, "")
@@ -80,8 +59,8 @@ func (d *Deployer) buildAndTest(
 	if err := g.Wait(); err != nil || made.Test == nil {
 		return made, err
 	}
-	if app.IsReview() && !app.Child.Trusted {
-		limitReviewTests(d.Store.State(), app, &made.Test.Process)
+	if test.MaxMemoryBytes > 0 {
+		made.Test.Process.MemoryBytes = min(made.Test.Process.MemoryBytes, test.MaxMemoryBytes)
 	}
 	req.Step("Running tests: " + test.Command)
 	for _, l := range testApp.Links {
@@ -115,7 +94,7 @@ func (d *Deployer) runTests(
 	maps.Copy(config, app.Config)
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	lines := &control.LineWriter{Line: func(line string) {
+	lines := &logline.Writer{Line: func(line string) {
 		_, _ = io.WriteString(req.Log, "       "+test.Masker.Replace(line)+"\n")
 	}}
 	rel := &cluster.Release{App: app.Name, Image: test.Image, Commit: req.Commit, Config: config}

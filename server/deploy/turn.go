@@ -39,10 +39,12 @@ func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppN
 	}
 }
 
-// Change waits for the app's turn, calls decide with the app's newest record, and proposes the resulting command. A nil
-// command changes nothing.
+// A Decision returns the command that changes an app, or nil if there is nothing to change.
+type Decision = func(*cluster.State, *cluster.App) (command.Command, error)
+
+// Change waits for the app's turn, calls decide with the app's newest record, and proposes the resulting command.
 func (d *Deployer) Change(
-	ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error),
+	ctx context.Context, name cluster.AppName, what string, decide Decision,
 ) (*api.DeployResult, error) {
 	if _, _, err := d.FindApp(ctx, name); err != nil {
 		return nil, err

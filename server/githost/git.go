@@ -17,8 +17,8 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/git"
+	"paas/server/pipeline"
 )
 
 const (
@@ -36,7 +36,7 @@ const (
 type Host struct {
 	*control.Plane
 	repos    *git.Repositories
-	deployer *deploy.Deployer
+	deployer pipeline.Pipeline
 	copies   *copier
 	tmp      string
 	hooks    *hookServer

@@ -9,6 +9,7 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git"
+	"paas/server/pipeline"
 )
 
 // Config configures a Host.
@@ -30,7 +31,7 @@ func New(p *control.Plane, c Config) (*Host, error) {
 		return nil, err
 	}
 	g := &Host{
-		Plane: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
+		Plane: p, deployer: pipeline.Pipeline{Deployer: c.Deployer}, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
 		written: map[string]time.Time{},
 		repos:   git.New(c.Dir, c.HookDir, p.Log),
 	}

@@ -16,6 +16,8 @@ import (
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/pipeline"
+	"paas/server/releaseplan"
 )
 
 // push is one git push under way: what its request was authorised for.
@@ -197,35 +199,49 @@ func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(ap
 	if v.deploy == nil {
 		return nil
 	}
-	move := v.deploy.move()
-	_, err = g.deployer.Deploy(ctx, control.NewReport(tell), deploy.Job{App: p.app, Commit: v.deploy.New, Kept: true, Push: &move, Hold: p.hold,
-		Description: v.options.message, Canary: v.options.canary, NoTest: v.options.noTest,
-		CommitInfo: g.repos.Describe(ctx, p.repo, v.deploy.New, env),
-		Keep: func() error {
-			if err := g.keepPush(ctx, app, p.repo, in); err != nil {
-				return err
-			}
-			if !p.keep() {
-				return deploy.ErrDeployCancelled
-			}
-			return nil
-		},
-		Unpack: func(ctx context.Context, dir string) error {
-			if err := g.unmoved(p, v.deploy); err != nil {
-				return err
-			}
-			if err := g.rehearse(ctx, p.repo, env, in.Updates); err != nil {
-				return err
-			}
-			if err := g.refuseSubmodules(ctx, app, p.repo, v.deploy.New, env); err != nil {
-				return err
-			}
-			if err := g.unpackCommit(ctx, p.repo, v.deploy.New, env, dir); err != nil {
-				return err
-			}
-			return g.resolvePointers(ctx, app, p.repo, dir)
-		}})
-	return err // deploy has told it
+	r := control.NewReport(tell)
+	res, err := g.deploy(ctx, r, p, in, v, env)
+	_, err = g.deployer.Finish(ctx, r, p.app, res, err)
+	return err
+}
+
+// deploy builds the pushed commit, stores the push, and releases it. The app's turn lasts until git has moved the branch.
+func (g *Host) deploy(ctx context.Context, r *control.Report, p *push, in hookRequest, v verdict, env []string) (*api.DeployResult, error) {
+	s, err := g.deployer.Begin(ctx, r, p.app)
+	if err != nil {
+		return nil, err
+	}
+	p.hold(s.End)
+	app := s.App
+	src := pipeline.Source{Commit: v.deploy.New, CommitInfo: g.repos.Describe(ctx, p.repo, v.deploy.New, env), Stored: true,
+		NoTest: v.options.noTest}
+	src.Tree = func(ctx context.Context, dir string) error {
+		if err := g.unmoved(p, v.deploy); err != nil {
+			return err
+		}
+		if err := g.rehearse(ctx, p.repo, env, in.Updates); err != nil {
+			return err
+		}
+		if err := g.refuseSubmodules(ctx, app, p.repo, v.deploy.New, env); err != nil {
+			return err
+		}
+		if err := g.unpackCommit(ctx, p.repo, v.deploy.New, env, dir); err != nil {
+			return err
+		}
+		return g.resolvePointers(ctx, app, p.repo, dir)
+	}
+	o := releaseplan.Overrides{Description: v.options.message, Canary: v.options.canary, Push: new(v.deploy.move())}
+	a, err := g.deployer.BuildArtifact(ctx, s, src, o)
+	if err == nil {
+		err = g.keepPush(ctx, app, p.repo, in)
+	}
+	switch {
+	case err != nil:
+		return s.Result, err
+	case !p.keep():
+		return s.Result, deploy.ErrDeployCancelled
+	}
+	return s.Result, g.deployer.RollOut(ctx, s, a, o)
 }
 
 // unmoved refuses a push whose branch moved while it waited for its turn: git

@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/releaseplan"
 )
 
 // refUpdate is one line of the pre-receive hook's input.
@@ -178,10 +179,10 @@ func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cl
 		var err error
 		switch key {
 		case "message":
-			w.message, err = control.PlainLine(value), deploy.CheckDescription(value)
+			w.message, err = control.PlainLine(value), releaseplan.CheckDescription(value)
 		case "canary":
 			w.canary = value
-			_, err = deploy.CanaryRequest(value, nil)
+			_, err = releaseplan.CanaryRequest(value, nil)
 		case "no-test":
 			if w.noTest = true; option != key {
 				err = cluster.Invalid("push_option", "push option no-test takes no value").WithHint("use: git push -o no-test paas main")

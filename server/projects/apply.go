@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"paas/api"
-	"paas/builder/source"
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/pipeline"
 	"paas/store/command"
 )
 
@@ -88,18 +88,17 @@ func (p *pass) release(ctx context.Context, s *service, in api.ApplyService) (*a
 		}
 		return res, d.Watch(ctx, p.report, name, res.Deployment)
 	}
-	j := deploy.Job{App: name, Image: s.Image, Description: s.description(), NoTest: true, Override: u.Override}
+	u.Description = s.description()
+	src := pipeline.Source{Image: s.Image, Options: u.build, AppFolder: true, NoTest: true, Renew: pipeline.Renewal(in.Pull)}
 	if s.Build != nil {
 		if in.Source == nil {
 			return nil, cluster.Conflict("plan_stale", "%s must be built, but the request has no source", name).
 				WithHint("review the new plan: paas plan")
 		}
-		j.Unpack = func(ctx context.Context, dir string) error {
-			return source.Unpack(ctx, in.Source, dir, source.Limits{})
-		}
+		src.Tree = pipeline.Archive(in.Source)
 	}
 	defer func() { p.by = p.By(ctx) }() // the build took time
-	return d.RunJob(ctx, p.report, j)
+	return pipeline.Pipeline{Deployer: d}.Run(ctx, p.report, pipeline.Request{App: name, Source: src, Overrides: u.Overrides})
 }
 
 // runIsDue reports whether a service that runs once has not yet succeeded with its current release.

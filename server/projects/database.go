@@ -10,7 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/deploy"
+	"paas/server/databases"
 	"paas/services"
 )
 
@@ -155,7 +155,7 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 	}
 	s.record(change, "plan", "%s → %s", was.Name, plan.Name)
 	if s.plan.Restart, s.plan.Downtime = true, app.Pair == nil; p.report == nil {
-		return deploy.RoomFor(p.st, app.Name, *app.Service, plan)
+		return databases.RoomFor(p.st, app.Name, *app.Service, plan)
 	}
 	res, err := p.config.Databases.ScaleService(ctx, app.Name, api.ScaleService{Plan: plan.Name})
 	if err != nil || res.Deployment == "" {

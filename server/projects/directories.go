@@ -8,7 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/server/deploy"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -102,28 +102,27 @@ func (p *pass) noteRemovedSeeds(s *service, m api.ServiceMount) {
 func (p *pass) mountImageVolumes(s *service, u *update) error {
 	app, t := p.app(s), s.processType()
 	if !u.newImage && !u.changed {
-		for _, at := range u.Unmounted(p.st, app.Name, deploy.UnsavedPaths(p.st, app)) {
-			p.note(s, "volumes", deploy.SaveAdvice(at), "the image's VOLUME %s has no volume, so a restart deletes its files", at)
+		for _, at := range u.Unmounted(p.st, app.Name, releaseplan.UnsavedPaths(p.st, app)) {
+			p.note(s, "volumes", releaseplan.SaveAdvice(at), "the image's VOLUME %s has no volume, so a restart deletes its files", at)
 		}
 		return nil
 	}
 	declared := cmp.Or(u.release.Origin, &cluster.Origin{}).Volumes
 	unknown := api.PlanNote{Key: "image", Text: "each VOLUME that a new image declares becomes a volume, unless the file mounts its path"}
 	if u.newImage { // it probably declares the same paths, and replacing a volume there needs a confirmation
-		declared = slices.DeleteFunc(slices.Clone(declared), func(at string) bool { return !deploy.Replaces(p.st, app.Name, at) })
+		declared = slices.DeleteFunc(slices.Clone(declared), func(at string) bool { return !releaseplan.Replaces(p.st, app.Name, at) })
 		if !slices.Contains(p.notes, unknown) {
 			p.notes = append(p.notes, unknown)
 		}
 	}
 	u.MaxReplicas = max(s.Replicas[t], s.Autoscale[t].Max)
-	all, err := u.ImageVolumes(p.st, p.by, app, declared)
+	all, err := u.ImageVolumes(p.st, app, declared)
 	if err != nil {
 		return err
 	}
 	for _, v := range all {
 		s.record(add, "volume", "%s at the image's VOLUME %s%s", v.Name, v.Path, p.describe(s, mount{app.Name, v.Name, t, v.Path}))
 		err := u.Mount(p.st, app.Name, v, func(c command.CreateVolume) (*cluster.State, error) {
-			c.By = p.by
 			err := p.do(c)
 			return p.st, err
 		})

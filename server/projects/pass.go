@@ -12,6 +12,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -129,10 +130,7 @@ func declaresService(d *cluster.Declaration) bool {
 // do proposes a command, or in a plan applies it to the private state.
 func (p *pass) do(c command.Command) (err error) {
 	if p.report == nil {
-		if err := command.Authorize(p.st, c); err != nil {
-			return err
-		}
-		p.st, _, err = command.Apply(p.st, p.st.Index()+1, c)
+		p.st, err = releaseplan.Simulate(p.st, c)
 		return err
 	}
 	err = p.propose(c)
@@ -213,9 +211,9 @@ func (p *pass) current(s *service) *cluster.Release {
 
 // The operations of api.PlanChange.
 const (
-	add    = "add"
-	change = "change"
-	remove = "remove"
+	add    = api.OpAdd
+	change = api.OpChange
+	remove = api.OpRemove
 )
 
 func (s *service) record(op, subject, format string, args ...any) {
@@ -247,14 +245,7 @@ func (p *pass) settleDeployments() {
 }
 
 // serve ends the app's deployment in the private state of a plan, as if it had succeeded.
-func (p *pass) serve(s *service) {
-	x := p.st.ActiveDeployment(s.plan.App)
-	if x == nil {
-		return
-	}
-	done := cluster.Plan{Index: p.st.Index(), Deployments: []cluster.DeploymentUpdate{{ID: x.ID, State: cluster.DeploymentSucceeded}}}
-	_ = p.do(command.ApplyPlan{By: p.by, Plan: done}) // an update that does not apply is skipped, not refused
-}
+func (p *pass) serve(s *service) { p.st = releaseplan.Settled(p.st, s.plan.App) }
 
 // sorted returns the distinct elements of lists in order, or nil.
 func sorted[T cmp.Ordered](lists ...[]T) []T {

@@ -11,13 +11,15 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/cluster"
-	"paas/server/deploy"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
 // update is the difference between a service and its current release.
 type update struct {
-	deploy.Override
+	releaseplan.Overrides
+	// build has the options of a build, or is nil.
+	build *builder.Service
 	// newImage is set if an image must be pulled or built, and changed if anything else differs.
 	newImage, changed bool
 	// release has the update with the current image.
@@ -41,35 +43,26 @@ func (p *pass) planRelease(s *service) error {
 	}
 	if u.newImage || u.changed {
 		s.plan.Pending, s.plan.NeedsSource = true, s.plan.NeedsSource || u.newImage && s.Build != nil
-		if err := cmp.Or(command.CheckLevel(p.st, p.commandFor(s, u)), p.do(p.commandFor(s, u))); err != nil {
+		before := p.st
+		if err := p.do(p.commandFor(s, u)); err != nil {
 			return err
 		}
 		p.serve(s)
 		if current != nil && !s.isJob() {
-			s.plan.Restart, s.plan.Downtime = true, s.plan.Downtime || stopsFirst(p.st, p.current(s))
+			s.plan.Restart, s.plan.Downtime = true, s.plan.Downtime || releaseplan.Describe(before, p.st, s.plan.App).Downtime != ""
 		}
 	}
 	if p.runIsDue(s) {
 		s.plan.Pending = true
 		s.record(add, "run", "once, until it exits")
 	}
-	if _, public := deploy.ProcessesOf(p.st, s.plan.App, p.app(s).Current)[cluster.ProcessWeb]; public {
+	if _, public := releaseplan.ProcessesOf(p.st, s.plan.App, p.app(s).Current)[cluster.ProcessWeb]; public {
 		s.plan.URL = p.AppURL(p.st, s.plan.App)
 		if _, was := cmp.Or(current, &cluster.Release{}).Processes[cluster.ProcessWeb]; !was {
 			s.plan.Public = slices.Insert(s.plan.Public, 0, s.plan.URL)
 		}
 	}
 	return p.finish(s)
-}
-
-// stopsFirst reports whether a release replaces a replica only after it has stopped.
-func stopsFirst(st *cluster.State, r *cluster.Release) bool {
-	for t, process := range r.Processes {
-		if process.Job == nil && (process.StopFirst || len(st.AttachedTo(r.App, t)) > 0) {
-			return true
-		}
-	}
-	return false
 }
 
 // commandFor returns the command that makes an update without a build.
@@ -98,7 +91,7 @@ func (s *service) description() string {
 // compare finds the update of a service, and records its changes.
 func (p *pass) compare(s *service) (*update, error) {
 	app, current := p.app(s), p.current(s)
-	u := &update{Override: deploy.Override{Declaration: s.Declaration}}
+	u := &update{Overrides: releaseplan.Overrides{By: p.by, Declaration: s.Declaration}}
 	if err := p.compareImage(s, u); err != nil {
 		return nil, err
 	}
@@ -121,11 +114,10 @@ func (p *pass) compare(s *service) (*update, error) {
 		}
 	}
 	var warnings []string
-	if u.release, warnings, err = deploy.Redeclare(p.Plane, p.st, app, u.Override); err != nil {
-		return nil, err
-	}
+	u.release, warnings = releaseplan.Redeclare(p.st, app, u.Overrides)
 	if s.Declaration != nil {
-		s.compareProcesses(current, u.release)
+		next := &cluster.Release{Processes: u.release.Processes, Rollout: u.release.Rollout, Declaration: s.Declaration}
+		s.plan.Changes = append(s.plan.Changes, releaseplan.ProcessChanges(cmp.Or(current, &cluster.Release{}), next)...)
 		for _, w := range warnings {
 			p.note(s, "", "", "%s", strings.Replace(w, "paas.toml or app.json", "the file", 1))
 		}
@@ -163,12 +155,12 @@ func (p *pass) compareImage(s *service, u *update) error {
 	default:
 		return nil
 	}
-	u.newImage, u.Pull = true, p.project.Pull
+	u.newImage = true
 	if b := s.Build; b != nil {
 		u.SourceDigest = fmt.Sprintf("%.64s", b.Digest)
-		u.Build = &builder.Service{Dockerfile: b.Dockerfile, Inline: b.Inline, Target: b.Target, Args: map[string]string{}}
+		u.build = &builder.Service{Dockerfile: b.Dockerfile, Inline: b.Inline, Target: b.Target, Args: map[string]string{}}
 		for name, value := range b.Args {
-			u.Build.Args[name] = value.Reveal()
+			u.build.Args[name] = value.Reveal()
 		}
 	}
 	return nil
@@ -193,20 +185,23 @@ func (p *pass) compareConfig(s *service, values map[string]cluster.Redacted, u *
 		u.Declaration = new(*s.Declaration)
 		u.Declaration.Keys, u.Declaration.Mounts = slices.Sorted(maps.Keys(want)), p.owned(s, nil).Mounts
 	}
-	u.Config.Set = map[string]cluster.Redacted{}
+	set := map[string]cluster.Redacted{}
 	for _, key := range sorted(owned, slices.Collect(maps.Keys(want))) {
 		old, had := have[key]
 		switch value, wanted := want[key]; {
 		case wanted && !had:
-			u.Config.Set[key], keys[add] = value, append(keys[add], key)
+			set[key], keys[add] = value, append(keys[add], key)
 		case wanted && old != value:
-			u.Config.Set[key], keys[change] = value, append(keys[change], key)
+			set[key], keys[change] = value, append(keys[change], key)
 		case had && !wanted:
-			u.Config.Unset, keys[remove] = append(u.Config.Unset, key), append(keys[remove], key)
+			u.UnsetConfig, keys[remove] = append(u.UnsetConfig, key), append(keys[remove], key)
 		}
 	}
 	s.recordAll("env", keys)
-	return nil
+	if len(set) > 0 {
+		u.SetConfig, err = p.Seal(app.Key(), set)
+	}
+	return err
 }
 
 // recordAll records one change per operation.
@@ -229,7 +224,7 @@ func (p *pass) wantedConfig(s *service, values, have map[string]cluster.Redacted
 			p.note(s, "environment."+key, "", "keeps its whole current value, because a variable in it is not set")
 		}
 		if err == nil {
-			err = deploy.CheckConfig(api.ChangeConfig{Set: map[string]cluster.Redacted{key: value}})
+			err = releaseplan.CheckConfig(api.ChangeConfig{Set: map[string]cluster.Redacted{key: value}})
 		}
 		want[key], refusals = value, append(refusals, at("environment."+key, err))
 	}

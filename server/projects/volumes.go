@@ -166,7 +166,7 @@ func (p *pass) compareMounts(s *service) (*cluster.MountSet, error) {
 	if len(s.plan.Changes) == changes {
 		return nil, nil
 	}
-	s.plan.Downtime = len(have) > 0 && !s.isJob() && p.current(s) != nil
+	s.plan.Downtime = len(have) > 0 && !s.isJob() && p.current(s) != nil && !p.followsRelease(s) // else planRelease decides
 	return set, nil
 }
 

@@ -9,8 +9,9 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/forge"
+	"paas/server/pipeline"
+	"paas/server/releaseplan"
 )
 
 // retryPause is the time after which a deployment without a result is repeated.
@@ -36,7 +37,7 @@ func (m *Manager) deploy(ctx context.Context, parent *cluster.App, r api.ReviewI
 	app, err := m.config.Prepare(ctx, parent.Name, r.Review)
 	if err == nil {
 		var res *api.DeployResult
-		if res, err = m.config.Deploy(control.AsDeveloperOf(ctx, app), control.NewReport(nil), job(repo, app.Name, r.Review)); res != nil {
+		if res, err = m.config.Deploy(control.AsDeveloperOf(ctx, app), control.NewReport(nil), request(repo, app.Name, r.Review)); res != nil {
 			result.Build = res.Build
 		}
 	}
@@ -62,11 +63,12 @@ func skip(ctx context.Context, repo Repository, r api.ReviewInfo) (bool, error) 
 	return !touches && err == nil, err
 }
 
-func job(repo Commits, app cluster.AppName, r cluster.Review) deploy.Job {
+func request(repo Commits, app cluster.AppName, r cluster.Review) pipeline.Request {
 	unpack := repo.UnpackUntrusted
 	if r.Inherits() {
 		unpack = repo.Unpack
 	}
-	return deploy.Job{App: app, Commit: r.Head.Commit, Description: fmt.Sprintf("Deploy %.7s of %.100s", r.Head.Commit, r.ID.Describe()),
-		Unpack: func(ctx context.Context, dir string) error { return unpack(ctx, r.Head.Commit, dir) }}
+	tree := func(ctx context.Context, dir string) error { return unpack(ctx, r.Head.Commit, dir) }
+	return pipeline.Request{App: app, Source: pipeline.Source{Commit: r.Head.Commit, Tree: tree},
+		Overrides: releaseplan.Overrides{Description: fmt.Sprintf("Deploy %.7s of %.100s", r.Head.Commit, r.ID.Describe())}}
 }

@@ -11,8 +11,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/forge"
+	"paas/server/pipeline"
 	"paas/wait"
 )
 
@@ -43,10 +43,10 @@ type Repository interface {
 type Config struct {
 	// Open returns the source of an app that has one. Other apps use their own repository through Checkout.
 	Open     func(ctx context.Context, app *cluster.App) (Repository, error)
-	Checkout deploy.CheckoutFunc
+	Checkout pipeline.CheckoutFunc
 	// Prepare returns the app of a review, with its databases and config.
 	Prepare func(ctx context.Context, parent cluster.AppName, r cluster.Review) (*cluster.App, error)
-	Deploy  func(ctx context.Context, r *control.Report, j deploy.Job) (*api.DeployResult, error)
+	Deploy  func(ctx context.Context, r *control.Report, j pipeline.Request) (*api.DeployResult, error)
 }
 
 // Manager keeps the review apps of all apps in line with their repositories. It implements api.ReviewService.

@@ -20,6 +20,7 @@ import (
 	"paas/server/control/controltest"
 	"paas/server/deploy"
 	"paas/server/forge"
+	"paas/server/pipeline"
 	"paas/store/command"
 )
 
@@ -154,13 +155,13 @@ func (b *bed) wantVariables(app cluster.AppName, want ...string) {
 }
 
 // runJob fails for the commit "bad".
-func (b *bed) runJob(ctx context.Context, _ *control.Report, j deploy.Job) (*api.DeployResult, error) {
+func (b *bed) runJob(ctx context.Context, _ *control.Report, j pipeline.Request) (*api.DeployResult, error) {
 	select {
 	case <-time.After(buildTime):
 	case <-ctx.Done():
 		return nil, deploy.ErrDeployCancelled
 	}
-	if err := j.Unpack(ctx, string(j.App)); err != nil || j.Commit != hash("bad") {
+	if err := j.Tree(ctx, string(j.App)); err != nil || j.Commit != hash("bad") {
 		return &api.DeployResult{}, err
 	}
 	return nil, cluster.Errorf(cluster.KindBuildFailed, "build", "the build failed")

@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/forge"
+	"paas/server/pipeline"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -113,9 +113,9 @@ func (f *follower) deploy(ctx context.Context, app *cluster.App, remote *Remote,
 		return f.fail(ctx, c, err)
 	}
 	ctx = control.AsDeveloperOf(ctx, app)
-	res, err := f.config.Deployer.Deploy(ctx, control.NewReport(nil), deploy.Job{App: app.Name, Commit: c.Commit, Kept: true,
-		CommitInfo: remote.Describe(ctx, c.Commit),
-		Unpack:     func(ctx context.Context, dir string) error { return remote.Unpack(ctx, c.Commit, dir) }})
+	res, err := f.config.Deployer.Deploy(ctx, control.NewReport(nil), pipeline.Request{App: app.Name, Source: pipeline.Source{
+		Commit: c.Commit, CommitInfo: remote.Describe(ctx, c.Commit), Stored: true,
+		Tree: func(ctx context.Context, dir string) error { return remote.Unpack(ctx, c.Commit, dir) }}})
 	if res != nil {
 		c.Build, c.Release = res.Build, res.Release
 	}

@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/git"
+	"paas/server/pipeline"
 	"paas/wait"
 )
 
@@ -20,7 +20,7 @@ const maxChecks = 16
 
 // Deployer runs deploys; see deploy.Deployer.
 type Deployer interface {
-	Deploy(context.Context, *control.Report, deploy.Job) (*api.DeployResult, error)
+	Deploy(context.Context, *control.Report, pipeline.Request) (*api.DeployResult, error)
 	Watch(context.Context, *control.Report, cluster.AppName, cluster.DeploymentID) error
 }
 

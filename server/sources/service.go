@@ -9,8 +9,9 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/git"
+	"paas/server/pipeline"
+	"paas/server/releaseplan"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -99,12 +100,12 @@ func (m *Manager) DeployGit(
 	if err != nil {
 		return nil, err
 	}
-	j := deploy.Job{App: name, Commit: commit, Canary: in.Canary, Fresh: in.Fresh, NoTest: in.NoTest,
-		Description: control.PlainLine(in.Description), Kept: app.Source != nil && app.Source.ID == s.ID}
+	src := pipeline.Source{Commit: commit, Renew: pipeline.Renewal(in.Fresh), NoTest: in.NoTest,
+		Stored: app.Source != nil && app.Source.ID == s.ID}
 	unpack := remote.Unpack
-	if j.Kept && in.Token == "" && hasSubmodules(ctx, remote, ref, commit) && !onBranch(ctx, remote, commit) {
+	if src.Stored && in.Token == "" && hasSubmodules(ctx, remote, ref, commit) && !onBranch(ctx, remote, commit) {
 		// A hash can name a fork's commit, whose submodules could read any repository with the stored credentials.
-		unpack, j.Kept = remote.UnpackUntrusted, false
+		unpack, src.Stored = remote.UnpackUntrusted, false
 		err = remote.Fetch(ctx, ref, commit)
 	} else {
 		err = remote.fetchAll(ctx, ref, commit)
@@ -112,9 +113,10 @@ func (m *Manager) DeployGit(
 	if err != nil {
 		return nil, err
 	}
-	j.CommitInfo = remote.Describe(ctx, commit)
-	j.Unpack = func(ctx context.Context, dir string) error { return unpack(ctx, commit, dir) }
-	return m.config.Deployer.Deploy(ctx, report, j)
+	src.CommitInfo = remote.Describe(ctx, commit)
+	src.Tree = func(ctx context.Context, dir string) error { return unpack(ctx, commit, dir) }
+	return m.config.Deployer.Deploy(ctx, report, pipeline.Request{App: name, Source: src, DryRun: in.DryRun,
+		Overrides: releaseplan.Overrides{Description: control.PlainLine(in.Description), Canary: in.Canary}})
 }
 
 // hasSubmodules reports whether a commit has submodules, and true when in doubt.
@@ -134,10 +136,10 @@ func onBranch(ctx context.Context, r *Remote, commit string) bool {
 }
 
 func checkDeploy(app *cluster.App, in api.DeployGit) error {
-	if _, err := deploy.CanaryRequest(in.Canary, nil); err != nil {
+	if _, err := releaseplan.CanaryRequest(in.Canary, nil); err != nil {
 		return err
 	}
-	if err := deploy.CheckDescription(in.Description); err != nil {
+	if err := releaseplan.CheckDescription(in.Description); err != nil {
 		return err
 	}
 	return app.NoService("nothing was deployed")
@@ -171,7 +173,7 @@ func (r *Remote) resolve(ctx context.Context, name, appBranch string) (ref, comm
 
 // Checkout returns the function with which a rebuild gets its source. It tries pushed, the app's own repository, before
 // the app's source, so that a release that was pushed directly does not depend on a forge.
-func (m *Manager) Checkout(pushed deploy.CheckoutFunc) deploy.CheckoutFunc {
+func (m *Manager) Checkout(pushed pipeline.CheckoutFunc) pipeline.CheckoutFunc {
 	return func(ctx context.Context, app *cluster.App, commit, dir string) error {
 		err := pushed(ctx, app, commit, dir)
 		missing := hasCode(err, api.CodeSourceNotKept) || cluster.KindOf(err) == cluster.KindUnavailable

@@ -7,8 +7,8 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
-	"paas/server/deploy"
 	"paas/server/forge/forgetest"
+	"paas/server/pipeline"
 )
 
 // unpacker is a Deployer that only unpacks the source.
@@ -17,8 +17,8 @@ type unpacker struct {
 	t *testing.T
 }
 
-func (u unpacker) Deploy(ctx context.Context, _ *control.Report, j deploy.Job) (*api.DeployResult, error) {
-	return nil, j.Unpack(ctx, u.t.TempDir())
+func (u unpacker) Deploy(ctx context.Context, _ *control.Report, j pipeline.Request) (*api.DeployResult, error) {
+	return nil, j.Tree(ctx, u.t.TempDir())
 }
 
 func TestStoredTokenReadsSubmodulesOnlyForBranches(t *testing.T) {

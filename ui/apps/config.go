@@ -104,50 +104,25 @@ func askConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return configView(ctx, v, in, err)
 	}
-	list, err := v.API.Config(ctx, a.Name)
+	preview, err := v.API.Preview(ctx, a.Name, api.PreviewRequest{Config: &in})
 	if err != nil {
-		return nil, err
+		return configView(ctx, v, in, err)
 	}
 	at := "/apps/" + string(a.Name) + "/config"
-	lines := configLines(in, list.Keys)
+	lines := slices.DeleteFunc(slices.Clone(preview.Changes), func(c api.PlanChange) bool { return c.Subject != "env" })
 	c := &web.Confirmation{Question: humanize.Capital(humanize.Count(len(lines), "variable will change", "variables will change")),
-		Changes: []web.Changes{{Title: "Environment variables of " + string(a.Name), Lines: lines}}, Action: at, Again: at + "/more",
+		Action: at, Again: at + "/more",
 		Fields: map[string]string{"unset": strings.Join(in.Unset, " ")}, Button: "Apply", Keep: "Cancel", Back: at}
 	for k, value := range in.Set {
 		c.Fields[putPrefix+k] = value.Reveal()
 	}
-	if a.Current != 0 {
+	if c.ShowPreview(preview); preview.Release != 0 {
 		c.Button = "Apply and deploy"
-		c.Text = []string{fmt.Sprintf("This creates one release, %s, and replaces %s one at a time with no downtime. "+
-			"Unchanged values are ignored.",
-			a.Latest+1, humanize.Replicas(a.Wanted))}
-	} else {
-		c.Text = []string{"Nothing restarts. The changes apply from the first release."}
 	}
 	if _, left, err := dotenv.Parse(v.Request.PostForm.Get("env")); err == nil && len(left) > 0 {
 		c.Text = append(c.Text, "Skipped because paas sets them: "+strings.Join(left, ", ")+".")
 	}
 	return web.Confirm(v.AppView(a, "", "Config", "/config"), c, configCommand(a.Name, in)), nil
-}
-
-// configLines describes a config change without revealing values.
-func configLines(in api.ChangeConfig, keys []api.ConfigKey) []web.Change {
-	var lines []web.Change
-	for _, k := range slices.Sorted(maps.Keys(in.Set)) {
-		text := "an empty value"
-		if n := len([]rune(in.Set[k].Reveal())); n > 0 {
-			text = "a value of " + humanize.Count(n, "character", "characters")
-		}
-		if slices.ContainsFunc(keys, func(x api.ConfigKey) bool { return x.Key == k }) {
-			lines = append(lines, web.Change{Sign: "~", Name: k, Text: "set to " + text})
-		} else {
-			lines = append(lines, web.Change{Sign: "+", Name: k, Text: "added with " + text})
-		}
-	}
-	for _, k := range in.Unset {
-		lines = append(lines, web.Change{Sign: "−", Name: k, Text: "removed"})
-	}
-	return lines
 }
 
 // configCommand returns the equivalent CLI command, with placeholders for values.

@@ -1,7 +1,6 @@
 package apps
 
 import (
-	"fmt"
 	"net/url"
 	"testing"
 
@@ -68,10 +67,6 @@ func TestPendingChangesFillTheForm(t *testing.T) {
 func TestPreviewsShowNoValue(t *testing.T) {
 	in := api.ChangeConfig{Set: map[string]cluster.Redacted{"OLD": "hunter2", "NEW": "hunter22", "OFF": ""},
 		Unset: []string{"GONE"}}
-	lines := fmt.Sprint(configLines(in, []api.ConfigKey{{Key: "OLD"}, {Key: "GONE"}}))
-	if want := "[{+ NEW added with a value of 8 characters} {+ OFF added with an empty value} {~ OLD set to a value of 7 characters} {− GONE removed}]"; lines != want {
-		t.Errorf("got %s, want %s", lines, want)
-	}
 	if got, want := configCommand("blog", in),
 		"paas config set NEW=VALUE OFF=VALUE OLD=VALUE -a blog && paas config unset GONE -a blog"; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -15,11 +15,14 @@ func askRestart(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
+	preview, err := v.API.Preview(ctx, a.Name, api.PreviewRequest{Restart: &api.Restart{}})
+	if err != nil {
+		return nil, err
+	}
 	at := "/apps/" + string(a.Name)
-	return web.Confirm(v.AppView(a, "", "Restart", ""),
-		&web.Confirmation{Question: "Restart " + string(a.Name) + "?",
-			Text:   []string{humanize.ItsReplicas(a.Wanted, "is replaced", "are replaced one at a time") + ", with no downtime."},
-			Action: at + "/restart", Button: "Restart", Keep: "Cancel", Back: at}, "paas restart -a "+string(a.Name)), nil
+	c := &web.Confirmation{Question: "Restart " + string(a.Name) + "?", Action: at + "/restart", Button: "Restart", Keep: "Cancel", Back: at}
+	c.ShowPreview(preview)
+	return web.Confirm(v.AppView(a, "", "Restart", ""), c, "paas restart -a "+string(a.Name)), nil
 }
 
 func restart(ctx context.Context, v *web.Visit) (string, error) {

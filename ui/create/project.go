@@ -110,8 +110,6 @@ func (l *projectLoader) askProject(ctx context.Context, v *web.Visit) (*web.View
 	return web.Confirm(v.ClusterView("", "Plan", "/"), c, "paas plan"), nil
 }
 
-var signs = map[string]string{"add": "+", "change": "~", "remove": "−"}
-
 // confirmationOf describes a plan. It has no button if the plan cannot be applied.
 func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 	c := &web.Confirmation{Question: fmt.Sprintf("Apply project %s?", plan.Project), Action: "/new/compose/apply",
@@ -136,9 +134,7 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 		case s.Restart:
 			list.Title += ", rolling restart"
 		}
-		for _, change := range s.Changes {
-			list.Lines = append(list.Lines, web.Change{Sign: signs[change.Op], Name: change.Subject, Text: change.Text})
-		}
+		list.Lines = web.ChangeLines(s.Changes)
 		for _, address := range s.Public {
 			list.Lines = append(list.Lines, web.Change{Sign: "!", Text: address + " becomes public"})
 		}

@@ -74,10 +74,13 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	var plan *api.RollbackPlan
+	var preview *api.Preview
 	var all []cluster.Release
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() (err error) { plan, err = v.API.PlanRollback(ctx, a.Name, api.Rollback{To: to}); return err })
+	g.Go(func() (err error) {
+		preview, err = v.API.Preview(ctx, a.Name, api.PreviewRequest{Rollback: &api.Rollback{To: to}})
+		return err
+	})
 	g.Go(func() (err error) { all, err = v.API.Releases(ctx, a.Name, releasesAll); return err })
 	if err := g.Wait(); err != nil {
 		return nil, err
@@ -85,72 +88,26 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 	back := "/apps/" + string(a.Name) + "/releases"
 	c := &web.Confirmation{Question: fmt.Sprintf("Roll back %s to %s?", a.Name, to), Button: "Roll back to " + to.String(),
 		Keep: "Keep " + a.Current.String(), Back: back,
-		Action: fmt.Sprintf("%s/%s/back", back, to),
-		Text: []string{fmt.Sprintf("This restores the code and config of %s, and replaces %s.", to, humanize.Replicas(a.Wanted)),
-			"Links stay as they are, and so do the jobs, sizes and health checks that were set here or with the CLI."}}
-	if a.Release != nil {
-		c.Changes = append(rollbackChanges(a.Release, &plan.Release, all), planChanges(a.Release, plan)...)
-		if _, ran := a.Release.Processes[cluster.ProcessRelease]; ran {
-			c.Warning = "Changes made by release commands, such as database migrations, are not undone."
-		}
-	}
-	c.AskAboutMoves(plan.Moves)
+		Action:  fmt.Sprintf("%s/%s/back", back, to),
+		Text:    []string{"Links stay as they are, and so do the jobs, sizes and health checks that were set here or with the CLI."},
+		Changes: []web.Changes{revertedCommits(a.Current, to, all)}}
+	c.ShowPreview(preview)
 	return web.Confirm(v.AppView(a, "", "Rollback", "/releases"), c, fmt.Sprintf("paas rollback %s -a %s", to, a.Name)), nil
 }
 
-// rollbackChanges compares the current release with an older one.
-func rollbackChanges(now, old *cluster.Release, all []cluster.Release) []web.Changes {
-	var code web.Changes
-	for _, r := range all {
-		if r.Version > old.Version && r.Version <= now.Version && r.State == cluster.ReleaseSucceeded && r.Commit != "" &&
-			r.Commit != old.Commit {
-			code.Lines = append(code.Lines, web.Change{Sign: "−", Name: humanize.ShortCommit(r.Commit), Text: describeCommit(&r)})
+// revertedCommits lists the commits that went live after release to. all has the newest release first.
+func revertedCommits(current, to cluster.ReleaseVersion, all []cluster.Release) web.Changes {
+	list, previous := web.Changes{Title: "Reverted commits"}, ""
+	for _, r := range slices.Backward(all) {
+		if r.State != cluster.ReleaseSucceeded {
+			continue
 		}
-	}
-	code.Title = fmt.Sprintf("Code: %s reverted", humanize.Count(len(code.Lines), "release", "releases"))
-	if len(code.Lines) == 1 {
-		code.Title = "Code: 1 release reverted"
-	}
-	if now.Image.Digest == old.Image.Digest {
-		code.Title, code.Lines = "No code changes", nil
-	}
-	config := web.Changes{Lines: configChanges(now.Config, old.Config)}
-	config.Title = fmt.Sprintf("Config: %s", humanize.Count(len(config.Lines), "variable changes", "variables change"))
-	if len(config.Lines) == 0 {
-		config.Title = "No config changes"
-	}
-	return []web.Changes{code, config}
-}
-
-// planChanges lists the processes and mounts that a rollback changes, and the variables that it leaves alone.
-func planChanges(now *cluster.Release, plan *api.RollbackPlan) []web.Changes {
-	processes, mounts, kept := web.Changes{Title: "Processes and jobs"}, web.Changes{Title: "Volumes"}, web.Changes{Title: "Not rolled back"}
-	for _, d := range cluster.ProcessDifferences(now, &plan.Release) {
-		processes.Lines = append(processes.Lines, web.Change{Sign: "~", Name: string(d.Type), Text: d.String()})
-	}
-	for _, text := range plan.Mounts {
-		mounts.Lines = append(mounts.Lines, web.Change{Sign: "+", Text: text})
-	}
-	for _, k := range plan.Kept {
-		kept.Lines = append(kept.Lines, web.Change{Sign: "=", Name: k.Name, Text: "stays, because " + k.Reason})
-	}
-	return slices.DeleteFunc([]web.Changes{processes, mounts, kept}, func(c web.Changes) bool { return len(c.Lines) == 0 })
-}
-
-// configChanges lists the keys that differ, without their secret values.
-func configChanges(now, next map[string]cluster.Secret) []web.Change {
-	var out []web.Change
-	for _, d := range cluster.ConfigDifferences(now, next) {
-		switch {
-		case !d.Has:
-			out = append(out, web.Change{Sign: "−", Name: d.Key, Text: "removed"})
-		case !d.Had:
-			out = append(out, web.Change{Sign: "+", Name: d.Key, Text: "restored"})
-		default:
-			out = append(out, web.Change{Sign: "~", Name: d.Key, Text: "reset to its earlier value"})
+		if r.Version > to && r.Version <= current && r.Commit != "" && r.Commit != previous {
+			list.Lines = slices.Insert(list.Lines, 0, web.Change{Sign: "−", Name: humanize.ShortCommit(r.Commit), Text: describeCommit(&r)})
 		}
+		previous = r.Commit
 	}
-	return out
+	return list
 }
 
 func rollBack(ctx context.Context, v *web.Visit) (string, error) {

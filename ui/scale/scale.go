@@ -55,7 +55,7 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	if len(p.Types) > 0 {
 		p.Heading, p.Line = humanize.Capital(humanize.Replicas(a.Wanted)),
-			"Changes take effect immediately, with no downtime."
+			"Changes take effect immediately."
 		if !v.May("scale", a.Name) {
 			p.Line = v.RequiredRole("scale") + " can change this."
 		}

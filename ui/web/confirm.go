@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"strings"
 
 	"paas/api"
@@ -72,6 +73,32 @@ type Confirmation struct {
 	Risky bool
 	// MovesData adds the checkbox move_data, which the user must select.
 	MovesData bool
+}
+
+// ShowPreview adds what the server expects of the change.
+func (c *Confirmation) ShowPreview(p *api.Preview) {
+	kept, warnings := Changes{Title: "Not rolled back"}, Changes{Title: "Warnings"}
+	for _, k := range p.Kept {
+		kept.Lines = append(kept.Lines, Change{Sign: "=", Name: k.Name, Text: "stays, because " + k.Reason})
+	}
+	for _, text := range p.Warnings {
+		warnings.Lines = append(warnings.Lines, Change{Sign: "!", Text: text})
+	}
+	c.Changes = append(c.Changes, Changes{Title: "Changes", Lines: ChangeLines(p.Changes)}, kept, warnings)
+	c.Changes = slices.DeleteFunc(c.Changes, func(list Changes) bool { return len(list.Lines) == 0 })
+	if c.AskAboutMoves(p.Moves); p.Downtime != "" {
+		c.Warning = p.Effect()
+	} else {
+		c.Text = slices.Insert(c.Text, 0, p.Effect())
+	}
+}
+
+// ChangeLines returns the changes of a preview or a plan as lines.
+func ChangeLines(all []api.PlanChange) (lines []Change) {
+	for _, c := range all {
+		lines = append(lines, Change{Sign: strings.Replace(c.Sign(), "-", "−", 1), Name: c.Subject, Text: c.Text})
+	}
+	return lines
 }
 
 // AskAboutMoves lists the moves to other data first, and requires a separate confirmation if there are any.

@@ -1,38 +1,59 @@
-package projects
+package releaseplan
 
 import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"paas/api"
 	"paas/cluster"
-	"paas/store/command"
 )
 
-// compareProcesses records how the processes of the next release differ from those of the current one, which may be
-// nil. It names a changed command without showing it, because a file may have a password in it.
-func (s *service) compareProcesses(current *cluster.Release, next command.CreateRelease) {
-	was := cmp.Or(current, &cluster.Release{})
-	for _, t := range sorted(slices.Collect(maps.Keys(was.Processes)), slices.Collect(maps.Keys(next.Processes))) {
+// ProcessChanges lists how the processes and the rollout of two releases differ. It names a changed command without
+// showing it, because a command may contain a password.
+func ProcessChanges(was, now *cluster.Release) []api.PlanChange {
+	var all changes
+	for _, t := range keysOf(was.Processes, now.Processes) {
 		old, had := was.Processes[t]
-		switch now, has := next.Processes[t]; {
+		switch next, has := now.Processes[t]; {
 		case !had:
-			s.record(add, "process", "%s: %s", t, summary(t, now))
+			all.record(api.OpAdd, "process", "%s: %s", t, summary(t, next))
 		case !has:
-			s.record(remove, "process", "%s", t)
+			all.record(api.OpRemove, "process", "%s", t)
 		default:
-			s.compareSettings(t, settingsOf(old), settingsOf(now))
+			all.compareSettings(t, old, next)
 		}
 	}
-	if current == nil {
-		return
+	if was.Version != 0 && rollout(was.Rollout, was.Declaration) != rollout(now.Rollout, now.Declaration) {
+		all.record(api.OpChange, "rollout", "settings")
 	}
-	declared := cmp.Or(was.Declaration, &cluster.Declaration{})
-	if rollout(was.Rollout, declared) != rollout(next.Rollout, s.Declaration) {
-		s.record(change, "rollout", "settings")
+	return all
+}
+
+// describedFields are the fields of cluster.Process that settingsOf covers, or that another change reports. Any other
+// field is reported by its name, so a new one needs no entry.
+const describedFields = `command keep_entrypoint port check memory_bytes cpu_milli stop_grace_ns cpu_reserved
+	reserved_bytes protocol metrics constraints autoscale traffic stop_first manual job container`
+
+func (all *changes) compareSettings(t cluster.ProcessType, old, next cluster.Process) {
+	now := settingsOf(next)
+	for i, a := range settingsOf(old) {
+		switch b := now[i]; {
+		case a.value == b.value:
+		case a.name == "container":
+			all.record(api.OpChange, a.name, "%s: %s", t, strings.Join(differingKeys(a.value, b.value), ", "))
+		case a.hidden:
+			all.record(api.OpChange, a.name, "%s", t)
+		default:
+			all.record(api.OpChange, a.name, "%s: %s → %s", t, a.value, b.value)
+		}
+	}
+	for _, field := range differingKeys(text(old), text(next)) {
+		if !slices.Contains(strings.Fields(describedFields), field) {
+			all.record(api.OpChange, strings.ReplaceAll(field, "_", " "), "%s", t)
+		}
 	}
 }
 
@@ -40,6 +61,7 @@ func (s *service) compareProcesses(current *cluster.Release, next command.Create
 func rollout(r cluster.Rollout, d *cluster.Declaration) string {
 	r.MinHealthy, r.Drain = cmp.Or(r.MinHealthy, cluster.DefaultMinHealthy), cmp.Or(r.Drain, cluster.DefaultDrain)
 	r.Deadline = cmp.Or(r.Deadline, cluster.DefaultProgress)
+	d = cmp.Or(d, &cluster.Declaration{})
 	return text(r) + text(d.Canary) + text(d.Once)
 }
 
@@ -96,26 +118,11 @@ func settingsOf(p cluster.Process) []setting {
 	}
 }
 
-func (s *service) compareSettings(t cluster.ProcessType, old, now []setting) {
-	for i, a := range old {
-		switch b := now[i]; {
-		case a.value == b.value:
-		case a.name == "container":
-			s.record(change, a.name, "%s: %s", t, strings.Join(differingKeys(a.value, b.value), ", "))
-		case a.hidden:
-			s.record(change, a.name, "%s", t)
-		default:
-			s.record(change, a.name, "%s: %s → %s", t, a.value, b.value)
-		}
-	}
-}
-
 // differingKeys compares two JSON objects.
 func differingKeys(a, b string) []string {
 	var x, y map[string]json.RawMessage
 	_, _ = json.Unmarshal([]byte(a), &x), json.Unmarshal([]byte(b), &y) // both come from text
-	return slices.DeleteFunc(sorted(slices.Collect(maps.Keys(x)), slices.Collect(maps.Keys(y))),
-		func(key string) bool { return string(x[key]) == string(y[key]) })
+	return slices.DeleteFunc(keysOf(x, y), func(key string) bool { return string(x[key]) == string(y[key]) })
 }
 
 // text returns v as JSON, in which nil and empty lists are both omitted.

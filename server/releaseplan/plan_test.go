@@ -1,6 +1,7 @@
-package deploy
+package releaseplan
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -50,7 +51,7 @@ func TestImagesAreChosenForTheNodesThatRunThem(t *testing.T) {
 	app, db := &cluster.App{Name: "blog"}, &cluster.App{Name: "db", Service: &cluster.Service{}}
 	want := func(app *cluster.App, archs ...string) {
 		t.Helper()
-		if got := architectures(d.State(), app); !slices.Equal(got, archs) {
+		if got := Architectures(d.State(), app); !slices.Equal(got, archs) {
 			t.Errorf("%s: got %q, want %q", app.Name, got, archs)
 		}
 	}
@@ -60,7 +61,7 @@ func TestImagesAreChosenForTheNodesThatRunThem(t *testing.T) {
 	want(db, "amd64")
 
 	made := &builder.Result{Image: cluster.Image{Arch: "riscv64"}, Variants: []cluster.Image{{Arch: "amd64"}, {Arch: "arm64"}}}
-	selectImages(made, architectures(d.State(), app))
+	selectImages(made, Architectures(d.State(), app))
 	if made.Image.Arch != "arm64" || !slices.Equal(made.Variants, []cluster.Image{{Arch: "amd64"}}) {
 		t.Errorf("selected %+v and %+v", made.Image, made.Variants)
 	}
@@ -78,8 +79,41 @@ func TestDataThatWouldBeLostIsNamed(t *testing.T) {
 	d := mixedCluster()
 	d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Process: "web", Path: "/data"})
 	made := &builder.Result{Volumes: []string{"/data", "/data/deep", "/run"}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Override{}), "VOLUME /data/deep")
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Overrides{}), "VOLUME /data/deep")
 	made = &builder.Result{Processes: map[cluster.ProcessType]cluster.Process{cluster.ProcessRelease: {}}}
-	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Override{}), "the release command runs without volume data")
-	wantWarnings(t, volumeWarnings(d.State(), "shop", made, Override{}))
+	wantWarnings(t, volumeWarnings(d.State(), "blog", made, Overrides{}), "the release command runs without volume data")
+	wantWarnings(t, volumeWarnings(d.State(), "shop", made, Overrides{}))
+}
+
+func TestARequestedCanaryOverridesTheManifest(t *testing.T) {
+	written := &cluster.Canary{Percent: 10, Time: 60e9}
+	for _, c := range []struct {
+		asked   string
+		written *cluster.Canary
+		want    *cluster.Canary
+	}{
+		{"", nil, nil}, {"", written, written}, {"0", written, nil}, {"25%", written,
+			&cluster.Canary{Percent: 25, Time: 60e9}}, {"25", nil, &cluster.Canary{Percent: 25}},
+	} {
+		got, err := CanaryRequest(c.asked, c.written)
+		if err != nil || (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
+			t.Errorf("%q with %+v: %+v, %v; want %+v", c.asked, c.written, got, err, c.want)
+		}
+	}
+	if _, err := CanaryRequest("all", nil); cluster.KindOf(err) != cluster.KindInvalid {
+		t.Errorf("all: %v", err)
+	}
+}
+
+func TestCacheOptInWaitsForOlderServers(t *testing.T) {
+	asked := map[cluster.ProcessType]cluster.Process{cluster.ProcessWeb: {Traffic: &cluster.TrafficRules{Cached: true, Sticky: true}}}
+	for level, stored := range map[int]bool{cluster.LevelRecovery - 1: false, cluster.LevelRecovery: true} {
+		p, all := &Plan{}, maps.Clone(asked)
+		st := (&cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: level}}).State()
+		p.dropUnsupported(st, all)
+		got, warned := all[cluster.ProcessWeb].Traffic, len(p.Warnings) > 0
+		if got.Cached != stored || !got.Sticky || warned == stored {
+			t.Errorf("level %d: %+v, warned %v", level, got, warned)
+		}
+	}
 }

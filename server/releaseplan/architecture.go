@@ -1,4 +1,4 @@
-package deploy
+package releaseplan
 
 import (
 	"cmp"
@@ -23,10 +23,10 @@ func nodesByArch(st *cluster.State) map[string]int {
 	return count
 }
 
-// architectures returns those for which an app's image is wanted, best first: that of its volume's node, that of its
+// Architectures returns those for which an app's image is wanted, best first: that of its volume's node, that of its
 // current image, then the most common. A database gets only the first, because its files and replication are not
 // portable, and so does any app while a server could not store variants.
-func architectures(st *cluster.State, app *cluster.App) []string {
+func Architectures(st *cluster.State, app *cluster.App) []string {
 	count := nodesByArch(st)
 	rank := map[string]int{}
 	if r, err := st.Release(app.Name, app.Current); err == nil {
@@ -44,6 +44,12 @@ func architectures(st *cluster.State, app *cluster.App) []string {
 		return all[:min(1, len(all))]
 	}
 	return all
+}
+
+// ChooseImages reduces a build's images to those that the app needs.
+func ChooseImages(st *cluster.State, app *cluster.App, made *builder.Result) {
+	keepVariants(made, currentRelease(st, app))
+	selectImages(made, Architectures(st, app))
 }
 
 // keepVariants adds the current release's images to a build that has one of them again, so that a failed pull does not

@@ -1,4 +1,4 @@
-package deploy
+package pipeline
 
 import (
 	"context"
@@ -8,59 +8,68 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/releaseplan"
 )
 
-func (s *buildService) Rebuild(
+func (s *service) Rebuild(
 	ctx context.Context, name cluster.AppName, in api.Rebuild, send func(api.Progress),
 ) (*api.DeployResult, error) {
 	since := in.Since
 	if now := time.Now(); since.IsZero() || since.After(now) {
 		since = now
 	}
-	resolve := func(app *cluster.App) (Job, error) { return s.rebuildJob(app, since) }
 	_, app, err := s.FindApp(ctx, name)
-	if err == nil {
-		_, err = resolve(app) // fail before waiting for the app's turn
-	}
 	if err != nil {
 		return nil, err
 	}
-	return s.Deploy(ctx, control.NewReport(send), Job{App: name, resolve: resolve})
+	r := control.NewReport(send)
+	if app.Service != nil && app.Current != 0 {
+		return s.config.Databases.Rebuild(ctx, r, name, since)
+	}
+	if _, err := s.rebuildRequest(app, since); err != nil {
+		return nil, err // fail before waiting for the app's turn
+	}
+	session, err := s.Begin(ctx, r, name)
+	if err != nil {
+		return s.Finish(ctx, r, name, nil, err)
+	}
+	request, err := s.rebuildRequest(session.App, since)
+	if err == nil {
+		err = s.runStages(ctx, session, request)
+	}
+	session.End()
+	return s.Finish(ctx, r, name, session.Result, err)
 }
 
-// rebuildJob returns the job that rebuilds the current release.
-func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error) {
+// rebuildRequest returns the request that rebuilds the current release.
+func (s *service) rebuildRequest(app *cluster.App, since time.Time) (Request, error) {
 	st := s.Store.State()
 	if app.Current == 0 {
-		return Job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).
+		return Request{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).
 			Because("it has not been deployed yet").WithHint("deploy it: git push paas main")
 	}
 	rel, err := st.Release(app.Name, app.Current)
 	if err != nil {
-		return Job{}, err
-	}
-	if app.Service != nil {
-		return serviceRebuildJob(st, app, *app.Service, since)
+		return Request{}, err
 	}
 	if from := rel.PromotedFrom; from != "" {
-		return Job{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+		return Request{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s was promoted from %s", rel.Version, from).
 			WithHint(fmt.Sprintf("rebuild that app: paas rebuild -a %s\nthen promote it again: paas promote %[1]s %s", from, app.Name))
 	}
-	j := Job{App: app.Name, Commit: rel.Commit, Description: "Rebuild of " + rel.Version.String(), NoTest: true,
-		CommitInfo: rel.CommitInfo, renew: since, serves: rel.Image}
+	src := Source{Commit: rel.Commit, CommitInfo: rel.CommitInfo, NoTest: true, Renew: since}
 	switch pushed, prebuilt := keptSource(st, rel); {
 	case prebuilt != "":
-		j.Image = prebuilt
+		src.Image = prebuilt
 	case pushed:
-		j.Kept = true
-		j.Unpack = func(ctx context.Context, dir string) error { return s.checkout(ctx, app, rel.Commit, dir) }
+		src.Stored = true
+		src.Tree = func(ctx context.Context, dir string) error { return s.config.Checkout(ctx, app, rel.Commit, dir) }
 	default:
-		return Job{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+		return Request{}, cluster.Conflict(api.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s was deployed from a directory or a Git URL, and its source is not stored", rel.Version).
 			WithHint(fmt.Sprintf("upload the directory again: paas deploy --fresh DIR -a %s", app.Name))
 	}
-	return j, nil
+	return Request{Source: src, Overrides: releaseplan.Overrides{Description: "Rebuild of " + rel.Version.String(), IfNewer: true}}, nil
 }
 
 // keptSource reports whether the source of a release is in the app's repository, or returns the prebuilt image that it

@@ -1,4 +1,4 @@
-package deploy
+package pipeline
 
 import (
 	"cmp"
@@ -12,10 +12,9 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/builder"
-	"paas/builder/detect"
-	"paas/builder/recipe"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -27,37 +26,60 @@ type promotion struct {
 	embedded map[string]cluster.Redacted
 }
 
-func (s *releaseService) Promote(
-	ctx context.Context, to cluster.AppName, in api.Promote, send func(api.Progress),
-) (*api.DeployResult, error) {
-	if err := in.From.Validate(); err != nil {
-		return nil, err
-	}
-	actor := rest.ActorFrom(ctx)
-	promotion := command.CreateRelease{By: s.By(ctx), App: to, PromotedFrom: in.From}
-	if denied, ok := errors.AsType[*cluster.Error](s.Authorize(promotion)); ok && actor.User == "" {
-		return nil, denied.WithHint(fmt.Sprintf("ask an owner for a token for both apps: paas token create NAME --app %s --app %s", in.From, to))
-	} else if ok {
-		return nil, denied
-	}
-	if _, err := CanaryRequest(in.Canary, nil); err != nil {
-		return nil, err
-	}
+func (s *service) Promote(ctx context.Context, to cluster.AppName, in api.Promote, send func(api.Progress)) (*api.DeployResult, error) {
 	st, app, err := s.FindApp(ctx, to)
 	if err != nil {
 		return nil, err
 	}
-	rel, err := promotable(st, app, in)
-	if err != nil {
-		return nil, err
-	}
-	key, r := st.KeyOf(in.From), control.NewReport(send)
-	if _, err := s.deployer.promotionJob(ctx, control.NewReport(nil), app, rel, key, in); err != nil {
+	if _, _, err := s.promoted(ctx, control.NewReport(nil), st, app, in); err != nil {
 		return nil, err // fail before waiting for the app's turn
 	}
-	return s.deployer.Deploy(ctx, r, Job{App: to, resolve: func(app *cluster.App) (Job, error) {
-		return s.deployer.promotionJob(ctx, r, app, rel, key, in)
-	}})
+	r := control.NewReport(send)
+	session, err := s.Begin(ctx, r, to)
+	if err != nil {
+		return s.Finish(ctx, r, to, nil, err)
+	}
+	a, o, err := s.promoted(ctx, r, st, session.App, in) // st has the release that was current at the request
+	if err == nil {
+		err = session.Replicate(ctx, a)
+	}
+	if err == nil {
+		err = session.Release(ctx, a, o)
+	}
+	session.End()
+	return s.Finish(ctx, r, to, session.Result, err)
+}
+
+// promoted returns another app's release as an artifact for app.
+func (s *service) promoted(
+	ctx context.Context, r *control.Report, st *cluster.State, app *cluster.App, in api.Promote,
+) (a *releaseplan.Artifact, o releaseplan.Overrides, err error) {
+	_, err = releaseplan.CanaryRequest(in.Canary, nil)
+	if err := cmp.Or(in.From.Validate(), s.authorizePromotion(ctx, in.From, app.Name), err); err != nil {
+		return nil, o, err
+	}
+	rel, err := promotable(st, app, in)
+	if err != nil {
+		return nil, o, err
+	}
+	p, err := s.restoreBuild(ctx, r, app, rel, st.KeyOf(in.From), in)
+	if err != nil {
+		return nil, o, err
+	}
+	r.Step("Promoting %s", p.title)
+	if a, err = s.newArtifact(r, app, p.made, p.embedded); err != nil {
+		return nil, o, err
+	}
+	a.Commit, a.CommitInfo, a.PromotedFrom = rel.Commit, rel.CommitInfo, rel.App
+	return a, releaseplan.Overrides{By: s.By(ctx), Description: "Promote " + p.title, Canary: in.Canary}, nil
+}
+
+func (s *service) authorizePromotion(ctx context.Context, from, to cluster.AppName) error {
+	err := s.Authorize(command.CreateRelease{By: s.By(ctx), App: to, PromotedFrom: from})
+	if denied, ok := errors.AsType[*cluster.Error](err); ok && rest.ActorFrom(ctx).User == "" {
+		return denied.WithHint(fmt.Sprintf("ask an owner for a token for both apps: paas token create NAME --app %s --app %s", from, to))
+	}
+	return err
 }
 
 // promotable returns the release that a request names, if app may get it.
@@ -87,13 +109,13 @@ func promotable(st *cluster.State, app *cluster.App, in api.Promote) (*cluster.R
 	return rel, err
 }
 
-// promotionJob returns the job that releases the image of rel in app. key is that of rel's app.
-func (d *Deployer) promotionJob(
+// restoreBuild returns the build of rel, if it suits the config of app. key is that of rel's app.
+func (s *service) restoreBuild(
 	ctx context.Context, r *control.Report, app *cluster.App, rel *cluster.Release, key cluster.AppKey, in api.Promote,
-) (Job, error) {
+) (*promotion, error) {
 	p := &promotion{from: rel.App, title: fmt.Sprintf("%s of %s", rel.Version, rel.App)}
-	if cluster.KindOf(d.images.Ensure(ctx, rel.Image)) == cluster.KindNotFound {
-		return Job{}, cluster.Conflict("image_lost", "nothing was promoted").Because("no server has the image of %s", p.title).
+	if cluster.KindOf(s.EnsureImage(ctx, rel.Image)) == cluster.KindNotFound {
+		return nil, cluster.Conflict("image_lost", "nothing was promoted").Because("no server has the image of %s", p.title).
 			WithHint("build it again: paas rebuild -a " + string(rel.App))
 	}
 	origin := rel.Origin
@@ -101,22 +123,18 @@ func (d *Deployer) promotionJob(
 		r.Warn(p.title + " is from an earlier version of paas, which did not record its default variables")
 		origin = &cluster.Origin{Processes: rel.Processes, Bundled: true, Embedded: rel.Config}
 	}
-	config, err := d.Unseal(app.Key(), app.Config)
+	config, err := s.Unseal(app.Key(), app.Config)
 	if err != nil {
-		return Job{}, err
+		return nil, err
 	}
-	if p.embedded, err = d.Unseal(key, origin.Embedded); err != nil {
-		return Job{}, err
+	if p.embedded, err = s.Unseal(key, origin.Embedded); err != nil {
+		return nil, err
 	}
 	p.embedded = embeddedValues(p.embedded, origin.Args, origin.Bundled)
-	if p.made, err = d.resultOf(rel, origin, key); err != nil {
-		return Job{}, err
+	if p.made, err = s.resultOf(rel, origin, key); err != nil {
+		return nil, err
 	}
-	if err := checkPromotedConfig(r, app.Name, config, p, in.Anyway); err != nil {
-		return Job{}, err
-	}
-	return Job{App: app.Name, Commit: rel.Commit, CommitInfo: rel.CommitInfo, Description: "Promote " + p.title,
-		Canary: in.Canary, promotion: p}, nil
+	return p, checkPromotedConfig(r, app.Name, config, p, in.Anyway)
 }
 
 // checkPromotedConfig refuses an app whose config lacks required variables, or differs from the values in the image.
@@ -151,45 +169,4 @@ func checkPromotedConfig(r *control.Report, app cluster.AppName, config map[stri
 	return cluster.Conflict("promote_config", "nothing was promoted").Because("%s, and the image may contain them", why).
 		WithHint(fmt.Sprintf("deploy the commit to %s, so that it is built with its own values\n"+
 			"or promote it as it is: paas promote %s %[1]s --anyway", app, p.from))
-}
-
-// embeddedValues returns the config values that an image may contain: build arguments, and public variables if bundled.
-func embeddedValues(config map[string]cluster.Redacted, args []string, bundled bool) map[string]cluster.Redacted {
-	values := maps.Clone(config)
-	maps.DeleteFunc(values, func(key string, _ cluster.Redacted) bool {
-		return !slices.Contains(args, key) && (!bundled || !detect.Public(key))
-	})
-	return values
-}
-
-// originOf returns the record from which resultOf restores made. It is nil if the release cannot have one.
-func (d *Deployer) originOf(app *cluster.App, made *builder.Result, embedded map[string]cluster.Redacted) (*cluster.Origin, error) {
-	if app.Service != nil || app.Child != nil || d.Store.State().Settings().FeatureLevel < cluster.LevelDelivery {
-		return nil, nil
-	}
-	o := &cluster.Origin{Method: made.Method, Processes: maps.Clone(made.Processes), Declared: made.Declared,
-		Formation: made.Formation, Canary: made.Canary, Volumes: made.Volumes, Generated: made.Generated,
-		Required: made.Required, Args: made.Args, Bundled: made.Bundled}
-	defaults := maps.Clone(made.Env)
-	maps.DeleteFunc(defaults, func(key string, _ cluster.Redacted) bool { return made.Generated[key] != "" })
-	var err error
-	if o.Defaults, err = d.Seal(app.Key(), defaults); err != nil {
-		return nil, err
-	}
-	o.Embedded, err = d.Seal(app.Key(), embedded)
-	return o, err
-}
-
-// resultOf restores the build result of a release, with new random values.
-func (d *Deployer) resultOf(rel *cluster.Release, o *cluster.Origin, key cluster.AppKey) (*builder.Result, error) {
-	env, err := d.Unseal(key, o.Defaults)
-	if err != nil {
-		return nil, err
-	}
-	for name, generator := range o.Generated {
-		env[name] = recipe.NewSecret(generator)
-	}
-	return &builder.Result{Image: rel.Image, Variants: rel.Variants, Rollout: rel.Rollout, Env: env, Method: o.Method,
-		Processes: o.Processes, Declared: o.Declared, Formation: o.Formation, Canary: o.Canary, Volumes: o.Volumes,
-		Generated: o.Generated, Required: o.Required, Args: o.Args, Bundled: o.Bundled}, nil
 }

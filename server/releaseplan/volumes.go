@@ -1,4 +1,4 @@
-package deploy
+package releaseplan
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 
 // volumeWarnings warns of data that a release would lose: that in an image's VOLUME without a volume, and what the
 // release command writes to the path of a volume. A Compose service gets volumes from ImageVolumes instead.
-func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result, o Override) (warnings []string) {
+func volumeWarnings(st *cluster.State, app cluster.AppName, made *builder.Result, o Overrides) (warnings []string) {
 	var mounted []string
 	for _, m := range cmp.Or(o.Mounts, &cluster.MountSet{}).All {
 		mounted = append(mounted, m.Path)

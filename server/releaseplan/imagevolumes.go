@@ -1,8 +1,7 @@
-package deploy
+package releaseplan
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"strings"
 
 	"paas/cluster"
-	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -27,7 +25,7 @@ type ImageVolume struct {
 
 // Unmounted returns those of an image's VOLUME paths at which a Compose service with o would lose data. A mount of the
 // parent directory does not help, because Docker puts an anonymous volume on top of it.
-func (o Override) Unmounted(st *cluster.State, app cluster.AppName, declared []string) (paths []string) {
+func (o Overrides) Unmounted(st *cluster.State, app cluster.AppName, declared []string) (paths []string) {
 	if o.Declaration == nil || len(declared) == 0 {
 		return nil
 	}
@@ -44,7 +42,7 @@ func (o Override) Unmounted(st *cluster.State, app cluster.AppName, declared []s
 	return paths
 }
 
-func (o Override) mountsOf(st *cluster.State, app cluster.AppName) []cluster.ServiceMount {
+func (o Overrides) mountsOf(st *cluster.State, app cluster.AppName) []cluster.ServiceMount {
 	if o.Mounts != nil {
 		return o.Mounts.All
 	}
@@ -60,7 +58,7 @@ func UnsavedPaths(st *cluster.State, app *cluster.App) []string {
 	}
 	for a := range st.AllocationsOf(app.Name) {
 		if a.Live() && a.Run == nil {
-			return Override{Declaration: r.Declaration}.Unmounted(st, app.Name, r.Origin.Volumes)
+			return Overrides{Declaration: r.Declaration}.Unmounted(st, app.Name, r.Origin.Volumes)
 		}
 	}
 	return nil
@@ -73,8 +71,8 @@ func SaveAdvice(at string) string {
 }
 
 // ImageVolumes returns the volumes that a release with o needs for the VOLUME paths of its image. It refuses a release
-// that would delete files, has too many replicas for a volume, or needs a volume that by may not attach.
-func (o Override) ImageVolumes(st *cluster.State, by command.By, app *cluster.App, declared []string) (all []ImageVolume, err error) {
+// that would delete files, has too many replicas for a volume, or needs a volume that o.By may not attach.
+func (o Overrides) ImageVolumes(st *cluster.State, app *cluster.App, declared []string) (all []ImageVolume, err error) {
 	if lost := o.Unmounted(st, app.Name, UnsavedPaths(st, app)); len(lost) > 0 {
 		return nil, cluster.Conflict("project", "a new release of %s would delete its files in %s", app.Name, lost[0]).
 			Because("the image declares a VOLUME there, but the running replica has no volume for it").WithHint(SaveAdvice(lost[0]))
@@ -85,7 +83,7 @@ func (o Override) ImageVolumes(st *cluster.State, by command.By, app *cluster.Ap
 				Because("its image declares VOLUME %s, which becomes a volume", at).
 				WithHint(fmt.Sprintf("run 1 replica; or if %s holds no data, add it to the service's tmpfs", at))
 		}
-		attach := command.AttachVolume{By: by, App: app.Name, Name: imageVolumeName(at)}
+		attach := command.AttachVolume{By: o.By, App: app.Name, Name: imageVolumeName(at)}
 		if denied, ok := errors.AsType[*cluster.Error](command.Authorize(st, attach)); ok {
 			return nil, denied.WithHint(fmt.Sprintf("mount a named volume at the image's VOLUME %s, or ask an owner to deploy", at))
 		}
@@ -102,12 +100,12 @@ func imageVolumeName(at string) cluster.VolumeName {
 }
 
 // Mount adds v to the mounts of o. If the volume does not exist, it calls create, which returns the resulting state.
-func (o *Override) Mount(
+func (o *Overrides) Mount(
 	st *cluster.State, app cluster.AppName, v ImageVolume, create func(command.CreateVolume) (*cluster.State, error),
 ) error {
 	found, err := st.Volume(app, v.Name)
 	if err != nil {
-		if st, err = create(command.CreateVolume{App: app, Name: v.Name}); err == nil {
+		if st, err = create(command.CreateVolume{By: o.By, App: app, Name: v.Name}); err == nil {
 			found, err = st.Volume(app, v.Name)
 		}
 	}
@@ -124,28 +122,29 @@ func Replaces(st *cluster.State, app cluster.AppName, at string) bool {
 	return slices.ContainsFunc(st.MountSetOf(app).All, func(m cluster.ServiceMount) bool { return m.Path == path.Join("/", at) })
 }
 
-// mountImageVolumes gives the job of a Compose service the volumes that its image declares.
-func (d *Deployer) mountImageVolumes(ctx context.Context, r *control.Report, j *Job, app *cluster.App, declared []string) error {
-	all, err := j.Override.ImageVolumes(d.Store.State(), d.By(ctx), app, declared)
-	if err != nil || j.Override.Declaration == nil {
+// mountImageVolumes gives a Compose service the volumes that its image declares. It adds the commands that create them
+// to p.
+func (p *Plan) mountImageVolumes(st *cluster.State, app *cluster.App, o *Overrides, declared []string) error {
+	all, err := o.ImageVolumes(st, app, declared)
+	if err != nil || o.Declaration == nil {
 		return err
 	}
 	for _, at := range declared {
 		if at = path.Join("/", at); cluster.ValidateTmpfsPath(at) != nil {
-			r.Warn(fmt.Sprintf("the image declares VOLUME %q, where paas cannot mount a volume; its files are lost at each restart", at))
+			p.warn("the image declares VOLUME %q, where paas cannot mount a volume; its files are lost at each restart", at)
 		}
 	}
 	for _, v := range all {
-		if Replaces(d.Store.State(), app.Name, v.Path) { // no plan has shown that, so no confirmation covers it
+		if Replaces(st, app.Name, v.Path) { // no plan has shown that, so no confirmation covers it
 			return cluster.Conflict("data_move", "%s would get an empty volume at %s", app.Name, v.Path).
 				Because("the file no longer mounts its volume there, and the new image declares a VOLUME").
 				WithHint("keep the mount; or remove it in one apply, and change the image in the next")
 		}
-		r.Step("Mounting volume %s at %s, which the image declares as a VOLUME", v.Name, v.Path)
-		err := j.Override.Mount(d.Store.State(), app.Name, v, func(c command.CreateVolume) (*cluster.State, error) {
-			c.By = d.By(ctx)
-			_, err := d.Store.Propose(ctx, c)
-			return d.Store.State(), err
+		p.Steps = append(p.Steps, fmt.Sprintf("Mounting volume %s at %s, which the image declares as a VOLUME", v.Name, v.Path))
+		err := o.Mount(st, app.Name, v, func(c command.CreateVolume) (_ *cluster.State, err error) {
+			p.Before = append(p.Before, c)
+			st, err = Simulate(st, c)
+			return st, err
 		})
 		if err != nil {
 			return err

@@ -1,0 +1,80 @@
+package api
+
+import (
+	"context"
+	"fmt"
+
+	"paas/api/rest"
+	"paas/cluster"
+	"paas/cluster/format"
+)
+
+// PreviewService tells what a change of an app would do.
+type PreviewService interface {
+	// Preview changes nothing. It returns the error with which the change would be refused.
+	Preview(ctx context.Context, app cluster.AppName, in PreviewRequest) (*Preview, error)
+}
+
+// PreviewRequest has exactly one change. A deployment is previewed with its own DryRun, because it needs a build.
+type PreviewRequest struct {
+	Rollback *Rollback     `json:"rollback,omitempty"`
+	Promote  *Promote      `json:"promote,omitempty"`
+	Config   *ChangeConfig `json:"config,omitempty"`
+	Restart  *Restart      `json:"restart,omitempty"`
+	Link     *CreateLink   `json:"link,omitempty"`
+}
+
+// Preview is what a change does to an app.
+type Preview struct {
+	App cluster.AppName `json:"app"`
+	// Release is the release that the change creates, or 0.
+	Release cluster.ReleaseVersion `json:"release,omitempty"`
+	Changes []PlanChange           `json:"changes,omitempty"`
+	// Kept lists the variables that a rollback leaves as they are.
+	Kept     []KeptVariable `json:"kept,omitempty"`
+	Moves    []DataMove     `json:"moves,omitempty"`
+	Warnings []string       `json:"warnings,omitempty"`
+	// Replaced is the number of replicas that stop.
+	Replaced int    `json:"replaced,omitempty"`
+	Downtime string `json:"downtime,omitempty" doc:"Why replicas stop before their successors start; omitted if there is no downtime"`
+}
+
+// The values of PlanChange.Op.
+const (
+	OpAdd    = "add"
+	OpChange = "change"
+	OpRemove = "remove"
+)
+
+// Sign returns "+", "~" or "-".
+func (c PlanChange) Sign() string {
+	return map[string]string{OpAdd: "+", OpChange: "~", OpRemove: "-"}[c.Op]
+}
+
+// Effect returns the sentences that sum up p.
+func (p *Preview) Effect() string {
+	replaces := "replaces " + format.Count(p.Replaced, "replica") + " without downtime."
+	if p.Downtime != "" {
+		replaces = fmt.Sprintf("replaces %s. There is downtime, because %s.", format.Count(p.Replaced, "replica"), p.Downtime)
+	}
+	switch {
+	case p.Replaced > 0 && p.Release != 0:
+		return fmt.Sprintf("This creates %s and %s", p.Release, replaces)
+	case p.Replaced > 0:
+		return "This " + replaces
+	case p.Release != 0:
+		return fmt.Sprintf("This creates %s. No running replica is replaced.", p.Release)
+	case len(p.Changes) > 0:
+		return "Nothing restarts. The next release has these changes."
+	}
+	return "Nothing changes."
+}
+
+var previewRoute = rest.Declare[appBody[PreviewRequest], *Preview]("POST /v1/apps/{app}/previews", "preview",
+	"Show what a change would do", rest.OnApp(cluster.RoleDeveloper)).WithTimeout(rest.LongTimeout)
+
+func addPreviewRoutes(t *rest.Table, s PreviewService) { rest.Handle(t, previewRoute, s.Preview) }
+
+func (c *Client) Preview(ctx context.Context, app cluster.AppName, in PreviewRequest) (*Preview, error) {
+	return previewRoute.Call(ctx, c.rest, appBody[PreviewRequest]{app, in})
+}

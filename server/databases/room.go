@@ -1,0 +1,75 @@
+package databases
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"paas/cluster"
+	"paas/scheduler"
+	"paas/services"
+	"paas/store/command"
+)
+
+// RoomFor refuses a plan that does not fit on the node of the service's data. A rollout would stop the database and
+// then wait for room.
+func RoomFor(st *cluster.State, name cluster.AppName, service cluster.Service, plan services.Plan) error {
+	var node cluster.NodeID
+	if volume, err := st.Volume(name, service.Volume()); err == nil {
+		node = volume.Node
+	}
+	if standby, err := st.Volume(name, service.StandbyVolume()); err == nil && standby.Attached() {
+		return cmp.Or(roomOn(st, name, plan, node), roomOn(st, name, plan, standby.Node))
+	}
+	return roomOn(st, name, plan, node)
+}
+
+// roomOn refuses a plan that does not fit on a node, or with "" on any.
+func roomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cluster.NodeID) error {
+	reasons := scheduler.NoRoomFor(st, name, cluster.Process{MemoryBytes: plan.MemoryBytes, CPUMilli: cluster.DefaultCPUMilli}, node)
+	if reasons == nil {
+		return nil
+	}
+	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node has room for plan %s; nothing was changed",
+		plan).Because("%s", strings.Join(reasons, "; ")).
+		WithHint("choose a smaller one with --plan: " + services.Plans())
+}
+
+// CheckRollback calls RoomFor if a rollback gives a service an earlier plan. It also refuses a release that lacks an
+// extension of the current one, or the TLS that linked apps expect.
+func (s *Manager) CheckRollback(st *cluster.State, c command.Rollback) error {
+	app, _ := st.App(c.App)
+	release, _ := c.Target(st) // applying the command reports the error
+	if release == nil || app.Service == nil {
+		return nil
+	}
+	if current, err := st.Release(c.App, app.Current); err == nil {
+		installed := *app.Service
+		installed.Extensions = services.ExtensionsOf(installed, current)
+		if missing := services.MissingExtensions(installed, release); len(missing) > 0 {
+			return cluster.Conflict("service", "cannot roll back to %s of %s", release.Version, c.App).
+				Because("its image lacks %s, which the data may need", strings.Join(missing, " and ")).
+				WithHint("to change only the plan: paas databases scale " + string(c.App) + " --plan PLAN")
+		}
+		if err := checkKeepsTLS(st, app, current, release); err != nil {
+			return err
+		}
+	}
+	return RoomFor(st, c.App, *app.Service, services.PlanOf(*app.Service, release))
+}
+
+// checkKeepsTLS refuses to take TLS away from a service while apps are linked to it, because their URLs do not disable it.
+func checkKeepsTLS(st *cluster.State, app *cluster.App, current, target *cluster.Release) error {
+	recipe, err := services.Find(app.Service.Kind)
+	if err != nil {
+		return err
+	}
+	process, linked := app.Service.Process(), st.LinkedTo(app.Name)
+	if len(linked) == 0 || recipe.LacksTLS(current.Processes[process]) || !recipe.LacksTLS(target.Processes[process]) {
+		return nil
+	}
+	return cluster.Conflict("service", "cannot roll back to %s of %s", target.Version, app.Name).
+		Because("that release has no TLS, which linked apps such as %s may require", linked[0]).
+		WithHint(fmt.Sprintf("unlink each app, roll back, and link it again: paas unlink %s %s\n"+
+			"to change only the plan: paas databases scale %[2]s --plan PLAN", linked[0], app.Name))
+}

@@ -1,0 +1,133 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/releaseplan"
+)
+
+// A Session is one deployment, from the start of its turn. Until the release is committed, a client that disconnects
+// cancels the work. After that, the rollout continues with or without a client.
+type Session struct {
+	// App is the app's record at the start of the turn.
+	App    *cluster.App
+	Report *control.Report
+	// Result names what the session has made so far.
+	Result *api.DeployResult
+
+	d     *Deployer
+	leave func()
+}
+
+// Begin waits for the app's turn. The caller must call End.
+func (d *Deployer) Begin(ctx context.Context, r *control.Report, name cluster.AppName) (*Session, error) {
+	_, _, err := d.FindApp(ctx, name)
+	if err := cmp.Or(err, d.CheckRoom()); err != nil {
+		return nil, err
+	}
+	leave, err := d.Turn(ctx, r, name, "a deployment by "+d.By(ctx).Actor)
+	if err != nil {
+		return nil, err
+	}
+	st, app, err := d.FindApp(ctx, name) // the app or the disk space may have gone meanwhile
+	if err := cmp.Or(err, d.CheckRoom()); err != nil {
+		leave()
+		return nil, err
+	}
+	return &Session{App: app, Report: r, Result: &api.DeployResult{App: name, URL: d.AppURL(st, name)}, d: d, leave: leave}, nil
+}
+
+// End gives up the app's turn.
+func (s *Session) End() { s.leave() }
+
+// Replicate makes the images of an artifact durable. It must precede Release. No release names them until then, but the
+// builder keeps what it has just built.
+func (s *Session) Replicate(ctx context.Context, a *releaseplan.Artifact) error {
+	for _, image := range append([]cluster.Image{a.Image}, a.Variants...) {
+		if err := cmp.Or(context.Cause(ctx), s.d.copies.spread(ctx, s.Report, image)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Plan plans the release of an artifact in the newest state, and changes nothing.
+func (s *Session) Plan(ctx context.Context, a *releaseplan.Artifact, o releaseplan.Overrides) (*releaseplan.Plan, error) {
+	st := s.d.Store.State()
+	app := st.LookupApp(s.App.Name)
+	if app == nil || app.Identity() != s.App.Identity() {
+		return nil, cluster.Conflict("destroying", "app %s was destroyed meanwhile", s.App.Name)
+	}
+	o.By = s.d.By(ctx)
+	return releaseplan.PlanRelease(st, app, *a, o)
+}
+
+// Release plans and commits the release of an artifact, and follows its rollout. Result has no release if there was
+// nothing to release.
+func (s *Session) Release(ctx context.Context, a *releaseplan.Artifact, o releaseplan.Overrides) error {
+	plan, err := s.commit(ctx, a, o)
+	if err != nil || plan.Command == nil {
+		return err
+	}
+	for _, text := range plan.Steps {
+		s.Report.Step("%s", text)
+	}
+	for _, text := range plan.Warnings {
+		s.Report.Warn(text)
+	}
+	if err := s.d.Watch(ctx, s.Report, s.App.Name, s.Result.Deployment); err != nil {
+		return err
+	}
+	for _, text := range plan.Advice {
+		s.Report.Warn(text)
+	}
+	return nil
+}
+
+// commit proposes the commands of a plan. The proposals outlive ctx, like the deployment that they start.
+func (s *Session) commit(ctx context.Context, a *releaseplan.Artifact, o releaseplan.Overrides) (*releaseplan.Plan, error) {
+	ctx, cancel := control.CleanupContext(ctx)
+	defer cancel()
+	plan, err := s.Plan(ctx, a, o)
+	if err == nil && len(plan.Before) > 0 {
+		for _, c := range plan.Before {
+			if _, err := s.d.Store.Propose(ctx, c); err != nil {
+				return nil, err
+			}
+		}
+		plan, err = s.Plan(ctx, a, o)
+	}
+	if err != nil || plan.Command == nil {
+		return plan, err
+	}
+	out, err := s.d.Store.Propose(ctx, *plan.Command)
+	if err != nil {
+		return nil, err
+	}
+	s.Result.Release, s.Result.Deployment = out.Release, out.Deployment
+	s.d.Log.Info("release created", "app", string(s.App.Name), "release", out.Release.String(), "deployment", string(out.Deployment))
+	return plan, nil
+}
+
+// Finish reports the result of a deployment, and returns it with an error that users understand.
+func (d *Deployer) Finish(
+	ctx context.Context, r *control.Report, app cluster.AppName, res *api.DeployResult, err error,
+) (*api.DeployResult, error) {
+	switch {
+	case err != nil:
+		e := d.Classify(ctx, app, err)
+		r.Failed(e, LogOf(err))
+		return res, e
+	case res.Preview != nil:
+		r.Done("nothing was released, because this is a dry run", res)
+	case res.Release == 0:
+		r.Done("nothing was released: the new image is identical", res)
+	default:
+		r.Done(d.LiveText(app, res.Release), res)
+	}
+	return res, nil
+}

@@ -1,0 +1,81 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+// previewed previews a change and then makes it. The preview must change nothing, and must equal what happens.
+func (m *model) previewed(app cluster.AppName, in api.PreviewRequest, change func() error) error {
+	before := m.leader().server.Store.State()
+	p, refusal := m.client().Preview(m.ctx(), app, in)
+	if m.leader().server.Store.State() != before {
+		return errors.New("the preview has changed the state")
+	}
+	return m.compareWith(app, p, refusal, change)
+}
+
+// compareWith makes a change, and compares its preview with the replicas that the nodes run before and after.
+func (m *model) compareWith(app cluster.AppName, p *api.Preview, refusal error, change func() error) error {
+	was, overlapped := pick(m.replicas(app), 0), m.watchOverlap(app)
+	err := cmp.Or(change(), m.settle())
+	now, downtime := pick(m.replicas(app), 0), !overlapped()
+	switch {
+	case refusal == nil && len(p.Moves) > 0 && err != nil: // the moves were not confirmed
+		return err
+	case fmt.Sprint(refusal) != fmt.Sprint(err):
+		return fmt.Errorf("the preview returned %v, and the change %v", refusal, err)
+	case err != nil || was.ID == "":
+		return err
+	}
+	var told []string
+	for _, c := range p.Changes {
+		if c.Subject == "env" {
+			told = append(told, c.Text)
+		} else if slices.Contains([]string{"image", "volume", "command", "memory"}, c.Subject) && !strings.HasPrefix(c.Text, "report") {
+			told = append(told, c.Subject)
+		}
+	}
+	slices.Sort(told)
+	const form = "release %s, replaced %t, downtime %t, changes %v"
+	want := fmt.Sprintf(form, cmp.Or(p.Release, was.Release), p.Replaced > 0, p.Downtime != "", slices.Compact(told))
+	if got := fmt.Sprintf(form, now.Release, now.ID != was.ID, now.ID != was.ID && downtime, differences(was, now)); got != want {
+		return fmt.Errorf("the preview has %s, but the result has %s", want, got)
+	}
+	return nil
+}
+
+// watchOverlap returns a function that reports whether two replicas of an app have been assigned at the same time.
+func (m *model) watchOverlap(app cluster.AppName) (result func() bool) {
+	ctx, cancel := context.WithCancel(m.ctx())
+	seen, server := make(chan bool, 1), m.leader().server
+	go func() {
+		seen <- server.Until(ctx, func(st *cluster.State) (bool, error) {
+			stopping := func(a *cluster.Allocation) bool { return a.Desired != cluster.DesiredRun }
+			return len(slices.DeleteFunc(slices.Collect(st.ReplicasOf(app)), stopping)) > 1, nil
+		}) == nil
+	}()
+	return func() bool { cancel(); return <-seen }
+}
+
+// differences names the variables of users, and the other properties, in which two replicas differ.
+func differences(a, b mesh.Assignment) (all []string) {
+	differs := map[string]bool{"image": a.Image.Digest != b.Image.Digest, "memory": a.Process.MemoryBytes != b.Process.MemoryBytes,
+		"command": !slices.Equal(a.Process.Command, b.Process.Command),
+		"volume":  !slices.EqualFunc(a.Mounts, b.Mounts, func(x, y cluster.Mount) bool { return x.Volume == y.Volume && x.Path == y.Path })}
+	for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(a.Env)), maps.Keys(b.Env)) {
+		old, had := a.Env[key]
+		value, has := b.Env[key]
+		differs[key] = (had != has || old != value) && !strings.HasPrefix(key, "PAAS_") && key != "PORT"
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(differs)), func(name string) bool { return !differs[name] })
+}

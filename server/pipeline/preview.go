@@ -1,0 +1,79 @@
+package pipeline
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/deploy"
+	"paas/server/releaseplan"
+)
+
+func (s *service) Preview(ctx context.Context, name cluster.AppName, in api.PreviewRequest) (*api.Preview, error) {
+	asked := []bool{in.Rollback != nil, in.Promote != nil, in.Config != nil, in.Restart != nil, in.Link != nil}
+	if len(slices.DeleteFunc(asked, func(set bool) bool { return !set })) != 1 {
+		return nil, cluster.Invalid("request", "a preview needs exactly one change").
+			WithHint("set one of rollback, promote, config, restart and link")
+	}
+	now, _, err := s.FindApp(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	st := releaseplan.Settled(now, name)
+	p, err := s.preview(ctx, st, st.LookupApp(name), in)
+	if x := now.ActiveDeployment(name); x != nil && err == nil {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s is being deployed, and this preview assumes that it succeeds", x.Release))
+	}
+	return p, err
+}
+
+func (s *service) preview(ctx context.Context, st *cluster.State, app *cluster.App, in api.PreviewRequest) (*api.Preview, error) {
+	var decide deploy.Decision
+	switch {
+	case in.Rollback != nil:
+		p, _, err := s.planRollback(ctx, st, app, *in.Rollback)
+		return p, err
+	case in.Promote != nil:
+		return s.previewPromotion(ctx, st, app, *in.Promote)
+	case in.Config != nil:
+		decide = s.config.Apps.DecideConfig(ctx, *in.Config)
+	case in.Restart != nil:
+		decide = s.config.Apps.DecideRestart(ctx, *in.Restart)
+	default:
+		decide = s.config.Databases.DecideLink(ctx, *in.Link)
+	}
+	c, err := decide(st, app)
+	if err != nil {
+		return nil, err
+	}
+	return releaseplan.Preview(st, app.Name, c)
+}
+
+func (s *service) previewPromotion(ctx context.Context, st *cluster.State, app *cluster.App, in api.Promote) (*api.Preview, error) {
+	var warnings []string
+	a, o, err := s.promoted(ctx, control.NewReport(func(p api.Progress) {
+		if p.Kind == api.ProgressWarning {
+			warnings = append(warnings, p.Text)
+		}
+	}), st, app, in)
+	if err != nil {
+		return nil, err
+	}
+	p, err := previewOf(releaseplan.PlanRelease(st, app, *a, o))
+	if err == nil {
+		p.Warnings = append(warnings, p.Warnings...)
+	}
+	return p, err
+}
+
+// previewOf returns the preview of a plan, with the advice that its rollout would end with.
+func previewOf(plan *releaseplan.Plan, err error) (*api.Preview, error) {
+	if err != nil {
+		return nil, err
+	}
+	plan.Warnings = append(plan.Warnings, plan.Advice...)
+	return &plan.Preview, nil
+}

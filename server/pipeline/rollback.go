@@ -1,0 +1,90 @@
+package pipeline
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/datarefs"
+	"paas/server/releaseplan"
+	"paas/store/command"
+)
+
+// planRollback returns the preview of a rollback, and the command that carries it out.
+func (s *service) planRollback(
+	ctx context.Context, st *cluster.State, app *cluster.App, in api.Rollback,
+) (*api.Preview, command.Rollback, error) {
+	change := command.Rollback{By: s.By(ctx), App: app.Name, To: in.To, Again: in.Again}
+	old, err := change.Target(st)
+	if err = cmp.Or(err, command.Authorize(st, change)); err != nil {
+		return nil, change, err
+	}
+	relinked, _ := change.Relinked(st, *app)
+	refs, err := datarefs.NewResolver(s.Plane, st, &relinked)
+	if err != nil {
+		return nil, change, err
+	}
+	kept, err := refs.Kept(old)
+	if err != nil {
+		return nil, change, err
+	}
+	for _, k := range kept {
+		change.Keep = append(change.Keep, k.Name)
+	}
+	next, err := change.Next(st)
+	if err != nil {
+		return nil, change, err
+	}
+	moves, err := refs.Moves(next)
+	if err := cmp.Or(err, s.findImage(ctx, app, old), s.config.Databases.CheckRollback(st, change)); err != nil {
+		return nil, change, err
+	}
+	change.To, change.MovesData = old.Version, len(moves) > 0
+	p, err := releaseplan.Preview(st, app.Name, change)
+	if err != nil {
+		return nil, change, err
+	}
+	p.Kept, p.Moves = kept, moves
+	p.Changes = slices.DeleteFunc(p.Changes, func(c api.PlanChange) bool { return c.Subject == "env" && s.keepsValue(app, next, c.Text) })
+	if _, ran := releaseplan.ProcessesOf(st, app.Name, app.Current)[cluster.ProcessRelease]; ran && !in.Again {
+		p.Warnings = append(p.Warnings, "changes made by release commands, such as database migrations, are not undone")
+	}
+	return p, change, nil
+}
+
+// keepsValue reports whether a release has the present value of a variable. Sealing a value twice gives different bytes.
+func (s *service) keepsValue(app *cluster.App, r *cluster.Release, key string) bool {
+	now, unset := s.Sealer.Open(app.Config[key], control.ConfigPurpose(app.Key(), key))
+	next, removed := s.Sealer.Open(r.Config[key], control.ConfigPurpose(app.Key(), key))
+	return unset == nil && removed == nil && bytes.Equal(now, next)
+}
+
+func (s *service) Rollback(ctx context.Context, name cluster.AppName, in api.Rollback) (*api.DeployResult, error) {
+	return s.Change(ctx, name, "a rollback", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+		p, change, err := s.planRollback(ctx, st, app, in)
+		if err == nil && change.MovesData && !in.MoveData {
+			again := map[bool]string{true: " --again"}[in.Again]
+			return nil, datarefs.Unconfirmed(p.Moves, fmt.Sprintf("paas rollback %s -a %s --confirm %[2]s", change.To, name)+again)
+		}
+		return change, err
+	})
+}
+
+// findImage refuses a rollback to a release whose image no server has, as after a restore. The rollout would fail
+// later.
+func (s *service) findImage(ctx context.Context, app *cluster.App, rel *cluster.Release) error {
+	if rel.Image.Repository == "" || cluster.KindOf(s.EnsureImage(ctx, rel.Image)) != cluster.KindNotFound {
+		return nil // an unreachable server may have it
+	}
+	hint := "deploy its source again: paas deploy -a " + string(app.Name)
+	if rel.Commit != "" {
+		hint = fmt.Sprintf("rebuild it from its commit: git push --force paas %.12s:%s", rel.Commit, cmp.Or(app.DeployBranch, "main"))
+	}
+	return cluster.Conflict("image_lost", "cannot roll back to %s of app %s", rel.Version, app.Name).
+		Because("no server has its image: backups include only the images of current releases").WithHint(hint)
+}

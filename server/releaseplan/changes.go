@@ -1,0 +1,122 @@
+package releaseplan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+// changes collects the lines of a preview. They name variables and files, but never show their contents.
+type changes []api.PlanChange
+
+func (all *changes) record(op, subject, format string, args ...any) {
+	*all = append(*all, api.PlanChange{Op: op, Subject: subject, Text: fmt.Sprintf(format, args...)})
+}
+
+// recordKeys records the keys that only one of the maps has, or whose values differ.
+func (all *changes) recordKeys(subject string, was, now map[string]string) {
+	for _, key := range keysOf(was, now) {
+		old, had := was[key]
+		switch value, has := now[key]; {
+		case !had:
+			all.record(api.OpAdd, subject, "%s", key)
+		case !has:
+			all.record(api.OpRemove, subject, "%s", key)
+		case old != value:
+			all.record(api.OpChange, subject, "%s", key)
+		}
+	}
+}
+
+func compare(was, now side) []api.PlanChange {
+	var all changes
+	if was.release.Version == 0 && now.release.Version != 0 {
+		all.record(api.OpAdd, "image", "%s", imageName(now.release))
+	} else if was.release.Image.Digest != now.release.Image.Digest {
+		all.record(api.OpChange, "image", "%s → %s", imageName(was.release), imageName(now.release))
+	}
+	all.recordKeys("link", was.links(), now.links())
+	all.recordKeys("env", was.variables(), now.variables())
+	files := was.files(was)
+	for key := range files {
+		if _, stays := now.files(was)[key]; !stays && strings.HasSuffix(key, unlessChanged) {
+			delete(files, key) // nothing is deleted from a volume
+		}
+	}
+	all.recordKeys("files", files, now.files(was))
+	all.recordKeys("volume", was.mounts(), now.mounts())
+	all = append(all, ProcessChanges(was.release, now.release)...)
+	for _, t := range slices.Sorted(maps.Keys(now.release.Processes)) {
+		if old, n := was.app.Scaled(t), now.app.Scaled(t); old != n {
+			all.record(api.OpChange, "replicas", "%s: %d → %d", t, old, n)
+		}
+		if text(was.app.Autoscale[t]) != text(now.app.Autoscale[t]) {
+			all.record(api.OpChange, "autoscale", "%s", t)
+		}
+	}
+	if was.app.DeployBranch != now.app.DeployBranch || was.app.GitRetention() != now.app.GitRetention() {
+		all.record(api.OpChange, "git", "the deploy branch or the retention of branches")
+	}
+	return all
+}
+
+func imageName(r *cluster.Release) string {
+	if r.Commit != "" {
+		return fmt.Sprintf("commit %.7s", r.Commit)
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s %.19s", r.Prebuilt, r.Image.Digest))
+}
+
+func (s side) links() map[string]string {
+	all := map[string]string{}
+	for _, l := range s.app.Links {
+		all[string(l.To)] = text(l.Variables())
+	}
+	return all
+}
+
+func (s side) variables() map[string]string {
+	all := map[string]string{}
+	for key, value := range s.app.Config {
+		all[key] = string(value.Box)
+	}
+	return all
+}
+
+// unlessChanged marks a file that a release writes into a volume.
+const unlessChanged = ", unless the app has changed it"
+
+// files returns the sealed contents of the release's files. running decides which of them are in volumes.
+func (s side) files(running side) map[string]string {
+	all, seeded := map[string]string{}, cmp.Or(running.release.Declaration.Container(), &cluster.Container{}).SeededMounts
+	for _, f := range s.release.Files {
+		key := f.Path
+		if slices.ContainsFunc(seeded, func(at string) bool { return cluster.WithinPath(f.Path, at) }) {
+			key += unlessChanged
+		}
+		all[key] = string(f.Content.Box)
+	}
+	return all
+}
+
+func (s side) mounts() map[string]string {
+	all := map[string]string{}
+	for t := range s.release.Processes {
+		for _, m := range s.state.MountsOf(s.app.Name, t) {
+			all[fmt.Sprintf("%s at %s", m.Volume.Name, m.Path)] = string(m.Volume.ID)
+		}
+	}
+	return all
+}
+
+// keysOf returns the keys of two maps, sorted and without duplicates.
+func keysOf[K cmp.Ordered, V any](a, b map[K]V) []K {
+	all := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
+	slices.Sort(all)
+	return slices.Compact(all)
+}

@@ -1,0 +1,103 @@
+package releaseplan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/scheduler"
+	"paas/store/command"
+)
+
+// Simulate returns the state after commands, or the error with which the store would refuse one.
+func Simulate(st *cluster.State, commands ...command.Command) (_ *cluster.State, err error) {
+	for _, c := range commands {
+		if err = cmp.Or(command.Authorize(st, c), command.CheckLevel(st, c)); err == nil {
+			st, _, err = command.Apply(st, st.Index()+1, command.Downgrade(st, c))
+		}
+		if err != nil {
+			break
+		}
+	}
+	return st, err
+}
+
+// Settled returns st as if the app's deployment in progress, if it has one, had succeeded.
+func Settled(st *cluster.State, app cluster.AppName) *cluster.State {
+	if x := st.ActiveDeployment(app); x != nil {
+		done := cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{{ID: x.ID, State: cluster.DeploymentSucceeded}}}
+		// An update that does not apply is skipped, not refused.
+		st, _ = Simulate(st, command.ApplyPlan{By: command.By{Actor: "paas", At: x.CreatedAt}, Plan: done})
+	}
+	return st
+}
+
+// Preview describes what c would do to an app. A nil command changes nothing.
+func Preview(st *cluster.State, app cluster.AppName, c command.Command) (*api.Preview, error) {
+	if c == nil {
+		return &api.Preview{App: app}, nil
+	}
+	after, err := Simulate(st, c)
+	if err != nil {
+		return nil, err
+	}
+	return Describe(st, after, app), nil
+}
+
+// Describe compares an app in two states. It assumes that a deployment in the later one succeeds.
+func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
+	after = Settled(after, name)
+	was, now := sideOf(before, name), sideOf(after, name)
+	p := &api.Preview{App: name, Changes: compare(was, now)}
+	if now.app.Latest != was.app.Latest {
+		p.Release = now.app.Latest
+	}
+	for _, t := range slices.Sorted(maps.Keys(was.release.Processes)) {
+		if n := was.app.Quantity(t); n > 0 && (p.Release != 0 || now.app.Generation[t] != was.app.Generation[t]) {
+			p.Replaced += n
+			p.Downtime = cmp.Or(p.Downtime, downtime(was, now, t))
+		}
+	}
+	_, served := was.release.Processes[cluster.ProcessWeb]
+	if _, serves := now.release.Processes[cluster.ProcessWeb]; served && !serves {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s has no web process, so %s will stop responding; to undo: paas rollback %s -a %s",
+			p.Release, before.Settings().Host(name), was.app.Current, name))
+	}
+	return p
+}
+
+// side is an app before or after a change.
+type side struct {
+	state   *cluster.State
+	app     *cluster.App
+	release *cluster.Release
+}
+
+func sideOf(st *cluster.State, name cluster.AppName) side {
+	app := st.LookupApp(name)
+	return side{st, app, currentRelease(st, app)}
+}
+
+// downtime returns the reason why all replicas of a type stop before their successors start, or "". It follows the
+// rules in scheduler/DESIGN.md.
+func downtime(was, now side, t cluster.ProcessType) string {
+	name, n := was.app.Name, was.app.Quantity(t)
+	next, stays := now.release.Processes[t]
+	volumes := slices.DeleteFunc(was.state.AttachedTo(name, t), func(v *cluster.Volume) bool {
+		return !slices.Contains(slices.Collect(maps.Values(now.mounts())), string(v.ID))
+	})
+	switch {
+	case was.app.Pair != nil: // the standby takes over
+	case len(volumes) > 0:
+		return fmt.Sprintf("only one replica of %s can use volume %s at a time", t, volumes[0].Name)
+	case !stays || len(now.state.AttachedTo(name, t)) > 0: // a replica with other volumes starts next to the old one
+	case (next.StopFirst || was.release.Processes[t].StopFirst) && now.release.Rollout.SurgeOf(n) >= n:
+		return fmt.Sprintf("%s is set to stop before its successor starts", t)
+	case n == 1 && !scheduler.HasRoom(was.state, now.release, t):
+		return fmt.Sprintf("no node has room for a second replica of %s", t)
+	}
+	return ""
+}
