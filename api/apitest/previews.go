@@ -10,15 +10,12 @@ import (
 	"paas/cluster"
 )
 
-// Preview lists the variables of the request. An app with a volume has downtime.
+// Preview lists the variables of the request.
 func (f *Fake) Preview(ctx context.Context, app cluster.AppName, in api.PreviewRequest) (*api.Preview, error) {
 	a, err := f.readApp(ctx, "Preview", app)
 	p := &api.Preview{App: app, Replaced: a.Info.Wanted}
 	if in.Restart == nil && a.Info.Current != 0 {
 		p.Release = a.Info.Latest + 1
-	}
-	if len(a.Volumes) > 0 {
-		p.Downtime = "only one replica of web can use volume " + string(a.Volumes[0].Name) + " at a time"
 	}
 	config := cmp.Or(in.Config, &api.ChangeConfig{})
 	for _, key := range slices.Sorted(maps.Keys(config.Set)) {
