@@ -65,7 +65,7 @@ func (b *Builder) runJob(ctx context.Context, j *job) (*Result, error) {
 		return nil, fmt.Errorf("build %s: %w", j.req.App, ctx.Err())
 	}
 	if limited.Err() != nil {
-		return nil, detect.Failed("build_time", "the build timed out after %s", plain.Duration(timeout)).Wrap(err)
+		return nil, detect.Failed("build_time", "the build timed out after %s", format.Duration(timeout)).Wrap(err)
 	}
 	var ended *engineError
 	if errors.As(err, &ended) {
@@ -266,7 +266,7 @@ func (j *job) withImage(ctx context.Context, began time.Time, s buildSpec, use f
 	s.labels[labelCluster], s.labels[labelApp] = string(j.b.config.Cluster), string(j.req.Key)
 	s.tag = j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
 	s.anew, s.cacheFrom = !j.req.Renew.IsZero(), j.stagesPrefix()
-	j.step("Building (%s in %s)", plain.Bytes(s.context.Bytes()), format.Count(s.context.Len(), "file"))
+	j.step("Building (%s in %s)", format.Bytes(s.context.Bytes()), format.Count(s.context.Len(), "file"))
 	defer j.untag(ctx, s.tag)
 	id, err := j.build(ctx, began, s)
 	if err != nil {

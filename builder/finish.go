@@ -11,9 +11,9 @@ import (
 
 	"paas/builder/detect"
 	"paas/builder/mask"
-	"paas/builder/plain"
 	"paas/builder/recipe"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // repositoryOf returns the registry repository of an app's images.
@@ -126,7 +126,7 @@ func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image
 		return image, err
 	}
 	if image.Digest == "" || !b.registry.Has(ctx, image) {
-		j.step("Storing the image (%s)", plain.Bytes(facts.SizeBytes))
+		j.step("Storing the image (%s)", format.Bytes(facts.SizeBytes))
 		if err := b.engine.push(ctx, local+":"+tag, facts.Arch, b.registry.Endpoint()); err != nil {
 			return image, err
 		}

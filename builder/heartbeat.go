@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"paas/builder/plain"
+	"paas/cluster/format"
 )
 
 // heartbeatEvery is how long a build may be silent: short enough for a person to
@@ -27,7 +27,7 @@ func (o *output) heartbeat(ctx context.Context, doing string) {
 			seen = now
 			continue
 		}
-		o.linef("       still %s, %s", doing, plain.Duration(time.Since(began).Round(time.Second)))
+		o.linef("       still %s, %s", doing, format.Duration(time.Since(began).Round(time.Second)))
 		seen = o.count()
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"paas/builder/cgroup"
-	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // limitSteps puts all build steps of the engine under this builder's limits. It
@@ -109,7 +109,7 @@ var stepEndedRE = cluster.Pattern(`code: [0-9]+\s*$`)
 func outOfMemory(text string, memory int64) string {
 	text = plainBuildError(text)
 	if killedRE().MatchString(text) {
-		return fmt.Sprintf("the build ran out of memory (%s shared by all builds on this node); %s", plain.Bytes(memory), text)
+		return fmt.Sprintf("the build ran out of memory (%s shared by all builds on this node); %s", format.Bytes(memory), text)
 	}
-	return fmt.Sprintf("%s (out of memory during the build: %s is shared by all builds on this node)", text, plain.Bytes(memory))
+	return fmt.Sprintf("%s (out of memory during the build: %s is shared by all builds on this node)", text, format.Bytes(memory))
 }

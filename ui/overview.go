@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/humanize"
@@ -114,7 +115,7 @@ func rowOf(a *api.AppInfo, t health.Traffic, rates, errors, delays []float64) ap
 		row.Rate, row.Rates = humanize.Rate(t.Rate), chart.SparkOf(rates, 0)
 		row.Errors = humanize.Percent(t.ErrorShare())
 		if t.P95 > 0 {
-			row.P95 = humanize.Delay(t.P95)
+			row.P95 = format.Latency(t.P95)
 		}
 		row.Latencies = chart.SparkOf(delays, 0)
 		if slices.ContainsFunc(errors, func(v float64) bool { return v > 0 }) {

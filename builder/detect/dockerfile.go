@@ -14,6 +14,7 @@ import (
 
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // DockerfileRules are what a Dockerfile may ask for beyond its own steps. The
@@ -67,7 +68,7 @@ func ReadDockerfile(fsys fs.FS, name string) ([]byte, error) {
 		return nil, Failed("dockerfile", "cannot read %s", name).Wrap(err)
 	}
 	if info.Size() > dockerfileLimit {
-		return nil, Failed("dockerfile", "%s is larger than %s", name, plain.Bytes(dockerfileLimit))
+		return nil, Failed("dockerfile", "%s is larger than %s", name, format.Bytes(dockerfileLimit))
 	}
 	text, err := fs.ReadFile(fsys, name)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"paas/builder/plain"
 	"paas/builder/schema"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // What word processors make of quotes, and what to do about it.
@@ -165,7 +166,7 @@ func (t tomlTable) duration(key string, most time.Duration) time.Duration {
 	s, _ := v.(string)
 	d, err := time.ParseDuration(s)
 	if err != nil || d <= 0 || d > most {
-		t.failHint(key, fmt.Sprintf(`write it as %s = "30s"`, key), "%s must be a duration of at most %s", join(t.path, key), plain.Duration(most))
+		t.failHint(key, fmt.Sprintf(`write it as %s = "30s"`, key), "%s must be a duration of at most %s", join(t.path, key), format.Duration(most))
 		return 0
 	}
 	return d
@@ -178,7 +179,7 @@ func (t tomlTable) bytes(key string) int64 {
 		return 0
 	}
 	s, _ := v.(string)
-	n, ok := plain.ParseBytes(s)
+	n, ok := cluster.ParseBytes(s)
 	if !ok || n < 8<<20 || n > 4<<40 {
 		t.failHint(key, fmt.Sprintf(`write it as %s = "256M"`, key), "%s must be a memory size from 8M to 4T", join(t.path, key))
 		return 0

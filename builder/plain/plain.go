@@ -1,9 +1,7 @@
 package plain
 
 import (
-	"fmt"
 	"strings"
-	"time"
 	"unicode"
 
 	"paas/cluster"
@@ -45,33 +43,3 @@ func Quote(s string) string {
 		return r
 	}, s) + `"`
 }
-
-// Bytes formats a size in binary units.
-func Bytes(n int64) string {
-	switch {
-	case n >= 10<<30:
-		return fmt.Sprintf("%d GiB", n>>30)
-	case n >= 1<<30:
-		return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30))
-	case n >= 10<<20:
-		return fmt.Sprintf("%d MiB", n>>20)
-	case n >= 1<<20:
-		return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
-	}
-	return fmt.Sprintf("%d KiB", (n+1023)>>10)
-}
-
-// Duration formats a duration without trailing zero units: 20m, not 20m0s.
-func Duration(d time.Duration) string {
-	text := d.String()
-	if strings.HasSuffix(text, "m0s") {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if strings.HasSuffix(text, "h0m") {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
-}
-
-// ParseBytes is the inverse of Bytes; see cluster.ParseBytes.
-func ParseBytes(s string) (int64, bool) { return cluster.ParseBytes(s) }

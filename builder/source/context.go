@@ -20,6 +20,7 @@ import (
 
 	"paas/builder/detect"
 	"paas/builder/plain"
+	"paas/cluster/format"
 )
 
 // Context is a build context: the part of a source tree that the engine receives. Names are slash-separated and sorted.
@@ -210,7 +211,7 @@ func (t *Context) add(fsys fs.FS, name string, d fs.DirEntry, l Limits) error {
 			WithHint("exclude unneeded files in .dockerignore")
 	}
 	if t.bytes > l.ContextBytes {
-		return detect.Failed("context", "the source tree is larger than %s", plain.Bytes(l.ContextBytes)).
+		return detect.Failed("context", "the source tree is larger than %s", format.Bytes(l.ContextBytes)).
 			WithHint("exclude unneeded files in .dockerignore")
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Unpack writes a tar, gzipped or plain, into dir, which must exist. Symbolic links stay
@@ -207,7 +208,7 @@ func (u *unpacker) file(ctx context.Context, name string, h *tar.Header, in io.R
 		return fmt.Errorf("unpack %s: %w", name, err)
 	}
 	if n > left {
-		return badArchive("its unpacked size exceeds %s", plain.Bytes(u.limits.UnpackedBytes)).WithHint(smallerHint)
+		return badArchive("its unpacked size exceeds %s", format.Bytes(u.limits.UnpackedBytes)).WithHint(smallerHint)
 	}
 	if !h.ModTime.IsZero() {
 		if err := u.root.Chtimes(name, h.ModTime, h.ModTime); err != nil {

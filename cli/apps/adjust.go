@@ -46,7 +46,7 @@ func checkVerb() *command.Verb {
 func resize(ctx context.Context, in *command.Invocation) error {
 	var change api.AdjustProcess
 	var ok bool
-	if change.MemoryBytes, ok = plain.ParseBytes(in.String("memory")); in.IsSet("memory") && (!ok || change.MemoryBytes < 8<<20 || change.MemoryBytes > 4<<40) {
+	if change.MemoryBytes, ok = cluster.ParseBytes(in.String("memory")); in.IsSet("memory") && (!ok || change.MemoryBytes < 8<<20 || change.MemoryBytes > 4<<40) {
 		return cluster.Invalid("process", "--memory %s is not a size from 8M to 4T", plain.Quote(in.String("memory"))).
 			WithHint("write it like 512M or 2G")
 	}

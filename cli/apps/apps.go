@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -161,7 +160,7 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 			{"Domains", domains(a)}, {"Release", display.VersionText(a.Current)},
 			{"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
 			{"Deploys", deployBranch(a.DeployBranch)},
-			{"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}
+			{"Created", format.LocalTime(a.CreatedAt) + " by " + a.CreatedBy}}
 		if a.Folder != "" {
 			fields = append(fields, [2]string{"Folder", a.Folder})
 		}

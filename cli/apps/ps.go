@@ -123,7 +123,7 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 	for _, a := range list.Allocations {
 		up := "-"
 		if !a.Observed.StartedAt.IsZero() && !a.Observed.State.Terminal() && !a.NodeDown {
-			up = display.Age(now.Sub(a.Observed.StartedAt))
+			up = format.Age(now.Sub(a.Observed.StartedAt))
 		}
 		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
 			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts),
@@ -144,7 +144,7 @@ func LastCrash(o *cluster.Observation, now time.Time) string {
 	if o.OOM {
 		how = "ran out of memory"
 	}
-	return fmt.Sprintf("%s, restarted %s ago", how, display.Age(now.Sub(o.StartedAt)))
+	return fmt.Sprintf("%s, restarted %s ago", how, format.Age(now.Sub(o.StartedAt)))
 }
 
 // allocationState returns a replica's state, with the routers' view of it.
@@ -153,7 +153,7 @@ func allocationState(a *api.AllocationInfo, now time.Time) (display.Glyph, strin
 	if a.SilentSince.IsZero() {
 		return g, word
 	}
-	return display.Bad, word + ", not answering for " + display.Age(now.Sub(a.SilentSince))
+	return display.Bad, word + ", not answering for " + format.Age(now.Sub(a.SilentSince))
 }
 
 // formation is the quantities as "scale" takes them: "web=3 worker=1".

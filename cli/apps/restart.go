@@ -6,7 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cli/command"
-	"paas/cli/display"
+	"paas/cluster/format"
 )
 
 // RestartVerb returns the command "paas restart".
@@ -46,6 +46,6 @@ func restart(ctx context.Context, in *command.Invocation) error {
 		}
 		return in.Out.Object(list)
 	}
-	in.Out.Done("%s restarted  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+	in.Out.Done("%s restarted  %s", in.App, in.Out.OutStyle.Dim(format.Elapsed(time.Since(began))))
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // ScaleVerb returns the command "paas scale".
@@ -104,7 +105,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 				parts = append(parts, part)
 			}
 		}
-		o.Done("%s  %s", strings.Join(parts, ", "), o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+		o.Done("%s  %s", strings.Join(parts, ", "), o.OutStyle.Dim(format.Elapsed(time.Since(began))))
 		printStopped(in, list)
 	})
 }

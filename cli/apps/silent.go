@@ -6,8 +6,8 @@ import (
 
 	"paas/api"
 	"paas/cli/command"
-	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // tellSilent names replicas that pass their check and answer no request. They are
@@ -40,7 +40,7 @@ func answerless(list *api.ProcessList, now time.Time) (out []string) {
 			means = "requests go to the other replicas"
 		}
 		out = append(out, fmt.Sprintf("%s has not responded to requests for %s; %s", a.Instance,
-			display.Age(now.Sub(a.SilentSince)), means))
+			format.Age(now.Sub(a.SilentSince)), means))
 	}
 	return out
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
@@ -111,7 +110,7 @@ func printLoad(ctx context.Context, in *command.Invocation) {
 	}
 	a := u.Apps[0]
 	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s CPU, %s",
-		a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
+		a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), format.Bytes(a.MemoryBytes))))
 }
 
 // printDeployment prints the active deployment's age, its blocker, and the commands to watch or cancel it.
@@ -134,7 +133,7 @@ func printDeployment(in *command.Invocation, app *api.AppInfo, list *api.Process
 	if deploy.PrintCanary(in, app) {
 		return
 	}
-	in.Out.Warnf("%s has been deploying for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
+	in.Out.Warnf("%s has been deploying for %s", x.Release, format.Age(time.Since(x.CreatedAt)))
 	for _, w := range waits {
 		in.Out.Notef("    %s\n", format.OneLine(w))
 	}

@@ -13,6 +13,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func stopProcesses(ctx context.Context, in *command.Invocation) error {
@@ -63,7 +64,7 @@ func switchProcesses(ctx context.Context, in *command.Invocation, start bool) er
 		}
 	}
 	return in.Print(list, func(o *display.Output) {
-		what, took := string(in.App), o.OutStyle.Dim(display.ShortDuration(time.Since(began)))
+		what, took := string(in.App), o.OutStyle.Dim(format.Elapsed(time.Since(began)))
 		if len(in.Args) > 0 {
 			what = strings.Join(in.Args, ", ") + " of " + what
 		}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -18,6 +17,7 @@ import (
 	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // maxKeyFileBytes limits what is read of a key file.
@@ -67,7 +67,7 @@ func addKey(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if err := in.Print(key, func(o *display.Output) {
-		o.Done("key %s (%s) added; it expires on %s", key.Name, key.SSHKey.Fingerprint, key.ExpiresAt.Local().Format(time.DateOnly))
+		o.Done("key %s (%s) added; it expires on %s", key.Name, key.SSHKey.Fingerprint, format.LocalDate(key.ExpiresAt))
 	}); err != nil {
 		return err
 	}

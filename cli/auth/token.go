@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"os"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -73,7 +72,7 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 		return in.Out.Object(made)
 	}
 	in.Out.Notef("Token %s (%s, %s) is valid until %s. It will not be shown again:\n", made.ID, made.Name, made.Scope,
-		made.ExpiresAt.Local().Format(time.DateTime))
+		format.LocalTime(made.ExpiresAt))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
 }
@@ -144,7 +143,7 @@ func expiryText(o *display.Output, t cluster.Token) string {
 	if t.ExpiresAt.IsZero() {
 		return o.Terms("never ends")
 	}
-	return t.ExpiresAt.Local().Format(time.DateOnly)
+	return format.LocalDate(t.ExpiresAt)
 }
 
 func revokeToken(ctx context.Context, in *command.Invocation) error {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,6 +12,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func allowVerb() *command.Verb {
@@ -56,7 +56,7 @@ func allowCI(ctx context.Context, in *command.Invocation) error {
 		in.Out.Warnf("the rule allows jobs of every branch of the repository; to restrict it, add the claim ref")
 	}
 	return in.Print(rule, func(o *display.Output) {
-		o.Done("CI rule %s (%s) created; it expires on %s", rule.Name, rule.ID, rule.ExpiresAt.Local().Format(time.DateOnly))
+		o.Done("CI rule %s (%s) created; it expires on %s", rule.Name, rule.ID, format.LocalDate(rule.ExpiresAt))
 		o.Notef("  ID tokens must have the audience %s. In the job, run:\n", rule.Audience)
 		o.Next(ciLoginCommand(in.Target, rule.Audience) + " --rule " + display.ShellWord(rule.Name))
 	})

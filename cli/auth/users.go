@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"strconv"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -87,7 +86,7 @@ func loginText(u *api.UserInfo) string {
 	case with != "":
 		return with
 	case !u.InvitedUntil.IsZero():
-		return "invitation until " + u.InvitedUntil.Local().Format(time.DateOnly)
+		return "invitation until " + format.LocalDate(u.InvitedUntil)
 	case u.Browsers+u.Tokens > 0:
 		return "no password yet"
 	}
@@ -154,7 +153,7 @@ func printInvitation(in *command.Invocation, name cluster.UserName, link *api.Lo
 		return in.Out.Object(link)
 	}
 	in.Out.Notef("%s Send this link to %s. It works once and expires %s:\n", in.Out.ErrStyle.Mark(display.Good), name,
-		link.ExpiresAt.Local().Format(time.DateTime))
+		format.LocalTime(link.ExpiresAt))
 	_, err := io.WriteString(in.Out.Out, link.URL+"\n")
 	if link.Command != "" {
 		in.Out.Notef("Or log in to the CLI with this command:\n%s\n", link.Command)

@@ -121,7 +121,7 @@ func (b *board) finished(how display.Glyph) []string {
 	if b.step == "" {
 		return nil
 	}
-	took := display.ShortDuration(time.Since(b.since))
+	took := format.Elapsed(time.Since(b.since))
 	return []string{"  " + b.style.Mark(how) + " " + b.step + "  " + b.style.Dim(took)}
 }
 
@@ -153,7 +153,7 @@ func (b *board) block(height int) []string {
 		text = "Working"
 	}
 	lines := []string{"  " + b.style.Cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " +
-		b.style.Dim(display.ShortDuration(time.Since(b.since).Truncate(100*time.Millisecond)))}
+		b.style.Dim(format.Elapsed(time.Since(b.since).Truncate(100*time.Millisecond)))}
 	for _, l := range b.tail {
 		lines = append(lines, b.style.Dim("      "+l))
 	}

@@ -186,7 +186,7 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 		in.Out.Done("%s is being deployed (deployment %s)", res.Release, res.Deployment)
 		in.Out.Next("paas deployments watch " + string(res.Deployment) + " -a " + string(in.App))
 	default:
-		in.Out.Done("%s is live  %s  %s", res.Release, res.URL, in.Out.OutStyle.Dim(display.ShortDuration(took)))
+		in.Out.Done("%s is live  %s  %s", res.Release, res.URL, in.Out.OutStyle.Dim(format.Elapsed(took)))
 	}
 	return nil
 }

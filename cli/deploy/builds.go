@@ -46,7 +46,7 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 				note = b.Failure
 			}
 			rows = append(rows, []string{string(b.ID), o.State(buildState(b.State)), b.Method, shortHash(b.Commit),
-				display.ShortDuration(took), display.Ago(b.CreatedAt), format.OneLine(note), baseText(b.Bases)})
+				format.Elapsed(took), display.Ago(b.CreatedAt), format.OneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
 			o.Notef("No builds yet.\n")

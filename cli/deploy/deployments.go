@@ -51,7 +51,7 @@ func listDeployments(ctx context.Context, in *command.Invocation) error {
 				why = format.OneLine(d.Failure.Message)
 			}
 			rows = append(rows, []string{string(d.ID), o.State(deploymentState(d.State)), display.VersionText(d.From),
-				display.VersionText(d.Release), display.ShortDuration(took), display.Ago(d.CreatedAt), why})
+				display.VersionText(d.Release), format.Elapsed(took), display.Ago(d.CreatedAt), why})
 		}
 		if len(rows) == 0 {
 			o.Notef("No deployments yet.\n")
@@ -146,7 +146,7 @@ func PrintCanary(in *command.Invocation, app *api.AppInfo) bool {
 	then := fmt.Sprintf("%s is serving", app.Current)
 	if !c.Since.IsZero() {
 		then = fmt.Sprintf("%s left; it then replaces %s if it performs as well",
-			display.ShortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
+			format.Elapsed(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
 	}
 	in.Out.Warnf("%s, %s", c, then)
 	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name),

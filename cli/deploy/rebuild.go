@@ -39,7 +39,7 @@ func Rebuild(ctx context.Context, in *command.Invocation) error {
 	}
 	if res != nil && res.Release == 0 && !in.Out.JSON && !in.JSONStream() {
 		in.Out.Done("%s is up to date: the new image is identical  %s", in.App,
-			in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+			in.Out.OutStyle.Dim(format.Elapsed(time.Since(began))))
 		return nil
 	}
 	return in.Report(res, time.Since(began))

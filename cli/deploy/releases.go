@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -86,7 +85,7 @@ func showRelease(ctx context.Context, in *command.Invocation) error {
 	return in.Print(r, func(o *display.Output) {
 		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()},
 			{"What", format.OneLine(r.Description)},
-			{"By", r.CreatedBy}, {"When", r.CreatedAt.Local().Format(time.DateTime)}}
+			{"By", r.CreatedBy}, {"When", format.LocalTime(r.CreatedAt)}}
 		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)},
 			{"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", display.Join(slices.Sorted(maps.Keys(r.Config)))}} {
 			if p[1] != "" {

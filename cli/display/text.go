@@ -1,38 +1,21 @@
 package display
 
 import (
-	"fmt"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
-	"paas/builder/plain"
 	"paas/cluster"
 	"paas/cluster/format"
 )
-
-// Age formats a duration in its largest unit.
-func Age(d time.Duration) string {
-	switch {
-	case d < 0:
-		return "0s"
-	case d < time.Minute:
-		return fmt.Sprintf("%ds", int(d.Seconds()))
-	case d < time.Hour:
-		return fmt.Sprintf("%dm", int(d.Minutes()))
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%dh", int(d.Hours()))
-	}
-	return fmt.Sprintf("%dd", int(d.Hours()/24))
-}
 
 // Ago formats the time since t, or "-" for the zero time.
 func Ago(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return Age(time.Since(t)) + " ago"
+	return format.Age(time.Since(t)) + " ago"
 }
 
 // VersionText formats a release version, or "-" for none.
@@ -63,19 +46,6 @@ func ShellWord(s string) string {
 	return format.ShellQuote(s)
 }
 
-// ShortDuration formats d with a precision that suits its size.
-func ShortDuration(d time.Duration) string {
-	switch {
-	case d < 10*time.Millisecond:
-		return d.Round(time.Millisecond).String()
-	case d < time.Second:
-		return d.Round(10 * time.Millisecond).String()
-	case d < time.Minute:
-		return d.Round(100 * time.Millisecond).String()
-	}
-	return d.Round(time.Second).String()
-}
-
 // IsAre returns the verb that agrees with a count of n.
 func IsAre(n int) string {
 	if n == 1 {
@@ -85,4 +55,4 @@ func IsAre(n int) string {
 }
 
 // BytesUsed formats a metric's value as a size.
-func BytesUsed(v float64) string { return plain.Bytes(int64(v)) }
+func BytesUsed(v float64) string { return format.Bytes(int64(v)) }

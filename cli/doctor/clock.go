@@ -10,6 +10,7 @@ import (
 
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -73,7 +74,7 @@ func judgeClock(f clockFacts) display.Finding {
 			where = "behind"
 		}
 		return display.Warning("clock", do+"\nif the system clock is correct: sudo hwclock --systohc",
-			"the clock is not synchronized, and is %s %s the hardware clock", display.ShortDuration(apart.Abs()), where)
+			"the clock is not synchronized, and is %s %s the hardware clock", format.Elapsed(apart.Abs()), where)
 	}
 	return display.Warning("clock", do, "the clock is not synchronized (no NTP); the time is %s", f.Now.UTC().Format(time.RFC3339))
 }
@@ -86,9 +87,9 @@ func wholeZone(apart time.Duration) bool {
 
 func skewed(by time.Duration, how, do string) display.Finding {
 	if by < badSkew {
-		return display.Warning("clock", do, "this clock is %s %s", display.ShortDuration(by), how)
+		return display.Warning("clock", do, "this clock is %s %s", format.Elapsed(by), how)
 	}
 	return display.Broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s",
-		display.ShortDuration(by), how).
-		Because("%s", fmt.Sprintf("certificates and tokens tolerate a skew of %s", display.ShortDuration(badSkew))).WithHint(do))
+		format.Elapsed(by), how).
+		Because("%s", fmt.Sprintf("certificates and tokens tolerate a skew of %s", format.Elapsed(badSkew))).WithHint(do))
 }

@@ -136,7 +136,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 		return []display.Finding{display.Broken("server", in.Explain(t, err))}, false
 	}
 	out = []display.Finding{display.Fine("server", "server %s responds in %s, leader %s, %d of %d nodes up", s.Version,
-		display.ShortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
+		format.Elapsed(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
 	if s.Version != in.Version {
 		out = append(out, display.Warning("version", "install the same version on both",
 			"the CLI is %s, the server is %s", in.Version, s.Version))

@@ -153,7 +153,7 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 	return in.Print(h, func(o *display.Output) {
 		newest := ""
 		if !h.NewestEvent.IsZero() {
-			newest = ", latest event at " + h.NewestEvent.Local().Format(time.DateTime)
+			newest = ", latest event at " + format.LocalTime(h.NewestEvent)
 		}
 		o.Done("verified: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, format.Count(h.Apps, "app"),
 			newest, h.Index, h.Bytes, withImages(h))

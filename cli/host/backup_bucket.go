@@ -44,7 +44,7 @@ func listBucket(ctx context.Context, in *command.Invocation) error {
 	return in.Print(all, func(o *display.Output) {
 		var rows [][]string
 		for _, b := range all {
-			rows = append(rows, []string{b.ID, b.At.Local().Format(time.DateTime), b.Origin()})
+			rows = append(rows, []string{b.ID, format.LocalTime(b.At), b.Origin()})
 		}
 		o.Table([]string{"ID", "TIME", "CREATED BY"}, rows)
 	})

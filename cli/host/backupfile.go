@@ -12,10 +12,10 @@ import (
 
 	"paas/api"
 	"paas/atomicfile"
-	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/backupfile"
 )
 
@@ -90,7 +90,7 @@ func (g *sizeReporter) Write(p []byte) (int, error) {
 	g.bytes += int64(len(p))
 	if time.Since(g.lastReport) >= g.interval {
 		g.lastReport, g.reported = time.Now(), true
-		g.report(plain.Bytes(g.bytes) + " so far")
+		g.report(format.Bytes(g.bytes) + " so far")
 	}
 	return len(p), nil
 }

@@ -11,6 +11,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 )
 
@@ -54,7 +55,7 @@ func createJoin(ctx context.Context, in *command.Invocation) error {
 		return in.Out.Object(made)
 	}
 	in.Out.Notef("Join token %s admits one node as %s until %s. It will not be shown again. On the new host, run as root:\n%s\n",
-		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime),
+		made.ID, joinAs(&made.Join), format.LocalTime(made.ExpiresAt),
 		in.Out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
@@ -89,7 +90,7 @@ func listJoins(ctx context.Context, in *command.Invocation) error {
 			case !j.ExpiresAt.After(time.Now()):
 				state = "expired"
 			}
-			rows = append(rows, []string{string(j.ID), joinAs(&j), state, j.ExpiresAt.Local().Format(time.DateTime), j.CreatedBy})
+			rows = append(rows, []string{string(j.ID), joinAs(&j), state, format.LocalTime(j.ExpiresAt), j.CreatedBy})
 		}
 		o.Table([]string{"ID", "ROLE", "STATE", "EXPIRES", "BY"}, rows)
 	})

@@ -97,7 +97,7 @@ func listNodes(ctx context.Context, in *command.Invocation) error {
 				fmt.Sprintf("%.1f/%.1f", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000),
 				n.DockerVersion, n.Version, n.Address, diskUsed(o, n.Space)})
 		}
-		o.Table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GB", "CPU", "DOCKER", "VERSION", "ADDRESS",
+		o.Table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GiB", "CPU", "DOCKER", "VERSION", "ADDRESS",
 			"DISK"}, rows)
 	})
 }
@@ -182,7 +182,7 @@ func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string
 	}
 	heard := o.Terms("not since this leader leads")
 	if !n.LastHeard.IsZero() {
-		heard = display.Age(now.Sub(n.LastHeard)) + " ago"
+		heard = format.Age(now.Sub(n.LastHeard)) + " ago"
 	}
 	var labels []string
 	for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
@@ -196,7 +196,7 @@ func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string
 		labels = []string{"none"}
 	}
 	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)},
-		{"State", o.State(nodeState(&n.NodeInfo)) + "  since " + display.Age(now.Sub(n.StateAt))},
+		{"State", o.State(nodeState(&n.NodeInfo)) + "  since " + format.Age(now.Sub(n.StateAt))},
 		{"Heard", heard}, {"Address", n.Address}, {"Router", router}, {"Labels", strings.Join(labels, ", ")},
 		{"Memory", fmt.Sprintf("%s of %s GB reserved", gib(n.ReservedBytes), gib(n.MemoryBytes))},
 		{"CPU", fmt.Sprintf("%.1f of %.1f reserved, %s", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000, n.Arch)},
@@ -212,7 +212,7 @@ func nodeRows(o *display.Output, n *api.NodeDetail, now time.Time) [][]string {
 	for _, r := range n.Replicas {
 		up := "-"
 		if !r.Observed.StartedAt.IsZero() && !r.NodeDown {
-			up = display.Age(now.Sub(r.Observed.StartedAt))
+			up = format.Age(now.Sub(r.Observed.StartedAt))
 		}
 		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(),
 			o.State(display.AllocationState(&r.AllocationInfo)), up, format.OneLine(strings.Join(r.Stays, "; "))})

@@ -11,6 +11,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func drainNode(ctx context.Context, in *command.Invocation) error {
@@ -48,7 +49,7 @@ func drainNode(ctx context.Context, in *command.Invocation) error {
 		if len(n.Replicas) > 0 { // a node that is down cannot confirm that they stopped
 			state = "drained"
 		}
-		o.Done("%s is %s  %s", n.Name, state, o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+		o.Done("%s is %s  %s", n.Name, state, o.OutStyle.Dim(format.Elapsed(time.Since(began))))
 		o.Next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
 	})
 }

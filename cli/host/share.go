@@ -14,7 +14,6 @@ import (
 	"paas/agent"
 	"paas/builder"
 	"paas/builder/cgroup"
-	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cluster"
 	"paas/cluster/format"
@@ -31,10 +30,10 @@ const (
 func hostShare(in *command.Invocation) (agent.Share, error) {
 	var s agent.Share
 	if text := in.String("host-memory"); text != "" {
-		n, ok := plain.ParseBytes(text)
+		n, ok := cluster.ParseBytes(text)
 		if !ok || n < minHostMemory {
 			return s, cluster.Invalid("host-memory", "--host-memory %s is not a valid size of at least %s",
-				format.OneLine(text), plain.Bytes(minHostMemory)).WithHint("use a value such as 2G or 512M")
+				format.OneLine(text), format.Bytes(minHostMemory)).WithHint("use a value such as 2G or 512M")
 		}
 		s.MemoryBytes = n
 	}
@@ -63,8 +62,8 @@ func checkedShare(ctx context.Context, in *command.Invocation) (agent.Share, err
 // checkShare rejects a share that exceeds memory (in bytes) or cpus. A limit of 0 is unknown.
 func checkShare(s agent.Share, memory int64, cpus int) error {
 	if memory > 0 && s.MemoryBytes > memory {
-		return cluster.Invalid("host-memory", "--host-memory %s is more than this host has", plain.Bytes(s.MemoryBytes)).
-			Because("it has %s", plain.Bytes(memory)).
+		return cluster.Invalid("host-memory", "--host-memory %s is more than this host has", format.Bytes(s.MemoryBytes)).
+			Because("it has %s", format.Bytes(memory)).
 			WithHint("use a lower value, or omit the flag and PAAS_HOST_MEMORY to use all memory")
 	}
 	if cpus > 0 && s.CPUMilli > int64(cpus)*1000 {

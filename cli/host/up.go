@@ -20,6 +20,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/oneoff"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server"
 )
 
@@ -236,7 +237,7 @@ func upScreen(in *command.Invocation, r *command.UpRecord, stop string) {
 	o.Printf("  %s · single process: server + agent + router + builder + git   (stop: %s)\n", s.Bold("paas "+r.Version), stop)
 	o.Printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.Mark(display.Good), r.Docker,
 		s.Mark(display.Good), tilde(r.Data, in.Env("HOME")))
-	o.Printf("  %s ready in %s\n\n", s.Mark(display.Good), display.ShortDuration(r.Took))
+	o.Printf("  %s ready in %s\n\n", s.Mark(display.Good), format.Elapsed(r.Took))
 	app := "APP." + r.Domain
 	o.Printf("  Apps   %s\n", web.URL(app))
 	if web.URL(app) == web.SecureURL(app) {

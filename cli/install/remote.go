@@ -222,7 +222,7 @@ func (h *remote) provideBinary(ctx context.Context, version string) (string, err
 	if err != nil {
 		return "", err
 	}
-	h.in.Out.Notef("  send paas for linux/%s (%d MB) …\n", h.arch(), len(binary)/1e6)
+	h.in.Out.Notef("  send paas for linux/%s (%s) …\n", h.arch(), format.Bytes(int64(len(binary))))
 	path := h.path("paas")
 	_, err = h.ssh.output(ctx, bytes.NewReader(binary), "cat >"+path+" && chmod 755 "+path+" && "+path+" install --help")
 	return path, err

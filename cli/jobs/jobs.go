@@ -92,7 +92,7 @@ func showHistory(ctx context.Context, in *command.Invocation) error {
 				name, release, node = r.Instance, r.Release.String(), r.NodeName
 			}
 			if r.Duration > 0 {
-				took = display.ShortDuration(r.Duration)
+				took = format.Elapsed(r.Duration)
 			}
 			if r.By != "" {
 				by = format.OneLine(r.By)

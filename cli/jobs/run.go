@@ -50,7 +50,7 @@ func runJob(ctx context.Context, in *command.Invocation) error {
 			Because("it %s", format.OneLine(result.Reason)).WithHint("see its output: " + logs)}
 	}
 	return in.Print(result, func(o *display.Output) {
-		o.Done("%s succeeded in %s", result.Instance, display.ShortDuration(result.Duration))
+		o.Done("%s succeeded in %s", result.Instance, format.Elapsed(result.Duration))
 	})
 }
 

@@ -76,7 +76,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 			for _, a := range list.Alerts {
 				rows = append(rows,
 					[]string{o.State(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule),
-						display.Age(time.Since(a.Since)), format.OneLine(a.Summary)})
+						format.Age(time.Since(a.Since)), format.OneLine(a.Summary)})
 			}
 			o.Table([]string{"FIRING", "RULE", "FOR", "SUMMARY"}, rows)
 		}
@@ -131,7 +131,7 @@ func durationText(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
-	return display.Age(d)
+	return format.Age(d)
 }
 
 func addAlert(ctx context.Context, in *command.Invocation) error {
@@ -236,7 +236,7 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Done("new alerts of %s are silenced until %s",
 			strings.TrimSpace(string(s.Rule)+" "+format.OneLine(cluster.LabelText(s.Labels))),
-			s.Until.Local().Format(time.DateTime))
+			format.LocalTime(s.Until))
 	})
 }
 
@@ -260,7 +260,7 @@ func AlertFields(o *display.Output, alerts []cluster.Alert) (fields [][2]string)
 			return append(fields, [2]string{"", fmt.Sprintf("and %d more: paas alerts", len(alerts)-i)})
 		}
 		fields = append(fields, [2]string{"Alert",
-			o.State(severityGlyph(a.Severity), format.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
+			o.State(severityGlyph(a.Severity), format.OneLine(a.Summary)+", for "+format.Age(time.Since(a.Since)))})
 	}
 	return fields
 }

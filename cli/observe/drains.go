@@ -84,7 +84,7 @@ func drainError(o *display.Output, d *api.DrainInfo) string {
 	case d.Error == "":
 		return "none"
 	case o.OutTTY:
-		return d.ErrorAt.Local().Format(time.DateTime) + " " + format.OneLine(d.Error)
+		return format.LocalTime(d.ErrorAt) + " " + format.OneLine(d.Error)
 	}
 	return d.ErrorAt.UTC().Format(time.RFC3339) + " " + format.OneLine(d.Error)
 }

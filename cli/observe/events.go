@@ -101,6 +101,6 @@ func PrintEvents(o *display.Output, list []cluster.Event) {
 			o.Printf("%s\t%s\t%s\t%s\t%s\n", at, e.Actor, e.Action, e.App, format.OneLine(e.Text))
 			continue
 		}
-		o.Printf("%s  %-14s %s\n", o.OutStyle.Dim(e.At.Local().Format(time.DateTime)), e.Actor, format.OneLine(e.Text))
+		o.Printf("%s  %-14s %s\n", o.OutStyle.Dim(format.LocalTime(e.At)), e.Actor, format.OneLine(e.Text))
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cluster/format"
 	"paas/wait"
 )
 
@@ -71,14 +71,14 @@ func printUsage(o *display.Output, u *api.Usage, live bool) {
 	}
 	for _, a := range u.Apps {
 		apps = append(apps, []string{string(a.App), strconv.Itoa(a.Replicas), CPUs(a.CPUMilli),
-			plain.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), Latency(a.P95)})
+			format.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), Latency(a.P95)})
 	}
 	for i, r := range u.Replicas {
 		if live && i == topReplicas {
 			break
 		}
 		replicas = append(replicas,
-			[]string{string(r.App) + " " + r.Instance, r.Node, CPUs(r.CPUMilli), plain.Bytes(r.MemoryBytes),
+			[]string{string(r.App) + " " + r.Instance, r.Node, CPUs(r.CPUMilli), format.Bytes(r.MemoryBytes),
 				share(r.MemoryBytes, r.LimitBytes)})
 	}
 	for _, t := range []struct {
@@ -117,7 +117,7 @@ func Latency(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
-	return display.ShortDuration(d)
+	return format.Elapsed(d)
 }
 
 func share(part, whole int64) string {

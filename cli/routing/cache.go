@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -68,7 +67,7 @@ func listCaches(ctx context.Context, in *command.Invocation) error {
 
 func cacheRows(all []cluster.CacheUse) (rows [][]string) {
 	for _, c := range all {
-		rows = append(rows, []string{string(c.App), strconv.Itoa(c.Entries), plain.Bytes(c.Bytes),
+		rows = append(rows, []string{string(c.App), strconv.Itoa(c.Entries), format.Bytes(c.Bytes),
 			strconv.FormatUint(c.Hits, 10), strconv.FormatUint(c.Kept+c.Passed, 10),
 			fmt.Sprintf("%.1f %%", c.HitPercent())})
 	}

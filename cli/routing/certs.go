@@ -11,6 +11,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // CertsVerb returns the command "paas certs".
@@ -46,13 +47,13 @@ func listCerts(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, c := range list {
-			rows = append(rows, []string{string(c.ID), coveredNames(c), c.Issuer, c.NotAfter.Local().Format(time.DateOnly)})
+			rows = append(rows, []string{string(c.ID), coveredNames(c), c.Issuer, format.LocalDate(c.NotAfter)})
 		}
 		o.Table([]string{"ID", "DOMAINS", "ISSUER", "EXPIRES"}, rows)
 		for _, c := range list {
 			if f := CheckCertificate(UploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
 				o.Warnf("certificate %s expires at %s; upload a replacement: paas certs add cert.pem key.pem", c.ID,
-					c.NotAfter.Local().Format(time.DateTime))
+					format.LocalTime(c.NotAfter))
 			}
 		}
 	})
@@ -90,7 +91,7 @@ func addCert(ctx context.Context, in *command.Invocation) error {
 	others, _ := in.Client.Certificates(ctx) // only for a hint; the certificate has been added
 	return in.Print(c, func(o *display.Output) {
 		o.Done("certificate %s added for %s, valid until %s", c.ID, coveredNames(c.Certificate),
-			c.NotAfter.Local().Format(time.DateOnly))
+			format.LocalDate(c.NotAfter))
 		if c.Alone {
 			o.Warnf("the upload has no intermediate certificate, so some clients will not trust it. Add the chain: " +
 				"paas certs add cert.pem key.pem chain.pem")
@@ -98,7 +99,7 @@ func addCert(ctx context.Context, in *command.Invocation) error {
 		for _, old := range others {
 			if hosts := hostsKeepingCertificate(old, c.Certificate); hosts != "" {
 				o.Notef("  %s  keeps certificate %s until %s; to use the new one instead: paas certs remove %s\n",
-					hosts, old.ID, old.NotAfter.Local().Format(time.DateOnly), old.ID)
+					hosts, old.ID, format.LocalDate(old.NotAfter), old.ID)
 			}
 		}
 	})
@@ -146,19 +147,18 @@ func CheckCertificate(c CertFacts, now time.Time) display.Finding {
 			cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not valid", c.Of).
 				Because(why, args...).WithHint(do))
 	}
-	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	left, life := c.NotAfter.Sub(now), c.NotAfter.Sub(c.NotBefore)
 	switch {
 	case c.Err != nil:
 		return bad("%v", c.Do, rest.RootCause(c.Err))
 	case now.Before(c.NotBefore):
 		return bad("it is valid from %s, but the local time is %s", "set the clock: sudo timedatectl set-ntp true",
-			day(c.NotBefore), day(now))
+			format.Minute(c.NotBefore), format.Minute(now))
 	case left <= 0:
-		return bad("it expired at %s", "check that the clock is correct: date -u\n"+c.Do, day(c.NotAfter))
+		return bad("it expired at %s", "check that the clock is correct: date -u\n"+c.Do, format.Minute(c.NotAfter))
 	case left < min(life/6, 30*24*time.Hour):
 		return display.Warning("certificates", c.Do,
-			"the certificate of %s expires at %s and should have been renewed by now", c.Of, day(c.NotAfter))
+			"the certificate of %s expires at %s and should have been renewed by now", c.Of, format.Minute(c.NotAfter))
 	}
-	return display.Fine("certificates", "the certificate of %s is valid until %s", c.Of, day(c.NotAfter))
+	return display.Fine("certificates", "the certificate of %s is valid until %s", c.Of, format.Minute(c.NotAfter))
 }

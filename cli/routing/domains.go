@@ -102,7 +102,7 @@ func day(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return t.Local().Format(time.DateOnly)
+	return format.LocalDate(t)
 }
 
 // WaitsFor describes why a public certificate is pending, and until when.

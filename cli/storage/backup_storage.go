@@ -2,7 +2,6 @@ package storage
 
 import (
 	"context"
-	"time"
 
 	"paas/api"
 	"paas/cli/command"
@@ -65,7 +64,7 @@ func newestStateBackup(b *api.StateBackup) string {
 	if b == nil || b.ID == "" {
 		return "not backed up yet"
 	}
-	return "backed up at " + b.At.Local().Format(time.DateTime) + " (" + b.ID + ")"
+	return "backed up at " + format.LocalTime(b.At) + " (" + b.ID + ")"
 }
 
 func setBackupStorage(ctx context.Context, in *command.Invocation) error {

@@ -3,13 +3,13 @@ package storage
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
 	"paas/cli/command"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const inPlaceAbout = "With --in-place, the restored data takes over the name, the apps and the backup schedule of NAME,\n" +
@@ -59,7 +59,7 @@ func restoreInPlace(ctx context.Context, in *command.Invocation, volume cluster.
 	if wish.From != "" {
 		with = "a copy of volume " + string(wish.From)
 	} else if !wish.To.IsZero() {
-		with = "its data as of " + wish.To.Local().Format(time.DateTime+" MST")
+		with = "its data as of " + format.Zoned(wish.To.Local())
 	}
 	if err := in.Confirm(ctx, fmt.Sprintf("Replace %s with %s? %s is stopped meanwhile, and the old data is kept.", title, with, in.App)); err != nil {
 		return err

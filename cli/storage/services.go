@@ -142,7 +142,7 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 	if in.Out.JSON || in.JSONStream() || in.Bool("detach") {
 		return in.Report(d.Result, time.Since(began))
 	}
-	in.Out.Done("%s is ready  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+	in.Out.Done("%s is ready  %s", in.App, in.Out.OutStyle.Dim(format.Elapsed(time.Since(began))))
 	in.Out.Next("paas link APP " + string(in.App))
 	return nil
 }

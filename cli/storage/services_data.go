@@ -14,7 +14,6 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/atomicfile"
-	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/oneoff"
@@ -109,7 +108,7 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 		return unsaved.Because("%v", rest.RootCause(err))
 	}
 	return in.Print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) {
-		o.Done("%s exported to %s (%s)", s.Name, name, plain.Bytes(size))
+		o.Done("%s exported to %s (%s)", s.Name, name, format.Bytes(size))
 	})
 }
 

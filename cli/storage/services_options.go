@@ -21,7 +21,7 @@ const (
 		"Standbys, restores and upgrades keep the extensions. They cannot be removed.\n\n" +
 		"CREATE EXTENSION postgis runs as the superuser, which PostGIS does not declare safe: a hostile app might\n" +
 		"gain control of its Postgres server. Only the user postgres can run ALTER EXTENSION postgis UPDATE."
-	scaleAbout = "The database restarts. The connection limit is at most 1 per 2 MB of the plan, and Postgres reserves 3\n" +
+	scaleAbout = "The database restarts. The connection limit is at most 1 per 2 MiB of the plan, and Postgres reserves 3\n" +
 		"connections for paas. A limit that you set outlasts changes of the plan. paas warns if the replicas of\n" +
 		"linked apps, at the maximum of autoscaling, would exceed the limit with 10 connections each."
 )

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -14,6 +13,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // VolumesVerb returns the command "paas volumes".
@@ -155,7 +155,7 @@ func showVolume(ctx context.Context, in *command.Invocation) error {
 		g, word := volumeState(v)
 		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)},
 			{"Attached", at}, {"Node", volumeNode(v)},
-			{"ID", string(v.ID)}, {"Created", v.CreatedAt.Local().Format(time.DateTime) + " by " + v.CreatedBy}})
+			{"ID", string(v.ID)}, {"Created", format.LocalTime(v.CreatedAt) + " by " + v.CreatedBy}})
 		adviseOnLoss(o, v)
 		apps.PrintOperations(o, *v)
 	})

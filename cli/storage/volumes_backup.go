@@ -9,11 +9,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/observe"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func backUpFlags() []cli.Flag {
@@ -35,7 +35,7 @@ func restoreMoment(in *command.Invocation) (time.Time, error) {
 	to, err := observe.ParseTime("to", in.String("to"), time.Now())
 	if to.After(time.Now()) {
 		return to, cluster.Invalid("to", "nothing was restored").
-			Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("omit --to to restore the latest data")
+			Because("%s is in the future", format.Zoned(to)).WithHint("omit --to to restore the latest data")
 	}
 	return to, err
 }
@@ -116,16 +116,16 @@ func listBackups(ctx context.Context, in *command.Invocation) error {
 
 // archiveFields describes the backups of one volume or service.
 func archiveFields(a api.ArchiveInfo) [][2]string {
-	const form = time.DateTime + " MST"
+	kept := "; kept until " + format.Zoned(a.EndedAt.Add(cluster.BackupsKept).Local())
 	schedule := "only on request"
 	if a.Scheduled {
 		schedule = "automatic"
 	} else if a.Replaced {
-		schedule = "from before a restore in place; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
+		schedule = "from before a restore in place" + kept
 	} else if a.Successor != "" {
-		schedule = "from before a clock correction; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
+		schedule = "from before a clock correction" + kept
 	} else if !a.EndedAt.IsZero() {
-		schedule = "of what was destroyed; kept until " + a.EndedAt.Add(cluster.BackupsKept).Local().Format(form)
+		schedule = "of what was destroyed" + kept
 	}
 	if a.Failure != "" {
 		schedule += "; the last one failed: " + a.Failure
@@ -136,14 +136,14 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	}
 	for _, s := range a.Spans {
 		first := s.First()
-		text := first.Local().Format(form)
+		text := format.Zoned(first.Local())
 		if s.To.After(first) {
-			text = "any second from " + text + " to " + s.To.Local().Format(form)
+			text = "any second from " + text + " to " + format.Zoned(s.To.Local())
 		}
 		fields = append(fields, [2]string{"Restorable", text})
 	}
 	for _, c := range a.Copies {
-		text := plain.Bytes(c.Bytes) + " on " + c.Place
+		text := format.Bytes(c.Bytes) + " on " + c.Place
 		if c.Failure != "" {
 			text += ", which fails: " + c.Failure
 		}
@@ -155,7 +155,7 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	rehearsal := "none yet"
 	if r := a.Rehearsal; r != nil {
 		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed],
-			display.Ago(r.At), display.ShortDuration(r.Took), r.Result)
+			display.Ago(r.At), format.Elapsed(r.Took), r.Result)
 	}
 	return append(fields, [2]string{"Rehearsal", rehearsal})
 }

@@ -1,2 +1,2 @@
-// Package format formats values for messages of the CLI, the dashboard, the server and builds.
+// Package format formats sizes, durations, times and text for the CLI, the dashboard, the server and builds.
 package format

@@ -3,7 +3,6 @@ package format
 import (
 	"fmt"
 	"strings"
-	"time"
 )
 
 // Count formats n with a noun that has a regular plural: "1 replica", "2 replicas", "3 processes".
@@ -17,19 +16,20 @@ func Count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// Duration formats d as users type it: "5m", not "5m0s".
-func Duration(d time.Duration) string {
-	text := d.String()
-	for _, end := range []struct{ long, short string }{{"m0s", "m"}, {"h0m", "h"}} {
-		if cut, ok := strings.CutSuffix(text, end.long); ok {
-			text = cut + end.short
-		}
-	}
-	return text
-}
-
 // ShellQuote quotes s as one word of a POSIX shell.
 func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
-// Minute formats t in UTC, without seconds.
-func Minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+// Bytes formats a size in binary units: "311 MiB", "1.5 GiB".
+func Bytes(n int64) string {
+	switch {
+	case n >= 10<<30:
+		return fmt.Sprintf("%d GiB", n>>30)
+	case n >= 1<<30:
+		return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30))
+	case n >= 10<<20:
+		return fmt.Sprintf("%d MiB", n>>20)
+	case n >= 1<<20:
+		return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
+	}
+	return fmt.Sprintf("%d KiB", (n+1023)>>10)
+}

@@ -17,7 +17,7 @@ func TestCountUsesThePlural(t *testing.T) {
 }
 
 func TestDurationsAreShownAsTheyAreTyped(t *testing.T) {
-	for _, text := range []string{"30s", "5m", "10m", "1h", "10h", "1h30m", "1m30s", "1h0m30s", "24h", "0s"} {
+	for _, text := range []string{"30s", "5m", "10m", "1h", "10h", "1h30m", "1m30s", "1h0m30s", "24h", "0s", "1.5s"} {
 		d, err := time.ParseDuration(text)
 		if got := Duration(d); err != nil || got != text {
 			t.Errorf("%s is shown as %s (%v)", text, got, err)
@@ -28,5 +28,20 @@ func TestDurationsAreShownAsTheyAreTyped(t *testing.T) {
 func TestShellQuoteEscapesQuotes(t *testing.T) {
 	if got, want := ShellQuote("it's $HOME"), `'it'\''s $HOME'`; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestUnitsSuitTheAmount(t *testing.T) {
+	for want, got := range map[string]string{
+		"3 min": Span(3*time.Minute + 50*time.Second), "1 day": Span(30 * time.Hour),
+		"70 days": Span(70 * 24 * time.Hour), "99 days": Span(99 * 24 * time.Hour),
+		"3 months": Span(100 * 24 * time.Hour), "0 s": Span(0),
+		"182 ms": Latency(182 * time.Millisecond), "2.1 s": Latency(2100 * time.Millisecond),
+		"311 MiB": Bytes(311 << 20), "1.5 GiB": Bytes(3 << 29), "1 KiB": Bytes(12),
+		"1m10s": Elapsed(70 * time.Second), "1.4s": Elapsed(1420 * time.Millisecond), "30h": Age(30 * time.Hour),
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cluster"
 )
 
@@ -59,7 +58,7 @@ func (s *service) readMounts() {
 		target, options, _ := strings.Cut(entry, ":")
 		_, size, _ := strings.Cut(options, "size=")
 		size, _, _ = strings.Cut(size, ",")
-		bytes, _ := plain.ParseBytes(size) // 0 if there is none
+		bytes, _ := cluster.ParseBytes(size) // 0 if there is none
 		s.mountTmpfs("tmpfs:"+target, path.Clean(target), bytes)
 	}
 	for _, c := range s.ServiceConfig.Configs {

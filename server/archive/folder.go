@@ -89,7 +89,7 @@ func (w *reservingWriter) Write(p []byte) (int, error) {
 	var disk syscall.Statfs_t
 	if w.written >= w.nextLook && syscall.Fstatfs(int(w.file.Fd()), &disk) == nil {
 		if free := int64(disk.Bavail) * disk.Bsize; free < min(reserveBytes, int64(disk.Blocks)*disk.Bsize/10) {
-			return 0, fmt.Errorf("the server's disk has only %d MB left", free>>20)
+			return 0, fmt.Errorf("the server's disk has only %d MiB left", free>>20)
 		}
 		w.nextLook = w.written + 8<<20
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/scheduler"
 	"paas/store/command"
 )
@@ -69,12 +69,12 @@ func (w *watcher) reportCanary(st *cluster.State, x *cluster.Deployment) (serves
 	left := max(0, time.Until(c.Ends())).Round(time.Second)
 	if !w.serves {
 		w.serves = true
-		w.begin(x, fmt.Sprintf("%s gets %d%% of requests for %s", x.Release, c.Percent, plain.Duration(left)))
+		w.begin(x, fmt.Sprintf("%s gets %d%% of requests for %s", x.Release, c.Percent, format.Duration(left)))
 		w.r.Line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
 	}
 	seen := w.canaries.Totals(st)[x.App]
 	w.r.Send(api.Progress{Kind: api.ProgressWaiting,
-		Text: fmt.Sprintf("%s left; so far %s", plain.Duration(left), scheduler.SummarizeComparison(&seen.New, &seen.Old, x.From))})
+		Text: fmt.Sprintf("%s left; so far %s", format.Duration(left), scheduler.SummarizeComparison(&seen.New, &seen.Old, x.From))})
 	w.again = time.After(canaryReportInterval)
 	return true
 }

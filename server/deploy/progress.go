@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/cluster/logline"
@@ -65,7 +64,7 @@ func (d *Deployer) LiveText(name cluster.AppName, v cluster.ReleaseVersion) stri
 	text, st := v.String()+" is live", d.Store.State()
 	if app, err := st.App(name); err == nil && app.Current == v {
 		if x := st.OnTrial(app, time.Now()); x != nil {
-			text += fmt.Sprintf("; if it crashes within %s, paas rolls back to %s", plain.Duration(cluster.TrialTime), x.From)
+			text += fmt.Sprintf("; if it crashes within %s, paas rolls back to %s", format.Duration(cluster.TrialTime), x.From)
 		}
 	}
 	return text
@@ -178,7 +177,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 	wait := "" // said once
 	if rel, err := st.Release(w.app, x.Release); err == nil && len(w.stuck) == 0 {
 		wait = fmt.Sprintf("; the rollout times out in %s",
-			plain.Duration(rel.Rollout.Patience().Round(time.Second)))
+			format.Duration(rel.Rollout.Patience().Round(time.Second)))
 	}
 	for _, u := range list {
 		if w.stuck[u.Type] {

@@ -13,8 +13,8 @@ import (
 
 	"paas/builder"
 	"paas/builder/detect"
-	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/cluster/logline"
 	"paas/scheduler"
 	"paas/server/control"
@@ -74,7 +74,7 @@ func (d *Deployer) buildAndTest(
 	}
 	made.Phases = cluster.CloneConfig(made.Phases)
 	made.Phases["test"] = time.Since(built)
-	req.Step("Tests passed in " + plain.Duration(made.Phases["test"].Round(100*time.Millisecond)))
+	req.Step("Tests passed in " + format.Duration(made.Phases["test"].Round(100*time.Millisecond)))
 	return made, nil
 }
 
@@ -107,12 +107,12 @@ func (d *Deployer) runTests(
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case limited.Err() != nil:
-		return failed.Because("they timed out after %s", plain.Duration(timeout)).
+		return failed.Because("they timed out after %s", format.Duration(timeout)).
 			WithHint("raise timeout under [test] in paas.toml" + skip)
 	case err != nil:
 		return testsDidNotRun(err)
 	case code == 137:
-		return failed.Because("the command was killed, probably at its memory limit of %s", plain.Bytes(test.Process.MemoryBytes)).
+		return failed.Because("the command was killed, probably at its memory limit of %s", format.Bytes(test.Process.MemoryBytes)).
 			WithHint("raise memory under [test] in paas.toml" + skip)
 	case code != 0:
 		return failed.Because("the command exited with code %d", code).WithHint("see their output above, and fix them" + skip)

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/web"
 )
 
@@ -150,7 +151,7 @@ func askRevokeToken(ctx context.Context, v *web.Visit) (*web.View, error) {
 		effect = "That browser is signed out."
 	}
 	return web.Confirm(v.ClusterView("", "Tokens", "/tokens"), &web.Confirmation{Question: "Revoke " + t.Name + "?",
-		Text:   []string{effect, "It was created by " + t.CreatedBy + " on " + t.CreatedAt.UTC().Format("2 January 2006, 15:04 UTC") + "."},
+		Text:   []string{effect, "It was created by " + t.CreatedBy + " on " + format.Zoned(t.CreatedAt.In(v.Zone())) + "."},
 		Action: "/tokens/" + string(t.ID) + "/revoke", Button: "Revoke", Keep: "Cancel", Back: "/tokens", Risky: true},
 		"paas token revoke "+string(t.ID)), nil
 }

@@ -205,7 +205,7 @@ func afterText(d time.Duration) string {
 	if d == 0 {
 		return "immediately"
 	}
-	return "if the condition holds for " + humanize.Span(d)
+	return "if the condition holds for " + format.Span(d)
 }
 
 // unknownMetricsText warns of metrics that have no data; "" if all have.

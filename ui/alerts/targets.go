@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -65,7 +66,7 @@ func testTargets(ctx context.Context, v *web.Visit) (*web.View, error) {
 		if !a.OK {
 			failed++
 		}
-		o.Results = append(o.Results, web.TestResult{Name: string(a.Target), Text: a.Response, OK: a.OK, Took: humanize.Delay(a.Took)})
+		o.Results = append(o.Results, web.TestResult{Name: string(a.Target), Text: a.Response, OK: a.OK, Took: format.Latency(a.Took)})
 	}
 	if failed > 0 {
 		o.Heading, o.Line = humanize.Capital(humanize.Count(failed, "channel", "channels"))+" failed the test",

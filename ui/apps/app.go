@@ -213,9 +213,9 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 		if a.NodeDown {
 			r.Since = time.Time{}
 		} else if use, ok := uses[a.Instance]; ok {
-			r.CPU, r.Memory = humanize.Percent(float64(use.CPUMilli)/1000), humanize.Bytes(use.MemoryBytes)
+			r.CPU, r.Memory = humanize.Percent(float64(use.CPUMilli)/1000), format.Bytes(use.MemoryBytes)
 			if use.LimitBytes > 0 {
-				r.Limit = humanize.Bytes(use.LimitBytes)
+				r.Limit = format.Bytes(use.LimitBytes)
 			}
 		}
 		rows = append(rows, r)

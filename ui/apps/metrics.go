@@ -27,7 +27,7 @@ var appMetrics = []chart.Metric{
 	{Title: "Errors", Unit: "%", Class: "red", Query: `sum(rate(paas_router_requests_total{code_class="5xx"}[WINDOW])) / ` +
 		`(sum(rate(paas_router_requests_total[WINDOW])) > 0) * 100 or 0 * sum(rate(paas_router_requests_total[WINDOW]))`},
 	{Title: "CPU of all replicas", Unit: "%", Class: "hot", Query: `sum(rate(paas_instance_cpu_seconds_total[WINDOW])) * 100`},
-	{Title: "Memory of all replicas", Unit: " MB", Class: "hot", Query: `sum(paas_instance_memory_bytes) / 2^20`},
+	{Title: "Memory of all replicas", Unit: " MiB", Class: "hot", Query: `sum(paas_instance_memory_bytes) / 2^20`},
 	{Title: "Replicas", Class: "area", Query: `sum(paas_app_instances{state="healthy"})`},
 }
 
@@ -35,10 +35,10 @@ var appMetrics = []chart.Metric{
 var databaseMetrics = []chart.Metric{
 	{Title: "Operations", Unit: "/s", Class: "area", Query: "sum(rate(paas_service_operations_total[WINDOW]))"},
 	{Title: "Connections", Class: "hot", Query: "max(paas_service_connections)"},
-	{Title: "Size", Unit: " MB", Class: "area", Query: "max(paas_service_size_bytes) / 2^20"},
+	{Title: "Size", Unit: " MiB", Class: "area", Query: "max(paas_service_size_bytes) / 2^20"},
 	{Title: "Longest query", Unit: " s", Class: "hot", Query: "max(paas_service_longest_query_seconds)"},
 	{Title: "CPU", Unit: "%", Class: "hot", Query: "max(rate(paas_instance_cpu_seconds_total[WINDOW])) * 100"},
-	{Title: "Memory", Unit: " MB", Class: "hot", Query: "max(paas_instance_memory_bytes) / 2^20"},
+	{Title: "Memory", Unit: " MiB", Class: "hot", Query: "max(paas_instance_memory_bytes) / 2^20"},
 }
 
 func metricsOf(a *api.AppInfo) []chart.Metric {

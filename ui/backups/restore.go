@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/web"
 )
 
@@ -51,7 +52,7 @@ func askRestoreInPlace(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	with := "the latest backup"
 	if to := f.Time("to", "Time"); !to.IsZero() {
-		with, line = "the data as of "+to.In(v.Zone()).Format(time.DateTime+" MST"), line+" --to "+to.Format(time.RFC3339)
+		with, line = "the data as of "+format.Zoned(to.In(v.Zone())), line+" --to "+to.Format(time.RFC3339)
 	}
 	return web.Confirm(page, &web.Confirmation{Question: "Restore " + title + " in place?",
 		Text: []string{"This replaces its data with " + with + ". Its name, apps and backup schedule stay the same.",

@@ -136,9 +136,9 @@ func rowOf(d *deploy, now time.Time) deployRow {
 		r.Release = d.Rollout.Release.String()
 	}
 	if end := d.ended(); !end.IsZero() {
-		r.Took = humanize.Elapsed(end.Sub(d.begun()))
+		r.Took = format.Elapsed(end.Sub(d.begun()))
 	} else {
-		r.Took = humanize.Elapsed(now.Sub(d.begun())) + " so far"
+		r.Took = format.Elapsed(now.Sub(d.begun())) + " so far"
 	}
 	return r
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cluster/format"
 	"paas/ui/chart"
 	"paas/ui/health"
-	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -46,7 +46,7 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 			class, until = "live", now
 		}
 		p.Bars = append(p.Bars, bar{Name: "Build", Parts: []barSegment{stretch(class, b.CreatedAt, b.FinishedAt)},
-			Note: humanize.Elapsed(until.Sub(b.CreatedAt))})
+			Note: format.Elapsed(until.Sub(b.CreatedAt))})
 	}
 	r := d.Rollout
 	if r == nil {
@@ -57,7 +57,7 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 		class, until = "live", now
 	}
 	p.Bars = append(p.Bars, bar{Name: "Rollout", Parts: []barSegment{stretch(class, r.CreatedAt, r.FinishedAt)},
-		Note: humanize.Elapsed(until.Sub(r.CreatedAt))})
+		Note: format.Elapsed(until.Sub(r.CreatedAt))})
 	var each []bar
 	for i := range list.Allocations {
 		x := &list.Allocations[i]
@@ -87,7 +87,7 @@ func replicaBar(x *api.AllocationInfo, stretch func(class string, from, to time.
 	}
 	b.Parts = []barSegment{stretch("wait", x.CreatedAt, x.HealthyAt), stretch("good", x.HealthyAt, time.Time{})}
 	if !x.StateUnknown() {
-		b.Note = humanize.Elapsed(x.HealthyAt.Sub(x.CreatedAt))
+		b.Note = format.Elapsed(x.HealthyAt.Sub(x.CreatedAt))
 	}
 	return b
 }
@@ -97,7 +97,7 @@ func elapsedAxis(whole time.Duration) (ticks []chart.Tick) {
 	for i, share := range []float64{0, 1. / 3, 2. / 3, 1} {
 		anchor := []string{"start", "middle", "middle", "end"}[i]
 		ticks = append(ticks, chart.Tick{X: chart.Coordinate(share*100) + "%", Anchor: anchor,
-			Text: humanize.Elapsed(time.Duration(share * float64(whole)))})
+			Text: format.Elapsed(time.Duration(share * float64(whole)))})
 	}
 	return ticks
 }

@@ -221,8 +221,8 @@ func CanaryTime(a *api.AppInfo) string {
 	if a.Canary.Since.IsZero() {
 		return fmt.Sprintf(". %s is the current release.", a.Current)
 	}
-	return fmt.Sprintf(" until %s UTC. It is then promoted if it performs as well as %s.",
-		a.Canary.Ends().UTC().Format("15:04"), a.Current)
+	return fmt.Sprintf(" for another %s. It is then promoted if it performs as well as %s.",
+		format.Span(time.Until(a.Canary.Ends())), a.Current)
 }
 
 // Stopped reports whether an app has no replicas because it was stopped.

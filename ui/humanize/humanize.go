@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Ago returns the time since t in one unit: "3 min", "2 days".
@@ -18,40 +19,7 @@ func Ago(t, now time.Time) string {
 	if t.IsZero() {
 		return "never"
 	}
-	return Span(now.Sub(t))
-}
-
-// Span formats a duration in the largest unit that it fills.
-func Span(d time.Duration) string {
-	const day = 24 * time.Hour
-	for _, u := range []struct {
-		one       time.Duration
-		name, all string
-	}{{365 * day, "year", "years"}, {30 * day, "month", "months"}, {day, "day", "days"}, {time.Hour, "h",
-		"h"}, {time.Minute, "min", "min"}, {time.Second, "s", "s"}} {
-		if u.name == "month" && d < 100*day {
-			continue // "2 months" would cover both 60 and 89 days
-		}
-		if n := d / u.one; n == 1 {
-			return "1 " + u.name
-		} else if n > 1 {
-			return fmt.Sprintf("%d %s", n, u.all)
-		}
-	}
-	return "0 s"
-}
-
-// Bytes formats a number of bytes: "311 MB".
-func Bytes(n int64) string {
-	units := []string{"B", "KB", "MB", "GB", "TB"}
-	v, u := float64(n), 0
-	for v >= 1024 && u < len(units)-1 {
-		v, u = v/1024, u+1
-	}
-	if v < 10 && u > 0 {
-		return strconv.FormatFloat(v, 'f', 1, 64) + " " + units[u]
-	}
-	return strconv.FormatFloat(v, 'f', 0, 64) + " " + units[u]
+	return format.Span(now.Sub(t))
 }
 
 // Percent formats a share with its significant digits; "0" is exactly zero.
@@ -81,14 +49,6 @@ func Rate(v float64) string {
 		return strings.TrimSuffix(strconv.FormatFloat(v, 'f', 1, 64), ".0")
 	}
 	return strconv.FormatFloat(v, 'f', 0, 64)
-}
-
-// Delay formats a latency: "182 ms", "2.1 s".
-func Delay(d time.Duration) string {
-	if d < 995*time.Millisecond {
-		return fmt.Sprintf("%d ms", max(1, d.Round(time.Millisecond)/time.Millisecond))
-	}
-	return strconv.FormatFloat(d.Seconds(), 'f', 1, 64) + " s"
 }
 
 // Count formats a number with its noun: "no apps", "1 app", "3 apps".
@@ -142,17 +102,6 @@ func Initials(name string) string {
 		}
 	}
 	return string(out)
-}
-
-// Elapsed formats the duration of a step: "1 m 10 s".
-func Elapsed(d time.Duration) string {
-	switch {
-	case d < 10*time.Second:
-		return fmt.Sprintf("%.1f s", d.Seconds())
-	case d < time.Minute:
-		return fmt.Sprintf("%.0f s", d.Seconds())
-	}
-	return fmt.Sprintf("%d m %d s", int(d.Minutes()), int(d.Seconds())%60)
 }
 
 // Replicas formats a replica count: "1 replica", "0 replicas".

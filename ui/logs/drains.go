@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -61,7 +62,7 @@ func (p *drainsPage) headline(failing, others int) (heading, line string) {
 		heading = "No log drains for " + whose
 	case failing > 0:
 		heading, line = fmt.Sprintf("%d of %s failing", failing, humanize.Count(n, "log drain", "log drains")),
-			"Logs are buffered in memory, up to 8 MB per server. Further lines are dropped and counted as lost."
+			"Logs are buffered in memory, up to 8 MiB per server. Further lines are dropped and counted as lost."
 	default:
 		heading = humanize.Capital(humanize.Count(n, "log drain is", "log drains are")) + " active"
 	}
@@ -131,7 +132,7 @@ func testDrain(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	o := &web.Outcome{Heading: "Test line delivered",
-		Results: []web.TestResult{{Name: string(name), Text: t.Answer, OK: true, Took: humanize.Delay(t.Took)}},
+		Results: []web.TestResult{{Name: string(name), Text: t.Answer, OK: true, Took: format.Latency(t.Took)}},
 		Test:    "/drains/" + string(name) + "/test", Back: back}
 	return web.OutcomeView(page, o, "paas drains test "+string(name)), nil
 }

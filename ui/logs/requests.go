@@ -14,9 +14,9 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/cluster/logline"
 	"paas/ui/chart"
-	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -65,7 +65,7 @@ func took(ms string) string {
 	if err != nil || math.IsNaN(n) {
 		return "–"
 	}
-	return humanize.Delay(time.Duration(n * float64(time.Millisecond)))
+	return format.Latency(time.Duration(n * float64(time.Millisecond)))
 }
 
 func showRequests(ctx context.Context, v *web.Visit) (*web.View, error) {

@@ -12,7 +12,6 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
-	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -49,7 +48,7 @@ func createJoin(ctx context.Context, v *web.Visit) (*web.View, error) {
 	token, zone := format.ShellQuote(made.Text), format.ShellQuote(cmp.Or(f.Text("zone"), "default"))
 	return web.OutcomeView(v.ClusterView("", "Add a node", "/cluster"), &web.Outcome{Heading: "Run this on the new host",
 		Line: fmt.Sprintf("The host needs Linux with systemd, and the paas program of version %s. The token admits 1 node, within %s.",
-			v.Status.Version, humanize.Span(made.ExpiresAt.Sub(v.Now).Round(time.Minute))),
+			v.Status.Version, format.Span(made.ExpiresAt.Sub(v.Now).Round(time.Minute))),
 		Values: []web.Value{{ID: "install", Title: "Command", Once: true,
 			Text: fmt.Sprintf("PAAS_JOIN=%s sudo --preserve-env=PAAS_JOIN paas install --join %s --zone %s", token, in.Role, zone)}},
 		Links: []web.Link{{Address: "/cluster", Name: "Watch it join"}}}, "paas join create --role "+in.Role.String()), nil

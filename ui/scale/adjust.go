@@ -17,7 +17,7 @@ func resize(ctx context.Context, v *web.Visit) (string, error) {
 	var in api.AdjustProcess
 	if f.Text("memory") != f.Text("old-memory") {
 		if in.MemoryBytes = int64(f.Int("memory", "Memory")) << 20; in.MemoryBytes == 0 {
-			f.Reject("Memory", "at least 8 MB")
+			f.Reject("Memory", "at least 8 MiB")
 		}
 	}
 	if f.Text("cpu") != f.Text("old-cpu") {

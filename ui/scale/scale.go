@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -66,9 +67,9 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 }
 
 func scaledOf(t cluster.ProcessType, info api.ProcessInfo, auto []api.AutoscaleInfo, nodes []api.NodeInfo) scaledProcess {
-	s := scaledProcess{Type: t, Quantity: info.Quantity, Stopped: info.Stopped, Size: humanize.Bytes(info.MemoryBytes) + " of memory each"}
+	s := scaledProcess{Type: t, Quantity: info.Quantity, Stopped: info.Stopped, Size: format.Bytes(info.MemoryBytes) + " of memory each"}
 	if r := info.ReservedBytes; r > 0 && r != info.MemoryBytes {
-		s.Size = fmt.Sprintf("up to %s of memory each, %s reserved", humanize.Bytes(info.MemoryBytes), humanize.Bytes(r))
+		s.Size = fmt.Sprintf("up to %s of memory each, %s reserved", format.Bytes(info.MemoryBytes), format.Bytes(r))
 	}
 	for i := range auto {
 		if auto[i].Type == t {

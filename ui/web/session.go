@@ -66,7 +66,7 @@ func formKey(session cluster.Redacted) string {
 func (v *Visit) CheckForm() error {
 	if err := v.Request.ParseForm(); err != nil {
 		if _, big := errors.AsType[*http.MaxBytesError](err); big {
-			return cluster.Invalid("form", "nothing was changed").Because("the form is larger than 1 MB").
+			return cluster.Invalid("form", "nothing was changed").Because("the form is larger than 1 MiB").
 				WithHint("submit fewer changes at a time")
 		}
 		return InvalidForm(err)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paas/api"
-	"paas/builder/plain"
+	"paas/cluster/format"
 	"paas/ui/humanize"
 )
 
@@ -65,12 +65,12 @@ func functions(files *assets) template.FuncMap {
 	return template.FuncMap{
 		"asset":    func(name string) string { return files.addresses[name] },
 		"ago":      func(t time.Time) string { return humanize.Ago(t, time.Now()) },
-		"span":     humanize.Span,
+		"span":     format.Span,
 		"grouped":  humanize.Grouped,
-		"until":    func(t time.Time) string { return humanize.Span(time.Until(t).Round(time.Minute)) },
+		"until":    func(t time.Time) string { return format.Span(time.Until(t).Round(time.Minute)) },
 		"clock":    func(t time.Time) string { return t.UTC().Format("15:04") },
 		"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
-		"bytes":    humanize.Bytes,
+		"bytes":    format.Bytes,
 		"capital":  humanize.Capital,
 		"short":    humanize.ShortCommit,
 		"initials": humanize.Initials,
@@ -79,7 +79,7 @@ func functions(files *assets) template.FuncMap {
 			if d == 0 {
 				return ""
 			}
-			return plain.Duration(d)
+			return format.Duration(d)
 		},
 		"value":    func(id, text string) Value { return Value{ID: id, Text: text} },
 		"lines":    func(lines []string) string { return strings.Join(lines, "\n") },

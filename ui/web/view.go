@@ -115,8 +115,8 @@ func (f frame) DrainRole(app cluster.AppName) string { return rolePlural(api.Dra
 // template "rest" have the same number.
 const RowsShown = 30
 
-// Zone returns the name of the browser's time zone.
-func (f frame) Zone() string { return f.visit.Zone().String() }
+// Zone returns the browser's time zone.
+func (f frame) Zone() *time.Location { return f.visit.Zone() }
 
 // Origin returns the scheme and the host at which the browser has opened the dashboard.
 func (f frame) Origin() string { return Origin(f.visit.Request) }
