@@ -74,21 +74,21 @@ const (
 )
 
 // Leads says for people where public DNS leads visitors of the host; "" if it does not hold the name.
-func (d DomainInfo) Leads() string {
+func (d DomainInfo) Leads() format.Value {
 	switch d.DNS {
 	case DNSHere:
-		return "leads here"
+		return format.Reworded("points here", "leads here")
 	case DNSElsewhere:
-		return "leads to " + d.Address
+		return format.Reworded("points to "+d.Address, "leads to "+d.Address)
 	case DNSNowhere:
-		return "no address"
+		return format.Same("no address")
 	case DNSUnclear:
 		if d.Address != "" {
-			return d.Address + " does not answer"
+			return format.Reworded(d.Address+" is not responding", d.Address+" does not answer")
 		}
-		return "unknown"
+		return format.Same("unknown")
 	}
-	return ""
+	return format.Same("")
 }
 
 // Astray says for people why visitors of the host do not get here, and which DNS record it needs;

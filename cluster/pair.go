@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"paas/cluster/format"
 )
 
 // Pair is the record of a service with a standby. It alone determines whether the standby may take over.
@@ -157,19 +159,20 @@ func (p PairPhase) ChangesPrimary() bool {
 	return p == PairSwitching || p == PairFencing || p == PairPromoting
 }
 
-// String describes the standby's status.
-func (p *Pair) String() string {
+// Status describes the standby.
+func (p *Pair) Status() format.Value {
 	switch {
 	case p.Phase == PairInSync && p.Sync:
-		return "in step, synchronous"
+		return format.Reworded("in sync, synchronous", "in step, synchronous")
 	case p.Phase == PairInSync:
-		return "in step, asynchronous"
+		return format.Reworded("in sync, asynchronous", "in step, asynchronous")
 	case p.Phase == PairUnconfirmed:
-		return "unknown since the cluster's restore, until both databases answer"
+		return format.Reworded("unknown until both databases respond after the restore",
+			"unknown since the cluster's restore, until both databases answer")
 	case p.Phase == PairEnding:
-		return "is removed as soon as the primary confirms it"
+		return format.Same("is removed as soon as the primary confirms it")
 	case p.Phase.ChangesPrimary():
-		return "is taking over"
+		return format.Same("is taking over")
 	}
-	return "not in step, so it cannot take over"
+	return format.Reworded("out of sync, so it cannot take over", "not in step, so it cannot take over")
 }

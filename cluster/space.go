@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+
+	"paas/cluster/format"
 )
 
 // SpaceLevel says how full a file system is.
@@ -99,12 +101,15 @@ func JudgeSpaces(before, news []Space) (judged []Space, changed bool) {
 	return judged, changed
 }
 
-// String is for people: "91% full (1.8 of 20.0 GB free)", or in files.
-func (s Space) String() string {
+func (s Space) String() string { return s.Describe().Display }
+
+// Describe returns a text like "91% full (1.8 of 20.0 GiB free)". It counts files if those are scarcer.
+func (s Space) Describe() format.Value {
 	if files := usedPercent(s.TotalFiles, s.FreeFiles); files > usedPercent(s.TotalBytes, s.FreeBytes) {
-		return fmt.Sprintf("%d%% full (%d of %d files left)", files, s.FreeFiles, s.TotalFiles)
+		return format.Same(fmt.Sprintf("%d%% full (%d of %d files left)", files, s.FreeFiles, s.TotalFiles))
 	}
-	return fmt.Sprintf("%d%% full (%.1f of %.1f GB free)", s.Percent(), gigabytes(s.FreeBytes), gigabytes(s.TotalBytes))
+	text := fmt.Sprintf("%d%% full (%.1f of %.1f", s.Percent(), gigabytes(s.FreeBytes), gigabytes(s.TotalBytes))
+	return format.Reworded(text+" GiB free)", text+" GB free)")
 }
 
 func gigabytes(n int64) float64 { return float64(n) / (1 << 30) }

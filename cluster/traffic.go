@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"paas/cluster/format"
 )
 
 // TrafficRules determine which requests routers forward to an app. The zero value forwards all. A value is never
@@ -79,7 +81,7 @@ func (t TrafficRules) With(was, now TrafficRules) TrafficRules {
 // Since describes the rules added and removed since was, after the prefix word: "word: sticky sessions; no longer: 5/s
 // for each address". It returns "" if nothing changed.
 func (t TrafficRules) Since(was TrafficRules, word string) string {
-	now, before := t.descriptions(), was.descriptions()
+	now, before := t.storedDescriptions(), was.storedDescriptions()
 	added := slices.DeleteFunc(slices.Clone(now), func(w string) bool { return slices.Contains(before, w) })
 	gone := slices.DeleteFunc(before, func(w string) bool { return slices.Contains(now, w) })
 	if len(added)+len(gone) == 0 {
@@ -94,17 +96,23 @@ func (t TrafficRules) Since(was TrafficRules, word string) string {
 	return word
 }
 
-// String describes the rules. It never includes the password.
-func (t TrafficRules) String() string {
-	if all := t.descriptions(); len(all) > 0 {
-		return strings.Join(all, "; ")
-	}
-	return "all requests are passed on"
+// String returns the text that events store. Show users the result of Describe.
+func (t TrafficRules) String() string { return t.Describe().Piped }
+
+// Describe lists the rules. It never includes the password.
+func (t TrafficRules) Describe() format.Value {
+	return format.Reworded(cmp.Or(strings.Join(t.descriptions("basic auth for user ", " per IP address"), "; "), "none"),
+		cmp.Or(strings.Join(t.storedDescriptions(), "; "), "all requests are passed on"))
 }
 
-func (t TrafficRules) descriptions() (all []string) {
+// storedDescriptions must not change, because old log entries must replay to the same events.
+func (t TrafficRules) storedDescriptions() []string {
+	return t.descriptions("password for ", " for each address")
+}
+
+func (t TrafficRules) descriptions(beforeUser, afterRate string) (all []string) {
 	if t.User != "" {
-		all = append(all, "password for "+t.User)
+		all = append(all, beforeUser+t.User)
 	}
 	if len(t.Allow) > 0 {
 		all = append(all, "only from "+strings.Join(t.Allow, ", "))
@@ -113,7 +121,7 @@ func (t TrafficRules) descriptions() (all []string) {
 		all = append(all, "not from "+strings.Join(t.Deny, ", "))
 	}
 	if t.Rate != (Rate{}) {
-		all = append(all, t.Rate.String()+" for each address")
+		all = append(all, t.Rate.String()+afterRate)
 	}
 	if t.Sticky {
 		all = append(all, "sticky sessions")

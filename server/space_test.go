@@ -53,7 +53,7 @@ func TestFullDiskRefusesBuildsWithTheNumberAndHeals(t *testing.T) {
 		h.measured(7)
 		h.awaitEvents("disk.tight", "disk.full")
 		_, _, err := h.deploy("blog", map[string]string{"Procfile": "web: ok", "a": "2"})
-		if cluster.KindOf(err) != cluster.KindUnplaceable || !strings.Contains(err.Error(), "93% full (7.0 of 100.0 GB free)") ||
+		if cluster.KindOf(err) != cluster.KindUnplaceable || !strings.Contains(err.Error(), "93% full (7.0 of 100.0 GiB free)") ||
 			!strings.Contains(err.Error(), "/var/lib/paas") {
 			t.Errorf("deploy on a full disk: got %v", err)
 		}

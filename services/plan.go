@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Plan is the size of a service. A database's settings follow its memory, which its host reserves.
@@ -30,12 +31,15 @@ var plans = []Plan{
 	{Name: "huge", MemoryBytes: 32 << 30},
 }
 
-// String names the plan and its memory: "small (512 MB)".
-func (p Plan) String() string {
+func (p Plan) String() string { return p.Describe().Display }
+
+// Describe names the plan and its memory: "small (512 MiB)".
+func (p Plan) Describe() format.Value {
+	text := fmt.Sprintf("%s (%d M", p.Name, p.MemoryBytes>>20)
 	if p.MemoryBytes >= 1<<30 {
-		return fmt.Sprintf("%s (%d GB)", p.Name, p.MemoryBytes>>30)
+		text = fmt.Sprintf("%s (%d G", p.Name, p.MemoryBytes>>30)
 	}
-	return fmt.Sprintf("%s (%d MB)", p.Name, p.MemoryBytes>>20)
+	return format.Reworded(text+"iB)", text+"B)")
 }
 
 // FillTime returns the time that a database needs to fill the plan's memory, at 50 MB a second. A database that accepts

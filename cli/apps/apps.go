@@ -162,7 +162,7 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 			{"Deploys", deployBranch(a.DeployBranch)},
 			{"Created", format.LocalTime(a.CreatedAt) + " by " + a.CreatedBy}}
 		if a.Folder != "" {
-			fields = append(fields, [2]string{"Folder", a.Folder})
+			fields = append(fields, [2]string{o.Value(format.Reworded("Directory", "Folder")), a.Folder})
 		}
 		o.Fields(fields)
 	})

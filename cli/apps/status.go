@@ -45,7 +45,8 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 		nodes, leader := o.State(display.Good, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes)), s.Leader
 		switch {
 		case s.Leader == "": // only the leader receives heartbeats
-			nodes, leader = o.State(display.Idle, o.Terms(fmt.Sprintf("%d; which of them are up is not known", s.Nodes))), "none"
+			unknown := o.Value(format.Reworded("status unknown", "which of them are up is not known"))
+			nodes, leader = o.State(display.Idle, fmt.Sprintf("%d; %s", s.Nodes, unknown)), "none"
 		case s.NodesUp < s.Nodes:
 			nodes = o.State(display.Bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
 		}
@@ -57,7 +58,7 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 			if low.Level == cluster.SpaceFull {
 				g = display.Bad
 			}
-			fields = append(fields, [2]string{"Disk", o.State(g, low.Node+" "+low.Path+" "+low.String())})
+			fields = append(fields, [2]string{"Disk", o.State(g, low.Node+" "+low.Path+" "+o.Value(low.Describe()))})
 		}
 		o.Fields(append(fields, observe.AlertFields(o, s.Alerts)...))
 		o.Next("paas apps", "paas nodes")

@@ -141,7 +141,7 @@ func appsText(t cluster.Token) string {
 
 func expiryText(o *display.Output, t cluster.Token) string {
 	if t.ExpiresAt.IsZero() {
-		return o.Terms("never ends")
+		return o.Value(format.Reworded("never expires", "never ends"))
 	}
 	return format.LocalDate(t.ExpiresAt)
 }

@@ -207,12 +207,12 @@ func (o *Output) State(g Glyph, word string) string {
 	return string(g) + " " + word
 }
 
-// Terms is format.Terms on a terminal, and returns value unchanged for programs.
-func (o *Output) Terms(value string) string {
+// Value returns the display form of v on a terminal, and its piped form for programs.
+func (o *Output) Value(v format.Value) string {
 	if o.OutTTY {
-		return format.Terms(value)
+		return v.Display
 	}
-	return value
+	return v.Piped
 }
 
 // ParseColor checks --color.
@@ -224,14 +224,14 @@ func ParseColor(when string) error {
 	return cluster.Invalid("color", "invalid --color value %s", when).WithHint("use: auto, always or never")
 }
 
-// Fields prints pairs of names and values. On a terminal, the names are in the manual's terms.
+// Fields prints pairs of names and values.
 func (o *Output) Fields(pairs [][2]string) {
 	for _, p := range pairs {
 		if !o.OutTTY {
 			o.Printf("%s\t%s\n", p[0], p[1])
 			continue
 		}
-		o.Printf("%s %s\n", o.OutStyle.Dim(fmt.Sprintf("%-10s", format.Terms(p[0]))), o.OutStyle.Tint(p[1]))
+		o.Printf("%s %s\n", o.OutStyle.Dim(fmt.Sprintf("%-10s", p[0])), o.OutStyle.Tint(p[1]))
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"paas/cluster"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -60,9 +62,9 @@ func TestColourIsDecidedInOrder(t *testing.T) {
 	}
 }
 
-func TestTermsChangeOnlyOnATerminal(t *testing.T) {
+func TestValuesAreRewordedOnlyOnATerminal(t *testing.T) {
 	for tty, want := range map[bool]string{true: "in sync, synchronous", false: "in step, synchronous"} {
-		if got := (&Output{OutTTY: tty}).Terms("in step, synchronous"); got != want {
+		if got := (&Output{OutTTY: tty}).Value((&cluster.Pair{Phase: cluster.PairInSync, Sync: true}).Status()); got != want {
 			t.Errorf("terminal %v: got %q, want %q", tty, got, want)
 		}
 	}

@@ -170,7 +170,7 @@ func TestLowDisksAreShown(t *testing.T) {
 	gb := int64(1 << 30)
 	full := cluster.Space{Path: "/var/lib/docker", TotalBytes: 100 * gb, FreeBytes: 5 * gb, Level: cluster.SpaceFull}
 	if f := checkLowSpace(api.NodeSpace{Node: "one", Space: full}); f.State != "broken" ||
-		!strings.Contains(f.Text, "node one at /var/lib/docker is 95% full (5.0 of 100.0 GB free)") ||
+		!strings.Contains(f.Text, "node one at /var/lib/docker is 95% full (5.0 of 100.0 GiB free)") ||
 		!strings.Contains(f.Hint, "paas nodes disk --free") {
 		t.Errorf("full: got %+v", f)
 	}

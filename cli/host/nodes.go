@@ -175,12 +175,12 @@ func showNode(ctx context.Context, in *command.Invocation) error {
 func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string {
 	router := "none"
 	if n.Router {
-		router = o.Terms("its table was not heard of yet")
+		router = o.Value(format.Reworded("no route table reported yet", "its table was not heard of yet"))
 		if n.RouterIndex > 0 {
 			router = fmt.Sprintf("serves the table of index %d", n.RouterIndex)
 		}
 	}
-	heard := o.Terms("not since this leader leads")
+	heard := o.Value(format.Reworded("not since the last election", "not since this leader leads"))
 	if !n.LastHeard.IsZero() {
 		heard = format.Age(now.Sub(n.LastHeard)) + " ago"
 	}
@@ -198,11 +198,12 @@ func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string
 	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)},
 		{"State", o.State(nodeState(&n.NodeInfo)) + "  since " + format.Age(now.Sub(n.StateAt))},
 		{"Heard", heard}, {"Address", n.Address}, {"Router", router}, {"Labels", strings.Join(labels, ", ")},
-		{"Memory", fmt.Sprintf("%s of %s GB reserved", gib(n.ReservedBytes), gib(n.MemoryBytes))},
+		{"Memory", fmt.Sprintf("%s of %s %s reserved", gib(n.ReservedBytes), gib(n.MemoryBytes),
+			o.Value(format.Reworded("GiB", "GB")))},
 		{"CPU", fmt.Sprintf("%.1f of %.1f reserved, %s", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000, n.Arch)},
 		{"Version", n.Version + ", Docker " + n.DockerVersion}}
 	for _, s := range n.Space {
-		fields = append(fields, [2]string{"Disk", s.Path + "  " + s.String()})
+		fields = append(fields, [2]string{"Disk", s.Path + "  " + o.Value(s.Describe())})
 	}
 	return fields
 }

@@ -160,9 +160,9 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 	if err := in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, a := range list {
-			g, word := display.Good, o.Terms("taken")
+			g, word := display.Good, o.Value(format.Reworded("delivered", "taken"))
 			if !a.OK {
-				g, word = display.Bad, o.Terms("not taken")
+				g, word = display.Bad, o.Value(format.Reworded("failed", "not taken"))
 			}
 			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word),
 				a.Took.Round(time.Millisecond).String(), format.OneLine(a.Response)})

@@ -54,8 +54,8 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 			if d.Redirect != "" {
 				kind = "→ " + string(d.Redirect)
 			}
-			rows = append(rows, []string{string(d.Host), kind, o.Terms(certificateText(d)),
-				o.Terms(cmp.Or(d.Leads(), "-")), day(d.Expires),
+			rows = append(rows, []string{string(d.Host), kind, o.Value(certificateText(d)),
+				cmp.Or(o.Value(d.Leads()), "-"), day(d.Expires),
 				day(d.NextTry)})
 		}
 		o.Table([]string{"DOMAIN", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "RENEWS"}, rows)
@@ -81,20 +81,21 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 }
 
 // certificateText describes the host's certificate and its issuer.
-func certificateText(d api.DomainInfo) string {
+func certificateText(d api.DomainInfo) format.Value {
 	signer := ""
 	if d.Issuer != "" {
 		signer = " by " + d.Issuer
 	}
 	switch {
 	case d.TLS == "internal":
-		return "the cluster's own authority"
+		return format.Reworded("internal CA", "the cluster's own authority")
 	case d.TLS == "uploaded":
-		return "uploaded (paas certs)" + signer
+		return format.Same("uploaded (paas certs)" + signer)
 	case d.Pending:
-		return "the cluster's own authority until the public one is there"
+		return format.Reworded("internal CA, public certificate pending",
+			"the cluster's own authority until the public one is there")
 	}
-	return "public (ACME)" + signer
+	return format.Same("public (ACME)" + signer)
 }
 
 // day is a date for tables.
@@ -175,7 +176,7 @@ func afterAdd(d *api.DomainInfo, server string) []string {
 	} else if d.DNS == api.DNSHere {
 		lines = append(lines, "DNS          it points to this cluster")
 	} else if d.DNS != "" {
-		lines = append(lines, "DNS          "+format.Terms(d.Leads()))
+		lines = append(lines, "DNS          "+d.Leads().Display)
 	} else if !d.Host.Private() {
 		to := "the address of this cluster's router"
 		if u, err := url.Parse(server); err == nil {

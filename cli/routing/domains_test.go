@@ -12,7 +12,7 @@ func TestDomainsShowIssuerAndLastError(t *testing.T) {
 	now := time.Now()
 	d := api.DomainInfo{Domain: cluster.Domain{Host: "shop.example.com"}, TLS: "acme", Issuer: "Let's Encrypt R11",
 		LastError: "CAA forbids it", NextTry: now.Add(-time.Minute)}
-	if got := certificateText(d); got != "public (ACME) by Let's Encrypt R11" {
+	if got := certificateText(d).Piped; got != "public (ACME) by Let's Encrypt R11" {
 		t.Error(got)
 	}
 	if got := lastError(d, now); got != "shop.example.com: the last order failed: CAA forbids it; retrying now" {
@@ -24,7 +24,7 @@ func TestDomainsShowIssuerAndLastError(t *testing.T) {
 		t.Error(got)
 	}
 	d.Pending = true
-	if got := certificateText(d); got != "the cluster's own authority until the public one is there" {
+	if got := certificateText(d).Piped; got != "the cluster's own authority until the public one is there" {
 		t.Error(got)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/cluster/format"
 )
 
 // TrafficVerb returns the command "paas traffic".
@@ -159,7 +158,7 @@ func changeTraffic(ctx context.Context, in *command.Invocation, change api.Chang
 		return err
 	}
 	return in.Print(now, func(o *display.Output) {
-		o.Done("traffic rules of %s: %s", in.App, format.Terms(now.TrafficRules.String()))
+		o.Done("traffic rules of %s: %s", in.App, now.Describe())
 		if now.Password != "" {
 			o.Printf("  The password will not be shown again: %s\n", now.Password.Reveal())
 		}

@@ -161,18 +161,18 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, s := range list {
-			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.State(apps.AppState(&s)),
+			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(o, &s), o.State(apps.AppState(&s)),
 				cmp.Or(strings.Join(linkedTo(infos, s.Name), ", "), "-")})
 		}
 		o.Table([]string{"DATABASE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
 	})
 }
 
-func planOf(s *api.AppInfo) string {
+func planOf(o *display.Output, s *api.AppInfo) string {
 	if s.Release == nil {
 		return "-"
 	}
-	return services.PlanOf(*s.Service, s.Release).String()
+	return o.Value(services.PlanOf(*s.Service, s.Release).Describe())
 }
 
 // linkedTo returns the names of the apps that are linked to the app to.
@@ -216,14 +216,11 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 		all.Plan = services.PlanOf(*s.Service, s.Release).Name
 	}
 	return in.Print(all, func(o *display.Output) {
-		data := s.dataFields(volumes, archives)
-		for i := range data {
-			data[i][1] = o.Terms(data[i][1])
-		}
-		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()},
-			{"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
+		o.Fields(append([][2]string{{o.Value(format.Reworded("Database", "Service")), string(s.Name)},
+			{"Kind", s.Service.String()},
+			{"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(o, s.AppInfo)},
 			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}},
-			slices.Concat(data, s.optionFields())...))
+			slices.Concat(s.dataFields(o, volumes, archives), s.optionFields())...))
 		for _, text := range s.Warnings {
 			o.Warnf("%s", text)
 		}
@@ -231,7 +228,7 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 }
 
 // healthFields returns the lines about faults and failovers that apply to a service.
-func (s service) healthFields() (fields [][2]string) {
+func (s service) healthFields(o *display.Output) (fields [][2]string) {
 	if s.WriteError != "" {
 		fields = append(fields, [2]string{"Writes", "fail: " + format.OneLine(s.WriteError)})
 		if strings.Contains(s.WriteError, "maxmemory") {
@@ -253,22 +250,24 @@ func (s service) healthFields() (fields [][2]string) {
 			fmt.Sprintf("paused; to resume it: paas databases fail-over %s --resume", s.Name)})
 	}
 	if p.LeaseTime() > cluster.PairLease {
-		fields = append(fields, [2]string{"Lease", p.LeaseTime().String() + ", because the hosts are slow"})
+		fields = append(fields, [2]string{"Lease",
+			fmt.Sprintf("%s, because the %s are slow", p.LeaseTime(), o.Value(format.Reworded("nodes", "hosts")))})
 	}
 	if f := p.Failover; f != nil {
-		fields = append(fields, [2]string{"Last failover", f.At.UTC().Format(time.DateTime) + " UTC; " + f.String()})
+		at := format.Reworded(format.Zoned(f.At.Local()), format.Zoned(f.At.UTC()))
+		fields = append(fields, [2]string{"Last failover", o.Value(at) + "; " + f.String()})
 	}
 	return fields
 }
 
 // dataFields returns the locations of a service's data and its copies.
-func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo) [][2]string {
+func (s service) dataFields(o *display.Output, volumes []api.VolumeInfo, archives []api.ArchiveInfo) [][2]string {
 	fields := [][2]string{{"Data", "-"}, {"Standby", "none"}}
 	for _, v := range volumes {
 		if v.Name == s.Service.Volume() {
 			fields[0][1] = fmt.Sprintf("volume %s on node %s", v.Name, volumeNode(&v))
 		} else if v.Attached() && s.Pair != nil {
-			fields[1][1] = fmt.Sprintf("on node %s: %s", volumeNode(&v), s.Pair)
+			fields[1][1] = fmt.Sprintf("on node %s: %s", volumeNode(&v), o.Value(s.Pair.Status()))
 		}
 	}
 	for _, v := range volumes {
@@ -276,16 +275,19 @@ func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo
 			fields = append(fields, [2]string{"Operation", text})
 		}
 	}
-	fields = append(fields, s.healthFields()...)
-	if u := s.Upgrade; u != nil && u.Serves {
-		fields = append(fields, [2]string{"Upgrade", fmt.Sprintf("this service serves; %s is %s", u.Other, u.Phase)})
-	} else if u != nil {
-		fields = append(fields, [2]string{"Upgrade", fmt.Sprintf("%s serves; this service is %s", u.Other, u.Phase)})
+	fields = append(fields, s.healthFields(o)...)
+	if u := s.Upgrade; u != nil {
+		active, other := string(u.Other), o.Value(format.Reworded("this database", "this service"))
+		if u.Serves {
+			active, other = other, active
+		}
+		fields = append(fields, [2]string{"Upgrade",
+			fmt.Sprintf("%s %s; %s is %s", active, o.Value(format.Reworded("is active", "serves")), other, u.Phase)})
 	}
 	for _, a := range archives {
 		if a.EndedAt.IsZero() {
 			a.Spans = a.Spans[max(0, len(a.Spans)-3):] // paas volumes backups lists all
-			return append(fields, archiveFields(a)...)
+			return append(fields, archiveFields(o, a)...)
 		}
 	}
 	return append(fields, [2]string{"Backups", fmt.Sprintf("none; to have them: paas databases backup %s --schedule on", s.Name)})

@@ -108,14 +108,15 @@ func listBackups(ctx context.Context, in *command.Invocation) error {
 			o.Next("paas volumes backup NAME --schedule on")
 		}
 		for _, a := range all {
-			o.Fields(append([][2]string{{"Volume", string(a.Volume)}, {"Folder", string(a.ID)}}, archiveFields(a)...))
+			o.Fields(append([][2]string{{"Volume", string(a.Volume)},
+				{o.Value(format.Reworded("Directory", "Folder")), string(a.ID)}}, archiveFields(o, a)...))
 			o.Printf("\n")
 		}
 	})
 }
 
 // archiveFields describes the backups of one volume or service.
-func archiveFields(a api.ArchiveInfo) [][2]string {
+func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 	kept := "; kept until " + format.Zoned(a.EndedAt.Add(cluster.BackupsKept).Local())
 	schedule := "only on request"
 	if a.Scheduled {
@@ -125,7 +126,7 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	} else if a.Successor != "" {
 		schedule = "from before a clock correction" + kept
 	} else if !a.EndedAt.IsZero() {
-		schedule = "of what was destroyed" + kept
+		schedule = o.Value(format.Reworded("source destroyed", "of what was destroyed")) + kept
 	}
 	if a.Failure != "" {
 		schedule += "; the last one failed: " + a.Failure
@@ -157,7 +158,7 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed],
 			display.Ago(r.At), format.Elapsed(r.Took), r.Result)
 	}
-	return append(fields, [2]string{"Rehearsal", rehearsal})
+	return append(fields, [2]string{o.Value(format.Reworded("Verified", "Rehearsal")), rehearsal})
 }
 
 // afterLostConnection adds a hint about the fate of a move, clone or restore if err is a broken connection.

@@ -159,7 +159,7 @@ func TestFaultDiskFull(t *testing.T) {
 	h.must(dir, "config", "set", "GREETING=tight") // tight is no reason to refuse
 	d.fill("more", 6)
 	h.diskLevel(d, cluster.SpaceFull)
-	h.refusesBuilds(dir, "GB free)")
+	h.refusesBuilds(dir, "GiB free)")
 
 	d.fill("last", 0)
 	acked, refused := 0, 0

@@ -151,7 +151,7 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	}
 	if a.Pair != nil {
 		p.Line = fmt.Sprintf("%s. %s.1 is the primary. Standby: %s.",
-			humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), format.Terms(a.Pair.String()))
+			humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), a.Pair.Status().Display)
 	}
 	p.Why = failureOf(f, now)
 	switch {

@@ -9,7 +9,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/cluster/format"
 	"paas/services"
 	"paas/ui/web"
 )
@@ -35,7 +34,7 @@ func showPlan(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	p := &planPage{App: a, Recipe: recipe, Plan: planOf(a), Plans: services.AllPlans()}
 	if a.Pair != nil {
-		p.Standby = format.Terms(a.Pair.String())
+		p.Standby = a.Pair.Status().Display
 	}
 	for _, version := range recipe.Versions {
 		if recipe.Kind == "postgres" && cluster.CompareNames(version, a.Service.Version) > 0 { // others are upgraded with a dump
