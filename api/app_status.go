@@ -1,6 +1,9 @@
 package api
 
 import (
+	"fmt"
+	"strings"
+
 	"paas/cluster"
 )
 
@@ -24,34 +27,40 @@ const (
 )
 
 // AppStatus is the most important fact about an app's state.
-type AppStatus uint8
+type AppStatus string
 
 // The statuses. If several apply, the first one wins.
 const (
-	AppIsDestroying AppStatus = iota + 1
-	AppIsInMaintenance
-	AppIsFailingWrites
-	AppIsNotResponding
-	AppIsInCanary
-	AppIsRollingOut
-	AppIsBuilding
-	AppHasFailedBuild
-	AppHasFailedRelease
-	AppHasNoRelease
-	AppIsStarting
-	AppLacksReplicas
-	AppIsAsleep
-	AppIsStopped
-	AppHasOnlyJobs
-	AppIsScaledToZero
-	AppIsHealthy
+	AppIsDestroying      AppStatus = "destroying"
+	AppIsInMaintenance   AppStatus = "maintenance"
+	AppIsFailingWrites   AppStatus = "writes-failing"
+	AppIsNotResponding   AppStatus = "not-responding"
+	AppIsFailingRequests AppStatus = "requests-failing"
+	AppIsInCanary        AppStatus = "canary"
+	AppIsRollingOut      AppStatus = "rolling-out"
+	AppIsBuilding        AppStatus = "building"
+	AppHasFailedBuild    AppStatus = "build-failed"
+	AppHasFailedRelease  AppStatus = "release-failed"
+	AppHasNoRelease      AppStatus = "no-release"
+	AppIsStarting        AppStatus = "starting"
+	AppLacksReplicas     AppStatus = "replicas-missing"
+	AppIsAsleep          AppStatus = "asleep"
+	AppIsStopped         AppStatus = "stopped"
+	AppHasOnlyJobs       AppStatus = "job"
+	AppIsScaledToZero    AppStatus = "scaled-to-zero"
+	AppIsHealthy         AppStatus = "healthy"
 )
 
-// Status judges an app by its state. It does not know the app's error rate.
+// FailingShare is the ErrorShare from which an app's requests count as failing.
+const FailingShare = 0.01
+
+// Status returns ServerStatus, or else derives the status from the other fields. The server sets ServerStatus with it.
 func (a *AppInfo) Status() AppStatus {
 	// All missing replicas are starting, as after a restart of their node.
 	starting := a.Current != 0 && a.Deployment == nil && a.Healthy < a.Wanted && a.Healthy+a.Starting >= a.Wanted
 	switch {
+	case a.ServerStatus != "":
+		return a.ServerStatus
 	case a.Destroying:
 		return AppIsDestroying
 	case a.Maintenance != nil:
@@ -62,6 +71,8 @@ func (a *AppInfo) Status() AppStatus {
 		return AppIsStarting
 	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep():
 		return AppIsNotResponding
+	case a.ErrorShare >= FailingShare:
+		return AppIsFailingRequests
 	case a.Canary != nil:
 		return AppIsInCanary
 	case a.Deployment != nil:
@@ -90,6 +101,30 @@ func (a *AppInfo) Status() AppStatus {
 	return AppIsHealthy
 }
 
+// StatusText returns the status in a few words, for terminals and the dashboard.
+func (a *AppInfo) StatusText() string {
+	status := a.Status()
+	switch status {
+	case AppIsDestroying:
+		return "being destroyed"
+	case AppIsInCanary:
+		return a.Canary.String()
+	case AppIsRollingOut:
+		return fmt.Sprintf("%s rolling out", a.Deployment.Release)
+	case AppHasFailedRelease:
+		return fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText())
+	case AppHasNoRelease:
+		return "no release yet"
+	case AppLacksReplicas:
+		return fmt.Sprintf("%d of %d replicas", a.Healthy, a.Wanted)
+	case AppIsAsleep:
+		return "scaled to zero, wakes on request"
+	case AppIsScaledToZero:
+		return "scaled to 0"
+	}
+	return strings.ReplaceAll(string(status), "-", " ")
+}
+
 // NewestFailed reports whether the newest release did not start, or did not stay up.
 func (a *AppInfo) NewestFailed() bool {
 	return a.Last != nil && a.Last.State == cluster.DeploymentFailed && a.Last.Release > a.Current
@@ -98,7 +133,7 @@ func (a *AppInfo) NewestFailed() bool {
 // Health returns the class of s.
 func (s AppStatus) Health() AppHealth {
 	switch s {
-	case AppIsFailingWrites, AppIsNotResponding:
+	case AppIsFailingWrites, AppIsNotResponding, AppIsFailingRequests:
 		return AppFailing
 	case AppIsInMaintenance, AppHasFailedBuild, AppHasFailedRelease, AppLacksReplicas:
 		return AppDegraded

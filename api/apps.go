@@ -57,6 +57,10 @@ type AppInfo struct {
 	Build *cluster.Build `json:"build,omitempty"`
 	// Last is the newest deployment that has ended.
 	Last *cluster.Deployment `json:"last_deployment,omitempty"`
+	// ServerStatus is empty in the responses of older servers, so use Status.
+	ServerStatus AppStatus `json:"status,omitempty"`
+	// ErrorShare is the share of recent requests that failed, from 0 to 1. It is 0 while only a few fail.
+	ErrorShare float64 `json:"error_share,omitempty"`
 }
 
 // Private reports whether nothing serves URL, because the app is a service of a project that has no web process, or a

@@ -61,7 +61,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 	temporary = children.New(p, s.data)
 	manager := apps.New(p, apps.Config{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
-		Passwords: passwords, Node: sessions.Node})
+		Passwords: passwords, Node: sessions.Node, Metrics: s.observer.Metrics().Metrics})
 	s.upgrades = upgrade.New(p, upgrade.Config{Dir: s.layout.upgrade(), Keys: c.ReleaseKeys, Peers: s.peers,
 		Order: sessions.Upgrade, WriteBackup: s.trust.writeStateBackup})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}

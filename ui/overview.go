@@ -100,17 +100,17 @@ func overviewOf(f *clusterFacts) *overviewPage {
 			p.Apps = append(p.Apps, rowOf(a, traffic[a.Name], rates[a.Name], errors[a.Name], delays[a.Name]))
 		}
 	}
-	p.addAttention(f, traffic)
+	p.addAttention(f)
 	p.Heading, p.Line = headline(f)
 	return p
 }
 
 // rowOf returns an app's row. The slices are the values of its small charts.
 func rowOf(a *api.AppInfo, t health.Traffic, rates, errors, delays []float64) appRow {
-	j := health.Of(a, t)
+	j := health.Of(a)
 	row := appRow{Name: a.Name, Service: a.Service, Condition: j.Condition, Word: j.Condition.Word(), Note: j.Note,
 		Cells: health.CellsOf(a.Healthy, a.Wanted, j.Condition),
-		Rate:  "–", P95: "–", Errors: "–", Release: a.Current, HighErrorRate: t.ErrorShare() >= health.LossShare}
+		Rate:  "–", P95: "–", Errors: "–", Release: a.Current, HighErrorRate: t.ErrorShare() >= api.FailingShare}
 	if rates != nil {
 		row.Rate, row.Rates = humanize.Rate(t.Rate), chart.SparkOf(rates, 0)
 		row.Errors = humanize.Percent(t.ErrorShare())
@@ -129,7 +129,7 @@ func rowOf(a *api.AppInfo, t health.Traffic, rates, errors, delays []float64) ap
 }
 
 // addAttention lists the first apps and nodes with problems, and counts the others.
-func (p *overviewPage) addAttention(f *clusterFacts, traffic map[cluster.AppName]health.Traffic) {
+func (p *overviewPage) addAttention(f *clusterFacts) {
 	omitted := f.countByHealth()
 	for _, urgent := range f.urgent {
 		omitted[urgent.Health]--
@@ -137,9 +137,9 @@ func (p *overviewPage) addAttention(f *clusterFacts, traffic map[cluster.AppName
 		if a == nil {
 			continue
 		}
-		j := health.Of(a, traffic[a.Name])
+		j := health.Of(a)
 		n := attentionItem{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name), Text: j.Sentence,
-			Since: j.Since, requestsFail: j.Note == health.RequestsFailing, Action: "View details"}
+			Since: j.Since, requestsFail: a.Status() == api.AppIsFailingRequests, Action: "View details"}
 		switch {
 		case j.Condition == health.Healthy || j.Condition == health.Off: // it has recovered just now
 			continue
@@ -193,7 +193,7 @@ func headline(f *clusterFacts) (heading, line string) {
 	case len(f.all) == 1:
 		heading, line = string(f.all[0].Name)+" is healthy", "It is the only app so far."
 		if a := f.apps[f.all[0].Name]; a != nil && a.Status() != api.AppIsHealthy {
-			heading = fmt.Sprintf("%s: %s", a.Name, health.Of(a, health.Traffic{}).Note)
+			heading = fmt.Sprintf("%s: %s", a.Name, health.Of(a).Note)
 		}
 		if len(f.zones) == 0 { // the user may not see the cluster
 			line = "It is the only app you have access to."

@@ -13,7 +13,6 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/web"
 )
@@ -45,7 +44,7 @@ const (
 // clusterFacts holds the API responses for the overview, without the parts that the user may not see. It has a summary
 // of every app, and details only of those that the page shows.
 type clusterFacts struct {
-	all    []api.AppSummary // choose adds the error rate to their Health
+	all    []api.AppSummary
 	listed paging.Page[api.AppSummary]
 	urgent []api.AppSummary // the first of those that need attention or are changing
 	apps   map[cluster.AppName]*api.AppInfo
@@ -81,7 +80,6 @@ func loadOverview(ctx context.Context, v *web.Visit) (*clusterFacts, error) {
 		f.events, err = v.API.ListEvents(first, api.EventQuery{Limit: eventsShown})
 		return err
 	})
-	g.Go(func() error { return f.loadErrorRates(first, v) })
 	if v.SeesCluster() {
 		g.Go(func() error { return f.loadNodes(first, v) })
 	}
@@ -102,32 +100,8 @@ func (f *clusterFacts) loadNodes(ctx context.Context, v *web.Visit) (err error) 
 	return err
 }
 
-// loadErrorRates loads the errors of all apps, and the request rates of those that have errors.
-func (f *clusterFacts) loadErrorRates(ctx context.Context, v *web.Visit) (err error) {
-	if f.now.errors, err = v.Metrics(ctx, currentQuery(errorQuery+" > 0", nil, v.Now)); err != nil {
-		return web.IgnoreMetricsError(err)
-	}
-	var failing []string
-	for _, s := range f.now.errors {
-		if chart.Newest(s) >= health.LossRate {
-			failing = append(failing, s.Labels["app"])
-		}
-	}
-	if len(failing) > 0 {
-		f.now.rates, err = v.Metrics(ctx, currentQuery(rateQuery, failing, v.Now))
-	}
-	return web.IgnoreMetricsError(err)
-}
-
-// choose adds the error rates to the health of all apps, and selects the apps to show. Those that need attention come
-// first.
+// choose selects the apps to show. Those that need attention come first.
 func (f *clusterFacts) choose(q paging.Query, classes []string) (err error) {
-	traffic := trafficOf(&f.now)
-	for i := range f.all {
-		if a := &f.all[i]; traffic[a.Name].Failing() && !a.Suspended {
-			a.Health = api.AppFailing
-		}
-	}
 	urgency := func(a *api.AppSummary) int64 { return int64(health.ConditionOf(a.Health).Urgency()) }
 	urgent, _ := paging.Slice("apps", paging.Query{Limit: attentionShown}, f.all, func(a *api.AppSummary) (paging.Key, bool) {
 		return paging.Key{Rank: urgency(a), Name: string(a.Name)}, a.Health != api.AppHealthy && a.Health != api.AppOff
@@ -165,7 +139,6 @@ func (f *clusterFacts) loadDetails(ctx context.Context, v *web.Visit) error {
 		return web.IgnoreMetricsError(err)
 	})
 	err := g.Wait()
-	f.now.errors, f.now.rates = slices.Clip(f.now.errors), slices.Clip(f.now.rates) // other pages share them
 	f.now.add(now)
 	f.past.add(past)
 	f.apps = map[cluster.AppName]*api.AppInfo{}
@@ -192,10 +165,10 @@ func currentQuery(query string, apps []string, now time.Time) api.MetricsQuery {
 	return api.MetricsQuery{Query: expand(query, apps, nowWindow), Start: latest, End: latest, Step: sparkStep}
 }
 
-// expand fills in a query. No apps means all. Names of apps have no characters that are special in a pattern.
+// expand fills in a query. Names of apps have no characters that are special in a pattern.
 func expand(query string, apps []string, window string) string {
 	matcher := `app!=""`
-	if len(apps) > 0 && len(apps) <= maxSelected {
+	if len(apps) <= maxSelected {
 		matcher = `app=~"` + strings.Join(apps, "|") + `"`
 	}
 	return strings.NewReplacer("APPS", matcher, "WINDOW", window).Replace(query)

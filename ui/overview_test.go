@@ -92,10 +92,7 @@ func TestOverviewCountsProblemsOnAllPages(t *testing.T) {
 		apps = append(apps, a)
 	}
 	apps[51].Maintenance = &cluster.Maintenance{}
-	for _, app := range []string{"app-50", "app-51"} {
-		f.now.errors = append(f.now.errors, api.Series{Labels: map[string]string{"app": app}, Points: []api.Point{{Value: 5}}})
-	}
-	f.now.rates = f.now.errors
+	apps[50].ErrorShare, apps[51].ErrorShare = 1, 1
 	var rows []cluster.AppName
 	for q := (paging.Query{Limit: 25}); len(rows) == 0 || q.Cursor != ""; q.Cursor = f.listed.Next {
 		p := pageOf(t, f, q, apps)

@@ -28,7 +28,7 @@ func TestServicesWithoutAWebProcessShowNoURL(t *testing.T) {
 		if c.processes != nil {
 			a.Current, a.Release = 1, &cluster.Release{Processes: c.processes}
 		}
-		if _, state := AppState(a); [3]string{state, address(a), domains(a)} != c.want {
+		if state := replicaState(a); [3]string{state, address(a), domains(a)} != c.want {
 			t.Errorf("%v: got %q, %q, %q, want %q", c.processes, state, address(a), domains(a), c.want)
 		}
 	}

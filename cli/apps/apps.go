@@ -107,42 +107,11 @@ func listApps(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, a := range apps {
-			rows = append(rows, []string{string(a.Name), o.State(AppState(&a)), display.VersionText(a.Current),
-				fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), address(&a)})
+			rows = append(rows, WithStatus(o, &a, string(a.Name), State(o, &a), display.VersionText(a.Current),
+				fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), address(&a)))
 		}
 		o.Table([]string{"APP", "STATE", "RELEASE", "HEALTHY", "URL"}, rows)
 	})
-}
-
-// AppState is an app's health in one word.
-func AppState(a *api.AppInfo) (display.Glyph, string) {
-	switch {
-	case a.Destroying:
-		return display.Busy, "being destroyed"
-	case a.Deployment != nil:
-		return display.Busy, "deploying"
-	case a.Maintenance != nil:
-		return display.Warn, "maintenance"
-	case a.Current == 0:
-		return display.Idle, "not deployed"
-	case a.Wanted == 0 && a.Asleep():
-		return display.Idle, "asleep"
-	case a.Wanted == 0 && len(a.Stopped) > 0:
-		return display.Idle, "stopped"
-	case a.Wanted == 0 && a.OnlyJobs():
-		return display.Idle, "job"
-	case a.Wanted == 0:
-		return display.Idle, "scaled to zero"
-	case a.WriteError != "":
-		return display.Bad, "down"
-	case a.Healthy >= a.Wanted:
-		return display.Good, "healthy"
-	case a.Healthy+a.Starting >= a.Wanted:
-		return display.Busy, "starting"
-	case a.Healthy == 0:
-		return display.Bad, "down"
-	}
-	return display.Warn, "degraded"
 }
 
 func showApp(ctx context.Context, in *command.Invocation) error {
@@ -154,8 +123,7 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(a, func(o *display.Output) {
-		g, word := AppState(a)
-		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", address(a)},
+		fields := [][2]string{{"App", string(a.Name)}, {"State", State(o, a)}, {"URL", address(a)},
 			{"Git", deploy.GitURL(in, a.GitURL)},
 			{"Domains", domains(a)}, {"Release", display.VersionText(a.Current)},
 			{"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
@@ -163,6 +131,9 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 			{"Created", format.LocalTime(a.CreatedAt) + " by " + a.CreatedBy}}
 		if a.Folder != "" {
 			fields = append(fields, [2]string{o.Value(format.Reworded("Directory", "Folder")), a.Folder})
+		}
+		if !o.OutTTY {
+			fields = append(fields, [2]string{"Status", string(a.Status())})
 		}
 		o.Fields(fields)
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -16,8 +17,26 @@ func TestAppStateShowsStartingReplicas(t *testing.T) {
 		"down":     {Starting: 2, Wanted: 3},
 	} {
 		a.App = cluster.App{Name: "blog", Current: 1}
-		if _, got := AppState(&a); got != want {
+		if got := replicaState(&a); got != want {
 			t.Errorf("%d healthy and %d starting of %d: %q, want %q", a.Healthy, a.Starting, a.Wanted, got, want)
+		}
+	}
+}
+
+func TestPipedRowsKeepTheirStateAndEndWithTheStatus(t *testing.T) {
+	for _, c := range []struct {
+		sent api.AppStatus // older servers send none
+		tty  bool
+		want string
+	}{
+		{api.AppIsFailingRequests, true, "✗ requests failing"}, {api.AppIsFailingRequests, false, "healthy,requests-failing"},
+		{"", true, "! build failed"}, {"", false, "healthy,build-failed"},
+	} {
+		o := &display.Output{OutTTY: c.tty}
+		a := &api.AppInfo{App: cluster.App{Current: 1}, Healthy: 1, Wanted: 1, ServerStatus: c.sent,
+			Build: &cluster.Build{State: cluster.BuildFailed}}
+		if got := strings.Join(WithStatus(o, a, State(o, a)), ","); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package apps
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -83,8 +84,8 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	o := in.Out
-	g, word := AppState(app)
-	o.Printf("%s  %s  %s  %s\n", o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(o.State(g, word)), releaseText(app), address(app))
+	cells := WithStatus(o, app, o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(State(o, app)), releaseText(app), address(app))
+	o.Printf("%s\n", strings.Join(cells, "  "))
 	if len(list.Allocations) > 0 {
 		o.Table(replicaHead, replicaRows(o, list, time.Now()))
 	}
@@ -95,6 +96,10 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	printStopped(in, list)
 	printAsleep(in, list)
 	printLoad(ctx, in)
+	if app.Status() == api.AppIsFailingRequests {
+		o.Warnf("%.0f%% of the requests to %s are failing", 100*app.ErrorShare, app.Name)
+		o.Next("paas logs --source router -a " + string(app.Name))
+	}
 	printDeployment(in, app, list)
 	printFailure(in, app)
 	tellUnplaced(ctx, in, list)

@@ -161,8 +161,8 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, s := range list {
-			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(o, &s), o.State(apps.AppState(&s)),
-				cmp.Or(strings.Join(linkedTo(infos, s.Name), ", "), "-")})
+			rows = append(rows, apps.WithStatus(o, &s, string(s.Name), s.Service.String(), planOf(o, &s), apps.State(o, &s),
+				cmp.Or(strings.Join(linkedTo(infos, s.Name), ", "), "-")))
 		}
 		o.Table([]string{"DATABASE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
 	})
@@ -218,7 +218,7 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 	return in.Print(all, func(o *display.Output) {
 		o.Fields(append([][2]string{{o.Value(format.Reworded("Database", "Service")), string(s.Name)},
 			{"Kind", s.Service.String()},
-			{"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(o, s.AppInfo)},
+			{"State", apps.State(o, s.AppInfo)}, {"Plan", planOf(o, s.AppInfo)},
 			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}},
 			slices.Concat(s.dataFields(o, volumes, archives), s.optionFields())...))
 		for _, text := range s.Warnings {

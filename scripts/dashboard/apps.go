@@ -49,6 +49,9 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 	case 11:
 		m.makeService(&a)
 	}
+	if name == "search-api" {
+		a.Info.ErrorShare = 0.02
+	}
 	a.CountReplicas()
 	m.addHistory(&a)
 	released := cluster.Event{Index: uint64(i + 1), At: m.now.Add(time.Duration(i-apps) * time.Minute), Actor: "ci",

@@ -42,10 +42,8 @@ func (m *fakeCluster) waves(q api.MetricsQuery) (all []api.Series) {
 			height = 180
 		case strings.Contains(q.Query, "duration"):
 			height = 0.18
-		case strings.Contains(q.Query, "5xx") && a.Name != "search-api":
-			height = 0
 		case strings.Contains(q.Query, "5xx"):
-			height *= 0.02
+			height *= a.ErrorShare
 		case strings.Contains(q.Query, "instances"):
 			height = float64(a.Healthy)
 		}

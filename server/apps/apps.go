@@ -19,12 +19,13 @@ import (
 // appService implements api.AppService.
 type appService struct {
 	*control.Plane
-	databases *databases.Manager
-	deployer  *deploy.Deployer
-	git       *githost.Host
-	sweeper   *sweeper
-	runs      api.RunService
-	crashLogs *fleet.CrashLogs // may be nil
+	databases   *databases.Manager
+	deployer    *deploy.Deployer
+	git         *githost.Host
+	sweeper     *sweeper
+	runs        api.RunService
+	errorShares *errorShares
+	crashLogs   *fleet.CrashLogs // may be nil
 }
 
 func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppInfo, error) {
@@ -50,7 +51,7 @@ func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppI
 		return nil, err // the first push makes it too
 	}
 	s.Log.Info("app created", "app", string(in.Name))
-	return s.info(s.Store.State(), app), nil
+	return s.info(s.Store.State(), app, 0), nil
 }
 
 func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api.UpdateApp) (*api.AppInfo, error) {
@@ -84,7 +85,7 @@ func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInf
 	if err != nil {
 		return nil, err
 	}
-	info := s.info(st, app)
+	info := s.info(st, app, s.errorShares.get(ctx)[app.Name])
 	if s.crashLogs != nil {
 		info.Last = s.crashLogs.ExplainDeployment(ctx, info.Last)
 	}
@@ -127,7 +128,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 }
 
 // info returns an app with its addresses and its status.
-func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
+func (s *appService) info(st *cluster.State, app *cluster.App, errorShare float64) *api.AppInfo {
 	in := statusOf(st, app)
 	in.URL, in.GitURL = s.AppURL(st, app.Name), s.GitURL(app.Name)
 	in.Domains = []cluster.Hostname{st.Settings().Host(app.Name)}
@@ -141,6 +142,8 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 	for d := range st.DomainsOf(app.Name) {
 		in.Domains = append(in.Domains, d.Host)
 	}
+	in.ErrorShare = errorShare
+	in.ServerStatus = in.Status()
 	return in
 }
 

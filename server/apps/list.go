@@ -21,8 +21,9 @@ func (s *listService) ListApps(ctx context.Context, q api.AppQuery) (p paging.Pa
 	if err != nil {
 		return p, err
 	}
-	apps, err := selectApps(st, rest.ActorFrom(ctx), q, s.summarizer(st))
-	return paging.Map(apps, func(app *cluster.App) api.AppInfo { return *s.info(st, app) }), err
+	shares := s.errorShares.get(ctx)
+	apps, err := selectApps(st, rest.ActorFrom(ctx), q, s.summarizer(st, shares))
+	return paging.Map(apps, func(app *cluster.App) api.AppInfo { return *s.info(st, app, shares[app.Name]) }), err
 }
 
 func (s *listService) AppSummaries(ctx context.Context, q api.AppQuery) (p paging.Page[api.AppSummary], err error) {
@@ -30,19 +31,20 @@ func (s *listService) AppSummaries(ctx context.Context, q api.AppQuery) (p pagin
 	if err != nil {
 		return p, err
 	}
-	summary := s.summarizer(st)
+	summary := s.summarizer(st, s.errorShares.get(ctx))
 	apps, err := selectApps(st, rest.ActorFrom(ctx), q, summary)
 	return paging.Map(apps, summary), err
 }
 
 // summarizer returns a function that returns the summary of an app in st.
-func (s *listService) summarizer(st *cluster.State) func(*cluster.App) api.AppSummary {
+func (s *listService) summarizer(st *cluster.State, shares map[cluster.AppName]float64) func(*cluster.App) api.AppSummary {
 	cached := s.summaries.At(st, func(st *cluster.State, app *cluster.App) api.AppSummary {
 		return statusOf(st, app).Summary()
 	})
 	return func(app *cluster.App) api.AppSummary {
-		if app.Service != nil && s.databases.WriteError(st, app) != "" { // write checks are not part of the state
-			return s.info(st, app).Summary()
+		// Failed requests and write checks are not part of the state.
+		if shares[app.Name] > 0 || app.Service != nil && s.databases.WriteError(st, app) != "" {
+			return s.info(st, app, shares[app.Name]).Summary()
 		}
 		return cached(app)
 	}

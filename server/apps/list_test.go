@@ -60,9 +60,10 @@ func TestCachedSummariesEqualComputedOnes(t *testing.T) {
 			app, _ := st.App(rapid.SampledFrom([]cluster.AppName{scale.AppName(0), scale.AppName(1), scale.DatabaseName(0)}).Draw(t, "app"))
 			states = append(states, scale.Change(st, func(d *cluster.Draft) { changeApp(t, d, *app) }))
 			st = states[rapid.IntRange(max(0, len(states)-2), len(states)-1).Draw(t, "state")]
-			summary := s.summarizer(st)
+			shares := map[cluster.AppName]float64{scale.AppName(0): rapid.SampledFrom([]float64{0, 0.15}).Draw(t, "errors")}
+			summary := s.summarizer(st, shares)
 			for app := range st.Apps() {
-				if got, want := summary(app), s.info(st, app).Summary(); !reflect.DeepEqual(got, want) {
+				if got, want := summary(app), s.info(st, app, shares[app.Name]).Summary(); !reflect.DeepEqual(got, want) {
 					t.Fatalf("got %+v, want %+v", got, want)
 				}
 			}
@@ -87,11 +88,11 @@ func BenchmarkScaleListApps(b *testing.B) {
 			{"page-by-health", api.AppQuery{Query: paging.Query{Limit: 25}, Health: []string{"healthy"}}},
 		} {
 			list := func() {
-				p, err := selectApps(st, rest.Actor{Scope: cluster.ScopeRead}, c.q, s.summarizer(st))
+				p, err := selectApps(st, rest.Actor{Scope: cluster.ScopeRead}, c.q, s.summarizer(st, nil))
 				if err != nil || len(p.Items) == 0 {
 					b.Fatal(p, err)
 				}
-				paging.Map(p, func(app *cluster.App) *api.AppInfo { return s.info(st, app) })
+				paging.Map(p, func(app *cluster.App) *api.AppInfo { return s.info(st, app, 0) })
 			}
 			list()
 			b.Run(c.name, func(b *testing.B) { scale.MeasureAfter(b, change, list) })

@@ -21,6 +21,8 @@ type Config struct {
 	Databases *databases.Manager
 	Fleet     *fleet.Fleet
 	Runs      api.RunService
+	// Metrics runs a query in the metrics store.
+	Metrics func(context.Context, api.MetricsQuery) ([]api.Series, error)
 	// Passwords hashes the passwords of basic auth.
 	Passwords *identity.Passwords
 	// Node returns the connection to a node's agent.
@@ -47,7 +49,7 @@ func (m *Manager) Part() control.Part {
 		API: func(s *api.Services) {
 			apps := &appService{
 				Plane: p, deployer: c.Deployer, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,
-				crashLogs: c.Fleet.CrashLogs(),
+				crashLogs: c.Fleet.CrashLogs(), errorShares: newErrorShares(c.Metrics),
 			}
 			s.Apps, s.AppLists = apps, &listService{appService: apps}
 			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}

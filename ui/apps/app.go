@@ -132,20 +132,16 @@ type replicaRow struct {
 
 func appPageOf(f *appFacts, now time.Time) *appPage {
 	a := f.app
-	var t health.Traffic
-	if a.Service == nil {
-		t.Rate, t.Errors = f.charts[0].Last, f.charts[0].Last*f.charts[2].Last/100
-	}
-	j := health.Of(a, t)
+	j := health.Of(a)
 	p := &appPage{App: a, Heading: string(a.Name) + " is healthy", Charts: f.charts, Building: health.Building(a),
-		RequestsFail: j.Note == health.RequestsFailing, Releases: deploys.ReleaseRows(a, f.releases),
+		RequestsFail: a.Status() == api.AppIsFailingRequests, Releases: deploys.ReleaseRows(a, f.releases),
 		Stopped: health.Stopped(a), Paused: strings.Join(Paused(a), ", ")}
 	p.Replicas, p.Where = replicaRows(f.processes, f.usage)
 	if a.Current != 0 {
 		p.Heading += " on " + a.Current.String()
 	}
 	p.Line = fmt.Sprintf("%s. Serving %s requests per second.", humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label),
-		humanize.Rate(t.Rate))
+		humanize.Rate(f.charts[0].Last))
 	if a.Service != nil {
 		p.Line = humanize.Capital(health.CellsOf(a.Healthy, a.Wanted, j.Condition).Label) + ". It has no standby."
 	}

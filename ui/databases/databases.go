@@ -61,7 +61,7 @@ func showList(ctx context.Context, v *web.Visit) (*web.View, error) {
 	linked := linkedTo(users.Items)
 	for i := range databases.Items {
 		a := &databases.Items[i]
-		p.Rows = append(p.Rows, row{a, health.Of(a, health.Traffic{}), planOf(a).Name, linked[a.Name]})
+		p.Rows = append(p.Rows, row{a, health.Of(a), planOf(a).Name, linked[a.Name]})
 	}
 	volumes, err := v.API.ListVolumes(ctx, api.VolumeQuery{AppGone: true})
 	for _, x := range volumes.Items {

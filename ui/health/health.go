@@ -48,10 +48,6 @@ func (c Condition) Word() string {
 	return map[Condition]string{Broken: "failing", Degraded: "degraded", Changing: "deploying", Healthy: "healthy", Off: "off"}[c]
 }
 
-// An app counts as broken when at least LossShare of its requests and LossRate requests per second fail. The second
-// limit keeps one failure among three requests from counting.
-const LossShare, LossRate = 0.01, 0.05
-
 // Traffic is an app's traffic in the last minutes, as the routers measured it.
 type Traffic struct {
 	Rate   float64 // requests per second
@@ -67,9 +63,6 @@ func (t Traffic) ErrorShare() float64 {
 	return t.Errors / t.Rate
 }
 
-// Failing reports whether so many requests fail that the app counts as broken.
-func (t Traffic) Failing() bool { return t.ErrorShare() >= LossShare && t.Errors >= LossRate }
-
 // Summary summarizes the state of an app.
 type Summary struct {
 	Condition Condition
@@ -78,58 +71,41 @@ type Summary struct {
 	Since     time.Time
 }
 
-// Of returns the health of an app. It reports only the most severe problem.
-func Of(a *api.AppInfo, t Traffic) Summary {
-	status := a.Status()
-	condition := ConditionOf(status.Health())
-	if t.Failing() && condition != Broken && !a.Summary().Suspended {
-		return Summary{Broken, RequestsFailing, fmt.Sprintf("%s of its requests are failing.", humanize.Percent(t.ErrorShare())), time.Time{}}
-	}
-	s := describe(a, status)
-	s.Condition = condition
-	return s
-}
-
-// describe returns the summary of an app without its Condition.
-func describe(a *api.AppInfo, status api.AppStatus) Summary {
-	replicas := humanize.Replicas(a.Wanted)
+// Of describes the status of an app.
+func Of(a *api.AppInfo) Summary {
+	status, replicas := a.Status(), humanize.Replicas(a.Wanted)
+	s := Summary{Condition: ConditionOf(status.Health()), Note: a.StatusText()}
 	switch status {
+	case api.AppIsHealthy:
+		s.Note = ""
 	case api.AppIsDestroying:
-		return Summary{Note: "being destroyed", Sentence: "Its replicas are stopping, and then the app is deleted."}
+		s.Sentence = "Its replicas are stopping, and then the app is deleted."
 	case api.AppIsInMaintenance:
-		return Summary{Note: "maintenance", Sentence: "Visitors see a maintenance page.", Since: a.Maintenance.Since}
+		s.Sentence, s.Since = "Visitors see a maintenance page.", a.Maintenance.Since
 	case api.AppIsFailingWrites:
-		return Summary{Note: "writes failing", Sentence: humanize.Capital(strings.TrimSuffix(a.WriteError, ".")) + "."}
+		s.Sentence = humanize.Capital(strings.TrimSuffix(a.WriteError, ".")) + "."
 	case api.AppIsNotResponding:
-		return Summary{Note: "not responding", Sentence: fmt.Sprintf("None of its %s is healthy.", replicas)}
+		s.Sentence = fmt.Sprintf("None of its %s is healthy.", replicas)
+	case api.AppIsFailingRequests:
+		s.Sentence = humanize.Percent(a.ErrorShare) + " of its requests are failing."
 	case api.AppIsInCanary:
-		return Summary{Note: a.Canary.String(), Sentence: a.Canary.String() + CanaryTime(a)}
+		s.Sentence = a.Canary.String() + CanaryTime(a)
 	case api.AppIsRollingOut:
-		return Summary{Note: fmt.Sprintf("%s rolling out", a.Deployment.Release),
-			Sentence: fmt.Sprintf("%s is rolling out.", a.Deployment.Release), Since: a.Deployment.CreatedAt}
+		s.Sentence, s.Since = fmt.Sprintf("%s is rolling out.", a.Deployment.Release), a.Deployment.CreatedAt
 	case api.AppIsBuilding:
-		return Summary{Note: "building", Sentence: "A new release is being built.", Since: a.Build.CreatedAt}
+		s.Sentence, s.Since = "A new release is being built.", a.Build.CreatedAt
 	case api.AppHasFailedBuild:
-		return Summary{Note: "build failed", Sentence: BuildFailure(a), Since: a.Build.FinishedAt}
+		s.Sentence, s.Since = BuildFailure(a), a.Build.FinishedAt
 	case api.AppHasFailedRelease:
-		return Summary{Note: fmt.Sprintf("%s %s", a.Last.Release, a.Last.FailureText()), Sentence: Failure(a), Since: a.Last.FinishedAt}
-	case api.AppHasNoRelease:
-		return Summary{Note: "no release yet"}
+		s.Sentence, s.Since = Failure(a), a.Last.FinishedAt
 	case api.AppIsStarting:
-		return Summary{Note: "starting", Sentence: fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, replicas)}
+		s.Sentence = fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, replicas)
 	case api.AppLacksReplicas:
-		return Summary{Note: fmt.Sprintf("%d of %d replicas", a.Healthy, a.Wanted),
-			Sentence: fmt.Sprintf("%d of its %s are healthy.", a.Healthy, replicas)}
-	case api.AppIsAsleep:
-		return Summary{Note: "scaled to zero, wakes on request"}
+		s.Sentence = fmt.Sprintf("%d of its %s are healthy.", a.Healthy, replicas)
 	case api.AppIsStopped:
-		return Summary{Note: "stopped", Sentence: "It has no replicas until it is started."}
-	case api.AppHasOnlyJobs:
-		return Summary{Note: "job"}
-	case api.AppIsScaledToZero:
-		return Summary{Note: "scaled to 0"}
+		s.Sentence = "It has no replicas until it is started."
 	}
-	return Summary{}
+	return s
 }
 
 // Building reports whether a build of a is running.
@@ -189,9 +165,6 @@ func CellsOf(healthy, wanted int, c Condition) Cells {
 	}
 	return out
 }
-
-// RequestsFailing is the note of an app with a high error rate.
-const RequestsFailing = "requests failing"
 
 // ReplicaState returns a replica's state for display.
 func ReplicaState(a *api.AllocationInfo) string {

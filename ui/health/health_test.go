@@ -10,7 +10,7 @@ import (
 )
 
 func TestUnwritableDatabaseShowsTheReason(t *testing.T) {
-	got := Of(&api.AppInfo{App: cluster.App{Current: 1}, Wanted: 1, WriteError: "its disk is full"}, Traffic{})
+	got := Of(&api.AppInfo{App: cluster.App{Current: 1}, Wanted: 1, WriteError: "its disk is full"})
 	if got.Condition != Broken || got.Note != "writes failing" || !strings.Contains(got.Sentence, "disk is full") {
 		t.Errorf("the verdict is %+v", got)
 	}
@@ -29,36 +29,37 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 	relapsed := &cluster.Deployment{Release: 8, State: cluster.DeploymentFailed,
 		Failure: &cluster.Failure{Code: cluster.CodeRelapsed}}
 	for name, c := range map[string]struct {
-		app  *api.AppInfo
-		seen Traffic
-		want Condition
-		note string
+		app        *api.AppInfo
+		errorShare float64
+		want       Condition
+		note       string
 	}{
-		"well":                {app(nil), Traffic{Rate: 10}, Healthy, ""},
-		"no replica":          {app(func(a *api.AppInfo) { a.Healthy = 0 }), Traffic{}, Broken, "not responding"},
-		"replicas that start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), Traffic{}, Changing, "starting"},
+		"well":                {app(nil), 0, Healthy, ""},
+		"no replica":          {app(func(a *api.AppInfo) { a.Healthy = 0 }), 0, Broken, "not responding"},
+		"replicas that start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), 0, Changing, "starting"},
 		"failed requests while all replicas start": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }),
-			Traffic{Rate: 10, Errors: 10}, Changing, "starting"},
-		"one that starts, two that ail": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 1 }), Traffic{},
+			1, Changing, "starting"},
+		"one that starts, two that ail": {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 1 }), 0,
 			Broken, "not responding"},
-		"some replicas":                  {app(func(a *api.AppInfo) { a.Healthy = 2 }), Traffic{}, Degraded, "2 of 3"},
-		"lost requests":                  {app(nil), Traffic{Rate: 100, Errors: 2}, Broken, "requests failing"},
-		"one lost request":               {app(nil), Traffic{Rate: 0.02, Errors: 0.01}, Healthy, ""},
-		"rolling out":                    {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), Traffic{}, Changing, "v8 rolling out"},
-		"a canary that starts":           {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10} }), Traffic{}, Changing, "v8 is starting as a canary"},
-		"a canary":                       {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10, Since: time.Now()} }), Traffic{}, Changing, "v8 gets 10% of requests"},
-		"lost requests while it rolls":   {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), Traffic{Rate: 10, Errors: 5}, Broken, "requests failing"},
-		"a release that did not start":   {app(func(a *api.AppInfo) { a.Last = failed }), Traffic{}, Degraded, "v8 failed to start"},
-		"a release that did not stay up": {app(func(a *api.AppInfo) { a.Last = relapsed }), Traffic{}, Degraded, "v8 crashed after going live"},
-		"an older failure":               {app(func(a *api.AppInfo) { a.Last, a.Current = failed, 9 }), Traffic{}, Healthy, ""},
-		"no release":                     {app(func(a *api.AppInfo) { a.Current, a.Healthy, a.Wanted = 0, 0, 0 }), Traffic{}, Off, "no release yet"},
-		"maintenance":                    {app(func(a *api.AppInfo) { a.Maintenance = &cluster.Maintenance{} }), Traffic{}, Degraded, "maintenance"},
-		"stopped":                        {app(func(a *api.AppInfo) { a.Healthy, a.Wanted, a.Stopped = 0, 0, []cluster.ProcessType{"web"} }), Traffic{}, Off, "stopped"},
-		"scaled to none":                 {app(func(a *api.AppInfo) { a.Healthy, a.Wanted = 0, 0 }), Traffic{}, Off, "scaled to 0"},
-		"being destroyed with failures": {app(func(a *api.AppInfo) { a.Destroying, a.Healthy = true, 0 }), Traffic{},
+		"some replicas":                  {app(func(a *api.AppInfo) { a.Healthy = 2 }), 0, Degraded, "2 of 3"},
+		"lost requests":                  {app(nil), 0.02, Broken, "requests failing"},
+		"few lost requests":              {app(nil), 0.009, Healthy, ""},
+		"rolling out":                    {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), 0, Changing, "v8 rolling out"},
+		"a canary that starts":           {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10} }), 0, Changing, "v8 is starting as a canary"},
+		"a canary":                       {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10, Since: time.Now()} }), 0, Changing, "v8 gets 10% of requests"},
+		"lost requests while it rolls":   {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), 0.5, Broken, "requests failing"},
+		"a release that did not start":   {app(func(a *api.AppInfo) { a.Last = failed }), 0, Degraded, "v8 failed to start"},
+		"a release that did not stay up": {app(func(a *api.AppInfo) { a.Last = relapsed }), 0, Degraded, "v8 crashed after going live"},
+		"an older failure":               {app(func(a *api.AppInfo) { a.Last, a.Current = failed, 9 }), 0, Healthy, ""},
+		"no release":                     {app(func(a *api.AppInfo) { a.Current, a.Healthy, a.Wanted = 0, 0, 0 }), 0, Off, "no release yet"},
+		"maintenance":                    {app(func(a *api.AppInfo) { a.Maintenance = &cluster.Maintenance{} }), 0, Degraded, "maintenance"},
+		"stopped":                        {app(func(a *api.AppInfo) { a.Healthy, a.Wanted, a.Stopped = 0, 0, []cluster.ProcessType{"web"} }), 0, Off, "stopped"},
+		"scaled to none":                 {app(func(a *api.AppInfo) { a.Healthy, a.Wanted = 0, 0 }), 0, Off, "scaled to 0"},
+		"being destroyed with failures": {app(func(a *api.AppInfo) { a.Destroying, a.Healthy = true, 0 }), 0,
 			Changing, "destroyed"},
 	} {
-		if got := Of(c.app, c.seen); got.Condition != c.want || !strings.Contains(got.Note, c.note) {
+		c.app.ErrorShare = c.errorShare
+		if got := Of(c.app); got.Condition != c.want || !strings.Contains(got.Note, c.note) {
 			t.Errorf("%s: %s, %q; want %s, %q", name, got.Condition, got.Note, c.want, c.note)
 		}
 	}
