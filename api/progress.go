@@ -174,7 +174,8 @@ func serveProgress(ctx context.Context, w *rest.StreamWriter, work func(func(Pro
 
 // handleProgress serves a route with a method whose last parameter reports progress, and which returns a *DeployResult.
 func handleProgress[I any](t *rest.Table, e *rest.Endpoint[I, Progress], method any) {
-	work := rest.Bind[func(context.Context, *I, func(Progress)) (*DeployResult, error)](t, e.Spec, method)
+	var work func(context.Context, *I, func(Progress)) (*DeployResult, error)
+	t.Bind(&e.Spec, &work, method)
 	rest.Stream(t, e, rest.NDJSON, func(ctx context.Context, in *I, w *rest.StreamWriter) error {
 		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return work(ctx, in, report) })
 	})
@@ -182,7 +183,8 @@ func handleProgress[I any](t *rest.Table, e *rest.Endpoint[I, Progress], method 
 
 // handleWatch is handleProgress for a method that returns only an error.
 func handleWatch[I any](t *rest.Table, e *rest.Endpoint[I, Progress], method any) {
-	watch := rest.Bind[func(context.Context, *I, func(Progress)) error](t, e.Spec, method)
+	var watch func(context.Context, *I, func(Progress)) error
+	t.Bind(&e.Spec, &watch, method)
 	handleProgress(t, e, func(ctx context.Context, in *I, report func(Progress)) (*DeployResult, error) {
 		return nil, watch(ctx, in, report)
 	})

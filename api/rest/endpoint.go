@@ -15,8 +15,8 @@ import (
 // the tag "path" or "query", and Body. O is the response.
 //
 // Handlers are registered by functions instead of methods, because each package that inlines a client's method would
-// compile huma.Register again.
-type Endpoint[I, O any] struct{ Spec }
+// compile huma.Register again. Keep the methods few and short: they are compiled once for each route.
+type Endpoint[I, O any] struct{ Spec Spec }
 
 // NoContent is the response of a route with status 204.
 type NoContent struct{}
@@ -26,25 +26,30 @@ type Streamed struct{}
 
 // Declare declares a route. pattern is like "GET /v1/apps/{app}", and name is the operation ID.
 func Declare[I, O any](pattern, name, summary string, rule Rule) *Endpoint[I, O] {
+	return &Endpoint[I, O]{newSpec(pattern, name, summary, rule)}
+}
+
+func newSpec(pattern, name, summary string, rule Rule) Spec {
 	method, path, _ := strings.Cut(pattern, " ")
-	return &Endpoint[I, O]{Spec{Method: method, Path: path, Name: name, Summary: summary, Rule: rule}}
+	return Spec{Method: method, Path: path, Name: name, Summary: summary, Rule: rule}
 }
 
 // WithTimeout sets Spec.Timeout in a declaration.
 func (e *Endpoint[I, O]) WithTimeout(d time.Duration) *Endpoint[I, O] {
-	e.Timeout = d
+	e.Spec.Timeout = d
 	return e
 }
 
 // AsClusterResource sets Spec.ClusterResource in a declaration.
 func (e *Endpoint[I, O]) AsClusterResource() *Endpoint[I, O] {
-	e.ClusterResource = true
+	e.Spec.ClusterResource = true
 	return e
 }
 
 // Call requests the route and decodes its JSON response.
-func (e *Endpoint[I, O]) Call(ctx context.Context, c *Client, in I) (O, error) {
-	return Call[O](ctx, c, e.Request(in))
+func (e *Endpoint[I, O]) Call(ctx context.Context, c *Client, in I) (out O, err error) {
+	err = c.call(ctx, e.Request(in), &out)
+	return out, err
 }
 
 // Send requests a route whose response is NoContent.
@@ -53,11 +58,11 @@ func (e *Endpoint[I, O]) Send(ctx context.Context, c *Client, in I) error {
 }
 
 // Request encodes an input.
-func (e *Endpoint[I, O]) Request(in I) Request { return e.request(in, reflect.TypeFor[O]()) }
+func (e *Endpoint[I, O]) Request(in I) Request { return e.Spec.request(in, (*O)(nil)) }
 
-func (s *Spec) request(in any, output reflect.Type) Request {
+func (s *Spec) request(in, out any) Request {
 	q := s.At()
-	q.Query, q.Input, q.Output = parametersOf(in), in, output
+	q.Query, q.Input, q.Output = parametersOf(in), in, reflect.TypeOf(out).Elem()
 	for f, v := range reflect.ValueOf(in).Fields() {
 		if name := f.Tag.Get("path"); name != "" {
 			q.Path = strings.Replace(q.Path, "{"+name+"}", url.PathEscape(formatParameter(v)), 1)
@@ -122,18 +127,18 @@ func formatParameter(v reflect.Value) string {
 	return fmt.Sprint(v)
 }
 
-// Bind converts a service's method to the handler type F, whose first parameters are a context and a pointer to an
-// input struct. method is either an F, or takes the struct's fields in order in place of the pointer. It may omit a
-// last field that is an empty struct. Any other method makes Table.Handler fail.
-func Bind[F any](t *Table, s Spec, method any) F {
-	fn, ok := method.(F)
-	if !ok {
-		fn, ok = spreadInput(reflect.TypeFor[F](), reflect.ValueOf(method)).(F)
+// Bind sets *handler, a function whose first parameters are a context and a pointer to an input struct. method is
+// either such a function, or takes the struct's fields in order in place of the pointer. It may omit a last field that
+// is an empty struct. Any other method makes Handler fail.
+func (t *Table) Bind(s *Spec, handler, method any) {
+	fn := reflect.ValueOf(handler).Elem()
+	if reflect.TypeOf(method) == fn.Type() {
+		fn.Set(reflect.ValueOf(method))
+	} else if spread := spreadInput(fn.Type(), reflect.ValueOf(method)); spread != nil {
+		fn.Set(reflect.ValueOf(spread))
+	} else {
+		t.errs = append(t.errs, fmt.Errorf("route %s %s: %T does not fit %s", s.Method, s.Path, method, fn.Type()))
 	}
-	if !ok {
-		t.errs = append(t.errs, fmt.Errorf("route %s %s: %T does not fit %T", s.Method, s.Path, method, fn))
-	}
-	return fn
 }
 
 // spreadInput returns a function of the handler type that calls method, or nil if the types do not fit.

@@ -47,7 +47,7 @@ func TestBindRefusesMethodsThatDoNotFit(t *testing.T) {
 		func(context.Context, cluster.AppName, int) (int, error) { return 0, nil },
 	} {
 		tab := &Table{}
-		if Bind[func(context.Context, *input) error](tab, Spec{}, method); len(tab.errs) != 1 {
+		if tab.Bind(&Spec{}, new(func(context.Context, *input) error), method); len(tab.errs) != 1 {
 			t.Errorf("%T: got %v, want one error", method, tab.errs)
 		}
 	}

@@ -36,7 +36,7 @@ type pageResponse[T any] struct {
 // HandleList registers a list with paging and filters.
 func HandleList[Q ListQuery, T any](t *Table, e *Endpoint[Q, []T], fn func(context.Context, Q) (paging.Page[T], error)) {
 	t.Add(e.Spec)
-	op := e.operation(http.StatusOK)
+	op := e.Spec.operation(http.StatusOK)
 	op.Middlewares = huma.Middlewares{refuseRepeatedParameters}
 	huma.Register(t.huma, op, func(ctx context.Context, q *Q) (*pageResponse[T], error) {
 		if err := (*q).Validate(); err != nil {

@@ -184,30 +184,44 @@ func (s Spec) operation(status int) huma.Operation {
 	return op
 }
 
-// response is a JSON response.
-type response[T any] struct{ Body T }
+// response is a JSON response. It is not generic, so that routes with the same input share one copy of huma.Register.
+type response struct{ Body any }
+
+func respond(ctx context.Context, out any, err error) (*response, error) {
+	if err != nil {
+		return nil, problemOf(err, RequestID(ctx))
+	}
+	if v := reflect.ValueOf(out); v.Kind() == reflect.Slice && v.IsNil() {
+		out = []any{}
+	}
+	return &response{out}, nil
+}
+
+// jsonOperation describes a route whose response has the type that out points to.
+func (t *Table) jsonOperation(s *Spec, out any) huma.Operation {
+	op := s.operation(http.StatusOK)
+	schema := t.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(out).Elem(), true, s.Name+"Response")
+	op.Responses = map[string]*huma.Response{"200": {Content: map[string]*huma.MediaType{JSONType: {Schema: schema}}}}
+	return op
+}
 
 // Handle registers a route with a JSON response. See Bind for method. A nil slice is sent as [].
 func Handle[I, O any](t *Table, e *Endpoint[I, O], method any) {
-	s, fn := e.Spec, Bind[func(context.Context, *I) (O, error)](t, e.Spec, method)
-	t.Add(s)
-	huma.Register(t.huma, s.operation(http.StatusOK), func(ctx context.Context, in *I) (*response[O], error) {
+	var fn func(context.Context, *I) (O, error)
+	t.Bind(&e.Spec, &fn, method)
+	t.Add(e.Spec)
+	huma.Register(t.huma, t.jsonOperation(&e.Spec, (*O)(nil)), func(ctx context.Context, in *I) (*response, error) {
 		out, err := fn(ctx, in)
-		if err != nil {
-			return nil, problemOf(err, RequestID(ctx))
-		}
-		if v := reflect.ValueOf(&out).Elem(); v.Kind() == reflect.Slice && v.IsNil() {
-			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
-		}
-		return &response[O]{Body: out}, nil
+		return respond(ctx, out, err)
 	})
 }
 
 // Perform registers a route that responds with status 204.
 func Perform[I any](t *Table, e *Endpoint[I, NoContent], method any) {
-	s, fn := e.Spec, Bind[func(context.Context, *I) error](t, e.Spec, method)
-	t.Add(s)
-	huma.Register(t.huma, s.operation(http.StatusNoContent), func(ctx context.Context, in *I) (*struct{}, error) {
+	var fn func(context.Context, *I) error
+	t.Bind(&e.Spec, &fn, method)
+	t.Add(e.Spec)
+	huma.Register(t.huma, e.Spec.operation(http.StatusNoContent), func(ctx context.Context, in *I) (*struct{}, error) {
 		if err := fn(ctx, in); err != nil {
 			return nil, problemOf(err, RequestID(ctx))
 		}
@@ -217,9 +231,10 @@ func Perform[I any](t *Table, e *Endpoint[I, NoContent], method any) {
 
 // Stream registers a route with a streamed response. The last parameter of method receives a *StreamWriter.
 func Stream[I, O any](t *Table, e *Endpoint[I, O], f Format, method any) {
-	s, fn := e.Spec, Bind[func(context.Context, *I, *StreamWriter) error](t, e.Spec, method)
-	t.Add(s)
-	op := s.operation(http.StatusOK)
+	var fn func(context.Context, *I, *StreamWriter) error
+	t.Bind(&e.Spec, &fn, method)
+	t.Add(e.Spec)
+	op := e.Spec.operation(http.StatusOK)
 	op.Responses = map[string]*huma.Response{"200": {Description: f.Description,
 		Content: map[string]*huma.MediaType{f.MediaType: {Schema: &huma.Schema{Type: huma.TypeString}}}}}
 	huma.Register(t.huma, op, func(_ context.Context, in *I) (*huma.StreamResponse, error) {
