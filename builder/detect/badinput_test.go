@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
@@ -33,6 +34,9 @@ type column struct {
 	read  func(parsed any) any   // what was read, to be the text itself; nil: the grammar fixes it
 }
 
+// derivedFields are the fields of cluster.Process that no key sets.
+var derivedFields = []string{"KeepEntrypoint", "CPUReserved", "ReservedBytes", "Manual", "Container"}
+
 // fieldsOf lists what a type holds by path. The keys of a map are a field of their own.
 func fieldsOf(t reflect.Type, path string) []string {
 	switch t.Kind() {
@@ -46,8 +50,8 @@ func fieldsOf(t reflect.Type, path string) []string {
 		}
 	case reflect.Struct:
 		var out []string
-		for f := range t.Fields() {
-			if f.IsExported() {
+		for _, f := range reflect.VisibleFields(t) {
+			if f.IsExported() && !f.Anonymous && !slices.Contains(derivedFields, f.Name) {
 				out = append(out, fieldsOf(f.Type, strings.TrimPrefix(path+"."+f.Name, "."))...)
 			}
 		}
@@ -141,5 +145,5 @@ func isType(s string) bool { return cluster.ProcessType(s).Validate() == nil }
 
 // isCommand: free text that a container gets as its arguments, or its own shell.
 func isCommand(s string) bool {
-	return s != "" && len(s) <= maxCommandBytes && !strings.ContainsRune(s, 0)
+	return s != "" && len(s) <= schema.MaxCommandBytes && !strings.ContainsRune(s, 0)
 }

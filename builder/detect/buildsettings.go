@@ -16,33 +16,15 @@ import (
 
 // readBuild reads the [build] table of paas.toml.
 func readBuild(t tomlTable) BuildSettings {
-	t.only(schema.Build())
-	b := BuildSettings{
-		Folder: t.folder("folder"), Method: Method(t.text("method")), Dockerfile: t.text("dockerfile"), Target: t.text("target"),
-		Args: readArgs(t), StaticDir: t.text("static_dir"), Image: t.text("image"), Builder: t.text("builder"),
-		Packages: t.packages("packages"), Watch: t.patterns("watch"),
-	}
-	if methods := schema.Methods(); b.Method != "" && !slices.Contains(methods, string(b.Method)) {
-		hint := "valid methods: " + strings.Join(methods, ", ")
-		if near := cluster.Nearest(string(b.Method), methods); len(near) > 0 {
-			hint = "did you mean " + near[0] + "?"
-		}
-		t.failHint("method", hint, "unknown build method %s", plain.Quote(string(b.Method)))
-	}
+	var b BuildSettings
+	t.decode(schema.Build(), &b)
+	b.Args = readArgs(t)
+	t.checkPackages("packages", b.Packages)
+	t.checkPatterns("watch", b.Watch)
 	if b.Method == "auto" {
 		b.Method = MethodAuto
 	}
 	b.Dockerfile, b.StaticDir = t.local("dockerfile", b.Dockerfile), t.local("static_dir", b.StaticDir)
-	if _, there := t.values["spa"]; there {
-		spa := t.boolean("spa")
-		b.SPA = &spa
-	}
-	if b.Image != "" {
-		t.check("image", cluster.ValidateImageRef(b.Image))
-	}
-	if b.Builder != "" {
-		t.check("builder", cluster.ValidateImageRef(b.Builder))
-	}
 	if b.Target != "" && !targetRE().MatchString(b.Target) {
 		t.failHint("target", "name a stage: FROM image AS stage", "target %s is not a valid stage name", plain.Quote(b.Target))
 	}
@@ -101,15 +83,13 @@ func readArgs(build tomlTable) map[string]string {
 	return args
 }
 
-// patterns reads a list of file patterns in the syntax of .dockerignore.
-func (t tomlTable) patterns(key string) []string {
-	all := t.lines(key, "apps/api")
+// checkPatterns checks file patterns in the syntax of .dockerignore.
+func (t tomlTable) checkPatterns(key string, all []string) {
 	for _, p := range all {
 		if _, err := patternmatcher.New([]string{p}); err != nil || strings.TrimSpace(p) == "" {
 			t.failHint(key, "use the syntax of .dockerignore", "invalid pattern %s", plain.Quote(p))
 		}
 	}
-	return all
 }
 
 // local cleans a path, and rejects it if it leaves the tree.

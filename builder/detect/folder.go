@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-
-	"paas/cluster"
 )
 
 // Folder returns the folder of a source tree that contains the app. It is chosen, the app's setting, if that is set;
@@ -161,13 +159,6 @@ func chooseFolderHint(apps []appFolder) string {
 	return "set the app directory: paas apps update --folder " + dir +
 		"\nor set it in the repository: " + inManifest(dir) +
 		"\nor deploy only that directory: paas deploy " + dir
-}
-
-// folder returns the folder that key names. It returns "" for the root, and if the key is absent.
-func (t tomlTable) folder(key string) string {
-	dir, err := cluster.ParseFolder(t.text(key))
-	t.check(key, err)
-	return dir
 }
 
 // rejectOtherKeys rejects other settings in a paas.toml that sets [build] folder. They belong in that folder's paas.toml.

@@ -14,9 +14,8 @@ import (
 	"paas/cluster"
 )
 
-// readJob reads the schedule and the timeout of a process type; nil if it has none.
-func readJob(process tomlTable, name cluster.ProcessType, p ProcessSettings) *cluster.Job {
-	timeout := process.duration("timeout", cluster.MaxJobTimeout)
+// readJob reads the schedule of a process type; nil if it has none.
+func readJob(process tomlTable, name cluster.ProcessType, p ProcessSettings, timeout time.Duration) *cluster.Job {
 	job := &cluster.Job{Timezone: "UTC", Concurrency: cluster.ConcurrencyForbid, MissedFires: cluster.MissedFiresOne,
 		Timeout: cmp.Or(timeout, cluster.DefaultJobTimeout)}
 	switch process.values["schedule"].(type) {
@@ -26,13 +25,10 @@ func readJob(process tomlTable, name cluster.ProcessType, p ProcessSettings) *cl
 		}
 		return nil
 	case string:
-		job.Cron = process.text("schedule")
+		process.decodeAs("schedule", schema.Find(schema.Schedule(), "cron"), job)
 	case map[string]any:
 		t := process.table("schedule")
-		t.only(schema.Schedule())
-		job.Cron, job.Timezone = t.text("cron"), cmp.Or(t.text("timezone"), job.Timezone)
-		job.Concurrency = cmp.Or(cluster.Concurrency(t.text("concurrency")), job.Concurrency)
-		job.MissedFires = cmp.Or(cluster.MissedFires(t.text("missed_fires")), job.MissedFires)
+		t.decode(schema.Schedule(), job)
 		if job.Cron == "" {
 			process.failHint("schedule", `add cron = "30 2 * * *"`, "%s has no cron expression", t.path)
 		}
@@ -40,10 +36,8 @@ func readJob(process tomlTable, name cluster.ProcessType, p ProcessSettings) *cl
 		process.failHint("schedule", `write it as schedule = "30 2 * * *"`, "%s must be a string or a table",
 			join(process.path, "schedule"))
 	}
-	whole := cluster.Process{Job: job, Port: p.Port, Metrics: p.Metrics, Autoscale: p.Autoscale, Traffic: p.Traffic}
-	if p.Check != nil {
-		whole.Check = *p.Check
-	}
+	whole := p.Process
+	whole.Job, whole.Check = job, *cmp.Or(p.Check, &cluster.Check{})
 	process.check("schedule", whole.ValidateJob(name))
 	if process.r.err == nil {
 		_, err := job.Schedule()
@@ -88,7 +82,7 @@ func readCronEntry(raw json.RawMessage) (e cronEntry, job *cluster.Job, err erro
 		return e, nil, errors.New("it must be an object with the strings command and schedule")
 	case e.Maintenance:
 		return e, nil, errors.New("it is in maintenance")
-	case strings.TrimSpace(e.Command) == "" || len(e.Command) > maxCommandBytes || strings.ContainsRune(e.Command, 0):
+	case strings.TrimSpace(e.Command) == "" || len(e.Command) > schema.MaxCommandBytes || strings.ContainsRune(e.Command, 0):
 		return e, nil, errors.New("its command is missing, too long or contains a NUL byte")
 	}
 	job = &cluster.Job{Cron: e.Schedule, Timezone: "UTC", MissedFires: cluster.MissedFiresOne, Timeout: cronTimeout,

@@ -34,6 +34,14 @@ type Manifest struct {
 	Review ReviewSettings
 }
 
+// Canary returns the canary that the file requests, or nil.
+func (m *Manifest) Canary() *cluster.Canary {
+	if m.CanaryPercent == 0 {
+		return nil
+	}
+	return &cluster.Canary{Percent: m.CanaryPercent, Time: m.CanaryTime}
+}
+
 // Method is a way from source to image.
 type Method string
 
@@ -73,23 +81,15 @@ type BuildSettings struct {
 
 // ProcessSettings is one entry of [processes] or [process.TYPE].
 type ProcessSettings struct {
-	Command     string
-	Entrypoint  Entrypoint
-	Port        int
-	MemoryBytes int64
-	CPUMilli    int64
-	StopGrace   time.Duration
-	StopFirst   bool
-	NoInit      bool
-	User        string
-	Protocol    cluster.Protocol
-	Metrics     string // where replicas offer metrics of their own
-	Check       *cluster.Check
-	Constraints []cluster.Constraint
-	Autoscale   *cluster.Autoscale
-	Traffic     *cluster.TrafficRules
-	Job         *cluster.Job
-	line        int
+	// Process holds the keys that a release takes as they are. The fields below need the image or app.json first, so
+	// Process.Command and Process.Check stay zero.
+	cluster.Process
+	Command    string
+	Check      *cluster.Check
+	Entrypoint Entrypoint
+	NoInit     bool
+	User       string
+	line       int
 }
 
 // bare reports whether p says nothing but its command.
@@ -117,17 +117,8 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	root.only(schema.Root())
-	m := &Manifest{App: cluster.AppName(root.text("app")), DeployBranch: root.text("deploy_branch")}
-	if m.App != "" {
-		root.check("app", m.App.Validate())
-	}
-	if m.DeployBranch != "" {
-		root.check("deploy_branch", cluster.ValidateBranch(m.DeployBranch))
-	}
-	if _, set := root.values["git_retention_days"]; set {
-		m.GitRetentionDays = new(root.integer("git_retention_days", 0, cluster.MaxGitRetentionDays))
-	}
+	m := &Manifest{}
+	root.decode(schema.Root(), m)
 	m.Build = readBuild(root.table("build"))
 	m.Env = readEnv(root)
 	m.Processes = readProcesses(root)
@@ -149,14 +140,12 @@ func ManifestApp(data []byte) (cluster.AppName, error) {
 	if err != nil {
 		return "", err
 	}
-	name := cluster.AppName(root.text("app"))
-	if name != "" {
-		root.check("app", name.Validate())
-	}
+	var m Manifest
+	root.decodeAs("app", schema.Find(schema.Root(), "app"), &m)
 	if root.r.err != nil {
 		return "", root.r.err
 	}
-	return name, nil
+	return m.App, nil
 }
 
 // check records a noun's own complaint about key.
@@ -188,35 +177,26 @@ func readEnv(root tomlTable) map[string]string {
 }
 
 func readDeploy(t tomlTable, m *Manifest) {
-	t.only(schema.Deploy())
-	m.Rollout = cluster.Rollout{
-		Surge:      t.integer("surge", 0, cluster.MaxReplicas),
-		MinHealthy: t.duration("min_healthy", time.Hour),
-		Deadline:   t.duration("deadline", 24*time.Hour),
-		Drain:      t.duration("drain", 24*time.Hour),
+	values := t.decode(schema.Deploy(), &m.Rollout)
+	m.StopFirst = values["surge"] == int64(0)
+	m.CanaryPercent, _ = values["canary"].(int)
+	m.CanaryTime, _ = values["canary_time"].(time.Duration)
+	if t.has("canary_time") && !t.has("canary") {
+		t.failHint("canary_time", `add canary = "10%"`, "canary_time requires canary")
 	}
-	m.StopFirst = t.values["surge"] == int64(0)
-	readCanary(t, m)
-	release := t.text("release")
+	release, _ := values["release"].(string)
 	if release == "" {
 		return
 	}
 	if m.Processes[cluster.ProcessRelease].Command != "" {
 		t.failHint("release", "remove one of the two", "the release command is set in both [deploy] and [processes]")
 	}
-	t.checkCommand("release", release)
 	if m.Processes == nil {
 		m.Processes = map[cluster.ProcessType]ProcessSettings{}
 	}
 	p := m.Processes[cluster.ProcessRelease]
 	p.Command, p.line = release, lineOf(t.r.lines, "deploy.release")
 	m.Processes[cluster.ProcessRelease] = p
-}
-
-func (t tomlTable) checkCommand(key, command string) {
-	if len(command) > maxCommandBytes || strings.ContainsRune(command, 0) {
-		t.fail(key, "%s is too long or contains a NUL byte", join(t.path, key))
-	}
 }
 
 // readProcesses merges [processes], whose values are commands or tables, with
@@ -254,64 +234,38 @@ func (t tomlTable) merge(key string, plain, table ProcessSettings) ProcessSettin
 }
 
 func readProcess(t tomlTable, key string) ProcessSettings {
-	line := lineOf(t.r.lines, join(t.path, key))
+	p := ProcessSettings{line: lineOf(t.r.lines, join(t.path, key))}
 	if _, isText := t.values[key].(string); isText {
-		command := t.text(key)
-		t.checkCommand(key, command)
-		return ProcessSettings{Command: command, line: line}
+		t.decodeAs(key, schema.Find(schema.Process(), "command"), &p)
+		return p
 	}
 	s := t.table(key)
-	s.only(schema.Process())
-	p := ProcessSettings{
-		Command: s.text("command"), Entrypoint: Entrypoint(s.text("entrypoint")), Port: s.integer("port", 1, 65535),
-		MemoryBytes: s.bytes("memory"), CPUMilli: s.milli("cpu"), StopGrace: s.duration("stop_grace", time.Hour), Metrics: s.text("metrics"),
-		Constraints: s.constraints("constraints"), StopFirst: s.boolean("stop_first"), line: line,
-	}
-	s.checkCommand("command", p.Command)
-	_, hasInit := s.values["init"]
-	p.NoInit, p.User = hasInit && !s.boolean("init"), s.text("user")
-	s.check("user", (&cluster.Container{User: p.User}).Validate())
-	if p.Entrypoint != "" && p.Entrypoint != EntrypointKeep && p.Entrypoint != EntrypointReplace {
-		s.failHint("entrypoint", "use \"keep\" or \"replace\"", "unknown entrypoint %s", plain.Quote(string(p.Entrypoint)))
-	}
-	if name := s.text("protocol"); name != "" && p.Protocol.UnmarshalText([]byte(name)) != nil {
-		s.failHint("protocol", "use \"http1\" (also supports gRPC) or \"h2c\" (all requests use HTTP/2 without TLS)", "unknown protocol %s", plain.Quote(name))
-	}
-	if p.Metrics != "" {
-		s.check("metrics", cluster.ValidateMetrics(p.Metrics))
-	}
-	if _, there := s.values["check"]; there {
+	values := s.decode(schema.Process(), &p)
+	p.NoInit = values["init"] == false
+	if s.has("check") {
 		p.Check = readCheck(s.table("check"))
 	}
-	if _, there := s.values["autoscale"]; there {
+	if s.has("autoscale") {
 		p.Autoscale = readAutoscale(s, cluster.ProcessType(key))
 	}
-	if _, there := s.values["traffic"]; there {
+	if s.has("traffic") {
 		p.Traffic = readTraffic(s, cluster.ProcessType(key))
 	}
-	p.Job = readJob(s, cluster.ProcessType(key), p)
+	timeout, _ := values["timeout"].(time.Duration)
+	p.Job = readJob(s, cluster.ProcessType(key), p, timeout)
 	return p
 }
 
 func readCheck(t tomlTable) *cluster.Check {
-	t.only(schema.Check())
-	c := &cluster.Check{
-		Path: t.text("path"), Boot: t.duration("boot", time.Hour), Interval: t.duration("interval", time.Hour),
-		Timeout: t.duration("timeout", time.Hour), Failures: t.integer("failures", 1, 1000),
-	}
-	kind, command := t.text("kind"), t.text("command")
-	if t.checkCommand("command", command); strings.TrimSpace(command) != "" {
-		c.Command = Argv(command)
-	}
-	switch {
-	case kind == "" && command != "":
+	c := &cluster.Check{Kind: cluster.CheckTCP}
+	if t.has("command") {
 		c.Kind = cluster.CheckCommand
-	case kind == "" && c.Path != "":
+	} else if t.has("path") {
 		c.Kind = cluster.CheckHTTP
-	case kind == "":
-		c.Kind = cluster.CheckTCP
-	case c.Kind.UnmarshalText([]byte(kind)) != nil:
-		t.failHint("kind", `use "http", "tcp", "command", "image" or "none"`, "unknown health check kind %s", plain.Quote(kind))
+	}
+	command, _ := t.decode(schema.Check(), c)["command"].(string)
+	if strings.TrimSpace(command) != "" {
+		c.Command = Argv(command)
 	}
 	if c.Kind == cluster.CheckHTTP && c.Path == "" {
 		c.Path = "/"

@@ -34,11 +34,11 @@ func TestManifestExample(t *testing.T) {
 			"release": {Command: "bin/migrate"},
 			"worker":  {Command: "bin/worker --queue default"},
 			"web": {
-				Command: "bin/serve --port $PORT", Entrypoint: EntrypointKeep, Port: 3000, MemoryBytes: 512 << 20,
-				CPUMilli: 500, StopGrace: 30 * time.Second,
+				Command: "bin/serve --port $PORT", Entrypoint: EntrypointKeep,
+				Process: cluster.Process{Port: 3000, MemoryBytes: 512 << 20, CPUMilli: 500, StopGrace: 30 * time.Second,
+					Constraints: []cluster.Constraint{{Key: "disk", Value: "ssd"}, {Key: "zone", Not: true, Value: "c"}}},
 				Check: &cluster.Check{Kind: cluster.CheckHTTP, Path: "/healthz", Boot: time.Minute,
 					Interval: 5 * time.Second, Timeout: 5 * time.Second, Failures: 3},
-				Constraints: []cluster.Constraint{{Key: "disk", Value: "ssd"}, {Key: "zone", Not: true, Value: "c"}},
 			},
 		},
 	}

@@ -19,15 +19,12 @@ var packageRE = cluster.Pattern(`^[a-z0-9][a-z0-9+.-]*[a-z0-9+](=[0-9][A-Za-z0-9
 
 const packageHint = "use names from packages.debian.org, such as ffmpeg or libvips-dev"
 
-// packages reads a list of Debian packages.
-func (t tomlTable) packages(key string) []string {
-	names := t.lines(key, "ffmpeg")
+func (t tomlTable) checkPackages(key string, names []string) {
 	for _, name := range names {
 		if !packageRE().MatchString(name) {
 			t.failHint(key, packageHint, "invalid package name %s", plain.Quote(name))
 		}
 	}
-	return names
 }
 
 // Packages returns the sorted system packages of paas.toml and the Aptfile, and a warning for each entry of the

@@ -77,24 +77,14 @@ func (s Settings) types(img ImageFacts) []cluster.ProcessType {
 
 func (s Settings) process(t cluster.ProcessType, method Method, img ImageFacts) (cluster.Process, error) {
 	set := s.Manifest.Processes[t]
-	p := cluster.Process{
-		MemoryBytes: cluster.DefaultMemoryBytes, CPUMilli: cluster.DefaultCPUMilli,
-		StopGrace: cluster.DefaultStopGrace, Port: set.Port, Protocol: set.Protocol, Metrics: set.Metrics, Constraints: set.Constraints, Autoscale: set.Autoscale, Traffic: set.Traffic,
-		Job: set.Job,
-	}
+	p := set.Process
 	p.StopFirst = t != cluster.ProcessRelease && p.Job == nil && (set.StopFirst || s.Manifest.StopFirst)
-	if method == MethodStatic {
+	if method == MethodStatic && p.MemoryBytes == 0 {
 		p.MemoryBytes, p.ReservedBytes = staticMemoryBytes, staticReservedBytes
 	}
-	if set.MemoryBytes > 0 {
-		p.MemoryBytes, p.ReservedBytes = set.MemoryBytes, 0
-	}
-	if set.CPUMilli > 0 {
-		p.CPUMilli, p.CPUReserved = set.CPUMilli, true
-	}
-	if set.StopGrace > 0 {
-		p.StopGrace = set.StopGrace
-	}
+	p.MemoryBytes = cmp.Or(p.MemoryBytes, cluster.DefaultMemoryBytes)
+	p.CPUMilli, p.CPUReserved = cmp.Or(p.CPUMilli, cluster.DefaultCPUMilli), p.CPUMilli > 0
+	p.StopGrace = cmp.Or(p.StopGrace, cluster.DefaultStopGrace)
 	if set.NoInit || set.User != "" {
 		p.Container = &cluster.Container{NoInit: set.NoInit, User: set.User, AdaptCommand: true}
 	}

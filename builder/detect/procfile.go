@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"paas/builder/plain"
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
@@ -73,9 +74,9 @@ func procfileLine(line string, n int) (cluster.ProcessType, string, error) {
 			Because("the shell treats it as an ordinary character").WithHint("use plain quotes and dashes (\" ' --); to keep the " +
 			"character, put it inside plain quotes")
 	}
-	if len(command) > maxCommandBytes || strings.ContainsRune(command, 0) {
+	if len(command) > schema.MaxCommandBytes || strings.ContainsRune(command, 0) {
 		return "", "", FailedAt(ProcFile, n, "the command of %q is too long or contains a NUL byte", string(t)).
-			Because("it has %d bytes; the limit is %d", len(command), maxCommandBytes)
+			Because("it has %d bytes; the limit is %d", len(command), schema.MaxCommandBytes)
 	}
 	return t, command, nil
 }

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"strconv"
@@ -84,4 +85,21 @@ func TestParserAgreesWithTheSchema(t *testing.T) {
 			t.Errorf("%s is in the schema, but the parser ignores it", path)
 		}
 	})
+}
+
+func TestExportedKeysReadBackTheSame(t *testing.T) {
+	for _, k := range schema.Process() {
+		if k.Field == "" {
+			continue
+		}
+		want, err := ParseManifest(fmt.Appendf(nil, "process.web.%s = %s", k.Name, k.Example))
+		if err != nil {
+			t.Fatal(err)
+		}
+		value, _ := json.Marshal(k.Export(processOf(want))) // TOML writes these values like JSON
+		got, err := ParseManifest(fmt.Appendf(nil, "process.web.%s = %s", k.Name, value))
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s = %s is exported as %s: %v", k.Name, k.Example, value, err)
+		}
+	}
 }

@@ -21,9 +21,6 @@ const (
 // maxSettingsBytes limits each of these files. Real files have a few hundred bytes.
 const maxSettingsBytes = 256 << 10
 
-// maxCommandBytes bounds one process type's command line.
-const maxCommandBytes = 8 << 10
-
 // Failed returns an Error of KindBuildFailed, for a problem that the author of the source can fix.
 func Failed(code, format string, args ...any) *cluster.Error {
 	return cluster.Errorf(cluster.KindBuildFailed, code, format, args...)

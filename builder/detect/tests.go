@@ -37,16 +37,15 @@ const maxTestServices = 5
 
 // readTest reads [test]. It returns nil if the table is missing.
 func readTest(root tomlTable) *TestSettings {
-	if _, there := root.values["test"]; !there {
+	if !root.has("test") {
 		return nil
 	}
 	t := root.table("test")
-	t.only(schema.Test())
-	s := &TestSettings{Command: t.text("command"), Skip: t.boolean("skip"), Env: readEnv(t), MemoryBytes: t.bytes("memory"),
-		Timeout: t.duration("timeout", schema.MaxTestTime)}
-	t.checkCommand("command", s.Command)
-	if _, there := t.values["services"]; there {
-		s.Services = append([]string{}, t.lines("services", "postgres")...)
+	s := &TestSettings{}
+	t.decode(schema.Test(), s)
+	s.Env = readEnv(t)
+	if t.has("services") && s.Services == nil {
+		s.Services = []string{}
 	}
 	if len(s.Services) > maxTestServices {
 		t.fail("services", "tests can have at most %d databases", maxTestServices)
@@ -60,9 +59,9 @@ func readTest(root tomlTable) *TestSettings {
 }
 
 func readReview(t tomlTable) ReviewSettings {
-	t.only(schema.Review())
-	s := ReviewSettings{Env: readEnv(t), Seed: t.text("seed")}
-	t.checkCommand("seed", s.Seed)
+	var s ReviewSettings
+	t.decode(schema.Review(), &s)
+	s.Env = readEnv(t)
 	return s
 }
 
@@ -154,7 +153,7 @@ func (a *AppJSON) script(name string, sections ...map[string]json.RawMessage) st
 		}
 		var object struct{ Command string }
 		valid := json.Unmarshal(raw, &object.Command) == nil || json.Unmarshal(raw, &object) == nil
-		if !valid || len(object.Command) > maxCommandBytes || strings.ContainsRune(object.Command, 0) {
+		if !valid || len(object.Command) > schema.MaxCommandBytes || strings.ContainsRune(object.Command, 0) {
 			a.Warnings = append(a.Warnings, "app.json: scripts."+name+" is ignored because it is not a valid command")
 			return ""
 		}

@@ -4,18 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/BurntSushi/toml"
 
 	"paas/builder/plain"
 	"paas/builder/schema"
 	"paas/cluster"
-	"paas/cluster/format"
 )
 
 // What word processors make of quotes, and what to do about it.
@@ -128,106 +124,29 @@ func (t tomlTable) table(key string) tomlTable {
 	return sub
 }
 
-// text returns a string; "" when absent. An empty one is refused.
-func (t tomlTable) text(key string) string {
-	switch v := t.values[key].(type) {
-	case nil:
-	case string:
-		if v == "" {
-			t.failHint(key, "remove the line, or give it a value", "%s is empty", join(t.path, key))
-		}
-		return v
-	default:
-		t.failHint(key, fmt.Sprintf("write it as %s = %q", key, fmt.Sprint(v)), "%s must be a string", join(t.path, key))
+// decode checks the table against keys, and stores their values in the struct that record points to. It also returns
+// the values by name, for the keys that have no field.
+func (t tomlTable) decode(keys []schema.Key, record any) map[string]any {
+	t.only(keys)
+	decoded := map[string]any{}
+	for _, k := range keys {
+		decoded[k.Name] = t.decodeAs(k.Name, k, record)
 	}
-	return ""
+	return decoded
 }
 
-// integer returns a whole number within low and high; 0 when absent.
-func (t tomlTable) integer(key string, low, high int64) int {
-	switch v := t.values[key].(type) {
-	case nil:
-		return 0
-	case int64:
-		if v >= low && v <= high {
-			return int(v)
-		}
-	}
-	t.fail(key, "%s must be an integer from %d to %d", join(t.path, key), low, high)
-	return 0
-}
-
-// duration returns a positive duration up to most; 0 when absent.
-func (t tomlTable) duration(key string, most time.Duration) time.Duration {
-	v, there := t.values[key]
-	if !there {
-		return 0
-	}
-	s, _ := v.(string)
-	d, err := time.ParseDuration(s)
-	if err != nil || d <= 0 || d > most {
-		t.failHint(key, fmt.Sprintf(`write it as %s = "30s"`, key), "%s must be a duration of at most %s", join(t.path, key), format.Duration(most))
-		return 0
-	}
-	return d
-}
-
-// bytes returns an amount of memory such as "256M"; 0 when absent.
-func (t tomlTable) bytes(key string) int64 {
-	v, there := t.values[key]
-	if !there {
-		return 0
-	}
-	s, _ := v.(string)
-	n, ok := cluster.ParseBytes(s)
-	if !ok || n < 8<<20 || n > 4<<40 {
-		t.failHint(key, fmt.Sprintf(`write it as %s = "256M"`, key), "%s must be a memory size from 8M to 4T", join(t.path, key))
-		return 0
-	}
-	return n
-}
-
-// milli returns a share of a CPU, 0.1 or "100m", in thousandths; 0 when absent.
-func (t tomlTable) milli(key string) int64 {
-	n, ok := int64(0), false
-	switch v := t.values[key].(type) {
-	case nil:
-		return 0
-	case int64:
-		n, ok = v*1000, v < 1000
-	case float64:
-		n, ok = int64(math.Round(v*1000)), v < 1000
-	case string:
-		i, err := strconv.ParseInt(strings.TrimSuffix(v, "m"), 10, 32)
-		n, ok = i, err == nil && strings.HasSuffix(v, "m")
-	}
-	if !ok || n < 1 || n > 1000_000 {
-		t.failHint(key, fmt.Sprintf(`write it as %s = 0.5 or %s = "500m"`, key, key), "%s must be a number of CPUs", join(t.path, key))
-		return 0
-	}
-	return n
-}
-
-// constraints returns what a list of texts asks of nodes.
-func (t tomlTable) constraints(key string) []cluster.Constraint {
-	v, there := t.values[key]
-	if !there {
+// decodeAs decodes one value by the rules of k. It returns nil if the key is absent.
+func (t tomlTable) decodeAs(key string, k schema.Key, record any) any {
+	if !t.has(key) {
 		return nil
 	}
-	list, ok := v.([]any)
-	if !ok || len(list) > cluster.MaxConstraints {
-		t.failHint(key, fmt.Sprintf(`write it as %s = ["disk=ssd", "zone!=c"]`, key), "%s must be a list of at most %d constraints", join(t.path, key), cluster.MaxConstraints)
-		return nil
-	}
-	var out []cluster.Constraint
-	for _, one := range list {
-		text, _ := one.(string)
-		c, err := cluster.ParseConstraint(text)
-		t.check(key, err)
-		out = append(out, c)
-	}
-	return out
+	k.Name = key
+	value, err := k.Decode(join(t.path, key), t.values[key], record)
+	t.check(key, err)
+	return value
 }
+
+func (t tomlTable) has(key string) bool { return t.values[key] != nil }
 
 // texts returns a table of strings; whole numbers and true or false become text.
 func (t tomlTable) texts(key string) map[string]string {

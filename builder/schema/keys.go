@@ -35,12 +35,21 @@ type Key struct {
 	Name string
 	Type Type
 	Doc  string
+	// Field names the field that holds the value in the record of the key's table, such as cluster.Process. A key
+	// without one is only checked here, and builder/detect stores it.
+	Field string
 	// Example is a valid value in TOML. Keys of type Table, Shorthand and Processes have none.
 	Example string
 	// Default describes what applies without the key, if anything does.
 	Default string
 	// Values lists the allowed values of a String; nil allows all.
 	Values []string
+	// Noun and Hint are for the error about any other value. The defaults are Name and the most similar value.
+	Noun, Hint string
+	// MaxBytes bounds a String and forbids NUL bytes in it, unless it is 0.
+	MaxBytes int
+	// Convert, if set, checks a String or List further and returns the value for Field.
+	Convert func(any) (any, error)
 	// Min and Max bound an Integer, and MaxDuration bounds a Duration.
 	Min, Max    int
 	MaxDuration time.Duration
@@ -57,13 +66,18 @@ func Names(keys []Key) []string {
 	return names
 }
 
+// Find returns the key with a name. It panics if there is none.
+func Find(keys []Key, name string) Key { return keys[slices.Index(Names(keys), name)] }
+
 // Root returns the top-level keys.
 func Root() []Key {
 	return []Key{
-		{Name: "app", Type: String, Example: `"blog"`, Doc: "The app that the CLI selects in this directory."},
-		{Name: "deploy_branch", Type: String, Example: `"live"`, Default: "main, master", Doc: "The branch whose pushes deploy."},
-		{Name: "git_retention_days", Type: Integer, Example: "365", Default: strconv.Itoa(cluster.DefaultGitRetentionDays),
-			Max: cluster.MaxGitRetentionDays,
+		{Name: "app", Field: "App", Type: String, Example: `"blog"`, Convert: checked(cluster.AppName.Validate),
+			Doc: "The app that the CLI selects in this directory."},
+		{Name: "deploy_branch", Field: "DeployBranch", Type: String, Example: `"live"`, Default: "main, master",
+			Convert: checked(cluster.ValidateBranch), Doc: "The branch whose pushes deploy."},
+		{Name: "git_retention_days", Field: "GitRetentionDays", Type: Integer, Example: "365",
+			Default: strconv.Itoa(cluster.DefaultGitRetentionDays), Max: cluster.MaxGitRetentionDays,
 			Doc: "Days without a push after which a branch expires. 0 keeps all branches, Git objects and LFS files."},
 		{Name: "build", Type: Table, Keys: Build(), Doc: "How the image is built."},
 		{Name: "deploy", Type: Table, Keys: Deploy(), Doc: "How a release replaces the previous one."},
@@ -84,34 +98,46 @@ func Methods() []string {
 // Build returns the keys of [build].
 func Build() []Key {
 	return []Key{
-		{Name: "folder", Type: String, Example: `"apps/blog"`,
+		{Name: "folder", Field: "Folder", Type: String, Example: `"apps/blog"`, Convert: parsed(cluster.ParseFolder),
 			Doc: "The app's directory in a monorepo. All other settings except app go into the paas.toml there."},
-		{Name: "method", Type: String, Example: `"dockerfile"`, Default: "auto", Values: Methods(), Doc: "The build method."},
-		{Name: "dockerfile", Type: String, Example: `"docker/Dockerfile"`, Default: "Dockerfile", Doc: "The path of the Dockerfile."},
-		{Name: "target", Type: String, Example: `"production"`, Doc: "The stage of the Dockerfile to build."},
+		{Name: "method", Field: "Method", Type: String, Example: `"dockerfile"`, Default: "auto", Values: Methods(),
+			Noun: "build method", Doc: "The build method."},
+		{Name: "dockerfile", Field: "Dockerfile", Type: String, Example: `"docker/Dockerfile"`, Default: "Dockerfile",
+			Doc: "The path of the Dockerfile."},
+		{Name: "target", Field: "Target", Type: String, Example: `"production"`,
+			Doc: "The stage of the Dockerfile to build."},
 		{Name: "args", Type: Variables, Example: `{ VERSION = "2" }`, Doc: "Build arguments. Not for secrets."},
-		{Name: "packages", Type: List, Example: `["ffmpeg"]`, Doc: "Debian packages for a generated Dockerfile, as in an Aptfile."},
-		{Name: "watch", Type: List, Example: `["apps/api", "packages", "!**/*.md"]`, Default: "the app's directory",
-			Doc: "The files whose changes deploy a Git source, as patterns of .dockerignore."},
-		{Name: "static_dir", Type: String, Example: `"public"`, Doc: "The directory to serve as a static site."},
-		{Name: "spa", Type: Boolean, Example: "true", Default: "detected", Doc: "Serve index.html for unknown paths."},
-		{Name: "image", Type: String, Example: `"example/blog:1.2"`, Doc: "A prebuilt image to deploy instead of building."},
-		{Name: "builder", Type: String, Example: `"heroku/builder:24"`, Doc: "A Cloud Native Buildpacks builder."},
+		{Name: "packages", Field: "Packages", Type: List, Example: `["ffmpeg"]`,
+			Doc: "Debian packages for a generated Dockerfile, as in an Aptfile."},
+		{Name: "watch", Field: "Watch", Type: List, Example: `["apps/api", "packages", "!**/*.md"]`,
+			Default: "the app's directory",
+			Doc:     "The files whose changes deploy a Git source, as patterns of .dockerignore."},
+		{Name: "static_dir", Field: "StaticDir", Type: String, Example: `"public"`,
+			Doc: "The directory to serve as a static site."},
+		{Name: "spa", Field: "SPA", Type: Boolean, Example: "true", Default: "detected",
+			Doc: "Serve index.html for unknown paths."},
+		{Name: "image", Field: "Image", Type: String, Example: `"example/blog:1.2"`,
+			Convert: checked(cluster.ValidateImageRef), Doc: "A prebuilt image to deploy instead of building."},
+		{Name: "builder", Field: "Builder", Type: String, Example: `"heroku/builder:24"`,
+			Convert: checked(cluster.ValidateImageRef), Doc: "A Cloud Native Buildpacks builder."},
 	}
 }
 
 // Deploy returns the keys of [deploy].
 func Deploy() []Key {
 	return []Key{
-		{Name: "release", Type: String, Example: `"bin/migrate"`, Doc: "A command that runs once before a release gets requests."},
-		{Name: "surge", Type: Integer, Example: "2", Default: "25%, at least 1", Min: 0, Max: cluster.MaxReplicas,
+		{Name: "release", Type: String, Example: `"bin/migrate"`, MaxBytes: MaxCommandBytes,
+			Doc: "A command that runs once before a release gets requests."},
+		{Name: "surge", Field: "Surge", Type: Integer, Example: "2", Default: "25%, at least 1", Min: 0,
+			Max: cluster.MaxReplicas,
 			Doc: "The number of extra replicas during a deployment. 0 sets stop_first for all process types."},
-		{Name: "min_healthy", Type: Duration, Example: `"10s"`, Default: Short(cluster.DefaultMinHealthy), MaxDuration: time.Hour,
+		{Name: "min_healthy", Field: "MinHealthy", Type: Duration, Example: `"10s"`,
+			Default: Short(cluster.DefaultMinHealthy), MaxDuration: time.Hour,
 			Doc: "How long a new replica must be healthy before an old one stops."},
-		{Name: "deadline", Type: Duration, Example: `"5m"`, Default: Short(cluster.DefaultProgress), MaxDuration: 24 * time.Hour,
-			Doc: "How long a deployment can make no progress before it is rolled back."},
-		{Name: "drain", Type: Duration, Example: `"1m"`, Default: Short(cluster.DefaultDrain), MaxDuration: 24 * time.Hour,
-			Doc: "How long an old replica can take to finish its requests."},
+		{Name: "deadline", Field: "Deadline", Type: Duration, Example: `"5m"`, Default: Short(cluster.DefaultProgress),
+			MaxDuration: 24 * time.Hour, Doc: "How long a deployment can make no progress before it is rolled back."},
+		{Name: "drain", Field: "Drain", Type: Duration, Example: `"1m"`, Default: Short(cluster.DefaultDrain),
+			MaxDuration: 24 * time.Hour, Doc: "How long an old replica can take to finish its requests."},
 		{Name: "canary", Type: Percent, Example: `"10%"`, Doc: "The share of requests that a new release gets first."},
 		{Name: "canary_time", Type: Duration, Example: `"10m"`, Default: Short(cluster.DefaultCanaryTime),
 			MaxDuration: cluster.MaxCanaryTime, Doc: "How long the canary runs. Requires canary."},
@@ -121,31 +147,38 @@ func Deploy() []Key {
 // Process returns the keys of [process.TYPE].
 func Process() []Key {
 	return []Key{
-		{Name: "command", Type: String, Example: `"bin/serve --port $PORT"`, Doc: "The command that starts the process."},
-		{Name: "entrypoint", Type: String, Example: `"replace"`, Values: []string{"keep", "replace"},
+		{Name: "command", Field: "Command", Type: String, Example: `"bin/serve --port $PORT"`, MaxBytes: MaxCommandBytes,
+			Doc: "The command that starts the process."},
+		{Name: "entrypoint", Field: "Entrypoint", Type: String, Example: `"replace"`, Values: []string{"keep", "replace"},
 			Default: "keep for Dockerfiles, images and buildpacks, else replace",
 			Doc:     "Whether the command runs through the image's ENTRYPOINT."},
-		{Name: "port", Type: Integer, Example: "3000", Min: 1, Max: 65535,
+		{Name: "port", Field: "Port", Type: Integer, Example: "3000", Min: 1, Max: 65535,
 			Default: fmt.Sprintf("for web, the image's only exposed port or %d", cluster.DefaultPort),
 			Doc:     "The port that the process listens on, passed as PORT."},
-		{Name: "memory", Type: Size, Example: `"512M"`,
+		{Name: "memory", Field: "MemoryBytes", Type: Size, Example: `"512M"`,
 			Default: fmt.Sprintf("%dM; for a static site 64M, with 16M reserved", cluster.DefaultMemoryBytes>>20),
 			Doc:     "The memory limit and reservation of a replica, from 8M to 4T."},
-		{Name: "cpu", Type: Cores, Example: "0.5", Doc: "The CPU reservation and weight of a replica. Not a limit."},
-		{Name: "stop_grace", Type: Duration, Example: `"1m"`, Default: Short(cluster.DefaultStopGrace), MaxDuration: time.Hour,
+		{Name: "cpu", Field: "CPUMilli", Type: Cores, Example: "0.5",
+			Doc: "The CPU reservation and weight of a replica. Not a limit."},
+		{Name: "stop_grace", Field: "StopGrace", Type: Duration, Example: `"1m"`,
+			Default: Short(cluster.DefaultStopGrace), MaxDuration: time.Hour,
 			Doc: "The time between SIGTERM and SIGKILL."},
-		{Name: "stop_first", Type: Boolean, Example: "true",
+		{Name: "stop_first", Field: "StopFirst", Type: Boolean, Example: "true",
 			Doc: "Stop each replica before its successor starts, for bots and clocks that must not run twice."},
 		{Name: "init", Type: Boolean, Example: "false", Default: "true, unless the image has its own",
 			Doc: "Run an init program as process 1, which forwards signals and reaps zombies."},
-		{Name: "user", Type: String, Example: `"1000:1000"`, Default: "the image's USER", Doc: "The user and group, by name or ID."},
-		{Name: "protocol", Type: String, Example: `"h2c"`, Default: "http1", Values: []string{"http1", "h2c"},
-			Doc: "The protocol from the router to the app. gRPC works with both."},
-		{Name: "metrics", Type: String, Example: `"/metrics"`, Doc: "The path, or :PORT/PATH, of the app's Prometheus metrics."},
+		{Name: "user", Field: "User", Type: String, Example: `"1000:1000"`, Default: "the image's USER",
+			Convert: checked(validateUser), Doc: "The user and group, by name or ID."},
+		{Name: "protocol", Field: "Protocol", Type: String, Example: `"h2c"`, Default: "http1",
+			Values: []string{"http1", "h2c"},
+			Hint:   `use "http1" (also supports gRPC) or "h2c" (all requests use HTTP/2 without TLS)`,
+			Doc:    "The protocol from the router to the app. gRPC works with both."},
+		{Name: "metrics", Field: "Metrics", Type: String, Example: `"/metrics"`,
+			Convert: checked(cluster.ValidateMetrics), Doc: "The path, or :PORT/PATH, of the app's Prometheus metrics."},
 		{Name: "check", Type: Table, Keys: Check(),
 			Doc: "The health check. Without it, web gets a TCP check, and other types get none."},
-		{Name: "constraints", Type: List, Example: `["disk=ssd", "zone!=c"]`,
-			Doc: "Conditions on a node's labels, zone, name or arch."},
+		{Name: "constraints", Field: "Constraints", Type: List, Example: `["disk=ssd", "zone!=c"]`,
+			Convert: parsed(parseConstraints), Doc: "Conditions on a node's labels, zone, name or arch."},
 		{Name: "autoscale", Type: Table, Keys: Autoscale(), Doc: "Autoscaling, as with paas autoscale set."},
 		{Name: "traffic", Type: Table, Keys: Traffic(), Doc: "Router rules for web, as with paas traffic set."},
 		{Name: "schedule", Type: Shorthand, Keys: Schedule(), Doc: "Makes the process type a cron job. A string is short for cron."},
@@ -157,58 +190,73 @@ func Process() []Key {
 // Check returns the keys of [process.TYPE.check].
 func Check() []Key {
 	return []Key{
-		{Name: "kind", Type: String, Example: `"http"`, Default: "http with a path, command with a command, else tcp",
-			Values: []string{"http", "tcp", "command", "image", "none"},
-			Doc:    "The kind of health check. http and tcp need a port, and image is the image's HEALTHCHECK."},
-		{Name: "command", Type: String, Example: `"bin/healthcheck"`, Doc: "A command that runs in the replica, and passes if it exits with 0."},
-		{Name: "path", Type: String, Example: `"/healthz"`, Default: "/", Doc: "The path of an HTTP check."},
-		{Name: "boot", Type: Duration, Example: `"2m"`, Default: Short(cluster.DefaultBootLimit), MaxDuration: time.Hour,
-			Doc: "How long a new replica can take to pass."},
-		{Name: "interval", Type: Duration, Example: `"10s"`, Default: Short(cluster.DefaultCheckInterval), MaxDuration: time.Hour,
+		{Name: "kind", Field: "Kind", Type: String, Example: `"http"`,
+			Default: "http with a path, command with a command, else tcp",
+			Values:  []string{"http", "tcp", "command", "image", "none"}, Noun: "health check kind",
+			Doc: "The kind of health check. http and tcp need a port, and image is the image's HEALTHCHECK."},
+		{Name: "command", Type: String, Example: `"bin/healthcheck"`, MaxBytes: MaxCommandBytes,
+			Doc: "A command that runs in the replica, and passes if it exits with 0."},
+		{Name: "path", Field: "Path", Type: String, Example: `"/healthz"`, Default: "/",
+			Doc: "The path of an HTTP check."},
+		{Name: "boot", Field: "Boot", Type: Duration, Example: `"2m"`, Default: Short(cluster.DefaultBootLimit),
+			MaxDuration: time.Hour, Doc: "How long a new replica can take to pass."},
+		{Name: "interval", Field: "Interval", Type: Duration, Example: `"10s"`,
+			Default: Short(cluster.DefaultCheckInterval), MaxDuration: time.Hour,
 			Doc: "The time between checks; at least 1s for a command."},
-		{Name: "timeout", Type: Duration, Example: `"2s"`, Default: Short(cluster.DefaultCheckTimeout), MaxDuration: time.Hour,
-			Doc: "The timeout of each check; at least 1s for a command."},
-		{Name: "failures", Type: Integer, Example: "5", Default: strconv.Itoa(cluster.DefaultCheckFailures), Min: 1, Max: 1000,
+		{Name: "timeout", Field: "Timeout", Type: Duration, Example: `"2s"`, Default: Short(cluster.DefaultCheckTimeout),
+			MaxDuration: time.Hour, Doc: "The timeout of each check; at least 1s for a command."},
+		{Name: "failures", Field: "Failures", Type: Integer, Example: "5",
+			Default: strconv.Itoa(cluster.DefaultCheckFailures), Min: 1, Max: 1000,
 			Doc: "The number of consecutive failures that make a replica unhealthy."},
 	}
 }
 
 // Autoscale returns the keys of [process.TYPE.autoscale].
 func Autoscale() []Key {
-	percent := func(name, byDefault, doc string) Key {
-		return Key{Name: name, Type: Integer, Example: "80", Default: byDefault, Min: 1, Max: 100, Doc: doc}
+	percent := func(name, field, byDefault, doc string) Key {
+		return Key{Name: name, Field: field, Type: Integer, Example: "80", Default: byDefault, Min: 1, Max: 100, Doc: doc}
 	}
 	return []Key{
-		{Name: "min", Type: Integer, Example: "2", Default: "1", Max: cluster.MaxReplicas,
+		{Name: "min", Field: "Min", Type: Integer, Example: "2", Default: "1", Max: cluster.MaxReplicas,
 			Doc: "The minimum number of replicas. 0 enables scale to zero."},
-		{Name: "max", Type: Integer, Example: "20", Min: 1, Max: cluster.MaxReplicas,
-			Default: fmt.Sprintf("%d, or min if that is higher", cluster.DefaultMaxReplicas), Doc: "The maximum number of replicas."},
-		percent("cpu", fmt.Sprintf("%d without another target", cluster.DefaultCPUPercent),
+		{Name: "max", Field: "Max", Type: Integer, Example: "20", Min: 1, Max: cluster.MaxReplicas,
+			Default: fmt.Sprintf("%d, or min if that is higher", cluster.DefaultMaxReplicas),
+			Doc:     "The maximum number of replicas."},
+		percent("cpu", "CPUPercent", fmt.Sprintf("%d without another target", cluster.DefaultCPUPercent),
 			"The target CPU use, in percent of the reservation or of 1 core."),
-		percent("memory", "", "The target memory use, in percent of the limit."),
-		percent("host_cpu", "", "The target CPU use of the replicas' nodes, in percent."),
-		{Name: "rps", Type: Integer, Example: "50", Min: 1, Max: 1e6, Doc: "The target requests per second per replica."},
-		{Name: "in_flight", Type: Integer, Example: "20", Min: 1, Max: 1e6, Doc: "The target concurrent requests per replica."},
-		{Name: "p95", Type: Duration, Example: `"250ms"`, MaxDuration: time.Minute, Doc: "The target p95 response time."},
-		{Name: "down_window", Type: Duration, Example: `"10m"`, Default: Short(cluster.DefaultDownWindow), MaxDuration: time.Hour,
+		percent("memory", "MemoryPercent", "", "The target memory use, in percent of the limit."),
+		percent("host_cpu", "HostCPUPercent", "", "The target CPU use of the replicas' nodes, in percent."),
+		{Name: "rps", Field: "Requests", Type: Integer, Example: "50", Min: 1, Max: 1e6,
+			Doc: "The target requests per second per replica."},
+		{Name: "in_flight", Field: "InFlight", Type: Integer, Example: "20", Min: 1, Max: 1e6,
+			Doc: "The target concurrent requests per replica."},
+		{Name: "p95", Field: "P95", Type: Duration, Example: `"250ms"`, MaxDuration: time.Minute,
+			Doc: "The target p95 response time."},
+		{Name: "down_window", Field: "DownWindow", Type: Duration, Example: `"10m"`,
+			Default: Short(cluster.DefaultDownWindow), MaxDuration: time.Hour,
 			Doc: "How long the load must stay low before replicas are removed."},
-		{Name: "idle", Type: Duration, Example: `"30m"`, Default: Short(cluster.DefaultIdle), MaxDuration: 7 * 24 * time.Hour,
-			Doc: "The time without requests before web scales to zero. Requires min = 0."},
-		{Name: "schedule", Type: List, Example: `["0 8 * * mon-fri=5", "0 20 * * *=1"]`,
+		{Name: "idle", Field: "Idle", Type: Duration, Example: `"30m"`, Default: Short(cluster.DefaultIdle),
+			MaxDuration: 7 * 24 * time.Hour,
+			Doc:         "The time without requests before web scales to zero. Requires min = 0."},
+		{Name: "schedule", Field: "Schedule", Type: List, Example: `["0 8 * * mon-fri=5", "0 20 * * *=1"]`,
 			Doc: "Minimum numbers of replicas by time, as CRON=MIN in UTC."},
-		{Name: "query", Type: String, Example: `"sum(jobs_waiting)"`, Doc: "A PromQL query for a custom metric. Requires target."},
-		{Name: "target", Type: Number, Example: "100", Doc: "The query's target value per replica."},
+		{Name: "query", Field: "Query", Type: String, Example: `"sum(jobs_waiting)"`,
+			Doc: "A PromQL query for a custom metric. Requires target."},
+		{Name: "target", Field: "Target", Type: Number, Example: "100", Doc: "The query's target value per replica."},
 	}
 }
 
 // Traffic returns the keys of [process.web.traffic].
 func Traffic() []Key {
 	return []Key{
-		{Name: "allow", Type: List, Example: `["192.0.2.0/24"]`, Doc: "The only IP addresses and ranges that can reach the app."},
-		{Name: "deny", Type: List, Example: `["192.0.2.66"]`, Doc: "Blocked IP addresses and ranges. Overrides allow."},
-		{Name: "rate", Type: String, Example: `"20/s"`, Doc: "The rate limit per IP address, per s, m or h."},
-		{Name: "sticky", Type: Boolean, Example: "true", Default: "false", Doc: "Sticky sessions."},
-		{Name: "cache", Type: Boolean, Example: "true", Default: "static sites and immutable responses",
+		{Name: "allow", Field: "Allow", Type: List, Example: `["192.0.2.0/24"]`, Convert: prefixes("allow"),
+			Doc: "The only IP addresses and ranges that can reach the app."},
+		{Name: "deny", Field: "Deny", Type: List, Example: `["192.0.2.66"]`, Convert: prefixes("deny"),
+			Doc: "Blocked IP addresses and ranges. Overrides allow."},
+		{Name: "rate", Field: "Rate", Type: String, Example: `"20/s"`, Convert: parsed(cluster.ParseRate),
+			Doc: "The rate limit per IP address, per s, m or h."},
+		{Name: "sticky", Field: "Sticky", Type: Boolean, Example: "true", Default: "false", Doc: "Sticky sessions."},
+		{Name: "cache", Field: "Cached", Type: Boolean, Example: "true", Default: "static sites and immutable responses",
 			Doc: "Cache all shareable responses, or none."},
 	}
 }

@@ -12,14 +12,18 @@ const (
 // Test returns the keys of [test].
 func Test() []Key {
 	return []Key{
-		{Name: "command", Type: String, Example: `"npm test"`, Default: "scripts.test of app.json", Doc: "The test command."},
-		{Name: "skip", Type: Boolean, Example: "true", Default: "false", Doc: "Run no tests, even if app.json has some."},
-		{Name: "services", Type: List, Example: `["postgres", "valkey:8"]`, Default: "those that the app is linked to",
-			Doc: "The kinds of temporary databases that the tests get, with optional versions."},
+		{Name: "command", Field: "Command", Type: String, Example: `"npm test"`, Default: "scripts.test of app.json",
+			MaxBytes: MaxCommandBytes, Doc: "The test command."},
+		{Name: "skip", Field: "Skip", Type: Boolean, Example: "true", Default: "false",
+			Doc: "Run no tests, even if app.json has some."},
+		{Name: "services", Field: "Services", Type: List, Example: `["postgres", "valkey:8"]`,
+			Default: "those that the app is linked to",
+			Doc:     "The kinds of temporary databases that the tests get, with optional versions."},
 		{Name: "env", Type: Variables, Example: `{ NODE_ENV = "test" }`, Doc: "Environment variables of the tests. Not for secrets."},
-		{Name: "memory", Type: Size, Example: `"2G"`, Default: "1G", Doc: "The memory limit of the tests."},
-		{Name: "timeout", Type: Duration, Example: `"30m"`, Default: Short(DefaultTestTime), MaxDuration: MaxTestTime,
-			Doc: "How long the tests can run."},
+		{Name: "memory", Field: "MemoryBytes", Type: Size, Example: `"2G"`, Default: "1G",
+			Doc: "The memory limit of the tests."},
+		{Name: "timeout", Field: "Timeout", Type: Duration, Example: `"30m"`, Default: Short(DefaultTestTime),
+			MaxDuration: MaxTestTime, Doc: "How long the tests can run."},
 	}
 }
 
@@ -27,6 +31,7 @@ func Test() []Key {
 func Review() []Key {
 	return []Key{
 		{Name: "env", Type: Variables, Example: `{ MAIL = "off" }`, Doc: "Environment variables of review apps. Not for secrets."},
-		{Name: "seed", Type: String, Example: `"bin/seed"`, Doc: "A command that runs once, after the first release of a review app."},
+		{Name: "seed", Field: "Seed", Type: String, Example: `"bin/seed"`, MaxBytes: MaxCommandBytes,
+			Doc: "A command that runs once, after the first release of a review app."},
 	}
 }

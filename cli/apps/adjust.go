@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/builder/schema"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -46,7 +47,7 @@ func checkVerb() *command.Verb {
 func resize(ctx context.Context, in *command.Invocation) error {
 	var change api.AdjustProcess
 	var ok bool
-	if change.MemoryBytes, ok = cluster.ParseBytes(in.String("memory")); in.IsSet("memory") && (!ok || change.MemoryBytes < 8<<20 || change.MemoryBytes > 4<<40) {
+	if change.MemoryBytes, ok = schema.ParseMemory(in.String("memory")); in.IsSet("memory") && !ok {
 		return cluster.Invalid("process", "--memory %s is not a size from 8M to 4T", plain.Quote(in.String("memory"))).
 			WithHint("write it like 512M or 2G")
 	}
@@ -67,7 +68,7 @@ func parseCores(text string) (milli int64, ok bool) {
 	if !inMilli {
 		n *= 1000
 	}
-	if err != nil || !(n >= 1 && n <= 1000_000) {
+	if err != nil || !(n >= 1 && n <= schema.MaxCPUMilli) {
 		return 0, false
 	}
 	return int64(math.Round(n)), true
@@ -85,12 +86,14 @@ func adjustCheck(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	for _, flag := range []string{"boot", "interval", "check-timeout"} {
-		if d := in.Duration(flag); in.IsSet(flag) && (d < 100*time.Millisecond || d > time.Hour) {
-			return cluster.Invalid("process", "--%s must be a duration from 100ms to 1h", flag).WithHint("write it like 30s or 2m")
+		limit := schema.Find(schema.Check(), strings.TrimPrefix(flag, "check-")).MaxDuration
+		if d := in.Duration(flag); in.IsSet(flag) && (d < 100*time.Millisecond || d > limit) {
+			return cluster.Invalid("process", "--%s must be a duration from 100ms to %s", flag, schema.Short(limit)).
+				WithHint("write it like 30s or 2m")
 		}
 	}
-	if in.IsSet("failures") && (c.Failures < 1 || c.Failures > 1000) {
-		return cluster.Invalid("process", "--failures must be from 1 to 1000")
+	if k := schema.Find(schema.Check(), "failures"); in.IsSet("failures") && (c.Failures < k.Min || c.Failures > k.Max) {
+		return cluster.Invalid("process", "--failures must be from %d to %d", k.Min, k.Max)
 	}
 	if c == (api.AdjustCheck{}) {
 		return cluster.Invalid("process", "no setting was given").

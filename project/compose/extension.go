@@ -45,6 +45,12 @@ type extension struct {
 
 const extensionKeys = "app code public domains tcp links managed processes"
 
+// Some process keys of paas.toml have a counterpart in Compose, which an export uses. x-paas refuses composeOnlyKeys.
+const (
+	composeOnlyKeys = "command entrypoint init user"
+	composeKeys     = composeOnlyKeys + " port memory cpu stop_grace"
+)
+
 type domain struct {
 	Host     cluster.Hostname `json:"host"`
 	Port     int              `json:"port"`
@@ -126,7 +132,7 @@ func (s *service) readExtension() {
 		switch {
 		case among(extensionKeys, key):
 			s.accept("x-paas."+key, decode(map[string]any{key: all[key]}, &s.ext))
-		case among("command entrypoint init user", key):
+		case among(composeOnlyKeys, key):
 			s.refuse("x-paas."+key, "move it out of x-paas", "Compose has its own key %s", key)
 		case slices.Contains(shared, key):
 			s.ext.settings[key] = all[key]

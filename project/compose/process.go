@@ -58,8 +58,9 @@ func (s *service) readProcess() {
 	t := s.processType()
 	m := s.manifest("x-paas", t, settings)
 	set := m.Processes[t]
-	s.process = cluster.Process{StopGrace: set.StopGrace, Protocol: set.Protocol, Metrics: set.Metrics, Constraints: set.Constraints,
-		Traffic: set.Traffic, Job: set.Job, StopFirst: set.StopFirst || m.StopFirst, Container: s.container()}
+	s.process = set.Process
+	s.process.Autoscale = nil // it is a setting of the service, not of its release
+	s.process.StopFirst, s.process.Container = set.StopFirst || m.StopFirst, s.container()
 	s.readCommand()
 	s.readResources(set)
 	if s.process.Job == nil {
@@ -81,9 +82,7 @@ func (s *service) readProcess() {
 		s.out.Autoscale[t] = *set.Autoscale
 	}
 	d.Processes, d.Rollout = map[cluster.ProcessType]cluster.Process{t: s.process}, m.Rollout
-	if m.CanaryPercent > 0 {
-		d.Canary = &cluster.Canary{Percent: m.CanaryPercent, Time: m.CanaryTime}
-	}
+	d.Canary = m.Canary()
 	s.out.Declaration = d
 	s.readRelease(m, words)
 }

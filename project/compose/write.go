@@ -47,13 +47,23 @@ func (m *mapping) put(key string, value any) *mapping {
 
 // set adds a key unless its value is zero or empty.
 func (m *mapping) set(key string, value any) *mapping {
-	if sub, ok := value.(*mapping); ok && sub.empty() {
+	if sub, ok := value.(*mapping); value == nil || ok && sub.empty() {
 		return m
 	}
 	if _, isText := value.(string); value == "" || !isText && slices.Contains([]string{"0", "0s", "false", "[]"}, fmt.Sprint(value)) {
 		return m
 	}
 	return m.put(key, value)
+}
+
+// export adds the keys of paas.toml that are set in record, except those in the list skip.
+func (m *mapping) export(keys []schema.Key, record any, skip string) *mapping {
+	for _, k := range keys {
+		if !among(skip, k.Name) {
+			m.set(k.Name, k.Export(record))
+		}
+	}
+	return m
 }
 
 func escape(value any) any {
@@ -234,7 +244,5 @@ func autoscale(s api.ProjectService, t cluster.ProcessType) *mapping {
 	if !ok {
 		return newMapping()
 	}
-	return newMapping().put("min", a.Min).put("max", a.Max).set("cpu", a.CPUPercent).set("memory", a.MemoryPercent).
-		set("host_cpu", a.HostCPUPercent).set("rps", a.Requests).set("in_flight", a.InFlight).set("p95", a.P95).
-		set("down_window", a.DownWindow).set("idle", a.Idle).set("schedule", a.Schedule).set("query", a.Query).set("target", a.Target)
+	return newMapping().put("min", a.Min).put("max", a.Max).export(schema.Autoscale(), a, "min max")
 }

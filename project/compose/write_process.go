@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/builder/schema"
 	"paas/cluster"
 )
 
@@ -38,15 +39,9 @@ func (x *writer) process(s api.ProjectService, m, ext *mapping) {
 	} else {
 		writeCheck(p.Check, m, ext)
 	}
-	if p.Protocol != cluster.ProtocolHTTP1 {
-		ext.put("protocol", p.Protocol.String())
-	}
-	var constraints []string
-	for _, c := range p.Constraints {
-		constraints = append(constraints, c.String())
-	}
-	ext.set("stop_first", p.StopFirst).set("metrics", p.Metrics).set("constraints", constraints).
-		set("autoscale", autoscale(s, t)).set("traffic", writeTraffic(p.Traffic)).set("release", d.Processes[cluster.ProcessRelease].Command)
+	ext.set("protocol", schema.Find(schema.Process(), "protocol").Export(p)) // first, as in earlier exports
+	ext.export(schema.Process(), p, composeKeys+" protocol").set("autoscale", autoscale(s, t)).
+		set("traffic", writeTraffic(p.Traffic)).set("release", d.Processes[cluster.ProcessRelease].Command)
 	writeRollout(d, ext)
 }
 
@@ -99,10 +94,11 @@ func writeCheck(c cluster.Check, m, ext *mapping) {
 	case cluster.CheckCommand:
 		m.put("healthcheck", newMapping().put("test", append([]string{"CMD"}, c.Command...)).set("interval", c.Interval).
 			put("timeout", cmp.Or(c.Timeout, cluster.DefaultCheckTimeout)).set("retries", c.Failures))
+		check.export(schema.Check(), c, "kind boot path interval timeout failures")
 	case cluster.CheckImage:
-		check.set("interval", c.Interval).set("timeout", c.Timeout).set("failures", c.Failures)
+		check.export(schema.Check(), c, "kind boot path")
 	default:
-		check.put("kind", c.Kind.String()).set("path", c.Path).set("interval", c.Interval).set("timeout", c.Timeout).set("failures", c.Failures)
+		check.put("kind", c.Kind.String()).export(schema.Check(), c, "kind boot")
 	}
 	if boot := cmp.Or(c.Boot, cluster.DefaultBootLimit); boot != cluster.ServiceBootLimit && c.Kind != cluster.CheckNone {
 		check.put("boot", boot)
@@ -117,8 +113,7 @@ func writeJob(once bool, j *cluster.Job, m, ext *mapping) {
 	case j.Cron == "":
 		ext.put("schedule", manualSchedule)
 	default:
-		ext.put("schedule", newMapping().put("cron", j.Cron).put("timezone", j.Timezone).put("concurrency", j.Concurrency).
-			put("missed_fires", j.MissedFires))
+		ext.put("schedule", newMapping().export(schema.Schedule(), *j, ""))
 	}
 	if j.Timeout != cluster.DefaultJobTimeout {
 		ext.put("timeout", j.Timeout)
@@ -130,7 +125,7 @@ func writeTraffic(t *cluster.TrafficRules) *mapping {
 	if t == nil {
 		return m
 	}
-	if m.set("allow", t.Allow).set("deny", t.Deny).put("sticky", t.Sticky); t.Rate.Requests != 0 {
+	if m.export(schema.Traffic(), *t, "sticky rate cache").put("sticky", t.Sticky); t.Rate.Requests != 0 {
 		m.put("rate", t.Rate.String())
 	}
 	if t.Cached || t.Uncached {
@@ -141,7 +136,7 @@ func writeTraffic(t *cluster.TrafficRules) *mapping {
 
 func writeRollout(d *cluster.Declaration, ext *mapping) {
 	r := d.Rollout
-	ext.set("surge", r.Surge).set("min_healthy", r.MinHealthy).set("drain", r.Drain)
+	ext.export(schema.Deploy(), r, "deadline")
 	_, implied := (&cluster.Declaration{Processes: withBoot(d)}).Resolve(cluster.Process{}, 0)
 	if deadline := cmp.Or(r.Deadline, cluster.DefaultProgress); deadline != cmp.Or(implied.Deadline, cluster.DefaultProgress) {
 		ext.put("deadline", deadline)
