@@ -49,6 +49,62 @@ type Process struct {
 	Container *Container `json:"container,omitempty"`
 }
 
+// validate names t in its errors.
+func (p Process) validate(t ProcessType) error {
+	bad := func(format string, args ...any) error {
+		return Invalid("process", "process %s is not valid", t).Because(format, args...)
+	}
+	switch {
+	case p.Port < 0 || p.Port > 65535:
+		return bad("port %d is not between 0 and 65535", p.Port)
+	case p.MemoryBytes < MinMemoryBytes || p.MemoryBytes > maxMemoryBytes:
+		return bad("memory of %d bytes is not between 6 MiB and 64 TiB", p.MemoryBytes)
+	case p.ReservedBytes < 0 || p.ReservedBytes > p.MemoryBytes:
+		return bad("reserved memory of %d bytes is not between 0 and the memory limit, %d", p.ReservedBytes, p.MemoryBytes)
+	case p.CPUMilli < 0 || p.CPUMilli > maxCPUMilli:
+		return bad("CPU reservation %dm is not between 0 and %dm", p.CPUMilli, maxCPUMilli)
+	case int(p.Protocol) >= len(protocolNames):
+		return bad("its protocol is unknown")
+	case p.StopGrace < 0 || p.StopGrace > maxWait:
+		return bad("stop grace period %s is not between 0 and %s", p.StopGrace, maxWait)
+	}
+	if p.Metrics != "" {
+		if err := ValidateMetrics(p.Metrics); err != nil {
+			return err
+		}
+		if p.Port == 0 && p.Metrics[0] == '/' {
+			return bad("it has no port to serve metrics on")
+		}
+	}
+	if len(p.Constraints) > MaxConstraints {
+		return bad("it has %d constraints; the limit is %d", len(p.Constraints), MaxConstraints)
+	}
+	for _, c := range p.Constraints {
+		if err := c.Validate(); err != nil {
+			return bad("constraint %s: %s", Quote(c.String()), err)
+		}
+	}
+	if p.Autoscale != nil {
+		if err := p.Autoscale.ValidateFor(t); err != nil {
+			return err
+		}
+	}
+	if p.Traffic != nil {
+		if err := p.Traffic.ValidateFor(t); err != nil {
+			return err
+		}
+	}
+	for _, arg := range p.Command {
+		if strings.ContainsRune(arg, 0) {
+			return bad("its command contains a NUL byte")
+		}
+	}
+	if err := p.Container.Validate(); err != nil {
+		return err
+	}
+	return p.Check.validate(p.Port, bad)
+}
+
 // RefusedBy returns the first constraint that n does not meet, or nil.
 func (p *Process) RefusedBy(n *Node) *Constraint {
 	for i := range p.Constraints {
