@@ -15,25 +15,25 @@ import (
 )
 
 // certificate returns the identity of a server of a new cluster, made at a time.
-func certificate(t *testing.T, at time.Time) *identity.Node {
+func certificate(t *testing.T, at time.Time) (node *identity.Node, caPEM string) {
 	t.Helper()
 	ca, err := identity.NewAuthority("test", at)
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := ca.NewNode("00000000000000aa", identity.RoleServer, []net.IP{net.IPv4(127, 0, 0, 1)}, at)
+	node, err = ca.NewNode("00000000000000aa", identity.RoleServer, []net.IP{net.IPv4(127, 0, 0, 1)}, at)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return node
+	return node, ca.CertificatePEM()
 }
 
 // The same handler and client with the cluster's own certificates and pinning.
 func TestClientPinsTheClusterAuthority(t *testing.T) {
-	server := certificate(t, time.Now())
+	server, ca := certificate(t, time.Now())
 	s := newServer(t)
 	s.TLS.Certificates = server.ServerConfig("h2", "http/1.1").Certificates
-	c, err := NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(server.AuthorityPEM())})
+	c, err := NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(ca)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,8 +41,8 @@ func TestClientPinsTheClusterAuthority(t *testing.T) {
 	if _, err := c.Status(context.Background()); err != nil {
 		t.Errorf("the right authority: got %v", err)
 	}
-	other := certificate(t, time.Now())
-	c, err = NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(other.AuthorityPEM())})
+	_, other := certificate(t, time.Now())
+	c, err = NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(other)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,10 +56,10 @@ func TestClientPinsTheClusterAuthority(t *testing.T) {
 
 // Logging in again does not fix an expired certificate, but correcting the clock might.
 func TestClientDistinguishesExpiredAndForeignCertificates(t *testing.T) {
-	node := certificate(t, time.Now().Add(-60*24*time.Hour))
+	node, ca := certificate(t, time.Now().Add(-60*24*time.Hour))
 	s := newServer(t)
 	s.TLS.Certificates = node.ServerConfig("h2", "http/1.1").Certificates
-	c, err := NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(node.AuthorityPEM())})
+	c, err := NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(ca)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -169,9 +169,6 @@ func (n *Node) NeedsRenewal(now time.Time) bool {
 	return !now.Before(n.RenewAt()) || now.Before(n.cert.NotBefore) || n.cert.NotAfter.Sub(now) > NodeLife+NodeSkew
 }
 
-// AuthorityPEM is the certificate of the authority that n trusts.
-func (n *Node) AuthorityPEM() string { return string(encodeCertificate(n.ca.Raw)) }
-
 // String names the node and never shows its key.
 func (n *Node) String() string { return "node " + string(n.ID) + " (" + n.Role.String() + ")" }
 
