@@ -16,6 +16,7 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // EventService shows who changed what.
@@ -172,7 +173,7 @@ func (c *Client) Events(ctx context.Context, app cluster.AppName, limit int) ([]
 // until ctx ends, and goes on with the event after the last one.
 func (c *Client) FollowEvents(ctx context.Context, app cluster.AppName, since uint64, send func(cluster.Event) error) error {
 	f := follower{client: c, app: app, since: since, send: send}
-	pause := followPause
+	backoff := wait.Backoff{First: followPause, Limit: maxFollowPause}
 	for {
 		before := f.received
 		err := f.once(ctx)
@@ -185,14 +186,11 @@ func (c *Client) FollowEvents(ctx context.Context, app cluster.AppName, since ui
 			return err
 		}
 		if f.received > before {
-			pause = followPause
+			backoff.Reset()
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(pause):
+		if err := wait.Sleep(ctx, backoff.Next()); err != nil {
+			return err
 		}
-		pause = min(2*pause, maxFollowPause)
 	}
 }
 

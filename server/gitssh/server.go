@@ -70,6 +70,8 @@ func (s *Server) Part() control.Part {
 func (s *Server) accept(ctx context.Context) error {
 	var serving sync.WaitGroup
 	defer serving.Wait()
+	defer s.config.Listener.Close() // the loop may end outside of Accept
+
 	context.AfterFunc(ctx, func() { _ = s.config.Listener.Close() }) // Accept reports it
 	wait.Loop(ctx, func() error {
 		conn, err := s.config.Listener.Accept()

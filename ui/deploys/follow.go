@@ -3,11 +3,11 @@ package deploys
 import (
 	"cmp"
 	"context"
-	"strings"
 	"time"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/logline"
 	"paas/ui/web"
 	"paas/wait"
 )
@@ -30,7 +30,8 @@ func FollowSource(ctx context.Context, v *web.Visit, name cluster.AppName, repor
 		}
 		if b := a.Build; b != nil && !seen[string(b.ID)] {
 			seen[string(b.ID)], res.Build = true, b.ID
-			if err := v.API.BuildLog(ctx, name, b.ID, &lineWriter{report: report}); web.IgnoreNotFound(err) != nil {
+			lines := &logline.Writer{Line: func(text string) { report(api.Progress{Kind: api.ProgressLine, Text: text}) }}
+			if err := v.API.BuildLog(ctx, name, b.ID, lines); web.IgnoreNotFound(err) != nil {
 				return err
 			}
 			idle = time.Now()
@@ -58,19 +59,4 @@ func FollowSource(ctx context.Context, v *web.Visit, name cluster.AppName, repor
 		}
 	}
 	return cluster.Conflict("source", "the deploy of %s has not started", name).WithHint("see the app's Source page")
-}
-
-// lineWriter reports each complete line that is written to it.
-type lineWriter struct {
-	report func(api.Progress)
-	rest   string
-}
-
-func (w *lineWriter) Write(p []byte) (int, error) {
-	lines := strings.Split(w.rest+string(p), "\n")
-	for _, line := range lines[:len(lines)-1] {
-		w.report(api.Progress{Kind: api.ProgressLine, Text: line})
-	}
-	w.rest = lines[len(lines)-1]
-	return len(p), nil
 }
