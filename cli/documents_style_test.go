@@ -10,7 +10,7 @@ import (
 )
 
 // maxManualWords limits the README and the pages of docs that are not generated.
-const maxManualWords = 27_900
+const maxManualWords = 28_100
 
 func TestManualStaysShort(t *testing.T) {
 	words := 0

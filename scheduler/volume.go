@@ -96,10 +96,18 @@ func (p *pass) waitForPredecessor(v *appView, g *group, slot int) {
 // waitsForStandby reports whether g is the healthy primary of a service whose standby can be replaced first. The
 // standby takes over then, and g is replaced as the standby.
 func (p *pass) waitsForStandby(v *appView, g *group) bool {
-	s := v.app.Service
-	if v.app.Pair == nil || g.typ != s.Process() || v.app.Quantity(s.Standby()) == 0 || !slices.ContainsFunc(g.replicas, (*replica).healthy) {
+	return StandbyTakesOver(p.state, v.app) && g.typ == v.app.Service.Process() && slices.ContainsFunc(g.replicas, (*replica).healthy)
+}
+
+// StandbyTakesOver reports whether app is a service whose standby can serve while its primary is replaced.
+func StandbyTakesOver(s *cluster.State, app *cluster.App) bool {
+	if app.Pair == nil || app.Quantity(app.Service.Standby()) == 0 {
 		return false
 	}
-	volume, err := p.state.Volume(v.app.Name, s.StandbyVolume())
-	return err == nil && p.world.node(volume.Node) != nil && p.world.node(volume.Node).State == cluster.NodeUp
+	volume, err := s.Volume(app.Name, app.Service.StandbyVolume())
+	if err != nil {
+		return false
+	}
+	node, err := s.Node(volume.Node)
+	return err == nil && node.State == cluster.NodeUp
 }

@@ -143,7 +143,11 @@ func (m *model) recreate(a, _ int) error {
 
 func (m *model) deploy(app cluster.AppName, _ int) error {
 	files := map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next())}
+	before := m.leader().server.Store.State()
 	dry, refusal := m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files), DryRun: true}, nil)
+	if m.leader().server.Store.State() != before {
+		return errors.New("the dry run has changed the state")
+	}
 	return m.compareWith(app, cmp.Or(dry, &api.DeployResult{}).Preview, refusal, func() error {
 		return errorOf(m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files)}, nil))
 	})

@@ -25,7 +25,7 @@ func Verb() *command.Verb {
 			"defaults to the whole repository, unless you pass -a. Ctrl-C cancels the deployment until the\n" +
 			"rollout starts; after that, it continues in the background. With --canary, or canary under [deploy]\n" +
 			"in paas.toml, the new release runs alongside the current one for 5 minutes, and is rolled back if it\n" +
-			"has more errors or slower responses. --dry-run builds and tests the image, but does not release it.",
+			"has more errors or slower responses. --dry-run builds the image, but neither tests nor releases it.",
 		Flags: append(command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "`TEXT`: release description"},
 			&cli.StringFlag{Name: "canary",

@@ -77,12 +77,17 @@ func (s *Manager) create(
 		(record.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, record.Service)) {
 		return nil, err
 	}
-	res, err := s.start(ctx, r, in.Name, l, backup)
+	res := &api.DeployResult{App: in.Name}
+	session, err := s.Begin(ctx, r, in.Name)
+	if err == nil {
+		defer session.End() // no other change may restart the database before it is open
+		res, err = session.Result, s.start(ctx, session, l, backup)
+	}
 	if err != nil {
 		if err := s.undo(ctx, in.Name); err != nil {
 			s.Log.Warn("failed to remove a database that did not start", "app", string(in.Name), "err", err)
 		}
-		return cmp.Or(res, &api.DeployResult{App: in.Name}), err
+		return res, err
 	}
 	leave()
 	return res, s.openService(ctx, r, in.Name, standbyOf(in))

@@ -34,20 +34,15 @@ type launch struct {
 }
 
 // start makes the first release of a database. It fills the volume from backup first, unless that is nil.
-func (s *Manager) start(ctx context.Context, r *control.Report, name cluster.AppName, l launch, backup *restoration) (*api.DeployResult, error) {
-	session, err := s.Begin(ctx, r, name)
-	if err != nil {
-		return nil, err
-	}
-	defer session.End()
+func (s *Manager) start(ctx context.Context, session *deploy.Session, l launch, backup *restoration) error {
 	a, err := s.artifact(ctx, session, l)
 	if err == nil && backup != nil {
 		l.Description, err = backup.description(), s.fill(ctx, session, backup, a.Image)
 	}
 	if err != nil {
-		return session.Result, err
+		return err
 	}
-	return session.Result, session.Release(ctx, a, l.Overrides)
+	return session.Release(ctx, a, l.Overrides)
 }
 
 // Rebuild gives a database the latest image of its version, and this version's scripts.
@@ -104,9 +99,13 @@ func (s *Manager) artifact(ctx context.Context, session *deploy.Session, l launc
 	app := session.App
 	made := s.existingImage(ctx, app)
 	if made == nil {
-		if made, err = s.buildImage(ctx, session, l); err != nil {
-			return nil, err
-		}
+		made, err = s.buildImage(ctx, session, l)
+	} else {
+		made.Method, made.Reason = "image", "the cluster already has "+cmp.Or(l.officialImage(), "the image")
+		err = session.Reuse(ctx, made)
+	}
+	if err != nil {
+		return nil, err
 	}
 	releaseplan.ChooseImages(s.Store.State(), app, made)
 	a := &releaseplan.Artifact{Result: &builder.Result{Image: made.Image, Variants: made.Variants}, Build: session.Result.Build,

@@ -154,7 +154,12 @@ func (s *Manager) fillAndRelease(
 	}
 	l := launch{recipe: recipe, service: *app.Service, plan: plan}
 	l.Description = restoreDescription(s.Store.State().Archive(v.Copy.Archive), v.Copy.Moment)
-	return s.start(ctx, r, v.App, l, backup)
+	session, err := s.Begin(ctx, r, v.App)
+	if err != nil {
+		return nil, err
+	}
+	defer session.End()
+	return session.Result, s.start(ctx, session, l, backup)
 }
 
 func (r *restoration) description() string { return restoreDescription(r.record(), r.moment) }

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/identity"
 	"paas/server/control"
 	"paas/server/registries"
 	"paas/server/releaseplan"
@@ -23,10 +25,17 @@ var HashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 var errBuildCancelled = cluster.Errorf(cluster.KindBuildFailed, "build.cancelled", "the build was cancelled")
 
 // Build builds or pulls an image, and runs its tests. It adds the app, its registry logins, its architectures and the
-// output to req. It always records the end of the build.
-func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (*builder.Result, error) {
-	d, r := s.d, s.Report
-	req.App, req.Key, req.Archs = s.App.Name, cluster.AppKey(s.App.Identity()), releaseplan.Architectures(d.Store.State(), s.App)
+// output to req. It always records the end of a build whose start it has recorded.
+func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (_ *builder.Result, err error) {
+	d, r, app := s.d, s.Report, s.App
+	req.App, req.Key, req.Archs = app.Name, cluster.AppKey(app.Identity()), releaseplan.Architectures(d.Store.State(), app)
+	if req.Logins, err = registries.LoginsFor(d.Plane, d.Store.State(), app.Name); err != nil {
+		return nil, err
+	}
+	req.CheckRegistry = registries.PullCheck(d.Plane, app, req.Logins)
+	if s.DryRun {
+		return d.buildUnrecorded(ctx, r, req)
+	}
 	out, err := d.startBuild(ctx, req)
 	if err != nil {
 		return nil, err
@@ -46,6 +55,38 @@ func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (
 		err = ferr
 	}
 	return result, err
+}
+
+// buildUnrecorded builds without a record, whose failure would fire an alert and change the app's status.
+func (d *Deployer) buildUnrecorded(ctx context.Context, r *control.Report, req builder.Request) (*builder.Result, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	id := cluster.BuildID(identity.NewID())
+	d.track(id, cancel)
+	defer d.untrack(id)
+	lines := &logline.Writer{Line: r.Line}
+	defer lines.Flush()
+	req.Log, req.Warn, req.Step = lines, r.Warn, func(text string) { r.Step("%s", text) }
+	result, err := d.images.Build(ctx, req)
+	if err != nil {
+		return nil, buildError(ctx, id, err)
+	}
+	return result, nil
+}
+
+// Reuse records a build whose result the cluster already has. Its log holds the result's reason.
+func (s *Session) Reuse(ctx context.Context, made *builder.Result) error {
+	out, err := s.d.startBuild(ctx, builder.Request{App: s.App.Name})
+	if err != nil {
+		return err
+	}
+	s.Result.Build = out.Build
+	log, err := s.d.logs.create(BuildLogName(out.Build), "app", string(s.App.Name), "build", string(out.Build))
+	if err == nil {
+		defer log.Close()
+		_, _ = fmt.Fprintln(log, "----->", made.Reason) // a log never fails its build
+	}
+	return cmp.Or(err, s.d.finishBuild(ctx, out.Build, made, err))
 }
 
 // startBuild records a build. It outlives ctx, so that a client that disconnects leaves no unfinished record.
@@ -78,10 +119,6 @@ func (d *Deployer) buildLogged(
 	defer log.Close()
 	lines := &logline.Writer{Line: r.Line}
 	defer lines.Flush()
-	if req.Logins, err = registries.LoginsFor(d.Plane, d.Store.State(), app.Name); err != nil {
-		return nil, err
-	}
-	req.CheckRegistry = registries.PullCheck(d.Plane, app, req.Logins)
 	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, control.PlainLine(text)) } // a log never fails its build
 	req.Log = io.MultiWriter(log, lines)
 	req.Step = func(text string) { say("----->", text); r.Step("%s", text) }

@@ -18,6 +18,8 @@ type Session struct {
 	Report *control.Report
 	// Result names what the session has made so far.
 	Result *api.DeployResult
+	// DryRun makes Build record nothing and run no tests, and Replicate do nothing. The caller must stop after Plan.
+	DryRun bool
 
 	d     *Deployer
 	leave func()
@@ -47,6 +49,9 @@ func (s *Session) End() { s.leave() }
 // Replicate makes the images of an artifact durable. It must precede Release. No release names them until then, but the
 // builder keeps what it has just built.
 func (s *Session) Replicate(ctx context.Context, a *releaseplan.Artifact) error {
+	if s.DryRun {
+		return nil
+	}
 	for _, image := range append([]cluster.Image{a.Image}, a.Variants...) {
 		if err := cmp.Or(context.Cause(ctx), s.d.copies.spread(ctx, s.Report, image)); err != nil {
 			return err

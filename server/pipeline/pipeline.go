@@ -81,6 +81,7 @@ func (p Pipeline) runStages(ctx context.Context, s *deploy.Session, in Request) 
 	if err := s.App.NoChild("a dry run is not possible"); err != nil && in.DryRun { // its build sets variables
 		return err
 	}
+	s.DryRun = in.DryRun
 	a, err := p.BuildArtifact(ctx, s, in.Source, in.Overrides)
 	switch {
 	case err != nil:

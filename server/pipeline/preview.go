@@ -22,6 +22,9 @@ func (s *service) Preview(ctx context.Context, name cluster.AppName, in api.Prev
 	if err != nil {
 		return nil, err
 	}
+	if in.Restart != nil { // unlike the others, it does not wait for a deployment
+		return s.preview(ctx, now, now.LookupApp(name), in)
+	}
 	st := releaseplan.Settled(now, name)
 	p, err := s.preview(ctx, st, st.LookupApp(name), in)
 	if x := now.ActiveDeployment(name); x != nil && err == nil {

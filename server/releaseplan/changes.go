@@ -33,7 +33,7 @@ func (all *changes) recordKeys(subject string, was, now map[string]string) {
 	}
 }
 
-func compare(was, now side) []api.PlanChange {
+func compare(was, now side) changes {
 	var all changes
 	if was.release.Version == 0 && now.release.Version != 0 {
 		all.record(api.OpAdd, "image", "%s", imageName(now.release))

@@ -47,14 +47,24 @@ func Preview(st *cluster.State, app cluster.AppName, c command.Command) (*api.Pr
 	return Describe(st, after, app), nil
 }
 
-// Describe compares an app in two states. It assumes that a deployment in the later one succeeds.
+// Describe compares an app in two states. It assumes that a deployment which begins between them succeeds.
 func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
-	after = Settled(after, name)
+	canary, pending := after.LookupApp(name).Canary, after.ActiveDeployment(name)
+	if before.ActiveDeployment(name) == nil {
+		after = Settled(after, name)
+	}
 	was, now := sideOf(before, name), sideOf(after, name)
-	p := &api.Preview{App: name, Changes: compare(was, now)}
+	p, all := &api.Preview{App: name}, compare(was, now)
 	if now.app.Latest != was.app.Latest {
 		p.Release = now.app.Latest
+		if canary != nil {
+			all.record(api.OpAdd, "canary", "%s first gets %d%% of the requests", p.Release, canary.Percent)
+		}
+		if pending != nil && pending.State == cluster.DeploymentReleasing {
+			all.record(api.OpAdd, "run", "the release command")
+		}
 	}
+	p.Changes = all
 	for _, t := range slices.Sorted(maps.Keys(was.release.Processes)) {
 		if n := was.app.Quantity(t); n > 0 && (p.Release != 0 || now.app.Generation[t] != was.app.Generation[t]) {
 			p.Replaced += n
@@ -90,7 +100,7 @@ func downtime(was, now side, t cluster.ProcessType) string {
 		return !slices.Contains(slices.Collect(maps.Values(now.mounts())), string(v.ID))
 	})
 	switch {
-	case was.app.Pair != nil: // the standby takes over
+	case scheduler.StandbyTakesOver(was.state, was.app):
 	case len(volumes) > 0:
 		return fmt.Sprintf("only one replica of %s can use volume %s at a time", t, volumes[0].Name)
 	case !stays || len(now.state.AttachedTo(name, t)) > 0: // a replica with other volumes starts next to the old one

@@ -68,7 +68,7 @@ func (p *Plan) dropUnsupported(st *cluster.State, processes map[cluster.ProcessT
 
 // replicaAdvice warns if release v of app has too few replicas to run, or too many for a database.
 func replicaAdvice(st *cluster.State, app *cluster.App, v cluster.ReleaseVersion) (all []string) {
-	if app.Service != nil { // the process type of a standby is idle on purpose
+	if app.Service != nil || app.IsReview() { // their process types are idle on purpose
 		return nil
 	}
 	for _, t := range idleTypes(st, app.Name, v, app.Current) {
