@@ -3,9 +3,11 @@ package datarefs
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/services"
 )
 
 // Kept returns the variables that must stay as they are when the app returns to the release old, sorted.
@@ -42,6 +44,8 @@ func (r *Resolver) reasonToKeep(key string, now, then cluster.Redacted) string {
 		return "it is a generated secret"
 	case then == "" || from == to:
 		return ""
+	case now == "" && r.unlinked(key, to):
+		return "no link sets it any more; paas apply sets it again"
 	case now == "" && r.inUse(to):
 		return ""
 	default:
@@ -55,6 +59,17 @@ func (r *Resolver) inUse(database string) bool {
 		to, err := r.st.App(l.To)
 		return err == nil && database == "database "+string(l.To) && (l.Variable != "" || r.app.SameProject(to))
 	})
+}
+
+// unlinked reports whether key is the usual variable of a project's database, and was removed by command while the file
+// still sets it. Unlike other links, the one to that database outlives paas unlink.
+func (r *Resolver) unlinked(key, database string) bool {
+	to := r.st.LookupApp(cluster.AppName(strings.TrimPrefix(database, "database ")))
+	if to == nil || to.Service == nil || !r.app.SameProject(to) || !slices.Contains(r.app.Project.Owned.Keys, key) {
+		return false
+	}
+	recipe, err := services.Find(to.Service.Kind)
+	return err == nil && recipe.Variable == key
 }
 
 // generated reports whether a build gave the variable a random default. If a rollback removed it, the next deployment

@@ -369,10 +369,12 @@ func (c BeginCommand) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if found.State != cluster.DeploymentReleasing {
-		return Outcome{}, cluster.Conflict("deployment_state", "the release command of %s cannot start", found.Release).Because("deployment %s is %s", found.ID, found.State)
+		return Outcome{}, cluster.Conflict("deployment_state", "the release command of %s cannot start", found.Release).
+			Because("deployment %s is %s", found.ID, found.State)
 	}
 	if !found.CommandAt.IsZero() {
-		return Outcome{}, cluster.Conflict(CodeCommandBegun, "the release command of %s cannot start", found.Release).Because("it has already been started, and runs only once")
+		return Outcome{}, cluster.Conflict(CodeCommandBegun, "the release command of %s cannot start", found.Release).
+			Because("it has already been started, and runs only once")
 	}
 	x := *found
 	x.CommandAt, x.ProgressAt = c.At, c.At
