@@ -113,3 +113,16 @@ func TestDatabasesRefuseTrafficRules(t *testing.T) {
 		}
 	})
 }
+
+func TestMaintenanceReturnsTheApp(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		for _, on := range []bool{true, false} {
+			if app, err := h.client.SetMaintenance(t.Context(), "blog", api.SetMaintenance{On: on}); err != nil || (app.Maintenance != nil) != on {
+				t.Errorf("on: %t; got %+v, %v", on, app, err)
+			}
+		}
+	})
+}

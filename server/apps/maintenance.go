@@ -20,5 +20,5 @@ func (s *trafficService) SetMaintenance(ctx context.Context, name cluster.AppNam
 	if _, err := s.Store.Propose(ctx, command.SetMaintenance{By: s.By(ctx), App: name, On: in.On, Page: in.Page}); err != nil {
 		return nil, err
 	}
-	return (&appService{Plane: s.Plane}).App(ctx, name)
+	return s.apps.App(ctx, name)
 }

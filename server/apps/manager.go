@@ -53,7 +53,7 @@ func (m *Manager) Part() control.Part {
 			}
 			s.Apps, s.AppLists = apps, &listService{appService: apps}
 			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}
-			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords}
+			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords, apps}
 			s.Caches = &cacheService{p, c.Node}
 		},
 	}

@@ -21,6 +21,7 @@ import (
 type trafficService struct {
 	*control.Plane
 	passwords *identity.Passwords
+	apps      *appService
 }
 
 func (s *trafficService) Traffic(ctx context.Context, name cluster.AppName) (*api.TrafficInfo, error) {
