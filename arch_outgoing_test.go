@@ -28,7 +28,7 @@ var unguarded = map[string]string{
 var connectsRE = regexp.MustCompile(`^((net|tls|ssh|smtp|dns|grpc|websocket)\.Dial.*|dns\.Exchange.*|` +
 	`http\.(Get|Head|Post|PostForm|DefaultClient|DefaultTransport|Transport)|.*\.(ImagePull|DistributionInspect)|.*client\(\)\.RegistryLogin)$`)
 
-// dialFields names the field without which a client dials by itself.
+// dialFields names the field without which a client uses its default dialer.
 var dialFields = map[string]string{"http.Client": "Transport", "dns.Client": "Dialer", "tls.Dialer": "NetDialer"}
 
 // connections returns the places at which s connects without the guard.

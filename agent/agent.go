@@ -29,6 +29,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/router"
+	"paas/wait"
 )
 
 // resumable is with how many hosts a handshake may be shortened: a third of its time
@@ -311,9 +312,7 @@ func (a *Agent) firewall() *engine.Firewall {
 // announce closes ready when everything was met.
 func (a *Agent) announce(ctx context.Context) error {
 	for _, c := range []chan struct{}{a.met, a.settled} {
-		select {
-		case <-c:
-		case <-ctx.Done():
+		if !wait.For(ctx, c) {
 			return nil
 		}
 	}

@@ -2,13 +2,11 @@ package agent
 
 import (
 	"context"
-	"os"
 	goruntime "runtime"
-	"strconv"
-	"strings"
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/metrics"
 )
 
 // What of a host is kept for the system, the engine and the agent itself.
@@ -64,17 +62,8 @@ func (a *Agent) engineInfo(ctx context.Context) engine.Info {
 	return here
 }
 
-// hostMemory is the host's memory in bytes, 0 if the kernel does not say.
+// hostMemory returns the host's memory in bytes, or 0 if it is unknown.
 func hostMemory() int64 {
-	data, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(data)) {
-		if f := strings.Fields(line); len(f) >= 2 && f[0] == "MemTotal:" {
-			kib, _ := strconv.ParseInt(f[1], 10, 64) // 0 when it is no number
-			return kib << 10
-		}
-	}
-	return 0
+	_, total, _ := metrics.ReadMemory("/proc/meminfo")
+	return total
 }

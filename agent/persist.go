@@ -137,12 +137,7 @@ func (m *memory) close() error { return errors.Join(m.flush(), m.db.Close()) }
 
 // assignments is the set last saved; nil if none ever was.
 func (m *memory) assignments() (*mesh.AssignmentSet, error) {
-	set := new(mesh.AssignmentSet)
-	ok, err := m.told(keyAssignments, set)
-	if !ok {
-		return nil, err
-	}
-	return set, nil
+	return load[mesh.AssignmentSet](m, keyAssignments)
 }
 
 func (m *memory) saveAssignments(set *mesh.AssignmentSet) error {
@@ -152,12 +147,7 @@ func (m *memory) saveAssignments(set *mesh.AssignmentSet) error {
 // registry is where the host's mirror of images listens; nil if it has none yet.
 // Images in the engine are named after it.
 func (m *memory) registry() (*cluster.RegistryEndpoint, error) {
-	e := new(cluster.RegistryEndpoint)
-	ok, err := m.told(keyRegistry, e)
-	if !ok {
-		return nil, err
-	}
-	return e, nil
+	return load[cluster.RegistryEndpoint](m, keyRegistry)
 }
 
 func (m *memory) saveRegistry(e cluster.RegistryEndpoint) error {
@@ -166,12 +156,7 @@ func (m *memory) saveRegistry(e cluster.RegistryEndpoint) error {
 
 // roster is who belonged to the cluster last; nil if that was never said.
 func (m *memory) roster() (*cluster.Roster, error) {
-	r := new(cluster.Roster)
-	ok, err := m.told(keyRoster, r)
-	if !ok {
-		return nil, err
-	}
-	return r, nil
+	return load[cluster.Roster](m, keyRoster)
 }
 
 func (m *memory) saveRoster(r *cluster.Roster) error { return m.put(bucketTold, keyRoster, r) }
@@ -183,6 +168,15 @@ func (m *memory) spared() (s images.Unused, err error) {
 }
 
 func (m *memory) saveSpares(s images.Unused) error { return m.put(bucketTold, keySpares, s) }
+
+// load returns the value that was saved under key, or nil if there is none.
+func load[T any](m *memory, key []byte) (*T, error) {
+	v := new(T)
+	if ok, err := m.told(key, v); !ok {
+		return nil, err
+	}
+	return v, nil
+}
 
 // told reads back what a server said; false if it never did, or with an error.
 func (m *memory) told(key []byte, v any) (ok bool, err error) {

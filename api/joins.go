@@ -226,8 +226,7 @@ func callJoinServer(dial mesh.DialFunc, address string, j identity.JoinString, d
 	if !errors.As(err, &e) {
 		return err
 	}
-	var op *net.OpError
-	if errors.As(e.Err, &op) && op.Op == "remote error" { // TLS, but none that knows us
+	if op, ok := errors.AsType[*net.OpError](e.Err); ok && op.Op == "remote error" { // TLS, but none that knows us
 		e.Code = "tls"
 	}
 	switch e.Code {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -52,9 +53,7 @@ type plain struct{ strings.Builder }
 
 // put adds text under prefix, wrapped; further lines are indented.
 func (b *plain) put(prefix, text string) {
-	if len(text) > maxPlainText {
-		text = strings.ToValidUTF8(text[:maxPlainText], "") + "…"
-	}
+	text = format.Truncate(text, maxPlainText)
 	for _, line := range wrap(format.PlainText(text), plainWidth-utf8.RuneCountInString(prefix)) {
 		b.WriteString(strings.TrimRight(prefix+line, " ") + "\n")
 		if prefix == stepPrefix {
@@ -69,9 +68,7 @@ func (b *plain) done(p Progress) {
 	if text == "" && p.Result != nil && p.Result.Release > 0 {
 		text = "Released " + p.Result.Release.String()
 	}
-	if text == "" {
-		text = "Done"
-	}
+	text = cmp.Or(text, "Done")
 	if p.Took > 0 {
 		text += fmt.Sprintf(" (%s)", round(p.Took))
 	}
@@ -94,10 +91,7 @@ func (b *plain) failed(p Progress) {
 	if e == nil {
 		e = cluster.Errorf(cluster.KindInternal, "", "%s", p.Text)
 	}
-	message := e.Message
-	if message == "" {
-		message = "failed"
-	}
+	message := cmp.Or(e.Message, "failed")
 	b.put(errorPrefix, message)
 	if e.Reason != "" {
 		b.put(errorPrefix, e.Reason)

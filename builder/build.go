@@ -67,8 +67,7 @@ func (b *Builder) runJob(ctx context.Context, j *job) (*Result, error) {
 	if limited.Err() != nil {
 		return nil, detect.Failed("build_time", "the build timed out after %s", format.Duration(timeout)).Wrap(err)
 	}
-	var ended *engineError
-	if errors.As(err, &ended) {
+	if ended, ok := errors.AsType[*engineError](err); ok {
 		return nil, j.buildFailed(ended)
 	}
 	if source.OutOfSpace(err) {

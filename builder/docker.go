@@ -1,6 +1,7 @@
 package builder
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -215,10 +216,7 @@ func readMessages(r io.Reader, each func(message) error) error {
 			return fmt.Errorf("read Docker response: %w", err)
 		}
 		if m.Error != "" || m.ErrorDetail.Message != "" {
-			text := m.ErrorDetail.Message
-			if text == "" {
-				text = m.Error
-			}
+			text := cmp.Or(m.ErrorDetail.Message, m.Error)
 			return &engineError{text}
 		}
 		if err := each(m); err != nil {

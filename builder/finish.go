@@ -70,7 +70,8 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	}
 	res.Image = j.reuseEquivalentImage(ctx, res.Image)
 	j.phases["push"] = time.Since(began)
-	j.out.linef("       context %s, build %s, push %s", short(j.phases["context"]), short(j.phases["build"]), short(j.phases["push"]))
+	j.out.linef("       context %s, build %s, push %s",
+		format.Elapsed(j.phases["context"]), format.Elapsed(j.phases["build"]), format.Elapsed(j.phases["push"]))
 	return res, nil
 }
 
@@ -100,8 +101,6 @@ func (j *job) describeConfig(res *Result) (err error) {
 	}
 	return nil
 }
-
-func short(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }
 
 // store pushes the image unless the registry has it, and pins its digest.
 func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image, error) {

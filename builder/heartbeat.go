@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/cluster/format"
+	"paas/wait"
 )
 
 // heartbeatEvery is how long a build may be silent: short enough for a person to
@@ -15,14 +16,7 @@ const heartbeatEvery = 20 * time.Second
 // ctx ends.
 func (o *output) heartbeat(ctx context.Context, doing string) {
 	began, seen := time.Now(), o.count()
-	tick := time.NewTicker(heartbeatEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range wait.Every(ctx, heartbeatEvery) {
 		if now := o.count(); now != seen {
 			seen = now
 			continue

@@ -1,6 +1,7 @@
 package builder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,8 +24,8 @@ func (b *Builder) limitSteps(ctx context.Context) (group *cgroup.Group, memory i
 		return nil, 0 // the build itself says that the engine is away
 	}
 	l := b.limits()
-	setDefault(&l.MemoryBytes, cgroup.DefaultMemory(f.MemoryBytes))
-	setDefault(&l.CPUMilli, cgroup.DefaultCPU(f.Processors))
+	l.MemoryBytes = cmp.Or(l.MemoryBytes, cgroup.DefaultMemory(f.MemoryBytes))
+	l.CPUMilli = cmp.Or(l.CPUMilli, cgroup.DefaultCPU(f.Processors))
 	g, err := cgroup.GroupOf(f, cgroup.Root)
 	if err == nil {
 		err = g.Limit(ctx, cgroup.Limits{MemoryBytes: l.MemoryBytes, CPUMilli: l.CPUMilli, PIDs: l.PIDs})
@@ -81,8 +82,7 @@ func (j *job) buildLimited(ctx context.Context, kind Engine, s buildSpec) (strin
 		defer watch.Close() // a descriptor of ours: nothing is lost
 	}
 	id, err := j.buildBeating(ctx, kind, s)
-	var ended *engineError
-	if errors.As(err, &ended) && watch.RanOut() {
+	if ended, ok := errors.AsType[*engineError](err); ok && watch.RanOut() {
 		return "", &engineError{outOfMemory(ended.text, memory)}
 	}
 	return id, err

@@ -1,6 +1,7 @@
 package builder
 
 import (
+	"cmp"
 	"time"
 
 	"paas/builder/source"
@@ -29,19 +30,12 @@ type Limits struct {
 
 // withDefaults returns l with the defaults for its zero fields. Package source applies its own.
 func (l Limits) withDefaults() Limits {
-	setDefault(&l.Time, 20*time.Minute)
-	setDefault(&l.LogBytes, 8<<20)
-	setDefault(&l.PIDs, 4096)
-	setDefault(&l.Concurrent, 2)
-	setDefault(&l.CacheAge, 30*24*time.Hour)
+	l.Time = cmp.Or(l.Time, 20*time.Minute)
+	l.LogBytes = cmp.Or(l.LogBytes, 8<<20)
+	l.PIDs = cmp.Or(l.PIDs, 4096)
+	l.Concurrent = cmp.Or(l.Concurrent, 2)
+	l.CacheAge = cmp.Or(l.CacheAge, 30*24*time.Hour)
 	return l
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // limits returns the limits that apply now.

@@ -152,7 +152,7 @@ func (j *job) pull(ctx context.Context, ref, arch, usableBefore string) (detect.
 	optional := usableBefore != "" || arch != "" // the build has an image even if this pull fails
 	if refusal := j.checkRegistry(ctx, ref); refusal != nil && optional {
 		return detect.ImageFacts{}, refusal.Wrap(&pullError{failure: pullUnreachable, text: refusal.Reason})
-	} else if refusal != nil { // no *pullError: a build may go on after one, and the engine would then pull by itself
+	} else if refusal != nil { // no *pullError: a build may continue after one, and Docker would then pull the image
 		return detect.ImageFacts{}, refusal
 	}
 	j.step("Pulling %s", strings.TrimSuffix(ref+" for "+arch, " for "))

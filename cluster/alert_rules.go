@@ -176,10 +176,7 @@ func (s *State) AlertRule(name AlertName) (*AlertRule, error) {
 		names = append(names, string(r.Name))
 	}
 	e := NotFound("alert", "no alert rule %s", Quote(string(name)))
-	if near := Nearest(string(name), names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return nil, e.WithHint("list them with: paas alerts")
+	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas alerts")
 }
 
 // OwnAlertRule returns a rule as operators stored it, without the defaults.

@@ -47,7 +47,9 @@ type Relink struct {
 // Failure is the evidence of a deployment that was reverted. Log lines are not
 // part of it: they may hold an app's secrets and never go through Raft.
 type Failure struct {
-	Code       string       `json:"code"` // "rollout.crashed", "rollout.unhealthy", "rollout.oom", "rollout.unplaceable", "rollout.deadline", "rollout.image", "release.failed", "live.crashed", "canary.errors", "canary.slow", "cancelled"
+	// Code is "rollout.crashed", "rollout.unhealthy", "rollout.oom", "rollout.unplaceable", "rollout.deadline",
+	// "rollout.image", "release.failed", "live.crashed", "canary.errors", "canary.slow" or "cancelled".
+	Code       string       `json:"code"`
 	Message    string       `json:"message"`
 	Allocation AllocationID `json:"allocation,omitempty"`
 	Instance   string       `json:"instance,omitempty"` // "web.3"

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"crypto/x509"
 	"iter"
 	"net/netip"
@@ -185,9 +186,7 @@ func (t *DrainTarget) End() (*DrainEnd, error) {
 		return nil, bad.Because("a syslog URL can have only a host and a port")
 	}
 	port := u.Port()
-	if port == "" {
-		port = scheme.port
-	}
+	port = cmp.Or(port, scheme.port)
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
 		return nil, bad.Because("the port must be 1 to 65535")
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -67,6 +68,14 @@ func (e *Error) WithHint(hint string) *Error {
 	return &c
 }
 
+// WithNearest returns a copy whose reason lists the known names that resemble name, or e if there are none.
+func (e *Error) WithNearest(name string, known []string) *Error {
+	if near := Nearest(name, known); len(near) > 0 {
+		return e.Because("nearest: %s", strings.Join(near, ", "))
+	}
+	return e
+}
+
 // Wrap returns a copy that carries err for the log.
 func (e *Error) Wrap(err error) *Error {
 	c := *e
@@ -96,11 +105,16 @@ func Conflict(code, format string, args ...any) *Error {
 
 // KindOf returns the kind of the first Error in err's chain, else KindInternal.
 func KindOf(err error) Kind {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
 	return KindInternal
+}
+
+// HasCode reports whether the first Error in err's chain has one of codes.
+func HasCode(err error, codes ...string) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && slices.Contains(codes, e.Code)
 }
 
 // Nearest returns up to three of names that a person may have meant by s:
@@ -124,10 +138,7 @@ func Nearest(s string, names []string) []string {
 		}
 	}
 	slices.SortFunc(found, func(a, b near) int {
-		if a.d != b.d {
-			return a.d - b.d
-		}
-		return strings.Compare(a.name, b.name)
+		return cmp.Or(cmp.Compare(a.d, b.d), strings.Compare(a.name, b.name))
 	})
 	var out []string
 	for _, f := range found[:min(3, len(found))] {

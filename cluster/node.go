@@ -106,10 +106,7 @@ func (s *State) FindNode(ref string) (*Node, error) {
 		return found[0], nil
 	case 0:
 		e := NotFound("node", "no node %s", Quote(ref))
-		if near := Nearest(ref, names); len(near) > 0 {
-			e = e.Because("nearest: %s", strings.Join(near, ", "))
-		}
-		return nil, e.WithHint("list them with: paas nodes")
+		return nil, e.WithNearest(ref, names).WithHint("list them with: paas nodes")
 	}
 	var which []string
 	for _, n := range found {
@@ -171,4 +168,12 @@ func ValidateLabelKey(k string) error {
 		return Invalid("label", "label name %s is reserved", k).Because("every node reports its own %s", k)
 	}
 	return ValidateLabel("label", k)
+}
+
+// SameReport reports whether a and b agree in the fields that an agent reports.
+func SameReport(a, b *Node) bool {
+	return a.Name == b.Name && a.Zone == b.Zone && a.Server == b.Server && a.Router == b.Router && a.Apps == b.Apps &&
+		a.Address == b.Address && a.Arch == b.Arch && a.Version == b.Version && a.DockerVersion == b.DockerVersion &&
+		a.MemoryBytes == b.MemoryBytes && a.CPUMilli == b.CPUMilli && a.FeatureLevel == b.FeatureLevel &&
+		maps.Equal(a.Labels, b.Labels)
 }

@@ -7,9 +7,6 @@ import (
 	"paas/cluster/radix"
 )
 
-// LevelRestarts is the feature level of planned restarts and rolling upgrades.
-const LevelRestarts = 4
-
 // Time limits of restarts.
 const (
 	// RestartTime is how long a node that has announced a restart may be silent.

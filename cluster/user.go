@@ -117,10 +117,7 @@ func (s *State) User(name UserName) (*User, error) {
 	for u := range radix.Values(s.users) {
 		names = append(names, string(u.Name))
 	}
-	if near := Nearest(string(name), names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return nil, e.WithHint("list them with: paas users")
+	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas users")
 }
 
 // PasswordOf returns a user's password hash, or "" if there is no such user or no password. Unlike User, it takes the

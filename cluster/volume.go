@@ -173,10 +173,7 @@ func (s *State) Volume(app AppName, name VolumeName) (*Volume, error) {
 		names = append(names, string(v.Name))
 	}
 	e := NotFound("volume", "app %s has no volume %s", app, Quote(string(name)))
-	if near := Nearest(string(name), names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return nil, e.WithHint("list them with: paas volumes -a " + string(app))
+	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas volumes -a " + string(app))
 }
 
 // DestroyedOn returns the volumes whose data a node has to remove.

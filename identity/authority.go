@@ -119,9 +119,7 @@ func (a *Authority) sign(template *x509.Certificate, public crypto.PublicKey) ([
 	if RoleIn(template) == RoleAgent { // it could never connect to replace a certificate from a clock that was ahead
 		template.NotBefore = a.cert.NotBefore
 	}
-	if template.NotAfter.After(a.cert.NotAfter) {
-		template.NotAfter = a.cert.NotAfter
-	}
+	template.NotAfter = cluster.Earlier(template.NotAfter, a.cert.NotAfter)
 	return x509.CreateCertificate(rand.Reader, template, a.cert, public, a.key)
 }
 

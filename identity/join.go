@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -168,8 +169,7 @@ func (j JoinString) verify(chain []*x509.Certificate, now time.Time) error {
 	pool := x509.NewCertPool()
 	pool.AddCert(chain[at])
 	_, err = chain[0].Verify(x509.VerifyOptions{Roots: pool, DNSName: serverName, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
-	var invalid x509.CertificateInvalidError
-	if errors.As(err, &invalid) && invalid.Reason == x509.Expired {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 		return clockError(chain[0], now)
 	}
 	if err != nil {
@@ -184,8 +184,7 @@ func (j JoinString) verify(chain []*x509.Certificate, now time.Time) error {
 // clockError says that a certificate is not good now, which of a running server's
 // is seldom the certificate's fault.
 func clockError(c *x509.Certificate, now time.Time) error {
-	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	return cluster.Errorf(cluster.KindUnavailable, "clock", "the server's certificate has expired or is not yet valid").
-		Because("it is valid from %s to %s, and this host's time is %s", day(c.NotBefore), day(c.NotAfter), day(now)).
+		Because("it is valid from %s to %s, and this host's time is %s", format.Minute(c.NotBefore), format.Minute(c.NotAfter), format.Minute(now)).
 		WithHint("set this host's clock: sudo timedatectl set-ntp true\nif it is correct, check the server's clock: paas doctor")
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Upload is a certificate and its key, parsed from an operator's files.
@@ -127,12 +128,11 @@ func match(certs []*x509.Certificate, keys []crypto.Signer) (*x509.Certificate, 
 
 // checkLeaf returns an error if clients would reject the certificate.
 func checkLeaf(leaf *x509.Certificate, now time.Time) error {
-	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	switch {
 	case now.After(leaf.NotAfter):
-		return refused("it expired at " + day(leaf.NotAfter)).WithHint("get a new one from its CA")
+		return refused("it expired at " + format.Minute(leaf.NotAfter)).WithHint("get a new one from its CA")
 	case now.Add(skew).Before(leaf.NotBefore):
-		return refused("it is not valid until " + day(leaf.NotBefore))
+		return refused("it is not valid until " + format.Minute(leaf.NotBefore))
 	case len(leaf.DNSNames) == 0:
 		return refused("it has no domain in its subject alternative names").
 			WithHint("browsers ignore the common name: request a certificate with subject alternative names")

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/net/publicsuffix"
 
+	"paas/cluster"
 	"paas/wait"
 )
 
@@ -137,7 +138,7 @@ func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 	}
 	o.At, o.Until = now, now.Add(pause)
 	if len(o.Failed) >= l.Failures {
-		o.Until = latest(o.Until, o.Failed[len(o.Failed)-l.Failures].Add(l.FailureWindow))
+		o.Until = cluster.Later(o.Until, o.Failed[len(o.Failed)-l.Failures].Add(l.FailureWindow))
 	}
 	return o
 }
@@ -170,7 +171,7 @@ func (o DomainOrders) Next(l Limits, now time.Time) time.Time {
 	if l.Certificates == 0 || len(recent) < l.Certificates {
 		return o.Until
 	}
-	return latest(o.Until, recent[len(recent)-l.Certificates].Add(l.CertificateWindow))
+	return cluster.Later(o.Until, recent[len(recent)-l.Certificates].Add(l.CertificateWindow))
 }
 
 // Explain describes why a host of domain is waiting for its first certificate.
@@ -185,11 +186,4 @@ func (o DomainOrders) Explain(l Limits, domain string, now time.Time) string {
 // within returns a new slice with the times that are less than d old.
 func within(times []time.Time, d time.Duration, now time.Time) []time.Time {
 	return slices.DeleteFunc(slices.Clone(times), func(t time.Time) bool { return now.Sub(t) >= d || inFuture(t, now) })
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/router/access"
 	"paas/router/wire"
 )
@@ -97,11 +98,7 @@ func (f failure) withRetryAfter(wait time.Duration) failure {
 
 // formatRate describes a rate in words.
 func formatRate(r cluster.Rate) string {
-	noun := "requests"
-	if r.Requests == 1 {
-		noun = "request"
-	}
-	return fmt.Sprintf("%d %s in %s", r.Requests, noun, period(r.Per))
+	return format.Count(r.Requests, "request") + " in " + period(r.Per)
 }
 
 // period describes the period of a rate in words.

@@ -40,7 +40,7 @@ func (p *pass) balked(g *group, a *cluster.Allocation) (yes bool, at time.Time) 
 	case cluster.AllocationBackoff:
 		return o.Restarts >= startTries, time.Time{}
 	case cluster.AllocationPending: // if others become healthy there, it is only their turn
-		at = p.patience(later(a.CreatedAt, p.world.hosts[p.world.byID[a.Node]].worked), startTime)
+		at = p.patience(cluster.Later(a.CreatedAt, p.world.hosts[p.world.byID[a.Node]].worked), startTime)
 	case cluster.AllocationPulling:
 		at = p.patience(p.moved(a), g.fetchTime())
 	case cluster.AllocationStopping, cluster.AllocationStopped:
@@ -60,13 +60,6 @@ func (g *group) fetchTime() time.Duration {
 		return otherFetchTime
 	}
 	return fetchTime
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // findBalking finds the nodes that do not start g's replicas, and which of those could

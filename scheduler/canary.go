@@ -94,13 +94,13 @@ func (p *pass) evaluateCanary(v *appView) (ended bool) {
 	}
 	end := c.Ends()
 	if p.leading.After(c.Since) { // a new leader has yet to receive the routers' statistics
-		end = later(end, p.leading.Add(routerPatience))
+		end = cluster.Later(end, p.leading.Add(routerPatience))
 	}
 	if !end.After(p.now) {
 		p.stepCanary(v, cluster.CanaryEnds, SummarizeComparison(&seen.New, &seen.Old, v.app.Current))
 		return true
 	}
-	p.wake(Earlier(end, p.now.Add(canaryInterval)))
+	p.wake(cluster.Earlier(end, p.now.Add(canaryInterval)))
 	return false
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -27,7 +28,7 @@ func regression(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion
 	a, b := share(fresh.Failed, fresh.Requests), share(old.Failed, old.Requests)
 	if a >= b*minErrorRatio+minErrorIncrease &&
 		fisherTest(fresh.Failed, fresh.Requests, old.Failed, old.Requests) < significance {
-		return cluster.CodeCanaryErrors, fmt.Sprintf("%s of %s failed, compared with %s for %s", percent(a), requests(fresh.Requests),
+		return cluster.CodeCanaryErrors, fmt.Sprintf("%s of %s failed, compared with %s for %s", percent(a), format.Count(fresh.Requests, "request"),
 			percent(b), serves)
 	}
 	usual := old.Latencies.Quantile(0.95)
@@ -38,7 +39,7 @@ func regression(fresh, old *cluster.ResponseStats, serves cluster.ReleaseVersion
 	if all >= minLatencySamples && allBefore >= minLatencySamples && share(slow, all) > 0.05 &&
 		fisherTest(slow, all, slowBefore, allBefore) < significance {
 		return cluster.CodeCanarySlow, fmt.Sprintf("p95 was %s over %s, compared with %s for %s",
-			formatLatency(fresh.Latencies.Quantile(0.95)), requests(all), formatLatency(usual), serves)
+			format.Latency(fresh.Latencies.Quantile(0.95)), format.Count(all, "request"), format.Latency(usual), serves)
 	}
 	return "", ""
 }
@@ -49,12 +50,12 @@ func SummarizeComparison(fresh, old *cluster.ResponseStats, serves cluster.Relea
 	case fresh.Requests+old.Requests == 0:
 		return "no requests to evaluate it by"
 	case fresh.Requests == 0:
-		return fmt.Sprintf("it received none of %s, too few to evaluate it", requests(old.Requests))
+		return fmt.Sprintf("it received none of %s, too few to evaluate it", format.Count(old.Requests, "request"))
 	}
 	text := fmt.Sprintf("%s of %s failed, compared with %s for %s", percent(share(fresh.Failed, fresh.Requests)),
-		requests(fresh.Requests), percent(share(old.Failed, old.Requests)), serves)
+		format.Count(fresh.Requests, "request"), percent(share(old.Failed, old.Requests)), serves)
 	if a, b := fresh.Latencies.Quantile(0.95), old.Latencies.Quantile(0.95); a > 0 && b > 0 {
-		text += fmt.Sprintf("; p95 %s, compared with %s for %s", formatLatency(a), formatLatency(b), serves)
+		text += fmt.Sprintf("; p95 %s, compared with %s for %s", format.Latency(a), format.Latency(b), serves)
 	}
 	return text
 }
@@ -95,18 +96,3 @@ func share(part, all uint64) float64 { return float64(part) / float64(max(1, all
 
 // percent formats a fraction as in "5 %" or "0.12 %".
 func percent(share float64) string { return formatValue(100*share) + "%" }
-
-func requests(n uint64) string {
-	if n == 1 {
-		return "1 request"
-	}
-	return fmt.Sprintf("%d requests", n)
-}
-
-// formatLatency rounds and formats a latency, because bucket bounds are not round numbers.
-func formatLatency(d time.Duration) string {
-	if d < 10*time.Millisecond {
-		return d.Round(100 * time.Microsecond).String()
-	}
-	return d.Round(time.Millisecond).String()
-}

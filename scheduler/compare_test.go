@@ -37,7 +37,7 @@ func TestWorse(t *testing.T) {
 		{"it fails less", responses(400, 0, quick), responses(3600, 360, quick), "", ""},
 		{"no person would notice", responses(10_000_000, 5_500, quick), responses(90_000_000, 45_000, quick), "", ""},
 		{"its answers take ten times as long", responses(200, 0, 400*time.Millisecond), responses(1800, 0, quick),
-			cluster.CodeCanarySlow, "p95 was 512ms over 200 requests, compared with 45ms for v11"},
+			cluster.CodeCanarySlow, "p95 was 512 ms over 200 requests, compared with 45 ms for v11"},
 		{"they are faster", responses(200, 0, quick), responses(1800, 0, 400*time.Millisecond), "", ""},
 		{"a few were slow", responses(20, 0, 400*time.Millisecond), responses(1800, 0, quick), "", ""},
 		{"three milliseconds are nothing", responses(2000, 0, 4*time.Millisecond), responses(18000, 0, time.Millisecond), "", ""},

@@ -114,14 +114,12 @@ func (p *pass) reconcile(app *cluster.App) {
 // moved returns the time of a's latest progress, by the leader's clock: its creation, or progress of its image pull.
 func (p *pass) moved(a *cluster.Allocation) time.Time {
 	p.markVolatile()
-	return later(a.CreatedAt, p.fetched[a.ID])
+	return cluster.Later(a.CreatedAt, p.fetched[a.ID])
 }
 
 // patience returns the deadline that is d after t, not counting the time before the leader was elected.
 func (p *pass) patience(t time.Time, d time.Duration) time.Time {
-	if t.Before(p.leading) {
-		t = p.leading
-	}
+	t = cluster.Later(t, p.leading)
 	return t.Add(d)
 }
 

@@ -165,7 +165,7 @@ func (p *pass) lastProgress(v *appView) time.Time {
 	last := v.rolling.ProgressAt
 	for i := range v.replicas {
 		if r := &v.replicas[i]; r.running() && r.a.Release == v.rolling.Release {
-			last = later(last, p.fetched[r.a.ID])
+			last = cluster.Later(last, p.fetched[r.a.ID])
 		}
 	}
 	return last

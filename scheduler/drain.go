@@ -43,15 +43,7 @@ func (p *pass) drained(r *replica) bool {
 // wakeDrain comes back when time alone may end r's drain.
 func (p *pass) wakeDrain(r *replica, deadline time.Time) {
 	if p.acks.silent > 0 {
-		p.wake(Earlier(deadline, p.patience(r.a.DesiredAt, routerPatience)))
+		p.wake(cluster.Earlier(deadline, p.patience(r.a.DesiredAt, routerPatience)))
 	}
 	p.wake(deadline)
-}
-
-// Earlier returns the earlier of two times.
-func Earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }

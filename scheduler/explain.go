@@ -1,11 +1,13 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // explainKey has all that the summary of explain depends on, besides the hosts.
@@ -124,10 +126,7 @@ func explainHosts(hosts []host, d demand, s *spread) []string {
 
 // name returns the host's display name.
 func (h *host) name() string {
-	if h.node.Name != "" {
-		return h.node.Name
-	}
-	return string(h.node.ID)
+	return cmp.Or(h.node.Name, string(h.node.ID))
 }
 
 func zoneText(zone string) string {
@@ -167,7 +166,7 @@ func (z zoneSums) text(d demand) []string {
 		for _, kind := range sortedKeys(s.kinds) {
 			part := fmt.Sprintf("%d %s", s.kinds[kind], kind)
 			if kind == "short of memory" {
-				part += fmt.Sprintf(" (at most %s free, needs %s)", bytesText(s.mostFree), bytesText(d.MemoryBytes))
+				part += fmt.Sprintf(" (at most %s free, needs %s)", format.Memory(s.mostFree), format.Memory(d.MemoryBytes))
 			}
 			parts = append(parts, part)
 		}
@@ -178,14 +177,4 @@ func (z zoneSums) text(d demand) []string {
 		out = append(out, fmt.Sprintf("%s, %d nodes: %s", name, s.hosts, strings.Join(parts, ", ")))
 	}
 	return out
-}
-
-// bytesText formats an amount of memory in the units that users write.
-func bytesText(n int64) string {
-	const mib, gib = 1 << 20, 1 << 30
-	n = max(0, n)
-	if n >= gib && n%gib == 0 {
-		return fmt.Sprintf("%d GiB", n/gib)
-	}
-	return fmt.Sprintf("%d MiB", n/mib)
 }

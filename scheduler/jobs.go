@@ -2,13 +2,13 @@ package scheduler
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"paas/cluster"
 	"paas/cluster/cron"
+	"paas/cluster/format"
 )
 
 const (
@@ -72,7 +72,7 @@ func (p *pass) overdue(a *cluster.Allocation) bool {
 	}
 	process := r.Processes[a.Type]
 	limit := process.Job.Timeout + orDefault(process.StopGrace, cluster.DefaultStopGrace) + abandonMargin
-	deadline := later(later(p.moved(a), a.HealthyAt).Add(limit), p.leading.Add(reportDelay))
+	deadline := cluster.Later(cluster.Later(p.moved(a), a.HealthyAt).Add(limit), p.leading.Add(reportDelay))
 	p.wake(deadline)
 	return !deadline.After(p.now)
 }
@@ -142,7 +142,7 @@ func (p *pass) overlap(job *cluster.Job, a *cluster.Allocation) string {
 func waitingSince(job *cluster.Job, state cluster.JobState, due time.Time) time.Time {
 	waits := job.Concurrency == cluster.ConcurrencyQueue || job.Concurrency == cluster.ConcurrencyReplace
 	if n := len(state.Results); waits && n > 0 && state.Results[n-1].Status != cluster.RunSkipped {
-		return later(due, state.Results[n-1].RecordedAt)
+		return cluster.Later(due, state.Results[n-1].RecordedAt)
 	}
 	return due
 }
@@ -155,7 +155,7 @@ func missed(schedule cron.Zoned, last, due time.Time) *cluster.RunResult {
 	}
 	reason := "it could not start before the next due time"
 	if final := schedule.Last(due.Add(-time.Second)); final.After(first) {
-		reason = fmt.Sprintf("no run could start from this due time through %s UTC", final.Format("2006-01-02 15:04"))
+		reason = "no run could start from this due time through " + format.Minute(final)
 	}
 	return &cluster.RunResult{Due: first, Status: cluster.RunSkipped, Reason: reason}
 }

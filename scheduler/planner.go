@@ -164,5 +164,5 @@ func firstDeadline(a, b time.Time) time.Time {
 	if a.IsZero() {
 		return b
 	}
-	return Earlier(a, b)
+	return cluster.Earlier(a, b)
 }

@@ -102,7 +102,7 @@ func (w *world) readHost(n *cluster.Node) host {
 	h := host{node: n, reserved: w.state.ReservedOn(n.ID)}
 	for _, a := range w.state.AllocationsOn(n.ID) {
 		if a.Live() {
-			h.worked = later(h.worked, a.HealthyAt)
+			h.worked = cluster.Later(h.worked, a.HealthyAt)
 		}
 	}
 	return h

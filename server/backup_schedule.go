@@ -16,6 +16,7 @@ import (
 	"paas/api"
 	"paas/builder/registry"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/backupfile"
 	"paas/server/control"
 	"paas/server/databases"
@@ -141,7 +142,7 @@ func (s *stateBackups) list(ctx context.Context, repository statebackup.Reposito
 		}
 	}
 	if p.fork.After(known) && p.fork.After(p.newest.At) {
-		s.Audit(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", databases.FormatUTC(p.fork))
+		s.Audit(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", format.Second(p.fork))
 	}
 	return nil
 }

@@ -18,9 +18,7 @@ const (
 // started. A follower learns with its first entries how much of them is committed, not
 // how much there is in all: it asks the leader. It ends with ctx.
 func (s *Server) catchUp(ctx context.Context) error {
-	select {
-	case <-s.Store.CaughtUp():
-	case <-ctx.Done():
+	if !wait.For(ctx, s.Store.CaughtUp()) {
 		return nil
 	}
 	for !s.hasAll(ctx) {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"encoding/base64"
 	"log/slog"
 	"maps"
@@ -115,17 +116,11 @@ func (c Config) complete() (Config, error) {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	if c.Listen == "" {
-		c.Listen = "127.0.0.1:7443"
-	}
-	if c.Domain == "" {
-		c.Domain = "localhost"
-	}
-	if c.Zone == "" {
-		c.Zone = "default"
-	}
+	c.Listen = cmp.Or(c.Listen, "127.0.0.1:7443")
+	c.Domain = cmp.Or(c.Domain, "localhost")
+	c.Zone = cmp.Or(c.Zone, "default")
 	if c.Name == "" {
-		c.Name = hostName()
+		c.Name = DefaultName("server")
 	}
 	if c.images == nil {
 		c.images = func(b builder.Config) (deploy.Images, error) { return builder.New(b) }
@@ -137,12 +132,8 @@ func (c Config) complete() (Config, error) {
 		}
 		c.Binary = exe
 	}
-	if c.PublicHTTP == 0 {
-		c.PublicHTTP = 80
-	}
-	if c.PublicHTTPS == 0 {
-		c.PublicHTTPS = 443
-	}
+	c.PublicHTTP = cmp.Or(c.PublicHTTP, 80)
+	c.PublicHTTPS = cmp.Or(c.PublicHTTPS, 443)
 	return c, c.check()
 }
 
@@ -239,11 +230,11 @@ func checkAuthority(directory, account string, a mesh.ACMEAuthority) error {
 	return nil
 }
 
-// hostName is the host's, as far as it is fit for a node's name.
-func hostName() string {
+// DefaultName derives a node's name from the host name. It returns role if the host has none.
+func DefaultName(role string) string {
 	name, err := os.Hostname()
 	if err != nil || name == "" {
-		return "server"
+		return role
 	}
 	name, _, _ = strings.Cut(name, ".")
 	return strings.ToLower(name)

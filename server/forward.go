@@ -219,9 +219,7 @@ func (t *toLeader) whileLeads(ctx context.Context, at control.Leader, late time.
 	go func() {
 		defer end()
 		for {
-			select {
-			case <-at.Changed:
-			case <-ctx.Done():
+			if !wait.For(ctx, at.Changed) {
 				return
 			}
 			now, err := t.AwaitLeader(ctx, holdTime)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -10,8 +11,8 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
-	"paas/server/auth"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -41,11 +42,9 @@ func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.N
 		return nil, cluster.Invalid("role", "the join token was not created").Because("the role must be server or agent").
 			WithHint("choose one: paas join create --role agent")
 	}
-	if in.TTL == 0 {
-		in.TTL = defaultJoinLife
-	}
+	in.TTL = cmp.Or(in.TTL, defaultJoinLife)
 	if in.TTL < time.Minute || in.TTL > maxJoinLife {
-		return nil, cluster.Invalid("ttl", "join token lifetime %s is out of range", auth.FormatDays(in.TTL)).Because("it must be 1 minute to 7 days").
+		return nil, cluster.Invalid("ttl", "join token lifetime %s is out of range", format.Days(in.TTL)).Because("it must be 1 minute to 7 days").
 			WithHint("for example: paas join create --ttl 1d")
 	}
 	return s.create(ctx, in)

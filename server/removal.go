@@ -28,9 +28,7 @@ func (s *Server) Dismiss() { wait.Notify(s.dismissed) }
 // ask for votes for ever, and requests would wait for a leader.
 func (s *Server) awaitRemoval(ctx context.Context) error {
 	for {
-		select {
-		case <-s.dismissed:
-		case <-ctx.Done():
+		if !wait.For(ctx, s.dismissed) {
 			return nil
 		}
 		if s.ledByNobody(ctx) {

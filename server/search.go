@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"paas/wait"
 )
 
 const (
@@ -22,9 +24,7 @@ func (s *Server) search(ctx context.Context) error {
 	for {
 		id, changed := s.Store.FollowLeader()
 		if id != "" {
-			select {
-			case <-changed:
-			case <-ctx.Done():
+			if !wait.For(ctx, changed) {
 				return nil
 			}
 			continue

@@ -263,9 +263,7 @@ func (s *Server) isLeader() bool {
 // announce closes ready when the server leads or follows who does, and has what they
 // have; the port is open all the while.
 func (s *Server) announce(ctx context.Context) error {
-	select {
-	case <-s.CaughtUp():
-	case <-ctx.Done():
+	if !wait.For(ctx, s.CaughtUp()) {
 		return nil
 	}
 	close(s.ready)

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Leader returns the leading server, and whether one is known.
@@ -57,9 +58,7 @@ func (s *Store) takeOver(ctx context.Context, r *raft.Raft) bool {
 		if r.State() != raft.Leader {
 			return false
 		}
-		select {
-		case <-time.After(takeOverPause):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, takeOverPause) != nil {
 			return false
 		}
 	}

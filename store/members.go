@@ -67,15 +67,10 @@ func (s *Store) change(ctx context.Context, op func(*raft.Raft) raft.IndexFuture
 }
 
 // Applied is the index of the last log entry that this server has applied, commands
-// or not; LastIndex of the last one that it has.
-func (s *Store) Applied() uint64 { return s.indexes((*raft.Raft).AppliedIndex) }
-
-// LastIndex is the index of the last log entry that this server has.
-func (s *Store) LastIndex() uint64 { return s.indexes((*raft.Raft).LastIndex) }
-
-func (s *Store) indexes(of func(*raft.Raft) uint64) uint64 {
+// or not.
+func (s *Store) Applied() uint64 {
 	if r := s.raft.Load(); r != nil {
-		return of(r)
+		return r.AppliedIndex()
 	}
 	return 0
 }

@@ -6,15 +6,31 @@ import (
 	"time"
 )
 
+// For waits until c receives or is closed. It reports false if ctx ends first.
+func For[T any](ctx context.Context, c <-chan T) bool {
+	select {
+	case <-c:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
 // Sleep waits for d. It returns ctx's error if ctx ends first.
 func Sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
+	if !For(ctx, time.After(d)) {
 		return ctx.Err()
+	}
+	return nil
+}
+
+// Every yields once per interval, first after one interval, until ctx ends. A slow loop skips ticks.
+func Every(ctx context.Context, interval time.Duration) func(yield func() bool) {
+	return func(yield func() bool) {
+		tick := time.NewTicker(interval)
+		defer tick.Stop()
+		for For(ctx, tick.C) && yield() {
+		}
 	}
 }
 

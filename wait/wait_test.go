@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -90,6 +91,36 @@ func TestStaggeredTicksStayAligned(t *testing.T) {
 			if got := (<-Tick(d)).Sub(began) % d; got != phase%d {
 				t.Errorf("a tick of %v has the phase %v, want %v", d, got, phase%d)
 			}
+		}
+	})
+}
+
+func TestEveryKeepsItsIntervalUntilTheContextEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3700*time.Millisecond)
+		defer cancel()
+		began := time.Now()
+		var got []time.Duration
+		for range Every(ctx, time.Second) {
+			got = append(got, time.Since(began))
+			time.Sleep(time.Second / 2)
+		}
+		if !slices.Equal(got, []time.Duration{time.Second, 2 * time.Second, 3 * time.Second}) {
+			t.Errorf("ticks at %v", got)
+		}
+	})
+}
+
+func TestResetOnReadPostponesTheTimerOnlyForData(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began, timer := time.Now(), time.NewTimer(time.Minute)
+		r := ResetOnRead(strings.NewReader("ab"), timer, time.Minute)
+		for range 3 {
+			time.Sleep(time.Second)
+			_, _ = r.Read(make([]byte, 1))
+		}
+		if got := (<-timer.C).Sub(began); got != 62*time.Second {
+			t.Errorf("the timer fired after %v", got)
 		}
 	})
 }

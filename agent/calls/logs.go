@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -32,9 +33,7 @@ func (c *Handler) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.
 		return engine.ErrNoApps
 	}
 	l := &logReader{calls: c, lines: in.Lines, send: send, last: map[cluster.AllocationID]time.Time{}}
-	if l.lines == 0 {
-		l.lines = defaultLogLines
-	}
+	l.lines = cmp.Or(l.lines, defaultLogLines)
 	if err := l.backlog(ctx, in.Allocations); err != nil || !in.Follow {
 		return err
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"paas/wait"
 )
 
 // silenceTime is the time without an acknowledgement after which another host counts as gone.
@@ -15,14 +17,7 @@ const silenceTime = 20 * time.Second
 // for 15 minutes, and keepalives cover only idle connections. TCP_USER_TIMEOUT would also end connections whose reader
 // is merely slow.
 func watchAcks(ctx context.Context, conn *net.TCPConn, gone func()) {
-	tick := time.NewTicker(silenceTime / 4)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range wait.Every(ctx, silenceTime/4) {
 		var info *unix.TCPInfo
 		err := withDescriptor(conn, func(fd int) (err error) {
 			info, err = unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)

@@ -43,10 +43,7 @@ func (f *Firewall) look(ctx context.Context) error {
 		return err
 	}
 	f.known.Store(&b)
-	select {
-	case f.dirty <- struct{}{}:
-	default:
-	}
+	wait.Notify(f.dirty)
 	return nil
 }
 

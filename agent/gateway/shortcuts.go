@@ -11,6 +11,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // shortcuts tracks the shortcuts in the firewall. An address may pass to another container during a start, so there are
@@ -41,10 +42,7 @@ func (g *Gateway) suspendShortcuts() (resume func(), err error) {
 		defer s.mu.Unlock()
 		s.starting--
 		s.addresses = nil
-		select {
-		case g.started <- struct{}{}:
-		default:
-		}
+		wait.Notify(g.started)
 	}, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"paas/agent/engine"
+	"paas/wait"
 )
 
 // Pins keep an image in the engine from the look for it until a container has it,
@@ -36,9 +37,7 @@ func (p *Pins) Hold(ctx context.Context, ref engine.ImageRef) (release func(), e
 		if going == nil {
 			return func() { p.release(name) }, nil
 		}
-		select {
-		case <-going:
-		case <-ctx.Done():
+		if !wait.For(ctx, going) {
 			return nil, ctx.Err()
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/wait"
 )
 
@@ -131,20 +132,11 @@ func (o *Collector) restore(record []byte) {
 			return
 		}
 		for _, s := range streams {
-			if c := labelOf(s.Labels, "container"); c != "" && len(s.Lines) > 0 {
+			if c := metric.Label(s.Labels, "container"); c != "" && len(s.Lines) > 0 {
 				o.read[c] = s.Lines[len(s.Lines)-1].At
 			}
 		}
 	}
-}
-
-func labelOf(labels []string, name string) string {
-	for i := 0; i+1 < len(labels); i += 2 {
-		if labels[i] == name {
-			return labels[i+1]
-		}
-	}
-	return ""
 }
 
 // Follow starts reading the logs of a running container, from its last read position. It may be called again for the
@@ -220,10 +212,7 @@ func (o *Collector) Finish(ctx context.Context, a mesh.Assignment, container str
 	}
 	done := r.done
 	o.mu.Unlock()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
+	wait.For(ctx, done)
 	o.flush(true)
 }
 
@@ -243,9 +232,7 @@ func (o *Collector) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		for {
-			select {
-			case <-o.begin:
-			case <-ctx.Done():
+			if !wait.For(ctx, o.begin) {
 				return nil
 			}
 			o.mu.Lock()

@@ -18,6 +18,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/scripts/await"
 	"paas/wait"
 )
@@ -99,7 +100,7 @@ func (k *fakeServer) take(_ context.Context, lines []byte) error {
 	}
 	for _, s := range streams {
 		for _, l := range s.Lines {
-			k.texts = append(k.texts, labelOf(append(slices.Clone(s.Labels), l.Fields...), "instance")+" "+l.Text)
+			k.texts = append(k.texts, metric.Label(append(slices.Clone(s.Labels), l.Fields...), "instance")+" "+l.Text)
 		}
 	}
 	wait.Notify(k.news)

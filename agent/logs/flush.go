@@ -9,6 +9,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/cluster/logline"
+	"paas/cluster/metric"
 )
 
 // droppedField holds the number of lines that a notice stands for.
@@ -55,7 +56,7 @@ func (o *Collector) flush(all bool) {
 
 // batchKey returns a stream's key in the batch: its container, unless it is the output of one-off commands.
 func batchKey(labels []string, born int64) string {
-	if container := labelOf(labels, "container"); container != "" {
+	if container := metric.Label(labels, "container"); container != "" {
 		return container
 	}
 	return fmt.Sprint(labels, born)
@@ -102,7 +103,7 @@ func (o *Collector) takeBatch(all bool) []logline.Stream {
 // countLines returns the number of lines that the replica printed. A notice counts as the lines that it stands for.
 func countLines(lines []logline.Entry) (n int) {
 	for _, l := range lines {
-		if dropped, err := strconv.Atoi(labelOf(l.Fields, droppedField)); err == nil {
+		if dropped, err := strconv.Atoi(metric.Label(l.Fields, droppedField)); err == nil {
 			n += dropped
 		} else {
 			n++

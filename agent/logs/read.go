@@ -76,10 +76,7 @@ func (o *Collector) awaitRoom(ctx context.Context) error {
 	full, taken := o.size > maxBatchBytes, o.taken
 	o.mu.Unlock()
 	if full {
-		select {
-		case <-taken:
-		case <-ctx.Done():
-		}
+		wait.For(ctx, taken)
 	}
 	return ctx.Err()
 }

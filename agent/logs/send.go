@@ -33,10 +33,7 @@ func (o *Collector) sendSpool(ctx context.Context) error {
 			_ = wait.Sleep(ctx, readRetryDelay)
 			continue
 		case record == nil:
-			select {
-			case <-o.spool.more:
-			case <-ctx.Done():
-			}
+			wait.For(ctx, o.spool.more)
 			continue
 		case len(record) == 0 || record[0] != recordLines:
 			o.spool.done(number)

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"os"
 	goruntime "runtime"
@@ -42,9 +43,9 @@ func (m *Meter) hostReading(proc string) metric.SampleSet {
 	var r metric.SampleSet
 	r.Add(metric.NodeCPU, float64(m.host.busy)/userHz)
 	r.Add(metric.NodeCPUs, float64(goruntime.NumCPU()))
-	if free, all := memoryOf(proc + "/meminfo"); all > 0 {
-		r.Add(metric.NodeMemoryUsed, all-free)
-		r.Add(metric.NodeMemorySize, all)
+	if free, all, err := ReadMemory(proc + "/meminfo"); err == nil {
+		r.Add(metric.NodeMemoryUsed, float64(all-free))
+		r.Add(metric.NodeMemorySize, float64(all))
 	}
 	for _, resource := range []string{"cpu", "memory", "io"} {
 		if waited, ok := pressure(proc + "/pressure/" + resource); ok {
@@ -120,19 +121,20 @@ func ReplicaLabels(a *mesh.Assignment) []string {
 	return []string{"app", string(a.App), "process", string(a.Type), "instance", a.Instance(), "release", a.Release.String()}
 }
 
-// memoryOf returns the available and the total memory, in bytes.
-func memoryOf(path string) (free, all float64) {
+// ReadMemory returns the available and the total memory in bytes, from a file in the format of /proc/meminfo. A value
+// that cannot be read is 0.
+func ReadMemory(path string) (available, total int64, err error) {
 	text, err := os.ReadFile(path)
-	if err != nil {
-		return 0, 0
+	field := func(name string) int64 {
+		var kib int64
+		_, after, _ := strings.Cut(string(text), name+":")
+		if _, missing := fmt.Sscan(after, &kib); missing != nil && err == nil {
+			err = fmt.Errorf("%s not found in %s", name, path)
+		}
+		return kib << 10
 	}
-	field := func(name string) float64 {
-		_, rest, _ := bytes.Cut(text, []byte(name))
-		number, _, _ := bytes.Cut(bytes.TrimLeft(rest, " \t"), []byte(" "))
-		kib, _ := strconv.ParseFloat(string(number), 64) // 0 if the field is missing
-		return 1024 * kib
-	}
-	return field("MemAvailable:"), field("MemTotal:")
+	available, total = field("MemAvailable"), field("MemTotal")
+	return available, total, err
 }
 
 // pressure returns the seconds in which at least one task waited for a resource. ok is false on kernels without PSI.

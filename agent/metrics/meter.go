@@ -143,9 +143,7 @@ func (m *Meter) Run(ctx context.Context) error {
 	}
 	for {
 		m.sample(time.Now())
-		select {
-		case <-wait.Tick(meterEvery):
-		case <-ctx.Done():
+		if !wait.For(ctx, wait.Tick(meterEvery)) {
 			return nil
 		}
 	}
@@ -185,9 +183,7 @@ func (m *Meter) machine() (cpu, memory float64) {
 func (m *Meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 	m.mu.Lock()
 	running := make(map[cluster.AllocationID]int, len(m.running))
-	for id, pid := range m.running {
-		running[id] = pid
-	}
+	maps.Copy(running, m.running)
 	m.mu.Unlock()
 	for id, g := range m.gauges {
 		if running[id] != g.pid {
@@ -276,9 +272,9 @@ func readHostTimes(path string) (t hostTimes, ok bool) {
 
 // usedMemory returns the percentage of the host's memory that is not available.
 func usedMemory(path string) float64 {
-	free, all := memoryOf(path)
-	if all == 0 {
+	free, all, err := ReadMemory(path)
+	if err != nil || all == 0 {
 		return 0
 	}
-	return 100 * (1 - free/all)
+	return 100 * (1 - float64(free)/float64(all))
 }

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster/metric"
+	"paas/wait"
 )
 
 const (
@@ -55,14 +56,7 @@ func newScraper(running func() []scrapeTarget, took func([]metric.SampleSet)) *s
 
 // run scrapes until ctx ends.
 func (s *scraper) run(ctx context.Context) {
-	tick := time.NewTicker(scrapeEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for range wait.Every(ctx, scrapeEvery) {
 		targets := s.running()
 		all := make([]metric.SampleSet, len(targets))
 		var g errgroup.Group

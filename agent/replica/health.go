@@ -262,8 +262,7 @@ func (r *replica) look(ctx context.Context) (happening, []string) {
 // bootReason explains why a replica did not get healthy in time.
 func (r *replica) bootReason(c cluster.Check, last error) string {
 	limit := cmp.Or(c.Boot, cluster.DefaultBootLimit)
-	var answer *statusError
-	if errors.As(last, &answer) {
+	if answer, ok := errors.AsType[*statusError](last); ok {
 		return fmt.Sprintf("%s for %gs", answer, limit.Seconds())
 	}
 	listening := r.listening(r.pid)

@@ -107,14 +107,6 @@ func FuzzParseListening(f *testing.F) {
 	})
 }
 
-func TestSpan(t *testing.T) {
-	for d, want := range map[time.Duration]string{-time.Second: "0.0s", 812 * time.Millisecond: "0.8s", 42*time.Second + 300*time.Millisecond: "42s", 187 * time.Second: "3m7s"} {
-		if got := span(d); got != want {
-			t.Errorf("%s: got %s, want %s", d, got, want)
-		}
-	}
-}
-
 // freeAddress returns a loopback address that stays free while the test does not listen on it:
 // its host is one of millions, and its port is below those that the kernel hands out.
 func freeAddress() string {

@@ -314,10 +314,10 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	// A container that is found dead needs no comparison of times, which a clock step during boot would mislead.
 	killed, seen := r.killed.Load(), r.phase != phasePending && r.watched.saw(c.FinishedAt)
 	r.outside = !r.obs.OOM && (killed || !seen)
-	r.obs.Reason = fmt.Sprintf("exited with code %d after %s", c.ExitCode, span(ran))
+	r.obs.Reason = fmt.Sprintf("exited with code %d after %s", c.ExitCode, format.Uptime(ran))
 	switch {
 	case r.obs.OOM:
-		r.obs.Reason = fmt.Sprintf("ran out of memory (limit %d MiB) after %s", r.assignment().Process.MemoryBytes>>20, span(ran))
+		r.obs.Reason = fmt.Sprintf("ran out of memory (limit %d MiB) after %s", r.assignment().Process.MemoryBytes>>20, format.Uptime(ran))
 	case starved:
 		r.obs.Reason += fmt.Sprintf("; one of its processes had run out of memory (limit %d MiB)", r.assignment().Process.MemoryBytes>>20)
 	case killed:
@@ -341,14 +341,6 @@ func (r *replica) retry(live context.Context, what string, err error) (happening
 		_ = wait.Sleep(live, time.Second)
 	}
 	return nothing, nil
-}
-
-// span formats a duration for users: "0.8s", "42s", "3m7s".
-func span(d time.Duration) string {
-	if d < 10*time.Second {
-		return fmt.Sprintf("%.1fs", max(0, d).Seconds())
-	}
-	return d.Round(time.Second).String()
 }
 
 // oneLine fits an engine's error into an observation.

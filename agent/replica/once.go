@@ -97,6 +97,7 @@ func (r *replica) startOnce(ctx, live context.Context) error {
 
 // prepareRun gets the image and the volumes, and puts a one-off command into s.
 func (r *replica) prepareRun(ctx, live context.Context, s *engine.Spec) error {
+	backoff := wait.Backoff{First: time.Second, Limit: 4 * time.Second}
 	for try := 1; ; try++ {
 		err := patiently(live, func() error {
 			if present, err := r.runtime.Images.Has(live, s.Image); present || err != nil {
@@ -108,7 +109,7 @@ func (r *replica) prepareRun(ctx, live context.Context, s *engine.Spec) error {
 		if err == nil {
 			break
 		}
-		if try == fetchTries || errors.Is(err, engine.ErrNoImage) || wait.Sleep(live, time.Duration(try)*time.Second) != nil {
+		if try == fetchTries || errors.Is(err, engine.ErrNoImage) || wait.Sleep(live, backoff.Next()) != nil {
 			return fmt.Errorf("fetch image: %w", err)
 		}
 	}

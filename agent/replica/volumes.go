@@ -56,9 +56,7 @@ func (u *users) take(ctx context.Context, a mesh.Assignment) error {
 		if free {
 			return nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !wait.For(ctx, changed) {
 			return ctx.Err()
 		}
 	}

@@ -218,8 +218,7 @@ func (t *Server) echo(conn *tls.Conn, peer cluster.NodeID) {
 		if err == nil {
 			_, err = conn.Write(one[:])
 		}
-		var silent net.Error
-		if errors.As(err, &silent) && silent.Timeout() {
+		if silent, ok := errors.AsType[net.Error](err); ok && silent.Timeout() {
 			t.log.Warn("router stopped responding; closing its connections to containers", "node", string(peer))
 			t.end(peer)
 		}

@@ -10,6 +10,7 @@ import (
 	"paas/api/paging"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/wait"
 )
 
 func (f *Fake) Status(ctx context.Context) (*api.ClusterStatus, error) {
@@ -88,9 +89,7 @@ func (f *Fake) FollowChanges(ctx context.Context, since uint64, send func(cluste
 			return err
 		}
 		since = index
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !wait.For(ctx, changed) {
 			return ctx.Err()
 		}
 	}

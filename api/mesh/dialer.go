@@ -179,8 +179,7 @@ func (d *Dialer) dialAt(ctx context.Context, address string, id cluster.NodeID, 
 	conn := tls.Client(raw, cfg)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close() // it is no connection
-		var other *identity.WrongNodeError
-		if errors.As(err, &other) && d.Met != nil {
+		if other, ok := errors.AsType[*identity.WrongNodeError](err); ok && d.Met != nil {
 			d.Met(other.Got, address)
 		}
 		return nil, fmt.Errorf("dial node %s at %s: %w", id, address, err)

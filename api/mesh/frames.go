@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // encMode and decMode are the one CBOR of the wire: full time stamps, no
@@ -128,18 +129,12 @@ func RelayTerminal(ctx context.Context, w FrameWire, t Terminal) (int, error) {
 // beatTerminal shows that the caller lives. Pings do not: nobody reads them while
 // what the command printed waits to be written, to a pager for example.
 func beatTerminal(ctx context.Context, w FrameWire) error {
-	tick := time.NewTicker(terminalBeat)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-			if w.WriteMessage(ctx, Frame{Kind: FrameUnknown}) != nil { // a kind that everybody passes over
-				<-ctx.Done() // the reader knows why
-			}
+	for range wait.Every(ctx, terminalBeat) {
+		if w.WriteMessage(ctx, Frame{Kind: FrameUnknown}) != nil { // a kind that everybody passes over
+			<-ctx.Done() // the reader knows why
 		}
 	}
+	return ctx.Err()
 }
 
 // ServeTerminal is the command's side: run gets a Terminal over w and a ctx that
@@ -254,14 +249,7 @@ func (t *wireTerminal) pump(ctx context.Context) {
 // watch ends the command when the caller neither answers pings nor sends anything.
 // While input waits for the command, nobody reads either: then nothing is concluded.
 func (t *wireTerminal) watch(ctx context.Context, p pinger, gone func()) {
-	tick := time.NewTicker(terminalPing)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range wait.Every(ctx, terminalPing) {
 		if len(t.in) == cap(t.in) {
 			continue
 		}

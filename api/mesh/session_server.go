@@ -199,9 +199,7 @@ func (s *SessionServer) replace(ctx context.Context, node cluster.NodeID, sessio
 			return nil
 		}
 		old.cancel(errReplaced)
-		select {
-		case <-old.done:
-		case <-ctx.Done():
+		if !wait.For(ctx, old.done) {
 			return ctx.Err()
 		}
 	}
@@ -278,10 +276,8 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 // tell passes the agent's news on, one at a time.
 func (s *SessionServer) tell(ctx context.Context, node cluster.NodeID, in *outbox, wake <-chan struct{}) error {
 	for {
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, wake) {
 			return ctx.Err()
-		case <-wake:
 		}
 		news, router := in.take()
 		if len(news.Observed)+len(news.Gone) > 0 {

@@ -7,6 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/setting"
+	"paas/wait"
 )
 
 // ACMEOf returns the ACME settings among v.
@@ -52,9 +53,7 @@ func (s *SessionServer) pushWelcome(ctx context.Context, control *streamWire, no
 			}
 			sent = now
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !wait.For(ctx, changed) {
 			return ctx.Err()
 		}
 	}

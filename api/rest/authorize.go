@@ -9,6 +9,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Allow returns an error that names the required right if a may not call the route. app is the app in the route's path;
@@ -52,14 +53,7 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	c.SetRequest(r.WithContext(ctx))
 	go func() {
-		tick := time.NewTicker(recheckEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
+		for range wait.Every(ctx, recheckEvery) {
 			actor, err := g.authenticate(ctx, bearer)
 			if err == nil {
 				err = e.reauthorize(began, actor, g.authorizedName(e, actor, app))

@@ -2,7 +2,6 @@ package rest
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/http"
 	"slices"
@@ -179,8 +178,7 @@ const codeNotLeader = "not_leader"
 
 // shouldRetry reports whether the read q is retried after err. The server then waits for the next leader.
 func shouldRetry(q Request, err error) bool {
-	var e *cluster.Error
-	return !q.mutates() && errors.As(err, &e) && e.Code == codeNotLeader
+	return !q.mutates() && cluster.HasCode(err, codeNotLeader)
 }
 
 // mutates reports whether q is a write.
@@ -188,8 +186,7 @@ func (q Request) mutates() bool { return q.Method != "" && q.Method != http.Meth
 
 // IsNoLeader reports whether err has the code CodeNoLeader.
 func IsNoLeader(err error) bool {
-	var e *cluster.Error
-	return errors.As(err, &e) && e.Code == CodeNoLeader
+	return cluster.HasCode(err, CodeNoLeader)
 }
 
 // switchServer reports whether err means that the server knows no leader while another server does, as after a

@@ -2,11 +2,13 @@ package rest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"reflect"
@@ -138,10 +140,7 @@ func (c *Client) openOnce(ctx context.Context, q Request) (*http.Response, error
 	if err != nil {
 		return nil, err
 	}
-	wait := q.Timeout
-	if wait == 0 {
-		wait = responseTimeout
-	}
+	wait := cmp.Or(q.Timeout, responseTimeout)
 	ctx, cancel := context.WithCancelCause(ctx)
 	clock := &responseTimer{timer: time.AfterFunc(wait, func() { cancel(errNoResponse) })}
 	if q.Upload != nil {
@@ -220,9 +219,7 @@ func (a *atEOF) Read(p []byte) (int, error) {
 // build makes the HTTP request.
 func (c *Client) build(ctx context.Context, q Request) (*http.Request, error) {
 	method, body, media := q.Method, q.Upload, q.MediaType
-	if method == "" {
-		method = http.MethodGet
-	}
+	method = cmp.Or(method, http.MethodGet)
 	if body == nil && (method == http.MethodPost || method == http.MethodPatch || q.Body != nil) {
 		in := q.Body
 		if in == nil {
@@ -249,9 +246,7 @@ func (c *Client) build(ctx context.Context, q Request) (*http.Request, error) {
 	if err != nil {
 		return nil, cluster.Invalid("request", "cannot create the request").Wrap(err)
 	}
-	for k, v := range q.Header {
-		req.Header[k] = v
-	}
+	maps.Copy(req.Header, q.Header)
 	if q.brief {
 		req.Header.Set(HeaderLeaderWait, defaultLeaderWait.String())
 	}

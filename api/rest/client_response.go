@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -17,6 +16,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/identity"
+	"paas/wait"
 )
 
 // errNoHeartbeat ends a stream whose heartbeats have stopped.
@@ -24,18 +24,6 @@ var errNoHeartbeat = errors.New("no heartbeat")
 
 // maxLine bounds one line of a stream: a log line is at most 16 KiB of text.
 const maxLine = 1 << 20
-
-// idleTimeoutReader wraps a stream's body, and cancels its context when no data arrives.
-type idleTimeoutReader struct {
-	r     io.Reader
-	timer *time.Timer
-}
-
-func (a *idleTimeoutReader) Read(p []byte) (int, error) {
-	n, err := a.r.Read(p)
-	a.timer.Reset(streamSilence)
-	return n, err
-}
 
 // Lines sends a request and calls each for every line of the response, until each returns an error.
 func (c *Client) Lines(ctx context.Context, q Request, each func([]byte) error) error {
@@ -52,7 +40,7 @@ func (c *Client) Lines(ctx context.Context, q Request, each func([]byte) error) 
 	timer := time.AfterFunc(streamSilence, func() { cancel(errNoHeartbeat) })
 	defer timer.Stop()
 
-	s := bufio.NewScanner(&idleTimeoutReader{r: res.Body, timer: timer})
+	s := bufio.NewScanner(wait.ResetOnRead(res.Body, timer, streamSilence))
 	s.Buffer(make([]byte, 0, 4096), maxLine)
 	for s.Scan() {
 		if err := each(s.Bytes()); err != nil {

@@ -155,8 +155,7 @@ func logProblem(ctx context.Context, log *slog.Logger, path string, err error) {
 	if cluster.KindOf(err) != cluster.KindInternal || left || errors.Is(err, context.Canceled) || errors.As(err, &big) {
 		return
 	}
-	var e *cluster.Error
-	if errors.As(err, &e) && e.Err != nil {
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Err != nil {
 		err = fmt.Errorf("%w: %w", err, e.Err)
 	}
 	log.ErrorContext(ctx, "request failed with an internal error", "request", RequestID(ctx), "path", path, "err", err)

@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // ProblemType is RFC 9457's media type.
@@ -107,9 +108,7 @@ const maxProblemText = 8 << 10
 // readable keeps a problem harmless for terminals, whoever's words it quotes:
 // bounded, and without control characters but newlines and tabs.
 func readable(s string) string {
-	if len(s) > maxProblemText {
-		s = strings.ToValidUTF8(s[:maxProblemText], "") + "…"
-	}
+	s = format.Truncate(s, maxProblemText)
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) && r != '\n' && r != '\t' {
 			return '?'

@@ -2,7 +2,6 @@ package rest
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/netip"
 	"strconv"
@@ -98,9 +97,7 @@ func (t *Throttle) take(source string, now time.Time, cost time.Duration) {
 		}
 	}
 	at := t.fullAt[b]
-	if at.Before(now) {
-		at = now
-	}
+	at = cluster.Later(at, now)
 	t.fullAt[b] = at.Add(cost)
 }
 
@@ -112,10 +109,10 @@ func (t *Throttle) bucket(source string) string {
 	return "" // everybody else
 }
 
-// sourceOf is what counts as one source: an IPv4 address, or an IPv6 /64, which
-// one host can have all of.
-func sourceOf(ctx context.Context) string {
-	address := Address(ctx)
+func sourceOf(ctx context.Context) string { return Source(Address(ctx)) }
+
+// Source identifies a client for rate limits: an IPv4 address, or an IPv6 /64, because one host can have all of it.
+func Source(address string) string {
 	ip, err := netip.ParseAddr(address)
 	if err != nil {
 		return address
@@ -191,8 +188,7 @@ func (t *Throttle) limit(costs map[string]rate, try func() error) error {
 		return err
 	}
 	err := try()
-	var e *cluster.Error
-	if !errors.As(err, &e) || e.Code != CodeWrongPassword && e.Code != CodeWrongCode {
+	if !cluster.HasCode(err, CodeWrongPassword, CodeWrongCode) {
 		t.refund(costs)
 	}
 	return err

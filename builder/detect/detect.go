@@ -86,9 +86,7 @@ func (s Settings) staticSite(fsys fs.FS) (Detection, error) {
 	if d.Dir == "" {
 		d.Dir, _ = siteDir(fsys)
 	}
-	if d.Dir == "" {
-		d.Dir = "."
-	}
+	d.Dir = cmp.Or(d.Dir, ".")
 	if !IsDir(fsys, d.Dir) && Exists(fsys, "package.json") { // the build makes the folder
 		return Detection{Method: MethodNode, Reason: "package.json"}, nil
 	}

@@ -46,8 +46,7 @@ func readTOML(file string) (tomlTable, error) {
 	}
 	values := map[string]any{}
 	if _, err := toml.Decode(text, &values); err != nil {
-		var p toml.ParseError
-		if errors.As(err, &p) {
+		if p, ok := errors.AsType[toml.ParseError](err); ok {
 			line, hint := errorLine(text, p.Position), "fix the line; see the file format: paas help paas.toml"
 			if lines := strings.Split(text, "\n"); line <= len(lines) && strings.ContainsAny(lines[max(line, 1)-1], typographicQuotes) {
 				hint = straightHint

@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -30,9 +31,7 @@ func (p packageJSON) stepsOf(line, variables string, seen map[string]bool) (step
 		text := strings.TrimSpace(m[1])
 		prefix := variablesRE().FindStringSubmatch(text)
 		s := step{variables + prefix[1], text[len(prefix[0]):], m[2]}
-		if s.operator == "" {
-			s.operator = "&&"
-		}
+		s.operator = cmp.Or(s.operator, "&&")
 		if called := p.calledBy(s.command); called != "" && !seen[s.command] && (p.develops(text) || p.cleans(text)) {
 			seen[s.command] = true
 			steps = append(steps, p.stepsOf(called, s.variables, seen)...)

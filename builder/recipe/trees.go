@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -76,12 +77,7 @@ func (s source) find(depth int, endings ...string) []string {
 }
 
 func hasEnding(name string, endings []string) bool {
-	for _, e := range endings {
-		if strings.HasSuffix(name, e) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(endings, func(e string) bool { return strings.HasSuffix(name, e) })
 }
 
 // commandFolder returns the output folder from which the app's own commands start a program: "target/release" for "web:

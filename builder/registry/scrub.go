@@ -24,9 +24,7 @@ const (
 // scrub reads what is to be kept, slowly, when the builder has learned what that is
 // and then once a day. What is damaged is dropped by that, and copied again.
 func (r *Registry) scrub(ctx context.Context) {
-	select {
-	case <-r.told:
-	case <-ctx.Done():
+	if !wait.For(ctx, r.told) {
 		return
 	}
 	for {

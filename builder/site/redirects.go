@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"paas/cluster"
 )
 
 // redirect is a line of _redirects: FROM [KEY=VALUE…] [TO] [STATUS[!]].
@@ -62,7 +64,7 @@ func parseRedirect(words []string) (r redirect, reason string) {
 		case isTarget(words[0]):
 			to = words[0]
 		case !pair || key == "":
-			return r, quoted(words[0]) + " is not a path or an http:// or https:// URL"
+			return r, cluster.Quote(words[0]) + " is not a path or an http:// or https:// URL"
 		case nameRE().MatchString(value):
 			r.query = append(r.query, parameter{key: key, name: value[1:]})
 			names = append(names, value[1:])
@@ -96,11 +98,11 @@ func (r *redirect) parseStatus(words []string) (reason string) {
 	status, err := strconv.Atoi(code)
 	switch {
 	case err != nil:
-		return quoted(words[0]) + " is not a status code such as 301"
+		return cluster.Quote(words[0]) + " is not a status code such as 301"
 	case !slices.Contains(statuses, status):
 		return "status " + code + " is not one of 200, 301, 302, 303, 307, 308 or 404"
 	case len(words) > 1:
-		return "conditions such as " + quoted(words[1]) + " are not supported"
+		return "conditions such as " + cluster.Quote(words[1]) + " are not supported"
 	}
 	r.status, r.forced = status, forced
 	return ""
@@ -129,7 +131,7 @@ func (r *redirect) parseTarget(to string, names []string) (reason string) {
 		}
 		r.target.site, to = to[:end], to[end:]
 		if u, err := url.Parse(r.target.site); err != nil || u.Host == "" || len(parseTemplate(r.target.site, names).names) > 0 {
-			return quoted(r.target.site) + " is not a valid URL"
+			return cluster.Quote(r.target.site) + " is not a valid URL"
 		}
 	}
 	path, query := to, ""
@@ -159,13 +161,4 @@ func escapeText(text string) string {
 		b.WriteByte(c)
 	}
 	return b.String()
-}
-
-// quoted quotes a word for a message, and truncates a long word.
-func quoted(word string) string {
-	const most = 60
-	if len(word) > most {
-		word = word[:most] + "…"
-	}
-	return strconv.Quote(word)
 }

@@ -87,7 +87,7 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	o := in.Out
 	cells := WithStatus(o, app, o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(State(o, app)), releaseText(app), address(app))
 	if o.OutTTY && app.Status() == api.AppHasNoRelease {
-		cells = slices.Delete(cells, 2, 3) // the status says the same
+		cells = slices.Delete(cells, 2, 3) // it would repeat the status
 	}
 	o.Printf("%s\n", strings.Join(cells, "  "))
 	if len(list.Allocations) > 0 {

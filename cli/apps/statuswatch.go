@@ -11,6 +11,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/observe"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // watchInterval is the time between two polls of the status.
@@ -65,9 +66,7 @@ func watch(ctx context.Context, tick <-chan time.Time, compared func(string) str
 			show(&s, err)
 			last = now
 		}
-		select {
-		case <-tick:
-		case <-ctx.Done():
+		if !wait.For(ctx, tick) {
 			return nil
 		}
 	}

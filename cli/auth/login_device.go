@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // devicePoll is the interval at which the CLI polls for the user's approval.
@@ -40,9 +41,7 @@ func loginInBrowser(ctx context.Context, in *command.Invocation, t *command.Targ
 		case !errors.As(err, &e) || e.Code != api.CodeNotAllowedYet && e.Kind != cluster.KindUnavailable:
 			return "", err
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !wait.For(ctx, tick.C) {
 			return "", ctx.Err()
 		}
 	}

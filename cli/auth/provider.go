@@ -117,12 +117,8 @@ func setProvider(ctx context.Context, in *command.Invocation) error {
 	if body.Groups, err = command.FlagValues(in, "group", cluster.ParseGroupRole); err != nil {
 		return err
 	}
-	if file := in.String("ca"); file != "" {
-		text, err := command.ReadCertificateFile(file)
-		if err != nil {
-			return err
-		}
-		body.CA = string(text)
+	if err := in.ReadCA(&body.CA); err != nil {
+		return err
 	}
 	if body.ClientSecret, err = clientSecret(in); err != nil {
 		return err

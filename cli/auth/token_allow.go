@@ -99,12 +99,8 @@ func readRule(in *command.Invocation) (r api.CreateCIRule, err error) {
 		}
 		r.Claims[name] = value
 	}
-	if file := in.String("ca"); file != "" {
-		text, err := command.ReadCertificateFile(file)
-		if err != nil {
-			return r, err
-		}
-		r.CA = string(text)
+	if err := in.ReadCA(&r.CA); err != nil {
+		return r, err
 	}
 	return r, (&cluster.CIRule{Issuer: r.Issuer, Claims: r.Claims, CA: r.CA}).Validate()
 }

@@ -118,8 +118,7 @@ func AppOfManifest(dir string) (cluster.AppName, string, error) {
 		data, ok, err := detect.ReadManifest(os.DirFS(dir))
 		if ok {
 			name, err := detect.ManifestApp(data)
-			var e *cluster.Error
-			if errors.As(err, &e) {
+			if e, ok := errors.AsType[*cluster.Error](err); ok {
 				return "", "", unreadManifest(e)
 			}
 			if err != nil || name != "" {

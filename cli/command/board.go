@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -148,10 +149,7 @@ func (b *board) block(height int) []string {
 	if b.step == "" && len(b.order) == 0 {
 		return nil
 	}
-	text := b.step
-	if text == "" {
-		text = "Working"
-	}
+	text := cmp.Or(b.step, "Working")
 	lines := []string{"  " + b.style.Cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " +
 		b.style.Dim(format.Elapsed(time.Since(b.since).Truncate(100*time.Millisecond)))}
 	for _, l := range b.tail {

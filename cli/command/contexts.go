@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -148,9 +149,7 @@ func (s Settings) Lookup(name string) (*Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	if name == "" {
-		name = f.Current
-	}
+	name = cmp.Or(name, f.Current)
 	if name == "" && len(f.Context) > 0 {
 		return nil, noneChosen(slices.Sorted(maps.Keys(f.Context)))
 	}

@@ -86,6 +86,16 @@ func CheckText(name string, secret cluster.Redacted) error {
 // maxCertificateFile is far above the size of a chain with its key, in bytes.
 const maxCertificateFile = 256 << 10
 
+// ReadCA sets pem to the content of the file that --ca names. Without the flag, it leaves pem unchanged.
+func (in *Invocation) ReadCA(pem *string) error {
+	if in.String("ca") == "" {
+		return nil
+	}
+	text, err := ReadCertificateFile(in.String("ca"))
+	*pem = string(text)
+	return err
+}
+
 // ReadCertificateFile reads a certificate or key file of at most 256 KiB.
 func ReadCertificateFile(name string) ([]byte, error) {
 	bad := cluster.Invalid("certificate_file", "cannot read %s", format.OneLine(name))

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -116,9 +117,7 @@ func FlagParts(f cli.Flag) (names, usage string) {
 			long = "--" + n
 		}
 	}
-	if names == "" {
-		names = "    "
-	}
+	names = cmp.Or(names, "    ")
 	usage = d.GetUsage()
 	value := "VALUE"
 	if name, rest, ok := strings.Cut(usage, "`: "); ok && strings.HasPrefix(name, "`") {

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -223,8 +224,6 @@ func presentURL(remote string, app *api.AppInfo) string {
 
 // FolderName returns the name of the work tree, or of dir outside of git.
 func FolderName(dir, root string) string {
-	if root == "" {
-		root = dir
-	}
+	root = cmp.Or(root, dir)
 	return filepath.Base(root)
 }

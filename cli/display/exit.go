@@ -127,8 +127,7 @@ func (o *Output) Show(err error) {
 	if e.Reason != "" {
 		b.WriteString("  Why     " + strings.ReplaceAll(PlainText(e.Reason), "\n", indent) + "\n")
 	}
-	var w *LogError
-	if errors.As(err, &w) && len(w.Log) > 0 {
+	if w, ok := errors.AsType[*LogError](err); ok && len(w.Log) > 0 {
 		for _, line := range w.Log {
 			b.WriteString("            " + st.Dim(PlainText(line)) + "\n")
 		}
@@ -188,8 +187,7 @@ func headline(s string) string {
 
 // AsError converts err to a cluster.Error for display.
 func AsError(err error) *cluster.Error {
-	var e *cluster.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*cluster.Error](err); ok {
 		return e
 	}
 	if errors.Is(err, context.Canceled) {

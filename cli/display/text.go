@@ -27,13 +27,7 @@ func VersionText(v cluster.ReleaseVersion) string {
 }
 
 // Join joins items with commas.
-func Join[T ~string](items []T) string {
-	var out []string
-	for _, i := range items {
-		out = append(out, string(i))
-	}
-	return strings.Join(out, ", ")
-}
+func Join[T ~string](items []T) string { return strings.Join(format.Strings(items), ", ") }
 
 // ShellWord returns s as a shell word, quoted only if necessary.
 func ShellWord(s string) string {

@@ -25,6 +25,7 @@ import (
 	"paas/cluster/format"
 	"paas/identity"
 	"paas/identity/release"
+	"paas/server"
 )
 
 // agentSettings is what flags say of an agent's host.
@@ -132,7 +133,7 @@ func readAgentSettings(in *command.Invocation) (agentSettings, error) {
 		}
 	}
 	if s.name == "" {
-		s.name = hostName()
+		s.name = server.DefaultName("agent")
 	}
 	if err := cluster.ValidateLine("node name", s.name); err != nil {
 		return s, err
@@ -181,16 +182,6 @@ func agentDataDir(in *command.Invocation) (string, error) {
 		return "", err
 	}
 	return filepath.Abs(in.String("data"))
-}
-
-// hostName is the host's, as far as it is fit for a node's name.
-func hostName() string {
-	name, err := os.Hostname()
-	if err != nil || name == "" {
-		return "agent"
-	}
-	name, _, _ = strings.Cut(name, ".")
-	return strings.ToLower(name)
 }
 
 // hostLabels reads "key=value" words.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"time"
 
 	"paas/atomicfile"
 	"paas/cli/command"
@@ -72,7 +71,7 @@ func printBucketContents(o *display.Output, b *server.BucketBackup) {
 		if v.Until.IsZero() {
 			o.Warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
 		} else {
-			o.Printf("  volume %s of %s: data until %s UTC\n", v.Name, v.App, v.Until.Format(time.DateTime))
+			o.Printf("  volume %s of %s: data until %s\n", v.Name, v.App, format.Second(v.Until))
 		}
 	}
 	if len(b.NeedPush) > 0 {

@@ -196,8 +196,7 @@ func tellKept(ctx context.Context, in *command.Invocation, claim *agent.Claim) {
 // belongs to that process.
 func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*agent.Claim, error) {
 	claim, err := agent.NewClaim(id, dir)
-	var other *agent.ClaimedError
-	if errors.As(err, &other) {
+	if other, ok := errors.AsType[*agent.ClaimedError](err); ok {
 		in.Out.Warnf("containers, network and images are kept: %s runs the same cluster on this host", holder(other))
 		return nil, nil
 	}

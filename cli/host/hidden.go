@@ -3,6 +3,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -51,9 +52,7 @@ func serveStaticVerb() *command.Verb {
 			Usage: "`ADDRESS`: listen address; defaults to all interfaces on $PORT or 8080"}},
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			dir := in.Arg(0)
-			if dir == "" {
-				dir = "."
-			}
+			dir = cmp.Or(dir, ".")
 			if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 				return cluster.Invalid("folder", "cannot serve %q: directory not found", format.OneLine(dir))
 			}

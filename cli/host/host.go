@@ -3,6 +3,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 	"paas/cluster/format"
 	"paas/server"
 	gitserver "paas/server/git"
+	"paas/wait"
 )
 
 // host is one machine's server and agent in one process: what "up" and "server"
@@ -118,10 +120,7 @@ func readPlacing(in *command.Invocation) placing {
 }
 
 func zoneOf(s server.Config) string {
-	if s.Zone == "" {
-		return "default"
-	}
-	return s.Zone
+	return cmp.Or(s.Zone, "default")
 }
 
 // dialable is a listener's address as this host reaches it.
@@ -152,9 +151,7 @@ func (h *host) run(ctx context.Context, ready func(context.Context) error) error
 	g.Go(func() error { return h.agent.Run(ctx) })
 	g.Go(func() error {
 		for _, c := range []<-chan struct{}{h.server.Ready(), h.agent.Ready()} {
-			select {
-			case <-c:
-			case <-ctx.Done():
+			if !wait.For(ctx, c) {
 				return nil
 			}
 		}

@@ -135,10 +135,7 @@ func (l *lifecycle) confirmTrial(ctx context.Context, healthy <-chan struct{}) e
 	if !l.upgrader.OnTrial() {
 		return nil
 	}
-	select {
-	case <-healthy:
-	case <-ctx.Done():
-	}
+	wait.For(ctx, healthy)
 	if wait.Sleep(ctx, soakTime) != nil {
 		return nil
 	}

@@ -91,7 +91,7 @@ func serveHost(ctx context.Context, in *command.Invocation, cfg server.Config, r
 		return errors.Join(err, h.server.Close())
 	}
 	life.describe = func(ctx context.Context, q service.ConsoleQuery) service.Node {
-		n := service.Node{Name: cmp.Or(cfg.Name, hostName()), Role: "server", Version: in.Version, Address: h.server.Address(),
+		n := service.Node{Name: cmp.Or(cfg.Name, server.DefaultName("server")), Role: "server", Version: in.Version, Address: h.server.Address(),
 			Domain: string(h.server.Store.State().Settings().Domain), CA: h.server.CAPEM(),
 			Essential: isEssential(h.server.Store.State(), h.server.Self)}
 		if q.Login {

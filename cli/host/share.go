@@ -4,14 +4,13 @@ package host
 
 import (
 	"context"
-	"fmt"
 	"math"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"paas/agent"
+	"paas/agent/metrics"
 	"paas/builder"
 	"paas/builder/cgroup"
 	"paas/cli/command"
@@ -92,21 +91,6 @@ type MemoryFacts struct {
 
 // ReadMemory reads proc/meminfo below root, which is "/" but for tests.
 func ReadMemory(root string) MemoryFacts {
-	data, err := os.ReadFile(filepath.Join(root, "proc/meminfo"))
-	if err != nil {
-		return MemoryFacts{Err: err}
-	}
-	f, seen := MemoryFacts{}, 0
-	for line := range strings.SplitSeq(string(data), "\n") {
-		for name, to := range map[string]*int64{"MemAvailable": &f.AvailableBytes, "MemTotal": &f.TotalBytes} {
-			var kib int64
-			if _, err := fmt.Sscanf(line, name+": %d kB", &kib); err == nil {
-				*to, seen = kib<<10, seen+1
-			}
-		}
-	}
-	if seen < 2 {
-		f.Err = fmt.Errorf("value not found in %s", "/proc/meminfo")
-	}
-	return f
+	available, total, err := metrics.ReadMemory(filepath.Join(root, "proc/meminfo"))
+	return MemoryFacts{AvailableBytes: available, TotalBytes: total, Err: err}
 }

@@ -95,12 +95,8 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 			Because("exactly one of --webhook, --slack, --teams, --alertmanager and --email is required").
 			WithHint("for example: paas alerts targets add ops --webhook https://alerts.example.com/hook")
 	}
-	if file := in.String("ca"); file != "" {
-		text, err := command.ReadCertificateFile(file)
-		if err != nil {
-			return err
-		}
-		body.CA = string(text)
+	if err := in.ReadCA(&body.CA); err != nil {
+		return err
 	}
 	var err error
 	if body.Password, err = targetPassword(in); err != nil {

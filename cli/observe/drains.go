@@ -150,13 +150,10 @@ func newDrain(in *command.Invocation) (*api.AddDrain, error) {
 	for _, h := range headers {
 		target.Headers[h[0]], body.Headers[h[0]] = h[1], cluster.Redacted(h[1])
 	}
-	if file := in.String("ca"); file != "" {
-		text, err := command.ReadCertificateFile(file)
-		if err != nil {
-			return nil, err
-		}
-		target.CA, body.CA = string(text), string(text)
+	if err := in.ReadCA(&body.CA); err != nil {
+		return nil, err
 	}
+	target.CA = body.CA
 	return body, target.Validate()
 }
 

@@ -159,9 +159,7 @@ func (f *follower) line(l mesh.LogLine) error {
 		return nil
 	}
 	f.shown[key] = true
-	if l.At.After(f.newest) {
-		f.newest = l.At
-	}
+	f.newest = cluster.Later(f.newest, l.At)
 	return f.show(l)
 }
 

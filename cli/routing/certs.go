@@ -60,11 +60,7 @@ func listCerts(ctx context.Context, in *command.Invocation) error {
 }
 
 func coveredNames(c cluster.Certificate) string {
-	var names []string
-	for _, n := range c.Names {
-		names = append(names, string(n))
-	}
-	return strings.Join(names, " ")
+	return strings.Join(format.Strings(c.Names), " ")
 }
 
 // UploadedFacts converts an uploaded certificate for CheckCertificate.

@@ -138,9 +138,7 @@ func (in *installation) chooseSettings() (err error) {
 			return err
 		}
 	}
-	if in.next == "" {
-		in.next = "PAAS_FLAGS=\n"
-	}
+	in.next = cmp.Or(in.next, "PAAS_FLAGS=\n")
 	return in.CheckFlags(in.next.role(), in.next.flags())
 }
 

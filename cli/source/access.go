@@ -31,12 +31,8 @@ func ReadAccess(in *command.Invocation, text string) (access api.RepositoryAcces
 			WithHint("add a branch, or remove the #")
 	}
 	access = api.RepositoryAccess{URL: u.String(), Username: in.String("username")}
-	if file := in.String("ca"); file != "" {
-		pem, err := command.ReadCertificateFile(file)
-		if err != nil {
-			return access, "", err
-		}
-		access.CA = string(pem)
+	if err := in.ReadCA(&access.CA); err != nil {
+		return access, "", err
 	}
 	if in.IsSet("token") {
 		access.Token, err = readToken(in)

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -43,9 +44,7 @@ func showGitHubApp(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(a, func(o *display.Output) {
 		hook, users := a.HookURL, display.Join(a.Apps)
-		if hook == "" {
-			hook = "off; sources are polled"
-		}
+		hook = cmp.Or(hook, "off; sources are polled")
 		if len(a.Apps) == 0 {
 			users = "none"
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // Count formats n with a noun that has a regular plural: "1 replica", "2 replicas", "3 processes".
-func Count(n int, noun string) string {
+func Count[N int | uint64](n N, noun string) string {
 	switch {
 	case n == 1:
 		return "1 " + noun
@@ -32,4 +32,15 @@ func Bytes(n int64) string {
 		return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
 	}
 	return fmt.Sprintf("%d KiB", (n+1023)>>10)
+}
+
+// Memory formats an amount of memory in the units that users write: "1536 MiB", "2 GiB". Unlike Bytes, it keeps
+// close amounts apart.
+func Memory(n int64) string {
+	const mib, gib = 1 << 20, 1 << 30
+	n = max(0, n)
+	if n >= gib && n%gib == 0 {
+		return fmt.Sprintf("%d GiB", n/gib)
+	}
+	return fmt.Sprintf("%d MiB", n/mib)
 }

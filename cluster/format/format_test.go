@@ -45,3 +45,19 @@ func TestUnitsSuitTheAmount(t *testing.T) {
 		}
 	}
 }
+
+func TestDays(t *testing.T) {
+	for d, want := range map[time.Duration]string{900 * 24 * time.Hour: "900 days", 36 * time.Hour: "36h0m0s", time.Second: "1s"} {
+		if got := Days(d); got != want {
+			t.Errorf("%d: %s, want %s", d, got, want)
+		}
+	}
+}
+
+func TestUptime(t *testing.T) {
+	for d, want := range map[time.Duration]string{-time.Second: "0.0s", 812 * time.Millisecond: "0.8s", 42*time.Second + 300*time.Millisecond: "42s", 187 * time.Second: "3m7s"} {
+		if got := Uptime(d); got != want {
+			t.Errorf("%s: got %s, want %s", d, got, want)
+		}
+	}
+}

@@ -83,3 +83,20 @@ func escapeLength(s []rune) int {
 	}
 	return 2
 }
+
+// Truncate cuts s after limit bytes, without splitting a character, and marks the cut with an ellipsis.
+func Truncate(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit], "") + "…"
+}
+
+// Strings converts names to plain strings.
+func Strings[T ~string](names []T) []string {
+	var out []string
+	for _, name := range names {
+		out = append(out, string(name))
+	}
+	return out
+}

@@ -74,6 +74,26 @@ func Span(d time.Duration) string {
 	return "0 s"
 }
 
+// Days formats d as "N days" if it is a whole number of days, and like d.String otherwise.
+func Days(d time.Duration) string {
+	const day = 24 * time.Hour
+	if d < day || d%day != 0 {
+		return d.String()
+	}
+	return fmt.Sprintf("%d days", d/day)
+}
+
+// Uptime formats how long a process ran: "0.8s", "42s", "3m7s". Piped tables contain this form.
+func Uptime(d time.Duration) string {
+	if d < 10*time.Second {
+		return fmt.Sprintf("%.1fs", max(0, d).Seconds())
+	}
+	return d.Round(time.Second).String()
+}
+
+// Second formats t in UTC, with seconds.
+func Second(t time.Time) string { return Zoned(t.UTC()) }
+
 // Minute formats t in UTC, without seconds.
 func Minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 

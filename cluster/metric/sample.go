@@ -79,3 +79,13 @@ func BoolValue(is bool) float64 {
 	}
 	return 0
 }
+
+// Label returns the value of a label in a list of name and value pairs, or "".
+func Label(labels []string, name string) string {
+	for i := 0; i+1 < len(labels); i += 2 {
+		if labels[i] == name {
+			return labels[i+1]
+		}
+	}
+	return ""
+}

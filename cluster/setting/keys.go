@@ -94,10 +94,7 @@ func Find(name string) (Key, error) {
 		names = append(names, k.Name)
 	}
 	e := cluster.Invalid("cluster_setting", "there is no setting %s", cluster.Quote(name)).WithHint("list them: paas settings")
-	if near := cluster.Nearest(name, names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return Key{}, e
+	return Key{}, e.WithNearest(name, names)
 }
 
 // Limits of a value, and of one that comes from a file.

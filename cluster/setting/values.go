@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Values holds settings by name, with secrets in plain text. A missing or empty value selects the default.
@@ -18,10 +19,7 @@ func (v Values) String() string { return fmt.Sprint(slices.Sorted(maps.Keys(v)))
 
 // Stored returns the values in s. open decrypts a secret.
 func Stored(s *cluster.Settings, open func(name string, secret cluster.Secret) string) Values {
-	var old []string
-	for _, domain := range s.OldDomains {
-		old = append(old, string(domain))
-	}
+	old := format.Strings(s.OldDomains)
 	v := Values{Domain: string(s.Domain), OldDomains: strings.Join(old, ","), PublicURL: s.PublicURL}
 	for name, stored := range s.Values {
 		if v[name] = stored.Text; stored.Secret != nil {

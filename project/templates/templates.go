@@ -40,10 +40,7 @@ func Find(name string) (Template, error) {
 		names = append(names, t.Name)
 	}
 	e := cluster.NotFound("template", "no template %.60q", name).WithHint("list them with: paas templates")
-	if near := cluster.Nearest(name, names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return Template{}, e
+	return Template{}, e.WithNearest(name, names)
 }
 
 // headerValue returns a key of the top-level x-paas, which the files write as a quoted string on a line of its own.

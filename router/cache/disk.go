@@ -80,9 +80,7 @@ func (d *Disk) Run(ctx context.Context, found func([]cluster.AppName)) error {
 		if err := d.work(ctx, root); err != nil {
 			d.log.Warn("response not written to the disk cache", "dir", d.dir, "err", err)
 		}
-		select {
-		case <-d.wake:
-		case <-ctx.Done():
+		if !wait.For(ctx, d.wake) {
 			return nil
 		}
 	}

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"maps"
 	"strings"
 	"sync"
 
@@ -295,8 +296,6 @@ func (s *Store) Sizes() map[cluster.AppName]Size {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := make(map[cluster.AppName]Size, len(s.sizes))
-	for app, size := range s.sizes {
-		all[app] = size
-	}
+	maps.Copy(all, s.sizes)
 	return all
 }

@@ -5,12 +5,12 @@ import (
 	"crypto/tls"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/caddyserver/certmagic"
 	"github.com/mholt/acmez/v3"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // fallback is the one certificate for names below the cluster's own domain that
@@ -46,10 +46,7 @@ func (f *fallback) follow(ctx context.Context, c *Manager, changed <-chan struct
 			wg.Go(func() { f.provide(own, c, wildcard(domain)) })
 		}
 		for ctx.Err() == nil && c.config.Table().Source().Domain == domain {
-			select {
-			case <-ctx.Done():
-			case <-changed:
-			}
+			wait.For(ctx, changed)
 		}
 		cancel()
 		wg.Wait()
@@ -71,10 +68,8 @@ func (f *fallback) provide(ctx context.Context, c *Manager, name string) {
 		}
 		delay, level := retry.next(err)
 		c.log.Log(ctx, level, "certificate not obtained", "host", name, "err", err)
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, delay) != nil {
 			return
-		case <-time.After(delay):
 		}
 	}
 }

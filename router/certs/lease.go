@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // A lock is a lease, so that a router that dies holding one stops nobody for
@@ -36,10 +37,8 @@ func (s *storage) Lock(ctx context.Context, name string) error {
 		if cluster.KindOf(err) != cluster.KindConflict {
 			return fmt.Errorf("lock %s: %w", name, err)
 		}
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, leaseRetry) != nil {
 			return ctx.Err()
-		case <-time.After(leaseRetry):
 		}
 	}
 	l := &lease{holder: holder, ended: make(chan struct{})}
@@ -70,16 +69,9 @@ func (s *storage) Unlock(ctx context.Context, name string) error {
 
 func (s *storage) renew(ctx context.Context, name string, l *lease) {
 	defer close(l.ended)
-	tick := time.NewTicker(leaseRenew)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			if err := s.lease(ctx, name, l.holder, leaseTTL); err != nil && ctx.Err() == nil {
-				s.log.Warn("certificate lock not renewed", "err", err)
-			}
+	for range wait.Every(ctx, leaseRenew) {
+		if err := s.lease(ctx, name, l.holder, leaseTTL); err != nil && ctx.Err() == nil {
+			s.log.Warn("certificate lock not renewed", "err", err)
 		}
 	}
 }

@@ -164,10 +164,8 @@ func (c *Manager) Run(ctx context.Context) error {
 	slots := [2]chan struct{}{make(chan struct{}, maxConcurrentOrders), make(chan struct{}, maxConcurrentOrders)}
 	c.Refresh()
 	for {
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, c.wake) {
 			return nil
-		case <-c.wake:
 		}
 		if t := c.config.Table().Source(); t.Index > 0 {
 			c.uploads.reconcile(ctx, t.Table(), &wg)

@@ -13,6 +13,7 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 	"go.uber.org/zap/zapcore"
 
+	"paas/cluster"
 	"paas/issuance"
 )
 
@@ -50,8 +51,7 @@ type orders struct {
 // certificate will arrive within seconds.
 func (o *orders) readyUnlocked(ctx context.Context, host string) error {
 	_, err := o.ready(ctx, host)
-	var wait *waitError
-	if errors.As(err, &wait) && wait.why == "" {
+	if wait, ok := errors.AsType[*waitError](err); ok && wait.why == "" {
 		return &waitError{time.Now().Add(orderPoll), "another router is ordering it", false}
 	}
 	return err
@@ -133,9 +133,7 @@ func (o *orders) end(ctx context.Context, done *order, err error, after time.Tim
 		next = done.past.Refuse(now)
 		next.Refused = !errors.Is(err, context.Canceled) // cancellation means that this router is stopping
 	}
-	if after.After(next.Until) {
-		next.Until = after
-	}
+	next.Until = cluster.Later(next.Until, after)
 	next.Problem = problemText(err)
 	errs := []error{&waitError{next.Until, next.Problem, next.Refused}, o.save(ctx, key, next)}
 	if !done.renewal {
@@ -198,8 +196,7 @@ func (o *orders) save(ctx context.Context, key string, value any) error {
 // validated reports whether the CA may have counted err as a failed validation. It has not if it refused the order or
 // was never reached.
 func validated(err error) bool {
-	var problem acme.Problem
-	if errors.As(err, &problem) {
+	if problem, ok := errors.AsType[acme.Problem](err); ok {
 		return problem.Resource != nil
 	}
 	var unreachable *url.Error

@@ -2,7 +2,9 @@ package socket
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -159,10 +161,7 @@ func (s *Sweeper) sweep() {
 // Each calls f for every connection.
 func (s *Sweeper) Each(f func(Client)) {
 	s.mu.Lock()
-	all := make([]Client, 0, len(s.all))
-	for w := range s.all {
-		all = append(all, w)
-	}
+	all := slices.Collect(maps.Keys(s.all))
 	s.mu.Unlock()
 	for _, w := range all {
 		f(w)
@@ -178,9 +177,7 @@ func (s *Sweeper) Wait(ctx context.Context) {
 		if left == 0 {
 			return
 		}
-		select {
-		case <-s.gone:
-		case <-ctx.Done():
+		if !wait.For(ctx, s.gone) {
 			return
 		}
 	}

@@ -77,11 +77,7 @@ func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api
 }
 
 func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInfo, error) {
-	st, err := s.ReadState(ctx)
-	if err != nil {
-		return nil, err
-	}
-	app, err := st.App(name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -94,11 +90,7 @@ func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInf
 }
 
 func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppName) error {
-	st, err := s.ReadState(ctx)
-	if err != nil {
-		return err
-	}
-	app, err := st.App(name)
+	_, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return err
 	}

@@ -27,11 +27,7 @@ type processService struct {
 
 // Processes implements api.ProcessService.
 func (s *processService) Processes(ctx context.Context, name cluster.AppName) (*api.ProcessList, error) {
-	st, err := s.ReadState(ctx)
-	if err != nil {
-		return nil, err
-	}
-	app, err := st.App(name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -22,9 +22,7 @@ type sweeper struct {
 // Run removes files until ctx ends. It first waits until the server has caught up, because an older state does not
 // refer to newer files.
 func (k *sweeper) Run(ctx context.Context) error {
-	select {
-	case <-k.CaughtUp():
-	case <-ctx.Done():
+	if !wait.For(ctx, k.CaughtUp()) {
 		return nil
 	}
 	for {

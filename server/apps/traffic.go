@@ -3,7 +3,6 @@ package apps
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"net/netip"
 	"unicode/utf8"
@@ -46,8 +45,7 @@ func (s *trafficService) ChangeTraffic(ctx context.Context, name cluster.AppName
 	}
 	for tries := 1; ; tries++ {
 		info, err := s.changeTraffic(ctx, name, in)
-		var e *cluster.Error
-		if tries < 5 && errors.As(err, &e) && e.Code == "traffic_changed" {
+		if tries < 5 && cluster.HasCode(err, "traffic_changed") {
 			continue
 		}
 		return info, err

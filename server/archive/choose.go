@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"paas/cluster"
 )
 
 // Pieces lists an archive's pieces, ordered by Until. Its methods are pure.
@@ -167,9 +169,7 @@ const day = 24 * time.Hour
 // Expired returns the pieces that no restore to a moment since horizon needs. Backups without a log that are more than
 // a day older than the newest one are thinned to the first of each day. The backup at the moment proven is kept.
 func (all Pieces) Expired(horizon, proven time.Time) Pieces {
-	if proven.Before(horizon) {
-		horizon = proven
-	}
+	horizon = cluster.Earlier(horizon, proven)
 	var oldest, previous Piece
 	for _, p := range all {
 		if p.Kind == Full && !p.Time().After(horizon) && !all.bypass(p) {

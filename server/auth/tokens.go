@@ -1,8 +1,8 @@
 package auth
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 	"paas/server/control"
 	"paas/store/command"
@@ -52,11 +53,9 @@ func (s *tokenService) grant(ctx context.Context, in api.CreateToken) (t cluster
 	if in.Scope == cluster.ScopeNone || in.Scope > cluster.ScopeAdmin {
 		return t, cluster.Invalid("scope", "the token requires a scope").Because("valid values: read, deploy, admin")
 	}
-	if in.TTL == 0 {
-		in.TTL = defaultTokenLife
-	}
+	in.TTL = cmp.Or(in.TTL, defaultTokenLife)
 	if in.TTL < time.Minute || in.TTL > maxTokenLife {
-		return t, cluster.Invalid("ttl", "token lifetime %s is out of range", FormatDays(in.TTL)).Because("it must be 1 minute to 366 days").
+		return t, cluster.Invalid("ttl", "token lifetime %s is out of range", format.Days(in.TTL)).Because("it must be 1 minute to 366 days").
 			WithHint("choose a lifetime in that range: paas token create NAME --ttl 366d")
 	}
 	st, err := s.ReadState(ctx)
@@ -99,15 +98,6 @@ func (s *tokenService) confirmCaller(ctx context.Context, st *cluster.State, pas
 		return cluster.Errorf(cluster.KindForbidden, "scope", message).Because("this login has no password").WithHint("omit the password")
 	}
 	return s.checkPassword(ctx, u, password, message)
-}
-
-// FormatDays formats d as "N days" if it is a whole number of days, and like d.String otherwise.
-func FormatDays(d time.Duration) string {
-	const day = 24 * time.Hour
-	if d < day || d%day != 0 {
-		return d.String()
-	}
-	return fmt.Sprintf("%d days", d/day)
 }
 
 func checkTokenName(name string) error {

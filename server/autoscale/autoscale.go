@@ -146,9 +146,7 @@ func (a *Autoscaler) desiredCount(
 	policy := w.policy.At(now)
 	if key.of == cluster.ProcessWeb {
 		calls := a.loads.Calls(key.app, now)
-		if w.lastRequest.After(calls.Last) {
-			calls.Last = w.lastRequest
-		}
+		calls.Last = cluster.Later(calls.Last, w.lastRequest)
 		w.lastRequest = calls.Last
 		if want, why, decides := scheduler.DecideSleep(policy, w.count, calls, now); decides {
 			return want, why
@@ -165,11 +163,7 @@ func (a *Autoscaler) desiredCount(
 }
 
 func (a *Autoscaler) Autoscales(ctx context.Context, name cluster.AppName) ([]api.AutoscaleInfo, error) {
-	st, err := a.ReadState(ctx)
-	if err != nil {
-		return nil, err
-	}
-	app, err := st.App(name)
+	st, app, err := a.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -37,9 +38,7 @@ func (s *sweeper) Run(ctx context.Context) error {
 				s.Log.Warn("unused certificate not deleted", "key", place, "err", err)
 			}
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if !wait.For(ctx, again.C) {
 			return nil
 		}
 	}

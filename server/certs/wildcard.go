@@ -64,9 +64,7 @@ func (m *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 		if !selected.IsZero() && selected.Before(renewal) {
 			renewal = selected
 		}
-		if renewal.After(due) {
-			due = renewal
-		}
+		due = cluster.Later(due, renewal)
 	}
 	if due.IsZero() {
 		if due = st.DNSAccount().CreatedAt; time.Until(due) > 0 { // the clock was ahead

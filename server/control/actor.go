@@ -23,9 +23,7 @@ func (p *Plane) By(ctx context.Context) command.By {
 // CleanupBy is like By, but no permission is checked. Use it only to remove what the same request has created.
 func (p *Plane) CleanupBy(ctx context.Context) command.By {
 	b := command.By{Actor: rest.ActorFrom(ctx).Name, At: time.Now().UTC()}
-	if b.Actor == "" {
-		b.Actor = "paas"
-	}
+	b.Actor = cmp.Or(b.Actor, "paas")
 	if p.Store.State().Settings().FeatureLevel >= cluster.LevelUsers { // older servers reject these fields
 		b.Source, b.Request = rest.Address(ctx), rest.RequestID(ctx)
 	}

@@ -81,9 +81,7 @@ func (p *Plane) UntilApp(ctx context.Context, app cluster.AppName, done func(*cl
 		if done(st) {
 			return nil
 		}
-		select {
-		case <-p.Store.AppChanged(st, app):
-		case <-ctx.Done():
+		if !wait.For(ctx, p.Store.AppChanged(st, app)) {
 			return context.Cause(ctx)
 		}
 	}

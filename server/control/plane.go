@@ -14,6 +14,7 @@ import (
 	"paas/identity"
 	"paas/server/outgoing"
 	"paas/store"
+	"paas/wait"
 )
 
 // CleanupTime limits the writes that continue after a caller has disconnected.
@@ -118,9 +119,7 @@ func (p *Plane) Until(ctx context.Context, done func(*cluster.State) (bool, erro
 		if ok, err := done(st); ok || err != nil {
 			return err
 		}
-		select {
-		case <-p.Store.Changed(st.Index()):
-		case <-ctx.Done():
+		if !wait.For(ctx, p.Store.Changed(st.Index())) {
 			return context.Cause(ctx)
 		}
 	}

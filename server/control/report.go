@@ -104,8 +104,7 @@ func PlainLine(s string) string {
 
 // ErrorLine formats err as one line for users. It hides the text of internal and unclassified errors.
 func ErrorLine(err error) string {
-	var e *cluster.Error
-	if errors.As(err, &e) && e.Kind != cluster.KindInternal {
+	if e, ok := errors.AsType[*cluster.Error](err); ok && e.Kind != cluster.KindInternal {
 		return PlainLine(e.Error())
 	}
 	return "internal error: see the server log"

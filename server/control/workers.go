@@ -31,10 +31,7 @@ func (p *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.App
 			_ = wait.Sleep(ctx, every)
 			continue
 		}
-		select {
-		case <-wait.Tick(every):
-		case <-ctx.Done():
-		}
+		wait.For(ctx, wait.Tick(every))
 	}
 }
 

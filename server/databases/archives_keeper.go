@@ -14,7 +14,6 @@ import (
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/identity"
-	"paas/scheduler"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/services"
@@ -309,7 +308,7 @@ func (k *archiveKeeper) measure(now time.Time) *metric.SampleSet {
 		every, logs := k.schedule()
 		if spans := has.Spans; len(spans) > 0 {
 			if due = has.Full.Time().Add(every); logs {
-				due = scheduler.Earlier(due.Add(BackupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
+				due = cluster.Earlier(due.Add(BackupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
 			}
 		}
 		r.Add(metric.ArchiveOverdue, max(0, now.Sub(due).Seconds()))

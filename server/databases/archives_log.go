@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/services"
@@ -198,7 +199,7 @@ func (k *archiveKeeper) reportGap(ctx context.Context, last archive.Piece, cause
 	wait.Notify(k.gap)
 	k.Log.Warn("a database's transaction log has a gap; starting a full backup", "app", string(x.App), "err", cause)
 	k.Audit(ctx, "backup.gap", x.App, x.Volume, "point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
-		FormatUTC(last.Time()), control.FailureText(cause))
+		format.Second(last.Time()), control.FailureText(cause))
 }
 
 // recentGap reports whether the log has a gap that is still open, or that ended within gapAlert.

@@ -11,6 +11,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 	"paas/scheduler"
 	"paas/server/control"
@@ -188,7 +189,7 @@ func (a *Backups) newestBackup(ctx context.Context, v *cluster.Volume) (*restora
 			return r, nil
 		}
 		if spans := k.replicator.Summary().Spans; len(spans) > 0 { // the bucket may lack the last seconds
-			return k.choose(scheduler.Earlier(point.Moment, spans[len(spans)-1].To))
+			return k.choose(cluster.Earlier(point.Moment, spans[len(spans)-1].To))
 		}
 	}
 	return nil, nil
@@ -225,7 +226,7 @@ func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 	a.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
 	a.Audit(ctx, "restore.refilled", app.Name, lost.Name,
 		"volume %s was restored as of %s; if its former node returns, that node's data appears as volume %s", lost.Name,
-		FormatUTC(backup.moment), name)
+		format.Second(backup.moment), name)
 	return nil
 }
 
@@ -283,7 +284,7 @@ func (r *restoration) substituteAfter(ctx context.Context, failure error, node c
 	r.Log.Warn("the latest backup cannot be restored; using an earlier one", "app", string(x.App), "err", failure)
 	r.Audit(ctx, "restore.fallback", x.App, x.Volume,
 		"the backup of volume %s from %s cannot be restored; falling back to %s, the last time that can, without any later changes",
-		x.Volume, FormatUTC(r.moment), FormatUTC(last.moment))
+		x.Volume, format.Second(r.moment), format.Second(last.moment))
 	return failure
 }
 

@@ -11,8 +11,8 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
-	"paas/scheduler"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/services"
@@ -107,7 +107,7 @@ func (a *Backups) warnOfLoss(ctx context.Context, r *control.Report, k *archiveK
 		}
 		if last, err := before.choose(time.Time{}); err == nil {
 			r.Warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only later writes; "+
-				"for the last backup before that, restore with --to %s", x.Volume, FormatUTC(x.EndedAt),
+				"for the last backup before that, restore with --to %s", x.Volume, format.Second(x.EndedAt),
 				last.moment.UTC().Format(time.RFC3339Nano)))
 			return
 		}
@@ -163,14 +163,11 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	}
 	pieces := all.For(moment)
 	if pieces == nil {
-		return nil, refused.Because("no backup covers %s", FormatUTC(moment)).
+		return nil, refused.Because("no backup covers %s", format.Second(moment)).
 			WithHint("omit --to for the latest data, or list the times that can be restored: paas volumes backups -a " + string(k.record().App))
 	}
-	return &restoration{k, pieces, scheduler.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
+	return &restoration{k, pieces, cluster.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
 }
-
-// FormatUTC formats a time for messages.
-func FormatUTC(t time.Time) string { return t.UTC().Format(time.DateTime) + " UTC" }
 
 // write writes the content of the pieces.
 func (r *restoration) write(ctx context.Context, to io.Writer) error {
@@ -216,7 +213,7 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 
 // fill restores the volume of a new service with that service's image.
 func (r *restoration) fill(ctx context.Context, progress *control.Report, v *cluster.Volume, image cluster.Image) error {
-	progress.Step("Restoring %s as of %s", r.record().App, FormatUTC(r.moment))
+	progress.Step("Restoring %s as of %s", r.record().App, format.Second(r.moment))
 	mounts := []cluster.Mount{r.Store.State().RefOf(v).Mount}
 	_, err := r.load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
 	if unrestorable(err) {
@@ -224,7 +221,7 @@ func (r *restoration) fill(ctx context.Context, progress *control.Report, v *clu
 		if last, _ := r.fallback(ctx, v.Node, mesh.Assignment{App: v.App, Image: image}); last != nil { // else the first error is reported
 			to := last.moment
 			if last.pieces[0] != r.pieces[0] { // a later time would select the same full backup again
-				to = scheduler.Earlier(to, r.pieces[0].Time().Add(-time.Millisecond))
+				to = cluster.Earlier(to, r.pieces[0].Time().Add(-time.Millisecond))
 			}
 			return cluster.Conflict("data_backup", "nothing was restored").Because("%s", control.FailureText(err)).
 				WithHint("restore the last time that works: add --to " + to.Format(time.RFC3339Nano))

@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/services"
@@ -166,5 +167,5 @@ func (r *restoration) description() string { return restoreDescription(r.record(
 
 // restoreDescription describes the first release of a restored service. from is nil if the archive has expired.
 func restoreDescription(from *cluster.Archive, moment time.Time) string {
-	return fmt.Sprintf("Restore %s as of %s", cmp.Or(from, &cluster.Archive{App: "a backup"}).App, FormatUTC(moment))
+	return fmt.Sprintf("Restore %s as of %s", cmp.Or(from, &cluster.Archive{App: "a backup"}).App, format.Second(moment))
 }

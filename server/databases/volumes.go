@@ -1,6 +1,7 @@
 package databases
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -131,9 +132,7 @@ func (s *volumeService) AttachVolume(ctx context.Context, app cluster.AppName, n
 	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
-	if in.Process == "" {
-		in.Process = cluster.ProcessWeb
-	}
+	in.Process = cmp.Or(in.Process, cluster.ProcessWeb)
 	return s.change(ctx, app, name,
 		command.AttachVolume{By: s.By(ctx), App: app, Name: name, Process: in.Process, Path: in.Path, Share: in.Share})
 }

@@ -13,6 +13,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
@@ -79,6 +80,7 @@ func endCopy(ctx context.Context, c *control.Plane, id cluster.CopyID, why strin
 
 // retryCopy repeats attempts that lost a connection, or whose app was renamed.
 func (s *Manager) retryCopy(ctx context.Context, r *control.Report, id cluster.CopyID) (result copyResult) {
+	backoff := wait.Backoff{First: time.Second, Limit: 4 * time.Second}
 	for attempt := 1; ; attempt++ {
 		v := s.Store.State().CopyTarget(id)
 		if v == nil {
@@ -90,7 +92,7 @@ func (s *Manager) retryCopy(ctx context.Context, r *control.Report, id cluster.C
 			cluster.KindOf(result.err) != cluster.KindUnavailable && now.App == v.App {
 			return result
 		}
-		if wait.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
+		if wait.Sleep(ctx, backoff.Next()) != nil {
 			return result
 		}
 		r.Warn("the copy was interrupted: " + control.FailureText(result.err))
@@ -198,7 +200,7 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 	}
 	var when string
 	if backup != nil {
-		when = " as of " + FormatUTC(backup.moment)
+		when = " as of " + format.Second(backup.moment)
 	}
 	if c.InPlaceOf == "" {
 		return fmt.Sprintf("volume %s contains a copy of %s%s", target.Name, c.From, when)
@@ -273,7 +275,7 @@ func (a *Backups) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restorat
 	if backup, err := k.choose(wanted); err == nil && !backup.moment.Before(c.Moment) {
 		return backup, nil
 	}
-	return nil, fmt.Errorf("no running server has the backup from %s", FormatUTC(c.Moment))
+	return nil, fmt.Errorf("no running server has the backup from %s", format.Second(c.Moment))
 }
 
 // awaitUnused waits until no replica has the volume that v replaces.

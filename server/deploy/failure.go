@@ -43,8 +43,7 @@ func (e *loggedError) Unwrap() error { return e.err }
 
 // LogOf returns the log lines that explain err, or nil.
 func LogOf(err error) []string {
-	var l *loggedError
-	if errors.As(err, &l) {
+	if l, ok := errors.AsType[*loggedError](err); ok {
 		return l.log
 	}
 	return nil

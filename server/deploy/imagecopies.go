@@ -87,7 +87,7 @@ func (c *imageCopies) ensureOn(ctx context.Context, node cluster.NodeID, image c
 	}
 	defer resp.Body.Close()
 	var end ensured
-	if err := json.NewDecoder(&pulsed{io.LimitReader(resp.Body, 1<<20), stalled}).Decode(&end); err != nil {
+	if err := json.NewDecoder(wait.ResetOnRead(io.LimitReader(resp.Body, 1<<20), stalled, imageStall)).Decode(&end); err != nil {
 		return fmt.Errorf("server %s: the copy was interrupted: %w", node, err)
 	}
 	if end.Failure != "" {
@@ -101,18 +101,6 @@ type failedCopy struct{ why string }
 
 // Error implements error.
 func (f *failedCopy) Error() string { return f.why }
-
-// pulsed puts a timer off with everything that is read.
-type pulsed struct {
-	io.Reader
-	stalled *time.Timer
-}
-
-func (p *pulsed) Read(b []byte) (int, error) {
-	n, err := p.Reader.Read(b)
-	p.stalled.Reset(imageStall)
-	return n, err
-}
 
 // copied is one server's end of a copy.
 type copied struct {
@@ -191,9 +179,7 @@ type holder struct {
 // Run works until ctx ends. A server that does not know yet what the others know drops
 // nothing.
 func (h *holder) Run(ctx context.Context) error {
-	select {
-	case <-h.CaughtUp():
-	case <-ctx.Done():
+	if !wait.For(ctx, h.CaughtUp()) {
 		return nil
 	}
 	var kept map[cluster.Image]bool // what the builder was told last

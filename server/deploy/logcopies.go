@@ -88,9 +88,7 @@ func updatePending(pending map[string]endedLog, d cluster.Diff) {
 
 // Run copies until ctx ends.
 func (c *logCopier) Run(ctx context.Context) error {
-	select {
-	case <-c.CaughtUp():
-	case <-ctx.Done():
+	if !wait.For(ctx, c.CaughtUp()) {
 		return nil
 	}
 	var seen *cluster.State

@@ -72,9 +72,7 @@ func (r *releaser) requestInTurn(ctx context.Context, x oneOff) (in *mesh.RunReq
 		if ended == nil || cluster.KindOf(err) != cluster.KindUnplaceable {
 			return in, node, end, err
 		}
-		select {
-		case <-ended:
-		case <-ctx.Done():
+		if !wait.For(ctx, ended) {
 			return nil, "", nil, err
 		}
 	}

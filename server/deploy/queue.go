@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Queue lets one change of an app's releases happen at a time, first come first
@@ -77,9 +78,6 @@ func (q *Queue) leave(app cluster.AppName, t *ticket) {
 	}
 	q.lines[app] = line
 	for _, t := range line {
-		select {
-		case t.news <- struct{}{}:
-		default: // it has not looked since the last news
-		}
+		wait.Notify(t.news)
 	}
 }

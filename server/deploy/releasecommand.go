@@ -138,8 +138,7 @@ func (r *releaser) begin(ctx context.Context, x *cluster.Deployment) (begun bool
 		return false, interrupted
 	}
 	_, err := r.Store.Propose(ctx, command.BeginCommand{By: control.Platform(), Deployment: x.ID})
-	var e *cluster.Error
-	if errors.As(err, &e) && e.Code == command.CodeCommandBegun {
+	if cluster.HasCode(err, command.CodeCommandBegun) {
 		return false, interrupted
 	}
 	return err == nil, nil

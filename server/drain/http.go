@@ -108,8 +108,7 @@ func (h *httpTarget) post(ctx context.Context, to *url.URL, p Payload) (string, 
 	}
 	resp, err := h.client.Do(req)
 	if err != nil {
-		var where *url.Error
-		if errors.As(err, &where) {
+		if where, ok := errors.AsType[*url.Error](err); ok {
 			err = where.Err // the URL may hold a token
 		}
 		return "", outgoing.Explain(err)

@@ -62,10 +62,7 @@ func (p *Pump) Add(lines []Line) {
 		p.lines = append(p.lines, lines[i])
 	}
 	p.mu.Unlock()
-	select {
-	case p.fresh <- struct{}{}:
-	default: // a signal is already pending
-	}
+	wait.Notify(p.fresh)
 }
 
 // AddSamples is like Add for the metrics of a few seconds. Those of a large cluster would not fit in the usual queue.
@@ -93,10 +90,7 @@ func (p *Pump) State() api.DrainState {
 func (p *Pump) Run(ctx context.Context) {
 	defer p.target.Close()
 	for ctx.Err() == nil {
-		select {
-		case <-p.fresh:
-		case <-ctx.Done():
-		}
+		wait.For(ctx, p.fresh)
 		for began := time.Now(); ctx.Err() == nil && p.deliver(ctx); began = time.Now() {
 			p.awaitBatch(ctx, began)
 		}

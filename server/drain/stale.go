@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
 )
@@ -35,9 +36,7 @@ func (s *Staleness) Observe(r *metric.SampleSet, at time.Time) {
 	if s.sources == nil || at.Sub(s.newest) >= staleAfter {
 		s.sources = map[string]*sourceSeries{}
 	}
-	if at.After(s.newest) {
-		s.newest = at
-	}
+	s.newest = cluster.Later(s.newest, at)
 	key := strings.Join(r.Labels, "\x00")
 	source := s.sources[key]
 	if source == nil {

@@ -1,6 +1,7 @@
 package drain
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -186,12 +187,8 @@ func syslogHeader(l *Line) string {
 	}
 	source := l.label("source")
 	app, instance := l.label("app"), l.label("instance")
-	if app == "" {
-		app = "paas"
-	}
-	if instance == "" {
-		instance = source
-	}
+	app = cmp.Or(app, "paas")
+	instance = cmp.Or(instance, source)
 	fmt.Fprintf(&out, "<%d>1 %s %s %s %s %s ", userFacility|severity, l.at().Format("2006-01-02T15:04:05.000000Z"),
 		headerField(l.label("node"), 255), headerField(app, 48), headerField(instance, 128), headerField(source, 32))
 	out.WriteString(structuredData(l))

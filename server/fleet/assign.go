@@ -15,6 +15,7 @@ import (
 	"paas/server/control"
 	"paas/services"
 	"paas/services/jdbc"
+	"paas/wait"
 )
 
 // Assigner computes each node's assignments and the route table. It updates them from the difference between two
@@ -67,9 +68,7 @@ func (a *Assigner) Run(ctx context.Context) error {
 		a.mu.Lock()
 		a.refresh(st)
 		a.mu.Unlock()
-		select {
-		case <-a.Store.Changed(st.Index()):
-		case <-ctx.Done():
+		if !wait.For(ctx, a.Store.Changed(st.Index())) {
 			return nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/wait"
 )
 
 const (
@@ -94,9 +95,7 @@ func (c *CrashLogs) Of(ctx context.Context, node cluster.NodeID, id cluster.Allo
 		if len(lines) > 0 || last {
 			return lines
 		}
-		select {
-		case <-more:
-		case <-ctx.Done():
+		if !wait.For(ctx, more) {
 			return nil
 		}
 	}

@@ -10,7 +10,6 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scheduler"
 	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
@@ -86,7 +85,7 @@ func leaseDuration(timeout, calm time.Duration) time.Duration {
 func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 	ends := heard.Add(lease)
 	if chance := awake.Add(mesh.HeartbeatInterval); chance.After(ends) {
-		return scheduler.Earlier(chance, ends.Add(maxLeaseExtension))
+		return cluster.Earlier(chance, ends.Add(maxLeaseExtension))
 	}
 	return ends
 }
@@ -104,10 +103,10 @@ func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time)
 	for n := range st.Nodes() {
 		ends := leaseEnd(f.lastHeard(n, begun), begun.awake, lease)
 		if n.State == cluster.NodeUp && ends.Before(reconnected) {
-			ends = scheduler.Earlier(reconnected, ends.Add(maxReconnectWait))
+			ends = cluster.Earlier(reconnected, ends.Add(maxReconnectWait))
 		}
 		if arrives := n.StateAt.Add(mesh.NodeLease); n.State == cluster.NodeUnknown && ends.Before(arrives) && now.Before(arrives) {
-			next = scheduler.Earlier(next, arrives) // the node has just joined and is still connecting
+			next = cluster.Earlier(next, arrives) // the node has just joined and is still connecting
 			continue
 		}
 		if n.Restart != nil && !now.Before(n.Restart.Until) {
@@ -116,14 +115,14 @@ func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time)
 			}
 		}
 		if until := st.RestartsUntil(n.ID); n.State == cluster.NodeUp && now.Before(until) {
-			next = scheduler.Earlier(next, now.Add(mesh.HeartbeatInterval)) // the restart may end early
+			next = cluster.Earlier(next, now.Add(mesh.HeartbeatInterval)) // the restart may end early
 			continue
 		}
 		state := cluster.NodeDown
 		if now.Before(ends) {
-			state, next = cluster.NodeUp, scheduler.Earlier(next, ends)
+			state, next = cluster.NodeUp, cluster.Earlier(next, ends)
 			if check := ends.Add(-leaseCheck); now.Before(check) {
-				next = scheduler.Earlier(next, check)
+				next = cluster.Earlier(next, check)
 			}
 		}
 		if n.State != state {
@@ -167,7 +166,7 @@ func (f *Fleet) newTermStart(now time.Time) termStart {
 	if earliest := now.Add(-headStart); heard.Before(earliest) {
 		heard = earliest
 	}
-	return termStart{at: now, predecessor: id, heard: scheduler.Earlier(heard, now)}
+	return termStart{at: now, predecessor: id, heard: cluster.Earlier(heard, now)}
 }
 
 // assumedHeartbeat returns the heartbeat time that is assumed for a node that was up when the term began.

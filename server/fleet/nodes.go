@@ -58,7 +58,7 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 	now := time.Now().UTC()
 	by := command.By{Actor: "agent " + n.Name, At: now}
 	known, err := f.Store.State().Node(n.ID)
-	if err != nil || !sameReport(known, &n) {
+	if err != nil || !cluster.SameReport(known, &n) {
 		if err != nil {
 			n.CreatedAt = now
 		}
@@ -76,14 +76,6 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 		}
 	}
 	return f.welcome(), nil
-}
-
-// sameReport reports whether a and b agree in the fields that an agent reports.
-func sameReport(a, b *cluster.Node) bool {
-	return a.Name == b.Name && a.Zone == b.Zone && a.Server == b.Server && a.Router == b.Router && a.Apps == b.Apps &&
-		a.Address == b.Address && a.Arch == b.Arch && a.Version == b.Version && a.DockerVersion == b.DockerVersion &&
-		a.MemoryBytes == b.MemoryBytes && a.CPUMilli == b.CPUMilli && a.FeatureLevel == b.FeatureLevel &&
-		maps.Equal(a.Labels, b.Labels)
 }
 
 func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh.News) error {
@@ -230,9 +222,7 @@ func (f *Fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.I
 		if news := newerThan(all, has); news != (mesh.Desired{}) {
 			return news, nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !wait.For(ctx, changed) {
 			return mesh.Desired{}, context.Cause(ctx)
 		}
 	}

@@ -29,9 +29,7 @@ func (f *Fleet) reconnectDeadline(st *cluster.State, begun termStart, now time.T
 	defer f.mu.Unlock()
 	f.awaitOverdue(st, now)
 	last := f.arrivedAt
-	if last.Before(begun.at) {
-		last = begun.at
-	}
+	last = cluster.Later(last, begun.at)
 	return last.Add(min(time.Duration(st.NodeCount())*reconnectPerNode, maxReconnectPause))
 }
 
@@ -59,7 +57,5 @@ func (f *Fleet) awaitOverdue(st *cluster.State, now time.Time) {
 
 // waitFrom moves the start of the wait for the next reconnect forward to t. The caller holds mu.
 func (f *Fleet) waitFrom(t time.Time) {
-	if t.After(f.arrivedAt) {
-		f.arrivedAt = t
-	}
+	f.arrivedAt = cluster.Later(f.arrivedAt, t)
 }

@@ -132,9 +132,7 @@ type ownDisk struct {
 // Run looks after it until ctx ends. It begins when the state is as new as what lies on
 // the disk: an older one does not name what came after it.
 func (w *ownDisk) Run(ctx context.Context) error {
-	select {
-	case <-w.CaughtUp():
-	case <-ctx.Done():
+	if !wait.For(ctx, w.CaughtUp()) {
 		return nil
 	}
 	stopper := time.AfterFunc(stopDelay, w.stopIfFull) // on its own goroutine, because trimming may wait for a build

@@ -57,9 +57,7 @@ func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.RequestAc
 	}
 	if last, ok := l.called[app]; ok {
 		c.Waiting = c.Waiting || now.Sub(last) < staleTime
-		if last.After(c.Last) {
-			c.Last = last
-		}
+		c.Last = cluster.Later(c.Last, last)
 	}
 	return c
 }

@@ -103,7 +103,7 @@ func (c *Client) above(segments int) *Client {
 }
 
 // memberAccess asks GitLab, where access tokens and service accounts are members too. Only the user's record tells them
-// from people.
+// from users.
 func (c *Client) memberAccess(ctx context.Context, pr PullRequest) (Access, error) {
 	var member struct {
 		Level int `json:"access_level"`

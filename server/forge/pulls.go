@@ -16,7 +16,7 @@ type PullRequest struct {
 	Title, Author, URL, Branch, Commit, BaseBranch string
 	// Ref is the ref of the base repository that points to Commit.
 	Ref string
-	// AuthorID is the forge's number for Author. Bot is set if the list of pull requests shows that Author is no person.
+	// AuthorID is the forge's number for Author. Bot is set if the list of pull requests shows that Author is a bot.
 	AuthorID int64
 	Bot      bool
 }

@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/git"
+	"paas/wait"
 )
 
 // maxLFSList limits the bytes of an app's list of LFS objects, to about 300,000 objects.
@@ -76,7 +77,7 @@ func (c *copier) requestLFS(ctx context.Context, from cluster.NodeID, app *clust
 		return err
 	}
 	defer resp.Body.Close()
-	return read(&livelyReader{resp.Body, alive})
+	return read(wait.ResetOnRead(resp.Body, alive, copyStall))
 }
 
 // syncLFS fetches missing LFS objects from the first server that responds. A push waits only for a majority, so a

@@ -19,6 +19,7 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git"
+	"paas/wait"
 )
 
 const (
@@ -165,7 +166,7 @@ func (c *copier) fetch(ctx context.Context, from cluster.NodeID, app *cluster.Ap
 		return err
 	}
 	defer resp.Body.Close()
-	in := bufio.NewReader(&livelyReader{resp.Body, alive})
+	in := bufio.NewReader(wait.ResetOnRead(resp.Body, alive, copyStall))
 	line, err := in.ReadBytes('\n')
 	var head packHead
 	if err == nil {
@@ -229,21 +230,6 @@ func (c *copier) checkShallow(ctx context.Context, repo string, onlyHere, tips [
 		return fmt.Errorf("%w: shallow commits differ", errDamaged)
 	}
 	return err
-}
-
-// livelyReader puts a timer off with every read.
-type livelyReader struct {
-	io.Reader
-	timer *time.Timer
-}
-
-// Read implements io.Reader.
-func (l *livelyReader) Read(p []byte) (int, error) {
-	n, err := l.Reader.Read(p)
-	if n > 0 {
-		l.timer.Reset(copyStall)
-	}
-	return n, err
 }
 
 // serveCopy makes this server hold what the one who asks has. The leader asks before

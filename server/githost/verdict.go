@@ -1,6 +1,7 @@
 package githost
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,9 +53,7 @@ func decidePush(app *cluster.App, record *cluster.Repository, updates []refUpdat
 	next := "" // the command that deploys the first stored ref
 	store := func(source, text string, args ...any) {
 		v.notes = append(v.notes, fmt.Sprintf(text, args...))
-		if next == "" {
-			next = source
-		}
+		next = cmp.Or(next, source)
 	}
 	for i, u := range updates {
 		if refusal := u.validate(app); refusal != nil {
@@ -152,17 +151,11 @@ func sourceOf(name, hash string) string {
 
 // firstBranch returns a branch that the app is deployed from.
 func firstBranch(app *cluster.App) string {
-	if app.DeployBranch != "" {
-		return app.DeployBranch
-	}
-	return "main"
+	return cmp.Or(app.DeployBranch, "main")
 }
 
 func deployBranches(app *cluster.App) string {
-	if app.DeployBranch != "" {
-		return app.DeployBranch
-	}
-	return "main and master"
+	return cmp.Or(app.DeployBranch, "main and master")
 }
 
 // deployOptions holds the options of git push -o, which match flags of paas deploy.
@@ -195,8 +188,7 @@ func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cl
 			}
 			return w, e.WithHint("push without it")
 		}
-		var refusal *cluster.Error
-		if errors.As(err, &refusal) {
+		if refusal, ok := errors.AsType[*cluster.Error](err); ok {
 			return w, refusal
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"paas/api/rest"
 )
 
 // limiter bounds concurrent uses, in total and for each name. It is safe for concurrent use.
@@ -41,16 +43,12 @@ func (l *limiter) release(name string) {
 	}
 }
 
-// sourceOf returns an IPv4 address, or the /64 of an IPv6 address, because one host can have all of it.
 func sourceOf(addr net.Addr) string {
 	ap, err := netip.ParseAddrPort(addr.String())
 	if err != nil {
 		return addr.String()
 	}
-	if ip := ap.Addr().Unmap(); ip.Is4() {
-		return ip.String()
-	}
-	return netip.PrefixFrom(ap.Addr().WithZone(""), 64).Masked().String()
+	return rest.Source(ap.Addr().String())
 }
 
 // idleTimer calls a function after idleTimeout without a running command. It is safe for concurrent use.

@@ -5,7 +5,6 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
-	"paas/scheduler"
 )
 
 // samples returns the metrics of all jobs that are scheduled.
@@ -43,8 +42,8 @@ func dueSince(job *cluster.Job, state cluster.JobState, active []*cluster.Alloca
 	}
 	for _, a := range active {
 		if !a.Started() {
-			since = scheduler.Earlier(since, a.Run.Due)
+			since = cluster.Earlier(since, a.Run.Due)
 		}
 	}
-	return scheduler.Earlier(since, now)
+	return cluster.Earlier(since, now)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -20,9 +21,7 @@ func (n *Notification) chatLines(escape func(string) string) []string {
 	left := maxChatBytes - len(n.footer()) - len("and 100000 more; list them with: paas alerts\n")
 	var lines []string
 	for i, line := range all {
-		if len(line) > maxChatLine {
-			line = strings.ToValidUTF8(line[:maxChatLine], "") + "…"
-		}
+		line = format.Truncate(line, maxChatLine)
 		line = escape(line)
 		if left -= len(line) + 1; left < 0 {
 			lines = append(lines, fmt.Sprintf("and %d more; list them with: paas alerts", len(all)-i))

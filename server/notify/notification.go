@@ -2,6 +2,7 @@ package notify
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -92,9 +93,7 @@ func (n *Notification) alertmanagerAlerts() []alertmanagerAlert {
 		seen[key] = true
 		m := alertmanagerAlert{Labels: map[string]string{}, Annotations: map[string]string{"summary": a.Summary},
 			StartsAt: a.Since, EndsAt: ends}
-		for name, value := range a.Labels { // map order does not matter
-			m.Labels[name] = value
-		}
+		maps.Copy(m.Labels, a.Labels)
 		m.Labels["alertname"], m.Labels["severity"], m.Labels["cluster"] = string(a.Rule), string(a.Severity), string(n.Cluster)
 		all = append(all, m)
 	}

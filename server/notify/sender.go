@@ -75,8 +75,7 @@ func (s *Sender) post(ctx context.Context, a Access, at time.Time, content any) 
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := client.Do(req)
 	if err != nil {
-		var in *url.Error
-		if errors.As(err, &in) {
+		if in, ok := errors.AsType[*url.Error](err); ok {
 			err = in.Err // without the URL, which may be the secret
 		}
 		return "", outgoing.Explain(err)

@@ -38,9 +38,7 @@ func (c *collector) addOwnLine(labels []string, line logline.Entry) {
 // flushOwnLines writes the server's own lines to the stores until ctx is done.
 func (c *collector) flushOwnLines(ctx context.Context) error {
 	for {
-		select {
-		case <-wait.Tick(ownLogInterval):
-		case <-ctx.Done():
+		if !wait.For(ctx, wait.Tick(ownLogInterval)) {
 			return nil
 		}
 		c.mu.Lock()

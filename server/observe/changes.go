@@ -25,9 +25,7 @@ func (s *changeService) FollowChanges(ctx context.Context, since uint64, send fu
 		return err
 	}
 	for {
-		select {
-		case <-s.Store.Changed(seen.Index()):
-		case <-ctx.Done():
+		if !wait.For(ctx, s.Store.Changed(seen.Index())) {
 			return context.Cause(ctx)
 		}
 		now := s.Store.State()

@@ -83,7 +83,7 @@ func (c *collector) addSamples(node cluster.NodeID, readings []metric.SampleSet,
 		if r.Born == 0 {
 			return false
 		}
-		born := st.BornOf(cluster.AppName(labelOf(r.Labels, "app")))
+		born := st.BornOf(cluster.AppName(metric.Label(r.Labels, "app")))
 		return born != 0 && r.Born != born
 	})
 	c.mu.Lock()
@@ -211,10 +211,7 @@ func (c *collector) runWriter(ctx context.Context) {
 			_ = wait.Sleep(ctx, time.Second) // the loop checks ctx
 			continue
 		}
-		select {
-		case <-c.fresh:
-		case <-ctx.Done():
-		}
+		wait.For(ctx, c.fresh)
 	}
 }
 

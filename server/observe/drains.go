@@ -16,6 +16,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/drain"
@@ -133,15 +134,7 @@ func (s *drainService) queueLogs(streams []logline.Stream) {
 		}
 		var lines []drain.Line
 		for _, stream := range streams {
-			var app, source string
-			for i := 0; i+1 < len(stream.Labels); i += 2 {
-				switch stream.Labels[i] {
-				case "app":
-					app = stream.Labels[i+1]
-				case "source":
-					source = stream.Labels[i+1]
-				}
-			}
+			app, source := metric.Label(stream.Labels, "app"), metric.Label(stream.Labels, "source")
 			if !d.ReceivesLogs(cluster.AppName(app), cluster.LogSource(source)) {
 				continue
 			}

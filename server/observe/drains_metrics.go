@@ -55,5 +55,5 @@ func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 
 // isOfApp reports whether labels belong to app. All labels belong to "".
 func isOfApp(labels []string, app cluster.AppName) bool {
-	return app == "" || app == cluster.AppName(labelOf(labels, "app"))
+	return app == "" || app == cluster.AppName(metric.Label(labels, "app"))
 }

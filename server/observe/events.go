@@ -8,6 +8,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/wait"
 )
 
 // eventService serves the events in the cluster state.
@@ -54,9 +55,7 @@ func (s *eventService) FollowEvents(ctx context.Context, app cluster.AppName, si
 			}
 		}
 		since = max(since, st.Index())
-		select {
-		case <-s.Store.Changed(st.Index()):
-		case <-ctx.Done():
+		if !wait.For(ctx, s.Store.Changed(st.Index())) {
 			return context.Cause(ctx)
 		}
 	}

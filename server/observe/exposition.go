@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -26,7 +27,7 @@ func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	seen := rest.ActorFrom(r.Context()).EffectiveRights()
 	all = slices.DeleteFunc(all, func(r metric.SampleSet) bool {
-		return seen.In(cluster.AppName(labelOf(r.Labels, "app"))) < cluster.RoleViewer
+		return seen.In(cluster.AppName(metric.Label(r.Labels, "app"))) < cluster.RoleViewer
 	})
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	if err := writeExposition(w, all); err != nil {
@@ -82,21 +83,11 @@ func (m *Metrics) LatestSamples() []metric.SampleSet {
 // that a Prometheus that scrapes every node gets each sample exactly once.
 func samplesOfNode(whole []metric.SampleSet, n *cluster.Node, leader cluster.NodeID) (own []metric.SampleSet) {
 	for _, r := range whole {
-		if name := labelOf(r.Labels, "node"); name == n.Name || name == "" && n.ID == leader {
+		if name := metric.Label(r.Labels, "node"); name == n.Name || name == "" && n.ID == leader {
 			own = append(own, r)
 		}
 	}
 	return own
-}
-
-// labelOf returns the value of a label, or "".
-func labelOf(labels []string, name string) string {
-	for i := 0; i+1 < len(labels); i += 2 {
-		if labels[i] == name {
-			return labels[i+1]
-		}
-	}
-	return ""
 }
 
 // writeExposition writes samples in Prometheus' text format, grouped by metric family.
@@ -122,11 +113,7 @@ func writeExposition(out io.Writer, all []metric.SampleSet) error {
 		about[m.Name] = m
 	}
 	w := bufio.NewWriter(out)
-	families := make([]string, 0, len(samples))
-	for f := range samples {
-		families = append(families, f)
-	}
-	slices.Sort(families)
+	families := slices.Sorted(maps.Keys(samples))
 	for _, f := range families {
 		if m, ok := about[f]; ok { // an app's own metrics have no description here
 			fmt.Fprintf(w, "# HELP %s %s\n# TYPE %s %s\n", f, m.Help, f, m.Kind)

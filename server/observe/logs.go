@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,9 +44,7 @@ func (s *logService) Logs(ctx context.Context, in mesh.LogsRequest, send func(me
 	if err := known(st, app, in); err != nil {
 		return err
 	}
-	if in.Lines == 0 {
-		in.Lines = logsLines
-	}
+	in.Lines = cmp.Or(in.Lines, logsLines)
 	if in.Follow {
 		return s.follow(ctx, in, send)
 	}
@@ -224,9 +223,7 @@ func (h *lineHeap) keep(l mesh.LogLine) error {
 // add adds a line for who follows. It waits while maxHeld are there, until ctx ends.
 func (h *lineHeap) add(ctx context.Context, l mesh.LogLine) error {
 	for !h.tryAdd(l) {
-		select {
-		case <-h.room:
-		case <-ctx.Done():
+		if !wait.For(ctx, h.room) {
 			return context.Cause(ctx)
 		}
 	}
@@ -264,9 +261,7 @@ func (h *lineHeap) take() []mesh.LogLine {
 // come in order.
 func pump(ctx context.Context, lines *lineHeap, send func(mesh.LogLine) error) error {
 	for {
-		select {
-		case <-lines.news:
-		case <-ctx.Done():
+		if !wait.For(ctx, lines.news) {
 			return context.Cause(ctx)
 		}
 		if err := wait.Sleep(ctx, mergeDelay); err != nil {

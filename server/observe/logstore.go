@@ -22,6 +22,7 @@ import (
 	"paas/api/rest"
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/server/control"
 	"paas/telemetry"
 )
@@ -89,7 +90,7 @@ func relabelApp(st *cluster.State, s *logline.Stream) {
 // followContainer corrects the app label of a container whose app was renamed, if another app took the old name before
 // the node learned of the rename. It is for older nodes, which do not send logline.Stream.Born.
 func followContainer(st *cluster.State, labels []string) {
-	container, at := labelOf(labels, "container"), slices.Index(labels, "app")+1
+	container, at := metric.Label(labels, "container"), slices.Index(labels, "app")+1
 	if container == "" || at%2 == 0 || at == len(labels) {
 		return
 	}

@@ -18,6 +18,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/cluster/metric"
 	"paas/telemetry"
 )
@@ -207,11 +208,7 @@ func (s *Metrics) visibleApps(ctx context.Context) []string {
 	if everywhere {
 		return nil
 	}
-	only := []string{noApp}
-	for _, app := range apps {
-		only = append(only, string(app))
-	}
-	return only
+	return append([]string{noApp}, format.Strings(apps)...)
 }
 
 // numberTimeout limits a query of Number.

@@ -17,7 +17,7 @@ func TestEventsAreCounted(t *testing.T) {
 	got := map[string]float64{}
 	for _, r := range m.eventSamples() {
 		for i, name := range r.Names {
-			got[labelOf(r.Labels, "app")+" "+name] = r.Values[i]
+			got[metric.Label(r.Labels, "app")+" "+name] = r.Values[i]
 		}
 	}
 	if len(got) != 2 || got[`blog paas_events_total{action="deployment.failed"}`] != 2 ||

@@ -165,9 +165,7 @@ func (w *Watcher) awaitChange(ctx context.Context, p *cluster.Pair, d time.Durat
 		if app := w.paired(st); app == nil || app.Pair.Version != p.Version {
 			return
 		}
-		select {
-		case <-w.cfg.Store.AppChanged(st, w.name):
-		case <-ctx.Done():
+		if !wait.For(ctx, w.cfg.Store.AppChanged(st, w.name)) {
 			return
 		}
 	}

@@ -3,6 +3,7 @@ package runs
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -73,9 +74,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 		return nil, err
 	}
 	a.ID, a.Image = cluster.AllocationID("run-"+identity.NewID()), image
-	for key, v := range in.Env {
-		a.Env[key] = v
-	}
+	maps.Copy(a.Env, in.Env)
 	in.Env, in.Assignment = nil, a
 	if err := s.audit(ctx, "run.started", programOf(in.Command)+" in", in.App, a.Instance()); err != nil {
 		return nil, err

@@ -30,9 +30,7 @@ func WithFlags(p *control.Plane, s cluster.Settings) (_ cluster.Settings, err er
 
 // seedFlags sends this server's flags to the leader whenever they would change the settings.
 func (m *Manager) seedFlags(ctx context.Context) error {
-	select {
-	case <-m.CaughtUp():
-	case <-ctx.Done():
+	if !wait.For(ctx, m.CaughtUp()) {
 		return nil
 	}
 	m.warnOverridden()

@@ -96,8 +96,7 @@ func (d *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard
 		return err
 	}
 	d.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, d.client), d.issuer)
-	var other *oidc.IssuerMismatchError
-	if errors.As(err, &other) {
+	if other, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
 		return issuerMismatch(d.issuer, other.Discovered).Wrap(err)
 	}
 	if err != nil {

@@ -172,9 +172,7 @@ func (m *Manager) verify(
 	if err != nil {
 		return a, err
 	}
-	if in.Branch == "" {
-		in.Branch = app.DeployBranch
-	}
+	in.Branch = cmp.Or(in.Branch, app.DeployBranch)
 	if a.Branch, a.Head, err = findBranch(refs, in.Branch); err != nil {
 		return a, err
 	}

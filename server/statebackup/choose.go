@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -66,5 +67,5 @@ func (b Backup) Origin() string {
 	if b.RestoredAt.IsZero() {
 		return "the original cluster"
 	}
-	return "the cluster restored at " + b.RestoredAt.Format(time.DateTime) + " UTC"
+	return "the cluster restored at " + format.Second(b.RestoredAt)
 }

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity/release"
 	"paas/server/control"
+	"paas/wait"
 )
 
 // archiveLife is how long an archive is kept for an upgrade that has not started.
@@ -127,10 +128,8 @@ func (m *Manager) receiveArchive(w http.ResponseWriter, r *http.Request) {
 // pruneArchives removes old archives while no upgrade is active, until ctx ends.
 func (m *Manager) pruneArchives(ctx context.Context) error {
 	for tick := time.NewTicker(archiveLife / 4); ; {
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, tick.C) {
 			return nil
-		case <-tick.C:
 		}
 		entries, _ := os.ReadDir(m.archiveDir()) // absent before the first upgrade
 		for _, e := range entries {

@@ -82,9 +82,10 @@ func (c apiClient) call(ctx context.Context, method, path string, in, out any) e
 
 // send returns the body of a successful response. It repeats the request after temporary errors.
 func (c apiClient) send(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
+	backoff := wait.Backoff{First: time.Second, Limit: 4 * time.Second}
 	for attempt := 1; ; attempt++ {
 		answer, err := c.sendOnce(ctx, method, path, kind, body)
-		if !isTemporary(err) || attempt == maxAttempts || wait.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
+		if !isTemporary(err) || attempt == maxAttempts || wait.Sleep(ctx, backoff.Next()) != nil {
 			return answer, err
 		}
 	}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 
 	"paas/cluster"
 )
@@ -83,10 +84,7 @@ func endBuild(by By, d *cluster.Draft, b cluster.Build, state cluster.BuildState
 
 // pruneBuilds keeps the newest keptBuilds and those that run.
 func pruneBuilds(d *cluster.Draft, app cluster.AppName) {
-	var all []*cluster.Build
-	for b := range d.State().Builds(app) {
-		all = append(all, b)
-	}
+	all := slices.Collect(d.State().Builds(app))
 	for _, b := range all[:max(0, len(all)-keptBuilds)] {
 		if b.State.Ended() {
 			d.RemoveBuild(b)

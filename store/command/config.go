@@ -70,10 +70,8 @@ func (c ChangeConfig) check(app *cluster.App) error {
 		}
 		if _, ok := app.Config[key]; !ok {
 			e := cluster.NotFound("config_key", "app %s has no environment variable %.60q", app.Name, key)
-			if near := cluster.Nearest(key, slices.Sorted(maps.Keys(app.Config))); len(near) > 0 {
-				e = e.Because("nearest: %s", strings.Join(near, ", "))
-			}
-			return e.WithHint("list them with: paas config -a " + string(app.Name))
+			return e.WithNearest(key, slices.Sorted(maps.Keys(app.Config))).
+				WithHint("list them with: paas config -a " + string(app.Name))
 		}
 	}
 	return nil

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -197,10 +198,7 @@ func keepReleases(d *cluster.Draft, name cluster.AppName, limit int) (removed in
 
 // pruneDeployments keeps the newest keptDeployments and the active one.
 func pruneDeployments(d *cluster.Draft, app cluster.AppName) {
-	var all []*cluster.Deployment
-	for x := range d.State().Deployments(app) {
-		all = append(all, x)
-	}
+	all := slices.Collect(d.State().Deployments(app))
 	for _, x := range all[:max(0, len(all)-keptDeployments)] {
 		if x.State.Ended() {
 			d.RemoveDeployment(x)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"paas/cluster"
 )
@@ -188,8 +187,5 @@ func (c RemoveDomain) notFound(s *cluster.State) error {
 			names = append(names, string(x.Host))
 		}
 	}
-	if near := cluster.Nearest(string(c.Host), names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return e.WithHint("list them with: paas domains -a " + string(c.App))
+	return e.WithNearest(string(c.Host), names).WithHint("list them with: paas domains -a " + string(c.App))
 }

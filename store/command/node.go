@@ -38,19 +38,12 @@ func (c RegisterNode) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	n.CreatedAt, n.State, n.StateAt, n.Restart = known.CreatedAt, known.State, known.StateAt, known.Restart
 	n.Cordoned, n.Draining, n.OperatorLabels = known.Cordoned, known.Draining, known.OperatorLabels
-	if sameNode(n, *known) {
+	if cluster.SameReport(&n, known) { // the other fields are equal already
 		return Outcome{}, errUnchanged
 	}
 	d.PutNode(n)
 	c.record(d, cluster.Event{Action: "node.updated", Target: string(n.ID)}, n.Name)
 	return Outcome{}, nil
-}
-
-// sameNode compares what an agent reports; the rest is equal already.
-func sameNode(a, b cluster.Node) bool {
-	return a.Name == b.Name && a.Zone == b.Zone && a.Server == b.Server && a.Router == b.Router && a.Apps == b.Apps &&
-		a.Address == b.Address && maps.Equal(a.Labels, b.Labels) && a.Arch == b.Arch && a.Version == b.Version &&
-		a.DockerVersion == b.DockerVersion && a.MemoryBytes == b.MemoryBytes && a.CPUMilli == b.CPUMilli && a.FeatureLevel == b.FeatureLevel
 }
 
 // SetNodeState records the leader's judgement.

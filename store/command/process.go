@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Scale sets the wanted quantity of process types.
@@ -86,10 +87,7 @@ func checkType(app cluster.AppName, r *cluster.Release, t cluster.ProcessType) e
 	if _, ok := r.Processes[t]; ok {
 		return nil
 	}
-	var names []string
-	for _, known := range slices.Sorted(maps.Keys(r.Processes)) {
-		names = append(names, string(known))
-	}
+	names := format.Strings(slices.Sorted(maps.Keys(r.Processes)))
 	e := cluster.NotFound("process_type", "app %s has no process type %.60q", app, t)
 	if near := cluster.Nearest(string(t), names); len(near) > 0 {
 		return e.Because("nearest: %s", strings.Join(near, ", ")).WithHint("list them with: paas ps -a " + string(app))
@@ -137,13 +135,7 @@ func (c Restart) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-func joinTypes(types []cluster.ProcessType) string {
-	names := make([]string, len(types))
-	for i, t := range types {
-		names[i] = string(t)
-	}
-	return list(names)
-}
+func joinTypes(types []cluster.ProcessType) string { return list(format.Strings(types)) }
 
 func noRelease(app cluster.AppName) error {
 	return cluster.Conflict("no_release", "app %s has no current release", app).WithHint("deploy it first: git push paas main")

@@ -182,12 +182,8 @@ func (c CreateRelease) check(s *cluster.State) error {
 func withDefaults(m map[cluster.ProcessType]cluster.Process) map[cluster.ProcessType]cluster.Process {
 	out := cluster.CloneConfig(m)
 	for t, p := range out { // each type once: order does not matter
-		if p.MemoryBytes == 0 {
-			p.MemoryBytes = cluster.DefaultMemoryBytes
-		}
-		if p.CPUMilli == 0 {
-			p.CPUMilli = cluster.DefaultCPUMilli
-		}
+		p.MemoryBytes = cmp.Or(p.MemoryBytes, cluster.DefaultMemoryBytes)
+		p.CPUMilli = cmp.Or(p.CPUMilli, cluster.DefaultCPUMilli)
 		out[t] = p
 	}
 	return out

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -101,9 +102,7 @@ func tooManyRefs(n int) error {
 }
 
 func refMoved(m cluster.RefMove, now string) error {
-	if now == "" {
-		now = "nothing"
-	}
+	now = cmp.Or(now, "nothing")
 	return cluster.Conflict("branch_moved", "%s cannot be updated", m.Name).
 		Because("another push moved it to %.7s", now).WithHint("fetch, merge, and push again")
 }

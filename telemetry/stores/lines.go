@@ -18,6 +18,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/logline"
+	"paas/cluster/metric"
 	"paas/telemetry"
 )
 
@@ -127,22 +128,13 @@ func (s *Stores) addLogs(from io.Reader) error {
 func (s *Stores) store(streams []logline.Stream) error {
 	var output, audit []logline.Stream
 	for _, st := range streams {
-		if isAudit(st.Labels) {
+		if metric.Label(st.Labels, "source") == string(cluster.LogSourceAudit) {
 			audit = append(audit, st)
 		} else {
 			output = append(output, st)
 		}
 	}
 	return errors.Join(s.logs.add(output), s.audit.add(audit))
-}
-
-func isAudit(labels []string) bool {
-	for i := 0; i+1 < len(labels); i += 2 {
-		if labels[i] == "source" {
-			return labels[i+1] == string(cluster.LogSourceAudit)
-		}
-	}
-	return false
 }
 
 // logRow is a line in a search result, as a map from field names to values.

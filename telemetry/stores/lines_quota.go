@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
-	"time"
 
 	"github.com/VictoriaMetrics/VictoriaLogs/lib/logstorage"
 
 	"paas/atomicfile"
+	"paas/wait"
 )
 
 // The log database has a quota of its own, but exempts the last two days, and its deletion of single lines needs free
@@ -23,20 +23,15 @@ const minQuotaPart = 16
 
 // quotaLoop enforces the quota of logs each time that they are flushed, until ctx ends.
 func (s *Stores) quotaLoop(ctx context.Context) error {
-	tick := time.NewTicker(flushEvery)
-	defer tick.Stop()
-	for failed := false; ; {
-		select {
-		case <-tick.C:
-			err := s.enforceQuota()
-			if err != nil && !failed {
-				s.log.Warn("cannot delete old logs", "err", err)
-			}
-			failed = err != nil
-		case <-ctx.Done():
-			return nil
+	failed := false
+	for range wait.Every(ctx, flushEvery) {
+		err := s.enforceQuota()
+		if err != nil && !failed {
+			s.log.Warn("cannot delete old logs", "err", err)
 		}
+		failed = err != nil
 	}
+	return nil
 }
 
 // logsLimit returns the size that logs of a given size may have on a disk.

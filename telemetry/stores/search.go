@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/VictoriaMetrics/VictoriaLogs/lib/logstorage"
 
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/cluster/logline"
 )
 
@@ -77,9 +79,7 @@ func (l *lines) newest(ctx context.Context, q logline.Search, emit func(logRow) 
 	for span := firstSpan; len(all) < limit && until.After(q.Since); span *= spanGrowth {
 		part := q
 		part.Until, part.Since = until, until.Add(-span)
-		if part.Since.Before(q.Since) {
-			part.Since = q.Since
-		}
+		part.Since = cluster.Later(part.Since, q.Since)
 		more, err := l.first(ctx, part, true, limit-len(all))
 		if err != nil {
 			return err
@@ -94,9 +94,7 @@ func (l *lines) all(ctx context.Context, q logline.Search, emit func(logRow) err
 	for span, since := firstSpan, q.Since; since.Before(q.Until); {
 		part := q
 		part.Since, part.Until = since, since.Add(span)
-		if part.Until.After(q.Until) {
-			part.Until = q.Until
-		}
+		part.Until = cluster.Earlier(part.Until, q.Until)
 		all, err := l.first(ctx, part, false, maxLast)
 		if err != nil {
 			return err
@@ -199,9 +197,7 @@ func (l *lines) blocks(ctx context.Context, q *logstorage.Query, take func(*logs
 // lines of other apps.
 func parseSearch(q logline.Search) (*logstorage.Query, error) {
 	text := strings.TrimSpace(q.Query)
-	if text == "" {
-		text = "*"
-	}
+	text = cmp.Or(text, "*")
 	query, err := logstorage.ParseQuery(text)
 	if err != nil {
 		return nil, bad("invalid query: %v", err)
@@ -237,8 +233,8 @@ func conditionsOf(q logline.Search) ([]string, error) {
 			labels = append(labels, name+"=~"+strconv.Quote(strings.Join(values, "|")))
 		}
 	}
-	oneOf("app", words(q.Apps))
-	oneOf("source", words(q.Sources))
+	oneOf("app", format.Strings(q.Apps))
+	oneOf("source", format.Strings(q.Sources))
 	one("process", string(q.Process))
 	one("instance", q.Instance)
 	if len(labels) > 0 {
@@ -267,14 +263,6 @@ func conditionsOf(q logline.Search) ([]string, error) {
 		all = append(all, "_msg:~"+strconv.Quote(q.Grep))
 	}
 	return all, nil
-}
-
-func words[T ~string](all []T) []string {
-	out := make([]string, len(all))
-	for i, w := range all {
-		out[i] = string(w)
-	}
-	return out
 }
 
 // serveSearch responds with the matching lines. An error after the first line aborts the response.

@@ -17,6 +17,7 @@ import (
 
 	"paas/cluster/metric"
 	"paas/telemetry"
+	"paas/wait"
 )
 
 const (
@@ -70,18 +71,12 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 
 // sweepLoop periodically ends the series of silent sources, until ctx ends.
 func (s *Stores) sweepLoop(ctx context.Context) error {
-	tick := time.NewTicker(metric.SampleInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			if err := s.sweep(ctx); err != nil {
-				s.log.Warn("cannot mark the series of inactive sources as stale", "err", err)
-			}
-		case <-ctx.Done():
-			return nil
+	for range wait.Every(ctx, metric.SampleInterval) {
+		if err := s.sweep(ctx); err != nil {
+			s.log.Warn("cannot mark the series of inactive sources as stale", "err", err)
 		}
 	}
+	return nil
 }
 
 // handler serves the requests of the server process.
