@@ -40,7 +40,7 @@ var imports = map[string][]string{
 	"telemetry":  {"cluster", "atomicfile"},
 	"project":    {"api", "builder", "cluster", "services"},
 	"ui":         {"api", "builder", "cluster", "identity", "services", "project"},
-	"server":     {"ui", "api", "store", "scheduler", "builder", "telemetry", "cluster", "identity", "issuance", "services", "atomicfile"},
+	"server":     {"ui", "project", "api", "store", "scheduler", "builder", "telemetry", "cluster", "identity", "issuance", "services", "atomicfile"},
 	"agent":      {"api", "router", "cluster", "identity", "docker", "atomicfile"},
 	"cli":        {"*"},
 	"scripts":    {"*"},
