@@ -38,14 +38,38 @@ func showLinks(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return v.AppView(a, "links", "Databases", "/databases").With("paas link "+string(a.Name)+" DATABASE", &linksPage{a, append(databases, apps...)}), nil
 }
 
-// link serves the forms of both ends of a link.
+// linkOf reads the form of either end of a link.
+func linkOf(f *web.Form) (cluster.AppName, api.CreateLink, error) {
+	app, to := cluster.AppName(f.Text("app")), cluster.AppName(f.Text("to"))
+	return app, api.CreateLink{To: to, Variable: f.Text("variable"), Replace: f.Checked("replace")}, app.Validate()
+}
+
+func askLink(ctx context.Context, v *web.Visit) (*web.View, error) {
+	app, in, err := linkOf(v.Form())
+	if err != nil {
+		return nil, err
+	}
+	a, err := v.API.App(ctx, app)
+	if err != nil {
+		return nil, err
+	}
+	preview, err := v.API.Preview(ctx, app, api.PreviewRequest{Link: &in})
+	if err != nil {
+		return nil, err
+	}
+	c := &web.Confirmation{Question: fmt.Sprintf("Link %s to %s?", app, in.To), Button: "Link", Keep: "Cancel",
+		Action: "/links", Back: "/apps/" + string(app) + "/databases",
+		Fields: map[string]string{"app": string(app), "to": string(in.To), "variable": in.Variable, "replace": v.Form().Text("replace")}}
+	c.ShowPreview(preview)
+	return web.Confirm(v.AppView(a, "", "Link", "/databases"), c, fmt.Sprintf("paas link %s %s", app, in.To)), nil
+}
+
 func link(ctx context.Context, v *web.Visit) (string, error) {
-	f := v.Form()
-	app := cluster.AppName(f.Text("app"))
-	if err := app.Validate(); err != nil {
+	app, in, err := linkOf(v.Form())
+	if err != nil {
 		return "", err
 	}
-	res, err := v.API.Link(ctx, app, api.CreateLink{To: cluster.AppName(f.Text("to")), Variable: f.Text("variable"), Replace: f.Checked("replace")})
+	res, err := v.API.Link(ctx, app, in)
 	return web.AfterChange(res, "/apps/"+string(app)+"/databases"), err
 }
 

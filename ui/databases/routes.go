@@ -16,6 +16,7 @@ func Register(s *web.Site) {
 	s.Page("/databases/new", web.Needs("create-service", showNew))
 	s.Task("/databases/new", create)
 	s.Page("/apps/{app}/databases", showLinks)
+	s.FormPage("/links/check", askLink)
 	s.Action("/links", link)
 	s.Page("/apps/{app}/links/{to}/remove", web.Needs("unlink", askUnlink))
 	s.Action("/apps/{app}/links/{to}/remove", unlink)

@@ -26,6 +26,7 @@ func Register(s *web.Site) {
 	s.Page("/apps/{app}/releases", showReleases)
 	s.Page("/apps/{app}/releases/{release}/back", web.Needs("rollback", askRollback))
 	s.Action("/apps/{app}/releases/{release}/back", rollBack)
+	s.FormPage("/apps/{app}/deploy/check", askPromote)
 	s.Page("/apps/{app}/deploy", web.Needs("deploy", showStart))
 	s.Task("/apps/{app}/deploy", start)
 	s.Page("/apps/{app}/redeploy", web.Needs("rebuild", askRedeploy))
