@@ -66,13 +66,6 @@ func (p *pass) fill(v *appView, g *group) {
 	}
 }
 
-// HasRoom reports whether a node can run one more replica of a release's process type.
-func HasRoom(s *cluster.State, r *cluster.Release, t cluster.ProcessType) bool {
-	w := newWorld(s)
-	d := w.demandOf(r, t)
-	return slices.ContainsFunc(w.hosts, func(h host) bool { return refused(&h, d) == nil })
-}
-
 // NoRoomFor says, node by node, why none has room for a process in place of all that app runs now; nil if
 // one has. node is the only one that counts; "" means any.
 func NoRoomFor(s *cluster.State, app cluster.AppName, proc cluster.Process, node cluster.NodeID) []string {

@@ -10,14 +10,15 @@ import (
 // That type cannot start before they have ended.
 func (p *pass) yieldVolumes(g *group) {
 	for _, r := range g.replicas {
-		if !r.present() || len(r.a.Mounts) == 0 {
-			continue
-		}
-		attached := p.state.AttachedTo(r.a.App, g.typ)
-		if slices.ContainsFunc(r.a.Mounts, func(m cluster.Mount) bool {
-			return !slices.ContainsFunc(attached, func(v *cluster.Volume) bool { return v.ID == m.Volume })
-		}) {
+		if r.present() && r.yields(g) {
 			p.drain(r)
 		}
 	}
+}
+
+// yields reports whether r holds a volume that is no longer attached to g.
+func (r *replica) yields(g *group) bool {
+	return slices.ContainsFunc(r.a.Mounts, func(m cluster.Mount) bool {
+		return !slices.ContainsFunc(g.volumes, func(v *cluster.Volume) bool { return v.ID == m.Volume })
+	})
 }

@@ -23,7 +23,7 @@ func (p *pass) retire(v *appView, g *group) {
 	if !p.waitsForStandby(v, g) {
 		p.makeWay(g)
 	}
-	if g.stopFirst && len(g.volumes) == 0 {
+	if g.stopFirst && !g.held { // makeWay stops the holder of a volume
 		p.stopFirst(g)
 	}
 	if g.removed && v.rolling != nil && !v.complete() {

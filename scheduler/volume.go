@@ -96,11 +96,11 @@ func (p *pass) waitForPredecessor(v *appView, g *group, slot int) {
 // waitsForStandby reports whether g is the healthy primary of a service whose standby can be replaced first. The
 // standby takes over then, and g is replaced as the standby.
 func (p *pass) waitsForStandby(v *appView, g *group) bool {
-	return StandbyTakesOver(p.state, v.app) && g.typ == v.app.Service.Process() && slices.ContainsFunc(g.replicas, (*replica).healthy)
+	return standbyTakesOver(p.state, v.app) && g.typ == v.app.Service.Process() && slices.ContainsFunc(g.replicas, (*replica).healthy)
 }
 
-// StandbyTakesOver reports whether app is a service whose standby can serve while its primary is replaced.
-func StandbyTakesOver(s *cluster.State, app *cluster.App) bool {
+// standbyTakesOver reports whether app is a service whose standby can serve while its primary is replaced.
+func standbyTakesOver(s *cluster.State, app *cluster.App) bool {
 	if app.Pair == nil || app.Quantity(app.Service.Standby()) == 0 {
 		return false
 	}

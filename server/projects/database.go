@@ -10,6 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/server/databases"
 	"paas/services"
 )
@@ -154,7 +155,8 @@ func (p *pass) scaleDatabase(ctx context.Context, s *service) error {
 		return err
 	}
 	s.record(change, "plan", "%s → %s", was.Name, plan.Name)
-	if s.plan.Restart, s.plan.Downtime = true, app.Pair == nil; p.report == nil {
+	if p.report == nil {
+		s.plan.Restart, s.plan.Downtime = true, scheduler.Downtime(p.st, p.st, app.Name, app.Service.Process()) != ""
 		return databases.RoomFor(p.st, app.Name, *app.Service, plan)
 	}
 	res, err := p.config.Databases.ScaleService(ctx, app.Name, api.ScaleService{Plan: plan.Name})

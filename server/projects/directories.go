@@ -21,7 +21,7 @@ func (p *pass) resolveDirectories(s *service, have []mount) error {
 		if m.Undelivered == "" && !s.Declaration.Container().Seeds(m.Path) {
 			continue
 		}
-		mounted := slices.ContainsFunc(have, func(o mount) bool { return o.path == m.Path && o.volume == m.Volume })
+		mounted := slices.ContainsFunc(have, func(o mount) bool { return o.Path == m.Path && o.Volume == m.Volume })
 		switch {
 		case mounted && p.current(s) != nil && !p.wasSeeded(s, m.Path):
 			s.dropSeeds(m.Path)
@@ -29,8 +29,6 @@ func (p *pass) resolveDirectories(s *service, have []mount) error {
 		case m.Undelivered != "":
 			return cluster.Invalid("project", "%.300s", m.Undelivered).WithHint(fmt.Sprintf(
 				"copy it into the image with a Dockerfile, or mount the named volume %s:%s and fill it: paas cp --help", m.Volume, m.Path))
-		case mounted:
-			p.noteRemovedSeeds(s, m)
 		case p.hasUnsavedCopy(s, m.Path, have):
 			return cluster.Conflict("project", "a volume at %s would replace the files that the running replica has written there", m.Path).
 				WithHint("if the service only reads the directory, add :ro; otherwise save the files with paas cp, and stop it first: " +
@@ -54,7 +52,7 @@ func (p *pass) wasSeeded(s *service, at string) bool {
 func (p *pass) hasUnsavedCopy(s *service, at string, have []mount) bool {
 	current := p.current(s)
 	if current == nil || s.Declaration.Container().MountsReadOnly(at) ||
-		slices.ContainsFunc(have, func(m mount) bool { return m.path == at }) ||
+		slices.ContainsFunc(have, func(m mount) bool { return m.Path == at }) ||
 		!slices.ContainsFunc(current.Files, func(f cluster.ReleaseFile) bool { return cluster.WithinPath(f.Path, at) }) {
 		return false
 	}
@@ -88,15 +86,6 @@ func (s *service) dropSeeds(at string) {
 	}
 }
 
-func (p *pass) noteRemovedSeeds(s *service, m api.ServiceMount) {
-	for _, old := range cmp.Or(p.current(s), &cluster.Release{}).Files {
-		if cluster.WithinPath(old.Path, m.Path) && !slices.ContainsFunc(s.Files, func(f api.ServiceFile) bool { return f.Path == old.Path }) {
-			p.note(s, "volumes", "to delete them: paas exec --help", "removed files, such as %s, stay in volume %s", old.Path, m.Volume)
-			return
-		}
-	}
-}
-
 // mountImageVolumes adds the volumes that the current image declares to an update. Those of a new image are known
 // only after its build, when the deployer adds them.
 func (p *pass) mountImageVolumes(s *service, u *update) error {
@@ -121,7 +110,8 @@ func (p *pass) mountImageVolumes(s *service, u *update) error {
 		return err
 	}
 	for _, v := range all {
-		s.record(add, "volume", "%s at the image's VOLUME %s%s", v.Name, v.Path, p.describe(s, mount{app.Name, v.Name, t, v.Path}))
+		m := mount{Owner: app.Name, Volume: v.Name, Path: v.Path}
+		s.record(add, "volume", "%s at the image's VOLUME %s, %s", v.Name, v.Path, m.Contents(p.before, app.Name, s.Declaration))
 		err := u.Mount(p.st, app.Name, v, func(c command.CreateVolume) (*cluster.State, error) {
 			err := p.do(c)
 			return p.st, err

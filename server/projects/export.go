@@ -140,7 +140,7 @@ func exportApp(st *cluster.State, app *cluster.App, serviceOf map[cluster.AppNam
 		types = append(types, v.Process)
 	}
 	for _, m := range mounted(st, app, slices.DeleteFunc(types, func(t cluster.ProcessType) bool { return t == "" })...) {
-		s.Mounts = append(s.Mounts, api.ServiceMount{Volume: m.volume, Path: m.path, Process: m.process, Owner: serviceOf[m.owner]})
+		s.Mounts = append(s.Mounts, api.ServiceMount{Volume: m.Volume, Path: m.Path, Process: m.Process, Owner: serviceOf[m.Owner]})
 	}
 	return s
 }

@@ -2,7 +2,6 @@ package projects
 
 import (
 	"fmt"
-	"maps"
 
 	"paas/api"
 	"paas/cluster"
@@ -10,16 +9,10 @@ import (
 )
 
 // compareData records the databases and volumes that an update replaces with others.
-func (p *pass) compareData(s *service, u *update) error {
-	app := p.app(s)
-	refs, err := datarefs.NewResolver(p.Plane, p.st, app)
+func (p *pass) compareData(s *service, u *update, next *cluster.Release) error {
+	refs, err := datarefs.NewResolver(p.Plane, p.st, p.app(s))
 	if err != nil {
 		return err
-	}
-	next := &cluster.Release{Config: cluster.CloneConfig(app.Config), Files: u.release.Files, Mounts: u.Mounts}
-	maps.Copy(next.Config, u.release.SetConfig)
-	for _, key := range u.release.UnsetConfig {
-		delete(next.Config, key)
 	}
 	moves, err := refs.Moves(next)
 	if err != nil || len(moves) == 0 {

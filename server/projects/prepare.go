@@ -125,9 +125,9 @@ func (p *pass) owned(s *service, links []link) cluster.Owned {
 	}
 	for _, user := range p.services {
 		for _, m := range user.mounts {
-			named := func(o api.ServiceMount) bool { return o.Volume == m.volume && o.Owner == "" }
-			if m.owner == s.plan.App && slices.ContainsFunc(user.Mounts, named) {
-				o.Volumes = sorted(o.Volumes, []cluster.VolumeName{m.volume})
+			named := func(o api.ServiceMount) bool { return o.Volume == m.Volume && o.Owner == "" }
+			if m.Owner == s.plan.App && slices.ContainsFunc(user.Mounts, named) {
+				o.Volumes = sorted(o.Volumes, []cluster.VolumeName{m.Volume})
 			}
 		}
 	}

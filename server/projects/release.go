@@ -49,7 +49,7 @@ func (p *pass) planRelease(s *service) error {
 		}
 		p.serve(s)
 		if current != nil && !s.isJob() {
-			s.plan.Restart, s.plan.Downtime = true, s.plan.Downtime || releaseplan.Describe(before, p.st, s.plan.App).Downtime != ""
+			p.recordRestart(s, before)
 		}
 	}
 	if p.runIsDue(s) {
@@ -63,6 +63,13 @@ func (p *pass) planRelease(s *service) error {
 		}
 	}
 	return p.finish(s)
+}
+
+// recordRestart records in a plan that the changes since an earlier state replace the service's replicas.
+func (p *pass) recordRestart(s *service, before *cluster.State) {
+	if p.report == nil {
+		s.plan.Restart, s.plan.Downtime = true, s.plan.Downtime || releaseplan.Describe(before, p.st, s.plan.App).Downtime != ""
+	}
 }
 
 // commandFor returns the command that makes an update without a build.
@@ -90,44 +97,51 @@ func (s *service) description() string {
 
 // compare finds the update of a service, and records its changes.
 func (p *pass) compare(s *service) (*update, error) {
-	app, current := p.app(s), p.current(s)
 	u := &update{Overrides: releaseplan.Overrides{By: p.by, Declaration: s.Declaration}}
 	if err := p.compareImage(s, u); err != nil {
 		return nil, err
 	}
-	recorded := len(s.plan.Changes)
 	values, err := p.values(s)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.compareConfig(s, values, u); err != nil {
+	if err := p.updateConfig(s, values, u); err != nil {
 		return nil, err
 	}
 	if s.Declaration != nil {
-		if u.Files, err = p.compareFiles(s, values); err != nil {
+		if u.Files, err = p.wantedFiles(s, values); err != nil {
 			return nil, err
 		}
 	}
+	var mounts []api.PlanChange
 	if p.followsRelease(s) {
-		if u.Mounts, err = p.compareMounts(s); err != nil {
+		if u.Mounts, mounts, err = p.wantedMounts(s); err != nil {
 			return nil, at("volumes", err)
 		}
 	}
 	var warnings []string
-	u.release, warnings = releaseplan.Redeclare(p.st, app, u.Overrides)
-	if s.Declaration != nil {
-		next := &cluster.Release{Processes: u.release.Processes, Rollout: u.release.Rollout, Declaration: s.Declaration}
-		s.plan.Changes = append(s.plan.Changes, releaseplan.ProcessChanges(cmp.Or(current, &cluster.Release{}), next)...)
-		for _, w := range warnings {
-			p.note(s, "", "", "%s", strings.Replace(w, "paas.toml or app.json", "the file", 1))
-		}
+	u.release, warnings = releaseplan.Redeclare(p.st, p.app(s), u.Overrides)
+	was, c := *cmp.Or(p.current(s), &cluster.Release{}), u.release
+	was.Config = p.app(s).Config
+	next := &cluster.Release{Config: cluster.CloneConfig(was.Config), Files: c.Files, Processes: c.Processes,
+		Rollout: c.Rollout, Declaration: c.Declaration}
+	maps.Copy(next.Config, u.SetConfig)
+	maps.DeleteFunc(next.Config, func(key string, _ cluster.Secret) bool { return slices.Contains(u.UnsetConfig, key) })
+	changes := releaseplan.Compare(&was, next, mounts)
+	s.recordAll(changes)
+	for _, w := range warnings {
+		p.note(s, "", "", "%s", strings.Replace(w, "paas.toml or app.json", "the file", 1))
 	}
-	u.changed = len(s.plan.Changes) > recorded
+	for _, w := range releaseplan.SeedWarnings(&was, s.mounts, changes) {
+		p.note(s, "volumes", "", "%s", w)
+	}
+	u.changed = len(changes) > 0
 	u.IfNewer = u.IfNewer && !u.changed
 	if err := p.mountImageVolumes(s, u); err != nil {
 		return nil, at("volumes", err)
 	}
-	return u, p.compareData(s, u)
+	next.Mounts = u.Mounts
+	return u, p.compareData(s, u, next)
 }
 
 func (p *pass) compareImage(s *service, u *update) error {
@@ -166,8 +180,8 @@ func (p *pass) compareImage(s *service, u *update) error {
 	return nil
 }
 
-// compareConfig finds the variables to set, and those to remove because they have left the file.
-func (p *pass) compareConfig(s *service, values map[string]cluster.Redacted, u *update) error {
+// updateConfig finds the variables to set, and those to remove because they have left the file.
+func (p *pass) updateConfig(s *service, values map[string]cluster.Redacted, u *update) error {
 	app := p.app(s)
 	have, err := p.Unseal(app.Key(), app.Config)
 	if err != nil {
@@ -177,7 +191,7 @@ func (p *pass) compareConfig(s *service, values map[string]cluster.Redacted, u *
 	if err != nil {
 		return err
 	}
-	keys, owned := map[string][]string{}, app.Project.Owned.Keys
+	owned := app.Project.Owned.Keys
 	if current := p.current(s); current != nil && current.Declaration != nil {
 		owned = sorted(owned, current.Declaration.Keys)
 	}
@@ -188,29 +202,33 @@ func (p *pass) compareConfig(s *service, values map[string]cluster.Redacted, u *
 	set := map[string]cluster.Redacted{}
 	for _, key := range sorted(owned, slices.Collect(maps.Keys(want))) {
 		old, had := have[key]
-		switch value, wanted := want[key]; {
-		case wanted && !had:
-			set[key], keys[add] = value, append(keys[add], key)
-		case wanted && old != value:
-			set[key], keys[change] = value, append(keys[change], key)
-		case had && !wanted:
-			u.UnsetConfig, keys[remove] = append(u.UnsetConfig, key), append(keys[remove], key)
+		if value, wanted := want[key]; wanted && (!had || old != value) {
+			set[key] = value
+		} else if had && !wanted {
+			u.UnsetConfig = append(u.UnsetConfig, key)
 		}
 	}
-	s.recordAll("env", keys)
 	if len(set) > 0 {
 		u.SetConfig, err = p.Seal(app.Key(), set)
 	}
 	return err
 }
 
-// recordAll records one change per operation.
-func (s *service) recordAll(subject string, names map[string][]string) {
-	for _, op := range []string{add, change, remove} {
-		if len(names[op]) > 0 {
-			s.record(op, subject, "%s", strings.Join(names[op], ", "))
+// recordAll records changes. Variables and files come first, with one line per operation.
+func (s *service) recordAll(changes []api.PlanChange) {
+	grouped, names := []string{"env", "files"}, map[string][]string{}
+	for _, c := range changes {
+		names[c.Op+c.Subject] = append(names[c.Op+c.Subject], c.Text)
+	}
+	for _, subject := range grouped {
+		for _, op := range []string{add, change, remove} {
+			if all := names[op+subject]; len(all) > 0 {
+				s.record(op, subject, "%s", strings.Join(all, ", "))
+			}
 		}
 	}
+	isGrouped := func(c api.PlanChange) bool { return slices.Contains(grouped, c.Subject) }
+	s.plan.Changes = append(s.plan.Changes, slices.DeleteFunc(slices.Clone(changes), isGrouped)...)
 }
 
 // wantedConfig returns the variables of the file and of its links. A link's URL is set once, because users edit it.
@@ -242,18 +260,16 @@ func (p *pass) wantedConfig(s *service, values, have map[string]cluster.Redacted
 	return want, errors.Join(append(refusals, err)...)
 }
 
-// compareFiles returns the files of the next release.
-func (p *pass) compareFiles(s *service, values map[string]cluster.Redacted) (files []cluster.ReleaseFile, err error) {
-	key, old, names := p.app(s).Key(), map[string]cluster.ReleaseFile{}, map[string][]string{}
+// wantedFiles returns the files of the next release. An unchanged content is not sealed again.
+func (p *pass) wantedFiles(s *service, values map[string]cluster.Redacted) (files []cluster.ReleaseFile, err error) {
+	key, old := p.app(s).Key(), map[string]cluster.ReleaseFile{}
 	for _, f := range cmp.Or(p.current(s), &cluster.Release{}).Files {
 		old[f.Path] = f
 	}
 	for _, f := range slices.SortedFunc(slices.Values(s.Files), func(a, b api.ServiceFile) int { return cmp.Compare(a.Path, b.Path) }) {
 		was, had := old[f.Path]
-		delete(old, f.Path)
-		op, plain := add, map[string]cluster.Redacted{}
+		plain := map[string]cluster.Redacted{}
 		if had {
-			op = change
 			if plain, err = p.Unseal(key, map[string]cluster.Secret{f.Path: was.Content}); err != nil {
 				return nil, err
 			}
@@ -262,18 +278,13 @@ func (p *pass) compareFiles(s *service, values map[string]cluster.Redacted) (fil
 		if err != nil {
 			return nil, at("configs", err)
 		}
-		if had && content == plain[f.Path] && f.Mode == was.Mode && f.UID == was.UID && f.GID == was.GID {
-			files = append(files, was)
-			continue
-		}
-		sealed, err := p.Seal(key, map[string]cluster.Redacted{f.Path: content})
-		if err != nil {
-			return nil, err
+		sealed := map[string]cluster.Secret{f.Path: was.Content}
+		if !had || content != plain[f.Path] {
+			if sealed, err = p.Seal(key, map[string]cluster.Redacted{f.Path: content}); err != nil {
+				return nil, err
+			}
 		}
 		files = append(files, cluster.ReleaseFile{Path: f.Path, Mode: f.Mode, UID: f.UID, GID: f.GID, Content: sealed[f.Path]})
-		names[op] = append(names[op], f.Path)
 	}
-	names[remove] = slices.Sorted(maps.Keys(old))
-	s.recordAll("files", names)
 	return files, at("volumes", cluster.ValidateFiles(files))
 }

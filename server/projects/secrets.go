@@ -204,8 +204,8 @@ func (p *pass) checkNoOldData(name string) error {
 			continue
 		}
 		for _, m := range s.mounts {
-			v, err := p.before.Volume(m.owner, m.volume)
-			if owner, _ := p.before.App(m.owner); err == nil && v.Written && (owner == nil || v.CreatedAt.Before(owner.CreatedAt)) {
+			v, err := p.before.Volume(m.Owner, m.Volume)
+			if owner, _ := p.before.App(m.Owner); err == nil && v.Written && (owner == nil || v.CreatedAt.Before(owner.CreatedAt)) {
 				return cluster.Conflict("project", "%s cannot be generated", name).
 					Because("volume %s of the destroyed app %s has data that may need the old value", v.Name, v.App).
 					WithHint(fmt.Sprintf("set %s in .env, or start without the data: paas volumes destroy %s -a %s", name, v.Name, v.App))

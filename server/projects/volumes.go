@@ -10,22 +10,18 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/datarefs"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
-// mount is a volume at a path of a process type.
-type mount struct {
-	owner   cluster.AppName
-	volume  cluster.VolumeName
-	process cluster.ProcessType
-	path    string
-}
+type mount = releaseplan.Mount
 
 func (p *pass) resolveMounts(s *service) error {
 	have := mounted(p.st, p.app(s))
 	for _, m := range s.Mounts {
-		if i := slices.IndexFunc(have, func(o mount) bool { return o.path == m.Path && o.owner == s.plan.App }); m.Anonymous && i >= 0 {
-			s.mounts = append(s.mounts, mount{s.plan.App, have[i].volume, cmp.Or(m.Process, s.processType()), m.Path})
+		t := cmp.Or(m.Process, s.processType())
+		if i := slices.IndexFunc(have, func(o mount) bool { return o.Path == m.Path && o.Owner == s.plan.App }); m.Anonymous && i >= 0 {
+			s.mounts = append(s.mounts, mount{Owner: s.plan.App, Volume: have[i].Volume, Process: t, Path: m.Path})
 			continue
 		}
 		owner, known := p.apps[m.Owner]
@@ -35,7 +31,7 @@ func (p *pass) resolveMounts(s *service) error {
 			return cluster.NotFound("project", "volume %s belongs to service %.60q, which does not exist", m.Volume, m.Owner)
 		}
 		if other := p.service(m.Owner); other == nil || !other.refused {
-			s.mounts = append(s.mounts, mount{owner, m.Volume, cmp.Or(m.Process, s.processType()), m.Path})
+			s.mounts = append(s.mounts, mount{Owner: owner, Volume: m.Volume, Process: t, Path: m.Path})
 		}
 	}
 	return p.resolveDirectories(s, have)
@@ -63,10 +59,10 @@ func (p *pass) ownerOf(volume cluster.VolumeName) cluster.AppName {
 
 func (p *pass) createVolumes(s *service) error {
 	for _, m := range s.mounts {
-		if _, err := p.st.Volume(m.owner, m.volume); err == nil {
+		if _, err := p.st.Volume(m.Owner, m.Volume); err == nil {
 			continue
 		}
-		if err := p.do(command.CreateVolume{By: p.by, App: m.owner, Name: m.volume}); err != nil {
+		if err := p.do(command.CreateVolume{By: p.by, App: m.Owner, Name: m.Volume}); err != nil {
 			return err
 		}
 	}
@@ -74,16 +70,11 @@ func (p *pass) createVolumes(s *service) error {
 }
 
 // mounted returns the mounts that an app has.
-func mounted(st *cluster.State, app *cluster.App, types ...cluster.ProcessType) (all []mount) {
+func mounted(st *cluster.State, app *cluster.App, types ...cluster.ProcessType) []mount {
 	if r, err := st.Release(app.Name, app.Current); err == nil {
 		types = slices.AppendSeq(types, maps.Keys(r.Processes))
 	}
-	for _, t := range sorted(types, []cluster.ProcessType{cluster.ProcessWeb, cluster.ProcessMain}) {
-		for _, m := range st.MountsOf(app.Name, t) {
-			all = append(all, mount{owner: m.Volume.App, volume: m.Volume.Name, process: t, path: m.Path})
-		}
-	}
-	return all
+	return releaseplan.MountsOf(st, app.Name, sorted(types, []cluster.ProcessType{cluster.ProcessWeb, cluster.ProcessMain}))
 }
 
 // followsRelease reports whether the service's mounts change with its release, which can then restore them.
@@ -98,9 +89,11 @@ func (p *pass) arrange(s *service) (err error) {
 	maps.DeleteFunc(c.Quantities, func(t cluster.ProcessType, n int) bool { return n > 1 && len(p.st.AttachedTo(c.App, t)) > 0 })
 	s.recordQuantities(p.app(s), p.current(s), c.Quantities)
 	if !p.followsRelease(s) {
-		if c.Mounts, err = p.compareMounts(s); err != nil {
+		var changes []api.PlanChange
+		if c.Mounts, changes, err = p.wantedMounts(s); err != nil {
 			return err
 		}
+		s.recordAll(changes)
 		if err := p.recordMoves(datarefs.VolumeMoves(p.st, c.App, c.Mounts)); err != nil {
 			return err
 		}
@@ -109,7 +102,11 @@ func (p *pass) arrange(s *service) (err error) {
 	if c.Mounts == nil && len(c.Quantities) == 0 {
 		return nil
 	}
-	return p.do(c)
+	before := p.st
+	if err = p.do(c); err == nil && s.plan.Restart {
+		p.recordRestart(s, before)
+	}
+	return err
 }
 
 // scale changes the replica counts that arrange has left, because a volume was still attached.
@@ -121,74 +118,68 @@ func (p *pass) scale(s *service) error {
 	return p.do(c)
 }
 
-// compareMounts returns the mounts that the service must have, or nil if it has them. Those that were made by command
+// wantedMounts returns the service's next mounts and their changes, or nil if it has them. Those made by command
 // stay, and move to the service's process type if that changes.
-func (p *pass) compareMounts(s *service) (*cluster.MountSet, error) {
+func (p *pass) wantedMounts(s *service) (*cluster.MountSet, []api.PlanChange, error) {
 	var types []cluster.ProcessType
 	for _, m := range s.mounts {
-		types = append(types, m.process)
+		types = append(types, m.Process)
 	}
-	have, want, changes := mounted(p.st, p.app(s), types...), slices.Clone(s.mounts), len(s.plan.Changes)
+	have, want := mounted(p.st, p.app(s), types...), slices.Clone(s.mounts)
 	owned := p.app(s).Project.Owned.Mounts
 	if current := p.current(s); current != nil && current.Declaration != nil {
 		owned = sorted(owned, current.Declaration.Mounts)
 	}
-	for i, m := range have {
-		if t := s.processType(); s.Declaration != nil && m.process != t {
-			s.record(change, "volume", "%s moves from %s to %s", m.volume, m.process, t)
-			m.process, have[i].process = t, t
-		}
-		replaced := slices.ContainsFunc(s.mounts, func(o mount) bool { return o.process == m.process && o.path == m.path }) ||
-			s.Declaration.Container().HasTmpfs(m.path)
+	for _, m := range have {
+		m = m.Under(s.Declaration)
+		replaced := slices.ContainsFunc(s.mounts, func(o mount) bool { return o.Process == m.Process && o.Path == m.Path }) ||
+			s.Declaration.Container().HasTmpfs(m.Path)
 		switch {
 		case slices.Contains(s.mounts, m):
-		case !replaced && !slices.Contains(owned, m.path):
+		case !replaced && !slices.Contains(owned, m.Path):
 			want = append(want, m)
 		default:
 			if err := p.checkNotShadowed(s, m); err != nil {
-				return nil, err
+				return nil, nil, err
 			}
-			s.record(remove, "volume", "%s at %s; its data is kept", m.volume, m.path)
 		}
 	}
 	set := &cluster.MountSet{}
 	for _, m := range want {
-		v, err := p.st.Volume(m.owner, m.volume)
-		if !slices.Contains(have, m) && err == nil {
+		v, err := p.st.Volume(m.Owner, m.Volume)
+		if !slices.ContainsFunc(have, func(o mount) bool { return o.Under(s.Declaration) == m }) && err == nil {
 			err = cmp.Or(command.Authorize(p.st, command.AttachVolume{By: p.by, App: v.App, Name: v.Name}), p.checkNewMount(s, m))
-			s.record(add, "volume", "%s at %s%s", m.volume, m.path, p.describe(s, m))
 		}
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		set.All = append(set.All, cluster.ServiceMount{Volume: v.ID, Process: m.process, Path: m.path})
+		set.All = append(set.All, cluster.ServiceMount{Volume: v.ID, Process: m.Process, Path: m.Path})
 	}
-	if len(s.plan.Changes) == changes {
-		return nil, nil
+	if changes := releaseplan.MountChanges(p.before, s.plan.App, s.Declaration, have, want); len(changes) > 0 {
+		return set, changes, nil
 	}
-	s.plan.Downtime = len(have) > 0 && !s.isJob() && p.current(s) != nil && !p.followsRelease(s) // else planRelease decides
-	return set, nil
+	return nil, nil, nil
 }
 
 // checkNewMount refuses the volume of a service that has left the file, or that gives it up in the same apply. Both
 // services could then write to it.
 func (p *pass) checkNewMount(s *service, m mount) error {
-	owner, err := p.st.App(m.owner)
+	owner, err := p.st.App(m.Owner)
 	if err != nil || owner.Project == nil || p.report != nil { // an apply has passed its plan
 		return err
 	}
 	if old := owner.Project.Service; p.service(old) == nil && !slices.Contains(p.project.Skipped, old) {
-		return cluster.Conflict("project", "volume %s belongs to service %s, which is not in the file", m.volume, old).
+		return cluster.Conflict("project", "volume %s belongs to service %s, which is not in the file", m.Volume, old).
 			WithHint(fmt.Sprintf("if %s is its new name, add x-paas: {app: %s}\nor keep %s in the file, with deploy.replicas: 0\n"+
-				"or choose another volume name", s.Name, m.owner, old))
+				"or choose another volume name", s.Name, m.Owner, old))
 	}
 	if other := p.releasing(s, m); other != nil {
-		return cluster.Conflict("project", "volume %s is still attached to service %s", m.volume, other.Name).
+		return cluster.Conflict("project", "volume %s is still attached to service %s", m.Volume, other.Name).
 			WithHint(fmt.Sprintf("remove it from %s in one apply, and add it to %s in the next", other.Name, s.Name))
 	}
 	project, _ := p.before.Project(p.project.Name)
 	for v := range p.before.Volumes() {
-		if _, gone := p.before.App(v.App); gone != nil && v.Written && !v.Destroyed && v.Name == m.volume && v.App != m.owner &&
+		if _, gone := p.before.App(v.App); gone != nil && v.Written && !v.Destroyed && v.Name == m.Volume && v.App != m.Owner &&
 			(slices.Contains(project.Former, v.App) || strings.HasPrefix(string(v.App), string(p.project.Name)+"-")) {
 			p.note(s, "volumes", fmt.Sprintf("to use that data, add x-paas: {app: %s}", v.App), "the destroyed app %s has left a volume %s", v.App, v.Name)
 		}
@@ -199,11 +190,11 @@ func (p *pass) checkNewMount(s *service, m mount) error {
 // releasing returns another service that has the volume of m now, but not in the file, or nil. It returns nil if s has
 // the volume too.
 func (p *pass) releasing(s *service, m mount) (found *service) {
-	v, err := p.before.Volume(m.owner, m.volume)
+	v, err := p.before.Volume(m.Owner, m.Volume)
 	if err != nil {
 		return nil
 	}
-	same := func(o mount) bool { return o.owner == m.owner && o.volume == m.volume }
+	same := func(o mount) bool { return o.Owner == m.Owner && o.Volume == m.Volume }
 	for _, other := range p.services {
 		for _, a := range v.Attachments() {
 			app, err := p.before.App(v.AppOf(a))
@@ -223,31 +214,13 @@ func (p *pass) releasing(s *service, m mount) (found *service) {
 // checkNotShadowed refuses to replace a volume with files. That happens by accident when a mounted directory, which was
 // empty, fills up on the user's machine.
 func (p *pass) checkNotShadowed(s *service, m mount) error {
-	v, err := p.st.Volume(m.owner, m.volume)
-	if err != nil || !v.Written || !slices.ContainsFunc(s.Files, func(f api.ServiceFile) bool { return !f.Seed && cluster.WithinPath(f.Path, m.path) }) {
+	v, err := p.st.Volume(m.Owner, m.Volume)
+	if err != nil || !v.Written || !slices.ContainsFunc(s.Files, func(f api.ServiceFile) bool { return !f.Seed && cluster.WithinPath(f.Path, m.Path) }) {
 		return nil
 	}
-	return cluster.Conflict("project", "local files would replace volume %s at %s", m.volume, m.path).Because("the volume has data").
+	return cluster.Conflict("project", "local files would replace volume %s at %s", m.Volume, m.Path).Because("the volume has data").
 		WithHint(fmt.Sprintf("to keep it, mount %s:%s; to use the files, detach it first: paas volumes detach %[1]s -a %[3]s",
-			m.volume, m.path, m.owner))
-}
-
-// describe tells where the data of a new mount comes from.
-func (p *pass) describe(s *service, m mount) string {
-	text := ", empty"
-	if s.Declaration.Container().Seeds(m.path) {
-		text = ", with the local files"
-	}
-	if v, err := p.before.Volume(m.owner, m.volume); err == nil && v.Written {
-		text = ", with its existing data"
-	}
-	if s.Declaration.Container().MountsReadOnly(m.path) {
-		text += ", read-only"
-	}
-	if m.owner != s.plan.App {
-		text += ", shared with " + string(m.owner)
-	}
-	return text
+			m.Volume, m.Path, m.Owner))
 }
 
 // quantities returns the replica counts that must change. A count that the file leaves open stays as it is, and an

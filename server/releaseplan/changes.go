@@ -33,6 +33,15 @@ func (all *changes) recordKeys(subject string, was, now map[string]string) {
 	}
 }
 
+// Compare lists how two releases differ apart from their images, with one change per variable and file. It compares
+// sealed values, so an unchanged value must not be sealed again. mounts is the result of MountChanges.
+func Compare(was, now *cluster.Release, mounts []api.PlanChange) []api.PlanChange {
+	var all changes
+	all.recordKeys("env", variables(was), variables(now))
+	all.recordKeys("files", files(was), files(now))
+	return slices.Concat(all, mounts, processChanges(was, now))
+}
+
 func compare(was, now side) changes {
 	var all changes
 	if was.release.Version == 0 && now.release.Version != 0 {
@@ -41,16 +50,8 @@ func compare(was, now side) changes {
 		all.record(api.OpChange, "image", "%s → %s", imageName(was.release), imageName(now.release))
 	}
 	all.recordKeys("link", was.links(), now.links())
-	all.recordKeys("env", was.variables(), now.variables())
-	files := was.files(was)
-	for key := range files {
-		if _, stays := now.files(was)[key]; !stays && strings.HasSuffix(key, unlessChanged) {
-			delete(files, key) // nothing is deleted from a volume
-		}
-	}
-	all.recordKeys("files", files, now.files(was))
-	all.recordKeys("volume", was.mounts(), now.mounts())
-	all = append(all, ProcessChanges(was.release, now.release)...)
+	mounts := MountChanges(was.state, was.app.Name, now.release.Declaration, was.mounts, now.mounts)
+	all = append(all, Compare(was.release, now.release, mounts)...)
 	for _, t := range slices.Sorted(maps.Keys(now.release.Processes)) {
 		if old, n := was.app.Scaled(t), now.app.Scaled(t); old != n {
 			all.record(api.OpChange, "replicas", "%s: %d → %d", t, old, n)
@@ -80,36 +81,18 @@ func (s side) links() map[string]string {
 	return all
 }
 
-func (s side) variables() map[string]string {
+func variables(r *cluster.Release) map[string]string {
 	all := map[string]string{}
-	for key, value := range s.app.Config {
+	for key, value := range r.Config {
 		all[key] = string(value.Box)
 	}
 	return all
 }
 
-// unlessChanged marks a file that a release writes into a volume.
-const unlessChanged = ", unless the app has changed it"
-
-// files returns the sealed contents of the release's files. running decides which of them are in volumes.
-func (s side) files(running side) map[string]string {
-	all, seeded := map[string]string{}, cmp.Or(running.release.Declaration.Container(), &cluster.Container{}).SeededMounts
-	for _, f := range s.release.Files {
-		key := f.Path
-		if slices.ContainsFunc(seeded, func(at string) bool { return cluster.WithinPath(f.Path, at) }) {
-			key += unlessChanged
-		}
-		all[key] = string(f.Content.Box)
-	}
-	return all
-}
-
-func (s side) mounts() map[string]string {
+func files(r *cluster.Release) map[string]string {
 	all := map[string]string{}
-	for t := range s.release.Processes {
-		for _, m := range s.state.MountsOf(s.app.Name, t) {
-			all[fmt.Sprintf("%s at %s", m.Volume.Name, m.Path)] = string(m.Volume.ID)
-		}
+	for _, f := range r.Files {
+		all[f.Path] = text(f) // with a fingerprint of the sealed content
 	}
 	return all
 }

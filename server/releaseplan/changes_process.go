@@ -11,9 +11,9 @@ import (
 	"paas/cluster"
 )
 
-// ProcessChanges lists how the processes and the rollout of two releases differ. It names a changed command without
+// processChanges lists how the processes and the rollout of two releases differ. It names a changed command without
 // showing it, because a command may contain a password.
-func ProcessChanges(was, now *cluster.Release) []api.PlanChange {
+func processChanges(was, now *cluster.Release) changes {
 	var all changes
 	for _, t := range keysOf(was.Processes, now.Processes) {
 		old, had := was.Processes[t]

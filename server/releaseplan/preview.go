@@ -64,11 +64,11 @@ func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 			all.record(api.OpAdd, "run", "the release command")
 		}
 	}
-	p.Changes = all
+	p.Changes, p.Warnings = all, SeedWarnings(was.release, now.mounts, all)
 	for _, t := range slices.Sorted(maps.Keys(was.release.Processes)) {
 		if n := was.app.Quantity(t); n > 0 && (p.Release != 0 || now.app.Generation[t] != was.app.Generation[t]) {
 			p.Replaced += n
-			p.Downtime = cmp.Or(p.Downtime, downtime(was, now, t))
+			p.Downtime = cmp.Or(p.Downtime, scheduler.Downtime(before, after, name, t))
 		}
 	}
 	_, served := was.release.Processes[cluster.ProcessWeb]
@@ -83,31 +83,13 @@ func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 type side struct {
 	state   *cluster.State
 	app     *cluster.App
-	release *cluster.Release
+	release *cluster.Release // with the app's variables, which it has even before its first release
+	mounts  []Mount
 }
 
 func sideOf(st *cluster.State, name cluster.AppName) side {
 	app := st.LookupApp(name)
-	return side{st, app, currentRelease(st, app)}
-}
-
-// downtime returns the reason why all replicas of a type stop before their successors start, or "". It follows the
-// rules in scheduler/DESIGN.md.
-func downtime(was, now side, t cluster.ProcessType) string {
-	name, n := was.app.Name, was.app.Quantity(t)
-	next, stays := now.release.Processes[t]
-	volumes := slices.DeleteFunc(was.state.AttachedTo(name, t), func(v *cluster.Volume) bool {
-		return !slices.Contains(slices.Collect(maps.Values(now.mounts())), string(v.ID))
-	})
-	switch {
-	case scheduler.StandbyTakesOver(was.state, was.app):
-	case len(volumes) > 0:
-		return fmt.Sprintf("only one replica of %s can use volume %s at a time", t, volumes[0].Name)
-	case !stays || len(now.state.AttachedTo(name, t)) > 0: // a replica with other volumes starts next to the old one
-	case (next.StopFirst || was.release.Processes[t].StopFirst) && now.release.Rollout.SurgeOf(n) >= n:
-		return fmt.Sprintf("%s is set to stop before its successor starts", t)
-	case n == 1 && !scheduler.HasRoom(was.state, now.release, t):
-		return fmt.Sprintf("no node has room for a second replica of %s", t)
-	}
-	return ""
+	r := *currentRelease(st, app)
+	r.Config = app.Config
+	return side{st, app, &r, MountsOf(st, name, slices.Sorted(maps.Keys(r.Processes)))}
 }

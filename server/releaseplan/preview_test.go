@@ -45,7 +45,7 @@ func TestAPreviewListsChangesAndTheReasonForDowntime(t *testing.T) {
 			func(_ *cluster.Draft, _ *cluster.App, _ *cluster.Release, web *cluster.Process) {
 				web.Command, web.Check.Kind, web.StopFirst = []string{"hunter2"}, cluster.CheckHTTP, true
 			}},
-		{"[{add volume data at /data}]", "without downtime", mount},
+		{"[{add volume data at /data, empty}]", "without downtime", mount},
 		{"[{change memory web: 64 MiB → 2048 MiB} {change reservation web: 64 MiB → 2048 MiB}]", "no node has room",
 			func(_ *cluster.Draft, _ *cluster.App, _ *cluster.Release, web *cluster.Process) {
 				web.MemoryBytes = 2 << 30
@@ -57,5 +57,18 @@ func TestAPreviewListsChangesAndTheReasonForDowntime(t *testing.T) {
 	}
 	if got := Describe(before, before, "blog").Effect(); got != "Nothing changes." {
 		t.Errorf("without a change: %s", got)
+	}
+}
+
+func TestFilesInAVolumeAreListedWithWarnings(t *testing.T) {
+	web := cluster.Process{Container: &cluster.Container{SeededMounts: []string{"/data"}}}
+	was := &cluster.Release{Files: []cluster.ReleaseFile{{Path: "/data/a"}, {Path: "/data/b"}},
+		Declaration: &cluster.Declaration{Processes: map[cluster.ProcessType]cluster.Process{"web": web}}}
+	all := Compare(was, &cluster.Release{Files: []cluster.ReleaseFile{{Path: "/data/a", Mode: 0o755}}}, nil)
+	got := fmt.Sprint(all, SeedWarnings(was, []Mount{{Volume: "data", Path: "/data"}}, all))
+	for _, want := range []string{"[{change files /data/a} {remove files /data/b}]", "/data/a, are updated unless", "/data/b, stay in"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s lacks %q", got, want)
+		}
 	}
 }
