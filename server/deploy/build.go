@@ -34,6 +34,9 @@ func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (
 	}
 	req.CheckRegistry = registries.PullCheck(d.Plane, app, req.Logins)
 	if s.DryRun {
+		if tests.TestSettings != nil || tests.Skipped != "" {
+			r.Warn(cmp.Or(tests.Skipped, "a dry run skips the tests; the deployment runs them, and stops if they fail"))
+		}
 		return d.buildUnrecorded(ctx, r, req)
 	}
 	out, err := d.startBuild(ctx, req)

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -123,7 +124,7 @@ func (w *watcher) tell(st *cluster.State, x *cluster.Deployment) error {
 		return err
 	}
 	w.tellCeded(st, x)
-	for _, a := range instances(st, w.app) {
+	for a := range st.ReplicasOf(w.app) {
 		was, known := w.told[a.ID]
 		news := control.ReplicaStatus(st, a)
 		if known && was == news {
@@ -151,7 +152,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 		return // its output says more; its end says all
 	}
 	unplaced, _ := w.unplaced.Of(w.app)
-	now := strings.Join(cluster.Waits(instances(st, w.app), x.Release, unplaced, st.NodeLost), "\n")
+	now := strings.Join(cluster.Waits(slices.Collect(st.ReplicasOf(w.app)), x.Release, unplaced, st.NodeLost), "\n")
 	if now == "" && w.waits != "" {
 		now = "its replicas are healthy; updating routers and stopping old replicas"
 	}
@@ -323,11 +324,21 @@ func (w *watcher) tellStopped(st *cluster.State, x *cluster.Deployment) {
 	}
 }
 
+// headline sums up a failed deployment. The current release is not live if x has stopped all replicas of a type.
 func headline(st *cluster.State, x *cluster.Deployment) string {
-	if app, err := st.App(x.App); err == nil && app.Current > 0 {
-		return fmt.Sprintf("%s %s; %s is still live", x.Release, x.FailureText(), app.Current)
+	app, text := st.LookupApp(x.App), fmt.Sprintf("%s %s", x.Release, x.FailureText())
+	if app == nil || app.Current == 0 {
+		return text
 	}
-	return fmt.Sprintf("%s %s", x.Release, x.FailureText())
+	for t := range releaseplan.ProcessesOf(st, x.App, app.Current) {
+		if app.Quantity(t) > 0 && !slices.ContainsFunc(slices.Collect(st.ReplicasOf(x.App)), func(a *cluster.Allocation) bool {
+			return a.Type == t && a.Release == app.Current && a.Desired == cluster.DesiredRun &&
+				(a.CreatedAt.Before(x.CreatedAt) || a.Observed.State == cluster.AllocationHealthy)
+		}) {
+			return fmt.Sprintf("%s; %s is restarting", text, app.Current)
+		}
+	}
+	return fmt.Sprintf("%s; %s is still live", text, app.Current)
 }
 
 func hint(app cluster.AppName, f *cluster.Failure) string {
@@ -345,13 +356,4 @@ func hint(app cluster.AppName, f *cluster.Failure) string {
 		return advice + ", and deploy again: paas deploy -a " + string(app)
 	}
 	return "fix it and deploy again; see the events with: paas events -a " + string(app)
-}
-
-// instances lists the app's allocations that have not been forgotten.
-func instances(st *cluster.State, app cluster.AppName) []*cluster.Allocation {
-	var out []*cluster.Allocation
-	for a := range st.ReplicasOf(app) {
-		out = append(out, a)
-	}
-	return out
 }
