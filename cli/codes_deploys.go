@@ -4,7 +4,7 @@ package cli
 var deployCodes = []codeHelp{
 	{"buildpacks", "The builder in paas.toml is not a Cloud Native Buildpacks builder, or none of its buildpacks detected the app.",
 		"Choose another builder, or remove the setting: `paas help paas.toml`"},
-	{"rollout.crashed", "A new replica exited before the release became healthy. The previous release is still serving.",
+	{"rollout.crashed", "A new replica exited before the release became healthy. The previous release keeps serving, or restarts.",
 		"Check the logs with `paas logs --release VERSION -a APP`, fix the problem, and deploy again."},
 	{"rollout.unhealthy",
 		"A new replica is running but fails its health check. Often it listens on 127.0.0.1, or on a port other than $PORT.",

@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"paas/api/rest"
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
@@ -43,5 +46,23 @@ func TestRollbackToNothingNeedsNoYes(t *testing.T) {
 	if code, said := b.run([]string{"rollback", "-a", "blog"}); code != display.ExitConflict ||
 		!strings.Contains(said, "nothing to roll back to") {
 		t.Errorf("none named: exit %d: %s", code, said)
+	}
+}
+
+func TestRollbackWarnsIfTheServerHasNoPreviews(t *testing.T) {
+	h, err := fakeHandler()
+	if err != nil {
+		t.Fatal(err)
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/", h)
+	mux.HandleFunc("/v1/apps/blog/previews", func(w http.ResponseWriter, _ *http.Request) {
+		rest.WriteProblem(w, cluster.NotFound("route", "route not found"), "")
+	})
+	srv := httptest.NewServer(mux)
+	defer srv.Close()
+	b := &bench{t: t, root: verbs(), env: map[string]string{"PAAS_SERVER": srv.URL, "PAAS_TOKEN": fakeToken, "PAAS_HOME": t.TempDir()}}
+	if code, said := b.run([]string{"rollback", "v1", "--yes", "-a", "blog"}); code != 0 || !strings.Contains(said, "too old to list") {
+		t.Errorf("exit %d: %s", code, said)
 	}
 }

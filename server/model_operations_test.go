@@ -328,7 +328,9 @@ func (m *model) applyServices(services []string, confirm func([]api.DataMove) bo
 		}
 	}
 	file.Project.MoveData = confirm(plan.Moves)
-	return errorOf(project.Apply(m.ctx(), m.client(), file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
+	return m.compareWithPlan(plan, func() error {
+		return errorOf(project.Apply(m.ctx(), m.client(), file, plan, func(string) func(api.Progress) { return func(api.Progress) {} }))
+	})
 }
 
 // mounted returns the volume that an app or a database uses.

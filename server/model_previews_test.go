@@ -26,21 +26,63 @@ func (m *model) previewed(app cluster.AppName, in api.PreviewRequest, change fun
 
 // compareWith makes a change, and compares its preview with the replicas that the nodes run before and after.
 func (m *model) compareWith(app cluster.AppName, p *api.Preview, refusal error, change func() error) error {
-	was, overlapped := pick(m.replicas(app), 0), m.watchOverlap(app)
+	check := m.expect(app)
 	err := cmp.Or(change(), m.settle())
-	now, downtime := pick(m.replicas(app), 0), !overlapped()
-	switch {
+	switch mismatch := check(cmp.Or(p, &api.Preview{})); {
 	case refusal == nil && len(p.Moves) > 0 && err != nil: // the moves were not confirmed
 		return err
 	case fmt.Sprint(refusal) != fmt.Sprint(err):
 		return fmt.Errorf("the preview returned %v, and the change %v", refusal, err)
-	case err != nil || was.ID == "":
-		return err
+	default:
+		return cmp.Or(err, mismatch)
 	}
+}
+
+// compareWithPlan applies a project, and compares the plan of each service like a preview.
+func (m *model) compareWithPlan(plan *api.ProjectPlan, apply func() error) error {
+	var checks []func(*api.Preview) error
+	for _, s := range plan.Services {
+		checks = append(checks, m.expect(s.App))
+	}
+	err := cmp.Or(apply(), m.settle())
+	for i, s := range plan.Services {
+		p := &api.Preview{Changes: s.Changes}
+		if s.Restart {
+			p.Release, p.Replaced = s.Latest+1, 1
+		}
+		if s.Downtime {
+			p.Downtime = "planned"
+		}
+		if mismatch := checks[i](p); s.Action != api.ActionDestroy {
+			err = cmp.Or(err, mismatch)
+		}
+	}
+	return err
+}
+
+// expect returns a function that compares a preview with what has happened to an app's replica since this call.
+func (m *model) expect(app cluster.AppName) func(*api.Preview) error {
+	replica := func() mesh.Assignment {
+		a := pick(m.replicas(app), 0)
+		if r, err := m.leader().server.Store.State().Release(app, a.Release); err == nil {
+			a.Image.Digest += r.Prebuilt // the stub builder gives all pulled images one digest
+		}
+		return a
+	}
+	was, overlapped := replica(), m.watchOverlap(app)
+	return func(p *api.Preview) error {
+		if downtime := !overlapped(); was.ID != "" {
+			return compareReplicas(p, was, replica(), downtime)
+		}
+		return nil
+	}
+}
+
+func compareReplicas(p *api.Preview, was, now mesh.Assignment, downtime bool) error {
 	var told []string
 	for _, c := range p.Changes {
 		if c.Subject == "env" {
-			told = append(told, c.Text)
+			told = append(told, strings.Split(c.Text, ", ")...)
 		} else if slices.Contains([]string{"image", "volume", "command", "memory"}, c.Subject) && !strings.HasPrefix(c.Text, "report") {
 			told = append(told, c.Subject)
 		}
@@ -49,7 +91,7 @@ func (m *model) compareWith(app cluster.AppName, p *api.Preview, refusal error, 
 	const form = "release %s, replaced %t, downtime %t, changes %v"
 	want := fmt.Sprintf(form, cmp.Or(p.Release, was.Release), p.Replaced > 0, p.Downtime != "", slices.Compact(told))
 	if got := fmt.Sprintf(form, now.Release, now.ID != was.ID, now.ID != was.ID && downtime, differences(was, now)); got != want {
-		return fmt.Errorf("the preview has %s, but the result has %s", want, got)
+		return fmt.Errorf("the preview of %s has %s, but the result has %s", was.App, want, got)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func compare(was, now side) changes {
 	var all changes
 	if was.release.Version == 0 && now.release.Version != 0 {
 		all.record(api.OpAdd, "image", "%s", imageName(now.release))
-	} else if was.release.Image.Digest != now.release.Image.Digest {
+	} else if was.release.Image.Digest != now.release.Image.Digest || was.release.Prebuilt != now.release.Prebuilt {
 		all.record(api.OpChange, "image", "%s → %s", imageName(was.release), imageName(now.release))
 	}
 	all.recordKeys("link", was.links(), now.links())
