@@ -22,13 +22,11 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 		return failMethod, false
 	}
 	if sni != "" && sni != ex.host { // without SNI, any Host is acceptable
-		r.counters.misdirected.Add(1)
 		return failMisdirected, false
 	}
 	t := r.table.Load()
 	rt := t.route(ex.host)
 	if rt == nil {
-		r.counters.noHost.Add(1)
 		return failNoHost, false
 	}
 	// CDNs forward the client's X-Forwarded-Host. Apps build links from it, so it must be one of the app's own hosts.

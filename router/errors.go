@@ -188,19 +188,14 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 	died := errors.As(err, &taken) // what came after that is only how it showed
 	switch {
 	case errors.Is(err, errNoHost):
-		c.noHost.Add(1)
 		return failNoHost, true
 	case errors.Is(err, errAsleep):
-		c.noReplica.Add(1)
 		return failNoReplica.because("The app was scaled to zero or starting, and no replica became ready within %gs.", r.limits.Wake.Seconds()), true
 	case errors.Is(err, errNoReplica):
-		c.noReplica.Add(1)
 		return failNoReplica, true
 	case errors.Is(err, errIdleApp):
-		c.noReplica.Add(1)
 		return failIdle, true
 	case !died && errors.As(err, &dial):
-		c.unreachable.Add(1)
 		return failConnect, true
 	case why == endedLate, !died && errors.As(err, &timeout) && timeout.Timeout():
 		c.timeouts.Add(1)

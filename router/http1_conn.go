@@ -194,7 +194,6 @@ func (s *http1Conn) next(wait time.Duration) bool {
 		if n := wire.HeadEnd(s.buf[s.i:s.n], seen); n > 0 {
 			s.raw = s.buf[s.i : s.i+n]
 			if s.head.ParseRequest(s.raw) != nil {
-				s.r.counters.ambiguous.Add(1)
 				return s.refuseHead(failBadRequest)
 			}
 			s.i += n

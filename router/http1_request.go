@@ -231,7 +231,6 @@ func (s *http1Conn) forwardBody(to body, p []byte, left *int64, chunks *wire.Chu
 	for used < len(p) {
 		data, n, last, err := chunks.Next(p[used:])
 		if err != nil {
-			s.r.counters.ambiguous.Add(1)
 			s.progress.end(endedBadFraming)
 			return used, false, err
 		}

@@ -168,7 +168,6 @@ func (h redirectHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		failBadRequest.write(w, req, newRequestID())
 	case rt == nil:
 		// No redirect: HTTPS would give the same error, or a TLS alert for a foreign name.
-		h.r.counters.noHost.Add(1)
 		failNoHost.write(w, req, newRequestID())
 	case h.r.certs.ServeChallenge(w, req, host, rt.spec()):
 	default:

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -130,18 +131,24 @@ func printNotInBackup(in *command.Invocation, v *backupfile.Verified, ask api.Ma
 	}
 }
 
+// openBackupFile opens the file that the first argument names, and reads its passphrase.
+func openBackupFile(in *command.Invocation) (io.ReadCloser, cluster.Redacted, error) {
+	if err := noBucketFlags(in, "omit the flag when using a file"); err != nil {
+		return nil, "", err
+	}
+	pass, err := backupPassphrase(in)
+	if err != nil {
+		return nil, "", err
+	}
+	r, err := command.OpenInput(in.Arg(0), in.Stdin)
+	return r, pass, err
+}
+
 func verifyBackup(ctx context.Context, in *command.Invocation) error {
 	if isBucket(in.Arg(0)) {
 		return verifyBucket(ctx, in)
 	}
-	if err := noBucketFlags(in, "omit the flag when using a file"); err != nil {
-		return err
-	}
-	pass, err := backupPassphrase(in)
-	if err != nil {
-		return err
-	}
-	r, err := command.OpenInput(in.Arg(0), in.Stdin)
+	r, pass, err := openBackupFile(in)
 	if err != nil {
 		return err
 	}

@@ -73,14 +73,7 @@ func restoreBackup(ctx context.Context, in *command.Invocation) error {
 		}
 		return err
 	}
-	if err := noBucketFlags(in, "omit the flag when using a file"); err != nil {
-		return err
-	}
-	pass, err := backupPassphrase(in)
-	if err != nil {
-		return err
-	}
-	r, err := command.OpenInput(in.Arg(0), in.Stdin)
+	r, pass, err := openBackupFile(in)
 	if err != nil {
 		return err
 	}

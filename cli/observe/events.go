@@ -32,12 +32,8 @@ func events(ctx context.Context, in *command.Invocation) error {
 		return cluster.Invalid("num", "--num %d is out of range", n).Because("it must be between 1 and 1000").
 			WithHint("search older events with: paas logs --all --source audit --since 365d")
 	}
-	if !in.AllApps() {
-		found, err := in.InferApp(ctx)
-		if err != nil {
-			return err
-		}
-		in.App = found.App
+	if err := selectApp(ctx, in); err != nil {
+		return err
 	}
 	q := api.EventQuery{App: in.App, Limit: in.Int("num"), Action: in.StringSlice("action"), Search: in.String("search")}
 	filtered := q.Search != "" || q.Action != nil

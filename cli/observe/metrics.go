@@ -94,12 +94,8 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 	}
 	step := max(metric.SampleInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}
-	if !in.AllApps() {
-		found, err := in.InferApp(ctx)
-		if err != nil {
-			return err
-		}
-		in.App = found.App
+	if err := selectApp(ctx, in); err != nil {
+		return err
 	}
 	charts := clusterCharts()
 	switch {

@@ -34,12 +34,8 @@ func TopVerb() *command.Verb {
 }
 
 func top(ctx context.Context, in *command.Invocation) error {
-	if !in.AllApps() {
-		found, err := in.InferApp(ctx)
-		if err != nil {
-			return err
-		}
-		in.App = found.App
+	if err := selectApp(ctx, in); err != nil {
+		return err
 	}
 	live := in.Out.OutTTY && !in.Out.JSON && !in.Bool("once")
 	for {
@@ -125,4 +121,16 @@ func share(part, whole int64) string {
 		return "-"
 	}
 	return fmt.Sprintf("%d%%", 100*part/whole)
+}
+
+// selectApp sets in.App to the inferred app, if there is one and --all is not set.
+func selectApp(ctx context.Context, in *command.Invocation) error {
+	if in.AllApps() {
+		return nil
+	}
+	found, err := in.InferApp(ctx)
+	if err == nil {
+		in.App = found.App
+	}
+	return err
 }
