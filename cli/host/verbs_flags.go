@@ -47,7 +47,7 @@ func logFlags(level string) []cli.Flag {
 
 func telemetryFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "no-telemetry",
-		Usage:   "do not store metrics and logs on this node, which saves about 50 MB of memory",
+		Usage:   "do not store metrics and logs on this node, which saves about 50 MiB of memory",
 		EnvVars: []string{"PAAS_NO_TELEMETRY"}}
 }
 

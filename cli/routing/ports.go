@@ -30,7 +30,7 @@ func PortsVerb() *command.Verb {
 					"paas adds no TLS or authentication, and traffic rules and maintenance mode do not apply. --allow is\n" +
 					"checked against the TCP peer, so behind a load balancer it sees only that. The app sees a node's\n" +
 					"address as its client. One address can hold a quarter of an app's connections, which are limited to\n" +
-					"about 2,200 per GB of a router's memory, up to 4,096. A connection wakes an app that scales to zero.\n" +
+					"about 2,200 per GiB of a router's memory, up to 4,096. A connection wakes an app that scales to zero.\n" +
 					"Connections end when paas restarts on the router's or the replica's node.\n\n" +
 					"paas does not change the nodes' firewalls for these ports. With ufw, run: ufw allow PORT/tcp",
 				Flags: []cli.Flag{&cli.StringSliceFlag{Name: "allow",
