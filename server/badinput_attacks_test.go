@@ -352,7 +352,7 @@ func (d *description) attacks(method, path, name string) []*attack {
 		if media == "application/json" {
 			var v any
 			if json.Unmarshal([]byte(base.body), &v) != nil {
-				panic("no sample body for " + name)
+				panic("no sample body for " + name + ": add one to badinput_attacks_test.go")
 			}
 			out = append(out, d.inBody(base, content.Schema, v)...)
 		}
@@ -439,7 +439,7 @@ func (d *description) inBody(base attack, s schema, root any) []*attack {
 		case map[string]any:
 			for n := range s.Properties {
 				if _, ok := v[n]; !ok {
-					panic(base.name + ": the sample body has no " + where + "." + n)
+					panic(base.name + ": the sample body has no " + where + "." + n + ": add it in badinput_attacks_test.go")
 				}
 			}
 			for n, old := range v {

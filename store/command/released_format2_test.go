@@ -114,7 +114,7 @@ func TestReleasedFieldsOfFormat2AreRead(t *testing.T) {
 				t.Errorf("%s is new and always encoded: add omitempty or omitzero, or older servers stop", field)
 			case addedSinceFormat3[field] != "":
 			case addedSinceFormat2[field] == "" && (addedFields[field] == "" || strings.Contains(addedFields[field], "level 3")):
-				t.Errorf("%s is new: say in addedSinceFormat2 why servers at level 3 never meet it", field)
+				t.Errorf("%s is new: say in addedSinceFormat3 why older servers never meet it", field)
 			}
 		}
 	}

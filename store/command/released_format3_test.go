@@ -79,7 +79,8 @@ func TestReleasedFieldsOfFormat3AreRead(t *testing.T) {
 			case !optional[key]:
 				t.Errorf("%s is new and always encoded: add omitempty or omitzero, or older servers stop", field)
 			case addedSinceFormat3[field] == "":
-				t.Errorf("%s is new: say in addedSinceFormat3 why servers at level 4 never meet it", field)
+				t.Errorf("%s is new: older servers refuse unknown fields, so gate it in level.go, "+
+					"and say in addedSinceFormat3 why servers at level 4 never meet it", field)
 			}
 		}
 	}
