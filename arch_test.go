@@ -216,7 +216,7 @@ func TestImportsPointOneWay(t *testing.T) {
 		}
 		for _, i := range s.file.Imports {
 			p := importPath(i)
-			if strings.HasSuffix(s.dir, "test") && p == "paas/scripts/await" {
+			if strings.HasSuffix(s.dir, "test") && (p == "paas/scripts/await" || p == "paas/scripts/fixture") {
 				continue // a package that only tests import
 			}
 			if inner, ours := strings.CutPrefix(p, "paas/"); ours {
@@ -530,6 +530,7 @@ var programs = map[string]string{
 	"cli/install/ssh.go":                 "ssh",
 	"scripts/peers/load.go":              "h2load, on the proxies that are measured",
 	"scripts/peers/proxies.go":           "other proxies, to be measured",
+	"scripts/fixture/programs.go":        "the programs that tests name",
 	"scripts/gitea/server.go":            "Gitea, for tests",
 	"server/forge/forgetest/repo.go":     "git, on the repositories of tests",
 }

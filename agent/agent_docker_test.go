@@ -16,7 +16,7 @@ import (
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
 	"paas/cluster"
-	"paas/identity"
+	"paas/identity/identitytest"
 	"paas/scripts/await"
 )
 
@@ -27,18 +27,15 @@ func TestDockerAgentServesWithoutServers(t *testing.T) {
 	h := newHost(t)
 	server, me := identities(t)
 	control := newControl(t, server, h.cluster)
-	edge, err := identity.NewAuthority("edge", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	edge := identitytest.Authority(t, "edge")
 	control.edge = edge
 	config := Config{Dir: t.TempDir(), Node: always(me), Cluster: h.cluster, Name: "host-1", Zone: "a", Apps: true,
 		Logger: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})), Servers: []string{control.listener.Addr().String()}, Router: &RouterConfig{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0"}}
 	a, stop := runAgent(t, config)
-	if hello := receive(t, "hello", control.hellos); hello.Node.MemoryBytes == 0 || hello.Node.CPUMilli == 0 || hello.Node.DockerVersion == "" || !hello.Node.Apps || !hello.Node.Router {
+	if hello := await.Receive(t, "hello", control.hellos); hello.Node.MemoryBytes == 0 || hello.Node.CPUMilli == 0 || hello.Node.DockerVersion == "" || !hello.Node.Apps || !hello.Node.Router {
 		t.Errorf("hello: %+v", hello.Node)
 	}
-	receive(t, "ready", a.Ready())
+	await.Receive(t, "ready", a.Ready())
 
 	one, two := h.assignment("a-1", server1("one")), h.assignment("a-2", server1("two"))
 	two.Slot = 2
@@ -47,14 +44,14 @@ func TestDockerAgentServesWithoutServers(t *testing.T) {
 	address := map[cluster.AllocationID]string{}
 	containers := map[cluster.AllocationID]string{}
 	for len(address) < 2 {
-		o := receive(t, "healthy replicas", control.observed)
+		o := await.Receive(t, "healthy replicas", control.observed)
 		if o.Observation.State == cluster.AllocationHealthy {
 			address[o.ID], containers[o.ID] = o.Observation.Address, o.Observation.ContainerID
 			route.Upstreams = append(route.Upstreams, cluster.Upstream{Allocation: o.ID, Instance: "web", Node: me.ID, Zone: "a", Address: o.Observation.Address})
 		}
 	}
 	control.want(nil, &cluster.RouteTable{Routes: []cluster.Route{route}})
-	for receive(t, "routed", control.routers).Index == 0 { // an older table
+	for await.Receive(t, "routed", control.routers).Index == 0 { // an older table
 	}
 	if got := get(t, a); got != "one" && got != "two" {
 		t.Errorf("answer %q", got)

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"log/slog"
 	"net/netip"
 	"strings"
@@ -10,23 +9,19 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 // TestAServerAnswersACall lets two hosts find each other with nothing but a call.
 func TestAServerAnswersACall(t *testing.T) {
-	ca, err := identity.NewAuthority("ours", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "ours")
 	type found struct {
 		id      cluster.NodeID
 		address string
 	}
 	open := func(role identity.Role) (*caller, *identity.Node, chan found) {
-		n, err := ca.NewNode(cluster.NodeID(identity.NewID()), role, nil, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := identitytest.Node(t, ca, cluster.NodeID(identity.NewID()), role)
 		met := make(chan found, 10)
 		c, err := newCaller("127.0.0.1:0", func() *identity.Node { return n }, func(id cluster.NodeID, _ identity.Role, address string) { met <- found{id, address} },
 			slog.New(slog.DiscardHandler))
@@ -34,15 +29,7 @@ func TestAServerAnswersACall(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.port = netip.MustParseAddrPort(c.conn.LocalAddr().String()).Port()
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- c.run(ctx) }()
-		t.Cleanup(func() {
-			cancel()
-			if err := <-done; err != nil {
-				t.Error(err)
-			}
-		})
+		fixture.Start(t, c.run)
 		return c, n, met
 	}
 	server, s, heard := open(identity.RoleServer)

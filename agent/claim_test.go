@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"errors"
 	"net"
 	"os"
@@ -11,6 +10,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // TestOneClaimPerCluster: whoever comes second is told who has it, others'
@@ -21,9 +21,7 @@ func TestOneClaimPerCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- first.answer(ctx) }()
+	stop := fixture.Start(t, first.answer)
 	for range 2 {
 		var held *ClaimedError
 		if _, err := NewClaim(id, "/srv/copy"); !errors.As(err, &held) || *held != (ClaimedError{id, os.Getpid(), os.Geteuid(), "/srv/first"}) {
@@ -35,10 +33,7 @@ func TestOneClaimPerCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	other.Release()
-	cancel()
-	if err := <-ended; err != nil {
-		t.Fatal(err)
-	}
+	stop()
 	first.Release()
 	first.Release()
 	again, err := NewClaim(id, "/srv/copy")
@@ -66,18 +61,13 @@ func TestClaimsOfAHostAreListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- c.answer(ctx) }()
+	stop := fixture.Start(t, c.answer)
 	for range 2 {
 		if got := listed(); len(got) != 1 || got[0] != (ClaimedError{id, os.Getpid(), os.Geteuid(), "/srv/first"}) {
 			t.Errorf("a claim is listed as %+v", got)
 		}
 	}
-	cancel()
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
+	stop()
 	c.Release()
 	if got := listed(); len(got) != 0 {
 		t.Errorf("a claim that was released is listed: %+v", got)

@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 // keepMembership writes what Join leaves behind.
@@ -72,8 +73,8 @@ func TestCertificateIsRenewedThroughTheSession(t *testing.T) {
 		return ca.SignNode(csr, p.ID, p.Role, nil, now)
 	}
 	a, stop := runAgent(t, Config{Dir: filepath.Join(dir, "agent"), Node: m.Node, Renew: m.Renew, Cluster: "c0ffee", Servers: []string{c.listener.Addr().String()}})
-	receive(t, "hello", c.hellos)
-	receive(t, "ready", a.Ready())
+	await.Receive(t, "hello", c.hellos)
+	await.Receive(t, "ready", a.Ready())
 	if now.Before(m.Node().RenewAt()) {
 		t.Fatal("the certificate is not old enough for this test")
 	}

@@ -10,21 +10,19 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 // listenAsHost runs a port between hosts until the test ends, and returns its address.
 func listenAsHost(t *testing.T, n *identity.Node, protocols func(context.Context, net.Addr) []mesh.Protocol) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	port := mesh.NewPort(mesh.PortConfig{Listener: l, Node: func() *identity.Node { return n }, Logger: slog.New(slog.DiscardHandler), Protocols: protocols(ctx, l.Addr())})
 	done := make(chan error, 1)
@@ -42,16 +40,9 @@ func listenAsHost(t *testing.T, n *identity.Node, protocols func(context.Context
 
 // The agent forwards /metrics to a server. The nearest server has no leader, and the other one checks tokens.
 func TestAgentServesMetrics(t *testing.T) {
-	ca, err := identity.NewAuthority("test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "test")
 	issue := func(id cluster.NodeID, role identity.Role) *identity.Node {
-		n, err := ca.NewNode(id, role, []net.IP{net.IPv4(127, 0, 0, 1)}, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return n
+		return identitytest.Node(t, ca, id, role, net.IPv4(127, 0, 0, 1))
 	}
 	serving := func(h http.HandlerFunc) func(context.Context, net.Addr) []mesh.Protocol {
 		return func(ctx context.Context, at net.Addr) []mesh.Protocol {

@@ -20,16 +20,24 @@ import (
 	"paas/agent/images"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
+
+// mustOpenMemory opens the agent's database in dir. The caller closes it.
+func mustOpenMemory(t *testing.T, dir string) *memory {
+	t.Helper()
+	m, err := openMemory(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
 
 func TestMemory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "agent")
 	open := func() *memory {
 		t.Helper()
-		m, err := openMemory(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
+		m := mustOpenMemory(t, dir)
 		return m
 	}
 	m := open()
@@ -70,10 +78,7 @@ func TestMemory(t *testing.T) {
 		if err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("%s has mode %s", f.Name(), info.Mode())
 		}
-		data, err := os.ReadFile(filepath.Join(dir, f.Name()))
-		if err != nil {
-			t.Fatal(err)
-		}
+		data := fixture.ReadFile(t, filepath.Join(dir, f.Name()))
 		for _, secret := range []string{"correct-horse", "PASSWORD", "secret-log", "pull-password"} {
 			if bytes.Contains(data, []byte(secret)) {
 				t.Errorf("%s holds %q in plain", f.Name(), secret)
@@ -87,10 +92,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
-				m, err := openMemory(dir)
-				if err != nil {
-					t.Fatal(err)
-				}
+				m := mustOpenMemory(t, dir)
 				defer m.close()
 				running := mesh.Observed{ID: "a-job", Observation: cluster.Observation{State: cluster.AllocationHealthy}}
 				finished := mesh.Observed{ID: "a-job", Observation: cluster.Observation{Result: cluster.RunSucceeded}}
@@ -118,9 +120,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 					if err := m.close(); err != nil {
 						t.Fatal(err)
 					}
-					if m, err = openMemory(dir); err != nil {
-						t.Fatal(err)
-					}
+					m = mustOpenMemory(t, dir)
 					defer m.close()
 				}
 				time.Sleep(saveRetryDelay)
@@ -140,10 +140,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 }
 
 func TestRetryDoesNotUndoANewerWrite(t *testing.T) {
-	m, err := openMemory(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := mustOpenMemory(t, t.TempDir())
 	defer m.close()
 	key := []byte("a-1")
 	enqueue := func(value string) recordKey { return m.enqueue(bucketObserved, key, []byte(value)) }
@@ -170,13 +167,8 @@ func TestRetryDoesNotUndoANewerWrite(t *testing.T) {
 func TestBrokenMemoryIsPutAside(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, memoryFile)
-	if err := os.WriteFile(path, bytes.Repeat([]byte("no database"), 2000), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	m, err := openMemory(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, path, bytes.Repeat([]byte("no database"), 2000))
+	m := mustOpenMemory(t, dir)
 	defer func() { _ = m.close() }()
 	if set, err := m.assignments(); set != nil || err != nil {
 		t.Errorf("got %v, %v", set, err)
@@ -190,10 +182,7 @@ func TestBrokenMemoryIsPutAside(t *testing.T) {
 func TestDamagedMemoryIsPutAside(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, memoryFile)
-	m, err := openMemory(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := mustOpenMemory(t, dir)
 	for i := range 50 {
 		if err := m.saveObserved(mesh.Observed{ID: cluster.AllocationID(fmt.Sprint("a-", i)), Log: []string{strings.Repeat("x", 500)}}); err != nil {
 			t.Fatal(err)
@@ -202,19 +191,14 @@ func TestDamagedMemoryIsPutAside(t *testing.T) {
 	if err := m.close(); err != nil {
 		t.Fatal(err)
 	}
-	whole, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	whole := fixture.ReadFile(t, path)
 	aside := 0
 	for at := 0; at < len(whole); at += 4096 {
 		broken := bytes.Clone(whole)
 		for i := range broken[at : at+64] {
 			broken[at+i] = byte(0xa5 + i)
 		}
-		if err := os.WriteFile(path, broken, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, path, broken)
 		m, err := openMemory(dir)
 		if err != nil {
 			t.Fatalf("page %d: %v", at/4096, err)
@@ -237,10 +221,7 @@ func TestDamagedMemoryIsPutAside(t *testing.T) {
 func TestUnusedImagesAreRemembered(t *testing.T) {
 	since := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
 	want := images.Unused{Mirrors: []string{"127.0.0.1:1"}, Since: map[string]time.Time{"127.0.0.1:1/apps/a@sha256:1": since}}
-	m, err := openMemory(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := mustOpenMemory(t, t.TempDir())
 	defer func() { _ = m.close() }()
 	if s, err := m.spared(); err != nil || len(s.Since) != 0 {
 		t.Errorf("nothing yet: %+v, %v", s, err)

@@ -13,10 +13,7 @@ import (
 func TestReleasedAgentMemoryOpens(t *testing.T) { released.Each(t, checkReleasedAgentMemoryOpens) }
 
 func checkReleasedAgentMemoryOpens(t *testing.T, format int, dir string) {
-	m, err := openMemory(filepath.Join(dir, "data", "agent"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := mustOpenMemory(t, filepath.Join(dir, "data", "agent"))
 	defer m.close()
 	set, err := m.assignments()
 	if err != nil || set == nil || len(set.Assignments) != map[int]int{1: 2, 2: 5, 3: 11}[format] {

@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // TestAnotherServerIsAskedInTime: also if the next one does not answer either, half a lease is left.
@@ -89,7 +90,7 @@ func employed(t *testing.T, c Config) (a *Agent, stop func(), wanted func() clus
 // TestARemovedNodeSaysWhatToDo, once, and ends what it runs.
 func TestARemovedNodeSaysWhatToDo(t *testing.T) {
 	at, me := farewell(t)
-	log := &said{}
+	log := &fixture.Log{}
 	_, stop, wanted := employed(t, Config{Dir: t.TempDir(), Data: "/srv/data", Node: always(me), Cluster: "c0ffee", Servers: []string{at},
 		Logger: slog.New(slog.NewTextHandler(log, nil))})
 	await.True(t, "its replica to be stopped", func() bool { return wanted() == cluster.DesiredStop })
@@ -104,11 +105,11 @@ func TestARemovedNodeSaysWhatToDo(t *testing.T) {
 func TestAWordOfRemovalIsJudgedByTheServerHere(t *testing.T) {
 	t.Parallel()
 	at, me := farewell(t)
-	log, told := &said{}, make(chan struct{}, 10)
+	log, told := &fixture.Log{}, make(chan struct{}, 10)
 	a, stop, wanted := employed(t, Config{Dir: t.TempDir(), Data: "/srv/data", Node: always(me), Cluster: "c0ffee", Servers: []string{at},
 		Removed: func() { told <- struct{}{} }, Logger: slog.New(slog.NewTextHandler(log, nil))})
 	for range 4 { // more than there are servers: it goes on asking all the same
-		receive(t, "the word", told)
+		await.Receive(t, "the word", told)
 	}
 	if wanted() != cluster.DesiredRun || strings.Contains(log.String(), idling) {
 		t.Errorf("its replicas are to %v:\n%s", wanted(), log)
@@ -117,8 +118,8 @@ func TestAWordOfRemovalIsJudgedByTheServerHere(t *testing.T) {
 	if wanted() != cluster.DesiredStop {
 		t.Error("its replicas run on")
 	}
-	receive(t, "the word", told)
-	receive(t, "the word", told)
+	await.Receive(t, "the word", told)
+	await.Receive(t, "the word", told)
 	stop()
 	if n := strings.Count(log.String(), idling); n != 1 {
 		t.Errorf("it was said %d times:\n%s", n, log)

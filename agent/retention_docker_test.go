@@ -151,10 +151,7 @@ func TestDockerPurgeTakesTheMirrorsImages(t *testing.T) {
 	if all, err := os.ReadDir(dir); err != nil || len(all) > 0 {
 		t.Errorf("a purge made %v, %v", all, err)
 	}
-	m, err := openMemory(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := mustOpenMemory(t, dir)
 	if err := errors.Join(m.saveRegistry(now), m.saveSpares(images.Unused{Mirrors: []string{former.Address}}), m.close()); err != nil {
 		t.Fatal(err)
 	}

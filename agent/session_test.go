@@ -18,7 +18,9 @@ import (
 	"paas/cluster"
 	"paas/cluster/routeset"
 	"paas/identity"
+	"paas/identity/identitytest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // control is a server as agents see one: the real session over real TLS.
@@ -164,16 +166,9 @@ func (c *control) SignEdge(_ context.Context, csr []byte) ([]byte, error) {
 // identities are a server's and an agent's of one authority.
 func identities(t *testing.T) (server, agent *identity.Node) {
 	t.Helper()
-	ca, err := identity.NewAuthority("test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if server, err = ca.NewNode(cluster.NodeID(identity.NewID()), identity.RoleServer, []net.IP{net.IPv4(127, 0, 0, 1)}, time.Now()); err != nil {
-		t.Fatal(err)
-	}
-	if agent, err = ca.NewNode(cluster.NodeID(identity.NewID()), identity.RoleAgent, nil, time.Now()); err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "test")
+	server = identitytest.Node(t, ca, cluster.NodeID(identity.NewID()), identity.RoleServer, net.IPv4(127, 0, 0, 1))
+	agent = identitytest.Node(t, ca, cluster.NodeID(identity.NewID()), identity.RoleAgent)
 	return server, agent
 }
 
@@ -190,32 +185,8 @@ func runAgent(t *testing.T, c Config) (*Agent, func()) {
 // startAgent runs a until stop is called, or the test ends.
 func startAgent(t *testing.T, a *Agent) (stop func()) {
 	t.Helper()
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- a.Run(ctx) }()
-	var once sync.Once
-	stop = func() {
-		once.Do(func() {
-			cancel()
-			if err := <-done; err != nil {
-				t.Errorf("run: %v", err)
-			}
-		})
-	}
-	t.Cleanup(stop)
+	stop = fixture.Start(t, a.Run)
 	return stop
-}
-
-// receive waits for one of a channel.
-func receive[T any](t *testing.T, what string, c <-chan T) T {
-	t.Helper()
-	select {
-	case v := <-c:
-		return v
-	case <-time.After(patience):
-		t.Fatalf("not within %s: %s", patience, what)
-		panic("unreachable")
-	}
 }
 
 func TestSessionAndFailover(t *testing.T) {
@@ -226,22 +197,22 @@ func TestSessionAndFailover(t *testing.T) {
 	stranger := newControl(t, server, "another")
 	a, stop := runAgent(t, Config{Dir: t.TempDir(), Node: always(me), Cluster: "c0ffee", Name: "host-1", Zone: "a", Labels: map[string]string{"disk": "ssd"},
 		Servers: []string{stranger.listener.Addr().String(), first.listener.Addr().String(), second.listener.Addr().String()}})
-	h := receive(t, "hello", first.hellos)
+	h := await.Receive(t, "hello", first.hellos)
 	if h.Node.ID != me.ID || h.Node.Name != "host-1" || h.Node.Zone != "a" || h.Node.Labels["disk"] != "ssd" || h.Node.Apps || h.Node.Server || h.Node.MemoryBytes != 0 {
 		t.Errorf("hello: %+v", h.Node)
 	}
-	receive(t, "ready", a.Ready())
+	await.Receive(t, "ready", a.Ready())
 	if data, _, err := a.certificates.LoadFile(t.Context(), "k"); err != nil || string(data) != "file k" {
 		t.Errorf("certificate storage: %q, %v", data, err)
 	}
 	a.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationHealthy}})
-	if o := receive(t, "report", first.observed); o.ID != "a-1" {
+	if o := await.Receive(t, "report", first.observed); o.ID != "a-1" {
 		t.Errorf("report: %+v", o)
 	}
 	a.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationBackoff}, Log: []string{"boom"}})
-	crashed := receive(t, "crash", first.observed) // newer news would replace it on its way
+	crashed := await.Receive(t, "crash", first.observed) // newer news would replace it on its way
 	a.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationStarting}})
-	if again := receive(t, "restart", first.observed); len(crashed.Log) != 1 || len(again.Log) != 0 {
+	if again := await.Receive(t, "restart", first.observed); len(crashed.Log) != 1 || len(again.Log) != 0 {
 		t.Errorf("last words are told once: %q, %q", crashed.Log, again.Log)
 	}
 	node, err := first.server.Node(me.ID)
@@ -253,7 +224,7 @@ func TestSessionAndFailover(t *testing.T) {
 		t.Errorf("logs of a node without apps: %v", err)
 	}
 	first.stop()
-	h = receive(t, "hello to the second server", second.hellos)
+	h = await.Receive(t, "hello to the second server", second.hellos)
 	if len(h.Observed) != 1 || h.Observed[0].ID != "a-1" {
 		t.Errorf("everything is sent again, but got %+v", h.Observed)
 	} else if log := h.Observed[0].Log; len(log) != 1 || log[0] != "boom" {
@@ -291,13 +262,13 @@ func TestSessionWithARenewedCertificate(t *testing.T) {
 	const id = "00000000000000bb"
 	var newest atomic.Pointer[identity.Node]
 	newest.Store(issue(id, identity.RoleAgent, now.Add(-31*24*time.Hour)))
-	log := &said{}
+	log := &fixture.Log{}
 	c := newControl(t, issue("00000000000000aa", identity.RoleServer, now), "c0ffee")
 	_, stop := runAgent(t, Config{Dir: t.TempDir(), Node: newest.Load, Cluster: "c0ffee", Servers: []string{c.listener.Addr().String()},
 		Logger: slog.New(slog.NewTextHandler(log, nil))})
 	await.True(t, "the old certificate is refused", func() bool { return strings.Contains(log.String(), "no session with a server") })
 	newest.Store(issue(id, identity.RoleAgent, now))
-	if h := receive(t, "hello", c.hellos); h.Node.ID != id {
+	if h := await.Receive(t, "hello", c.hellos); h.Node.ID != id {
 		t.Errorf("hello: %+v", h.Node)
 	}
 	stop()
@@ -308,54 +279,26 @@ func TestSessionWithARenewedCertificate(t *testing.T) {
 func TestNoSessionWithARemovedServer(t *testing.T) {
 	leaks := goleak.IgnoreCurrent()
 	t.Cleanup(func() { goleak.VerifyNone(t, leaks) })
-	ca, err := identity.NewAuthority("cluster", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "cluster")
 	issue := func(id cluster.NodeID, role identity.Role) *identity.Node {
-		n, err := ca.NewNode(id, role, []net.IP{net.IPv4(127, 0, 0, 1)}, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return n
+		return identitytest.Node(t, ca, id, role, net.IPv4(127, 0, 0, 1))
 	}
 	removed := newControl(t, issue("00000000000000aa", identity.RoleServer), "c0ffee")
 	member := newControl(t, issue("00000000000000cc", identity.RoleServer), "c0ffee")
 	dir := t.TempDir()
-	m, err := openMemory(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := mustOpenMemory(t, dir)
 	if err := errors.Join(m.saveRoster(&cluster.Roster{Removed: []cluster.NodeID{"00000000000000aa"}}), m.close()); err != nil {
 		t.Fatal(err)
 	}
 	_, stop := runAgent(t, Config{Dir: dir, Node: always(issue("00000000000000bb", identity.RoleAgent)), Cluster: "c0ffee",
 		Servers: []string{removed.listener.Addr().String(), member.listener.Addr().String()}}) // asked in this order
-	receive(t, "hello", member.hellos)
+	await.Receive(t, "hello", member.hellos)
 	if len(removed.hellos) != 0 {
 		t.Error("a removed server was told everything, and obeyed")
 	}
 	stop()
 	removed.stop()
 	member.stop()
-}
-
-// said is a log that a test reads while it is written.
-type said struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (s *said) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.text.Write(p)
-}
-
-func (s *said) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.text.String()
 }
 
 func TestConfigIsChecked(t *testing.T) {

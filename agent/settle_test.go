@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // A host whose disk takes nothing has been let in and cannot say so. It repeats the
@@ -20,17 +21,11 @@ func TestJoinThatCannotBeWrittenDownCanBeRepeated(t *testing.T) {
 		if _, err := identity.LoadOrCreateKey(key); err != nil {
 			t.Fatal(err)
 		}
-		before, err := os.ReadFile(key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		before := fixture.ReadFile(t, key)
 		inTheWay := filepath.Join(dir, taken) // a file where a folder belongs, and the other way round
 		if taken == nodeDir {
-			err = os.WriteFile(inTheWay, nil, 0o600)
-		} else {
-			err = os.MkdirAll(filepath.Join(inTheWay, "x"), 0o700)
-		}
-		if err != nil {
+			fixture.WriteFile(t, inTheWay, "")
+		} else if err := os.MkdirAll(filepath.Join(inTheWay, "x"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		m := &Membership{Cluster: "c0ffee", Servers: []string{"192.0.2.1:7443"}}

@@ -4,14 +4,12 @@
 package api_test
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"sync"
 	"testing"
 
 	. "paas/api"
@@ -19,6 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // fake is an apitest.Fake without a dataset, so it accepts any input except a wrong password or join token. Tests
@@ -117,30 +116,23 @@ type server struct {
 	*httptest.Server
 	fake   *fake
 	routes []rest.Route
-	log    *lockedBuffer
+	log    *fixture.Log
 }
 
-// lockedBuffer is a log that tests may read while the server writes.
-type lockedBuffer struct {
-	mu  sync.Mutex
-	buf bytes.Buffer // guarded by mu
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.Write(p)
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.String()
+// openClient returns a client that is closed when the test ends.
+func openClient(t testing.TB, cfg ClientConfig) *Client {
+	t.Helper()
+	c, err := NewClient(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
 }
 
 func newServer(t testing.TB) *server {
 	t.Helper()
-	s := &server{fake: &fake{}, log: &lockedBuffer{}}
+	s := &server{fake: &fake{}, log: &fixture.Log{}}
 	git := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, "git "+r.URL.Path) })
 	h, routes, err := NewHandler(HandlerConfig{Services: apitest.Services(s.fake), Authenticate: testAuthenticate, Git: git,
 		Version: "test", Logger: slog.New(slog.NewTextHandler(s.log, nil))})
@@ -170,10 +162,5 @@ func (s *server) client(t testing.TB, token string) *Client {
 func (s *server) clientWith(t testing.TB, cfg ClientConfig) *Client {
 	t.Helper()
 	cfg.URL, cfg.TLS = s.URL, s.Server.Client().Transport.(*http.Transport).TLSClientConfig
-	c, err := NewClient(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
+	return openClient(t, cfg)
 }

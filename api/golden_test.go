@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"paas/scripts/fixture"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -19,14 +21,9 @@ func compareGolden(t *testing.T, file, got string) {
 		if err := os.MkdirAll("testdata", 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, file, got)
 	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := fixture.ReadFile(t, file)
 	if diff := cmp.Diff(string(want), got); diff != "" {
 		t.Errorf("%s differs; run go test ./api -update and read what changed\n%s", file, diff)
 	}

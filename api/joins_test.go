@@ -21,11 +21,7 @@ func TestClientsThatKnowTheAuthorityNameNoAddress(t *testing.T) {
 		w.WriteHeader(http.StatusTeapot)
 	}))
 	defer s.Close()
-	c, err := NewClient(ClientConfig{URL: s.URL, TLS: s.Client().Transport.(*http.Transport).TLSClientConfig})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := openClient(t, ClientConfig{URL: s.URL, TLS: s.Client().Transport.(*http.Transport).TLSClientConfig})
 	_, _ = c.Apps(t.Context()) // both are refused
 	if got := await.Receive(t, "a question", hosts); got != rest.PinnedHost {
 		t.Errorf("asked for %q", got)

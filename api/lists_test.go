@@ -130,11 +130,7 @@ func TestClientsSelectPagesThemselvesForOlderServers(t *testing.T) {
 		}
 	}))
 	defer older.Close()
-	toOlder, err := NewClient(ClientConfig{URL: older.URL, Token: "admin"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer toOlder.Close()
+	toOlder := openClient(t, ClientConfig{URL: older.URL, Token: "admin"})
 	ctx, q := t.Context(), paging.Query{Limit: 2}
 	for name, ask := range map[string]func(*Client) (any, error){
 		"apps":      func(c *Client) (any, error) { return c.ListApps(ctx, AppQuery{Query: q, Health: []string{"failing"}}) },

@@ -33,21 +33,13 @@ func TestClientPinsTheClusterAuthority(t *testing.T) {
 	server, ca := certificate(t, time.Now())
 	s := newServer(t)
 	s.TLS.Certificates = server.ServerConfig("h2", "http/1.1").Certificates
-	c, err := NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(ca)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := openClient(t, ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(ca)})
 	if _, err := c.Status(context.Background()); err != nil {
 		t.Errorf("the right authority: got %v", err)
 	}
 	_, other := certificate(t, time.Now())
-	c, err = NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(other)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	_, err = c.Status(context.Background())
+	c = openClient(t, ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(other)})
+	_, err := c.Status(context.Background())
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Code != "tls_pin" || strings.Contains(e.Error(), "x509") {
 		t.Errorf("another authority: got %v", err)
@@ -59,12 +51,8 @@ func TestClientDistinguishesExpiredAndForeignCertificates(t *testing.T) {
 	node, ca := certificate(t, time.Now().Add(-60*24*time.Hour))
 	s := newServer(t)
 	s.TLS.Certificates = node.ServerConfig("h2", "http/1.1").Certificates
-	c, err := NewClient(ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(ca)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	_, err = c.Status(context.Background())
+	c := openClient(t, ClientConfig{URL: s.URL, Token: "admin", TLS: identity.PinnedConfig(ca)})
+	_, err := c.Status(context.Background())
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Code != "tls_expired" || e.Hint != "check the clock and the certificate: paas doctor" ||
 		!strings.Contains(e.Reason, "to "+format.Minute(node.NotAfter())) {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // schema is a part of an OpenAPI document.
@@ -205,10 +207,7 @@ func checkReleasedAPI(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	today, err := os.ReadFile("testdata/openapi.golden")
-	if err != nil {
-		t.Fatal(err)
-	}
+	today := fixture.ReadFile(t, "testdata/openapi.golden")
 	c := &contract{broken: t.Errorf, compared: map[comparison]bool{}}
 	if err := json.Unmarshal(released, &c.old); err != nil {
 		t.Fatal(err)

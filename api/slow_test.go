@@ -15,27 +15,10 @@ import (
 
 	. "paas/api"
 	"paas/api/apitest"
+	"paas/api/mesh"
 	"paas/api/rest"
 	"paas/cluster"
 )
-
-// oneConn is a listener that has one connection.
-type oneConn struct {
-	conns chan net.Conn
-	done  chan struct{}
-}
-
-func (l oneConn) Accept() (net.Conn, error) {
-	select {
-	case c := <-l.conns:
-		return c, nil
-	case <-l.done:
-		return nil, net.ErrClosed
-	}
-}
-
-func (l oneConn) Close() error   { return nil }
-func (l oneConn) Addr() net.Addr { return &net.TCPAddr{} }
 
 // patient takes longer than a request's body may.
 type patient struct{ ReleaseService }
@@ -61,8 +44,8 @@ func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		client, conn := net.Pipe()
-		l := oneConn{make(chan net.Conn, 1), make(chan struct{})}
-		l.conns <- conn
+		l := mesh.NewHandover(&net.TCPAddr{})
+		go l.Give(conn)
 		srv := &http.Server{Handler: h}
 		go srv.Serve(l)
 		answers := bufio.NewReader(client)
@@ -79,7 +62,7 @@ func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
 			}
 		}
 		_ = client.Close()
-		close(l.done)
+		_ = l.Close()
 		_ = srv.Close()
 	})
 }
@@ -96,8 +79,8 @@ func TestSlowStrangersAreCut(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			client, conn := net.Pipe()
-			l := oneConn{make(chan net.Conn, 1), make(chan struct{})}
-			l.conns <- conn
+			l := mesh.NewHandover(&net.TCPAddr{})
+			go l.Give(conn)
 			srv := &http.Server{Handler: s.Config.Handler, IdleTimeout: time.Minute}
 			go srv.Serve(l)
 			began := time.Now()
@@ -115,7 +98,7 @@ func TestSlowStrangersAreCut(t *testing.T) {
 			}
 			_ = client.Close()
 			<-hungUp
-			close(l.done)
+			_ = l.Close()
 			_ = srv.Close()
 		})
 	}

@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -270,39 +269,6 @@ func TestEventStreamIsPlainSSE(t *testing.T) {
 	}
 }
 
-// pipeListener is a listener of in-memory connections, for fake time.
-type pipeListener struct {
-	conns chan net.Conn
-	once  sync.Once
-	done  chan struct{}
-}
-
-func newPipeListener() *pipeListener {
-	return &pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
-}
-
-func (l *pipeListener) Accept() (net.Conn, error) {
-	select {
-	case c := <-l.conns:
-		return c, nil
-	case <-l.done:
-		return nil, net.ErrClosed
-	}
-}
-
-func (l *pipeListener) Close() error   { l.once.Do(func() { close(l.done) }); return nil }
-func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
-
-func (l *pipeListener) dial(ctx context.Context) (net.Conn, error) {
-	ours, theirs := net.Pipe()
-	select {
-	case l.conns <- theirs:
-		return ours, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
 func TestQuietStreamsBeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{follow: func(ctx context.Context, _ uint64, _ func(cluster.Event) error) error { <-ctx.Done(); return nil }}
@@ -314,15 +280,13 @@ func TestQuietStreamsBeat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := newPipeListener()
+		l := mesh.NewHandover(&net.TCPAddr{})
 		srv := &http.Server{Handler: h}
 		go srv.Serve(l)
 		defer srv.Close()
 		for path, want := range map[string]string{"/v1/events/stream": ": heartbeat\n\n", "/v1/apps/blog/logs": "\n"} {
-			conn, err := l.dial(t.Context())
-			if err != nil {
-				t.Fatal(err)
-			}
+			conn, accepted := net.Pipe()
+			l.Give(accepted)
 			began := time.Now()
 			go fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer admin\r\n\r\n", path)
 			res, err := http.ReadResponse(bufio.NewReader(conn), nil)
@@ -362,14 +326,12 @@ func TestStalledReadersAreCutOff(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := newPipeListener()
+		l := mesh.NewHandover(&net.TCPAddr{})
 		srv := &http.Server{Handler: h}
 		go srv.Serve(l)
 		defer srv.Close()
-		conn, err := l.dial(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
+		conn, accepted := net.Pipe()
+		l.Give(accepted)
 		defer conn.Close()
 		go fmt.Fprintf(conn, "GET /v1/apps/blog/logs HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer admin\r\n\r\n")
 		if d := <-ended; d > rest.StreamStall+time.Second {

@@ -17,6 +17,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // goServer is a program that needs nothing but the standard library.
@@ -66,15 +67,13 @@ func staticSite(t *testing.T, h *harness) {
 // scratchTree holds a FROM scratch Dockerfile and a binary built on the host.
 func scratchTree(t *testing.T) string {
 	t.Helper()
-	dir := writeTree(t, map[string]string{
+	dir := fixture.Dir(t, map[string]string{
 		"Dockerfile":    "FROM scratch\nCOPY app /app\nEXPOSE 9000\nCMD [\"/app\"]\n",
 		".dockerignore": "*\n!app\n", "secret.txt": "x", "main.go": goServer, "go.mod": "module app\n\ngo 1.24\n",
 	})
 	cmd := exec.Command("go", "build", "-o", "app", ".")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	fixture.Run(t, cmd)
 	return dir
 }
 
@@ -116,7 +115,7 @@ func TestDockerGo(t *testing.T) {
 			t.Logf("rebuild in %v", time.Since(began))
 			files["main.go"] += "// changed\n"
 			h.must(t, files)
-			stages := dockerCommand(t, "images", "-q", stagesRepository(h.id))
+			stages := fixture.Docker(t, "images", "-q", stagesRepository(h.id))
 			if engine == EngineClassic && len(strings.Fields(stages)) != 2 || engine == EngineBuildKit && stages != "" {
 				t.Errorf("stages kept: %s", stages)
 			}
@@ -129,7 +128,7 @@ func TestDockerGo(t *testing.T) {
 // one that was not there before and that nothing is built on.
 func dangling(t *testing.T, h *harness) {
 	t.Helper()
-	for _, id := range strings.Fields(dockerCommand(t, "images", "-q", "--filter", "dangling=true", "--filter", "since=golang:1-trixie")) {
+	for _, id := range strings.Fields(fixture.Docker(t, "images", "-q", "--filter", "dangling=true", "--filter", "since=golang:1-trixie")) {
 		history, err := exec.Command("docker", "history", "--no-trunc", id).CombinedOutput()
 		if err != nil && !bytes.Contains(history, []byte("No such image")) { // other tests remove theirs meanwhile
 			t.Fatalf("%v: %s", err, history)
@@ -233,7 +232,7 @@ func TestDockerPrebuiltImage(t *testing.T) {
 	if err := h.Retain(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
-	dockerCommand(t, "image", "inspect", "busybox:latest") // never ours to remove
+	fixture.Docker(t, "image", "inspect", "busybox:latest") // never ours to remove
 }
 
 func TestDockerBrokenDockerfile(t *testing.T) {
@@ -263,7 +262,7 @@ func TestDockerCacheMountsAreAnAppsOwn(t *testing.T) {
 	h := newHarness(t, func(c *Config) { c.Engine = EngineBuildKit })
 	build := func(app cluster.AppName, mount, command string) {
 		t.Helper()
-		dir := writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nRUN --mount=type=cache,target=/c" + mount + " " + command + "\nCMD [\"true\"]\n"})
+		dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM busybox\nRUN --mount=type=cache,target=/c" + mount + " " + command + "\nCMD [\"true\"]\n"})
 		if _, err := h.Build(t.Context(), Request{App: app, Dir: dir, Log: t.Output()}); err != nil {
 			t.Errorf("%s %q: %v", app, command, err)
 		}
@@ -283,7 +282,7 @@ func TestDockerBuildArgsAndTarget(t *testing.T) {
 		"docker/app.Dockerfile": "FROM busybox AS one\nARG WHO\nRUN echo $WHO > /who\nCMD [\"cat\",\"/who\"]\nFROM busybox AS two\nRUN false\n",
 		"paas.toml":             "[build]\ndockerfile = \"docker/app.Dockerfile\"\ntarget = \"one\"\nargs = { WHO = \"me\" }\n",
 	})
-	if got := dockerCommand(t, "run", "--rm", "--label", labelCluster+"="+string(h.id), h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest); got != "me" {
+	if got := fixture.Docker(t, "run", "--rm", "--label", labelCluster+"="+string(h.id), h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest); got != "me" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -295,7 +294,7 @@ func TestDockerCancelLeavesNothing(t *testing.T) {
 			mark := strconv.FormatInt(3_000_000+time.Now().UnixNano()%1_000_000, 10)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			dir := writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nRUN echo ready && sleep " + mark + "\n"})
+			dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM busybox\nRUN echo ready && sleep " + mark + "\n"})
 			log := &waitFor{text: "ready", then: func() {
 				awaitRunning(t, mark)
 				cancel()
@@ -309,12 +308,12 @@ func TestDockerCancelLeavesNothing(t *testing.T) {
 					t.Fatal("the step still runs")
 				}
 			}
-			for deadline := time.Now().Add(15 * time.Second); strings.Contains(dockerCommand(t, "ps", "-a", "--no-trunc", "--format", "{{.Command}}"), mark); <-time.After(50 * time.Millisecond) {
+			for deadline := time.Now().Add(15 * time.Second); strings.Contains(fixture.Docker(t, "ps", "-a", "--no-trunc", "--format", "{{.Command}}"), mark); <-time.After(50 * time.Millisecond) {
 				if time.Now().After(deadline) {
 					t.Fatal("the container is still there")
 				}
 			}
-			if left := dockerCommand(t, "images", "-q", "--filter", "label="+labelCluster+"="+string(h.id)); left != "" {
+			if left := fixture.Docker(t, "images", "-q", "--filter", "label="+labelCluster+"="+string(h.id)); left != "" {
 				t.Errorf("images left: %s", left)
 			}
 		})

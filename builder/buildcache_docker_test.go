@@ -10,6 +10,7 @@ import (
 
 	"paas/identity"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 func TestDockerPrunesOnlyItsOwnOldBuildCache(t *testing.T) {
@@ -60,7 +61,7 @@ func TestDockerPrunesOnlyItsOwnOldBuildCache(t *testing.T) {
 	if n := count(records(), foreign); n != len(foreign) {
 		t.Errorf("%d of %d records of another builder are left", n, len(foreign))
 	}
-	dockerCommand(t, "run", "--rm", "--network", "none", ours.Endpoint().Address+"/"+result.Image.Repository+"@"+result.Image.Digest,
+	fixture.Docker(t, "run", "--rm", "--network", "none", ours.Endpoint().Address+"/"+result.Image.Repository+"@"+result.Image.Digest,
 		"cat", "/copy")
 	prune(theirs, time.Millisecond)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // buildsSeeTheConfig checks that detected apps get their variables in the build steps, and Dockerfiles as arguments and
@@ -17,14 +18,14 @@ func buildsSeeTheConfig(t *testing.T, h *harness) {
 	build := func(files map[string]string, config map[string]cluster.Redacted) *Result {
 		t.Helper()
 		var log bytes.Buffer
-		res, err := h.Build(t.Context(), Request{App: "blog", Dir: writeTree(t, files), Log: &log, Config: config})
+		res, err := h.Build(t.Context(), Request{App: "blog", Dir: fixture.Dir(t, files), Log: &log, Config: config})
 		t.Log(log.String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		image := h.Endpoint().Address + "/" + res.Image.Repository + "@" + res.Image.Digest
-		if strings.Contains(log.String(), token) || strings.Contains(dockerCommand(t, "history", "--no-trunc",
-			image)+dockerCommand(t, "inspect", image), token) {
+		if strings.Contains(log.String(), token) || strings.Contains(fixture.Docker(t, "history", "--no-trunc",
+			image)+fixture.Docker(t, "inspect", image), token) {
 			t.Error("the token is in the log or in the image")
 		}
 		return res
@@ -41,7 +42,7 @@ func buildsSeeTheConfig(t *testing.T, h *harness) {
 		"Dockerfile": "FROM busybox AS build\nARG COLOR=none\nRUN --mount=type=secret,id=TOKEN mkdir /www && echo \"$COLOR $(wc -c </run/secrets/TOKEN)\" >/www/index.html && cat /run/secrets/TOKEN\n" +
 			"FROM busybox\nCOPY --from=build /www /www\nCMD [\"httpd\", \"-f\", \"-p\", \"8080\", \"-h\", \"/www\"]\n",
 	}, map[string]cluster.Redacted{"COLOR": "green", "TOKEN": token})
-	if !strings.Contains(dockerCommand(t, "run", "--rm",
+	if !strings.Contains(fixture.Docker(t, "run", "--rm",
 		h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest, "cat", "/www/index.html"), "green 17") {
 		t.Error("the Dockerfile did not get its argument and its secret")
 	}

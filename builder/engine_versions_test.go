@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"paas/builder/registry"
 	"paas/builder/registry/registrytest"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // engineVersion holds the recorded responses of one engine version.
@@ -165,9 +165,7 @@ func TestStaticSiteBuildsAfterEngineChange(t *testing.T) {
 	defer func() { _ = b.Run(stopped) }() // closes the registry's port
 	fake.registry = b.Endpoint()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "index.html"), []byte("hello"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(dir, "index.html"), "hello")
 	for _, i := range []int{4, 0, 3} {
 		fake.now.Store(&engineVersions[i])
 		// This engine refuses sessions, which are opened after all other requests succeeded.

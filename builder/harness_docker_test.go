@@ -10,14 +10,13 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // harness is a running Builder of a cluster of its own.
@@ -37,19 +36,13 @@ func newHarness(t *testing.T, change func(*Config)) *harness {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- b.Run(ctx) }()
+	fixture.Start(t, b.Run)
 	t.Cleanup(func() {
 		if err := Purge(context.Background(), c.Cluster, b.Endpoint().Address); err != nil {
 			t.Errorf("purge: %v", err)
 		}
-		if left := dockerCommand(t, "images", "-q", "--filter", "label="+labelCluster+"="+string(c.Cluster)); left != "" {
+		if left := fixture.Docker(t, "images", "-q", "--filter", "label="+labelCluster+"="+string(c.Cluster)); left != "" {
 			t.Errorf("images left after purge: %s", left)
-		}
-		cancel()
-		if err := <-done; err != nil {
-			t.Errorf("run: %v", err)
 		}
 	})
 	return &harness{b, c.Cluster}
@@ -58,7 +51,7 @@ func newHarness(t *testing.T, change func(*Config)) *harness {
 // build builds a tree of files for app "blog" and returns result and log.
 func (h *harness) build(t *testing.T, files map[string]string) (*Result, string, error) {
 	t.Helper()
-	return h.buildDir(t, writeTree(t, files))
+	return h.buildDir(t, fixture.Dir(t, files))
 }
 
 func (h *harness) buildDir(t *testing.T, dir string) (*Result, string, error) {
@@ -91,9 +84,9 @@ func (h *harness) serves(t *testing.T, res *Result, path, want string) {
 		web.Command = web.Command[1:]
 	}
 	args = append(args, h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest)
-	dockerCommand(t, append(args, web.Command...)...)
-	defer dockerCommand(t, "rm", "-f", name)
-	ip := dockerCommand(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", name)
+	fixture.Docker(t, append(args, web.Command...)...)
+	defer fixture.Docker(t, "rm", "-f", name)
+	ip := fixture.Docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", name)
 	url := "http://" + net.JoinHostPort(ip, fmt.Sprint(web.Port)) + path
 	got := ""
 	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); <-time.After(50 * time.Millisecond) {
@@ -108,41 +101,15 @@ func (h *harness) serves(t *testing.T, res *Result, path, want string) {
 			return
 		}
 	}
-	t.Fatalf("GET %s: got %q, want %q\n%s", url, got, want, dockerCommand(t, "logs", name))
+	t.Fatalf("GET %s: got %q, want %q\n%s", url, got, want, fixture.Docker(t, "logs", name))
 }
 
 // stops checks that SIGTERM reaches the process: it ends long before SIGKILL.
 func stops(t *testing.T, name string) {
 	t.Helper()
 	began := time.Now()
-	dockerCommand(t, "stop", "-t", "20", name)
+	fixture.Docker(t, "stop", "-t", "20", name)
 	if took := time.Since(began); took > 10*time.Second {
 		t.Errorf("the process needed %v to stop: SIGTERM did not reach it", took)
 	}
-}
-
-// dockerCommand runs the engine's own client: what it says is the outside view.
-func dockerCommand(t *testing.T, args ...string) string {
-	t.Helper()
-	out, err := exec.Command("docker", args...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("docker %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-	return strings.TrimSpace(string(out))
-}
-
-// writeTree writes files into a new folder.
-func writeTree(t *testing.T, files map[string]string) string {
-	t.Helper()
-	dir := t.TempDir()
-	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
 }

@@ -16,6 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // canary is a service of the host that only the host may reach; hits counts who did.
@@ -36,14 +37,14 @@ func TestDockerHostileDockerfile(t *testing.T) {
 	for _, engine := range []Engine{EngineBuildKit, EngineClassic} {
 		h := newHarness(t, func(c *Config) { c.Engine = engine })
 		const secret = "planted-in-the-other-app"
-		other, err := h.Build(t.Context(), Request{App: "victim", Dir: writeTree(t, map[string]string{
+		other, err := h.Build(t.Context(), Request{App: "victim", Dir: fixture.Dir(t, map[string]string{
 			"Dockerfile": "FROM busybox AS one\nRUN echo " + secret + " > /secret\nFROM busybox\nCOPY --from=one /secret /secret\nCMD [\"true\"]\n"}), Log: t.Output()})
 		if err != nil {
 			t.Fatal(err)
 		}
 		digest := h.Endpoint().Address + "/" + other.Image.Repository + "@" + other.Image.Digest
-		id := dockerCommand(t, "image", "inspect", "-f", "{{.Id}}", digest)
-		tag := dockerCommand(t, "image", "inspect", "-f", "{{range .RepoTags}}{{.}}\n{{end}}", id)
+		id := fixture.Docker(t, "image", "inspect", "-f", "{{.Id}}", digest)
+		tag := fixture.Docker(t, "image", "inspect", "-f", "{{range .RepoTags}}{{.}}\n{{end}}", id)
 		tag, _, _ = strings.Cut(tag, "\n")
 		for name, file := range map[string]string{
 			"url":      "FROM busybox\nADD " + url + "/x /x\nRUN cat /x\n",
@@ -111,11 +112,9 @@ func hostileBase(t *testing.T, trigger string) string {
 	ref := srv.Listener.Addr().(*net.TCPAddr).String() + "/base:1"
 	cmd := exec.Command("docker", "build", "-q", "-t", ref, "-")
 	cmd.Stdin = strings.NewReader("FROM busybox\n" + trigger + "\n")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	dockerCommand(t, "push", "-q", ref)
-	dockerCommand(t, "rmi", ref)
+	fixture.Run(t, cmd)
+	fixture.Docker(t, "push", "-q", ref)
+	fixture.Docker(t, "rmi", ref)
 	t.Cleanup(func() { _ = exec.Command("docker", "rmi", ref).Run() }) // a build may have pulled it
 	return ref
 }

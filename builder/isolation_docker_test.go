@@ -14,6 +14,7 @@ import (
 	"paas/builder/source"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 const (
@@ -28,7 +29,7 @@ func withToken(app cluster.AppName, token cluster.Redacted) Request {
 }
 
 func dockerfileTree(t *testing.T, text string) string {
-	return writeTree(t, map[string]string{"Dockerfile": text + "CMD [\"true\"]\n"})
+	return fixture.Dir(t, map[string]string{"Dockerfile": text + "CMD [\"true\"]\n"})
 }
 
 // imageOf builds a tree, and returns the image's name.
@@ -65,9 +66,9 @@ func TestDockerEachAppAndForkGetsItsOwnSecrets(t *testing.T) {
 		"continuation":  dockerfileTree(t, "FROM busybox\nrun\\\n# x\n --mount=id=TOKEN,Type=\"sec\\\nret\" "+saveSecret),
 		"split keyword": dockerfileTree(t, "FROM busybox\nR\\\n"+secretStep[1:]),
 		"base trigger":  dockerfileTree(t, "FROM "+base+"\n"),
-		"test stage": writeTree(t, map[string]string{"paas.toml": "[test]\ncommand = \"true\"\n", "Dockerfile": "FROM busybox AS test\n" +
+		"test stage": fixture.Dir(t, map[string]string{"paas.toml": "[test]\ncommand = \"true\"\n", "Dockerfile": "FROM busybox AS test\n" +
 			strings.ReplaceAll(secretStep, "TOKEN", "NPM_TOKEN") + "FROM busybox\nCMD [\"true\"]\n"}),
-		"generated": writeTree(t, map[string]string{"index.js": "",
+		"generated": fixture.Dir(t, map[string]string{"index.js": "",
 			"package.json": `{"engines": {"node": "20"}, "scripts": {"build": "(` + stamp + `; printf %s $TOKEN) >out"}}`}),
 	}
 	if h.engine.modern() {
@@ -115,7 +116,7 @@ func (h *harness) buildDirectly(t *testing.T, tag, text string, config buildConf
 	if _, err := h.engine.buildKit(t.Context(), s, newOutput(t.Output(), 1<<20, config.masker())); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { dockerCommand(t, "rmi", tag) })
+	t.Cleanup(func() { fixture.Docker(t, "rmi", tag) })
 }
 
 func TestDockerLayersOfOlderVersionsAreNotReused(t *testing.T) {
@@ -145,7 +146,7 @@ func TestDockerCacheKeysAreHiddenAndCannotBeReplayed(t *testing.T) {
 	text := first + secretStep + "COPY . /src\nRUN --mount=type=secret,id=TOKEN (env; ls -a /run/secrets; cat /proc/mounts /etc/hosts /src/*) >/seen\n"
 	prod := h.imageOf(t, req, dockerfileTree(t, text))
 	key := (&job{b: h.Builder, req: req}).cacheKey("steps", cachekey.Config)
-	visible := log.String() + h.readFile(t, prod, "/seen") + dockerCommand(t, "history", "--no-trunc", prod) + dockerCommand(t, "inspect", prod)
+	visible := log.String() + h.readFile(t, prod, "/seen") + fixture.Docker(t, "history", "--no-trunc", prod) + fixture.Docker(t, "inspect", prod)
 	if strings.Contains(visible, key) || !strings.Contains(visible, text) {
 		t.Errorf("the key is visible, or the copied Dockerfile has changed:\n%s", visible)
 	}
@@ -185,7 +186,7 @@ func TestDockerRecreatedAppGetsNothingOfItsPredecessor(t *testing.T) {
 	if strings.Contains(h.readFile(t, h.imageOf(t, req, dir), "/out"), h.readFile(t, old, "/out")) {
 		t.Error("it got the old cache")
 	}
-	for _, req.Image = range []string{old, dockerCommand(t, "inspect", "-f", "{{.Id}}", old)} {
+	for _, req.Image = range []string{old, fixture.Docker(t, "inspect", "-f", "{{.Id}}", old)} {
 		if _, err := h.Build(t.Context(), req); !strings.Contains(fmt.Sprint(err), "may not use image") {
 			t.Errorf("%s: %v", req.Image, err)
 		}
@@ -194,7 +195,7 @@ func TestDockerRecreatedAppGetsNothingOfItsPredecessor(t *testing.T) {
 
 func TestDockerReservedArgumentsAreRefusedFromEveryOrigin(t *testing.T) {
 	h := newHarness(t, nil)
-	dir := writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nARG BUILDKIT_SYNTAX\nFROM busybox AS test\nCMD [\"true\"]\n",
+	dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM busybox\nARG BUILDKIT_SYNTAX\nFROM busybox AS test\nCMD [\"true\"]\n",
 		"paas.toml": "[test]\ncommand = \"true\"\nenv = { BUILDKIT_SYNTAX = \"busybox\" }\n"})
 	for origin, req := range map[string]Request{
 		"variable": {Config: map[string]cluster.Redacted{"BUILDKIT_SYNTAX": "busybox"}},

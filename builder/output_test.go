@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
-	"os"
 	"strings"
 	"testing"
 
@@ -16,6 +15,7 @@ import (
 	"paas/builder/plain"
 	"paas/builder/recipe"
 	"paas/cluster/logline"
+	"paas/scripts/fixture"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -81,14 +81,9 @@ func TestTrace(t *testing.T) {
 	}, Logs: []*control.VertexLog{{Vertex: "2", Msg: []byte("no newline")}}})
 	tr.finish()
 	if *update {
-		if err := os.WriteFile("testdata/trace.golden", b.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, "testdata/trace.golden", b.Bytes())
 	}
-	want, err := os.ReadFile("testdata/trace.golden")
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := fixture.ReadFile(t, "testdata/trace.golden")
 	if diff := cmp.Diff(string(want), b.String()); diff != "" {
 		t.Error(diff)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/scripts/testregistry"
 )
 
@@ -99,7 +100,7 @@ func TestDockerPrivateImagesNeedTheAppsLogin(t *testing.T) {
 	p := newPuller(t)
 	ref, _ := p.push("private/app:1", "one")
 	tool, _ := p.push("private/tool:1", "one")
-	from := writeTree(t, map[string]string{"Dockerfile": "FROM " + ref + "\nCOPY --from=" + tool + " /version /tool\n"})
+	from := fixture.Dir(t, map[string]string{"Dockerfile": "FROM " + ref + "\nCOPY --from=" + tool + " /version /tool\n"})
 	p.fails(Request{App: "blog", Image: ref}, "paas registry login "+p.registry.Host)
 
 	wrong := p.login()[0]
@@ -117,10 +118,10 @@ func TestDockerPrivateImagesNeedTheAppsLogin(t *testing.T) {
 	}
 
 	// The engine has both images now, which must not help another app, with or without the registry.
-	id := dockerCommand(t, "inspect", "-f", "{{.Id}}", ref)
+	id := fixture.Docker(t, "inspect", "-f", "{{.Id}}", ref)
 	elsewhere := p.login()[0]
 	elsewhere.Registry += "/elsewhere"
-	copies := writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY --from=" + tool + " /version /tool\n"})
+	copies := fixture.Dir(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY --from=" + tool + " /version /tool\n"})
 	for _, stop := range []func(){func() {}, p.registry.Close} {
 		stop()
 		for _, req := range []Request{{Image: ref}, {Dir: from}, {Dir: copies}, {Image: ref, Logins: []Login{wrong}},
@@ -178,7 +179,7 @@ func TestDockerPrebuiltImageIsStoredForEachArchitecture(t *testing.T) {
 			res.Variants[0].Digest == res.Image.Digest || !p.Has(t.Context(), res.Variants[0]) {
 			t.Fatalf("%s: got %+v and %+v\n%s", image, res.Image, res.Variants, log)
 		}
-		if arch := dockerCommand(t, "inspect", "-f", "{{.Architecture}}", ref); arch != runtime.GOARCH {
+		if arch := fixture.Docker(t, "inspect", "-f", "{{.Architecture}}", ref); arch != runtime.GOARCH {
 			t.Errorf("the engine's tag is left at %s", arch)
 		}
 	}
@@ -195,7 +196,7 @@ func TestDockerPrebuiltImageIsStoredForEachArchitecture(t *testing.T) {
 
 func TestDockerBuildGetsTheCommitAndExplainsLinks(t *testing.T) {
 	p := newPuller(t)
-	dir := writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nARG SOURCE_VERSION\n" +
+	dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM busybox\nARG SOURCE_VERSION\n" +
 		"RUN echo \"at $SOURCE_VERSION: cannot resolve $(echo db).internal\"; exit 1\n"})
 	_, log, err := p.try(Request{App: "blog", Dir: dir, Commit: "4f2c9e1", LinkHosts: []string{"db.internal"}})
 	if e, ok := errors.AsType[*cluster.Error](err); !ok || !strings.Contains(e.Hint, "release command") || !strings.Contains(log, "at 4f2c9e1") {

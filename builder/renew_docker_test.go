@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // Rebuilding an unchanged source picks up changes to its base image.
@@ -17,13 +18,13 @@ func TestDockerRenewedBaseReachesTheImage(t *testing.T) {
 		t.Run(string(engine), func(t *testing.T) {
 			h := newHarness(t, func(c *Config) { c.Engine = engine })
 			base := "paas-test-base:" + identity.NewID()
-			defer dockerCommand(t, "rmi", "-f", base)
+			defer fixture.Docker(t, "rmi", "-f", base)
 			renewBase := func(fix string) {
-				dockerCommand(t, "build", "-q", "-t", base,
-					writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY fix /fix\n", "fix": fix}))
+				fixture.Docker(t, "build", "-q", "-t", base,
+					fixture.Dir(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY fix /fix\n", "fix": fix}))
 			}
 			renewBase("first")
-			dir := writeTree(t, map[string]string{"Dockerfile": "FROM " + base +
+			dir := fixture.Dir(t, map[string]string{"Dockerfile": "FROM " + base +
 				"\nRUN mkdir -p /var/log && date > /var/log/built && cp /fix /copy && echo ran $((40+2))\nCMD [\"cat\", \"/copy\"]\n"})
 			first, log, err := h.buildDir(t, dir)
 			if err != nil {
@@ -54,7 +55,7 @@ func TestDockerRenewedBaseReachesTheImage(t *testing.T) {
 			if fixed.Image.Digest == first.Image.Digest || fixed.Bases[0].Digest == first.Bases[0].Digest {
 				t.Errorf("the base is another, yet the image is %v on %v", fixed.Image, fixed.Bases)
 			}
-			if got := dockerCommand(t, "run", "--rm", h.Endpoint().Address+"/"+fixed.Image.Repository+"@"+fixed.Image.Digest); got != "second" {
+			if got := fixture.Docker(t, "run", "--rm", h.Endpoint().Address+"/"+fixed.Image.Repository+"@"+fixed.Image.Digest); got != "second" {
 				t.Errorf("the new image has %q of its base", got)
 			}
 		})

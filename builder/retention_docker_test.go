@@ -15,6 +15,7 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // blobBytes is what the registry takes on disk.
@@ -67,7 +68,7 @@ func TestDockerRetain(t *testing.T) {
 	if now := h.blobBytes(t); now > full-3_000_000 {
 		t.Errorf("registry went from %d to %d bytes", full, now)
 	}
-	images := dockerCommand(t, "images", "--digests", h.Endpoint().Address+"/"+kept.Image.Repository)
+	images := fixture.Docker(t, "images", "--digests", h.Endpoint().Address+"/"+kept.Image.Repository)
 	if strings.Contains(images, old.Image.Digest) || !strings.Contains(images, kept.Image.Digest) {
 		t.Errorf("images in the engine:\n%s", images)
 	}
@@ -79,7 +80,7 @@ func TestDockerRetain(t *testing.T) {
 		t.Error("the image is not in the registry")
 	}
 	ref := h.Endpoint().Address + "/" + again.Image.Repository + "@" + again.Image.Digest
-	if got := dockerCommand(t, "run", "--rm", "--label", labelCluster+"="+string(h.id), ref); got != "/1" {
+	if got := fixture.Docker(t, "run", "--rm", "--label", labelCluster+"="+string(h.id), ref); got != "/1" {
 		t.Errorf("got %q", got)
 	}
 	h.age()
@@ -163,8 +164,8 @@ func TestDockerPurgeLeavesOthersAlone(t *testing.T) {
 	if err := Purge(t.Context(), h.id, h.Endpoint().Address); err != nil {
 		t.Fatal(err)
 	}
-	if left := dockerCommand(t, "images", "-q", h.Endpoint().Address+"/"+res.Image.Repository); left != "" {
+	if left := fixture.Docker(t, "images", "-q", h.Endpoint().Address+"/"+res.Image.Repository); left != "" {
 		t.Errorf("left: %s", left)
 	}
-	dockerCommand(t, "image", "inspect", other.Endpoint().Address+"/"+theirs.Image.Repository+"@"+theirs.Image.Digest)
+	fixture.Docker(t, "image", "inspect", other.Endpoint().Address+"/"+theirs.Image.Repository+"@"+theirs.Image.Digest)
 }

@@ -5,6 +5,8 @@ package builder
 import (
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // Text is compressed in the image, rules apply, and ineffective lines are reported.
@@ -32,7 +34,7 @@ func TestDockerSitesAreFinished(t *testing.T) {
 			h.serves(t, res, "/netlify", "all about it")
 			h.serves(t, res, "/vercel/page", "all about it")
 			h.serves(t, res, "/users/1", "<p>hello</p>")
-			if user := dockerCommand(t, "inspect", "-f", "{{.Config.User}}",
+			if user := fixture.Docker(t, "inspect", "-f", "{{.Config.User}}",
 				h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest); user != "65534:65534" {
 				t.Errorf("the site is served by user %q", user)
 			}

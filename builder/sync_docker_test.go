@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // The test copies a whole context, with links that point outside it, and checks the files in the image.
@@ -14,7 +16,7 @@ func TestDockerIgnoredDockerfileStaysOut(t *testing.T) {
 	for _, engine := range []Engine{EngineBuildKit, EngineClassic} {
 		t.Run(string(engine), func(t *testing.T) {
 			h := newHarness(t, func(c *Config) { c.Engine = engine })
-			dir := writeTree(t, map[string]string{
+			dir := fixture.Dir(t, map[string]string{
 				"Dockerfile":    "FROM busybox\nCOPY . /src\nCMD [\"httpd\", \"-f\", \"-p\", \"8080\", \"-h\", \"/src\"]\n",
 				".dockerignore": "Dockerfile\n.dockerignore\nlog/*\n!log/keep\nsecret\n", "secret": "x", "log/x": "",
 				"log/keep": "kept", "index.html": "home", "z.txt": "",
@@ -29,7 +31,7 @@ func TestDockerIgnoredDockerfileStaysOut(t *testing.T) {
 				t.Fatal(err)
 			}
 			image := h.Endpoint().Address + "/" + res.Image.Repository + "@" + res.Image.Digest
-			got := dockerCommand(t, "run", "--rm", image, "sh", "-c",
+			got := fixture.Docker(t, "run", "--rm", image, "sh", "-c",
 				"cd /src && find . | sort && readlink absolute && readlink above && cat log/keep")
 			want := ".\n./above\n./absolute\n./index.html\n./log\n./log/keep\n./z.txt\n/etc/localtime\n../../../etc/passwd\nkept"
 			if got != want {

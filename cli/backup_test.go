@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"paas/cli/clitest"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // writeReleasedBackup writes what the first release backed up, with another passphrase.
@@ -61,10 +61,7 @@ func TestABackupIsWholeOrNotThere(t *testing.T) {
 		!strings.Contains(said, "Not included: volume data") {
 		t.Fatalf("exit %d: %s", code, said)
 	}
-	before, err := os.ReadFile("out/x.backup")
-	if err != nil {
-		t.Fatal(err)
-	}
+	before := fixture.ReadFile(t, "out/x.backup")
 	if code, said := b.run([]string{"backup", "create", "out/x.backup"}); code != display.ExitConflict {
 		t.Errorf("over another one: exit %d: %s", code, said)
 	}
@@ -84,7 +81,7 @@ func TestABackupIsWholeOrNotThere(t *testing.T) {
 // backup would be sealed with one that nobody knows.
 func TestPassphrasesAreText(t *testing.T) {
 	dir := t.TempDir()
-	clitest.WriteFile(t, dir, "pass", "caf\xe9 and more\n")
+	fixture.AddFile(t, dir, "pass", "caf\xe9 and more\n")
 	b := &bench{t: t, root: verbs(), env: map[string]string{"HOME": dir}}
 	if code, said := b.run([]string{"backup", "restore", "file", "--data=" + dir + "/new",
 		"--passphrase-file=" + filepath.Join(dir, "pass")}); code != display.ExitUsage {

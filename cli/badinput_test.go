@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,11 +19,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 	"paas/server"
 )
 
@@ -74,8 +73,8 @@ func newBench(t *testing.T) *bench {
 		t.Fatal(err)
 	}
 	t.Chdir(tree)
-	run(t, tree, "git", "init", "-q", "--template=")
-	clitest.WriteFile(t, tree, ".env", "LEVEL=info\n")
+	fixture.RunIn(t, tree, "git", "init", "-q", "--template=")
+	fixture.AddFile(t, tree, ".env", "LEVEL=info\n")
 	for _, line := range []string{"apps create blog", "apps create shop --no-remote", "config set SECRET=hunter2",
 		"domains add shop.example.com",
 		"volumes create data", "volumes attach data /data", "volumes create spare"} {
@@ -92,15 +91,7 @@ func runServerIn(t *testing.T, dir string) *server.Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- s.Run(ctx) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
+	fixture.Start(t, s.Run)
 	select {
 	case <-s.Ready():
 	case <-time.After(time.Minute):
@@ -370,13 +361,4 @@ func valuesFor(v *command.Verb, f cli.Flag) []string {
 		values = slices.Concat(values, []string{"-1s", "-0.5h", "9999999h", "1d", "5"})
 	}
 	return values
-}
-
-func run(t *testing.T, dir string, args ...string) {
-	t.Helper()
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", args, err, out)
-	}
 }

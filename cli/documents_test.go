@@ -9,6 +9,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/manual"
+	"paas/scripts/fixture"
 )
 
 var (
@@ -27,10 +28,7 @@ func documents(t *testing.T) map[string]string {
 	}
 	all := map[string]string{}
 	for _, file := range append(files, "../README.md", "../CONTRIBUTING.md") {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := fixture.ReadFile(t, file)
 		all[file] = string(text)
 	}
 	return all
@@ -110,10 +108,7 @@ func namesCommands(t *testing.T, where, text string, form *regexp.Regexp, whole 
 }
 
 func TestTheSamplesPageNamesCommandsThatExist(t *testing.T) {
-	page, err := os.ReadFile("../project/sample/site/index.html")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := fixture.ReadFile(t, "../project/sample/site/index.html")
 	b, named := &bench{t: t, root: verbs(), env: map[string]string{"HOME": t.TempDir()}}, 0
 	for line := range strings.Lines(string(page)) {
 		_, command, ok := strings.Cut(line, "<pre>paas ")

@@ -14,6 +14,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"paas/api"
@@ -48,6 +49,17 @@ func newFake() (*httptest.Server, error) {
 		return nil, err
 	}
 	return httptest.NewServer(h), nil
+}
+
+// serveFake runs newFake until the test ends.
+func serveFake(t *testing.T) *httptest.Server {
+	t.Helper()
+	srv, err := newFake()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(srv.Close)
+	return srv
 }
 
 func fakeHandler() (http.Handler, error) {

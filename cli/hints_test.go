@@ -4,7 +4,6 @@ import (
 	"go/ast"
 	"go/token"
 	"html"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/manual"
+	"paas/scripts/fixture"
 )
 
 // unknown stands for a part of a hint that is only known at run time.
@@ -65,10 +65,7 @@ func TestSuggestedCommandsParse(t *testing.T) {
 	features, _ := filepath.Glob("../ui/*/pages/*.html")
 	pages = append(pages, features...)
 	for _, page := range pages {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := fixture.ReadFile(t, page)
 		check(page, html.UnescapeString(string(text)))
 	}
 	if checked < 1000 || len(pages) == 0 {

@@ -14,13 +14,15 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/host"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 )
 
 func TestPurgeRefusesForeignDirectories(t *testing.T) {
 	t.Setenv("PAAS_HOME", t.TempDir())
 	dir := t.TempDir()
-	clitest.WriteFile(t, dir, "thesis.txt", "x")
+	fixture.AddFile(t, dir, "thesis.txt", "x")
 	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", dir); code != display.ExitUsage ||
 		!strings.Contains(errs, "is not a paas data directory") {
 		t.Fatalf("exit %d\n%s", code, errs)
@@ -59,7 +61,7 @@ func TestServerRefusesWhatItCannotDo(t *testing.T) {
 
 // TestUnreachableAddressesAreNotAdvertised, before a string is used up.
 func TestUnreachableAddressesAreNotAdvertised(t *testing.T) {
-	j := clitest.JoinString(clitest.Authority(t))
+	j := clitest.JoinString(identitytest.Authority(t, "test"))
 	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0"}
 	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1",
 		"ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
@@ -77,7 +79,7 @@ func TestUnreachableAddressesAreNotAdvertised(t *testing.T) {
 // TestAddressOfNoInterfaceIsWarnedOf, and not refused: gateways translate.
 func TestAddressOfNoInterfaceIsWarnedOf(t *testing.T) {
 	// Nobody is at the string's address: the join fails, after the warning.
-	j := clitest.JoinString(clitest.Authority(t))
+	j := clitest.JoinString(identitytest.Authority(t, "test"))
 	j.Addresses = []string{heldport.Address(t)}
 	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Api-Version", "1.47")

@@ -1,18 +1,16 @@
 package cli
 
 import (
-	"bytes"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"paas/cli/display"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // started is the program as a process of its own, with pipes.
@@ -20,20 +18,7 @@ type started struct {
 	t     *testing.T
 	cmd   *exec.Cmd
 	ended chan struct{} // closed when it is over
-	mu    sync.Mutex
-	said  bytes.Buffer // stdout and stderr; guarded by mu
-}
-
-func (s *started) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.said.Write(p)
-}
-
-func (s *started) text() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.said.String()
+	said  fixture.Log   // stdout and stderr
 }
 
 func startProgram(t *testing.T, server string, args ...string) *started {
@@ -45,7 +30,7 @@ func startProgram(t *testing.T, server string, args ...string) *started {
 	s := &started{t: t, cmd: exec.Command(exe, args...), ended: make(chan struct{})}
 	s.cmd.Args[0] = "paas" // the test binary is the program when it is called so
 	s.cmd.Env = append(os.Environ(), "PAAS_SERVER="+server, "PAAS_TOKEN="+fakeToken, "PAAS_HOME="+t.TempDir())
-	s.cmd.Stdout, s.cmd.Stderr = s, s
+	s.cmd.Stdout, s.cmd.Stderr = &s.said, &s.said
 	stdin, err := s.cmd.StdinPipe() // open, and silent
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +53,7 @@ func startProgram(t *testing.T, server string, args ...string) *started {
 func (s *started) expect(want string) {
 	s.t.Helper()
 	await.Within(s.t, want, await.Timeout, func() string {
-		if text := s.text(); !strings.Contains(text, want) {
+		if text := s.said.String(); !strings.Contains(text, want) {
 			return "the output is:\n" + text
 		}
 		return ""
@@ -88,20 +73,17 @@ func (s *started) interrupted() {
 	select {
 	case <-s.ended:
 	case <-time.After(30 * time.Second):
-		s.t.Fatalf("it goes on; it said:\n%s", s.text())
+		s.t.Fatalf("it goes on; it said:\n%s", s.said.String())
 	}
 	if code := s.cmd.ProcessState.ExitCode(); code != display.ExitInterrupted {
-		s.t.Errorf("exit %d (%s), want %d; it said:\n%s", code, s.cmd.ProcessState, display.ExitInterrupted, s.text())
+		s.t.Errorf("exit %d (%s), want %d; it said:\n%s", code, s.cmd.ProcessState, display.ExitInterrupted, s.said.String())
 	}
 }
 
 // mute is a server that takes connections and never says anything.
 func mute(t *testing.T) (url string, asked <-chan struct{}) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	first := make(chan struct{}, 16)
 	go func() {
 		for {
@@ -113,18 +95,13 @@ func mute(t *testing.T) (url string, asked <-chan struct{}) {
 			first <- struct{}{}
 		}
 	}()
-	t.Cleanup(func() { _ = l.Close() })
 	return "http://" + l.Addr().String(), first
 }
 
 // TestCtrlCEndsTheWaitWithAWord: whoever waits gets the prompt back, and hears what
 // goes on without them.
 func TestCtrlCEndsTheWaitWithAWord(t *testing.T) {
-	srv, err := newFake()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(srv.Close)
+	srv := serveFake(t)
 	for _, c := range []struct{ line, begun, says string }{
 		{"logs -f -a blog", "listening", "Stopped following logs; blog is still running."},
 		{"deploy --image migrates -a blog", "Running the release command", "Deployment d-7 of blog continues in the background"},
@@ -147,11 +124,7 @@ func TestCtrlCEndsTheWaitWithAWord(t *testing.T) {
 // TestSecondCtrlCEndsAtOnce: a graceful end that does not come says how to have
 // another one. A read of a pipe cannot be cancelled.
 func TestSecondCtrlCEndsAtOnce(t *testing.T) {
-	srv, err := newFake()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(srv.Close)
+	srv := serveFake(t)
 	s := startProgram(t, srv.URL, "config", "set", "KEY=-", "-a", "blog")
 	s.expect("app blog (--app)")
 	s.interrupt()
@@ -163,11 +136,7 @@ func TestSecondCtrlCEndsAtOnce(t *testing.T) {
 // TestCtrlCReachesTheCommandAndASecondOneNobody: a one-off command may be deaf to
 // it, and its server gone.
 func TestCtrlCReachesTheCommandAndASecondOneNobody(t *testing.T) {
-	srv, err := newFake()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(srv.Close)
+	srv := serveFake(t)
 	s := startProgram(t, srv.URL, "run", "-a", "blog", "sh")
 	s.expect("sh\n") // it has begun
 	s.interrupt()
@@ -181,11 +150,7 @@ func TestCtrlCBeforeTheCommandBeganEndsTheWait(t *testing.T) {
 	url, asked := mute(t)
 	await := func() {
 		t.Helper()
-		select {
-		case <-asked:
-		case <-time.After(30 * time.Second):
-			t.Fatal("the server is not asked")
-		}
+		await.Receive(t, "the server is asked", asked)
 	}
 	s := startProgram(t, url, "run", "-a", "blog", "echo", "two words")
 	await()

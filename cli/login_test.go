@@ -10,15 +10,15 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"paas/api"
 	"paas/api/apitest"
 	"paas/api/rest"
-	"paas/cli/clitest"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 // paasIn runs the program in this process.
@@ -32,14 +32,8 @@ func paasIn(t *testing.T, args ...string) (stdout, stderr string, code int) {
 // pinnedFake serves the fake as a server of its own cluster does.
 func pinnedFake(t *testing.T) (at string, authority *identity.Authority) {
 	t.Helper()
-	a, err := identity.NewAuthority("paas cluster test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := a.NewNode("0123456789abcdef", identity.RoleServer, []net.IP{net.IPv4(127, 0, 0, 1)}, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	a := identitytest.Authority(t, "paas cluster test")
+	n := identitytest.Node(t, a, "0123456789abcdef", identity.RoleServer, net.IPv4(127, 0, 0, 1))
 	h, err := fakeHandler()
 	if err != nil {
 		t.Fatal(err)
@@ -60,10 +54,7 @@ func pinnedFake(t *testing.T) (at string, authority *identity.Authority) {
 func TestLoginKnowsTheServerByItsAuthority(t *testing.T) {
 	at, authority := pinnedFake(t)
 	t.Setenv("PAAS_HOME", t.TempDir())
-	other, err := identity.NewAuthority("somebody else", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	other := identitytest.Authority(t, "somebody else")
 	if _, errs, code := paasIn(t, "login", at, "--token", onceToken); code != display.ExitLogin ||
 		!strings.Contains(errs, "--ca-fingerprint") {
 		t.Fatalf("without a fingerprint: %d\n%s", code, errs)
@@ -96,7 +87,7 @@ func TestPinRefusesAnotherServer(t *testing.T) {
 	t.Setenv("PAAS_SERVER", second)
 	t.Setenv("PAAS_TOKEN", fakeToken)
 	dir := t.TempDir()
-	clitest.WriteFile(t, dir, "ca.pem", authority.CertificatePEM())
+	fixture.AddFile(t, dir, "ca.pem", authority.CertificatePEM())
 	t.Setenv("PAAS_CA_FILE", dir+"/ca.pem")
 	if _, errs, code := paasIn(t, "apps"); code != display.ExitFailed ||
 		!strings.Contains(errs, "not the one you logged in to") {

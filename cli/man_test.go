@@ -8,6 +8,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/scripts/fixture"
 )
 
 func TestManualHasAPageForEachCommand(t *testing.T) {
@@ -22,10 +23,7 @@ func TestManualHasAPageForEachCommand(t *testing.T) {
 			if s.Hidden {
 				continue
 			}
-			page, err := os.ReadFile(filepath.Join(dir, pageName(s)+".1"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			page := fixture.ReadFile(t, filepath.Join(dir, pageName(s)+".1"))
 			for _, want := range []string{".SH NAME\n" + pageName(s) + ` \- `, ".SH OPTIONS\n", `\-\-help`} {
 				if !strings.Contains(string(page), want) {
 					t.Errorf("%s has no %q", pageName(s), want)

@@ -12,11 +12,12 @@ import (
 
 	"paas/cli/clitest"
 	"paas/cli/command"
+	"paas/identity/identitytest"
 )
 
 // Each process has accepted its flags, and waits for a Docker Engine that does not respond.
 func TestSecretFlagsLeaveTheProcessList(t *testing.T) {
-	token := clitest.JoinString(clitest.Authority(t)).Reveal()
+	token := clitest.JoinString(identitytest.Authority(t, "test")).Reveal()
 	for _, args := range [][]string{{"agent", "--join", token}, {"server", "--join=" + token},
 		{"server", "--restore", "https://bucket.invalid/backups", "--key-id", "id", "--secret", token}} {
 		waiting := make(chan struct{})

@@ -10,23 +10,17 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/oneoff"
+	"paas/scripts/fixture"
 )
 
 // The fake echoes in upper case.
 func TestProxyCarriesConnectionsBothWays(t *testing.T) {
-	srv, err := newFake()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer srv.Close()
+	srv := serveFake(t)
 	c, err := (&command.Target{Server: srv.URL, Token: fakeToken}).Client("dev")
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	in := &command.Invocation{Program: &command.Program{Out: display.NewOutput(io.Discard, io.Discard, func(string) string { return "" })}, Client: c, App: "blog"}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -34,10 +28,7 @@ func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 		done <- oneoff.ForwardConnections(ctx, in, l, mesh.ConnectRequest{App: "blog", Instance: "web", Port: 80})
 	}()
 	for range 2 {
-		conn, err := net.Dial("tcp", l.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
+		conn := fixture.Dial(t, l.Addr().String())
 		if _, err := conn.Write([]byte("hello")); err != nil {
 			t.Fatal(err)
 		}

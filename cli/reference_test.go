@@ -15,6 +15,7 @@ import (
 	"paas/builder/schema"
 	"paas/cli/command"
 	"paas/cluster/metric"
+	"paas/scripts/fixture"
 )
 
 // generatedMark follows the title of each generated page.
@@ -32,9 +33,7 @@ func TestReferencesAreCurrent(t *testing.T) {
 	} {
 		file := filepath.Join("..", "docs", name)
 		if os.Getenv("UPDATE") != "" {
-			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			fixture.WriteFile(t, file, want)
 		}
 		got, err := os.ReadFile(file)
 		if diff := cmp.Diff(want, string(got)); err != nil || diff != "" {

@@ -3,9 +3,9 @@ package cli
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"paas/cli/command"
+	"paas/scripts/await"
 )
 
 // retryLine returns the command that a hint suggests for running words again.
@@ -59,11 +59,7 @@ func TestCtrlCSuggestsTheSameCommand(t *testing.T) {
 	for _, line := range []string{"databases create --plan small postgres db", "deploy --image nginx -a blog", "rebuild -a blog"} {
 		url, asked := mute(t)
 		s := startProgram(t, url, strings.Fields(line)...)
-		select {
-		case <-asked:
-		case <-time.After(30 * time.Second):
-			t.Fatalf("paas %s sent no request", line)
-		}
+		await.Receive(t, "paas "+line+" sends a request", asked)
 		s.interrupt()
 		s.interrupted()
 		s.expect("try again: paas " + line + "\n")

@@ -16,11 +16,7 @@ import (
 // TestRollbackAsksAboutARelease: the question names what will be, and a version
 // that there is not is refused before it is asked.
 func TestRollbackAsksAboutARelease(t *testing.T) {
-	srv, err := newFake()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer srv.Close()
+	srv := serveFake(t)
 	c, err := (&command.Target{Server: srv.URL, Token: fakeToken}).Client("dev")
 	if err != nil {
 		t.Fatal(err)

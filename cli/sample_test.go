@@ -1,8 +1,9 @@
 package cli
 
 import (
-	"os/exec"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // The sample's page suggests a commit, which must work even if git has no author configured.
@@ -17,9 +18,5 @@ func TestTheSampleTakesCommitsWithoutAnIdentity(t *testing.T) {
 	if code, said := b.run([]string{"sample", "hello"}); code != 0 {
 		t.Fatalf("exit %d: %s", code, said)
 	}
-	cmd := exec.Command("git", "commit", "--quiet", "--allow-empty", "--message=Change the page")
-	cmd.Dir = "hello"
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	fixture.RunIn(t, "hello", "git", "commit", "--quiet", "--allow-empty", "--message=Change the page")
 }

@@ -66,11 +66,7 @@ func startOn(t *testing.T, slave *os.File, server string, args ...string) *exec.
 // TestRunPassesTheTerminalThrough types at a remote command: every key goes
 // there, Ctrl-C too, the size follows, and the terminal is as before at the end.
 func TestRunPassesTheTerminalThrough(t *testing.T) {
-	srv, err := newFake()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(srv.Close)
+	srv := serveFake(t)
 	master, slave := openPTY(t)
 	resize(t, master, 90, 30)
 	before, err := term.GetState(int(slave.Fd()))

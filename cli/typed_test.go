@@ -19,11 +19,7 @@ import (
 // These command lines follow the habits of other tools. The directory's app is shop, and blog is another app; an empty
 // directory has none.
 func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
-	srv, err := newFake()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer srv.Close()
+	srv := serveFake(t)
 	t.Chdir(t.TempDir())
 	say := func(folder string, words ...string) (int, string) {
 		env := map[string]string{"PAAS_SERVER": srv.URL, "PAAS_TOKEN": fakeToken, "PAAS_APP": folder,

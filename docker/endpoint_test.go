@@ -11,6 +11,7 @@ import (
 	"github.com/docker/docker/client"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // settings makes a folder like ~/.docker and lets the test use it alone.
@@ -26,13 +27,7 @@ func settings(t *testing.T, config string, contexts map[string]string) string {
 		files[fmt.Sprintf("contexts/meta/%x/meta.json", sha256.Sum256([]byte(name)))] = meta
 	}
 	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.AddFile(t, dir, name, text)
 	}
 	return dir
 }
@@ -101,9 +96,7 @@ func TestContextCertificatesAreUsed(t *testing.T) {
 	if err := os.MkdirAll(tls, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(tls, "ca.pem"), []byte("no certificate"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(tls, "ca.pem"), "no certificate")
 	if _, err := Connect(); err == nil || !strings.Contains(err.Error(), "ca.pem") {
 		t.Errorf("the context's authority was not read: %v", err)
 	}

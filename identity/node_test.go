@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 const (
@@ -76,15 +77,9 @@ func handshake(t *testing.T, server, client *tls.Config) (srv, cli tls.Connectio
 // would leave each side waiting to tell the other what is wrong.
 func connect(t *testing.T) (net.Conn, net.Conn) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	defer func() { _ = l.Close() }() // accepted connections stay
-	b, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	b := fixture.Dial(t, l.Addr().String())
 	a, err := l.Accept()
 	if err != nil {
 		t.Fatal(err)
@@ -317,9 +312,7 @@ func TestDamagedNodeFileIsRefused(t *testing.T) {
 		"other key": join(cert, ca, encodeKey(other.key)), "other authority": join(cert, encodeCertificate(other.ca.Raw), key),
 		"wrong order": join(key, cert, ca), "no node": join(ca, ca, encodeKey(a.key)),
 	} {
-		if err := os.WriteFile(filepath.Join(dir, nodeFile), data, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, filepath.Join(dir, nodeFile), data)
 		if n, err := LoadNode(dir); err == nil {
 			t.Errorf("%s: loaded %s", name, n)
 		}

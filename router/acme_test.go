@@ -3,16 +3,11 @@
 package router
 
 import (
-	"bytes"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"maps"
@@ -31,10 +26,12 @@ import (
 	"github.com/miekg/dns"
 
 	"paas/cluster"
+	"paas/identity/identitytest"
 	"paas/issuance"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/wait"
 )
 
@@ -43,24 +40,7 @@ import (
 type pebble struct {
 	acme  certs.ACMEConfig
 	roots *x509.CertPool // what signed the certificates it issues
-	log   *lockedBuffer
-}
-
-type lockedBuffer struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.Write(p)
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.String()
+	log   *fixture.Log
 }
 
 // orders counts what was ordered; a request whose nonce is refused is no order.
@@ -108,10 +88,8 @@ func startPebbleRefusing(t *testing.T, percent, httpPort, tlsPort int, more map[
 	}
 	maps.Copy(settings, more)
 	b, _ := json.Marshal(map[string]any{"pebble": settings})
-	if err := os.WriteFile(filepath.Join(dir, "config.json"), b, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p := &pebble{acme: certs.ACMEConfig{Directory: "https://" + addr + "/dir", Email: "ops@example.com", CA: ca, Cluster: "0123456789abcdef"}, log: &lockedBuffer{}}
+	fixture.WriteFile(t, filepath.Join(dir, "config.json"), b)
+	p := &pebble{acme: certs.ACMEConfig{Directory: "https://" + addr + "/dir", Email: "ops@example.com", CA: ca, Cluster: "0123456789abcdef"}, log: &fixture.Log{}}
 	cmd := exec.Command(bin, "-config", filepath.Join(dir, "config.json"), "-dnsserver", startDNS(t))
 	cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1", fmt.Sprintf("PEBBLE_WFE_NONCEREJECT=%d", percent))
 	cmd.Stdout, cmd.Stderr = p.log, p.log
@@ -150,10 +128,6 @@ func startPebbleRefusing(t *testing.T, percent, httpPort, tlsPort int, more map[
 // selfSigned writes cert.pem and key.pem for some addresses and returns the certificate.
 func selfSigned(t *testing.T, dir string, addresses ...string) string {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "pebble"},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
@@ -162,19 +136,9 @@ func selfSigned(t *testing.T, dir string, addresses ...string) string {
 	for _, a := range addresses {
 		template.IPAddresses = append(template.IPAddresses, netip.MustParseAddrPort(a).Addr().AsSlice())
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	if err := os.WriteFile(filepath.Join(dir, "cert.pem"), cert, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), 0o600); err != nil {
+	cert, keyPEM := identitytest.SelfSigned(t, template)
+	fixture.WriteFile(t, filepath.Join(dir, "cert.pem"), cert)
+	if err := os.WriteFile(filepath.Join(dir, "key.pem"), keyPEM, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return string(cert)
@@ -184,10 +148,7 @@ func selfSigned(t *testing.T, dir string, addresses ...string) string {
 // asks over TCP.
 func startDNS(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	s := &dns.Server{Listener: l, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
 		m := new(dns.Msg).SetReply(q)
 		if q.Question[0].Qtype == dns.TypeA {

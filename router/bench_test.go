@@ -16,13 +16,13 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
 	"paas/router/socket"
+	"paas/scripts/scale"
 )
 
 // The benchmark's replica and its load come from a child process, so that the
@@ -244,16 +244,10 @@ func BenchmarkProxy(b *testing.B) {
 				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2", HTTP3: proto == "HTTP3"})
 			}
 			run(200) // connections, certificate
-			before := cpuTime()
+			before := scale.CPUTime()
 			b.ResetTimer()
 			run(b.N)
-			b.ReportMetric(float64((cpuTime()-before).Microseconds())/float64(b.N), "cpu-µs/req")
+			b.ReportMetric(float64((scale.CPUTime()-before).Microseconds())/float64(b.N), "cpu-µs/req")
 		})
 	}
-}
-
-func cpuTime() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -17,6 +17,7 @@ import (
 	"paas/router/certs/certstest"
 	"paas/router/wire"
 	"paas/scripts/await"
+	"paas/scripts/scale"
 )
 
 // cachedApp is an app whose responses include its request count.
@@ -377,10 +378,7 @@ func TestCacheFillsWithoutItsClient(t *testing.T) {
 		}
 		ctx, leave := context.WithCancel(t.Context())
 		req, _ := http.NewRequestWithContext(ctx, "GET", "https://a.localhost/"+proto, nil)
-		resp, err := c.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, c, req)
 		_, _ = io.ReadFull(resp.Body, make([]byte, 100))
 		leave()
 		_ = resp.Body.Close()
@@ -531,10 +529,7 @@ func TestCacheCompressesOnce(t *testing.T) {
 	})
 	c := a.client(t)
 	for range 3 {
-		resp, err := c.Get("https://a.localhost/")
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := getResponse(t, c, "https://a.localhost/")
 		if body := readAll(t, resp); body != text || !resp.Uncompressed || resp.Header.Get("Vary") != "Accept-Encoding" {
 			t.Errorf("%d bytes, %v", len(body), resp.Header)
 		}
@@ -590,10 +585,10 @@ func BenchmarkCached(b *testing.B) {
 				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2"})
 			}
 			run(200) // connections, certificate
-			before := cpuTime()
+			before := scale.CPUTime()
 			b.ResetTimer()
 			run(b.N)
-			b.ReportMetric(float64((cpuTime()-before).Microseconds())/float64(b.N), "cpu-µs/req")
+			b.ReportMetric(float64((scale.CPUTime()-before).Microseconds())/float64(b.N), "cpu-µs/req")
 			if n := r.loads["app"].requests.Load(); n > 0 {
 				b.Fatalf("%d requests went to the replica", n)
 			}

@@ -18,6 +18,7 @@ import (
 	"paas/router/certs"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 func TestCertificateIsReadyBeforeTheFirstRequest(t *testing.T) {
@@ -146,10 +147,7 @@ func TestFailingIssuerDropsNoWorkingCertificate(t *testing.T) {
 	public.Internal = false
 	r.SetTable(tableOf(1, public))
 	get(t, r.client(t), "https://shop.example.com/")
-	l, err := net.Listen("tcp", "127.0.0.1:0") // an ACME server that never answers
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t) // an ACME server that never answers
 	defer l.Close()
 	r.SetACME(certs.ACMEConfig{Directory: "https://" + l.Addr().String() + "/dir", Email: "ops@example.com"})
 	c, err := l.Accept() // the order was tried
@@ -163,10 +161,7 @@ func TestFailingIssuerDropsNoWorkingCertificate(t *testing.T) {
 // TestPublicHostIsServedWhileItsCertificateIsOrdered: the ACME server takes a
 // connection and never answers, as one does that is overloaded.
 func TestPublicHostIsServedWhileItsCertificateIsOrdered(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	defer l.Close()
 	r := start(t, certstest.NewStore(t), func(c *Config) {
 		c.ACME = certs.ACMEConfig{Directory: "https://" + l.Addr().String() + "/dir", Email: "ops@example.com"}

@@ -41,14 +41,12 @@ func TestTextIsCompressed(t *testing.T) {
 		for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 			req, _ := http.NewRequest("GET", "https://a.localhost/", nil)
 			req.Header = http.Header{"Accept-Encoding": {tt.accepts}, "X-Answer": {tt.answer}}
-			resp, err := c.Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := roundTrip(t, c, req)
 			body := io.Reader(resp.Body)
 			if packed := resp.Header.Get("Content-Encoding") == "gzip"; packed != tt.packed {
 				t.Errorf("%s, %s to a client that takes %s: compressed %t", name, tt.answer, tt.accepts, packed)
 			} else if packed {
+				var err error
 				if body, err = gzip.NewReader(resp.Body); err != nil {
 					t.Fatal(err)
 				}
@@ -84,10 +82,7 @@ func TestCompressedPartsAreNotHeldBack(t *testing.T) {
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 		req, _ := http.NewRequest("GET", "https://a.localhost/", nil)
 		req.Header.Set("Accept-Encoding", "gzip")
-		resp, err := c.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, c, req)
 		gz, err := gzip.NewReader(resp.Body)
 		if err != nil {
 			t.Fatal(err)

@@ -23,6 +23,7 @@ import (
 	"paas/router/certs/certstest"
 	"paas/router/socket"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // caller is a replica that speaks gRPC and nothing else.
@@ -66,10 +67,7 @@ func (c *caller) FullDuplexCall(s grpc.BidiStreamingServer[testpb.StreamingOutpu
 
 func grpcBackend(t *testing.T, id cluster.AllocationID) (cluster.Upstream, *caller, *grpc.Server) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	c, s := &caller{cancelled: make(chan struct{}, 1), slow: make(chan struct{})}, grpc.NewServer()
 	testpb.RegisterTestServiceServer(s, c)
 	done := make(chan struct{})

@@ -1,6 +1,7 @@
 package router
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -202,11 +203,38 @@ func tableOf(index uint64, routes ...cluster.Route) *cluster.RouteTable {
 // get requests a URL and returns status and body.
 func get(t testing.TB, c *http.Client, url string) (int, string) {
 	t.Helper()
+	resp := getResponse(t, c, url)
+	return resp.StatusCode, readAll(t, resp)
+}
+
+// getResponse requests a URL and leaves the body unread.
+func getResponse(t testing.TB, c *http.Client, url string) *http.Response {
+	t.Helper()
 	resp, err := c.Get(url)
 	if err != nil {
-		t.Fatalf("GET %s: %v", url, err)
+		t.Fatal(err)
 	}
-	return resp.StatusCode, readAll(t, resp)
+	return resp
+}
+
+// roundTrip sends a request and leaves the body of the response unread.
+func roundTrip(t testing.TB, c *http.Client, req *http.Request) *http.Response {
+	t.Helper()
+	resp, err := c.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp
+}
+
+// readResponse reads the head of the next response on a raw connection.
+func readResponse(t testing.TB, r *bufio.Reader) *http.Response {
+	t.Helper()
+	resp, err := http.ReadResponse(r, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp
 }
 
 func readAll(t testing.TB, resp *http.Response) string {

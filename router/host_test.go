@@ -16,10 +16,7 @@ import (
 
 func readRaw(t *testing.T, c net.Conn) (int, string) {
 	t.Helper()
-	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := readResponse(t, bufio.NewReader(c))
 	return resp.StatusCode, readAll(t, resp)
 }
 
@@ -164,10 +161,7 @@ func TestHTTP2HostMustAgreeWithAuthorityAndName(t *testing.T) {
 	for host, want := range map[string]int{"a.localhost": 200, "b.localhost": 421, "a.localhost:99999": 400} {
 		req, _ := http.NewRequest("GET", "https://a.localhost/", nil)
 		req.Host = host
-		resp, err := c.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, c, req)
 		_ = readAll(t, resp)
 		if resp.StatusCode != want || resp.ProtoMajor != 2 {
 			t.Errorf("Host %s = %d over %s, want %d", host, resp.StatusCode, resp.Proto, want)

@@ -16,28 +16,14 @@ import (
 	"paas/router/certs/certstest"
 	"paas/router/wire"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // rawBackend is a replica that serve leads byte by byte, a connection at a time.
 func rawBackend(t *testing.T, serve func(net.Conn, *bufio.Reader)) cluster.Upstream {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go func() {
-				defer c.Close()
-				serve(c, bufio.NewReader(c))
-			}()
-		}
-	}()
+	l := fixture.Listen(t)
+	fixture.Serve(l, func(c net.Conn) { serve(c, bufio.NewReader(c)) })
 	return cluster.Upstream{Allocation: "raw", Node: "n1", Zone: "a", Address: l.Addr().String()}
 }
 
@@ -61,10 +47,7 @@ func TestBytesAfterABodyAreTheNextRequest(t *testing.T) {
 		} else {
 			_ = readAll(t, resp)
 		}
-		resp, err := http.ReadResponse(br, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := readResponse(t, br)
 		if got, want := readAll(t, resp), fmt.Sprint("/next", i); got != want {
 			t.Errorf("after %s: answer to %s, want %s", path, got, want)
 		}
@@ -136,10 +119,7 @@ func TestThePlainPortServesNoApp(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("over plain HTTP")))))
 	for _, field := range []string{"Trailer: Content-Length", "Trailer: X-T", "Accept: */*"} {
-		c, err := net.Dial("tcp", r.HTTPAddr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := fixture.Dial(t, r.HTTPAddr().String())
 		fmt.Fprintf(c, "POST / HTTP/1.1\r\nHost: a.localhost\r\nTransfer-Encoding: chunked\r\n%s\r\n\r\n0\r\n\r\n", field)
 		resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 		if err != nil || resp.StatusCode != 308 && resp.StatusCode != 400 {
@@ -164,10 +144,7 @@ func TestClientsThatLeaveAreNoticed(t *testing.T) {
 	for _, client := range []*http.Client{r.client1(t), r.client(t)} {
 		ctx, cancel := context.WithCancel(context.Background())
 		req, _ := http.NewRequestWithContext(ctx, "GET", "https://a.localhost/", nil)
-		resp, err := client.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, client, req)
 		<-begun
 		cancel()
 		_ = resp.Body.Close()
@@ -200,22 +177,14 @@ func TestConnectionsEndWithTheirLastResponse(t *testing.T) {
 	})))))
 	c := r.raw(t, "a.localhost")
 	fmt.Fprint(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\n\r\n")
-	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := readResponse(t, bufio.NewReader(c))
 	stopped := make(chan struct{})
 	go func() { defer close(stopped); _ = r.stop() }()
 	await.True(t, "the end to begin", r.clock.Draining)
 	close(more)
 	_ = readAll(t, resp)
 	await.True(t, "the router to end", func() bool {
-		select {
-		case <-stopped:
-			return true
-		default:
-			return false
-		}
+		return await.Closed(stopped)
 	})
 }
 

@@ -60,10 +60,7 @@ func TestHTTP3HasTheSameLimits(t *testing.T) {
 	})
 	t.Run("an answer that is not read", func(t *testing.T) {
 		before := r.Metrics().SlowClients
-		resp, err := r.client3(t).Get("https://a.localhost/")
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := getResponse(t, r.client3(t), "https://a.localhost/")
 		defer resp.Body.Close()
 		await.True(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
 		r.rest(t)

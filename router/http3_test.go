@@ -125,10 +125,7 @@ func TestHTTP3MovesBodies(t *testing.T) {
 		if !known {
 			req.Body, req.ContentLength, req.Trailer, end = io.NopCloser(bytes.NewReader(sent)), -1, http.Header{"X-End": {"yes"}}, "yes"
 		}
-		resp, err := c.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, c, req)
 		if got, want := resp.Header.Get("X-Told"), fmt.Sprintf("%d %x %s <nil>", size, sha256.Sum256(sent), end); got != want {
 			t.Errorf("known length %t: the replica got %s, want %s", known, got, want)
 		}
@@ -164,10 +161,7 @@ func TestHTTP3StreamsBothWays(t *testing.T) {
 	}})
 	in, out := io.Pipe()
 	req, _ := http.NewRequestWithContext(ctx, "POST", "https://a.localhost/", in)
-	resp, err := r.client3(t).Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := roundTrip(t, r.client3(t), req)
 	defer resp.Body.Close()
 	if got := <-hinted; got != "103</style.css>; rel=preload" {
 		t.Errorf("hinted %q", got)
@@ -234,10 +228,7 @@ func TestHTTP3Refuses(t *testing.T) {
 			t.Errorf("%s: %d %v", tt.code, resp.StatusCode, resp.Header)
 		}
 	}
-	resp, err := r.client3(t).Get("https://a.localhost/cut")
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := getResponse(t, r.client3(t), "https://a.localhost/cut")
 	half := make([]byte, 4)
 	if _, err := io.ReadFull(resp.Body, half); err != nil || string(half) != "half" {
 		t.Errorf("a half answer is %q, %v", half, err)
@@ -344,10 +335,7 @@ func TestHTTP3ServesNewCertificatesImmediately(t *testing.T) {
 		r.SetTable(tableOf(uint64(i+1), covered(rt, id)))
 		c := r.client3(t)
 		c.Transport.(*http3.Transport).TLSClientConfig.InsecureSkipVerify = true // it is looked at below
-		resp, err := c.Get("https://a.localhost/")
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := getResponse(t, c, "https://a.localhost/")
 		_ = readAll(t, resp)
 		if uploaded := resp.TLS.PeerCertificates[0].SerialNumber.Int64() == 7; uploaded != (id != "") {
 			t.Errorf("step %d: the uploaded certificate is served: %t", i, uploaded)

@@ -181,10 +181,7 @@ func TestSlowIsNotDead(t *testing.T) {
 			if status, body := get(t, c, "https://a.localhost/silent"); status != 200 || body != "01234" {
 				t.Errorf("%s: an app that says something every 50 s: %d %q", proto, status, body)
 			}
-			resp, err := c.Get("https://a.localhost/download")
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := getResponse(t, c, "https://a.localhost/download")
 			n, err := io.CopyN(io.Discard, resp.Body, size/2)
 			for range 3 {
 				time.Sleep(50 * time.Second)

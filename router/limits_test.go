@@ -120,10 +120,7 @@ func TestSlowReadersAreCut(t *testing.T) {
 		}
 	})))))
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
-		resp, err := c.Get("https://a.localhost/")
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := getResponse(t, c, "https://a.localhost/")
 		select {
 		case <-gone:
 		case <-time.After(20 * time.Second):
@@ -267,10 +264,7 @@ func TestKeptAliveConnectionHasNoOldDeadlines(t *testing.T) {
 		br := bufio.NewReader(c)
 		for range 5 {
 			_, _ = io.WriteString(c, "POST / HTTP/1.1\r\nHost: a.localhost\r\nContent-Length: 1\r\n\r\nx")
-			resp, err := http.ReadResponse(br, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := readResponse(t, br)
 			_ = readAll(t, resp)
 			time.Sleep(50 * time.Second)
 		}
@@ -329,10 +323,7 @@ func TestClientsThatStopSendingOverHTTP2AreCut(t *testing.T) {
 	pr, pw := io.Pipe()
 	go io.WriteString(pw, "x")
 	req, _ := http.NewRequest("POST", "https://a.localhost/", pr)
-	resp, err := r.client(t).Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := roundTrip(t, r.client(t), req)
 	defer resp.Body.Close()
 	if resp.StatusCode != 408 || resp.ProtoMajor != 2 {
 		t.Errorf("answer = %d over %s, want 408", resp.StatusCode, resp.Proto)

@@ -97,10 +97,7 @@ func TestUpgradedConnectionsCount(t *testing.T) {
 		ask := func(head string) (io.Closer, int) {
 			c := b.connect()
 			_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\n"+head+"\r\n")
-			resp, err := http.ReadResponse(bufio.NewReader(c), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := readResponse(t, bufio.NewReader(c))
 			return c, resp.StatusCode
 		}
 		ws, code := ask("Connection: Upgrade\r\nUpgrade: echo\r\n")

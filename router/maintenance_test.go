@@ -15,10 +15,7 @@ func TestStoppedAppsShowAPage(t *testing.T) {
 	rt := routeTo("a.localhost", backend(t, "a-1", http.NotFoundHandler()))
 	rt.Stopped, rt.Idle = true, true
 	r.SetTable(tableOf(1, rt))
-	resp, err := r.client(t).Get("https://a.localhost/")
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := getResponse(t, r.client(t), "https://a.localhost/")
 	if body := readAll(t, resp); resp.StatusCode != 503 || resp.Header.Get("Retry-After") == "" || !strings.Contains(body, "H-stopped") {
 		t.Errorf("%d %v\n%s", resp.StatusCode, resp.Header, body)
 	}
@@ -50,10 +47,7 @@ func TestMaintenanceShowsAPage(t *testing.T) {
 		r.SetTable(table)
 		req, _ := http.NewRequest("POST", "https://a.localhost/orders", strings.NewReader("a=b"))
 		req.Header.Set("Accept", tt.accept)
-		resp, err := r.client(t).Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, r.client(t), req)
 		body := readAll(t, resp)
 		if resp.StatusCode != 503 || resp.Header.Get("Retry-After") != "300" ||
 			resp.Header.Get("Content-Type") != tt.contentType || !strings.Contains(body, tt.want) {

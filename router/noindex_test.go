@@ -19,10 +19,7 @@ func TestNoIndexMarksOnlyItsRoute(t *testing.T) {
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 		for host, want := range map[string]string{"a.localhost": "noindex", "b.localhost": ""} {
 			for range 2 { // the second response is from the cache
-				resp, err := c.Get("https://" + host)
-				if err != nil {
-					t.Fatal(err)
-				}
+				resp := getResponse(t, c, "https://"+host)
 				if readAll(t, resp); resp.Header.Get("X-Robots-Tag") != want {
 					t.Errorf("%s, %s: headers %v", name, host, resp.Header)
 				}

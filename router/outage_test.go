@@ -1,11 +1,7 @@
 package router
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"math/big"
 	"slices"
@@ -15,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/identity/identitytest"
 	"paas/issuance"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
@@ -25,25 +22,14 @@ import (
 // lived for 88 days and ends in two.
 func keepPublic(t *testing.T, s *certstest.Store, directory, host string, serial int64) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
 	const day = 24 * time.Hour
 	template := &x509.Certificate{SerialNumber: big.NewInt(serial), DNSNames: []string{host},
 		NotBefore: time.Now().Add(-88 * day), NotAfter: time.Now().Add(2 * day)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	certPEM, keyPEM := identitytest.SelfSigned(t, template)
 	name := issuance.CertificateKey(issuance.Authority(directory), host)
 	for ext, text := range map[string][]byte{
-		".crt":  pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		".key":  pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}),
+		".crt":  certPEM,
+		".key":  keyPEM,
 		".json": fmt.Appendf(nil, `{"sans":[%q]}`, host),
 	} {
 		if err := s.StoreFile(t.Context(), strings.TrimSuffix(name, ".crt")+ext, text); err != nil {

@@ -36,10 +36,7 @@ func TestPrivateNamesAreServedPlainOnLoopback(t *testing.T) {
 	} {
 		r := start(t, certstest.NewStore(t), tt.change)
 		r.SetTable(table)
-		resp, err := r.client(t).Get(tt.url)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := getResponse(t, r.client(t), tt.url)
 		body := readAll(t, resp)
 		if resp.StatusCode != tt.want {
 			t.Errorf("%s: %s = %d, want %d", tt.name, tt.url, resp.StatusCode, tt.want)
@@ -112,10 +109,7 @@ func TestAppsThatRequireHTTPSRedirect(t *testing.T) {
 		{server, "https://blog.localhost/", "https://blog.localhost/", "https://blog.localhost/", true},
 	} {
 		for name, c := range map[string]*http.Client{"1": tt.r.client1(t), "2": tt.r.client(t)} {
-			resp, err := c.Get(tt.url + "?to=" + strings.ReplaceAll(tt.location, "?", "%3F"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := getResponse(t, c, tt.url+"?to="+strings.ReplaceAll(tt.location, "?", "%3F"))
 			_ = readAll(t, resp)
 			if got := resp.Header.Get("Location"); got != tt.want {
 				t.Errorf("HTTP/%s %s: the app says %s, the client gets %s, want %s", name, tt.url, tt.location, got, tt.want)

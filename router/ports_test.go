@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 func TestPublicPortsSurviveARestartWithoutAServer(t *testing.T) {
@@ -41,10 +42,7 @@ func TestPublicPortsSurviveARestartWithoutAServer(t *testing.T) {
 
 	r = start(t, store, configure)
 	await.True(t, "a report of the port in use", func() bool { return r.Status().Unbound[taken] != "" })
-	conn, err := net.Dial("tcp", netip.AddrPortFrom(https.Addr(), uint16(free)).String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	conn := fixture.Dial(t, netip.AddrPortFrom(https.Addr(), uint16(free)).String())
 	defer conn.Close()
 	if got, err := io.ReadAll(conn); err != nil || string(got) != "n2 git 22" {
 		t.Errorf("got %q, %v", got, err)

@@ -19,6 +19,7 @@ import (
 	"paas/router/access"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // echoHeader is an app that responds with the request's headers.
@@ -72,10 +73,7 @@ func TestAProxyThatEndsTLSIsNotRedirected(t *testing.T) {
 		for proto, want := range map[string]int{"https": map[bool]int{true: 200, false: 308}[trusted], "http": 308} {
 			req, _ := http.NewRequest("GET", "http://a.localhost/", nil)
 			req.Header.Set("X-Forwarded-Proto", proto)
-			resp, err := r.client(t).Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := roundTrip(t, r.client(t), req)
 			_ = readAll(t, resp)
 			if resp.StatusCode != want {
 				t.Errorf("trusted %v, the client used %s: %d, want %d", trusted, proto, resp.StatusCode, want)
@@ -96,17 +94,14 @@ func TestPROXYProtocol(t *testing.T) {
 				want = "127.0.0.1"
 			}
 			for name, addr := range map[string]net.Addr{"http": r.HTTPAddr(), "https": r.HTTPSAddr()} {
-				c, err := net.Dial("tcp", addr.String())
-				if err != nil {
-					t.Fatal(err)
-				}
+				c := fixture.Dial(t, addr.String())
 				if version > 0 {
 					_, _ = proxyproto.HeaderProxyFromAddrs(version, from, c.RemoteAddr()).WriteTo(c)
 				}
 				if name == "https" {
 					c = tls.Client(c, r.tls("a.localhost"))
 				}
-				_, err = io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\nConnection: close\r\n\r\n")
+				_, err := io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\nConnection: close\r\n\r\n")
 				answer, _ := io.ReadAll(bufio.NewReader(c))
 				_ = c.Close()
 				good := name == "https" && strings.Contains(string(answer), `"X-Forwarded-For":["`+want+`"]`) ||
@@ -152,10 +147,7 @@ func TestClusterProxiesApplyAtOnceAndAfterARestart(t *testing.T) {
 	r.SetProxies(ClusterProxies{Ranges: Proxies{netip.PrefixFrom(loopback, 8)}})
 	req, _ := http.NewRequest("GET", "http://a.localhost/", nil)
 	req.Header.Set("X-Forwarded-Proto", "https")
-	resp, err := r.client(t).Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := roundTrip(t, r.client(t), req)
 	if got := readAll(t, resp); !strings.Contains(got, `"X-Forwarded-Proto":["https"]`) {
 		t.Errorf("behind a proxy that terminates TLS, the app gets %s", got)
 	}

@@ -56,10 +56,7 @@ func TestRoutesByHost(t *testing.T) {
 func TestSpeaksHTTP2(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
-	resp, err := r.client(t).Get("https://a.localhost/")
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := getResponse(t, r.client(t), "https://a.localhost/")
 	_ = readAll(t, resp)
 	if resp.ProtoMajor != 2 {
 		t.Errorf("protocol = %s, want HTTP/2", resp.Proto)
@@ -76,10 +73,7 @@ func TestPathAndQueryStayAsTheyCame(t *testing.T) {
 	for _, target := range []string{"/", "/a%2Fb/../c?x=1;y=2&z=%zz", "//double", "/?", "/%C3%A9?q=a+b",
 		"/items/{id}%2Fy", "/a|b%2Fc", "/a%7cb^`\"%2f?x=|%2F", "/a;b=c", "/é%2F"} {
 		fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: a.localhost\r\n\r\n", target)
-		resp, err := http.ReadResponse(br, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := readResponse(t, br)
 		if got := readAll(t, resp); got != target {
 			t.Errorf("replica saw %q, want %q", got, target)
 		}
@@ -89,10 +83,7 @@ func TestPathAndQueryStayAsTheyCame(t *testing.T) {
 		t.Errorf("two slashes: %v", err)
 	}
 	fmt.Fprintf(c, "GET http://a.localhost/abs?q HTTP/1.1\r\nHost: evil.localhost\r\n\r\n")
-	resp, err := http.ReadResponse(br, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := readResponse(t, br)
 	if got := readAll(t, resp); got != "/abs?q" {
 		t.Errorf("absolute URI: replica saw %q, want /abs?q", got)
 	}
@@ -108,10 +99,7 @@ func TestAnswerHeadersAreTheAppsOwn(t *testing.T) {
 		w.WriteHeader(http.StatusTeapot)
 		_, _ = io.WriteString(w, "<html>")
 	})))))
-	resp, err := r.client1(t).Get("https://a.localhost/")
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := getResponse(t, r.client1(t), "https://a.localhost/")
 	_ = readAll(t, resp)
 	if resp.StatusCode != 418 || resp.Header.Get("X-Keep") != "1" {
 		t.Errorf("answer = %d %v", resp.StatusCode, resp.Header)
@@ -140,10 +128,7 @@ func TestRedirectsToHTTPS(t *testing.T) {
 	} {
 		for _, method := range []string{"GET", "POST"} {
 			req, _ := http.NewRequest(method, tt.url, nil)
-			resp, err := tt.r.client(t).Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := roundTrip(t, tt.r.client(t), req)
 			_ = readAll(t, resp)
 			if got := resp.Header.Get("Location"); resp.StatusCode != 308 || got != tt.want {
 				t.Errorf("%s %s = %d %q, want 308 %q", method, tt.url, resp.StatusCode, got, tt.want)
@@ -171,10 +156,7 @@ func TestErrorPagesSpeakTheClientsLanguage(t *testing.T) {
 	} {
 		req, _ := http.NewRequest("GET", "https://"+tt.host+"/<script>", nil)
 		req.Header.Set("Accept", tt.accept)
-		resp, err := r.client(t).Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, r.client(t), req)
 		body := readAll(t, resp)
 		id := resp.Header.Get("X-Request-Id")
 		if resp.StatusCode != tt.status || resp.Header.Get("Content-Type") != tt.contentType || !strings.Contains(body, tt.want) ||
@@ -239,10 +221,7 @@ func TestRetriesOnlyWhatCannotHaveHadAnEffect(t *testing.T) {
 	}{{"GET", "", 1}, {"DELETE", "", 1}, {"PUT", "x", 0}, {"POST", "", 0}, {"POST", "x", 0}, {"PATCH", "", 0}} {
 		before := r.Metrics().Retries
 		req, _ := http.NewRequest(tt.method, "https://a.localhost/", strings.NewReader(tt.body))
-		resp, err := r.client(t).Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, r.client(t), req)
 		_ = readAll(t, resp)
 		if got := r.Metrics().Retries - before; got != tt.retries || resp.StatusCode != 502 {
 			t.Errorf("%s with body %q: %d retries and %d, want %d and 502", tt.method, tt.body, got, resp.StatusCode, tt.retries)

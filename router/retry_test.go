@@ -12,26 +12,16 @@ import (
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
+	"paas/scripts/fixture"
 )
 
 // deaf is a replica that closes connections before it has read a request.
 func deaf(t *testing.T, id cluster.AllocationID) cluster.Upstream {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			_, _ = c.Read(make([]byte, 1)) // the rest of the request is unread
-			_ = c.Close()
-		}
-	}()
+	l := fixture.Listen(t)
+	fixture.Serve(l, func(c net.Conn) {
+		_, _ = c.Read(make([]byte, 1)) // the rest of the request is unread
+	})
 	return cluster.Upstream{Allocation: id, Zone: "a", Address: l.Addr().String()}
 }
 

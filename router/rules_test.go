@@ -51,10 +51,7 @@ func ask(t *testing.T, c *http.Client, user, password string) (*http.Response, s
 	if user != "" {
 		req.SetBasicAuth(user, password)
 	}
-	resp, err := c.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
+	resp := roundTrip(t, c, req)
 	return resp, readAll(t, resp)
 }
 
@@ -175,10 +172,7 @@ func TestAddressesAndRates(t *testing.T) {
 			if tt.from != "" {
 				req.Header.Set("X-Forwarded-For", tt.from)
 			}
-			resp, err := c.Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := roundTrip(t, c, req)
 			_ = readAll(t, resp)
 			if resp.StatusCode != tt.status || resp.Header.Get("X-Router-Error") != tt.code {
 				t.Errorf("%s from %q: %d %s, want %d %s", name, tt.from, resp.StatusCode,

@@ -111,10 +111,7 @@ func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
 		"\r\nGET /4 HTTP/1.1\r\nHost: a.localhost\r\n\r\n")
 	br := bufio.NewReader(c)
 	for _, want := range []string{"/1 one", "/2 two", "/3 ", "/4 "} {
-		resp, err := http.ReadResponse(br, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := readResponse(t, br)
 		if got := readAll(t, resp); got != want {
 			t.Errorf("answer = %q, want %q", got, want)
 		}

@@ -41,10 +41,7 @@ func TestBrowsersStayWithTheirReplica(t *testing.T) {
 		table(1, ups...)
 		c.Jar, _ = cookiejar.New(nil)
 		ask := func(path string) (string, []string) {
-			resp, err := c.Get("https://a.localhost" + path)
-			if err != nil {
-				t.Fatal(err)
-			}
+			resp := getResponse(t, c, "https://a.localhost"+path)
 			return readAll(t, resp), resp.Header["Set-Cookie"]
 		}
 		if _, set := ask("/static"); set != nil {

@@ -90,10 +90,7 @@ func TestServerSentEventsAreNotHeldBack(t *testing.T) {
 		}
 	})))))
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
-		resp, err := c.Get("https://a.localhost/")
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := getResponse(t, c, "https://a.localhost/")
 		br := bufio.NewReader(resp.Body)
 		for i := range 3 {
 			line, err := br.ReadString('\n')
@@ -125,10 +122,7 @@ func TestStreamsBothWaysAtOnce(t *testing.T) {
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 		pr, pw := io.Pipe()
 		req, _ := http.NewRequest("POST", "https://a.localhost/", pr)
-		resp, err := c.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, c, req)
 		br := bufio.NewReader(resp.Body)
 		for i := range 3 {
 			fmt.Fprintf(pw, "%d\n", i)
@@ -171,10 +165,7 @@ func TestBigBodiesPassWithoutBeingKept(t *testing.T) {
 		if got, want := readAll(t, resp), fmt.Sprintf("%d %x", size, want.Sum(nil)); got != want {
 			t.Errorf("%s upload = %s, want %s", name, got, want)
 		}
-		resp, err = c.Get("https://a.localhost/")
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp = getResponse(t, c, "https://a.localhost/")
 		h := crc32.NewIEEE()
 		if n, err := io.Copy(h, resp.Body); n != size || err != nil || fmt.Sprintf("%x", h.Sum(nil)) != fmt.Sprintf("%x", want.Sum(nil)) {
 			t.Errorf("%s download: %d bytes, %v", name, n, err)
@@ -299,10 +290,7 @@ func TestTrailersOfRequestsArrive(t *testing.T) {
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 		req, _ := http.NewRequest("POST", "https://a.localhost/", io.MultiReader(strings.NewReader("body")))
 		req.Trailer = http.Header{"X-Sum": {"42"}, "X-Forwarded-For": {"6.6.6.6"}}
-		resp, err := c.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
+		resp := roundTrip(t, c, req)
 		if got := readAll(t, resp); got != "map[X-Sum:[42]]" {
 			t.Errorf("%s: the replica saw %s", name, got)
 		}

@@ -43,7 +43,7 @@ func BenchmarkChange(b *testing.B) {
 			r, _ := withHosts(b, n)
 			set := r.table.Load().source
 			b.ResetTimer()
-			before := cpuTime()
+			before := scale.CPUTime()
 			for i := range b.N {
 				app := *set.Of("app-0")
 				app.Routes = slices.Clone(app.Routes)
@@ -53,7 +53,7 @@ func BenchmarkChange(b *testing.B) {
 				set = set.With(app.App, &app)
 				r.SetRoutes(set)
 			}
-			b.ReportMetric(float64((cpuTime()-before).Microseconds())/float64(b.N), "cpu-µs/change")
+			b.ReportMetric(float64((scale.CPUTime()-before).Microseconds())/float64(b.N), "cpu-µs/change")
 		})
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -20,6 +19,7 @@ import (
 	"paas/router/certs"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // TestDrainedReplicaNeverSeesAnotherRequest is the promise that the rest of the
@@ -212,9 +212,7 @@ func TestRestartedRouterServesItsLastTable(t *testing.T) {
 
 func TestBrokenTableFileIsNoObstacle(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, tableFile), []byte(`{"index":3,"routes":[{"host":"a`), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(dir, tableFile), `{"index":3,"routes":[{"host":"a`)
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Dir = dir })
 	if got := r.Status().Index; got != 0 {
 		t.Errorf("index = %d, want 0", got)

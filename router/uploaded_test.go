@@ -1,45 +1,30 @@
 package router
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"io/fs"
 	"math/big"
-	"net"
 	"net/http"
 	"testing"
 	"time"
 
 	"paas/cluster"
+	"paas/identity/identitytest"
 	"paas/router/certs"
 	"paas/router/certs/certstest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // uploadedPEM is a certificate with its key, as servers offer it.
 func uploadedPEM(t *testing.T, names ...string) []byte {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
 	template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: names, NotBefore: time.Now().Add(-time.Hour),
 		NotAfter: time.Now().Add(time.Hour)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})...)
+	certPEM, keyPEM := identitytest.SelfSigned(t, template)
+	return append(certPEM, keyPEM...)
 }
 
 func covered(rt cluster.Route, id cluster.CertificateID) cluster.Route {
@@ -51,11 +36,8 @@ func covered(rt cluster.Route, id cluster.CertificateID) cluster.Route {
 // first, after a restart without servers, and not any more once they are removed.
 // TestACertificateThatNothingRenewsIsServedUntilTheNextOne is there: its host gets one from the authority meanwhile.
 func TestACertificateThatNothingRenewsIsServedUntilTheNextOne(t *testing.T) {
-	authority, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = authority.Close() }()
+	authority := fixture.Listen(t)
+	defer authority.Close()
 	s := certstest.NewStore(t)
 	if err := s.StoreFile(t.Context(), "uploaded/00000000000a", uploadedPEM(t, "*.shop.example.com")); err != nil {
 		t.Fatal(err)

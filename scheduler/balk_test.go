@@ -41,12 +41,7 @@ func (s *sim) healthyWithin(n int, most time.Duration) time.Duration {
 func TestANodeThatStartsNothingHoldsUpNoScaleUp(t *testing.T) {
 	for _, way := range ways {
 		t.Run(way.String(), func(t *testing.T) {
-			s := newSim(t)
-			s.node("a1", "a")
-			app := s.app("blog", formation{"web": 1})
-			s.deploy(app, fine, "web")
-			s.settle()
-			s.node("b1", "b")
+			s, app := withSpareNode(t)
 			s.balk["b1"] = way
 			s.scale(app, "web", 2)
 			t.Logf("another node serves after %s", s.healthyWithin(2, patience(way)))
@@ -76,12 +71,7 @@ func TestANodeThatStartsNothingHoldsUpNoScaleUp(t *testing.T) {
 func TestTwoNodesThatStartNothingHoldUpNoScaleUp(t *testing.T) {
 	for _, way := range ways {
 		t.Run(way.String(), func(t *testing.T) {
-			s := newSim(t)
-			s.node("a1", "a")
-			app := s.app("blog", formation{"web": 1})
-			s.deploy(app, fine, "web")
-			s.settle()
-			s.node("b1", "b")
+			s, app := withSpareNode(t)
 			s.node("c1", "c")
 			s.balk["b1"], s.balk["c1"] = way, way
 			s.scale(app, "web", 2)
@@ -181,12 +171,7 @@ func TestASlowImageIsNoFailedStart(t *testing.T) {
 		"deploy": func(s *sim) { s.scale("blog", "web", 3); s.deploy("blog", fine, "web") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSim(t)
-			s.node("a1", "a")
-			app := s.app("blog", formation{"web": 1})
-			s.deploy(app, fine, "web")
-			s.settle()
-			s.node("b1", "b")
+			s, app := withSpareNode(t)
 			s.node("c1", "c")
 			s.fetches = map[cluster.NodeID]time.Duration{"b1": fetchTime + 5*time.Minute, "c1": 2 * otherFetchTime}
 			change(s)
@@ -213,12 +198,7 @@ func TestASlowImageIsNoFailedStart(t *testing.T) {
 func TestAHostThatStartsAgainIsTriedAtOnce(t *testing.T) {
 	for _, way := range ways {
 		t.Run(way.String(), func(t *testing.T) {
-			s := newSim(t)
-			s.node("a1", "a")
-			app := s.app("blog", formation{"web": 1})
-			s.deploy(app, fine, "web")
-			s.settle()
-			s.node("b1", "b")
+			s, app := withSpareNode(t)
 			s.node("c1", "c")
 			s.balk["b1"], s.balk["c1"] = way, way
 			s.scale(app, "web", 3)
@@ -235,4 +215,15 @@ func TestAHostThatStartsAgainIsTriedAtOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// withSpareNode returns a cluster with one replica of an app on a1, and the empty node b1 in another zone.
+func withSpareNode(t *testing.T) (*sim, cluster.AppName) {
+	s := newSim(t)
+	s.node("a1", "a")
+	app := s.app("blog", formation{"web": 1})
+	s.deploy(app, fine, "web")
+	s.settle()
+	s.node("b1", "b")
+	return s, app
 }

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 	"paas/server/backupfile"
 	"paas/server/control"
@@ -170,36 +171,34 @@ func TestLogsRunExec(t *testing.T) {
 		if got := <-followed; got != "hello from web.1" {
 			t.Errorf("followed %q", got)
 		}
-		if _, err := h.client.Scale(ctx, "blog", api.Scale{Changes: []api.ScaleChange{{Type: "worker", Quantity: 1}}}); err != nil {
-			t.Fatal(err)
-		}
+		h.scale("blog", "worker", 1)
 		if got := <-followed; got != "hello from worker.1" { // it came later
 			t.Errorf("followed %q", got)
 		}
 		stop()
 		<-done
 
-		term := &control.OutputTerminal{Out: &syncBuffer{}}
+		term := &control.OutputTerminal{Out: &fixture.Log{}}
 		code, err := h.client.Run(ctx, mesh.RunRequest{App: "blog", Command: []string{"exit", "7"}}, term)
 		if err != nil || code != 7 {
 			t.Errorf("run: %d %v", code, err)
 		}
-		contains(t, term.Out.(*syncBuffer).String(), "relation users")
-		term = &control.OutputTerminal{Out: &syncBuffer{}}
+		contains(t, term.Out.(*fixture.Log).String(), "relation users")
+		term = &control.OutputTerminal{Out: &fixture.Log{}}
 		if _, err := h.client.Run(ctx, mesh.RunRequest{App: "blog", Command: []string{"env", "PAAS_PROCESS"}}, term); err != nil {
 			t.Error(err)
 		}
-		contains(t, term.Out.(*syncBuffer).String(), "run")
-		term = &control.OutputTerminal{Out: &syncBuffer{}}
+		contains(t, term.Out.(*fixture.Log).String(), "run")
+		term = &control.OutputTerminal{Out: &fixture.Log{}}
 		if code, err := h.client.Exec(ctx, mesh.ExecRequest{App: "blog", Instance: "web.1", Command: []string{"env", "ALLOCATION"}}, term); err != nil || code != 0 {
 			t.Errorf("exec: %d %v", code, err)
 		}
-		contains(t, term.Out.(*syncBuffer).String(), "a-")
+		contains(t, term.Out.(*fixture.Log).String(), "a-")
 		events, err := h.client.Events(ctx, "blog", 1)
 		if err != nil || len(events) != 1 || events[0].Action != "exec.started" || events[0].Target != "web.1" || events[0].Text != "the command env in web.1" {
 			t.Errorf("events: %+v %v", events, err)
 		}
-		_, err = h.client.Exec(ctx, mesh.ExecRequest{App: "blog", Instance: "web.9", Command: []string{"ok"}}, &control.OutputTerminal{Out: &syncBuffer{}})
+		_, err = h.client.Exec(ctx, mesh.ExecRequest{App: "blog", Instance: "web.9", Command: []string{"ok"}}, &control.OutputTerminal{Out: &fixture.Log{}})
 		wantKind(t, err, cluster.KindNotFound, "instance")
 	})
 }
@@ -210,9 +209,7 @@ func TestIdleIsQuiet(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		if err := h.client.Settle(t.Context(), "blog", nil, func(api.Progress) {}); err != nil {
-			t.Fatal(err)
-		}
+		h.mustSettle("blog")
 		time.Sleep(time.Minute) // for the last effects of the deploy, and the first evaluation of alerts
 		synctest.Wait()
 		index, logged := h.server.Store.State().Index(), len(h.log.String())

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // The build log and the list of builds both give the reason.
@@ -47,7 +48,7 @@ func TestBuildLogEndsWithTheReason(t *testing.T) {
 			c.app + "-push": func() func() {
 				tree := newClone(h, c.app+"-push")
 				tree.commit(files)
-				push := tree.command(t.Context(), &syncBuffer{}, "push", "paas", "main")
+				push := tree.command(t.Context(), &fixture.Log{}, "push", "paas", "main")
 				push.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 				if err := push.Start(); err != nil {
 					t.Fatal(err)

@@ -1,13 +1,9 @@
 package server
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"math/big"
 	"strings"
 	"testing"
@@ -15,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/identity/identitytest"
 )
 
 // An uploaded certificate reaches the routers and survives a restart. Its key appears in no response, log or export.
@@ -71,20 +68,9 @@ func TestUploadedCertificates(t *testing.T) {
 }
 
 // selfSigned returns a certificate for a name and its key, in PEM.
-func selfSigned(t *testing.T, name string) (certificatePEM, keyPEM string) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+func selfSigned(t *testing.T, name string) (certificate, key string) {
 	template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: []string{name},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
+	certPEM, keyPEM := identitytest.SelfSigned(t, template)
+	return string(certPEM), string(keyPEM)
 }

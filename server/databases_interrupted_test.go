@@ -14,9 +14,7 @@ func TestAnInterruptedRestoreOfAServiceIsRemoved(t *testing.T) {
 		service := cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
 		for name, restore := range map[cluster.AppName]bool{"created": false, "restored": true} {
 			create := command.CreateService{By: control.Platform(), Name: name, Service: service, Path: "/data", Restore: restore}
-			if _, err := h.server.Store.Propose(t.Context(), create); err != nil {
-				t.Fatal(err)
-			}
+			h.propose(create)
 		}
 		h.await("the service and its volume are gone", func() bool {
 			st := h.server.Store.State()

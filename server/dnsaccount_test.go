@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 )
 
@@ -28,10 +29,7 @@ type dnsServer struct {
 
 func startZone(t *testing.T) *dnsServer {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	z := &dnsServer{address: l.Addr().String()}
 	s := &dns.Server{Listener: l, TsigSecret: map[string]string{"paas.": tsigSecret}, Handler: z,
 		MsgAcceptFunc: func(dns.Header) dns.MsgAcceptAction { return dns.MsgAccept }}

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"paas/api"
 	"paas/cluster"
 )
 
@@ -26,12 +25,8 @@ func TestAFullHostTakesADeployWithAReleaseCommand(t *testing.T) {
 				}
 				h.createApp(app)
 				h.mustDeploy(app, procfile("web: linger gate\n"))
-				if _, err := h.client.Scale(t.Context(), app, api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: n}}}); err != nil {
-					t.Fatal(err)
-				}
-				if _, err := h.settle(app); err != nil {
-					t.Fatal(err)
-				}
+				h.scale(app, "web", n)
+				h.mustSettle(app)
 			}
 			_, n, err := h.deployGated("blog", procfile("web: ok\nrelease: ok\n"), "no room for", "gate")
 			if err != nil {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/server/githost"
 )
 
@@ -28,9 +29,7 @@ func newClone(h *host, app cluster.AppName) *clone {
 	h.t.Helper()
 	dir := h.t.TempDir()
 	ca := filepath.Join(dir, "ca.pem")
-	if err := os.WriteFile(ca, []byte(h.server.CAPEM()), 0o600); err != nil {
-		h.t.Fatal(err)
-	}
+	fixture.WriteFile(h.t, ca, h.server.CAPEM())
 	c := &clone{h: h, dir: filepath.Join(dir, "tree"), remote: "https://paas:" + h.token + "@" + h.server.Addr().String() + "/git/" + string(app) + ".git",
 		env: []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "GIT_CONFIG_NOSYSTEM=1", "GIT_SSL_CAINFO=" + ca, "GIT_TERMINAL_PROMPT=0",
 			"GIT_SSL_CAPATH=" + h.t.TempDir(), // or each request parses the system's CAs
@@ -45,7 +44,15 @@ func newClone(h *host, app cluster.AppName) *clone {
 	return c
 }
 
-func (c *clone) command(ctx context.Context, out *syncBuffer, args ...string) *exec.Cmd {
+// newHostAndClone starts a server with the app blog, and returns an empty repository that pushes to it.
+func newHostAndClone(t *testing.T) (*host, *clone) {
+	t.Helper()
+	h := newHost(t)
+	h.createApp("blog")
+	return h, newClone(h, "blog")
+}
+
+func (c *clone) command(ctx context.Context, out *fixture.Log, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = c.dir, c.env, out, out
 	return cmd
@@ -54,7 +61,7 @@ func (c *clone) command(ctx context.Context, out *syncBuffer, args ...string) *e
 func (c *clone) git(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(c.h.t.Context(), longEnough)
 	defer cancel()
-	out := &syncBuffer{}
+	out := &fixture.Log{}
 	err := c.command(ctx, out, args...).Run()
 	return out.String(), err
 }
@@ -76,9 +83,7 @@ func (c *clone) blob(name string) string {
 func (c *clone) commit(files map[string]string) string {
 	c.h.t.Helper()
 	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600); err != nil {
-			c.h.t.Fatal(err)
-		}
+		fixture.WriteFile(c.h.t, filepath.Join(c.dir, name), text)
 	}
 	c.must("add", "-A")
 	c.must("commit", "-q", "--allow-empty", "-m", "change")
@@ -93,9 +98,7 @@ func (c *clone) refs() string {
 
 func TestGitPushDeploys(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	hash := c.commit(procfile("web: ok\n"))
 	out := c.must("push", "paas", "main")
 	contains(t, out, "remote: -----> Stub app detected", "remote:        compiling blog", "remote: -----> v1 is live", "https://blog.localhost:8443")
@@ -117,9 +120,7 @@ func TestGitPushDeploys(t *testing.T) {
 
 func TestGitPushIsRefusedWithTheDeploy(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	c.must("push", "paas", "main")
 	before := c.refs()
@@ -148,9 +149,7 @@ func TestGitPushIsRefusedWithTheDeploy(t *testing.T) {
 
 func TestGitOtherRefsAreStored(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	out := c.must("push", "paas", "main:feature")
 	contains(t, out, "feature is stored, not deployed", "main and master", "git push paas feature:main")
@@ -175,9 +174,7 @@ func TestGitOtherRefsAreStored(t *testing.T) {
 // What git refuses after its hook would be live and yet rejected.
 func TestGitRefusesBeforeTheDeploy(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	c.must("tag", "-a", "-m", "x", "note")
 	refused := func(why string, args ...string) {
@@ -200,14 +197,10 @@ func TestGitRefusesBeforeTheDeploy(t *testing.T) {
 
 	// A power cut left a lock.
 	lock := filepath.Join(h.dir, "git", "blog.git", "refs", "heads", "main.lock")
-	if err := os.WriteFile(lock, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, lock, "")
 	refused("refs/heads/main.lock", "main") // the end of which takes it along
 	contains(t, c.must("push", "paas", "main"), "v1 is live")
-	if err := os.WriteFile(lock, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, lock, "")
 	h.restart()
 	c.must("remote", "set-url", "paas", newClone(h, "blog").remote) // the port is another
 	c.commit(procfile("web: ok\nworker: ok\n"))
@@ -217,9 +210,7 @@ func TestGitRefusesBeforeTheDeploy(t *testing.T) {
 // A replaced object must not put other content under the commit that is deployed.
 func TestGitReplacementsAreIgnored(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	_, c := newHostAndClone(t)
 	good := c.commit(procfile("web: ok\n"))
 	evil := c.commit(procfile("web: crash 3\n"))
 	c.must("push", "paas", evil+":refs/heads/other", evil+":refs/replace/"+good)
@@ -228,13 +219,11 @@ func TestGitReplacementsAreIgnored(t *testing.T) {
 
 func TestGitPushesWait(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	c.must("push", "paas", "main")
 	c.commit(procfile("web: boot gate\n"))
-	first, second := &syncBuffer{}, &syncBuffer{}
+	first, second := &fixture.Log{}, &fixture.Log{}
 	var wg sync.WaitGroup
 	var firstErr, secondErr error
 	wg.Go(func() { firstErr = c.command(t.Context(), first, "push", "paas", "main").Run() })
@@ -267,7 +256,7 @@ func TestGitHangUpCancels(t *testing.T) {
 	h.createApp("blog")
 	c := newClone(h, "blog")
 	c.commit(map[string]string{"Procfile": "web: ok\n", "build": "wait"})
-	out := &syncBuffer{}
+	out := &fixture.Log{}
 	push := c.command(t.Context(), out, "push", "paas", "main")
 	push.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := push.Start(); err != nil {
@@ -294,7 +283,7 @@ func TestGitHangUpCancels(t *testing.T) {
 // pushUntil begins a push, waits until it says what, and hangs up.
 func (c *clone) pushUntil(what string) {
 	c.h.t.Helper()
-	out := &syncBuffer{}
+	out := &fixture.Log{}
 	push := c.command(c.h.t.Context(), out, "push", "paas", "main")
 	push.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := push.Start(); err != nil {
@@ -327,12 +316,10 @@ func (h *host) deployment(app cluster.AppName) *cluster.Deployment {
 
 func TestGitHangUpAfterTheReleaseMovesTheBranch(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	hash := c.commit(procfile("web: boot gate\n"))
 	c.pushUntil("Rolling out v1")
-	again := &syncBuffer{}
+	again := &fixture.Log{}
 	second := c.command(t.Context(), again, "push", "paas", "main")
 	if err := second.Start(); err != nil {
 		t.Fatal(err)
@@ -356,9 +343,7 @@ func TestGitHangUpAfterTheReleaseMovesTheBranch(t *testing.T) {
 
 func TestGitHangUpAfterTheReleaseRefusesWithTheDeploy(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	c.must("push", "paas", "main")
 	before := c.refs()

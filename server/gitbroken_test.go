@@ -95,9 +95,7 @@ func TestGitBrokenPushesLeaveNothing(t *testing.T) {
 // TestEmptyHeadIsMended: git sees no repository where HEAD is empty or gone.
 func TestEmptyHeadIsMended(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	head := filepath.Join(h.dir, "git", "blog.git", "HEAD")
 	for i, harm := range []func() error{
 		func() error { return nil },

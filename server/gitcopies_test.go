@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/server/git"
 )
 
@@ -152,7 +153,7 @@ func TestLeadChangesDuringAPush(t *testing.T) {
 	g[first].createApp("blog")
 	c := newClone(g[others[0]], "blog")
 	hash := c.commit(procfile("web: boot gate\n"))
-	out := &syncBuffer{}
+	out := &fixture.Log{}
 	push := c.command(t.Context(), out, "push", "paas", "main")
 	if err := push.Start(); err != nil {
 		t.Fatal(err)
@@ -285,7 +286,5 @@ func pack(t *testing.T, repo, text string) {
 	cmd := exec.Command("sh", "-c", "git hash-object -w --stdin | git pack-objects -q objects/pack/pack")
 	cmd.Dir, cmd.Stdin = repo, strings.NewReader(text)
 	cmd.Env = append(os.Environ(), "GIT_DIR="+repo)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	fixture.Run(t, cmd)
 }

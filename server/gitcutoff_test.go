@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // cutOff pushes what boots when its gate is opened, and restarts the server
@@ -29,7 +30,7 @@ func TestGitBranchFollowsTheReleaseOfAPushThatWasCutOff(t *testing.T) {
 	if refs := c.refs(); refs != "" {
 		t.Errorf("the branch moved before its release served: %s", refs)
 	}
-	again := &syncBuffer{}
+	again := &fixture.Log{}
 	second := c.command(t.Context(), again, "push", "paas", "main")
 	if err := second.Start(); err != nil {
 		t.Fatal(err)

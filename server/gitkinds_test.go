@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // index fills a commit with what no work tree here need hold: one line of
 // "MODE HASH\tPATH" each, NUL at the end.
 func (c *clone) index(lines ...string) string {
 	c.h.t.Helper()
-	cmd := c.command(c.h.t.Context(), &syncBuffer{}, "update-index", "-z", "--add", "--index-info")
+	cmd := c.command(c.h.t.Context(), &fixture.Log{}, "update-index", "-z", "--add", "--index-info")
 	cmd.Stdin = strings.NewReader(strings.Join(lines, "\x00") + "\x00")
 	if err := cmd.Run(); err != nil {
 		c.h.t.Fatal(err)
@@ -51,9 +52,7 @@ func TestGitShallowClonesDeploy(t *testing.T) {
 
 func TestGitForcePushAndTags(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	c.must("push", "paas", "main")
 	c.must("commit", "-q", "--amend", "-m", "rewritten")
@@ -79,9 +78,7 @@ func TestGitForcePushAndTags(t *testing.T) {
 // itself makes a tag of v1.0:main, or refuses it in words of its own.
 func TestGitTagsDeployWithTheCommandThatTheServerSays(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	_, c := newHostAndClone(t)
 	said := func(out string) []string {
 		t.Helper()
 		command := regexp.MustCompile(`git push paas "([^" ]+)"`).FindStringSubmatch(out)
@@ -116,9 +113,7 @@ func TestGitTagsDeployWithTheCommandThatTheServerSays(t *testing.T) {
 // TestGitSubmodulesAreNotLeftEmpty, unless .gitmodules says that they are not needed.
 func TestGitSubmodulesAreNotLeftEmpty(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	_, c := newHostAndClone(t)
 	head := c.commit(procfile("web: ok\n"))
 	modules := "[submodule \"lib\"]\n\tpath = vendor/lib\n\turl = https://me:secret@git.example.com/lib.git\n"
 	c.commit(map[string]string{".gitmodules": modules})
@@ -139,9 +134,7 @@ func TestGitSubmodulesAreNotLeftEmpty(t *testing.T) {
 // Names that are no UTF-8, paths near 4 KiB and what looks like an option are data.
 func TestGitOddTreesDeploy(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	_, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	blob := c.blob("Procfile")
 	deep := strings.Repeat(strings.Repeat("d", 200)+"/", 19) + "file" // 3,823 bytes
@@ -190,9 +183,7 @@ func TestGitSpeaksEveryProtocol(t *testing.T) {
 
 func TestGitPushOptionsWorkOrAreRefusedClearly(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	out, err := c.git("push", "paas", "main")
 	if err == nil || !strings.Contains(out, "src refspec main does not match any") {
 		t.Errorf("nothing to push: %v\n%s", err, out)
@@ -217,9 +208,7 @@ func TestGitPushOptionsWorkOrAreRefusedClearly(t *testing.T) {
 // Names of refs that git takes and that mean something to shells or to git.
 func TestGitRefNamesAreData(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	names := []string{"-x", "--upload-pack=x", "$(id)", "`id`", "a;b", "a|b", "a&b", "caf\u00e9", "\u202eevil", "%2e%2e", "'q'", "\"q\"", "a,b", "@", "main.x", "MAIN"}
 	push, unpush := []string{"push", "paas"}, []string{"push", "paas"}

@@ -17,6 +17,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/server/git"
 	"paas/store/command"
 )
@@ -37,9 +38,7 @@ func (h *host) ageRepository() {
 	repo := filepath.Join(h.dir, "git", "blog.git")
 	// Times in cruft packs cannot be changed from outside, so unreachable objects become loose files. That
 	// resets their times, which a second interval makes up for.
-	if out, err := exec.Command("git", "-C", repo, "repack", "-Adq").CombinedOutput(); err != nil {
-		h.t.Fatalf("%v: %s", err, out)
-	}
+	fixture.Run(h.t, exec.Command("git", "-C", repo, "repack", "-Adq"))
 	err := filepath.Walk(repo, func(path string, info fs.FileInfo, err error) error {
 		if err != nil {
 			return err
@@ -61,9 +60,7 @@ func (h *host) expireBranches(days ...int) {
 	h.t.Helper()
 	for _, n := range days {
 		by := command.By{Actor: "paas", At: time.Now().AddDate(0, 0, n).UTC()}
-		if _, err := h.server.Store.Propose(h.t.Context(), command.ExpireBranches{By: by, App: "blog"}); err != nil {
-			h.t.Fatal(err)
-		}
+		h.propose(command.ExpireBranches{By: by, App: "blog"})
 	}
 }
 
@@ -93,9 +90,7 @@ func TestExpiredBranchLeavesAllServersAndCanBeRestored(t *testing.T) {
 
 func TestDeletedBranchCanBeRestoredFromTheAuditLog(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(procfile("web: ok\n"))
 	c.must("push", "paas", "main")
 	draft := c.commit(map[string]string{"draft": "the only copy"})
@@ -148,9 +143,7 @@ func TestCollectionKeepsReleasesAndTheirLFSFiles(t *testing.T) {
 	if _, err := exec.LookPath("git-lfs"); err != nil {
 		t.Skip("git-lfs is not installed")
 	}
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.must("lfs", "install")
 	c.must("lfs", "track", "*.png")
 	c.commit(procfile("web: ok\n"))
@@ -229,7 +222,7 @@ func TestPushAndBackupDuringACollectionLoseNothing(t *testing.T) {
 	work.Go(func() error {
 		return h.client.Backup(t.Context(), api.MakeBackup{Passphrase: testPassphrase, Images: true}, &during)
 	})
-	var said syncBuffer
+	var said fixture.Log
 	push := c.command(t.Context(), &said, "push", "paas", "main:again")
 	push.Env = append(push.Env, "GIT_TRACE_CURL=1")
 	work.Go(push.Run)
@@ -260,9 +253,7 @@ func TestPushAndBackupDuringACollectionLoseNothing(t *testing.T) {
 
 func TestPaasTomlTurnsGitRetentionOff(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	c.commit(map[string]string{"Procfile": "web: ok\n", "paas.toml": "git_retention_days = 0\n"})
 	c.must("push", "paas", "main")
 	c.commit(nil)

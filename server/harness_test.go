@@ -33,9 +33,11 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 	"paas/server/deploy"
 	"paas/server/githost"
+	"paas/store/command"
 	"paas/wait"
 )
 
@@ -73,7 +75,7 @@ type host struct {
 	dir    string
 	images *stubImages
 	agent  *stubAgent
-	log    *syncBuffer
+	log    *fixture.Log
 	acme   mesh.ACMESettings // from the next start on
 	asker  issuance.Prober
 	domain cluster.Hostname
@@ -130,7 +132,7 @@ func newOpenHost(t testing.TB, images func(*stubImages, builder.Config) (deploy.
 // makeHost is newOpenHost before it starts.
 func makeHost(t testing.TB, images func(*stubImages, builder.Config) (deploy.Images, error)) *host {
 	t.Helper()
-	h := &host{t: t, name: "node-1", listen: heldport.Address(t), dir: filepath.Join(t.TempDir(), "data"), images: &stubImages{real: images}, agent: newStubAgent(t), log: &syncBuffer{},
+	h := &host{t: t, name: "node-1", listen: heldport.Address(t), dir: filepath.Join(t.TempDir(), "data"), images: &stubImages{real: images}, agent: newStubAgent(t), log: &fixture.Log{},
 		asker: issuance.Prober{
 			Lookup: func(context.Context, string) ([]netip.Addr, error) {
 				return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
@@ -281,6 +283,23 @@ func (h *host) await(what string, cond func() bool) {
 func (h *host) createApp(name cluster.AppName) {
 	h.t.Helper()
 	if _, err := h.client.CreateApp(h.t.Context(), api.CreateApp{Name: name}); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+// scale sets the quantity of a process type without waiting for its replicas.
+func (h *host) scale(app cluster.AppName, typ cluster.ProcessType, quantity int) {
+	h.t.Helper()
+	change := api.Scale{Changes: []api.ScaleChange{{Type: typ, Quantity: quantity}}}
+	if _, err := h.client.Scale(h.t.Context(), app, change); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+// propose commits a command without going through the API.
+func (h *host) propose(c command.Command) {
+	h.t.Helper()
+	if _, err := h.server.Store.Propose(h.t.Context(), c); err != nil {
 		h.t.Fatal(err)
 	}
 }
@@ -829,22 +848,4 @@ func (a *stubAgent) command(ctx context.Context, argv []string, env map[string]c
 		}
 	}
 	return 127, nil
-}
-
-// syncBuffer is a log that a test reads while it is written.
-type syncBuffer struct {
-	mu sync.Mutex
-	b  strings.Builder
-}
-
-func (s *syncBuffer) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(p)
-}
-
-func (s *syncBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
 }

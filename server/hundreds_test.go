@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/await"
+	"paas/scripts/scale"
 )
 
 // BenchmarkHundredsOfHosts is what a server spends on many agents: PAAS_BENCH_HOSTS
@@ -33,33 +33,25 @@ func BenchmarkHundredsOfHosts(b *testing.B) {
 		h.createApp("shop")
 		h.mustDeploy("shop", procfile("web: ok\n"))
 		spend := func(what string, do func()) {
-			began, cpu := time.Now(), processTime()
+			began, cpu := time.Now(), scale.CPUTime()
 			do()
 			b.ReportMetric(time.Since(began).Seconds(), what+"-s")
-			b.ReportMetric((processTime() - cpu).Seconds(), what+"-cpu-s")
+			b.ReportMetric((scale.CPUTime() - cpu).Seconds(), what+"-cpu-s")
 		}
 		spend("scale", func() { h.scaleTo("shop", 2*hosts) })
 		spend("update", func() {
 			h.mustDeploy("shop", procfile("web: ok 2\n"))
 			h.allRun("shop", 2*hosts)
 		})
-		cpu := processTime()
+		cpu := scale.CPUTime()
 		<-time.After(10 * time.Second)
-		b.ReportMetric((processTime()-cpu).Seconds()*10, "idle-cpu-%")
+		b.ReportMetric((scale.CPUTime()-cpu).Seconds()*10, "idle-cpu-%")
 		runtime.GC()
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		b.ReportMetric(float64(m.HeapAlloc)/1e6, "heap-MB")
 		b.ReportMetric(0, "ns/op")
 	}
-}
-
-func processTime() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		panic(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // populate lets n agents join, in three zones, and waits until all are up.
@@ -93,9 +85,7 @@ func (h *host) populate(n int) {
 // scaleTo scales and waits until all replicas run.
 func (h *host) scaleTo(app cluster.AppName, n int) {
 	h.t.Helper()
-	if _, err := h.client.Scale(h.t.Context(), app, api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: n}}}); err != nil {
-		h.t.Fatal(err)
-	}
+	h.scale(app, "web", n)
 	h.allRun(app, n)
 }
 

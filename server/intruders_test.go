@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -16,6 +15,8 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -31,10 +32,7 @@ type intruder struct {
 // intruders are everybody whom a cluster may have to do with.
 func (h *host) intruders() []intruder {
 	h.t.Helper()
-	foreign, err := identity.NewAuthority("foreign", time.Now())
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	foreign := identitytest.Authority(h.t, "foreign")
 	issue := func(a *identity.Authority, role identity.Role, at time.Time) *identity.Node {
 		n, err := a.NewNode(cluster.NodeID(identity.NewID()), role, nil, at)
 		if err != nil {
@@ -50,9 +48,7 @@ func (h *host) intruders() []intruder {
 	}
 	for _, role := range []identity.Role{identity.RoleServer, identity.RoleAgent} {
 		removed := h.member(role)
-		if _, err := h.server.Store.Propose(h.t.Context(), command.RemoveNode{By: control.Platform(), ID: removed.ID, Until: time.Now().Add(time.Hour)}); err != nil {
-			h.t.Fatal(err)
-		}
+		h.propose(command.RemoveNode{By: control.Platform(), ID: removed.ID, Until: time.Now().Add(time.Hour)})
 		all = append(all, intruder{fmt.Sprintf("a foreign %s", role), issue(foreign, role, time.Now()), nil},
 			intruder{fmt.Sprintf("an expired %s", role), issue(own, role, longAgo), nil},
 			intruder{fmt.Sprintf("a removed %s", role), removed, nil})
@@ -79,10 +75,7 @@ func (h *host) knock(x intruder, alpn string) (served bool) {
 	if x.node != nil {
 		cfg.Certificates = x.node.ServerConfig().Certificates
 	}
-	raw, err := net.Dial("tcp", h.server.Addr().String())
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	raw := fixture.Dial(h.t, h.server.Addr().String())
 	defer raw.Close()
 	conn := tls.Client(raw, cfg)
 	if err := conn.HandshakeContext(h.t.Context()); err != nil {
@@ -216,9 +209,7 @@ func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
 		}
 
 		began := time.Now()
-		if _, err := h.server.Store.Propose(t.Context(), command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour)}); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour)})
 		select {
 		case <-ended:
 			t.Logf("out after %s", time.Since(began))

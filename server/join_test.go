@@ -5,11 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 	"paas/server/control"
 )
@@ -65,14 +66,9 @@ func writeKeyOf(t testing.TB, n *identity.Node, path string) {
 	if err := n.Save(dir); err != nil {
 		t.Fatal(err)
 	}
-	data, err := os.ReadFile(filepath.Join(dir, "node.pem"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := fixture.ReadFile(t, filepath.Join(dir, "node.pem"))
 	at := lastBlock(data)
-	if err := os.WriteFile(path, data[at:], 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, path, data[at:])
 }
 
 // lastBlock is where the last PEM block of data begins.
@@ -89,15 +85,12 @@ func lastBlock(data []byte) int {
 func TestServerDoesNotStartFromAnAgentsDirectory(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		n, err := h.server.trust.authority.NewNode(cluster.NodeID(identity.NewID()), identity.RoleAgent, nil, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := identitytest.Node(t, h.server.trust.authority, cluster.NodeID(identity.NewID()), identity.RoleAgent)
 		l := layout{t.TempDir()}
 		if err := n.Save(l.node()); err != nil {
 			t.Fatal(err)
 		}
-		_, err = New(Config{Dir: l.dir, Listen: "127.0.0.1:0", images: (&stubImages{}).open})
+		_, err := New(Config{Dir: l.dir, Listen: "127.0.0.1:0", images: (&stubImages{}).open})
 		wantKind(t, err, cluster.KindConflict, "role")
 		if _, err := os.Stat(l.sealKey()); err == nil {
 			t.Error("a new cluster was begun in it")

@@ -184,10 +184,8 @@ func (h *host) expiredJoin() identity.JoinString {
 	j := h.joinString(identity.RoleAgent)
 	id, secret, hash := identity.NewJoinSecret()
 	past := time.Now().UTC().Add(-2 * time.Hour)
-	if _, err := h.server.Store.Propose(h.t.Context(), command.CreateJoin{By: command.By{Actor: "tester", At: past},
-		Join: cluster.Join{ID: id, Hash: hash, ExpiresAt: past.Add(time.Hour)}}); err != nil {
-		h.t.Fatal(err)
-	}
+	h.propose(command.CreateJoin{By: command.By{Actor: "tester", At: past},
+		Join: cluster.Join{ID: id, Hash: hash, ExpiresAt: past.Add(time.Hour)}})
 	j.ID, j.Secret = id, secret
 	return j
 }

@@ -288,9 +288,7 @@ func TestScale(t *testing.T) {
 		if err != nil || list.Formation["web"] != 3 || list.Formation["worker"] != 1 {
 			t.Fatalf("scale: %+v %v", list, err)
 		}
-		if err := h.client.Settle(ctx, "blog", nil, func(api.Progress) {}); err != nil {
-			t.Fatal(err)
-		}
+		h.mustSettle("blog")
 		if n := h.agent.running("blog"); n != 4 {
 			t.Errorf("%d replicas run, want 4", n)
 		}
@@ -311,9 +309,7 @@ func TestScale(t *testing.T) {
 		if err := h.client.Restart(ctx, "blog", api.Restart{}); err != nil {
 			t.Fatal(err)
 		}
-		if err := h.client.Settle(ctx, "blog", nil, func(api.Progress) {}); err != nil {
-			t.Fatal(err)
-		}
+		h.mustSettle("blog")
 	})
 }
 
@@ -333,9 +329,7 @@ func TestAStoppedAppStartsAsItWas(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := h.client.Settle(ctx, "blog", nil, func(api.Progress) {}); err != nil {
-				t.Fatal(err)
-			}
+			h.mustSettle("blog")
 			if n := h.agent.running("blog"); n != want {
 				t.Errorf("after %+v %d replicas run, want %d", in, n, want)
 			}
@@ -366,14 +360,8 @@ func TestSettleOfOneTypeWaitsForNoOther(t *testing.T) {
 		ctx := t.Context()
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\nworker: boot never\n"))
-		quantity := func(typ cluster.ProcessType, n int) {
-			t.Helper()
-			if _, err := h.client.Scale(ctx, "blog", api.Scale{Changes: []api.ScaleChange{{Type: typ, Quantity: n}}}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		quantity("worker", 1)
-		quantity("web", 2)
+		h.scale("blog", "worker", 1)
+		h.scale("blog", "web", 2)
 		if err := h.client.Settle(ctx, "blog", []cluster.ProcessType{"web"}, func(api.Progress) {}); err != nil {
 			t.Fatal(err)
 		}

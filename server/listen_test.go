@@ -14,6 +14,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
 	"paas/scripts/heldport"
 )
 
@@ -27,14 +28,8 @@ func TestListenerRefuses(t *testing.T) {
 	raft.NextProtos = []string{mesh.ALPNRaft}
 	old := identity.PinnedConfig(h.server.CAPEM())
 	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
-	stranger, err := identity.NewAuthority("another", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	other, err := stranger.NewNode(agent.ID, identity.RoleServer, nil, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	stranger := identitytest.Authority(t, "another")
+	other := identitytest.Node(t, stranger, agent.ID, identity.RoleServer)
 	foreign := agent.ClientConfig(mesh.ALPNSession)
 	foreign.Certificates = other.ServerConfig().Certificates
 	for name, cfg := range map[string]*tls.Config{"session without a certificate": anonymous, "raft": raft, "TLS 1.2": old, "another cluster's node": foreign} {

@@ -8,6 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/deploy"
@@ -18,7 +19,7 @@ import (
 // A leader whose first writes are not taken must not give up: nobody may ever
 // tell it again that it leads.
 func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
-	log := &syncBuffer{}
+	log := &fixture.Log{}
 	state, err := store.Open(store.Config{Dir: t.TempDir(), Node: controltest.NodeID})
 	if err != nil {
 		t.Fatal(err)

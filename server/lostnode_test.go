@@ -19,10 +19,8 @@ func withLostReplica(t *testing.T, test func(t *testing.T, h, lost *host)) {
 		h, lost := g[leader], g[followers[0]]
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		h.scaleWeb(3)
-		if _, err := h.settle("blog"); err != nil {
-			t.Fatal(err)
-		}
+		h.scale("blog", "web", 3)
+		h.mustSettle("blog")
 		h.setSchedule(g[followers[1]], cluster.ScheduleCordoned) // leaves only h for new replicas
 		lost.stopAgent()
 		h.await("the lost replica is replaced", func() bool {
@@ -31,15 +29,6 @@ func withLostReplica(t *testing.T, test func(t *testing.T, h, lost *host)) {
 		})
 		test(t, h, lost)
 	})
-}
-
-// scaleWeb scales the app blog without waiting for its replicas.
-func (h *host) scaleWeb(quantity int) {
-	h.t.Helper()
-	change := api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: quantity}}}
-	if _, err := h.client.Scale(h.t.Context(), "blog", change); err != nil {
-		h.t.Fatal(err)
-	}
 }
 
 func (h *host) setSchedule(node *host, s cluster.NodeSchedule) {
@@ -64,7 +53,7 @@ func TestLostNodeDoesNotBlockRestartOrScale(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, quantity := range []int{3, 4, 0} {
-			h.scaleWeb(quantity)
+			h.scale("blog", "web", quantity)
 			n, err := h.settle("blog")
 			if err != nil || h.agent.running("blog") != quantity {
 				t.Fatalf("%d of %d replicas run: %v\n%s", h.agent.running("blog"), quantity, err, n)
@@ -125,12 +114,10 @@ func TestLostNodeDoesNotCountAsRunning(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		h.scaleWeb(2)
-		if _, err := h.settle("blog"); err != nil {
-			t.Fatal(err)
-		}
+		h.scale("blog", "web", 2)
+		h.mustSettle("blog")
 		h.loseAgent()
-		h.scaleWeb(1)
+		h.scale("blog", "web", 1)
 		_, err := h.settle("blog")
 		contains(t, wantKind(t, err, cluster.KindUnplaceable, "unplaceable").Reason, "down")
 		_, err = h.drainAndWatch(h)
@@ -144,16 +131,12 @@ func TestLostNodeDoesNotReleaseItsVolume(t *testing.T) {
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
 		h.giveVolume("data")
-		if _, err := h.settle("blog"); err != nil {
-			t.Fatal(err)
-		}
+		h.mustSettle("blog")
 		h.loseAgent()
 		_, err := h.settle("blog")
 		contains(t, wantKind(t, err, cluster.KindUnplaceable, "unplaceable").Reason, "down")
-		h.scaleWeb(0)
-		if _, err := h.settle("blog"); err != nil {
-			t.Fatal(err)
-		}
+		h.scale("blog", "web", 0)
+		h.mustSettle("blog")
 		_, err = h.client.Scale(t.Context(), "blog", api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: 1}}})
 		contains(t, wantKind(t, err, cluster.KindUnplaceable, "unplaceable").Reason, "volume data is on "+h.name)
 		if all := slices.Collect(h.server.Store.State().ReplicasOf("blog")); len(all) != 1 || all[0].Node != h.server.Self {
@@ -171,7 +154,7 @@ func TestLostNodeDoesNotBlockItsDrainWithARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		h.loseAgent()
-		h.scaleWeb(0)
+		h.scale("blog", "web", 0)
 		n, err := h.drainAndWatch(h)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, n)
@@ -234,9 +217,7 @@ func TestLostNodeHasNoHealthyReplicas(t *testing.T) {
 		check(0)
 		h.startAgent()
 		h.await("the node is up", func() bool { return !h.server.Store.State().NodeLost(h.server.Self) })
-		if _, err := h.settle("blog"); err != nil {
-			t.Fatal(err)
-		}
+		h.mustSettle("blog")
 		check(1)
 	})
 }

@@ -83,9 +83,7 @@ func TestDesiredChangesOnlyForWhomItConcerns(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		if err := h.client.Settle(t.Context(), "blog", nil, func(api.Progress) {}); err != nil {
-			t.Fatal(err)
-		}
+		h.mustSettle("blog")
 		a := fleet.NewAssigner(h.server.Plane)
 		look := func() (*mesh.AssignmentSet, *routeset.Set) {
 			all, _, err := a.DesiredFor(h.server.Store.State(), h.server.Self)
@@ -109,9 +107,7 @@ func TestDesiredChangesOnlyForWhomItConcerns(t *testing.T) {
 		if s != set || r == table || r.Index <= table.Index {
 			t.Error("a new app without replicas has a route, and no assignments")
 		}
-		if _, err := h.client.Scale(t.Context(), "blog", api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: 2}}}); err != nil {
-			t.Fatal(err)
-		}
+		h.scale("blog", "web", 2)
 		h.await("a second replica is assigned", func() bool { s, _ := look(); return len(s.Assignments) == 2 && s.Index > set.Index })
 	})
 }
@@ -242,12 +238,8 @@ func TestOperatorsTakeANodeOutOfService(t *testing.T) {
 		ctx := t.Context()
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		if _, err := h.client.Scale(ctx, "blog", api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: 3}}}); err != nil {
-			t.Fatal(err)
-		}
-		if err := h.client.Settle(ctx, "blog", nil, func(api.Progress) {}); err != nil {
-			t.Fatal(err)
-		}
+		h.scale("blog", "web", 3)
+		h.mustSettle("blog")
 		nodes, err := h.client.Nodes(ctx)
 		if err != nil || len(nodes) != 1 || nodes[0].LastHeard.IsZero() {
 			t.Fatalf("nodes: %+v, %v", nodes, err)
@@ -293,9 +285,7 @@ func TestARemovedNodeIsForgotten(t *testing.T) {
 		h := newHost(t)
 		f := h.server.fleet
 		n := cluster.Node{ID: "0000000000000001", Name: "gone", Zone: "a", Router: true}
-		if _, err := h.server.Store.Propose(t.Context(), command.RegisterNode{By: control.Platform(), Node: n}); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(command.RegisterNode{By: control.Platform(), Node: n})
 		h.await("the router is heard", func() bool { // a pass over the state before forgets it as a stranger
 			f.NodeAlive(n.ID, mesh.Heartbeat{})
 			if err := f.NodeRouter(t.Context(), cluster.RouterStatus{Node: n.ID, Silent: map[cluster.AllocationID]time.Time{"a-1": time.Now()}}); err != nil {
@@ -303,9 +293,7 @@ func TestARemovedNodeIsForgotten(t *testing.T) {
 			}
 			return len(f.SilentReplicas()) == 1
 		})
-		if _, err := h.server.Store.Propose(t.Context(), command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour), Force: true}); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour), Force: true})
 		h.await("nothing is left of it", func() bool { return len(f.SilentReplicas()) == 0 && f.LastHeartbeat(n.ID).IsZero() })
 	})
 }
@@ -343,9 +331,7 @@ func TestARolloutThatNobodyLedIsNotLate(t *testing.T) {
 		h.mustDeploy("blog", procfile("web: ok\n"))
 		h.mustDeploy("blog", procfile("web: ok # again\n"))
 		hourAgo := command.By{Actor: "tester", At: time.Now().Add(-time.Hour).UTC()}
-		if _, err := h.server.Store.Propose(t.Context(), command.Rollback{By: hourAgo, App: "blog", To: 1}); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(command.Rollback{By: hourAgo, App: "blog", To: 1})
 		if x := h.deployment("blog"); x.State != cluster.DeploymentSucceeded {
 			t.Errorf("the deployment has %s: %+v", x.State, x.Failure)
 		}

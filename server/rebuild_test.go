@@ -19,9 +19,7 @@ func (h *host) rebuild(app cluster.AppName) (*api.DeployResult, *news, error) {
 
 func TestRebuildUsesTheNewBaseImage(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	c := newClone(h, "blog")
+	h, c := newHostAndClone(t)
 	commit := c.commit(procfile("web: ok\n"))
 	contains(t, c.must("push", "paas", "main"), "v1 is live")
 	if _, err := h.client.ChangeConfig(t.Context(), "blog", api.ChangeConfig{Set: map[string]cluster.Redacted{"LEVEL": "debug"}}); err != nil {

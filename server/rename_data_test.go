@@ -15,9 +15,7 @@ func TestARenameTakesNoDataOfOthers(t *testing.T) {
 		h.createApp("blog")
 		h.createApp("shop")
 		by := command.By{Actor: "ann", At: time.Now()}
-		if _, err := h.server.Store.Propose(t.Context(), command.CreateVolume{By: by, App: "shop", Name: "orders"}); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(command.CreateVolume{By: by, App: "shop", Name: "orders"})
 		if err := h.client.DestroyApp(t.Context(), "shop", "shop"); err != nil {
 			t.Fatal(err)
 		}

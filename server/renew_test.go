@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"crypto/x509"
 	"errors"
 	"log/slog"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"paas/identity"
+	"paas/scripts/fixture"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -27,9 +27,7 @@ func TestCertificateIsRenewed(t *testing.T) {
 		}
 		s := &Server{Plane: &control.Plane{Log: slog.New(slog.DiscardHandler)}, layout: l, trust: trust}
 		s.node.Store(trust.node)
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- s.renew(ctx) }()
+		stop := fixture.Start(t, s.renew)
 		time.Sleep(19 * 24 * time.Hour)
 		if s.Node() != trust.node {
 			t.Errorf("renewed after 19 of 30 days")
@@ -44,10 +42,7 @@ func TestCertificateIsRenewed(t *testing.T) {
 		if err != nil || !saved.NotAfter().Equal(s.Node().NotAfter()) || saved.ID != trust.node.ID {
 			t.Errorf("saved: %v until %s, want %s: %v", saved, saved.NotAfter(), s.Node().NotAfter(), err)
 		}
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
+		stop()
 	})
 }
 

@@ -52,9 +52,7 @@ func BenchmarkScaleUnrelatedChange(b *testing.B) {
 			for i := range changes {
 				if change {
 					event := command.Audit{By: control.Platform(), Action: "scale.test", Text: "unrelated"}
-					if _, err := h.server.Store.Propose(b.Context(), event); err != nil {
-						b.Fatal(err)
-					}
+					h.propose(event)
 				}
 				_ = wait.Sleep(b.Context(), time.Until(start.Add(period*time.Duration(i+1)/changes)))
 			}

@@ -17,6 +17,13 @@ func (h *host) settle(app cluster.AppName) (*news, error) {
 	return n, h.client.Settle(ctx, app, nil, n.add)
 }
 
+func (h *host) mustSettle(app cluster.AppName) {
+	h.t.Helper()
+	if _, err := h.settle(app); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
 // TestTheWaitForWhatDoesNotStartEnds: a replica that its agent gave up on is not waited
 // for, nor one that crashes; one that only takes its time is.
 func TestTheWaitForWhatDoesNotStartEnds(t *testing.T) {
@@ -24,13 +31,7 @@ func TestTheWaitForWhatDoesNotStartEnds(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\nworker: fetch never\njob: crash 3\nslow: boot gate\n"))
-		quantity := func(typ cluster.ProcessType, n int) {
-			t.Helper()
-			if _, err := h.client.Scale(t.Context(), "blog", api.Scale{Changes: []api.ScaleChange{{Type: typ, Quantity: n}}}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		quantity("worker", 1)
+		h.scale("blog", "worker", 1)
 		n, err := h.settle("blog")
 		e := wantKind(t, err, cluster.KindRolloutFailed, "rollout.image")
 		contains(t, e.Message, "worker.1 of app blog failed to start")
@@ -38,15 +39,15 @@ func TestTheWaitForWhatDoesNotStartEnds(t *testing.T) {
 		if last := n.last(); last.Kind != api.ProgressFailed {
 			t.Errorf("the last word is %+v", last)
 		}
-		quantity("worker", 0)
-		quantity("job", 1)
+		h.scale("blog", "worker", 0)
+		h.scale("blog", "job", 1)
 		n, err = h.settle("blog")
 		contains(t, wantKind(t, err, cluster.KindRolloutFailed, "rollout.crashed").Reason, "exited with code 3")
 		if len(n.last().Log) == 0 {
 			t.Error("no word of what the process printed")
 		}
-		quantity("job", 0)
-		quantity("slow", 1)
+		h.scale("blog", "job", 0)
+		h.scale("blog", "slow", 1)
 		ended := make(chan error, 1)
 		go func() { _, err := h.settle("blog"); ended <- err }()
 		h.await("the slow one starts", func() bool {
@@ -90,9 +91,7 @@ func TestARestartWithoutRoomIsNotDone(t *testing.T) {
 		contains(t, e.Message, "web.1 of app blog")
 		contains(t, e.Reason, "draining")
 		drain(cluster.ScheduleOpen)
-		if _, err := h.settle("blog"); err != nil {
-			t.Fatal(err)
-		}
+		h.mustSettle("blog")
 		app, err := h.server.Store.State().App("blog")
 		if err != nil {
 			t.Fatal(err)
@@ -113,12 +112,8 @@ func TestADeployWithoutRoomSaysOnceHowLongItWaits(t *testing.T) {
 		ctx := t.Context()
 		h.createApp("blog")
 		h.mustDeploy("blog", procfile("web: ok\nworker: ok\n"))
-		if _, err := h.client.Scale(ctx, "blog", api.Scale{Changes: []api.ScaleChange{{Type: "worker", Quantity: 1}}}); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := h.settle("blog"); err != nil {
-			t.Fatal(err)
-		}
+		h.scale("blog", "worker", 1)
+		h.mustSettle("blog")
 		if _, err := h.client.UpdateNode(ctx, string(h.server.Self), api.UpdateNode{Schedule: cluster.ScheduleDraining}); err != nil {
 			t.Fatal(err)
 		}

@@ -3,7 +3,6 @@ package server
 import (
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // diskWith is a file system of 100 GB with so much free.
@@ -101,9 +101,7 @@ func TestTheDiskOfAFollowerCanBeShownAndFreed(t *testing.T) {
 		g := newGroup(t, 3)
 		at, others := g.leader()
 		follower := g[others[0]]
-		if err := os.WriteFile(follower.dir+"/builds/filler", []byte("12345"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, follower.dir+"/builds/filler", "12345")
 		usage, err := g[at].client.FreeDisk(t.Context(), follower.name, api.FreeDisk{})
 		if err != nil || !slices.ContainsFunc(usage.Uses, func(u api.DiskUse) bool { return u.Kind == "build logs" && u.Bytes == 5 }) {
 			t.Errorf("got %+v, %v", usage, err)

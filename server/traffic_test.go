@@ -100,10 +100,8 @@ func TestCacheSetting(t *testing.T) {
 func TestDatabasesRefuseTrafficRules(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, ctx := newHost(t), t.Context()
-		if _, err := h.server.Store.Propose(ctx, command.CreateService{By: control.Platform(), Name: "db", Path: "/data",
-			Service: cluster.Service{Kind: "postgres", Version: "17", Port: 5432}}); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(command.CreateService{By: control.Platform(), Name: "db", Path: "/data",
+			Service: cluster.Service{Kind: "postgres", Version: "17", Port: 5432}})
 		for _, change := range []api.ChangeTraffic{{User: new("staging")}, {Allow: &[]string{"192.0.2.0/24"}}, {Rate: new("5/s")}} {
 			_, err := h.client.ChangeTraffic(ctx, "db", change)
 			wantKind(t, err, cluster.KindConflict, "service")

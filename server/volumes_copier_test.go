@@ -205,10 +205,7 @@ func TestANewLeaderStartsARestoredServiceWhoseDataIsComplete(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		p := startServiceRestore(t)
 		p.other.agent.disk.write(p.target.ID, "all files")
-		if _, err := p.h.server.Store.Propose(t.Context(),
-			command.FinishCopy{By: control.Platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
-			t.Fatal(err)
-		}
+		p.h.propose(command.FinishCopy{By: control.Platform(), ID: p.target.Copy.ID, Volume: p.target.ID})
 		p.changeLeader()
 		p.h.await("the restore ends", func() bool { return p.h.server.Store.State().CopyTarget(p.target.Copy.ID) == nil })
 		p.wantFiles("db2", p.target.Name)
@@ -255,9 +252,7 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 			p.wantError("another command cancelled it")
 		},
 		"web was started": func(p *pendingCopy) {
-			if _, err := p.h.server.Store.Propose(p.h.t.Context(), command.Stop{By: control.Platform(), App: "blog", Start: true}); err != nil {
-				p.h.t.Fatal(err)
-			}
+			p.h.propose(command.Stop{By: control.Platform(), App: "blog", Start: true})
 			p.wantError("web was started")
 		},
 		"is not connected, after waiting": func(p *pendingCopy) {
@@ -297,10 +292,8 @@ func TestARestoreAfterALossNamesTheLastBackupBeforeIt(t *testing.T) {
 		h.agent.disk.write(lost.ID, "all files")
 		backUp(api.BackUpOn)
 		backUp(api.BackUpNow)
-		if _, err := h.server.Store.Propose(ctx, command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID,
-			Archive: "0123456789abcdef"}); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID,
+			Archive: "0123456789abcdef"})
 		h.awaitVolume("data", "starts empty", inUse)
 		backUp(api.BackUpNow)
 		wish, advice := api.CopyVolume{Action: api.CopyRestore, Name: "empty", Node: string(other.agent.node.ID)}, ""

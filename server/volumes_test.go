@@ -220,9 +220,7 @@ func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, 
 	by := command.By{Actor: "ann", At: time.Now()}
 	for _, c := range []command.Command{command.CreateVolume{By: by, App: "blog", Name: "data"},
 		command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
-		if _, err := h.server.Store.Propose(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
+		h.propose(c)
 	}
 	h.mustDeploy("blog", procfile(process))
 	node, _, err := api.JoinCluster(t.Context(), dial, h.joinString(identity.RoleAgent), newKey(t),
@@ -269,9 +267,7 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 				begin = command.BeginVolume{By: control.Platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
 			}
 			h.server.data.Backups().Filling("blog", "copy") // of a request that never ends
-			if _, err := h.server.Store.Propose(t.Context(), begin); err != nil {
-				t.Fatal(err)
-			}
+			h.propose(begin)
 			h.awaitVolume("data", "is in that phase", func(v *api.VolumeInfo) bool { return (v.UsedBy == "") == (phase == "copying") })
 			other.stopAgent()
 			h.restart()

@@ -19,16 +19,15 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 )
 
 // startPebble runs an ACME server on loopback that validates DNS-01 challenges at dnsServer. It rejects some nonces.
-func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer) {
+func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *fixture.Log) {
 	t.Helper()
 	bin := filepath.Join(t.TempDir(), "pebble")
-	if out, err := exec.Command("go", "build", "-C", "../router/testdata/pebble", "-o", bin, "tool").CombinedOutput(); err != nil {
-		t.Fatalf("build pebble: %v\n%s", err, out)
-	}
+	fixture.Run(t, exec.Command("go", "build", "-C", "../router/testdata/pebble", "-o", bin, "tool"))
 	known := httptest.NewTLSServer(http.NotFoundHandler()) // it has a certificate for loopback
 	defer known.Close()
 	pair, dir := known.TLS.Certificates[0], t.TempDir()
@@ -44,11 +43,9 @@ func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer
 		"profiles":   map[string]any{"default": map[string]any{"description": "default", "validityPeriod": 7776000}}}})
 	for name, text := range map[string][]byte{"cert.pem": ca,
 		"key.pem": pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), "config.json": settings} {
-		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, filepath.Join(dir, name), text)
 	}
-	said := &syncBuffer{}
+	said := &fixture.Log{}
 	cmd := exec.Command(bin, "-config", filepath.Join(dir, "config.json"), "-dnsserver", dnsServer)
 	cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=20")
 	cmd.Stdout, cmd.Stderr = said, said

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/store/codec"
 	"paas/store/command"
 )
@@ -68,9 +69,7 @@ func TestRestoreRefusesADirectoryInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "x"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(dir, "x"), "")
 	if err := RestoreBackup(dir, nodeA, &backup); cluster.KindOf(err) != cluster.KindConflict {
 		t.Errorf("got %v, want KindConflict", err)
 	}

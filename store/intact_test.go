@@ -2,13 +2,13 @@ package store
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
 	"testing"
 
 	"go.etcd.io/bbolt"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // TestDamagedLogIsSaid damages a log page by page. bbolt itself panics at some.
@@ -34,10 +34,7 @@ func TestDamagedLogIsSaid(t *testing.T) {
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	whole, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	whole := fixture.ReadFile(t, path)
 	if err := intact(path); err != nil {
 		t.Errorf("a whole log: %v", err)
 	}
@@ -48,9 +45,7 @@ func TestDamagedLogIsSaid(t *testing.T) {
 			broken[at+i] = byte(0xa5 + i)
 		}
 		path := filepath.Join(t.TempDir(), logFile) // its own: after a panic the file stays locked
-		if err := os.WriteFile(path, broken, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, path, broken)
 		if err := intact(path); err != nil {
 			said++
 			if cluster.KindOf(err) != cluster.KindUnavailable {

@@ -3,13 +3,13 @@ package store
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"reflect"
 	"testing"
 	"testing/synctest"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 	formats "paas/scripts/released"
 	"paas/store/codec"
 )
@@ -23,10 +23,7 @@ func TestReleasedStateOpensWhole(t *testing.T) {
 }
 
 func checkReleasedStateOpensWhole(t *testing.T, dir string) {
-	data, err := os.ReadFile(filepath.Join(dir, "export.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := fixture.ReadFile(t, filepath.Join(dir, "export.json"))
 	var want struct{ Nodes []cluster.Node }
 	if err := json.Unmarshal(data, &want); err != nil {
 		t.Fatal(err)

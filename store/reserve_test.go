@@ -6,14 +6,14 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 func TestLogKeepsBlocksBeyondItsEnd(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "raft.db")
 	text := bytes.Repeat([]byte("entry"), 1000)
-	if err := os.WriteFile(path, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, path, text)
 	reserveLog(path)
 	reserveLog(path) // again: nothing more
 	got, err := os.ReadFile(path)

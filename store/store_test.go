@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/store/command"
 )
 
@@ -109,19 +110,7 @@ func run(t *testing.T, dir string) *running {
 
 func start(t *testing.T, s *Store) *running {
 	t.Helper()
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- s.Run(ctx) }()
-	var once sync.Once
-	stop := func() {
-		once.Do(func() {
-			cancel()
-			if err := <-done; err != nil {
-				t.Errorf("run store: %v", err)
-			}
-		})
-	}
-	t.Cleanup(stop)
+	stop := fixture.Start(t, s.Run)
 	select {
 	case leads := <-s.LeaderChanges():
 		if !leads {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestAppChangedIgnoresOtherApps(t *testing.T) {
@@ -14,12 +15,7 @@ func TestAppChangedIgnoresOtherApps(t *testing.T) {
 		v.publish(d.State())
 	}
 	closed := func(c <-chan struct{}) bool {
-		select {
-		case <-c:
-			return true
-		default:
-			return false
-		}
+		return await.Closed(c)
 	}
 	first := v.state()
 	waiting := v.appChanged(first, "blog")

@@ -2,7 +2,6 @@ package telemetry
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // TestMain lets the test's own binary stand in for the stores.
@@ -53,15 +53,7 @@ func start(t *testing.T, dir string) (*Process, func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	go func() { done <- p.Run(ctx) }()
-	return p, func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	}
+	return p, fixture.Start(t, p.Run)
 }
 
 // awaitPID waits until the process responds with its ID.
@@ -110,9 +102,7 @@ func TestDamagedLogsAreSetAside(t *testing.T) {
 	if err := os.MkdirAll(day, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(day, "damaged"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(day, "damaged"), "")
 	p, stop := start(t, dir)
 	defer stop()
 	awaitPID(t, p)

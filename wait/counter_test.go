@@ -1,15 +1,10 @@
 package wait
 
-import "testing"
+import (
+	"testing"
 
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
-}
+	"paas/scripts/await"
+)
 
 func TestCounterDrainsAfterItsLastOperation(t *testing.T) {
 	var c Counter
@@ -18,10 +13,10 @@ func TestCounterDrainsAfterItsLastOperation(t *testing.T) {
 	if !c.Begin() {
 		t.Fatal("an operation was refused while another one was in progress")
 	}
-	if c.End(); isClosed(drained) {
+	if c.End(); await.Closed(drained) {
 		t.Fatal("drained with an operation in progress")
 	}
-	if c.End(); !isClosed(drained) {
+	if c.End(); !await.Closed(drained) {
 		t.Fatal("not drained after the last operation")
 	}
 	if c.Begin() {
@@ -31,7 +26,7 @@ func TestCounterDrainsAfterItsLastOperation(t *testing.T) {
 
 func TestIdleCounterDrainsAtOnce(t *testing.T) {
 	var c Counter
-	if !isClosed(c.Drain()) {
+	if !await.Closed(c.Drain()) {
 		t.Error("not drained")
 	}
 }

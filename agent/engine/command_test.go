@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // program gets ready, and on SIGTERM finishes its work before it exits with 5.
@@ -59,9 +61,7 @@ func stopLine(t *testing.T, shell []string, line string, up int) (done string, e
 	t.Helper()
 	dir := t.TempDir()
 	file, script := filepath.Join(dir, "done"), filepath.Join(dir, "program")
-	if err := os.WriteFile(script, []byte(program), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, script, program)
 	command, env := stoppable([]string{"/bin/sh", "-c", line}, nil)
 	cmd := exec.Command(shell[0], append(slices.Clone(shell[1:]), command[1:]...)...)
 	cmd.Env = append(os.Environ(), append(env, "P="+script, "DONE="+file)...)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // sender is a container of somebody else's on the engine's own bridge.
@@ -25,19 +27,10 @@ type sender struct {
 func newSender(t *testing.T) *sender {
 	t.Helper()
 	s := &sender{t: t}
-	s.id = s.docker("run", "-d", "--rm", "busybox:latest", "sleep", "120")
+	s.id = fixture.Docker(s.t, "run", "-d", "--rm", "busybox:latest", "sleep", "120")
 	t.Cleanup(func() { _ = exec.Command("docker", "kill", s.id).Run() })
-	s.address = netip.MustParseAddr(s.docker("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", s.id))
+	s.address = netip.MustParseAddr(fixture.Docker(s.t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", s.id))
 	return s
-}
-
-func (s *sender) docker(args ...string) string {
-	s.t.Helper()
-	out, err := exec.Command("docker", args...).CombinedOutput()
-	if err != nil {
-		s.t.Fatalf("docker %v: %v\n%s", args, err, out)
-	}
-	return strings.TrimSpace(string(out))
 }
 
 func (s *sender) ask(host string, port uint16) string {
@@ -58,7 +51,7 @@ func TestDockerFirewallTellsBuildsFromContainers(t *testing.T) {
 	metadataServer(t, d.cluster, mockMetadata)
 	others, step := newSender(t), newSender(t)
 	wall := &Firewall{cluster: d.cluster, ports: []uint16{offered}, engine: d, log: slog.New(slog.DiscardHandler), dirty: make(chan struct{}, 1)}
-	gateway := others.docker("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", others.id)
+	gateway := fixture.Docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", others.id)
 	if got := step.ask(gateway, private); !strings.HasSuffix(got, "reached") {
 		t.Fatalf("before: %q; this host cannot show the difference", got)
 	}
@@ -104,7 +97,7 @@ func TestDockerFirewallKnowsContainersBeforeTheyRun(t *testing.T) {
 	d := newEngine(t)
 	private := answering(t)
 	first := newSender(t)
-	gateway := first.docker("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", first.id)
+	gateway := fixture.Docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", first.id)
 	wall := &Firewall{cluster: d.cluster, engine: d, log: slog.New(slog.DiscardHandler), dirty: make(chan struct{}, 1)}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)

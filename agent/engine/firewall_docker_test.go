@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // answering is a host's own service on every address; it returns its port.
@@ -106,9 +107,7 @@ func metadataServer(t *testing.T, id cluster.ClusterID, address string) {
 	link, far := "v"+space, "w"+space
 	run := func(args ...string) {
 		t.Helper()
-		if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil {
-			t.Fatalf("ip %s: %v\n%s", strings.Join(args, " "), err, out)
-		}
+		fixture.Run(t, exec.Command("ip", args...))
 	}
 	run("netns", "add", space)
 	t.Cleanup(func() { _ = exec.Command("ip", "netns", "del", space).Run() })

@@ -13,6 +13,7 @@ import (
 	"github.com/google/nftables"
 
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 func TestDockerBuildRulesExpireWithoutAnAgent(t *testing.T) {
@@ -29,7 +30,7 @@ func TestDockerBuildRulesExpireWithoutAnAgent(t *testing.T) {
 		}
 	}
 	unknown := newSender(t)
-	gateway := unknown.docker("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", unknown.id)
+	gateway := fixture.Docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", unknown.id)
 	if got := unknown.ask(gateway, port); !strings.HasSuffix(got, "reached") {
 		t.Fatalf("another firewall blocks the default bridge: %q", got)
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestGauge reads files as the kernel lays them out for each kind of control group.
@@ -56,9 +58,7 @@ func write(t *testing.T, path, text string) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, path, text)
 }
 
 // The volume dm-0 is on the mirror md0, which is on partitions of sda and sdb. sdc is a plain disk.

@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/scripts/fixture"
 )
 
 // oneAddress is an engine whose containers all get the same address, one after the other.
@@ -77,11 +78,7 @@ func TestNamesBelongToTheContainerThatHasTheAddressNow(t *testing.T) {
 }
 
 func TestOnlyLinkedAppsReachReplicasThatServe(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l := fixture.Listen(t)
 	for name, c := range map[string]struct {
 		call    Call
 		desired cluster.DesiredState

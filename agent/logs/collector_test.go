@@ -20,6 +20,7 @@ import (
 	"paas/cluster/logline"
 	"paas/cluster/metric"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/wait"
 )
 
@@ -126,15 +127,7 @@ func startCollector(t *testing.T, dir string, p *fakeLog, k *fakeServer) (*Colle
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	go func() { done <- o.Run(ctx) }()
-	return o, func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	}
+	return o, fixture.Start(t, o.Run)
 }
 
 // TestLogsArriveOnce: also when servers and the agent were away meanwhile.

@@ -2,13 +2,13 @@ package metrics
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"paas/agent/engine"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // busyGauge adds half a second of CPU time at each reading, until it ends.
@@ -132,9 +132,7 @@ func TestMeterMeasuresTheHost(t *testing.T) {
 		stat:    "cpu  100 0 50 800 40 0 10 0 90 0\ncpu0 1 2 3\n",
 		meminfo: "MemTotal:  1000 kB\nMemFree:   10 kB\nMemAvailable:  250 kB\n",
 	} {
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, path, text)
 	}
 	if got, ok := readHostTimes(stat); !ok || got != (hostTimes{busy: 160, all: 1000}) {
 		t.Errorf("times = %+v, %v", got, ok)

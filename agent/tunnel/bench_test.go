@@ -11,12 +11,11 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
-	"time"
 
 	"paas/api/mesh"
 	"paas/identity"
+	"paas/scripts/scale"
 )
 
 // BenchmarkTunnel compares requests to a container through the tunnel with requests
@@ -67,7 +66,7 @@ func requests(b *testing.B, dial func(ctx context.Context, _, _ string) (net.Con
 		_ = resp.Body.Close()
 	}
 	once()
-	before := processTime()
+	before := scale.CPUTime()
 	b.ResetTimer()
 	var left atomic.Int64
 	left.Store(int64(b.N))
@@ -80,12 +79,6 @@ func requests(b *testing.B, dial func(ctx context.Context, _, _ string) (net.Con
 		})
 	}
 	wg.Wait()
-	b.ReportMetric(float64((processTime()-before).Microseconds())/float64(b.N), "cpu-µs/req")
+	b.ReportMetric(float64((scale.CPUTime()-before).Microseconds())/float64(b.N), "cpu-µs/req")
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "req/s")
-}
-
-func processTime() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

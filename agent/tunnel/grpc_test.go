@@ -18,6 +18,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // callee is a replica that speaks gRPC and nothing else.
@@ -57,10 +58,7 @@ func (c *callee) FullDuplexCall(s grpc.BidiStreamingServer[testpb.StreamingOutpu
 // Calls reach replicas on another host like local ones.
 func TestTunnelCarriesGRPC(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	replica, s, served := &callee{began: make(chan struct{}, 9), ended: make(chan struct{}, 9)}, grpc.NewServer(), make(chan error, 1)
 	testpb.RegisterTestServiceServer(s, replica)
 	go func() { served <- s.Serve(l) }()

@@ -18,8 +18,10 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
 	"paas/router"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // edgeOnly signs certificates and stores none.
@@ -49,10 +51,7 @@ func routerTo(t *testing.T, h http.Handler) (*twoEnds, *tls.Config, string, *rou
 func routerToAddress(t *testing.T, address string) (*twoEnds, *tls.Config, string, *router.Router) {
 	t.Helper()
 	e := newTwoEnds(t, identity.RoleAgent, 100)
-	ca, err := identity.NewAuthority("edge", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "edge")
 	r, err := router.New(router.Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: nearNode, Zone: "a", Dir: t.TempDir(), Certificates: edgeOnly{ca},
 		Dial: e.Upstream, Probe: e.Probe, Limits: router.Limits{Reach: await.Timeout, Silence: await.Timeout, UpstreamIdle: await.Timeout}})
 	if err != nil {
@@ -60,15 +59,7 @@ func routerToAddress(t *testing.T, address string) (*twoEnds, *tls.Config, strin
 	}
 	up := e.replica("a-1", address)
 	r.SetTable(&cluster.RouteTable{Index: 1, Routes: []cluster.Route{{Host: "a.localhost", App: "app", Internal: true, Upstreams: []cluster.Upstream{up}}}})
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- r.Run(ctx) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
+	fixture.Start(t, r.Run)
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM([]byte(ca.CertificatePEM()))
 	return e, &tls.Config{RootCAs: pool, ServerName: "a.localhost"}, r.HTTPSAddr().String(), r

@@ -17,8 +17,10 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
 	"paas/router/upstream"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 const (
@@ -72,21 +74,12 @@ func (e *twoEnds) replica(id cluster.AllocationID, address string) cluster.Upstr
 // node of the given role.
 func newTwoEnds(t testing.TB, role identity.Role, most int) *twoEnds {
 	t.Helper()
-	ca, err := identity.NewAuthority("test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "test")
 	node := func(id cluster.NodeID, role identity.Role) func() *identity.Node {
-		n, err := ca.NewNode(id, role, nil, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := identitytest.Node(t, ca, id, role)
 		return func() *identity.Node { return n }
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	e := &twoEnds{address: l.Addr().String(), here: map[cluster.Upstream]bool{}, refused: map[cluster.NodeID]bool{},
 		members: map[cluster.NodeID]cluster.Member{nearNode: {ID: nearNode, Router: true}}}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
@@ -116,10 +109,7 @@ func newTwoEnds(t testing.TB, role identity.Role, most int) *twoEnds {
 // container listens as an app would.
 func listenAs(t testing.TB, serve func(*net.TCPConn)) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	var all sync.WaitGroup
 	all.Go(func() {
 		for {

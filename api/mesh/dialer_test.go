@@ -1,49 +1,32 @@
 package mesh
 
 import (
-	"context"
 	"crypto/tls"
 	"io"
 	"log/slog"
 	"net"
 	"testing"
-	"time"
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 // TestAWrongAddressIsTriedOnce: an address that somebody made us believe fails once;
 // who was found after it is told, so that the next connection goes there at once.
 func TestAWrongAddressIsTriedOnce(t *testing.T) {
-	authority, err := identity.NewAuthority("test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	node, err := authority.NewNode("00000000000000aa", identity.RoleServer, nil, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	authority := identitytest.Authority(t, "test")
+	node := identitytest.Node(t, authority, "00000000000000aa", identity.RoleServer)
+	l := fixture.Listen(t)
 	port := NewPort(PortConfig{Listener: l, Node: func() *identity.Node { return node }, Logger: slog.New(slog.DiscardHandler),
 		Protocols: []Protocol{{ALPN: []string{"test/1"}, Roles: []identity.Role{identity.RoleServer},
 			Serve: func(conn *tls.Conn, _ Peer) {
 				_, _ = io.Copy(io.Discard, conn)
 				_ = conn.Close()
 			}}}})
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- port.Accept(ctx) }()
-	defer func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-		port.Wait()
-	}()
+	t.Cleanup(port.Wait)
+	fixture.Start(t, port.Accept)
 	closed, err := net.Listen("tcp", "127.0.0.2:0")
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"context"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -14,6 +13,8 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 // dialFrom connects to a port from an address of its own.
@@ -31,31 +32,13 @@ func dialFrom(t *testing.T, from string, to net.Addr) net.Conn {
 // TestSilentConnectionsKeepNobodyOut: hosts come in at once while strangers hold more
 // connections than there are handshakes, and say nothing on them.
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
-	authority, err := identity.NewAuthority("test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	node, err := authority.NewNode(cluster.NodeID("00000000000000aa"), identity.RoleServer,
-		[]net.IP{net.IPv4(127, 0, 0, 1)}, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	authority := identitytest.Authority(t, "test")
+	node := identitytest.Node(t, authority, cluster.NodeID("00000000000000aa"), identity.RoleServer, net.IPv4(127, 0, 0, 1))
+	l := fixture.Listen(t)
 	port := NewPort(PortConfig{Listener: l, Node: func() *identity.Node { return node }, Logger: slog.New(slog.DiscardHandler),
 		Protocols: []Protocol{{ALPN: []string{"test/1"}, Roles: []identity.Role{identity.RoleServer}, Serve: func(conn *tls.Conn, _ Peer) { _ = conn.Close() }}}})
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- port.Accept(ctx) }()
-	defer func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-		port.Wait()
-	}()
+	t.Cleanup(port.Wait)
+	fixture.Start(t, port.Accept)
 
 	other := dialFrom(t, "127.0.0.3", l.Addr()) // who is only slow is no victim
 	var silent []net.Conn

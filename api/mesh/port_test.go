@@ -14,6 +14,8 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 func TestHandshakeHasADeadline(t *testing.T) {
@@ -32,23 +34,13 @@ func TestHandshakeHasADeadline(t *testing.T) {
 // A node may be removed, or the port closed, after its certificate was looked at and
 // before anybody could find its connection: neither may leave it open.
 func TestPortServesNobodyWhoWasRemovedMeanwhile(t *testing.T) {
-	ca, err := identity.NewAuthority("cluster", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "cluster")
 	issue := func(id cluster.NodeID) *identity.Node {
-		n, err := ca.NewNode(id, identity.RoleServer, []net.IP{net.IPv4(127, 0, 0, 1)}, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return n
+		return identitytest.Node(t, ca, id, identity.RoleServer, net.IPv4(127, 0, 0, 1))
 	}
 	here, there := issue("00000000000000aa"), issue("00000000000000bb")
 	for name, meanwhile := range map[string]func(*Port){"nothing": nil, "removed": (*Port).Expel, "closed": (*Port).Close} {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		l := fixture.Listen(t)
 		var asked, served atomic.Int64
 		var p *Port
 		p = NewPort(PortConfig{Listener: l, Node: func() *identity.Node { return here }, Logger: slog.New(slog.DiscardHandler),
@@ -64,9 +56,7 @@ func TestPortServesNobodyWhoWasRemovedMeanwhile(t *testing.T) {
 					served.Add(1)
 					_ = conn.Close()
 				}}}})
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- p.Accept(ctx) }()
+		stop := fixture.Start(t, p.Accept)
 		d := Dialer{Node: func() *identity.Node { return there }, Addresses: func(cluster.NodeID) []string { return []string{l.Addr().String()} }}
 		conn, err := d.Dial(t.Context(), here.ID, ALPNRaft)
 		if err != nil {
@@ -74,10 +64,7 @@ func TestPortServesNobodyWhoWasRemovedMeanwhile(t *testing.T) {
 		}
 		_, _ = io.Copy(io.Discard, conn) // until it is closed
 		_ = conn.Close()
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
+		stop()
 		p.Wait()
 		if (served.Load() == 1) != (meanwhile == nil) {
 			t.Errorf("%s: served %d times", name, served.Load())

@@ -14,24 +14,18 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/scripts/memnet"
 )
 
 // certificates returns the identities of a server and a node of one cluster.
 func certificates(t *testing.T) (server, node *identity.Node) {
 	t.Helper()
-	now := time.Now()
-	ca, err := identity.NewAuthority("test", now)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if server, err = ca.NewNode("00000000000000ff", identity.RoleServer, []net.IP{net.IPv4(127, 0, 0, 1)}, now); err != nil {
-		t.Fatal(err)
-	}
-	if node, err = ca.NewNode(testNode, identity.RoleAgent, nil, now); err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "test")
+	server = identitytest.Node(t, ca, "00000000000000ff", identity.RoleServer, net.IPv4(127, 0, 0, 1))
+	node = identitytest.Node(t, ca, testNode, identity.RoleAgent)
 	return server, node
 }
 
@@ -50,11 +44,7 @@ func TestSessionOverMutualTLSLeavesNothing(t *testing.T) {
 func sessionOverMutualTLS(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	serverID, nodeID := certificates(t)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l := fixture.Listen(t)
 	w := newWorld()
 	w.want(1, 1)
 	s := newSessionServer(w)

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/routeset"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 const testNode cluster.NodeID = "00000000000000aa"
@@ -234,12 +235,7 @@ func newCable(c net.Conn) *cable {
 }
 
 func (c *cable) isCut() bool {
-	select {
-	case <-c.cut:
-		return true
-	default:
-		return false
-	}
+	return await.Closed(c.cut)
 }
 
 func (c *cable) Read(p []byte) (int, error) {

@@ -8,11 +8,11 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
 )
 
 // TestWhoDoesNotAnswerIsNamed: a server is started where it is, and an agent is none.
@@ -43,14 +43,8 @@ func TestWhoDoesNotAnswerIsNamed(t *testing.T) {
 
 // TestTheAddressOfAnAgentIsNamed: it has a certificate of the cluster, and no API.
 func TestTheAddressOfAnAgentIsNamed(t *testing.T) {
-	ca, err := identity.NewAuthority("test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := ca.NewNode("aaaaaaaaaaaaaaaa", identity.RoleAgent, nil, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := identitytest.Authority(t, "test")
+	n := identitytest.Node(t, ca, "aaaaaaaaaaaaaaaa", identity.RoleAgent)
 	agent := httptest.NewUnstartedServer(http.NotFoundHandler())
 	agent.TLS, agent.Config.ErrorLog = n.ServerConfig("http/1.1"), slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug)
 	agent.StartTLS()

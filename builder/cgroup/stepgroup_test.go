@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 func TestStepGroupNeedsAKnownLayout(t *testing.T) {
@@ -37,13 +39,7 @@ func fakeGroups(t *testing.T, files ...string) string {
 	t.Helper()
 	root := t.TempDir()
 	for _, f := range files {
-		name := filepath.Join(root, f)
-		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(name, []byte("max\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.AddFile(t, root, f, "max\n")
 	}
 	return root
 }
@@ -93,9 +89,7 @@ func TestSliceIsSetOnlyWhenItMust(t *testing.T) {
 		if s.file == "memory.swap.max" {
 			continue // a kernel without
 		}
-		if err := os.WriteFile(filepath.Join(dir, s.file), []byte(s.value+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, filepath.Join(dir, s.file), s.value+"\n")
 	}
 	if !hasAll(dir, g.settings(l)[""]) {
 		t.Error("it has them all")
@@ -111,9 +105,7 @@ func TestStepsBeginBesideTheEngine(t *testing.T) {
 	if got := Beside(pidFile); got != "system.slice" {
 		t.Errorf("without a file: %q", got)
 	}
-	if err := os.WriteFile(pidFile, []byte("0"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, pidFile, "0")
 	if got := Beside(pidFile); got != "system.slice" {
 		t.Errorf("without a process: %q", got)
 	}

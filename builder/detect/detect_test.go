@@ -1,19 +1,11 @@
 package detect
 
 import (
-	"io/fs"
 	"strings"
 	"testing"
-	"testing/fstest"
-)
 
-func mapFS(files map[string]string) fs.FS {
-	m := fstest.MapFS{}
-	for name, text := range files {
-		m[name] = &fstest.MapFile{Data: []byte(text), Mode: 0o644}
-	}
-	return m
-}
+	"paas/scripts/fixture"
+)
 
 func TestDetect(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -47,7 +39,7 @@ func TestDetect(t *testing.T) {
 		"static, no index": {map[string]string{"a.txt": "", "paas.toml": "[build]\nmethod = \"static\"\n"}, Detection{Method: MethodStatic, Reason: "paas.toml", Dir: "."}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := Detect(mapFS(c.files))
+			got, err := Detect(fixture.FS(c.files))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -76,7 +68,7 @@ func TestDetectRefuses(t *testing.T) {
 		"huge Procfile":      {map[string]string{"Procfile": strings.Repeat("#\n", maxSettingsBytes)}, []string{"larger than"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Detect(mapFS(c.files))
+			_, err := Detect(fixture.FS(c.files))
 			refusal(t, err, c.want...)
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 func TestFolder(t *testing.T) {
@@ -32,7 +33,7 @@ func TestFolder(t *testing.T) {
 		"paas.toml that says no place": {in("app = \"shop\"\n"), "", "."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got, err := Folder(mapFS(c.files), c.chosen); err != nil || got != c.want {
+			if got, err := Folder(fixture.FS(c.files), c.chosen); err != nil || got != c.want {
 				t.Errorf("got %q, %v, want %q", got, err, c.want)
 			}
 		})
@@ -57,20 +58,20 @@ func TestFolder(t *testing.T) {
 			[]string{"line 3", "build.method", "apps/api/paas.toml"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Folder(mapFS(c.files), c.chosen)
+			_, err := Folder(fixture.FS(c.files), c.chosen)
 			refusal(t, err, c.want...)
 		})
 	}
 }
 
 func TestAFolderWithinTheAppsFolderIsRefused(t *testing.T) {
-	_, err := Detect(mapFS(map[string]string{"paas.toml": "[build]\nfolder = \"api\"\n", "api/go.mod": ""}))
+	_, err := Detect(fixture.FS(map[string]string{"paas.toml": "[build]\nfolder = \"api\"\n", "api/go.mod": ""}))
 	refusal(t, err, "only valid at the root of the source tree")
 }
 
 // A root that is not an app is usually a repository with several apps.
 func TestMonorepoErrorListsApps(t *testing.T) {
-	_, err := Detect(mapFS(map[string]string{
+	_, err := Detect(fixture.FS(map[string]string{
 		"README.md": "", "apps/api/Dockerfile": "", "apps/api/web/package.json": "", "apps/my site/index.html": "",
 		"node_modules/x/package.json": "", ".hidden/go.mod": "", "docs/a.md": "",
 	}))
@@ -80,9 +81,9 @@ func TestMonorepoErrorListsApps(t *testing.T) {
 		strings.Contains(err.Error(), "apps/api/web") {
 		t.Errorf("%v", err)
 	}
-	_, err = Detect(mapFS(map[string]string{"my site/index.html": ""}))
+	_, err = Detect(fixture.FS(map[string]string{"my site/index.html": ""}))
 	refusal(t, err, "this directory looks like an app", "paas deploy 'my site'", `[build] folder = "my site"`)
-	_, err = Detect(mapFS(map[string]string{"main.py": "", "front/package.json": ""}))
+	_, err = Detect(fixture.FS(map[string]string{"main.py": "", "front/package.json": ""}))
 	refusal(t, err, "requirements.txt", "paas deploy front")
 }
 
@@ -91,23 +92,23 @@ func TestTheSearchForAppsIsBounded(t *testing.T) {
 	for i := range 40 {
 		files[fmt.Sprintf("app%02d/go.mod", i)] = ""
 	}
-	found := appFolders(mapFS(files))
+	found := appFolders(fixture.FS(files))
 	if len(found) != listedApps+1 || found[0].dir != "app00" || !strings.HasSuffix(describeAppFolders(found), "app07 (go.mod), …") {
 		t.Errorf("found %v: %s", found, describeAppFolders(found))
 	}
-	if deep := appFolders(mapFS(map[string]string{"a/b/c/d/e/Dockerfile": ""})); len(deep) != 0 {
+	if deep := appFolders(fixture.FS(map[string]string{"a/b/c/d/e/Dockerfile": ""})); len(deep) != 0 {
 		t.Errorf("found %v", deep)
 	}
 }
 
 func TestAComposeFileLeadsToApply(t *testing.T) {
 	for _, name := range ComposeFiles() {
-		_, err := Detect(mapFS(map[string]string{name: "services: {}"}))
+		_, err := Detect(fixture.FS(map[string]string{name: "services: {}"}))
 		if refusal(t, err, name, "each Compose service is a separate app"); !strings.HasSuffix(hintOf(err), "paas apply") {
 			t.Errorf("%s: the hint is %q", name, hintOf(err))
 		}
 	}
-	if _, err := Detect(mapFS(map[string]string{"docker-compose.yml": "services: {}", "Dockerfile": ""})); err != nil {
+	if _, err := Detect(fixture.FS(map[string]string{"docker-compose.yml": "services: {}", "Dockerfile": ""})); err != nil {
 		t.Errorf("a tree with a Dockerfile, too: %v", err)
 	}
 }

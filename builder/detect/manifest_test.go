@@ -2,7 +2,6 @@ package detect
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,13 +11,11 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 func TestManifestExample(t *testing.T) {
-	data, err := os.ReadFile("testdata/paas.toml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := fixture.ReadFile(t, "testdata/paas.toml")
 	got, err := ParseManifest(data)
 	if err != nil {
 		t.Fatal(err)
@@ -155,10 +152,7 @@ func TestManifestMerges(t *testing.T) {
 }
 
 func FuzzParseManifest(f *testing.F) {
-	example, err := os.ReadFile("testdata/paas.toml")
-	if err != nil {
-		f.Fatal(err)
-	}
+	example := fixture.ReadFile(f, "testdata/paas.toml")
 	f.Add(example)
 	for _, s := range []string{"", strings.Repeat("a.", 40) + "b = 1", "[build]\nmethd=1", "a.b.c = 1",
 		"[process.\"we b\"]\n", "[[process]]", "x = \"\"\"\n[build]\n\"\"\""} {

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // describe parses what a tree says about itself.
@@ -21,7 +22,7 @@ func describe(t *testing.T, manifest, procfile, appJSON string) Settings {
 			files[name] = text
 		}
 	}
-	s, err := Read(mapFS(files))
+	s, err := Read(fixture.FS(files))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +120,7 @@ func TestProcessesRefuses(t *testing.T) {
 }
 
 func TestAReleaseCommandAloneLeavesTheWebProcess(t *testing.T) {
-	s, err := Read(mapFS(map[string]string{ProcFile: "release: bin/migrate\n"}))
+	s, err := Read(fixture.FS(map[string]string{ProcFile: "release: bin/migrate\n"}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/builder/detect"
+	"paas/scripts/fixture"
 )
 
 func TestReadBuilder(t *testing.T) {
@@ -38,7 +39,7 @@ func TestBuildpacksPreferWebOverDefault(t *testing.T) {
 }
 
 func TestBuildpacksProcessesStartThroughTheLauncher(t *testing.T) {
-	s, err := detect.Read(mapFS(map[string]string{"paas.toml": "[processes]\nworker = \"work\"\n"}))
+	s, err := detect.Read(fixture.FS(map[string]string{"paas.toml": "[processes]\nworker = \"work\"\n"}))
 	if err != nil {
 		t.Fatal(err)
 	}

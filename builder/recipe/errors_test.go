@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/builder/detect"
+	"paas/scripts/fixture"
 )
 
 type tree = map[string]string
@@ -30,11 +31,11 @@ func TestTwoKindsOfAppBuildWithAWarning(t *testing.T) {
 		"python with a crate":     {tree{"Cargo.toml": "", "requirements.txt": "", "app.py": ""}, detect.MethodPython, "Cargo.toml"},
 		"site with gems as tools": {tree{"Gemfile": "", "index.html": ""}, detect.MethodStatic, "Gemfile"},
 	} {
-		s, err := detect.Read(mapFS(c.files))
+		s, err := detect.Read(fixture.FS(c.files))
 		if err != nil {
 			t.Fatal(err)
 		}
-		found, warning, err := Choose(mapFS(c.files), s, "shop")
+		found, warning, err := Choose(fixture.FS(c.files), s, "shop")
 		if err != nil || found.Method != c.want || !strings.Contains(warning, c.warning) || c.warning == "" && warning != "" {
 			t.Errorf("%s: %s, %q, %v", name, found.Method, warning, err)
 		}
@@ -65,12 +66,12 @@ func TestUnknownVersionsNameFileLineAndFix(t *testing.T) {
 func TestOutdatedLocks(t *testing.T) {
 	files := tree{"package.json": "{\n\"dependencies\": {}}", "pnpm-lock.yaml": "  ms:\n    specifier: ^2\n", "pnpm-workspace.yaml": "",
 		"api/package.json": "{\"scripts\": {\"dev\": \"vite\"},\n\"dependencies\": {\"ms\": \"^2\",\n\"vite\": \"7\"}}"}
-	if err := OutdatedLock(mapFS(files), "syntax error"); err != nil {
+	if err := OutdatedLock(fixture.FS(files), "syntax error"); err != nil {
 		t.Errorf("another failure: %v", err)
 	}
-	refusal(t, OutdatedLock(mapFS(files), "ERR_PNPM_OUTDATED_LOCKFILE"), "api/package.json line 3", "vite", "pnpm install")
+	refusal(t, OutdatedLock(fixture.FS(files), "ERR_PNPM_OUTDATED_LOCKFILE"), "api/package.json line 3", "vite", "pnpm install")
 	delete(files, "api/package.json")
-	refusal(t, OutdatedLock(mapFS(files), "ERR_PNPM_OUTDATED_LOCKFILE"), "package.json line 2: the dependencies differ")
+	refusal(t, OutdatedLock(fixture.FS(files), "ERR_PNPM_OUTDATED_LOCKFILE"), "package.json line 2: the dependencies differ")
 
 	r := plan(t, tree{"app.py": "", "Pipfile": "[packages]\nFlask_Login = \"*\"\nredis = \"*\"\n",
 		"Pipfile.lock": `{"default": {"flask-login": {}}}`})
@@ -85,7 +86,7 @@ func FuzzUnlockedNamesALineOfTheFile(f *testing.F) {
 	f.Add("require a\xff v1\ngem 'b'", "")
 	f.Fuzz(func(t *testing.T, manifest, lock string) {
 		for _, k := range lockKinds {
-			if _, line, name := k.unlocked(source{FS: mapFS(tree{k.manifest: manifest, k.lock: lock})}); name != "" &&
+			if _, line, name := k.unlocked(source{FS: fixture.FS(tree{k.manifest: manifest, k.lock: lock})}); name != "" &&
 				(line < 1 || line > len(manifest)) {
 				t.Errorf("%s: %s in line %d", k.manifest, name, line)
 			}

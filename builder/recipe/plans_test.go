@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paas/builder/detect"
+	"paas/scripts/fixture"
 )
 
 // planned is a tree with texts that its Dockerfile, notes and warnings must contain. A text after "!" must be absent.
@@ -226,7 +227,7 @@ func TestEveryLanguageGetsSystemPackagesAndProfile(t *testing.T) {
 }
 
 func TestPackagesWithAnOwnDockerfileWarn(t *testing.T) {
-	files := mapFS(tree{"Dockerfile": "FROM a", "paas.toml": "[build]\npackages = [\"jq\"]"})
+	files := fixture.FS(tree{"Dockerfile": "FROM a", "paas.toml": "[build]\npackages = [\"jq\"]"})
 	s, err := detect.Read(files)
 	if err != nil {
 		t.Fatal(err)

@@ -3,17 +3,15 @@ package recipe
 import (
 	"errors"
 	"flag"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
 
 	"paas/builder/detect"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -23,14 +21,9 @@ func golden(t *testing.T, name, text string) {
 	t.Helper()
 	path := filepath.Join("testdata", name)
 	if *update {
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, path, text)
 	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	want := fixture.ReadFile(t, path)
 	if diff := cmp.Diff(string(want), text); diff != "" {
 		t.Errorf("%s: %s", path, diff)
 	}
@@ -115,7 +108,7 @@ func plan(t *testing.T, files map[string]string) *Recipe {
 }
 
 func planTree(files map[string]string) (*Recipe, error) {
-	fsys := mapFS(files)
+	fsys := fixture.FS(files)
 	s, err := detect.Read(fsys)
 	if err != nil {
 		return nil, err
@@ -125,14 +118,6 @@ func planTree(files map[string]string) (*Recipe, error) {
 		return nil, err
 	}
 	return For(fsys, s, "shop", d.Method)
-}
-
-func mapFS(files map[string]string) fs.FS {
-	m := fstest.MapFS{}
-	for name, text := range files {
-		m[name] = &fstest.MapFile{Data: []byte(text), Mode: 0o644}
-	}
-	return m
 }
 
 // refusal checks that the error contains each of want.

@@ -15,6 +15,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 // peers are other servers: what each answers, in the order in which they are asked.
@@ -227,9 +228,7 @@ func TestHeldImagesComeByThemselves(t *testing.T) {
 	again.contents.root = b.contents.root
 	blob := cluster.Content{Repository: "apps/a", Digest: digestOf([]byte("one"))}
 	path := again.contents.file(blob)
-	if err := os.WriteFile(path, []byte("0ne"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, path, "0ne")
 	again.driver = b.driver
 	again.names = b.names
 	again.Hold(both)

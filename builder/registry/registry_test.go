@@ -17,6 +17,7 @@ import (
 
 	"paas/builder/registry/registrytest"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // openRegistry starts a registry; stop ends it and waits.
@@ -27,21 +28,7 @@ func openRegistry(t *testing.T, dir string, c Config) (r *Registry, stop func())
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- r.Run(ctx) }()
-	stopped := false
-	stop = func() {
-		if stopped {
-			return
-		}
-		stopped = true
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	}
-	t.Cleanup(stop)
+	stop = fixture.Start(t, r.Run)
 	return r, stop
 }
 

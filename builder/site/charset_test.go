@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"paas/scripts/fixture"
 )
 
 func TestPagesKeepTheirOwnCharset(t *testing.T) {
-	h := newStaticHandler(folder(t, map[string]string{
+	h := newStaticHandler(fixture.Root(t, map[string]string{
 		"plain.html": "<p>hi", "utf8.html": "<p>caf\u00e9", "legacy.html": "<meta charset=\"windows-1252\"><p>Caf\xe9",
 		"utf16.html": "\xff\xfe<\x00p\x00>\x00",
 		"legacy.txt": "caf\xe9", "utf8.txt": "caf\u00e9", "legacy.css": "@charset \"iso-8859-1\"; a{content:\"\xe9\"}",

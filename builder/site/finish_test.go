@@ -15,6 +15,8 @@ import (
 
 	"github.com/andybalholm/brotli"
 	"github.com/google/go-cmp/cmp"
+
+	"paas/scripts/fixture"
 )
 
 func TestFinishCompressesFiles(t *testing.T) {
@@ -27,7 +29,7 @@ func TestFinishCompressesFiles(t *testing.T) {
 		}
 		return b.String()
 	}()
-	root := folder(t, map[string]string{
+	root := fixture.Root(t, map[string]string{
 		"index.html": long, "a/app.js": long, "own.css": long, "own.css.gz": "own", "small.html": "<p>",
 		"photo.jpg": long, "app.js.map": long, "noise.txt": random,
 		"paas.toml": long, ".env": long, "_redirects": "/a /b 410\n", "lib.wasm": long,
@@ -92,7 +94,7 @@ func TestFinishCompressesFiles(t *testing.T) {
 }
 
 func TestFinishTwiceChangesNothing(t *testing.T) {
-	root := folder(t, map[string]string{"index.html": strings.Repeat("x", 5000)})
+	root := fixture.Root(t, map[string]string{"index.html": strings.Repeat("x", 5000)})
 	for _, want := range []string{"compressed 5 KiB of text to 1 KiB\n", ""} {
 		var said bytes.Buffer
 		if err := Finish(root.Name(), &said); err != nil || said.String() != want {

@@ -9,10 +9,12 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 func TestAddressesWithoutHTML(t *testing.T) {
-	h := newStaticHandler(folder(t, map[string]string{
+	h := newStaticHandler(fixture.Root(t, map[string]string{
 		"index.html": "home", "about.html": "about", "blog.html": "blog", "blog/first.html": "first",
 		"shop/index.html": "shop", "shop.html": "never",
 		"a b.html": "space", "raw": "file", "raw.html": "page", "zipped.html.gz": "x", "old.htm": "old", "config.php.html": "x",
@@ -32,7 +34,7 @@ func TestAddressesWithoutHTML(t *testing.T) {
 }
 
 func TestNearest404PageIsServed(t *testing.T) {
-	h := newStaticHandler(folder(t, map[string]string{
+	h := newStaticHandler(fixture.Root(t, map[string]string{
 		"index.html": "home", "404.html": "root", "shop/404.html": "shop", "shop/a/b/x": "", "shop/a/b/404.html": "b", "news/x": "",
 	}).FS(), slog.New(slog.DiscardHandler))
 	for target, want := range map[string]string{
@@ -47,7 +49,7 @@ func TestNearest404PageIsServed(t *testing.T) {
 
 func TestSinglePageApps(t *testing.T) {
 	files := map[string]string{"index.html": "app", "assets/x.js": "js", "about.html": "about", "Procfile": "x", "docs/404.html": "docs"}
-	h := newStaticHandler(folder(t, files).FS(), slog.New(slog.DiscardHandler))
+	h := newStaticHandler(fixture.Root(t, files).FS(), slog.New(slog.DiscardHandler))
 	h.fallback = "index.html"
 	const missing = "404 404 page not found"
 	for target, want := range map[string]string{
@@ -62,7 +64,7 @@ func TestSinglePageApps(t *testing.T) {
 	if c := request(h, http.MethodGet, "/users/1").Header.Get("Cache-Control"); c != "no-cache" {
 		t.Errorf("the page of another address may be kept: %s", c)
 	}
-	h = newStaticHandler(folder(t, withFiles(files, "404.html", "none")).FS(), slog.New(slog.DiscardHandler))
+	h = newStaticHandler(fixture.Root(t, withFiles(files, "404.html", "none")).FS(), slog.New(slog.DiscardHandler))
 	h.fallback = "index.html"
 	if got := shown(request(h, http.MethodGet, "/users/1")); got != "404 none" {
 		t.Errorf("with a 404.html: %s", got)
@@ -73,7 +75,7 @@ func BenchmarkServe(b *testing.B) {
 	for name, files := range map[string]map[string]string{
 		"plain": {}, "rules": {"_redirects": exampleRedirects, "_headers": "/*\n X-A: 1\n"},
 	} {
-		h := newStaticHandler(folder(b, withFiles(files, "index.html", "home", "docs/a.txt", "text")).FS(), slog.New(slog.DiscardHandler))
+		h := newStaticHandler(fixture.Root(b, withFiles(files, "index.html", "home", "docs/a.txt", "text")).FS(), slog.New(slog.DiscardHandler))
 		for _, target := range []string{"/", "/docs/a.txt", "/gone.txt"} {
 			b.Run(name+target, func(b *testing.B) {
 				b.ReportAllocs()
@@ -108,7 +110,7 @@ func withFiles(files map[string]string, more ...string) map[string]string {
 
 func TestRoutesWithADotServeTheAppToBrowsers(t *testing.T) {
 	files := map[string]string{"index.html": "app", "index.html.gz": "zipped", "config.php": "secret"}
-	h := newStaticHandler(folder(t, files).FS(), slog.New(slog.DiscardHandler))
+	h := newStaticHandler(fixture.Root(t, files).FS(), slog.New(slog.DiscardHandler))
 	h.fallback = "index.html"
 	for _, path := range []string{"/users/first.last", "/invite/someone@example.com", "/invite/someone@example.pl",
 		"/reset/aaaa.bbbb.cccc", "/map/52.52,13.40", "/docs/v1.2", "/missing.js", "/config.php"} {
@@ -124,7 +126,7 @@ func TestRoutesWithADotServeTheAppToBrowsers(t *testing.T) {
 
 func TestAppleAppSiteAssociationIsJSON(t *testing.T) {
 	const name = ".well-known/apple-app-site-association"
-	h := newStaticHandler(folder(t, map[string]string{name: "{}"}).FS(), slog.New(slog.DiscardHandler))
+	h := newStaticHandler(fixture.Root(t, map[string]string{name: "{}"}).FS(), slog.New(slog.DiscardHandler))
 	if resp := get(h, "/"+name); shown(resp) != "200 {}" || resp.Header.Get("Content-Type") != "application/json" {
 		t.Errorf("%s, %v", resp.Status, resp.Header)
 	}

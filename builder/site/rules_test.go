@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"paas/scripts/fixture"
 )
 
 const exampleRedirects = `
@@ -62,7 +64,7 @@ func TestRedirects(t *testing.T) {
 			"/a": "404 none", "/c": "404 none", "/d": "404 none", "/e": "200 news", "/f": "404 none",
 		}},
 	} {
-		h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects", c.rules, ".env", "secret", "paas.toml", "x",
+		h := newStaticHandler(fixture.Root(t, withFiles(exampleSite, "_redirects", c.rules, ".env", "secret", "paas.toml", "x",
 			"secret/x", "secret")).FS(), slog.New(slog.DiscardHandler))
 		for target, want := range c.want {
 			if got := shown(request(h, http.MethodGet, target)); got != want {
@@ -73,7 +75,7 @@ func TestRedirects(t *testing.T) {
 }
 
 func TestRedirectsApplyToEveryMethod(t *testing.T) {
-	h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects",
+	h := newStaticHandler(fixture.Root(t, withFiles(exampleSite, "_redirects",
 		"/api/* https://api.example/:splat 307\n/* /index.html 200")).FS(), slog.New(slog.DiscardHandler))
 	for target, want := range map[string]string{"/api/x": "307 https://api.example/x", "/about": "405 method not allowed",
 		"/x": "405 method not allowed"} {
@@ -84,7 +86,7 @@ func TestRedirectsApplyToEveryMethod(t *testing.T) {
 }
 
 func TestHeaders(t *testing.T) {
-	h := newStaticHandler(folder(t, withFiles(exampleSite, "assets/x.js", "js", "assets/x.js.gz", "zipped", "de/x.html", "x", "_headers", `
+	h := newStaticHandler(fixture.Root(t, withFiles(exampleSite, "assets/x.js", "js", "assets/x.js.gz", "zipped", "de/x.html", "x", "_headers", `
 # for all
 /*
   X-A: 1
@@ -147,7 +149,7 @@ func TestLinesWithoutEffectAreNamed(t *testing.T) {
 				want[i+2] = l[1]
 			}
 		}
-		_, unused := readRules(folder(t, map[string]string{file: text}).FS())
+		_, unused := readRules(fixture.Root(t, map[string]string{file: text}).FS())
 		for _, u := range unused {
 			if reason, ok := want[u.Line]; !ok || !strings.Contains(u.Reason, reason) || u.File != file {
 				t.Errorf("%s:%d: %s, want %q", u.File, u.Line, u.Reason, reason)
@@ -162,7 +164,7 @@ func TestLinesWithoutEffectAreNamed(t *testing.T) {
 
 func TestLargeRulesAreBounded(t *testing.T) {
 	line := "/a/0123456789 /b/0123456789 302\n"
-	r, unused := readRules(folder(t, map[string]string{redirectsFile: strings.Repeat(line, 20_000),
+	r, unused := readRules(fixture.Root(t, map[string]string{redirectsFile: strings.Repeat(line, 20_000),
 		headersFile: strings.Repeat("x\n", 1000)}).FS())
 	if n := maxRulesBytes / len(line); len(r.redirects) != n || unused[0].Line != n+1 || !strings.Contains(unused[0].Reason, "256 KiB") {
 		t.Errorf("%d rules, %+v", len(r.redirects), unused[0])
@@ -214,7 +216,7 @@ func TestRulesMayHaveAnyLineEnds(t *testing.T) {
 	for _, end := range []string{"\n", "\r\n", "\r"} {
 		files := map[string]string{"index.html": "home", "_redirects": "# old pages" + end + "/home /" + end + "/gone /x 410" + end,
 			"_headers": "/*" + end + "  X-A: b" + end}
-		fsys := folder(t, files).FS()
+		fsys := fixture.Root(t, files).FS()
 		h := newStaticHandler(fsys, slog.New(slog.DiscardHandler))
 		if got, header := shown(get(h, "/home")), get(h, "/").Header.Get("X-A"); got != "301 /" || header != "b" {
 			t.Errorf("%q: %s, X-A: %s", end, got, header)
@@ -228,7 +230,7 @@ func TestRulesMayHaveAnyLineEnds(t *testing.T) {
 func TestOwnRulesOverrideImportedRules(t *testing.T) {
 	files := map[string]string{"index.html": "home", "_redirects": "/a /own\n", "_headers": "/*\n  X-A: own\n",
 		"netlify.toml": "secret", "vercel.json": "secret"}
-	h := newStaticHandler(folder(t, files).FS(), slog.New(slog.DiscardHandler))
+	h := newStaticHandler(fixture.Root(t, files).FS(), slog.New(slog.DiscardHandler))
 	imported := Imported{Redirects: "/a /imported\n/b /imported\n", Headers: "/*\n  X-A: imported\n  X-B: imported\n"}
 	if err := h.rules.addImported(imported.Encode()); err != nil {
 		t.Fatal(err)

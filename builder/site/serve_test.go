@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,32 +14,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-)
 
-// folder makes one with these files.
-func folder(t testing.TB, files map[string]string) *os.Root {
-	t.Helper()
-	dir := t.TempDir()
-	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { root.Close() })
-	return root
-}
+	"paas/scripts/fixture"
+)
 
 func site(t *testing.T) (http.Handler, *os.Root) {
 	t.Helper()
-	root := folder(t, map[string]string{
+	root := fixture.Root(t, map[string]string{
 		"index.html": "home", "404.html": "not here", "docs/index.html": "docs", "docs/a.txt": "0123456789", "empty/.keep": "",
 		".env": "secret", "docs/.git/config": "secret", ".well-known/security.txt": "mail",
 		"app.3f2a9c1b.js": "js", "app.3f2a9c1b.js.gz": "zipped", "app.3f2a9c1b.js.br": "brotli", "font.woff2": "font",
@@ -161,20 +141,12 @@ func TestCacheControl(t *testing.T) {
 func TestServeStaticFinishesRequests(t *testing.T) {
 	dir := t.TempDir()
 	big := strings.Repeat("x", 8<<20)
-	if err := os.WriteFile(filepath.Join(dir, "big"), []byte(big), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(dir, "big"), big)
+	ln := fixture.Listen(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- serveStatic(ctx, dir, ln, slog.New(slog.DiscardHandler)) }()
-	conn, err := net.Dial("tcp", ln.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	conn := fixture.Dial(t, ln.Addr().String())
 	defer conn.Close()
 	fmt.Fprintf(conn, "GET /big HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
 	in := bufio.NewReader(conn)

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 func TestVisitorsNeverGetProgramsAndSettings(t *testing.T) {
@@ -29,7 +31,7 @@ func TestVisitorsNeverGetProgramsAndSettings(t *testing.T) {
 	}
 	files["only.php.gz"] = "zipped"
 	var said strings.Builder
-	h := newStaticHandler(folder(t, files).FS(), slog.New(slog.NewTextHandler(&said, nil)))
+	h := newStaticHandler(fixture.Root(t, files).FS(), slog.New(slog.NewTextHandler(&said, nil)))
 	for _, name := range content {
 		if resp := get(h, "/"+name); resp.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s", name, resp.Status)
@@ -47,7 +49,7 @@ func TestVisitorsNeverGetProgramsAndSettings(t *testing.T) {
 }
 
 func TestIndexInEverySpelling(t *testing.T) {
-	h := newStaticHandler(folder(t, map[string]string{"Index.HTML": "x", "old/INDEX.HTM": "x", "both/index.html": "x",
+	h := newStaticHandler(fixture.Root(t, map[string]string{"Index.HTML": "x", "old/INDEX.HTM": "x", "both/index.html": "x",
 		"both/index.htm": "y", "none/a.html": "x"}).FS(), slog.New(slog.DiscardHandler))
 	for path, want := range map[string]int{"/": 200, "/old/": 200, "/both/": 200, "/none/": 404} {
 		if resp := get(h, path); resp.StatusCode != want ||

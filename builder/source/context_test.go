@@ -17,28 +17,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
-
-// folder writes files into a new folder and opens it.
-func folder(t testing.TB, files map[string]string) *os.Root {
-	t.Helper()
-	dir := t.TempDir()
-	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { root.Close() })
-	return root
-}
 
 // names lists what a tar holds.
 func names(t testing.TB, r io.Reader) []string {
@@ -89,7 +69,7 @@ func TestASiteLeavesOutWhatDockerignoreNames(t *testing.T) {
 		"web\n**/*.map\n!web/out/in/a.map\n":  {"site/index.html", "site/in/", "site/in/a.map"},
 		"*\n!web\n":                           {"site/a.map", "site/index.html", "site/in/", "site/in/a.map"},
 	} {
-		root := folder(t, map[string]string{DockerIgnoreFile: ignore, "web/out/index.html": "", "web/out/a.map": "", "web/out/in/a.map": "", "secret.txt": ""})
+		root := fixture.Root(t, map[string]string{DockerIgnoreFile: ignore, "web/out/index.html": "", "web/out/a.map": "", "web/out/in/a.map": "", "secret.txt": ""})
 		got := packed(t, root, Spec{Dir: "web/out", Under: "site"})
 		slices.Sort(got)
 		slices.Sort(want)
@@ -100,7 +80,7 @@ func TestASiteLeavesOutWhatDockerignoreNames(t *testing.T) {
 }
 
 func TestContext(t *testing.T) {
-	root := folder(t, map[string]string{
+	root := fixture.Root(t, map[string]string{
 		"Dockerfile": "", "a.txt": "", "log/x.log": "", "log/keep.log": "", "node_modules/m/x.js": "", "src/.env": "", "src/main.go": "",
 		".dockerignore": "# nothing of\nnode_modules\n**/.env\nlog/*\n!log/keep.log\nDockerfile\n",
 	})
@@ -113,7 +93,7 @@ func TestContext(t *testing.T) {
 
 // TestContextOfADockerfileWithItsOwnIgnoreFile: it goes before the tree's, as in BuildKit.
 func TestContextOfADockerfileWithItsOwnIgnoreFile(t *testing.T) {
-	root := folder(t, map[string]string{"deploy/web": "", "deploy/web.dockerignore": "docs\ndeploy\n", ".dockerignore": "*", "docs/a": "", "main.go": ""})
+	root := fixture.Root(t, map[string]string{"deploy/web": "", "deploy/web.dockerignore": "docs\ndeploy\n", ".dockerignore": "*", "docs/a": "", "main.go": ""})
 	got := packed(t, root, Spec{Dir: ".", Dockerfile: "deploy/web", Keep: []string{"deploy/web"}})
 	if diff := cmp.Diff([]string{".dockerignore", "deploy/web", "main.go"}, got); diff != "" {
 		t.Error(diff)
@@ -133,7 +113,7 @@ func TestContextOfADockerfileWithItsOwnIgnoreFile(t *testing.T) {
 // TestLinksStayAsTheyAre sends links that leave the tree, and nothing of what they point to.
 func TestLinksStayAsTheyAre(t *testing.T) {
 	links := map[string]string{"absolute": "/etc/passwd", "above": "../../../secret", "folder": "/etc", "dead": "nowhere", "inside": "a"}
-	root := folder(t, map[string]string{"a": "text"})
+	root := fixture.Root(t, map[string]string{"a": "text"})
 	for name, to := range links {
 		if err := os.Symlink(to, filepath.Join(root.Name(), name)); err != nil {
 			t.Fatal(err)
@@ -186,13 +166,13 @@ func TestLinksStayAsTheyAre(t *testing.T) {
 }
 
 func TestContextOfAFolder(t *testing.T) {
-	root := folder(t, map[string]string{"public/index.html": "", "public/.git/x": "", "public/.well-known/a": "", "public/Procfile": "", "paas.toml": "", ".dockerignore": "*"})
+	root := fixture.Root(t, map[string]string{"public/index.html": "", "public/.git/x": "", "public/.well-known/a": "", "public/Procfile": "", "paas.toml": "", ".dockerignore": "*"})
 	got := packed(t, root, Spec{Dir: "public", Under: "site", Skip: func(n string) bool { return !InSite("public", n) }})
 	want := []string{"site/.well-known/", "site/.well-known/a", "site/Procfile", "site/index.html"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	root = folder(t, map[string]string{"index.html": "", "paas.toml": "", "Procfile": "", "app.json": "", "docs/Procfile": "", ".env": ""})
+	root = fixture.Root(t, map[string]string{"index.html": "", "paas.toml": "", "Procfile": "", "app.json": "", "docs/Procfile": "", ".env": ""})
 	got = packed(t, root, Spec{Dir: ".", Under: "site", Skip: func(n string) bool { return !InSite(".", n) }})
 	if diff := cmp.Diff([]string{"site/docs/", "site/docs/Procfile", "site/index.html"}, got); diff != "" {
 		t.Error(diff)
@@ -203,7 +183,7 @@ func TestContextIsReproducible(t *testing.T) {
 	files := map[string]string{"b": "2", "a/c": "1", "a/d": "3"}
 	var first []byte
 	for range 2 {
-		root := folder(t, files)
+		root := fixture.Root(t, files)
 		for name := range files {
 			if err := root.Chtimes(name, time.Unix(5, 0), time.Unix(5, 7)); err != nil {
 				t.Fatal(err)
@@ -230,7 +210,7 @@ func TestContextIsReproducible(t *testing.T) {
 // Engines decide by the first kilobyte what they were sent.
 func TestContextBeginsLikeATar(t *testing.T) {
 	for _, name := range []string{"\u00c4pfel.txt", "\xff\xfe.txt", strings.Repeat("n", 200)} {
-		tr, err := List(t.Context(), folder(t, map[string]string{name: "x", "\u00f6.txt": "y"}), Spec{Dir: "."}, Limits{})
+		tr, err := List(t.Context(), fixture.Root(t, map[string]string{name: "x", "\u00f6.txt": "y"}), Spec{Dir: "."}, Limits{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -256,7 +236,7 @@ func TestContextRefuses(t *testing.T) {
 		"bad pattern": {ignore: "[a-", want: ".dockerignore"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			root := folder(t, map[string]string{"a": "11", "b": "22", "c": "33"})
+			root := fixture.Root(t, map[string]string{"a": "11", "b": "22", "c": "33"})
 			if c.ignore != "" {
 				if err := root.WriteFile(DockerIgnoreFile, []byte(c.ignore), 0o644); err != nil {
 					t.Fatal(err)
@@ -270,7 +250,7 @@ func TestContextRefuses(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := List(ctx, folder(t, nil), spec, Limits{}); !errors.Is(err, context.Canceled) {
+	if _, err := List(ctx, fixture.Root(t, nil), spec, Limits{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %v", err)
 	}
 }
@@ -278,7 +258,7 @@ func TestContextRefuses(t *testing.T) {
 // TestContextFileReplacedByALink swaps a file for a link that leaves the tree
 // after it was listed.
 func TestContextFileReplacedByALink(t *testing.T) {
-	root := folder(t, map[string]string{"a": "12345678"})
+	root := fixture.Root(t, map[string]string{"a": "12345678"})
 	tr, err := List(t.Context(), root, Spec{Dir: "."}, Limits{})
 	if err != nil {
 		t.Fatal(err)
@@ -299,7 +279,7 @@ func FuzzDockerIgnore(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, patterns string) {
-		root := folder(t, map[string]string{"Dockerfile": "", "a/b/c": "", "x": "", ".dockerignore": patterns})
+		root := fixture.Root(t, map[string]string{"Dockerfile": "", "a/b/c": "", "x": "", ".dockerignore": patterns})
 		tr, err := List(t.Context(), root, Spec{Dir: ".", Keep: []string{"Dockerfile"}}, Limits{})
 		if err != nil {
 			if cluster.KindOf(err) != cluster.KindBuildFailed {
@@ -317,7 +297,7 @@ func FuzzDockerIgnore(f *testing.F) {
 }
 
 func TestArchive(t *testing.T) {
-	root := folder(t, map[string]string{
+	root := fixture.Root(t, map[string]string{
 		"a.go": "", "b.log": "", "keep.log": "", "build/out": "", "src/build/x": "", "src/tmp/y": "", "src/sub/tmp/z": "", ".git/HEAD": "",
 		"secret/k": "", "logs/d/debug.txt": "", "docs/a.txt": "", "docs/sub/b.txt": "", "space ": "", "x#y": "",
 		".gitignore":     "# comment\n*.log\n!keep.log\n/build/\nlogs/**/debug.txt\ndocs/*.txt\r\n",
@@ -360,7 +340,7 @@ func TestArchiveAgreesWithGit(t *testing.T) {
 	for _, rules := range []string{"a\n", "/a\n", "a/\n", "d/e\n", "**/a\n", "d/**\n", "*\n!*.txt\n", "*.txt\n!d/b.txt\n", "foo/*\n", "/d/*\n!/d/e\n",
 		"\\!a\n", "\\#b\n", "q?\n", "[qd]*\n", "[!q]*\n", "d/**/a\n", "e/f\n!e/f/g\n", "**\n", "foo/bar\n", "*/a\n"} {
 		files[".gitignore"] = rules
-		root := folder(t, files)
+		root := fixture.Root(t, files)
 		git := func(args ...string) string {
 			cmd := exec.Command("git", args...)
 			cmd.Dir = root.Name()

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // ignoreForms returns an ignore file with the one line secret.txt, in several encodings.
@@ -27,14 +28,14 @@ func ignoreForms() map[string]string {
 func TestIgnoreFileEncodings(t *testing.T) {
 	for form, text := range ignoreForms() {
 		for _, name := range []string{".dockerignore", ".DockerIgnore"} {
-			root := folder(t, map[string]string{name: text, "index.html": "", "secret.txt": ""})
+			root := fixture.Root(t, map[string]string{name: text, "index.html": "", "secret.txt": ""})
 			got := packed(t, root, Spec{Dir: ".", Under: "site", Skip: func(n string) bool { return !InSite(".", n) }})
 			if diff := cmp.Diff([]string{"site/index.html"}, got); diff != "" {
 				t.Errorf("%s, %s: %s", name, form, diff)
 			}
 		}
 		for _, name := range ignoreFiles {
-			root := folder(t, map[string]string{"a/" + name: text, "a/index.html": "", "a/secret.txt": "", "secret.txt": ""})
+			root := fixture.Root(t, map[string]string{"a/" + name: text, "a/index.html": "", "a/secret.txt": "", "secret.txt": ""})
 			var b bytes.Buffer
 			if err := Archive(t.Context(), root.Name(), &b); err != nil {
 				t.Errorf("%s, %s: %v", name, form, err)
@@ -53,7 +54,7 @@ func TestIgnoreFileEncodings(t *testing.T) {
 
 // PowerShell's >> appends UTF-16 to an ASCII file. The files that it lists must not be sent silently.
 func TestIgnoreFileThatCannotBeReadStopsTheDeploy(t *testing.T) {
-	root := folder(t, map[string]string{"a/.gitignore": "x\ns\x00e\x00c\x00\r\x00\n\x00", "a/sec": ""})
+	root := fixture.Root(t, map[string]string{"a/.gitignore": "x\ns\x00e\x00c\x00\r\x00\n\x00", "a/sec": ""})
 	err := Archive(t.Context(), root.Name(), &bytes.Buffer{})
 	if cluster.KindOf(err) != cluster.KindBuildFailed || !strings.Contains(err.Error(), "a/.gitignore line 2") {
 		t.Errorf("%v", err)

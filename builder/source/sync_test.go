@@ -10,12 +10,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/tonistiigi/fsutil"
+
+	"paas/scripts/fixture"
 )
 
 // synchronised lists a tree as it is offered to BuildKit.
 func synchronised(t *testing.T, files map[string]string) (syncedFiles, *int) {
 	t.Helper()
-	tr, err := List(t.Context(), folder(t, files), Spec{Dir: ".", Dockerfile: "Dockerfile"}, Limits{})
+	tr, err := List(t.Context(), fixture.Root(t, files), Spec{Dir: ".", Dockerfile: "Dockerfile"}, Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +108,7 @@ func TestSyncedFilesWalk(t *testing.T) {
 
 func TestSyncedContextHasGeneratedFilesAndItsFolder(t *testing.T) {
 	spec := Spec{Dir: ".", Under: "src", Extra: map[string][]byte{"paas/x": nil, "src/b": []byte("new")}}
-	tree, err := List(t.Context(), folder(t, map[string]string{"a": "1", "b": "2"}), spec, Limits{})
+	tree, err := List(t.Context(), fixture.Root(t, map[string]string{"a": "1", "b": "2"}), spec, Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,42 +1,18 @@
 package clitest
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"paas/identity"
+	"paas/scripts/fixture"
 )
-
-// WriteFile writes text to the file name below dir, and creates its parent directories.
-func WriteFile(t *testing.T, dir, name, text string) {
-	t.Helper()
-	path := filepath.Join(dir, name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // DataDir makes dir look like the data directory of a cluster, and returns it.
 func DataDir(t *testing.T, dir string) string {
 	t.Helper()
-	WriteFile(t, dir, "cluster.cbor", "x")
+	fixture.AddFile(t, dir, "cluster.cbor", "x")
 	return dir
-}
-
-// Authority returns a new cluster CA.
-func Authority(t *testing.T) *identity.Authority {
-	t.Helper()
-	a, err := identity.NewAuthority("paas cluster test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return a
 }
 
 // JoinString returns a join token of a. Its address is reserved for documentation.

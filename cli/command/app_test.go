@@ -4,14 +4,13 @@ import (
 	"context"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"paas/cli/clitest"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // inferIn runs the inference in dir with the given flags and environment.
@@ -35,10 +34,10 @@ func TestAppIsFoundInOrder(t *testing.T) {
 	if err := os.MkdirAll(sub, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	run(t, repo, "git", "init", "-q")
-	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/from-remote.git")
-	run(t, repo, "git", "remote", "add", "origin", "git@github.com:x/y.git")
-	run(t, repo, "git", "remote", "add", "staging", "https://192.0.2.1:7443/git/elsewhere.git")
+	fixture.RunIn(t, repo, "git", "init", "-q")
+	fixture.RunIn(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/from-remote.git")
+	fixture.RunIn(t, repo, "git", "remote", "add", "origin", "git@github.com:x/y.git")
+	fixture.RunIn(t, repo, "git", "remote", "add", "staging", "https://192.0.2.1:7443/git/elsewhere.git")
 	none := map[string]string{}
 	steps := []struct {
 		name   string
@@ -49,9 +48,9 @@ func TestAppIsFoundInOrder(t *testing.T) {
 		source string
 	}{
 		{name: "git remote", env: none, want: "from-remote", source: `git remote "paas"`},
-		{name: "paas.toml of the root", do: func() { clitest.WriteFile(t, repo, "paas.toml", "app = \"from-toml\"\n") },
+		{name: "paas.toml of the root", do: func() { fixture.AddFile(t, repo, "paas.toml", "app = \"from-toml\"\n") },
 			env: none, want: "from-toml", source: "paas.toml"},
-		{name: "paas.toml nearer by without a name", do: func() { clitest.WriteFile(t, sub, "paas.toml", "") },
+		{name: "paas.toml nearer by without a name", do: func() { fixture.AddFile(t, sub, "paas.toml", "") },
 			env: none, want: "from-toml", source: "paas.toml"},
 		{name: "PAAS_APP", env: map[string]string{"PAAS_APP": "from-env"}, want: "from-env", source: "PAAS_APP"},
 		{name: "--remote", flags: []string{"-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"},
@@ -74,13 +73,13 @@ func TestAppIsFoundInOrder(t *testing.T) {
 
 func TestTwoAppsAreNamedBoth(t *testing.T) {
 	repo := t.TempDir()
-	run(t, repo, "git", "init", "-q")
-	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/blog.git")
-	run(t, repo, "git", "remote", "add", "copy", "https://127.0.0.1:7443/git/blog.git")
+	fixture.RunIn(t, repo, "git", "init", "-q")
+	fixture.RunIn(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/blog.git")
+	fixture.RunIn(t, repo, "git", "remote", "add", "copy", "https://127.0.0.1:7443/git/blog.git")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.App != "blog" {
 		t.Fatalf("two remotes of one app: %+v, %v", got, err)
 	}
-	run(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
+	fixture.RunIn(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
 	_, err := inferIn(t, repo, nil, nil)
 	if display.ExitCode(err) != display.ExitUsage || !strings.Contains(display.AsError(err).Hint, "-a blog\n") ||
 		!strings.Contains(display.AsError(err).Hint, "-a blog-staging") {
@@ -90,11 +89,11 @@ func TestTwoAppsAreNamedBoth(t *testing.T) {
 
 func TestAppInferenceErrors(t *testing.T) {
 	repo := t.TempDir()
-	run(t, repo, "git", "init", "-q")
+	fixture.RunIn(t, repo, "git", "init", "-q")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.App != "" {
 		t.Fatalf("nothing to find: %+v, %v", got, err)
 	}
-	run(t, repo, "git", "remote", "add", "origin", "https://user:secret@example.com/x.git")
+	fixture.RunIn(t, repo, "git", "remote", "add", "origin", "https://user:secret@example.com/x.git")
 	if _, err := inferIn(t, repo, []string{"-r", "nosuch"}, nil); display.ExitCode(err) != display.ExitNotFound {
 		t.Fatalf("unknown remote: %v", err)
 	}
@@ -103,11 +102,11 @@ func TestAppInferenceErrors(t *testing.T) {
 		t.Fatalf("foreign remote: %v", err)
 	}
 	// What only a build needs does not stop other commands.
-	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\"\n[buid]\nx = 1\n")
+	fixture.AddFile(t, repo, "paas.toml", "app = \"blog\"\n[buid]\nx = 1\n")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.App != "blog" {
 		t.Fatalf("paas.toml that does not build: %+v, %v", got, err)
 	}
-	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
+	fixture.AddFile(t, repo, "paas.toml", "app = \"blog\n")
 	if _, err := inferIn(t, repo, nil, nil); display.ExitCode(err) != display.ExitUsage ||
 		!strings.Contains(display.AsError(err).Message, "paas.toml") {
 		t.Fatalf("broken paas.toml: %v", err)
@@ -118,7 +117,7 @@ func TestAppInferenceErrors(t *testing.T) {
 	if err := os.Mkdir(inner, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	clitest.WriteFile(t, outside, "paas.toml", "app = \"above\"\n")
+	fixture.AddFile(t, outside, "paas.toml", "app = \"above\"\n")
 	if got, err := inferIn(t, inner, nil, nil); err != nil || got.App != "" {
 		t.Fatalf("outside a repository: %+v, %v", got, err)
 	}
@@ -128,7 +127,7 @@ func TestAppInferenceErrors(t *testing.T) {
 func TestManifestIsFoundAsTheBuilderFindsIt(t *testing.T) {
 	for _, name := range []string{"PAAS.toml", "Paas.TOML", "paas.toml.txt"} {
 		dir := t.TempDir()
-		clitest.WriteFile(t, dir, name, "app = \"blog\"\n")
+		fixture.AddFile(t, dir, name, "app = \"blog\"\n")
 		if got, err := inferIn(t, dir, nil, nil); err != nil || got.App != "blog" {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
@@ -140,14 +139,14 @@ func TestManifestIsFoundAsTheBuilderFindsIt(t *testing.T) {
 func TestBrokenManifestIsIgnoredIfARemoteNamesTheApp(t *testing.T) {
 	repo := t.TempDir()
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
-	run(t, repo, "git", "init", "-q", "--template=")
-	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
+	fixture.RunIn(t, repo, "git", "init", "-q", "--template=")
+	fixture.AddFile(t, repo, "paas.toml", "app = \"blog\n")
 	_, err := inferIn(t, repo, nil, nil)
 	if e := display.AsError(err); e.Message != "cannot read the app name from paas.toml" ||
 		!strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
 		t.Fatalf("without a remote: %+v", e)
 	}
-	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")
+	fixture.RunIn(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.App != "shop" {
 		t.Fatalf("with one: %+v, %v", got, err)
 	}
@@ -176,14 +175,5 @@ func TestRemoteApp(t *testing.T) {
 		if got := remoteApp(at, server); got != want {
 			t.Errorf("%q is %q, want %q", at, got, want)
 		}
-	}
-}
-
-func run(t *testing.T, dir string, args ...string) {
-	t.Helper()
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", args, err, out)
 	}
 }

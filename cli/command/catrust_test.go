@@ -8,9 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
-	"paas/identity"
+	"paas/identity/identitytest"
 )
 
 // TestAuthorityIsThereWhileItIsWritten: "paas up" writes its context at each start,
@@ -20,10 +19,7 @@ func TestAuthorityIsThereWhileItIsWritten(t *testing.T) {
 	s := Settings{Dir: t.TempDir()}
 	var pems, paths []string
 	for _, name := range []string{"one", "two"} {
-		a, err := identity.NewAuthority(name, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		a := identitytest.Authority(t, name)
 		hash, err := subjectHash(a.CertificatePEM())
 		if err != nil {
 			t.Fatal(err)

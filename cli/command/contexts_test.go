@@ -7,12 +7,11 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
-	"paas/cli/clitest"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 func TestContextFiles(t *testing.T) {
@@ -97,10 +96,7 @@ func TestSubjectHashIsOpenSSLs(t *testing.T) {
 	if got, err := subjectHash(fixedCA); err != nil || got != "8249f0b2" {
 		t.Fatalf("got %s, %v", got, err)
 	}
-	a, err := identity.NewAuthority("paas  Cluster 0123456789abcdef", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	a := identitytest.Authority(t, "paas  Cluster 0123456789abcdef")
 	if got, err := subjectHash(a.CertificatePEM()); err != nil || len(got) != 8 {
 		t.Fatalf("got %s, %v", got, err)
 	}
@@ -111,7 +107,7 @@ func TestSubjectHashIsOpenSSLs(t *testing.T) {
 
 func TestPinComesFromTheContextOrTheEnvironment(t *testing.T) {
 	dir := t.TempDir()
-	clitest.WriteFile(t, dir, "ca.pem", "another PEM")
+	fixture.AddFile(t, dir, "ca.pem", "another PEM")
 	files := Settings{Dir: filepath.Join(dir, "home")}
 	if err := files.Put(&Target{Name: "dev", Server: "https://h:1", Token: "a", CA: "dev PEM"}, MakeCurrent); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paas/cli/display"
+	"paas/scripts/fixture"
 )
 
 func TestOneProcessPerDataDirectory(t *testing.T) {
@@ -81,9 +82,7 @@ func TestOverwriteKeepsToTheFilesPlace(t *testing.T) {
 	if err := overwrite(path, []byte("new"), full); !errors.Is(err, full) {
 		t.Errorf("without the file: got %v", err)
 	}
-	if err := os.WriteFile(path, []byte("a longer old text"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, path, "a longer old text")
 	if err := overwrite(path, []byte("new"), full); err != nil {
 		t.Fatal(err)
 	}

@@ -1,12 +1,12 @@
 package deploy
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // tree writes files into a new directory; a name that ends in / is a directory.
@@ -15,16 +15,10 @@ func tree(t *testing.T, names ...string) string {
 	dir := t.TempDir()
 	for _, name := range names {
 		name, text, _ := strings.Cut(name, "=")
-		path := filepath.Join(dir, name)
 		if strings.HasSuffix(name, "/") {
-			path = filepath.Join(path, "keep")
+			name += "keep"
 		}
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		fixture.AddFile(t, dir, name, text)
 	}
 	return dir
 }

@@ -11,7 +11,6 @@ import (
 	"io"
 	"log"
 	"math/big"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -21,12 +20,12 @@ import (
 	"testing"
 	"time"
 
-	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/host"
 	"paas/cli/routing"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // expect compares a finding with the state it should have and with what it should
@@ -61,11 +60,11 @@ func TestDoctorKnowsHowMuchMemoryIsLittle(t *testing.T) {
 	if f := host.ReadMemory(root); f.Err == nil {
 		t.Errorf("nothing to read: %+v", f)
 	}
-	clitest.WriteFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\n")
+	fixture.AddFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\n")
 	if f := host.ReadMemory(root); f.Err == nil {
 		t.Errorf("an old kernel: %+v", f)
 	}
-	clitest.WriteFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\nMemAvailable:    1024 kB\n")
+	fixture.AddFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\nMemAvailable:    1024 kB\n")
 	if f := host.ReadMemory(root); f != (host.MemoryFacts{AvailableBytes: 1 << 20, TotalBytes: 2 << 20}) {
 		t.Errorf("got %+v", f)
 	}
@@ -132,7 +131,7 @@ func TestDoctorFindsAClockThatIsWrongEitherWay(t *testing.T) {
 		expect(t, name, judgeClock(c.f), c.state, c.says, c.do)
 	}
 	root := t.TempDir()
-	clitest.WriteFile(t, root, "sys/class/rtc/rtc0/since_epoch", "1772366400\n")
+	fixture.AddFile(t, root, "sys/class/rtc/rtc0/since_epoch", "1772366400\n")
 	if f := readClock(root, now); !f.Hardware.Equal(now) || !f.Now.Equal(now) {
 		t.Errorf("got %+v", f)
 	}
@@ -227,12 +226,12 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	}
 	end := time.Now().Add(time.Hour).Truncate(time.Second).UTC()
 	c := selfSigned(t, end.Add(-2*time.Hour), end)
-	clitest.WriteFile(t, dir, "node/node.pem",
+	fixture.AddFile(t, dir, "node/node.pem",
 		string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})))
 	if got := readNodeCertificate(dir); len(got) != 1 || !got[0].NotAfter.Equal(end) || got[0].Do != renewsNode {
 		t.Errorf("got %+v", got)
 	}
-	clitest.WriteFile(t, dir, "node/node.pem", "zeros")
+	fixture.AddFile(t, dir, "node/node.pem", "zeros")
 	got := readNodeCertificate(dir)
 	if len(got) != 1 {
 		t.Fatalf("got %+v", got)
@@ -242,11 +241,7 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 }
 
 func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l := fixture.Listen(t)
 	dir := t.TempDir()
 	r := &command.UpRecord{HTTP: l.Addr().String(), HTTPS: "127.0.0.1:0", Listen: "127.0.0.1:0"}
 	if err := r.Write(dir); err != nil {

@@ -20,6 +20,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/host"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 func TestDoctorNamesMissingKernelFeatures(t *testing.T) {
@@ -44,18 +45,18 @@ func TestDoctorNamesMissingKernelFeatures(t *testing.T) {
 	if got := readKernel(root); got != (kernelFacts{}) {
 		t.Errorf("an empty root has %+v", got)
 	}
-	clitest.WriteFile(t, root, "proc/filesystems", "nodev\tsysfs\nnodev\toverlay\n")
-	clitest.WriteFile(t, root, "proc/cgroups",
+	fixture.AddFile(t, root, "proc/filesystems", "nodev\tsysfs\nnodev\toverlay\n")
+	fixture.AddFile(t, root, "proc/cgroups",
 		"#subsys_name\thierarchy\tnum_cgroups\tenabled\nmemory\t0\t70\t1\npids\t0\t70\t1\n")
-	clitest.WriteFile(t, root, "proc/sys/kernel/seccomp/actions_avail", "kill_process allow\n")
-	clitest.WriteFile(t, root, "proc/sys/kernel/osrelease", "6.1.0\n")
-	clitest.WriteFile(t, root, "lib/modules/6.1.0/modules.dep",
+	fixture.AddFile(t, root, "proc/sys/kernel/seccomp/actions_avail", "kill_process allow\n")
+	fixture.AddFile(t, root, "proc/sys/kernel/osrelease", "6.1.0\n")
+	fixture.AddFile(t, root, "lib/modules/6.1.0/modules.dep",
 		"kernel/net/netfilter/nf_tables.ko.xz: x\nkernel/net/bridge/br_netfilter.ko: x\n")
 	if got := readKernel(root); got != all {
 		t.Errorf("got %+v", got)
 	}
 	builtIn := t.TempDir()
-	clitest.WriteFile(t, builtIn, "proc/kallsyms",
+	fixture.AddFile(t, builtIn, "proc/kallsyms",
 		"ffffffff81242638 t nft_obj_init.cold\nffffffff8124266c t nf_tables_newtable\n")
 	if got := readKernel(builtIn); got != (kernelFacts{Nftables: true}) {
 		t.Errorf("a kernel without modules has %+v", got)
@@ -64,10 +65,10 @@ func TestDoctorNamesMissingKernelFeatures(t *testing.T) {
 
 func TestDoctorNamesWhoHasAPort(t *testing.T) {
 	root := t.TempDir()
-	clitest.WriteFile(t, root, "proc/net/tcp", "  sl  local_address rem_address   st\n"+
+	fixture.AddFile(t, root, "proc/net/tcp", "  sl  local_address rem_address   st\n"+
 		"   0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 4711 1 x\n"+
 		"   1: 0100007F:20FB 0100007F:1F90 01 00000000:00000000 00:00000000 00000000     0        0 4712 1 x\n")
-	clitest.WriteFile(t, root, "proc/812/comm", "nginx\n")
+	fixture.AddFile(t, root, "proc/812/comm", "nginx\n")
 	if err := os.Mkdir(filepath.Join(root, "proc/812/fd"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -80,11 +81,7 @@ func TestDoctorNamesWhoHasAPort(t *testing.T) {
 	if got := host.PortOwner(root, 8443); got != "" { // a connection is no listener
 		t.Errorf("8443: %q", got)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l := fixture.Listen(t)
 	if got := host.PortOwner("/", l.Addr().(*net.TCPAddr).Port); !strings.Contains(got, "(pid ") {
 		t.Errorf("our own port: %q", got)
 	}

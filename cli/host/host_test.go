@@ -19,10 +19,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 )
 
@@ -138,7 +138,7 @@ func TestLeavingAHostThatStopsIsNoFailure(t *testing.T) {
 func TestWipeRemovesOnlyWhatIsOurs(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"thesis.txt", "cluster.cbor", "up.log", "lock"} {
-		clitest.WriteFile(t, dir, name, "x")
+		fixture.AddFile(t, dir, name, "x")
 	}
 	for _, name := range []string{"git/blog.git", "photos", "raft"} {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o700); err != nil {
@@ -158,11 +158,7 @@ func TestWipeRemovesOnlyWhatIsOurs(t *testing.T) {
 }
 
 func TestPorts(t *testing.T) {
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer taken.Close()
+	taken := fixture.Listen(t)
 	busy := taken.Addr().String()
 	at := func(value string, args ...string) *cli.Context {
 		set := flag.NewFlagSet("up", flag.ContinueOnError)

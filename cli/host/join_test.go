@@ -16,6 +16,8 @@ import (
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 	"paas/server"
 )
 
@@ -36,22 +38,15 @@ func servesHere(t *testing.T, a *identity.Authority) (dir string, me *identity.N
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
-	go func() { // it ends with the listener
-		for {
-			conn, err := l.Accept()
-			if err != nil {
-				return
-			}
-			_, _ = io.WriteString(conn, dir)
-			_ = conn.Close()
-		}
-	}()
+	fixture.Serve(l, func(conn net.Conn) {
+		_, _ = io.WriteString(conn, dir)
+	})
 	return dir, me
 }
 
 // TestNoStringIsUsedUpOnAHostOfTheCluster: a second process for it could not run.
 func TestNoStringIsUsedUpOnAHostOfTheCluster(t *testing.T) {
-	ours := clitest.Authority(t)
+	ours := identitytest.Authority(t, "test")
 	public := netip.MustParseAddr("192.0.2.20")
 	if err := checkJoin(clitest.JoinString(ours), public); err != nil {
 		t.Fatalf("a new host: %v", err)
@@ -62,14 +57,14 @@ func TestNoStringIsUsedUpOnAHostOfTheCluster(t *testing.T) {
 		!strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(display.AsError(err).Hint, "it is still valid") {
 		t.Errorf("a host that is in it: %v", err)
 	}
-	if err := checkJoin(clitest.JoinString(clitest.Authority(t)), public); err != nil {
+	if err := checkJoin(clitest.JoinString(identitytest.Authority(t, "test")), public); err != nil {
 		t.Errorf("another cluster: %v", err)
 	}
 }
 
 // TestNamesakeIsWarnedOf on the host that joined, and of its own name alone.
 func TestNamesakeIsWarnedOf(t *testing.T) {
-	dir, me := servesHere(t, clitest.Authority(t))
+	dir, me := servesHere(t, identitytest.Authority(t, "test"))
 	for name, warns := range map[string]bool{"h1": true, "h2": false} {
 		r := &cluster.Roster{Members: []cluster.Member{{ID: "0000000000000000", Name: name}, {ID: me.ID, Name: "h1"}}}
 		if me.ID < r.Members[0].ID {
@@ -86,7 +81,7 @@ func TestNamesakeIsWarnedOf(t *testing.T) {
 // TestAHostThatIsInNeedsNoString, and is told what to do if it was removed: the string is
 // not looked at.
 func TestAHostThatIsInNeedsNoString(t *testing.T) {
-	ours := clitest.Authority(t)
+	ours := identitytest.Authority(t, "test")
 	dir, _ := servesHere(t, ours)
 	var said strings.Builder
 	in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: io.Discard, Err: &said}}}
@@ -103,7 +98,7 @@ func TestAHostThatIsInNeedsNoString(t *testing.T) {
 // go there.
 func TestAServerOnLoopbackIsAlone(t *testing.T) {
 	single, several := t.TempDir(), t.TempDir()
-	me, err := clitest.Authority(t).NewNode("0123456789abcdef", identity.RoleServer, nil, time.Now())
+	me, err := identitytest.Authority(t, "test").NewNode("0123456789abcdef", identity.RoleServer, nil, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +141,7 @@ func TestAServerOnLoopbackIsAlone(t *testing.T) {
 }
 
 func TestCheckJoinRefusesUnreachableAddresses(t *testing.T) {
-	j := clitest.JoinString(clitest.Authority(t))
+	j := clitest.JoinString(identitytest.Authority(t, "test"))
 	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1",
 		"ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
 		if err := checkJoin(j, netip.MustParseAddr(ip)); display.ExitCode(err) != display.ExitUsage {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 
 	"golang.org/x/sys/unix"
@@ -63,10 +64,7 @@ func TestAPortStaysOpenForTheBinaryOfAnUpgrade(t *testing.T) {
 	old.hold()
 	_ = l.Close()
 	defer old.held[address].Close()
-	visitor, err := net.Dial("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	visitor := fixture.Dial(t, address)
 	defer visitor.Close()
 	name, value, _ := strings.Cut(old.passOn(), "=")
 	fd, ok := inheritedFiles(func(key string) string { return map[string]string{name: value}[key] })[portName(address)]

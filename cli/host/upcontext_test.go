@@ -2,7 +2,6 @@ package host
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"flag"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/server"
 )
 
@@ -154,8 +154,8 @@ func TestTheGreetingsCommandsWorkWhereTheyAreRead(t *testing.T) {
 	if err := os.MkdirAll(filepath.Dir(exe), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	clitest.WriteFile(t, filepath.Dir(exe), "paas", "x")
-	clitest.WriteFile(t, dir, "paas", "another")
+	fixture.AddFile(t, filepath.Dir(exe), "paas", "x")
+	fixture.AddFile(t, dir, "paas", "another")
 	find := func(path string, err error) func(string) (string, error) {
 		return func(string) (string, error) { return path, err }
 	}
@@ -187,15 +187,7 @@ func startServer(t *testing.T, dir string) *server.Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- s.Run(ctx) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
+	fixture.Start(t, s.Run)
 	select {
 	case <-s.Ready():
 	case <-time.After(time.Minute):

@@ -15,6 +15,7 @@ import (
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/identity/release/releasetest"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 )
 
@@ -119,11 +120,7 @@ func TestOnlyVerifiedBinariesAreSent(t *testing.T) {
 }
 
 func TestPortWithoutListenerIsNotFiltered(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
+	l := fixture.Listen(t)
 	_, open, _ := net.SplitHostPort(l.Addr().String())
 	_, closed, _ := net.SplitHostPort(heldport.Address(t))
 	if got := filteredPorts(t.Context(), "127.0.0.1", []string{open, closed}); len(got) > 0 {

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paas/cli/clitest"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 func TestParseCopyPath(t *testing.T) {
@@ -32,8 +32,8 @@ func TestCopiesArriveAsTheyWere(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(source, "css"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	clitest.WriteFile(t, source, "index.html", "<h1>Hello</h1>")
-	clitest.WriteFile(t, source, "css/a.css", "a {}")
+	fixture.AddFile(t, source, "index.html", "<h1>Hello</h1>")
+	fixture.AddFile(t, source, "css/a.css", "a {}")
 	if err := os.Symlink("css/a.css", filepath.Join(source, "link")); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 func TestIncludedSecretsAndLinkedEnvFiles(t *testing.T) {
@@ -15,9 +17,7 @@ func TestIncludedSecretsAndLinkedEnvFiles(t *testing.T) {
 		filepath.Join(dir, "compose.yaml"): "include: [db.yaml]",
 		filepath.Join(dir, "db.yaml"):      "services: {db: {image: x, command: serve $PHRASE}}\nsecrets: {x: {environment: PHRASE}}",
 	} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, path, text)
 	}
 	if err := os.Symlink(outside, filepath.Join(dir, "prod.env")); err != nil {
 		t.Fatal(err)

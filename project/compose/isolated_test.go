@@ -3,11 +3,12 @@ package compose
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 func TestTextReadsNeitherFilesNorTheEnvironment(t *testing.T) {
@@ -16,9 +17,7 @@ func TestTextReadsNeitherFilesNorTheEnvironment(t *testing.T) {
 	t.Setenv("HOST_SECRET", secret)
 	for name, text := range map[string]string{"env": "A=" + secret, "Dockerfile": "FROM " + secret,
 		"other.yaml": "services: {web: {image: " + secret + "}}"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, filepath.Join(dir, name), text)
 	}
 	const web = "services: {web: {image: nginx, "
 	for name, file := range map[string]string{

@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/project/templates"
+	"paas/scripts/fixture"
 )
 
 type files map[string]string
@@ -25,9 +26,7 @@ func loadFiles(t testing.TB, all files, o Options) (*Result, error) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, path, text)
 	}
 	o.Lookup = func(name string) (string, bool) {
 		key, value, _ := strings.Cut(all["environment"], "=")

@@ -15,6 +15,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 func entryOf(t testing.TB, body string, fields ...string) *Entry {
@@ -166,9 +167,7 @@ func TestDiskKeepsItsLimitAndReleases(t *testing.T) {
 		t.Errorf("%d files of 5 kB, the limit is 100 kB", n)
 	}
 	stop()
-	if err := os.WriteFile(filepath.Join(dir, "stray"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(dir, "stray"), "")
 	next, _ := startDisk(t, dir, 100<<10, func(s Scope) bool { return s.Edition == 2 })
 	await.True(t, "what does not serve to go", func() bool { all, _ := os.ReadDir(dir); return len(all) == 1 })
 	if next.Files() == 0 {
@@ -218,9 +217,7 @@ func TestReplacedEntryDoesNotReturnFromDisk(t *testing.T) {
 // Nothing is queued for a broken disk, not even entries without a body.
 func TestNothingWaitsForABrokenDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(dir, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, dir, "")
 	d := NewDisk(dir, 1<<20, 100<<10, slog.New(slog.DiscardHandler))
 	for i := range 1000 {
 		d.save(Scope{"a", 1, Shared}, fmt.Sprint("https://a/", i), entryOf(t, ""))

@@ -16,6 +16,7 @@ import (
 	"paas/router/certs/certstest"
 	"paas/router/statedir"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 func TestMain(m *testing.M) {
@@ -46,11 +47,7 @@ func startManager(t *testing.T, s *certstest.Store, acme ACMEConfig) (m *Manager
 
 func startManagerIn(t *testing.T, dir *statedir.Dir, s *certstest.Store, acme ACMEConfig) (*Manager, func(...cluster.Hostname)) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0") // occupies the port, so that certmagic does not listen itself
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := fixture.Listen(t) // occupies the port, so that certmagic does not listen itself
 	var table atomic.Pointer[hostList]
 	table.Store(&hostList{})
 	m := New(Config{

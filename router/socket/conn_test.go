@@ -10,20 +10,14 @@ import (
 	"time"
 
 	"paas/router/wire"
+	"paas/scripts/fixture"
 )
 
 // connPair returns both ends of a connection, the first one as a socket.
 func connPair(t *testing.T) (*Conn, *net.TCPConn) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	near, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
+	near := fixture.Dial(t, l.Addr().String())
 	far, err := l.Accept()
 	if err != nil {
 		t.Fatal(err)

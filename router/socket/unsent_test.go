@@ -6,22 +6,18 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestUnreadAnswersStayWithTheApp: the kernel takes little for a client that reads
 // nothing. The client's own buffer takes some, too.
 func TestUnreadAnswersStayWithTheApp(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := fixture.Listen(t)
 	l = LimitUnsent(l)
 	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	client := fixture.Dial(t, l.Addr().String())
 	defer client.Close()
 	if err := client.(*net.TCPConn).SetReadBuffer(64 << 10); err != nil {
 		t.Fatal(err)

@@ -66,3 +66,13 @@ func Text(t TB, log fmt.Stringer, want string) {
 		return ""
 	})
 }
+
+// Closed reports, without waiting, whether c is closed. Nothing may be sent on c.
+func Closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

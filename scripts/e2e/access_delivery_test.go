@@ -26,16 +26,6 @@ func (h *host) stranger(env ...string) *host {
 	return &other
 }
 
-// mustGit runs git, demands success, and returns its output.
-func (h *host) mustGit(dir string, args ...string) string {
-	h.t.Helper()
-	out, code := h.git(dir, args...)
-	if code != 0 {
-		h.t.Fatalf("git %v: exit %d\n%s", args, code, out)
-	}
-	return out
-}
-
 // refusedWith runs a program, and demands that it fails with a text.
 func (h *host) refusedWith(want, dir, name string, args ...string) {
 	h.t.Helper()

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 )
 
 const ansibleInventory = `[paas_servers]
@@ -148,9 +149,7 @@ func (p *playbook) upgrade(next string) {
 		p.t.Fatal(err)
 	}
 	source := p.t.TempDir()
-	if err := os.WriteFile(filepath.Join(source, "Dockerfile"), []byte(httpdDockerfile("hello")), 0o644); err != nil {
-		p.t.Fatal(err)
-	}
+	fixture.WriteFile(p.t, filepath.Join(source, "Dockerfile"), httpdDockerfile("hello"))
 	p.paas("apps", "create", "site", "--no-remote")
 	p.on("1", "sh", "-c", `DOCKER_BUILDKIT=0 docker build -q -t site:1 "$1"`, "sh", source)
 	p.paas("deploy", "-a", "site", "--image", "site:1")
@@ -258,8 +257,6 @@ func (p *playbook) lostDisks(binary string) {
 	p.refuses("Set paas_first_server to h2 or h3", binary, "--limit", "h1")
 
 	oneServer := strings.NewReplacer("h2 ", "#", "h3 ", "#").Replace(fmt.Sprintf(ansibleInventory, p.dir))
-	if err := os.WriteFile(filepath.Join(p.dir, "inventory"), []byte(oneServer), 0o644); err != nil {
-		p.t.Fatal(err)
-	}
+	fixture.WriteFile(p.t, filepath.Join(p.dir, "inventory"), oneServer)
 	contains(p.t, "with only an agent left", p.refuses("there is one already, on h4.", binary), "paas server --restore")
 }

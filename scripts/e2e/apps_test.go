@@ -14,6 +14,7 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/scripts/browser"
+	"paas/scripts/fixture"
 )
 
 // TestApps pushes one app of every kind to one host.
@@ -217,9 +218,7 @@ func slowStop(t *testing.T, h *host) {
 func prebuilt(t *testing.T, h *host) {
 	dir := h.repo("probe")
 	tag := fmt.Sprintf("paas-e2e-prebuilt:%d", time.Now().UnixNano())
-	if out, err := exec.Command("docker", "build", "-q", "-t", tag, dir).CombinedOutput(); err != nil {
-		t.Fatalf("docker build: %v\n%s", err, out)
-	}
+	fixture.Docker(t, "build", "-q", "-t", tag, dir)
 	t.Cleanup(func() { _ = exec.Command("docker", "rmi", tag).Run() })
 	h.must(dir, "apps", "create", "image")
 	h.must(dir, "deploy", "--image", tag)

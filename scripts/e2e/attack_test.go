@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // capabilitiesOfApps is the mask of the eight that agent/engine/docker_create.go names:
@@ -156,10 +158,7 @@ func network(t *testing.T, h *host, dir string) {
 	defer own.Close()
 	go func() { _ = http.Serve(own, http.NotFoundHandler()) }()
 	_, port, _ := net.SplitHostPort(own.Addr().String())
-	registry, err := os.ReadFile(filepath.Join(h.data, "registry", "address"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	registry := fixture.ReadFile(t, filepath.Join(h.data, "registry", "address"))
 	_, registryPort, _ := net.SplitHostPort(string(registry))
 	gateway, sisters := "", []string{}
 	for _, app := range []string{"victim", "hostile"} {

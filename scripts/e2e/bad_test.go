@@ -123,12 +123,7 @@ func endlessBuild(t *testing.T, h *host) {
 		said, _ := exec.Command("pgrep", "-f", "^"+sleep).Output()
 		return len(said) > 0
 	}
-	h.await("the build runs", 30*time.Second, func() string {
-		if asleep() {
-			return ""
-		}
-		return "it does not sleep"
-	})
+	h.awaitTrue("the build runs", 30*time.Second, asleep)
 	_ = cmd.Process.Signal(syscall.SIGINT)
 	began := time.Now()
 	_ = cmd.Wait()
@@ -136,12 +131,7 @@ func endlessBuild(t *testing.T, h *host) {
 		t.Errorf("exit %d after Ctrl-C, want 130\n%s", code, out.String())
 	}
 	t.Logf("ended %v after Ctrl-C\n%s", time.Since(began).Round(time.Millisecond), out.String())
-	h.await("the build's process is gone", 20*time.Second, func() string {
-		if asleep() {
-			return "it sleeps on"
-		}
-		return ""
-	})
+	h.awaitTrue("the build's process is gone", 20*time.Second, func() bool { return !asleep() })
 }
 
 // leftovers says what there is beside the app's one container: containers, images

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // many is the number of apps on the small host, and atOnce the number of concurrent pushes.
@@ -61,9 +63,7 @@ func (h *host) site(name string) *site {
 	if err := os.Mkdir(s.dir, 0o755); err != nil {
 		h.t.Fatal(err)
 	}
-	if out, code := h.git(s.dir, "init", "-q", "-b", "main"); code != 0 {
-		h.t.Fatalf("git init: %s", out)
-	}
+	h.mustGit(s.dir, "init", "-q", "-b", "main")
 	h.must(s.dir, "apps", "create", name)
 	return s
 }
@@ -236,10 +236,7 @@ func (h *host) firstProcesses() (out []int) {
 
 func readProc(t testing.TB, pid int, name string) string {
 	t.Helper()
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := fixture.ReadFile(t, fmt.Sprintf("/proc/%d/%s", pid, name))
 	return string(data)
 }
 
@@ -271,10 +268,7 @@ func childrenOf(t testing.TB, pid int) (out []int) {
 // engineProcesses returns dockerd and its containerd, which either dockerd or the system starts.
 func engineProcesses(t testing.TB) []int {
 	t.Helper()
-	text, err := os.ReadFile("/run/docker.pid")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := fixture.ReadFile(t, "/run/docker.pid")
 	dockerd, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // Each measurement is made rounds times; the median counts.
@@ -131,10 +133,7 @@ func TestBenchDeployIdle(t *testing.T) {
 	before, began := cpuOf(t, pid), time.Now()
 	<-time.After(20 * time.Second)
 	used := cpuOf(t, pid) - before
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		t.Fatal(err)
-	}
+	status := fixture.ReadFile(t, fmt.Sprintf("/proc/%d/status", pid))
 	rss := ""
 	for line := range strings.Lines(string(status)) {
 		if v, ok := strings.CutPrefix(line, "VmRSS:"); ok {
@@ -159,10 +158,7 @@ func TestBenchDeployIdle(t *testing.T) {
 // cpuOf is the CPU time of a process, user and system.
 func cpuOf(t *testing.T, pid int) time.Duration {
 	t.Helper()
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		t.Fatal(err)
-	}
+	stat := fixture.ReadFile(t, fmt.Sprintf("/proc/%d/stat", pid))
 	f := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:])) // from the third field on
 	user, _ := strconv.Atoi(f[11])
 	system, _ := strconv.Atoi(f[12])
@@ -207,10 +203,7 @@ func (h *host) operator(scope string) (*http.Client, string) {
 		Token string `json:"text"`
 	}
 	h.into(&made, h.home, "token", "create", "--name", "bench", "--ttl", "1h", "--scope", scope)
-	ca, err := os.ReadFile(filepath.Join(h.home, "ca", "dev.pem"))
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	ca := fixture.ReadFile(h.t, filepath.Join(h.home, "ca", "dev.pem"))
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca)
 	return &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, MaxIdleConnsPerHost: 64}}, made.Token

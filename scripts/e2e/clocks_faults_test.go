@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 const day = 24 * time.Hour
@@ -36,9 +38,7 @@ func newClockBed(t *testing.T) *clockBed {
 	} {
 		build := exec.Command(c[0], c[1:]...)
 		build.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", strings.Join(c, " "), err, out)
-		}
+		fixture.Run(t, build)
 	}
 	t.Setenv("PAAS_BINARY", program)
 	b := &clockBed{pairBed: newPairBed(newFleet(t, plan{kind: "clocks", servers: 3, agents: 1}), "h1"), dir: dir}
@@ -145,11 +145,8 @@ func (b *clockBed) failsOverBackwards(name string, skew time.Duration, fault fun
 		b.lostNothing()
 
 		saved := len(b.files(b.third, "db", "log"))
-		b.await("WAL archiving continues", time.Minute, func() string {
-			if len(b.files(b.third, "db", "log")) < saved+2 {
-				return "there is no new file"
-			}
-			return ""
+		b.awaitTrue("WAL archiving continues", time.Minute, func() bool {
+			return len(b.files(b.third, "db", "log")) >= saved+2
 		})
 		b.insert(name + "-behind")
 		b.restores(name+"-behind", "")

@@ -290,12 +290,7 @@ func (b *clusterBench) hostLost() {
 	var took []time.Duration
 	for range 7 { // the time since the last heartbeat varies by a second
 		m := f.members[4]
-		f.await("the host has replicas", time.Minute, func() string {
-			if len(shortIDs(m, "shop")) == 0 {
-				return "none"
-			}
-			return ""
-		})
+		f.awaitTrue("the host has replicas", time.Minute, func() bool { return len(shortIDs(m, "shop")) != 0 })
 		f.exactly("shop", 10, time.Minute) // a replica that is still draining would count as a replacement
 		dead := map[string]bool{}
 		for _, id := range shortIDs(m, "shop") {
@@ -320,12 +315,7 @@ func (b *clusterBench) leaderLost() {
 	l := f.newLedger("ledger")
 	var took []time.Duration
 	for range 5 {
-		f.await("something is acknowledged", 30*time.Second, func() string {
-			if l.acknowledged() == 0 {
-				return "nothing"
-			}
-			return ""
-		})
+		f.awaitTrue("something is acknowledged", 30*time.Second, func() bool { return l.acknowledged() != 0 })
 		killed, first, _ := f.killLeader(l)
 		took = append(took, first)
 		killed.start()

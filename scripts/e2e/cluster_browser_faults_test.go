@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/miekg/dns"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultClusterBrowser opens the dashboard under the cluster's own name, which resolves to the routers of all
@@ -86,9 +87,7 @@ func (f *fleet) browser(name string, to []string) *tab {
 	f.t.Helper()
 	f.resolver(name, to)
 	conf := filepath.Join(f.t.TempDir(), "resolv.conf")
-	if err := os.WriteFile(conf, []byte("nameserver "+outside+"\n"), 0o644); err != nil {
-		f.t.Fatal(err)
-	}
+	fixture.WriteFile(f.t, conf, "nameserver "+outside+"\n")
 	return newTab(f.t, chromedp.Flag("ignore-certificate-errors", true), chromedp.Flag("host-resolver-rules", false),
 		chromedp.ModifyCmdFunc(func(cmd *exec.Cmd) {
 			cmd.Args = slices.Concat(f.on,

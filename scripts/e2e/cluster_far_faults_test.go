@@ -19,12 +19,7 @@ func TestFaultClusterFarZones(t *testing.T) {
 	changes := f.leaders(f.servers()...)
 	traffic := entry.load("https://shop.localhost/", "version=", 200)
 	began, lasts := time.Now(), drillTime(time.Minute)
-	f.await("time passes", lasts+time.Minute, func() string {
-		if time.Since(began) < lasts {
-			return "not yet"
-		}
-		return ""
-	})
+	f.awaitTrue("time passes", lasts+time.Minute, func() bool { return time.Since(began) >= lasts })
 	at := time.Now()
 	f.must(dir, "config", "set", "GREETING=far")
 	t.Logf("a rollout of 3 took %v", time.Since(at).Round(time.Millisecond))

@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // fleet is one cluster on a test bed. Its host is the console: the command line,
@@ -187,10 +189,7 @@ func (f *fleet) login() {
 	if err != nil || len(ca) == 0 {
 		f.t.Fatalf("login keeps no authority: %v", err)
 	}
-	pem, err := os.ReadFile(ca[0])
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	pem := fixture.ReadFile(f.t, ca[0])
 	f.ca = string(pem)
 	f.authority = ca[0]
 	f.contexts()
@@ -310,12 +309,7 @@ func (m *member) end(s syscall.Signal) (sent time.Time) {
 	m.signal(s)
 	sent = time.Now()
 	m.wanted = false
-	m.f.await(m.name+" ends", 60*time.Second, func() string {
-		if m.running() {
-			return "it runs"
-		}
-		return ""
-	})
+	m.f.awaitTrue(m.name+" ends", 60*time.Second, func() bool { return !m.running() })
 	return sent
 }
 
@@ -350,10 +344,7 @@ func (m *member) said() string {
 // rss is the resident memory of the process, in bytes.
 func (m *member) rss() int64 {
 	m.f.t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", m.pid))
-	if err != nil {
-		m.f.t.Fatal(err)
-	}
+	text := fixture.ReadFile(m.f.t, fmt.Sprintf("/proc/%d/status", m.pid))
 	found := regexp.MustCompile(`VmRSS:\s+(\d+) kB`).FindStringSubmatch(string(text))
 	if found == nil {
 		m.f.t.Fatalf("no VmRSS of %d", m.pid)

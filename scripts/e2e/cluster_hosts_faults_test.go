@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultClusterHostLost pulls the plug of an agent's host with replicas, then of
@@ -212,10 +214,7 @@ func TestFaultClusterEngineEnds(t *testing.T) {
 // upgrade starts the process from another file.
 func (m *member) upgrade() {
 	m.f.t.Helper()
-	text, err := os.ReadFile(m.f.bin)
-	if err != nil {
-		m.f.t.Fatal(err)
-	}
+	text := fixture.ReadFile(m.f.t, m.f.bin)
 	newer := filepath.Join(m.f.t.TempDir(), "paas")
 	if err := os.WriteFile(newer, text, 0o755); err != nil {
 		m.f.t.Fatal(err)
@@ -264,12 +263,7 @@ func TestFaultClusterServersDead(t *testing.T) {
 	agent := f.members[3]
 	var took []time.Duration
 	for round := range 3 {
-		f.await("time passes", lasts, func() string {
-			if time.Since(began) < lasts*time.Duration(round+1)/4 {
-				return "not yet"
-			}
-			return ""
-		})
+		f.awaitTrue("time passes", lasts, func() bool { return time.Since(began) >= lasts*time.Duration(round+1)/4 })
 		agent.end(syscall.SIGKILL)
 		at := time.Now()
 		agent.start()
@@ -278,12 +272,7 @@ func TestFaultClusterServersDead(t *testing.T) {
 		took = append(took, time.Since(at))
 	}
 	figures(t, "agent and router restarted from disk, serving", took, 0, 3*time.Second)
-	f.await("the fault lasts", lasts+time.Minute, func() string {
-		if time.Since(began) < lasts {
-			return "not yet"
-		}
-		return ""
-	})
+	f.awaitTrue("the fault lasts", lasts+time.Minute, func() bool { return time.Since(began) >= lasts })
 	at := time.Now()
 	for _, m := range f.servers() {
 		m.start()

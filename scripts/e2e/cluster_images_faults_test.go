@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultClusterImages pushes to one server: replicas run on every host, one without
@@ -55,9 +57,7 @@ func TestFaultClusterImages(t *testing.T) {
 		return ""
 	})
 
-	if err := os.WriteFile(filepath.Join(dir, "second.txt"), []byte("second\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(dir, "second.txt"), "second\n")
 	f.commit(dir, "second")
 	f.push(dir)
 	f.healthy("shop", 4, 90*time.Second)

@@ -33,11 +33,8 @@ func TestFaultClusterLeaderKilled(t *testing.T) {
 	ends := map[string]int{}
 	for round := range drillRounds(20) {
 		d := f.startDeploy(dir, round)
-		f.await("the deploy has begun", 30*time.Second, func() string {
-			if time.Since(d.began) < time.Duration(rng.IntN(2500))*time.Millisecond {
-				return "not yet"
-			}
-			return ""
+		f.awaitTrue("the deploy has begun", 30*time.Second, func() bool {
+			return time.Since(d.began) >= time.Duration(rng.IntN(2500))*time.Millisecond
 		})
 		killed, one, each := f.killLeader(l)
 		first, all = append(first, one), append(all, each)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -141,7 +142,7 @@ func (l *ledger) writesBack(t time.Time, through []*member, within time.Duration
 	l.f.await("writes are acknowledged again", within, func() string {
 		first, all = 0, 0
 		for _, p := range l.pens {
-			if !contained(through, p.m) {
+			if !slices.Contains(through, p.m) {
 				continue
 			}
 			at := p.back(t)
@@ -157,15 +158,6 @@ func (l *ledger) writesBack(t time.Time, through []*member, within time.Duration
 		return ""
 	})
 	return first, all
-}
-
-func contained(list []*member, m *member) bool {
-	for _, x := range list {
-		if x == m {
-			return true
-		}
-	}
-	return false
 }
 
 func (p *pen) excuses() string {
@@ -200,19 +192,10 @@ func (l *ledger) check() (acknowledged int) {
 				Value string `json:"value"`
 			}
 			l.f.anyServer(http.MethodGet, "/v1/apps/"+l.app+"/config/"+key, nil, &got)
-			if n, _ := strconv.Atoi(got.Value); n != want && !containsInt(p.tried[key], n) {
+			if n, _ := strconv.Atoi(got.Value); n != want && !slices.Contains(p.tried[key], n) {
 				l.f.t.Errorf("%s is %q; %d was acknowledged last, and these got no answer: %v", key, got.Value, want, p.tried[key])
 			}
 		}
 	}
 	return l.acknowledged()
-}
-
-func containsInt(list []int, n int) bool {
-	for _, x := range list {
-		if x == n {
-			return true
-		}
-	}
-	return false
 }

@@ -21,12 +21,7 @@ func TestFaultClusterPower(t *testing.T) {
 	rounds := drillRounds(10)
 	for round := range rounds {
 		l := f.newLedger(fmt.Sprintf("ledger-%d", round))
-		f.await("something is acknowledged", 30*time.Second, func() string {
-			if l.acknowledged() < 20 {
-				return "not yet"
-			}
-			return ""
-		})
+		f.awaitTrue("something is acknowledged", 30*time.Second, func() bool { return l.acknowledged() >= 20 })
 		for _, i := range rng.Perm(len(f.members)) {
 			f.members[i].end(syscall.SIGKILL)
 		}
@@ -113,12 +108,7 @@ func (f *fleet) readdress(base int) {
 func TestFaultClusterMajorityGone(t *testing.T) {
 	f, entry, _ := newDrill(t, plan{})
 	l := f.newLedger("ledger-0")
-	f.await("something is acknowledged", 30*time.Second, func() string {
-		if l.acknowledged() < 50 {
-			return "not yet"
-		}
-		return ""
-	})
+	f.awaitTrue("something is acknowledged", 30*time.Second, func() bool { return l.acknowledged() >= 50 })
 	traffic := entry.load("https://shop.localhost/", "version=", 200)
 	l.cancel()
 	l.work.Wait()

@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultClusterRandomFaults injects random faults into 8 hosts with databases, under load and during rollouts, for
@@ -217,10 +219,7 @@ func apiFailure(text string) string {
 }
 
 func reportFailures(t *testing.T, failures map[string]int) {
-	manual, err := os.ReadFile("../../docs/error-codes.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	manual := fixture.ReadFile(t, "../../docs/error-codes.md")
 	for _, kind := range slices.Sorted(maps.Keys(failures)) {
 		_, code, _ := strings.Cut(kind, " ")
 		if slices.Contains(expectedFailures, kind) && strings.Contains(string(manual), "`"+code+"`") {

@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity/release/releasetest"
+	"paas/scripts/fixture"
 )
 
 const releaseSigner = "owner"
@@ -39,9 +39,7 @@ func TestClusterRollingUpgrade(t *testing.T) {
 func (m *member) installProgram() {
 	m.f.t.Helper()
 	m.program = filepath.Join(m.home, "bin", "paas")
-	if out, err := exec.Command("install", "-D", m.f.bin, m.program).CombinedOutput(); err != nil {
-		m.f.t.Fatalf("install: %v\n%s", err, out)
-	}
+	fixture.Run(m.f.t, exec.Command("install", "-D", m.f.bin, m.program))
 	key, _ := releasetest.Sign(m.f.t, releaseSigner, "")
 	m.flags = append(slices.Clone(m.flags), "--release-key", string(key))
 }
@@ -51,13 +49,8 @@ func buildRelease(t testing.TB, version string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "paas")
 	build := exec.Command("go", "build", "-C", "../..", "-ldflags", "-s -w -X paas/cli.version="+version, "-o", path, ".")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	binary, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	fixture.Run(t, build)
+	binary := fixture.ReadFile(t, path)
 	return releasetest.New(t, releaseSigner, version, binary).Dir(t)
 }
 

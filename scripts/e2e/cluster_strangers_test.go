@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/identity"
+	"paas/identity/identitytest"
 )
 
 // protocols are those of the port between hosts that only nodes may speak.
@@ -25,15 +26,9 @@ var protocols = []string{"paas-raft/1", "paas-session/1", "paas-relay/1", "paas-
 func clusterStrangers(f *fleet) {
 	joinsOnce(f, f.agents()[0])
 	joinAttacks(f, f.spare, 1)
-	authority, err := identity.NewAuthority("foreign", time.Now())
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	authority := identitytest.Authority(f.t, "foreign")
 	for _, role := range []identity.Role{identity.RoleServer, identity.RoleAgent} {
-		n, err := authority.NewNode("aaaaaaaaaaaaaaaa", role, nil, time.Now())
-		if err != nil {
-			f.t.Fatal(err)
-		}
+		n := identitytest.Node(f.t, authority, "aaaaaaaaaaaaaaaa", role)
 		certificateAttacks(f, "foreign "+role.String(), n, protocols, 1)
 	}
 	certificateAttacks(f, "nobody", nil, protocols, 1)

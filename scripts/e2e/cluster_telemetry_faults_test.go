@@ -62,11 +62,8 @@ func TestFaultClusterTelemetry(t *testing.T) {
 	gone := time.Now()
 	lost.powerOff()
 	f.must(dir, "restart", "web")
-	f.await("the lost server was missed for a while", time.Minute, func() string {
-		if time.Since(gone) < 25*time.Second {
-			return "not yet"
-		}
-		return ""
+	f.awaitTrue("the lost server was missed for a while", time.Minute, func() bool {
+		return time.Since(gone) >= 25*time.Second
 	})
 	between := time.Now().Add(-5 * time.Second)
 	lost.powerOn()

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // The released commits, from which every later version must upgrade.
@@ -119,9 +121,7 @@ func releasedProgram(t *testing.T, commit string) string {
 		{"go", "build", "-C", source, "-trimpath", "-o", program, "."},
 		{"git", "worktree", "remove", "--force", source},
 	} {
-		if out, err := exec.Command(c[0], c[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", strings.Join(c, " "), err, out)
-		}
+		fixture.Run(t, exec.Command(c[0], c[1:]...))
 	}
 	return program
 }

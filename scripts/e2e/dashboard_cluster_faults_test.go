@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"paas/identity/release"
+	"paas/scripts/fixture"
 	"paas/scripts/testregistry"
 )
 
@@ -62,10 +62,7 @@ func TestFaultClusterFromTheDashboard(t *testing.T) {
 
 func TestFaultPrivateImageFromTheDashboard(t *testing.T) {
 	h, b, registry := newHost(t), newTab(t), testregistry.New(t)
-	busybox, err := os.ReadFile("/bin/busybox")
-	if err != nil {
-		t.Fatal(err)
-	}
+	busybox := fixture.ReadFile(t, "/bin/busybox")
 	ref, digest := registry.Push("private/app:latest", testregistry.Image{Command: []string{"/busybox", "httpd", "-f", "-p", "8080", "-h", "/"},
 		Files: map[string]string{"busybox": string(busybox), "index.html": "private", "from": registry.Host}})
 	t.Cleanup(func() { _ = exec.Command("docker", "rmi", ref, registry.Host+"/private/app@"+digest).Run() })

@@ -3,11 +3,12 @@
 package e2e
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // postgresShop has rows and function bodies that look like statements which an import leaves out.
@@ -49,9 +50,7 @@ func (h *host) inService(service, input, command string) string {
 // dumpFile writes a file for an import, and returns its name.
 func (h *host) dumpFile(text string) string {
 	h.t.Helper()
-	if err := os.WriteFile(filepath.Join(h.home, "input"), []byte(text), 0o600); err != nil {
-		h.t.Fatal(err)
-	}
+	fixture.WriteFile(h.t, filepath.Join(h.home, "input"), text)
 	return "input"
 }
 

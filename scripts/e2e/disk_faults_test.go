@@ -15,6 +15,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // loopDisk is a file system of its own in a file.
@@ -42,9 +43,7 @@ func newLoopDisk(t testing.TB, megabytes, files int) *loopDisk {
 
 func (d *loopDisk) must(name string, args ...string) {
 	d.t.Helper()
-	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		d.t.Fatalf("%s %v: %v\n%s", name, args, err, out)
-	}
+	fixture.Run(d.t, exec.Command(name, args...))
 }
 
 func (d *loopDisk) mount() { d.t.Helper(); d.must("mount", "-o", "loop", d.img, d.dir) }

@@ -5,10 +5,11 @@ package e2e
 import (
 	"crypto/rand"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultDiskPressure puts paas and Docker on one small disk, and fills it with builds, with logs, and with a file.
@@ -32,9 +33,7 @@ func TestFaultDiskPressure(t *testing.T) {
 		t.Helper()
 		blob := make([]byte, 20<<20)
 		rand.Read(blob)
-		if err := os.WriteFile(dir+"/blob", blob, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, dir+"/blob", blob)
 		f.write(dir, "Procfile", "web: trap exit TERM; touch /data/index.html; "+background+" & httpd -f -p $PORT -h /data & wait\n")
 		f.must(dir, "deploy", ".", "-a", "big")
 		f.must(dir, "volumes", "backup", "data", "-a", "big")

@@ -3,12 +3,12 @@
 package e2e
 
 import (
-	"bytes"
 	"context"
 	"strings"
-	"sync"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultDockerdDeploy ends the engine in the middle of pushes, with and without
@@ -32,7 +32,7 @@ func (m *machine) pushAndLoseEngine(dir, version, what string) {
 	m.commit(dir, version)
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	out := &output{}
+	out := &fixture.Log{}
 	push := m.command(ctx, "git", "push", "paas", "main")
 	push.Dir, push.Env, push.Stdout, push.Stderr = dir, m.env(), out, out
 	if err := push.Start(); err != nil {
@@ -66,22 +66,4 @@ func (m *machine) pushAndLoseEngine(dir, version, what string) {
 		m.push(dir)
 		m.serves("https://steady.localhost/", "version="+version)
 	}
-}
-
-// output collects what a program says while it runs.
-type output struct {
-	mu   sync.Mutex
-	text bytes.Buffer // guarded by mu
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.Write(p)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.String()
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestEngineOfOthersRunsOn: scripts/host stops the engine that it started only if
@@ -30,9 +32,7 @@ func TestEngineOfOthersRunsOn(t *testing.T) {
 			pid, ended := fakeEngine(t, dir)
 			script(t, filepath.Join(dir, "docker"), c.docker)
 			record := filepath.Join(dir, "dockerd.pid")
-			if err := os.WriteFile(record, fmt.Append(nil, pid, "\n"), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			fixture.WriteFile(t, record, fmt.Append(nil, pid, "\n"))
 			cmd := exec.Command("../host", "stop")
 			cmd.Env = append(os.Environ(), "PAAS_RUN_DIR="+dir, "PATH="+dir+":"+os.Getenv("PATH"))
 			out, err := cmd.CombinedOutput()
@@ -71,10 +71,7 @@ func fakeEngine(t *testing.T, dir string) (pid int, ended chan struct{}) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, err := os.ReadFile(sleep)
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := fixture.ReadFile(t, sleep)
 	path := filepath.Join(dir, "dockerd")
 	if err := os.WriteFile(path, program, 0o700); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultEngineUpgrade replaces a host's packaged engine with Docker Engine 29 under a running paas, and back, each
@@ -159,7 +161,7 @@ const oldestAPI = "1.44"
 // engine29 returns the directory of Docker Engine 29's programs, and builds them if needed.
 func engine29(t *testing.T) string {
 	t.Helper()
-	said := &output{}
+	said := &fixture.Log{}
 	cmd := exec.Command("../engine29")
 	cmd.Stderr = said
 	dir, err := cmd.Output()

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the README's
@@ -44,10 +46,7 @@ func (h *host) runScripts(dir string) {
 	h.t.Helper()
 	token := strings.TrimSpace(h.must(dir, "token", "create", "pipeline", "--app", "blog"))
 	caFile := filepath.Join(h.home, "ca", "dev.pem")
-	ca, err := os.ReadFile(caFile)
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	ca := fixture.ReadFile(h.t, caFile)
 	if _, errs, code := h.shell(dir, "echo 'Deployed by CI.' >ci.html && git add ci.html && git commit -qm CI"); code != 0 {
 		h.t.Fatal(errs)
 	}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestLogsOfAFlood follows an app that prints 10 MB a second. Who follows gets what
@@ -74,10 +76,7 @@ func TestLogsOfAFlood(t *testing.T) {
 // usage is the processor time that paas up has used, and its memory.
 func (h *host) usage() (used time.Duration, memory int64) {
 	h.t.Helper()
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", h.cmd.Process.Pid))
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	data := fixture.ReadFile(h.t, fmt.Sprintf("/proc/%d/stat", h.cmd.Process.Pid))
 	_, rest, _ := strings.Cut(string(data), ") ")
 	f := strings.Fields(rest) // proc(5): the state is the third field of all
 	number := func(i int) int64 {

@@ -52,18 +52,14 @@ func (d *dulwich) commit(dir, message string, amend bool) {
 	d.t.Helper()
 	if _, code := d.git(dir, "rev-parse", "--git-dir"); code != 0 {
 		for _, args := range [][]string{{"init", "-q", "-b", "main"}, {"config", "http.sslCAInfo", d.caFile}} {
-			if out, code := d.git(dir, args...); code != 0 {
-				d.t.Fatalf("git %v: %s", args, out)
-			}
+			d.mustGit(dir, args...)
 		}
 	}
 	if !amend {
 		d.host.commit(dir, message)
 		return
 	}
-	if out, code := d.git(dir, "commit", "-q", "-a", "--amend", "-m", message); code != 0 {
-		d.t.Fatal(out)
-	}
+	d.mustGit(dir, "commit", "-q", "-a", "--amend", "-m", message)
 }
 
 func (d *dulwich) push(dir string, force bool) (said, failed string) {

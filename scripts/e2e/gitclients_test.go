@@ -16,6 +16,8 @@ import (
 	"github.com/go-git/go-git/v5/plumbing"
 	"github.com/go-git/go-git/v5/plumbing/object"
 	"github.com/go-git/go-git/v5/plumbing/transport/http"
+
+	"paas/scripts/fixture"
 )
 
 // pusher is a program that speaks git's protocol and is not git.
@@ -125,15 +127,12 @@ func (g *goGit) commit(dir, message string, amend bool) {
 
 func (g *goGit) push(_ string, force bool) (said, failed string) {
 	g.t.Helper()
-	ca, err := os.ReadFile(g.caFile)
-	if err != nil {
-		g.t.Fatal(err)
-	}
+	ca := fixture.ReadFile(g.t, g.caFile)
 	ctx, cancel := context.WithTimeout(g.t.Context(), 2*time.Minute)
 	defer cancel()
 	var progress bytes.Buffer
 	remote := gogit.NewRemote(g.repo.Storer, &config.RemoteConfig{Name: "paas", URLs: []string{g.url}})
-	err = remote.PushContext(ctx, &gogit.PushOptions{RemoteName: "paas", RefSpecs: []config.RefSpec{"refs/heads/main:refs/heads/main"},
+	err := remote.PushContext(ctx, &gogit.PushOptions{RemoteName: "paas", RefSpecs: []config.RefSpec{"refs/heads/main:refs/heads/main"},
 		Auth: &http.BasicAuth{Username: "paas", Password: g.token}, CABundle: ca, Force: force, Progress: &progress})
 	if err == nil || err == gogit.NoErrAlreadyUpToDate {
 		return progress.String(), ""

@@ -21,6 +21,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // host is one `paas up` with its own data, ports and command-line home.
@@ -216,20 +218,24 @@ func (h *host) git(dir string, args ...string) (string, int) {
 func (h *host) commit(dir, message string) {
 	h.t.Helper()
 	for _, args := range [][]string{{"add", "-A"}, {"commit", "-q", "--allow-empty", "-m", message}} {
-		if out, code := h.git(dir, args...); code != 0 {
-			h.t.Fatalf("git %v: %s", args, out)
-		}
+		h.mustGit(dir, args...)
 	}
+}
+
+// mustGit runs git, demands success, and returns its output.
+func (h *host) mustGit(dir string, args ...string) string {
+	h.t.Helper()
+	out, code := h.git(dir, args...)
+	if code != 0 {
+		h.t.Fatalf("git %v: exit %d\n%s", args, code, out)
+	}
+	return out
 }
 
 // push pushes main and demands success; it returns what the pusher saw.
 func (h *host) push(dir string) string {
 	h.t.Helper()
-	out, code := h.git(dir, "push", "paas", "main")
-	if code != 0 {
-		h.t.Fatalf("git push: exit %d\n%s", code, out)
-	}
-	return out
+	return h.mustGit(dir, "push", "paas", "main")
 }
 
 // repo makes a git work tree of a sample.
@@ -242,13 +248,9 @@ func (h *host) repo(sample string) string {
 	if sample == "probe" {
 		h.buildProbe(dir, "v1")
 	}
-	if out, code := h.git(dir, "init", "-q", "-b", "main"); code != 0 {
-		h.t.Fatalf("git init: %s", out)
-	}
+	h.mustGit(dir, "init", "-q", "-b", "main")
 	if sample == "probe" { // git would compress the program for the commit, and again for the push
-		if out, code := h.git(dir, "config", "core.compression", "0"); code != 0 {
-			h.t.Fatalf("git config: %s", out)
-		}
+		h.mustGit(dir, "config", "core.compression", "0")
 	}
 	h.commit(dir, "First")
 	return dir
@@ -260,9 +262,7 @@ func (h *host) buildProbe(dir, version string) {
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w -X main.Version="+version, "-o", filepath.Join(dir, "probe"), ".")
 	cmd.Dir = filepath.Join("..", "samples", "probe")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		h.t.Fatalf("build probe: %v\n%s", err, out)
-	}
+	fixture.Run(h.t, cmd)
 	for _, source := range []string{"main.go", "spy.go", "hostile.go", "links.go", "go.mod"} {
 		_ = os.Remove(filepath.Join(dir, source))
 	}
@@ -270,9 +270,7 @@ func (h *host) buildProbe(dir, version string) {
 
 func (h *host) write(dir, name, text string) {
 	h.t.Helper()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-		h.t.Fatal(err)
-	}
+	fixture.WriteFile(h.t, filepath.Join(dir, name), text)
 }
 
 // get asks for a URL through the router.
@@ -312,6 +310,17 @@ func (h *host) await(what string, within time.Duration, wrong func() string) {
 		}
 		<-time.After(min(pause+time.Since(began)/4, pause*patience)) // most looks start a program, which takes time from other tests
 	}
+}
+
+// awaitTrue is await for a condition that has no details to report.
+func (h *host) awaitTrue(what string, within time.Duration, cond func() bool) {
+	h.t.Helper()
+	h.await(what, within, func() string {
+		if cond() {
+			return ""
+		}
+		return "the condition is still false"
+	})
 }
 
 // containers lists the app's containers: "ID StartedAt", sorted by the engine.

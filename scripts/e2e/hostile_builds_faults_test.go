@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultHostileBuilds builds what is meant to harm, one after the other, beside
@@ -57,9 +59,7 @@ func (e *hostile) repoOf(files map[string]string) string {
 	for name, text := range files {
 		e.write(dir, name, text)
 	}
-	if out, code := e.git(dir, "init", "-q", "-b", "main"); code != 0 {
-		e.t.Fatal(out)
-	}
+	e.mustGit(dir, "init", "-q", "-b", "main")
 	e.must(dir, "git", "remote", "-a", "evil")
 	if len(files) > 0 {
 		e.commit(dir, "First")
@@ -130,9 +130,7 @@ func (e *hostile) millionPushed(*testing.T) {
 	}
 	cmd := exec.Command("git", "fast-import", "--quiet")
 	cmd.Dir, cmd.Env, cmd.Stdin = dir, e.env(), &in
-	if out, err := cmd.CombinedOutput(); err != nil {
-		e.t.Fatalf("%v\n%s", err, out)
-	}
+	fixture.Run(e.t, cmd)
 	out, code := e.git(dir, "push", "paas", "main")
 	e.t.Logf("exit %d\n%s", code, tail(out, 6))
 	if code != 1 {
@@ -233,10 +231,7 @@ func (e *hostile) refusesArchive(t *testing.T, want string, write func(io.Writer
 		Token string `json:"text"`
 	}
 	e.into(&made, e.home, "token", "create", "--name", fmt.Sprint("evil", time.Now().UnixNano()), "--ttl", "1h", "--scope", "admin")
-	ca, err := os.ReadFile(filepath.Join(e.home, "ca", "dev.pem"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := fixture.ReadFile(t, filepath.Join(e.home, "ca", "dev.pem"))
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}, Timeout: 5 * time.Minute}

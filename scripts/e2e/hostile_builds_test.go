@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // hostile is a host on which builds have little memory and time, and the engine's
@@ -50,10 +52,7 @@ func newHostile(t *testing.T, rate int, buildTime time.Duration) *hostile {
 
 // memory is one of the figures of paas in /proc, in KiB.
 func (e *hostile) memory(field string) int {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", e.cmd.Process.Pid))
-	if err != nil {
-		e.t.Fatal(err)
-	}
+	data := fixture.ReadFile(e.t, fmt.Sprintf("/proc/%d/status", e.cmd.Process.Pid))
 	for line := range strings.Lines(string(data)) {
 		if f := strings.Fields(line); len(f) > 1 && f[0] == field+":" {
 			n, _ := strconv.Atoi(f[1]) // the kernel's own digits

@@ -3,11 +3,11 @@
 package e2e
 
 import (
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
+	"paas/scripts/fixture"
 	"paas/scripts/testregistry"
 )
 
@@ -15,10 +15,7 @@ import (
 func TestPrivateImages(t *testing.T) {
 	t.Parallel()
 	h, registry, dir := newHost(t), testregistry.New(t), t.TempDir()
-	busybox, err := os.ReadFile("/bin/busybox")
-	if err != nil {
-		t.Fatal(err)
-	}
+	busybox := fixture.ReadFile(t, "/bin/busybox")
 	push := func(page string) string {
 		ref, digest := registry.Push("private/app:latest", testregistry.Image{Volumes: []string{"/uploads"},
 			Files:   map[string]string{"busybox": string(busybox), "index.html": page, "from": registry.Host},

@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestListeners compares what the kernel says with the table in docs/security.md.
@@ -70,10 +72,7 @@ func documented(t *testing.T, h *host) []string {
 		known["DATA/console.sock"] = "unix console.sock"
 	}
 	const calls = "--listen/udp" // not here: these hosts are on loopback, where nobody calls
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "security.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := fixture.ReadFile(t, filepath.Join("..", "..", "docs", "security.md"))
 	_, section, _ := strings.Cut(string(page), "\n## Ports and sockets")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var out []string
@@ -175,10 +174,7 @@ func socketAddress(s string) string {
 
 // strangers ask every listener for what they may not have.
 func strangers(t *testing.T, h *host) {
-	registry, err := os.ReadFile(filepath.Join(h.data, "registry", "address"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	registry := fixture.ReadFile(t, filepath.Join(h.data, "registry", "address"))
 	api, plain, images := "https://"+h.listen, "http://"+h.httpAddr, "http://"+strings.TrimSpace(string(registry))
 	c := &http.Client{Timeout: 10 * time.Second, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}

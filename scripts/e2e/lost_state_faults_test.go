@@ -18,12 +18,7 @@ func (m *member) refusesToStart(want ...string) {
 	m.f.t.Helper()
 	logged := len(m.said())
 	m.start()
-	m.f.await(m.name+" exits", time.Minute, func() string {
-		if m.running() {
-			return "it runs"
-		}
-		return ""
-	})
+	m.f.awaitTrue(m.name+" exits", time.Minute, func() bool { return !m.running() })
 	m.wanted = false
 	contains(m.f.t, "the refusal", m.said()[logged:], want...)
 	m.f.t.Log(m.said()[logged:])
@@ -53,11 +48,8 @@ func TestFaultLostStateDestroysNothing(t *testing.T) {
 
 	m.loseDataDirectory()
 	m.start("--ignore-cluster", status.ID)
-	f.await("a new cluster on request", time.Minute, func() string {
-		if strings.Count(m.said(), `msg="cluster created"`) != 2 {
-			return "there is none"
-		}
-		return ""
+	f.awaitTrue("a new cluster on request", time.Minute, func() bool {
+		return strings.Count(m.said(), `msg="cluster created"`) == 2
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // pairBed is a cluster of three hosts with a Postgres pair named db, and apps that commit to it.
@@ -35,9 +36,7 @@ func newPairBed(f *fleet, hosts ...string) *pairBed {
 	dir := f.t.TempDir()
 	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", filepath.Join(dir, "committer"), "./committer")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		f.t.Fatalf("build committer: %v\n%s", err, out)
-	}
+	fixture.Run(f.t, build)
 	f.write(dir, "Dockerfile", "FROM scratch\nCOPY committer /committer\n")
 	f.write(dir, "Procfile", "worker: /committer\n")
 	for _, host := range hosts { // its volume keeps it on the host, and keeps its notes through a power loss
@@ -102,10 +101,7 @@ func (b *pairBed) acks(m *member, since time.Time) (all []commit) {
 	}
 	files, _ := filepath.Glob("/var/lib/testbed-" + b.bed.id + "/" + name + "/docker/volumes/*-on-h*/_data/acks") // the pattern is valid
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			b.t.Fatal(err)
-		}
+		text := fixture.ReadFile(b.t, file)
 		for line := range strings.Lines(string(text)) {
 			var a commit
 			if _, err := fmt.Sscanln(line, &a.row, &a.start, &a.end, &a.timeline); err == nil && a.start >= since.UnixMilli() {
@@ -121,12 +117,7 @@ func (b *pairBed) acks(m *member, since time.Time) (all []commit) {
 func (b *pairBed) commits(m *member) {
 	b.t.Helper()
 	began := time.Now()
-	b.await("a write commits", 3*time.Minute, func() string {
-		if len(b.acks(m, began)) == 0 {
-			return "none has"
-		}
-		return ""
-	})
+	b.awaitTrue("a write commits", 3*time.Minute, func() bool { return len(b.acks(m, began)) != 0 })
 }
 
 // failsOver waits until the standby has taken over and commits.

@@ -77,11 +77,8 @@ func TestFaultPairWithoutServers(t *testing.T) {
 			defer close(done)
 			b.paas(b.home, "services", "rotate", "db")
 		}()
-		b.await("the first app is released with the new password", time.Minute, func() string {
-			if b.told("releases", "-a", "on-h2") == releases {
-				return "it is not"
-			}
-			return ""
+		b.awaitTrue("the first app is released with the new password", time.Minute, func() bool {
+			return b.told("releases", "-a", "on-h2") != releases
 		})
 		leader.end(syscall.SIGKILL)
 		leader.start()

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // TestFaultPublicPorts reaches an app and a Postgres pair through the routers of their own and of other hosts.
@@ -31,9 +33,7 @@ func (f *fleet) multiport() string {
 	dir := f.t.TempDir()
 	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", filepath.Join(dir, "multiport"), "./testdata/multiport")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		f.t.Fatalf("build multiport: %v\n%s", err, out)
-	}
+	fixture.Run(f.t, build)
 	f.write(dir, "Dockerfile", "FROM scratch\nCOPY multiport /multiport\nCMD [\"/multiport\"]\n")
 	return dir
 }

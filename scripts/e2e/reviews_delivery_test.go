@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/scripts/gitea"
 	"paas/server/forge"
 )
@@ -36,10 +36,7 @@ await db.end()
 `,
 		"paas.toml": "[test]\ncommand = 'node check.js'\n[review]\nseed = 'node seed.js'\n"}
 	for _, name := range []string{"index.js", "package.json"} {
-		text, err := os.ReadFile("../samples/guestbook/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := fixture.ReadFile(t, "../samples/guestbook/"+name)
 		files[name] = string(text)
 	}
 	return files

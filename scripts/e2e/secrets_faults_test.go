@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // keyFiles hold a secret by design, readable by their owner alone: the sealing
@@ -101,10 +103,7 @@ func plant(t *testing.T, h *host, dir string) (all []planted, reader string) {
 	add := func(name, text string) { all = append(all, planted{name, strings.TrimSpace(text)}) }
 	read := func(name string) string {
 		t.Helper()
-		b, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		b := fixture.ReadFile(t, name)
 		return string(b)
 	}
 	var made struct {

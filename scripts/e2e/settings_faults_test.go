@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"paas/identity"
+	"paas/identity/identitytest"
+	"paas/scripts/fixture"
 )
 
 // startPebble runs an ACME server and a DNS server for name on host 0. It returns the URL of the directory, and the
@@ -23,17 +25,9 @@ import (
 func (f *fleet) startPebble(name string) (directory, ca string) {
 	f.t.Helper()
 	dir := f.t.TempDir()
-	if out, err := exec.Command("go", "build", "-C", "../../router/testdata/pebble", "-o", dir+"/pebble", "tool").CombinedOutput(); err != nil {
-		f.t.Fatalf("build pebble: %v\n%s", err, out)
-	}
-	authority, err := identity.NewAuthority("directory", time.Now())
-	if err != nil {
-		f.t.Fatal(err)
-	}
-	pair, err := authority.NewNode("0123456789abcdef", identity.RoleServer, []net.IP{net.ParseIP(outside)}, time.Now())
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	fixture.Run(f.t, exec.Command("go", "build", "-C", "../../router/testdata/pebble", "-o", dir+"/pebble", "tool"))
+	authority := identitytest.Authority(f.t, "directory")
+	pair := identitytest.Node(f.t, authority, "0123456789abcdef", identity.RoleServer, net.ParseIP(outside))
 	f.resolver(name+".", []string{f.members[0].addr})
 	f.write(dir, "ca.pem", authority.CertificatePEM())
 	f.write(dir, "config.json", fmt.Sprintf(`{"pebble": {"listenAddress": "%s:14000", "httpPort": 80, "tlsPort": 443,

@@ -16,6 +16,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/health/grpc_health_v1"
+
+	"paas/scripts/fixture"
 )
 
 // deployTalker deploys the talker in a mode, as an app of the same name.
@@ -24,9 +26,7 @@ func (h *host) deployTalker(what string) {
 	dir := h.t.TempDir()
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", filepath.Join(dir, "talker"), "./talker")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		h.t.Fatalf("build talker: %v\n%s", err, out)
-	}
+	fixture.Run(h.t, cmd)
 	h.write(dir, "Dockerfile", "FROM scratch\nCOPY talker /talker\nCMD [\"/talker\", \""+what+"\"]\n")
 	h.must(dir, "apps", "create", what)
 	h.must(dir, "deploy", ".", "-a", what)

@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -19,6 +18,7 @@ import (
 	"time"
 
 	"paas/cluster/metric"
+	"paas/scripts/fixture"
 	"paas/telemetry"
 )
 
@@ -123,19 +123,11 @@ func startStores(t *testing.T, bin, dir string) *telemetry.Process {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- p.Run(ctx) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	})
+	fixture.Start(t, p.Run)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for end := time.Now().Add(time.Minute); ; <-tick.C {
-		if _, err := p.Newest(ctx); err == nil {
+		if _, err := p.Newest(t.Context()); err == nil {
 			return p
 		} else if time.Now().After(end) {
 			t.Fatal(err)
@@ -146,10 +138,7 @@ func startStores(t *testing.T, bin, dir string) *telemetry.Process {
 // memoryOf returns the sizes in /proc/PID/status by name, in bytes.
 func memoryOf(t *testing.T, pid int) map[string]int64 {
 	t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := fixture.ReadFile(t, fmt.Sprintf("/proc/%d/status", pid))
 	all := map[string]int64{}
 	for line := range strings.Lines(string(text)) {
 		if f := strings.Fields(line); len(f) == 3 && f[2] == "kB" {

@@ -9,6 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 	"paas/server/alerts"
 	"paas/server/control"
@@ -18,7 +19,7 @@ import (
 
 func TestAlertmanagerGetsAlertsAgainAfterARestart(t *testing.T) {
 	address, dir := heldport.Address(t), t.TempDir()
-	config := writeFile(t, dir, "config.yml", "route: {receiver: none}\nreceivers: [{name: none}]\n")
+	config := fixture.AddFile(t, dir, "config.yml", "route: {receiver: none}\nreceivers: [{name: none}]\n")
 	run := func() (stop func()) {
 		stop = start(t, program(t, "usr/bin/prometheus-alertmanager", "--config.file="+config, "--storage.path="+dir,
 			"--web.listen-address="+address, "--cluster.listen-address="), address)

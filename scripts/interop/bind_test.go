@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 	"paas/server/zones"
 )
@@ -41,10 +42,10 @@ func startBIND(t *testing.T) (address string) {
 	address, dir := heldport.Address(t), t.TempDir()
 	config := fmt.Sprintf(bindConfig, dir, portOf(address), tsigSecret)
 	for zone, records := range bindZones {
-		writeFile(t, dir, zone, "$TTL 60\n@ SOA ns.example.org. ops.example.org. 1 60 60 600 60\n@ NS ns.example.org.\n"+records)
+		fixture.AddFile(t, dir, zone, "$TTL 60\n@ SOA ns.example.org. ops.example.org. 1 60 60 600 60\n@ NS ns.example.org.\n"+records)
 		config += fmt.Sprintf("zone %q { type primary; file %[1]q; update-policy { grant MixedCase zonesub TXT; }; };\n", zone)
 	}
-	start(t, program(t, "usr/sbin/named", "-g", "-n", "1", "-c", writeFile(t, dir, "named.conf", config)), address)
+	start(t, program(t, "usr/sbin/named", "-g", "-n", "1", "-c", fixture.AddFile(t, dir, "named.conf", config)), address)
 	for zone := range bindZones {
 		await.True(t, zone+" is loaded", func() bool { return len(lookUp(address, zone, dns.TypeSOA)) == 1 })
 	}

@@ -14,6 +14,7 @@ import (
 	"paas/cluster/logline"
 	"paas/cluster/metric"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 	"paas/server/drain"
 )
@@ -41,7 +42,7 @@ func TestRsyslogFilesAllPartsOfALongLineUnderItsApp(t *testing.T) {
 	address, dir := heldport.Address(t), t.TempDir()
 	out := filepath.Join(dir, "messages")
 	modules, _ := filepath.Glob(installed(t, "usr/lib/*/rsyslog")) // the pattern is valid
-	config := writeFile(t, dir, "rsyslog.conf", fmt.Sprintf(rsyslogConfig, dir, portOf(address), out))
+	config := fixture.AddFile(t, dir, "rsyslog.conf", fmt.Sprintf(rsyslogConfig, dir, portOf(address), out))
 	start(t, program(t, "usr/sbin/rsyslogd", "-n", "-iNONE", "-M", strings.Join(modules, ":"), "-f", config), address)
 	line := func(text string) drain.Line {
 		return drain.Line{Labels: []string{"app", "blog", "instance", "web.1", "node", "h1", "source", "app"},
@@ -64,7 +65,7 @@ func TestRsyslogFilesAllPartsOfALongLineUnderItsApp(t *testing.T) {
 
 func TestPrometheusEndsTheSeriesOfAStoppedReplica(t *testing.T) {
 	address, dir := heldport.Address(t), t.TempDir()
-	start(t, program(t, "usr/bin/prometheus", "--config.file="+writeFile(t, dir, "config.yml", ""), "--storage.tsdb.path="+dir,
+	start(t, program(t, "usr/bin/prometheus", "--config.file="+fixture.AddFile(t, dir, "config.yml", ""), "--storage.tsdb.path="+dir,
 		"--web.listen-address="+address, "--web.route-prefix=/prom", "--web.enable-remote-write-receiver"), address)
 	base := "http://" + address + "/prom"
 	await.True(t, "Prometheus is ready", func() bool { return get(base+"/-/ready", nil) })
@@ -100,7 +101,7 @@ func TestPrometheusAcceptsTheScrapeJobOfTheManual(t *testing.T) {
 	_, config, _ := strings.Cut(readFile("../../docs/logs-and-metrics.md"), "```yaml\n")
 	config, _, _ = strings.Cut(config, "```")
 	out, err := program(t, "usr/bin/promtool", "check", "config", "--syntax-only",
-		writeFile(t, t.TempDir(), "config.yml", config)).CombinedOutput()
+		fixture.AddFile(t, t.TempDir(), "config.yml", config)).CombinedOutput()
 	if err != nil || !strings.Contains(config, "honor_labels: true") { // without it, Prometheus renames "instance"
 		t.Errorf("%v: %s\n%s", err, out, config)
 	}

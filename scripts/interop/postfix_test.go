@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/scripts/heldport"
 	"paas/server/notify"
 )
@@ -75,13 +76,13 @@ func startPostfix(t *testing.T, plain, implicit string) (dir, ca string) {
 		t.Fatal(err)
 	}
 	ca = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}))
-	writeFile(t, dir, "chain.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))+ca)
+	fixture.AddFile(t, dir, "chain.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))+ca)
 	config := strings.NewReplacer("DIR", dir, "DAEMONS", installed(t, "usr/lib/postfix/sbin")).Replace(postfixMain)
 	old := time.Now().Add(-time.Minute) // Postfix waits for a file that has just changed
-	if err := os.Chtimes(writeFile(t, dir, "main.cf", config), old, old); err != nil {
+	if err := os.Chtimes(fixture.AddFile(t, dir, "main.cf", config), old, old); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, dir, "master.cf", fmt.Sprintf(postfixMaster, plain, implicit))
+	fixture.AddFile(t, dir, "master.cf", fmt.Sprintf(postfixMaster, plain, implicit))
 	start(t, program(t, "usr/lib/postfix/sbin/master", "-c", dir, "-d"), implicit)
 	return dir, ca
 }

@@ -69,15 +69,6 @@ func start(t *testing.T, cmd *exec.Cmd, address string) (stop func()) {
 	return stop
 }
 
-func writeFile(t *testing.T, dir, name, text string) string {
-	t.Helper()
-	path := filepath.Join(dir, name)
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 // readFile returns "" for a file that does not exist yet.
 func readFile(path string) string {
 	text, _ := os.ReadFile(path)

@@ -17,6 +17,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 const (
@@ -110,12 +111,12 @@ func TestBenchBuild(t *testing.T) {
 
 // ownTools builds in a long-running container, as on the author's machine. It installs dependencies once.
 func (c benchCase) ownTools(t *testing.T, dir string) func() {
-	name := docker(t, "run", "-d", "--network", "host", "-v", dir+":/source:ro", "-w", "/work", c.app.image, "sleep", "3600")
-	t.Cleanup(func() { docker(t, "rm", "-f", name) })
+	name := fixture.Docker(t, "run", "-d", "--network", "host", "-v", dir+":/source:ro", "-w", "/work", c.app.image, "sleep", "3600")
+	t.Cleanup(func() { fixture.Docker(t, "rm", "-f", name) })
 	script := c.install + "\n" + c.build
 	return func() {
 		if script != "" {
-			docker(t, "exec", name, "sh", "-ec", "cp -Ru /source/. .\n"+script)
+			fixture.Docker(t, "exec", name, "sh", "-ec", "cp -Ru /source/. .\n"+script)
 		}
 		script = c.build
 	}
@@ -132,7 +133,7 @@ func (c benchCase) byHand(t *testing.T, dir string) func() {
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("docker build: %v\n%s\nPAAS_BENCH_DOCKER names another docker command", err, out)
 		}
-		t.Cleanup(func() { docker(t, "rmi", tag) })
+		t.Cleanup(func() { fixture.Docker(t, "rmi", tag) })
 	}
 }
 

@@ -15,8 +15,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -25,6 +23,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/fixture"
 )
 
 // app is a source tree with its expected response.
@@ -78,16 +77,10 @@ func newBuilder(t *testing.T) (*builder.Builder, cluster.ClusterID) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- b.Run(ctx) }()
+	fixture.Start(t, b.Run)
 	t.Cleanup(func() {
 		if err := builder.Purge(context.Background(), c.Cluster, b.Endpoint().Address); err != nil {
 			t.Errorf("purge: %v", err)
-		}
-		cancel()
-		if err := <-done; err != nil {
-			t.Errorf("run: %v", err)
 		}
 	})
 	return b, c.Cluster
@@ -99,13 +92,7 @@ func (a app) tree(t *testing.T) string {
 	dir := t.TempDir()
 	write := func() {
 		for name, text := range a.files {
-			file := filepath.Join(dir, name)
-			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			fixture.AddFile(t, dir, name, text)
 		}
 	}
 	write()
@@ -114,7 +101,7 @@ func (a app) tree(t *testing.T) string {
 		if a.online {
 			network = "host"
 		}
-		t.Log(docker(t, "run", "--rm", "--network", network, "-v", dir+":/work", "-w", "/work", "--entrypoint", "/bin/sh",
+		t.Log(fixture.Docker(t, "run", "--rm", "--network", network, "-v", dir+":/work", "-w", "/work", "--entrypoint", "/bin/sh",
 			a.image, "-ec", a.prepare))
 		write() // overwrite the generated files
 	}
@@ -139,9 +126,9 @@ func (a app) checkResponse(t *testing.T, b *builder.Builder, id cluster.ClusterI
 		web.Command = web.Command[1:]
 	}
 	args = append(args, b.Endpoint().Address+"/"+result.Image.Repository+"@"+result.Image.Digest)
-	docker(t, append(args, web.Command...)...)
-	defer docker(t, "rm", "-f", name)
-	ip := docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", name)
+	fixture.Docker(t, append(args, web.Command...)...)
+	defer fixture.Docker(t, "rm", "-f", name)
+	ip := fixture.Docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", name)
 	url := "http://" + net.JoinHostPort(ip, fmt.Sprint(web.Port)) + "/" + strings.TrimPrefix(a.path, "/")
 	request, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {
@@ -164,7 +151,7 @@ func (a app) checkResponse(t *testing.T, b *builder.Builder, id cluster.ClusterI
 			return
 		}
 	}
-	t.Fatalf("GET %s: got %q, want %q\n%s", url, got, a.want, docker(t, "logs", name))
+	t.Fatalf("GET %s: got %q, want %q\n%s", url, got, a.want, fixture.Docker(t, "logs", name))
 }
 
 var scriptRE = regexp.MustCompile(`(?:src|href)="?\.?/?([^": >]+\.js)[" >]`)
@@ -190,17 +177,8 @@ func servesScript(t *testing.T, site, page string) {
 func checkExit(t *testing.T, name string) {
 	t.Helper()
 	began := time.Now()
-	docker(t, "stop", "-t", "30", name)
+	fixture.Docker(t, "stop", "-t", "30", name)
 	if took := time.Since(began); took > 15*time.Second {
 		t.Errorf("the process needed %v to stop: SIGTERM did not reach it", took)
 	}
-}
-
-func docker(t *testing.T, args ...string) string {
-	t.Helper()
-	out, err := exec.Command("docker", args...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("docker %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-	return strings.TrimSpace(string(out))
 }

@@ -9,6 +9,7 @@ import (
 
 	"paas/builder"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 const withBuildpacks = "[build]\nbuilder = \"paas-test/builder\"\nargs = { BP_GREETING = \"good day\" }\n"
@@ -49,11 +50,11 @@ func TestDockerBuildpacksKeepLayersAndHideSecrets(t *testing.T) {
 	}
 	app{want: "second, build 2 by user 1000 for busybox, good day, token of 23"}.checkResponse(t, b, id, result)
 	image := b.Endpoint().Address + "/" + result.Image.Repository + "@" + result.Image.Digest
-	if files := docker(t, "run", "--rm", image, "find", "/layers", "/workspace"); strings.Contains(files, "counter") ||
+	if files := fixture.Docker(t, "run", "--rm", image, "find", "/layers", "/workspace"); strings.Contains(files, "counter") ||
 		strings.Contains(files, "old.txt") {
 		t.Errorf("the image has the cache, or a file of the first build:\n%s", files)
 	}
-	if strings.Contains(docker(t, "save", image), token) {
+	if strings.Contains(fixture.Docker(t, "save", image), token) {
 		t.Error("the image has the token")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"paas/builder"
+	"paas/scripts/fixture"
 )
 
 // goServer returns a program that responds with the value of an expression.
@@ -73,7 +74,7 @@ func TestDockerModuleTokenStaysSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err, log.String())
 	}
-	if strings.Contains(log.String()+docker(t, "save",
+	if strings.Contains(log.String()+fixture.Docker(t, "save",
 		b.Endpoint().Address+"/"+result.Image.Repository+"@"+result.Image.Digest), proxyToken) {
 		t.Error("the log or the image has the token")
 	}

@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // host is one "paas up" with its own data, ports and CLI settings.
@@ -37,7 +39,7 @@ func startHost(t *testing.T) *host {
 	t.Cleanup(func() {
 		out := h.run(t, h.home, h.binary, "down", "--purge", "--yes", "--data", data)
 		for _, m := range keptVolumeRE.FindAllStringSubmatch(out, -1) {
-			docker(t, "volume", "rm", m[1])
+			fixture.Docker(t, "volume", "rm", m[1])
 		}
 	})
 	h.run(t, h.home, h.binary, "up", "--detach", "--data", data, "--http", freeAddress(t), "--https", https,

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/BurntSushi/toml"
+
+	"paas/scripts/fixture"
 )
 
 // imageRow is a row of scripts/images.toml.
@@ -89,7 +91,7 @@ func (i inspected) holding(t *testing.T, facts []string) (holding []string) {
 			holding = append(holding, fact)
 		}
 	}
-	out := docker(t, "run", "--rm", "--network", "none", "--entrypoint", "/bin/sh", i.ID, "-c", script+"true")
+	out := fixture.Docker(t, "run", "--rm", "--network", "none", "--entrypoint", "/bin/sh", i.ID, "-c", script+"true")
 	return append(holding, strings.Split(out, "\n")...)
 }
 

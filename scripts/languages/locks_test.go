@@ -4,13 +4,13 @@ package languages
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"paas/builder"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // outdated is an app whose author changes a file after the lock was written.
@@ -57,10 +57,7 @@ func TestDockerOutdatedLocksNameFileLineAndFix(t *testing.T) {
 	for name, c := range outdatedApps(t) {
 		t.Run(name, func(t *testing.T) {
 			dir := c.app.tree(t)
-			if err := os.WriteFile(filepath.Join(dir, c.file),
-				[]byte(strings.Replace(c.app.files[c.file], c.old, c.changed, 1)), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			fixture.WriteFile(t, filepath.Join(dir, c.file), strings.Replace(c.app.files[c.file], c.old, c.changed, 1))
 			_, err := b.Build(t.Context(), builder.Request{App: "shop", Dir: dir, Config: c.app.redacted(), Log: t.Output()})
 			e, ok := errors.AsType[*cluster.Error](err)
 			if !ok || !strings.HasPrefix(e.Message, c.file+" line "+c.line+":") ||

@@ -10,6 +10,7 @@ import (
 
 	"paas/builder"
 	"paas/cluster"
+	"paas/scripts/fixture"
 )
 
 // tested is an app with a test command, whose output must contain want.
@@ -69,7 +70,7 @@ func TestDockerTestImages(t *testing.T) {
 				t.Fatal(err)
 			}
 			run := append([]string{"run", "--rm", "--network", "none", result.Test.Image.Digest}, result.Test.Process.Command...)
-			if out := docker(t, run...); !strings.Contains(out, a.want) {
+			if out := fixture.Docker(t, run...); !strings.Contains(out, a.want) {
 				t.Errorf("%s printed:\n%s\nwant %q", a.command, out, a.want)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/metric"
 	"paas/identity"
+	"paas/identity/identitytest"
 	"paas/server/control/controltest"
 )
 
@@ -14,10 +15,7 @@ import (
 func TestExpiryOfPublicCertificates(t *testing.T) {
 	t.Parallel()
 	p := controltest.New(t)
-	authority, err := identity.NewAuthority("test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	authority := identitytest.Authority(t, "test")
 	sealer, d := p.Sealer, p.Store.State().Draft(100)
 	put := func(key, text string) {
 		t.Helper()

@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/cluster"
+	"paas/scripts/fixture"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/fleet"
@@ -81,9 +82,7 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 	var logs []string
 	for range keptLogs + 2 {
 		path := d.logs.path(BuildLogName(failedBuild(t, p, p.Self)))
-		if err := os.WriteFile(path, []byte(strings.Repeat("output\n", 1000)), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, path, strings.Repeat("output\n", 1000))
 		logs = append(logs, path)
 	}
 	used, err := d.sourceDir()

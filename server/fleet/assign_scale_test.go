@@ -6,6 +6,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 	"paas/scripts/scale"
 	"paas/server/control"
 )
@@ -32,7 +33,7 @@ func newBenchLeader(b *testing.B, st *cluster.State) *benchLeader {
 func (l *benchLeader) push(st *cluster.State) (nodes, size int) {
 	l.Routes(st)
 	for i, encoder := range l.encoders {
-		if l.changed[i] != nil && !isClosed(l.changed[i]) {
+		if l.changed[i] != nil && !await.Closed(l.changed[i]) {
 			continue
 		}
 		all, changed, err := l.DesiredFor(st, scale.NodeID(i))

@@ -13,6 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 	"paas/server/control"
 )
 
@@ -87,7 +88,7 @@ type testSession struct {
 }
 
 func (s *testSession) check(t *rapid.T, st *cluster.State, incremental, full *Assigner) {
-	first, woken := s.changed == nil, isClosed(s.changed)
+	first, woken := s.changed == nil, await.Closed(s.changed)
 	want, _, err := full.DesiredFor(st, s.node)
 	if err != nil {
 		t.Fatal(err)
@@ -140,15 +141,6 @@ func transfer(e *mesh.Encoder, c *mesh.Decoder, d mesh.Desired, received *mesh.D
 		received.Routes, received.Roster = stdcmp.Or(got.Routes, received.Routes), stdcmp.Or(got.Roster, received.Roster)
 	}
 	return size, nil
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }
 
 // withoutIndexes returns the content of d in a form that can be compared.

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 func pointerOf(text string) (id, pointer string) {
@@ -45,9 +47,7 @@ func TestLFSObjectsAreStoredAtomically(t *testing.T) {
 
 	_, lost := pointerOf("another photo")
 	for name, text := range map[string]string{"photo.bin": pointer, "lost.bin": lost, "readme": pointerVersion + " is how one begins\n"} {
-		if err := os.WriteFile(filepath.Join(tree, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		fixture.WriteFile(t, filepath.Join(tree, name), text)
 	}
 	fill := func() {
 		t.Helper()
@@ -63,9 +63,7 @@ func TestLFSObjectsAreStoredAtomically(t *testing.T) {
 	}
 	fill()
 	is("photo.bin", pointer) // a tree that does not use Git LFS may have texts about it
-	if err := os.WriteFile(filepath.Join(tree, ".gitattributes"), []byte("*.bin filter=lfs diff=lfs\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(tree, ".gitattributes"), "*.bin filter=lfs diff=lfs\n")
 	fill()
 	is("photo.bin", "a photo")
 	is("lost.bin", lost)

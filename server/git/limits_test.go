@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paas/scripts/fixture"
 )
 
 // TestASmallPackCannotTakeTheHostsMemory sends git a delta of some 48,000 equal bytes
@@ -15,9 +17,7 @@ import (
 func TestASmallPackCannotTakeTheHostsMemory(t *testing.T) {
 	r := New(t.TempDir(), t.TempDir(), nil)
 	repo := filepath.Join(r.dir, "blog.git")
-	if out, err := r.Command(t.Context(), nil, "init", "--quiet", "--bare", "--", repo).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	fixture.Run(t, r.Command(t.Context(), nil, "init", "--quiet", "--bare", "--", repo))
 	index := func(pack []byte) (string, error) {
 		cmd := r.Command(t.Context(), []string{"GIT_DIR=" + repo}, "index-pack", "--stdin", "--strict")
 		var said bytes.Buffer

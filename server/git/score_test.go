@@ -8,15 +8,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/fixture"
 )
 
 // What a protected server starts to read pushes is not protected.
 func TestGitChildrenHaveNoScoreOfTheServers(t *testing.T) {
 	const own = "/proc/self/oom_score_adj"
-	before, err := os.ReadFile(own)
-	if err != nil {
-		t.Fatal(err)
-	}
+	before := fixture.ReadFile(t, own)
 	if err := os.WriteFile(own, []byte("300"), 0o644); err != nil { // a lower one needs rights that a test may not have
 		t.Fatal(err)
 	}
@@ -33,10 +32,7 @@ func TestGitChildrenHaveNoScoreOfTheServers(t *testing.T) {
 	}
 	score := ""
 	for end := time.Now().Add(10 * time.Second); score != "0" && time.Now().Before(end); {
-		data, err := os.ReadFile("/proc/" + strings.TrimSpace(pid) + "/oom_score_adj")
-		if err != nil {
-			t.Fatal(err)
-		}
+		data := fixture.ReadFile(t, "/proc/"+strings.TrimSpace(pid)+"/oom_score_adj")
 		score = strings.TrimSpace(string(data))
 	}
 	_ = w.Close() // never fails

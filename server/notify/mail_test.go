@@ -18,6 +18,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/await"
+	"paas/scripts/fixture"
 	"paas/server/outgoing"
 )
 
@@ -38,11 +39,7 @@ type relay struct {
 func (r relay) start(t *testing.T) (port, ca string, transcript <-chan string) {
 	t.Helper()
 	web, ca := tlsServer(t)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+	l := fixture.Listen(t)
 	done := make(chan string, 1)
 	go func() {
 		conn, err := l.Accept()

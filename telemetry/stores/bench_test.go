@@ -4,24 +4,15 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"syscall"
 	"testing"
 	"time"
 
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/cluster/metric"
+	"paas/scripts/scale"
 	"paas/telemetry"
 )
-
-// cpuTime returns the CPU time that this process has used.
-func cpuTime(b *testing.B) time.Duration {
-	var r syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &r); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
-}
 
 func openFor(b *testing.B) *Stores {
 	b.Helper()
@@ -38,7 +29,7 @@ func openFor(b *testing.B) *Stores {
 // time. "%core" is the share of one core that this needs.
 func BenchmarkHundredNodes(b *testing.B) {
 	s := openFor(b)
-	at, began := time.Now().Add(-11*time.Hour), cpuTime(b)
+	at, began := time.Now().Add(-11*time.Hour), scale.CPUTime()
 	for i := 0; b.Loop(); i++ {
 		at = at.Add(metric.SampleInterval)
 		batch := telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli()}}}
@@ -56,7 +47,7 @@ func BenchmarkHundredNodes(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	b.ReportMetric(100*(cpuTime(b)-began).Seconds()/(float64(b.N)*metric.SampleInterval.Seconds()), "%core")
+	b.ReportMetric(100*(scale.CPUTime()-began).Seconds()/(float64(b.N)*metric.SampleInterval.Seconds()), "%core")
 }
 
 // million stores a million lines of 50 replicas.
@@ -89,11 +80,11 @@ func million(b *testing.B, s *Stores) {
 
 // BenchmarkMillionLines stores a million lines. "lines/cpu-s" is the rate for one core.
 func BenchmarkMillionLines(b *testing.B) {
-	s, began := openFor(b), cpuTime(b)
+	s, began := openFor(b), scale.CPUTime()
 	for b.Loop() {
 		million(b, s)
 	}
-	b.ReportMetric(1e6*float64(b.N)/(cpuTime(b)-began).Seconds(), "lines/cpu-s")
+	b.ReportMetric(1e6*float64(b.N)/(scale.CPUTime()-began).Seconds(), "lines/cpu-s")
 }
 
 // BenchmarkSearch looks for something in a million lines.

@@ -3,7 +3,6 @@ package stores
 import (
 	"encoding/json"
 	"net/url"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,15 +11,13 @@ import (
 	"time"
 
 	"paas/cluster/metric"
+	"paas/scripts/fixture"
 )
 
 // TestDashboardQueriesKnownMetrics: every query of the Grafana dashboard can be evaluated, and
 // names metrics that exist.
 func TestDashboardQueriesKnownMetrics(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "grafana.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := fixture.ReadFile(t, filepath.Join("..", "..", "docs", "grafana.json"))
 	var queries []string
 	var walk func(v any)
 	walk = func(v any) {

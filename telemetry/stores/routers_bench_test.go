@@ -10,6 +10,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/scripts/scale"
 	"paas/telemetry"
 )
 
@@ -54,11 +55,11 @@ func BenchmarkHundredRouters(b *testing.B) {
 		text.Reset()
 		batch := telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: all}}}
 		text.Write(batch.AppendPacked(text.AvailableBuffer()))
-		began := cpuTime(b)
+		began := scale.CPUTime()
 		if err := s.Write(b.Context(), &text); err != nil {
 			b.Fatal(err)
 		}
-		spent += cpuTime(b) - began
+		spent += scale.CPUTime() - began
 	}
 	b.ReportMetric(100*spent.Seconds()/(float64(b.N)*metric.SampleInterval.Seconds()), "%core")
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"paas/cluster/metric"
+	"paas/scripts/fixture"
 	"paas/telemetry"
 )
 
@@ -320,9 +321,7 @@ func TestDataSurvives(t *testing.T) {
 		t.Fatalf("blocks %v, %v", blocks, err)
 	}
 	slices.Sort(blocks)
-	if err := os.WriteFile(filepath.Join(blocks[0], "index"), []byte("damaged"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	fixture.WriteFile(t, filepath.Join(blocks[0], "index"), "damaged")
 	s = open(t, dir)
 	defer s.Close()
 	if got := s.newest(); got != newest {

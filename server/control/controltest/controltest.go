@@ -5,7 +5,6 @@ import (
 	"errors"
 	"sync"
 	"testing"
-	"time"
 
 	"paas/cluster"
 	"paas/identity"
@@ -48,11 +47,7 @@ func NewWith(t testing.TB, c control.Config) *control.Plane {
 			t.Error(err)
 		}
 	})
-	select {
-	case <-c.Store.LeaderChanges():
-	case <-time.After(await.Timeout):
-		t.Fatal("the store did not become the leader")
-	}
+	await.Receive(t, "the store becomes the leader", c.Store.LeaderChanges())
 	p := control.New(c)
 	t.Cleanup(p.BeginTerm(ctx))
 	Propose(t, p, command.Bootstrap{By: control.Platform(), Settings: cluster.Settings{
