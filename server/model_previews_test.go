@@ -72,7 +72,11 @@ func (m *model) expect(app cluster.AppName) func(*api.Preview) error {
 	was, overlapped := replica(), m.watchOverlap(app)
 	return func(p *api.Preview) error {
 		if downtime := !overlapped(); was.ID != "" {
-			return compareReplicas(p, was, replica(), downtime)
+			now := replica()
+			if p.App == "" && now.Image.Digest != was.Image.Digest { // a project's plan pulls no image, so it cannot know its command
+				now.Process.Command = was.Process.Command
+			}
+			return compareReplicas(p, was, now, downtime)
 		}
 		return nil
 	}
