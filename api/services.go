@@ -63,6 +63,7 @@ type Services struct {
 	Credentials  CredentialService
 	Reviews      ReviewService
 	Projects     ComposeService
+	Tasks        TaskService
 }
 
 // ServicesOf returns one implementation as every service. It panics if a method is missing.
@@ -123,6 +124,7 @@ func addListRoutes(t *rest.Table, s *Services) {
 func addDeliveryRoutes(t *rest.Table, s *Services) {
 	addDeployRoutes(t, s.Deploys)
 	addPreviewRoutes(t, s.Previews)
+	addTaskRoutes(t, s.Tasks)
 	addBuildRoutes(t, s.Builds)
 	addJobRoutes(t, s.Jobs)
 	addProjectRoutes(t, s.Projects)

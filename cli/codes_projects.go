@@ -7,6 +7,7 @@ var projectCodes = []codeHelp{
 		"Each refusal names its file, line and remedy: `paas plan`"},
 	{"data_move", "A rollback or an apply would move an app to another database or volume.",
 		"Review the preview. If the move is intended, add `--confirm NAME`."},
+	{"task", "A background task is unknown, was refused, or was interrupted.", "See what it has changed: `paas events`"},
 	{"plan_stale", "An app or the file has changed since the plan was made.", "Review the new plan: `paas plan`"},
 	{"variable_unset", "The Compose file uses a variable that has no value and no default.", "Set it in .env or in the environment."},
 	{"template", "There is no template with this name.", "List them: `paas templates`"},

@@ -169,7 +169,7 @@ func (d Diff) clusterChanged() bool {
 		!a.settings.BackedUpAt.Equal(b.settings.BackedUpAt) || d.NodesChanged() || d.CertificatesChanged() ||
 		a.tokens != b.tokens || a.users != b.users || a.provider != b.provider || a.joins != b.joins ||
 		a.archives != b.archives || a.backups != b.backups || a.drains != b.drains ||
-		a.projects != b.projects || a.registryLogins != b.registryLogins ||
+		a.projects != b.projects || a.registryLogins != b.registryLogins || d.TasksChanged() ||
 		a.alertRules != b.alertRules || a.alerts != b.alerts || a.alertTargets != b.alertTargets || a.silences != b.silences ||
 		a.upgrade != b.upgrade || a.hostKey != b.hostKey || a.gitHubApp != b.gitHubApp
 }

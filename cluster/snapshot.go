@@ -44,6 +44,7 @@ type Snapshot struct {
 	HostKey        *HostKey        `json:"host_key,omitempty"`
 	GitHubApp      *GitHubApp      `json:"github_app,omitempty"`
 	Projects       []Project       `json:"projects,omitempty"`
+	Tasks          []Task          `json:"tasks,omitempty"`
 }
 
 // Snapshot returns s as plain data.
@@ -60,7 +61,7 @@ func (s *State) Snapshot() *Snapshot {
 		Silences: values(s.silences),
 		Provider: s.provider, DNSAccount: s.dnsAccount, Archives: values(s.archives), Backups: s.backups,
 		Upgrade: s.upgrade, RegistryLogins: values(s.registryLogins), HostKey: s.hostKey, GitHubApp: s.gitHubApp,
-		Projects: values(s.projects),
+		Projects: values(s.projects), Tasks: values(s.tasks),
 	}
 }
 
@@ -132,6 +133,9 @@ func (d *Draft) restoreIntegrations(p *Snapshot) {
 	}
 	for _, x := range p.Projects {
 		d.PutProject(x)
+	}
+	for _, t := range p.Tasks {
+		d.PutTask(t)
 	}
 	d.PutHostKey(p.HostKey)
 	d.PutGitHubApp(p.GitHubApp)

@@ -42,6 +42,7 @@ type State struct {
 	archives     radix.Tree[ArchiveID, Archive]
 	projects     radix.Tree[ProjectName, Project]
 	drains       radix.Tree[DrainName, Drain]
+	tasks        radix.Tree[TaskID, Task]
 
 	registryLogins radix.Tree[string, RegistryLogin] // app "/" registry
 

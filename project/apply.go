@@ -27,9 +27,16 @@ type ServiceError struct {
 func (e *ServiceError) Error() string { return e.Err.Error() }
 func (e *ServiceError) Unwrap() error { return e.Err }
 
+// Client has the operations that Apply needs. *api.Client is one.
+type Client interface {
+	PrepareProject(ctx context.Context, in api.Project, report func(api.Progress)) (*api.DeployResult, error)
+	ApplyService(ctx context.Context, app cluster.AppName, in api.ApplyService, report func(api.Progress)) (*api.DeployResult, error)
+	DestroyApp(ctx context.Context, app, confirm cluster.AppName) error
+}
+
 // applier is one call of Apply.
 type applier struct {
-	client   *api.Client
+	client   Client
 	file     *compose.Result
 	plan     *api.ProjectPlan
 	reporter func(name string) func(api.Progress)
@@ -42,7 +49,7 @@ type applier struct {
 // receiver of the progress of a service, or of the project; services run concurrently. A plan without changes is applied
 // too, which adopts the apps of an exported file.
 func Apply(
-	ctx context.Context, c *api.Client, file *compose.Result, plan *api.ProjectPlan, reporter func(name string) func(api.Progress),
+	ctx context.Context, c Client, file *compose.Result, plan *api.ProjectPlan, reporter func(name string) func(api.Progress),
 ) (map[string]cluster.ReleaseVersion, error) {
 	a := &applier{client: c, file: file, plan: plan, reporter: reporter, releases: map[string]cluster.ReleaseVersion{}}
 	project := file.Project

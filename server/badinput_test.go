@@ -166,6 +166,9 @@ func TestBadInputChangesNothing(t *testing.T) {
 		if route.Name == "plan-project" || route.Name == "prepare-project" {
 			continue // a plan with refusals is a success; see TestBadProjectsAreRefusedWithoutAPanic
 		}
+		if route.Name == "start-task" {
+			continue // its steps are the bodies of other routes; see TestBadTasksAreRefused
+		}
 		t.Run(route.Name, func(t *testing.T) {
 			if d.Paths[route.Path][strings.ToLower(route.Method)].OperationID != route.Name {
 				t.Fatalf("%s %s is not described", route.Method, route.Path)

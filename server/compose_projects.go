@@ -4,11 +4,13 @@ import (
 	"strconv"
 
 	"paas/cluster"
+	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/jobs"
 	"paas/server/ports"
 	"paas/server/projects"
+	"paas/server/tasks"
 )
 
 // composeProjects builds Compose projects, and the features that they use: jobs and public TCP ports.
@@ -21,5 +23,6 @@ func (s *Server) composeProjects(c Config, deployer *deploy.Deployer) []control.
 		}})
 	manager := projects.New(s.Plane, projects.Config{Deployer: deployer, Databases: s.data, Jobs: scheduled,
 		CheckPort: public.CheckOwn, URL: func(host cluster.Hostname) string { return s.WebPorts().URL(host) }})
-	return []control.Part{scheduled.Part(), public.Part(), manager.Part()}
+	background := tasks.New(s.Plane, tasks.Config{Actor: auth.ActorOf})
+	return []control.Part{scheduled.Part(), public.Part(), manager.Part(), background.Part()}
 }

@@ -62,7 +62,8 @@ func hiddenField(page, name string) string {
 	return value
 }
 
-// submit posts a form, and requires the page that it leads to to contain want. fields alternate between names and values.
+// submit posts a form, and requires the page that it leads to to contain want, after the end of its task.
+// fields alternate between names and values.
 func (u *dashboardUser) submit(path, want string, fields ...string) string {
 	u.t.Helper()
 	form := url.Values{"key": {u.key}}
@@ -75,6 +76,11 @@ func (u *dashboardUser) submit(path, want string, fields ...string) string {
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
+	if id, isTask := strings.CutPrefix(resp.Request.URL.Path, "/tasks/"); isTask {
+		u.awaitTask(cluster.TaskID(id))
+		page, failure := readPage(u.web, resp.Request.URL.String(), "")
+		body, err = []byte(page), failure
+	}
 	if _, main, _ := strings.Cut(string(body), "<main"); err != nil || !strings.Contains(main, want) {
 		u.t.Fatalf("%s: status %d, %v; the page lacks %q:\n%.2500s", path, resp.StatusCode, err, want, main)
 	}

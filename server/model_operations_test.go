@@ -37,6 +37,7 @@ func modelOperations() map[string]modelOperation {
 		"link and crash": {1, onApp((*model).linkAndCrash)},
 		"unlink":         {1, onApp((*model).unlink)},
 
+		"deploy in a task":      {1, onApp((*model).deployInTask)},
 		"roll back":             {6, onApp((*model).rollBack)},
 		"roll back and confirm": {1, onApp((*model).rollBackAndConfirm)},
 		"apply":                 {4, (*model).apply},

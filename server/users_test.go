@@ -219,7 +219,7 @@ viewer any own: create-login-link whoami logout change-password show-device allo
 viewer app: show-app list-autoscale show-traffic list-builds show-build list-config list-deployments list-domains git-upload-pack-refs git-upload-pack git-lfs-batch git-lfs-download
 viewer app: list-processes list-releases show-release list-access list-volumes get-volume
 developer cluster: create-app create-service
-developer any: plan-project prepare-project
+developer any: plan-project prepare-project start-task list-tasks show-task cancel-task
 viewer any: export-project
 developer any: add-registry-login remove-registry-login add-drain test-drain remove-drain search-logs
 developer app: update-app set-autoscale end-autoscale change-traffic set-maintenance read-build-log read-release-output cancel-build reveal-config export-config change-config deploy watch-deployment cancel-deployment promote-deployment

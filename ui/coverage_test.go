@@ -29,8 +29,10 @@ var withoutPage = map[string]string{
 		destroy-orphaned-volume accept-volume-loss`,
 	"servers free their disks automatically, and the list of nodes shows how full they are": "show-disk free-disk",
 	"pages show the same through lists that update live":                                    "show-build show-release follow-events watch-drain",
-	"it costs a whole build, which is for scripts and the CLI":                              "preview-deploy",
-	"the statistics of the response cache are for tuning it with the CLI":                   "show-cache",
+	"pages run them as the steps of a task": `deploy deploy-git promote rebuild watch-deployment create-service
+		rotate-password change-standby upgrade-service back-up-volume copy-volume`,
+	"it costs a whole build, which is for scripts and the CLI":            "preview-deploy",
+	"the statistics of the response cache are for tuning it with the CLI": "show-cache",
 }
 
 // operationsOf calls each method of the client, and returns the names of the routes that it requests.

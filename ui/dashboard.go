@@ -16,6 +16,7 @@ import (
 	"paas/ui/nodes"
 	"paas/ui/scale"
 	"paas/ui/sources"
+	"paas/ui/tasks"
 	"paas/ui/terminal"
 	"paas/ui/volumes"
 	"paas/ui/web"
@@ -31,7 +32,7 @@ type Config = web.Config
 func New(c Config) (*web.Site, error) {
 	return web.New(c, register, account.Register, alerts.Register, apps.Register, backups.Register, create.Register,
 		databases.Register, deploys.Register, domains.Register, jobs.Register, logs.Register, nodes.Register, scale.Register,
-		sources.Register, terminal.Register, volumes.Register)
+		sources.Register, tasks.Register, terminal.Register, volumes.Register)
 }
 
 // register adds the pages that span all features.

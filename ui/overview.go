@@ -15,6 +15,7 @@ import (
 	"paas/ui/chart"
 	"paas/ui/health"
 	"paas/ui/humanize"
+	"paas/ui/tasks"
 	"paas/ui/web"
 )
 
@@ -29,6 +30,13 @@ func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
 	for i, item := range p.Attention {
 		if item.requestsFail && v.May("read-logs", cluster.AppName(item.Name)) {
 			p.Attention[i].Action, p.Attention[i].ActionAddress = "View failed requests", item.Address+"/requests?status=5xx"
+		}
+	}
+	if v.May("list-tasks", "") {
+		running, _ := v.API.Tasks(ctx) // the page works without them, as under an older leader
+		for _, t := range running {
+			p.Attention = append(p.Attention, attentionItem{Condition: health.Changing, Name: tasks.Title(&t),
+				Address: "/tasks/" + string(t.ID), Text: "Started by " + t.CreatedBy, Action: "View progress", Since: t.CreatedAt})
 		}
 	}
 	page := &web.View{Template: "overview", Title: "Overview", Here: "/", Rail: v.Rail(), Command: "paas status --cluster",

@@ -23,6 +23,7 @@ type Data struct {
 	NewApp  func(cluster.AppName) App
 	Volumes []api.VolumeInfo
 	Orphans []api.OrphanedVolume
+	Task    api.TaskInfo // the last one that was started
 
 	Alerts         api.AlertList
 	AlertTargets   []api.AlertTargetInfo

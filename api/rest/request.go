@@ -23,6 +23,11 @@ func withRequestID(ctx context.Context, id string) context.Context {
 	return context.WithValue(ctx, requestIDKey{}, id)
 }
 
+// WithRequest returns a context for work that continues a request. The audit log shows id and address for its changes.
+func WithRequest(ctx context.Context, id, address string) context.Context {
+	return withAddress(withRequestID(ctx, id), address)
+}
+
 type addressKey struct{}
 
 // Address returns the address, without its port, that the request of ctx came from; ""

@@ -75,7 +75,7 @@ func press(ctx context.Context, button string) error {
 	if err := browser.Do(ctx, chromedp.WaitReady(chromedp.CSS("body:not(#left) h1"))); err != nil {
 		return err
 	}
-	_, err = chromedp.Run(ctx, chromedp.Evaluate[int]( // the page of a task arrives in parts
+	_, err = chromedp.Run(ctx, chromedp.Evaluate[int](
 		`new Promise(function look(done) { document.readyState == "complete" ? done(0) : setTimeout(look, 5, done) })`, chromedp.EvalAwaitPromise))
 	return err
 }

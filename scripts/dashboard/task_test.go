@@ -3,11 +3,7 @@
 package main
 
 import (
-	"context"
-	"log/slog"
-	"net"
-	"net/http"
-	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,50 +13,10 @@ import (
 	"paas/api/apitest"
 	"paas/cluster"
 	"paas/scripts/await"
-	"paas/ui"
 )
 
-// stuckApply never finishes a release, not even when its request ends.
-type stuckApply struct {
-	api.ComposeService
-	end <-chan struct{}
-}
-
-func (s stuckApply) ApplyService(context.Context, cluster.AppName, api.ApplyService, func(api.Progress)) (*api.DeployResult, error) {
-	<-s.end
-	return nil, context.Canceled
-}
-
-// startStuck replaces the site's server with one whose applies hang. It returns the address.
-func (s *site) startStuck() string {
-	check := func(err error) {
-		if err != nil {
-			s.t.Fatal(err)
-		}
-	}
-	s.stop()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(err)
-	services, log := apitest.Services(s.fakeCluster), slog.New(slog.DiscardHandler)
-	services.Projects = stuckApply{services.Projects, s.t.Context().Done()}
-	paths, routes, err := api.NewHandler(api.HandlerConfig{Services: services, Logger: log, Authenticate: authenticate})
-	check(err)
-	backend := httptest.NewServer(paths) // it outlives the pages, so that the task cannot report its failure
-	s.t.Cleanup(backend.Close)
-	client, err := api.NewClient(api.ClientConfig{URL: backend.URL})
-	check(err)
-	pages, err := ui.New(ui.Config{API: client, Routes: routes, Cluster: "sample", Logger: log})
-	check(err)
-	srv := &http.Server{Handler: api.WithDashboard(pages, paths)}
-	go func() { _ = srv.Serve(l) }() // stop ends it
-	s.base, s.stop = siteAt(l), func() { _ = srv.Close() }
-	s.t.Cleanup(s.stop)
-	return l.Addr().String()
-}
-
-func TestATaskWhoseServerDiesSaysSoAndCanBeFinished(t *testing.T) {
+func TestThePageOfATaskSurvivesAReloadAndHasCancel(t *testing.T) {
 	s := newSite(t, 1, 4, 8)
-	address := s.startStuck()
 	shows := func(text string) {
 		t.Helper()
 		await.True(t, "the page shows "+text, func() bool {
@@ -68,21 +24,20 @@ func TestATaskWhoseServerDiesSaysSoAndCanBeFinished(t *testing.T) {
 			return strings.Contains(page, text)
 		})
 	}
-	click := func(button, then string) {
-		t.Helper()
-		evaluate[bool](s, `[...document.querySelectorAll("button")].find(b => b.textContent === "`+button+`").click(); true`)
-		shows(then)
+	click := func(button string) {
+		evaluate[bool](s, `[...document.querySelectorAll("main button")].find(b => b.textContent === "`+button+`").click(); true`)
 	}
-	s.open("/new/compose", "light", 1280)
-	do(t, s.tab, chromedp.SendKeys(chromedp.CSS("[name=compose]"), "services:\n one: {image: x}"), chromedp.SendKeys(chromedp.CSS("main [name=name]"), "pasted"))
-	click("Review plan", "Apply project pasted?")
-	click("Apply", "In progress.")
-	await.True(t, "a heartbeat arrives", func() bool {
-		return evaluate[bool](s, `document.querySelector(".task ol").innerHTML.includes("<!--")`)
+	s.open("/new/sample", "light", 1280)
+	click("Deploy")
+	shows("In progress.")
+	s.open(evaluate[string](s, "location.pathname"), "light", 1280)
+	_ = s.Update(func(d *apitest.Data) error {
+		d.Task.Output = []api.Progress{{Kind: api.ProgressLine, Text: "<b>compiling</b>"}}
+		return nil
 	})
-	s.stop()
-	shows("Interrupted.")
-	s.start(address, s.fakeCluster)
-	click("Plan the remaining changes", "Apply project pasted?")
-	click("Apply", "Project pasted is applied")
+	shows("<b>compiling</b>")
+	click("Cancel")
+	await.True(t, "the task is cancelled", func() bool { return slices.Contains(s.Calls(), "CancelTask t1") })
+	_ = s.Update(func(d *apitest.Data) error { d.Task.State = cluster.TaskCancelled; return nil })
+	shows("The task was cancelled")
 }

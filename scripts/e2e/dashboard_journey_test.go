@@ -105,7 +105,7 @@ func TestDashboardWithoutTheCLI(t *testing.T) {
 	h.get("https://my-notes.test/cgi-bin/fail")
 
 	b.submit(origin+"/apps/notes/jobs", "Add job", "name", "report", "command", `echo "report of $GREETING"`, "cron", "@daily")
-	b.shows("Job report is saved", time.Minute)
+	b.shows(" is live", time.Minute)
 	b.submit(origin+"/apps/notes/jobs/report", "Run now")
 	b.shows("succeeded", 30*time.Second)
 

@@ -22,7 +22,7 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (rest.Ac
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
 		Because("it is unknown, revoked or expired").WithHint("log in with: paas login URL")
 	if t := s.keyOfTicket(bearer); t != nil {
-		a := actorWithParents(s.Store.State(), t)
+		a := ActorOf(s.Store.State(), t)
 		a.GitOnly = true
 		return a, nil
 	}
@@ -38,11 +38,11 @@ func (s *tokenService) authenticate(ctx context.Context, bearer string) (rest.Ac
 	if !identity.TokenMatches(t, secret) || t.Expired(time.Now()) {
 		return rest.Actor{}, refused
 	}
-	return actorWithParents(st, t), nil
+	return ActorOf(st, t), nil
 }
 
-// actorWithParents is actorOf with the roles that child apps inherit.
-func actorWithParents(st *cluster.State, t *cluster.Token) rest.Actor {
+// ActorOf returns the holder of t with its rights in st, including the roles that child apps inherit.
+func ActorOf(st *cluster.State, t *cluster.Token) rest.Actor {
 	a := actorOf(st, t)
 	if apps := a.EffectiveRights().Apps; len(apps) > 0 {
 		a.Parents, a.AppNames = parents(st), map[cluster.AppID]cluster.AppName{}

@@ -137,6 +137,9 @@ const (
 	typeExpireBranches
 	typeChangeSettings
 	typePruneReleases
+	typeStartTask
+	typeAdvanceTask
+	typeCancelTask
 	typesEnd // keep last
 )
 
@@ -289,6 +292,10 @@ var registry = [typesEnd]struct {
 
 	typeChangeSettings: {ChangeSettings{}, 5, clusterOwner},
 	typePruneReleases:  {PruneReleases{}, 5, clusterOperator},
+
+	typeStartTask:   {StartTask{}, 5, byContent},
+	typeAdvanceTask: {AdvanceTask{}, 5, platformOnly},
+	typeCancelTask:  {CancelTask{}, 5, byContent},
 }
 
 // commandTypes is the inverse of registry.

@@ -19,6 +19,7 @@ var (
 
 // addedSinceFormat3 tells for each newer field why a server below level 5 never meets it.
 var addedSinceFormat3 = map[string]string{
+	"cluster.Snapshot.tasks":             "it is omitted while empty, and StartTask has level 5",
 	"cluster.App.id":                     "commands set it from level 5 on",
 	"cluster.Archive.owner":              "it is a copy of App.id",
 	"cluster.Token.app_ids":              "they are copies of App.id",

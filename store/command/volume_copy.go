@@ -231,6 +231,9 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	c.Copy.Phase, c.Copy.Attempts = cluster.CopyPreparing, 0
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Copy = &c.Copy })
+	if v := d.State().CopyTarget(c.Copy.ID); d.State().Settings().FeatureLevel >= cluster.LevelTasks {
+		c.event(d, cluster.Event{Action: "copy.started", App: v.App, Target: string(v.Name), Text: v.Operation() + " started"})
+	}
 	return Outcome{}, nil
 }
 
@@ -314,6 +317,9 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if v.ID != c.Volume || v.Copy.Phase != cluster.CopyWriting {
 		return Outcome{}, volumeChanged(v.App, c.Volume)
+	}
+	if v.Copy.Replaces() != "" && d.State().Settings().FeatureLevel >= cluster.LevelTasks {
+		recordCopyFinished(c.By, d, v, "")
 	}
 	if v.Copy.InPlaceOf != "" {
 		return Outcome{}, finishInPlace(c.By, d, v)

@@ -101,24 +101,11 @@ func showArchives(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return page.With("paas volumes backups -a "+string(p.App), p), err
 }
 
-// backupActions has the headings before and after each action of api.BackUp.
-var backupActions = map[string][2]string{
-	api.BackUpNow: {"Backing up", "The backup is complete"}, api.BackUpVerify: {"Testing a restore", "The restore test has passed"},
-	api.BackUpOn: {"Turning on automatic backups", "Automatic backups are on"}, api.BackUpOff: {"Turning off automatic backups", "Automatic backups are off"},
-}
-
-func backUp(ctx context.Context, v *web.Visit) (*web.Task, error) {
-	page, a, err := viewOf(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	in, volume := api.BackUp{Action: v.Form().Text("action")}, cluster.VolumeName(v.Request.PathValue("volume"))
+func backUp(ctx context.Context, v *web.Visit) (api.TaskStep, error) {
+	step := api.TaskStep{Volume: volumeInPath(v), Backup: &api.BackUp{Action: v.Form().Text("action")}}
+	_, a, err := viewOf(ctx, v)
 	if a != nil && a.Service != nil { // a failover changes it
-		volume = a.Service.Volume()
+		step.Volume = a.Service.Volume()
 	}
-	return &web.Task{Page: page, Heading: backupActions[in.Action][0], Back: v.AppPath("/backups"),
-		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
-			_, err := v.API.BackUp(ctx, v.AppName(), volume, in, report)
-			return &web.Outcome{Heading: backupActions[in.Action][1], Links: []web.Link{{Address: v.AppPath("/backups"), Name: "Continue"}}}, err
-		}}, nil
+	return step, err
 }

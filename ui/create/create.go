@@ -8,10 +8,9 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/project/sample"
 	"paas/ui/apps"
-	"paas/ui/deploys"
 	"paas/ui/health"
+	"paas/ui/humanize"
 	"paas/ui/sources"
 	"paas/ui/web"
 )
@@ -77,27 +76,21 @@ func (n newApp) create(ctx context.Context, v *web.Visit) (created bool, err err
 	return created, err
 }
 
-// task returns the task that creates the app and deploys it. prepare checks the input with the server. If it fails, a new
-// app is removed again where the user may do so, and the form shows the error.
-func (n newApp) task(v *web.Visit, command string, prepare func(context.Context) error, deploy func(context.Context, func(api.Progress)) error) *web.Task {
-	return &web.Task{Page: v.ClusterView("", "", "/").With(command+" -a "+string(n.name), nil), Heading: "Deploying " + string(n.name),
-		Back: "/apps/" + string(n.name), Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
-			created, err := n.create(ctx, v)
-			if err == nil && prepare != nil {
-				err = prepare(ctx)
-			}
-			if err != nil && created && !n.keep && v.May("destroy-app", n.name) {
-				_ = v.API.DestroyApp(ctx, n.name, n.name) // an empty app that stays is used by the next attempt
-			}
-			if err != nil {
-				return nil, err
-			}
-			web.Step(report, "Created %s", n.name)
-			if err := deploy(ctx, report); err != nil {
-				return nil, err
-			}
-			return deploys.Deployed(ctx, v, n.name)
-		}}
+// deploy creates the app, and starts the task that deploys it. prepare checks the input with the server, and returns the
+// notes of the task. After an error, a new app is removed again where the user may do so, and the form shows the error.
+func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, prepare func() ([]string, error)) (string, error) {
+	created, err := n.create(ctx, v)
+	var notes []string
+	if err == nil && prepare != nil {
+		notes, err = prepare()
+	}
+	if step.App = n.name; err == nil {
+		return v.StartTask(ctx, notes, step)
+	}
+	if created && !n.keep && v.May("destroy-app", n.name) {
+		_ = v.API.DestroyApp(ctx, n.name, n.name) // an empty app that stays is used by the next attempt
+	}
+	return "", err
 }
 
 func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -108,61 +101,55 @@ func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return v.ClusterView("new-git", "New app", "/").With("paas source set URL", struct{ GitHubApp bool }{err == nil && app != nil}), nil
 }
 
-func fromGit(_ context.Context, v *web.Visit) (*web.Task, error) {
+func fromGit(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
 	in := sources.ReadSettings(f)
 	in.Paused = !f.Checked("follow")
 	in.NoHook = in.Paused
 	n, err := readApp(f, in.URL)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	if u, err := cluster.ParseSourceURL(in.URL); err == nil && u.Scheme == "ssh" {
 		n.keep = true // the first attempt shows a deploy key, which belongs to this app
 	}
-	var setup *api.SourceSetup
-	task := n.task(v, "paas source set URL", func(ctx context.Context) (err error) {
-		if _, err := v.API.UpdateApp(ctx, n.name, api.UpdateApp{Folder: new(f.Text("folder"))}); err != nil {
-			return err
-		}
-		setup, err = v.API.SetSource(ctx, n.name, in)
-		return err
-	}, func(ctx context.Context, report func(api.Progress)) error {
-		web.Step(report, "Fetching %s", setup.Source.URL)
-		if !in.Paused {
-			return deploys.FollowSource(ctx, v, n.name, report)
-		}
-		_, err := v.API.DeployGit(ctx, n.name, api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: setup.Source.URL}}, report)
-		return err
-	})
-	task.Extend = func(o *web.Outcome) {
-		if setup != nil && !in.NoHook { // also after a failure, because the webhook's secret is shown only once
-			sources.DescribeSetup(o, setup)
-		}
+	step := api.TaskStep{Source: true}
+	if in.Paused {
+		step = api.TaskStep{Git: &api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: in.URL}}}
 	}
-	return task, nil
+	return n.deploy(ctx, v, step, func() (notes []string, err error) {
+		if _, err := v.API.UpdateApp(ctx, n.name, api.UpdateApp{Folder: new(f.Text("folder"))}); err != nil {
+			return nil, err
+		}
+		setup, err := v.API.SetSource(ctx, n.name, in)
+		if err != nil || in.NoHook {
+			return nil, err
+		}
+		for _, text := range setup.Warnings {
+			notes = append(notes, humanize.Capital(text))
+		}
+		if setup.HookSecret != "" {
+			notes = append(notes, "paas polls the repository for new commits. To get a webhook that deploys them sooner, "+
+				"save the form on the Source page.")
+		}
+		return notes, nil
+	})
 }
 
-func fromImage(_ context.Context, v *web.Visit) (*web.Task, error) {
+func fromImage(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
 	image := f.Text("image")
-	if err := cluster.ValidateImageRef(image); err != nil {
-		return nil, err
-	}
 	n, err := readApp(f, image)
-	if err != nil {
-		return nil, err
+	if err := cmp.Or(cluster.ValidateImageRef(image), err); err != nil {
+		return "", err
 	}
-	return n.task(v, "paas deploy --image IMAGE", func(ctx context.Context) (err error) {
+	return n.deploy(ctx, v, api.TaskStep{Image: &api.DeployImage{Image: image}}, func() (_ []string, err error) {
 		if user := f.Text("username"); user != "" || f.Password("password") != "" {
 			_, err = v.API.LogInToRegistry(ctx, api.RegistryCredentials{Registry: registryOf(image), App: n.name, Username: user,
 				Password: f.Password("password")})
 		}
-		return err
-	}, func(ctx context.Context, report func(api.Progress)) error {
-		_, err := v.API.DeployImage(ctx, n.name, api.DeployImage{Image: image}, report)
-		return err
-	}), nil
+		return nil, err
+	})
 }
 
 // registryOf returns the host of an image reference, as Docker finds it.
@@ -173,14 +160,10 @@ func registryOf(image string) string {
 	return "docker.io"
 }
 
-func fromSample(_ context.Context, v *web.Visit) (*web.Task, error) {
+func fromSample(ctx context.Context, v *web.Visit) (string, error) {
 	n, err := readApp(v.Form(), "hello")
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	archive, err := sample.Archive()
-	return n.task(v, "paas deploy", nil, func(ctx context.Context, report func(api.Progress)) error {
-		_, err := v.API.DeploySource(ctx, n.name, api.DeploySource{Archive: archive, Description: "Deploy the sample", AppFolder: true}, report)
-		return err
-	}), err
+	return n.deploy(ctx, v, api.TaskStep{Sample: true}, nil)
 }

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"paas/api"
-	"paas/cluster"
 	"paas/project"
 	"paas/project/compose"
 	"paas/project/templates"
@@ -154,47 +153,20 @@ func confirmationOf(plan *api.ProjectPlan) *web.Confirmation {
 	return c
 }
 
-func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (*web.Task, error) {
+func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (string, error) {
 	p := readProject(v.Form())
 	file, plan, err := l.plan(ctx, v, p)
+	if err == nil {
+		err = project.Refusal(plan)
+	}
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	if err := project.Refusal(plan); err != nil {
-		return nil, err
-	}
-	if plan.ID != v.Form().Text("plan") {
-		return nil, cluster.Conflict("plan_stale", "nothing was applied").Because("the cluster has changed since the plan was made").
-			WithHint("go back, and review the new plan")
-	}
-	file.Project.MoveData = v.Form().Checked("move_data")
-	return &web.Task{Page: v.ClusterView("", "", "/").With("paas apply", nil), Heading: "Applying " + string(plan.Project), Back: "/",
-		Resume: &web.Resume{Action: "/new/compose/plan", Button: "Plan the remaining changes", Fields: p.fields()},
-		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
-			web.Step(report, "Preparing %s", plan.Project)
-			_, err := project.Apply(ctx, v.API, file, plan, func(name string) func(api.Progress) {
-				return func(line api.Progress) {
-					if line.Text != "" {
-						line.Text = name + ": " + line.Text
-					}
-					report(line)
-				}
-			})
-			return p.outcome(plan), err
-		}}, nil
-}
-
-// outcome links to the services of a project that was applied.
-func (p projectForm) outcome(plan *api.ProjectPlan) *web.Outcome {
-	o := &web.Outcome{Heading: fmt.Sprintf("Project %s is applied", plan.Project), Links: []web.Link{{Address: "/", Name: "Overview"}}}
-	for _, s := range plan.Services {
-		if s.URL != "" {
-			o.Links = append(o.Links, web.Link{Address: s.URL, Name: strings.TrimPrefix(s.URL, "https://") + " ↗"},
-				web.Link{Address: "/apps/" + string(s.App) + "/config", Name: "Config of " + string(s.App)})
-		}
-	}
+	// An empty ID would accept any plan.
+	file.Project.IfPlan, file.Project.MoveData = cmp.Or(v.Form().Text("plan"), "none"), v.Form().Checked("move_data")
+	var notes []string
 	if t, err := templates.Find(p.Template); err == nil {
-		o.Notes = []string{strings.Join(append(t.FirstSteps(plan.Project), "The Config page of an app reveals its variables too."), "\n")}
+		notes = []string{strings.Join(append(t.FirstSteps(plan.Project), "The Config page of an app reveals its variables too."), "\n")}
 	}
-	return o
+	return v.StartTask(ctx, notes, api.TaskStep{Project: &api.TaskProject{Project: file.Project}})
 }

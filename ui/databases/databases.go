@@ -3,7 +3,6 @@ package databases
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"paas/cluster"
 	"paas/services"
 	"paas/ui/health"
-	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -135,33 +133,15 @@ func linkable(v *web.Visit, all []api.AppSummary) (names []cluster.AppName) {
 	return names
 }
 
-func create(_ context.Context, v *web.Visit) (*web.Task, error) {
+func create(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
 	in := api.CreateService{Name: cluster.AppName(f.Text("name")), Plan: f.Text("plan"), Standby: f.Text("standby") != "",
 		Sync: f.Text("standby") == api.StandbySync, Cache: f.Checked("cache"), Reuse: f.Checked("reuse"),
 		Extensions: v.Request.PostForm["extension"]}
 	in.Kind, in.Version, _ = strings.Cut(f.Text("engine"), " ")
-	app, at := cluster.AppName(f.Text("app")), "/apps/"+string(in.Name)
-	page := v.ClusterView("", "", "/databases").With(fmt.Sprintf("paas databases create %s %s", in.Kind, in.Name), nil)
-	return &web.Task{Page: page, Heading: "Creating " + string(in.Name), Back: "/databases",
-		Run: func(ctx context.Context, report func(api.Progress)) (*web.Outcome, error) {
-			if _, err := v.API.CreateService(ctx, in, report); err != nil {
-				return nil, err
-			}
-			o := &web.Outcome{Heading: string(in.Name) + " is ready",
-				Links: []web.Link{{Address: at, Name: "View database"}, {Address: at + "/connect", Name: "Connect"}}}
-			if app == "" {
-				return o, nil
-			}
-			web.Step(report, "Linking %s", app)
-			res, err := v.API.Link(ctx, app, api.CreateLink{To: in.Name})
-			if err == nil {
-				err = v.Watch(ctx, res, report)
-			}
-			if o.Line = string(app) + " is linked to it."; err != nil { // the database exists, which a failure would hide
-				o.Line, o.Notes = "", []string{"Linking " + string(app) + " failed. " + humanize.Sentence(err)}
-			}
-			o.Links = append(o.Links, web.Link{Address: "/apps/" + string(app), Name: "View " + string(app)})
-			return o, nil
-		}}, in.Name.Validate()
+	steps := []api.TaskStep{{Database: &in}}
+	if app := cluster.AppName(f.Text("app")); app != "" {
+		steps = append(steps, api.TaskStep{App: app, Link: &api.CreateLink{To: in.Name}})
+	}
+	return v.StartTask(ctx, nil, steps...)
 }

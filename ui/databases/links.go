@@ -141,13 +141,6 @@ func askRotate(ctx context.Context, v *web.Visit) (*web.View, error) {
 		"paas databases rotate "+string(a.Name)), nil
 }
 
-func rotate(ctx context.Context, v *web.Visit) (*web.Task, error) {
-	a, err := database(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	return v.AppTask(a, "/connect", "Rotating the password", "The password is rotated",
-		func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-			return v.API.RotatePassword(ctx, a.Name, report)
-		}), nil
+func rotate(context.Context, *web.Visit) (api.TaskStep, error) {
+	return api.TaskStep{Rotate: true}, nil
 }

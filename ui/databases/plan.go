@@ -61,19 +61,19 @@ func changePlan(ctx context.Context, v *web.Visit) (string, error) {
 }
 
 // standbyActions describes the actions of api.ChangeStandby.
-var standbyActions = map[string]struct{ question, effect, button, done, command string }{
+var standbyActions = map[string]struct{ question, effect, button, command string }{
 	api.StandbyAsync: {"Use an asynchronous standby for %s?", "It runs on another node, and takes over if the primary is lost. " +
-		"A failover may lose the last commits.", "Continue", "The standby is in sync", "standby %s on"},
+		"A failover may lose the last commits.", "Continue", "standby %s on"},
 	api.StandbySync: {"Use a synchronous standby for %s?", "It runs on another node, and takes over if the primary is lost. " +
-		"Each commit waits for it, so a failover loses none.", "Continue", "The standby is in sync", "standby %s on --sync"},
+		"Each commit waits for it, so a failover loses none.", "Continue", "standby %s on --sync"},
 	api.StandbyOff: {"Remove the standby of %s?", "The database is then down while its node is. The standby's volume is kept.",
-		"Remove", "The standby is removed", "standby %s off"},
+		"Remove", "standby %s off"},
 	api.StandbyFailOver: {"Fail %s over to its standby?", "Open connections are closed, and the two swap their roles.",
-		"Fail over", "The standby has taken over", "fail-over %s"},
+		"Fail over", "fail-over %s"},
 	api.StandbyPause: {"Pause automatic failover of %s?", "The standby keeps replicating, but does not take over automatically.",
-		"Pause", "Automatic failover is paused", "fail-over %s --pause"},
+		"Pause", "fail-over %s --pause"},
 	api.StandbyResume: {"Resume automatic failover of %s?", "The standby takes over again if the primary is lost.",
-		"Resume", "Automatic failover is on", "fail-over %s --resume"},
+		"Resume", "fail-over %s --resume"},
 }
 
 // askStandby previews a change of the standby. For a failover that may lose commits, the user must type the database's
@@ -98,39 +98,21 @@ func askStandby(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return web.Confirm(v.AppView(a, "", "Standby", "/plan"), c, command), nil
 }
 
-func changeStandby(ctx context.Context, v *web.Visit) (*web.Task, error) {
-	a, err := database(ctx, v)
-	if err != nil {
-		return nil, err
+func changeStandby(_ context.Context, v *web.Visit) (step api.TaskStep, err error) {
+	step.Standby = &api.ChangeStandby{Action: v.Form().Text("action"), AcceptLoss: v.Form().Checked("accept-loss")}
+	if step.Standby.AcceptLoss {
+		err = v.CheckTypedName(string(v.AppName()))
 	}
-	in := api.ChangeStandby{Action: v.Form().Text("action"), AcceptLoss: v.Form().Checked("accept-loss")}
-	if in.AcceptLoss {
-		err = v.CheckTypedName(string(a.Name))
-	}
-	return v.AppTask(a, "/plan", "Changing the standby", standbyActions[in.Action].done,
-		func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-			return v.API.ChangeStandby(ctx, a.Name, in, report)
-		}), err
+	return step, err
 }
 
-// upgraded has the heading after each action of api.UpgradeService. "" is a minor upgrade.
-var upgraded = map[string]string{"": "The database runs the latest minor version", api.UpgradeBegin: "The new version is replicating",
-	api.UpgradeSwitch: "Connections are switched", api.UpgradeFinish: "The upgrade is finished", api.UpgradeExtend: "The extension is installed"}
-
-func upgrade(ctx context.Context, v *web.Visit) (*web.Task, error) {
-	a, err := database(ctx, v)
-	if err != nil {
-		return nil, err
+// upgrade takes a step of a major upgrade. Without an action, it installs the latest minor version.
+func upgrade(ctx context.Context, v *web.Visit) (api.TaskStep, error) {
+	_, err := database(ctx, v)
+	if f := v.Form(); f.Text("action") != "" {
+		return api.TaskStep{Upgrade: &api.UpgradeService{Action: f.Text("action"), Version: f.Text("version"), Extensions: f.List("extension")}}, err
 	}
-	f := v.Form()
-	in := api.UpgradeService{Action: f.Text("action"), Version: f.Text("version"), Extensions: f.List("extension")}
-	return v.AppTask(a, "/plan", "Upgrading "+string(a.Name), upgraded[in.Action],
-		func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-			if in.Action == "" {
-				return v.API.Rebuild(ctx, a.Name, api.Rebuild{}, report)
-			}
-			return v.API.UpgradeService(ctx, a.Name, in, report)
-		}), nil
+	return api.TaskStep{Rebuild: true}, err
 }
 
 func askFinish(ctx context.Context, v *web.Visit) (*web.View, error) {

@@ -14,7 +14,7 @@ func Register(s *web.Site) {
 	s.AddTemplates(pages)
 	s.Page("/databases", showList)
 	s.Page("/databases/new", web.Needs("create-service", showNew))
-	s.Task("/databases/new", create)
+	s.Action("/databases/new", create)
 	s.Page("/apps/{app}/databases", showLinks)
 	s.FormPage("/links/check", askLink)
 	s.Action("/links", link)

@@ -30,5 +30,5 @@ func Register(s *web.Site) {
 	s.Page("/apps/{app}/deploy", web.Needs("deploy", showStart))
 	s.Task("/apps/{app}/deploy", start)
 	s.Page("/apps/{app}/redeploy", web.Needs("rebuild", askRedeploy))
-	s.Task("/apps/{app}/redeploy", redeploy)
+	s.Action("/apps/{app}/redeploy", redeploy)
 }

@@ -83,26 +83,23 @@ func showJob(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return v.AppView(p.App, "job", string(p.Job.Name), "/jobs").With(fmt.Sprintf("paas jobs history %s -a %s", p.Job.Name, p.App.Name), p), nil
 }
 
-func setJob(ctx context.Context, v *web.Visit) (*web.Task, error) {
+func setJob(ctx context.Context, v *web.Visit) (string, error) {
 	a, err := v.App(ctx)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	f := v.Form()
 	name := cluster.ProcessType(f.Text("name"))
 	in := api.SetJob{Command: f.Text("command"), Cron: f.Text("cron"), Timezone: f.Text("timezone"),
 		Concurrency: cluster.Concurrency(f.Text("concurrency")), Timeout: f.Duration("timeout", "Timeout")}
 	if r := a.Release; r != nil && r.Processes[name].ManualJob() != nil && !f.Checked("replace") {
-		return nil, cluster.Conflict("job", "job %s exists already", name).WithHint("edit it on its page, or choose another name")
+		return "", cluster.Conflict("job", "job %s exists already", name).WithHint("edit it on its page, or choose another name")
 	}
-	return v.AppTask(a, "/jobs", "Saving job "+string(name), "Job "+string(name)+" is saved",
-		func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-			res, err := v.API.SetJob(ctx, a.Name, name, in)
-			if err != nil {
-				return nil, err
-			}
-			return res, v.Watch(ctx, res, report)
-		}), cmp.Or(f.Err(), name.Validate())
+	if err := cmp.Or(f.Err(), name.Validate()); err != nil {
+		return "", err
+	}
+	res, err := v.API.SetJob(ctx, a.Name, name, in)
+	return web.AfterChange(res, v.AppPath("/jobs")), err
 }
 
 func askRemoveJob(ctx context.Context, v *web.Visit) (*web.View, error) {

@@ -16,7 +16,7 @@ func Register(s *web.Site) {
 	s.Action("/apps/{app}/runs/{run}/stop", stopRun)
 	s.Action("/apps/{app}/runs", startRun)
 	s.Page("/apps/{app}/jobs", showJobs)
-	s.Task("/apps/{app}/jobs", setJob)
+	s.Action("/apps/{app}/jobs", setJob)
 	s.Page("/apps/{app}/jobs/{job}", showJob)
 	s.Action("/apps/{app}/jobs/{job}", controlJob)
 	s.Page("/apps/{app}/jobs/{job}/remove", web.Needs("remove-job", askRemoveJob))

@@ -8,10 +8,10 @@ import (
 	"paas/cluster"
 )
 
-// Outcome is the result of a form or of a Task. It is shown once.
+// Outcome is the result of a form or of a task.
 type Outcome struct {
 	Heading, Line string
-	// Failed marks the failure of a Task, with the error's Hint and the Output of a replica that crashed.
+	// Failed marks the failure of a task, with the error's Hint and the Output of a replica that crashed.
 	Failed bool
 	Hint   string
 	Output []string

@@ -1,0 +1,143 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"paas/api/rest"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/store/command"
+	"paas/wait"
+)
+
+var errCancelled = cluster.Conflict("cancelled", "the task was cancelled")
+
+func runningTasks(st *cluster.State) (ids []cluster.TaskID) {
+	for t := range st.Tasks() {
+		if t.State == cluster.TaskRunning {
+			ids = append(ids, t.ID)
+		}
+	}
+	return ids
+}
+
+// runTasks drives every task to its end, until ctx ends.
+func (m *Manager) runTasks(ctx context.Context) error {
+	return control.ForEach(ctx, m.Plane, cluster.Diff.TasksChanged, runningTasks, func(ctx context.Context, id cluster.TaskID) {
+		defer m.pruneOutputs()
+		defer m.outputOf(id).begin()
+		for range wait.Attempts(ctx) {
+			err := m.runTask(ctx, id)
+			if err == nil || ctx.Err() != nil {
+				return
+			}
+			m.Log.Warn("a task was interrupted", "err", err)
+		}
+	})
+}
+
+// runTask runs the remaining steps and records the result. It returns an error if the task needs another attempt.
+func (m *Manager) runTask(ctx context.Context, id cluster.TaskID) error {
+	t, err := m.Store.State().Task(id)
+	if err != nil || t.State != cluster.TaskRunning {
+		return nil
+	}
+	end := command.AdvanceTask{ID: id, Step: t.Step, End: cluster.TaskSucceeded}
+	d, failure := m.open(t)
+	for i := t.Step; failure == nil && i < len(d.Inputs); i++ {
+		s := m.stepOf(m.Store.State(), t, d, i)
+		if _, err := m.Store.Propose(ctx, command.AdvanceTask{By: control.Platform(), ID: id, Step: i}); err != nil {
+			return err
+		}
+		end.Step, failure = i, s.supervise(ctx)
+		d.Deployments = s.deployments(m.Store.State())
+	}
+	if ctx.Err() != nil || errors.Is(failure, control.ErrNotLeading) {
+		return cmp.Or(ctx.Err(), failure)
+	}
+	if e, known := errors.AsType[*cluster.Error](failure); e == errCancelled {
+		end.End = cluster.TaskCancelled
+	} else if known && e.Kind != cluster.KindInternal {
+		end.End, d.Error = cluster.TaskFailed, e
+	} else if failure != nil {
+		m.Log.Error("internal error during a task", "err", failure)
+		end.End, d.Error = cluster.TaskFailed, cluster.Errorf(cluster.KindInternal, "internal", "%s", control.ErrorLine(failure))
+	}
+	d.Inputs, end.By = nil, control.Platform()
+	if end.Data, err = m.seal(id, d); err == nil {
+		_, err = m.Store.Propose(ctx, end)
+	}
+	return err
+}
+
+// supervise runs the step, and stops it if the task is cancelled or loses its rights.
+func (s *step) supervise(term context.Context) error {
+	ctx, stop := context.WithCancelCause(rest.WithRequest(term, s.id, s.data.Address))
+	actor, err := s.authorize(s.Store.State())
+	var watcher sync.WaitGroup
+	if err == nil {
+		watcher.Go(func() {
+			why := s.Until(ctx, func(st *cluster.State) (bool, error) { _, err := s.authorize(st); return false, err })
+			s.rollBackIfCancelled(term) // first, so that the operation cleans up as after any failed deployment
+			stop(why)
+		})
+		if err = s.runOrResume(rest.WithActor(ctx, actor)); err != nil {
+			err = cmp.Or(context.Cause(ctx), err)
+		}
+	}
+	stop(nil)
+	if watcher.Wait(); err != nil && s.rollBackIfCancelled(term) { // again, for what the operation committed meanwhile
+		return errCancelled
+	}
+	return err
+}
+
+// authorize returns the actor of the step, or the reason why it must not continue.
+func (s *step) authorize(st *cluster.State) (rest.Actor, error) {
+	if t, err := st.Task(s.task.ID); err != nil || t.CancelledBy != "" {
+		return rest.Actor{}, errCancelled
+	}
+	token, err := st.Token(s.task.Token)
+	if err != nil || token.Expired(time.Now()) {
+		return rest.Actor{}, cluster.Conflict("task", "the task was stopped").
+			Because("the session or token that started it has ended").WithHint("start it again")
+	}
+	app, exists := s.data.appOf(st, s.index)
+	if !exists {
+		return rest.Actor{}, cluster.Conflict("destroying", "app %s was destroyed meanwhile", app)
+	}
+	actor := s.config.Actor(st, token)
+	_, route, err := s.in.Describe()
+	return actor, cmp.Or(err, route.Allow(actor, app))
+}
+
+// rollBackIfCancelled cancels the step's builds, deployments and copies if a user has cancelled the task.
+func (s *step) rollBackIfCancelled(ctx context.Context) bool {
+	st := s.Store.State()
+	t, err := st.Task(s.task.ID)
+	if err != nil || t.CancelledBy == "" {
+		return false
+	}
+	ctx = rest.WithActor(ctx, rest.Actor{Name: t.CancelledBy})
+	warn := func(err error) {
+		if err != nil && cluster.KindOf(err) != cluster.KindConflict { // it has just ended
+			s.report.Warn("not everything was cancelled: " + control.ErrorLine(err))
+		}
+	}
+	for _, res := range s.deployments(st) {
+		if res.Deployment != "" {
+			warn(s.services.Deploys.CancelDeployment(ctx, res.App, res.Deployment))
+		} else if res.Build != "" {
+			warn(s.services.Builds.CancelBuild(ctx, res.App, res.Build))
+		}
+	}
+	if v, _ := s.copyIn(st); v != nil {
+		_, err := s.Store.Propose(ctx, command.EndCopy{By: s.By(ctx), ID: v.Copy.ID, Why: "it was cancelled"})
+		warn(err)
+	}
+	return true
+}

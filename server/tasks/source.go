@@ -1,0 +1,49 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"paas/cluster"
+	"paas/cluster/logline"
+)
+
+// sourceWait limits how long followSource waits for a deployment to start.
+const sourceWait = 5 * time.Minute
+
+// followSource reports the deployment that the leader starts for an app's new Git source, and returns its error.
+func (s *step) followSource(ctx context.Context) error {
+	s.report.Step("Fetching the repository")
+	var shown cluster.BuildID
+	for idle := time.Now(); time.Since(idle) < sourceWait; {
+		st, app, err := s.FindApp(ctx, s.app)
+		if err != nil {
+			return err
+		}
+		for _, res := range s.deployments(st) {
+			if res.Build != shown {
+				err := s.services.Builds.BuildLog(ctx, s.app, res.Build, &logline.Writer{Line: s.report.Line})
+				if err != nil {
+					s.report.Warn("the build log is unavailable")
+				}
+				shown, idle = res.Build, time.Now()
+			}
+			if res.Deployment != "" {
+				return s.services.Deploys.WatchDeployment(ctx, s.app, res.Deployment, s.report.Send)
+			}
+		}
+		failed := cluster.Errorf(cluster.KindBuildFailed, "source", "app %s was not deployed", s.app)
+		if app.Source == nil {
+			return failed.Because("its source was removed")
+		}
+		switch c := cmp.Or(app.Source.Last, &cluster.SourceCommit{}); c.State {
+		case cluster.CommitFailed, cluster.CommitSkipped, cluster.CommitBlocked:
+			return failed.Because("%s", c.Reason).WithHint("push a fix, or change the app's config and redeploy")
+		}
+		if err := s.AwaitChange(ctx, st, time.Minute); err != nil {
+			return err
+		}
+	}
+	return cluster.Conflict("source", "the deployment of %s has not started", s.app).WithHint("see the app's Source page")
+}

@@ -1,0 +1,141 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/cluster/format"
+	"paas/ui/humanize"
+	"paas/ui/web"
+)
+
+type taskPage struct {
+	Task    *api.TaskInfo
+	Heading string
+	Lines   []line
+	// Deployments links to the pages that have the whole logs, and that promote a canary.
+	Deployments []web.Link
+	// Outcome is nil while the task runs.
+	Outcome *web.Outcome
+}
+
+// line is a line of progress.
+type line struct{ Class, Text string }
+
+func showTask(ctx context.Context, v *web.Visit) (*web.View, error) {
+	t, err := v.API.Task(ctx, cluster.TaskID(v.Request.PathValue("id")))
+	if err != nil {
+		return nil, err
+	}
+	step, w := currentStep(t)
+	page := v.ClusterView("task", w.running, "/")
+	var a *api.AppInfo // nil for a project, and while a new database does not exist
+	if step.App != "" {
+		if a, err = v.API.App(ctx, step.App); err == nil {
+			page = v.AppView(a, "task", w.running, w.page)
+		} else if a = nil; web.IgnoreForbidden(web.IgnoreNotFound(err)) != nil {
+			return nil, err
+		}
+	}
+	page.Request, page.Body = "/v1/tasks/"+string(t.ID), pageOf(t, a, page.Here)
+	return page, nil
+}
+
+func cancelTask(ctx context.Context, v *web.Visit) (string, error) {
+	err := v.API.CancelTask(ctx, cluster.TaskID(v.Request.PathValue("id")))
+	return strings.TrimSuffix(v.Request.URL.EscapedPath(), "/cancel"), err
+}
+
+// pageOf describes a task. a is the app of its current step, or nil, and back the page that the step belongs to.
+func pageOf(t *api.TaskInfo, a *api.AppInfo, back string) *taskPage {
+	p := &taskPage{Task: t, Heading: Title(t), Lines: linesOf(t.Output)}
+	for _, res := range t.Deployments {
+		link := web.Link{Name: "View deployment",
+			Address: fmt.Sprintf("/apps/%s/deploys/%s", res.App, cmp.Or(string(res.Deployment), string(res.Build)))}
+		if len(t.Deployments) > 1 {
+			link.Name += " of " + string(res.App)
+		}
+		p.Deployments = append(p.Deployments, link)
+	}
+	switch t.State {
+	case cluster.TaskSucceeded:
+		p.Outcome = successOf(t, a, back)
+	case cluster.TaskFailed, cluster.TaskCancelled:
+		p.Outcome = failureOf(t)
+		p.Outcome.Links = append(slices.Clone(p.Deployments), web.Link{Address: back, Name: "Back"})
+	}
+	return p
+}
+
+func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
+	step, w := currentStep(t)
+	o := &web.Outcome{Heading: w.done, Line: w.line, Notes: t.Notes, Links: []web.Link{{Address: back, Name: "Continue"}}}
+	site := func(url string) web.Link {
+		return web.Link{Address: url, Name: strings.TrimPrefix(url, "https://") + " ↗"}
+	}
+	switch {
+	case step.Kind == "deploy" && a != nil:
+		o.Links = []web.Link{{Address: "/apps/" + string(a.Name), Name: "View app"}}
+		if len(t.Deployments) > 0 && t.Deployments[0].Release != 0 {
+			release := t.Deployments[0].Release
+			if o.Heading += " on " + release.String(); a.Canary != nil && a.Canary.Release == release {
+				o.Heading = a.Canary.String()
+			} else if a.Current != release {
+				o.Heading = release.String() + " was deployed and later replaced"
+			}
+		}
+		if a.Release != nil && a.Release.Processes[cluster.ProcessWeb].Port != 0 {
+			o.Links = append(o.Links, site(a.URL))
+		}
+	case step.Kind == "database":
+		o.Links = []web.Link{{Address: back, Name: "Link apps"}, {Address: "/apps/" + string(step.App) + "/terminal", Name: "Open console"}}
+	case step.Kind == "project":
+		for _, res := range t.Deployments {
+			if strings.Contains(res.URL, "://") {
+				o.Links = append(o.Links, site(res.URL), web.Link{Address: "/apps/" + string(res.App) + "/config", Name: "Config of " + string(res.App)})
+			}
+		}
+	}
+	return o
+}
+
+func failureOf(t *api.TaskInfo) *web.Outcome {
+	o := &web.Outcome{Heading: "The task was cancelled", Line: t.CancelledBy + " cancelled it. Changes that were complete are kept."}
+	if e := t.Error; e != nil {
+		o = &web.Outcome{Failed: true, Heading: humanize.Capital(e.Message), Line: humanize.Capital(e.Reason), Hint: humanize.Capital(e.Hint)}
+	}
+	if i := slices.IndexFunc(t.Output, func(p api.Progress) bool { return len(p.Log) > 0 }); i >= 0 {
+		for _, text := range t.Output[i].Log {
+			o.Output = append(o.Output, format.PlainText(text))
+		}
+	}
+	for _, step := range t.Steps[:min(t.Step, len(t.Steps))] {
+		if step.Kind == "database" {
+			o.Notes = append(o.Notes, fmt.Sprintf("Database %s was created, and is kept.", step.App))
+		}
+	}
+	return o
+}
+
+func linesOf(output []api.Progress) (lines []line) {
+	for _, p := range output {
+		l := line{Text: p.Text}
+		switch n := p.Instance; {
+		case p.Kind == api.ProgressStep:
+			l.Class = "cut"
+		case p.Kind == api.ProgressWarning:
+			l = line{"w", "Warning: " + p.Text}
+		case n != nil:
+			l.Text = strings.TrimSuffix(fmt.Sprintf("%s on %s: %s, %s", n.Name, n.Node, n.Word(), n.Reason), ", ")
+		}
+		if l.Text = format.PlainText(l.Text); l.Text != "" && p.Kind != api.ProgressFailed {
+			lines = append(lines, l)
+		}
+	}
+	return slices.Compact(lines)
+}
