@@ -62,9 +62,11 @@ func TestTheDashboardPreviewsLinksAndPromotions(t *testing.T) {
 	}
 	confirm(u.submit("/links/check", "This creates v2", "app", "blog", "to", "shop", "variable", "API"), "/links", "app", "to", "variable")
 	u.settle("blog")
-	confirm(u.submit("/apps/blog/deploy/check", "This creates v3", "from", "shop"), "/apps/blog/deploy", "kind", "from", "release")
+	page, previewed := u.submit("/apps/blog/deploy/check", "This creates v3", "from", "shop"), u.settle("shop").Release
+	u.mustDeploy("shop", procfile("web: ok later"))
+	confirm(page, "/apps/blog/deploy", "kind", "from", "release")
 	u.await("v3 is live", func() bool { return u.server.Store.State().LookupApp("blog").Current == 3 })
-	if r := u.settle("blog").Release; r.PromotedFrom != "shop" || r.Config["API"].Key == "" {
+	if r := u.settle("blog").Release; r.Image.Digest != previewed.Image.Digest || r.Config["API"].Key == "" {
 		t.Errorf("got %+v", r)
 	}
 }

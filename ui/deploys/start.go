@@ -44,7 +44,8 @@ func start(_ context.Context, v *web.Visit) (step api.TaskStep, err error) {
 	case "image":
 		step.Image = &api.DeployImage{Image: f.Text("image"), Canary: canary, Fresh: f.Checked("fresh")}
 	default:
-		step.Promote = &api.Promote{From: cluster.AppName(f.Text("from")), Canary: canary, Anyway: f.Checked("anyway")}
+		step.Promote = &api.Promote{From: cluster.AppName(f.Text("from")), Canary: canary, Anyway: f.Checked("anyway"),
+			Release: cluster.ReleaseVersion(f.Int("release", "Release"))}
 	}
 	return step, f.Err()
 }
