@@ -13,7 +13,7 @@ import (
 	"paas/server/tasks"
 )
 
-// composeProjects builds Compose projects, and the features that they use: jobs and public TCP ports.
+// composeProjects builds Compose projects, and the features that they use: jobs, public TCP ports and tasks.
 func (s *Server) composeProjects(c Config, deployer *deploy.Deployer) []control.Part {
 	scheduled := jobs.New(s.Plane, deployer)
 	public := ports.New(s.Plane, ports.Config{Routers: s.fleet.RouterStatuses, Routes: s.fleet.Assigner().Routes,
