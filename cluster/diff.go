@@ -166,10 +166,5 @@ func (d Diff) clusterChanged() bool {
 	a, b := d.Old, d.New
 	return a.settings.FeatureLevel != b.settings.FeatureLevel || d.BaseDomainsChanged() ||
 		a.settings.PublicURL != b.settings.PublicURL || !maps.Equal(a.settings.Values, b.settings.Values) ||
-		!a.settings.BackedUpAt.Equal(b.settings.BackedUpAt) || d.NodesChanged() || d.CertificatesChanged() ||
-		a.tokens != b.tokens || a.users != b.users || a.provider != b.provider || a.joins != b.joins ||
-		a.archives != b.archives || a.backups != b.backups || a.drains != b.drains ||
-		a.projects != b.projects || a.registryLogins != b.registryLogins || d.TasksChanged() ||
-		a.alertRules != b.alertRules || a.alerts != b.alerts || a.alertTargets != b.alertTargets || a.silences != b.silences ||
-		a.upgrade != b.upgrade || a.hostKey != b.hostKey || a.gitHubApp != b.gitHubApp
+		!a.settings.BackedUpAt.Equal(b.settings.BackedUpAt) || a.clusterTables != b.clusterTables
 }

@@ -58,7 +58,10 @@ func TestChangesBetweenCoversEveryTable(t *testing.T) {
 		}
 		value.Set(record)
 		if c := ChangesBetween(&State{}, p.State()); c.Empty() {
-			t.Errorf("a change of %s is not reported", field.Name)
+			t.Errorf("a change of %s is not reported: add it to clusterTables or Diff.ChangedApps", field.Name)
+		}
+		if saved := reflect.ValueOf(*p.State().Snapshot()).FieldByIndex(field.Index); !reflect.DeepEqual(saved.Interface(), value.Interface()) {
+			t.Errorf("a snapshot loses %s: add it to Snapshot.tables", field.Name)
 		}
 	}
 }

@@ -100,6 +100,10 @@ func (d *Draft) RemoveBuild(b *Build) {
 // PutDeployment stores x and stamps its index.
 func (d *Draft) PutDeployment(x Deployment) {
 	x.Index = d.s.index
+	d.setDeployment(x)
+}
+
+func (d *Draft) setDeployment(x Deployment) {
 	k := sequenceKey(x.App, x.ID)
 	radix.Set(&d.s.deployments, k, &x)
 	radix.Set(&d.s.deployOwner, x.ID, &k)

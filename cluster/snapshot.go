@@ -49,122 +49,80 @@ type Snapshot struct {
 
 // Snapshot returns s as plain data.
 func (s *State) Snapshot() *Snapshot {
-	return &Snapshot{
-		Index: s.index, Sequence: s.sequence, Settings: s.settings,
-		Apps: values(s.apps), Releases: values(s.releases), Builds: values(s.builds),
-		Deployments: values(s.deployments), Allocations: values(s.allocations), Nodes: values(s.nodes),
-		Domains: values(s.domains), Volumes: values(s.volumes), Tokens: values(s.tokens), Events: values(s.events),
-		Files: values(s.files), Locks: values(s.locks), Joins: values(s.joins), Removed: values(s.removed),
-		Repositories: values(s.repositories), Certificates: values(s.certificates), Users: values(s.users),
-		Drains:     values(s.drains),
-		AlertRules: values(s.alertRules), Alerts: values(s.alerts), AlertTargets: values(s.alertTargets),
-		Silences: values(s.silences),
-		Provider: s.provider, DNSAccount: s.dnsAccount, Archives: values(s.archives), Backups: s.backups,
-		Upgrade: s.upgrade, RegistryLogins: values(s.registryLogins), HostKey: s.hostKey, GitHubApp: s.gitHubApp,
-		Projects: values(s.projects), Tasks: values(s.tasks),
+	p := &Snapshot{}
+	for _, t := range p.tables(s.Draft(s.index)) {
+		t.save()
 	}
+	return p
 }
 
 // State rebuilds the State that p was taken from.
 func (p *Snapshot) State() *State {
 	d := &Draft{}
-	d.s.index, d.s.sequence, d.s.settings = p.Index, p.Sequence, p.Settings
-	for _, a := range p.Apps {
-		radix.Set(&d.s.apps, a.Name, &a)
+	for _, t := range p.tables(d) {
+		t.restore()
 	}
-	for _, r := range p.Releases {
-		d.PutRelease(r)
-	}
-	for _, b := range p.Builds {
-		d.PutBuild(b)
-	}
-	for _, x := range p.Deployments {
-		d.s.index = x.Index
-		d.PutDeployment(x)
-	}
-	d.s.index = p.Index
-	for _, a := range p.Allocations {
-		d.PutAllocation(a)
-	}
-	for _, n := range p.Nodes {
-		d.PutNode(n)
-	}
-	for _, x := range p.Domains {
-		d.PutDomain(x)
-	}
-	for _, v := range p.Volumes {
-		d.PutVolume(v)
-	}
-	d.restoreUsers(p)
-	d.restoreEvents(p.Events)
-	for _, f := range p.Files {
-		d.PutFile(f)
-	}
-	for _, c := range p.Certificates {
-		d.PutCertificate(c)
-	}
-	for _, l := range p.Locks {
-		d.PutLock(l)
-	}
-	for _, j := range p.Joins {
-		d.PutJoin(j)
-	}
-	for _, r := range p.Removed {
-		d.PutRemoved(r)
-	}
-	for _, r := range p.Repositories {
-		radix.Set(&d.s.repositories, r.App, &r)
-	}
-	d.restoreAlerts(p)
-	d.restoreIntegrations(p)
-	d.PutProvider(p.Provider)
-	d.PutDNSAccount(p.DNSAccount)
-	d.PutRollingUpgrade(p.Upgrade)
-	p.putBackups(d)
 	return d.State()
 }
 
-func (d *Draft) restoreIntegrations(p *Snapshot) {
-	for _, x := range p.Drains {
-		d.PutDrain(x)
+// table copies one part of a state to a snapshot, or back.
+type table struct{ save, restore func() }
+
+// tables pairs each field of p with its place in d.
+func (p *Snapshot) tables(d *Draft) []table {
+	s := &d.s
+	return []table{
+		oneValue(&p.Index, &s.index),
+		oneValue(&p.Sequence, &s.sequence),
+		oneValue(&p.Settings, &s.settings),
+		manyRecords(&p.Apps, s.apps, d.restoreApp),
+		manyRecords(&p.Releases, s.releases, d.PutRelease),
+		manyRecords(&p.Builds, s.builds, d.PutBuild),
+		manyRecords(&p.Deployments, s.deployments, d.setDeployment),
+		manyRecords(&p.Allocations, s.allocations, d.PutAllocation),
+		manyRecords(&p.Nodes, s.nodes, d.PutNode),
+		manyRecords(&p.Domains, s.domains, d.PutDomain),
+		manyRecords(&p.Volumes, s.volumes, d.PutVolume),
+		manyRecords(&p.Tokens, s.tokens, d.PutToken),
+		manyRecords(&p.Users, s.users, d.PutUser),
+		{save: func() { p.Events = values(s.events) }, restore: func() { d.restoreEvents(p.Events) }},
+		manyRecords(&p.Files, s.files, d.PutFile),
+		manyRecords(&p.Certificates, s.certificates, d.PutCertificate),
+		manyRecords(&p.Locks, s.locks, d.PutLock),
+		manyRecords(&p.Joins, s.joins, d.PutJoin),
+		manyRecords(&p.Removed, s.removed, d.PutRemoved),
+		manyRecords(&p.Repositories, s.repositories, d.restoreRepository),
+		manyRecords(&p.AlertRules, s.alertRules, d.PutAlertRule),
+		manyRecords(&p.Alerts, s.alerts, d.PutAlert),
+		manyRecords(&p.AlertTargets, s.alertTargets, d.PutAlertTarget),
+		manyRecords(&p.Silences, s.silences, d.restoreSilence),
+		manyRecords(&p.Drains, s.drains, d.PutDrain),
+		manyRecords(&p.RegistryLogins, s.registryLogins, d.PutRegistryLogin),
+		manyRecords(&p.Projects, s.projects, d.PutProject),
+		manyRecords(&p.Tasks, s.tasks, d.PutTask),
+		manyRecords(&p.Archives, s.archives, d.PutArchive),
+		oneValue(&p.Provider, &s.provider),
+		oneValue(&p.Backups, &s.backups),
+		oneValue(&p.DNSAccount, &s.dnsAccount),
+		oneValue(&p.Upgrade, &s.upgrade),
+		oneValue(&p.HostKey, &s.hostKey),
+		oneValue(&p.GitHubApp, &s.gitHubApp),
 	}
-	for _, l := range p.RegistryLogins {
-		d.PutRegistryLogin(l)
-	}
-	for _, x := range p.Projects {
-		d.PutProject(x)
-	}
-	for _, t := range p.Tasks {
-		d.PutTask(t)
-	}
-	d.PutHostKey(p.HostKey)
-	d.PutGitHubApp(p.GitHubApp)
 }
 
-func (d *Draft) restoreAlerts(p *Snapshot) {
-	for _, r := range p.AlertRules {
-		d.PutAlertRule(r)
-	}
-	for _, a := range p.Alerts {
-		d.PutAlert(a)
-	}
-	for _, t := range p.AlertTargets {
-		d.PutAlertTarget(t)
-	}
-	for _, x := range p.Silences {
-		radix.Set(&d.s.silences, x.key(), &x)
-	}
+func oneValue[V any](saved, live *V) table {
+	return table{save: func() { *saved = *live }, restore: func() { *live = *saved }}
 }
 
-// restoreEvents puts events back under the keys that they had: several may share an index.
-func (d *Draft) restoreEvents(events []Event) {
-	last, n := uint64(0), 0
-	for _, e := range events {
-		if e.Index != last {
-			last, n = e.Index, 0
-		}
-		n++
-		radix.Set(&d.s.events, eventKey(e.Index, n), &e)
+// manyRecords restores each record with put, which also rebuilds the secondary indexes.
+func manyRecords[K ~string, V any](saved *[]V, live radix.Tree[K, V], put func(V)) table {
+	return table{
+		save: func() { *saved = values(live) },
+		restore: func() {
+			for _, v := range *saved {
+				put(v)
+			}
+		},
 	}
 }
 
@@ -176,9 +134,20 @@ func values[K ~string, V any](t radix.Tree[K, V]) []V {
 	return out
 }
 
-func (p *Snapshot) putBackups(d *Draft) {
-	d.PutBackupSettings(p.Backups)
-	for _, x := range p.Archives {
-		d.PutArchive(x)
+// The Put methods of these records would stamp a new index, or remove expired records.
+
+func (d *Draft) restoreApp(a App)               { radix.Set(&d.s.apps, a.Name, &a) }
+func (d *Draft) restoreRepository(r Repository) { radix.Set(&d.s.repositories, r.App, &r) }
+func (d *Draft) restoreSilence(x Silence)       { radix.Set(&d.s.silences, x.key(), &x) }
+
+// restoreEvents puts events back under the keys that they had: several may share an index.
+func (d *Draft) restoreEvents(events []Event) {
+	last, n := uint64(0), 0
+	for _, e := range events {
+		if e.Index != last {
+			last, n = e.Index, 0
+		}
+		n++
+		radix.Set(&d.s.events, eventKey(e.Index, n), &e)
 	}
 }

@@ -17,39 +17,22 @@ type State struct {
 	sequence uint64 // last number given to a build, deployment or allocation
 	settings Settings
 
-	apps        radix.Tree[AppName, App]
-	releases    radix.Tree[string, Release] // app "/" version, zero-padded
-	builds      radix.Tree[string, Build]   // app "/" sequence
-	deployments radix.Tree[string, Deployment]
-	allocations radix.Tree[string, Allocation]   // app "/" ID
-	allocOwner  radix.Tree[AllocationID, string] // ID → key in allocations
-	buildOwner  radix.Tree[BuildID, string]
-	deployOwner radix.Tree[DeploymentID, string]
-	nodes       radix.Tree[NodeID, Node]
-	domains     radix.Tree[Hostname, Domain]
-	volumes     radix.Tree[string, Volume] // app "/" ID; destroyed ones until their node is rid of them
-	tokens      radix.Tree[TokenID, Token]
-	users       radix.Tree[UserName, User]
-	events      radix.Tree[string, Event] // zero-padded index "/" n
-	files       radix.Tree[string, File]
-	locks       radix.Tree[string, Lock]
-	joins       radix.Tree[TokenID, Join]
-	removed     radix.Tree[NodeID, Removed]
-
-	certificates radix.Tree[CertificateID, Certificate]
-
+	apps         radix.Tree[AppName, App]
+	releases     radix.Tree[string, Release] // app "/" version, zero-padded
+	builds       radix.Tree[string, Build]   // app "/" sequence
+	deployments  radix.Tree[string, Deployment]
+	allocations  radix.Tree[string, Allocation]   // app "/" ID
+	allocOwner   radix.Tree[AllocationID, string] // ID → key in allocations
+	buildOwner   radix.Tree[BuildID, string]
+	deployOwner  radix.Tree[DeploymentID, string]
+	domains      radix.Tree[Hostname, Domain]
+	volumes      radix.Tree[string, Volume] // app "/" ID; destroyed ones until their node is rid of them
+	events       radix.Tree[string, Event]  // zero-padded index "/" n
+	files        radix.Tree[string, File]
+	locks        radix.Tree[string, Lock]
 	repositories radix.Tree[AppName, Repository]
-	archives     radix.Tree[ArchiveID, Archive]
-	projects     radix.Tree[ProjectName, Project]
-	drains       radix.Tree[DrainName, Drain]
-	tasks        radix.Tree[TaskID, Task]
 
-	registryLogins radix.Tree[string, RegistryLogin] // app "/" registry
-
-	alertRules   radix.Tree[AlertName, AlertRule] // set by operators; see AlertRules
-	alerts       radix.Tree[AlertID, Alert]
-	alertTargets radix.Tree[TargetName, AlertTarget]
-	silences     radix.Tree[string, Silence] // rule "/" labels
+	clusterTables
 
 	// Secondary indexes. The Put and Remove methods maintain them, so snapshots omit them.
 	allocationsByNode radix.Tree[string, Allocation] // node "/" key in allocations
@@ -59,6 +42,26 @@ type State struct {
 	servers           radix.Tree[NodeID, Node]
 	destroyedVolumes  radix.Tree[string, Volume] // as in volumes
 	guestVolumes      radix.Tree[string, Volume] // those with guests, as in volumes
+}
+
+// clusterTables are the tables whose changes set Changes.Cluster. Two values are equal if no table was written.
+type clusterTables struct {
+	nodes          radix.Tree[NodeID, Node]
+	removed        radix.Tree[NodeID, Removed]
+	joins          radix.Tree[TokenID, Join]
+	tokens         radix.Tree[TokenID, Token]
+	users          radix.Tree[UserName, User]
+	certificates   radix.Tree[CertificateID, Certificate]
+	archives       radix.Tree[ArchiveID, Archive]
+	projects       radix.Tree[ProjectName, Project]
+	drains         radix.Tree[DrainName, Drain]
+	tasks          radix.Tree[TaskID, Task]
+	registryLogins radix.Tree[string, RegistryLogin] // app "/" registry
+
+	alertRules   radix.Tree[AlertName, AlertRule] // set by operators; see AlertRules
+	alerts       radix.Tree[AlertID, Alert]
+	alertTargets radix.Tree[TargetName, AlertTarget]
+	silences     radix.Tree[string, Silence] // rule "/" labels
 
 	provider   *Provider       // nil without one
 	backups    *BackupSettings // nil until they are needed
@@ -90,10 +93,7 @@ func (s *State) App(name AppName) (*App, error) {
 	for a := range radix.Values(s.apps) {
 		names = append(names, string(a.Name))
 	}
-	if near := Nearest(string(name), names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return nil, e.WithHint("list them with: paas apps")
+	return nil, e.WithNearest(string(name), names).WithHint("list them with: paas apps")
 }
 
 // LookupApp returns an app, or nil. Unlike App, it does not search for similar names.

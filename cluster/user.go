@@ -174,15 +174,6 @@ func (d *Draft) RemoveUser(name UserName) {
 	radix.Delete(&d.s.users, name)
 }
 
-func (d *Draft) restoreUsers(p *Snapshot) {
-	for _, t := range p.Tokens {
-		d.PutToken(t)
-	}
-	for _, u := range p.Users {
-		d.PutUser(u)
-	}
-}
-
 // removeRoles removes app from the rights of all users.
 func (d *Draft) removeRoles(app AppName) {
 	for u := range d.State().Users() {
