@@ -73,7 +73,7 @@ func (s *started) interrupted() {
 	select {
 	case <-s.ended:
 	case <-time.After(30 * time.Second):
-		s.t.Fatalf("it goes on; it said:\n%s", s.said.String())
+		s.t.Fatalf("the program is still running; its output:\n%s", s.said.String())
 	}
 	if code := s.cmd.ProcessState.ExitCode(); code != display.ExitInterrupted {
 		s.t.Errorf("exit %d (%s), want %d; it said:\n%s", code, s.cmd.ProcessState, display.ExitInterrupted, s.said.String())

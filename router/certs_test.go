@@ -147,7 +147,7 @@ func TestFailingIssuerDropsNoWorkingCertificate(t *testing.T) {
 	public.Internal = false
 	r.SetTable(tableOf(1, public))
 	get(t, r.client(t), "https://shop.example.com/")
-	l := fixture.Listen(t) // an ACME server that never answers
+	l := fixture.Listen(t) // an ACME server that never responds
 	defer l.Close()
 	r.SetACME(certs.ACMEConfig{Directory: "https://" + l.Addr().String() + "/dir", Email: "ops@example.com"})
 	c, err := l.Accept() // the order was tried
