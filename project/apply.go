@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -54,6 +55,9 @@ func Apply(
 	a := &applier{client: c, file: file, plan: plan, reporter: reporter, releases: map[string]cluster.ReleaseVersion{}}
 	project := file.Project
 	project.IfPlan = plan.ID
+	if hasCycle(project.Services) {
+		return a.releases, cluster.Invalid("plan_refused", "the project cannot be applied").Because("its services depend on each other")
+	}
 	if _, err := c.PrepareProject(ctx, project, reporter(string(project.Name))); err != nil {
 		return a.releases, err
 	}
@@ -70,6 +74,21 @@ func Apply(
 		reporter(s.Service)(api.Progress{Kind: api.ProgressDone, Text: string(s.App) + " is destroyed; its volumes are kept"})
 	}
 	return a.releases, nil
+}
+
+// hasCycle reports whether releaseAll would wait forever.
+func hasCycle(services []api.ProjectService) bool {
+	waiting := map[string][]string{}
+	for _, s := range services {
+		waiting[s.Name] = s.DependsOn
+	}
+	for before := 0; len(waiting) != before; {
+		before = len(waiting)
+		maps.DeleteFunc(waiting, func(_ string, needs []string) bool {
+			return !slices.ContainsFunc(needs, func(name string) bool { return waiting[name] != nil })
+		})
+	}
+	return len(waiting) > 0
 }
 
 // releaseAll releases each service after those that it depends on. After a failure it starts no more, and waits for

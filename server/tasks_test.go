@@ -162,6 +162,19 @@ func TestBadTasksAreRefused(t *testing.T) {
 	})
 }
 
+func TestATaskWithACycleOfServicesEnds(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		file, err := compose.LoadText(t.Context(), "shop", []byte("services: {a: {image: x}, b: {image: x}}"), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all := file.Project.Services
+		all[0].DependsOn, all[1].DependsOn = []string{all[1].Name}, []string{all[0].Name}
+		h.wantTask(h.startTask(h.client, api.TaskStep{Project: &api.TaskProject{Project: file.Project}}), cluster.TaskFailed)
+	})
+}
+
 func TestOnlyRecentTasksAreKept(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

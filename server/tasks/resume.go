@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -24,14 +25,18 @@ func interrupted(reason string) error {
 }
 
 // runOrResume follows what earlier attempts have committed, and runs the rest of the step if that is safe.
-func (s *step) runOrResume(ctx context.Context) error {
-	if s.index > s.task.Step || s.task.Attempts == 0 && time.Since(s.task.UpdatedAt) < maxAge {
+func (s *step) runOrResume(ctx context.Context) (err error) {
+	defer catchPanic(&err)
+	if !s.stale && (s.index > s.task.Step || s.task.Attempts == 0) {
 		return s.run(ctx)
 	}
 	s.report.Step("Continuing after a restart or a leader change")
 	st, in := s.Store.State(), s.in
 	if v, end := s.copyIn(st); v != nil || end != nil {
-		return s.followCopy(ctx)
+		if err := s.followCopy(ctx); err != nil || in.Copy == nil || !in.Copy.InPlace {
+			return err
+		}
+		return s.services.Processes.Settle(ctx, s.app, nil, s.report.Send)
 	}
 	if in.Source {
 		return s.run(ctx)
@@ -44,31 +49,39 @@ func (s *step) runOrResume(ctx context.Context) error {
 		return interrupted("this step is not safe to repeat")
 	case released && in.Database != nil:
 		return s.addStandby(ctx)
-	case released && in.Project == nil && !in.Rotate, reached(st.LookupApp(s.app), in):
+	case released && in.Project == nil && !in.Rotate, s.reached(st):
 		return nil
+	case in.Redeploy && slices.ContainsFunc(s.events(st), func(e *cluster.Event) bool { return e.Action == "app.restarted" }):
+		return s.services.Processes.Settle(ctx, s.app, nil, s.report.Send)
 	case s.task.Attempts >= maxAttempts:
 		return interrupted("this has happened too often")
-	case time.Since(s.task.UpdatedAt) > maxAge || !hasEventsSince(st, s.task.Index):
+	case s.stale || !hasEventsSince(st, s.task.Index):
 		return interrupted("it was started too long ago")
 	case in.Project != nil && len(s.events(st)) > 0: // the rest of the accepted plan has another ID
 		rest := in.Project.Project
-		rest.IfPlan = ""
+		rest.IfPlan, rest.MoveData = "", false // a move to other data needs a new confirmation
 		return s.apply(ctx, rest)
 	}
 	return s.run(ctx)
 }
 
-// repeatable is false for the operations that swap two databases, or create a second one. The leader settles those itself.
+// repeatable is false for the operations that swap two databases, or create a second one; the leader settles those itself.
+// It is also false for a prune, which would destroy services that were added meanwhile.
 func repeatable(in api.TaskStep) bool {
+	if in.Project != nil {
+		return !in.Project.Prune
+	}
 	if in.Upgrade != nil {
 		return in.Upgrade.Action != api.UpgradeBegin && in.Upgrade.Action != api.UpgradeSwitch
 	}
 	return in.Standby == nil || in.Standby.Action != api.StandbyFailOver
 }
 
-// reached reports whether an operation that refuses to run twice has had its effect.
-func reached(app *cluster.App, in api.TaskStep) bool {
-	return app != nil && (in.Standby != nil && in.Standby.Action == api.StandbyOff && app.Pair == nil ||
+// reached reports whether an operation that must not run twice has had its effect.
+func (s *step) reached(st *cluster.State) bool {
+	app, in := st.LookupApp(s.app), s.in
+	return app != nil && (in.Rotate && len(app.Logins) == 1 && len(s.events(st)) > 0 ||
+		in.Standby != nil && in.Standby.Action == api.StandbyOff && app.Pair == nil ||
 		in.Upgrade != nil && in.Upgrade.Action == api.UpgradeFinish && app.Upgrade == nil)
 }
 
@@ -92,12 +105,15 @@ func hasEventsSince(st *cluster.State, index uint64) bool {
 	return false
 }
 
-// events returns the changes of all attempts at the step. A step that follows a source has those of its app.
+// events returns the changes of all attempts at the step. A step that follows a source has those of its app, up to
+// the first deployment.
 func (s *step) events(st *cluster.State) []*cluster.Event {
 	if app := st.LookupApp(s.app); app != nil && s.in.Source {
-		return slices.DeleteFunc(slices.Collect(st.EventsSince(0)), func(e *cluster.Event) bool {
+		all := slices.DeleteFunc(slices.Collect(st.EventsSince(0)), func(e *cluster.Event) bool {
 			return e.App != s.app || e.At.Before(app.CreatedAt)
 		})
+		first := slices.IndexFunc(all, func(e *cluster.Event) bool { return e.Action == "deployment.started" })
+		return all[:cmp.Or(first+1, len(all))]
 	}
 	return slices.DeleteFunc(slices.Collect(st.EventsSince(s.task.Index)), func(e *cluster.Event) bool { return e.Request != s.id })
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -30,34 +32,45 @@ func (m *Manager) runTasks(ctx context.Context) error {
 	return control.ForEach(ctx, m.Plane, cluster.Diff.TasksChanged, runningTasks, func(ctx context.Context, id cluster.TaskID) {
 		defer m.pruneOutputs()
 		defer m.outputOf(id).begin()
-		for range wait.Attempts(ctx) {
-			err := m.runTask(ctx, id)
-			if err == nil || ctx.Err() != nil {
-				return
-			}
-			m.Log.Warn("a task was interrupted", "err", err)
+		if t, err := m.Store.State().Task(id); err == nil && t.State == cluster.TaskRunning {
+			m.runTask(ctx, t)
 		}
 	})
 }
 
-// runTask runs the remaining steps and records the result. It returns an error if the task needs another attempt.
-func (m *Manager) runTask(ctx context.Context, id cluster.TaskID) error {
-	t, err := m.Store.State().Task(id)
-	if err != nil || t.State != cluster.TaskRunning {
-		return nil
+// advance proposes c until that succeeds, or the term ends.
+func (m *Manager) advance(ctx context.Context, c command.AdvanceTask) bool {
+	for range wait.Attempts(ctx) {
+		c.By = control.Platform()
+		if _, err := m.Store.Propose(ctx, c); err == nil {
+			return true
+		}
 	}
+	return false
+}
+
+// catchPanic turns a panic into an error, as the API does for a request. Otherwise it would end each leader in turn.
+func catchPanic(err *error) {
+	if p := recover(); p != nil {
+		*err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+	}
+}
+
+// runTask runs the remaining steps and records the result, unless the term ends first.
+func (m *Manager) runTask(ctx context.Context, t *cluster.Task) {
+	id, stale := t.ID, time.Since(t.UpdatedAt) > maxAge
 	end := command.AdvanceTask{ID: id, Step: t.Step, End: cluster.TaskSucceeded}
 	d, failure := m.open(t)
 	for i := t.Step; failure == nil && i < len(d.Inputs); i++ {
 		s := m.stepOf(m.Store.State(), t, d, i)
-		if _, err := m.Store.Propose(ctx, command.AdvanceTask{By: control.Platform(), ID: id, Step: i}); err != nil {
-			return err
+		if s.stale = stale; !m.advance(ctx, command.AdvanceTask{ID: id, Step: i}) {
+			return
 		}
 		end.Step, failure = i, s.supervise(ctx)
 		d.Deployments = s.deployments(m.Store.State())
 	}
-	if ctx.Err() != nil || errors.Is(failure, control.ErrNotLeading) {
-		return cmp.Or(ctx.Err(), failure)
+	if ctx.Err() != nil {
+		return
 	}
 	if e, known := errors.AsType[*cluster.Error](failure); e == errCancelled {
 		end.End = cluster.TaskCancelled
@@ -67,11 +80,9 @@ func (m *Manager) runTask(ctx context.Context, id cluster.TaskID) error {
 		m.Log.Error("internal error during a task", "err", failure)
 		end.End, d.Error = cluster.TaskFailed, cluster.Errorf(cluster.KindInternal, "internal", "%s", control.ErrorLine(failure))
 	}
-	d.Inputs, end.By = nil, control.Platform()
-	if end.Data, err = m.seal(id, d); err == nil {
-		_, err = m.Store.Propose(ctx, end)
-	}
-	return err
+	d.Inputs = nil
+	end.Data, _ = m.seal(id, d) // StartTask has sealed the same types with the same key
+	m.advance(ctx, end)
 }
 
 // supervise runs the step, and stops it if the task is cancelled or loses its rights.
@@ -104,7 +115,7 @@ func (s *step) authorize(st *cluster.State) (rest.Actor, error) {
 	token, err := st.Token(s.task.Token)
 	if err != nil || token.Expired(time.Now()) {
 		return rest.Actor{}, cluster.Conflict("task", "the task was stopped").
-			Because("the session or token that started it has ended").WithHint("start it again")
+			Because("the session or token that started it has ended").WithHint("a deployment that has begun continues; start the rest again")
 	}
 	app, exists := s.data.appOf(st, s.index)
 	if !exists {

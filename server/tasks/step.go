@@ -18,6 +18,8 @@ type step struct {
 	task  *cluster.Task // as this leader found it
 	data  *data
 	index int
+	// stale is set if the task was older than maxAge when this leader found it.
+	stale bool
 	// id is the request ID of the step's changes in the audit log.
 	id     string
 	in     api.TaskStep
@@ -86,6 +88,19 @@ func (s *step) redeploy(ctx context.Context) error {
 	return s.services.Processes.Settle(ctx, s.app, nil, s.report.Send)
 }
 
+// projectClient implements project.Client.
+type projectClient struct {
+	api.ComposeService
+	api.AppService
+}
+
+func (c projectClient) ApplyService(
+	ctx context.Context, app cluster.AppName, in api.ApplyService, send func(api.Progress),
+) (_ *api.DeployResult, err error) {
+	defer catchPanic(&err) // each service has its own goroutine
+	return c.ComposeService.ApplyService(ctx, app, in, send)
+}
+
 func (s *step) apply(ctx context.Context, in api.Project) error {
 	accepted := in.IfPlan
 	in.IfPlan = ""
@@ -101,10 +116,7 @@ func (s *step) apply(ctx context.Context, in api.Project) error {
 			WithHint("go back, and review the new plan")
 	}
 	s.report.Step("Preparing %s", in.Name)
-	client := struct {
-		api.ComposeService
-		api.AppService
-	}{s.services.Projects, s.services.Apps}
+	client := projectClient{s.services.Projects, s.services.Apps}
 	_, err = project.Apply(ctx, client, &compose.Result{Project: in}, plan, func(name string) func(api.Progress) {
 		return func(p api.Progress) {
 			if p.Text != "" {

@@ -78,19 +78,19 @@ func (n newApp) create(ctx context.Context, v *web.Visit) (created bool, err err
 
 // deploy creates the app, and starts the task that deploys it. prepare checks the input with the server, and returns the
 // notes of the task. After an error, a new app is removed again where the user may do so, and the form shows the error.
-func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, prepare func() ([]string, error)) (string, error) {
+func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, prepare func() ([]string, error)) (to string, err error) {
 	created, err := n.create(ctx, v)
 	var notes []string
 	if err == nil && prepare != nil {
 		notes, err = prepare()
 	}
 	if step.App = n.name; err == nil {
-		return v.StartTask(ctx, notes, step)
+		to, err = v.StartTask(ctx, notes, step)
 	}
-	if created && !n.keep && v.May("destroy-app", n.name) {
+	if refused := err != nil && cluster.KindOf(err) != cluster.KindUnavailable; refused && created && !n.keep && v.May("destroy-app", n.name) {
 		_ = v.API.DestroyApp(ctx, n.name, n.name) // an empty app that stays is used by the next attempt
 	}
-	return "", err
+	return to, err
 }
 
 func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
