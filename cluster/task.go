@@ -62,3 +62,6 @@ func (d *Draft) PutTask(t Task) { radix.Set(&d.s.tasks, t.ID, &t) }
 
 // RemoveTask drops a task.
 func (d *Draft) RemoveTask(id TaskID) { radix.Delete(&d.s.tasks, id) }
+
+// TasksChanged reports whether a task was written.
+func (d Diff) TasksChanged() bool { return d.Old.tasks != d.New.tasks }
