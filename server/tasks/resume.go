@@ -51,7 +51,7 @@ func (s *step) runOrResume(ctx context.Context) (err error) {
 		return s.addStandby(ctx)
 	case released && in.Project == nil && !in.Rotate, s.reached(st):
 		return nil
-	case in.Redeploy && slices.ContainsFunc(s.events(st), func(e *cluster.Event) bool { return e.Action == "app.restarted" }):
+	case in.Redeploy && slices.ContainsFunc(s.events(st), func(e *cluster.Event) bool { return e.Action == "process.restarted" }):
 		return s.services.Processes.Settle(ctx, s.app, nil, s.report.Send)
 	case s.task.Attempts >= maxAttempts:
 		return interrupted("this has happened too often")
