@@ -35,6 +35,9 @@ func overview(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if v.May("list-tasks", "") {
 		running, _ := v.API.Tasks(ctx) // the page works without them, as under an older leader
 		for _, t := range running {
+			p.Attention = slices.DeleteFunc(p.Attention, func(item attentionItem) bool { // the task's page has more
+				return item.Condition == health.Changing && item.Name == string(t.Steps[t.Step].App)
+			})
 			p.Attention = append(p.Attention, attentionItem{Condition: health.Changing, Name: tasks.Title(&t),
 				Address: "/tasks/" + string(t.ID), Text: "Started by " + t.CreatedBy, Action: "View progress", Since: t.CreatedAt})
 		}

@@ -36,7 +36,7 @@ func askRestoreInPlace(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if a != nil && a.Service != nil {
 		title, line = "database "+string(a.Name), fmt.Sprintf("paas databases restore %s --in-place", a.Name)
 	}
-	with := "the latest backup"
+	with := "the latest data in its backups. That can include a recent mistake, so choose an earlier time to undo one"
 	if to := f.Time("to", "Time"); !to.IsZero() {
 		with, line = "the data as of "+format.Zoned(to.In(v.Zone())), line+" --to "+to.Format(time.RFC3339)
 	}

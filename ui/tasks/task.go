@@ -105,7 +105,7 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 }
 
 func failureOf(t *api.TaskInfo) *web.Outcome {
-	o := &web.Outcome{Heading: "The task was cancelled", Line: t.CancelledBy + " cancelled it. Changes that were complete are kept."}
+	o := &web.Outcome{Heading: "The task was cancelled", Line: Title(t) + " was cancelled by " + t.CancelledBy + ". Completed changes are kept."}
 	if e := t.Error; e != nil {
 		o = &web.Outcome{Failed: true, Heading: humanize.Capital(e.Message), Line: humanize.Capital(e.Reason), Hint: humanize.Capital(e.Hint)}
 	}
@@ -122,6 +122,12 @@ func failureOf(t *api.TaskInfo) *web.Outcome {
 	return o
 }
 
+// repeats reports whether p gives a reason for waiting that the last line already has.
+func repeats(lines []line, p api.Progress) bool {
+	_, reason, _ := strings.Cut(p.Text, ": ")
+	return p.Kind == api.ProgressWaiting && len(lines) > 0 && strings.HasSuffix(lines[len(lines)-1].Text, cmp.Or(reason, p.Text))
+}
+
 func linesOf(output []api.Progress) (lines []line) {
 	for _, p := range output {
 		l := line{Text: p.Text}
@@ -133,7 +139,7 @@ func linesOf(output []api.Progress) (lines []line) {
 		case n != nil:
 			l.Text = strings.TrimSuffix(fmt.Sprintf("%s on %s: %s, %s", n.Name, n.Node, n.Word(), n.Reason), ", ")
 		}
-		if l.Text = format.PlainText(l.Text); l.Text != "" && p.Kind != api.ProgressFailed {
+		if l.Text = format.PlainText(l.Text); l.Text != "" && p.Kind != api.ProgressFailed && !repeats(lines, p) {
 			lines = append(lines, l)
 		}
 	}
