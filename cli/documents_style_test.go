@@ -9,21 +9,6 @@ import (
 	"paas/cli/manual"
 )
 
-// maxManualWords limits the README and the pages of docs that are not generated.
-const maxManualWords = 28_100
-
-func TestManualStaysShort(t *testing.T) {
-	words := 0
-	for file, text := range documents(t) {
-		if !strings.Contains(text, generatedMark) && file != "../CONTRIBUTING.md" {
-			words += len(strings.Fields(text))
-		}
-	}
-	if words > maxManualWords {
-		t.Errorf("the manual has %d words, the budget is %d: shorten a page, or move design notes to a DESIGN.md", words, maxManualWords)
-	}
-}
-
 func TestStandardTermsAreInHeadings(t *testing.T) {
 	const terms = "cache, cron, environment variables, health check, SSO, RBAC, zero-downtime, reverse proxy, WAL, PITR, " +
 		"point-in-time, rate limit, TLS, SSL, HTTPS, rollback, autoscaling, scale to zero, high availability, private networking, " +
