@@ -90,6 +90,7 @@ type zone struct {
 type appRow struct {
 	Name                         cluster.AppName
 	Condition                    health.Condition
+	URL, Host                    string // "" unless the app serves public requests
 	Word, Note                   string
 	Cells                        health.Cells
 	Rate, P95, Errors            string
@@ -135,6 +136,10 @@ func rowOf(a *api.AppInfo, t health.Traffic, rates, errors, delays []float64) ap
 	}
 	if a.Release != nil {
 		row.At, row.By = a.Release.CreatedAt, a.Release.CreatedBy
+		if _, serves := a.Release.Processes[cluster.ProcessWeb]; serves && a.Service == nil && !a.Private() {
+			row.URL = a.URL
+			_, row.Host, _ = strings.Cut(a.URL, "://")
+		}
 	}
 	return row
 }

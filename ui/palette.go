@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/api/paging"
 	"paas/cluster"
+	"paas/ui/health"
 	"paas/ui/web"
 )
 
@@ -17,6 +18,8 @@ type palettePage struct {
 	Apps  []api.AppSummary
 	Nodes []api.NodeInfo
 	Pages []web.Link // cluster-wide pages; the notes are keyboard shortcuts
+	// Switch is all that the app switcher lists.
+	Switch []switchLink
 	// Partial is set if the cluster has more apps or nodes than one response holds. The script then sends its words.
 	Partial bool
 }
@@ -50,6 +53,7 @@ var clusterActions = []web.Entry{
 	{Path: "/upgrade", Name: "Upgrade the cluster", Route: "cluster-upgrade", Synonyms: "update version"},
 	{Path: "/provider", Name: "Single sign-on", Route: "show-provider", Synonyms: "sso oidc identity provider"},
 	{Path: "/github", Name: "GitHub App", Route: "show-github-app"},
+	{Path: "/manual", Name: "Manual", Synonyms: "help docs documentation guide"},
 }
 
 var appActions = []web.Entry{
@@ -62,15 +66,13 @@ var appActions = []web.Entry{
 
 // paletteLinks lists the pages and the actions of an app.
 func paletteLinks(v *web.Visit, a *api.AppInfo) (all []web.Link) {
-	links := v.AppRail(a)
+	links := v.AppRail(a).Pages()
 	if a.Service == nil {
 		links = append(links, v.Links(appActions, a.Name)...)
 	}
 	for _, l := range links {
-		if l.Address != "" {
-			l.Name = string(a.Name) + ": " + strings.ToLower(l.Name)
-			all = append(all, l)
-		}
+		l.Name = string(a.Name) + ": " + strings.ToLower(l.Name)
+		all = append(all, l)
 	}
 	return all
 }
@@ -100,6 +102,24 @@ func nodeSearch(search string) string {
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "node" }), " ")
 }
 
+// switchLink is an app in the app switcher.
+type switchLink struct {
+	api.AppSummary
+	Address   string
+	Condition health.Condition
+}
+
+// switchLinks leads from the page of an app at the URL from to the same page of the other apps.
+func switchLinks(v *web.Visit, apps []api.AppSummary, from string) (links []switchLink) {
+	open, page, _ := strings.Cut(strings.TrimPrefix(from, "/apps/"), "/")
+	for _, a := range apps {
+		if string(a.Name) != open {
+			links = append(links, switchLink{a, v.SamePage(&a, "/"+page), health.ConditionOf(a.Health)})
+		}
+	}
+	return links
+}
+
 // showPalette lists the destinations of the command palette.
 func showPalette(ctx context.Context, v *web.Visit) (*web.View, error) {
 	apps, err := v.AppSummaries(ctx, api.AppQuery{})
@@ -108,6 +128,10 @@ func showPalette(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	search := v.Request.URL.Query().Get("q")
 	p := &palettePage{Apps: bestApps(apps, search), Partial: len(apps) > paletteSize}
+	if from := v.Request.URL.Query().Get("switch"); from != "" {
+		p.Switch, p.Apps = switchLinks(v, p.Apps, from), nil
+		return &web.View{Template: "palette", Title: "Search", Here: "/", Body: p}, nil
+	}
 	if v.SeesCluster() {
 		q := paging.Query{Limit: paletteSize}
 		if v.Status.Nodes > paletteSize {
@@ -124,10 +148,9 @@ func showPalette(ctx context.Context, v *web.Visit) (*web.View, error) {
 			p.App, p.Here = app, paletteLinks(v, a)
 		}
 	}
-	for _, l := range append(v.Rail(), v.Links(clusterActions, "")...) {
-		if l.Note = shortcutOf(l.Address); l.Address != "" {
-			p.Pages = append(p.Pages, l)
-		}
+	for _, l := range append(v.Rail().Pages(), v.Links(clusterActions, "")...) {
+		l.Note = shortcutOf(l.Address)
+		p.Pages = append(p.Pages, l)
 	}
 	return &web.View{Template: "palette", Title: "Search", Here: "/", Body: p}, nil
 }

@@ -54,7 +54,8 @@ func TestThePaletteFindsSynonyms(t *testing.T) {
 	s.open("/apps/shop", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS(`[data-open=palette]`)),
 		chromedp.WaitReady(chromedp.CSS("#found a")))
-	for word, want := range map[string]string{"env": "/apps/shop/config", "rollback": "/apps/shop/releases",
+	for word, want := range map[string]string{"env": "/apps/shop/config", "rollback": "/apps/shop/deploys",
+		"restart blog": "/apps/blog/restart", "help": "/manual", "varaibles": "/apps/shop/config", "chekout": "/apps/checkout",
 		"ssl": "/apps/shop/domains", "token": "/tokens", "postgres": "/apps/shop/databases", "create": "/new", "restart": "/apps/shop/restart"} {
 		got := evaluate[string](s, fmt.Sprintf(`(f => {
 			f.value = %q

@@ -23,7 +23,7 @@ func TestPagesChangeInPlace(t *testing.T) {
 		t.Helper()
 		got := evaluate[string](s, `(async () => {
 			await painted()
-			return [location.pathname + location.search, document.title.split(" ")[0], document.querySelector("#rail [aria-current]")?.firstChild.data.trim(), document.activeElement.tagName, Math.round(scrollY), window.stays ?? "loaded"].join(" ")
+			return [location.pathname + location.search, document.title.split(" ")[0], document.querySelector("#rail [aria-current] span")?.textContent, document.activeElement.tagName, Math.round(scrollY), window.stays ?? "loaded"].join(" ")
 		})()`)
 		if got != want {
 			t.Errorf("%s: the browser shows %q, want %q", step, got, want)
@@ -50,7 +50,7 @@ func TestPagesChangeInPlace(t *testing.T) {
 	evaluate[int](s, `navigation.navigate("/events"), stop(), 0`)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS(`#rail [href="/events"][aria-current]`)))
 	evaluate[int](s, probe)
-	look("after a stop on the way", "/events Events Events BODY 0 loaded")
+	look("after a stop on the way", "/events Events Activity BODY 0 loaded")
 	for deadline := time.After(10 * time.Second); s.followers.Load() > 0; {
 		select {
 		case <-time.After(20 * time.Millisecond):

@@ -51,7 +51,7 @@ func TestLargeClustersArePagedAndSearched(t *testing.T) {
 	do(t, s.tab, chromedp.Click(chromedp.CSS(".find")), chromedp.WaitReady(chromedp.CSS("#found a.on")),
 		chromedp.SendKeys(chromedp.CSS("#palette input"), "app-487 releases"+kb.Enter),
 		chromedp.WaitReady(chromedp.CSS(`body[data-topic="app-487"]`)))
-	if got := evaluate[string](s, `location.pathname`); !strings.HasSuffix(got, "/releases") {
+	if got := evaluate[string](s, `location.pathname`); !strings.HasSuffix(got, "/deploys") {
 		t.Errorf("the palette led to %s", got)
 	}
 }

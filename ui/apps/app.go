@@ -26,6 +26,7 @@ type appFacts struct {
 	app       *api.AppInfo
 	processes *api.ProcessList
 	releases  []cluster.Release
+	rollouts  []cluster.Deployment
 	usage     *api.Usage
 	charts    []chart.Chart
 	last      []logs.Row // of the newest release, if that failed
@@ -37,11 +38,13 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, times := appFacts{app: a}, chart.AxisOf(v.Now.In(v.Zone()), time.Hour)
+	period := chart.PeriodOf("1h", v.Now.In(v.Zone()))
+	f, times := appFacts{app: a}, period.AxisSince(a.CreatedAt)
 	var database *databaseFacts
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { f.processes, err = v.API.Processes(ctx, a.Name); return err })
 	g.Go(func() (err error) { f.releases, err = v.API.Releases(ctx, a.Name, 5); return err })
+	g.Go(func() (err error) { f.rollouts, err = v.API.Deployments(ctx, a.Name); return err })
 	g.Go(func() (err error) { f.usage, err = v.API.Usage(ctx, a.Name); return web.IgnoreMetricsError(err) })
 	g.Go(func() error {
 		f.charts = v.Charts(ctx, a.Name, metricsOf(a)[:3], times, v.AppPath("/metrics"))
@@ -61,10 +64,13 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	for i := range f.charts {
-		f.charts[i].Marks = chart.MarksOf(f.releases, times)
+		f.charts[i].Marks = chart.MarksOf(deploys.WithoutCancelled(f.releases, f.rollouts), times)
 	}
 	p := appPageOf(&f, v.Now)
-	p.Service = database
+	p.Service, p.Period = database, "Last hour"
+	if a.CreatedAt.After(period.From) {
+		p.Period = "Since it was created"
+	}
 	page := v.AppView(a, "app", "", "").With("paas status -a "+string(a.Name), p)
 	page.Title, page.Request = string(a.Name), "/v1/apps/"+string(a.Name)
 	return page, nil
@@ -108,6 +114,7 @@ type appPage struct {
 	Stopped       bool
 	Paused        string // process types that were stopped while others run: "clock, worker"
 	Charts        []chart.Chart
+	Period        string // of the charts
 	Where         string
 	Replicas      []replicaRow
 	Releases      []deploys.ReleaseRow
@@ -134,7 +141,7 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	a := f.app
 	j := health.Of(a)
 	p := &appPage{App: a, Heading: string(a.Name) + " is healthy", Charts: f.charts, Building: health.Building(a),
-		RequestsFail: a.Status() == api.AppIsFailingRequests, Releases: deploys.ReleaseRows(a, f.releases),
+		RequestsFail: a.Status() == api.AppIsFailingRequests, Releases: deploys.ReleaseRows(a, f.releases, f.rollouts),
 		Stopped: health.Stopped(a), Paused: strings.Join(Paused(a), ", ")}
 	p.Replicas, p.Where = replicaRows(f.processes, f.usage)
 	if a.Current != 0 {

@@ -61,13 +61,17 @@ func showMetrics(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
+	rollouts, err := v.API.Deployments(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
 	p := &metricsPage{App: a, Period: v.Period()}
-	p.Charts = v.Charts(ctx, a.Name, metricsOf(a), p.Period.Axis(), v.AppPath("/metrics"))
+	t := p.Period.AxisSince(a.CreatedAt)
+	p.Charts = v.Charts(ctx, a.Name, metricsOf(a), t, v.AppPath("/metrics"))
 	for i := range p.Charts {
-		p.Charts[i].Marks = chart.MarksOf(releases, p.Period.Axis())
+		p.Charts[i].Marks = chart.MarksOf(deploys.WithoutCancelled(releases, rollouts), t)
 	}
 	page := v.AppView(a, "metrics", "Metrics", "/metrics")
-	t := p.Period.Axis()
 	page.Request = "/v1/metrics?" + url.Values{"app": {string(a.Name)}, "query": {t.Window(metricsOf(a)[0].Query)},
 		"start": {t.Start.Format(time.RFC3339)}, "end": {t.End().Format(time.RFC3339)}, "step": {fmt.Sprint(int(t.Step.Seconds()))}}.Encode()
 	return page.With(fmt.Sprintf("paas metrics -a %s --since %s", a.Name, chart.Since(p.Period.From.Add(time.Second), v.Now)), p), nil

@@ -68,6 +68,15 @@ func (p Period) Choices() []Choice {
 // Axis returns the time axis of a chart of p.
 func (p Period) Axis() Axis { return AxisOf(p.To, p.To.Sub(p.From)) }
 
+// AxisSince is Axis without the time before first, which has no data. A period that the user has zoomed to stays as it is.
+func (p Period) AxisSince(first time.Time) Axis {
+	if p.Fixed {
+		return p.Axis()
+	}
+	age := p.To.Sub(first).Truncate(time.Minute) // whole minutes keep the axis still between updates
+	return AxisOf(p.To, max(shortestPeriod, min(age, p.To.Sub(p.From)-time.Minute)+time.Minute))
+}
+
 // Flags returns the options of paas logs that select p.
 func (p Period) Flags() string {
 	if !p.Fixed {

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
@@ -105,7 +103,7 @@ func deploysOf(builds []cluster.Build, rollouts []cluster.Deployment, releases [
 
 // deployRow is a deploy in the list.
 type deployRow struct {
-	ID         string
+	ID         string // "" for a release whose deployment is no longer stored
 	Condition  health.Condition
 	Word       string
 	Text, By   string
@@ -113,12 +111,8 @@ type deployRow struct {
 	At         time.Time
 	Took       string
 	CommitInfo *cluster.CommitInfo // nil unless a commit was built
-}
-
-type deploysPage struct {
-	App           *api.AppInfo
-	Heading, Line string
-	Rows          []deployRow
+	// CanRollBack is set if the app can be rolled back to Release.
+	CanRollBack bool
 }
 
 func rowOf(d *deploy, now time.Time) deployRow {
@@ -141,29 +135,6 @@ func rowOf(d *deploy, now time.Time) deployRow {
 		r.Took = format.Elapsed(now.Sub(d.begun())) + " so far"
 	}
 	return r
-}
-
-func showDeploys(ctx context.Context, v *web.Visit) (*web.View, error) {
-	a, err := v.App(ctx)
-	if err != nil {
-		return nil, err
-	}
-	all, err := deploys(ctx, v, a.Name)
-	if err != nil {
-		return nil, err
-	}
-	p := &deploysPage{App: a, Heading: "No deployments yet", Line: "Deploy a repository or an image, or push with git."}
-	for i := range all {
-		p.Rows = append(p.Rows, rowOf(&all[i], v.Now))
-	}
-	if len(p.Rows) > 0 {
-		r := p.Rows[0]
-		p.Heading = fmt.Sprintf("Latest deployment: %s", r.Word)
-		p.Line = fmt.Sprintf("%s, by %s, %s ago.", r.Text, r.By, humanize.Ago(r.At, v.Now))
-	}
-	page := v.AppView(a, "deploys", "Deployments", "/deploys")
-	page.Command, page.Request, page.Body = "paas deployments -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/deployments", p
-	return page, nil
 }
 
 type deployPage struct {
@@ -191,7 +162,7 @@ func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := deploys(ctx, v, a.Name)
+	all, _, err := loadHistory(ctx, v, a.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -320,19 +291,4 @@ func (p *deployPage) describeCanary(a *api.AppInfo, d *deploy) {
 func promoteDeploy(ctx context.Context, v *web.Visit) (string, error) {
 	app, id := cluster.AppName(v.Request.PathValue("app")), v.Request.PathValue("id")
 	return fmt.Sprintf("/apps/%s/deploys/%s", app, id), v.API.PromoteDeployment(ctx, app, cluster.DeploymentID(id))
-}
-
-// deploys fetches the inputs of deploysOf and joins them.
-func deploys(ctx context.Context, v *web.Visit, app cluster.AppName) ([]deploy, error) {
-	var builds []cluster.Build
-	var rollouts []cluster.Deployment
-	var releases []cluster.Release
-	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() (err error) { builds, err = v.API.Builds(ctx, app); return err })
-	g.Go(func() (err error) { rollouts, err = v.API.Deployments(ctx, app); return err })
-	g.Go(func() (err error) { releases, err = v.API.Releases(ctx, app, releasesAll); return err })
-	if err := g.Wait(); err != nil {
-		return nil, err
-	}
-	return deploysOf(builds, rollouts, releases), nil
 }

@@ -17,43 +17,8 @@ import (
 	"paas/ui/web"
 )
 
-// The list has releasesShown releases, or up to releasesAll with "all" in the URL.
+// Charts mark up to ReleasesShown releases. releasesAll is more than an app keeps.
 const ReleasesShown, releasesAll = 20, 1000
-
-// releasesPage lists releases.
-type releasesPage struct {
-	App           *api.AppInfo
-	Heading, Line string
-	Rows          []ReleaseRow
-	More          bool
-}
-
-func showReleases(ctx context.Context, v *web.Visit) (*web.View, error) {
-	a, err := v.App(ctx)
-	if err != nil {
-		return nil, err
-	}
-	limit := ReleasesShown
-	if v.Request.URL.Query().Has("all") {
-		limit = releasesAll
-	}
-	all, err := v.API.Releases(ctx, a.Name, limit)
-	if err != nil {
-		return nil, err
-	}
-	p := &releasesPage{App: a, Rows: ReleaseRows(a, all), More: len(all) == ReleasesShown, Heading: "No releases yet",
-		Line: "Push to create the first one."}
-	if a.Release != nil {
-		p.Heading = fmt.Sprintf("%s has been live for %s", a.Current, humanize.Ago(a.Release.CreatedAt, v.Now))
-		p.Line = "You can roll back to any release below that was once live. Its image is still stored."
-		if !v.May("rollback", a.Name) {
-			p.Line = v.RequiredRole("rollback") + " can roll back to any release below that was once live."
-		}
-	}
-	page := v.AppView(a, "releases", "Releases", "/releases")
-	page.Command, page.Request, page.Body = "paas releases -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/releases", p
-	return page, nil
-}
 
 // releaseOf parses a version such as "v7".
 func releaseOf(text string) (cluster.ReleaseVersion, error) {
@@ -85,14 +50,13 @@ func askRollback(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	back := "/apps/" + string(a.Name) + "/releases"
 	c := &web.Confirmation{Question: fmt.Sprintf("Roll back %s to %s?", a.Name, to), Button: "Roll back to " + to.String(),
-		Keep: "Keep " + a.Current.String(), Back: back,
-		Action:  fmt.Sprintf("%s/%s/back", back, to),
+		Keep: "Keep " + a.Current.String(), Back: v.AppPath("/deploys"),
+		Action:  v.AppPath("/releases/" + to.String() + "/back"),
 		Text:    []string{"Links stay as they are, and so do the jobs, sizes and health checks that were set here or with the CLI."},
 		Changes: []web.Changes{revertedCommits(a.Current, to, all)}}
 	c.ShowPreview(preview)
-	return web.Confirm(v.AppView(a, "", "Rollback", "/releases"), c, fmt.Sprintf("paas rollback %s -a %s", to, a.Name)), nil
+	return web.Confirm(v.AppView(a, "", "Rollback", "/deploys"), c, fmt.Sprintf("paas rollback %s -a %s", to, a.Name)), nil
 }
 
 // revertedCommits lists the commits that went live after release to. all has the newest release first.
@@ -129,28 +93,28 @@ type ReleaseRow struct {
 	Condition  health.Condition // "" for former releases
 	Word       string
 	Text, By   string
-	Commit     string
 	CommitInfo *cluster.CommitInfo // nil unless the release brought a new commit
 	At         time.Time
 	// CanRollBack is set if the app can be rolled back to this release.
 	CanRollBack bool
 }
 
-// ReleaseRows returns the rows for releases of a, in the same order.
-func ReleaseRows(a *api.AppInfo, all []cluster.Release) []ReleaseRow {
+// ReleaseRows returns the rows for releases of a, in the same order. Only rollouts tell a cancelled release from a
+// failed one.
+func ReleaseRows(a *api.AppInfo, all []cluster.Release, rollouts []cluster.Deployment) []ReleaseRow {
 	var rows []ReleaseRow
 	for i, r := range all {
-		row := ReleaseRow{Release: r.Version, Text: r.Description, By: r.CreatedBy, Commit: r.Commit, At: r.CreatedAt,
+		row := ReleaseRow{Release: r.Version, Text: r.Description, By: r.CreatedBy, At: r.CreatedAt,
 			CanRollBack: r.State == cluster.ReleaseSucceeded && r.Version != a.Current}
-		if i == len(all)-1 || all[i+1].Commit != r.Commit {
+		if r.Version == 1 || r.RollbackOf != 0 || strings.Contains(r.Description, humanize.ShortCommit(r.Commit)) ||
+			i+1 < len(all) && all[i+1].State == cluster.ReleaseSucceeded && all[i+1].Commit != r.Commit {
 			row.CommitInfo = r.CommitInfo
-		}
-		if strings.Contains(r.Description, humanize.ShortCommit(r.Commit)) {
-			row.Commit = "" // the text names it
 		}
 		switch {
 		case r.Version == a.Current:
 			row.Condition, row.Word = health.Healthy, "live"
+		case wasCancelled(&r, rollouts):
+			row.Condition, row.Word = health.Off, "cancelled"
 		case r.State == cluster.ReleaseFailed:
 			row.Condition, row.Word = health.Broken, "failed"
 		case r.State == cluster.ReleasePending:
@@ -159,6 +123,17 @@ func ReleaseRows(a *api.AppInfo, all []cluster.Release) []ReleaseRow {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+func wasCancelled(r *cluster.Release, rollouts []cluster.Deployment) bool {
+	return r.State == cluster.ReleaseFailed && slices.ContainsFunc(rollouts, func(d cluster.Deployment) bool {
+		return d.Release == r.Version && d.State == cluster.DeploymentCancelled
+	})
+}
+
+// WithoutCancelled returns the releases that charts mark.
+func WithoutCancelled(all []cluster.Release, rollouts []cluster.Deployment) []cluster.Release {
+	return slices.DeleteFunc(slices.Clone(all), func(r cluster.Release) bool { return wasCancelled(&r, rollouts) })
 }
 
 // describeCommit returns the subject and the author of a release's commit, or else the release's description.

@@ -17,13 +17,13 @@ func Register(s *web.Site) {
 	s.AddTemplates(pages)
 	h := handler{s}
 	s.Page("/builds", showBuilds)
-	s.Page("/apps/{app}/deploys", showDeploys)
+	s.Page("/apps/{app}/deploys", showHistory)
 	s.Page("/apps/{app}/deploys/{id}", showDeploy)
 	s.Action("/apps/{app}/deploys/{id}/cancel", cancelDeploy)
 	s.Action("/apps/{app}/deploys/{id}/promote", promoteDeploy)
 	s.Action("/apps/{app}/again", deployAgain)
 	s.Handle("GET /apps/{app}/deploys/{id}/log", h.followBuild)
-	s.Page("/apps/{app}/releases", showReleases)
+	s.Page("/apps/{app}/releases", showHistory) // for bookmarks
 	s.Page("/apps/{app}/releases/{release}/back", web.Needs("rollback", askRollback))
 	s.Action("/apps/{app}/releases/{release}/back", rollBack)
 	s.FormPage("/apps/{app}/deploy/check", askPromote)

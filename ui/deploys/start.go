@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -63,9 +64,9 @@ const (
 func redeploymentOf(a *api.AppInfo) (way redeployment, effect, command string) {
 	switch {
 	case a.Source != nil:
-		return fromSource, "This builds the newest commit of " + a.Source.URL + ", and rolls it out.", "paas deploy --git URL"
+		return fromSource, "This builds the newest commit of " + a.Source.URL + ", and rolls it out.", "paas deploy --git " + a.Source.URL
 	case a.Current == 0 && a.Last != nil:
-		return retry, "This rolls " + a.Last.Release.String() + " out again, with the current config.", "paas deployments"
+		return retry, "This rolls " + a.Last.Release.String() + " out again, with the current config.", "paas rollback --again " + a.Last.Release.String()
 	}
 	return rebuild, "This builds the current release again on the newest base images, and rolls it out. If the image is the " +
 		"same, or the source is not stored, the replicas are restarted instead.", "paas rebuild"
@@ -77,13 +78,45 @@ func askRedeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	_, effect, command := redeploymentOf(a)
-	warning := ""
+	c := &web.Confirmation{Question: "Redeploy " + string(a.Name) + "?", Text: []string{effect}, Action: v.AppPath("/redeploy"),
+		Button: "Redeploy", Keep: "Cancel", Back: v.AppPath("")}
 	if s := a.Source; s != nil && (s.Paused || len(s.After) > 0) {
-		warning = "This deploys the commit even if its CI checks have not passed, or deploys on push are paused."
+		c.Warning = "The newest commit is deployed even if its CI checks have not passed, or deploys on push are paused."
 	}
-	return web.Confirm(v.AppView(a, "", "Redeploy", "/deploys"), &web.Confirmation{Warning: warning, Question: "Redeploy " + string(a.Name) + "?",
-		Text: []string{effect}, Action: v.AppPath("/redeploy"), Button: "Redeploy", Keep: "Cancel", Back: v.AppPath("")},
-		command+" -a "+string(a.Name)), nil
+	if a.Source != nil && a.Release != nil && a.Release.Commit != "" {
+		all, err := v.API.Releases(ctx, a.Name, releasesAll)
+		if err != nil {
+			return nil, err
+		}
+		offerCommits(c, a, rolledBack(all))
+	}
+	return web.Confirm(v.AppView(a, "", "Redeploy", "/deploys"), c, command+" -a "+string(a.Name)), nil
+}
+
+// optionRunning selects the commit of the current release instead of the newest one.
+const optionRunning = "running"
+
+// offerCommits lets the user choose the commit. After a rollback from the release reverted, the default is the running one.
+func offerCommits(c *web.Confirmation, a *api.AppInfo, reverted *cluster.Release) {
+	c.Text = []string{"Choose the commit to build and roll out."}
+	c.Options = []web.Option{{Value: "newest", Name: "The newest commit", Text: "Fetched now from " + a.Source.URL},
+		{Value: optionRunning, Name: "The running commit, " + humanize.ShortCommit(a.Release.Commit), Text: describeCommit(a.Release)}}
+	if reverted != nil {
+		slices.Reverse(c.Options)
+		c.Warning = fmt.Sprintf("Commit %s (%s) was rolled back. The newest commit brings it back, unless it was fixed in the repository. %s",
+			humanize.ShortCommit(reverted.Commit), describeCommit(reverted), c.Warning)
+	}
+}
+
+// rolledBack returns the release whose commit a rollback has replaced with the running one, or nil. all has the newest
+// release first.
+func rolledBack(all []cluster.Release) *cluster.Release {
+	live := slices.DeleteFunc(slices.Clone(all), func(r cluster.Release) bool { return r.State != cluster.ReleaseSucceeded })
+	i := slices.IndexFunc(live, func(r cluster.Release) bool { return r.Commit != live[0].Commit })
+	if i < 0 || live[i-1].RollbackOf == 0 || live[i].Commit == "" {
+		return nil
+	}
+	return &live[i]
 }
 
 func redeploy(ctx context.Context, v *web.Visit) (string, error) {
@@ -93,6 +126,9 @@ func redeploy(ctx context.Context, v *web.Visit) (string, error) {
 	}
 	switch way, _, _ := redeploymentOf(a); way {
 	case fromSource:
+		if v.Form().Text("option") == optionRunning {
+			break
+		}
 		return v.StartTask(ctx, nil, api.TaskStep{App: a.Name, Git: &api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: a.Source.URL}}})
 	case retry:
 		res, err := v.API.Rollback(ctx, a.Name, api.Rollback{To: a.Last.Release, Again: true})

@@ -59,6 +59,8 @@ type Confirmation struct {
 	Text     []string
 	Changes  []Changes
 	Warning  string
+	// Options are radio buttons for the field "option". The first is the default.
+	Options []Option
 	// Action is the URL that receives the form, with Fields as hidden fields.
 	Action string
 	Fields map[string]string
@@ -112,6 +114,9 @@ func (c *Confirmation) AskAboutMoves(moves []api.DataMove) {
 	}
 	c.Changes, c.MovesData, c.Risky = append([]Changes{list}, c.Changes...), true, true
 }
+
+// Option is one of several ways to make a change.
+type Option struct{ Value, Name, Text string }
 
 // LongField is a text area.
 type LongField struct{ Name, Label, Placeholder string }

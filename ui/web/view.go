@@ -20,10 +20,10 @@ type View struct {
 	Title    string
 	// App is "" on pages about the whole cluster.
 	App cluster.AppName
-	// Here is the URL of the rail's entry that this page belongs to.
+	// Here is the URL of the menu's page that this page belongs to.
 	Here string
 	// Rail is the side navigation.
-	Rail []Link
+	Rail Menu
 	// Command is the equivalent CLI command, and Request the API path with the same content. Either may be empty.
 	Command, Request string
 	Body             any
@@ -114,6 +114,9 @@ func (f frame) DrainRole(app cluster.AppName) string { return rolePlural(api.Dra
 // RowsShown limits the rows of a long list that a page shows at first. The style sheet and the
 // template "rest" have the same number.
 const RowsShown = 30
+
+// OneNode reports whether the cluster has a single node. Pages then omit zones, routers and the placement of replicas.
+func (f frame) OneNode() bool { return f.visit.Status != nil && f.visit.Status.Nodes == 1 }
 
 // Zone returns the browser's time zone.
 func (f frame) Zone() *time.Location { return f.visit.Zone() }

@@ -1,12 +1,6 @@
-// What people do on a page without leaving it: keys, search, filters, copies, day and night.
+// What people do on a page without leaving it: keys, filters, copies, day and night.
 
-import { onPages } from './page.js'
-
-// On a phone the rail scrolls sideways. Its page is measured in the next frame, because browsers restore scroll positions first.
-onPages(() => requestAnimationFrame(() => {
-  const rail = document.getElementById('rail'), here = rail?.querySelector('[aria-current]')
-  if (rail && here instanceof HTMLElement) rail.scrollLeft = here.offsetLeft - (rail.clientWidth - here.offsetWidth) / 2
-}))
+import { showPalette } from './palette.js'
 
 /** @param {string} id */
 const open = (id) => {
@@ -36,7 +30,7 @@ document.addEventListener('click', async (e) => {
   const b = e.target.closest('button')
   if (!b) return
   if (b.id === 'theme') turn()
-  if (b.dataset.open) show(b.dataset.open)
+  if (b.dataset.open === 'palette' || b.dataset.switch) showPalette(b.dataset.switch)
   if (b.dataset.copy) {
     await navigator.clipboard?.writeText(document.getElementById(b.dataset.copy)?.textContent ?? '')
     b.textContent = 'Copied'
@@ -78,70 +72,12 @@ function filter() {
 }
 document.addEventListener('input', (e) => {
   if (e.target instanceof Element && e.target.matches('[data-filter]')) filter()
-  if (e.target !== find) return
-  search()
-  if (partial) loading = loadPlaces(100)
 })
 
 document.addEventListener('shown', filter)
 document.addEventListener('change', (e) => {
   if (e.target instanceof HTMLSelectElement && 'submit' in e.target.dataset) e.target.form?.requestSubmit()
 })
-
-const find = document.querySelector('#palette input'), found = document.getElementById('found')
-
-/** Set if the cluster has more places than the palette loads at once, so that the server has to search. */
-let partial = false
-let loading = Promise.resolve(), loads = 0
-
-/** @param {string} id */
-function show(id) {
-  open(id)
-  if (id === 'palette') loading = loadPlaces(0)
-}
-
-/** Loads the places for the typed words, unless another key follows within the delay. @param {number} delay */
-async function loadPlaces(delay) {
-  const mine = ++loads
-  await new Promise((done) => setTimeout(done, delay))
-  if (mine !== loads || !found || !(find instanceof HTMLInputElement)) return
-  const q = find.value, query = new URLSearchParams({ app: document.body.dataset.topic?.replace('*', '') ?? '', q })
-  const response = await fetch(`/palette?${query}`)
-  const page = new DOMParser().parseFromString(await response.text(), 'text/html')
-  if (mine !== loads) return
-  if (!response.ok) { // keep the results, and try again at the next key
-    partial = true
-    return
-  }
-  partial = !!page.querySelector('#places[data-partial]')
-  found.replaceChildren(...page.querySelectorAll('#places > a'))
-  search()
-  if (partial && q !== find.value) await loadPlaces(0)
-}
-
-/** Shows what matches, and marks the first of it. */
-function search() {
-  const words = find instanceof HTMLInputElement ? find.value.toLowerCase().split(/\s+/) : []
-  const links = [...(found?.querySelectorAll('a') ?? [])]
-  for (const a of links) {
-    const text = `${a.textContent} ${a.dataset.words ?? ''}`.toLowerCase()
-    a.hidden = !words.every((w) => text.includes(w))
-    a.classList.remove('on')
-  }
-  const first = links.find((a) => !a.hidden)
-  first?.classList.add('on')
-  document.getElementById('nothing')?.toggleAttribute('hidden', !!first || !links.length)
-}
-
-/** @param {number} by */
-function step(by) {
-  const links = [...(found?.querySelectorAll('a:not([hidden])') ?? [])]
-  const at = links.findIndex((a) => a.classList.contains('on'))
-  links[at]?.classList.remove('on')
-  const next = links[(at + by + links.length) % links.length]
-  next?.classList.add('on')
-  next?.scrollIntoView({ block: 'nearest' })
-}
 
 /** Moves the focus to the next or the previous row of the page's list. @param {number} by */
 function row(by) {
@@ -154,7 +90,7 @@ function row(by) {
 /** Where a letter after g leads. @type {Record<string, string>} */
 const places = { o: '/', c: '/cluster', p: '/people' }
 /** The same for an app's pages. @type {Record<string, string>} */
-const appPlaces = { a: '', d: '/deploys', l: '/logs', m: '/metrics', r: '/releases', e: '/config', s: '/scale' }
+const appPlaces = { a: '', d: '/deploys', l: '/logs', m: '/metrics', r: '/deploys', e: '/config', s: '/scale' }
 
 /** @param {string} letter */
 function place(letter) {
@@ -166,15 +102,7 @@ let going = false
 document.addEventListener('keydown', (e) => {
   if ((e.metaKey || e.ctrlKey) && e.key === 'k') {
     e.preventDefault()
-    return show('palette')
-  }
-  if (e.target === find && (e.key === 'ArrowDown' || e.key === 'ArrowUp' || e.key === 'Enter')) {
-    e.preventDefault()
-    if (e.key !== 'Enter') return step(e.key === 'ArrowDown' ? 1 : -1)
-    return loading.finally(() => {
-      const on = found?.querySelector('a.on')
-      if (on instanceof HTMLAnchorElement) location.assign(on.href)
-    })
+    return showPalette()
   }
   if (e.metaKey || e.ctrlKey || e.altKey || !(e.target instanceof Element) || e.target.matches('input, textarea, select') || document.querySelector('dialog[open]')) return
   const was = going

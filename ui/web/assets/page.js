@@ -138,7 +138,7 @@ function put(next, change) {
   rendered = address
   document.title = next.title
   attributes(document.body, next.body)
-  for (const id of ['crumbs', 'rail', 'main']) {
+  for (const id of ['crumbs', 'manual', 'rail', 'main']) {
     const [now, part] = [document.getElementById(id), next.getElementById(id)]
     if (now && part) change(now, part)
   }
