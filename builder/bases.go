@@ -160,7 +160,24 @@ func (j *job) pullMissing(ctx context.Context, ref string, err error) (detect.Im
 		return detect.ImageFacts{}, err
 	}
 	j.b.due(ref, time.Now(), time.Now())
-	return j.pull(ctx, ref, "", "")
+	facts, err := j.pull(ctx, ref, "", "")
+	if e, ours := errors.AsType[*cluster.Error](err); ours && pullFailedWith(err, pullUnreachable, pullNotFound) && j.isClosed(ctx, ref) {
+		return facts, detect.Failed("image", "image %s cannot be pulled, and its local copy is private", ref).
+			Because("the same image was pulled with a registry login that %s does not have\n%s", j.req.App, e.Reason).
+			WithHint("use its name in that registry, after: paas registry login REGISTRY --username USER -a " + string(j.req.App)).
+			Wrap(e.Unwrap())
+	}
+	return facts, err
+}
+
+// isClosed reports whether the engine has ref, but only for the apps whose login has pulled it.
+func (j *job) isClosed(ctx context.Context, ref string) bool {
+	facts, found, err := j.b.engine.facts(ctx, ref)
+	if err != nil || !found {
+		return false
+	}
+	may, err := j.mayUse(ref, facts)
+	return err == nil && !may
 }
 
 // fetchBase makes sure that the engine has a base image that the app may use. One from a registry is pulled again

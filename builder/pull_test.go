@@ -164,3 +164,18 @@ func TestTheEngineDoesNotRepeatAPullThatQuotesABody(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestALocalImageThatIsPrivateIsNotCalledMissing(t *testing.T) {
+	j := jobOnEngine(t, detect.MethodNode, saysUnreachable, "shop:1")
+	local, err := j.localImage(t.Context(), "shop:1")
+	if err == nil {
+		err = j.b.private.update(func(all grants) bool { all[local.ID] = []string{"another login"}; return true })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = j.fetchPrebuilt(t.Context(), "shop:1")
+	if !pullFailedWith(err, pullUnreachable) || !strings.Contains(err.Error(), "its local copy is private") {
+		t.Errorf("got %v", err)
+	}
+}
