@@ -19,7 +19,8 @@ const aboutSet = "Deploys the branch now, and then each new commit. paas first c
 	"For the URL that the app already follows, the settings that you omit are kept.\n\n" +
 	"The token needs to read the repository. For commit statuses and the webhook it needs write:repository\n" +
 	"on Gitea and Forgejo, the api scope and the Maintainer role on GitLab, and write access to commit\n" +
-	"statuses and webhooks on GitHub. Review apps need more on Gitea: see paas help review-apps.md.\n" +
+	"statuses and webhooks on GitHub. There, --after needs read access to Actions, and review apps to pull\n" +
+	"requests. Review apps also need more on Gitea: see paas help review-apps.md.\n" +
 	"Submodules on the same server get the token, and others do not. A token of the GitHub App reads only\n" +
 	"the repository itself. Git LFS files stay pointers. Only owners can use a Git server on a paas server.\n\n" +
 	"For an ssh:// URL, the first attempt fails and prints a deploy key: add it to the repository and run the\n" +

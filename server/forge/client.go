@@ -32,12 +32,20 @@ type Client struct {
 	base  string // the repository's API URL
 	token cluster.Redacted
 	http  *http.Client
+	quota *Quota
 }
 
 // New returns a client for the repository with an HTTP clone URL. token may be "". kind must not be ForgeNone.
 func New(kind cluster.Forge, repository *url.URL, token cluster.Redacted, transport http.RoundTripper) *Client {
-	return &Client{kind: kind, base: apiURL(kind, repository), token: token,
+	return &Client{kind: kind, base: apiURL(kind, repository), token: token, quota: new(Quota),
 		http: &http.Client{Transport: transport, Timeout: requestTimeout, CheckRedirect: checkRedirect}}
+}
+
+// WithQuota returns a client that shares q with others.
+func (c *Client) WithQuota(q *Quota) *Client {
+	shared := *c
+	shared.quota = q
+	return &shared
 }
 
 func apiURL(kind cluster.Forge, repository *url.URL) string {
@@ -82,6 +90,8 @@ type Error struct {
 	Message string
 	// RateLimited is set if the request may succeed later, although its status is 4xx.
 	RateLimited bool
+	// RetryAt is the end of the rate limit. No request with the same credential is sent before it.
+	RetryAt time.Time
 }
 
 func (e *Error) Error() string {
@@ -104,7 +114,8 @@ func HasStatus(err error, status int) bool {
 	return ok && e.Status == status
 }
 
-// do sends in as JSON to a path below the repository, and decodes the response into out. Both may be nil.
+// do sends in as JSON to a path below the repository, and decodes the response into out. Both may be nil. Of the
+// response's header, it returns only Link.
 func (c *Client) do(ctx context.Context, method, path string, in, out any) (http.Header, error) {
 	var body []byte
 	if in != nil {
@@ -125,20 +136,55 @@ func (c *Client) do(ctx context.Context, method, path string, in, out any) (http
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token.Reveal())
 	}
-	resp, err := c.http.Do(req)
+	resp, err := c.send(req)
 	if err != nil {
 		return nil, err
 	}
-	defer resp.Body.Close()
-	if resp.StatusCode/100 != 2 {
-		return nil, c.responseError(resp)
-	}
 	if out != nil {
-		if err := json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(out); err != nil {
+		if err := json.Unmarshal(resp.body, out); err != nil {
 			return nil, fmt.Errorf("decode the API's response: %w", err)
 		}
 	}
-	return resp.Header, nil
+	return http.Header{"Link": {resp.link}}, nil
+}
+
+// send makes a request, unless the credential is paused. A repeated GET is conditional.
+func (c *Client) send(req *http.Request) (response, error) {
+	credential, resource := c.key(req.URL.Scheme+"://"+req.URL.Host), c.key(req.Method+" "+req.URL.String())
+	if until := c.quota.pausedUntil(credential); time.Now().Before(until) {
+		return response{}, &Error{Status: http.StatusTooManyRequests, Message: "waiting for the end of the rate limit",
+			RateLimited: true, RetryAt: until}
+	}
+	cached := c.quota.cached(resource)
+	if cached.etag != "" {
+		req.Header.Set("If-None-Match", cached.etag)
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return response{}, err
+	}
+	defer resp.Body.Close()
+	if exhausted(resp.Header) {
+		c.quota.pause(credential, resp.Header)
+	}
+	if resp.StatusCode == http.StatusNotModified && cached.etag != "" {
+		return cached, nil
+	}
+	if resp.StatusCode/100 != 2 {
+		e := c.responseError(resp)
+		if e.RateLimited {
+			e.RetryAt = c.quota.pause(credential, resp.Header)
+		}
+		return response{}, e
+	}
+	fresh := response{etag: resp.Header.Get("ETag"), link: resp.Header.Get("Link")}
+	if fresh.body, err = io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)); err != nil {
+		return response{}, fmt.Errorf("read the API's response: %w", err)
+	}
+	if fresh.etag != "" && req.Method == http.MethodGet {
+		c.quota.store(resource, fresh)
+	}
+	return fresh, nil
 }
 
 func (c *Client) responseError(resp *http.Response) *Error {
@@ -154,7 +200,7 @@ func (c *Client) responseError(resp *http.Response) *Error {
 		message = strings.ReplaceAll(message, c.token.Reveal(), c.token.String())
 	}
 	return &Error{Status: resp.StatusCode, Message: message, RateLimited: resp.StatusCode == http.StatusTooManyRequests ||
-		resp.Header.Get("Retry-After") != "" || resp.Header.Get("X-RateLimit-Remaining") == "0" ||
+		resp.Header.Get("Retry-After") != "" || exhausted(resp.Header) ||
 		strings.Contains(message, "rate limit")} // GitHub's secondary limits may set no header
 }
 

@@ -60,6 +60,7 @@ type check struct {
 	ID                        int64
 	Context, Name             string
 	State, Status, Conclusion string
+	Suite                     struct{ ID int64 } `json:"check_suite"`
 }
 
 func (c check) state() State {
@@ -90,7 +91,7 @@ func (c *Client) Checks(ctx context.Context, commit string, names []string) (map
 	if c.kind != cluster.ForgeGitHub {
 		return states, nil
 	}
-	runs, err := list(ctx, c, "/commits/"+url.PathEscape(commit)+"/check-runs?filter=latest&", checkPage.items)
+	runs, err := c.checkRuns(ctx, commit, names)
 	missing := slices.ContainsFunc(names, func(name string) bool { return states[name] == "" })
 	if err != nil && (missing || !Refused(err)) { // a token may have access to statuses only
 		return nil, fmt.Errorf("list check runs: %w", err)
@@ -105,11 +106,11 @@ func (c *Client) Checks(ctx context.Context, commit string, names []string) (map
 }
 
 type checkPage struct {
-	Statuses []check
-	Runs     []check `json:"check_runs"`
+	Statuses, Jobs []check
+	Runs           []check `json:"check_runs"`
 }
 
-func (p checkPage) items() []check { return append(p.Statuses, p.Runs...) }
+func (p checkPage) items() []check { return slices.Concat(p.Statuses, p.Jobs, p.Runs) }
 
 func (c *Client) statuses(ctx context.Context, commit string) ([]check, error) {
 	if c.kind == cluster.ForgeGitLab {

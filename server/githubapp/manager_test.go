@@ -52,7 +52,7 @@ func TestManifestFlowStoresSealedCredentials(t *testing.T) {
 	m, fake := newApp(t)
 	manifest, _ := fake.Registration()
 	const want = "{paas apps.example.com https://apps.example.com " + redirect + " false {https://apps.example.com/v1/hooks/github true} " +
-		"[push pull_request status check_run] map[checks:read contents:read metadata:read pull_requests:read statuses:write]}"
+		"[push pull_request status check_run] map[actions:read checks:read contents:read metadata:read pull_requests:read statuses:write]}"
 	if got := fmt.Sprint(manifest); got != want {
 		t.Errorf("the manifest is\n%s, want\n%s", got, want)
 	}

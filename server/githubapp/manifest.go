@@ -102,7 +102,7 @@ func (m *Manager) manifest(st *cluster.State, r registration, redirect string) m
 		"hook_attributes": hook,
 		"default_events":  []string{"push", "pull_request", "status", "check_run"},
 		"default_permissions": map[string]string{"contents": "read", "metadata": "read", "pull_requests": "read",
-			"checks": "read", "statuses": "write"},
+			"actions": "read", "checks": "read", "statuses": "write"},
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/server/forge"
 	"paas/server/git"
 	"paas/server/outgoing"
 )
@@ -41,6 +42,7 @@ type endpoint struct {
 	url      *url.URL
 	guard    outgoing.Guard
 	roots    *x509.CertPool // nil means the host's
+	quota    *forge.Quota
 	username string
 	// token is nil for anonymous access. It is called for each use, because tokens of a GitHub App expire.
 	token func(context.Context) (cluster.Redacted, error)
@@ -58,6 +60,10 @@ func (e *endpoint) currentToken(ctx context.Context) (cluster.Redacted, error) {
 func (e *endpoint) transport() http.RoundTripper {
 	return e.guard.Transport(&http.Transport{TLSClientConfig: &tls.Config{RootCAs: e.roots}, DisableKeepAlives: true,
 		TLSHandshakeTimeout: dialTimeout, ResponseHeaderTimeout: time.Minute}, dialTimeout)
+}
+
+func (e *endpoint) client(kind cluster.Forge, token cluster.Redacted) *forge.Client {
+	return forge.New(kind, e.webURL(), token, e.transport()).WithQuota(e.quota)
 }
 
 // webURL returns the repository's HTTP URL. For an ssh:// URL it assumes HTTPS on the same host.

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server/control"
+	"paas/server/forge"
 	"paas/server/outgoing"
 	"paas/wait"
 )
@@ -165,6 +166,15 @@ func userError(err error) *cluster.Error {
 func apiError(err error) error {
 	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
 		return err
+	}
+	if e, ok := errors.AsType[*forge.Error](err); ok && e.RateLimited {
+		return cluster.Conflict(codeUnreachable, "the forge's rate limit was reached").
+			Because("it accepts no requests until %s", e.RetryAt.UTC().Format("15:04:05 MST")).
+			WithHint("wait until then; a source with a token of its own has a higher limit").Wrap(err)
+	}
+	if errors.Is(err, forge.ErrChecksDenied) {
+		return cluster.Conflict(codeUnreachable, "the results of the CI checks are not readable").Because("%s", outgoing.Excerpt(err.Error())).
+			WithHint("give a fine-grained token read access to Actions, or use the GitHub App or a classic token").Wrap(err)
 	}
 	return cluster.Conflict(codeUnreachable, "a request to the forge failed").Because("%s", outgoing.Excerpt(err.Error())).
 		WithHint("check the token's permissions, and that the servers can reach the forge").Wrap(err)

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/forge"
 	"paas/server/git"
 	"paas/server/pipeline"
 	"paas/wait"
@@ -47,6 +48,7 @@ type Manager struct {
 	config Config
 	repos  *git.Repositories
 	checks chan struct{} // a semaphore
+	quota  forge.Quota
 
 	mu       sync.Mutex
 	trackers map[string]*tracker // by source ID

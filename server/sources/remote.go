@@ -46,7 +46,7 @@ func (m *Manager) endpointOf(s *cluster.Source) (*endpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &endpoint{url: u, guard: m.Guard(s.Inside), username: s.Username}
+	e := &endpoint{url: u, guard: m.Guard(s.Inside), quota: &m.quota, username: s.Username}
 	if s.CA != "" {
 		if e.roots = x509.NewCertPool(); !e.roots.AppendCertsFromPEM([]byte(s.CA)) || strings.Contains(s.CA, "PRIVATE KEY") {
 			return nil, cluster.Invalid("git_source", "the CA is not valid").Because("it must have PEM certificates, and no private key")
@@ -130,7 +130,7 @@ func (r *Remote) api(ctx context.Context) (*forge.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return forge.New(r.forge, r.endpoint.webURL(), token, r.endpoint.transport()), nil
+	return r.endpoint.client(r.forge, token), nil
 }
 
 // PullRequests returns all open pull requests, or an error. For a plain Git server it wraps errors.ErrUnsupported.

@@ -40,7 +40,7 @@ func newRemote(t *testing.T, text string) *Remote {
 	check(t, err)
 	dir := t.TempDir()
 	m := &Manager{config: Config{TempDir: dir}, repos: git.New(dir, os.DevNull, slog.New(slog.DiscardHandler))}
-	return &Remote{forge: cluster.ForgeNone, cache: m.newCache("test"), endpoint: &endpoint{url: u, guard: outgoing.Guard{Inside: true},
+	return &Remote{forge: cluster.ForgeNone, cache: m.newCache("test"), endpoint: &endpoint{url: u, quota: &m.quota, guard: outgoing.Guard{Inside: true},
 		token: func(context.Context) (cluster.Redacted, error) { return forgetest.Token, nil }}}
 }
 

@@ -216,12 +216,12 @@ func detectForge(ctx context.Context, e *endpoint, chosen cluster.Forge) (_ clus
 	}
 	var cause error
 	for _, kind := range candidates {
-		err := forge.New(kind, e.webURL(), token, e.transport()).Probe(ctx)
+		err := e.client(kind, token).Probe(ctx)
 		if err == nil {
 			return kind, "", nil
 		}
 		// Servers let git read a public repository with any token.
-		if forge.HasStatus(err, http.StatusUnauthorized) && forge.New(kind, e.webURL(), "", e.transport()).Probe(ctx) == nil {
+		if forge.HasStatus(err, http.StatusUnauthorized) && e.client(kind, "").Probe(ctx) == nil {
 			return "", "", e.failure(codeAccess).Because("the server's API rejected the token").
 				WithHint("check that the token has not expired; the repository is public, and also works without one")
 		}
