@@ -77,9 +77,6 @@ var (
 	nodeIDRE    = Pattern(`^[0-9a-f]{16}$`)
 )
 
-// reservedApps would shadow the product's own host names under the apps' domain.
-var reservedApps = map[AppName]bool{"dashboard": true, "git": true, "api": true, "paas": true, "registry": true, "www": true}
-
 // Validate reports why n cannot be an app's name.
 func (n AppName) Validate() error {
 	if !appNameRE().MatchString(string(n)) {
@@ -87,9 +84,6 @@ func (n AppName) Validate() error {
 			Because("a name must be 1 to 40 lower-case letters, digits and dashes, start with a letter and end with " +
 				"a letter or digit").
 			WithHint("try: paas apps create my-app")
-	}
-	if reservedApps[n] {
-		return Invalid("app_name", "app name %s is reserved", Quote(string(n))).WithHint("choose another name")
 	}
 	return nil
 }

@@ -48,9 +48,6 @@ func (id TokenID) Validate() error {
 	return nil
 }
 
-// Reserved reports whether n would shadow a host name of the product's own.
-func (n AppName) Reserved() bool { return reservedApps[n] }
-
 // ValidateDomain reports why h cannot be the domain that apps live under. Unlike
 // a routed host name it may be a single label, "localhost" first of all.
 func ValidateDomain(h Hostname) error {

@@ -92,7 +92,6 @@ func TestValidatorsRefuse(t *testing.T) {
 		"app upper":         AppName("Blog").Validate(),
 		"app digit first":   AppName("1blog").Validate(),
 		"app dash last":     AppName("blog-").Validate(),
-		"reserved app":      AppName("dashboard").Validate(),
 		"host without dot":  Hostname("localhost").Validate(),
 		"IPv4":              Hostname("10.0.0.1").Validate(),
 		"wildcard":          Hostname("*.example.com").Validate(),

@@ -38,6 +38,9 @@ func (c CreateApp) apply(d *cluster.Draft) (Outcome, error) {
 
 // nameFree reports why no app can get a name.
 func nameFree(s *cluster.State, name cluster.AppName) error {
+	if err := checkOlderServers(s, name); err != nil {
+		return err
+	}
 	if app, err := s.App(name); err == nil {
 		if app.Destroying {
 			return destroying(name)

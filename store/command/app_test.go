@@ -44,7 +44,6 @@ func TestCreateApp(t *testing.T) {
 		{CreateApp{Name: "blog"}, cluster.KindConflict, "app_exists"},
 		{CreateApp{Name: "Blog"}, cluster.KindInvalid, "app_name"},
 		{CreateApp{Name: "../etc"}, cluster.KindInvalid, "app_name"},
-		{CreateApp{Name: "dashboard"}, cluster.KindInvalid, "app_name"},
 		{CreateApp{Name: "shop", DeployBranch: "--exec=x"}, cluster.KindInvalid, "branch"},
 	} {
 		c.app.By = by(2)
@@ -199,7 +198,6 @@ func TestDomains(t *testing.T) {
 		{"blog", "www.example.org", cluster.KindConflict, "domain_taken"},
 		{"blog", "shop.apps.example.com", cluster.KindConflict, "domain_taken"},
 		{"blog", "blog.apps.example.com", cluster.KindConflict, "domain_taken"},
-		{"blog", "dashboard.apps.example.com", cluster.KindConflict, "domain_taken"},
 		{"blog", "apps.example.com", cluster.KindConflict, "domain_taken"},
 		{"blog", "*.example.org", cluster.KindConflict, "domain_uncovered"},
 		{"blog", "UPPER.example.org", cluster.KindInvalid, "hostname"},

@@ -139,8 +139,8 @@ func (c AddDomain) checkFree(s *cluster.State) error {
 	switch _, err := s.App(name); {
 	case name == c.App:
 		return taken.Because("it is already the default domain of app %s", name)
-	case name.Reserved():
-		return taken.Because("it is reserved for paas")
+	case checkOlderServers(s, name) != nil:
+		return taken.Because("it is reserved until all servers have been upgraded")
 	case err == nil:
 		return taken.Because("it is the default domain of app %s", name)
 	}
