@@ -49,6 +49,8 @@ type ProjectService struct {
 	Aliases   []string      `json:"aliases,omitempty"`
 	DependsOn []string      `json:"depends_on,omitempty"`
 	Links     []ServiceLink `json:"links,omitempty"`
+	// Setup names a service that runs once. A new app is closed to visitors until that has succeeded.
+	Setup string `json:"setup,omitempty"`
 	// A domain without a host stands for the default host name of its port.
 	Domains []AddDomain          `json:"domains,omitempty"`
 	Ports   []cluster.PublicPort `json:"ports,omitempty"`

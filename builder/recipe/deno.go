@@ -65,7 +65,7 @@ func planDeno(src source) (*Recipe, error) {
 				WithHint(`add to ` + name + `: "tasks": { "start": "deno run -A main.ts" }`)
 		}
 	}
-	return &Recipe{Bases: []Base{{Run: "denoland/deno:2"}},
+	return &Recipe{Bases: []Base{{Run: "denoland/deno:debian"}},
 		Bundles: a.build, write: a.write, test: a.writeTest}, nil
 }
 

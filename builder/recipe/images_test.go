@@ -3,11 +3,15 @@ package recipe
 import (
 	"maps"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/BurntSushi/toml"
+
+	"paas/scripts/fixture"
 )
 
 // versionedTrees returns an app for each known release of each language, and for each tool with an image of its own.
@@ -45,6 +49,14 @@ func TestEveryImageIsInTheTable(t *testing.T) {
 	for _, row := range table.Image {
 		patterns = append(patterns, row.Tags...)
 	}
+	for image := range generatedImages(t) {
+		if !slices.ContainsFunc(patterns, func(pattern string) bool { ok, _ := path.Match(pattern, image); return ok }) {
+			t.Errorf("%s is not in scripts/images.toml", image)
+		}
+	}
+}
+
+func generatedImages(t *testing.T) map[string]bool {
 	imageRE, images := regexp.MustCompile(`(?m)^(?:FROM |COPY --from=)(\S+:\S+)`), map[string]bool{}
 	for _, files := range versionedTrees() {
 		r := plan(t, files)
@@ -57,9 +69,48 @@ func TestEveryImageIsInTheTable(t *testing.T) {
 	if len(images) < 100 {
 		t.Errorf("found only %d images", len(images))
 	}
-	for image := range images {
-		if !slices.ContainsFunc(patterns, func(pattern string) bool { ok, _ := path.Match(pattern, image); return ok }) {
-			t.Errorf("%s is not in scripts/images.toml", image)
+	return images
+}
+
+func TestEveryImageTagHasARecord(t *testing.T) {
+	images := generatedImages(t)
+	templates, _ := filepath.Glob("../../project/templates/*.yaml")
+	for _, file := range templates {
+		for _, m := range regexp.MustCompile(`(?m)^ +image: (\S+)`).FindAllStringSubmatch(string(fixture.ReadFile(t, file)), -1) {
+			images[m[1]] = true
 		}
+	}
+	databases, _ := filepath.Glob("../../services/*/server.toml")
+	for _, file := range databases {
+		var database struct {
+			Image    string
+			Versions []string
+		}
+		if _, err := toml.DecodeFile(file, &database); err != nil {
+			t.Fatal(err)
+		}
+		for _, version := range database.Versions {
+			images[strings.ReplaceAll(database.Image, "{version}", version)] = true
+		}
+	}
+	var table struct {
+		Published []struct {
+			Tags                []string
+			Source, Unconfirmed string
+		}
+	}
+	if _, err := toml.DecodeFile("../../scripts/image-tags.toml", &table); err != nil || templates == nil || databases == nil {
+		t.Fatal(err, templates, databases)
+	}
+	for _, row := range table.Published {
+		if regexp.MustCompile(`^\S+/\S+@[0-9a-f]{7,}: \S`).MatchString(row.Source) == (row.Unconfirmed != "") {
+			t.Errorf("%s needs either a source or the reason why it has none", row.Tags)
+		}
+		for _, tag := range row.Tags {
+			delete(images, tag)
+		}
+	}
+	for image := range images {
+		t.Errorf("%s is not in scripts/image-tags.toml", image)
 	}
 }

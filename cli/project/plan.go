@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cluster"
 	"paas/project"
 	"paas/project/compose"
 	"paas/project/templates"
@@ -40,6 +41,17 @@ func load(ctx context.Context, in *command.Invocation) (*compose.Result, error) 
 			return nil, err
 		}
 		o.Content, o.DefaultName = t.Compose, t.Name
+	}
+	for _, text := range in.StringSlice("domain") {
+		if !in.IsSet("template") {
+			return nil, cluster.Invalid("flag", "--domain needs --template").
+				WithHint("in a Compose file, add to the service: x-paas: {domains: [HOST]}")
+		}
+		host, err := api.ParseHost(text)
+		if err != nil {
+			return nil, err
+		}
+		o.WebDomains = append(o.WebDomains, host)
 	}
 	file, err := compose.Load(ctx, o)
 	if err == nil {

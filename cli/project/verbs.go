@@ -11,6 +11,7 @@ func fileFlags(own ...cli.Flag) []cli.Flag {
 		&cli.StringSliceFlag{Name: "file", Aliases: []string{"f"}, Usage: "`FILE`: a Compose file; repeat it to merge several (default: compose.yaml)"},
 		&cli.StringFlag{Name: "project", Aliases: []string{"p"}, Usage: "`NAME`: the project's name; by default name in the file, or its directory"},
 		&cli.StringFlag{Name: "template", Usage: "`NAME`: start from one of paas templates; --file is merged over it"},
+		&cli.StringSliceFlag{Name: "domain", Usage: "`HOST`: serve the template at this domain, and make it the software's own URL"},
 		&cli.StringSliceFlag{Name: "env-file", Usage: "`FILE`: read variables from this file instead of .env"},
 		&cli.StringSliceFlag{Name: "allow-read", Usage: "`PATH`: let the project read this file or directory outside its own; repeatable"},
 		&cli.StringSliceFlag{Name: "profile", Usage: "`NAME`: include the services of this profile"},

@@ -164,6 +164,10 @@ func addDomain(ctx context.Context, in *command.Invocation) error {
 		for _, line := range afterAdd(d, in.Target.Server) {
 			o.Notef("  %s\n", line)
 		}
+		if app, err := in.Client.App(ctx, in.App); err == nil && app.Project != nil && redirect == "" {
+			o.Notef("  Project      SERVICE_URL variables use this domain only if x-paas.domains in the file lists it\n"+
+				"               for a template: paas apply --template NAME -p %s --domain %s\n", app.Project.Name, d.Host)
+		}
 	})
 }
 

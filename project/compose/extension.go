@@ -36,6 +36,8 @@ type extension struct {
 	TCP     []tcpPort          `json:"tcp"`
 	Links   map[string]*string `json:"links"`
 	Managed *managed           `json:"managed"`
+	// Setup names the service that must succeed before visitors reach this one.
+	Setup string `json:"setup"`
 	// Processes has replicas, autoscale and volumes for the process types of pushed code.
 	Processes map[cluster.ProcessType]pushedProcess `json:"processes"`
 
@@ -43,7 +45,7 @@ type extension struct {
 	settings map[string]any
 }
 
-const extensionKeys = "app code public domains tcp links managed processes"
+const extensionKeys = "app code public domains tcp links managed setup processes"
 
 // Some process keys of paas.toml have a counterpart in Compose, which an export uses. x-paas refuses composeOnlyKeys.
 const (
@@ -142,6 +144,12 @@ func (s *service) readExtension() {
 				hint = "did you mean " + strings.Join(near, " or ") + "?"
 			}
 			s.refuse("x-paas."+key, hint, "unknown key")
+		}
+	}
+	s.out.Setup = s.ext.Setup
+	if s.name == "web" {
+		for _, host := range s.WebDomains {
+			s.ext.Domains = append(s.ext.Domains, domain{Host: host})
 		}
 	}
 	if s.ext.App != "" && s.accept("x-paas.app", s.ext.App.Validate()) {

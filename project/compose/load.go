@@ -33,6 +33,8 @@ type Options struct {
 	// Name replaces the project's name. DefaultName replaces that of its directory.
 	Name, DefaultName string
 	Profiles, Skip    []string
+	// WebDomains are added to x-paas.domains of the service web, which every template has.
+	WebDomains []cluster.Hostname
 	// Lookup reads the environment.
 	Lookup func(name string) (string, bool)
 	// AllowRead names the files and directories outside the project's directory that it may read.

@@ -7,7 +7,7 @@ x-paas:
 
 services:
   web:
-    image: ghost:6.65.0
+    image: ghost:6
     ports: ["2368"]
     depends_on:
       mysql: {condition: service_healthy}

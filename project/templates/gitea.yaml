@@ -6,7 +6,7 @@ x-paas:
 
 services:
   web:
-    image: gitea/gitea:1.27.3-rootless
+    image: gitea/gitea:1-rootless
     ports: ["3000"]
     depends_on: [db]
     command:

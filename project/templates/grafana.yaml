@@ -4,7 +4,7 @@ x-paas:
 
 services:
   web:
-    image: grafana/grafana:13.3.1
+    image: grafana/grafana:latest
     ports: ["3000"]
     environment:
       GF_SERVER_ROOT_URL: ${SERVICE_URL_WEB}

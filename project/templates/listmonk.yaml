@@ -5,7 +5,7 @@ x-paas:
 
 services:
   web:
-    image: listmonk/listmonk:v6.2.0
+    image: listmonk/listmonk:latest
     ports: ["9000"]
     depends_on: [db]
     command:

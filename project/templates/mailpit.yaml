@@ -6,7 +6,7 @@ x-paas:
 
 services:
   web:
-    image: axllent/mailpit:v1.30.1
+    image: axllent/mailpit:latest
     ports: ["8025"]
     expose: ["1025"]
     environment:

@@ -5,7 +5,7 @@ x-paas:
 
 services:
   web:
-    image: miniflux/miniflux:2.3.6
+    image: miniflux/miniflux:latest
     ports: ["8080"]
     depends_on: [db]
     environment:

@@ -6,7 +6,7 @@ x-paas:
 
 services:
   web:
-    image: n8nio/n8n:2.41.1
+    image: n8nio/n8n:stable
     ports: ["5678"]
     depends_on: [db]
     init: true

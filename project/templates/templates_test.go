@@ -8,8 +8,8 @@ import (
 	"paas/cluster"
 )
 
-func TestTemplatesHavePinnedImagesAndGeneratedSecrets(t *testing.T) {
-	image, pinned := regexp.MustCompile(`(?m)^    image: (.*)$`), regexp.MustCompile(`^[a-z0-9/-]+:v?[0-9]`)
+func TestTemplatesHaveMaintainedTagsAndGeneratedSecrets(t *testing.T) {
+	image, moving := regexp.MustCompile(`(?m)^    image: (.*)$`), regexp.MustCompile(`^[a-z0-9/-]+:(latest|stable|[0-9]+(\.[0-9]+)?(-[a-z]+)?)$`)
 	secret := regexp.MustCompile(`(?mi)^      \w*(?:password|passwd|secret|token|_key|_auth): (.*)$`)
 	for _, template := range All() {
 		text := string(template.Compose)
@@ -20,9 +20,12 @@ func TestTemplatesHavePinnedImagesAndGeneratedSecrets(t *testing.T) {
 		if hint == nil || !regexp.MustCompile(` `+hint[1]+`: .*\{SERVICE_PASSWORD_ADMIN\}`).MatchString(text) {
 			t.Errorf("%s does not show how to get its password: %q", template.Name, hint)
 		}
+		if strings.Contains(text, "\n  setup:\n") && !strings.Contains(text, "x-paas: {setup: setup}") {
+			t.Errorf("%s is public before its setup", template.Name)
+		}
 		for _, m := range image.FindAllStringSubmatch(text, -1) {
-			if !pinned.MatchString(m[1]) {
-				t.Errorf("%s: image %s has no version, or names a registry", template.Name, m[1])
+			if !moving.MatchString(m[1]) {
+				t.Errorf("%s: image %s has a tag that gets no fixes, or names a registry", template.Name, m[1])
 			}
 		}
 		for _, m := range secret.FindAllStringSubmatch(text, -1) {

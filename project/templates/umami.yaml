@@ -1,20 +1,21 @@
 # Sign in as admin. The password: paas config get ADMIN_PASSWORD -a umami-setup
-# Until the service setup has run, anyone can sign in with Umami's default password.
 x-paas:
   description: "Web analytics, with Postgres"
 
 services:
   web:
-    image: umamisoftware/umami:3.4.1
+    image: umamisoftware/umami:3
     ports: ["3000"]
     depends_on: [db]
     environment:
       APP_SECRET: ${SERVICE_PASSWORD_64_SECRET}
+      TWO_FACTOR_ENCRYPTION_KEY: ${SERVICE_HEX_64_TWOFACTOR}
       DISABLE_TELEMETRY: "1"
-  # Replaces the default password that Umami's first migration sets, and fails if a visitor was faster.
+    x-paas: {setup: setup}
+  # Replaces the default password that Umami's first migration sets, and fails if it has another one.
   # Its volume records the success, so that you can change the password later.
   setup:
-    image: umamisoftware/umami:3.4.1
+    image: umamisoftware/umami:3
     restart: "no"
     depends_on: [web]
     environment:
@@ -37,7 +38,7 @@ services:
           response = await post("auth/login", {username: "admin", password}); // an earlier run may have been interrupted
           if (response.status === 401) {
             console.error("Someone else has changed the password of admin. Destroy the database and its volume, and apply again.");
-            console.error("If it was you, remove the service setup from the file.");
+            console.error("If it was you, remove the service setup and x-paas.setup from the file.");
             process.exit(1);
           }
         }

@@ -5,15 +5,16 @@ x-paas:
 
 services:
   web:
-    image: louislam/uptime-kuma:2.5.9
+    image: louislam/uptime-kuma:2
     ports: ["3001"]
     environment:
       UPTIME_KUMA_DB_TYPE: sqlite
     volumes: ["data:/app/data"]
-  # Creates the first user, which the first visitor would otherwise do, and fails if a visitor was faster.
+    x-paas: {setup: setup}
+  # Creates the first user, which the first visitor would otherwise do, and fails if there is one.
   # Its volume records the success for later releases.
   setup:
-    image: louislam/uptime-kuma:2.5.9
+    image: louislam/uptime-kuma:2
     restart: "no"
     depends_on: [web]
     environment:
@@ -26,11 +27,11 @@ services:
         const fs = require("node:fs");
         if (fs.existsSync("/setup/done")) finish(0, "Uptime Kuma is set up already");
         const socket = require("socket.io-client").io("http://web:3001");
-        setTimeout(finish, 120000, 1, "Uptime Kuma did not respond; open it and create the first user now");
+        setTimeout(finish, 120000, 1, "Uptime Kuma did not respond; check its logs, and apply again");
         const poll = setInterval(() => socket.connected && socket.emit("needSetup", needed => {
           clearInterval(poll);
           if (!needed) finish(1, "Someone else has created the first user. Destroy web and its volume, and apply again.\n" +
-            "If it was you, remove the service setup from the file.");
+            "If it was you, remove the service setup and x-paas.setup from the file.");
           socket.emit("setup", "admin", process.env.ADMIN_PASSWORD, result => {
             if (result.ok) fs.writeFileSync("/setup/done", "");
             finish(result.ok ? 0 : 1, result.msg);

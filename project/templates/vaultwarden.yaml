@@ -4,7 +4,7 @@ x-paas:
 
 services:
   web:
-    image: vaultwarden/server:1.37.5
+    image: vaultwarden/server:latest
     ports: ["80"]
     environment:
       DOMAIN: ${SERVICE_URL_WEB}

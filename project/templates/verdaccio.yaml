@@ -6,7 +6,7 @@ x-paas:
 
 services:
   web:
-    image: verdaccio/verdaccio:6.10.4
+    image: verdaccio/verdaccio:6
     ports: ["4873"]
     command:
       - sh

@@ -5,7 +5,7 @@ x-paas:
 
 services:
   web:
-    image: wordpress:7.1-apache
+    image: wordpress:7-apache
     ports: ["80"]
     depends_on: [db]
     # Installs before Apache starts, so that no visitor sees the installer.

@@ -252,7 +252,10 @@ func TestTemplatesNoticeAnotherOwner(t *testing.T) {
 				return ""
 			})
 		}
-		h.serves(url+"/reset", "umami")
+		if out := h.must(dir, "plan"); !strings.Contains(out, "maintenance page until setup") {
+			t.Errorf("%s is open after a failed setup:\n%s", name, out)
+		}
+		h.must(dir, "exec", "-a", name+"-web", "--", "node", "-e", `fetch("http://127.0.0.1:3000/reset")`)
 		h.must(dir, "apply", "--yes")
 		h.serves(url+"/password", strings.TrimSpace(h.must(dir, "config", "get", "ADMIN_PASSWORD", "-a", name+"-setup")))
 

@@ -131,13 +131,13 @@ D
 }
 
 make_deno() {
-  keep denoland/deno:2 && return
+  keep denoland/deno:debian && return
   make_trixie
   need npm npm
   npm install --silent --no-save --prefix "$work/deno" @deno/linux-x64-glibc@2
   mkdir -p "$work/ctx"
   cp "$work/deno/node_modules/@deno/linux-x64-glibc/deno" "$work/ctx/deno"
-  build denoland/deno:2 <<'D'
+  build denoland/deno:debian <<'D'
 FROM debian:trixie-slim
 COPY deno /usr/bin/deno
 RUN useradd --uid 1993 --user-group deno && apt-get update -qq && apt-get install -y -qq tini && rm -rf /var/lib/apt/lists/* && cp /usr/bin/tini /tini

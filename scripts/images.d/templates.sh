@@ -16,7 +16,7 @@ make_node24() {
 }
 
 make_gitea() {
-  keep gitea/gitea:1.27.3-rootless && return
+  keep gitea/gitea:1-rootless && return
   make_trixie
   forge gitea
   context_file /usr/local/bin/docker-entrypoint.sh <<'S'
@@ -26,7 +26,7 @@ mkdir -p "$HOME" "$GITEA_CUSTOM" "$GITEA_TEMP"
 [ $# -gt 0 ] || set -- gitea --config "$GITEA_APP_INI" web
 exec "$@"
 S
-  build gitea/gitea:1.27.3-rootless <<D
+  build gitea/gitea:1-rootless <<D
 FROM debian:trixie-slim
 RUN $(apt_install git curl dumb-init) && useradd --uid 1000 --home-dir /var/lib/gitea/git git && install -d -o git -g git /var/lib/gitea /etc/gitea
 COPY local /usr/local
@@ -42,10 +42,10 @@ D
 }
 
 make_mailpit() {
-  keep axllent/mailpit:v1.30.1 && return
+  keep axllent/mailpit:latest && return
   make_trixie
   forge mailpit=1.30.1
-  build axllent/mailpit:v1.30.1 <<'D'
+  build axllent/mailpit:latest <<'D'
 FROM debian:trixie-slim
 COPY local/bin/mailpit /mailpit
 EXPOSE 1025 1110 8025
@@ -55,11 +55,11 @@ D
 }
 
 make_miniflux() {
-  keep miniflux/miniflux:2.3.6 && return
+  keep miniflux/miniflux:latest && return
   make_busybox
   CGO_ENABLED=0 GOBIN=$work/ctx go install -ldflags '-s -w' miniflux.app/v2@v2.3.6
   mv "$work"/ctx/* "$work/ctx/program"
-  build miniflux/miniflux:2.3.6 <<'D'
+  build miniflux/miniflux:latest <<'D'
 FROM busybox:latest
 COPY program /usr/bin/miniflux
 ENV LISTEN_ADDR=0.0.0.0:8080
@@ -70,11 +70,11 @@ D
 }
 
 make_verdaccio() {
-  keep verdaccio/verdaccio:6.10.4 && return
+  keep verdaccio/verdaccio:6 && return
   make_node24
   npm_here install --global --prefix "$work/ctx/local" verdaccio@6.10.4
   printf '#!/bin/sh\nexec "$@"\n' | context_file /usr/local/bin/uid_entrypoint
-  build verdaccio/verdaccio:6.10.4 <<'D'
+  build verdaccio/verdaccio:6 <<'D'
 FROM paas-test/node24
 COPY local /usr/local
 COPY root /
@@ -90,12 +90,12 @@ D
 }
 
 make_n8n() {
-  keep n8nio/n8n:2.41.1 && return
+  keep n8nio/n8n:stable && return
   make_node24
   npm_here install --global --prefix "$work/n8n" --legacy-peer-deps n8n@2.41.1
   printf '#!/bin/sh\nexec n8n "$@"\n' | context_file /docker-entrypoint.sh
   tar -cf "$work/ctx/n8n.tar" -C "$work/n8n" --exclude='*.map' --exclude='*.ts' --exclude='*.[cm]ts' .
-  build n8nio/n8n:2.41.1 <<D
+  build n8nio/n8n:stable <<D
 FROM paas-test/node24
 RUN $(apt_install tini) && install -d -o node -g node /home/node/.n8n
 ENV NODE_ENV=production
@@ -109,7 +109,7 @@ D
 }
 
 make_wordpress() {
-  keep wordpress:7.1-apache && return
+  keep wordpress:7-apache && return
   make_trixie
   context_file /usr/local/bin/docker-entrypoint.sh <<'S'
 #!/bin/sh -e
@@ -133,7 +133,7 @@ eval(getenv('WORDPRESS_CONFIG_EXTRA') ?: '');
 defined('ABSPATH') || define('ABSPATH', __DIR__ . '/');
 require_once ABSPATH . 'wp-settings.php';
 S
-  build wordpress:7.1-apache <<D
+  build wordpress:7-apache <<D
 FROM debian:trixie-slim
 RUN $(apt_install wordpress wordpress-theme-twentytwentyfive apache2 libapache2-mod-php php-cli php-mysql php-xml)
 COPY root /
@@ -151,7 +151,7 @@ D
 }
 
 make_ghost() {
-  keep ghost:6.65.0 && return
+  keep ghost:6 && return
   make_node24
   mkdir -p "$work/ctx/current"
   (cd "$work" && npm pack --silent ghost@6.65.0 >/dev/null && tar -xzf ghost-6.65.0.tgz -C ctx/current --strip-components=1 &&
@@ -164,7 +164,7 @@ make_ghost() {
 chown -R node content
 exec setpriv --reuid node --regid node --clear-groups "$@"
 S
-  build ghost:6.65.0 <<'D'
+  build ghost:6 <<'D'
 FROM paas-test/node24
 ENV NODE_ENV=production GHOST_INSTALL=/var/lib/ghost GHOST_CONTENT=/var/lib/ghost/content
 WORKDIR /var/lib/ghost

@@ -64,10 +64,14 @@ func (m *Manager) applyService(ctx context.Context, r *control.Report, name clus
 	if p.st = m.Store.State(); p.app(s) == nil || p.app(s).Project == nil {
 		return res, cluster.Conflict("destroying", "app %s was destroyed or renamed meanwhile", name)
 	}
-	if err := p.finish(s); err != nil || !p.runIsDue(s) {
+	if err = p.finish(s); err == nil && p.runIsDue(s) {
+		err = p.runOnce(ctx, s)
+	}
+	if err != nil {
 		return res, err
 	}
-	return res, p.runOnce(ctx, s)
+	p.by = p.By(ctx) // the run took time
+	return res, p.finishSetup(s)
 }
 
 // release makes the service's release if one is due, and waits for its rollout.
