@@ -20,6 +20,11 @@ func (c SetProvider) apply(d *cluster.Draft) (Outcome, error) {
 	if err := p.Validate(); err != nil {
 		return Outcome{}, err
 	}
+	for _, g := range p.Groups {
+		if err := checkOlderServers(d.State(), g.App); err != nil {
+			return Outcome{}, err
+		}
+	}
 	if len(p.ClientSecret.Box) > maxSecretBytes {
 		return Outcome{}, cluster.Invalid("client_secret", "the client secret is too long")
 	}

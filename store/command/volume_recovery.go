@@ -129,6 +129,9 @@ func (c AdoptVolume) check(s *cluster.State, node *cluster.Node) error {
 	if err := c.App.Validate(); err != nil {
 		return err
 	}
+	if err := checkOlderServers(s, c.App); err != nil {
+		return err
+	}
 	if err := c.Name.Validate(); err != nil {
 		return err
 	}
