@@ -14,6 +14,8 @@ import (
 	"paas/cli/display"
 	"paas/cli/manual"
 	"paas/cluster"
+	"paas/project/templates"
+	"paas/services"
 )
 
 // shells are the scripts that make a shell ask "paas __complete". What it answers
@@ -108,12 +110,26 @@ func candidates(ctx context.Context, in *command.Invocation, words []string) []s
 			out = append(out, "--"+f.Names()[0])
 		}
 	}
-	if kind := positional[a.Verb.Path()]; kind != "" {
+	if kind := argumentKind(a); kind != "" {
 		if other, err := in.InvocationOf(a); err == nil {
 			out = append(out, namesOfKind(ctx, other, kind)...)
 		}
 	}
 	return out
+}
+
+// argumentKind returns what the next argument of a line names, or "".
+func argumentKind(a command.ParsedLine) string {
+	path := a.Verb.Path()
+	switch {
+	case !strings.HasPrefix(path, "databases "):
+		return positional[path]
+	case len(a.Args) > 0 || a.Verb.Takes.Max == 0:
+		return ""
+	case a.Verb.Name == "create":
+		return "database kind"
+	}
+	return "database"
 }
 
 // positional says what the arguments of a command name.
@@ -126,7 +142,7 @@ var positional = map[string]string{
 	"volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
 	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run",
 	"jobs run": "job", "jobs remove": "job", "jobs history": "job",
-	"exec": "instance", "completion": "shell", "help": "command",
+	"exec": "instance", "completion": "shell", "help": "command", "templates": "template", "link": "app", "unlink": "app",
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",
 }
 
@@ -141,6 +157,14 @@ func namesOfKind(ctx context.Context, in *command.Invocation, kind string) []str
 			if !v.Hidden && !slices.Contains(out, v.Name) {
 				out = append(out, v.Name)
 			}
+		}
+		return out
+	case "database kind":
+		return services.Kinds()
+	case "template":
+		var out []string
+		for _, t := range templates.All() {
+			out = append(out, t.Name)
 		}
 		return out
 	case "progress":
@@ -159,14 +183,16 @@ func namesOfKind(ctx context.Context, in *command.Invocation, kind string) []str
 	if in.Client, err = in.Target.Client(in.Version); err != nil {
 		return nil
 	}
-	if kind == "app" {
+	if kind == "app" || kind == "database" {
 		apps, err := in.Client.Apps(ctx)
 		if err != nil {
 			return nil
 		}
 		var out []string
 		for _, a := range apps {
-			out = append(out, string(a.Name))
+			if kind == "app" || a.Service != nil {
+				out = append(out, string(a.Name))
+			}
 		}
 		return out
 	}

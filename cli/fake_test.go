@@ -62,9 +62,11 @@ func serveFake(t *testing.T) *httptest.Server {
 	return srv
 }
 
-func fakeHandler() (http.Handler, error) {
+func fakeHandler() (http.Handler, error) { return handlerWith(fakeData()) }
+
+func handlerWith(data *apitest.Data) (http.Handler, error) {
 	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: version,
-		Services: apitest.Services(&fake{Fake: apitest.Fake{Data: fakeData()}}),
+		Services: apitest.Services(&fake{Fake: apitest.Fake{Data: data}}),
 		Authenticate: func(_ context.Context, bearer string) (rest.Actor, error) {
 			if bearer == onceToken {
 				return rest.Actor{Name: "console", Scope: cluster.ScopeAdmin, Once: true}, nil

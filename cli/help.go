@@ -23,6 +23,7 @@ func helpVerb() *command.Verb {
 		Examples: []string{"paas help scale", "paas help tls", "paas help rate limit", "paas help H-timeout",
 			"paas help --schema > paas.schema.json"},
 		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "all", Usage: "list all commands, not only the everyday ones"},
 			&cli.StringFlag{Name: "man", Usage: "`DIR`: write man pages for all commands, topics and codes to this directory"},
 			&cli.BoolFlag{Name: "schema", Usage: "print the JSON Schema of paas.toml"},
 		},
@@ -32,6 +33,12 @@ func helpVerb() *command.Verb {
 func showHelp(_ context.Context, in *command.Invocation) error {
 	word := strings.ToLower(strings.Join(in.Args, " "))
 	switch {
+	case in.Bool("all") && (word != "" || in.IsSet("man") || in.Bool("schema")):
+		return cluster.Invalid("arguments", "--all cannot be combined with a topic, --man or --schema").
+			WithHint("run it alone: paas help --all")
+	case in.Bool("all"):
+		in.Out.Page(in.FullHelp())
+		return nil
 	case in.Bool("schema") && (in.IsSet("man") || word != "" && word != "paas.toml"):
 		return cluster.Invalid("arguments", "--schema cannot be combined with a topic or --man").
 			WithHint("run it alone: paas help --schema")

@@ -40,6 +40,7 @@ func everyVerb(f func(v *command.Verb)) {
 func TestHelpFitsTheTerminal(t *testing.T) {
 	p := &command.Program{Root: verbs(), Out: &display.Output{OutStyle: display.Style{Color: true}}}
 	pages := map[string]func(width int) string{
+		"all":  func(int) string { return p.FullHelp() },
 		"paas": func(int) string { return p.RootHelp() }, "topics": func(int) string { return topicList() },
 	}
 	everyVerb(func(v *command.Verb) {

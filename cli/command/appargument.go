@@ -131,7 +131,8 @@ func (in *Invocation) hintApp(ctx context.Context, err error) error {
 		return err
 	}
 	if e.Code == "app" && in.line.appArg != "" && len(in.Verb.Verbs) > 0 {
-		return display.AsError(in.notACommand(ParsedLine{Verb: in.Verb, Stray: in.line.appArg})).
+		unknown := in.notACommand(ParsedLine{Verb: in.Verb, Stray: in.line.appArg})
+		return display.AsError(in.withEquivalent(unknown, append(slices.Clone(in.line.Path), in.line.appArg))).
 			Because("it is not the name of an app either")
 	}
 	if in.Verb.Needs < NeedsApp || in.Source == "--app" || strings.Contains(e.Hint, "-a ") {

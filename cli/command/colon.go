@@ -8,7 +8,7 @@ var colonNames = map[string]string{
 	"releases:rollback": "rollback", "config:add": "config set", "config:remove": "config unset",
 	"apps:open": "open", "apps:delete": "apps destroy", "builds:output": "builds log",
 	"authorizations:create": "token create", "authorizations": "token list", "authorizations:revoke": "token revoke",
-	"auth:login": "login", "git:from-image": "deploy",
+	"auth:login": "login", "auth:whoami": "whoami", "git:from-image": "deploy",
 }
 
 // OtherNames maps commands of other tools to ours, some with a flag. They are only hints, because scripts would come to
@@ -16,17 +16,17 @@ var colonNames = map[string]string{
 var OtherNames = map[string]string{
 	"create": "apps create", "init": "apps create", "launch": "apps create", "destroy": "apps destroy", "delete": "apps destroy",
 	"info": "apps info", "list": "apps", "env": "config", "vars": "config", "secrets": "config", "set": "config set",
-	"ssh": "exec", "bash": "exec", "console": "exec", "shell": "exec", "enter": "exec", "push": "deploy", "ship": "deploy",
+	"push": "deploy", "ship": "deploy",
 	"ls": "apps", "rm": "apps destroy", "dashboard": "open --dashboard", "ui": "open --dashboard", "url": "open --print",
 	"tail": "logs -f", "kill": "restart", "reload": "restart",
 	"collaborators": "access", "members": "access", "team": "access", "ssh-keys": "keys",
-	"start": "ps start", "stop": "ps stop", "resume": "ps start", "suspend": "ps stop", "logout": "context remove",
+	"start": "ps start", "stop": "ps stop", "resume": "ps start", "suspend": "ps stop",
 	"release": "releases",
 	"history": "releases", "activity": "events", "audit": "events", "update": "apps update", "undo": "rollback",
 	"ssl": "certs", "tls": "certs", "https": "certs", "certificate": "certs", "certificates": "certs",
 	"letsencrypt": "certs", "acme": "certs",
 	"dns": "domains", "hostname": "domains", "hostnames": "domains", "purge": "cache purge",
-	"password": "traffic set --basic-auth staging", "auth": "traffic set --basic-auth staging",
+	"password": "traffic set --basic-auth staging", "auth": "login",
 	"basic-auth": "traffic set --basic-auth staging",
 	"ratelimit":  "traffic set --rate 20/s", "rate-limit": "traffic set --rate 20/s", "rate": "traffic set --rate 20/s",
 	"firewall": "traffic set --allow 192.0.2.0/24", "allow": "traffic set --allow 192.0.2.0/24",
@@ -80,7 +80,7 @@ func (p *Program) withSub(command, word string) string {
 }
 
 // SecondNames maps words of OtherNames to a second command that the user may have meant.
-var SecondNames = map[string]string{"purge": "down --purge", "auth": "login", "password": "users"}
+var SecondNames = map[string]string{"purge": "down --purge", "auth": "whoami", "password": "users"}
 
 // OtherFlags maps flags of other tools to ours, by command path.
 var OtherFlags = map[string]map[string]string{

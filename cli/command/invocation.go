@@ -41,6 +41,9 @@ func (in *Invocation) Arg(n int) string {
 	return ""
 }
 
+// DashesFirst reports whether "--" came before all arguments.
+func (in *Invocation) DashesFirst() bool { return in.line.dashesFirst }
+
 // prepare finds the context and the app that the verb needs.
 func (in *Invocation) prepare(ctx context.Context) error {
 	if in.Verb.Needs < NeedsServer {

@@ -32,8 +32,12 @@ func (in *Invocation) PrintPreview(p *api.Preview) error {
 	for _, line := range PreviewLines(p) {
 		in.Out.Printf("%s\n", line)
 	}
+	in.EndDryRun()
 	return nil
 }
+
+// EndDryRun prints the last line of a dry run.
+func (in *Invocation) EndDryRun() { in.Out.Notef("This was a dry run: nothing was changed.\n") }
 
 // PreviewLines returns p as printable text.
 func PreviewLines(p *api.Preview) (lines []string) {

@@ -40,13 +40,13 @@ func (p *Program) Run(ctx context.Context, words []string) error {
 	words, ours := WithoutColon(p.Root, words)
 	a, err := Parse(p.Root, words)
 	if a.Stray != "" && (err == nil || !a.strayIsFlagValue(words)) {
-		return p.notACommand(a)
+		return p.withEquivalent(p.notACommand(a), words)
 	}
 	if AsksHelp(a, words) {
 		return p.Help(a)
 	}
 	if err != nil {
-		return err
+		return p.withEquivalent(err, words)
 	}
 	if ours != "" && p.Out.ErrTTY {
 		p.Out.Notef("%s\n", p.Out.ErrStyle.Dim("running: paas "+ours))

@@ -21,6 +21,8 @@ type ParsedLine struct {
 	Stray string
 	// bare is set if another program's command line began without "--".
 	bare bool
+	// dashesFirst is set if "--" came before the first argument.
+	dashesFirst bool
 	// appArg is the argument that was taken as the app.
 	appArg string
 }
@@ -42,6 +44,7 @@ func Arrange(root *Verb, words []string) (ParsedLine, error) {
 		word := rest[0]
 		switch {
 		case word == "--":
+			a.dashesFirst = len(a.Args) == 0
 			a.Args = append(a.Args, rest[1:]...)
 			return onlyApp(a)
 		case v.PassThrough.begins(len(a.Args)) && !IsFlag(word):

@@ -27,28 +27,31 @@ func (p *Program) Help(a ParsedLine) error {
 	return nil
 }
 
-// RootHelp returns the top-level help, which fits one screen: a line for each daily command, and only names for the
-// rest.
+// everyday names the commands of the short help.
+var everyday = []string{"apps", "deploy", "open", "status", "metrics", "ps", "logs", "releases", "config", "scale",
+	"restart", "rollback", "apply", "domains", "databases", "link", "run", "doctor", "install", "login"}
+
+// RootHelp returns the top-level help, which lists the everyday commands.
 func (p *Program) RootHelp() string {
+	return p.commandList(func(v *Verb) bool { return slices.Contains(everyday, v.Name) }) +
+		"All commands paas help --all\n"
+}
+
+// FullHelp is RootHelp with all commands.
+func (p *Program) FullHelp() string { return p.commandList(func(v *Verb) bool { return !v.Hidden }) }
+
+func (p *Program) commandList(listed func(*Verb) bool) string {
 	s := p.Out.OutStyle
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s — %s%s\n\n", s.Bold("paas"), p.Root.Summary, s.Dim("   "+p.Version))
 	for _, g := range groups {
 		head := g
-		var names []string
 		for _, v := range p.Root.Verbs {
-			if v.Group != g || v.Hidden {
-				continue
-			}
-			names = append(names, v.Name)
-			if g == GroupOperate || g == GroupSelf {
+			if v.Group != g || !listed(v) {
 				continue
 			}
 			fmt.Fprintf(&b, "  %s %-12s %s\n", s.Bold(fmt.Sprintf("%-10s", head)), v.Name, v.Summary)
 			head = ""
-		}
-		if head != "" {
-			fmt.Fprintf(&b, "  %s %s\n", s.Bold(fmt.Sprintf("%-10s", head)), strings.Join(names, "  "))
 		}
 	}
 	b.WriteString("\nExamples     paas apps create && git push paas main\n             paas logs -f -p web -n 50\n")

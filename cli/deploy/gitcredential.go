@@ -21,7 +21,10 @@ func GitCredentialVerb() *command.Verb {
 
 // gitCredential implements git-credential(7): git asks with "get"; what it wants
 // stored or erased is not ours to change.
-func gitCredential(_ context.Context, in *command.Invocation) error {
+func gitCredential(ctx context.Context, in *command.Invocation) error {
+	if in.Arg(0) == "erase" {
+		return explainRejection(ctx, in)
+	}
 	if in.Arg(0) != "get" {
 		return nil
 	}
@@ -39,6 +42,19 @@ func gitCredential(_ context.Context, in *command.Invocation) error {
 	}
 	_, err = io.WriteString(in.Out.Out, "username=paas\npassword="+in.Target.Token.Reveal()+"\n")
 	return err
+}
+
+// explainRejection returns the server's reason for rejecting our token. git reports only "Authentication failed", but
+// it then calls "erase" and shows that command's error.
+func explainRejection(ctx context.Context, in *command.Invocation) error {
+	rejected, err := readCredential(in.Stdin)
+	if err != nil || rejected["password"] != in.Target.Token.Reveal() {
+		return err
+	}
+	if _, err := in.Client.Whoami(ctx); cluster.KindOf(err) == cluster.KindUnauthenticated {
+		return err
+	}
+	return nil
 }
 
 // readCredential reads key=value lines up to an empty one. A key that is there

@@ -1,6 +1,7 @@
 package oneoff
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -90,15 +91,23 @@ func parseEnv(text string) (assignment, error) {
 // ExecVerb returns the command "paas exec".
 func ExecVerb() *command.Verb {
 	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "run a command in a running replica",
-		Args: "REPLICA [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
+		Args: "[REPLICA] [--] COMMAND [ARG]...", Takes: command.OneOrMore,
 		Needs: command.NeedsApp, PassThrough: command.FromSecondArg, OwnSignals: true, Changes: true, Run: execCommand,
 		About: "REPLICA is a name from paas ps, such as web.1. The process type is enough if it has only one\n" +
-			"replica. All arguments after COMMAND are passed to it.",
+			"replica. Without REPLICA, write -- before COMMAND: it then runs in the first web replica, or else\n" +
+			"in the first of another type. All arguments after COMMAND are passed to it.",
 		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not allocate a terminal"}},
-		Examples: []string{"paas exec web.1 sh", "paas exec web.1 -- ps aux"}}
+		Examples: []string{"paas exec web.1 sh", "paas exec -- sh", "paas exec web.1 -- ps aux"}}
 }
 
 func execCommand(ctx context.Context, in *command.Invocation) error {
+	if err := addDefaultReplica(ctx, in); err != nil {
+		return err
+	}
+	if in.Arg(1) == "" {
+		return cluster.Invalid("arguments", "paas exec needs a command, after a replica or after --").
+			WithHint("example: paas exec web.1 sh\nor in any replica: paas exec -- sh")
+	}
 	instance, err := chooseReplica(ctx, in)
 	if err != nil {
 		return err
@@ -107,6 +116,40 @@ func execCommand(ctx context.Context, in *command.Invocation) error {
 		return in.Client.Exec(ctx, mesh.ExecRequest{App: in.App, Instance: instance, Command: in.Args[1:], TTY: t.TTY,
 			Rows: t.Rows, Cols: t.Cols}, t)
 	})
+}
+
+// addDefaultReplica inserts a replica before the arguments of "exec -- COMMAND", unless they begin with one.
+func addDefaultReplica(ctx context.Context, in *command.Invocation) error {
+	if !in.DashesFirst() {
+		return nil
+	}
+	list, err := in.Client.Processes(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	prefix, _, _ := strings.Cut(in.Arg(0), ".")
+	_, named := list.Formation[cluster.ProcessType(prefix)]
+	var web, other string
+	for _, a := range list.Allocations {
+		named = named || a.Instance == in.Arg(0) || string(a.Type) == in.Arg(0)
+		switch {
+		case a.Desired != cluster.DesiredRun || list.Formation[a.Type] == 0:
+		case a.Type == cluster.ProcessWeb:
+			web = cmp.Or(web, a.Instance)
+		default:
+			other = cmp.Or(other, a.Instance)
+		}
+	}
+	switch instance := cmp.Or(web, other); {
+	case named && len(in.Args) > 1:
+	case instance == "":
+		return cluster.NotFound("instance", "%s has no running replica", in.App).
+			WithHint("use a new container: paas run -a " + string(in.App) + " -- COMMAND")
+	default:
+		in.Out.Notef("%s\n", in.Out.ErrStyle.Dim("replica "+instance))
+		in.Args = append([]string{instance}, in.Args...)
+	}
+	return nil
 }
 
 // chooseReplica is the instance that the first argument names: a type's only one, too.

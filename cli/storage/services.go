@@ -29,7 +29,7 @@ func ServicesVerb() *command.Verb {
 			"it. App commands also work on databases: paas ps db, paas metrics -a db, paas restart -a db, paas\n" +
 			"proxy db 5432.",
 		Examples: []string{"paas databases create postgres db && paas link blog db", "paas databases"},
-		Verbs: append([]*command.Verb{
+		Verbs: withOptionalNames(append([]*command.Verb{
 			{Name: "list", Aliases: []string{"ls"}, Summary: "list databases",
 				Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas databases list"}},
 			{Name: "create", Aliases: []string{"new"}, Summary: "create and start a database", Args: "KIND NAME",
@@ -62,7 +62,7 @@ func ServicesVerb() *command.Verb {
 				About:    "Unlink all apps first. To confirm, type the database name or pass --confirm.",
 				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "`NAME`: confirm with the database name instead of a prompt"}},
 				Examples: []string{"paas databases destroy db --confirm db"}},
-		}, serviceAdminVerbs()...)}
+		}, serviceAdminVerbs()...))}
 }
 
 // service is a database app with its recipe.

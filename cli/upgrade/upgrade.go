@@ -91,6 +91,7 @@ func start(ctx context.Context, in *command.Invocation) error {
 			o.Notef("The leader accepts %s. Once each node has checked it too, %s would restart in this order:\n", plan.Version,
 				format.Count(len(plan.Nodes), "node"))
 			printNodes(o, plan.Nodes)
+			in.EndDryRun()
 		})
 	}
 	status, err := in.Client.StartClusterUpgrade(ctx, signed)
