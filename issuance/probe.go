@@ -70,6 +70,12 @@ func probeResponse(id cluster.ClusterID, host, nonce string) string {
 	return hex.EncodeToString(sum[:])
 }
 
+// NewProbe returns a path to request at host, and the body with which only a router of the cluster responds.
+func NewProbe(id cluster.ClusterID, host string) (path, response string) {
+	nonce := rand.Text()
+	return probePath + nonce, probeResponse(id, host, nonce)
+}
+
 // ServeProbe responds to a Prober's probe for host, and reports whether req was a probe.
 func ServeProbe(w http.ResponseWriter, req *http.Request, id cluster.ClusterID, host string) bool {
 	nonce, ok := strings.CutPrefix(req.URL.Path, probePath)
@@ -162,16 +168,11 @@ func (a Prober) probeAddress(ctx context.Context, host string, ip netip.Addr) Fi
 	if secure == Here {
 		return Finding{Verdict: Here, HTTPS: true}
 	}
-	if (plain == Elsewhere || secure == Elsewhere) && !isLocal(ip) {
+	// A response from a private address does not show which server the CA reaches, because of split DNS.
+	if (plain == Elsewhere || secure == Elsewhere) && hostnet.IsPublic(ip) {
 		return Finding{Verdict: Elsewhere, Address: ip}
 	}
 	return Finding{Address: ip}
-}
-
-// isLocal reports whether ip is not globally routable. A response from such an address does not show which server the CA
-// reaches, because split DNS may give the CA another address.
-func isLocal(ip netip.Addr) bool {
-	return ip.IsPrivate() || ip.IsLoopback() || netip.MustParsePrefix("100.64.0.0/10").Contains(ip) // the last range is for carrier-grade NAT, and VPNs use it
 }
 
 // probeScheme probes ip with one scheme. It follows no redirects to other names.
@@ -202,8 +203,8 @@ func (a Prober) probeScheme(ctx context.Context, scheme, host string, ip netip.A
 		}
 		return nil
 	}}
-	nonce := rand.Text()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+host+probePath+nonce, nil)
+	path, want := NewProbe(a.Cluster, host)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+host+path, nil)
 	if err != nil {
 		return Unclear
 	}
@@ -214,7 +215,7 @@ func (a Prober) probeScheme(ctx context.Context, scheme, host string, ip netip.A
 	defer func() { _ = resp.Body.Close() }()
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // a partial response does not match
 	switch {
-	case string(body) == probeResponse(a.Cluster, host, nonce):
+	case string(body) == want:
 		return Here
 	case resp.StatusCode >= 500, resp.StatusCode == http.StatusForbidden, resp.StatusCode == http.StatusTooManyRequests:
 		return Unclear // a proxy rejected the probe, but may let the CA through

@@ -125,7 +125,7 @@ func (s *Server) open(c Config, now time.Time) error {
 	s.Plane = control.New(control.Config{
 		Store: state, Sealer: s.trust.sealer, Log: log, Self: self, Zone: c.Zone, Book: s.book, Alone: c.Alone,
 		Address: publicAddress(public.String(), s.listener.Addr()), Flags: c.seeds(), PlainLoopback: c.PlainLoopback,
-		NodePorts: s.portsBetweenHosts, CaughtUp: s.allApplied,
+		NodePorts: s.portsBetweenHosts, CaughtUp: s.allApplied, Names: c.Names,
 	})
 	if err := s.bootstrap(); err != nil {
 		return err

@@ -67,3 +67,9 @@ func (h Host) IsSelf(ip netip.Addr) bool {
 func (h Host) IsContainer(ip netip.Addr) bool {
 	return !h.IsSelf(ip) && slices.ContainsFunc(h.Bridges, func(p netip.Prefix) bool { return p.Contains(ip) })
 }
+
+// IsPublic reports whether the internet can route to ip. That excludes the range of carrier-grade NAT, which VPNs such
+// as Tailscale use too.
+func IsPublic(ip netip.Addr) bool {
+	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !netip.MustParsePrefix("100.64.0.0/10").Contains(ip.Unmap())
+}

@@ -80,8 +80,10 @@ func (s *tokenService) createLink(ctx context.Context, t cluster.Token, life tim
 
 func (s *tokenService) linkWith(made *api.NewToken) *api.LoginLink {
 	link := &api.LoginLink{URL: s.DashboardURL() + "/enter?token=" + made.Text, ExpiresAt: made.ExpiresAt}
-	if authority, err := identity.Fingerprint(s.Store.State().Settings().CACertificate); err == nil {
-		link.Command = fmt.Sprintf("paas login %s --ca-fingerprint %s --token %s", s.LoginURL(), authority, made.Text)
+	if address, pinned := s.LoginURL(); !pinned {
+		link.Command = fmt.Sprintf("paas login %s --token %s", address, made.Text)
+	} else if authority, err := identity.Fingerprint(s.Store.State().Settings().CACertificate); err == nil {
+		link.Command = fmt.Sprintf("paas login %s --ca-fingerprint %s --token %s", address, authority, made.Text)
 	}
 	return link
 }

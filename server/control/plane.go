@@ -32,6 +32,8 @@ type Config struct {
 	Book *AddressBook
 	// Address is the host:port of this server's API in URLs.
 	Address string
+	// Names are the further host names and addresses in this server's certificate.
+	Names []string
 	// Flags are the settings that this server seeds.
 	Flags setting.Values
 	// PlainLoopback is that of cluster.WebPorts.

@@ -2,11 +2,7 @@ package control
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"net"
-	"net/url"
-	"strconv"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -66,52 +62,4 @@ func (p *Plane) WebPorts() cluster.WebPorts {
 	v := p.EffectiveSettings(p.Store.State())
 	return cluster.WebPorts{HTTP: cmp.Or(v.Number(setting.HTTPPort), 80), HTTPS: cmp.Or(v.Number(setting.HTTPSPort), 443),
 		PlainLoopback: p.config.PlainLoopback}
-}
-
-// HomeURL returns the HTTPS URL of the cluster's domain, where routers serve the API and the dashboard.
-func (p *Plane) HomeURL(st *cluster.State) string {
-	return p.WebPorts().SecureURL(st.Settings().Domain)
-}
-
-// PublicURL returns the URL of the API in links. Without the setting it names the oldest server that is up, which does
-// not depend on the leader.
-func (p *Plane) PublicURL() string {
-	st := p.Store.State()
-	if chosen := st.Settings().PublicURL; chosen != "" {
-		return chosen
-	}
-	var oldest *cluster.Node
-	for n := range st.Servers() {
-		if (n.ID == p.Self || n.State == cluster.NodeUp) && (oldest == nil || n.CreatedAt.Before(oldest.CreatedAt)) {
-			oldest = n
-		}
-	}
-	if oldest == nil || oldest.ID == p.Self || oldest.Address == "" {
-		return "https://" + p.config.Address
-	}
-	return "https://" + oldest.Address
-}
-
-// DashboardURL returns the dashboard's URL. A local cluster uses plain HTTP, because browsers trust that on localhost
-// but do not trust the internal CA.
-func (p *Plane) DashboardURL() string {
-	if s := p.Store.State().Settings(); p.config.Alone && s.Domain == "localhost" && s.PublicURL == "" {
-		return "http://localhost:" + strconv.Itoa(p.WebPorts().HTTP)
-	}
-	return p.PublicURL()
-}
-
-// GitURL returns the URL of an app's Git remote.
-func (p *Plane) GitURL(app cluster.AppName) string {
-	return fmt.Sprintf("%s/git/%s.git", p.PublicURL(), app)
-}
-
-// LoginURL is PublicURL for the CLI, which pins the cluster's CA and so needs a server's port instead of a router's.
-func (p *Plane) LoginURL() string {
-	u, err := url.Parse(p.Store.State().Settings().PublicURL)
-	if err != nil || u.Host == "" || u.Port() != "" && u.Port() != strconv.Itoa(p.WebPorts().HTTPS) {
-		return p.PublicURL()
-	}
-	_, port, _ := net.SplitHostPort(p.config.Address) // made by net.JoinHostPort
-	return "https://" + net.JoinHostPort(u.Hostname(), port)
 }

@@ -1,0 +1,107 @@
+package control
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"strconv"
+
+	"paas/cluster"
+	"paas/cluster/hostnet"
+	"paas/cluster/setting"
+)
+
+// HomeURL returns the HTTPS URL of the cluster's domain, where routers serve the API and the dashboard.
+func (p *Plane) HomeURL(st *cluster.State) string {
+	return p.WebPorts().SecureURL(st.Settings().Domain)
+}
+
+// HasPublicCertificate reports whether clients can expect a certificate that they trust at one of the cluster's own
+// names: one from ACME, an uploaded one, or that of a proxy in front of the routers.
+func (p *Plane) HasPublicCertificate(st *cluster.State, host cluster.Hostname) bool {
+	v := p.EffectiveSettings(st)
+	return !host.Private() && (v.Directory() != "" || v[setting.TrustProxy] != "" || st.Coverage().Of(host) != nil)
+}
+
+// PublicURL returns the URL of the API in links. Without the setting, it is the base domain if that spares users a
+// certificate warning or a private address.
+func (p *Plane) PublicURL() string {
+	st := p.Store.State()
+	s := st.Settings()
+	if s.PublicURL != "" {
+		return s.PublicURL
+	}
+	if _, err := st.Domain(s.Domain); err == nil || s.Domain.Private() { // an app there would receive the tokens of links
+		return p.ServerURL()
+	}
+	if p.HasPublicCertificate(st, s.Domain) || isPrivate(p.oldestServer(st)) {
+		return p.HomeURL(st)
+	}
+	return p.ServerURL()
+}
+
+// ServerURL returns the URL of a server's own port. Behind NAT it has the name under which clients know this server.
+func (p *Plane) ServerURL() string {
+	address := p.oldestServer(p.Store.State())
+	if isPrivate(address) && len(p.config.Names) > 0 {
+		return p.apiURL(p.config.Names[0])
+	}
+	return "https://" + address
+}
+
+// oldestServer returns the address of the oldest server that is up, which does not depend on the leader.
+func (p *Plane) oldestServer(st *cluster.State) string {
+	var oldest *cluster.Node
+	for n := range st.Servers() {
+		if (n.ID == p.Self || n.State == cluster.NodeUp) && (oldest == nil || n.CreatedAt.Before(oldest.CreatedAt)) {
+			oldest = n
+		}
+	}
+	if oldest == nil || oldest.ID == p.Self || oldest.Address == "" {
+		return p.config.Address
+	}
+	return oldest.Address
+}
+
+// isPrivate reports whether an IP:port is on a private network. The users of a server on loopback are on its host.
+func isPrivate(address string) bool {
+	at, err := netip.ParseAddrPort(address)
+	return err == nil && !at.Addr().IsLoopback() && !hostnet.IsPublic(at.Addr())
+}
+
+func (p *Plane) apiURL(host string) string {
+	_, port, _ := net.SplitHostPort(p.config.Address) // made by net.JoinHostPort
+	return "https://" + net.JoinHostPort(host, port)
+}
+
+// DashboardURL returns the dashboard's URL. A local cluster uses plain HTTP, because browsers trust that on localhost
+// but do not trust the internal CA.
+func (p *Plane) DashboardURL() string {
+	if s := p.Store.State().Settings(); p.config.Alone && s.Domain == "localhost" && s.PublicURL == "" {
+		return "http://localhost:" + strconv.Itoa(p.WebPorts().HTTP)
+	}
+	return p.PublicURL()
+}
+
+// GitURL returns the URL of an app's Git remote.
+func (p *Plane) GitURL(app cluster.AppName) string {
+	base, _ := p.LoginURL()
+	return fmt.Sprintf("%s/git/%s.git", base, app)
+}
+
+// LoginURL is PublicURL for the CLI and git. Without a public certificate they must pin the cluster's CA, and so need a
+// server's port instead of a router's.
+func (p *Plane) LoginURL() (address string, pinned bool) {
+	st, public := p.Store.State(), p.PublicURL()
+	u, err := url.Parse(public)
+	switch {
+	case err != nil || public == p.ServerURL() || u.Port() != "" && u.Port() != strconv.Itoa(p.WebPorts().HTTPS):
+		return public, true
+	case net.ParseIP(u.Hostname()) == nil && p.HasPublicCertificate(st, cluster.Hostname(u.Hostname())):
+		return public, false
+	case st.Settings().PublicURL == "":
+		return p.ServerURL(), true
+	}
+	return p.apiURL(u.Hostname()), true
+}
