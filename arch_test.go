@@ -515,6 +515,7 @@ var programs = map[string]string{
 	"scripts/browser/network_other.go":   "nothing: it only takes the command",
 	"agent/carrier/client.go":            "this program, as the carrier of links",
 	"agent/engine/firewall_shortcuts.go": "iptables, for one rule in the chain that Docker leaves to its users",
+	"agent/hostfirewall/detect.go":       "the tools of firewalls, to list their rules",
 	"server/githost/git.go":              "git's own http-backend",
 	"server/git/program.go":              "git, on repositories of ours",
 	"builder/cgroup/slice.go":            "systemctl, for the slice of build steps",

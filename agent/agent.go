@@ -20,6 +20,8 @@ import (
 	"paas/agent/diskcheck"
 	"paas/agent/engine"
 	"paas/agent/gateway"
+	"paas/agent/hostcheck"
+	"paas/agent/hostfirewall"
 	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/agent/metrics"
@@ -67,6 +69,7 @@ type Agent struct {
 	tunnels      *tunnel.Server
 	gateway      *gateway.Gateway          // nil without Apps
 	carrier      *carrier.Client           // nil without Apps
+	checker      *hostcheck.Checker        // nil without Apps
 	wall         *engine.Firewall          // nil until Run, and without Apps and Builds
 	mirror       *images.Mirror            // nil without Apps, and where a server has a registry
 	port         atomic.Pointer[mesh.Port] // nil until Run, and without Config.Listener
@@ -117,6 +120,7 @@ func (a *Agent) open() (err error) {
 	if c.Apps {
 		a.runtime, a.gateway = a.docker.Runtime(), a.newGateway()
 		a.runtime.Containers = a.gateway.Watch(a.runtime.Containers)
+		a.checker = hostcheck.New(hostcheck.Config{Engine: a.docker, OpenGateway: a.gateway.Open, Firewall: hostfirewall.Detect})
 	}
 	if err := a.remember(); err != nil {
 		return err
@@ -140,7 +144,7 @@ func (a *Agent) newCalls() *calls.Handler {
 	c := calls.Config{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint,
 		Assignment: a.reconciler.Assignment, Observed: a.board.Get, VolumesChanged: a.inventory.Refresh,
-		Pins: a.pins, Archive: a.archive, Logs: a.logs, Running: claimed,
+		Pins: a.pins, Archive: a.archive, Logs: a.logs, Running: claimed, Host: a,
 	}
 	if a.router != nil {
 		c.Router = a.router
@@ -323,6 +327,13 @@ func (a *Agent) announce(ctx context.Context) error {
 // Ready is closed when a session is up, the first full set of assignments was
 // reconciled, and the router (if any) listens.
 func (a *Agent) Ready() <-chan struct{} { return a.ready }
+
+func (a *Agent) CheckHost(ctx context.Context) []mesh.HostCheck {
+	if a.checker == nil {
+		return nil
+	}
+	return a.checker.CheckHost(ctx)
+}
 
 // HTTPSAddr is where the router answers HTTPS; nil without a router.
 func (a *Agent) HTTPSAddr() net.Addr {

@@ -36,9 +36,19 @@ type ProcessList struct {
 	Allocations []AllocationInfo                    `json:"allocations"`
 	// Unplaced are the replicas that should be started and fit nowhere, and why.
 	Unplaced []cluster.Unplaced `json:"unplaced,omitempty"`
+	// Avoided lists the nodes that get no new replicas of a process type for now.
+	Avoided []AvoidedNode `json:"avoided,omitempty"`
 	// Maintenance is there while visitors get a page in place of the app.
 	Maintenance *cluster.Maintenance `json:"maintenance,omitempty"`
 	Index       uint64               `json:"index"`
+}
+
+// AvoidedNode is a node that did not start a replica, so that the scheduler prefers the others.
+type AvoidedNode struct {
+	Node      string              `json:"node"`
+	Type      cluster.ProcessType `json:"type"`
+	EmptyZone string              `json:"empty_zone,omitempty" doc:"The node's zone, if that has no replica of the process type"`
+	Until     time.Time           `json:"until,omitzero" doc:"When the node is tried again; absent while that depends on the node"`
 }
 
 // ProcessInfo is a process type of the current release.

@@ -43,6 +43,7 @@ type Services struct {
 	Changes      ChangeService
 	Nodes        NodeService
 	NodeLists    NodeListService
+	NodeChecks   NodeCheckService
 	Tokens       TokenService
 	Sessions     SessionService
 	Devices      DeviceService
@@ -106,6 +107,7 @@ func addServiceRoutes(t *rest.Table, s *Services) {
 	addEventRoutes(t, s.Events)
 	addChangeRoutes(t, s.Changes)
 	addNodeRoutes(t, s.Nodes)
+	addNodeCheckRoutes(t, s.NodeChecks)
 	addAuthRoutes(t, s)
 	addJoinRoutes(t, s.Joins)
 	addClusterRoutes(t, s.Cluster)

@@ -21,6 +21,7 @@ import (
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
+	"paas/server/nodecheck"
 	"paas/server/observe"
 	"paas/server/pipeline"
 	"paas/server/registries"
@@ -74,6 +75,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.clusterPart(s.data.Backups()),
 		s.settings.Part(),
 		s.fleet.Part(),
+		nodecheck.New(p, nodecheck.Config{CheckHost: sessions.CheckHost}).Part(),
 		s.auth.Part(),
 		domains.Part(),
 		s.git.Part(),

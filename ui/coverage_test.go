@@ -27,6 +27,7 @@ var withoutPage = map[string]string{
 	"they produce a file for the CLI; the Backups page sets up scheduled backups":                              "backup export export-project export-config",
 	"they recover from a lost disk or a restored cluster, which starts with commands on a host": `list-orphaned-volumes adopt-volume
 		destroy-orphaned-volume accept-volume-loss`,
+	"its findings are repaired in a shell on the host, where paas doctor shows them":        "check-node",
 	"servers free their disks automatically, and the list of nodes shows how full they are": "show-disk free-disk",
 	"pages show the same through lists that update live":                                    "show-build show-release follow-events watch-drain",
 	"pages run them as the steps of a task": `deploy deploy-git promote rebuild watch-deployment create-service

@@ -26,7 +26,8 @@ type Config struct {
 	Pins           *images.Pins
 	Archive        *logs.Archive
 	Logs           *logs.Collector // nil keeps no logs of one-off commands
-	Router         RouterCache     // nil without a router
+	Host           mesh.HostChecker
+	Router         RouterCache // nil without a router
 }
 
 // RouterCache is the response cache of the node's router.
@@ -62,6 +63,10 @@ func (c *Handler) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.Cach
 	}
 	answers, copies := r.Purge(in.Purge, in.Paths)
 	return []cluster.CacheUse{{App: in.Purge, Purged: answers, PurgedFromDisk: copies}}, nil
+}
+
+func (c *Handler) CheckHost(ctx context.Context) []mesh.HostCheck {
+	return c.config.Host.CheckHost(ctx)
 }
 
 func notRunning(app cluster.AppName, instance string) error {

@@ -268,9 +268,10 @@ func (d *Docker) Remove(ctx context.Context, id string) error {
 
 // gifts is what an engine has to give to containers.
 type gifts struct {
-	init bool   // an init process
-	cpus int    // processors of the host; 0 if it cannot keep a container to some of them
-	host string // where docker.HostName leads on the engine's own bridge; "" without one
+	init      bool   // an init process
+	cpus      int    // processors of the host; 0 if it cannot keep a container to some of them
+	host      string // where docker.HostName leads on the engine's own bridge; "" without one
+	openFiles int64  // see maxOpenFiles
 }
 
 // given asks the engine once what it has to give. Nobody waits for another's
@@ -290,7 +291,7 @@ func (d *Docker) given(ctx context.Context) (gifts, error) {
 	if err != nil {
 		return gifts{}, d.engineError(err)
 	}
-	g := gifts{init: initIn(v), cpus: i.NCPU}
+	g := gifts{init: initIn(v), cpus: i.NCPU, openFiles: maxOpenFiles("/proc")}
 	if !i.CPUCfsQuota || !i.CPUCfsPeriod { // it would refuse the container, not the cap
 		g.cpus = 0
 	}

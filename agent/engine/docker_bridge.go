@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strconv"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/events"
@@ -18,6 +19,7 @@ import (
 type defaultBridge struct {
 	Interface  string
 	Host       string       // see docker.HostAddress
+	MTU        int          // 0 if unknown
 	Containers []netip.Addr // addresses of containers, sorted; build steps are none
 }
 
@@ -38,6 +40,7 @@ func (d *Docker) DefaultBridge(ctx context.Context) (defaultBridge, error) {
 		return defaultBridge{}, d.engineError(err)
 	}
 	b := defaultBridge{Interface: n.Options[optionName], Host: docker.HostAddress(&n)}
+	b.MTU, _ = strconv.Atoi(n.Options[optionMTU])
 	for id, e := range n.Containers {
 		if len(id) != containerIDLength {
 			continue

@@ -154,6 +154,7 @@ func hostConfig(s Spec, g gifts) *dockercontainer.HostConfig {
 			MemorySwap: memory, // the same: no swap
 			CPUShares:  max(minCPUShares, p.CPUMilli*1024/1000),
 			NanoCPUs:   nanoCPUs(g.cpus),
+			Ulimits:    openFilesLimit(g.openFiles),
 			PidsLimit:  new(pidsLimit(memory)),
 		},
 	}

@@ -102,7 +102,7 @@ func lacksDirectory(v *storedVolume) bool {
 }
 
 func (d *Docker) startKeeper(ctx context.Context, id cluster.ClusterID, spec string, volumes []string) error {
-	if err := d.ensureKeeperImage(ctx, id); err != nil {
+	if err := d.ensurePauseImage(ctx, keeperImage(id)); err != nil {
 		return err
 	}
 	config := &dockercontainer.Config{Image: keeperImage(id), Entrypoint: []string{"/pause"}, User: "65534:65534",
@@ -124,8 +124,9 @@ func (d *Docker) startKeeper(ctx context.Context, id cluster.ClusterID, spec str
 	return nil
 }
 
-func (d *Docker) ensureKeeperImage(ctx context.Context, id cluster.ClusterID) error {
-	if _, err := d.client().ImageInspect(ctx, keeperImage(id)); !cerrdefs.IsNotFound(err) {
+// ensurePauseImage creates an image with only the program /pause, unless it exists. It needs no registry.
+func (d *Docker) ensurePauseImage(ctx context.Context, name string) error {
+	if _, err := d.client().ImageInspect(ctx, name); !cerrdefs.IsNotFound(err) {
 		return err
 	}
 	info, err := d.Info(ctx)
@@ -140,7 +141,7 @@ func (d *Docker) ensureKeeperImage(ctx context.Context, id cluster.ClusterID) er
 	if err != nil {
 		return err
 	}
-	progress, err := d.client().ImageImport(ctx, image.ImportSource{Source: archive, SourceName: "-"}, keeperImage(id), image.ImportOptions{})
+	progress, err := d.client().ImageImport(ctx, image.ImportSource{Source: archive, SourceName: "-"}, name, image.ImportOptions{})
 	if err != nil {
 		return err
 	}
@@ -154,7 +155,11 @@ func (d *Docker) removeKeeper(ctx context.Context, id cluster.ClusterID) error {
 	if err := errors.Join(err, d.removeContainers(ctx, all...)); err != nil {
 		return err
 	}
-	if _, err := d.client().ImageRemove(ctx, keeperImage(id), image.RemoveOptions{PruneChildren: true}); !cerrdefs.IsNotFound(err) {
+	return d.removePauseImage(ctx, keeperImage(id))
+}
+
+func (d *Docker) removePauseImage(ctx context.Context, name string) error {
+	if _, err := d.client().ImageRemove(ctx, name, image.RemoveOptions{PruneChildren: true}); !cerrdefs.IsNotFound(err) {
 		return d.engineError(err)
 	}
 	return nil

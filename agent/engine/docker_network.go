@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"strconv"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/network"
@@ -13,6 +14,7 @@ import (
 const (
 	optionICC  = "com.docker.network.bridge.enable_icc"
 	optionName = "com.docker.network.bridge.name"
+	optionMTU  = "com.docker.network.driver.mtu"
 )
 
 // ensureNetwork creates the cluster's bridge network if it is missing. Its containers can reach the outside and be
@@ -60,9 +62,14 @@ func (d *Docker) inspectNetwork(ctx context.Context) (network.Inspect, error) {
 }
 
 func (d *Docker) createNetwork(ctx context.Context, name string) error {
-	_, err := d.client().NetworkCreate(ctx, name, network.CreateOptions{
+	bridge, err := d.DefaultBridge(ctx)
+	if err != nil {
+		return err
+	}
+	mtu := strconv.Itoa(networkMTU(bridge.MTU, Uplink().MTU))
+	_, err = d.client().NetworkCreate(ctx, name, network.CreateOptions{
 		Driver:  "bridge",
-		Options: map[string]string{optionICC: "false", optionName: bridgeName(d.cluster)},
+		Options: map[string]string{optionICC: "false", optionName: bridgeName(d.cluster), optionMTU: mtu},
 		Labels:  map[string]string{labelCluster: string(d.cluster)},
 	})
 	if err != nil && !cerrdefs.IsConflict(err) {

@@ -34,7 +34,7 @@ func applyOptions(c *dockercontainer.Config, h *dockercontainer.HostConfig, s Sp
 		h.PidsLimit = new(int64(o.Pids))
 	}
 	if n := int64(o.OpenFiles); n > 0 {
-		h.Ulimits = []*dockercontainer.Ulimit{{Name: "nofile", Soft: n, Hard: n}}
+		h.Ulimits = openFilesLimit(n)
 	}
 	h.Tmpfs = map[string]string{}
 	for _, t := range o.Tmpfs {

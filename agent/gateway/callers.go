@@ -73,7 +73,7 @@ func (w watchedContainers) Create(ctx context.Context, s engine.Spec) (string, e
 	if len(s.Assignment.Links) == 0 {
 		return w.Containers.Create(ctx, s)
 	}
-	if err := w.g.open(ctx); err != nil {
+	if err := w.g.Open(ctx); err != nil {
 		if links := s.Assignment.Links; len(links) == 1 && links[0].Number == cluster.OwnLink(links[0].To).Number {
 			return w.Containers.Create(ctx, s) // a project of one service also runs without root; Run logs the error
 		}

@@ -123,8 +123,8 @@ func (g *Gateway) Run(ctx context.Context) error {
 	}
 }
 
-// open returns when containers can reach the gateway.
-func (g *Gateway) open(ctx context.Context) error {
+// Open returns when containers can reach the gateway.
+func (g *Gateway) Open(ctx context.Context) error {
 	answer := make(chan error, 1)
 	select {
 	case g.opens <- answer:

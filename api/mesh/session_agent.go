@@ -209,6 +209,7 @@ func (s *AgentSession) run(ctx context.Context, desired func(Desired)) error {
 			"cache":   unary(s.calls.Cache),
 		}
 		addAdoptionMethods(methods, s.calls)
+		addHostCheckMethod(methods, s.calls)
 		if s.volume != nil {
 			methods["volume"] = attached(s.volume)
 		}

@@ -88,6 +88,7 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 		}
 		printAsleep(in, list)
 		tellUnplaced(ctx, in, list)
+		warnAvoided(in.Out, list)
 		tellCrashing(ctx, in, list)
 		tellSilent(in, list)
 	})

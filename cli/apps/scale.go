@@ -93,12 +93,13 @@ func scale(ctx context.Context, in *command.Invocation) error {
 	if in.JSONStream() {
 		return nil
 	}
-	if in.Out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
-		if list, err = in.Client.Processes(ctx, in.App); err != nil {
+	settled := list
+	if !in.Bool("detach") {
+		if settled, err = in.Client.Processes(ctx, in.App); err != nil {
 			return err
 		}
 	}
-	return in.Print(list, func(o *display.Output) {
+	return in.Print(settled, func(o *display.Output) {
 		var parts []string
 		for _, c := range change.Changes {
 			if part := fmt.Sprintf("%s scaled to %d", c.Type, list.Formation[c.Type]); !slices.Contains(parts, part) {
@@ -107,6 +108,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Done("%s  %s", strings.Join(parts, ", "), o.OutStyle.Dim(format.Elapsed(time.Since(began))))
 		printStopped(in, list)
+		warnAvoided(o, settled)
 	})
 }
 

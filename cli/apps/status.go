@@ -107,6 +107,7 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	printDeployment(in, app, list)
 	printFailure(in, app)
 	tellUnplaced(ctx, in, list)
+	warnAvoided(o, list)
 	tellCrashing(ctx, in, list)
 	tellSilent(in, list)
 	return nil

@@ -63,6 +63,7 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 	}
 	misfits, _ := s.fleet.Unplaced().Of(app.Name)
 	list.Unplaced = fleet.Stranded(st, app.Name, misfits)
+	list.Avoided = avoidedNodes(st, app)
 	silent := s.fleet.SilentReplicas()
 	for a := range st.ReplicasOf(app.Name) {
 		info := api.AllocationInfo{Allocation: *a, Instance: a.Instance(), NodeName: control.NodeName(st, a.Node)}

@@ -1,0 +1,71 @@
+package hostcheck
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"paas/agent/engine"
+	"paas/api/mesh"
+)
+
+// fakeEngine has a probe without a process, so the checks open no socket.
+type fakeEngine struct {
+	root        string
+	start, exit error
+	removed     bool
+}
+
+func (e *fakeEngine) Info(context.Context) (engine.Info, error) {
+	return engine.Info{Root: e.root}, nil
+}
+func (e *fakeEngine) StartProbe(context.Context) (engine.Probe, error) {
+	return engine.Probe{OpenFiles: 1024}, e.start
+}
+func (e *fakeEngine) InspectProbe(context.Context) (engine.Probe, error) {
+	return engine.Probe{}, e.exit
+}
+
+func (e *fakeEngine) RemoveProbe(context.Context) error {
+	e.removed = true
+	return nil
+}
+
+func TestContainerThatDoesNotRunIsExplainedAndRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for want, e := range map[string]*fakeEngine{
+			"snap remove docker":   {root: "/var/snap/docker/common/var-lib-docker", exit: errors.New("exited with code 1")},
+			"install apparmor":     {start: errors.New(`exec: "apparmor_parser": executable file not found`)},
+			"journalctl -u docker": {start: engine.ErrDown},
+		} {
+			got := New(Config{Engine: e}).CheckHost(t.Context())
+			if len(got) != 1 || got[0].State != mesh.CheckFailed || !strings.Contains(got[0].Hint, want) || !e.removed {
+				t.Errorf("%s: got %+v, removed: %t", want, got, e.removed)
+			}
+		}
+	})
+}
+
+func TestUntestedNetworkAndFewOpenFilesAreWarnings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var got []string
+		for _, r := range New(Config{Engine: &fakeEngine{}}).CheckHost(t.Context()) {
+			got = append(got, r.Check+" "+r.State)
+		}
+		if strings.Join(got, ", ") != "containers ok, links warning, open files warning" {
+			t.Error(got)
+		}
+	})
+}
+
+func TestMTUAboveTheUplinksIsReported(t *testing.T) {
+	for want, mtu := range map[string][2]int{"apps have": {1500, 1460}, "builds have": {1460, 1500}, "the MTU fits": {1460, 0}} {
+		got := judgeMTU(mtu[0], engine.Probe{BuildMTU: mtu[1]}, net.Interface{Name: "ens4", MTU: 1460})
+		if len(got) != 1 || !strings.HasPrefix(got[0].Text, want) {
+			t.Errorf("%v: %+v", mtu, got)
+		}
+	}
+}
