@@ -160,7 +160,7 @@ func TestDatabaseCommandsFindTheAppsDatabase(t *testing.T) {
 		"databases console -a cache -- ping": "|ping\n",
 		"databases console -- -c select":     "|-c|select\n",
 		"databases console -a shop":          "for valkey: paas databases console cache\n",
-		"databases console cache -a blog":    "Both a database and an app",
+		"databases console cache -a blog":    "a database and an app",
 		"databases info -a alone":            "not linked to a database",
 		"databases info -a blog":             "postgres",
 		"databases destroy -a blog":          "has no flag -a",

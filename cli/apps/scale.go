@@ -1,6 +1,7 @@
 package apps
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -56,6 +57,8 @@ func noQuantity(word string, rest []string) error {
 	switch typed := cluster.ProcessType(word).Validate() == nil; {
 	case isNumber(word):
 		return cluster.Invalid("scale", "missing process type").WithHint("specify one: paas scale web=" + word)
+	case word == "count" || word == "memory" || word == "vm" || word == "show":
+		return cluster.Invalid("scale", "paas scale has no command %q", word).WithHint("did you mean: " + flyScale(word, cmp.Or(rest...)))
 	case typed && len(rest) > 0 && isNumber(rest[0]):
 		hint = "did you mean: paas scale " + word + "=" + rest[0]
 	case typed && len(rest) > 0 && scaleRE().MatchString(rest[0]) && cluster.AppName(word).Validate() == nil:
@@ -64,6 +67,27 @@ func noQuantity(word string, rest []string) error {
 		return cluster.Invalid("scale", "invalid number of replicas in %q", word).WithHint(hint)
 	}
 	return cluster.Invalid("scale", "missing number of replicas for %s", word).WithHint(hint)
+}
+
+// flyScale returns the equivalent of a sub-command of "fly scale".
+func flyScale(sub, value string) string {
+	_, err := strconv.ParseUint(value, 10, 32)
+	_, isSize := cluster.ParseBytes(value)
+	switch {
+	case sub == "show":
+		return "paas ps"
+	case sub == "count" && err == nil:
+		return "paas scale web=" + value
+	case sub == "count" && scaleRE().MatchString(value):
+		return "paas scale " + value
+	case sub == "count":
+		return "paas scale web=N"
+	case sub == "memory" && err == nil:
+		return "paas ps resize web --memory " + value + "M"
+	case sub == "memory" && isSize:
+		return "paas ps resize web --memory " + value
+	}
+	return "paas ps resize web --memory SIZE --cpu CORES"
 }
 
 func scale(ctx context.Context, in *command.Invocation) error {

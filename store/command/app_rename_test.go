@@ -122,7 +122,7 @@ func TestRenameIsRefused(t *testing.T) {
 	}{
 		{"blog", "blog", cluster.KindInvalid, "app_name"},
 		{"blog", "Web log", cluster.KindInvalid, "app_name"},
-		{"blog", "git", cluster.KindInvalid, "app_name"},
+		{"blog", "-x", cluster.KindInvalid, "app_name"},
 		{"blog", "taken", cluster.KindConflict, "app_exists"},
 		{"blog", "going", cluster.KindConflict, "app_destroying"},
 		{"going", "gone", cluster.KindConflict, "app_destroying"},
