@@ -66,9 +66,9 @@ var Equivalents = []struct{ Theirs, Ours string }{
 	{"certs add -a", "domains add DOMAIN | certs add CERT KEY"},
 	{"certs create", "domains add {DOMAIN}"},
 	// Databases
-	{"addons, db, redis, pg list", "databases"},
+	{"addons, db, pg, redis", "databases"},
 	{"databases -a, databases list -a", "links"},
-	{"pg, pg info, redis info, redis status", "databases info [NAME]"},
+	{"pg info, redis info, redis status", "databases info [NAME]"},
 	{"addons info", "databases info {NAME}"},
 	{"psql, connect, pg psql, pg connect, redis cli, redis connect, db console", "databases console [NAME]"},
 	{"pg credentials, pg credentials url, redis credentials", "databases info --url [NAME]"},
