@@ -31,6 +31,8 @@ type UpdateApp struct {
 	// Folder of the source tree that the app lies in, such as "apps/api"; "" takes the
 	// setting back.
 	Folder *string `json:"folder,omitempty"`
+	// Build applies from the next build.
+	Build *BuildChange `json:"build,omitempty"`
 }
 
 // RenameApp names an app anew.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/labstack/echo/v4"
@@ -53,7 +55,8 @@ type DeploySource struct {
 	// settings choose is not looked for in it.
 	AppFolder bool `json:"app_folder,omitempty"`
 	// Fresh asks for base images anew and takes no step of the build from a cache.
-	Fresh bool `json:"fresh,omitempty"`
+	Fresh    bool           `json:"fresh,omitempty"`
+	Settings DeploySettings `json:"settings,omitzero" required:"false"`
 	// NoTest skips the test step.
 	NoTest bool `json:"no_test,omitempty"`
 }
@@ -68,7 +71,8 @@ type DeployImage struct {
 	// DryRun is that of DeploySource.
 	DryRun bool `json:"-"`
 	// Config changes the app's config in the same release.
-	Config *ChangeConfig `json:"config,omitempty"`
+	Config   *ChangeConfig  `json:"config,omitempty"`
+	Settings DeploySettings `json:"settings,omitzero" required:"false"`
 }
 
 // DeployResult names what a change made; zero fields were not made.
@@ -136,6 +140,7 @@ const (
 	descriptionHeader = "Paas-Description"
 	canaryHeader      = "Paas-Canary"
 	appFolderHeader   = "Paas-App-Folder"
+	settingsHeader    = "Paas-Settings"
 	freshHeader       = "Paas-Fresh"
 	noTestHeader      = "Paas-No-Test"
 )
@@ -149,6 +154,7 @@ func describeDeploy(op *huma.Operation, registry huma.Registry) {
 		&huma.Param{Name: canaryHeader, In: "header", Description: "The initial share of requests for a canary, such as 10%", Schema: text},
 		&huma.Param{Name: appFolderHeader, In: "header", Description: "If true, the source tree is the app " +
 			"directory, and the app's folder setting is ignored", Schema: text},
+		&huma.Param{Name: settingsHeader, In: "header", Description: "DeploySettings as JSON", Schema: text},
 		&huma.Param{Name: noTestHeader, In: "header", Description: "If true, skip the test step", Schema: text},
 		&huma.Param{Name: freshHeader, In: "header", Description: "If true, pull base images again and build without the cache", Schema: text})
 	op.RequestBody.Content[rest.JSONType].Schema = registry.Schema(reflect.TypeFor[DeployImage](), true, "DeployImage")
@@ -187,6 +193,10 @@ func serveDeploy(c echo.Context, s DeployService, dryRun bool) error {
 	if err != nil {
 		return cluster.Invalid("description", "invalid description").Because("it must be URL-encoded")
 	}
+	settings, err := settingsOf(r.Header)
+	if err != nil {
+		return err
+	}
 	if r.ProtoMajor == 1 {
 		// What a refusal leaves unread of the archive would be taken for the next request.
 		c.Response().Header().Set("Connection", "close")
@@ -195,7 +205,7 @@ func serveDeploy(c echo.Context, s DeployService, dryRun bool) error {
 		// The client waits for leave to upload, which a first report would withhold.
 		c.Response().Writer.WriteHeader(http.StatusContinue)
 	}
-	in := DeploySource{Archive: r.Body, Commit: r.Header.Get(commitHeader), Description: description,
+	in := DeploySource{Archive: r.Body, Commit: r.Header.Get(commitHeader), Description: description, Settings: settings,
 		Canary: r.Header.Get(canaryHeader), AppFolder: appFolder, Fresh: fresh, NoTest: noTest, DryRun: dryRun}
 	return rest.ServeStream(c, rest.NDJSON, func(ctx context.Context, w *rest.StreamWriter) error {
 		return serveProgress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
@@ -213,6 +223,15 @@ func truth(h http.Header, name, code string) (bool, error) {
 		return true, nil
 	}
 	return false, cluster.Invalid(code, "invalid %s header", name).Because("it must be true or omitted")
+}
+
+func settingsOf(h http.Header) (s DeploySettings, err error) {
+	text := cmp.Or(h.Get(settingsHeader), "{}")
+	d := json.NewDecoder(strings.NewReader(text))
+	if d.DisallowUnknownFields(); text[0] != '{' || d.Decode(&s) != nil || d.More() {
+		return s, cluster.Invalid("process", "invalid %s header", settingsHeader).Because("it must be DeploySettings as JSON")
+	}
+	return s, nil
 }
 
 // imageOf reads the body of a deploy of an image: one JSON value and no more.
@@ -246,6 +265,14 @@ func (c *Client) DeploySource(ctx context.Context, app cluster.AppName, in Deplo
 	}
 	if in.Canary != "" {
 		h.Set(canaryHeader, in.Canary)
+	}
+	if in.Settings != (DeploySettings{}) {
+		// An older server would ignore the header, but it refuses this change without effect.
+		if _, err := c.UpdateApp(ctx, app, UpdateApp{Build: &BuildChange{}}); err != nil {
+			return nil, err
+		}
+		text, _ := json.Marshal(in.Settings) // it has only strings and numbers
+		h.Set(settingsHeader, string(text))
 	}
 	if in.AppFolder {
 		h.Set(appFolderHeader, "true")

@@ -18,6 +18,8 @@ type GitHubService interface {
 	// CreateGitHubApp redeems the code with which GitHub redirected the browser, and stores the App's credentials. The
 	// caller must use the same token as for GitHubManifest.
 	CreateGitHubApp(ctx context.Context, in CreateGitHubApp) (*GitHubAppInfo, error)
+	// GitHubRepositories returns the URLs of up to 1,000 repositories on which the App is installed, sorted.
+	GitHubRepositories(ctx context.Context) ([]string, error)
 	// RemoveGitHubApp deletes the credentials. The App still exists at GitHub.
 	RemoveGitHubApp(ctx context.Context) error
 }
@@ -65,6 +67,8 @@ var (
 		rest.OnCluster(cluster.RoleOwner))
 	createGitHubAppRoute = rest.Declare[withBody[CreateGitHubApp], *GitHubAppInfo]("POST /v1/github-app",
 		"create-github-app", "Complete the registration of a GitHub App", rest.OnCluster(cluster.RoleOwner))
+	listGitHubRepositoriesRoute = rest.Declare[noInput, []string]("GET /v1/github-app/repositories", "list-github-repositories",
+		"List the repositories that the GitHub App can read", rest.OnCluster(cluster.RoleDeveloper))
 	removeGitHubAppRoute = rest.Declare[noInput, rest.NoContent]("DELETE /v1/github-app", "remove-github-app",
 		"Remove the cluster's GitHub App", rest.OnCluster(cluster.RoleOwner))
 )
@@ -73,6 +77,7 @@ func addGitHubRoutes(t *rest.Table, s GitHubService) {
 	rest.Handle(t, showGitHubAppRoute, s.GitHubApp)
 	rest.Handle(t, createGitHubManifestRoute, s.GitHubManifest)
 	rest.Handle(t, createGitHubAppRoute, s.CreateGitHubApp)
+	rest.Handle(t, listGitHubRepositoriesRoute, s.GitHubRepositories)
 	rest.Perform(t, removeGitHubAppRoute, s.RemoveGitHubApp)
 }
 
@@ -86,6 +91,10 @@ func (c *Client) GitHubManifest(ctx context.Context, in GitHubManifestRequest) (
 
 func (c *Client) CreateGitHubApp(ctx context.Context, in CreateGitHubApp) (*GitHubAppInfo, error) {
 	return createGitHubAppRoute.Call(ctx, c.rest, withBody[CreateGitHubApp]{in})
+}
+
+func (c *Client) GitHubRepositories(ctx context.Context) ([]string, error) {
+	return listGitHubRepositoriesRoute.Call(ctx, c.rest, noInput{})
 }
 
 func (c *Client) RemoveGitHubApp(ctx context.Context) error {

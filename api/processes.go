@@ -127,6 +127,7 @@ type Stop struct {
 type AdjustProcess struct {
 	MemoryBytes int64        `json:"memory_bytes,omitempty" minimum:"0" maximum:"4398046511104"`
 	CPUMilli    int64        `json:"cpu_milli,omitempty" minimum:"0" maximum:"1000000"`
+	Port        int          `json:"port,omitempty" minimum:"0" maximum:"65535"`
 	Check       *AdjustCheck `json:"check,omitempty"`
 }
 

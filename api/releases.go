@@ -34,6 +34,11 @@ type Rollback struct {
 	Again bool `json:"again,omitempty"`
 	// MoveData confirms Preview.Moves.
 	MoveData bool `json:"move_data,omitempty" doc:"Confirm that the app moves to another database or volume"`
+
+	// The other fields require Again. Port and MemoryBytes change the process type that failed.
+	Port        int           `json:"port,omitempty" minimum:"0" maximum:"65535"`
+	MemoryBytes int64         `json:"memory_bytes,omitempty" minimum:"0" maximum:"4398046511104"`
+	Config      *ChangeConfig `json:"config,omitempty"`
 }
 
 // KeptVariable is a variable that a rollback does not change.

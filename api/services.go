@@ -20,6 +20,8 @@ type Services struct {
 	AlertTargets AlertTargetService
 	Config       ConfigService
 	Releases     ReleaseService
+	Diagnoses    DiagnosisService
+	Inspections  InspectionService
 	Previews     PreviewService
 	Deploys      DeployService
 	Builds       BuildService
@@ -126,6 +128,8 @@ func addListRoutes(t *rest.Table, s *Services) {
 func addDeliveryRoutes(t *rest.Table, s *Services) {
 	addDeployRoutes(t, s.Deploys)
 	addPreviewRoutes(t, s.Previews)
+	addDiagnosisRoutes(t, s.Diagnoses)
+	addInspectionRoutes(t, s.Inspections)
 	addTaskRoutes(t, s.Tasks)
 	addBuildRoutes(t, s.Builds)
 	addJobRoutes(t, s.Jobs)

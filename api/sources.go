@@ -102,6 +102,8 @@ type DeployGit struct {
 	Fresh       bool   `json:"fresh,omitempty" doc:"Pull base images again and build without the cache"`
 	NoTest      bool   `json:"no_test,omitempty" doc:"Skip the test step"`
 	DryRun      bool   `json:"dry_run,omitempty" doc:"Build the image, and preview its release"`
+
+	Settings DeploySettings `json:"settings,omitzero" required:"false"`
 }
 
 const (

@@ -14,7 +14,7 @@ import (
 // TaskService runs long operations in the background. A task has the rights of the token that started it, and ends with
 // that token. Only its user and cluster-wide developers can see it.
 type TaskService interface {
-	// StartTask returns when the first step is under way. If that step is refused, it returns the step's error.
+	// StartTask returns when the first step has begun. If that step is refused, it returns the step's error.
 	StartTask(ctx context.Context, in StartTask) (*TaskInfo, error)
 	// Tasks returns the tasks in progress, without their output.
 	Tasks(ctx context.Context) ([]TaskInfo, error)
@@ -37,6 +37,7 @@ type TaskStep struct {
 	Git      *DeployGit      `json:"git,omitempty"`
 	Image    *DeployImage    `json:"image,omitempty"`
 	Promote  *Promote        `json:"promote,omitempty"`
+	Rollback *Rollback       `json:"rollback,omitempty"`
 	Link     *CreateLink     `json:"link,omitempty"`
 	Database *CreateService  `json:"database,omitempty"`
 	Standby  *ChangeStandby  `json:"standby,omitempty"`
@@ -45,7 +46,7 @@ type TaskStep struct {
 	Copy     *CopyVolume     `json:"copy,omitempty"`
 	Project  *TaskProject    `json:"project,omitempty" doc:"Apply a Project that needs no local files"`
 	Sample   bool            `json:"sample,omitempty" doc:"Deploy the sample site"`
-	Source   bool            `json:"source,omitempty" doc:"Follow the first deployment of the app's Git source"`
+	Source   bool            `json:"source,omitempty" doc:"Resume the app's new Git source, and follow its first deployment"`
 	Rebuild  bool            `json:"rebuild,omitempty" doc:"Rebuild the current release"`
 	Redeploy bool            `json:"redeploy,omitempty" doc:"Rebuild the current release, or restart it if nothing is new"`
 	Rotate   bool            `json:"rotate,omitempty" doc:"Rotate the database's password"`
@@ -86,6 +87,7 @@ func (s TaskStep) Describe() (info StepInfo, route rest.Route, err error) {
 	}
 	is(s.Git != nil, "deploy", deployGitRoute.Spec)
 	is(s.Image != nil, "deploy", deployRoute)
+	is(s.Rollback != nil, "deploy", rollbackRoute.Spec)
 	is(s.Sample, "deploy", deployRoute)
 	is(s.Source, "deploy", watchDeploymentRoute.Spec)
 	is(s.Redeploy, "deploy", rebuildRoute.Spec)

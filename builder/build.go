@@ -157,6 +157,7 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 	if j.req.Dir == "" {
 		j.settings = j.req.Service.settings()
 		j.found = detect.Detection{Method: detect.MethodImage, Reason: j.req.Image}
+		j.addAppSettings()
 		j.step("%s", j.found.Headline())
 		return j.prebuilt(ctx, j.req.Image)
 	}
@@ -168,6 +169,7 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 	if j.settings, err = j.req.Service.read(root); err != nil {
 		return nil, err
 	}
+	j.addAppSettings()
 	maskValues(j.masker, j.settings.Manifest.Build.Args)
 	if _, err := j.settings.Env(j.req.Keys); err != nil {
 		return nil, err
@@ -179,6 +181,9 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 	j.step("%s", j.found.Headline())
 	if rival != "" {
 		j.warn(rival)
+	}
+	if j.settings.Manifest.Build.Command != "" && j.found.Method.Language() == "" {
+		j.warn(fmt.Sprintf("the build command has no effect with method %q, only in a generated Dockerfile", j.found.Method))
 	}
 	if j.settings.AppJSON != nil {
 		for _, w := range j.settings.AppJSON.Warnings {
@@ -196,6 +201,28 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 		return j.ownDockerfile(ctx, root)
 	}
 	return j.generated(ctx, root)
+}
+
+// addAppSettings applies the app's build settings, and warns about those that have no effect.
+func (j *job) addAppSettings() {
+	own := j.req.Settings
+	switch {
+	case own == cluster.BuildSettings{}:
+		return
+	case j.req.Service != nil:
+		j.warn("the app's build settings are not used, because it is a Compose service")
+		return
+	case j.req.Dir == "" && own.BuildCommand+own.Dockerfile != "":
+		j.warn("the build command and the Dockerfile path have no effect on a prebuilt image")
+	}
+	var warnings []string
+	j.settings, warnings = j.settings.With(own)
+	for _, w := range warnings {
+		j.warn(w)
+	}
+	if own.StartCommand != "" && j.settings.WebCommand() == own.StartCommand {
+		j.step("Using the start command of the app's settings")
+	}
 }
 
 func (j *job) ownDockerfile(ctx context.Context, root *os.Root) (*Result, error) {

@@ -69,6 +69,8 @@ type Request struct {
 	// Folder of the tree that the app lies in; "" is what the tree's paas.toml says, else
 	// its root. The build sees nothing outside of it.
 	Folder string
+	// Settings complete those of the tree.
+	Settings cluster.BuildSettings
 	// Image is a prebuilt image that the engine has or can pull.
 	Image string
 	// Keys are the config variables that the app has already. A required one of

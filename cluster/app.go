@@ -27,6 +27,8 @@ type App struct {
 	DeployBranch string `json:"deploy_branch,omitempty"`
 	// Folder is the app's directory in the source tree; "" means the setting in the tree's paas.toml, or else its root.
 	Folder string `json:"folder,omitempty"`
+	// BuildSettings is nil if there are none.
+	BuildSettings *BuildSettings `json:"build_settings,omitempty"`
 	// GitRetentionDays is git_retention_days of the last paas.toml that had it; nil means the default.
 	GitRetentionDays *int `json:"-" cbor:"git_retention_days,omitempty"`
 	// Config has the variables of the next release. A failed deployment reverts it to the config of the current

@@ -79,7 +79,7 @@ func (d *Declaration) Resolve(base Process, memoryBytes int64) (map[ProcessType]
 func (d *Declaration) Stated() map[ProcessType]ManualSettings {
 	all := map[ProcessType]ManualSettings{}
 	for t, p := range d.Processes { // each type once: order does not matter
-		m := ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli}
+		m := ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli, Port: p.Port}
 		if p.Check.Kind != CheckImage {
 			m.Check = &p.Check
 		}

@@ -160,6 +160,7 @@ type ManualSettings struct {
 	MemoryBytes int64  `json:"memory_bytes,omitempty"`
 	CPUMilli    int64  `json:"cpu_milli,omitempty"`
 	Check       *Check `json:"check,omitempty"`
+	Port        int    `json:"port,omitempty"`
 	// Job is set if the process type is a job that was added by command.
 	Job *ManualJob `json:"job,omitempty"`
 }
@@ -170,7 +171,24 @@ func (m *ManualSettings) Merge(newer ManualSettings) ManualSettings {
 		return newer
 	}
 	return ManualSettings{MemoryBytes: cmp.Or(newer.MemoryBytes, m.MemoryBytes), CPUMilli: cmp.Or(newer.CPUMilli, m.CPUMilli),
-		Check: cmp.Or(newer.Check, m.Check), Job: cmp.Or(newer.Job, m.Job)}
+		Check: cmp.Or(newer.Check, m.Check), Port: cmp.Or(newer.Port, m.Port), Job: cmp.Or(newer.Job, m.Job)}
+}
+
+// Except returns m without the settings that declared has.
+func (m ManualSettings) Except(declared ManualSettings) ManualSettings {
+	if declared.MemoryBytes != 0 {
+		m.MemoryBytes = 0
+	}
+	if declared.CPUMilli != 0 {
+		m.CPUMilli = 0
+	}
+	if declared.Port != 0 {
+		m.Port = 0
+	}
+	if declared.Check != nil {
+		m.Check = nil
+	}
+	return m
 }
 
 // With returns p with the settings of m, which it adds to p.Manual.
@@ -187,7 +205,7 @@ func (p Process) With(m ManualSettings) Process {
 	if m.CPUMilli != 0 {
 		p.CPUMilli, p.CPUReserved = m.CPUMilli, true
 	}
-	if m.Check != nil {
+	if p.Port = cmp.Or(m.Port, p.Port); m.Check != nil {
 		p.Check = *m.Check
 	}
 	if m.Job != nil {

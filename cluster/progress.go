@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -124,6 +125,26 @@ func instead(listening []string) string {
 	}
 	return insteadOn + strings.Join(listening, ", ") + ")"
 }
+
+// OtherPorts returns the ports on which a replica with such a reason accepts connections from outside its container. It
+// returns none if the replica has opened the expected port on localhost, because another port is not the fix then.
+func OtherPorts(text string) (ports []int) {
+	m := listeningRE().FindStringSubmatch(text)
+	if m == nil {
+		return nil
+	}
+	for at := range strings.SplitSeq(m[2], ", ") {
+		if at == onlyInside+m[1] {
+			return nil
+		}
+		if port, err := strconv.Atoi(at); err == nil {
+			ports = append(ports, port)
+		}
+	}
+	return ports
+}
+
+var listeningRE = Pattern(`not listen on port ([0-9]+) [^(]*\(listening: ([^)]*)\)`)
 
 // ListeningAdvice says how to mend what a text with such a reason tells; "" for all
 // other texts.

@@ -66,10 +66,17 @@ var wrong = []string{"null", "true", "0", "-1", "1.5", "1e309", "-92233720368547
 	"[]", "{}", "[[]]", `{"a":1}`, `["a",1,null]`, strings.Repeat("[", 9_000) + strings.Repeat("]", 9_000),
 	strings.Repeat(`{"a":`, 9_000) + "1" + strings.Repeat("}", 9_000), `"\ud800"`, "nul", `"open`, "{"}
 
+// These are parts of several bodies.
+const (
+	sampleBuild    = `"start_command":"ok","build_command":"make","dockerfile":"ops/Dockerfile"`
+	sampleSettings = `"settings":{` + sampleBuild + `,"port":80,"memory_bytes":67108864,"check_path":"/up"}`
+	sampleRetry    = `{"to":1,"again":true,"move_data":false,"port":80,"memory_bytes":67108864,"config":{"set":{"A":"b"},"unset":["B"]}}`
+)
+
 // bodies are requests that would work; attacks change one field of one.
 var bodies = map[string]string{
 	"create-app":      `{"name":"extra","deploy_branch":"main"}`,
-	"update-app":      `{"deploy_branch":"trunk","folder":"apps/extra"}`,
+	"update-app":      `{"deploy_branch":"trunk","folder":"apps/extra","build":{` + sampleBuild + `}}`,
 	"rename-app":      `{"name":"renamed"}`,
 	"scale":           `{"changes":[{"type":"web","quantity":2,"relative":false}]}`,
 	"set-autoscale":   `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
@@ -77,7 +84,7 @@ var bodies = map[string]string{
 	"set-maintenance": `{"on":false,"page":"<h1>Back soon</h1>"}`,
 	"restart":         `{"types":["web"]}`,
 	"stop":            `{"types":["web"],"start":true}`,
-	"adjust-process": `{"memory_bytes":67108864,"cpu_milli":100,"check":{"kind":"http","path":"/up","boot_ns":1000000000,` +
+	"adjust-process": `{"memory_bytes":67108864,"cpu_milli":100,"port":80,"check":{"kind":"http","path":"/up","boot_ns":1000000000,` +
 		`"interval_ns":1000000000,"timeout_ns":1000000000,"failures":2}}`,
 	"set-job":           `{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}`,
 	"start-run":         `{"command":["ok"],"env":{"LEVEL":"info"}}`,
@@ -94,11 +101,11 @@ var bodies = map[string]string{
 	"allow-device":      `{}`,
 	"add-domain":        `{"host":"other.example.com","redirect":"blog.localhost","port":0}`,
 	"open-port":         `{"target":22,"allow":["192.0.2.0/24"]}`,
-	"rollback":          `{"to":1,"again":true,"move_data":false}`,
+	"rollback":          sampleRetry,
 	"backup":            `{"passphrase":"correct horse","images":true}`,
-	"deploy":            `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]}}`,
-	"preview-deploy":    `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]}}`,
-	"preview": `{"rollback":{"to":1,"again":true,"move_data":false},"restart":{"types":["web"]},` +
+	"deploy":            `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]},` + sampleSettings + `}`,
+	"preview-deploy":    `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]},` + sampleSettings + `}`,
+	"preview": `{"rollback":` + sampleRetry + `,"restart":{"types":["web"]},` +
 		`"promote":{"from":"shop","release":1,"canary":"10%","anyway":false},"config":{"set":{"A":"b"},"unset":["B"]},` +
 		`"link":{"to":"shop","variable":"URL","replace":false,"databases":["queue"]}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,
@@ -173,7 +180,9 @@ var bodies = map[string]string{
 	"set-source": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main","forge":"gitea",` +
 		`"github_app":false,"after":["ci"],"no_hook":false,"paused":false}`,
 	"deploy-git": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","ref":"main",` +
-		`"description":"d","canary":"10%","fresh":false,"no_test":false,"dry_run":false}`,
+		`"description":"d","canary":"10%","fresh":false,"no_test":false,"dry_run":false,` + sampleSettings + `}`,
+	"inspect-repository": `{"url":"none://git.example.com/a","token":"hunter2 x","username":"ci","ca":"","branch":"main",` +
+		`"folder":"api","github_app":false,"build":{` + sampleBuild + `}}`,
 	"update-source": `{"paused":true}`,
 	// The scheme is wrong, so that no attack makes the server send anything anywhere.
 	"add-drain": `{"name":"logs","app":"blog","sources":["build"],"url":"none://logs.example.com","headers":{"X-Team":"a"},"ca":""}`,
@@ -252,6 +261,10 @@ func tamed(a *attack) string {
 		return "back to the default"
 	case strings.HasSuffix(key, "body.deploy_branch") && isText && cluster.ValidateBranch(text) == nil:
 		return "git knows such branches"
+	case strings.Contains(key, " body.build") || strings.Contains(key, " body.settings"):
+		return validSetting(a.field[strings.LastIndex(a.field, ".")+1:], a.value)
+	case key == "deploy header Paas-Settings" && strings.TrimSpace(text) == "":
+		return "as if it were not there"
 	case key == "update-app body.folder" && (a.value == `json ""` || isFolder(text)):
 		return "folders may be named so"
 	case key == "change-settings body.set.build-time" && (isText && text == "" || a.value == `json ""`):
@@ -320,6 +333,19 @@ func tamed(a *attack) string {
 		return "it is a truth value"
 	case key == "scale body.changes[0].quantity" && a.value == "json 0":
 		return "scaling to nothing is allowed"
+	}
+	return ""
+}
+
+// validSetting is tamed for a field of api.DeploySettings.
+func validSetting(field, value string) string {
+	text, isText := strings.CutPrefix(value, "text ")
+	s := map[string]api.DeploySettings{"start_command": {BuildChange: api.BuildChange{StartCommand: &text}}, "check_path": {CheckPath: text},
+		"build_command": {BuildChange: api.BuildChange{BuildCommand: &text}}, "dockerfile": {BuildChange: api.BuildChange{Dockerfile: &text}}}
+	text = strings.ToValidUTF8(text, "\ufffd") // as JSON carries it
+	if setting, known := s[field]; known && isText && setting.Validate() == nil ||
+		slices.Contains([]string{"json {}", "json 0", `json ""`, `json "\ud800"`}, value) {
+		return "commands and paths are free text, and zero fields keep their values"
 	}
 	return ""
 }

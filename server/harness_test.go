@@ -512,6 +512,8 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 //	ok            healthy at once
 //	crash CODE    exits with CODE at once, and says why
 //	boot          starting until its gate is opened
+//	listen PORT   ignores $PORT
+//	needs KEY     crashes without that variable
 //	stray         likewise, and listens on another port until then
 //	linger        healthy at once, and does not stop until its gate is opened
 //
@@ -688,6 +690,11 @@ func (a *stubAgent) play(r *stubReplica) {
 		r.obs.Reason = fmt.Sprintf("exited with code %d after 0.1s", code)
 		r.log = []string{"starting up", "\x1b[31mcannot find module ./config/prod\x1b[0m"}
 	case verb == "boot" && !a.open[arg]:
+	case verb == "listen" && arg != fmt.Sprint(r.a.Process.Port):
+		r.obs.Reason = cluster.NotListeningYet(r.a.Process.Port, []string{arg})
+	case verb == "needs" && r.a.Env[arg] == "":
+		r.obs.State, r.obs.Restarts, r.obs.ExitCode = cluster.AllocationBackoff, 1, 1
+		r.obs.Reason, r.log = "exited with code 1 after 0.1s", []string{arg + " is not set"}
 	case verb == "stray" && !a.open[arg]:
 		r.obs.Reason = "listens on 3000, not on 8080"
 	case r.obs.State != cluster.AllocationHealthy:

@@ -38,6 +38,7 @@ func modelOperations() map[string]modelOperation {
 		"unlink":         {1, onApp((*model).unlink)},
 
 		"deploy in a task":      {1, onApp((*model).deployInTask)},
+		"retry with a variable": {1, onApp((*model).retryWithAVariable)},
 		"roll back":             {6, onApp((*model).rollBack)},
 		"roll back and confirm": {1, onApp((*model).rollBackAndConfirm)},
 		"apply":                 {4, (*model).apply},

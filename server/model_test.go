@@ -80,7 +80,7 @@ func TestModelScenarios(t *testing.T) {
 			{"retry a restore in place", 0, 0}}},
 		"previews tell whether there is downtime": {steps: []modelStep{{"restart", 1, 0}, {"detach the volume", 0, 0}, {"restart", 1, 0},
 			{"set a variable", 1, 0}, {"set a variable", 1, 0}, {"set a variable", 1, 1}, {"set a variable", 1, 0}, {"roll back", 1, 1},
-			{"deploy", 1, 0}, {"link", 1, 0}, {"promote", 1, 1}, {"deploy in a task", 1, 0}}},
+			{"deploy", 1, 0}, {"link", 1, 0}, {"promote", 1, 1}, {"deploy in a task", 1, 0}, {"retry with a variable", 0, 0}}},
 		"a role ends with its app": {refused: []int{2, 5, 7, 11}, steps: []modelStep{{"restore a volume and attach it", 0, 0},
 			{"blog's developer: attach an old volume", 0, 0}, {"staging's owner: deploy", 0, 0}, {"look around", 0, 0},
 			{"destroy and recreate", 0, 0}, {"blog's developer: deploy", 0, 0}, {"grant roles", 0, 0},

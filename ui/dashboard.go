@@ -11,6 +11,7 @@ import (
 	"paas/ui/databases"
 	"paas/ui/deploys"
 	"paas/ui/domains"
+	"paas/ui/fixes"
 	"paas/ui/jobs"
 	"paas/ui/logs"
 	"paas/ui/nodes"
@@ -31,7 +32,7 @@ type Config = web.Config
 // New returns the dashboard with all of its features.
 func New(c Config) (*web.Site, error) {
 	return web.New(c, register, account.Register, alerts.Register, apps.Register, backups.Register, create.Register,
-		databases.Register, deploys.Register, domains.Register, jobs.Register, logs.Register, nodes.Register, scale.Register,
+		databases.Register, deploys.Register, domains.Register, fixes.Register, jobs.Register, logs.Register, nodes.Register, scale.Register,
 		sources.Register, tasks.Register, terminal.Register, volumes.Register)
 }
 

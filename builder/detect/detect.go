@@ -69,14 +69,16 @@ var pythonCommandRE = cluster.Pattern(`^(exec\s+)?(python[0-9.]*|gunicorn|uvicor
 
 func (s Settings) ownDockerfile(fsys fs.FS) (Detection, error) {
 	d := Detection{Method: MethodDockerfile, Reason: "Dockerfile", Dockerfile: "Dockerfile"}
-	if s.Manifest.Build.Method == MethodDockerfile {
+	if s.dockerfileFromApp {
+		d.Reason = "the app's settings"
+	} else if s.Manifest.Build.Method == MethodDockerfile {
 		d.Reason = ManifestFile
 	}
 	if s.Manifest.Build.Dockerfile != "" {
 		d.Dockerfile = s.Manifest.Build.Dockerfile
 	}
 	if !Exists(fsys, d.Dockerfile) {
-		return d, Failed("dockerfile", "%s not found in the source tree", d.Dockerfile).Because("it is set in paas.toml")
+		return d, Failed("dockerfile", "%s not found in the source tree", d.Dockerfile).Because("it is set in %s", d.Reason)
 	}
 	return d, nil
 }

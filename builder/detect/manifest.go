@@ -69,6 +69,7 @@ type BuildSettings struct {
 	Folder     string // the app's folder of the tree; "" for the root
 	Method     Method
 	Dockerfile string // path in the tree
+	Command    string // builds the app in a generated Dockerfile
 	Target     string // stage of the Dockerfile
 	Args       map[string]string
 	StaticDir  string   // folder that holds a static site

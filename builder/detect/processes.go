@@ -216,7 +216,8 @@ func (s Settings) Declared() map[cluster.ProcessType]cluster.ManualSettings {
 		}
 	}
 	for t, p := range s.Manifest.Processes {
-		all[t] = cluster.ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli, Check: cmp.Or(p.Check, all[t].Check)}
+		all[t] = cluster.ManualSettings{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli, Port: p.Port,
+			Check: cmp.Or(p.Check, all[t].Check)}
 	}
 	return all
 }

@@ -45,6 +45,8 @@ type Settings struct {
 	Manifest *Manifest
 	procfile Procfile
 	AppJSON  *AppJSON
+	// dockerfileFromApp is set if With has chosen the Dockerfile.
+	dockerfileFromApp bool
 }
 
 // Read parses the files that describe an app.

@@ -94,7 +94,7 @@ func (d *dockerfile) buildWithAssets(a *assets, copied bool, commands []string) 
 	for _, command := range commands {
 		d.runWithConfig(command)
 	}
-	if a != nil {
+	if d.runBuildCommand(); a != nil {
 		d.run("rm -rf node_modules")
 	}
 }

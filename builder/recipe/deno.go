@@ -96,7 +96,7 @@ func (a *denoApp) write(d *dockerfile) {
 	if a.install && a.tree {
 		d.install("deno install", false)
 	}
-	if a.build {
+	if d.runBuildCommand(); a.build && d.command == "" {
 		d.runWithConfig("deno task build")
 	}
 	if a.entry != "" {

@@ -5,12 +5,15 @@ import (
 	"strings"
 
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // dockerfile accumulates the instructions of a Dockerfile.
 type dockerfile struct {
 	Options
 	system    system
+	command   string   // see buildCommand
+	web       []string // the command of the image, once it is written
 	text      strings.Builder
 	versioned bool // the stage has CONFIG_VERSION
 }
@@ -57,6 +60,22 @@ func (d *dockerfile) runWithConfig(command string, caches ...string) {
 	d.step(LoadConfig+command, "--mount=type=secret,id=config", caches)
 }
 
+// buildCommand returns the step for the app's own build command, or "". The quotes keep it from being read as options of
+// RUN.
+func (s source) buildCommand() string {
+	if line := s.settings.Manifest.Build.Command; line != "" {
+		return "sh -c " + format.ShellQuote(line)
+	}
+	return ""
+}
+
+// runBuildCommand writes the app's own build command, if it has one.
+func (d *dockerfile) runBuildCommand() {
+	if d.command != "" {
+		d.runWithConfig(d.command)
+	}
+}
+
 // install writes a step that fetches packages. Packages may run their own scripts in this step, so it sees the config
 // only if that is needed: the config gives access to registries, or named is set because the app's files refer to its
 // variables.
@@ -89,7 +108,7 @@ const createAppFolder = "install -d -o 1000 -g 1000 /app"
 func (d *dockerfile) start(command []string) {
 	d.line("ENV PORT=%d", cluster.DefaultPort)
 	d.line("EXPOSE %d", cluster.DefaultPort)
-	if len(command) > 0 {
+	if d.web = command; len(command) > 0 {
 		d.line("CMD %s", jsonArray(command))
 	}
 }

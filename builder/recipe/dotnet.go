@@ -216,6 +216,7 @@ func (a *dotnetApp) write(d *dockerfile) {
 	if a.files != nil {
 		d.line("COPY . .")
 	}
+	d.runBuildCommand()
 	for _, p := range a.programs {
 		command := "dotnet publish " + shellPath(p.file) + " --no-restore -c Release -o /out"
 		if a.called == "" {

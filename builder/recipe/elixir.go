@@ -113,6 +113,7 @@ func (e *elixirApp) write(d *dockerfile) {
 	if e.assets != nil {
 		e.assets.installLate(d)
 	}
+	d.runBuildCommand()
 	command := "mix compile"
 	if e.deploy {
 		command += " && mix assets.deploy"

@@ -268,6 +268,7 @@ func (g *goApp) write(d *dockerfile) {
 		d.install("go mod download", false, "/go/pkg/mod")
 	}
 	d.line("COPY . .")
+	d.runBuildCommand()
 	d.install(g.build(), false, "/go/pkg/mod", "/root/.cache/go-build") // downloads modules that were evicted from the cache
 	if scratch {
 		d.from("scratch", "")

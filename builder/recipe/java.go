@@ -233,6 +233,7 @@ func (j *javaApp) write(d *dockerfile) {
 		d.line("ENV GRADLE_USER_HOME=/cache")
 	}
 	d.line("COPY . .")
+	d.runBuildCommand()
 	cache := "/root/.m2"
 	if j.gradle {
 		cache = "/cache"

@@ -187,7 +187,7 @@ func (n *nodeApp) planInstall(p packageJSON) error {
 
 // planBuild adds the framework's own steps to the app's build scripts.
 func (n *nodeApp) planBuild(p packageJSON, f framework) {
-	n.keepsPackages = f.adapter == "" && compilersRE().MatchString(p.Scripts["build"]) &&
+	n.keepsPackages = f.adapter == "" && n.src.buildCommand() == "" && compilersRE().MatchString(p.Scripts["build"]) &&
 		p.Scripts["prebuild"]+p.Scripts["postbuild"]+p.Scripts["heroku-prebuild"]+p.Scripts["heroku-postbuild"] == ""
 	if len(n.build) == 0 && f.build != "" {
 		n.build = []string{n.binary(f.build)}

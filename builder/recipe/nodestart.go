@@ -16,7 +16,9 @@ var nodeEntries = []string{"server.js", "index.js", "app.js", "server.mjs", "ind
 // planStart decides how the app is built, and whether a program or a folder of files is served.
 func (n *nodeApp) planStart(p packageJSON) error {
 	f, known := frameworkOf(n.src, p)
-	n.build = n.buildCommands(p)
+	if n.build = n.buildCommands(p); n.src.buildCommand() != "" {
+		n.build = []string{"PATH=/app/node_modules/.bin:$PATH " + n.src.buildCommand()}
+	}
 	script := strings.TrimSpace(p.Scripts["start"])
 	commands := p.commandsOf(script)
 	development, files, parts := p.develops(script), p.onlyServesFiles(commands), n.splitStart(p)

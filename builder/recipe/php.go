@@ -248,7 +248,7 @@ func (p *phpApp) write(d *dockerfile) {
 	case p.symfony:
 		d.line("ENV APP_ENV=prod")
 	}
-	if p.composer || p.assets != nil {
+	if p.composer || p.assets != nil || d.command != "" {
 		p.buildStage(d)
 	}
 	d.from("base", "")
@@ -258,7 +258,7 @@ func (p *phpApp) write(d *dockerfile) {
 	}
 	p.copySettings(d)
 	d.run("chown 33:33 /app")
-	if p.composer || p.assets != nil {
+	if p.composer || p.assets != nil || d.command != "" {
 		d.line("COPY --from=build --chown=33:33 /app ./")
 	} else {
 		d.line("COPY --chown=33:33 . .")

@@ -94,7 +94,7 @@ func pythonVersion(src source, project pyproject) (Release, error) {
 }
 
 func (p *pythonApp) write(d *dockerfile) {
-	if p.tool.install != "" || p.static {
+	if p.tool.install != "" || p.static || d.command != "" {
 		p.buildStage(d)
 	}
 	d.lastStage(d.Base.Run, p.libraries...)
@@ -108,7 +108,7 @@ func (p *pythonApp) write(d *dockerfile) {
 		d.line("ENV PATH=/venv/bin:$PATH")
 	}
 	d.line("ENV PYTHONUNBUFFERED=1 HOME=/app")
-	if p.static {
+	if p.static || d.command != "" {
 		d.line("COPY --from=build --chown=1000:1000 /app ./")
 	} else {
 		d.line("COPY --chown=1000:1000 . .")
@@ -149,10 +149,10 @@ func (p *pythonApp) buildStage(d *dockerfile) {
 		p.installServers(d)
 		d.listLibraries("/venv")
 	}
-	if p.static {
-		if !copied {
-			d.line("COPY . .")
-		}
+	if !copied && (p.static || d.command != "") {
+		d.line("COPY . .")
+	}
+	if d.runBuildCommand(); p.static {
 		// Loading the settings needs a secret key, and the real key may not be set yet.
 		d.runWithConfig(`test -n "$DISABLE_COLLECTSTATIC" || SECRET_KEY="${SECRET_KEY:-only-for-the-build}" python manage.py collectstatic --noinput`)
 	}

@@ -28,9 +28,10 @@ type Recipe struct {
 	// Options.SiteServer.
 	Site bool
 
-	system system
-	write  func(*dockerfile)
-	test   func(*dockerfile) // writes the image with the tools and dependencies for tests
+	system  system
+	command string // see buildCommand
+	write   func(*dockerfile)
+	test    func(*dockerfile) // writes the image with the tools and dependencies for tests
 }
 
 // Base names the language's images.
@@ -92,6 +93,7 @@ func For(fsys fs.FS, s detect.Settings, app cluster.AppName, method detect.Metho
 		return nil, err
 	}
 	r.system, r.Warnings = system, slices.Concat(r.Warnings, warnings, developmentServers(s))
+	r.command = src.buildCommand()
 	system.explain(r)
 	return r, nil
 }
@@ -118,9 +120,16 @@ func Site(folder string, b detect.BuildSettings, o Options) string {
 
 // Dockerfile returns the Dockerfile's text.
 func (r *Recipe) Dockerfile(o Options) string {
-	d := &dockerfile{Options: o, system: r.system}
+	d := &dockerfile{Options: o, system: r.system, command: r.command}
 	r.write(d)
 	return d.text.String()
+}
+
+// Start returns the command that the recipe has chosen for the web process, or nil.
+func (r *Recipe) Start() []string {
+	d := &dockerfile{Options: Options{Base: r.Bases[0]}, system: r.system}
+	r.write(d)
+	return d.web
 }
 
 // Generators of random values. Releases store these names.

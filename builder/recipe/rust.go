@@ -209,6 +209,7 @@ func (r *rustApp) write(d *dockerfile) {
 		d.run("rustup toolchain install")
 	}
 	d.line("COPY . .")
+	d.runBuildCommand()
 	d.runWithConfig(r.build(), "/usr/local/cargo/registry", "/usr/local/cargo/git", "/src/target")
 	d.listLibraries("/out")
 	d.lastStage(debianImage, "ca-certificates")

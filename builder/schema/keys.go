@@ -106,6 +106,10 @@ func Build() []Key {
 			Doc: "The path of the Dockerfile."},
 		{Name: "target", Field: "Target", Type: String, Example: `"production"`,
 			Doc: "The stage of the Dockerfile to build."},
+		{Name: "command", Field: "Command", Type: String, Example: `"npm run build:prod"`, Default: "detected",
+			Convert: checked(func(line string) error { return cluster.BuildSettings{BuildCommand: line}.Validate() }),
+			Doc: "The build command in a generated Dockerfile. It replaces the build script of a Node or Deno app, " +
+				"and is an extra step for other languages."},
 		{Name: "args", Type: Variables, Example: `{ VERSION = "2" }`, Doc: "Build arguments. Not for secrets."},
 		{Name: "packages", Field: "Packages", Type: List, Example: `["ffmpeg"]`,
 			Doc: "Debian packages for a generated Dockerfile, as in an Aptfile."},

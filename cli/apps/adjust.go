@@ -19,22 +19,23 @@ import (
 
 // adjustAbout describes how both commands relate to releases and paas.toml.
 const adjustAbout = "The change is a new release, without a build. Later deployments keep it, unless paas.toml has the\n" +
-	"same setting, and a rollback undoes it. Before the first release, it is saved for that release.\n" +
+	"same setting. Before the first release, it is saved for that release.\n" +
 	"To see the current settings, run: paas ps"
 
 func resizeVerb() *command.Verb {
 	return &command.Verb{Name: "resize", Summary: "change the memory or CPU of a process type", Args: "TYPE",
 		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: resize, About: adjustAbout,
 		Flags: command.WaitFlags(
-			&cli.StringFlag{Name: "memory", Usage: "`SIZE`: memory limit and reservation of a replica, such as 512M or 2G"},
+			command.MemoryFlag(),
 			&cli.StringFlag{Name: "cpu", Usage: "`CORES`: CPU reservation of a replica, such as 0.5 or 500m; not a limit"}),
 		Examples: []string{"paas ps resize web --memory 1G --cpu 1"}}
 }
 
 func checkVerb() *command.Verb {
-	return &command.Verb{Name: "check", Summary: "change the health check of a process type", Args: "TYPE",
+	return &command.Verb{Name: "check", Summary: "change the health check or the port of a process type", Args: "TYPE",
 		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: adjustCheck, About: adjustAbout,
 		Flags: command.WaitFlags(
+			command.PortFlag(),
 			&cli.StringFlag{Name: "path", Usage: "`PATH`: path of an HTTP health check"},
 			&cli.StringFlag{Name: "kind", Usage: "`KIND`: http, tcp or none"},
 			&cli.DurationFlag{Name: "boot", Usage: "`DURATION`: how long a new replica may take to pass, such as 2m", DefaultText: "unchanged"},
@@ -45,12 +46,12 @@ func checkVerb() *command.Verb {
 }
 
 func resize(ctx context.Context, in *command.Invocation) error {
-	var change api.AdjustProcess
-	var ok bool
-	if change.MemoryBytes, ok = schema.ParseMemory(in.String("memory")); in.IsSet("memory") && !ok {
-		return cluster.Invalid("process", "--memory %s is not a size from 8M to 4T", plain.Quote(in.String("memory"))).
-			WithHint("write it like 512M or 2G")
+	memory, err := in.Memory()
+	if err != nil {
+		return err
 	}
+	change := api.AdjustProcess{MemoryBytes: memory}
+	var ok bool
 	if change.CPUMilli, ok = parseCores(in.String("cpu")); in.IsSet("cpu") && !ok {
 		return cluster.Invalid("process", "--cpu %s is not a number of cores", plain.Quote(in.String("cpu"))).
 			WithHint("write it like 2, 0.5 or 500m")
@@ -95,11 +96,17 @@ func adjustCheck(ctx context.Context, in *command.Invocation) error {
 	if k := schema.Find(schema.Check(), "failures"); in.IsSet("failures") && (c.Failures < k.Min || c.Failures > k.Max) {
 		return cluster.Invalid("process", "--failures must be from %d to %d", k.Min, k.Max)
 	}
-	if c == (api.AdjustCheck{}) {
+	port, err := in.Port()
+	switch {
+	case err != nil:
+		return err
+	case c == api.AdjustCheck{} && port != 0:
+		return adjust(ctx, in, api.AdjustProcess{Port: port})
+	case c == api.AdjustCheck{}:
 		return cluster.Invalid("process", "no setting was given").
 			WithHint("--timeout limits only the wait; for example: paas ps check web --path /healthz --check-timeout 3s")
 	}
-	return adjust(ctx, in, api.AdjustProcess{Check: &c})
+	return adjust(ctx, in, api.AdjustProcess{Check: &c, Port: port})
 }
 
 // adjust sends a change and follows its deployment.

@@ -66,11 +66,12 @@ func appsUpdateVerb() *command.Verb {
 		Run: updateApp,
 		About: "Use --folder in a monorepo: the build gets only that directory, with its own paas.toml, Procfile and\n" +
 			".dockerignore. It applies from the next deployment and overrides [build] folder in the repository's\n" +
-			"paas.toml.",
-		Flags: []cli.Flag{&cli.StringFlag{Name: "deploy-branch",
+			"paas.toml. The commands and the Dockerfile also apply from the next build, unless paas.toml has them.",
+		Flags: append([]cli.Flag{&cli.StringFlag{Name: "deploy-branch",
 			Usage: "`BRANCH`: deploy pushes to this branch; \"\" resets it to main and master"},
 			&cli.StringFlag{Name: "folder",
 				Usage: "`DIR`: the app's directory in the repository; \"\" resets it to the root or the paas.toml setting"}},
+			command.BuildFlags()...),
 		Examples: []string{"paas apps update -a blog --deploy-branch release/2.0", "paas apps update -a blog --folder apps/blog"}}
 }
 
@@ -129,6 +130,12 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 			{"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
 			{"Deploys", deployBranch(a.DeployBranch)},
 			{"Created", format.LocalTime(a.CreatedAt) + " by " + a.CreatedBy}}
+		b := a.OwnBuildSettings()
+		for _, field := range [][2]string{{"Start command", b.StartCommand}, {"Build command", b.BuildCommand}, {"Dockerfile", b.Dockerfile}} {
+			if field[1] != "" {
+				fields = append(fields, field)
+			}
+		}
 		if a.Folder != "" {
 			fields = append(fields, [2]string{o.Value(format.Reworded("Directory", "Folder")), a.Folder})
 		}
@@ -225,6 +232,11 @@ func updateApp(ctx context.Context, in *command.Invocation) error {
 		}
 		change.Folder = &folder
 	}
+	if build, err := in.BuildChange(); err != nil {
+		return err
+	} else if build != (api.BuildChange{}) {
+		change.Build = &build
+	}
 	if change == (api.UpdateApp{}) {
 		return cluster.Invalid("arguments", "no settings to change").WithHint("try: paas apps update --deploy-branch main")
 	}
@@ -235,6 +247,9 @@ func updateApp(ctx context.Context, in *command.Invocation) error {
 	return in.Print(a, func(o *display.Output) {
 		if change.DeployBranch != nil {
 			o.Done("%s deploys %s", a.Name, deployBranch(a.DeployBranch))
+		}
+		if change.Build != nil {
+			o.Done("the build settings of %s are saved for its next deployment", a.Name)
 		}
 		if change.Folder != nil {
 			o.Done("%s will be built from %s, starting with the next deployment", a.Name, appFolder(a.Folder))

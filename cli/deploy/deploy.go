@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -25,16 +26,18 @@ func Verb() *command.Verb {
 			"defaults to the whole repository, unless you pass -a. Ctrl-C cancels the deployment until the\n" +
 			"rollout starts; after that, it continues in the background. With --canary, or canary under [deploy]\n" +
 			"in paas.toml, the new release runs alongside the current one for 5 minutes, and is rolled back if it\n" +
-			"has more errors or slower responses. --dry-run builds the image, but neither tests nor releases it.",
-		Flags: append(command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
+			"has more errors or slower responses. --dry-run builds the image, but neither tests nor releases it.\n" +
+			"Later deployments keep the commands, Dockerfile, port, memory and health check, unless paas.toml has them.",
+		Flags: slices.Concat(command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "`IMAGE`: deploy a prebuilt image instead of a directory"},
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "`TEXT`: release description"},
 			&cli.StringFlag{Name: "canary",
 				Usage: "`PERCENT`: send this share of requests to the new release first, such as 10%; 0 disables the canary"},
 			command.DryRunFlag(),
 			&cli.BoolFlag{Name: "no-test", Usage: "skip the test step"},
-			&cli.BoolFlag{Name: "fresh", Usage: "pull base images again and build without the cache"}), gitFlags()...),
+			&cli.BoolFlag{Name: "fresh", Usage: "pull base images again and build without the cache"}), settingsFlags(), gitFlags()),
 		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%",
-			"paas deploy --image registry.example.com/blog:1.2", "paas deploy --git https://git.example.com/team/shop.git#v1.2"}}
+			"paas deploy --image registry.example.com/blog:1.2 --port 3000 --memory 512M",
+			"paas deploy --git https://git.example.com/team/shop.git#v1.2"}}
 }
 
 func deploy(ctx context.Context, in *command.Invocation) error {
@@ -52,16 +55,22 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
+	settings, err := readSettings(in)
+	if err != nil {
+		return err
+	}
 	repository, err := gitRequest(in)
 	if err != nil {
 		return err
 	}
-	d := &Rollout{Invocation: in}
+	d := &Rollout{Invocation: in, settings: settings}
 	send := func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		return in.Client.DeployImage(ctx, in.App,
-			api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh"), DryRun: in.Bool("dry-run")}, report)
+			api.DeployImage{Image: image, Settings: settings,
+				Canary: in.String("canary"), Fresh: in.Bool("fresh"), DryRun: in.Bool("dry-run")}, report)
 	}
 	if repository != nil {
+		repository.Settings = settings
 		send = sendGit(in, repository)
 	} else if image == "" {
 		cwd, err := os.Getwd()
@@ -94,6 +103,8 @@ type Rollout struct {
 	*command.Invocation
 	Result *api.DeployResult
 	Begun  *api.DeployResult // the deployment, once there is one: it no longer depends on us
+
+	settings api.DeploySettings
 }
 
 // Run deploys. With --detach it returns as soon as the rollout has started.
@@ -129,7 +140,7 @@ func (d *Rollout) Leave() command.DetachNotice {
 // upload sends the tree while it is read.
 func (d *Rollout) upload(ctx context.Context, tree sourceTree, report func(api.Progress)) (*api.DeployResult, error) {
 	request := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder,
-		Fresh: d.Bool("fresh"), NoTest: d.Bool("no-test"), DryRun: d.Bool("dry-run")}
+		Fresh: d.Bool("fresh"), NoTest: d.Bool("no-test"), DryRun: d.Bool("dry-run"), Settings: d.settings}
 	if hash, dirty := gitHead(ctx, tree.dir); hash != "" && !dirty {
 		request.Commit = hash
 	}

@@ -23,11 +23,15 @@ func RollbackVerb() *command.Verb {
 		Flags: append(command.WaitFlags(command.YesFlag(), command.DryRunFlag()),
 			&cli.StringFlag{Name: "confirm", Usage: "`APP`: confirm a rollback that moves the app to another database or volume"},
 			&cli.BoolFlag{Name: "again",
-				Usage: "retry a failed release, for example after fixing a dependency"}), Run: rollback,
+				Usage: "retry a failed release, for example after fixing a dependency"},
+			command.PortFlag(), command.MemoryFlag(),
+			&cli.StringSliceFlag{Name: "env", Usage: "`KEY=VALUE`: set an environment variable in the retry; repeatable"}),
+		Run: rollback,
 		About: "Creates a new release from an earlier one. VERSION defaults to the previous release. Failed releases\n" +
 			"are not eligible, but you can retry one with --again. The variables of links stay as they are, and so\n" +
-			"do the jobs, sizes and health checks that were set by command.",
-		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again"}}
+			"do the jobs, sizes and health checks that were set by command. --port, --memory and --env change the\n" +
+			"release that --again retries.",
+		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again --memory 512M"}}
 }
 
 func rollback(ctx context.Context, in *command.Invocation) error {
@@ -39,6 +43,9 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	request := api.Rollback{To: to, Again: in.Bool("again")}
+	if err := readFix(in, &request); err != nil {
+		return err
+	}
 	if request.Again && to == 0 {
 		return cluster.Invalid("version", "--again requires a failed release").
 			WithHint("list releases: paas releases -a " + string(in.App))

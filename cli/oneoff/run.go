@@ -36,13 +36,9 @@ func RunVerb() *command.Verb {
 }
 
 func runCommand(ctx context.Context, in *command.Invocation) error {
-	env := map[string]cluster.Redacted{}
-	given, err := command.FlagValues(in, "env", parseEnv)
+	env, err := in.Variables()
 	if err != nil {
 		return err
-	}
-	for _, a := range given {
-		env[a.key] = cluster.Redacted(a.value)
 	}
 	if in.Bool("detach") {
 		if err := startRun(ctx, in, env); err != nil {
@@ -71,21 +67,6 @@ func noteVolumes(ctx context.Context, in *command.Invocation, newline string) {
 				v.Name, v.Path, v.Process, in.App, newline)
 		}
 	}
-}
-
-// assignment is one value of --env.
-type assignment struct{ key, value string }
-
-func parseEnv(text string) (assignment, error) {
-	key, value, ok := strings.Cut(text, "=")
-	if !ok {
-		return assignment{}, cluster.Invalid("env", "--env %s is invalid", format.OneLine(key)).
-			Because("expected KEY=VALUE")
-	}
-	if err := cluster.ValidateConfigKey(key); err != nil {
-		return assignment{}, err
-	}
-	return assignment{key, value}, cluster.ValidateConfigValue(key, value)
 }
 
 // ExecVerb returns the command "paas exec".

@@ -2,7 +2,6 @@ package oneoff
 
 import (
 	"flag"
-	"slices"
 	"strings"
 	"testing"
 
@@ -15,8 +14,8 @@ import (
 func TestConfigValuesKeepTheirCommas(t *testing.T) {
 	set := flag.NewFlagSet("run", flag.ContinueOnError)
 	set.Var(cli.NewStringSlice("HOSTS=a,b", "A=1,B=2"), "env", "")
-	got, err := command.FlagValues(&command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}, "env", parseEnv)
-	if err != nil || !slices.Equal(got, []assignment{{"HOSTS", "a,b"}, {"A", "1"}, {"B", "2"}}) {
+	got, err := (&command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}).Variables()
+	if err != nil || len(got) != 3 || got["HOSTS"] != "a,b" || got["A"] != "1" || got["B"] != "2" {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

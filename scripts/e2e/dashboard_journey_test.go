@@ -91,7 +91,7 @@ func TestDashboardWithoutTheCLI(t *testing.T) {
 	b.shows("Last lines of the replica that failed\nGREETING is not set", time.Minute)
 
 	b.submit(origin+"/databases/new?app=notes", "Create", "name", "db", "engine", "postgres 17", "plan", "tiny")
-	b.shows("notes is linked to it", 2*time.Minute)
+	b.shows("Database db was created", 2*time.Minute) // the link retries the release, which still lacks GREETING
 	b.submit(origin+"/apps/notes/config", "Review changes…", "env", "GREETING=hello")
 	b.press("Apply")
 	b.shows("2 variables", 10*time.Second)

@@ -18,7 +18,7 @@ func (s *processService) AdjustProcess(
 		return nil, err
 	}
 	return s.deployer.Change(ctx, name, "a change of "+string(t), func(st *cluster.State, app *cluster.App) (command.Command, error) {
-		settings := cluster.ManualSettings{MemoryBytes: in.MemoryBytes, CPUMilli: in.CPUMilli}
+		settings := cluster.ManualSettings{MemoryBytes: in.MemoryBytes, CPUMilli: in.CPUMilli, Port: in.Port}
 		if in.Check != nil {
 			settings.Check = new(adjustCheck(currentCheck(st, app, t), *in.Check))
 		}

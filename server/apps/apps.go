@@ -55,7 +55,8 @@ func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppI
 }
 
 func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api.UpdateApp) (*api.AppInfo, error) {
-	if _, _, err := s.FindApp(ctx, name); err != nil {
+	_, app, err := s.FindApp(ctx, name)
+	if err != nil {
 		return nil, err
 	}
 	if in.DeployBranch != nil && *in.DeployBranch != "" {
@@ -68,8 +69,12 @@ func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api
 			return nil, err
 		}
 	}
-	if in.DeployBranch != nil || in.Folder != nil {
-		if _, err := s.Store.Propose(ctx, command.UpdateApp{By: s.By(ctx), Name: name, DeployBranch: in.DeployBranch, Folder: in.Folder}); err != nil {
+	c := command.UpdateApp{By: s.By(ctx), Name: name, DeployBranch: in.DeployBranch, Folder: in.Folder}
+	if old := app.OwnBuildSettings(); in.Build != nil && in.Build.Apply(old) != old {
+		c.Build = new(in.Build.Apply(old))
+	}
+	if c.DeployBranch != nil || c.Folder != nil || c.Build != nil {
+		if _, err := s.Store.Propose(ctx, c); err != nil {
 			return nil, err
 		}
 	}

@@ -6,13 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"paas/builder"
+	"paas/builder/detect"
 	"paas/cluster"
 	"paas/cluster/logline"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/diagnosis"
 	"paas/server/registries"
 	"paas/server/releaseplan"
 	"paas/store/command"
@@ -53,9 +56,14 @@ func (s *Session) Build(ctx context.Context, req builder.Request, tests Tests) (
 	result, err := d.buildLogged(ctx, r, req, s.App, out.Build, tests)
 	if err == nil {
 		recordPhases(r, result, time.Since(began))
+	} else if result = nil; req.Image != "" { // the record names the image, so that it can be deployed again
+		result = &builder.Result{Method: string(detect.MethodImage), Reason: req.Image}
 	}
 	if ferr := d.finishBuild(ctx, out.Build, result, err); ferr != nil && err == nil {
 		err = ferr
+	}
+	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.HasSuffix(e.Message, "no start command found") && app.Project == nil && app.Child == nil {
+		err = e.WithHint(e.Hint + "\nor " + diagnosis.Hint(diagnosis.OfBuild(app, e.Message)))
 	}
 	return result, err
 }
@@ -166,9 +174,11 @@ func Cancelled(err error) bool {
 // finishBuild records the end of a build, even if ctx has ended.
 func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *builder.Result, err error) error {
 	cmd := command.FinishBuild{ID: id, State: cluster.BuildSucceeded}
+	if result != nil {
+		cmd.Method, cmd.Reason, cmd.Image, cmd.Bases = result.Method, result.Reason, result.Image, result.Bases
+	}
 	switch {
 	case err == nil:
-		cmd.Method, cmd.Reason, cmd.Image, cmd.Bases = result.Method, result.Reason, result.Image, result.Bases
 	case Cancelled(err):
 		cmd.State, cmd.Failure = cluster.BuildCancelled, "cancelled"
 	default:

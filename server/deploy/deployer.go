@@ -67,7 +67,7 @@ func New(p *control.Plane, c Config) *Deployer {
 // Part returns the loops and peer routes. Package pipeline completes the API services that Deployer begins.
 func (d *Deployer) Part() control.Part {
 	return control.Part{
-		Leading: []control.Loop{{Name: "release commands", Run: d.releaser.Run}},
+		Leading: []control.Loop{{Name: "release commands", Run: d.releaser.Run}, {Name: "ports of new apps", Run: d.adoptPorts}},
 		Always: []control.Loop{
 			{Name: "image retention", Run: (&holder{d.Plane, d.images}).Run},
 			{Name: "log copies", Run: d.logCopies.Run},
@@ -78,7 +78,7 @@ func (d *Deployer) Part() control.Part {
 			control.ServerRoute("GET /logs/{name}", d.logCopies.serveLog),
 		},
 		API: func(s *api.Services) {
-			s.BuildLists = &buildListService{Plane: d.Plane}
+			s.BuildLists, s.Diagnoses = &buildListService{Plane: d.Plane}, d
 		},
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"paas/cluster/format"
 	"paas/cluster/logline"
 	"paas/server/control"
+	"paas/server/diagnosis"
 	"paas/server/fleet"
 	"paas/server/releaseplan"
 )
@@ -29,6 +30,7 @@ type watcher struct {
 	ceded map[cluster.ProcessType]bool // told that old ones make room
 	state cluster.DeploymentState      // told last
 	since time.Time                    // of state
+	port  int                          // of the web process
 	waits string                       // told last: what keeps replicas from serving
 
 	// How the deployment does as a canary, see reportCanary.
@@ -124,6 +126,7 @@ func (w *watcher) tell(st *cluster.State, x *cluster.Deployment) error {
 		return err
 	}
 	w.tellCeded(st, x)
+	w.reportPort(st, x)
 	for a := range st.ReplicasOf(w.app) {
 		was, known := w.told[a.ID]
 		news := control.ReplicaStatus(st, a)
@@ -298,9 +301,13 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 		kind = cluster.KindUnplaceable
 	}
 	e := cluster.Errorf(kind, f.Code, "%s", headline(st, x)).Because("%s", f.Message).WithHint(hint(w.app, f))
-	log := w.crashLogs.Of(ctx, f.Node, f.Allocation)
-	if f.Code == codeReleaseFailed {
-		log = w.logs.lastLines(releaseLogName(x.ID))
+	log := w.lastLinesOf(ctx, x.ID, f)
+	switch fixes := diagnosis.OfDeployment(st, x, log); {
+	case len(fixes) == 0:
+	case fixes[0].Kind == api.FixVariables && fixes[0].Variables == nil: // nothing points to a cause
+		e.Hint += "\nor " + diagnosis.Hint(fixes)
+	default:
+		e.Hint = diagnosis.Hint(fixes) + "\nor " + e.Hint
 	}
 	return &loggedError{err: e, log: log}
 }

@@ -107,6 +107,17 @@ func TestInvalidManifestRequests(t *testing.T) {
 	}
 }
 
+func TestRepositoriesAreListedWithATokenForMetadata(t *testing.T) {
+	m, fake := newApp(t)
+	got, err := m.GitHubRepositories(t.Context())
+	if err != nil || !slices.Equal(got, []string{fake.URL + "/acme/shop.git"}) {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if limits := fake.TokenLimits(); !slices.Equal(limits, []string{`{"permissions":{"metadata":"read"}}`}) {
+		t.Errorf("the tokens were limited to %q", limits)
+	}
+}
+
 func TestTokensAreLimitedToOneRepositoryAndCached(t *testing.T) {
 	m, fake := newApp(t)
 	want := func(path string, token cluster.Redacted) {

@@ -27,6 +27,13 @@ func (p Pipeline) originOf(app *cluster.App, made *builder.Result, embedded map[
 	o := &cluster.Origin{Method: made.Method, Processes: maps.Clone(made.Processes), Declared: made.Declared,
 		Formation: made.Formation, Canary: made.Canary, Volumes: made.Volumes, Generated: made.Generated,
 		Required: made.Required, Args: made.Args, Bundled: made.Bundled}
+	if p.Store.State().Settings().FeatureLevel < cluster.LevelBuildSettings { // older servers reject the port
+		o.Declared = maps.Clone(o.Declared)
+		for t, m := range o.Declared {
+			m.Port = 0
+			o.Declared[t] = m
+		}
+	}
 	defaults := maps.Clone(made.Env)
 	maps.DeleteFunc(defaults, func(key string, _ cluster.Redacted) bool { return made.Generated[key] != "" })
 	var err error

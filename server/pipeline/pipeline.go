@@ -111,12 +111,12 @@ func (s *service) DeploySource(
 		return nil, cluster.Invalid("commit", "the commit is not a full hash")
 	}
 	_, err := releaseplan.CanaryRequest(in.Canary, nil)
-	if err := cmp.Or(releaseplan.CheckDescription(in.Description), err); err != nil {
+	if err := cmp.Or(releaseplan.CheckDescription(in.Description), err, in.Settings.Validate()); err != nil {
 		return nil, err
 	}
 	return s.Deploy(ctx, control.NewReport(send), Request{App: app, DryRun: in.DryRun,
 		Source:    Source{Tree: Archive(in.Archive), Commit: in.Commit, AppFolder: in.AppFolder, NoTest: in.NoTest, Renew: Renewal(in.Fresh)},
-		Overrides: releaseplan.Overrides{Description: control.PlainLine(in.Description), Canary: in.Canary}})
+		Overrides: releaseplan.Overrides{Description: control.PlainLine(in.Description), Canary: in.Canary, Settings: in.Settings}})
 }
 
 func (s *service) DeployImage(
@@ -124,10 +124,10 @@ func (s *service) DeployImage(
 ) (*api.DeployResult, error) {
 	config := cmp.Or(in.Config, &api.ChangeConfig{})
 	_, err := releaseplan.CanaryRequest(in.Canary, nil)
-	if err := cmp.Or(cluster.ValidateImageRef(in.Image), err, releaseplan.CheckConfig(*config)); err != nil {
+	if err := cmp.Or(cluster.ValidateImageRef(in.Image), err, releaseplan.CheckConfig(*config), in.Settings.Validate()); err != nil {
 		return nil, err
 	}
-	o := releaseplan.Overrides{Description: "Deploy " + in.Image, Canary: in.Canary, UnsetConfig: config.Unset}
+	o := releaseplan.Overrides{Description: "Deploy " + in.Image, Canary: in.Canary, UnsetConfig: config.Unset, Settings: in.Settings}
 	if len(config.Set) > 0 {
 		if o.SetConfig, err = s.Seal(s.Store.State().KeyOf(app), config.Set); err != nil {
 			return nil, err

@@ -6,11 +6,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/server/datarefs"
+	"paas/server/diagnosis"
 	"paas/server/releaseplan"
 	"paas/store/command"
 )
@@ -36,6 +39,9 @@ func (s *service) planRollback(
 	for _, k := range kept {
 		change.Keep = append(change.Keep, k.Name)
 	}
+	if change.Fix, err = s.fixOf(st, app, in); err != nil {
+		return nil, change, err
+	}
 	next, err := change.Next(st)
 	if err != nil {
 		return nil, change, err
@@ -55,6 +61,29 @@ func (s *service) planRollback(
 		p.Warnings = append(p.Warnings, "changes made by release commands, such as database migrations, are not undone")
 	}
 	return p, change, nil
+}
+
+// fixOf returns the changes of a retry, or nil if it has none.
+func (s *service) fixOf(st *cluster.State, app *cluster.App, in api.Rollback) (*command.Fix, error) {
+	if in.Port == 0 && in.MemoryBytes == 0 && in.Config == nil {
+		return nil, nil
+	}
+	if !in.Again {
+		return nil, cluster.Invalid("process", "a rollback cannot change settings").WithHint("to retry a failed release with them, add --again")
+	}
+	config := cmp.Or(in.Config, &api.ChangeConfig{})
+	fix := &command.Fix{Type: cluster.ProcessWeb, Settings: cluster.ManualSettings{Port: in.Port, MemoryBytes: in.MemoryBytes}, Unset: config.Unset}
+	for x := range st.Deployments(app.Name) {
+		if x.Release == in.To {
+			fix.Type = diagnosis.FailedType(x)
+		}
+	}
+	if reasons := scheduler.NeverFits(st, cluster.Process{}.With(fix.Settings)); reasons != nil {
+		return nil, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "no node is large enough").Because("%s", strings.Join(reasons, "; "))
+	}
+	var err error
+	fix.Set, err = s.Seal(app.Key(), config.Set)
+	return fix, cmp.Or(releaseplan.CheckConfig(*config), err)
 }
 
 // keepsValue reports whether a release has the present value of a variable. Sealing a value twice gives different bytes.

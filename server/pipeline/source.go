@@ -106,6 +106,7 @@ func (p Pipeline) buildRequest(app *cluster.App, dir string, src Source, o relea
 	if current, err := p.Store.State().Release(app.Name, app.Current); err == nil && o.IfNewer {
 		req.Before = current.Image
 	}
+	req.Settings = o.Settings.Apply(app.OwnBuildSettings())
 	for _, l := range app.Links {
 		req.LinkHosts = append(req.LinkHosts, string(l.Host))
 	}

@@ -1,6 +1,7 @@
 package releaseplan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -36,7 +37,10 @@ func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cl
 		if dropDeclared(&m.CPUMilli, declared.CPUMilli) {
 			replaced("CPU")
 		}
-		if m.Check != nil && (declared.Check != nil || p.Port == 0) {
+		if dropDeclared(&m.Port, declared.Port) {
+			replaced("port")
+		}
+		if m.Check != nil && (declared.Check != nil || cmp.Or(m.Port, p.Port) == 0) {
 			if !reflect.DeepEqual(*m.Check, p.Check) {
 				replaced("health check")
 			}
@@ -48,7 +52,7 @@ func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cl
 }
 
 // dropDeclared clears a manual value if one is declared, and reports whether the two differed.
-func dropDeclared(manual *int64, declared int64) (differed bool) {
+func dropDeclared[N int | int64](manual *N, declared N) (differed bool) {
 	if declared == 0 {
 		return false
 	}

@@ -17,7 +17,8 @@ type Overrides struct {
 	// Description is generated if it is "".
 	Description string
 	// Canary is the release's initial share of requests; "" uses paas.toml.
-	Canary string
+	Canary   string
+	Settings api.DeploySettings
 	// IfNewer makes no release of the image that the app already runs.
 	IfNewer bool
 	// Declaration and Files replace those of the current release if Declaration is not nil.
@@ -50,7 +51,11 @@ func (o Overrides) Complete(st *cluster.State, app *cluster.App) (Overrides, err
 	} else if o.Declaration == nil {
 		o.Declaration, o.Files = current.Declaration, current.Files
 	}
-	return o, command.CheckLatest(app, o.IfLatest)
+	if o.Settings != (api.DeploySettings{}) && (o.Declaration != nil || app.Child != nil) {
+		return o, cluster.Conflict("process", "nothing was deployed").
+			Because("the settings of a Compose service come from its file, and those of a review app from its parent")
+	}
+	return o, cmp.Or(o.Settings.Validate(), command.CheckLatest(app, o.IfLatest))
 }
 
 // addTo sets the fields of a release that come from o.

@@ -48,7 +48,7 @@ func (p *Plan) warn(format string, args ...any) {
 func PlanRelease(st *cluster.State, app *cluster.App, a Artifact, o Overrides) (*Plan, error) {
 	p, current := &Plan{Preview: api.Preview{App: app.Name}}, currentRelease(st, app)
 	o, err := o.Complete(st, app)
-	if err != nil || o.IfNewer && a.Image.Digest == current.Image.Digest && slices.Equal(a.Variants, current.Variants) {
+	if err != nil || o.IfNewer && alreadyRuns(current, a) {
 		return p, err
 	}
 	if app.Service == nil { // a database has exactly the settings of its recipe
@@ -59,6 +59,7 @@ func PlanRelease(st *cluster.State, app *cluster.App, a Artifact, o Overrides) (
 			return nil, err
 		}
 	}
+	p.keepSettings(app, a, o)
 	p.Before = append(p.Before, gitSettings(o.By, app, a.Result)...)
 	if p.Command, err = releaseCommand(st, app, a, o); err != nil {
 		return nil, err
@@ -85,7 +86,7 @@ func (p *Plan) adapt(st *cluster.State, app *cluster.App, made builder.Result, o
 	if app.IsReview() {
 		fitReview(st, app, &made)
 	}
-	dropped := applyManualSettings(&made, st.ManualSettingsOf(app))
+	dropped := applyManualSettings(&made, manualSettings(st, app, o.Settings))
 	p.Warnings = slices.Concat(p.Warnings, dropped, architectureWarnings(st, &made), volumeWarnings(st, app.Name, &made, o))
 	return &made
 }
@@ -103,7 +104,7 @@ func releaseCommand(st *cluster.State, app *cluster.App, a Artifact, o Overrides
 	return c, err
 }
 
-// gitSettings returns the commands that store what paas.toml says about the app's repository.
+// gitSettings returns the commands that store the settings of paas.toml for the app's repository.
 func gitSettings(by command.By, app *cluster.App, made *builder.Result) (all []command.Command) {
 	if b := made.DeployBranch; b != "" && b != app.DeployBranch {
 		all = append(all, command.UpdateApp{By: by, Name: app.Name, DeployBranch: &b})

@@ -69,7 +69,7 @@ func New(p *control.Plane, c Config) *Manager {
 func (m *Manager) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "sources", Run: m.run}},
-		API:     func(s *api.Services) { s.Sources = m },
+		API:     func(s *api.Services) { s.Sources, s.Inspections = m, m },
 	}
 }
 

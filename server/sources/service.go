@@ -32,6 +32,12 @@ func (m *Manager) Source(ctx context.Context, name cluster.AppName) (*api.Source
 	}
 	s := &api.SourceStatus{App: name, Source: *app.Source, HookURL: m.hookURL(app.Source)}
 	s.Activity, _ = m.trackerOf(app.Source.ID).snapshot()
+	if r, err := m.Store.State().Release(name, app.Current); err == nil && s.Source.Last != nil {
+		if last := *s.Source.Last; last.State == cluster.CommitFailed && last.Commit == r.Commit { // a retry has deployed it
+			last.State, last.Reason = cluster.CommitDeployed, ""
+			s.Source.Last = &last
+		}
+	}
 	if app.DeployBranch != "" {
 		s.Activity.Branch = app.DeployBranch
 	}
@@ -116,7 +122,7 @@ func (m *Manager) DeployGit(
 	src.CommitInfo = remote.Describe(ctx, commit)
 	src.Tree = func(ctx context.Context, dir string) error { return unpack(ctx, commit, dir) }
 	return m.config.Deployer.Deploy(ctx, report, pipeline.Request{App: name, Source: src, DryRun: in.DryRun,
-		Overrides: releaseplan.Overrides{Description: control.PlainLine(in.Description), Canary: in.Canary}})
+		Overrides: releaseplan.Overrides{Description: control.PlainLine(in.Description), Canary: in.Canary, Settings: in.Settings}})
 }
 
 // hasSubmodules reports whether a commit has submodules, and true when in doubt.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"paas/api"
 	"paas/cluster"
 	"paas/cluster/logline"
 )
@@ -12,8 +13,11 @@ import (
 // sourceWait limits how long followSource waits for a deployment to start.
 const sourceWait = 5 * time.Minute
 
-// followSource reports the deployment that the leader starts for an app's new Git source, and returns its error.
+// followSource resumes an app's new Git source, and reports the deployment that the leader then starts.
 func (s *step) followSource(ctx context.Context) error {
+	if _, err := s.services.Sources.UpdateSource(ctx, s.app, api.SourceUpdate{}); err != nil {
+		return err
+	}
 	s.report.Step("Fetching the repository")
 	var shown cluster.BuildID
 	for idle := time.Now(); time.Since(idle) < sourceWait; {
@@ -39,7 +43,7 @@ func (s *step) followSource(ctx context.Context) error {
 		}
 		switch c := cmp.Or(app.Source.Last, &cluster.SourceCommit{}); c.State {
 		case cluster.CommitFailed, cluster.CommitSkipped, cluster.CommitBlocked:
-			return failed.Because("%s", c.Reason).WithHint("push a fix, or change the app's config and redeploy")
+			return failed.Because("%s", c.Reason)
 		}
 		if err := s.AwaitChange(ctx, st, time.Minute); err != nil {
 			return err

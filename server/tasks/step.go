@@ -61,6 +61,10 @@ func (s *step) run(ctx context.Context) (err error) {
 		if _, err = all.Links.Link(ctx, s.app, *in.Link); err == nil {
 			_, err = s.watchDeployments(ctx)
 		}
+	case in.Rollback != nil:
+		if _, err = all.Releases.Rollback(ctx, s.app, *in.Rollback); err == nil {
+			_, err = s.watchDeployments(ctx)
+		}
 	case in.Sample:
 		source := api.DeploySource{Description: "Deploy the sample", AppFolder: true}
 		if source.Archive, err = sample.Archive(); err == nil {

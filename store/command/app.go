@@ -86,6 +86,27 @@ type UpdateApp struct {
 	DeployBranch *string
 	// Folder is the app's folder of its source tree; "" takes the setting back.
 	Folder *string `cbor:",omitempty"`
+	// Build replaces the app's build settings.
+	Build *cluster.BuildSettings `cbor:",omitempty"`
+}
+
+func (c UpdateApp) fieldLevel() int {
+	if c.Build != nil {
+		return cluster.LevelBuildSettings
+	}
+	return 0
+}
+
+func (c UpdateApp) setBuildSettings(d *cluster.Draft, app *cluster.App) error {
+	const refusal = "the build settings were not changed"
+	if app.BuildSettings = nil; *c.Build != (cluster.BuildSettings{}) {
+		if r, err := d.State().Release(app.Name, app.Latest); err == nil && r.Declaration != nil {
+			return cluster.Conflict("process", refusal).Because("%s is a Compose service", app.Name).WithHint("change them in its Compose file")
+		}
+		app.BuildSettings = c.Build
+	}
+	c.updated(d, "build settings changed", "", "")
+	return cmp.Or(c.Build.Validate(), app.NoService(refusal), app.NoChild(refusal))
 }
 
 func (c UpdateApp) apply(d *cluster.Draft) (Outcome, error) {
@@ -102,7 +123,11 @@ func (c UpdateApp) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	if app.DeployBranch == before.DeployBranch && app.Folder == before.Folder {
+	if c.Build != nil && *c.Build != app.OwnBuildSettings() {
+		if err := c.setBuildSettings(d, &app); err != nil {
+			return Outcome{}, err
+		}
+	} else if app.DeployBranch == before.DeployBranch && app.Folder == before.Folder {
 		return Outcome{}, errUnchanged
 	}
 	if err := validateBranch(app.DeployBranch); err != nil {

@@ -130,6 +130,7 @@ func (s *ChildSetup) applyTo(d *cluster.Draft, app *cluster.App) error {
 		delete(app.Config, key)
 	}
 	app.Links, app.Child.Inherited, app.Folder = s.Links, s.Inherited, parent.Folder
+	app.BuildSettings = parent.BuildSettings
 	return nil
 }
 

@@ -70,6 +70,9 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	c.event(d, cluster.Event{Action: "link.created", App: c.App, Target: string(c.To),
 		Text: fmt.Sprintf("%s linked to %s at %s", c.App, c.To, link.Host)})
 	out, err := config.apply(d)
+	if err == nil && to.Service != nil && firstReleaseFailed(d.State(), &app) {
+		return Rollback{By: c.By, App: c.App, To: app.Latest, Again: true}.apply(d)
+	}
 	recordRelink(d, out.Deployment, &before, link)
 	return out, err
 }

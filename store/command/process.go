@@ -201,13 +201,20 @@ func (c Stop) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// AdjustProcess changes the size or the health check of a process type. It makes a release from the current one, with a
+// AdjustProcess changes the size, port or health check of a process type. It makes a release from the current one, with a
 // deployment. If the app has no release yet, the settings are kept for its first.
 type AdjustProcess struct {
 	By
 	App      cluster.AppName
 	Type     cluster.ProcessType
 	Settings cluster.ManualSettings
+}
+
+func (c AdjustProcess) fieldLevel() int {
+	if c.Settings.Port != 0 {
+		return cluster.LevelBuildSettings
+	}
+	return 0
 }
 
 func (c AdjustProcess) apply(d *cluster.Draft) (Outcome, error) {
@@ -281,6 +288,9 @@ func (c AdjustProcess) describe() string {
 	}
 	if n := c.Settings.CPUMilli; n != 0 {
 		parts = append(parts, fmt.Sprintf("cpu %g", float64(n)/1000))
+	}
+	if n := c.Settings.Port; n != 0 {
+		parts = append(parts, fmt.Sprintf("port %d", n))
 	}
 	if check := c.Settings.Check; check != nil {
 		parts = append(parts, fmt.Sprintf("health check %.120s", check))

@@ -140,6 +140,7 @@ const (
 	typeStartTask
 	typeAdvanceTask
 	typeCancelTask
+	typeAdoptPort
 	typesEnd // keep last
 )
 
@@ -296,6 +297,7 @@ var registry = [typesEnd]struct {
 	typeStartTask:   {StartTask{}, 5, byContent},
 	typeAdvanceTask: {AdvanceTask{}, 5, platformOnly},
 	typeCancelTask:  {CancelTask{}, 5, byContent},
+	typeAdoptPort:   {AdoptPort{}, 5, platformOnly},
 }
 
 // commandTypes is the inverse of registry.

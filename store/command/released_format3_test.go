@@ -19,6 +19,10 @@ var (
 
 // addedSinceFormat3 tells for each newer field why a server below level 5 never meets it.
 var addedSinceFormat3 = map[string]string{
+	"cluster.App.build_settings":         "only UpdateApp.Build sets it",
+	"cluster.ManualSettings.port":        "commands that set it require level 5, and the origin of a release omits it below",
+	"command.UpdateApp.Build":            "it requires level 5",
+	"command.Rollback.Fix":               "it requires level 5",
 	"cluster.Snapshot.tasks":             "it is omitted while empty, and StartTask has level 5",
 	"cluster.App.id":                     "commands set it from level 5 on",
 	"cluster.Archive.owner":              "it is a copy of App.id",

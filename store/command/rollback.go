@@ -23,9 +23,14 @@ type Rollback struct {
 	Keep []string `cbor:",omitempty"`
 	// MovesData is as in CreateRelease.
 	MovesData bool `cbor:",omitempty"`
+	// Fix changes the release that Again retries; it may be nil.
+	Fix *Fix `cbor:",omitempty"`
 }
 
 func (c Rollback) fieldLevel() int {
+	if c.Fix != nil {
+		return cluster.LevelBuildSettings
+	}
 	if len(c.Keep) > 0 || c.MovesData {
 		return cluster.LevelDataOwners
 	}
@@ -46,6 +51,7 @@ func (c Rollback) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	relinked, link := c.Relinked(d.State(), app)
 	relinked.Config = next.Config
+	c.Fix.record(c.By, d, &relinked, app.Config)
 	d.PutApp(relinked)
 	out, err := startRelease(c.By, d, *next, nil, nil)
 	if link != nil {
@@ -111,6 +117,11 @@ func (c Rollback) Next(s *cluster.State) (*cluster.Release, error) {
 			return nil, err
 		}
 	}
+	if c.Again && level >= cluster.LevelBuildSettings {
+		if err := c.Fix.change(app, &next); err != nil {
+			return nil, err
+		}
+	}
 	if next.Mounts, err = restoredMounts(s, old); err != nil {
 		return nil, err
 	}
@@ -162,6 +173,7 @@ func withManualSettings(old, current *cluster.Release) map[cluster.ProcessType]c
 			all[t] = now
 		case now.Manual != nil && now.ManualJob() == nil && exists:
 			m := *now.Manual
+			m.Port = 0 // the old image listens where it did
 			if m.Check != nil && (p.Job != nil || p.Port == 0 && m.Check.NeedsPort()) {
 				m.Check = nil
 			}

@@ -15,6 +15,7 @@ import (
 	"paas/cluster/format"
 	"paas/ui/chart"
 	"paas/ui/deploys"
+	"paas/ui/fixes"
 	"paas/ui/health"
 	"paas/ui/humanize"
 	"paas/ui/logs"
@@ -67,6 +68,9 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 		f.charts[i].Marks = chart.MarksOf(deploys.WithoutCancelled(f.releases, f.rollouts), times)
 	}
 	p := appPageOf(&f, v.Now)
+	if p.Why != nil {
+		p.Fixes = fixes.For(v.Request.Context(), v, a.Name, p.Why.Deploy)
+	}
 	p.Service, p.Period = database, "Last hour"
 	if a.CreatedAt.After(period.From) {
 		p.Period = "Since it was created"
@@ -107,6 +111,7 @@ type failureNote struct {
 
 // appPage is an app's main page.
 type appPage struct {
+	Fixes         fixes.Offer
 	App           *api.AppInfo
 	Heading, Line string
 	Why           *failureNote

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -221,17 +219,4 @@ func configChange(v *web.Visit) (api.ChangeConfig, error) {
 		err = checkChange(in)
 	}
 	return in, err
-}
-
-// ParseVariables reads the text of a .env file as the Config page does. It returns nil for "".
-func ParseVariables(text string) (map[string]cluster.Redacted, error) {
-	if text == "" {
-		return nil, nil
-	}
-	form := url.Values{"env": {text}}
-	in, err := configChange(&web.Visit{Request: &http.Request{Form: form, PostForm: form}})
-	if web.CodeOf(err) == "config" && len(in.Set) == 0 { // it has only comments, or variables that paas sets
-		return nil, dotenvError(text)
-	}
-	return in.Set, err
 }

@@ -8,17 +8,16 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/ui/apps"
+	"paas/services"
+	"paas/ui/fixes"
 	"paas/ui/health"
-	"paas/ui/humanize"
-	"paas/ui/sources"
 	"paas/ui/web"
 )
 
 // form returns the handler of a page whose form needs no data.
 func form(template, title, command string) web.PageFunc {
 	return web.Needs("create-app", func(_ context.Context, v *web.Visit) (*web.View, error) {
-		return v.ClusterView(template, title, "/").With(command, struct{}{}), nil
+		return v.ClusterView(template, title, "/").With(command, fixes.Fields{Prebuilt: true}), nil
 	})
 }
 
@@ -32,20 +31,38 @@ func createEmpty(ctx context.Context, v *web.Visit) (string, error) {
 
 // newApp is an app that a form describes.
 type newApp struct {
-	name   cluster.AppName
-	config map[string]cluster.Redacted
+	name     cluster.AppName
+	config   map[string]cluster.Redacted
+	folder   string
+	settings api.DeploySettings
+	// databases are the kinds of databases to create and link.
+	databases []string
 	// keep is set if the app must outlive a failed attempt.
 	keep bool
 }
 
-// readApp reads the fields "name" and "env". An empty name is derived from a URL or an image reference.
+// readApp reads the fields that all forms for an app share. An empty name is derived from a URL or an image reference.
 func readApp(f *web.Form, from string) (newApp, error) {
 	a := newApp{name: cluster.AppName(cmp.Or(f.Text("name"), nameOf(from)))}
 	if err := a.name.Validate(); err != nil {
 		return a, err
 	}
 	var err error
-	a.config, err = apps.ParseVariables(f.Text("env"))
+	if a.config, err = f.Variables(); err != nil {
+		return a, err
+	}
+	a.folder, a.databases = f.Text("folder"), strings.Fields(f.Text("sql")+" "+f.Text("cache"))
+	for _, kind := range a.databases {
+		recipe, err := services.Find(kind)
+		if err != nil {
+			return a, err
+		}
+		if a.config[recipe.Variable] != "" {
+			return a, cluster.Invalid("link", "%s is set twice", recipe.Variable).Because("the new %s database sets it", services.Title(kind)).
+				WithHint("remove the variable, or add no such database")
+		}
+	}
+	a.settings, err = fixes.ReadFields(f, fixes.Fields{})
 	return a, err
 }
 
@@ -65,13 +82,16 @@ func nameOf(from string) string {
 func (n newApp) create(ctx context.Context, v *web.Visit) (created bool, err error) {
 	_, err = v.API.CreateApp(ctx, api.CreateApp{Name: n.name})
 	if created = err == nil; cluster.KindOf(err) == cluster.KindConflict {
-		if a, other := v.API.App(ctx, n.name); other == nil && a.CreatedBy == v.Actor.Name && a.Latest == 0 && a.Source == nil &&
-			a.Service == nil && a.Project == nil && !health.Building(a) {
+		if a, other := v.API.App(ctx, n.name); other == nil && a.CreatedBy == v.Actor.Name && a.Latest == 0 &&
+			(a.Source == nil || a.Source.Paused) && a.Service == nil && a.Project == nil && !health.Building(a) {
 			err = nil
 		}
 	}
 	if err == nil && len(n.config) > 0 {
 		_, err = v.API.ChangeConfig(ctx, n.name, api.ChangeConfig{Set: n.config})
+	}
+	if err == nil {
+		_, err = fixes.Save(ctx, v, n.name, n.folder, n.settings)
 	}
 	return created, err
 }
@@ -84,56 +104,17 @@ func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, pre
 	if err == nil && prepare != nil {
 		notes, err = prepare()
 	}
+	var steps []api.TaskStep
+	for _, kind := range n.databases {
+		steps = append(steps, fixes.AddDatabase(n.name, kind, services.NameFor(n.name, kind))...)
+	}
 	if step.App = n.name; err == nil {
-		to, err = v.StartTask(ctx, notes, step)
+		to, err = v.StartTask(ctx, notes, append(steps, step)...)
 	}
 	if refused := err != nil && cluster.KindOf(err) != cluster.KindUnavailable; refused && created && !n.keep && v.May("destroy-app", n.name) {
 		_ = v.API.DestroyApp(ctx, n.name, n.name) // an empty app that stays is used by the next attempt
 	}
 	return to, err
-}
-
-func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
-	app, err := v.API.GitHubApp(ctx)
-	if web.IgnoreNotFound(err) != nil {
-		return nil, err
-	}
-	return v.ClusterView("new-git", "New app", "/").With("paas source set URL", struct{ GitHubApp bool }{err == nil && app != nil}), nil
-}
-
-func fromGit(ctx context.Context, v *web.Visit) (string, error) {
-	f := v.Form()
-	in := sources.ReadSettings(f)
-	in.Paused = !f.Checked("follow")
-	in.NoHook = in.Paused
-	n, err := readApp(f, in.URL)
-	if err != nil {
-		return "", err
-	}
-	if u, err := cluster.ParseSourceURL(in.URL); err == nil && u.Scheme == "ssh" {
-		n.keep = true // the first attempt shows a deploy key, which belongs to this app
-	}
-	step := api.TaskStep{Source: true}
-	if in.Paused {
-		step = api.TaskStep{Git: &api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: in.URL}}}
-	}
-	return n.deploy(ctx, v, step, func() (notes []string, err error) {
-		if _, err := v.API.UpdateApp(ctx, n.name, api.UpdateApp{Folder: new(f.Text("folder"))}); err != nil {
-			return nil, err
-		}
-		setup, err := v.API.SetSource(ctx, n.name, in)
-		if err != nil || in.NoHook {
-			return nil, err
-		}
-		for _, text := range setup.Warnings {
-			notes = append(notes, humanize.Capital(text))
-		}
-		if setup.HookSecret != "" {
-			notes = append(notes, "paas polls the repository for new commits. To get a webhook that deploys them sooner, "+
-				"save the form on the Source page.")
-		}
-		return notes, nil
-	})
 }
 
 func fromImage(ctx context.Context, v *web.Visit) (string, error) {

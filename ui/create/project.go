@@ -166,7 +166,7 @@ func (l *projectLoader) applyProject(ctx context.Context, v *web.Visit) (string,
 	file.Project.IfPlan, file.Project.MoveData = cmp.Or(v.Form().Text("plan"), "none"), v.Form().Checked("move_data")
 	var notes []string
 	if t, err := templates.Find(p.Template); err == nil {
-		notes = []string{strings.Join(append(t.FirstSteps(plan.Project), "The Config page of an app reveals its variables too."), "\n")}
+		notes = []string{strings.Join(append(t.FirstSteps(plan.Project), "The Variables page of an app reveals its variables too."), "\n")}
 	}
 	return v.StartTask(ctx, notes, api.TaskStep{Project: &api.TaskProject{Project: file.Project}})
 }

@@ -15,6 +15,7 @@ func Register(s *web.Site) {
 	s.Page("/new", form("new", "New", "paas apps create"))
 	s.Action("/new", createEmpty)
 	s.Page("/new/git", web.Needs("create-app", showGit))
+	s.FormPage("/new/git/inspect", inspectGit)
 	s.Action("/new/git", fromGit)
 	s.Page("/new/image", form("new-image", "New app", "paas deploy --image IMAGE"))
 	s.Action("/new/image", fromImage)

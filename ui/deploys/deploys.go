@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/ui/chart"
+	"paas/ui/fixes"
 	"paas/ui/health"
 	"paas/ui/humanize"
 	"paas/ui/logs"
@@ -152,6 +153,7 @@ type deployPage struct {
 	Cancel        bool
 	Promote       bool // it is a canary
 	Failure       string
+	Fixes         fixes.Offer
 	Crash         []logs.Row // the last lines of the replica that failed
 	Output        []string   // of the release command
 	Built         bool
@@ -194,6 +196,9 @@ func showDeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 		if r.State.Ended() && !r.CommandAt.IsZero() {
 			p.Output, _ = lastLines(func(w io.Writer) error { return v.API.ReleaseOutput(ctx, a.Name, r.Release, w) }) // it is optional
 		}
+	}
+	if p.Row.Condition == health.Broken {
+		p.Fixes = fixes.For(ctx, v, a.Name, d.ID)
 	}
 	page := v.AppView(a, "deploy", p.Row.Word, "/deploys")
 	page.Command, page.Request, page.Body = "paas deployments -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/deployments", p

@@ -47,7 +47,7 @@ func showScale(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	p := &scalePage{App: a, Heading: "Nothing to scale yet", Line: "The first release defines the process types."}
+	p := &scalePage{App: a, Heading: "No replicas yet", Line: "The first release starts 1 replica of the web process."}
 	for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
 		if t == cluster.ProcessRelease || list.Processes[t].Job != nil {
 			continue

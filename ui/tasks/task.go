@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/ui/fixes"
 	"paas/ui/humanize"
 	"paas/ui/web"
 )
@@ -22,6 +23,7 @@ type taskPage struct {
 	Deployments []web.Link
 	// Outcome is nil while the task runs.
 	Outcome *web.Outcome
+	Fixes   fixes.Offer
 }
 
 // line is a line of progress.
@@ -42,7 +44,17 @@ func showTask(ctx context.Context, v *web.Visit) (*web.View, error) {
 			return nil, err
 		}
 	}
-	page.Request, page.Body = "/v1/tasks/"+string(t.ID), pageOf(t, a, page.Here)
+	p := pageOf(t, a, page.Here)
+	if t.State == cluster.TaskFailed && len(t.Deployments) == 1 {
+		res := t.Deployments[0]
+		if p.Fixes = fixes.For(ctx, v, res.App, cmp.Or(string(res.Deployment), string(res.Build))); p.Fixes.Buttons != nil {
+			p.Outcome.Links = nil     // they follow the fixes
+			if res.Deployment != "" { // its hint has the same fixes as commands
+				p.Outcome.Hint = humanize.Capital(cluster.ListeningAdvice(t.Error.Reason))
+			}
+		}
+	}
+	page.Request, page.Body = "/v1/tasks/"+string(t.ID), p
 	return page, nil
 }
 
@@ -79,7 +91,10 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 		return web.Link{Address: url, Name: strings.TrimPrefix(url, "https://") + " ↗"}
 	}
 	switch {
-	case step.Kind == "deploy" && a != nil:
+	case a != nil && (step.Kind == "deploy" || step.Kind == "link" && len(t.Deployments) > 0):
+		if step.Kind == "link" {
+			o.Heading, o.Line = string(a.Name)+" is live", w.done+", and "+w.line
+		}
 		o.Links = []web.Link{{Address: "/apps/" + string(a.Name), Name: "View app"}}
 		if len(t.Deployments) > 0 && t.Deployments[0].Release != 0 {
 			release := t.Deployments[0].Release
@@ -94,10 +109,13 @@ func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 		}
 	case step.Kind == "database":
 		o.Links = []web.Link{{Address: back, Name: "Link apps"}, {Address: "/apps/" + string(step.App) + "/terminal", Name: "Open console"}}
+		if step.Name != "" {
+			o.Links[0] = web.Link{Address: back + "?from=" + step.Name, Name: "Move apps to it"}
+		}
 	case step.Kind == "project":
 		for _, res := range t.Deployments {
 			if strings.Contains(res.URL, "://") {
-				o.Links = append(o.Links, site(res.URL), web.Link{Address: "/apps/" + string(res.App) + "/config", Name: "Config of " + string(res.App)})
+				o.Links = append(o.Links, site(res.URL), web.Link{Address: "/apps/" + string(res.App) + "/config", Name: "Variables of " + string(res.App)})
 			}
 		}
 	}

@@ -47,6 +47,9 @@ func (f *Form) Password(name string) cluster.Redacted {
 	return cluster.Redacted(f.request.PostFormValue(name))
 }
 
+// Has reports whether the form has a field, which may be empty.
+func (f *Form) Has(name string) bool { return f.request.PostForm.Has(name) }
+
 // Checked reports whether a checkbox is checked.
 func (f *Form) Checked(name string) bool { return f.request.PostFormValue(name) != "" }
 

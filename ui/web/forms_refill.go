@@ -1,7 +1,9 @@
 package web
 
 import (
+	"bytes"
 	"iter"
+	"net/http"
 	"net/url"
 	"slices"
 
@@ -45,6 +47,16 @@ func refill(form *html.Node, typed url.Values) {
 			continue
 		}
 		taken[name]++
+	}
+}
+
+// refillPage refills the form of a rendered page that r has submitted.
+func refillPage(page *bytes.Buffer, r *http.Request, typed url.Values) {
+	doc, err := html.Parse(bytes.NewReader(page.Bytes()))
+	if err == nil && formIn(doc, r) != nil {
+		refill(formIn(doc, r), typed)
+		page.Reset()
+		_ = html.Render(page, doc) // a buffer takes every write
 	}
 }
 

@@ -21,7 +21,7 @@ var pageFiles embed.FS
 // loadPages parses each page together with the frame, the shared parts and the parts of its own feature.
 func loadPages(files *assets, sources []fs.FS) (map[string]*template.Template, error) {
 	const parts = "pages/parts.html"
-	shared, err := template.New("shared").Funcs(functions(files)).ParseFS(pageFiles, "pages/frame.html", "pages/shared.html")
+	shared, err := template.New("shared").Funcs(functions(files)).ParseFS(pageFiles, "pages/frame.html", "pages/shared*.html")
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func loadPages(files *assets, sources []fs.FS) (map[string]*template.Template, e
 		}
 		for _, file := range names {
 			name := strings.TrimSuffix(path.Base(file), ".html")
-			if name == "frame" || name == "shared" || file == parts {
+			if name == "frame" || strings.HasPrefix(name, "shared") || file == parts {
 				continue
 			}
 			if all[name] != nil {

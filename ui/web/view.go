@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -27,6 +28,8 @@ type View struct {
 	// Command is the equivalent CLI command, and Request the API path with the same content. Either may be empty.
 	Command, Request string
 	Body             any
+	// Refill, if not nil, has the values for the form that was submitted, when the page shows it again.
+	Refill url.Values
 	// FormTarget is another origin to which the page may send a form.
 	FormTarget string
 	// Watch names the apps whose changes a cluster-wide page shows immediately; it may hold AnyApp. Changes of other
@@ -90,6 +93,9 @@ func (s *Site) Send(w http.ResponseWriter, r *http.Request, page, part string, d
 	}
 	if f, ok := data.(frame); ok { // the script pauses in proportion to it
 		w.Header().Set("Server-Timing", fmt.Sprintf("page;dur=%d", time.Since(f.visit.Now).Milliseconds()))
+		if f.Refill != nil {
+			refillPage(&body, r, f.Refill)
+		}
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)

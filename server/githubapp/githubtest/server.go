@@ -74,6 +74,10 @@ func Start(t testing.TB) *Server {
 	mux.Handle("GET /api/v3/repos/"+Installed+"/installation", found)
 	mux.Handle("GET /api/v3/repositories/77/installation", found)
 	mux.Handle("POST /api/v3/app/installations/5/access_tokens", s.asApp(s.issue))
+	mux.Handle("GET /api/v3/app/installations", s.asApp(func(w http.ResponseWriter, _ *http.Request) {
+		respond(w, http.StatusOK, []object{{"id": 5, "suspended_at": nil}, {"id": 6, "suspended_at": "2026-01-02T03:04:05Z"}})
+	}))
+	mux.HandleFunc("GET /api/v3/installation/repositories", listRepositories)
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		respond(w, http.StatusNotFound, object{"message": "Not Found"})
 	})
@@ -85,10 +89,19 @@ func Start(t testing.TB) *Server {
 
 type object map[string]any
 
-func respond(w http.ResponseWriter, status int, body object) {
+func respond(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(body) // fails only if the client has left
+}
+
+// listRepositories requires an installation token.
+func listRepositories(w http.ResponseWriter, r *http.Request) {
+	if !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ghs_") {
+		respond(w, http.StatusUnauthorized, object{"message": "Bad credentials"})
+		return
+	}
+	respond(w, http.StatusOK, object{"total_count": 1, "repositories": []object{{"full_name": Installed}}})
 }
 
 // Registration returns the last manifest, and its code if that is still valid.

@@ -1,0 +1,52 @@
+package detect
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+
+	"paas/cluster"
+)
+
+// With returns s with the build settings of an app. It returns a warning for each one that paas.toml overrides.
+func (s Settings) With(app cluster.BuildSettings) (_ Settings, warnings []string) {
+	overridden := func(name string) {
+		warnings = append(warnings, fmt.Sprintf("the %s in the app's settings is not used, because paas.toml takes precedence", name))
+	}
+	s.Manifest = new(*s.Manifest)
+	b := &s.Manifest.Build
+	switch {
+	case app.Dockerfile == "":
+	case b.Method == MethodAuto, b.Method == MethodDockerfile && b.Dockerfile == "":
+		b.Method, b.Dockerfile, s.dockerfileFromApp = MethodDockerfile, app.Dockerfile, true
+	case b.Dockerfile != app.Dockerfile:
+		overridden("Dockerfile path")
+	}
+	if b.Command == "" {
+		b.Command = app.BuildCommand
+	} else if app.BuildCommand != "" && b.Command != app.BuildCommand {
+		overridden("build command")
+	}
+	switch own := s.Manifest.Processes[cluster.ProcessWeb].Command; {
+	case app.StartCommand == "":
+	case own == "":
+		s.procfile = cluster.CloneConfig(s.procfile)
+		s.procfile[cluster.ProcessWeb] = app.StartCommand
+	case own != app.StartCommand:
+		overridden("start command")
+	}
+	return s, warnings
+}
+
+// WebCommand returns the command line of the web process, or "" if the settings have none.
+func (s Settings) WebCommand() string {
+	return cmp.Or(s.Manifest.Processes[cluster.ProcessWeb].Command, s.procfile[cluster.ProcessWeb])
+}
+
+// AppFolders returns the directories of a tree that seem to hold an app.
+func AppFolders(fsys fs.FS) (dirs []string) {
+	for _, a := range appFolders(fsys) {
+		dirs = append(dirs, a.dir)
+	}
+	return dirs
+}

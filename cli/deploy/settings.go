@@ -1,0 +1,45 @@
+package deploy
+
+import (
+	"cmp"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cluster"
+)
+
+func settingsFlags() []cli.Flag {
+	return append(command.BuildFlags(), command.PortFlag(), command.MemoryFlag(),
+		&cli.StringFlag{Name: "health-check", Usage: "`PATH`: path of an HTTP health check, such as /healthz"})
+}
+
+// readSettings reads the settingsFlags.
+func readSettings(in *command.Invocation) (api.DeploySettings, error) {
+	build, badBuild := in.BuildChange()
+	port, badPort := in.Port()
+	memory, err := in.Memory()
+	s := api.DeploySettings{BuildChange: build, Port: port, MemoryBytes: memory, CheckPath: in.String("health-check")}
+	if in.IsSet("health-check") {
+		err = cmp.Or(err, cluster.ValidateCheckPath(s.CheckPath))
+	}
+	if in.String("image") != "" && in.String("build-command")+in.String("dockerfile") != "" {
+		err = cluster.Invalid("arguments", "a prebuilt image has no build command or Dockerfile").WithHint("omit them, or deploy a directory")
+	}
+	return s, cmp.Or(badBuild, badPort, err)
+}
+
+// readFix adds the changes of a retry to a request.
+func readFix(in *command.Invocation, request *api.Rollback) error {
+	port, badPort := in.Port()
+	memory, badMemory := in.Memory()
+	env, err := in.Variables()
+	if request.Port, request.MemoryBytes = port, memory; len(env) > 0 {
+		request.Config = &api.ChangeConfig{Set: env}
+	}
+	if !request.Again && (in.IsSet("port") || in.IsSet("memory") || in.IsSet("env")) {
+		err = cluster.Invalid("arguments", "--port, --memory and --env require --again").WithHint("they change a release that has failed")
+	}
+	return cmp.Or(badPort, badMemory, err)
+}

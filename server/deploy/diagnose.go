@@ -1,0 +1,74 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/diagnosis"
+	"paas/server/releaseplan"
+	"paas/store/command"
+	"paas/wait"
+)
+
+// portPatience is how long a replica must listen on only another port before the app gets that port.
+const portPatience = 5 * time.Second
+
+func (d *Deployer) Diagnose(ctx context.Context, name cluster.AppName) (*api.Diagnosis, error) {
+	st, app, err := d.FindApp(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	b, x := &cluster.Build{}, &cluster.Deployment{}
+	for b = range st.Builds(name) { // the newest is last
+	}
+	for x = range st.Deployments(name) {
+	}
+	switch buildIsNewer := b.CreatedAt.After(x.CreatedAt); {
+	case buildIsNewer && b.State == cluster.BuildFailed:
+		return &api.Diagnosis{Build: b.ID, Fixes: diagnosis.OfBuild(app, b.Failure)}, nil
+	case buildIsNewer && !b.State.Ended(), x.State != cluster.DeploymentFailed, x.Failure == nil:
+		return &api.Diagnosis{}, nil
+	}
+	log := d.lastLinesOf(ctx, x.ID, x.Failure)
+	for i := range log {
+		log[i] = control.PlainLine(log[i])
+	}
+	return &api.Diagnosis{Deployment: x.ID, Release: x.Release, Log: log, Fixes: diagnosis.OfDeployment(st, x, log)}, nil
+}
+
+// lastLinesOf returns the output of the replica or release command that made a deployment fail.
+func (d *Deployer) lastLinesOf(ctx context.Context, id cluster.DeploymentID, f *cluster.Failure) []string {
+	if f.Code == codeReleaseFailed {
+		return d.logs.lastLines(releaseLogName(id))
+	}
+	return d.crashLogs.Of(ctx, f.Node, f.Allocation)
+}
+
+// adoptPorts gives new apps the port on which they listen, until ctx ends.
+func (d *Deployer) adoptPorts(ctx context.Context) error {
+	listensElsewhere := func(st *cluster.State, app *cluster.App) bool { return diagnosis.PortToAdopt(st, app) != 0 }
+	return control.ForEachApp(ctx, d.Plane, listensElsewhere, func(ctx context.Context, name cluster.AppName) {
+		for wait.Sleep(ctx, portPatience) == nil {
+			st := d.Store.State()
+			if app := st.LookupApp(name); app != nil && listensElsewhere(st, app) {
+				c := command.AdoptPort{By: control.Platform(), Deployment: st.ActiveDeployment(name).ID, Port: diagnosis.PortToAdopt(st, app)}
+				if _, err := d.Store.Propose(ctx, c); err != nil && ctx.Err() == nil {
+					d.Log.Warn("failed to change the port of a new app", "app", string(name), "err", err)
+				}
+			}
+		}
+	})
+}
+
+// reportPort warns when the deployment's web process gets another port.
+func (w *watcher) reportPort(st *cluster.State, x *cluster.Deployment) {
+	port := releaseplan.ProcessesOf(st, x.App, x.Release)[cluster.ProcessWeb].Port
+	if w.port != 0 && port != w.port {
+		w.r.Warn(fmt.Sprintf("the app listens on port %d instead of $PORT (%d), so paas uses port %[1]d from now on", port, w.port))
+	}
+	w.port = port
+}

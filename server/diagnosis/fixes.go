@@ -1,0 +1,146 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/cluster/format"
+	"paas/scheduler"
+	"paas/services"
+)
+
+// maxPorts and maxVariables limit what one failure offers.
+const maxPorts, maxVariables = 3, 5
+
+// FailedType returns the process type that made a deployment fail. It is web if no single replica did.
+func FailedType(x *cluster.Deployment) cluster.ProcessType {
+	name, _, _ := strings.Cut(cmp.Or(x.Failure, &cluster.Failure{}).Instance, ".")
+	return cmp.Or(cluster.ProcessType(name), cluster.ProcessWeb)
+}
+
+// OfDeployment returns the fixes of a deployment, the likeliest first. log has the last lines of what failed. A database, a
+// review app and a Compose service have none, because their settings come from elsewhere.
+func OfDeployment(st *cluster.State, x *cluster.Deployment, log []string) (fixes []api.Fix) {
+	app, f := st.LookupApp(x.App), x.Failure
+	r, err := st.Release(x.App, x.Release)
+	if err != nil || f == nil || x.State != cluster.DeploymentFailed || app.Service != nil || app.Child != nil || r.Declaration != nil {
+		return nil
+	}
+	retry, text := fmt.Sprintf("paas rollback %s --again -a %s", r.Version, app.Name), strings.Join(log, "\n")
+	ports := slices.DeleteFunc(cluster.OtherPorts(f.Message), isAuxiliary)
+	for _, port := range ports[:min(len(ports), maxPorts)] {
+		fixes = append(fixes, api.Fix{Kind: api.FixPort, Title: fmt.Sprint("Use port ", port), Port: port,
+			Commands: []string{fmt.Sprint(retry, " --port ", port)}})
+	}
+	if f.Code == "rollout.oom" || outOfMemoryRE().MatchString(f.Message+"\n"+text) {
+		if more := 2 * r.Processes[FailedType(x)].MemoryBytes; scheduler.NeverFits(st, cluster.Process{MemoryBytes: more}) == nil {
+			fixes = append(fixes, api.Fix{Kind: api.FixMemory, Title: "Retry with " + format.Bytes(more), MemoryBytes: more,
+				Commands: []string{fmt.Sprintf("%s --memory %dM", retry, more>>20)}})
+		}
+		return fixes
+	}
+	if len(fixes) > 0 || !slices.Contains([]string{"rollout.crashed", "rollout.unhealthy", "release.failed", "live.crashed"}, f.Code) {
+		return fixes
+	}
+	if fix, ok := addDatabase(st, app, r, text); ok {
+		if app.Current != 0 { // otherwise the link retries
+			fix.Commands = append(fix.Commands, retry)
+		}
+		fixes = append(fixes, fix)
+	}
+	if noProgramRE().MatchString(f.Message + "\n" + text) {
+		fixes = append(fixes, startCommand(app.Name))
+	}
+	missing := missingVariables(text, r.Config)
+	return append(fixes, api.Fix{Kind: api.FixVariables, Title: "Edit variables and retry", Variables: missing,
+		Commands: []string{retry + " --env " + append(slices.Clone(missing), "KEY")[0] + "=VALUE"}})
+}
+
+// OfBuild returns the fixes of a build that has failed for the given reason.
+func OfBuild(app *cluster.App, failure string) []api.Fix {
+	update := "paas apps update -a " + string(app.Name)
+	switch {
+	case app.Service != nil || app.Child != nil || app.Project != nil:
+		return nil
+	case strings.Contains(failure, "no start command found"):
+		return []api.Fix{startCommand(app.Name)}
+	case strings.Contains(failure, "cannot detect the app type"):
+		return []api.Fix{{Kind: api.FixSettings, Title: "Choose the directory or Dockerfile", Commands: []string{update + " --folder DIR"}}}
+	}
+	fixes := []api.Fix{{Kind: api.FixSettings, Title: "Edit build settings", Commands: []string{update + " --help"}},
+		{Kind: api.FixVariables, Title: "Edit variables and retry", Variables: missingVariables(failure, app.Config),
+			Commands: []string{"paas config set KEY=VALUE -a " + string(app.Name)}}}
+	if len(fixes[1].Variables) > 0 {
+		slices.Reverse(fixes)
+	}
+	return fixes
+}
+
+func startCommand(app cluster.AppName) api.Fix {
+	return api.Fix{Kind: api.FixSettings, Title: "Set the start command",
+		Commands: []string{fmt.Sprintf("paas apps update -a %s --command COMMAND", app)}}
+}
+
+// Hint formats fixes as lines that each end with a command.
+func Hint(fixes []api.Fix) string {
+	var lines []string
+	for _, f := range fixes {
+		title := strings.ToLower(f.Title[:1]) + f.Title[1:]
+		if f.Kind == api.FixSettings {
+			title += " for the next deployment"
+		}
+		lines = append(lines, title+": "+strings.Join(f.Commands, "\nthen: "))
+	}
+	return strings.Join(lines, "\n")
+}
+
+var (
+	outOfMemoryRE = cluster.Pattern(`r[au]n out of memory|heap out of memory|OutOfMemoryError|\bMemoryError`)
+	noProgramRE   = cluster.Pattern(`(?m)exited with code (0|126|127)\b|executable file not found|Cannot find module '/app/[^']*'$|can't open file`)
+	complaintRE   = cluster.Pattern(`(?i)not (set|defined|found|provided|configured)|missing|required|must|unset|undefined|KeyError|is empty`)
+	variableRE    = cluster.Pattern(`\b[A-Z][A-Z0-9]*(_[A-Z0-9]+)+\b|\b[A-Z]{3,}( is| must)\b`)
+
+	postgresRE = cluster.Pattern(`(?i)DATABASE_URL|[:. ]5432\b|psycopg2?\.OperationalError|PG::ConnectionBad`)
+	mariadbRE  = cluster.Pattern(`(?i)MYSQL_URL|:3306\b|mysqld?\.sock|connect to (local )?MySQL`)
+	valkeyRE   = cluster.Pattern(`REDIS_URL|:6379\b`)
+)
+
+// missingVariables returns the names that lines with a complaint have, and config does not.
+func missingVariables(text string, config map[string]cluster.Secret) (names []string) {
+	for line := range strings.Lines(text) {
+		for _, match := range variableRE().FindAllString(line, -1) {
+			name, _, _ := strings.Cut(match, " ")
+			_, set := config[name]
+			errorCode := strings.HasPrefix(name, "ERR_") || strings.HasSuffix(name, "_NOT_FOUND")
+			if !set && !errorCode && complaintRE().MatchString(line) && cluster.ValidateConfigKey(name) == nil && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names[:min(len(names), maxVariables)]
+}
+
+// addDatabase offers the database that text misses, unless the app has the variable that its link would set.
+func addDatabase(st *cluster.State, app *cluster.App, r *cluster.Release, text string) (api.Fix, bool) {
+	for _, db := range []struct {
+		kind string
+		sign *regexp.Regexp
+	}{{"mariadb", mariadbRE()}, {"postgres", postgresRE()}, {"valkey", valkeyRE()}} {
+		recipe, err := services.Find(db.kind)
+		if err != nil || !db.sign.MatchString(text) || r.Config[recipe.Variable].Box != nil || app.Config[recipe.Variable].Box != nil {
+			continue
+		}
+		name := services.NameFor(app.Name, db.kind)
+		for n := 2; st.LookupApp(name) != nil || len(slices.Collect(st.VolumesOf(name))) > 0; n++ {
+			name = cluster.AppName(fmt.Sprint(services.NameFor(app.Name, db.kind), n))
+		}
+		return api.Fix{Kind: api.FixDatabase, Title: "Add " + services.Title(db.kind) + " and retry", Engine: db.kind, Database: name,
+			Commands: []string{fmt.Sprintf("paas databases create %s %s", db.kind, name), fmt.Sprintf("paas link %s %s", app.Name, name)}}, true
+	}
+	return api.Fix{}, false
+}

@@ -1,0 +1,73 @@
+package diagnosis
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"paas/cluster"
+)
+
+// firstRelease returns a state in which blog's first deployment has a replica with a reason.
+func firstRelease(reason string) *cluster.Snapshot {
+	return &cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: cluster.FeatureLevel},
+		Apps:  []cluster.App{{Name: "blog", Latest: 1}, {Name: "blog-valkey"}},
+		Nodes: []cluster.Node{{ID: "n1", State: cluster.NodeUp, MemoryBytes: 2 << 30}},
+		Releases: []cluster.Release{{App: "blog", Version: 1, Config: map[string]cluster.Secret{"API_URL": {}},
+			Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 256 << 20, Metrics: ":9000/metrics"}}}},
+		Deployments: []cluster.Deployment{{ID: "d-1", App: "blog", Release: 1, State: cluster.DeploymentRolling}},
+		Allocations: []cluster.Allocation{{ID: "a-2", App: "blog", Type: "web", Release: 1, Observed: cluster.Observation{Reason: reason}}}}
+}
+
+func TestEachFailureOffersItsFix(t *testing.T) {
+	const edit = "Edit variables and retry"
+	for _, c := range []struct{ code, message, log, want string }{
+		{"rollout.oom", "ran out of memory", "", "Retry with 512 MiB[]"},
+		{"rollout.crashed", "", "FATAL ERROR: JavaScript heap out of memory", "Retry with 512 MiB[]"},
+		{"rollout.unhealthy", cluster.NotListening(8080, time.Minute, []string{"1025", "8025", "9229"}), "", "Use port 1025[]Use port 8025[]"},
+		{"rollout.unhealthy", cluster.NotListening(8080, time.Minute, []string{"3000", "localhost:8080"}), "", edit + "[]"},
+		{"rollout.crashed", "", "DATABASE_URL is not set", "Add Postgres and retry[]blog-db" + edit + "[DATABASE_URL]"},
+		{"release.failed", "", "connect ECONNREFUSED 127.0.0.1:6379", "Add Valkey and retry[]blog-valkey2" + edit + "[]"},
+		{"rollout.crashed", "", "LOG_LEVEL=1\nKeyError: 'SECRET_KEY'\nAPI_URL and TOKEN must be set", edit + "[SECRET_KEY TOKEN]"},
+		{"rollout.crashed", "exited with code 127", "", "Set the start command[]" + edit + "[]"},
+		{"rollout.unplaceable", "", "", ""},
+	} {
+		x := &cluster.Deployment{App: "blog", Release: 1, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: c.code, Message: c.message}}
+		got := ""
+		for _, f := range OfDeployment(firstRelease("").State(), x, []string{c.log}) {
+			got += fmt.Sprintf("%s%v%s", f.Title, f.Variables, f.Database)
+		}
+		if got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestOnlyANewAppAdoptsItsOnlyPort(t *testing.T) {
+	for name, c := range map[string]struct {
+		ports  []string
+		change func(*cluster.Snapshot)
+		want   int
+	}{
+		"one port":      {ports: []string{"3000", "localhost:9229"}, want: 3000},
+		"two ports":     {ports: []string{"3000", "3001"}},
+		"a debugger":    {ports: []string{"9229"}},
+		"metrics":       {ports: []string{"9000"}},
+		"localhost":     {ports: []string{"localhost:3000"}},
+		"it has served": {ports: []string{"3000"}, change: func(s *cluster.Snapshot) { s.Apps[0].Current = 1 }},
+		"paas.toml has a port": {ports: []string{"3000"}, change: func(s *cluster.Snapshot) {
+			s.Releases[0].Origin = &cluster.Origin{Declared: map[cluster.ProcessType]cluster.ManualSettings{"web": {Port: 8080}}}
+		}},
+		"a user chose the port": {ports: []string{"3000"}, change: func(s *cluster.Snapshot) {
+			s.Releases[0].Processes["web"] = cluster.Process{}.With(cluster.ManualSettings{Port: 8080})
+		}},
+	} {
+		s := firstRelease(cluster.NotListeningYet(8080, c.ports))
+		if c.change != nil {
+			c.change(s)
+		}
+		if got := PortToAdopt(s.State(), &s.Apps[0]); got != c.want {
+			t.Errorf("%s: got %d", name, got)
+		}
+	}
+}

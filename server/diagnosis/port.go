@@ -1,0 +1,46 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"paas/cluster"
+)
+
+// isAuxiliary reports whether a port is known to serve something that must not become public: SSH, a debugger, a profiler,
+// metrics, a database, or anything on an ephemeral port.
+func isAuxiliary(port int) bool {
+	return port >= 32768 || slices.Contains([]int{22, 1099, 2019, 2345, 3306, 4369, 5005, 5432, 6060, 6379, 9010, 9100, 9229, 9464, 11211, 27017}, port)
+}
+
+// PortToAdopt returns the only port on which the web process of an app's first deployment listens, if that is not its own
+// and nobody has chosen that one. Otherwise it returns 0. An app that has served never changes its port by itself, because
+// it may open a port for metrics long before its main one.
+func PortToAdopt(st *cluster.State, app *cluster.App) (port int) {
+	x := st.ActiveDeployment(app.Name)
+	if app.Current != 0 || x == nil || app.Service != nil || app.Child != nil || st.Settings().FeatureLevel < cluster.LevelBuildSettings {
+		return 0
+	}
+	r, err := st.Release(app.Name, x.Release)
+	if err != nil || r.Declaration != nil {
+		return 0
+	}
+	web := r.Processes[cluster.ProcessWeb]
+	if web.Manual.Merge(r.Declared(cluster.ProcessWeb)).Port != 0 {
+		return 0
+	}
+	for a := range st.ReplicasOf(app.Name) {
+		if a.Release != r.Version || a.Type != cluster.ProcessWeb {
+			continue
+		}
+		ports := cluster.OtherPorts(a.Observed.Reason)
+		if a.Observed.State == cluster.AllocationHealthy || len(ports) > 1 {
+			return 0
+		}
+		if len(ports) == 1 && !isAuxiliary(ports[0]) && !strings.HasPrefix(web.Metrics, fmt.Sprintf(":%d/", ports[0])) {
+			port = ports[0]
+		}
+	}
+	return port
+}

@@ -1,0 +1,109 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/server/forge/forgetest"
+)
+
+func TestANewAppKeepsThePortOnWhichItListens(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, began := newHost(t), time.Now()
+		h.createApp("blog")
+		res, progress, err := h.deploy("blog", procfile("web: listen 3000\n"))
+		if err != nil || res.Release != 1 || time.Since(began) > 15*time.Second {
+			t.Fatalf("after %s: %v\n%s", time.Since(began), err, progress)
+		}
+		contains(t, progress.String(), "paas uses port 3000")
+		h.mustDeploy("blog", procfile("web: listen 3000\nworker: ok\n"))
+	})
+}
+
+func TestSettingsComeWithTheirDeployment(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: listen 8080\n"))
+		before := h.server.Store.State()
+		s := api.DeploySettings{BuildChange: api.BuildChange{BuildCommand: new("make größer")}, Port: 3000, MemoryBytes: 64 << 20, CheckPath: "/up"}
+		for _, dry := range []bool{true, false} {
+			in := api.DeploySource{Archive: sourceArchive(t, procfile("web: listen 3000\n")), Settings: s, DryRun: dry}
+			if _, err := h.client.DeploySource(t.Context(), "blog", in, nil); err != nil || dry && h.server.Store.State() != before {
+				t.Fatalf("dry run %t: %v", dry, err)
+			}
+		}
+		h.mustDeploy("blog", procfile("web: listen 3000\n"))
+		a, _ := h.client.App(t.Context(), "blog")
+		if web := a.Release.Processes["web"]; a.Current != 3 || web.MemoryBytes != 64<<20 || web.Check.Path != "/up" || a.BuildSettings.BuildCommand != "make größer" {
+			t.Errorf("%s has %+v", a.Current, web)
+		}
+		res, err := h.client.Rollback(t.Context(), "blog", api.Rollback{To: 1})
+		if err != nil || h.client.WatchDeployment(t.Context(), "blog", res.Deployment, nil) != nil {
+			t.Errorf("the old image does not get its port back: %v", err)
+		}
+	})
+}
+
+func TestFixesDeployTheReleaseThatFailed(t *testing.T) {
+	for name, earlier := range map[string]int{"first release": 0, "later release": 1} {
+		runInBubble(t, name, func(t *testing.T) {
+			u := signInToDashboard(newHost(t))
+			u.createApp("blog")
+			for range earlier {
+				u.mustDeploy("blog", procfile("web: ok\n"))
+			}
+			fail := func(variable, hint string) string {
+				_, _, err := u.deploy("blog", procfile("web: needs "+variable+"\n"))
+				res := u.settle("blog").Last
+				contains(t, wantKind(t, err, cluster.KindRolloutFailed, "rollout.crashed").Hint, hint)
+				page, _ := readPage(u.web, "https://"+u.server.Addr().String()+"/apps/blog/deploys/"+string(res.ID), "")
+				contains(t, page, "exited with code 1", variable+" is not set", "Edit variables and retry")
+				return fmt.Sprint(int(res.Release))
+			}
+			old := fail("REDIS_URL", "paas databases create valkey blog-valkey")
+			u.submit("/apps/blog/fix", "blog is live on", "release", old, "title", "Add Valkey and retry")
+			if command := u.settle("blog").Release.Processes["web"].Command; command[0] != "needs" {
+				t.Errorf("it runs %q", command)
+			}
+			newer := fail("API_KEY", "--env API_KEY=VALUE")
+			u.submit("/apps/blog/retry", "nothing to retry", "release", old)
+			u.submit("/apps/blog/retry", "blog is live on", "release", newer, "var:API_KEY", `a "b" \n`)
+			if got := u.agent.env("blog", "web.1")["API_KEY"].Reveal(); got != `a "b" \n` {
+				t.Errorf("API_KEY is %q", got)
+			}
+		})
+	}
+}
+
+func TestTheGitFormOffersWhatTheRepositoryNeeds(t *testing.T) {
+	t.Parallel()
+	u := signInToDashboard(newHost(t))
+	repo := forgetest.New(t, cluster.ForgeGitHub).Project("team/shop")
+	repo.Commit("main", forgetest.Files{"Procfile": "web: needs REDIS_URL\n", "package.json": "{}", ".env.example": "REDIS_URL=\nAPI_KEY=abc\n"})
+	page := u.submit("/new/git/inspect", "Node app detected", "url", repo.URL, "token", forgetest.Token, "name", "typed")
+	contains(t, page, `value="valkey" selected`, `name="var:API_KEY"`, "for example: abc", `value="typed"`)
+	u.submit("/new/git", "shop is live on v1", "url", repo.URL, "kept-url", hiddenField(page, "kept-url"),
+		"kept-token", hiddenField(page, "kept-token"), "cache", "valkey", "var:API_KEY", "k", "memory", "100", "follow", "yes")
+	if a := u.settle("shop"); a.Source.Paused || len(a.Config) != 2 || a.Release.Processes["web"].MemoryBytes != 100<<20 {
+		t.Errorf("got %+v", a)
+	}
+}
+
+// retryWithAVariable deploys code that crashes without a new variable, and retries it with that variable.
+func (m *model) retryWithAVariable(app cluster.AppName, _ int) error {
+	key := fmt.Sprint("NEEDED_", m.next())
+	_, err := m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, procfile("web: needs "+key+"\n"))}, nil)
+	if cluster.KindOf(err) != cluster.KindRolloutFailed { // a Compose service has its own command
+		return err
+	}
+	retry := api.Rollback{To: m.leader().server.Store.State().LookupApp(app).Latest, Again: true,
+		Config: &api.ChangeConfig{Set: map[string]cluster.Redacted{key: "1"}}}
+	return cmp.Or(m.settle(), m.previewed(app, api.PreviewRequest{Rollback: &retry}, func() error {
+		return errorOf(m.client().Rollback(m.ctx(), app, retry))
+	}), m.deploy(app, 0)) // no other app may be promoted to this code
+}

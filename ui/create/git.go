@@ -1,0 +1,133 @@
+package create
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/services"
+	"paas/ui/fixes"
+	"paas/ui/humanize"
+	"paas/ui/sources"
+	"paas/ui/web"
+)
+
+// listTime limits how long the form waits for GitHub's list of repositories.
+const listTime = 5 * time.Second
+
+type gitPage struct {
+	GitHubApp bool
+	// Repositories are those of the GitHub App, and Unlisted says why they are missing.
+	Repositories []string
+	Unlisted     string
+	Fields       fixes.Fields
+	// Found is nil before the repository is inspected.
+	Found *api.Inspection
+	// Kept has the hidden fields that carry the token, because a password field is never filled in.
+	Kept map[string]string
+}
+
+func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
+	app, err := v.API.GitHubApp(ctx)
+	if web.IgnoreNotFound(err) != nil {
+		return nil, err
+	}
+	p := &gitPage{GitHubApp: err == nil && app != nil}
+	if p.GitHubApp {
+		ctx, cancel := context.WithTimeout(ctx, listTime)
+		defer cancel()
+		if p.Repositories, err = v.API.GitHubRepositories(ctx); err != nil {
+			p.Unlisted = "GitHub did not list the App's repositories. You can still enter a URL."
+		}
+	}
+	return v.ClusterView("new-git", "New app", "/").With("paas source set URL", p), nil
+}
+
+// readSource reads the repository of the form. One from the list uses the GitHub App.
+func readSource(f *web.Form) api.SourceSettings {
+	in := sources.ReadSettings(f)
+	if chosen := f.Text("repository"); chosen != "" {
+		if in.URL != "" && in.URL != chosen {
+			f.Reject("Git URL", "empty if you choose a repository from the list")
+		}
+		in.URL, in.GitHubApp = chosen, true
+	}
+	if in.Token == "" && in.URL == f.Text("kept-url") { // a token goes only to the server that it was given for
+		in.Token = f.Password("kept-token")
+	}
+	return in
+}
+
+// inspectGit shows the form again, with what paas has detected.
+func inspectGit(ctx context.Context, v *web.Visit) (*web.View, error) {
+	f, typed := v.Form(), v.Request.PostForm
+	f.MergeVariables()
+	source := readSource(f)
+	settings, err := fixes.ReadFields(f, fixes.Fields{})
+	if err != nil {
+		return nil, err
+	}
+	in := api.InspectRepository{RepositoryAccess: source.RepositoryAccess, GitHubApp: source.GitHubApp, Branch: source.Branch,
+		Folder: cmp.Or(f.Text("use-folder"), f.Text("folder")), Build: settings.BuildChange}
+	found, err := v.API.InspectRepository(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	page, err := showGit(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	suggested := strings.Join(found.Databases, " ")
+	for _, kind := range found.Databases {
+		if f.Text("suggested") != suggested { // otherwise the user has already chosen
+			typed.Set(map[bool]string{true: "cache", false: "sql"}[kind == "valkey"], kind)
+		}
+		if recipe, err := services.Find(kind); err == nil {
+			delete(found.Variables, recipe.Variable)
+		}
+	}
+	set, _ := f.Variables() // Deploy reports a mistake
+	maps.DeleteFunc(found.Variables, func(name, _ string) bool { return set[name] != "" })
+	found.Folders = slices.DeleteFunc(found.Folders, func(dir string) bool { return dir == in.Folder })
+	typed.Set("folder", in.Folder)
+	p := page.Body.(*gitPage)
+	p.Found, p.Kept = found, map[string]string{"kept-url": in.URL, "kept-token": in.Token.Reveal(), "suggested": suggested}
+	page.Refill = typed
+	return page, nil
+}
+
+func fromGit(ctx context.Context, v *web.Visit) (string, error) {
+	f := v.Form()
+	f.MergeVariables()
+	in := readSource(f)
+	n, err := readApp(f, in.URL)
+	if err != nil {
+		return "", err
+	}
+	if u, err := cluster.ParseSourceURL(in.URL); err == nil && u.Scheme == "ssh" {
+		n.keep = true // the first attempt shows a deploy key, which belongs to this app
+	}
+	step := api.TaskStep{Source: true} // it resumes the source after the databases are linked
+	if in.Paused, in.NoHook = true, !f.Checked("follow"); in.NoHook {
+		step = api.TaskStep{Git: &api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: in.URL}}}
+	}
+	return n.deploy(ctx, v, step, func() (notes []string, err error) {
+		setup, err := v.API.SetSource(ctx, n.name, in)
+		if err != nil || in.NoHook {
+			return nil, err
+		}
+		for _, text := range setup.Warnings {
+			notes = append(notes, humanize.Capital(text))
+		}
+		if setup.HookSecret != "" {
+			notes = append(notes, "paas polls the repository for new commits. To get a webhook that deploys them sooner, "+
+				"save the form on the Source page.")
+		}
+		return notes, nil
+	})
+}

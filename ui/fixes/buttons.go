@@ -1,0 +1,124 @@
+package fixes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/web"
+)
+
+// Offer is the data of the template "fixes".
+type Offer struct {
+	// Log has the last lines of the replica that failed. The leader has them before the log store does.
+	Log     []string
+	Buttons []Button
+}
+
+// Button posts Fields to Address, or links to it if there are none.
+type Button struct {
+	Title, Address string
+	Fields         map[string]string
+}
+
+// For returns the fixes of the build or deployment with an ID. It returns none unless that is the app's newest, has
+// failed, and the user may deploy.
+func For(ctx context.Context, v *web.Visit, app cluster.AppName, id string) (o Offer) {
+	if !v.May("diagnose", app) {
+		return o
+	}
+	d, err := v.API.Diagnose(ctx, app)
+	if err != nil || id != cmp.Or(string(d.Deployment), string(d.Build)) { // the page works without them
+		return o
+	}
+	o.Log = d.Log
+	for _, f := range d.Fixes {
+		b := Button{Title: f.Title, Address: "/apps/" + string(app)}
+		switch {
+		case f.Kind == api.FixDatabase && !v.May("create-service", ""):
+			continue
+		case f.Kind == api.FixVariables:
+			b.Address += "/retry"
+		case f.Kind == api.FixSettings:
+			b.Address += "/build"
+		default:
+			b.Address, b.Fields = b.Address+"/fix", map[string]string{"release": fmt.Sprint(int(d.Release)), "title": f.Title}
+		}
+		o.Buttons = append(o.Buttons, b)
+	}
+	return o
+}
+
+// diagnose returns the app in the URL with its diagnosis. It fails if a submitted form is about another release, so that
+// an old page cannot bring old code back.
+func diagnose(ctx context.Context, v *web.Visit) (*api.AppInfo, *api.Diagnosis, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	d, err := v.API.Diagnose(ctx, a.Name)
+	if f := v.Form(); err == nil && (d.Build == "" && d.Release == 0 || f.Text("release") != "" && f.Int("release", "Release") != int(d.Release)) {
+		err = errOutdated
+	}
+	return a, d, err
+}
+
+var errOutdated = cluster.Conflict("release_not_failed", "there is nothing to retry").
+	Because("the app has changed since that failure").WithHint("see the Deployments page")
+
+// applyFix carries out a fix that needs no input.
+func applyFix(ctx context.Context, v *web.Visit) (string, error) {
+	a, d, err := diagnose(ctx, v)
+	if err != nil {
+		return "", err
+	}
+	i := slices.IndexFunc(d.Fixes, func(f api.Fix) bool { return f.Title == v.Form().Text("title") })
+	if i < 0 {
+		return "", errOutdated
+	}
+	var steps []api.TaskStep
+	f := d.Fixes[i]
+	if f.Kind == api.FixDatabase {
+		steps = AddDatabase(a.Name, f.Engine, f.Database)
+	}
+	if f.Kind != api.FixDatabase || a.Current != 0 || a.Project != nil { // otherwise the link retries
+		steps = append(steps, api.TaskStep{App: a.Name, Rollback: &api.Rollback{To: d.Release, Again: true, Port: f.Port, MemoryBytes: f.MemoryBytes}})
+	}
+	return v.StartTask(ctx, nil, steps...)
+}
+
+// AddDatabase returns the steps that create a database and link an app to it.
+func AddDatabase(app cluster.AppName, kind string, name cluster.AppName) []api.TaskStep {
+	return []api.TaskStep{{Database: &api.CreateService{Kind: kind, Name: name}}, {App: app, Link: &api.CreateLink{To: name}}}
+}
+
+// rebuildStep returns the step that builds an app again, and says what it builds. The text is "" if the server does not
+// have the source.
+func rebuildStep(ctx context.Context, v *web.Visit, a *api.AppInfo, s api.DeploySettings) (step api.TaskStep, text string, err error) {
+	step.App = a.Name
+	r := a.Release
+	if a.NewestFailed() || a.Current == 0 && a.Latest != 0 {
+		if r, err = v.API.Release(ctx, a.Name, a.Latest); err != nil {
+			return step, "", err
+		}
+	}
+	image := cmp.Or(r, &cluster.Release{}).Prebuilt
+	if b := a.Build; b != nil && b.State == cluster.BuildFailed {
+		if image = ""; b.Method == "image" {
+			image = b.Reason
+		}
+	}
+	switch {
+	case image != "":
+		step.Image, text = &api.DeployImage{Image: image, Settings: s}, "the image "+image
+	case a.Source != nil:
+		step.Git = &api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: a.Source.URL}, Settings: s}
+		text = "the newest commit of " + a.Source.URL
+	case a.Build == nil && r != nil && r.Version == a.Current && r.Pushed:
+		step.Redeploy, text = true, "the commit of "+a.Current.String()
+	}
+	return step, text, nil
+}

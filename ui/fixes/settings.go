@@ -1,0 +1,111 @@
+package fixes
+
+import (
+	"cmp"
+	"context"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/ui/web"
+)
+
+// Fields is the data of the template "build-fields". Zero fields are shown empty.
+type Fields struct {
+	cluster.BuildSettings
+	Port      int
+	MemoryMiB int64
+	CheckPath string
+	// Prebuilt hides the fields that an image does not need.
+	Prebuilt bool
+}
+
+// ReadFields returns the fields of the template "build-fields" that differ from shown.
+func ReadFields(f *web.Form, shown Fields) (s api.DeploySettings, err error) {
+	changed := func(name, old string) *string {
+		if !f.Has(name) || f.Text(name) == old {
+			return nil
+		}
+		return new(f.Text(name))
+	}
+	s.BuildChange = api.BuildChange{StartCommand: changed("command", shown.StartCommand),
+		BuildCommand: changed("build-command", shown.BuildCommand), Dockerfile: changed("dockerfile", shown.Dockerfile)}
+	if port := f.Int("port", "Port"); port != shown.Port {
+		s.Port = cmp.Or(port, cluster.DefaultPort)
+	}
+	if n := int64(f.Int("memory", "Memory")); n != shown.MemoryMiB {
+		s.MemoryBytes = cmp.Or(n<<20, cluster.DefaultMemoryBytes)
+	}
+	if path := changed("check", shown.CheckPath); path != nil {
+		if s.CheckPath = *path; *path == "" {
+			f.Reject("Health check path", "a path such as /; the Scale page has the other kinds of checks")
+		}
+	}
+	return s, cmp.Or(f.Err(), s.Validate())
+}
+
+// Save stores the settings of an app without a build. Those of the web process make a release if the app has one.
+func Save(ctx context.Context, v *web.Visit, app cluster.AppName, folder string, s api.DeploySettings) (res *api.DeployResult, err error) {
+	process := api.AdjustProcess{Port: s.Port, MemoryBytes: s.MemoryBytes}
+	if s.CheckPath != "" {
+		process.Check = &api.AdjustCheck{Path: s.CheckPath}
+	}
+	if _, err = cluster.ParseFolder(folder); err == nil && process != (api.AdjustProcess{}) {
+		res, err = v.API.AdjustProcess(ctx, app, cluster.ProcessWeb, process)
+	}
+	if err == nil {
+		_, err = v.API.UpdateApp(ctx, app, api.UpdateApp{Folder: &folder, Build: &s.BuildChange})
+	}
+	return res, err
+}
+
+type settingsPage struct {
+	App    *api.AppInfo
+	Fields Fields
+	// Source is what saving deploys; "" if the server does not have it.
+	Source string
+}
+
+// fieldsOf returns the settings that were made for an app, without those that its source has or paas has detected.
+func fieldsOf(a *api.AppInfo) Fields {
+	m := a.Manual[cluster.ProcessWeb]
+	if a.Current != 0 && a.Release != nil {
+		m = *cmp.Or(a.Release.Processes[cluster.ProcessWeb].Manual, &cluster.ManualSettings{})
+	}
+	return Fields{BuildSettings: a.OwnBuildSettings(), Port: m.Port, MemoryMiB: m.MemoryBytes >> 20, CheckPath: cmp.Or(m.Check, &cluster.Check{}).Path}
+}
+
+func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return nil, err
+	}
+	step, source, err := rebuildStep(ctx, v, a, api.DeploySettings{})
+	p := &settingsPage{App: a, Fields: fieldsOf(a), Source: source}
+	p.Fields.Prebuilt = step.Image != nil
+	return v.AppView(a, "build", "Build and start", "/build").With("paas apps update -a "+string(a.Name), p), cmp.Or(err, a.NoService("it has no build settings"))
+}
+
+func saveSettings(ctx context.Context, v *web.Visit) (string, error) {
+	a, err := v.App(ctx)
+	if err != nil {
+		return "", err
+	}
+	f := v.Form()
+	s, err := ReadFields(f, fieldsOf(a))
+	if err != nil {
+		return "", err
+	}
+	step, source, err := rebuildStep(ctx, v, a, s)
+	if err != nil {
+		return "", err
+	}
+	deploys := f.Checked("deploy") && source != ""
+	if deploys && a.Current != 0 && !step.Redeploy { // the new port must come with the new image
+		s = api.DeploySettings{BuildChange: s.BuildChange}
+	}
+	res, err := Save(ctx, v, a.Name, f.Text("folder"), s)
+	if err != nil || !deploys {
+		return web.AfterChange(res, v.AppPath("")), err
+	}
+	return v.StartTask(ctx, nil, step)
+}
