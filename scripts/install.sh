@@ -65,6 +65,7 @@ main() {
   mv -f "$work/paas" "$dir/paas"
   echo "installed $archive as $dir/paas"
   case :$PATH: in *:"$dir":*) ;; *) echo "add it to your PATH: export PATH=\"$dir:\$PATH\"" ;; esac
+  [ "$os" != linux ] || echo "to make this host a server: sudo $dir/paas install" # sudo has a PATH of its own
 }
 
 main

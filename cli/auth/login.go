@@ -34,7 +34,8 @@ func LoginVerb() *command.Verb {
 			"With --ci, a CI job exchanges its OIDC token for a token that lasts 1 hour; see paas token allow.\n" +
 			"GitHub Actions needs the permission id-token: write, Forgejo needs enable-openid-connect: true, and\n" +
 			"GitLab needs PAAS_ID_TOKEN in id_tokens. If the rule is for one app, the git remote paas is added.\n" +
-			"Without a port and a CA flag, the URL means port 443.",
+			"\n" +
+			"A URL without a port means port 443, where routers have public certificates, or 7443 with a CA flag.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "token", Usage: "`TOKEN`: token from the server's console or paas token create; - reads stdin"},
 			&cli.StringFlag{Name: "ca-fingerprint", Usage: "`SHA256`: fingerprint of the cluster's CA, as sha256:…"},
@@ -45,7 +46,7 @@ func LoginVerb() *command.Verb {
 			&cli.StringFlag{Name: "rule", Usage: "`NAME`: with --ci, the rule to use if several match"},
 		},
 		Examples: []string{"paas login https://192.0.2.10:7443 --ca-fingerprint sha256:… --token paas_…",
-			"paas login https://apps.example.com:443", "paas login --ci https://apps.example.com"}}
+			"paas login https://apps.example.com", "paas login --ci https://apps.example.com"}}
 }
 
 // loginTarget returns the context to create, without its token and CA.
@@ -80,6 +81,8 @@ func login(ctx context.Context, in *command.Invocation) error {
 	if _, err := parseFingerprint(in.String("ca-fingerprint")); err != nil {
 		return err
 	}
+	at = preferRouter(ctx, in, at)
+	t.Server = at.String()
 	if t.CA, err = loginAuthority(ctx, in, at); err != nil {
 		return err
 	}
@@ -104,6 +107,19 @@ func login(ctx context.Context, in *command.Invocation) error {
 			o.Next("paas apps")
 		}
 	})
+}
+
+// preferRouter returns the address on port 443 instead of direct, if the user gave neither a port nor a CA and that port
+// responds. Only there can the cluster have a public certificate.
+func preferRouter(ctx context.Context, in *command.Invocation, direct *url.URL) *url.URL {
+	router, err := serverURL(in.Arg(0), "443")
+	if err != nil || router.Host == direct.Host || in.String("ca") != "" || in.String("ca-fingerprint") != "" {
+		return direct
+	}
+	if _, err := chainOf(ctx, router); err != nil {
+		return direct
+	}
+	return router
 }
 
 // SaveLogin exchanges t's token if it is a one-time token, and saves t as the current context.
@@ -219,7 +235,8 @@ func refuseUnknown(in *command.Invocation, at *url.URL, chain []*x509.Certificat
 	return cluster.Errorf(cluster.KindUnauthenticated, "ca_fingerprint", "the server at %s is not trusted yet", at.Host).
 		Because("its certificate is from the cluster's internal CA, and no fingerprint was given").
 		WithHint("use the full login command, including --ca-fingerprint: a server prints it on first start,\n" +
-			"and an owner can get one from paas users invite NAME")
+			"and an owner can get one from paas users invite NAME\n" +
+			"if the cluster should have a public certificate, an owner can find out why it has none: paas doctor")
 }
 
 // chainOf is the certificates that a server shows. They are not to be trusted

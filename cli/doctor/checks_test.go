@@ -264,17 +264,11 @@ func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {
 	expect(t, "its own", checkPorts(dir)[0], "ok", "is listening on its ports", "")
 }
 
-func TestPlainBuildsAndUFWAreReported(t *testing.T) {
-	if all := append(judgeBuild(true, false), judgeFirewall(false, nil)...); len(all) > 0 {
+func TestPlainBuildsAreReported(t *testing.T) {
+	if all := judgeBuild(true, false); len(all) > 0 {
 		t.Errorf("a good host: %+v", all)
 	}
 	if all := judgeBuild(false, true); len(all) != 2 || !strings.Contains(all[0].Text, "static file server") {
 		t.Errorf("a plain build: %+v", all)
-	}
-	if f := judgeFirewall(true, nil)[0]; f.State != "broken" || !strings.Contains(f.Hint, "ufw allow in on p-+") {
-		t.Errorf("ufw without the rule: %+v", f)
-	}
-	if f := judgeFirewall(true, os.ErrPermission)[0]; f.State != "warning" {
-		t.Errorf("unreadable rules: %+v", f)
 	}
 }

@@ -29,7 +29,9 @@ func Verb() *command.Verb {
 				DefaultText: "the one used by paas up or paas server"}),
 		About: "Checks this host, the cluster, and the app in the current directory, without changing anything. Each\n" +
 			"check reports OK (✓), a warning (!) or a failure (✗), with a suggested fix. The exit code is 1 if\n" +
-			"any check fails.",
+			"any check fails.\n" +
+			"\n" +
+			"For an operator, each node also starts a temporary container and tests its network, including links.",
 		Examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}
 }
 
@@ -83,6 +85,7 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 	}
 	if !reached {
 		all = append(all, checkLocalStart(ctx, dir)...)
+		all = append(all, checkLocalNode(ctx, dir)...)
 	}
 	all = append(all, judgeClock(clock))
 	return append(all, judgeCertificates(certs, clock.Now)...), nil
@@ -160,6 +163,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 			*certs = append(*certs, routing.UploadedFacts(u))
 		}
 	}
+	out = append(out, checkNodes(ctx, c, s)...)
 	hosts, found := checkDomains(ctx, c, s, t.Server)
 	out = append(out, checkApps(ctx, in, t, c, s)...)
 	out = append(out, found...)

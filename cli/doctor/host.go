@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"paas/cli/display"
-	"paas/cli/service"
 	"paas/cluster"
 )
 
@@ -80,19 +79,4 @@ func judgeKernel(f kernelFacts) []display.Finding {
 		return []display.Finding{display.Fine("kernel", "the kernel supports all required container features")}
 	}
 	return out
-}
-
-// judgeFirewall reports a ufw that drops the traffic of links. err is why its rules could not be read.
-func judgeFirewall(blocks bool, err error) []display.Finding {
-	switch {
-	case !blocks:
-		return nil
-	case err != nil:
-		return []display.Finding{display.Warning("firewall", "check it: sudo paas doctor",
-			"ufw is enabled, and links hang unless it has the rule: %s", service.UFWBridgeRule)}
-	}
-	return []display.Finding{display.Broken("firewall",
-		cluster.Errorf(cluster.KindUnavailable, "firewall", "ufw blocks links between apps and to databases").
-			Because("it drops the packets that containers send to the gateway on this host").
-			WithHint("add the rule: sudo "+service.UFWBridgeRule))}
 }

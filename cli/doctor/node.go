@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/builder"
-	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/host"
 	"paas/cli/service"
@@ -27,9 +26,6 @@ func checkHost(ctx context.Context, dir string) []display.Finding {
 	all = append(all, judgeMemory(host.ReadMemory("/")))
 	all = append(all, judgeDisks(readDisks(dir, root))...)
 	all = append(all, judgeKernel(readKernel("/"))...)
-	if service.Installed() || command.IsDataDir(dir) { // this host is a node
-		all = append(all, judgeFirewall(service.UFWBlocksLinks(""))...)
-	}
 	return all
 }
 

@@ -57,8 +57,19 @@ func createJoin(ctx context.Context, in *command.Invocation) error {
 	in.Out.Notef("Join token %s admits one node as %s until %s. It will not be shown again. On the new host, run as root:\n%s\n",
 		made.ID, joinAs(&made.Join), format.LocalTime(made.ExpiresAt),
 		in.Out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
+	if j.Role == identity.RoleServer {
+		if s, err := in.Client.Status(ctx); err == nil && s.Servers == 1 { // the token is valid without the advice
+			WarnTwoServers(in.Out)
+		}
+	}
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
+}
+
+// WarnTwoServers explains that a second server makes a cluster less available.
+func WarnTwoServers(o *display.Output) {
+	o.Warnf("two servers tolerate no failure: while either is down, apps keep running, but nothing can be deployed or replaced")
+	o.Notef("  Add a third server. With only two hosts, make the second one an agent.\n")
 }
 
 // joinAs is the role of the host that joins with j.

@@ -94,7 +94,7 @@ func (l *lifecycle) run(ctx context.Context, a *agent.Agent, serve func(ctx cont
 		})
 	})
 	g.Go(func() error {
-		if err := service.ServeConsole(running, l.dir, l.describe); err != nil {
+		if err := service.ServeConsole(running, l.dir, l.console(a)); err != nil {
 			l.log.Warn("no console socket; paas install cannot query this node", "err", err)
 		}
 		return nil
@@ -199,4 +199,15 @@ func watchdogVerb() *command.Verb {
 			}
 			return errors.Join(errors.New("the new binary is not healthy; ending it"), syscall.Kill(parent, syscall.SIGKILL))
 		}}
+}
+
+// console returns the handler of the console socket.
+func (l *lifecycle) console(a *agent.Agent) func(context.Context, service.ConsoleQuery) service.Node {
+	return func(ctx context.Context, q service.ConsoleQuery) service.Node {
+		n := l.describe(ctx, q)
+		if q.Check {
+			n.Checks = a.CheckHost(ctx)
+		}
+		return n
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"paas/agent"
@@ -93,6 +94,7 @@ func serveHost(ctx context.Context, in *command.Invocation, cfg server.Config, r
 	life.describe = func(ctx context.Context, q service.ConsoleQuery) service.Node {
 		n := service.Node{Name: cmp.Or(cfg.Name, server.DefaultName("server")), Role: "server", Version: in.Version, Address: h.server.Address(),
 			Domain: string(h.server.Store.State().Settings().Domain), CA: h.server.CAPEM(),
+			Cluster: r.Cluster, Servers: len(slices.Collect(h.server.Store.State().Servers())), HTTP: r.HTTP, HTTPS: r.HTTPS,
 			Essential: isEssential(h.server.Store.State(), h.server.Self)}
 		if q.Login {
 			var err error
@@ -135,6 +137,9 @@ func joinServer(ctx context.Context, in *command.Invocation, cfg server.Config, 
 	r, err := server.Join(ctx, cfg, *j)
 	if err != nil {
 		return err
+	}
+	if servers := slices.DeleteFunc(slices.Clone(r.Members), func(m cluster.Member) bool { return !m.Server }); len(servers) == 2 {
+		WarnTwoServers(in.Out)
 	}
 	return warnNamesake(in, r, cfg.Dir)
 }
@@ -313,12 +318,15 @@ func printFirstLogin(ctx context.Context, in *command.Invocation, h *host) error
 	if err != nil {
 		return err
 	}
+	if path, found := strings.CutPrefix(link, h.server.HomeURL(h.server.Store.State())+"/"); found { // DNS may not be set up yet
+		link = h.server.ServerURL() + "/" + path
+	}
 	in.Out.Printf("\n"+
 		"  Log in from any machine with the paas CLI (works once, expires in 24 hours):\n"+
 		"\n"+
-		"    paas login https://%s --ca-fingerprint %s --token %s\n"+
+		"    paas login %s --ca-fingerprint %s --token %s\n"+
 		"\n",
-		h.server.Address(), fingerprint, token)
+		h.server.ServerURL(), fingerprint, token)
 	in.Out.Printf("  Or open the dashboard (works once, expires in 24 hours; expect a certificate warning):\n\n    %s\n\n", link)
 	return showJoins(ctx, in, h)
 }

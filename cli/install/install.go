@@ -7,6 +7,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/host"
 	"paas/cli/service"
 	"paas/cluster"
 )
@@ -57,12 +58,12 @@ func install(ctx context.Context, in *command.Invocation) error {
 			Because("without --join, the host would become a new cluster with that name").
 			WithHint("add --join server or --join agent, or choose another name")
 	}
+	t.locate(ctx, r)
 	if !t.installed() && r.Join == "" && r.Restore == nil && r.Values("domain") == nil && !r.DryRun && in.MayAsk() {
-		if err := in.Confirm(ctx, "No --domain given. Use a free name from sslip.io?"); err != nil {
+		if err := askForDomain(ctx, in, r); err != nil {
 			return err
 		}
 	}
-	t.locate(ctx, r)
 	if r.Restore == nil { // a backup may be older than the saved token
 		r.LoggedIn = loggedIn(in)
 	}
@@ -75,6 +76,9 @@ func install(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if r.DryRun {
+		if j.addsSecondServer(r, t) {
+			host.WarnTwoServers(in.Out)
+		}
 		return printSteps(in, result)
 	}
 	return finish(ctx, in, r, result, j)

@@ -15,6 +15,7 @@ import (
 type joiner struct {
 	client  *api.Client     // nil unless the join token comes from the current context
 	version string          // of the cluster if it is known, and otherwise of this program
+	servers int             // before the join; 0 if unknown
 	token   cluster.TokenID // that admit has created
 }
 
@@ -45,9 +46,13 @@ func prepareJoin(ctx context.Context, in *command.Invocation, r *service.Request
 	if err != nil {
 		return nil, err
 	}
-	j.version = status.Version
+	j.version, j.servers = status.Version, status.Servers
 	r.Cluster, _ = command.FingerprintOf(in.Target.CA) // unknown with a publicly trusted certificate
 	return j, nil
+}
+
+func (j *joiner) addsSecondServer(r *service.Request, t target) bool {
+	return r.Join == "server" && j.servers == 1 && !t.installed()
 }
 
 // admit creates a join token, unless r has one or the host is a node already.

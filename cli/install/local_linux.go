@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"paas/agent/hostfirewall"
 	"paas/agent/upgrade"
 	"paas/api"
 	"paas/api/rest"
@@ -28,8 +30,10 @@ type local struct{ in *command.Invocation }
 
 func openLocal(in *command.Invocation) (target, error) {
 	if os.Geteuid() != 0 {
+		exe, _ := os.Executable() // sudo does not search ~/.local/bin
 		return nil, cluster.Invalid("install", "paas %s needs root on this host", in.Verb.Name).
-			WithHint("run it with sudo, or name another host: paas " + in.Verb.Name + " USER@HOST")
+			WithHint("run it as root: sudo " + cmp.Or(exe, "paas") + " " + in.Verb.Name +
+				"\nor name another host: paas " + in.Verb.Name + " USER@HOST")
 	}
 	return local{in}, nil
 }
@@ -52,7 +56,7 @@ func (l local) perform(ctx context.Context, r *service.Request, _ string) (*serv
 		Self: service.Binary{Path: exe, Version: l.in.Version, FeatureLevel: cluster.FeatureLevel, Packaged: upgrade.PackageOwned(exe)},
 		Run:  service.Run, Console: service.AskConsole, Has: hasProgram, Inspect: inspect,
 		CheckDocker: checkDocker, CheckPort: host.CheckFree, CheckJoin: api.CheckJoinAt, CheckFlags: host.CheckNodeFlags,
-		FreeBytes: freeBytes, SourceAddress: sourceAddress, Lookup: lookup,
+		Firewall: hostfirewall.Detect, FreeBytes: freeBytes, SourceAddress: sourceAddress, Lookup: lookup,
 		Restore: func(ctx context.Context, dir string, from *service.Restore) error {
 			return host.Restore(ctx, l.in, dir, from)
 		},

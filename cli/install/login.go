@@ -3,17 +3,18 @@ package install
 import (
 	"cmp"
 	"context"
-	"maps"
 	"net"
+	"net/netip"
 	"net/url"
-	"slices"
 	"strings"
 
 	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/host"
 	"paas/cli/service"
 	"paas/cluster"
+	"paas/cluster/hostnet"
 )
 
 // loggedIn returns the CA fingerprints of the contexts that have a token.
@@ -39,22 +40,29 @@ type summary struct {
 	Role    string   `json:"role"`
 	Version string   `json:"version"`
 	Domain  string   `json:"domain,omitempty"`
+	// Checks lists the tests of the host that passed or gave a warning.
+	Checks []display.Finding `json:"checks,omitempty"`
 	// Context is set after a login, and Dashboard then signs a browser in once.
 	Context   string `json:"context,omitempty"`
 	Dashboard string `json:"dashboard,omitempty"`
+
+	fallback string // a private address that serves Dashboard too
 }
 
-// finish logs in to a new cluster, checks the ports that the installation has opened, and prints the result.
+// finish tests the host, logs in to a new cluster, and prints the result.
 func finish(ctx context.Context, in *command.Invocation, r *service.Request, result *service.Result, j *joiner) error {
 	n := result.Node
 	s := summary{Steps: result.Steps, Name: n.Name, Role: n.Role, Version: n.Version, Domain: n.Domain}
-	closed := filteredPorts(ctx, r.PublicName, slices.Collect(maps.Keys(r.Filtered)))
-	for _, port := range slices.Sorted(maps.Keys(closed)) {
-		e := service.ClosedPort(r.PublicName, port, closed[port])
-		return e.WithHint("paas is installed and running; to finish, run this command again after you\n" + e.Hint)
+	if r.Join == "server" && n.Servers == 2 {
+		host.WarnTwoServers(in.Out)
 	}
+	v := &verification{in: in, request: r, result: result}
+	if e := v.run(ctx); e != nil {
+		return e.WithHint(e.Hint + "\npaas is installed and running; to finish, run this command again")
+	}
+	s.Checks = v.findings
 	if n.Token != "" && !r.NoLogin { // an older paas on the host ignores NoLogin
-		if err := login(ctx, in, r, n, &s); err != nil {
+		if err := login(ctx, v, &s); err != nil {
 			e := display.AsError(err)
 			return e.WithHint(strings.TrimSpace(e.Hint + "\npaas is installed and running; to log in, run this command again"))
 		}
@@ -72,7 +80,10 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 		case s.Context != "":
 			o.Done("logged in on context %s", s.Context)
 			o.Printf("  Apps       https://APP.%s\n  Dashboard  %s\n", s.Domain, s.Dashboard)
-			o.Notef("  The link signs you in once, within 10 minutes. Expect a certificate warning.\n")
+			o.Notef("  The link signs you in once, within 10 minutes. Without a public certificate, expect a warning.\n")
+			if s.fallback != "" {
+				o.Notef("  If %s does not work yet, replace it with %s, from within the host's network.\n", s.Domain, s.fallback)
+			}
 			if r.Restore != nil {
 				printAfterRestore(o, s.Domain)
 				return
@@ -85,7 +96,8 @@ func finish(ctx context.Context, in *command.Invocation, r *service.Request, res
 }
 
 // login exchanges the node's one-time token, and saves the context.
-func login(ctx context.Context, in *command.Invocation, r *service.Request, n *service.Node, s *summary) error {
+func login(ctx context.Context, v *verification, s *summary) error {
+	in, r, n := v.in, v.request, v.result.Node
 	files, err := command.OpenSettings(in.Env)
 	if err != nil { // as under cloud-init
 		in.Out.Warnf("not logged in, because HOME is not set; the login command is in: journalctl -u paas")
@@ -95,9 +107,13 @@ func login(ctx context.Context, in *command.Invocation, r *service.Request, n *s
 	if err != nil {
 		return err
 	}
-	address := cmp.Or(r.PublicName, ip)
+	address := v.address()
+	server := address
+	if !v.fromOutside() { // a host behind NAT may be unable to reach its own public address
+		server = ip
+	}
 	t := &command.Target{Name: cmp.Or(in.String("context"), strings.ReplaceAll(address, ":", "-")),
-		Server: "https://" + net.JoinHostPort(address, port), CA: n.CA, Token: cluster.Redacted(n.Token)}
+		Server: "https://" + net.JoinHostPort(server, port), CA: n.CA, Token: cluster.Redacted(n.Token)}
 	if _, err := auth.SaveLogin(ctx, in, t); err != nil {
 		return err
 	}
@@ -118,8 +134,11 @@ func login(ctx context.Context, in *command.Invocation, r *service.Request, n *s
 	if err != nil {
 		return err
 	}
-	if dashboard.Host == n.Address { // which may be private
-		dashboard.Host = net.JoinHostPort(address, port)
+	direct, untested := net.JoinHostPort(address, port), dashboard.Hostname() == n.Domain && !v.domainWorks
+	if own, _ := netip.ParseAddr(ip); untested && r.PublicName == "" && !hostnet.IsPublic(own) {
+		s.fallback = direct // only the domain can work from outside
+	} else if untested || dashboard.Host == n.Address {
+		dashboard.Scheme, dashboard.Host = "https", direct
 	}
 	s.Context, s.Dashboard = t.Name, dashboard.String()
 	return nil

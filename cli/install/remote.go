@@ -46,6 +46,7 @@ for parent in /var/tmp "$HOME"; do
   if echo '#!/bin/sh' >"$dir/test" && chmod +x "$dir/test" && "$dir/test" </dev/null; then echo "fact dir $dir"; exit; fi
   rm -rf "$dir"
 done
+echo "neither /var/tmp nor $HOME can hold a program" >&2
 exit 1
 `
 
@@ -68,6 +69,9 @@ func openRemote(ctx context.Context, in *command.Invocation) (*remote, error) {
 		if fields := strings.SplitN(strings.TrimSpace(line), " ", 3); len(fields) == 3 && fields[0] == "fact" {
 			h.facts[fields[1]] = fields[2]
 		}
+	}
+	if len(h.facts) == 0 && strings.TrimSpace(out) != "" {
+		err = ssh.refusal(out)
 	}
 	if err == nil {
 		err = h.check()
@@ -119,6 +123,16 @@ func (h *remote) close() {
 }
 
 func (h *remote) locate(ctx context.Context, r *service.Request) {
+	if !r.PublicGiven {
+		h.resolve(ctx, r)
+	}
+	if r.PublicName != "" && r.Join == "" && !h.installed() && r.Checks(service.CheckPorts) { // for a joining node, the cluster checks
+		r.Filtered = filteredPorts(ctx, r.PublicName, r.Ports())
+	}
+}
+
+// resolve records the name that ssh connects to, and its addresses.
+func (h *remote) resolve(ctx context.Context, r *service.Request) {
 	name := h.ssh.directHost(ctx)
 	if name == "" {
 		return
@@ -132,9 +146,6 @@ func (h *remote) locate(ctx context.Context, r *service.Request) {
 	}
 	slices.SortFunc(r.PublicIPs, netip.Addr.Compare) // IPv4 first
 	r.PublicName = strings.ToLower(name)
-	if r.Join == "" && !h.installed() && r.Checks(service.CheckPorts) { // for a joining node, the cluster checks
-		r.Filtered = filteredPorts(ctx, r.PublicName, r.Ports())
-	}
 }
 
 // filteredPorts returns the TCP ports of host that a firewall blocks, with the reasons.
@@ -200,16 +211,19 @@ func (h *remote) perform(ctx context.Context, r *service.Request, version string
 	return result, nil
 }
 
-// checkSupport refuses a restore by an older paas, which would ignore it and create a new cluster.
+// checkSupport refuses flags that an older paas would ignore. Instead of a restore, it would create a new cluster.
 func (h *remote) checkSupport(ctx context.Context, program string, r *service.Request) error {
-	if r.Restore == nil {
+	flag := "--restore"
+	if r.PublicGiven { // the newer flag
+		flag = "--public-address"
+	} else if r.Restore == nil {
 		return nil
 	}
 	help, err := h.ssh.output(ctx, nil, program+" install --help")
-	if err != nil || strings.Contains(help, "--restore") {
+	if err != nil || strings.Contains(help, flag) {
 		return err
 	}
-	return cluster.Conflict("install", "the paas on %s is too old for --restore", h.name()).WithHint("send a newer one: --binary FILE")
+	return cluster.Conflict("install", "the paas on %s is too old for %s", h.name(), flag).WithHint("send a newer one: --binary FILE")
 }
 
 // provideBinary returns the shell word for the paas that carries out the request. That is the host's own unless the user

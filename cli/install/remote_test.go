@@ -63,6 +63,8 @@ func withPrograms(t *testing.T, scripts map[string]string) string {
 func TestUnusableHostsAreExplained(t *testing.T) {
 	for want, scripts := range map[string]map[string]string{
 		"sudo needs a password":       {"sudo": "exit 1"},
+		"paas install ec2-user@vm":    {"ssh": `echo 'Please login as the user "ec2-user" rather than the user "root".'; exit 142`},
+		"responded: No shell here":    {"ssh": "echo No shell here"},
 		"it runs Darwin":              {"uname": "echo Darwin"},
 		"ssh-copy-id root@vm":         {"ssh": "echo 'root@vm: Permission denied (publickey).' >&2; exit 255"},
 		"accept the host's key":       {"ssh": "echo 'Host key verification failed.' >&2; exit 255"},
@@ -132,6 +134,7 @@ func TestBadFlagsAreRefusedBeforeConnecting(t *testing.T) {
 	for _, line := range []string{
 		"--join=leader", "--join=server --domain=example.com", "--zone=A_B!", "--advertise=example.com", "--acme-email=ops",
 		"--set=data=/srv", "--set=no-such-flag=1", "--set=http3=maybe", "--set=name=a$b", "--join=agent --acme-email=a@example.com",
+		"--public-address=vm", "--public-address=127.0.0.1", "--join=agent --public-address=203.0.113.1",
 		"--unset=nothing", "--zone=a --unset=zone", "--skip-check=all", "--release-key=remote_test.go", "--context=../x",
 	} {
 		in, _ := invocation(t, strings.Fields(line)...)

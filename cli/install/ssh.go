@@ -2,6 +2,7 @@ package install
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -15,6 +16,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // sshFailed is the exit code of ssh for its own errors.
@@ -23,6 +25,7 @@ const sshFailed = 255
 // sshClient runs commands on one host with the system's ssh.
 type sshClient struct {
 	destination string
+	verb        string // the command of paas, for hints
 	options     []string
 	socketDir   string // of the shared connection; "" on Windows, whose ssh has none
 }
@@ -30,8 +33,8 @@ type sshClient struct {
 var destinationRE = cluster.Pattern(`^(ssh://)?[A-Za-z0-9_\[][A-Za-z0-9_.@:%\[\]-]*$`)
 
 func newSSHClient(in *command.Invocation) (*sshClient, error) {
-	c := &sshClient{destination: in.Arg(0), options: []string{"-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=20",
-		"-o", "Compression=yes", "-o", "RemoteCommand=none"}}
+	c := &sshClient{destination: in.Arg(0), verb: in.Verb.Name, options: []string{"-o", "ConnectTimeout=20",
+		"-o", "ServerAliveInterval=20", "-o", "Compression=yes", "-o", "RemoteCommand=none"}}
 	if !destinationRE().MatchString(c.destination) {
 		return nil, cluster.Invalid("ssh", "invalid SSH destination %.80q", c.destination).
 			WithHint("use USER@HOST, ssh://USER@HOST:PORT, or a host from ~/.ssh/config")
@@ -61,7 +64,7 @@ func (c *sshClient) command(ctx context.Context, option string, remote ...string
 	return cmd
 }
 
-// output runs a command line of the remote shell, and returns its standard output.
+// output runs a command line of the remote shell, and returns its standard output, also after a failure.
 func (c *sshClient) output(ctx context.Context, stdin io.Reader, line string) (string, error) {
 	var out, messages bytes.Buffer
 	cmd := c.command(ctx, "-T", line)
@@ -70,7 +73,8 @@ func (c *sshClient) output(ctx context.Context, stdin io.Reader, line string) (s
 		if ctx.Err() != nil {
 			return "", ctx.Err()
 		}
-		return "", c.explain(cmd.ProcessState.ExitCode(), strings.TrimSpace(messages.String()))
+		reason := cmp.Or(strings.TrimSpace(messages.String()), format.Excerpt(out.String(), 600), err.Error())
+		return out.String(), c.explain(cmd.ProcessState.ExitCode(), reason)
 	}
 	return out.String(), nil
 }
@@ -91,6 +95,25 @@ func (c *sshClient) explain(code int, messages string) error {
 		return e.WithHint("check the user name, and add your key: ssh-copy-id " + c.destination)
 	}
 	return e.WithHint("check the address and that the SSH port is open; this must work: ssh " + c.destination)
+}
+
+var suggestedUserRE = cluster.Pattern(`as the user "?([a-z_][a-z0-9_-]{0,31})`)
+
+// refusal returns the error for a host that printed a message instead of running a command. Cloud images do that for
+// root, and name the right user.
+func (c *sshClient) refusal(message string) error {
+	user := "USER"
+	if found := suggestedUserRE().FindStringSubmatch(message); found != nil {
+		user = found[1]
+	}
+	address, isURL := strings.CutPrefix(c.destination, "ssh://")
+	other := user + "@" + address[strings.LastIndexByte(address, '@')+1:]
+	if isURL {
+		other = "ssh://" + other
+	}
+	return cluster.Errorf(cluster.KindUnavailable, "ssh", "%s may not run commands", c.destination).
+		Because("the host responded: %s", format.Excerpt(message, 600)).
+		WithHint("connect as a user who may run sudo: paas " + c.verb + " " + other)
 }
 
 // stream runs a command line and shows its output on w. With stdin, the command gets a terminal.

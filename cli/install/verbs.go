@@ -24,7 +24,10 @@ func Verb() *command.Verb {
 		Args: "[USER@HOST]", Takes: command.UpToOne, Run: install,
 		About: "Checks the host, installs Docker and git if they are missing, starts paas as a systemd service, and logs\n" +
 			"you in. Without --join, the host becomes the first server of a new cluster. Running it again keeps\n" +
-			"all settings that you do not pass, and changes nothing else. A failure is undone.",
+			"all settings that you do not pass, and changes nothing else. A step that fails is undone.\n" +
+			"\n" +
+			"Finally it starts a test container, connects from it as a linked app would, and requests a page through\n" +
+			"the public address. If a test fails, paas stays installed, and the error says what to change.",
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "domain", Usage: "`DOMAIN`: base domain of a new cluster, so that apps are at APP.DOMAIN",
 				DefaultText: "IP.sslip.io"},
@@ -34,12 +37,14 @@ func Verb() *command.Verb {
 			&cli.StringFlag{Name: "zone", Usage: "`ZONE`: failure domain, such as a rack or availability zone"},
 			&cli.StringFlag{Name: "advertise", Usage: "`IP`: address at which other nodes reach the host",
 				DefaultText: "that of the default route"},
+			&cli.StringFlag{Name: "public-address", Usage: "`IP`: address at which visitors reach a server behind NAT",
+				DefaultText: "the one that ssh connects to"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME`: node name; defaults to the host name"},
 			&cli.StringSliceFlag{Name: "set",
 				Usage: "`FLAG=VALUE`: set another flag of paas server or paas agent, such as host-memory=2G; repeatable"},
 			&cli.StringSliceFlag{Name: "unset", Usage: "`FLAG`: remove a flag of an earlier run; repeatable"},
 			&cli.StringSliceFlag{Name: "release-key", Usage: "`FILE`: also accept upgrades signed with this public key; repeatable"},
-			&cli.StringSliceFlag{Name: "skip-check", Usage: "`CHECK`: skip a check: dns, ports or disk; repeatable"},
+			&cli.StringSliceFlag{Name: "skip-check", Usage: "`CHECK`: skip a check: dns, ports, disk or containers; repeatable"},
 			&cli.BoolFlag{Name: "no-login", Usage: "do not log in to the host's cluster"},
 			&cli.StringFlag{Name: "context", Aliases: []string{"c"},
 				Usage: "`NAME`: context of the cluster to join, or the name for that of a new cluster"},
@@ -104,8 +109,8 @@ func readRequest(in *command.Invocation) (*service.Request, error) {
 		return nil, cluster.Invalid("arguments", "--domain cannot be combined with --join").Because("the cluster has a domain")
 	}
 	for _, check := range r.Skip {
-		if !slices.Contains([]string{service.CheckDNS, service.CheckPorts, service.CheckDisk}, check) {
-			return nil, cluster.Invalid("flag", "unknown check %.40q", check).WithHint("use: dns, ports or disk")
+		if !slices.Contains([]string{service.CheckDNS, service.CheckPorts, service.CheckDisk, service.CheckContainers}, check) {
+			return nil, cluster.Invalid("flag", "unknown check %.40q", check).WithHint("use: dns, ports, disk or containers")
 		}
 	}
 	if name := in.String("context"); name != "" {
@@ -113,7 +118,10 @@ func readRequest(in *command.Invocation) (*service.Request, error) {
 			return nil, err
 		}
 	}
-	var err error
+	err := readPublicAddress(in, r)
+	if err != nil {
+		return nil, err
+	}
 	if r.Set, err = readSettings(in); err != nil {
 		return nil, err
 	}

@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"paas/agent/hostfirewall"
 	"paas/cluster"
+	"paas/cluster/hostnet"
 )
 
 // Free disk space that an installation needs, in bytes.
@@ -83,20 +85,43 @@ func (in *installation) checkPorts() error {
 }
 
 // checkReachable refuses ports that the client cannot reach, unless the installation will open them.
-func (in *installation) checkReachable(firewall []step) error {
-	for _, p := range slices.Sorted(maps.Keys(in.request.Filtered)) {
-		if !slices.ContainsFunc(firewall, func(s step) bool { return strings.Contains(s.text, " "+p+"/tcp") }) {
-			return ClosedPort(in.request.PublicName, p, in.request.Filtered[p])
-		}
+func (in *installation) checkReachable(ctx context.Context, firewall []step) error {
+	closed := maps.Clone(in.request.Filtered)
+	maps.DeleteFunc(closed, func(port, _ string) bool {
+		return slices.ContainsFunc(firewall, func(s step) bool { return strings.Contains(s.text, " "+port+"/tcp") })
+	})
+	if len(closed) == 0 {
+		return nil
 	}
-	return nil
+	return ClosedPorts(in.request.PublicName, closed, in.Firewall(ctx))
 }
 
-// ClosedPort returns the error for a port of host that the client cannot reach.
-func ClosedPort(host, port, why string) *cluster.Error {
-	return cluster.Conflict("port", "TCP port %s of %s is closed", port, host).Because("%s, so a firewall is blocking it", why).
-		WithHint("open TCP port " + port + " in your provider's firewall or security group, and on the host\n" +
-			"if it is closed on purpose, add: --skip-check ports")
+// ClosedPorts returns the error for the ports of host that the client cannot reach. closed has the reason for each, and
+// must not be empty.
+func ClosedPorts(host string, closed map[string]string, firewall hostfirewall.Firewall) *cluster.Error {
+	ports := slices.SortedFunc(maps.Keys(closed), cluster.CompareNames)
+	subject, verb := "TCP port "+ports[0], "is"
+	if len(ports) > 1 {
+		subject, verb = "TCP ports "+strings.Join(ports, ", "), "are"
+	}
+	hint := "open " + subject + " in your provider's firewall or security group; behind a NAT router, set up port forwarding"
+	if firewall.Tool != "" {
+		hint = firewall.Advice(ports...) + "\nif your provider has a firewall or security group, open " + subject + " there too"
+	}
+	return cluster.Conflict("port", "%s of %s %s closed", subject, host, verb).
+		Because("a firewall blocks connections from this machine: %s", closed[ports[0]]).
+		WithHint(hint + "\nto keep a port closed on purpose, add: --skip-check ports")
+}
+
+// checkSnap refuses a new node on a host with Docker's snap, before a second Docker is installed next to it.
+func (in *installation) checkSnap() error {
+	if in.node != nil || !in.exists("/snap/docker/current") || !in.request.Checks(CheckContainers) {
+		return nil
+	}
+	return cluster.Conflict("docker", "Docker is installed as a snap").
+		Because("the snap refuses to start containers with the option no-new-privileges, which every replica has").
+		WithHint("remove it, which deletes its containers and volumes: sudo snap remove docker\n" +
+			"then run this command again; it installs Docker from the distribution")
 }
 
 // checkDNS refuses a new cluster's domain unless its wildcard record points to this host.
@@ -108,9 +133,13 @@ func (in *installation) checkDNS(ctx context.Context) error {
 	advertised, _ := netip.ParseAddr(in.next.get("advertise")) // validated by CheckFlags
 	own := append(slices.Clone(in.request.PublicIPs), advertised)
 	wildcard := "*." + domain[0]
+	target := own[0].String()
+	if !hostnet.IsPublic(own[0]) {
+		target += ", or behind NAT to the host's public address"
+	}
 	refused := cluster.Conflict("dns", "%s does not point to this host", wildcard).
 		WithHint(fmt.Sprintf("add DNS records for %s and %s that point to %s\n"+
-			"to do that later, or behind a load balancer or CDN, add: --skip-check dns", wildcard, domain[0], own[0]))
+			"to do that later, or behind a load balancer or CDN, add: --skip-check dns", wildcard, domain[0], target))
 	found, err := in.Lookup(ctx, "paas-dns-check."+domain[0])
 	if err != nil || len(found) == 0 {
 		return refused.Because("it has no A or AAAA record")
@@ -118,14 +147,12 @@ func (in *installation) checkDNS(ctx context.Context) error {
 	if slices.ContainsFunc(found, func(a netip.Addr) bool { return slices.Contains(own, a.Unmap()) }) {
 		return nil
 	}
-	if !slices.ContainsFunc(own, isPublic) && slices.ContainsFunc(found, isPublic) {
+	if !slices.ContainsFunc(own, hostnet.IsPublic) && slices.ContainsFunc(found, hostnet.IsPublic) {
 		in.Warnf("%s points to %s; make sure that this is the public address of this host", wildcard, found[0].Unmap())
 		return nil
 	}
 	return refused.Because("it points to %s", found[0].Unmap())
 }
-
-func isPublic(a netip.Addr) bool { return a.IsGlobalUnicast() && !a.IsPrivate() }
 
 // checkDowngrade refuses a binary that may be unable to read the node's state.
 func (in *installation) checkDowngrade() error {

@@ -6,14 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"paas/agent/hostfirewall"
 )
-
-// bridges matches the network interfaces of paas's containers in ufw's syntax.
-const bridges = "p-+"
-
-// UFWBridgeRule is the command that lets containers reach the gateway of links. The firewall of paas itself still keeps
-// them from the host's other ports.
-const UFWBridgeRule = "ufw allow in on " + bridges
 
 // ufwRule is a rule for incoming traffic in /etc/ufw/user.rules.
 type ufwRule struct {
@@ -45,7 +40,7 @@ func (h *Host) ufwRules() (enabled bool, rules []ufwRule, err error) {
 }
 
 func (r ufwRule) allowsBridges() bool {
-	return r.action == "allow" && r.device == bridges && r.ports == "any" && r.protocol == "any"
+	return r.action == "allow" && r.device == hostfirewall.Bridges && r.ports == "any" && r.protocol == "any"
 }
 
 // decides reports whether r names a port such as "80/tcp", whether it allows it or not.
@@ -59,16 +54,6 @@ func (r ufwRule) decides(port string) bool {
 		to, _ := strconv.Atoi(high)
 		return from <= n && n <= to
 	})
-}
-
-// UFWBlocksLinks reports whether ufw is enabled below root, which is "" except in tests, without UFWBridgeRule. If ufw
-// is enabled and its rules cannot be read, it returns true and the error.
-func UFWBlocksLinks(root string) (bool, error) {
-	enabled, rules, err := (&Host{Root: root}).ufwRules()
-	if !enabled {
-		return false, nil
-	}
-	return !slices.ContainsFunc(rules, ufwRule.allowsBridges), err
 }
 
 // firewallSteps returns the steps that open ports such as "80/tcp" in ufw or firewalld. A port that has a ufw rule
@@ -86,7 +71,7 @@ func (h *Host) firewallSteps(ctx context.Context, ports []string) (steps []step,
 		}
 	}
 	if enabled = enabled && h.Has("ufw"); enabled && !slices.ContainsFunc(rules, ufwRule.allowsBridges) {
-		steps = append(steps, ufw("allow", "in", "on", bridges))
+		steps = append(steps, ufw("allow", "in", "on", hostfirewall.Bridges))
 	}
 	for _, port := range ports {
 		if enabled && !slices.ContainsFunc(rules, func(r ufwRule) bool { return r.decides(port) }) {

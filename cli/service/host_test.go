@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/agent/hostfirewall"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -42,6 +43,7 @@ func newMachine(t *testing.T) *machine {
 		CheckPort:     func(string, string) error { return nil },
 		CheckJoin:     func(context.Context, identity.JoinString, identity.Role, string) error { return nil },
 		CheckFlags:    func(string, []Flag) error { return nil },
+		Firewall:      func(context.Context) hostfirewall.Firewall { return hostfirewall.Firewall{} },
 		FreeBytes:     func(string) (int64, error) { return 10 << 30, nil },
 		SourceAddress: func(string) (netip.Addr, error) { return netip.MustParseAddr("203.0.113.10"), nil },
 		Lookup: func(context.Context, string) ([]netip.Addr, error) {
@@ -86,6 +88,8 @@ func (m *machine) run(_ context.Context, args ...string) (string, error) {
 		return state(m.enabled)
 	case strings.HasPrefix(line, "systemctl show"):
 		return "7\n", nil
+	case args[0] == "apt-cache":
+		return "docker.io\n  Recommends: docker-cli\n", nil
 	case args[0] == "journalctl":
 		return "the last words\n", nil
 	}

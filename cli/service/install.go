@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"net"
-	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -42,7 +41,7 @@ func (h *Host) Install(ctx context.Context, r *Request) (*Result, error) {
 	if err := cmp.Or(in.checkIdentity(), in.checkRestore(), in.checkDowngrade(), in.chooseSettings()); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(in.checkDisk(), in.checkPorts(), in.checkDNS(ctx)); err != nil {
+	if err := cmp.Or(in.checkSnap(), in.checkDisk(), in.checkPorts(), in.checkDNS(ctx)); err != nil {
 		return nil, err
 	}
 	steps, err := in.plan(ctx)
@@ -59,6 +58,7 @@ func (h *Host) Install(ctx context.Context, r *Request) (*Result, error) {
 	if err != nil || r.DryRun {
 		return result, err
 	}
+	result.Firewall = h.Firewall(ctx)
 	result.Node, err = in.describeNode(ctx)
 	if domain := r.Values("domain"); err == nil && domain != nil && domain[0] != result.Node.Domain {
 		h.Warnf("--domain applies only to a new cluster; this one has %s; to change it: paas settings set domain=%s",
@@ -137,51 +137,20 @@ func (in *installation) chooseSettings() (err error) {
 		if err := in.addDefaults(); err != nil {
 			return err
 		}
+	} else if r.PublicGiven {
+		if err := in.addPublicName(); err != nil {
+			return err
+		}
 	}
 	in.next = cmp.Or(in.next, "PAAS_FLAGS=\n")
 	return in.CheckFlags(in.next.role(), in.next.flags())
-}
-
-// addDefaults chooses the address, and for a new cluster the domain, unless they are set.
-func (in *installation) addDefaults() (err error) {
-	r, to := in.request, "192.0.2.1:7443" // a documentation address, which takes the default route
-	if in.join != nil {
-		to = in.join.Addresses[0]
-	}
-	if in.next.get("advertise") == "" {
-		ip, err := in.SourceAddress(to)
-		if err != nil && len(r.PublicIPs) == 0 {
-			return cluster.Invalid("advertise", "cannot determine this host's address").Because("it has no default route").
-				WithHint("specify it: --advertise IP")
-		} else if err != nil {
-			ip = r.PublicIPs[0]
-		}
-		in.Notef("Nodes will reach this host at %s; to use another address: --advertise IP\n", ip)
-		if in.next, err = in.next.with("advertise", ip.String()); err != nil {
-			return err
-		}
-	}
-	advertised, _ := netip.ParseAddr(in.next.get("advertise")) // validated by CheckFlags
-	if name := r.PublicName; in.next.role() == "server" && name != "" && name != advertised.String() {
-		// git verifies the name that the client uses, which differs behind NAT.
-		if in.next, err = in.next.with("tls-san", append(in.next.values("tls-san"), name)...); err != nil {
-			return err
-		}
-	}
-	if r.Join == "" && r.Restore == nil && in.next.get("domain") == "" && in.next.variable("PAAS_JOIN") == "" && advertised.IsValid() {
-		ip := append(slices.Clone(r.PublicIPs), advertised)[0]
-		domain := strings.NewReplacer(".", "-", ":", "-").Replace(ip.StringExpanded()) + ".sslip.io"
-		in.Notef("Apps will be at APP.%s, a name from the public DNS service sslip.io; to use your own: --domain DOMAIN\n", domain)
-		in.next, err = in.next.with("domain", domain)
-	}
-	return err
 }
 
 // plan returns the steps that the host needs.
 func (in *installation) plan(ctx context.Context) ([]step, error) {
 	var ports []string // ports that the administrator has closed since an earlier run stay closed
 	for _, f := range in.newPorts() {
-		if in.unit == "" || !slices.Contains(in.old.addresses(), f) {
+		if !OnLoopback(f.Value) && (in.unit == "" || !slices.Contains(in.old.addresses(), f)) {
 			ports = append(ports, port(f.Value)+"/tcp")
 		}
 	}
@@ -192,7 +161,7 @@ func (in *installation) plan(ctx context.Context) ([]step, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := in.checkReachable(steps); err != nil {
+	if err := in.checkReachable(ctx, steps); err != nil {
 		return nil, err
 	}
 	if in.join != nil {
@@ -235,14 +204,23 @@ func (in *installation) runsBinary(ctx context.Context) bool {
 	return errors.Join(errRunning, err) == nil && os.SameFile(running, installed)
 }
 
-// describeNode asks the running node about itself, and for a login if the client needs one.
+// describeNode asks the running node about itself, to test its host, and for a login if the client needs one.
 func (in *installation) describeNode(ctx context.Context) (*Node, error) {
-	n, err := in.Console(ctx, in.path(in.next.dataDir()), ConsoleQuery{})
+	query := ConsoleQuery{Check: in.request.Checks(CheckContainers)}
+	if query.Check {
+		in.Notef("  test a container and its network …\n")
+	}
+	n, err := in.Console(ctx, in.path(in.next.dataDir()), query)
 	if err != nil || n.CA == "" || in.request.Join != "" || in.request.NoLogin {
 		return n, err
 	}
 	if fingerprint, err := identity.Fingerprint(n.CA); err != nil || slices.Contains(in.request.LoggedIn, fingerprint) {
 		return n, err
 	}
-	return in.Console(ctx, in.path(in.next.dataDir()), ConsoleQuery{Login: true})
+	login, err := in.Console(ctx, in.path(in.next.dataDir()), ConsoleQuery{Login: true})
+	if err != nil {
+		return nil, err
+	}
+	n.Token = login.Token
+	return n, nil
 }

@@ -37,8 +37,8 @@ func TestNewHostGetsDockerAndTheService(t *testing.T) {
 		t.Errorf("the dry run had other steps:\n%s", diff)
 	}
 	want := []string{
-		"apt-get -qq -o DPkg::Lock::Timeout=300 update",
-		"apt-get -qq -o DPkg::Lock::Timeout=300 install --yes --no-install-recommends git docker.io apparmor ca-certificates",
+		"apt-get -qq update",
+		"apt-get -qq install --yes --no-install-recommends git docker.io apparmor ca-certificates docker-cli",
 		"systemctl enable --now docker", "systemctl daemon-reload", "systemctl enable paas", "systemctl restart paas",
 	}
 	if diff := cmp.Diff(want, m.ran); diff != "" {
@@ -145,6 +145,7 @@ func TestFailuresLeaveANewHostAsItWas(t *testing.T) {
 		prepare func(*machine)
 	}{
 		"does not run systemd": {withDomain, func(m *machine) { m.must(os.RemoveAll(m.path("/run"))) }},
+		"installed as a snap":  {withDomain, func(m *machine) { m.put("/snap/docker/current/bin/dockerd", "") }},
 		"TCP port 7443 of":     {filtered, func(*machine) {}},
 		"100 MiB are free":     {withDomain, func(m *machine) { m.FreeBytes = func(string) (int64, error) { return 100 << 20, nil } }},
 		"in use by nginx": {withDomain, func(m *machine) {
@@ -194,9 +195,6 @@ func TestUFWGetsTheRulesThatItLacks(t *testing.T) {
 	m.programs = append(m.programs, "ufw")
 	m.put("/etc/ufw/ufw.conf", "ENABLED=yes\n")
 	m.put("/etc/ufw/user.rules", userRules)
-	if blocks, err := UFWBlocksLinks(m.Root); !blocks || err != nil {
-		t.Errorf("UFWBlocksLinks = %t, %v", blocks, err)
-	}
 	r := withDomain
 	r.Filtered = map[string]string{"80": "timed out", "443": "timed out"}
 	m.install(r)
@@ -205,8 +203,8 @@ func TestUFWGetsTheRulesThatItLacks(t *testing.T) {
 		t.Error(diff)
 	}
 	m.put("/etc/ufw/user.rules", userRules+"### tuple ### allow any any 0.0.0.0/0 any 0.0.0.0/0 in_p-+ comment=70616173\n")
-	if blocks, _ := UFWBlocksLinks(m.Root); blocks || len(m.install(withDomain)) > 0 { // 80 and 443 were closed on purpose
-		t.Errorf("with the rule: blocks %t, ran %v", blocks, m.ran)
+	if len(m.install(withDomain)) > 0 { // 80 and 443 were closed on purpose
+		t.Errorf("with the rule: ran %v", m.ran)
 	}
 	_, err := m.Uninstall(t.Context(), &Request{})
 	if deletions := strings.Count(strings.Join(m.ran, "\n"), "ufw delete"); err != nil || deletions != 1 {

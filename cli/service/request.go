@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"paas/agent/hostfirewall"
 	"paas/cluster"
 )
 
@@ -25,6 +26,8 @@ type Request struct {
 	// PublicName is the name or address at which the client reaches the host, and PublicIPs are its addresses.
 	PublicName string       `json:"public_name,omitempty"`
 	PublicIPs  []netip.Addr `json:"public_ips,omitempty"`
+	// PublicGiven is set if the user has given PublicName, which then also applies to an existing node.
+	PublicGiven bool `json:"public_given,omitempty"`
 	// Filtered maps the TCP ports that the client cannot reach to the reason.
 	Filtered map[string]string `json:"filtered,omitempty"`
 	// LoggedIn lists the CA fingerprints of the clusters to which the client is logged in.
@@ -42,9 +45,10 @@ type Request struct {
 
 // The checks that a Request can skip.
 const (
-	CheckDNS   = "dns"
-	CheckPorts = "ports"
-	CheckDisk  = "disk"
+	CheckDNS        = "dns"
+	CheckPorts      = "ports"
+	CheckDisk       = "disk"
+	CheckContainers = "containers"
 )
 
 // Checks reports whether a check is not skipped.
@@ -60,11 +64,13 @@ func (r *Request) Values(name string) (values []string) {
 	return values
 }
 
-// Ports returns the TCP ports that a new node with r's settings listens on. The first is the one for the API.
+// Ports returns the TCP ports that a new node with r's settings offers to other hosts.
 func (r *Request) Ports() (ports []string) {
 	s, _ := r.apply("") // empty settings accept every change
 	for _, f := range s.addresses() {
-		ports = append(ports, port(f.Value))
+		if !OnLoopback(f.Value) {
+			ports = append(ports, port(f.Value))
+		}
 	}
 	return ports
 }
@@ -97,6 +103,8 @@ type Result struct {
 	Steps []string `json:"steps"`
 	// Node is nil after a dry run or a removal.
 	Node *Node `json:"node,omitempty"`
+	// Firewall is that of the host, for advice about ports that the client cannot reach.
+	Firewall hostfirewall.Firewall `json:"firewall,omitzero"`
 	// Error is set if the request failed on another host.
 	Error *cluster.Error `json:"error,omitempty"`
 }

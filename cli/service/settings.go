@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -148,6 +149,12 @@ func (s settings) addresses() []Flag {
 
 // port returns the port of a listen address.
 func port(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
+
+// OnLoopback reports whether a listen address is only for programs on the host, such as a tunnel.
+func OnLoopback(address string) bool {
+	at, err := netip.ParseAddrPort(address)
+	return err == nil && at.Addr().IsLoopback()
+}
 
 func (s settings) dataDir() string {
 	for _, f := range slices.Backward(s.flags()) { // the unit's own --data overrides PAAS_DATA

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/agent/hostfirewall"
 	"paas/atomicfile"
 	"paas/identity"
 )
@@ -53,6 +54,8 @@ type Host struct {
 	CheckJoin func(ctx context.Context, j identity.JoinString, role identity.Role, address string) error
 	// CheckFlags returns an error unless the command of a role accepts flags.
 	CheckFlags func(role string, flags []Flag) error
+	// Firewall is like hostfirewall.Detect.
+	Firewall func(ctx context.Context) hostfirewall.Firewall
 	// FreeBytes returns the free space on the file system of path.
 	FreeBytes func(path string) (int64, error)
 	// SourceAddress returns this host's address on the route to an IP:port.

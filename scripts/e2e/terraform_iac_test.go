@@ -46,11 +46,9 @@ func newWorkspace(t *testing.T, h *host) *workspace {
 	if out, errs, code := h.run(w.mirror, "", "sh", "-c", install, "sh", provider); code != 0 {
 		t.Fatal(out, errs)
 	}
-	versions, _ := filepath.Glob(filepath.Join(w.mirror, "paas.local/paas/paas/*"))
 	w.token = strings.TrimSpace(h.must(h.home, "token", "create", "tofu", "--scope", "admin"))
 	h.write(w.dir, "tofurc", fmt.Sprintf("provider_installation {\n filesystem_mirror { path = %q }\n}\n", w.mirror))
-	h.write(w.dir, "provider.tf", fmt.Sprintf("terraform {\n required_providers {\n paas = { source = %q, version = %q }\n}\n}\n",
-		"paas.local/paas/paas", filepath.Base(versions[0])))
+	h.write(w.dir, "provider.tf", "terraform {\n required_providers {\n paas = { source = \"paas.local/paas/paas\" }\n}\n}\n")
 	w.tofu(0, "init")
 	return w
 }

@@ -28,10 +28,19 @@ func (j *job) buildProvider(t target) error {
 	return j.writeProvider(t, program, notices)
 }
 
+// providerVersion is packageVersion, except that a build without a tag is no prerelease, which Terraform would select
+// only by its exact version.
+func (j *job) providerVersion() string {
+	if j.packageVersion() != j.version {
+		return fmt.Sprintf("0.0.%d", j.time.Unix())
+	}
+	return strings.TrimPrefix(j.version, "v")
+}
+
 // writeProvider puts the layout of a file system mirror into one archive, because released nodes refuse checksums of
 // files in directories.
 func (j *job) writeProvider(t target, program, notices []byte) error {
-	version := strings.TrimPrefix(j.packageVersion(), "v")
+	version := j.providerVersion()
 	files := append([]file{{name: "terraform-provider-paas_v" + version, data: program, executable: true},
 		{name: noticesFile, data: notices}}, licenseFiles()...)
 	if t.goos == "windows" {

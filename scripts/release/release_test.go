@@ -125,7 +125,7 @@ func TestPackageVersionsBeginWithANumber(t *testing.T) {
 }
 
 func TestProviderArchiveIsAMirrorThatNodesIgnore(t *testing.T) {
-	for version, dir := range map[string]string{"v1.2.0": "1.2.0", "v1.2.0-3-gabc1234": "1.2.0-3-gabc1234", "abc1234": "0.0.0-20010909014640.gabc1234"} {
+	for version, dir := range map[string]string{"v1.2.0": "1.2.0", "v1.2.0-3-gabc1234": "1.2.0-3-gabc1234", "abc1234": "0.0.1000000000"} {
 		j := &job{version: version, dir: t.TempDir(), time: time.Unix(1e9, 0).UTC()}
 		must(0, j.writeProvider(target{"windows", "amd64"}, []byte("program"), nil))(t)
 		name := "paas-terraform_" + version + "_windows_amd64.zip"

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"paas/cluster"
 	"paas/cluster/hostnet"
@@ -90,18 +91,21 @@ func (p *Plane) GitURL(app cluster.AppName) string {
 	return fmt.Sprintf("%s/git/%s.git", base, app)
 }
 
-// LoginURL is PublicURL for the CLI and git. Without a public certificate they must pin the cluster's CA, and so need a
-// server's port instead of a router's.
+// LoginURL is PublicURL for the CLI and git. It prefers a server's own port, where they pin the cluster's CA, because
+// that works before DNS and certificates do.
 func (p *Plane) LoginURL() (address string, pinned bool) {
-	st, public := p.Store.State(), p.PublicURL()
+	st, public, direct := p.Store.State(), p.PublicURL(), p.ServerURL()
 	u, err := url.Parse(public)
-	switch {
-	case err != nil || public == p.ServerURL() || u.Port() != "" && u.Port() != strconv.Itoa(p.WebPorts().HTTPS):
+	if err != nil || public == direct || u.Port() != "" && u.Port() != strconv.Itoa(p.WebPorts().HTTPS) {
 		return public, true
-	case net.ParseIP(u.Hostname()) == nil && p.HasPublicCertificate(st, cluster.Hostname(u.Hostname())):
-		return public, false
-	case st.Settings().PublicURL == "":
-		return p.ServerURL(), true
 	}
-	return p.apiURL(u.Hostname()), true
+	chosen := st.Settings().PublicURL != ""
+	hidden := isPrivate(strings.TrimPrefix(direct, "https://")) || p.EffectiveSettings(st)[setting.TrustProxy] != ""
+	switch host := u.Hostname(); {
+	case (chosen || hidden) && net.ParseIP(host) == nil && p.HasPublicCertificate(st, cluster.Hostname(host)):
+		return public, false
+	case chosen:
+		return p.apiURL(host), true
+	}
+	return direct, true
 }

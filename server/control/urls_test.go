@@ -19,7 +19,8 @@ func TestLinksUseAnAddressThatUsersCanReach(t *testing.T) {
 		pinned                   bool
 	}{
 		{public, "", "", public, public, true},
-		{public, "", "acme-email=ops@example.com", domain, domain, false},
+		{public, "", "acme-email=ops@example.com", domain, public, true},
+		{private, "", "acme-email=ops@example.com", domain, domain, false},
 		{private, "203.0.113.10", "", domain, public, true},
 		{private, "203.0.113.10", "domain=apps.test acme-email=ops@example.com", public, public, true},
 		{private, "", "trust-proxy=127.0.0.1", domain, domain, false},

@@ -246,7 +246,12 @@ func (m *Manager) store(
 			out.Warnings = append(out.Warnings, "no webhook was created: "+reason)
 		}
 	}
-	if s.ForgeHook == 0 && !s.GitHubApp {
+	if st := m.Store.State(); s.ForgeHook != 0 || s.GitHubApp {
+		if domain := st.Settings().Domain; !domain.Private() && !m.HasPublicCertificate(st, domain) {
+			out.Warnings = append(out.Warnings, "webhooks fail until "+string(domain)+" has a public certificate, so paas polls "+
+				"for commits; to get one: paas settings set acme-email=EMAIL")
+		}
+	} else {
 		out.HookSecret, err = m.hookSecret(s)
 	}
 	if err == nil {

@@ -1,0 +1,110 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cli/display"
+	"paas/cli/reach"
+	"paas/cli/service"
+	"paas/cluster"
+	"paas/cluster/hostnet"
+)
+
+const maxParallelNodes = 16
+
+// checkNodes has every node that is up test its host, and requests a page through the public addresses.
+func checkNodes(ctx context.Context, c *api.Client, s *api.ClusterStatus) (out []display.Finding) {
+	site := reach.Site{Cluster: s.ID, Domain: s.Domain, Ports: s.Ports()}
+	if !s.Domain.Private() {
+		out = append(out, site.CheckDomain(ctx))
+	}
+	if who, err := c.Whoami(ctx); err == nil && !who.May(cluster.RoleOperator, "") {
+		return append(out, display.Fine("hosts", "the nodes were not tested, because that needs the operator role"))
+	}
+	nodes, err := c.Nodes(ctx)
+	if err != nil {
+		return append(out, display.Broken("hosts", err))
+	}
+	found := make([][]display.Finding, len(nodes))
+	var g errgroup.Group
+	g.SetLimit(maxParallelNodes)
+	for i, n := range nodes {
+		if n.State == cluster.NodeUp { // the others have a finding already
+			g.Go(func() error {
+				found[i] = append(checkNode(ctx, c, &n.Node), checkRouter(ctx, site, &n.Node)...)
+				return nil
+			})
+		}
+	}
+	_ = g.Wait() // the errors are findings
+	return append(out, slices.Concat(found...)...)
+}
+
+func checkNode(ctx context.Context, c *api.Client, n *cluster.Node) []display.Finding {
+	result, err := c.CheckNode(ctx, string(n.ID))
+	if cluster.KindOf(err) == cluster.KindNotFound {
+		return []display.Finding{display.Warning("hosts", "upgrade the cluster: paas cluster upgrade",
+			"node %s was not tested, because the server's version cannot do that", n.Name)}
+	}
+	if err != nil {
+		untested := display.Broken("hosts", err)
+		untested.State = mesh.CheckWarning
+		return []display.Finding{untested}
+	}
+	return summarizeNode(n.Name, result.Checks)
+}
+
+// checkRouter requests a page from a router with a public address. DNS would select only one of several routers.
+func checkRouter(ctx context.Context, site reach.Site, n *cluster.Node) (out []display.Finding) {
+	at, err := netip.ParseAddrPort(n.Address)
+	if err != nil || !n.Router || !hostnet.IsPublic(at.Addr()) || site.Domain.Private() {
+		return nil
+	}
+	failures := site.Failures(ctx, at.Addr().String())
+	for _, port := range slices.Sorted(maps.Keys(failures)) {
+		out = append(out, display.Warning("public address",
+			"unless visitors come through a proxy or tunnel, open TCP port "+port+" in your provider's firewall and on the host",
+			"node %s: its router does not respond at port %s of %s: %v", n.Name, port, at.Addr(), failures[port]))
+	}
+	return out
+}
+
+// checkLocalNode tests the node that runs in dir, if any. It needs no login and no quorum.
+func checkLocalNode(ctx context.Context, dir string) []display.Finding {
+	n, err := service.AskConsole(ctx, dir, service.ConsoleQuery{Check: true})
+	switch {
+	case err == nil:
+		return summarizeNode(n.Name, n.Checks)
+	case errors.Is(err, os.ErrPermission), service.Installed() && os.Geteuid() != 0:
+		return []display.Finding{display.Warning("hosts", "test them as root: sudo paas doctor",
+			"containers and links on this host were not tested")}
+	}
+	return nil
+}
+
+// summarizeNode returns one finding for all tests that passed, and one for each of the others.
+func summarizeNode(name string, checks []mesh.HostCheck) (out []display.Finding) {
+	var passed []string
+	for _, c := range checks {
+		if c.State == mesh.CheckPassed {
+			passed = append(passed, c.Text)
+			continue
+		}
+		c.Text = "node " + name + ": " + c.Text
+		out = append(out, display.Finding(c))
+	}
+	if passed == nil {
+		return out
+	}
+	return slices.Insert(out, 0, display.Fine("hosts", "node %s: %s", name, strings.Join(passed, ", ")))
+}
