@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"paas/cluster"
@@ -108,6 +109,14 @@ func (s *sim) reported(id cluster.AllocationID) int {
 	return sum
 }
 
+// hasServingSuccessor reports whether a restart has already replaced a. During a canary, both releases have replicas in a
+// slot, so such a replica is no part of the quantity.
+func (s *sim) hasServingSuccessor(a *cluster.Allocation) bool {
+	return slices.ContainsFunc(slices.Collect(s.state.AllocationsOf(a.App)), func(b *cluster.Allocation) bool {
+		return b.Instance() == a.Instance() && b.Release == a.Release && b.Generation > a.Generation && s.serving(b)
+	})
+}
+
 // checkMinimum: no plan takes a process type below its quantity.
 func (s *sim) checkMinimum(p *cluster.Plan, gone leaving) {
 	for app := range s.state.Apps() {
@@ -119,7 +128,7 @@ func (s *sim) checkMinimum(p *cluster.Plan, gone leaving) {
 			if !s.serving(a) {
 				continue
 			}
-			if !s.bars(a) {
+			if !s.bars(a) && (app.Canary == nil || !s.hasServingSuccessor(a)) {
 				before[a.Type]++
 			}
 			if !gone[a.ID] {

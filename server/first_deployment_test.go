@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -12,16 +13,23 @@ import (
 )
 
 func TestANewAppKeepsThePortOnWhichItListens(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h, began := newHost(t), time.Now()
-		h.createApp("blog")
-		res, progress, err := h.deploy("blog", procfile("web: listen 3000\n"))
-		if err != nil || res.Release != 1 || time.Since(began) > 15*time.Second {
-			t.Fatalf("after %s: %v\n%s", time.Since(began), err, progress)
-		}
-		contains(t, progress.String(), "paas uses port 3000")
-		h.mustDeploy("blog", procfile("web: listen 3000\nworker: ok\n"))
-	})
+	for _, name := range []string{"stateless", "with a volume"} {
+		runInBubble(t, name, func(t *testing.T) {
+			h, began := newHost(t), time.Now()
+			if h.createApp("blog"); name != "stateless" {
+				if err := errors.Join(errorOf(h.client.CreateVolume(t.Context(), "blog", api.CreateVolume{Name: "data"})),
+					errorOf(h.client.AttachVolume(t.Context(), "blog", "data", api.AttachVolume{Path: "/data"}))); err != nil {
+					t.Fatal(err)
+				}
+			}
+			res, progress, err := h.deploy("blog", procfile("web: listen 3000\n"))
+			if err != nil || res.Release != 1 || time.Since(began) > 15*time.Second {
+				t.Fatalf("after %s: %v\n%s", time.Since(began), err, progress)
+			}
+			contains(t, progress.String(), "paas uses port 3000")
+			h.mustDeploy("blog", procfile("web: listen 3000\nworker: ok\n"))
+		})
+	}
 }
 
 func TestSettingsComeWithTheirDeployment(t *testing.T) {
@@ -53,6 +61,7 @@ func TestFixesDeployTheReleaseThatFailed(t *testing.T) {
 	for name, earlier := range map[string]int{"first release": 0, "later release": 1} {
 		runInBubble(t, name, func(t *testing.T) {
 			u := signInToDashboard(newHost(t))
+			u.agent.disk.with(func() { u.agent.disk.dump = "empty" })
 			u.createApp("blog")
 			for range earlier {
 				u.mustDeploy("blog", procfile("web: ok\n"))
@@ -83,6 +92,7 @@ func TestFixesDeployTheReleaseThatFailed(t *testing.T) {
 func TestTheGitFormOffersWhatTheRepositoryNeeds(t *testing.T) {
 	t.Parallel()
 	u := signInToDashboard(newHost(t))
+	u.agent.disk.with(func() { u.agent.disk.dump = "empty" })
 	repo := forgetest.New(t, cluster.ForgeGitHub).Project("team/shop")
 	repo.Commit("main", forgetest.Files{"Procfile": "web: needs REDIS_URL\n", "package.json": "{}", ".env.example": "REDIS_URL=\nAPI_KEY=abc\n"})
 	page := u.submit("/new/git/inspect", "Node app detected", "url", repo.URL, "token", forgetest.Token, "name", "typed")

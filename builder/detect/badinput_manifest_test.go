@@ -53,7 +53,9 @@ var manifestColumns = map[string]column{
 	"Build.Method":     text("[build]\nmethod = %s\n", oneOf(schema.Methods()...), nil),
 	"Build.Dockerfile": text("[build]\ndockerfile = %s\n", isPath, nil),
 	"Build.Target":     text("[build]\ntarget = %s\n", isTarget, func(m any) any { return buildOf(m).Target }),
-	"Build.Command":    text("[build]\ncommand = %s\n", func(s string) bool { return cluster.BuildSettings{BuildCommand: s}.Validate() == nil }, nil),
+	"Build.Command": text("[build]\ncommand = %s\n", func(s string) bool {
+		return s != "" && cluster.BuildSettings{BuildCommand: s}.Validate() == nil
+	}, nil),
 	"Build.Args key": text("[build.args]\n%s = \"x\"\n", func(s string) bool {
 		return regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,127}$`).MatchString(s) && !strings.HasPrefix(strings.ToUpper(s), "BUILDKIT_")
 	}, nil),

@@ -28,9 +28,6 @@ func levelNeeded(c Command) int {
 			if p.Protocol != cluster.ProtocolHTTP1 {
 				level = max(level, 3)
 			}
-			if p.Manual != nil && p.Manual.Port != 0 {
-				level = max(level, cluster.LevelBuildSettings)
-			}
 			if p.StopFirst || p.Manual != nil || p.Job != nil {
 				level = max(level, cluster.LevelProcessSettings)
 			}

@@ -57,6 +57,11 @@ type CreateRelease struct {
 }
 
 func (c CreateRelease) fieldLevel() int {
+	for _, p := range c.Processes { // any of them: order does not matter
+		if p.Manual != nil && p.Manual.Port != 0 {
+			return cluster.LevelBuildSettings
+		}
+	}
 	if c.MovesData {
 		return cluster.LevelDataOwners
 	}
