@@ -99,7 +99,7 @@ func TestTheGitFormOffersWhatTheRepositoryNeeds(t *testing.T) {
 	contains(t, page, `value="valkey" selected`, `name="var:API_KEY"`, "for example: abc", `value="typed"`)
 	u.submit("/new/git", "shop is live on v1", "url", repo.URL, "kept-url", hiddenField(page, "kept-url"),
 		"kept-token", hiddenField(page, "kept-token"), "cache", "valkey", "var:API_KEY", "k", "memory", "100", "follow", "yes")
-	if a := u.settle("shop"); a.Source.Paused || len(a.Config) != 2 || a.Release.Processes["web"].MemoryBytes != 100<<20 {
+	if a := u.settle("shop"); a.Source.Paused || a.Config["API_KEY"].Key == "" || a.Release.Processes["web"].MemoryBytes != 100<<20 {
 		t.Errorf("got %+v", a)
 	}
 }
