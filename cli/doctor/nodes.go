@@ -18,6 +18,7 @@ import (
 	"paas/cli/service"
 	"paas/cluster"
 	"paas/cluster/hostnet"
+	"paas/cluster/setting"
 )
 
 const maxParallelNodes = 16
@@ -25,8 +26,8 @@ const maxParallelNodes = 16
 // checkNodes has every node that is up test its host, and requests a page through the public addresses.
 func checkNodes(ctx context.Context, c *api.Client, s *api.ClusterStatus) (out []display.Finding) {
 	site := reach.Site{Cluster: s.ID, Domain: s.Domain, Ports: s.Ports()}
-	if !s.Domain.Private() {
-		out = append(out, site.CheckDomain(ctx))
+	if dashboard := dashboardSite(ctx, c, site); !dashboard.Domain.Private() {
+		out = append(out, dashboard.CheckDomain(ctx))
 	}
 	if who, err := c.Whoami(ctx); err == nil && !who.May(cluster.RoleOperator, "") {
 		return append(out, display.Fine("hosts", "the nodes were not tested, because that needs the operator role"))
@@ -48,6 +49,18 @@ func checkNodes(ctx context.Context, c *api.Client, s *api.ClusterStatus) (out [
 	}
 	_ = g.Wait() // the errors are findings
 	return append(out, slices.Concat(found...)...)
+}
+
+// dashboardSite returns the site with the name of the setting public-url, if routers serve that.
+func dashboardSite(ctx context.Context, c *api.Client, site reach.Site) reach.Site {
+	all, _ := c.Settings(ctx) // the user may not read them, or the server has none
+	for _, s := range all {
+		host := (&cluster.Settings{PublicURL: s.Value}).PublicHost()
+		if s.Name == setting.PublicURL && host != "" && site.Ports.SecureURL(host) == s.Value {
+			site.Domain = host
+		}
+	}
+	return site
 }
 
 func checkNode(ctx context.Context, c *api.Client, n *cluster.Node) []display.Finding {

@@ -16,8 +16,12 @@ func TestFaultClusterSilentEngine(t *testing.T) {
 	m := f.followers()[0]
 	m.stopEngine(t)
 	began := time.Now()
-	f.must(dir, "scale", "web=6", "--timeout", "3m")
+	scaled := f.told("scale", "web=6", "--timeout", "3m", "-a", "shop")
 	within(t, "six replicas, none of the new ones on the silent host", time.Since(began), 75*time.Second)
+	for _, out := range []string{scaled, f.told("status", "-a", "shop")} {
+		t.Logf("\n%s", out)
+		contains(t, "the output", out, "node "+m.name+" was too slow", "tries the node again in 1")
+	}
 	began = time.Now()
 	f.must(dir, "config", "set", "GREETING=hello")
 	within(t, "a new release beside the silent host", time.Since(began), 100*time.Second)
