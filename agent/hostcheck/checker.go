@@ -49,9 +49,20 @@ const (
 	fewOpenFiles = 4096
 )
 
+// CheckHost returns when ctx ends, because a session waits for its calls before it reconnects. The check itself runs to
+// its end: Docker would finish a cancelled request after the cleanup, and so leave the container behind.
 func (c *Checker) CheckHost(ctx context.Context) []mesh.HostCheck {
-	// Docker would finish a cancelled request after the cleanup, and so leave the container behind.
-	detached := context.WithoutCancel(ctx)
+	done := make(chan []mesh.HostCheck, 1)
+	go func() { done <- c.check(context.WithoutCancel(ctx)) }()
+	select {
+	case results := <-done:
+		return results
+	case <-ctx.Done():
+		return []mesh.HostCheck{warning("containers", "repeat it: paas doctor", "the test was interrupted")}
+	}
+}
+
+func (c *Checker) check(detached context.Context) []mesh.HostCheck {
 	ctx, cancel := context.WithTimeout(detached, mesh.HostCheckTime-cleanupTime)
 	defer cancel()
 	c.mu.Lock()
@@ -79,6 +90,8 @@ func (c *Checker) explainStart(ctx context.Context, cause error) []mesh.HostChec
 	reason, hint := format.Excerpt(cause.Error(), 400), "read Docker's log on the host: sudo journalctl -u docker"
 	info, _ := c.config.Engine.Info(ctx) // without it the general hint applies
 	switch {
+	case ctx.Err() != nil:
+		reason, hint = "Docker does not respond", "restart it on the host: sudo systemctl restart docker"
 	case strings.HasPrefix(info.Root, "/var/snap/"):
 		reason += "; Docker's snap refuses the option no-new-privileges, which every replica has"
 		hint = "replace the snap, which deletes its containers and volumes: sudo snap remove docker && sudo apt-get install docker.io"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"paas/agent/engine"
 	"paas/api/mesh"
@@ -68,4 +69,27 @@ func TestMTUAboveTheUplinksIsReported(t *testing.T) {
 			t.Errorf("%v: %+v", mtu, got)
 		}
 	}
+}
+
+type hungEngine struct{ fakeEngine }
+
+func (*hungEngine) StartProbe(ctx context.Context) (engine.Probe, error) {
+	<-ctx.Done()
+	return engine.Probe{}, ctx.Err()
+}
+
+func TestHungDockerIsReportedAndDelaysNoCancelledCaller(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, began := New(Config{Engine: &hungEngine{}}), time.Now()
+		if got := c.CheckHost(t.Context()); !strings.Contains(got[0].Text, "Docker does not respond") || time.Since(began) > mesh.HostCheckTime {
+			t.Errorf("after %s: %+v", time.Since(began), got)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		began = time.Now()
+		if got := c.CheckHost(ctx); got[0].State != mesh.CheckWarning || time.Since(began) != time.Second {
+			t.Errorf("after %s: %+v", time.Since(began), got)
+		}
+		time.Sleep(mesh.HostCheckTime) // until the check has ended
+	})
 }
