@@ -27,7 +27,7 @@ func Verb() *command.Verb {
 			"all settings that you do not pass, and changes nothing else. A step that fails is undone.\n" +
 			"\n" +
 			"Finally it starts a test container, connects from it as a linked app would, and requests a page through\n" +
-			"the public address. If a test fails, paas stays installed, and the error says what to change.",
+			"the public address. If a test fails, paas stays installed, and the error names the fix.",
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "domain", Usage: "`DOMAIN`: base domain of a new cluster, so that apps are at APP.DOMAIN",
 				DefaultText: "IP.sslip.io"},
