@@ -39,7 +39,7 @@ var imports = map[string][]string{
 	"api":        {"cluster", "identity"},
 	"telemetry":  {"cluster", "atomicfile"},
 	"project":    {"api", "builder", "cluster", "services"},
-	"ui":         {"api", "builder", "cluster", "identity", "services", "project"},
+	"ui":         {"api", "builder", "cluster", "identity", "services", "project", "docs"},
 	"server":     {"ui", "project", "api", "store", "scheduler", "builder", "telemetry", "cluster", "identity", "issuance", "services", "atomicfile"},
 	"agent":      {"api", "router", "cluster", "identity", "docker", "atomicfile"},
 	"cli":        {"*"},

@@ -32,6 +32,8 @@ type ArchiveInfo struct {
 	// Spans lists the times that can be restored, the oldest first.
 	Spans  []BackupSpan `json:"spans"`
 	Copies []BackupCopy `json:"copies"`
+	// Full lists the times of the full backups that can be restored, scheduled and manual, the oldest first.
+	Full []time.Time `json:"full,omitempty"`
 	// OneHost is set if the only copy is on the same host as the data.
 	OneHost bool `json:"one_host,omitempty"`
 	// Failure is the error of the last backup, if any.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paas/cli/manual"
+	"paas/docs"
 )
 
 func TestStandardTermsAreInHeadings(t *testing.T) {
@@ -14,7 +14,7 @@ func TestStandardTermsAreInHeadings(t *testing.T) {
 		"point-in-time, rate limit, TLS, SSL, HTTPS, rollback, autoscaling, scale to zero, high availability, private networking, " +
 		"monorepo, 2FA, TOTP, troubleshooting, CI, GitHub Actions"
 	for term := range strings.SplitSeq(terms, ", ") {
-		if !slices.ContainsFunc(manual.Search(term), func(m manual.Match) bool { return m.InHeading }) {
+		if !slices.ContainsFunc(docs.Search(term), func(m docs.Match) bool { return m.InHeading }) {
 			t.Errorf("no heading has %q", term)
 		}
 	}
@@ -23,7 +23,7 @@ func TestStandardTermsAreInHeadings(t *testing.T) {
 func TestManualStyle(t *testing.T) {
 	question := regexp.MustCompile(`(?m)^#+ (What|Who|Which|Where|When)\b.*`)
 	testReport := regexp.MustCompile(`make (bench-|faults)\S*|\bTest[A-Z]\w+`)
-	for _, page := range manual.Pages() {
+	for _, page := range docs.All() {
 		if found := question.FindString(page.Markdown); found != "" {
 			t.Errorf("%s: %q: name the feature in the heading", page.Ref, found)
 		}

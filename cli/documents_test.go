@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paas/cli/command"
-	"paas/cli/manual"
+	"paas/docs"
 	"paas/scripts/fixture"
 )
 
@@ -78,7 +78,7 @@ func TestDocumentsLinkToPages(t *testing.T) {
 
 func hasHeading(text, anchor string) bool {
 	for _, found := range heading.FindAllStringSubmatch(text, -1) {
-		if manual.Anchor(found[1]) == anchor {
+		if docs.Anchor(found[1]) == anchor {
 			return true
 		}
 	}

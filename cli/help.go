@@ -13,6 +13,7 @@ import (
 	"paas/cli/manual"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/docs"
 )
 
 func helpVerb() *command.Verb {
@@ -67,13 +68,13 @@ func lookUp(in *command.Invocation, word string) error {
 		return in.Program.Help(command.ParsedLine{Verb: v})
 	}
 	if !found {
-		section, found = manual.Open(word)
+		section, found = docs.Open(word)
 	}
 	if found {
 		showSection(in, section, word)
 		return nil
 	}
-	code, matches := codePage(word), manual.Search(word)
+	code, matches := codePage(word), docs.Search(word)
 	switch {
 	case code != "":
 		in.Out.Page(code + matchList("In the manual", matches))
@@ -87,8 +88,8 @@ func lookUp(in *command.Invocation, word string) error {
 }
 
 // showSection prints a section, and points to a command or an error code that is also called word.
-func showSection(in *command.Invocation, s manual.Section, word string) {
-	in.Out.Printf("%s", s.Text(in.Out.OutStyle, in.Out.Columns()))
+func showSection(in *command.Invocation, s docs.Section, word string) {
+	in.Out.Printf("%s", manual.Text(s, in.Out.OutStyle, in.Out.Columns()))
 	if v, _, _, _ := command.Resolve(in.Root, []string{word}); v != in.Root {
 		in.Out.Printf("\nFor the command, run: paas %s --help\n", v.Name)
 	}
@@ -100,7 +101,7 @@ func showSection(in *command.Invocation, s manual.Section, word string) {
 // maxMatches limits the list of search results.
 const maxMatches = 4
 
-func matchList(title string, matches []manual.Match) string {
+func matchList(title string, matches []docs.Match) string {
 	if len(matches) == 0 {
 		return ""
 	}
@@ -114,7 +115,7 @@ func matchList(title string, matches []manual.Match) string {
 func topicList() string {
 	var b strings.Builder
 	b.WriteString("Pages of the manual (paas help PAGE)\n")
-	for _, page := range manual.Pages() {
+	for _, page := range docs.All() {
 		fmt.Fprintf(&b, "  %-26s %s\n", page.Ref, page.Title)
 	}
 	b.WriteString("\nTopics (paas help TOPIC)\n  " + strings.Join(append(manual.Topics(), "codes"), " ") + "\n")

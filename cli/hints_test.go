@@ -13,6 +13,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/manual"
+	"paas/docs"
 	"paas/scripts/fixture"
 )
 
@@ -151,7 +152,7 @@ func checkSuggestion(root *command.Verb, line string) string {
 
 func hasHelp(root *command.Verb, word string) bool {
 	_, isTopic := manual.Topic(word)
-	_, isPage := manual.Open(word)
+	_, isPage := docs.Open(word)
 	v, _, _, _ := command.Resolve(root, []string{word})
 	return isTopic || isPage || v != root || codePage(word) != "" ||
 		word == strings.ToUpper(word) || slices.Contains([]string{"code", "codes", "topics"}, word)

@@ -14,6 +14,7 @@ import (
 	"paas/cli/manual"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/docs"
 )
 
 // writeManual writes a man page for each visible command and each topic, from the same data as the help.
@@ -23,10 +24,10 @@ func writeManual(in *command.Invocation, dir string) error {
 	for _, name := range manTopics() {
 		s, ok := manual.Topic(name)
 		if !ok {
-			s, _ = manual.Open(name)
+			s, _ = docs.Open(name)
 		}
 		pages["paas-"+name+".7"] = manHead("paas-"+name, 7) + section("NAME", "paas-"+name+" \\- "+roff(s.Title)) +
-			section("DESCRIPTION", literal(s.Text(display.Style{}, manColumns)))
+			section("DESCRIPTION", literal(manual.Text(s, display.Style{}, manColumns)))
 	}
 	for name, page := range maps.Clone(pages) {
 		if rest, ok := strings.CutPrefix(name, "paas-databases"); ok && strings.HasSuffix(name, ".1") {
@@ -53,7 +54,7 @@ const manColumns = 72
 // manTopics returns the names of the help topics and of the manual's pages, sorted.
 func manTopics() []string {
 	names := manual.Topics()
-	for _, page := range manual.Pages() {
+	for _, page := range docs.All() {
 		names = append(names, strings.TrimSuffix(page.Ref, ".md"))
 	}
 	slices.Sort(names)

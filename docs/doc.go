@@ -1,9 +1,9 @@
-// Package docs embeds the manual, so that "paas help" shows the same pages as the repository.
+// Package docs embeds and searches the manual, so that "paas help" and the dashboard show the same pages as the repository.
 package docs
 
 import "embed"
 
-// Pages holds the manual's Markdown files.
+// Pages holds the manual's Markdown files, and the files that they link to.
 //
-//go:embed *.md
+//go:embed *.md *.svg *.json
 var Pages embed.FS

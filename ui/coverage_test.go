@@ -24,12 +24,12 @@ var withoutPage = map[string]string{
 		git-* prometheus-* receive-hook exchange-id-token join check-join`,
 	"they log the CLI in, or open the dashboard from it":                                                       "start-device get-device-token create-login-link",
 	"they stream between a replica and the user's machine; the Terminal and One-off jobs pages cover the rest": "copy connect run",
-	"they produce a file for the CLI; the Backups page sets up scheduled backups":                              "backup export export-project export-config",
+	"they produce a file for the CLI; the Backups page sets up scheduled backups":                              "backup export export-project",
 	"they recover from a lost disk or a restored cluster, which starts with commands on a host": `list-orphaned-volumes adopt-volume
 		destroy-orphaned-volume accept-volume-loss`,
 	"its findings are repaired in a shell on the host, where paas doctor shows them":        "check-node",
 	"servers free their disks automatically, and the list of nodes shows how full they are": "show-disk free-disk",
-	"pages show the same through lists that update live":                                    "show-build show-release follow-events watch-drain",
+	"pages show the same through lists that update live":                                    "show-build follow-events watch-drain",
 	"pages run them as the steps of a task": `deploy deploy-git promote rebuild watch-deployment create-service
 		rotate-password change-standby upgrade-service back-up-volume copy-volume`,
 	"it costs a whole build, which is for scripts and the CLI":            "preview-deploy",

@@ -14,6 +14,7 @@ import (
 	"paas/ui/fixes"
 	"paas/ui/jobs"
 	"paas/ui/logs"
+	"paas/ui/manual"
 	"paas/ui/nodes"
 	"paas/ui/scale"
 	"paas/ui/sources"
@@ -33,7 +34,7 @@ type Config = web.Config
 func New(c Config) (*web.Site, error) {
 	return web.New(c, register, account.Register, alerts.Register, apps.Register, backups.Register, create.Register,
 		databases.Register, deploys.Register, domains.Register, fixes.Register, jobs.Register, logs.Register, nodes.Register, scale.Register,
-		sources.Register, tasks.Register, terminal.Register, volumes.Register)
+		sources.Register, tasks.Register, terminal.Register, volumes.Register, manual.Register)
 }
 
 // register adds the pages that span all features.

@@ -71,6 +71,9 @@ func paletteLinks(v *web.Visit, a *api.AppInfo) (all []web.Link) {
 		links = append(links, v.Links(appActions, a.Name)...)
 	}
 	for _, l := range links {
+		if strings.HasSuffix(l.Address, string(a.Name)+"/settings") { // its tab is named General
+			l.Name = "Settings"
+		}
 		l.Name = string(a.Name) + ": " + strings.ToLower(l.Name)
 		all = append(all, l)
 	}

@@ -28,7 +28,7 @@ func (o *Collector) Capture(t mesh.Terminal, a *mesh.Assignment, command []strin
 		return func(text string) {
 			if o != nil {
 				o.addDirect(labels, a.Born, logline.Entry{At: time.Now().UnixNano(), Text: text,
-					Fields: append([]string{"level", levelOf(text), "instance", a.Instance(),
+					Fields: append([]string{"level", logline.LevelOf(text), "instance", a.Instance(),
 						"command", strings.Join(command, " ")}, more...)})
 			}
 		}

@@ -60,7 +60,7 @@ func (o *Collector) addLine(r *containerReader, e engine.Entry) {
 	if left, at := r.quota.told(); left > 0 {
 		s.Lines = append(s.Lines, rateNotice(left, at, r.quota.most))
 	}
-	l := logline.Entry{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", levelOf(e.Text)}}
+	l := logline.Entry{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", logline.LevelOf(e.Text)}}
 	if e.Stderr {
 		l.Fields = append(l.Fields, "stream", "stderr")
 	}

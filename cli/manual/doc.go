@@ -1,2 +1,2 @@
-// Package manual finds sections of the manual in docs/ by topic or by search, and formats them for a terminal.
+// Package manual finds sections of the manual in docs/ by topic, and formats them for a terminal.
 package manual

@@ -8,12 +8,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/cli/display"
+	"paas/docs"
 )
 
 func TestTopicsAndCommandsReferToSections(t *testing.T) {
 	seen := map[string]bool{}
 	for _, row := range slices.Concat(topics, commandRefs) {
-		if s, ok := Open(row.ref); !ok || s.Ref != row.ref {
+		if s, ok := docs.Open(row.ref); !ok || s.Ref != row.ref {
 			t.Errorf("%s: section %s not found", row.names, row.ref)
 		}
 	}
@@ -31,12 +32,12 @@ func TestTopicsAndCommandsReferToSections(t *testing.T) {
 }
 
 func TestSectionEndsAtTheNextHeadingOfItsLevel(t *testing.T) {
-	s, _ := Open("docs/router#access-control")
+	s, _ := docs.Open("docs/router#access-control")
 	if !strings.Contains(s.Markdown, "### Rate limits") || strings.Contains(s.Markdown, "## Sticky sessions") {
 		t.Errorf("got:\n%s", s.Markdown)
 	}
 	for _, ref := range []string{"", "nothing", "router#nothing", "../README.md", "doc.go"} {
-		if s, ok := Open(ref); ok {
+		if s, ok := docs.Open(ref); ok {
 			t.Errorf("Open(%q) = %s", ref, s.Ref)
 		}
 	}
@@ -57,7 +58,7 @@ func TestSearchFindsEverydayTasks(t *testing.T) {
 		"the": "", "": "", "xyzzy": "",
 	} {
 		got := ""
-		if found := Search(query); len(found) > 0 {
+		if found := docs.Search(query); len(found) > 0 {
 			got = found[0].Ref
 		}
 		if got != want {
@@ -67,7 +68,7 @@ func TestSearchFindsEverydayTasks(t *testing.T) {
 }
 
 func TestText(t *testing.T) {
-	s := Section{Ref: "cache.md#title", Markdown: `## Title
+	s := docs.Section{Ref: "cache.md#title", Markdown: `## Title
 
 <!-- hidden -->
 
@@ -115,15 +116,15 @@ See also
     paas help router.md#rate-limits
     paas help cache.md#cache-size
 `
-	if diff := cmp.Diff(want, s.Text(display.Style{}, 40)); diff != "" {
+	if diff := cmp.Diff(want, Text(s, display.Style{}, 40)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestPagesFitTheTerminal(t *testing.T) {
-	for _, page := range Pages() {
+	for _, page := range docs.All() {
 		for _, columns := range []int{60, 80, 120} {
-			for line := range strings.Lines(page.Text(display.Style{Color: true}, columns)) {
+			for line := range strings.Lines(Text(page, display.Style{Color: true}, columns)) {
 				isCode := strings.Contains(page.Markdown, strings.TrimSpace(line)+"\n") && strings.HasPrefix(line, "    ")
 				if width(line) > columns+1 && len(strings.Fields(line)) > 1 && !isCode && !strings.Contains(line, "paas help") {
 					t.Errorf("%s at %d columns: %s", page.Ref, columns, line)

@@ -7,6 +7,7 @@ import (
 
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/docs"
 )
 
 const (
@@ -24,7 +25,7 @@ var (
 
 // Text formats s for a terminal with the given number of columns; 0 means a pipe. Code blocks are not wrapped, so
 // that they can be copied. Only the Markdown that the manual uses is supported.
-func (s Section) Text(style display.Style, columns int) string {
+func Text(s docs.Section, style display.Style, columns int) string {
 	page, _, _ := strings.Cut(s.Ref, "#")
 	r := &renderer{style: style, width: maxWidth, page: page}
 	if columns > 0 {
@@ -94,7 +95,7 @@ func (r *renderer) inline(text string) string {
 		if strings.HasPrefix(target, "#") {
 			target = r.page + target
 		}
-		s, ok := Open(target)
+		s, ok := docs.Open(target)
 		switch {
 		case ok && !slices.Contains(r.links, s.Ref):
 			r.links = append(r.links, s.Ref)

@@ -3,6 +3,8 @@ package manual
 import (
 	"slices"
 	"strings"
+
+	"paas/docs"
 )
 
 // topics maps names to sections. The first name is the one that lists and man pages use. A topic takes precedence over
@@ -76,14 +78,14 @@ var commandRefs = []struct{ names, ref string }{
 }
 
 // Topic returns the section for a topic's name or alias.
-func Topic(name string) (Section, bool) {
+func Topic(name string) (docs.Section, bool) {
 	name = strings.ReplaceAll(name, " ", "-")
 	for _, t := range topics {
 		if slices.Contains(strings.Fields(t.names), name) {
-			return Open(t.ref)
+			return docs.Open(t.ref)
 		}
 	}
-	return Section{}, false
+	return docs.Section{}, false
 }
 
 // Topics returns the main names of all topics, sorted.

@@ -42,6 +42,10 @@ func (m *fakeCluster) addApp(i, apps, replicas int) {
 			b.State, b.FinishedAt, b.Failure = cluster.BuildFailed, m.now, "step 3 exited with code 1"
 		}
 		a.Info.Build, a.Builds, a.BuildLogs[b.ID] = &b, append([]cluster.Build{b}, a.Builds...), a.BuildLogs[a.Builds[0].ID]
+	case 7:
+		a.Info.Canary = &cluster.Canary{Release: version, Percent: 10}
+		a.Info.Deployment = &cluster.Deployment{ID: "d-13", App: name, Release: version, State: cluster.DeploymentRolling,
+			CreatedAt: m.now.Add(-time.Minute)}
 	case 8:
 		a.Info.Stopped = []cluster.ProcessType{"web", "worker"}
 	case 9:
@@ -90,8 +94,9 @@ func (m *fakeCluster) newApp(i, replicas int) apitest.App {
 			GitURL: "https://192.0.2.10:7443/git/" + string(name) + ".git",
 			App: cluster.App{Name: name, CreatedAt: m.now.Add(-90 * 24 * time.Hour), CreatedBy: "ci",
 				Current: version, Latest: version, Formation: map[cluster.ProcessType]int{"web": replicas}}},
-		Config: map[string]apitest.Variable{"DATABASE_URL": {Since: 2}, "LOG_LEVEL": {Since: 1},
-			"STRIPE_KEY": {Since: 2}},
+		Config: map[string]apitest.Variable{"DATABASE_URL": {Since: 2, Value: "postgres://db.internal/app"},
+			"LOG_LEVEL":  {Since: 1, Value: "info"},
+			"STRIPE_KEY": {Since: 2, Value: "first line\r\nsecond line"}},
 		Builds: []cluster.Build{{ID: r.Build, App: name, State: cluster.BuildSucceeded, Method: "dockerfile",
 			Reason: "Dockerfile", Commit: r.Commit, CreatedAt: r.CreatedAt.Add(-30 * time.Second), CreatedBy: "ci",
 			FinishedAt: r.CreatedAt.Add(-time.Second)}},
@@ -166,6 +171,7 @@ func (m *fakeCluster) archives(app cluster.AppName) []api.ArchiveInfo {
 			Rehearsal: &cluster.Rehearsal{At: m.now.Add(-50 * time.Hour),
 				Result: "48211 rows in 14 tables; indexes agree with them"}},
 		Spans: []api.BackupSpan{{From: m.now.Add(-cluster.BackupsKept), To: m.now.Add(-8 * time.Second)}},
+		Full:  []time.Time{m.now.Add(-30 * time.Hour), m.now.Add(-6 * time.Hour), m.now.Add(-time.Hour)},
 		Copies: []api.BackupCopy{{Place: m.Data.Nodes[0].Name, Bytes: 412 << 20},
 			{Place: "https://s3.example.com/backups", Bytes: 398 << 20, Failure: "write an object: access denied"}},
 	}}

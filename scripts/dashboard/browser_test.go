@@ -114,21 +114,33 @@ func (s *site) violations(name, rules string) {
 	}
 }
 
-// Every page passes axe in the light theme, and its contrast rules in the dark theme. At 360 px no page scrolls
-// sideways.
+// textStyles is a script that lists the combinations of color, size and backgrounds in which a page shows text.
+const textStyles = `{
+	const behind = e => e ? getComputedStyle(e).backgroundColor.replace("rgba(0, 0, 0, 0)", "") + behind(e.parentElement) : ""
+	const hasText = e => e.matches(".in") || [...e.childNodes].some(n => n.data?.trim());
+	[...new Set([...document.querySelectorAll("body *")].filter(e => hasText(e) && e.checkVisibility()).map(e => {
+		const s = getComputedStyle(e), link = e.matches("a") && e.parentElement.tagName + s.textDecorationLine
+		return [s.color, parseFloat(s.fontSize) > 18, link, behind(e)].join()
+	}))]
+}`
+
+// Every page passes axe in the light theme, and its contrast rules in the dark theme. At three widths, no page
+// scrolls sideways and no control overlaps another.
 func TestPagesAreAccessible(t *testing.T) {
 	s := newSite(t, 9, 26, 68)
+	checked := map[string]bool{}
 	for name, path := range pages() {
 		s.open(path, "light", 1280)
 		s.checkAccessibility(name + ", light")
 		evaluate[string](s, `document.documentElement.dataset.theme = "dark"`)
-		s.violations(name+", dark", `["color-contrast", "link-in-text-block"]`)
-		do(t, s.tab, chromedp.EmulateViewport(360, 900))
-		evaluate[int](s, `new Promise(function look(done) { innerWidth == 360 ? done(0) : setTimeout(look, 5, done) })`)
-		for _, wide := range evaluate[[]string](s,
-			`document.documentElement.scrollWidth <= 360 ? [] : [...document.querySelectorAll("body *")].filter(e => e.getBoundingClientRect().right > 361).slice(0, 3).map(e => e.outerHTML.slice(0, 140))`) {
-			t.Errorf("%s is wider than the screen: %s", name, wide)
+		before := len(checked)
+		for _, style := range evaluate[[]string](s, textStyles) {
+			checked[style] = true
 		}
+		if len(checked) > before { // the contrast rules are slow, and most pages only repeat the styles of others
+			s.violations(name+", dark", `["color-contrast", "link-in-text-block"]`)
+		}
+		s.checkLayout(name)
 	}
 }
 

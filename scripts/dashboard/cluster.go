@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -24,6 +25,8 @@ type fakeCluster struct {
 	// must show as text.
 	notes  []string
 	remark string
+	// configError, if not nil, refuses all changes of variables.
+	configError error
 }
 
 // newFakeCluster returns a cluster with nodes in three zones and running apps.
@@ -75,6 +78,13 @@ func (m *fakeCluster) removeMarkup() {
 
 func (m *fakeCluster) note(v cluster.ReleaseVersion) string {
 	return "Deploy 4f2c9e1 " + m.notes[int(v)%len(m.notes)]
+}
+
+func (m *fakeCluster) ChangeConfig(ctx context.Context, app cluster.AppName, in api.ChangeConfig) (*api.DeployResult, error) {
+	if m.configError != nil {
+		return nil, m.configError
+	}
+	return m.Fake.ChangeConfig(ctx, app, in)
 }
 
 // crashed is the state of a replica that was killed.

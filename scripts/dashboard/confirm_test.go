@@ -20,7 +20,6 @@ func TestActionsAskFirst(t *testing.T) {
 		{"/tokens", "/revoke", "Revoke ci?", "RevokeToken 000000000001", "Tokens"},
 		{"/nodes/ams-1", "/drain", "No other node can run replicas", "UpdateNode ams-1 draining", "ams-1"},
 		{"/apps/shop/volumes", "/detach", "/data in web", "DetachVolume shop uploads", "Attach a volume"},
-		{"/apps/shop/config", "/LOG_LEVEL/reveal", "audit log", "ConfigValue shop LOG_LEVEL", "LOG_LEVEL"},
 	} {
 		called := func() bool {
 			return slices.ContainsFunc(s.Calls(), func(call string) bool { return strings.HasPrefix(call, c.call) })
@@ -37,8 +36,6 @@ func TestActionsAskFirst(t *testing.T) {
 			t.Errorf("no call %q in %q", c.call, s.Calls())
 		}
 	}
-	s.checkAccessibility("revealed value")
-	s.fits("revealed value")
 }
 
 func TestADetachedVolumeCanBeAttached(t *testing.T) {
@@ -66,4 +63,14 @@ func TestThePaletteFindsSynonyms(t *testing.T) {
 			t.Errorf("%s leads to %q, want %s", word, got, want)
 		}
 	}
+}
+
+func TestTheAppSwitcherKeepsThePage(t *testing.T) {
+	s := newSite(t, 1, 12, 12)
+	s.open("/apps/shop/runs", "light", 1280)
+	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS(".switch")),
+		chromedp.WaitReady(chromedp.CSS(`#found [href="/apps/db"]`)), // a database has no such page
+		chromedp.KeyEvent("blog\r"), chromedp.WaitReady(chromedp.CSS(`#tabs [aria-current][href="/apps/blog/runs"]`)),
+		chromedp.Click(chromedp.CSS(`#tabs [href$="/jobs"]`)), chromedp.Click(chromedp.CSS(`#manual[href="/manual/jobs"]`)),
+		chromedp.WaitReady(chromedp.CSS(".prose h1")))
 }

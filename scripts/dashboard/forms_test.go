@@ -29,7 +29,7 @@ func (s *site) fits(name string) {
 	do(s.t, s.tab, chromedp.EmulateViewport(1280, 900))
 }
 
-// TestConfigChangesAreMadeTogether fills in all parts of the page, looks at the preview, goes
+// TestConfigChangesAreMadeTogether fills in all parts of the page, reveals values, looks at the preview, goes
 // back for one more change and applies them.
 func TestConfigChangesAreMadeTogether(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
@@ -38,20 +38,27 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 		chromedp.Click(chromedp.CSS(`[name=unset][value=STRIPE_KEY]`)),
 		chromedp.SendKeys(chromedp.CSS(`[name=name]`), "WORKERS"), chromedp.SendKeys(chromedp.CSS(`[name=value]`), "4"),
 		chromedp.SendKeys(chromedp.CSS(`[name=env]`), "TAXES='on'\nEMPTY="))
+	do(t, s.tab, chromedp.Click(chromedp.CSS(`[data-reveal=LOG_LEVEL]`)), chromedp.WaitReady(`//small[.="Current value: info"]`),
+		chromedp.Click(chromedp.CSS("#reveal-all")), chromedp.WaitReady(`//button[.="Hide all"]`))
+	if got := evaluate[string](s, `[...document.querySelectorAll("td textarea")].map(f => f.value).join()`); got != "postgres://db.internal/app,debug,first line\nsecond line" {
+		t.Errorf("after the reveal, the fields have %q", got)
+	}
+	s.checkAccessibility("revealed values")
+	s.fits("revealed values")
 	s.press("Review changes", "5 variables will change")
-	if text := evaluate[string](s, `document.querySelector("main").innerText`); strings.Contains(text, "debug") ||
+	if text := evaluate[string](s, `document.querySelector("dialog[open]").innerText`); strings.Contains(text, "debug") ||
 		!strings.Contains(text, "This creates v3") {
 		t.Errorf("the preview says:\n%s", text)
 	}
 	s.checkAccessibility("preview")
-	s.fits("preview")
-	s.press("Edit", "5 pending changes")
-	s.checkAccessibility("pending changes")
-	do(t, s.tab, chromedp.SetValue(chromedp.CSS(`[name="set.LOG_LEVEL"]`), "warn"))
-	s.press("Review changes", "5 variables will change")
-	do(t, s.tab, chromedp.Click(`//main//button[contains(., "Apply")]`),
+	do(t, s.tab, chromedp.Click(chromedp.CSS("dialog[open] a.btn")), chromedp.SetValue(chromedp.CSS(`[name=name]`), "a b"),
+		chromedp.Click(chromedp.CSS(".foot-acts button")), chromedp.WaitReady(`//*[@id="variables-error"][contains(., "a b")]`),
+		chromedp.SetValue(chromedp.CSS(`[name=name]`), "WORKERS"))
+	evaluate[string](s, `document.querySelector('[name="set.DATABASE_URL"]').value = ""`)
+	s.press("Review changes", "6 variables will change")
+	do(t, s.tab, chromedp.Click(`//dialog//button[contains(., "Apply")]`),
 		chromedp.WaitReady(`//main[.//h1[.="Environment variables"]]//h2[.="5 variables"]`))
-	want := "ChangeConfig shop map[EMPTY: LOG_LEVEL:warn TAXES:on WORKERS:4] [STRIPE_KEY]"
+	want := "ChangeConfig shop map[DATABASE_URL: EMPTY: LOG_LEVEL:debug TAXES:on WORKERS:4] [STRIPE_KEY]"
 	if !slices.Contains(s.Calls(), want) {
 		t.Errorf("no call %q in %q", want, s.Calls())
 	}

@@ -25,6 +25,9 @@ func TestTheLogFollowsUntilTheUserScrollsUp(t *testing.T) {
 		}
 	}
 	follows("at first")
+	if n := evaluate[int](s, `document.querySelectorAll("#log .json").length`); n != 1 {
+		t.Errorf("a line that is both stored and live appears %d times", n)
+	}
 
 	evaluate[int](s, `document.querySelector("#tail").scrollBy(0, -400), 0`)
 	do(t, s.tab, chromedp.WaitVisible(chromedp.CSS("#latest")))

@@ -62,7 +62,8 @@ func (v *visitor) read(at, from string) {
 	if app := appPath.FindStringSubmatch(at); app != nil && !slices.Contains([]string{"shop", "checkout", "db"}, app[1]) {
 		return // it has the same pages
 	}
-	if v.seen[at] || strings.HasSuffix(at, "/follow") || strings.HasSuffix(at, "/download") || strings.HasPrefix(at, "/assets/") {
+	if v.seen[at] || strings.HasSuffix(at, "/follow") || strings.HasSuffix(at, "/download") || strings.HasPrefix(at, "/assets/") ||
+		strings.HasPrefix(at, "/manual/") && v.name != "owner" { // the manual is the same for all
 		return
 	}
 	v.seen[at] = true

@@ -92,6 +92,8 @@ func (m *fakeCluster) SearchOutput(_ context.Context, q logline.Search, send fun
 		l := mesh.LogLine{At: m.now.Add(time.Duration(i-120) * time.Second), Instance: fmt.Sprintf("web.%d", i%4+1),
 			Source: "app", Text: fmt.Sprintf("GET /orders/%d 200 12 ms%s", i, m.remark), App: q.Apps[0]}
 		switch {
+		case i == 119:
+			l.Level, l.Text = "error", jsonLine
 		case i%17 == 3:
 			l.Level, l.Text = "warn", "the bank responded after 4812 ms"
 		case i%29 == 7:
@@ -104,13 +106,18 @@ func (m *fakeCluster) SearchOutput(_ context.Context, q logline.Search, send fun
 	return nil
 }
 
-// Logs sends m.printed lines a second until ctx ends.
+const jsonLine = `{"level":50,"msg":"charge failed","order":4711,"card":{"brand":"visa"},"stack":"Timeout\n    at charge (bank.js:7)"}`
+
+// Logs repeats the last stored line, without a level as replicas do. It then sends m.printed lines a second until ctx ends.
 func (m *fakeCluster) Logs(ctx context.Context, q mesh.LogsRequest, send func(mesh.LogLine) error) error {
 	if !q.Follow {
 		return nil
 	}
 	m.followers.Add(1)
 	defer m.followers.Add(-1)
+	if err := send(mesh.LogLine{At: m.now.Add(-time.Second), Instance: "web.4", Source: "app", Text: jsonLine}); err != nil {
+		return err
+	}
 	const tick = 20 * time.Millisecond
 	for at, n := time.Now(), 0; ctx.Err() == nil; {
 		for due := int(time.Since(at) * time.Duration(m.printed) / time.Second); n < due; n++ {

@@ -63,9 +63,9 @@ func (b *tab) query(origin, database, sql, want string) {
 	b.t.Helper()
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/"+database+"/terminal"))
 	b.shows("app=", 20*time.Second)
-	b.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("#term"), sql+"\r"))
+	b.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("#term-input"), sql+"\r"))
 	b.shows(want, 20*time.Second)
-	if stacked, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`new Set([...term.children].map(row => row.offsetLeft)).size == 1`)); !stacked {
+	if stacked, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`new Set([...term.querySelectorAll("div")].map(row => row.offsetLeft)).size == 1`)); !stacked {
 		b.t.Errorf("the terminal's rows are side by side (%v)", err)
 	}
 }
@@ -109,6 +109,7 @@ func TestDashboardWithoutTheCLI(t *testing.T) {
 	b.submit(origin+"/apps/notes/jobs/report", "Run now")
 	b.shows("succeeded", 30*time.Second)
 
+	b.checkFailedVariables(origin)
 	b.checkRestore(origin)
 
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/logs?process=report"))
@@ -131,6 +132,9 @@ func TestDashboardWithoutTheCLI(t *testing.T) {
 func (b *tab) checkRestore(origin string) {
 	b.submit(origin+"/apps/db/backups", "Back up now")
 	b.shows("The backup is complete", time.Minute)
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/db/backups"))
+	b.press("Use this time")
+	b.do(10*time.Second, chromedp.WaitReady(chromedp.CSS("[name=to]:focus")))
 	b.query(origin, "db", "create table notes as select 6 * 7 as n;", "SELECT 1")
 	before := nextSecond()[:len("2006-01-02T15:04:05")] // local time, as in the browser
 	b.query(origin, "db", "delete from notes;", "DELETE 1")
@@ -139,4 +143,19 @@ func (b *tab) checkRestore(origin string) {
 	b.submit(origin+"/apps/db/backups", "Restore a copy", "to", before)
 	b.shows("db-restored is restored", 2*time.Minute)
 	b.query(origin, "db-restored", "select 'found ' || n from notes;", "found 42")
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/db-restored/connect?from=db"))
+	b.press("Move…")
+	b.shows("Link notes to db-restored?", 10*time.Second)
+}
+
+// checkFailedVariables sets two variables, of which one crashes the app. The retry keeps the other one.
+func (b *tab) checkFailedVariables(origin string) {
+	b.submit(origin+"/apps/notes/config", "Review changes…", "env", "GREETING=\nCOLOR=blue")
+	b.press("Apply")
+	b.shows("failed to start", time.Minute)
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/config"))
+	b.shows("It changed COLOR, GREETING.", 10*time.Second)
+	b.submit(origin+"/apps/notes/retry", "Save and retry", "var:GREETING", "hello")
+	b.shows("notes is live", time.Minute)
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/config"), chromedp.WaitReady(chromedp.CSS("#key-COLOR")))
 }

@@ -123,15 +123,15 @@ func TestDashboard(t *testing.T) {
 	b.shows("3 of 3 replicas healthy", 60*time.Second)
 
 	h.must(dir, "config", "set", "GREETING=hello", "-a", "shop")
-	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/config/GREETING/reveal"), chromedp.Click(chromedp.CSS(".confirm button")))
-	b.shows("hello", 10*time.Second)
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/config"), chromedp.Click(chromedp.CSS("[data-reveal=GREETING]")),
+		chromedp.WaitReady(chromedp.CSS("textarea.unchanged:not(:placeholder-shown)")))
 	contains(t, "the audit log", h.must(dir, "events", "--json", "-a", "shop"), "config.revealed")
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/releases"))
 	b.press("Roll back…")
 	b.press("Roll back to v1")
 	b.shows("v3 is live", 90*time.Second)
 
-	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/terminal"), chromedp.WaitReady(chromedp.CSS("#term div")))
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/terminal"), chromedp.WaitReady(chromedp.CSS("#screen div")))
 
 	t.Run("a viewer changes nothing", func(t *testing.T) {
 		var viewer struct {

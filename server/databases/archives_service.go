@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,6 +44,12 @@ func (a *Backups) Archives(ctx context.Context, app cluster.AppName) (all []api.
 func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 	for _, s := range k.replicator.Summary().Spans {
 		info.Spans = append(info.Spans, api.BackupSpan(s))
+	}
+	for _, p := range k.replicator.Pieces() {
+		covers := func(s api.BackupSpan) bool { return !s.From.After(p.Time()) && !s.To.Before(p.Time()) }
+		if p.Kind == archive.Full && slices.ContainsFunc(info.Spans, covers) {
+			info.Full = append(info.Full, p.Time())
+		}
 	}
 	for _, c := range k.replicator.Copies() {
 		info.Copies = append(info.Copies, api.BackupCopy{Place: c.Place, Bytes: c.Bytes, Failure: control.FailureText(c.Failure)})

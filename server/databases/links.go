@@ -59,7 +59,7 @@ func (s linkService) decide(ctx context.Context, in api.CreateLink) deploy.Decis
 			return nil, err
 		}
 		if app.Service != nil && to.Service == nil && len(in.Databases) > 0 {
-			return nil, cluster.Conflict("link", "%s was not linked to %s", name, in.To).
+			return nil, cluster.Conflict("link", "app %s was not linked to %s", name, in.To).
 				Because("%s is a database; only an app can be linked to a database", name).
 				WithHint(fmt.Sprintf("put the app first: paas link %s %s --databases %s", in.To, name, strings.Join(in.Databases, ",")))
 		}

@@ -32,12 +32,12 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	for _, end := range []*cluster.App{&app, &to} {
-		if err := end.NoChild(fmt.Sprintf("%s was not linked to %s", c.App, c.To)); err != nil {
+		if err := end.NoChild(fmt.Sprintf("app %s was not linked to %s", c.App, c.To)); err != nil {
 			return Outcome{}, err
 		}
 	}
 	if u := to.Upgrade; u != nil && !u.Serves {
-		return Outcome{}, cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).
+		return Outcome{}, cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To).
 			Because("it is only a replication follower of %s", u.Other).WithHint(fmt.Sprintf("link that database instead: paas link %s %s", c.App, u.Other))
 	}
 	link, exists := app.LinkTo(c.To)
@@ -113,14 +113,14 @@ func revertConfig(app *cluster.App, serves *cluster.Release, x *cluster.Deployme
 
 func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) error {
 	if app.Service != nil {
-		return cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).
+		return cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To).
 			Because("%s is a database; only an app can be linked to a database", c.App).
 			WithHint(fmt.Sprintf("put the app first: paas link %s %s", c.To, c.App))
 	}
 	if err := cluster.ValidateConfigKey(c.Variable); err != nil {
 		return err
 	}
-	refused := cluster.Conflict("link", "%s was not linked to %s", c.App, c.To)
+	refused := cluster.Conflict("link", "app %s was not linked to %s", c.App, c.To)
 	otherName := fmt.Sprintf("choose another variable: paas link %s %s --as NAME\nor replace its value: paas link %[1]s %[2]s --replace", c.App, c.To)
 	if len(withoutLink(app.Links, c.To)) >= cluster.MaxLinks {
 		return refused.Because("it has reached the limit of %d links", cluster.MaxLinks).

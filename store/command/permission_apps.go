@@ -61,7 +61,7 @@ func (c AddDomain) authorize(p permission) error {
 
 // A link opens all ports of its target, and reveals a database's password.
 func (c LinkApp) authorize(p permission) error {
-	return p.needOthers(fmt.Sprintf("%s was not linked to %s", c.App, c.To), c.To)
+	return p.needOthers(fmt.Sprintf("app %s was not linked to %s", c.App, c.To), c.To)
 }
 
 // needOthers requires the developer role in the further apps that a change affects.

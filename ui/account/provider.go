@@ -3,7 +3,6 @@ package account
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"paas/api"
 	"paas/api/rest"
 	"paas/cluster"
-	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -106,10 +104,7 @@ func providerError(code string) error {
 
 // signInFailed shows the login page again with the error.
 func (h handler) signInFailed(w http.ResponseWriter, r *http.Request, err error, to string) {
-	problem := humanize.Sentence(err)
-	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Hint != "" && !strings.Contains(e.Hint, "\n") {
-		problem += " " + humanize.Capital(e.Hint) + "."
-	}
+	problem := web.Explain(err)
 	h.renderLogin(w, r, rest.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: problem, Login: true, To: to})
 }
 

@@ -24,7 +24,9 @@ type configPage struct {
 	Keys          []configRow
 	Added         []configRow // new keys, and empty rows for more
 	Problem       string      // why the entered changes are invalid
-	Env           string      // a .env file that does not parse
+	// Reverted names the variables whose change was undone, because the newest release failed.
+	Reverted []string
+	Env      string // a .env file that does not parse
 }
 
 // configRow is a key with the value entered for it.
@@ -120,7 +122,7 @@ func askConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if _, left, err := dotenv.Parse(v.Request.PostForm.Get("env")); err == nil && len(left) > 0 {
 		c.Text = append(c.Text, "Skipped because paas sets them: "+strings.Join(left, ", ")+".")
 	}
-	return web.Confirm(v.AppView(a, "", "Config", "/config"), c, configCommand(a.Name, in)), nil
+	return web.Confirm(v.AppView(a, "", "Variables", "/config"), c, configCommand(a.Name, in)), nil
 }
 
 // configCommand returns the equivalent CLI command, with placeholders for values.
@@ -147,6 +149,9 @@ func changeConfig(ctx context.Context, v *web.Visit) (string, error) {
 	app := cluster.AppName(v.Request.PathValue("app"))
 	res, err := v.API.ChangeConfig(ctx, app, in)
 	if err != nil {
+		if page, failed := configView(ctx, v, in, err); failed == nil {
+			err = &web.Rejected{Cause: err, Page: page}
+		}
 		return "", err
 	}
 	if res.Deployment != "" {
@@ -166,7 +171,7 @@ func configView(ctx context.Context, v *web.Visit, wait api.ChangeConfig, proble
 		return nil, err
 	}
 	p := &configPage{App: a, Heading: "Environment variables",
-		Line: "Values are hidden until you reveal them. All changes on this page create a single release."}
+		Line: "Type over a value to replace it, or reveal it to edit it. All changes create a single release."}
 	if a.Current == 0 {
 		p.Line = "Values are hidden until you reveal them. They apply from the first release."
 	}
@@ -177,15 +182,33 @@ func configView(ctx context.Context, v *web.Visit, wait api.ChangeConfig, proble
 		p.Heading = humanize.Capital(humanize.Count(n, "pending change", "pending changes"))
 	}
 	if problem != nil {
-		p.Heading, p.Problem = "No changes were applied", humanize.Sentence(problem)
+		p.Heading, p.Problem = "No changes were applied", web.Explain(problem)
 		if text := v.Request.PostForm.Get("env"); dotenvError(text) != nil {
 			p.Env = text
 		}
 	}
+	if p.Reverted, err = revertedVariables(ctx, v, a); err != nil {
+		return nil, err
+	}
 	p.fill(list.Keys, wait)
-	page := v.AppView(a, "config", "Config", "/config")
+	page := v.AppView(a, "config", "Variables", "/config")
 	page.Command, page.Request, page.Body = "paas config -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/config", p
 	return page, nil
+}
+
+// revertedVariables returns the names of the variables that the newest release has failed to change.
+func revertedVariables(ctx context.Context, v *web.Visit, a *api.AppInfo) (names []string, err error) {
+	if !a.NewestFailed() || a.Current == 0 || a.Deployment != nil || a.Build != nil {
+		return nil, nil
+	}
+	failed, err := v.API.Release(ctx, a.Name, a.Last.Release)
+	if err != nil {
+		return nil, web.IgnoreNotFound(err)
+	}
+	for _, d := range cluster.ConfigDifferences(a.Config, failed.Config) {
+		names = append(names, d.Key)
+	}
+	return names, nil
 }
 
 // configChange reads a form's changes, even if it returns an error: a .env file, new values by key, rows with a name

@@ -1,22 +1,60 @@
 package apps
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 
+	"paas/api/rest"
+	"paas/cluster"
 	"paas/cluster/format"
 	"paas/ui/web"
 )
 
-// askRevealConfig asks before a value is read, because the browser prefetches links and the read is audited.
+// serveValues gives the script the value of the variable in the form, or else all values, as a JSON object.
+func serveValues(s *web.Site) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		values, err := readValues(s, r)
+		if err != nil {
+			http.Error(w, web.Explain(err), rest.StatusOf(cluster.KindOf(err)))
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(values) // fails only if the browser has left
+	}
+}
+
+func readValues(s *web.Site, r *http.Request) (map[string]string, error) {
+	v, err := s.Authenticate(r)
+	if errors.Is(err, web.ErrLoggedOut) {
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, "form", "your session has ended").WithHint("sign in again")
+	}
+	if err := cmp.Or(err, v.CheckForm()); err != nil {
+		return nil, err
+	}
+	key := v.Form().Text("variable")
+	if key == "" {
+		return v.API.ConfigValues(r.Context(), v.AppName())
+	}
+	found, err := v.API.ConfigValue(r.Context(), v.AppName(), key)
+	if err != nil {
+		return nil, err
+	}
+	return map[string]string{key: found.Value}, nil
+}
+
+// askRevealConfig serves browsers without scripts. It asks first, because links are prefetched and the read is audited.
 func askRevealConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
 	a, err := v.App(ctx)
 	if err != nil {
 		return nil, err
 	}
 	key, at := v.Request.PathValue("variable"), "/apps/"+string(a.Name)+"/config"
-	return web.Confirm(v.AppView(a, "", "Config", "/config"), &web.Confirmation{Question: "Reveal " + key + "?",
+	return web.Confirm(v.AppView(a, "", "Variables", "/config"), &web.Confirmation{Question: "Reveal " + key + "?",
 		Text:   []string{"The audit log records that you have read it."},
 		Action: at + "/" + url.PathEscape(key) + "/reveal", Button: "Reveal", Keep: "Cancel", Back: at},
 		fmt.Sprintf("paas config get %s -a %s", format.ShellQuote(key), a.Name)), nil
@@ -36,5 +74,5 @@ func revealConfig(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if found.Value == "" {
 		o.Line = "The value is empty."
 	}
-	return web.OutcomeView(v.AppView(a, "", "Config", "/config"), o, fmt.Sprintf("paas config get %s -a %s", found.Key, a.Name)), nil
+	return web.OutcomeView(v.AppView(a, "", "Variables", "/config"), o, fmt.Sprintf("paas config get %s -a %s", found.Key, a.Name)), nil
 }

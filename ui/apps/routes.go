@@ -26,6 +26,7 @@ func Register(s *web.Site) {
 	s.FormPage("/apps/{app}/config/more", moreConfig)
 	s.FormPage("/apps/{app}/config/check", askConfig)
 	s.Action("/apps/{app}/config", changeConfig)
+	s.Handle("POST /apps/{app}/config/values", serveValues(s))
 	s.Page("/apps/{app}/config/{variable}/reveal", web.Needs("reveal-config", askRevealConfig))
 	s.FormPage("/apps/{app}/config/{variable}/reveal", revealConfig)
 	s.Page("/apps/{app}/settings", showSettings)

@@ -22,6 +22,8 @@ type archivesPage struct {
 // archive is the backups of a database or a volume.
 type archive struct {
 	api.ArchiveInfo
+	// Backups has the first second that restores each full backup, the newest first.
+	Backups  []time.Time
 	Timeline []span
 	Ticks    []chart.Tick
 	// Restorable is unset for the archive of an earlier volume of the same name, because a restore reads the newest.
@@ -39,6 +41,9 @@ func archiveOf(info api.ArchiveInfo, now time.Time) archive {
 	a := archive{ArchiveInfo: info}
 	if len(info.Spans) == 0 {
 		return a
+	}
+	for _, at := range slices.Backward(info.Full) {
+		a.Backups = append(a.Backups, api.BackupSpan{From: at}.First().In(now.Location()))
 	}
 	const least = 0.8 // keeps a single backup wide enough to click
 	whole := max(now.Sub(info.Spans[0].From)*21/20, 5*time.Minute)

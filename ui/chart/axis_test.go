@@ -53,3 +53,13 @@ func FuzzPeriodOf(f *testing.F) {
 		}
 	})
 }
+
+func TestChartsOfANewAppStartWithIt(t *testing.T) {
+	now := time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
+	for age, want := range map[time.Duration]time.Duration{-time.Hour: 2 * time.Minute, time.Second: 2 * time.Minute,
+		450 * time.Second: 8 * time.Minute, day: time.Hour} {
+		if axis := PeriodOf("1h", now).AxisSince(now.Add(-age)); now.Sub(axis.Start) != want || !axis.End().Equal(now) {
+			t.Errorf("at the age of %v, the axis goes from %v to %v", age, axis.Start, axis.End())
+		}
+	}
+}

@@ -41,7 +41,8 @@ func showLinks(ctx context.Context, v *web.Visit) (*web.View, error) {
 // linkOf reads the form of either end of a link.
 func linkOf(f *web.Form) (cluster.AppName, api.CreateLink, error) {
 	app, to := cluster.AppName(f.Text("app")), cluster.AppName(f.Text("to"))
-	return app, api.CreateLink{To: to, Variable: f.Text("variable"), Replace: f.Checked("replace")}, app.Validate()
+	return app, api.CreateLink{To: to, Variable: f.Text("variable"), Replace: f.Checked("replace"),
+		Databases: f.List("databases")}, app.Validate()
 }
 
 func askLink(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -59,7 +60,8 @@ func askLink(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	c := &web.Confirmation{Question: fmt.Sprintf("Link %s to %s?", app, in.To), Button: "Link", Keep: "Cancel",
 		Action: "/links", Back: "/apps/" + string(app) + "/databases",
-		Fields: map[string]string{"app": string(app), "to": string(in.To), "variable": in.Variable, "replace": v.Form().Text("replace")}}
+		Fields: map[string]string{"app": string(app), "to": string(in.To), "variable": in.Variable, "replace": v.Form().Text("replace"),
+			"databases": v.Form().Text("databases")}}
 	c.ShowPreview(preview)
 	return web.Confirm(v.AppView(a, "", "Link", "/databases"), c, fmt.Sprintf("paas link %s %s", app, in.To)), nil
 }
@@ -95,6 +97,26 @@ type connectPage struct {
 	App          *api.AppInfo
 	Linked, Apps []cluster.AppName
 	Ports        []api.PortInfo
+	// Moves are offered after a restore from the database From.
+	From  cluster.AppName
+	Moves []move
+}
+
+// move is the link of an app that can be pointed at another database.
+type move struct {
+	App cluster.AppName
+	cluster.Link
+}
+
+// movesFrom returns the links that set a variable to the URL of a database, if the user may change them.
+func movesFrom(ctx context.Context, v *web.Visit, from cluster.AppName) (moves []move, err error) {
+	apps, err := v.API.ListApps(ctx, api.AppQuery{LinkedTo: []string{string(from)}})
+	for _, a := range apps.Items {
+		if l, _ := a.LinkTo(from); l.Variable != "" && v.May("link", a.Name) {
+			moves = append(moves, move{a.Name, l})
+		}
+	}
+	return moves, err
 }
 
 func showConnect(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -109,6 +131,11 @@ func showConnect(ctx context.Context, v *web.Visit) (*web.View, error) {
 	p := &connectPage{App: a, Apps: linkable(v, all)}
 	if p.Linked, err = v.LinkedApps(ctx, a.Name); err != nil {
 		return nil, err
+	}
+	if p.From = cluster.AppName(v.Request.URL.Query().Get("from")); p.From != "" && p.From != a.Name {
+		if p.Moves, err = movesFrom(ctx, v, p.From); err != nil {
+			return nil, err
+		}
 	}
 	if p.Ports, err = v.API.Ports(ctx, a.Name); err != nil {
 		return nil, err

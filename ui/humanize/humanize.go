@@ -12,6 +12,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/ui/advice"
 )
 
 // Ago returns the time since t in one unit: "3 min", "2 days".
@@ -80,13 +81,17 @@ func Capital(s string) string {
 	return string(unicode.ToUpper(r)) + s[n:]
 }
 
-// Sentence formats an error as one sentence.
+// Sentence formats an error as one sentence, without its hint.
 func Sentence(err error) string {
 	var e *cluster.Error
 	if !errors.As(err, &e) {
 		return "Something went wrong. See the server's log for details."
 	}
-	return Capital(e.Error()) + "."
+	text := advice.Text(e.Error())
+	if e.Kind == cluster.KindInvalid {
+		text = advice.Fields(text)
+	}
+	return Capital(text) + "."
 }
 
 // ShortCommit abbreviates a commit hash.

@@ -95,7 +95,10 @@ func setJob(ctx context.Context, v *web.Visit) (string, error) {
 	if r := a.Release; r != nil && r.Processes[name].ManualJob() != nil && !f.Checked("replace") {
 		return "", cluster.Conflict("job", "job %s exists already", name).WithHint("edit it on its page, or choose another name")
 	}
-	if err := cmp.Or(f.Err(), name.Validate()); err != nil {
+	if name.Validate() != nil {
+		f.Reject("Name", "1 to 63 lower-case letters, digits and dashes, and start with a letter")
+	}
+	if err := f.Err(); err != nil {
 		return "", err
 	}
 	res, err := v.API.SetJob(ctx, a.Name, name, in)

@@ -15,6 +15,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/cluster/logline"
 	"paas/ui/terminal"
 )
 
@@ -29,7 +30,8 @@ type Row struct {
 	Class, Level      string // of the icon
 	Source            string
 	Spans             []textSpan
-	Address           string // shows the app's lines at that time
+	Fields            []field // of a JSON line, which Spans summarizes
+	Address           string  // shows the app's lines at that time
 	Here              bool
 	Left              int // the number of lines dropped here
 }
@@ -47,6 +49,12 @@ func RowOf(l mesh.LogLine, at string) Row {
 	}
 	r := Row{ID: l.At.UTC().Format(time.RFC3339Nano), Clock: l.At.UTC().Format("15:04:05"),
 		Millis: l.At.UTC().Format(".000"), Source: cmp.Or(l.Instance, l.Source), Spans: spansOf(l.Text)}
+	if r.Fields = jsonFields(l.Text); r.Fields != nil {
+		r.Spans = summaryOf(r.Fields)
+	}
+	if l.Level == "" && l.Source == string(cluster.LogSourceApp) { // only stored lines have one
+		l.Level = logline.LevelOf(l.Text)
+	}
 	switch l.Level {
 	case "error", "fatal":
 		r.Class, r.Level = "e", "error"

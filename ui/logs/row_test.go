@@ -2,7 +2,11 @@ package logs
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+	"time"
+
+	"paas/api/mesh"
 )
 
 func TestLinesKeepColorsAndIndentation(t *testing.T) {
@@ -19,4 +23,28 @@ func TestLinesKeepColorsAndIndentation(t *testing.T) {
 			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
+}
+
+func TestLiveLinesHaveLevelsAndFoldedJSON(t *testing.T) {
+	for text, want := range map[string]string{
+		"ERROR no bank": "e [{ ERROR no bank}] []",
+		`{"level":"warn","id":12345678901234567890,"msg":"slow"}`: "w [{ slow } {d id=12345678901234567890}] [{level [warn]} {id [12345678901234567890]} {msg [slow]}]",
+		`{"stack":"a\nb"}`: " [{ {stack=…}}] [{stack [a b]}]",
+		`{"a":1} and more`: ` [{ {"a":1} and more}] []`,
+	} {
+		r := RowOf(mesh.LogLine{At: time.Now(), Source: "app", Text: text}, "")
+		if got := fmt.Sprintf("%s %v %v", r.Class, r.Spans, r.Fields); got != want {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func FuzzFoldedJSONStaysOnOneLine(f *testing.F) {
+	f.Add(`{"a\nb":{"c":["\n"]},"msg":"\u001b[2J\r\n"}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		fields := jsonFields(text)
+		if got := fmt.Sprint(fields, summaryOf(fields)); strings.ContainsAny(got, "\n\x1b") {
+			t.Errorf("got %q", got)
+		}
+	})
 }

@@ -46,6 +46,7 @@ type nodeCard struct {
 	Condition      health.Condition
 	Word           string
 	Alone          bool // below the node's name and state
+	ShowRoles      bool // unset for the only node, which has all of them
 	MemoryUsed     int
 	MemoryReserved int
 	CPUUsed        int
@@ -111,6 +112,7 @@ func (p *clusterPage) groupByZone(nodes []api.NodeInfo, zones []api.ZoneInfo, no
 	cards := map[string][]nodeCard{}
 	for i := range nodes {
 		n := cardOf(&nodes[i], now)
+		n.ShowRoles = p.Status.Nodes > 1
 		for _, r := range n.Usage.Replicas {
 			list := &n.Replicas
 			if r.App == p.Shown {
@@ -171,9 +173,10 @@ func (p *clusterPage) headline(zones []api.ZoneInfo, down []api.NodeInfo) {
 		p.Heading, p.Line = fmt.Sprintf("All %d nodes are up", s.Nodes),
 			fmt.Sprintf("%s in %s.", humanize.Capital(humanize.Count(s.Nodes, "node", "nodes")), humanize.Count(len(zones), "zone", "zones"))
 	}
-	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)},
-		{"Servers", fmt.Sprintf("%d, leader: %s", s.Servers, cmp.Or(s.Leader, "none"))}, {"Version", s.Version},
-		{"App domains", "APP." + string(s.Domain)}}
+	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)}, {"Version", s.Version}, {"App domains", "APP." + string(s.Domain)}}
+	if s.Nodes > 1 {
+		p.Facts = slices.Insert(p.Facts, 1, fact{"Servers", fmt.Sprintf("%d, leader: %s", s.Servers, cmp.Or(s.Leader, "none"))})
+	}
 }
 
 type nodePage struct {
@@ -201,7 +204,7 @@ func showNode(ctx context.Context, v *web.Visit) (*web.View, error) {
 		n.Usage = listed.Items[0].Usage
 	}
 	p := &nodePage{Node: n, Card: cardOf(&n.NodeInfo, v.Now)}
-	p.Card.Alone = true
+	p.Card.Alone, p.Card.ShowRoles = true, v.Status.Nodes > 1
 	for _, r := range n.Replicas {
 		p.Replicas = append(p.Replicas, nodeReplica{r, health.OfReplica(&r.AllocationInfo), health.ReplicaState(&r.AllocationInfo)})
 	}

@@ -16,33 +16,61 @@ import (
 func linesOf(screen *vt.Emulator) []string {
 	lines, cursor := make([]string, screen.Height()), screen.CursorPosition()
 	for y := range lines {
-		var b strings.Builder
-		open := ""
-		for x := 0; x < screen.Width(); {
-			text, class, width := " ", "", 1
-			if cell := screen.CellAt(x, y); cell != nil {
-				if cell.Content != "" {
-					text = cell.Content
-				}
-				class, width = ClassesOf(&cell.Style), max(1, cell.Width)
-			}
-			if x == cursor.X && y == cursor.Y {
-				class = "cur"
-			}
-			if class != open {
-				closeSpan(&b, open)
-				if class != "" {
-					fmt.Fprintf(&b, `<span class="%s">`, class)
-				}
-				open = class
-			}
-			b.WriteString(html.EscapeString(text))
-			x += width
+		column := noCursor
+		if y == cursor.Y {
+			column = cursor.X
 		}
-		closeSpan(&b, open)
-		lines[y] = strings.TrimRight(b.String(), " ")
+		lines[y] = lineOf(screen.Width(), column, func(x int) *uv.Cell { return screen.CellAt(x, y) })
 	}
 	return lines
+}
+
+// takeScrollback renders the lines that have left the screen since the last call. The browser keeps them.
+func takeScrollback(screen *vt.Emulator) (lines []string) {
+	for _, line := range screen.Scrollback().Lines() {
+		lines = append(lines, lineOf(len(line), noCursor, line.At))
+	}
+	screen.ClearScrollback()
+	return lines
+}
+
+// resize changes the size of a screen. The emulator cuts off the last rows, so the cursor's row is scrolled up first.
+func resize(screen *vt.Emulator, columns, rows int) {
+	if over := screen.CursorPosition().Y + 1 - rows; over > 0 && !screen.IsAltScreen() {
+		_, _ = screen.WriteString(ansi.ScrollUp(over)) // fails only after the shell has exited
+	}
+	screen.Resize(columns, rows)
+}
+
+const noCursor = -1
+
+// lineOf renders a row. cursor is a column, or noCursor.
+func lineOf(columns, cursor int, cellAt func(x int) *uv.Cell) string {
+	var b strings.Builder
+	open := ""
+	for x := 0; x < columns; {
+		text, class, width := " ", "", 1
+		if cell := cellAt(x); cell != nil {
+			if cell.Content != "" {
+				text = cell.Content
+			}
+			class, width = ClassesOf(&cell.Style), max(1, cell.Width)
+		}
+		if x == cursor {
+			class = "cur"
+		}
+		if class != open {
+			closeSpan(&b, open)
+			if class != "" {
+				fmt.Fprintf(&b, `<span class="%s">`, class)
+			}
+			open = class
+		}
+		b.WriteString(html.EscapeString(text))
+		x += width
+	}
+	closeSpan(&b, open)
+	return strings.TrimRight(b.String(), " ")
 }
 
 func closeSpan(b *strings.Builder, open string) {

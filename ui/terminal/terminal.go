@@ -61,6 +61,8 @@ const (
 	frameEvery = 33 * time.Millisecond
 	maxColumns = 300
 	maxRows    = 200
+	// scrollbackLines is also the number of lines that the script keeps.
+	scrollbackLines = 2000
 	// maxTyped limits the input that is buffered for a program that does not read, and maxFrame one message.
 	maxTyped, maxFrame = 1 << 20, 32 << 10
 )
@@ -74,6 +76,9 @@ type shell struct {
 	mu      sync.Mutex
 	screen  *vt.Emulator  // guarded by mu, but for Read
 	changed chan struct{} // capacity 1: the screen has changed
+
+	sending sync.Mutex // taken before mu
+	sent    []string   // the screen that the browser has; guarded by sending
 
 	// A write to the emulator holds mu and blocks until Read consumes it. So the result of Read is buffered here until
 	// the program reads it.
@@ -97,6 +102,8 @@ func (h handler) terminal(w http.ResponseWriter, r *http.Request) {
 	g, ctx := errgroup.WithContext(r.Context())
 	s := &shell{conn: conn, frames: make(chan mesh.Frame), screen: vt.NewEmulator(80, 24),
 		changed: make(chan struct{}, 1), more: make(chan struct{}, 1)}
+	s.screen.SetScrollbackSize(scrollbackLines)
+	conn.SetReadLimit(2 * maxTyped) // JSON escapes make a paste longer
 	g.Go(func() error { return s.draw(ctx) })
 	g.Go(func() error { return s.listen(ctx) })
 	g.Go(s.readEmulator)
@@ -201,9 +208,10 @@ func (s *shell) forward(ctx context.Context) error {
 	}
 }
 
-// input is a message from the browser: text, a key by its DOM name, or the window's size.
+// input is a message from the browser: typed or pasted text, a key by its DOM name, or the window's size.
 type input struct {
 	Text       string `json:"text"`
+	Paste      string `json:"paste"`
 	Key        string `json:"key"`
 	Ctrl, Alt  bool
 	Cols, Rows int
@@ -216,6 +224,9 @@ func keys() map[string]rune {
 		"ArrowUp": vt.KeyUp, "ArrowDown": vt.KeyDown, "ArrowLeft": vt.KeyLeft, "ArrowRight": vt.KeyRight,
 		"Home": vt.KeyHome, "End": vt.KeyEnd, "PageUp": vt.KeyPgUp, "PageDown": vt.KeyPgDown}
 }
+
+// pasted ends lines as the Enter key does. It removes escapes, with which a text could end a bracketed paste early.
+var pasted = strings.NewReplacer("\r\n", "\r", "\n", "\r", "\x1b", "")
 
 // listen reads from the browser.
 func (s *shell) listen(ctx context.Context) error {
@@ -233,12 +244,16 @@ func (s *shell) listen(ctx context.Context) error {
 		case in.Cols > 0 && in.Rows > 0:
 			cols, rows := min(in.Cols, maxColumns), min(in.Rows, maxRows)
 			s.mu.Lock()
-			s.screen.Resize(cols, rows)
+			resize(s.screen, cols, rows)
 			s.mu.Unlock()
 			if err := s.sendInput(ctx, mesh.Frame{Kind: mesh.FrameResize, Cols: uint16(cols), Rows: uint16(rows)}); err != nil {
 				return err
 			}
 			s.touch()
+		case in.Paste != "":
+			s.mu.Lock()
+			s.screen.Paste(pasted.Replace(in.Paste))
+			s.mu.Unlock()
 		case in.Key != "":
 			key := vt.KeyPressEvent{Code: codes[in.Key]}
 			if key.Code == 0 && len(in.Key) == 1 {
@@ -263,13 +278,28 @@ func (s *shell) listen(ctx context.Context) error {
 
 // screenUpdate holds the HTML of the lines that changed since the last update.
 type screenUpdate struct {
-	Lines map[int]string `json:"lines,omitempty"`
-	Rows  int            `json:"rows"`
-	Ended string         `json:"ended,omitempty"`
-	Code  int            `json:"code,omitempty"`
+	Lines    map[int]string `json:"lines,omitempty"`
+	Scrolled []string       `json:"scrolled,omitempty"` // the lines that have left the screen, the oldest first
+	Rows     int            `json:"rows"`
+	Ended    string         `json:"ended,omitempty"`
+	Code     int            `json:"code,omitempty"`
 }
 
+// sendUpdate adds the changes of the screen to p, and sends it.
 func (s *shell) sendUpdate(ctx context.Context, p screenUpdate) error {
+	s.sending.Lock()
+	defer s.sending.Unlock()
+	s.mu.Lock()
+	now := linesOf(s.screen)
+	p.Scrolled = takeScrollback(s.screen)
+	s.mu.Unlock()
+	p.Rows, p.Lines = len(now), map[int]string{}
+	for i, line := range now {
+		if i >= len(s.sent) || s.sent[i] != line {
+			p.Lines[i] = line
+		}
+	}
+	s.sent = now
 	data, err := json.Marshal(p)
 	if err != nil {
 		return err
@@ -279,25 +309,13 @@ func (s *shell) sendUpdate(ctx context.Context, p screenUpdate) error {
 
 // draw sends the screen when it has changed, thirty times a second at most.
 func (s *shell) draw(ctx context.Context) error {
-	var last []string
 	for {
 		select {
 		case <-s.changed:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		p := screenUpdate{Lines: map[int]string{}}
-		s.mu.Lock()
-		p.Rows = s.screen.Height()
-		now := linesOf(s.screen)
-		s.mu.Unlock()
-		for i, line := range now {
-			if i >= len(last) || last[i] != line {
-				p.Lines[i] = line
-			}
-		}
-		last = now
-		if err := s.sendUpdate(ctx, p); err != nil {
+		if err := s.sendUpdate(ctx, screenUpdate{}); err != nil {
 			return err
 		}
 		if wait.Sleep(ctx, frameEvery) != nil {

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"paas/api/rest"
 	"paas/cluster"
+	"paas/ui/advice"
 	"paas/ui/humanize"
 )
 
@@ -22,16 +24,37 @@ func CodeOf(err error) string {
 	return ""
 }
 
-// advice formats an error with its hint, unless the hint is for the CLI.
-func advice(e *cluster.Error) string {
-	if e.Hint == "" || strings.Contains(e.Hint, "paas ") || strings.Contains(e.Hint, "--") {
-		return humanize.Sentence(e)
+// Hint returns the hint of an API error as a sentence that names pages and fields instead of commands and flags.
+func Hint(hint string) []advice.Part {
+	parts := slices.DeleteFunc(advice.Hint(hint), func(p advice.Part) bool { return p.Text == "" })
+	if len(parts) == 0 {
+		return nil
 	}
-	if strings.Contains(e.Hint, "\n") { // it ends with something to copy
-		return humanize.Sentence(e) + " " + humanize.Capital(e.Hint)
+	parts[0].Text = humanize.Capital(parts[0].Text)
+	if strings.Contains(hint, "\n") || strings.HasSuffix(hint, ".") { // a last line may be something to copy
+		return parts
 	}
-	return humanize.Sentence(e) + " " + humanize.Capital(e.Hint) + "."
+	return append(parts, advice.Part{Text: "."})
 }
+
+// Explain formats an error with its hint, as plain text.
+func Explain(err error) string {
+	text := humanize.Sentence(err) + " "
+	if e, ok := errors.AsType[*cluster.Error](err); ok {
+		for _, p := range Hint(e.Hint) {
+			text += p.Text
+		}
+	}
+	return strings.TrimSpace(text)
+}
+
+// Rejected is the error of an Action that shows a page of its own, with what the user has typed.
+type Rejected struct {
+	Cause error
+	Page  *View
+}
+
+func (r *Rejected) Error() string { return r.Cause.Error() }
 
 // IsNotFound reports whether err has KindNotFound.
 func IsNotFound(err error) bool { return cluster.KindOf(err) == cluster.KindNotFound }
@@ -67,6 +90,10 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 	if r.Context().Err() != nil {
 		return // the browser has navigated away
 	}
+	if rejected, ok := errors.AsType[*Rejected](err); ok {
+		s.render(w, r, v, rejected.Page, rest.StatusOf(cluster.KindOf(rejected.Cause)))
+		return
+	}
 	if s.redisplayForm(w, r, err) {
 		return
 	}
@@ -84,7 +111,7 @@ func (s *Site) Fail(w http.ResponseWriter, r *http.Request, v *Visit, err error)
 // problemOf returns what the user may know of an error. It logs an unexpected one.
 func (s *Site) problemOf(r *http.Request, err error) problem {
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		return problem{Message: e.Message, Reason: e.Reason, Hint: e.Hint}
+		return problem{Message: advice.Text(e.Message), Reason: advice.Text(e.Reason), Hint: e.Hint}
 	}
 	s.Log.Error("cannot build page", "path", r.URL.Path, "err", err)
 	return problem{Message: "Something went wrong", Reason: "see the server's log for details"}

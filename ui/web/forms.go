@@ -77,7 +77,7 @@ func (s *Site) redisplayForm(w http.ResponseWriter, r *http.Request, why error) 
 		}
 		if form := formIn(page, r); form != nil {
 			refill(form, r.PostForm)
-			insertError(form, advice(e))
+			insertError(form, e)
 			for f := range elements(page, atom.Form) {
 				f.AppendChild(element(atom.Input, "type", "hidden", "name", fieldOfPage, "value", address))
 			}

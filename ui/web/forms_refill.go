@@ -9,6 +9,9 @@ import (
 
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
+
+	"paas/cluster"
+	"paas/ui/humanize"
 )
 
 // refill restores the submitted values into the fields of a form, except passwords.
@@ -68,11 +71,19 @@ func optionValue(o *html.Node) string {
 	return o.FirstChild.Data
 }
 
-// insertError puts a message before a form and focuses its first field, so that the browser scrolls there.
-func insertError(form *html.Node, text string) {
+// insertError puts an error before a form and focuses its first field, so that the browser scrolls there.
+func insertError(form *html.Node, e *cluster.Error) {
 	const id = "form-problem"
 	note := element(atom.P, "class", "note more lines", "role", "alert", "id", id)
-	note.AppendChild(&html.Node{Type: html.TextNode, Data: text})
+	note.AppendChild(&html.Node{Type: html.TextNode, Data: humanize.Sentence(e) + " "})
+	for _, p := range Hint(e.Hint) {
+		parent := note
+		if p.Address != "" { // in a new tab, so that the form keeps its values
+			parent = element(atom.A, "href", p.Address, "target", "_blank")
+			note.AppendChild(parent)
+		}
+		parent.AppendChild(&html.Node{Type: html.TextNode, Data: p.Text})
+	}
 	form.Parent.InsertBefore(note, form)
 	for n := range form.Ancestors() {
 		if n.DataAtom == atom.Details {

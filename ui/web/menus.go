@@ -80,7 +80,7 @@ var appMenu = []section{
 		{"/databases", "Databases", "", "databases", "links postgres mariadb mysql valkey redis addons"},
 		{"/volumes", "Volumes", "", "volumes", "disks persistent backups restore"},
 	}},
-	{"Jobs and shell", iconPrompt, []Entry{
+	{"Jobs", iconPrompt, []Entry{
 		{"/jobs", "Cron jobs", "", "jobs", "scheduler scheduled tasks"},
 		{"/runs", "One-off jobs", "", "processes", "run commands migrations"},
 		{"/terminal", "Terminal", "exec", "dashboard#terminal", "shell console ssh exec"},

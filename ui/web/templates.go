@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster/format"
+	"paas/ui/advice"
 	"paas/ui/humanize"
 )
 
@@ -84,6 +85,8 @@ func functions(files *assets) template.FuncMap {
 		"value":    func(id, text string) Value { return Value{ID: id, Text: text} },
 		"lines":    func(lines []string) string { return strings.Join(lines, "\n") },
 		"last":     func(n int, all []api.BackupSpan) []api.BackupSpan { return all[max(0, len(all)-n):] },
+		"advice":   advice.Text,
+		"hint":     Hint,
 		"sentence": humanize.Sentence,
 		"join":     func(words []string) string { return strings.Join(words, ", ") },
 	}

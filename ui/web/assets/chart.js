@@ -102,3 +102,12 @@ document.addEventListener('click', (e) => {
   field.value = new Date(Math.round(at) * 1000).toLocaleString('sv-SE', { timeZone }).replace(' ', 'T')
   field.focus()
 })
+
+// The list below the timeline picks the time of one backup.
+document.addEventListener('click', (e) => {
+  if (!(e.target instanceof HTMLButtonElement) || !e.target.dataset.time) return
+  const field = e.target.closest('section')?.querySelector('input[type=datetime-local]')
+  if (!(field instanceof HTMLInputElement)) return
+  field.value = e.target.dataset.time
+  field.focus()
+})

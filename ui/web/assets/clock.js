@@ -34,5 +34,22 @@ export function localTimes(part = document) {
   }
 }
 
-localTimes()
-document.addEventListener('shown', () => localTimes())
+/** Converts the times within the server's messages. Values and the output of apps stay as they are. */
+function localMessages() {
+  for (const e of document.querySelectorAll('.say p, .needs p, .feed p, .facts dd, p.note, td.l, .task .cut .text')) {
+    for (const node of e.childNodes) {
+      if (!(node instanceof Text) || !node.data.includes(' UTC')) continue
+      node.data = node.data.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d)(:\d\d)? UTC/g, (text, day, minute, second = '') => {
+        const time = new Date(`${day}T${minute}${second}Z`)
+        return isNaN(time.getTime()) ? text : formatTime(second ? 'full' : 'long', time)
+      })
+    }
+  }
+}
+
+function localize() {
+  localTimes()
+  localMessages()
+}
+localize()
+document.addEventListener('shown', localize)

@@ -1,5 +1,6 @@
 // What people do on a page without leaving it: keys, filters, copies, day and night.
 
+import { showQuestion } from './dialog.js'
 import { showPalette } from './palette.js'
 
 /** @param {string} id */
@@ -43,20 +44,7 @@ document.addEventListener('click', async (e) => {
  * @param {string} address
  */
 async function question(address) {
-  const answer = await fetch(address)
-  const form = new DOMParser().parseFromString(await answer.text(), 'text/html').querySelector('form.confirm')
-  if (!form || answer.redirected) return location.assign(address)
-  const d = document.createElement('dialog')
-  d.append(document.importNode(form, true))
-  d.addEventListener('close', () => d.remove())
-  d.addEventListener('click', (e) => {
-    if (e.target instanceof Element && e.target.closest('form.confirm a')) {
-      e.preventDefault()
-      d.close()
-    }
-  })
-  document.body.append(d)
-  d.showModal()
+  if (!await showQuestion(await fetch(address))) location.assign(address)
 }
 
 /** Hides the rows that a filter does not match. */

@@ -12,6 +12,7 @@ import './passkey.js'
 import './search.js'
 import './tail.js'
 import './shell.js'
+import './variables.js'
 
 // Metrics and relative times change without an event.
 setInterval(() => { if (document.querySelector('svg.spark, svg.meter, .chart')) refresh() }, 10_000)

@@ -6,7 +6,7 @@
  */
 export function morph(now, next) {
   if (now.isEqualNode(next)) return
-  if (typed(now) || now.hasAttribute('data-follow')) return // a person's, or a stream's
+  if (typed(now) || now.matches('[data-follow], [data-keep]')) return // the user, a stream or a script owns it
   attributes(now, next)
   children(now, next)
 }

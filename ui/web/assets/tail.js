@@ -1,6 +1,6 @@
 // Lists that grow at their end: logs of apps and of builds. Lines come as a stream and are
 // added once a frame. A tab that nobody looks at reads nothing, and goes on after its last
-// line when somebody does. While the user reads older lines of an app's log, new ones are held back.
+// line when somebody does. While the user reads older or unfolded lines of an app's log, new ones are held back.
 
 import { localTimes } from './clock.js'
 import { onPages, parse } from './page.js'
@@ -40,12 +40,13 @@ function tail(list, left) {
   let reading
 
   /** @param {Element} line */
-  const keyOf = (line) => line.id + line.textContent
+  const keyOf = (line) => [line.id, line.querySelector('.src')?.textContent, line.querySelector('.text')?.textContent?.trim()].join(' ')
   const atEnd = () => list.getBoundingClientRect().bottom < innerHeight + 80
   const scrolledUp = () => scroller !== null && scroller.scrollTop < -8 // a reversed column counts from its end
+  const held = () => scrolledUp() || !!list.querySelector('details[open]')
   const draw = () => {
     planned = false
-    if (paused || scrolledUp() || !waiting.length) return
+    if (paused || held() || !waiting.length) return
     const follow = !scroller && atEnd()
     const page = parse(rows ? waiting.slice(-most).join('') : '')
     localTimes(page)
@@ -72,6 +73,7 @@ function tail(list, left) {
   async function read() {
     reading = new AbortController()
     had = new Set([...list.children].map(keyOf))
+    const queued = new Set(rows ? waiting : [])
     const after = rows ? last : ''
     if (!rows) list.replaceChildren() // a build's log comes from its beginning
     try {
@@ -83,7 +85,7 @@ function tail(list, left) {
         if (done) break
         const lines = (rest + value).split('\n')
         rest = lines.pop() ?? ''
-        waiting.push(...lines)
+        waiting.push(...lines.filter((l) => !queued.has(l)))
         last = (rows && lines.findLast((l) => l)?.match(/ id="([^"]+)"/)?.[1]) || last
         if (paused) for (const l of lines) skipped += Number(l.match(/^<li[^>]* data-left="(\d+)"/)?.[1] ?? 1)
         if (waiting.length > 2 * most) waiting = waiting.slice(-most)
@@ -108,17 +110,20 @@ function tail(list, left) {
     button.hidden = false
     button.addEventListener('click', turn)
   }
-  scroller?.addEventListener('scroll', () => {
-    if (latest) latest.hidden = !scrolledUp()
+  const offerLatest = () => {
+    if (latest) latest.hidden = !held()
     plan()
-  })
+  }
+  scroller?.addEventListener('scroll', offerLatest)
+  list.addEventListener('toggle', offerLatest, true)
   latest?.addEventListener('click', () => {
     if (paused) turn()
+    for (const line of list.querySelectorAll('details')) line.open = false
     scroller?.scrollTo({ top: 0 })
     list.focus({ preventScroll: true })
   })
   document.addEventListener('keydown', (e) => {
-    if (e.key !== ' ' || !button || !(e.target instanceof Element) || e.target.matches('input, textarea, select, button, a')) return
+    if (e.key !== ' ' || !button || !(e.target instanceof Element) || e.target.matches('input, textarea, select, button, a, summary')) return
     e.preventDefault()
     turn()
   }, { signal: left })

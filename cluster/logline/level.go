@@ -1,15 +1,11 @@
-package logs
+package logline
 
-import (
-	"strings"
+import "strings"
 
-	"paas/cluster/logline"
-)
-
-// levelOf guesses the level of a line: from a "level" or "severity" field in structured logs, from a prefix such as
+// LevelOf guesses the level of a line: from a "level" or "severity" field in structured logs, from a prefix such as
 // "error:", or from an upper-case word near its start. The default is "info".
-func levelOf(text string) string {
-	text = logline.StripColors(text)
+func LevelOf(text string) string {
+	text = StripColors(text)
 	for _, key := range []string{"level", "severity", "lvl"} {
 		if i := strings.Index(text, key); i >= 0 && i < 400 {
 			rest := strings.TrimLeft(text[i+len(key):], `": =`)

@@ -1,11 +1,9 @@
-package manual
+package docs
 
 import (
 	"io/fs"
 	"strings"
 	"unicode"
-
-	"paas/docs"
 )
 
 // Section is a page of the manual, or a part of one.
@@ -17,8 +15,8 @@ type Section struct {
 	Markdown string
 }
 
-// Pages returns all pages, sorted by file name.
-func Pages() []Section {
+// All returns all pages, sorted by file name.
+func All() []Section {
 	var pages []Section
 	for _, name := range fileNames() {
 		pages = append(pages, sections(name)[0])
@@ -27,7 +25,7 @@ func Pages() []Section {
 }
 
 func fileNames() []string {
-	names, _ := fs.Glob(docs.Pages, "*.md") // only a malformed pattern fails
+	names, _ := fs.Glob(Pages, "*.md") // only a malformed pattern fails
 	return names
 }
 
@@ -58,7 +56,7 @@ func Anchor(title string) string {
 
 // sections returns a page and then its parts, or nil if the page does not exist.
 func sections(page string) []Section {
-	data, err := docs.Pages.ReadFile(page)
+	data, err := Pages.ReadFile(page)
 	if err != nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package manual
+package docs
 
 import (
 	"cmp"
@@ -57,7 +57,7 @@ func Search(query string) []Match {
 func match(stems []string, pageTitle string, s Section) (Match, bool) {
 	_, text, _ := strings.Cut(s.Markdown, "\n")
 	text, _, _ = strings.Cut(text, "\n##")
-	heading, page, body := words(s.Title), words(pageTitle), words(linkRE().ReplaceAllString(text, "$1"))
+	heading, page, body := words(s.Title), words(pageTitle), words(withoutLinkTargets(text))
 	m := Match{Section: s, InHeading: true}
 	for _, stem := range stems {
 		inHeading := min(1, count(heading, stem))
@@ -68,6 +68,15 @@ func match(stems []string, pageTitle string, s Section) (Match, bool) {
 		m.score, m.InHeading = m.score+score, m.InHeading && inHeading > 0
 	}
 	return m, true
+}
+
+// withoutLinkTargets removes the URLs of Markdown links.
+func withoutLinkTargets(text string) string {
+	parts := strings.Split(text, "](")
+	for i := 1; i < len(parts); i++ {
+		_, parts[i], _ = strings.Cut(parts[i], ")")
+	}
+	return strings.Join(parts, "")
 }
 
 // words splits text into lower-case words. "roll back" is joined, because the noun is one word.

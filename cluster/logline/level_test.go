@@ -1,4 +1,4 @@
-package logs
+package logline
 
 import "testing"
 
@@ -29,7 +29,7 @@ func TestLevelOf(t *testing.T) {
 		"INFO started":                                      "info",
 		"DEBUG sql: select 1":                               "debug",
 	} {
-		if got := levelOf(text); got != want {
+		if got := LevelOf(text); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
 	}

@@ -1,0 +1,56 @@
+package manual
+
+import (
+	"html/template"
+	"strings"
+
+	"github.com/russross/blackfriday/v2"
+
+	"paas/docs"
+	"paas/ui/web"
+)
+
+// article is a rendered page, with links to its sections.
+type article struct {
+	HTML     template.HTML
+	Contents []web.Link
+}
+
+// scrollable lets the keyboard scroll wide blocks.
+var scrollable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
+
+// render converts a page of the manual. It must not be given a user's text.
+func render(markdown string) (a article) {
+	const extensions = blackfriday.NoIntraEmphasis | blackfriday.Tables | blackfriday.FencedCode | blackfriday.SpaceHeadings
+	renderer := blackfriday.NewHTMLRenderer(blackfriday.HTMLRendererParameters{Flags: blackfriday.SkipHTML})
+	var out strings.Builder
+	root := blackfriday.New(blackfriday.WithExtensions(extensions)).Parse([]byte(markdown))
+	root.Walk(func(n *blackfriday.Node, entering bool) blackfriday.WalkStatus {
+		switch target := string(n.Destination); {
+		case strings.HasPrefix(target, "../"): // the binary lacks the rest of the repository, so only the link's text stays
+			return blackfriday.GoToNext
+		case !entering || strings.Contains(target, ":") || strings.HasPrefix(target, "#"):
+		case n.Type == blackfriday.Link && !strings.Contains(target, ".md"), n.Type == blackfriday.Image:
+			n.Destination = []byte("/manual/files/" + target)
+		case n.Type == blackfriday.Link:
+			n.Destination = []byte(addressOf(target))
+		case n.Type == blackfriday.Code && n.Parent.Type == blackfriday.TableCell:
+			n.Literal = []byte(strings.ReplaceAll(string(n.Literal), `\|`, "|"))
+		case n.Type == blackfriday.Heading:
+			if n.HeadingID = docs.Anchor(textOf(n)); n.Level == 2 {
+				a.Contents = append(a.Contents, web.Link{Address: "#" + n.HeadingID, Name: textOf(n)})
+			}
+		}
+		return renderer.RenderNode(&out, n, entering)
+	})
+	a.HTML = template.HTML(scrollable.Replace(out.String()))
+	return a
+}
+
+func textOf(n *blackfriday.Node) string {
+	text := string(n.Literal)
+	for child := n.FirstChild; child != nil; child = child.Next {
+		text += textOf(child)
+	}
+	return text
+}
