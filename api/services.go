@@ -58,6 +58,7 @@ type Services struct {
 	Joins        JoinService
 	Cluster      ClusterService
 	Settings     SettingsService
+	Checklist    ChecklistService
 	Disks        DiskService
 	Upgrades     ClusterUpgradeService
 	Jobs         JobService
@@ -114,6 +115,7 @@ func addServiceRoutes(t *rest.Table, s *Services) {
 	addJoinRoutes(t, s.Joins)
 	addClusterRoutes(t, s.Cluster)
 	addSettingsRoutes(t, s.Settings)
+	addChecklistRoutes(t, s.Checklist)
 	addUpgradeRoutes(t, s.Upgrades)
 }
 

@@ -1,82 +1,29 @@
 package server
 
 import (
-	"bufio"
 	"bytes"
 	"fmt"
-	"io"
-	"maps"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/scripts/fakes3"
 	"paas/scripts/heldport"
 	"paas/server/control"
 	"paas/store/command"
 )
 
-// fakeS3 serves the bucket "backups" from memory. It checks no signatures.
-type fakeS3 struct {
-	mu      sync.Mutex
-	objects map[string][]byte
-	refuses string // writes of keys that contain it fail
-}
-
-func (s *fakeS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	key := strings.TrimPrefix(r.URL.Path, "/backups/")
-	switch data, found := s.objects[key]; {
-	case key == "":
-		s.list(w, r.URL.Query().Get("prefix"))
-	case r.Method == http.MethodPut && s.refuses != "" && strings.Contains(key, s.refuses):
-		w.WriteHeader(http.StatusForbidden)
-	case r.Method == http.MethodPut: // in signed chunks
-		var whole bytes.Buffer
-		for body, size := bufio.NewReader(r.Body), int64(1); size > 0; {
-			line, _ := body.ReadString('\n')
-			size = 0
-			_, _ = fmt.Sscanf(line, "%x;", &size)
-			_, _ = io.CopyN(&whole, body, size)
-			_, _ = body.Discard(2)
-		}
-		s.objects[key] = whole.Bytes()
-	case r.Method == http.MethodDelete:
-		delete(s.objects, key)
-		w.WriteHeader(http.StatusNoContent)
-	case found:
-		http.ServeContent(w, r, "", time.Now(), bytes.NewReader(data))
-	default:
-		w.WriteHeader(http.StatusNotFound)
-	}
-}
-
-func (s *fakeS3) list(w io.Writer, prefix string) {
-	entries := map[string]bool{}
-	for key, data := range s.objects {
-		rest, ok := strings.CutPrefix(key, prefix)
-		if folder, _, deeper := strings.Cut(rest, "/"); ok && deeper {
-			entries["<CommonPrefixes><Prefix>"+prefix+folder+"/</Prefix></CommonPrefixes>"] = true
-		} else if ok {
-			entries[fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size></Contents>", key, len(data))] = true
-		}
-	}
-	_, _ = fmt.Fprintf(w, "<ListBucketResult>%s</ListBucketResult>", strings.Join(slices.Sorted(maps.Keys(entries)), ""))
-}
-
 // useBucket gives the host a bucket.
-func (h *host) useBucket(s3 *fakeS3) BucketSource {
+func (h *host) useBucket(s3 *fakes3.Server) BucketSource {
 	h.t.Helper()
-	s3.objects = map[string][]byte{}
+	s3.Objects = map[string][]byte{}
 	web := httptest.NewServer(s3)
 	h.t.Cleanup(web.Close)
 	from := BucketSource{Bucket: &cluster.Bucket{URL: web.URL + "/backups", KeyID: "id", Region: "here"}, Secret: "secret"}
@@ -111,7 +58,7 @@ func (h *host) wantLogin() {
 
 func TestTheBucketAloneRestoresApps(t *testing.T) {
 	t.Parallel()
-	h, s3 := newHostWith(t, realRegistry), &fakeS3{}
+	h, s3 := newHostWith(t, realRegistry), &fakes3.Server{}
 	h.createApp("blog")
 	c := newClone(h, "blog")
 	c.commit(procfile("web: ok\n"))
@@ -153,7 +100,7 @@ func TestTheBucketAloneRestoresApps(t *testing.T) {
 func TestABucketThatRefusesTheStateIsReported(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	from := h.useBucket(&fakeS3{refuses: "cluster-"})
+	from := h.useBucket(&fakes3.Server{Refuses: "cluster-"})
 	h.await("an event and the metric report it", func() bool {
 		events := slices.Collect(h.server.Store.State().EventsSince(0))
 		return slices.ContainsFunc(events, func(e *cluster.Event) bool { return e.Action == "backup.failed" }) &&

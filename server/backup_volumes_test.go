@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scripts/fakes3"
 	"paas/scripts/heldport"
 )
 
@@ -76,7 +77,7 @@ func TestBackupsDatedInTheFutureGetANewSeries(t *testing.T) {
 
 func TestARecoveryFallsBackToAnIntactBackupAndSaysSo(t *testing.T) {
 	t.Parallel()
-	h, s3 := newHostWith(t, realRegistry), &fakeS3{}
+	h, s3 := newHostWith(t, realRegistry), &fakes3.Server{}
 	h.createApp("blog")
 	h.mustDeploy("blog", procfile("web: ok\n"))
 	data := h.giveVolume("data")
@@ -86,14 +87,14 @@ func TestARecoveryFallsBackToAnIntactBackupAndSaysSo(t *testing.T) {
 	h.await("the state is backed up", func() bool { return h.recorded("backup.created") })
 	h.stop()
 	var newest string
-	s3.mu.Lock()
-	for key := range s3.objects {
+	s3.Lock()
+	for key := range s3.Objects {
 		if folder, _, _ := strings.Cut(key, "/"); cluster.ArchiveID(folder) == id {
 			newest = max(newest, key)
 		}
 	}
-	s3.objects[newest] = []byte("garbage")
-	s3.mu.Unlock()
+	s3.Objects[newest] = []byte("garbage")
+	s3.Unlock()
 
 	h.dir, h.listen, h.agent = filepath.Join(t.TempDir(), "data"), heldport.Address(t), newStubAgent(t)
 	if _, err := RestoreBucket(t.Context(), h.dir, from); err != nil {
@@ -109,7 +110,7 @@ func TestARecoveryFallsBackToAnIntactBackupAndSaysSo(t *testing.T) {
 
 func TestARecoveryRightAfterARestoreInPlaceReturnsTheRestoredData(t *testing.T) {
 	t.Parallel()
-	h, s3 := newHostWith(t, realRegistry), &fakeS3{}
+	h, s3 := newHostWith(t, realRegistry), &fakes3.Server{}
 	h.createApp("blog")
 	h.mustDeploy("blog", procfile("web: ok\n"))
 	data := h.giveVolume("data")
@@ -117,9 +118,9 @@ func TestARecoveryRightAfterARestoreInPlaceReturnsTheRestoredData(t *testing.T) 
 	wish := api.CopyVolume{Action: api.CopyRestore, InPlace: true, To: time.Now()}
 	from := h.useBucket(s3)
 	h.backUpFiles(data, "damaged")
-	s3.mu.Lock()
-	s3.refuses = "_full_0__" // backups of volumes
-	s3.mu.Unlock()
+	s3.Lock()
+	s3.Refuses = "_full_0__" // backups of volumes
+	s3.Unlock()
 	if _, err := h.client.CopyVolume(t.Context(), "blog", "data", wish, nil); err != nil {
 		t.Fatal(err)
 	}

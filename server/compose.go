@@ -15,6 +15,7 @@ import (
 	"paas/server/auth"
 	"paas/server/autoscale"
 	"paas/server/certs"
+	"paas/server/checklist"
 	"paas/server/children"
 	"paas/server/control"
 	"paas/server/databases"
@@ -78,6 +79,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		nodecheck.New(p, nodecheck.Config{CheckHost: sessions.CheckHost}).Part(),
 		s.auth.Part(),
 		domains.Part(),
+		checklist.New(p, checklist.Config{Uncertified: domains.Uncertified}).Part(),
 		s.git.Part(),
 		deployer.Part(),
 		code.Part(pipeline.Config{Databases: s.data, Apps: apps.Decider{Plane: p}, Checkout: checkout}),

@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/scripts/fakes3"
 	"paas/server/forge/forgetest"
 )
 
@@ -153,7 +154,7 @@ func TestDashboardDeliversApps(t *testing.T) {
 func TestDashboardRunsTheCluster(t *testing.T) {
 	u := signInToDashboard(newHost(t))
 	u.createApp("blog")
-	bucket := httptest.NewServer(&fakeS3{objects: map[string][]byte{}})
+	bucket := httptest.NewServer(&fakes3.Server{Objects: map[string][]byte{}})
 	defer bucket.Close()
 	u.submit("/backups", "Backups go to a bucket", "url", bucket.URL+"/backups", "key-id", "id", "secret", "secret", "region", "here")
 	u.submit("/backups/key", "AGE-SECRET-KEY-")

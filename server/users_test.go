@@ -234,7 +234,7 @@ operator cluster: open-port
 viewer app: get-source
 developer app: set-source update-source check-source remove-source deploy-git
 none public: receive-hook
-owner cluster: get-backup-storage set-backup-storage remove-backup-storage reveal-backup-key
+owner cluster: get-backup-storage set-backup-storage remove-backup-storage reveal-backup-key show-checklist
 operator cluster: set-alert-target remove-alert-target test-alert-targets set-alert-rule check-alert-rule switch-alert-rule remove-alert-rule silence-alerts
 operator cluster: add-certificate remove-certificate show-dns-account set-dns-account remove-dns-account list-joins create-join revoke-join update-node remove-node check-node show-disk free-disk
 operator app: destroy-app rename-app destroy-volume accept-volume-loss

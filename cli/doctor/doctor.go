@@ -31,7 +31,8 @@ func Verb() *command.Verb {
 			"check reports OK (✓), a warning (!) or a failure (✗), with a suggested fix. The exit code is 1 if\n" +
 			"any check fails.\n" +
 			"\n" +
-			"For an operator, each node also starts a temporary container and tests its network, including links.",
+			"For an operator, each node also starts a temporary container and tests its network, including links.\n" +
+			"An owner also sees the production checklist, whose open items are warnings: paas help production",
 		Examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}
 }
 
@@ -171,7 +172,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	if s.Domain == "localhost" {
 		out = append(out, checkNames(ctx, s.HTTPSPort))
 	}
-	return out, true
+	return append(out, checkProduction(ctx, c, s.Domain)...), true
 }
 
 // checkCopies lists the data that only one node has.

@@ -12,9 +12,27 @@ import (
 	"paas/cluster/setting"
 )
 
-// internalSamples reports the public domains that have no valid public certificate, for an alert. The default domains
-// of apps are reported together as *.DOMAIN, because they fail for one reason.
+// internalSamples reports the domains of Uncertified, for an alert.
 func (m *Manager) internalSamples(st *cluster.State, expiries *expiryCache) (all []metric.SampleSet) {
+	for _, host := range m.uncertified(st, expiries) {
+		s := metric.SampleSet{Labels: []string{"host", host}}
+		s.Add(metric.CertificateInternal, 1)
+		all = append(all, s)
+	}
+	return all
+}
+
+// Uncertified returns the public domains that have no valid public certificate, sorted. The default domains of apps are
+// reported together as *.DOMAIN, because they fail for one reason.
+func (m *Manager) Uncertified(st *cluster.State) []string {
+	return m.uncertified(st, m.newExpiryCache())
+}
+
+func (m *Manager) newExpiryCache() *expiryCache {
+	return &expiryCache{sealer: m.Sealer, known: map[string]expiry{}}
+}
+
+func (m *Manager) uncertified(st *cluster.State, expiries *expiryCache) []string {
 	if v := m.EffectiveSettings(st); v.Directory() == "" && v[setting.TrustProxy] != "" {
 		return nil // the proxy has the public certificates
 	}
@@ -37,10 +55,5 @@ func (m *Manager) internalSamples(st *cluster.State, expiries *expiryCache) (all
 			hosts[host] = true
 		}
 	}
-	for _, host := range slices.Sorted(maps.Keys(hosts)) {
-		s := metric.SampleSet{Labels: []string{"host", host}}
-		s.Add(metric.CertificateInternal, 1)
-		all = append(all, s)
-	}
-	return all
+	return slices.Sorted(maps.Keys(hosts))
 }

@@ -34,7 +34,7 @@ func New(p *control.Plane, c Config) *Manager { return &Manager{p, c} }
 
 // Part returns the loops, API services and metrics for domains and certificates.
 func (m *Manager) Part() control.Part {
-	expiries := &expiryCache{sealer: m.Sealer, known: map[string]expiry{}}
+	expiries := m.newExpiryCache()
 	return control.Part{
 		Leading: []control.Loop{
 			{Name: "wildcard certificate", Run: (&wildcardRenewer{Manager: m}).Run},

@@ -40,7 +40,7 @@ func Loop(p *control.Plane) control.Loop {
 
 // unscheduled returns the volumes whose backups are to be turned on. Databases get theirs when they are created.
 func unscheduled(st *cluster.State) (all []*cluster.Volume) {
-	if !hasBucket(st) || st.Settings().FeatureLevel < cluster.LevelBackupDefaults {
+	if !HasBucket(st) || st.Settings().FeatureLevel < cluster.LevelBackupDefaults {
 		return nil
 	}
 	type name struct {
@@ -55,20 +55,21 @@ func unscheduled(st *cluster.State) (all []*cluster.Volume) {
 		}
 	}
 	for v := range st.Volumes() {
-		if app := dependentApp(st, v); app != nil && app.Service == nil && !decided[name{v.App, v.Name}] {
+		if app := DependentApp(st, v); app != nil && app.Service == nil && !decided[name{v.App, v.Name}] {
 			all = append(all, v)
 		}
 	}
 	return all
 }
 
-func hasBucket(st *cluster.State) bool {
+// HasBucket reports whether backups are copied to a bucket.
+func HasBucket(st *cluster.State) bool {
 	return st.BackupSettings() != nil && st.BackupSettings().Bucket != nil
 }
 
-// dependentApp returns the app that depends on the data of v. It returns nil if the volume is empty, unused or lost, or
+// DependentApp returns the app that depends on the data of v. It returns nil if the volume is empty, unused or lost, or
 // belongs to a temporary app, a cache or a standby.
-func dependentApp(st *cluster.State, v *cluster.Volume) *cluster.App {
+func DependentApp(st *cluster.State, v *cluster.Volume) *cluster.App {
 	app, err := st.App(v.App)
 	if err != nil || app.Destroying || app.Child != nil || !v.Written || !v.Attached() || v.Incomplete || v.Destroyed {
 		return nil
@@ -82,7 +83,7 @@ func dependentApp(st *cluster.State, v *cluster.Volume) *cluster.App {
 // SingleCopy returns the reason why only one node has the data of v; "" if it is copied elsewhere or needs no copy. It
 // judges the configuration. Backups that fail have alerts.
 func SingleCopy(st *cluster.State, v *cluster.Volume) api.SingleCopy {
-	if app := dependentApp(st, v); app == nil || app.Pair != nil {
+	if app := DependentApp(st, v); app == nil || app.Pair != nil {
 		return ""
 	}
 	x := st.ArchiveOf(v.App, v.Name)
@@ -91,7 +92,7 @@ func SingleCopy(st *cluster.State, v *cluster.Volume) api.SingleCopy {
 		return api.NoBackups
 	case !x.Scheduled:
 		return api.BackupsOff
-	case hasBucket(st):
+	case HasBucket(st):
 		return ""
 	}
 	for n := range st.Nodes() {

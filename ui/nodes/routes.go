@@ -21,6 +21,7 @@ func Register(s *web.Site) {
 	s.Page("/cluster/add", showJoins)
 	s.FormPage("/cluster/add", createJoin)
 	s.Action("/cluster/add/{id}/revoke", revokeJoin)
+	s.Page("/checklist", showChecklist)
 	s.Page("/settings", showSettings)
 	s.Action("/settings/{section}", changeSettings)
 	s.Page("/upgrade", showUpgrade)
