@@ -54,7 +54,8 @@ func (p *Program) commandList(listed func(*Verb) bool) string {
 			head = ""
 		}
 	}
-	b.WriteString("\nExamples     paas apps create && git push paas main\n             paas logs -f -p web -n 50\n")
+	b.WriteString("\nNew here?    paas help tutorial · paas help concepts\n")
+	b.WriteString("Examples     paas apps create && git push paas main\n             paas logs -f -p web -n 50\n")
 	b.WriteString("More         paas help COMMAND · paas help topics · paas help exit-codes\n")
 	return b.String()
 }

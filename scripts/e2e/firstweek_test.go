@@ -15,7 +15,7 @@ import (
 )
 
 // TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the README's
-// table, and then the shell scripts. TestClusterDocument and TestDatabases run the pages about other apps.
+// table, and then the shell scripts. TestTutorial, TestClusterDocument and TestDatabases run the pages about other apps.
 func TestFirstWeek(t *testing.T) {
 	t.Parallel()
 	h := newServiceHost(t) // it also removes the volume of docs/volumes.md
@@ -24,7 +24,7 @@ func TestFirstWeek(t *testing.T) {
 	pages := []string{"README.md"}
 	_, table, _ := strings.Cut(readme, "\n## Documentation\n")
 	for _, found := range regexp.MustCompile(`\((docs/[a-z-]+\.md)\)`).FindAllStringSubmatch(table, -1) {
-		if !slices.Contains([]string{"docs/cluster.md", "docs/databases.md", "docs/processes.md"}, found[1]) {
+		if !slices.Contains([]string{"docs/cluster.md", "docs/databases.md", "docs/processes.md", "docs/tutorial.md"}, found[1]) {
 			pages = append(pages, found[1])
 		}
 	}
