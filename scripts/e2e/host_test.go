@@ -270,7 +270,7 @@ func (h *host) buildProbe(dir, version string) {
 
 func (h *host) write(dir, name, text string) {
 	h.t.Helper()
-	fixture.WriteFile(h.t, filepath.Join(dir, name), text)
+	fixture.AddFile(h.t, dir, name, text)
 }
 
 // get asks for a URL through the router.
