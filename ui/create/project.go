@@ -19,14 +19,15 @@ func showTemplates(_ context.Context, v *web.Visit) (*web.View, error) {
 }
 
 // projectForm is a Compose project as a form describes it: a template or a pasted file.
-type projectForm struct{ Template, Compose, Name, Env string }
+type projectForm struct{ Template, Compose, Name, Env, Domain string }
 
 func readProject(f *web.Form) projectForm {
-	return projectForm{Template: f.Text("template"), Compose: f.Verbatim("compose"), Name: f.Text("name"), Env: f.Text("env")}
+	return projectForm{Template: f.Text("template"), Compose: f.Verbatim("compose"), Name: f.Text("name"), Env: f.Text("env"),
+		Domain: f.Text("domain")}
 }
 
 func (p projectForm) fields() map[string]string {
-	return map[string]string{"template": p.Template, "compose": p.Compose, "name": p.Name, "env": p.Env}
+	return map[string]string{"template": p.Template, "compose": p.Compose, "name": p.Name, "env": p.Env, "domain": p.Domain}
 }
 
 // showProject shows the form for a template or a Compose file. It also takes the form back from the plan.
@@ -72,7 +73,14 @@ func (l *projectLoader) load(ctx context.Context, user string, p projectForm, co
 		return nil, err
 	}
 	defer leave()
-	return compose.LoadText(ctx, p.Name, content, []byte(p.Env))
+	if p.Domain == "" {
+		return compose.LoadText(ctx, p.Name, content, []byte(p.Env))
+	}
+	host, err := api.ParseHost(p.Domain)
+	if err != nil {
+		return nil, err
+	}
+	return compose.LoadText(ctx, p.Name, content, []byte(p.Env), host)
 }
 
 // plan translates a project, and asks the server for its plan.
