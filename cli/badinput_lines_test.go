@@ -172,6 +172,12 @@ func tamed(l *badLine) string {
 	case slices.Contains([]string{"apps", "apps list", "events", "nodes", "nodes list"}, l.path) &&
 		(l.field == "--search" || (l.field == "--zone" || l.field == "--label") && strings.TrimSpace(v) != ""):
 		return unless(cluster.ValidateLine("filter", v) != nil, "a filter may be any line of text")
+	case (l.path == "deploy" || l.path == "apps update") && strings.HasSuffix(l.field, "command"):
+		return unless(cluster.BuildSettings{StartCommand: strings.TrimSpace(v)}.Validate() != nil, "commands are free text")
+	case l.field == "--dockerfile":
+		return unless(cluster.BuildSettings{Dockerfile: v}.Validate() != nil, "files may be named so")
+	case key == "deploy --port" || key == "ps check --port":
+		return unless(v != "0x10", "it is a number")
 	case slices.Contains(paths, key):
 		return unless(strings.ContainsRune(v, 0), "files may be named so")
 	case strings.HasSuffix(l.field, " value"):
@@ -233,6 +239,7 @@ var grammars = map[string]func(string) error{
 	"access add argument 0":         func(v string) error { return cluster.UserName(v).Validate() },
 	"token create --name":           func(v string) error { return cluster.ValidateLine("name", v) },
 	"deploy --message":              func(v string) error { return cluster.ValidateLine("name", v) },
+	"deploy --health-check":         cluster.ValidateCheckPath,
 	"deploy --image":                cluster.ValidateImageRef,
 	"traffic set --basic-auth": func(v string) error {
 		user, _, _ := strings.Cut(v, ":")

@@ -147,6 +147,7 @@ func TestDashboardDeliversApps(t *testing.T) {
 	canary.Wait()
 
 	plan := u.submit("/new/compose/plan", "Apply project mail?", "template", "mailpit", "name", "mail")
+	u.submit("/new/compose/plan", "https://mail.example.com", "template", "mailpit", "name", "mail", "domain", "Mail.example.com")
 	u.submit("/new/compose/apply", "review the new plan", "template", "mailpit", "name", "mail", "plan", "another")
 	u.submit("/new/compose/apply", "Project mail is applied", "template", "mailpit", "name", "mail", "plan", hiddenField(plan, "plan"))
 }
