@@ -34,10 +34,7 @@ import (
 // compose builds the features and connects them.
 func (s *Server) compose(c Config, began time.Time) error {
 	p := s.Plane
-	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
-	s.settings = settings.New(p, s.peers)
-	s.joins = &joinService{Plane: p, authority: s.trust.authority, alone: c.Alone, dial: c.dial}
-	if err := s.openImages(c); err != nil {
+	if err := s.composeBase(c); err != nil {
 		return err
 	}
 	domains, sessions, err := s.composeNodes(c)
@@ -93,6 +90,14 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.data.Part(),
 		s.upgrades.Part(),
 	}, append(s.composeProjects(c, deployer), delivery...)...)...))
+}
+
+// composeBase builds the parts on which the other features depend.
+func (s *Server) composeBase(c Config) error {
+	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
+	s.settings = settings.New(s.Plane, s.peers)
+	s.joins = &joinService{Plane: s.Plane, authority: s.trust.authority, alone: c.Alone, dial: c.dial}
+	return s.openImages(c)
 }
 
 // composeNodes builds the features that the sessions of agents talk to.
