@@ -231,8 +231,10 @@ func TestFaultInstallBehindVPN(t *testing.T) {
 	r.laptop.shell("ip address add 100.64.0.8/10 dev eth0")
 	r.succeeds(r.overSSH(guideCommand(t, "install root@")), "https://apps.example.com reaches the cluster")
 	r.workAsInvited(r.told(strings.Fields(inviteOwner)...))
+	r.other.shell("ip address add 100.64.0.9/10 dev eth0")
+	r.succeeds(r.overSSH("install root@100.64.0.9 --advertise 100.64.0.9 --join agent"), "agent h2", "links work")
 	r.must(r.home, strings.Fields(guideCommand(t, "settings set public-url"))...)
-	r.succeeds([]string{"doctor"}, "point the DNS record of dashboard.apps.example.com")
+	r.succeeds([]string{"doctor"}, "node h2: containers start", "point the DNS record of dashboard.apps.example.com")
 	r.laptop.shell("echo 100.64.0.7 dashboard.apps.example.com >>/etc/hosts")
 	r.prints("https://dashboard.apps.example.com reaches the cluster", "doctor")
 }
