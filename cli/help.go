@@ -115,8 +115,11 @@ func matchList(title string, matches []docs.Match) string {
 func topicList() string {
 	var b strings.Builder
 	b.WriteString("Pages of the manual (paas help PAGE)\n")
-	for _, page := range docs.All() {
-		fmt.Fprintf(&b, "  %-26s %s\n", page.Ref, page.Title)
+	for _, group := range docs.Index() {
+		fmt.Fprintf(&b, "\n%s\n", group.Title)
+		for _, page := range group.Pages {
+			fmt.Fprintf(&b, "  %-26s %s\n", page.Ref, page.Title)
+		}
 	}
 	b.WriteString("\nTopics (paas help TOPIC)\n  " + strings.Join(append(manual.Topics(), "codes"), " ") + "\n")
 	b.WriteString("\nTo search the manual, run: paas help WORDS\n")

@@ -3,23 +3,12 @@ package manual
 import (
 	"context"
 	"net/http"
-	"slices"
 	"strings"
 
 	"paas/cluster"
 	"paas/docs"
 	"paas/ui/web"
 )
-
-// groups orders the index. Pages that it does not name come last, as the reference.
-var groups = []struct{ title, pages string }{
-	{"Get started", "tutorial concepts install from-heroku dashboard"},
-	{"Deploy", "deploying builds static-sites environment-variables processes scaling apps"},
-	{"Automate", "compose sources github-app pipelines review-apps jobs ci terraform"},
-	{"Networking", "domains-and-tls router cache private-networking"},
-	{"Data", "databases volumes backups"},
-	{"Operate", "logs-and-metrics alerts users cluster settings upgrading security troubleshooting"},
-}
 
 const resultsShown = 20
 
@@ -40,24 +29,15 @@ func addressOf(ref string) string { return "/manual/" + strings.Replace(ref, ".m
 
 func linkTo(s docs.Section) web.Link { return web.Link{Address: addressOf(s.Ref), Name: s.Title} }
 
-// index lists every page once.
 func index() (all []group) {
-	rest := docs.All()
-	for _, g := range groups {
-		next := group{Title: g.title}
-		for name := range strings.FieldsSeq(g.pages) {
-			if i := slices.IndexFunc(rest, func(s docs.Section) bool { return s.Ref == name+".md" }); i >= 0 {
-				next.Pages = append(next.Pages, linkTo(rest[i]))
-				rest = slices.Delete(rest, i, i+1)
-			}
+	for _, g := range docs.Index() {
+		next := group{Title: g.Title}
+		for _, page := range g.Pages {
+			next.Pages = append(next.Pages, linkTo(page))
 		}
 		all = append(all, next)
 	}
-	reference := group{Title: "Reference"}
-	for _, s := range rest {
-		reference.Pages = append(reference.Pages, linkTo(s))
-	}
-	return append(all, reference)
+	return all
 }
 
 func showIndex(_ context.Context, v *web.Visit) (*web.View, error) {

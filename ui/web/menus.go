@@ -47,7 +47,10 @@ var clusterMenu = []section{
 		{"/domains", "Domains", "", "domains-and-tls", "hostnames dns routes"},
 		{"/certificates", "Certificates", "list-certificates", "domains-and-tls", "ssl tls https wildcard dns provider"},
 	}},
-	single(iconServers, Entry{"/cluster", "Cluster", "list-nodes", "cluster", "nodes servers hosts zones"}),
+	{"Cluster", iconServers, []Entry{
+		{"/cluster", "Cluster", "list-nodes", "cluster", "nodes servers hosts zones"},
+		{"/checklist", "Production checklist", "show-checklist", "production", "doctor readiness launch"},
+	}},
 	{"Activity", iconLines, []Entry{
 		{"/events", "Events", "", "logs-and-metrics#audit-log", "audit log"},
 		{"/builds", "Builds", "", "builds", ""},
