@@ -16,7 +16,7 @@ import (
 )
 
 // TestTutorial types the commands of docs/tutorial.md into a terminal, and requires each line of output that the page
-// shows. docs/testing.md lists what stands in for the server, the domains and the bucket. With -v, it prints all output.
+// shows. docs/testing.md lists what replaces the server, the domains and the bucket. With -v, it prints all output.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	bucket := httptest.NewServer(&fakes3.Server{Objects: map[string][]byte{}})
