@@ -123,7 +123,7 @@ func rowOf(a *api.AppInfo, t health.Traffic, rates, errors, delays []float64) ap
 	row := appRow{Name: a.Name, Service: a.Service, Condition: j.Condition, Word: j.Condition.Word(), Note: j.Note,
 		Cells: health.CellsOf(a.Healthy, a.Wanted, j.Condition),
 		Rate:  "–", P95: "–", Errors: "–", Release: a.Current, HighErrorRate: t.ErrorShare() >= api.FailingShare}
-	if rates != nil {
+	if rates != nil || t.Rate > 0 { // a new app has figures before it has charts
 		row.Rate, row.Rates = humanize.Rate(t.Rate), chart.SparkOf(rates, 0)
 		row.Errors = humanize.Percent(t.ErrorShare())
 		if t.P95 > 0 {

@@ -17,7 +17,7 @@ func TestOneNodeHasNoZonesOrRouters(t *testing.T) {
 	for _, at := range strings.Fields("/ /cluster /nodes/ams-1 /upgrade /apps/shop /apps/shop/domains /apps/shop/settings /apps/shop/requests /apps/shop/scale") {
 		status, page := send("GET", at, "", nil)
 		if page, _, _ = strings.Cut(page, "CLI equivalent"); status != 200 || jargon.MatchString(page) {
-			t.Errorf("%s has status %d and says %q", at, status, jargon.FindString(page))
+			t.Errorf("%s has status %d and contains %q", at, status, jargon.FindString(page))
 		}
 	}
 }

@@ -155,6 +155,9 @@ func (b *tab) checkFailedVariables(origin string) {
 	b.shows("failed to start", time.Minute)
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/config"))
 	b.shows("It changed COLOR, GREETING.", 10*time.Second)
+	if row := b.read("#key-GREETING"); strings.Contains(row, "the next release") {
+		b.t.Errorf("the value that is live is shown as pending: %q", row)
+	}
 	b.submit(origin+"/apps/notes/retry", "Save and retry", "var:GREETING", "hello")
 	b.shows("notes is live", time.Minute)
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/notes/config"), chromedp.WaitReady(chromedp.CSS("#key-COLOR")))

@@ -35,7 +35,7 @@ func (b *tab) checkLogSearch(h *host, origin string) {
 	h.get("https://notes-web.localhost/missing")
 	h.awaitLines(dir, 1, "-a", "notes-web", "--source", "router", "--grep", "/missing")
 	h.awaitLines(dir, 2, "-a", "notes-web", "--grep", "order")
-	const order = `{"level":"info","order":42,"user":"ann lee"}`
+	const order = "{order=42 user=ann lee}" // folded
 	for query, want := range map[string]string{
 		"q=Boo":                                "ERROR boom",
 		"q=" + url.QueryEscape("(server.js:7"): "    at handler (server.js:7)",

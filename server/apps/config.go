@@ -41,6 +41,7 @@ func carriedSince(st *cluster.State, app *cluster.App, key string) (since cluste
 	for rel := range st.Releases(app.Name) {
 		sealed, has := rel.Config[key]
 		switch {
+		case rel.State == cluster.ReleaseFailed && app.Current != 0: // its changes were undone
 		case !has || !bytes.Equal(sealed.Box, app.Config[key].Box):
 			since = 0
 		case since == 0:

@@ -40,11 +40,15 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	period := chart.PeriodOf("1h", v.Now.In(v.Zone()))
-	f, times := appFacts{app: a}, period.AxisSince(a.CreatedAt)
+	releases, err := v.API.Releases(ctx, a.Name, deploys.ReleasesShown)
+	if err != nil {
+		return nil, err
+	}
+	first := firstDeployed(a, releases)
+	f, times := appFacts{app: a, releases: releases[:min(5, len(releases))]}, period.AxisSince(first)
 	var database *databaseFacts
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { f.processes, err = v.API.Processes(ctx, a.Name); return err })
-	g.Go(func() (err error) { f.releases, err = v.API.Releases(ctx, a.Name, 5); return err })
 	g.Go(func() (err error) { f.rollouts, err = v.API.Deployments(ctx, a.Name); return err })
 	g.Go(func() (err error) { f.usage, err = v.API.Usage(ctx, a.Name); return web.IgnoreMetricsError(err) })
 	g.Go(func() error {
@@ -72,8 +76,8 @@ func showApp(ctx context.Context, v *web.Visit) (*web.View, error) {
 		p.Fixes = fixes.For(v.Request.Context(), v, a.Name, p.Why.Deploy)
 	}
 	p.Service, p.Period = database, "Last hour"
-	if a.CreatedAt.After(period.From) {
-		p.Period = "Since it was created"
+	if first.After(period.From) {
+		p.Period = "Since the first deployment"
 	}
 	page := v.AppView(a, "app", "", "").With("paas status -a "+string(a.Name), p)
 	page.Title, page.Request = string(a.Name), "/v1/apps/"+string(a.Name)

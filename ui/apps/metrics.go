@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cluster"
 	"paas/ui/chart"
 	"paas/ui/deploys"
 	"paas/ui/web"
@@ -52,6 +53,14 @@ func metricsOf(a *api.AppInfo) []chart.Metric {
 		chart.Metric{Title: "Replication lag", Unit: " s", Class: "hot", Query: "max(paas_service_standby_lag_seconds)"})
 }
 
+// firstDeployed returns a time before which an app has no metrics. releases are its newest, in that order.
+func firstDeployed(a *api.AppInfo, releases []cluster.Release) time.Time {
+	if n := len(releases); n > 0 && releases[n-1].Version == 1 {
+		return releases[n-1].CreatedAt
+	}
+	return a.CreatedAt
+}
+
 func showMetrics(ctx context.Context, v *web.Visit) (*web.View, error) {
 	a, err := v.App(ctx)
 	if err != nil {
@@ -66,7 +75,7 @@ func showMetrics(ctx context.Context, v *web.Visit) (*web.View, error) {
 		return nil, err
 	}
 	p := &metricsPage{App: a, Period: v.Period()}
-	t := p.Period.AxisSince(a.CreatedAt)
+	t := p.Period.AxisSince(firstDeployed(a, releases))
 	p.Charts = v.Charts(ctx, a.Name, metricsOf(a), t, v.AppPath("/metrics"))
 	for i := range p.Charts {
 		p.Charts[i].Marks = chart.MarksOf(deploys.WithoutCancelled(releases, rollouts), t)
