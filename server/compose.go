@@ -100,13 +100,6 @@ func (s *Server) composeBase(c Config) error {
 	return s.openImages(c)
 }
 
-// composeMembership builds what a server needs to be part of a cluster: its peers, their shared settings, and joins.
-func (s *Server) composeMembership(c Config) {
-	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
-	s.settings = settings.New(s.Plane, s.peers)
-	s.joins = &joinService{Plane: s.Plane, authority: s.trust.authority, alone: c.Alone, dial: c.dial}
-}
-
 // composeNodes builds the features that the sessions of agents talk to.
 func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.SessionServer, err error) {
 	stores, err := c.stores(s.layout)
