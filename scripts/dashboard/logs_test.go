@@ -50,7 +50,7 @@ func TestAnErrorRateLeadsToTheFailedRequests(t *testing.T) {
 // The pointer shows a chart's values. Dragging zooms in, and the period leads to its logs.
 func TestChartsShowValuesAndZoom(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
-	s.open("/apps/shop/metrics?since=720h", "light", 1280)
+	s.open("/apps/shop/metrics?since=24h", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
 	point := func(event string, share float64) {
 		evaluate[int](s, fmt.Sprintf(`(svg => {
@@ -69,7 +69,7 @@ func TestChartsShowValuesAndZoom(t *testing.T) {
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS(`main a[href^="/apps/shop/logs?since=1"]`)))
 	var from, to int64
 	_, err := fmt.Sscanf(evaluate[string](s, `location.search`), "?since=%d-%d", &from, &to)
-	if days := float64(to-from) / 86400; err != nil || days < 2.9 || days > 3.1 {
-		t.Errorf("a tenth of 30 days is %.2f days (%v)", days, err)
+	if hours := float64(to-from) / 3600; err != nil || hours < 2.3 || hours > 2.5 {
+		t.Errorf("a tenth of a day is %.2f hours (%v)", hours, err)
 	}
 }
