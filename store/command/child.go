@@ -130,7 +130,9 @@ func (s *ChildSetup) applyTo(d *cluster.Draft, app *cluster.App) error {
 		delete(app.Config, key)
 	}
 	app.Links, app.Child.Inherited, app.Folder = s.Links, s.Inherited, parent.Folder
-	app.BuildSettings = parent.BuildSettings
+	if app.BuildSettings = parent.BuildSettings; app.BuildSettings != nil && !app.Child.Trusted { // commands can contain secrets
+		app.BuildSettings = &cluster.BuildSettings{Dockerfile: app.BuildSettings.Dockerfile}
+	}
 	return nil
 }
 

@@ -53,6 +53,17 @@ func (r *replica) removeDestroyed() (left []cluster.AppName) {
 	return left
 }
 
+func TestAForkGetsNoCommandsOfItsParent(t *testing.T) {
+	all := cluster.BuildSettings{StartCommand: "serve --password x", BuildCommand: "TOKEN=x make", Dockerfile: "ops/web"}
+	for trusted, want := range map[bool]cluster.BuildSettings{true: all, false: {Dockerfile: all.Dockerfile}} {
+		r := withReviewApp(t, trusted)
+		r.must(UpdateApp{By: by(7), Name: "blog", Build: &all}, ConfigureChild{By: by(8), App: "blog-pr-1", Setup: &ChildSetup{}})
+		if got := r.state.LookupApp("blog-pr-1").OwnBuildSettings(); got != want {
+			t.Errorf("trusted %t: got %+v", trusted, got)
+		}
+	}
+}
+
 func TestReviewAppEndsWithItsData(t *testing.T) {
 	for name, end := range map[string]Command{
 		"closed":           RecordReviews{By: by(9), App: "blog", Closed: []cluster.ReviewID{"1"}},
