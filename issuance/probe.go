@@ -88,20 +88,22 @@ func ServeProbe(w http.ResponseWriter, req *http.Request, id cluster.ClusterID, 
 	return true
 }
 
+// Resolve returns the addresses of host.
+func (a Prober) Resolve(ctx context.Context, host string) ([]netip.Addr, error) {
+	switch {
+	case a.Lookup != nil:
+		return a.Lookup(ctx, host)
+	case a.Resolver != "":
+		return lookUp(ctx, a.Resolver, host)
+	}
+	return net.DefaultResolver.LookupNetIP(ctx, "ip", host+".")
+}
+
 // Probe resolves host and probes each of its addresses for this cluster.
 func (a Prober) Probe(ctx context.Context, host string) Finding {
 	ctx, cancel := context.WithTimeout(ctx, 3*probeTimeout)
 	defer cancel()
-	lookup := a.Lookup
-	if lookup == nil && a.Resolver != "" {
-		lookup = func(ctx context.Context, host string) ([]netip.Addr, error) { return lookUp(ctx, a.Resolver, host) }
-	}
-	if lookup == nil {
-		lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
-			return net.DefaultResolver.LookupNetIP(ctx, "ip", host+".")
-		}
-	}
-	addresses, err := lookup(ctx, host)
+	addresses, err := a.Resolve(ctx, host)
 	var missing *net.DNSError
 	if errors.As(err, &missing) && missing.IsNotFound || err == nil && len(addresses) == 0 {
 		return Finding{Verdict: Unresolved}

@@ -129,6 +129,7 @@ func (s *Server) clusterPart(data *databases.Backups) control.Part {
 			{Name: "servers", Run: (&members{s.Plane, s.peers}).Run},
 			{Name: "backups of the state", Run: (&stateBackups{backups, data}).Run},
 		},
+		Always: []control.Loop{{Name: "base domain", Run: func(ctx context.Context) error { return s.WatchDomain(ctx, s.cfg.asker.Resolve) }}},
 		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
 		API: func(all *api.Services) {
 			all.Joins = s.joins

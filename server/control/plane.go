@@ -58,6 +58,8 @@ type Plane struct {
 	term      *leaderTerm
 	inherited setting.Values
 	settings  atomic.Pointer[settingsView] // caches EffectiveSettings
+	// foreignDomain holds the base domain, a cluster.Hostname, while DNS sends it to another host; see WatchDomain.
+	foreignDomain atomic.Value
 }
 
 // New returns a Plane. It starts nothing.

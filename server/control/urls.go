@@ -1,12 +1,15 @@
 package control
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"paas/cluster"
 	"paas/cluster/hostnet"
@@ -33,13 +36,39 @@ func (p *Plane) PublicURL() string {
 	if s.PublicURL != "" {
 		return s.PublicURL
 	}
-	if _, err := st.Domain(s.Domain); err == nil || s.Domain.Private() { // an app there would receive the tokens of links
-		return p.ServerURL()
+	if _, err := st.Domain(s.Domain); err == nil || s.Domain.Private() || p.foreignDomain.Load() == s.Domain {
+		return p.ServerURL() // an app or another site there would receive the tokens of links
 	}
-	if p.HasPublicCertificate(st, s.Domain) || isPrivate(p.oldestServer(st)) {
+	// A proxy has the same addresses for all of its sites, so DNS does not show where it sends the base domain.
+	if p.HasPublicCertificate(st, s.Domain) && p.EffectiveSettings(st)[setting.TrustProxy] == "" || isPrivate(p.oldestServer(st)) {
 		return p.HomeURL(st)
 	}
 	return p.ServerURL()
+}
+
+// domainCheckInterval is the time between two lookups of WatchDomain.
+const domainCheckInterval = time.Minute
+
+// WatchDomain keeps links away from a base domain that does not point to where its subdomains do, until ctx ends. Apps need
+// only the wildcard record, so the name itself may belong to another site.
+func (p *Plane) WatchDomain(ctx context.Context, lookup func(context.Context, string) ([]netip.Addr, error)) error {
+	for ctx.Err() == nil {
+		domain := p.Store.State().Settings().Domain
+		if domain != "" && !domain.Private() {
+			if routers, err := lookup(ctx, "paas-dns-check."+string(domain)); err == nil && len(routers) > 0 {
+				base, _ := lookup(ctx, string(domain)) // a name without addresses is of no use either
+				foreign := domain
+				if slices.ContainsFunc(base, func(a netip.Addr) bool { return slices.Contains(routers, a) }) {
+					foreign = ""
+				}
+				p.foreignDomain.Store(foreign)
+			}
+		}
+		pause, cancel := context.WithTimeout(ctx, domainCheckInterval)
+		_ = p.Until(pause, func(st *cluster.State) (bool, error) { return st.Settings().Domain != domain, nil })
+		cancel()
+	}
+	return nil
 }
 
 // ServerURL returns the URL of a server's own port. Behind NAT it has the name under which clients know this server.

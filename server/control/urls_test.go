@@ -1,6 +1,8 @@
 package control_test
 
 import (
+	"context"
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -20,6 +22,8 @@ func TestLinksUseAnAddressThatUsersCanReach(t *testing.T) {
 	}{
 		{public, "", "", public, public, true},
 		{public, "", "acme-email=ops@example.com", domain, public, true},
+		{public, "", "trust-proxy=127.0.0.1", public, public, true},
+		{private, "203.0.113.10", "domain=site.example.com acme-email=ops@example.com", public, public, true},
 		{private, "", "acme-email=ops@example.com", domain, domain, false},
 		{private, "203.0.113.10", "", domain, public, true},
 		{private, "203.0.113.10", "domain=apps.test acme-email=ops@example.com", public, public, true},
@@ -36,6 +40,13 @@ func TestLinksUseAnAddressThatUsersCanReach(t *testing.T) {
 				values[name] = cluster.SettingValue{Text: text}
 			}
 			controltest.Propose(t, p, command.ChangeSettings{By: control.Platform(), Values: values})
+			go p.WatchDomain(t.Context(), func(_ context.Context, host string) ([]netip.Addr, error) {
+				if host == "site.example.com" { // only its subdomains point to the cluster
+					return []netip.Addr{netip.MustParseAddr("198.51.100.1")}, nil
+				}
+				return []netip.Addr{netip.MustParseAddr("203.0.113.10")}, nil
+			})
+			synctest.Wait()
 			login, pinned := p.LoginURL()
 			if p.DashboardURL() != "https://"+c.dashboard || login != "https://"+c.login || pinned != c.pinned {
 				t.Errorf("%+v: dashboard %s, login %s, pinned %t", c, p.DashboardURL(), login, pinned)
