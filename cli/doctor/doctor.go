@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -76,6 +77,11 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 	clock := readClock("/", time.Now())
 	certs := readNodeCertificate(dir)
 	t, f := checkContext(in)
+	if t != nil && !in.IsSet("data") && !command.IsDataDir(dir) { // a client of another host's cluster runs no containers
+		all = slices.DeleteFunc(all, func(f display.Finding) bool {
+			return f.State == "broken" && (f.Check == "docker" || f.Check == "kernel")
+		})
+	}
 	all = append(all, f)
 	reached := false
 	if t != nil {
