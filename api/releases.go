@@ -35,7 +35,8 @@ type Rollback struct {
 	// MoveData confirms Preview.Moves.
 	MoveData bool `json:"move_data,omitempty" doc:"Confirm that the app moves to another database or volume"`
 
-	// The other fields require Again. Port and MemoryBytes change the process type that failed.
+	// The other fields require Again. Port and MemoryBytes change the process type that failed, or web if Port is set and
+	// that type has none.
 	Port        int           `json:"port,omitempty" minimum:"0" maximum:"65535"`
 	MemoryBytes int64         `json:"memory_bytes,omitempty" minimum:"0" maximum:"4398046511104"`
 	Config      *ChangeConfig `json:"config,omitempty"`

@@ -13,7 +13,7 @@ const LevelTasks = 5
 // TaskID identifies a task.
 type TaskID string
 
-// TaskState says whether a task runs, or how it has ended.
+// TaskState is the progress or the result of a task.
 type TaskState string
 
 // The states of a task.

@@ -97,6 +97,8 @@ func TestTheGitFormOffersWhatTheRepositoryNeeds(t *testing.T) {
 	repo.Commit("main", forgetest.Files{"Procfile": "web: needs REDIS_URL\n", "package.json": "{}", ".env.example": "REDIS_URL=\nAPI_KEY=abc\n"})
 	page := u.submit("/new/git/inspect", "Node app detected", "url", repo.URL, "token", forgetest.Token, "name", "typed")
 	contains(t, page, `value="valkey" selected`, `name="var:API_KEY"`, "for example: abc", `value="typed"`)
+	page = u.submit("/new/git", "form-problem", "url", repo.URL, "name", "Not valid", "kept-url", repo.URL, "kept-token", hiddenField(page, "kept-token"))
+	u.createApp("shop-valkey") // the database needs another name
 	u.submit("/new/git", "shop is live on v1", "url", repo.URL, "kept-url", hiddenField(page, "kept-url"),
 		"kept-token", hiddenField(page, "kept-token"), "cache", "valkey", "var:API_KEY", "k", "memory", "100", "follow", "yes")
 	if a := u.settle("shop"); a.Source.Paused || a.Config["API_KEY"].Key == "" || a.Release.Processes["web"].MemoryBytes != 100<<20 {

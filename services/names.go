@@ -13,10 +13,15 @@ func Title(kind string) string {
 	return cmp.Or(map[string]string{"postgres": "Postgres", "mariadb": "MariaDB", "valkey": "Valkey"}[kind], kind)
 }
 
-// NameFor suggests a name for an app's database. It leaves room for 2 more characters.
-func NameFor(app cluster.AppName, kind string) cluster.AppName {
+// NameFor suggests a name for an app's database that is not taken.
+func NameFor(app cluster.AppName, kind string, taken func(cluster.AppName) bool) cluster.AppName {
 	if kind != "valkey" {
 		kind = "db"
 	}
-	return cluster.AppName(strings.TrimRight(fmt.Sprintf("%.30s", app), "-") + "-" + kind)
+	base := strings.TrimRight(fmt.Sprintf("%.30s", app), "-") + "-" + kind
+	name := cluster.AppName(base)
+	for n := 2; taken(name); n++ {
+		name = cluster.AppName(fmt.Sprint(base, n))
+	}
+	return name
 }

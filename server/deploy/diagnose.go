@@ -68,7 +68,7 @@ func (d *Deployer) adoptPorts(ctx context.Context) error {
 func (w *watcher) reportPort(st *cluster.State, x *cluster.Deployment) {
 	port := releaseplan.ProcessesOf(st, x.App, x.Release)[cluster.ProcessWeb].Port
 	if w.port != 0 && port != w.port {
-		w.r.Warn(fmt.Sprintf("the app listens on port %d instead of $PORT (%d), so paas uses port %[1]d from now on", port, w.port))
+		w.r.Warn(fmt.Sprintf("the app listens on port %d instead of $PORT (%d), so paas uses port %[1]d", port, w.port))
 	}
 	w.port = port
 }

@@ -17,6 +17,9 @@ import (
 // maxPorts and maxVariables limit what one failure offers.
 const maxPorts, maxVariables = 3, 5
 
+// SourceOverrides is the warning for a fix of a setting that the source has.
+const SourceOverrides = "also change this setting in paas.toml, or the next deployment brings the old value back"
+
 // FailedType returns the process type that made a deployment fail. It is web if no single replica did.
 func FailedType(x *cluster.Deployment) cluster.ProcessType {
 	name, _, _ := strings.Cut(cmp.Or(x.Failure, &cluster.Failure{}).Instance, ".")
@@ -135,10 +138,9 @@ func addDatabase(st *cluster.State, app *cluster.App, r *cluster.Release, text s
 		if err != nil || !db.sign.MatchString(text) || r.Config[recipe.Variable].Box != nil || app.Config[recipe.Variable].Box != nil {
 			continue
 		}
-		name := services.NameFor(app.Name, db.kind)
-		for n := 2; st.LookupApp(name) != nil || len(slices.Collect(st.VolumesOf(name))) > 0; n++ {
-			name = cluster.AppName(fmt.Sprint(services.NameFor(app.Name, db.kind), n))
-		}
+		name := services.NameFor(app.Name, db.kind, func(name cluster.AppName) bool {
+			return st.LookupApp(name) != nil || len(slices.Collect(st.VolumesOf(name))) > 0
+		})
 		return api.Fix{Kind: api.FixDatabase, Title: "Add " + services.Title(db.kind) + " and retry", Engine: db.kind, Database: name,
 			Commands: []string{fmt.Sprintf("paas databases create %s %s", db.kind, name), fmt.Sprintf("paas link %s %s", app.Name, name)}}, true
 	}

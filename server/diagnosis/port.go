@@ -15,7 +15,7 @@ func isAuxiliary(port int) bool {
 }
 
 // PortToAdopt returns the only port on which the web process of an app's first deployment listens, if that is not its own
-// and nobody has chosen that one. Otherwise it returns 0. An app that has served never changes its port by itself, because
+// and no user has set that one. Otherwise it returns 0. An app that has served never changes its port automatically, because
 // it may open a port for metrics long before its main one.
 func PortToAdopt(st *cluster.State, app *cluster.App) (port int) {
 	x := st.ActiveDeployment(app.Name)

@@ -55,6 +55,9 @@ func (s *service) planRollback(
 	if err != nil {
 		return nil, change, err
 	}
+	if f := change.Fix; f != nil && f.Settings.Except(old.Declared(f.Type)) != f.Settings {
+		p.Warnings = append(p.Warnings, diagnosis.SourceOverrides)
+	}
 	p.Kept, p.Moves = kept, moves
 	p.Changes = slices.DeleteFunc(p.Changes, func(c api.PlanChange) bool { return c.Subject == "env" && s.keepsValue(app, next, c.Text) })
 	if _, ran := releaseplan.ProcessesOf(st, app.Name, app.Current)[cluster.ProcessRelease]; ran && !in.Again {
@@ -74,8 +77,8 @@ func (s *service) fixOf(st *cluster.State, app *cluster.App, in api.Rollback) (*
 	config := cmp.Or(in.Config, &api.ChangeConfig{})
 	fix := &command.Fix{Type: cluster.ProcessWeb, Settings: cluster.ManualSettings{Port: in.Port, MemoryBytes: in.MemoryBytes}, Unset: config.Unset}
 	for x := range st.Deployments(app.Name) {
-		if x.Release == in.To {
-			fix.Type = diagnosis.FailedType(x)
+		if t := diagnosis.FailedType(x); x.Release == in.To && (in.Port == 0 || releaseplan.ProcessesOf(st, app.Name, in.To)[t].Port != 0) {
+			fix.Type = t
 		}
 	}
 	if reasons := scheduler.NeverFits(st, cluster.Process{}.With(fix.Settings)); reasons != nil {

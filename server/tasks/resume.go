@@ -173,7 +173,7 @@ func (s *step) copyIn(st *cluster.State) (*cluster.Volume, *cluster.Event) {
 	return nil, begin
 }
 
-// followCopy waits for a copy, which the leader continues by itself.
+// followCopy waits for a copy, which the leader continues without the task.
 func (s *step) followCopy(ctx context.Context) error {
 	return s.Until(ctx, func(st *cluster.State) (bool, error) {
 		switch v, end := s.copyIn(st); {

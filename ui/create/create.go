@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"slices"
 	"strings"
 
 	"paas/api"
@@ -105,8 +106,8 @@ func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, pre
 		notes, err = prepare()
 	}
 	var steps []api.TaskStep
-	for _, kind := range n.databases {
-		steps = append(steps, fixes.AddDatabase(n.name, kind, services.NameFor(n.name, kind))...)
+	if err == nil {
+		steps, err = n.databaseSteps(ctx, v)
 	}
 	if step.App = n.name; err == nil {
 		to, err = v.StartTask(ctx, notes, append(steps, step)...)
@@ -115,6 +116,33 @@ func (n newApp) deploy(ctx context.Context, v *web.Visit, step api.TaskStep, pre
 		_ = v.API.DestroyApp(ctx, n.name, n.name) // an empty app that stays is used by the next attempt
 	}
 	return to, err
+}
+
+// databaseSteps returns the steps for the databases that no earlier attempt has linked. It avoids the names of other apps,
+// and those of deleted databases whose data is kept.
+func (n newApp) databaseSteps(ctx context.Context, v *web.Visit) (steps []api.TaskStep, err error) {
+	if len(n.databases) == 0 {
+		return nil, nil
+	}
+	a, noApp := v.API.App(ctx, n.name)
+	apps, noApps := v.AppSummaries(ctx, api.AppQuery{})
+	kept, err := v.API.ListVolumes(ctx, api.VolumeQuery{AppGone: true})
+	if err := cmp.Or(noApp, noApps, err); err != nil {
+		return nil, err
+	}
+	taken := func(name cluster.AppName) bool {
+		return slices.ContainsFunc(apps, func(o api.AppSummary) bool { return o.Name == name }) ||
+			slices.ContainsFunc(kept.Items, func(x api.VolumeInfo) bool { return x.App == name })
+	}
+	for _, kind := range n.databases {
+		if !slices.ContainsFunc(apps, func(o api.AppSummary) bool {
+			_, linked := a.LinkTo(o.Name)
+			return linked && o.Service != nil && o.Service.Kind == kind
+		}) {
+			steps = append(steps, fixes.AddDatabase(n.name, kind, services.NameFor(n.name, kind, taken))...)
+		}
+	}
+	return steps, nil
 }
 
 func fromImage(ctx context.Context, v *web.Visit) (string, error) {

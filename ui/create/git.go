@@ -3,6 +3,7 @@ package create
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -22,10 +23,11 @@ const listTime = 5 * time.Second
 
 type gitPage struct {
 	GitHubApp bool
-	// Repositories are those of the GitHub App, and Unlisted says why they are missing.
+	// Repositories are those of the GitHub App, and Unlisted is the reason if they are missing.
 	Repositories []string
 	Unlisted     string
 	Fields       fixes.Fields
+	Problem      string
 	// Found is nil before the repository is inspected.
 	Found *api.Inspection
 	// Kept has the hidden fields that carry the token, because a password field is never filled in.
@@ -101,7 +103,24 @@ func inspectGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	return page, nil
 }
 
+// fromGit keeps the token of an inspected repository in the form if the deployment is refused.
 func fromGit(ctx context.Context, v *web.Visit) (string, error) {
+	to, err := deployGit(ctx, v)
+	f := v.Form()
+	if _, known := errors.AsType[*cluster.Error](err); !known || f.Text("kept-token") == "" {
+		return to, err
+	}
+	page, failed := showGit(ctx, v)
+	if failed != nil {
+		return "", err
+	}
+	p := page.Body.(*gitPage)
+	p.Problem, p.Kept = humanize.Sentence(err), map[string]string{"kept-url": f.Text("kept-url"), "kept-token": f.Text("kept-token")}
+	page.Refill = v.Request.PostForm
+	return "", &web.Rejected{Cause: err, Page: page}
+}
+
+func deployGit(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
 	f.MergeVariables()
 	in := readSource(f)

@@ -83,6 +83,10 @@ func askRedeploy(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if s := a.Source; s != nil && (s.Paused || len(s.After) > 0) {
 		c.Warning = "The newest commit is deployed even if its CI checks have not passed, or deploys on push are paused."
 	}
+	if r := a.Release; r != nil && r.Prebuilt != "" && a.Source == nil {
+		c.Warning = "This pulls " + r.Prebuilt + " again, which may be a newer version. A rollback does not undo what that " +
+			"version changes in your data, so make a backup first. Restart keeps the version."
+	}
 	if a.Source != nil && a.Release != nil && a.Release.Commit != "" {
 		all, err := v.API.Releases(ctx, a.Name, releasesAll)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/ui/humanize"
 	"paas/ui/web"
 )
 
@@ -84,10 +85,18 @@ func applyFix(ctx context.Context, v *web.Visit) (string, error) {
 	if f.Kind == api.FixDatabase {
 		steps = AddDatabase(a.Name, f.Engine, f.Database)
 	}
-	if f.Kind != api.FixDatabase || a.Current != 0 || a.Project != nil { // otherwise the link retries
-		steps = append(steps, api.TaskStep{App: a.Name, Rollback: &api.Rollback{To: d.Release, Again: true, Port: f.Port, MemoryBytes: f.MemoryBytes}})
+	retry := &api.Rollback{To: d.Release, Again: true, Port: f.Port, MemoryBytes: f.MemoryBytes}
+	preview, err := v.API.Preview(ctx, a.Name, api.PreviewRequest{Rollback: retry})
+	if err != nil {
+		return "", err
 	}
-	return v.StartTask(ctx, nil, steps...)
+	for i, text := range preview.Warnings {
+		preview.Warnings[i] = humanize.Capital(text) + "."
+	}
+	if f.Kind != api.FixDatabase || a.Current != 0 || a.Project != nil { // otherwise the link retries
+		steps = append(steps, api.TaskStep{App: a.Name, Rollback: retry})
+	}
+	return v.StartTask(ctx, preview.Warnings, steps...)
 }
 
 // AddDatabase returns the steps that create a database and link an app to it.
@@ -95,30 +104,31 @@ func AddDatabase(app cluster.AppName, kind string, name cluster.AppName) []api.T
 	return []api.TaskStep{{Database: &api.CreateService{Kind: kind, Name: name}}, {App: app, Link: &api.CreateLink{To: name}}}
 }
 
-// rebuildStep returns the step that builds an app again, and says what it builds. The text is "" if the server does not
-// have the source.
+// rebuildStep returns the step that builds the code again that has just failed, or else the code that runs. It never takes
+// a newer commit, which may be held back. text names that code, and is "" if the server does not have it.
 func rebuildStep(ctx context.Context, v *web.Visit, a *api.AppInfo, s api.DeploySettings) (step api.TaskStep, text string, err error) {
 	step.App = a.Name
-	r := a.Release
-	if a.NewestFailed() || a.Current == 0 && a.Latest != 0 {
+	r := cmp.Or(a.Release, &cluster.Release{})
+	if b := a.Build; b != nil && b.State == cluster.BuildFailed {
+		if r = (&cluster.Release{Commit: b.Commit}); b.Method == "image" {
+			r.Prebuilt = b.Reason
+		}
+	} else if a.NewestFailed() || a.Current == 0 && a.Latest != 0 {
 		if r, err = v.API.Release(ctx, a.Name, a.Latest); err != nil {
 			return step, "", err
 		}
 	}
-	image := cmp.Or(r, &cluster.Release{}).Prebuilt
-	if b := a.Build; b != nil && b.State == cluster.BuildFailed {
-		if image = ""; b.Method == "image" {
-			image = b.Reason
-		}
-	}
-	switch {
-	case image != "":
-		step.Image, text = &api.DeployImage{Image: image, Settings: s}, "the image "+image
+	switch commit := "commit " + humanize.ShortCommit(r.Commit); {
+	case r.Prebuilt != "":
+		step.Image, text = &api.DeployImage{Image: r.Prebuilt, Settings: s}, "the image "+r.Prebuilt
+	case r.Commit == "" || r.PromotedFrom != "":
+	case r == a.Release && r.Pushed:
+		step.Redeploy, text = true, commit
 	case a.Source != nil:
-		step.Git = &api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: a.Source.URL}, Settings: s}
-		text = "the newest commit of " + a.Source.URL
-	case a.Build == nil && r != nil && r.Version == a.Current && r.Pushed:
-		step.Redeploy, text = true, "the commit of "+a.Current.String()
+		step.Git, text = &api.DeployGit{RepositoryAccess: api.RepositoryAccess{URL: a.Source.URL}, Ref: r.Commit, Settings: s}, commit
+	}
+	if text != "" && r != a.Release {
+		text += ", whose deployment has failed"
 	}
 	return step, text, nil
 }

@@ -81,7 +81,7 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	step, source, err := rebuildStep(ctx, v, a, api.DeploySettings{})
 	p := &settingsPage{App: a, Fields: fieldsOf(a), Source: source}
-	p.Fields.Prebuilt = step.Image != nil
+	p.Fields.Prebuilt = step.Image != nil && a.Source == nil && (a.Release == nil || a.Release.Prebuilt != "")
 	return v.AppView(a, "build", "Build and start", "/build").With("paas apps update -a "+string(a.Name), p), cmp.Or(err, a.NoService("it has no build settings"))
 }
 

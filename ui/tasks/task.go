@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
+	"paas/ui/advice"
 	"paas/ui/fixes"
 	"paas/ui/humanize"
 	"paas/ui/web"
@@ -148,6 +149,9 @@ func repeats(lines []line, p api.Progress) bool {
 
 func linesOf(output []api.Progress) (lines []line) {
 	for _, p := range output {
+		if p.Kind != api.ProgressLine || strings.Contains(p.Text, ": paas ") { // other lines are the output of the app
+			p.Text = advice.Text(p.Text)
+		}
 		l := line{Text: p.Text}
 		switch n := p.Instance; {
 		case p.Kind == api.ProgressStep:

@@ -60,7 +60,7 @@ func currentStep(t *api.TaskInfo) (step api.StepInfo, w wording) {
 	return step, wording{fill(w.running), fill(w.done), w.page, fill(w.line)}
 }
 
-// Title says what a task in progress is doing.
+// Title returns the heading of a task in progress.
 func Title(t *api.TaskInfo) string {
 	_, w := currentStep(t)
 	return w.running
