@@ -49,7 +49,7 @@ func TestOnlyANewAppAdoptsItsOnlyPort(t *testing.T) {
 		change func(*cluster.Snapshot)
 		want   int
 	}{
-		"one port":      {ports: []string{"3000", "localhost:9229"}, want: 3000},
+		"one port":      {ports: []string{"3000", "localhost:4000", "9100"}, want: 3000},
 		"two ports":     {ports: []string{"3000", "3001"}},
 		"a debugger":    {ports: []string{"9229"}},
 		"metrics":       {ports: []string{"9000"}},

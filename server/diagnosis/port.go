@@ -34,11 +34,13 @@ func PortToAdopt(st *cluster.State, app *cluster.App) (port int) {
 		if a.Release != r.Version || a.Type != cluster.ProcessWeb {
 			continue
 		}
-		ports := cluster.OtherPorts(a.Observed.Reason)
+		ports := slices.DeleteFunc(cluster.OtherPorts(a.Observed.Reason), func(port int) bool {
+			return isAuxiliary(port) || strings.HasPrefix(web.Metrics, fmt.Sprintf(":%d/", port))
+		})
 		if a.Observed.State == cluster.AllocationHealthy || len(ports) > 1 {
 			return 0
 		}
-		if len(ports) == 1 && !isAuxiliary(ports[0]) && !strings.HasPrefix(web.Metrics, fmt.Sprintf(":%d/", ports[0])) {
+		if len(ports) == 1 {
 			port = ports[0]
 		}
 	}

@@ -29,7 +29,7 @@ func applyManualSettings(made *builder.Result, manual map[cluster.ProcessType]cl
 			continue
 		}
 		replaced := func(setting string) {
-			warnings = append(warnings, fmt.Sprintf("the %s of %s in paas.toml or app.json replaces the one that was set with paas ps", setting, t))
+			warnings = append(warnings, fmt.Sprintf("the %s of %s in paas.toml or app.json replaces the one that was set manually", setting, t))
 		}
 		if dropDeclared(&m.MemoryBytes, declared.MemoryBytes) {
 			replaced("memory")

@@ -140,12 +140,14 @@ func deployGit(ctx context.Context, v *web.Visit) (string, error) {
 		if err != nil || in.NoHook {
 			return nil, err
 		}
-		for _, text := range setup.Warnings {
-			notes = append(notes, humanize.Capital(text))
-		}
 		if setup.HookSecret != "" {
-			notes = append(notes, "paas polls the repository for new commits. To get a webhook that deploys them sooner, "+
-				"save the form on the Source page.")
+			notes = append(notes, "paas polls the repository for new commits. To deploy them sooner, add a webhook: "+
+				"the Source page shows its URL and secret when you save its form.")
+		}
+		if in.Token != "" || in.GitHubApp { // without credentials, no webhook or commit status is expected
+			for _, text := range setup.Warnings {
+				notes = append(notes, humanize.Capital(text))
+			}
 		}
 		return notes, nil
 	})

@@ -61,6 +61,8 @@ func Save(ctx context.Context, v *web.Visit, app cluster.AppName, folder string,
 type settingsPage struct {
 	App    *api.AppInfo
 	Fields Fields
+	// Web is the process that serves, or nil.
+	Web *cluster.Process
 	// Source is what saving deploys; "" if the server does not have it.
 	Source string
 }
@@ -81,6 +83,9 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	step, source, err := rebuildStep(ctx, v, a, api.DeploySettings{})
 	p := &settingsPage{App: a, Fields: fieldsOf(a), Source: source}
+	if web, runs := cmp.Or(a.Release, &cluster.Release{}).Processes[cluster.ProcessWeb]; runs {
+		p.Web = &web
+	}
 	p.Fields.Prebuilt = step.Image != nil && a.Source == nil && (a.Release == nil || a.Release.Prebuilt != "")
 	return v.AppView(a, "build", "Build and start", "/build").With("paas apps update -a "+string(a.Name), p), cmp.Or(err, a.NoService("it has no build settings"))
 }

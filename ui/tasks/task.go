@@ -53,6 +53,8 @@ func showTask(ctx context.Context, v *web.Visit) (*web.View, error) {
 			if res.Deployment != "" { // its hint has the same fixes as commands
 				p.Outcome.Hint = humanize.Capital(cluster.ListeningAdvice(t.Error.Reason))
 			}
+		} else if a != nil && res.Release != 0 && a.Latest > res.Release {
+			p.Outcome.Hint = a.Latest.String() + " was deployed since."
 		}
 	}
 	page.Request, page.Body = "/v1/tasks/"+string(t.ID), p
@@ -88,6 +90,11 @@ func pageOf(t *api.TaskInfo, a *api.AppInfo, back string) *taskPage {
 func successOf(t *api.TaskInfo, a *api.AppInfo, back string) *web.Outcome {
 	step, w := currentStep(t)
 	o := &web.Outcome{Heading: w.done, Line: w.line, Notes: t.Notes, Links: []web.Link{{Address: back, Name: "Continue"}}}
+	for _, p := range t.Output {
+		if p.Kind == api.ProgressWarning {
+			o.Notes = append(o.Notes, humanize.Capital(advice.Text(p.Text)))
+		}
+	}
 	site := func(url string) web.Link {
 		return web.Link{Address: url, Name: strings.TrimPrefix(url, "https://") + " ↗"}
 	}
@@ -141,14 +148,11 @@ func failureOf(t *api.TaskInfo) *web.Outcome {
 	return o
 }
 
-// repeats reports whether p gives a reason for waiting that the last line already has.
-func repeats(lines []line, p api.Progress) bool {
-	_, reason, _ := strings.Cut(p.Text, ": ")
-	return p.Kind == api.ProgressWaiting && len(lines) > 0 && strings.HasSuffix(lines[len(lines)-1].Text, cmp.Or(reason, p.Text))
-}
-
 func linesOf(output []api.Progress) (lines []line) {
-	for _, p := range output {
+	for i, p := range output {
+		if p.Kind == api.ProgressWaiting && i < len(output)-1 { // it holds only until the next report
+			continue
+		}
 		if p.Kind != api.ProgressLine || strings.Contains(p.Text, ": paas ") { // other lines are the output of the app
 			p.Text = advice.Text(p.Text)
 		}
@@ -158,10 +162,12 @@ func linesOf(output []api.Progress) (lines []line) {
 			l.Class = "cut"
 		case p.Kind == api.ProgressWarning:
 			l = line{"w", "Warning: " + p.Text}
+		case n != nil && n.Desired != cluster.DesiredRun:
+			l.Text = fmt.Sprintf("%s on %s: %s (%s)", n.Name, n.Node, n.Word(), n.Release)
 		case n != nil:
 			l.Text = strings.TrimSuffix(fmt.Sprintf("%s on %s: %s, %s", n.Name, n.Node, n.Word(), n.Reason), ", ")
 		}
-		if l.Text = format.PlainText(l.Text); l.Text != "" && p.Kind != api.ProgressFailed && !repeats(lines, p) {
+		if l.Text = format.PlainText(l.Text); l.Text != "" && p.Kind != api.ProgressFailed {
 			lines = append(lines, l)
 		}
 	}
