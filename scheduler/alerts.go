@@ -142,7 +142,7 @@ func alertID(key string, now time.Time) cluster.AlertID {
 
 // Summary fills the rule's text with the condition's values.
 func (c *Condition) Summary(r *cluster.AlertRule) string {
-	return r.Fill(c.Labels, formatValue(c.Value))
+	return fillSummary(*r, c.Labels, formatValue(c.Value))
 }
 
 // formatValue formats a value for messages: as a whole number from 10 up, and with two significant digits below that.

@@ -74,7 +74,7 @@ func checkReplicas(st *cluster.State) *api.ChecklistItem {
 	case len(single) == 0:
 		return done("web apps have at least 2 replicas, where possible")
 	}
-	return open("only 1 web replica is required for "+list(single), "after a crash, visitors wait until it has restarted",
+	return open("there is not always a second web replica for "+list(single), "after a crash, visitors wait until it has restarted",
 		commands[0], single...)
 }
 

@@ -75,7 +75,8 @@ func Grouped(n uint64) string {
 // Capital returns s with its first letter in upper case, unless it starts with a name such as "web.1" or "v2".
 func Capital(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
-	if word, _, _ := strings.Cut(s, " "); n == 0 || strings.ContainsAny(strings.TrimRight(word, ".:"), "0123456789._/-") {
+	word, _, _ := strings.Cut(s, " ")
+	if n == 0 || word != "two-factor" && strings.ContainsAny(strings.TrimRight(word, ".:"), "0123456789._/-") {
 		return s
 	}
 	return string(unicode.ToUpper(r)) + s[n:]

@@ -17,3 +17,9 @@ func TestTextIsHumanReadable(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoFactorIsNotAName(t *testing.T) {
+	if got := Capital("two-factor authentication is off"); got != "Two-factor authentication is off" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -3,6 +3,7 @@ package logs
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"paas/api"
@@ -88,6 +89,17 @@ func drainScope(d *cluster.Drain) string {
 	return of
 }
 
+// httpDrainName returns a free name for a drain without TLS. The API's default ends in "https" even then, and scripts
+// rely on that.
+func httpDrainName(all []api.DrainInfo, app cluster.AppName) cluster.DrainName {
+	base := strings.TrimPrefix(string(app)+"-http", "-")
+	name := cluster.DrainName(base)
+	for n := 2; slices.ContainsFunc(all, func(d api.DrainInfo) bool { return d.Name == name }); n++ {
+		name = cluster.DrainName(fmt.Sprintf("%s-%d", base, n))
+	}
+	return name
+}
+
 // addDrain creates a drain, and shows its key once.
 func addDrain(ctx context.Context, v *web.Visit) (*web.View, error) {
 	form := v.Request.PostForm
@@ -110,6 +122,13 @@ func addDrain(ctx context.Context, v *web.Visit) (*web.View, error) {
 	page, back, err := drainsView(ctx, v, in.App)
 	if err != nil {
 		return nil, err
+	}
+	if in.Name == "" && strings.HasPrefix(strings.ToLower(in.URL.Reveal()), "http://") {
+		all, err := v.API.Drains(ctx)
+		if err != nil {
+			return nil, err
+		}
+		in.Name = httpDrainName(all, in.App)
 	}
 	d, err := v.API.AddDrain(ctx, in)
 	if err != nil {

@@ -24,3 +24,11 @@ func TestDrainsShowDeliveryCounters(t *testing.T) {
 		}
 	}
 }
+
+func TestHTTPDrainsGetAFreeName(t *testing.T) {
+	all := make([]api.DrainInfo, 1)
+	all[0].Name = "blog-http"
+	if global, second := httpDrainName(all, ""), httpDrainName(all, "blog"); global != "http" || second != "blog-http-2" {
+		t.Errorf("got %s and %s", global, second)
+	}
+}

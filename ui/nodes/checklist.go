@@ -46,7 +46,7 @@ func fixOf(item api.ChecklistItem) checklistFix {
 		"public-certificates":  {"Check the domains", "/domains"},
 		"notification-channel": {"Add a channel", "/alerts"},
 		"owner-accounts":       {"Open your account", "/account"},
-		"http-checks":          {"Add a check to " + app, "/apps/" + app + "/scale"},
+		"http-checks":          {"Add a check to " + app, "/apps/" + app + "/scale/web"},
 		"redundant-replicas":   {"Scale " + app, "/apps/" + app + "/scale"},
 		"redundant-servers":    {"Add a server", "/cluster/add"},
 		"database-standbys":    {"Add a standby to " + app, "/apps/" + app + "/plan"},
