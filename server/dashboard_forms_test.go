@@ -167,6 +167,7 @@ func TestDashboardRunsTheCluster(t *testing.T) {
 	u.submit("/apps/blog/domains", "uploaded", "host", "*.shop.example.com")
 
 	u.submit("/settings/builds", `value="33m"`, "build-time", "33m")
+	u.submit("/settings/backups", `value="03:30"`, "backup-time", "3:30", "backup-days", "30")
 	u.submit("/registries", "registry.example.com</th>", "registry", "registry.example.com", "username", "ci", "password", "right", "app", "blog")
 	u.submit("/registries/remove?registry=registry.example.com&app=blog", "No registry logins")
 	u.submit("/apps/blog/ports", "192.0.2.0/24</td>", "port", "2222", "target", "22", "allow", "192.0.2.0/24")

@@ -28,6 +28,8 @@ const (
 	BuildMemory     = "build-memory"
 	BuildTime       = "build-time"
 	BuildCacheDays  = "build-cache-days"
+	BackupDays      = "backup-days"
+	BackupTime      = "backup-time"
 )
 
 // LetsEncrypt is the ACME directory of a cluster that has an email address and no other directory.
@@ -81,6 +83,10 @@ func Keys() []Key {
 		{Name: BuildTime, Summary: "Time limit for each build", Default: "20m", Example: "30m", parse: parseBuildTime},
 		{Name: BuildCacheDays, Summary: "Days until unused build cache is deleted; 0 keeps it", Default: "30", Example: "7",
 			parse: between(0, 3650)},
+		{Name: BackupDays, Summary: "Days that data backups are kept; lowering it deletes older backups", Default: "7",
+			Example: "30", parse: between(1, maxBackupDays)},
+		{Name: BackupTime, Summary: "Time of day (UTC) of the daily full backups", Default: "24 hours after the last one",
+			Example: "03:30", parse: parseTimeOfDay},
 	}
 }
 

@@ -30,3 +30,14 @@ func FuzzParseIsIdempotent(f *testing.F) {
 		}
 	})
 }
+
+func TestBadBackupSettingsAreRefused(t *testing.T) {
+	for name, values := range map[string]string{BackupDays: "0 -1 91 7d", BackupTime: "24:00 3 3pm 03:60 03:30+01:00"} {
+		k, _ := Find(name)
+		for value := range strings.FieldsSeq(values) {
+			if _, err := k.Parse(value); err == nil {
+				t.Errorf("%s=%s is accepted", name, value)
+			}
+		}
+	}
+}

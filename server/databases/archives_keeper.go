@@ -13,6 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/cluster/metric"
+	"paas/cluster/setting"
 	"paas/identity"
 	"paas/server/archive"
 	"paas/server/control"
@@ -130,7 +131,18 @@ func (k *archiveKeeper) note(kind archive.Kind, err error) error {
 func (k *archiveKeeper) fullDue() bool {
 	every, logs := k.schedule()
 	has := k.replicator.Summary()
-	return backupAge(has.Full.Time(), k.savedAt, logs) >= every || has.Broken
+	if has.Broken || has.Full.Until == 0 {
+		return true
+	}
+	age := backupAge(has.Full.Time(), k.savedAt, logs)
+	if since, set := setting.SinceBackupTime(k.Store.State().Settings(), time.Now()); set && every == 24*time.Hour {
+		return min(age, time.Since(k.savedAt)) > since // a database whose clock is behind dates its backup too early
+	}
+	return age >= every
+}
+
+func (k *archiveKeeper) retention() time.Duration {
+	return setting.BackupRetention(k.Store.State().Settings())
 }
 
 // backupAge returns the age of the newest full backup. A leader whose clock was ahead may have dated it in the future;
@@ -264,9 +276,9 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 	}
 	if !k.expired(x) {
 		all := k.replicator.Pieces()
-		horizon := all.Horizon(time.Now(), cluster.BackupsKept)
+		horizon := all.Horizon(time.Now(), k.retention())
 		if !x.Scheduled && x.EndedAt.IsZero() {
-			horizon = time.Now().Add(-cluster.BackupsKept)
+			horizon = time.Now().Add(-k.retention())
 		}
 		return k.replicator.Remove(ctx, all.Expired(horizon, x.VerifiedAt))
 	}

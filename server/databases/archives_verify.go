@@ -17,19 +17,20 @@ import (
 	"paas/store/command"
 )
 
-// restoreTestDue reports whether an archive with backups needs a restore test.
-func restoreTestDue(x *cluster.Archive, now time.Time) bool {
+// restoreTestDue reports whether an archive with backups needs a restore test. Backups expire only after a newer one
+// has passed, so a short retention period needs more tests.
+func restoreTestDue(x *cluster.Archive, retention time.Duration, now time.Time) bool {
 	last, wait := x.CreatedAt, restoreTestRetry
 	if x.Rehearsal != nil {
 		if last = x.Rehearsal.At; !x.Rehearsal.Failed {
-			wait = restoreTestEvery
+			wait = min(restoreTestEvery, retention)
 		}
 	}
 	return x.EndedAt.IsZero() && (now.Sub(last) >= wait || last.Sub(now) > cluster.MaxClockLead)
 }
 
 func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
-	if !restoreTestDue(k.record(), time.Now()) || len(k.replicator.Summary().Spans) == 0 {
+	if !restoreTestDue(k.record(), k.retention(), time.Now()) || len(k.replicator.Summary().Spans) == 0 {
 		return nil
 	}
 	_, err := k.testRestore(ctx)

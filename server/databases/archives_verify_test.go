@@ -17,10 +17,11 @@ func TestRehearsalsAreWeeklyUnlessTheyFail(t *testing.T) {
 		"after a success": {cluster.Archive{Rehearsal: &cluster.Rehearsal{At: at}}, 7 * 24 * time.Hour},
 		"after a failure": {cluster.Archive{Rehearsal: &cluster.Rehearsal{At: at, Failed: true}}, time.Hour},
 	} {
-		if restoreTestDue(&c.archive, at.Add(c.after-time.Second)) || !restoreTestDue(&c.archive, at.Add(c.after)) {
+		if restoreTestDue(&c.archive, cluster.BackupsKept, at.Add(c.after-time.Second)) ||
+			!restoreTestDue(&c.archive, cluster.BackupsKept, at.Add(c.after)) {
 			t.Errorf("%s is not due after %v", name, c.after)
 		}
-		if c.archive.EndedAt = at; restoreTestDue(&c.archive, at.Add(c.after)) {
+		if c.archive.EndedAt = at; restoreTestDue(&c.archive, cluster.BackupsKept, at.Add(c.after)) {
 			t.Errorf("%s is due for a destroyed service", name)
 		}
 	}

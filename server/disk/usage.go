@@ -22,7 +22,7 @@ var folders = []folder{
 	{"telemetry/logs/", "logs", "oldest first, at the quota or at 85% disk usage"},
 	{"telemetry/", "metrics and audit log", "after 30 days, and after 1 year"},
 	{"registry/", "release images", "--free --keep-releases N; an app keeps 20"},
-	{"backups/", "backups", "after 7 days"},
+	{"backups/", "backups", "after 7 days, or the setting backup-days"},
 	{"git/", "git repositories", "with their app"},
 	{"builds/", "build logs", "--free, except the last 5 of each app"},
 	{"", "state and other files", "automatic"},

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/services"
 	"paas/ui/chart"
 	"paas/ui/web"
 )
@@ -16,7 +17,10 @@ type archivesPage struct {
 	App      cluster.AppName
 	Archives []archive
 	// Others are the volumes without backups.
-	Others []cluster.VolumeName
+	Others   []cluster.VolumeName
+	Schedule *schedule
+	// Database is set if the app is a database, and NamedDatabases if it can hold more than a dump contains.
+	Database, NamedDatabases bool
 }
 
 // archive is the backups of a database or a volume.
@@ -91,7 +95,13 @@ func showArchives(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if a == nil {
 		return page.With("paas volumes backups -a "+string(p.App), p), nil
 	}
+	if p.Schedule, err = scheduleOf(ctx, v); err != nil {
+		return nil, err
+	}
 	if a.Service != nil {
+		if recipe, err := services.Find(a.Service.Kind); err == nil {
+			p.Database, p.NamedDatabases = true, recipe.Has(services.AddDatabases)
+		}
 		if !slices.Contains(slices.Collect(maps.Values(live)), true) {
 			p.Others = []cluster.VolumeName{a.Service.Volume()}
 		}

@@ -17,6 +17,7 @@ func Register(s *web.Site) {
 	s.Task("/apps/{app}/backups/{volume}/restore", restore)
 	s.FormPage("/apps/{app}/backups/{volume}/in-place", askRestoreInPlace)
 	s.Task("/apps/{app}/backups/{volume}/replace", restoreInPlace)
+	s.Handle("POST /apps/{app}/dump", downloadDump(s))
 	s.Page("/backups", showStorage)
 	s.Action("/backups", setStorage)
 	s.Page("/backups/remove", web.Needs("remove-backup-storage", askRemoveStorage))

@@ -12,6 +12,7 @@ import (
 type storagePage struct {
 	*api.BackupStorageInfo
 	SingleCopies []api.VolumeInfo
+	Schedule     *schedule
 }
 
 func showStorage(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -23,7 +24,11 @@ func showStorage(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := storagePage{info, slices.DeleteFunc(volumes, func(v api.VolumeInfo) bool { return v.SingleCopy == "" })}
+	times, err := scheduleOf(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	page := storagePage{info, slices.DeleteFunc(volumes, func(v api.VolumeInfo) bool { return v.SingleCopy == "" }), times}
 	return v.ClusterView("storage", "Backups", "/backups").With("paas backup storage show", page), nil
 }
 

@@ -38,6 +38,8 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 	acme := &settingsForm{ID: "acme", Title: "Public certificates",
 		Text: "With an email address, routers order certificates for public domains from Let's Encrypt."}
 	builds := &settingsForm{ID: "builds", Title: "Build limits", Text: "They apply from the next build on."}
+	backups := &settingsForm{ID: "backups", Title: "Backups of databases and volumes",
+		Text: "After you destroy one or restore it in place, its earlier backups remain for 7 days, regardless of backup-days."}
 	for _, s := range all {
 		list := &routing.Fields
 		switch {
@@ -47,10 +49,12 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 			list = &acme.More
 		case strings.HasPrefix(s.Name, "build-"):
 			list = &builds.Fields
+		case strings.HasPrefix(s.Name, "backup-"):
+			list = &backups.Fields
 		}
 		*list = append(*list, s)
 	}
-	p := &settingsPage{Forms: []*settingsForm{routing, acme, builds}, Editable: v.May("change-settings", "")}
+	p := &settingsPage{Forms: []*settingsForm{routing, acme, builds, backups}, Editable: v.May("change-settings", "")}
 	return v.ClusterView("cluster-settings", "Cluster settings", "/settings").With("paas settings", p), nil
 }
 
