@@ -106,19 +106,26 @@ func TestAWordOfRemovalIsJudgedByTheServerHere(t *testing.T) {
 	t.Parallel()
 	at, me := farewell(t)
 	log, told := &fixture.Log{}, make(chan struct{}, 10)
+	calls, fenced := 0, make(chan struct{})
+	removed := func() {
+		told <- struct{}{}
+		if calls++; calls == 5 { // the agent pauses 2 attempts after the fence, so the test must know which one is first
+			<-fenced
+		}
+	}
 	a, stop, wanted := employed(t, Config{Dir: t.TempDir(), Data: "/srv/data", Node: always(me), Cluster: "c0ffee", Servers: []string{at},
-		Removed: func() { told <- struct{}{} }, Logger: slog.New(slog.NewTextHandler(log, nil))})
-	for range 4 { // more than there are servers: it goes on asking all the same
+		Removed: removed, Logger: slog.New(slog.NewTextHandler(log, nil))})
+	for range 5 { // more than there are servers: it goes on asking all the same
 		await.Receive(t, "the word", told)
 	}
 	if wanted() != cluster.DesiredRun || strings.Contains(log.String(), idling) {
 		t.Errorf("its replicas are to %v:\n%s", wanted(), log)
 	}
 	a.Fence()
+	close(fenced)
 	if wanted() != cluster.DesiredStop {
 		t.Error("its replicas run on")
 	}
-	await.Receive(t, "the word", told)
 	await.Receive(t, "the word", told)
 	stop()
 	if n := strings.Count(log.String(), idling); n != 1 {

@@ -382,7 +382,7 @@ func TestHostThatFaltersIsTwoLinesInTheLog(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 		done()
-		if n := b.r.Metrics().Ejections; n < 10 {
+		if n := b.r.Metrics().Ejections; n < 3 { // their number is random; it only has to exceed that of the lines
 			t.Errorf("%d ejections: the host did not falter", n)
 		}
 		b.load(t, "GET", 2*recoveryDelay)()

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 	"testing"
 
 	"golang.org/x/crypto/ssh"
@@ -28,7 +29,8 @@ func TestPrivateCAIsTrustedOnlyIfItIsSet(t *testing.T) {
 	_, err = m.SetSource(owner, "shop", s)
 	wantCode(t, err, codeUnreachable, "--ca FILE")
 	s.CA = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: front.Certificate().Raw}))
-	if setup, err := m.SetSource(owner, "shop", s); err != nil || setup.Source.Forge != cluster.ForgeGitHub || len(setup.Warnings) != 0 {
+	if setup, err := m.SetSource(owner, "shop", s); err != nil || setup.Source.Forge != cluster.ForgeGitHub ||
+		len(setup.Warnings) != 1 || !strings.Contains(setup.Warnings[0], "has a public certificate") { // the cluster has none
 		t.Fatalf("got %+v, %v", setup, err)
 	}
 }
