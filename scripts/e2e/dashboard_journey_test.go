@@ -143,6 +143,12 @@ func (b *tab) checkRestore(origin string) {
 	b.submit(origin+"/apps/db/backups", "Restore a copy", "to", before)
 	b.shows("db-restored is restored", 2*time.Minute)
 	b.query(origin, "db-restored", "select 'found ' || n from notes;", "found 42")
+	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/db-restored/backups"))
+	dump, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](`{ const form = document.querySelector('form[action$="/dump"]');
+		fetch(form.action, {method: "POST", body: new URLSearchParams(new FormData(form))}).then(r => r.text()) }`, chromedp.EvalAwaitPromise))
+	if err != nil || !strings.Contains(dump, "CREATE TABLE public.notes") {
+		b.t.Errorf("the dump is %.200q (%v)", dump, err)
+	}
 	b.do(20*time.Second, chromedp.Navigate(origin+"/apps/db-restored/connect?from=db"))
 	b.press("Move…")
 	b.shows("Link notes to db-restored?", 10*time.Second)
