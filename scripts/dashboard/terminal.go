@@ -20,7 +20,7 @@ func (m *fakeCluster) Exec(ctx context.Context, _ mesh.ExecRequest, t mesh.Termi
 	err := write(output.String() + "$ ")
 	for err == nil {
 		var f mesh.Frame
-		if f, err = t.Recv(ctx); bytes.Contains(f.Data, []byte{4}) {
+		if f, err = t.Recv(ctx); f.Kind == mesh.FrameEOF || bytes.Contains(f.Data, []byte{4}) {
 			return 0, write("logout")
 		} else if len(f.Data) > 0 {
 			err = write(echo.Replace(string(f.Data)))
