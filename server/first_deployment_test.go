@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -80,6 +81,8 @@ func TestFixesDeployTheReleaseThatFailed(t *testing.T) {
 				t.Errorf("it runs %q", command)
 			}
 			newer := fail("API_KEY", "--env API_KEY=VALUE")
+			form, _ := readPage(u.web, "https://"+u.server.Addr().String()+"/apps/blog/retry", "")
+			contains(t, form, "paas rollback v"+newer+" --again")
 			u.submit("/apps/blog/retry", "nothing to retry", "release", old)
 			u.submit("/apps/blog/retry", "blog is live on", "release", newer, "var:API_KEY", `a "b" \n`)
 			if got := u.agent.env("blog", "web.1")["API_KEY"].Reveal(); got != `a "b" \n` {
@@ -97,7 +100,14 @@ func TestTheGitFormOffersWhatTheRepositoryNeeds(t *testing.T) {
 	repo.Commit("main", forgetest.Files{"Procfile": "web: needs REDIS_URL\n", "package.json": "{}", ".env.example": "REDIS_URL=\nAPI_KEY=abc\n"})
 	page := u.submit("/new/git/inspect", "Node app detected", "url", repo.URL, "token", forgetest.Token, "name", "typed")
 	contains(t, page, `value="valkey" selected`, `name="var:API_KEY"`, "for example: abc", `value="typed"`)
+	inspected := page
+	for _, action := range []string{"/new/git", "/new/git/inspect"} {
+		u.submit(action, "entered again", "url", repo.URL+"2", "kept-url", repo.URL+"2", "kept-token", hiddenField(page, "kept-token"))
+	}
 	page = u.submit("/new/git", "form-problem", "url", repo.URL, "name", "Not valid", "kept-url", repo.URL, "kept-token", hiddenField(page, "kept-token"))
+	if strings.Contains(inspected+page, forgetest.Token) {
+		t.Error("the form contains the token in plain text")
+	}
 	u.createApp("shop-valkey") // the database needs another name
 	u.submit("/new/git", "shop is live on v1", "url", repo.URL, "kept-url", hiddenField(page, "kept-url"),
 		"kept-token", hiddenField(page, "kept-token"), "cache", "valkey", "var:API_KEY", "k", "memory", "100", "follow", "yes")

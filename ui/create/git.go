@@ -21,6 +21,9 @@ import (
 // listTime limits how long the form waits for GitHub's list of repositories.
 const listTime = 5 * time.Second
 
+// tokenPurpose, followed by a URL, binds an encrypted token to its repository.
+const tokenPurpose = "token of "
+
 type gitPage struct {
 	GitHubApp bool
 	// Repositories are those of the GitHub App, and Unlisted is the reason if they are missing.
@@ -30,7 +33,7 @@ type gitPage struct {
 	Problem      string
 	// Found is nil before the repository is inspected.
 	Found *api.Inspection
-	// Kept has the hidden fields that carry the token, because a password field is never filled in.
+	// Kept has the hidden fields that carry the encrypted token, because a password field is never filled in.
 	Kept map[string]string
 }
 
@@ -51,7 +54,7 @@ func showGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 }
 
 // readSource reads the repository of the form. One from the list uses the GitHub App.
-func readSource(f *web.Form) api.SourceSettings {
+func readSource(v *web.Visit, f *web.Form) api.SourceSettings {
 	in := sources.ReadSettings(f)
 	if chosen := f.Text("repository"); chosen != "" {
 		if in.URL != "" && in.URL != chosen {
@@ -60,16 +63,25 @@ func readSource(f *web.Form) api.SourceSettings {
 		in.URL, in.GitHubApp = chosen, true
 	}
 	if in.Token == "" && in.URL == f.Text("kept-url") { // a token goes only to the server that it was given for
-		in.Token = f.Password("kept-token")
+		var err error
+		if in.Token, err = v.Unseal(f.Text("kept-token"), tokenPurpose+in.URL); err != nil {
+			f.Reject("Access token", "entered again")
+		}
 	}
 	return in
+}
+
+// keepToken returns the hidden fields from which readSource reads the token of a repository.
+func keepToken(v *web.Visit, in api.RepositoryAccess) (map[string]string, error) {
+	sealed, err := v.Seal(in.Token, tokenPurpose+in.URL)
+	return map[string]string{"kept-url": in.URL, "kept-token": sealed}, err
 }
 
 // inspectGit shows the form again, with what paas has detected.
 func inspectGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	f, typed := v.Form(), v.Request.PostForm
 	f.MergeVariables()
-	source := readSource(f)
+	source := readSource(v, f)
 	settings, err := fixes.ReadFields(f, fixes.Fields{})
 	if err != nil {
 		return nil, err
@@ -98,7 +110,10 @@ func inspectGit(ctx context.Context, v *web.Visit) (*web.View, error) {
 	found.Folders = slices.DeleteFunc(found.Folders, func(dir string) bool { return dir == in.Folder })
 	typed.Set("folder", in.Folder)
 	p := page.Body.(*gitPage)
-	p.Found, p.Kept = found, map[string]string{"kept-url": in.URL, "kept-token": in.Token.Reveal(), "suggested": suggested}
+	if p.Kept, err = keepToken(v, in.RepositoryAccess); err != nil {
+		return nil, err
+	}
+	p.Found, p.Kept["suggested"] = found, suggested
 	page.Refill = typed
 	return page, nil
 }
@@ -115,7 +130,10 @@ func fromGit(ctx context.Context, v *web.Visit) (string, error) {
 		return "", err
 	}
 	p := page.Body.(*gitPage)
-	p.Problem, p.Kept = humanize.Sentence(err), map[string]string{"kept-url": f.Text("kept-url"), "kept-token": f.Text("kept-token")}
+	if p.Kept, failed = keepToken(v, readSource(v, f).RepositoryAccess); failed != nil {
+		return "", err
+	}
+	p.Problem = humanize.Sentence(err)
 	page.Refill = v.Request.PostForm
 	return "", &web.Rejected{Cause: err, Page: page}
 }
@@ -123,7 +141,7 @@ func fromGit(ctx context.Context, v *web.Visit) (string, error) {
 func deployGit(ctx context.Context, v *web.Visit) (string, error) {
 	f := v.Form()
 	f.MergeVariables()
-	in := readSource(f)
+	in := readSource(v, f)
 	n, err := readApp(f, in.URL)
 	if err != nil {
 		return "", err

@@ -50,7 +50,11 @@ func showVariables(ctx context.Context, v *web.Visit) (*web.View, error) {
 	for _, f := range d.Fixes {
 		p.Missing = append(p.Missing, slices.DeleteFunc(f.Variables, func(name string) bool { _, set := config[name]; return set })...)
 	}
-	return v.AppView(a, "retry", "Edit variables and retry", "/config").With("paas rollback VERSION --again --env KEY=VALUE -a "+string(a.Name), p), nil
+	command := "paas config set KEY=VALUE" // a failed build has no release to retry
+	if d.Release != 0 {
+		command = "paas rollback " + d.Release.String() + " --again --env KEY=VALUE"
+	}
+	return v.AppView(a, "retry", "Edit variables and retry", "/config").With(command+" -a "+string(a.Name), p), nil
 }
 
 func retryWithVariables(ctx context.Context, v *web.Visit) (string, error) {
