@@ -194,7 +194,7 @@ func Settle(policy cluster.Autoscale, current int, advice []Advice, watched time
 	from := newest.At.Add(-policy.Window())
 	if watched.After(from) {
 		return current, fmt.Sprintf("%s; scaling down to %d if this lasts until %s", newest.Why, newest.Want,
-			watched.Add(policy.Window()).UTC().Format("15:04:05"))
+			watched.Add(policy.Window()).UTC().Format("15:04:05 UTC"))
 	}
 	most := newest
 	for _, a := range advice {
@@ -203,7 +203,7 @@ func Settle(policy cluster.Autoscale, current int, advice []Advice, watched time
 		}
 	}
 	if most.Want >= current {
-		return current, fmt.Sprintf("%s; at %s %d were needed: %s", newest.Why, most.At.UTC().Format("15:04:05"),
+		return current, fmt.Sprintf("%s; at %s %d were needed: %s", newest.Why, most.At.UTC().Format("15:04:05 UTC"),
 			most.Want, most.Why)
 	}
 	return most.Want, most.Why

@@ -53,3 +53,12 @@ func TestTheLayoutCheckFindsACoveredButton(t *testing.T) {
 		t.Errorf("the faults are %q", faults)
 	}
 }
+
+func TestAPhoneShowsTheNumberOfAlerts(t *testing.T) {
+	s := newSite(t, 40, 8, 8)
+	s.open("/tokens", "light", 360)
+	if !evaluate[bool](s, `document.querySelector('.rail [href="/alerts"] small').checkVisibility()`) {
+		t.Error("the menu hides the number of alerts")
+	}
+	s.checkLayout("tokens")
+}

@@ -36,12 +36,19 @@ export function localTimes(part = document) {
 
 /** Converts the times within the server's messages. Values and the output of apps stay as they are. */
 function localMessages() {
-  for (const e of document.querySelectorAll('.say p, .needs p, .feed p, .facts dd, p.note, td.l, .task .cut .text')) {
+  for (const e of document.querySelectorAll('.say p, .needs p, .feed p, .facts dd, p.note, p.soft, td.l, .task .cut .text')) {
     for (const node of e.childNodes) {
       if (!(node instanceof Text) || !node.data.includes(' UTC')) continue
       node.data = node.data.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d)(:\d\d)? UTC/g, (text, day, minute, second = '') => {
         const time = new Date(`${day}T${minute}${second}Z`)
         return isNaN(time.getTime()) ? text : formatTime(second ? 'full' : 'long', time)
+      })
+      // A time without a date takes the zone's offset on the day of its event. A daily time is set in UTC, so it shows both.
+      const day = (e.closest('li, tr')?.querySelector('time')?.dateTime || new Date().toISOString()).slice(0, 10)
+      node.data = node.data.replace(/\b(\d\d:\d\d)(:\d\d)? UTC(?! \(\S+ local)/g, (text, minute, second = '') => {
+        const time = new Date(`${day}T${minute}${second}Z`)
+        if (isNaN(time.getTime()) || !time.getTimezoneOffset()) return text
+        return second ? formatTime('second', time) : `${text} (${formatTime('minute', time)} local time)`
       })
     }
   }
