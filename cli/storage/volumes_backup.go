@@ -118,6 +118,9 @@ func listBackups(ctx context.Context, in *command.Invocation) error {
 // archiveFields describes the backups of one volume or service.
 func archiveFields(o *display.Output, a api.ArchiveInfo) [][2]string {
 	kept := "; kept until " + format.Zoned(a.EndedAt.Add(cluster.BackupsKept).Local())
+	if a.Replaced || a.Successor != "" {
+		kept = o.Value(format.Reworded(kept+", or longer if backup-days is above 7", kept))
+	}
 	schedule := "only on request"
 	if a.Scheduled {
 		schedule = "automatic"

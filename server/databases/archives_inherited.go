@@ -49,7 +49,7 @@ func (k *archiveKeeper) keepInherited(ctx context.Context) {
 // inheritanceOver reports whether an inherited archive is old, and its volume is gone or has a verified backup of its
 // own.
 func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool {
-	if x.Inherited == nil || now.Sub(x.EndedAt) < cluster.BackupsKept || st.ArchiveNeeded(x) {
+	if x.Inherited == nil || now.Sub(x.EndedAt) < keptAfterEnd(st, x) || st.ArchiveNeeded(x) {
 		return false
 	}
 	v, err := st.Volume(x.App, x.Volume)

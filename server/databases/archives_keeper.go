@@ -297,9 +297,10 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 
 // expired reports whether all of an archive is to be deleted. The caller holds inUse.
 func (k *archiveKeeper) expired(x *cluster.Archive) bool {
+	kept := keptAfterEnd(k.Store.State(), x)
 	// If the clock was behind instead of ahead when the archive got its successor, EndedAt is too early.
-	recent := x.Successor != "" && time.Since(k.replicator.Pieces().LastUntil(time.Now())) < cluster.BackupsKept
-	if x.EndedAt.IsZero() || time.Since(x.EndedAt) < cluster.BackupsKept-expiryNotice || recent {
+	recent := x.Successor != "" && time.Since(k.replicator.Pieces().LastUntil(time.Now())) < kept
+	if x.EndedAt.IsZero() || time.Since(x.EndedAt) < kept-expiryNotice || recent {
 		k.expiringSince = time.Time{}
 		return false
 	}
@@ -307,6 +308,20 @@ func (k *archiveKeeper) expired(x *cluster.Archive) bool {
 		k.expiringSince = time.Now()
 	}
 	return time.Since(k.expiringSince) >= expiryNotice
+}
+
+// keptAfterEnd returns how long an archive outlives its end. If another one continues it, its backups are still the
+// history of that volume, so a longer retention period applies to them too.
+func keptAfterEnd(st *cluster.State, x *cluster.Archive) time.Duration {
+	superseded := func(a *cluster.Archive) bool { return a.Replaced || a.Successor != "" || a.Inherited != nil }
+	if superseded(x) {
+		for last := range st.Archives() {
+			if last.App == x.App && last.Volume == x.Volume && !superseded(last) {
+				return max(cluster.BackupsKept, setting.BackupRetention(st.Settings()))
+			}
+		}
+	}
+	return cluster.BackupsKept
 }
 
 // measure returns the values that alerts watch; nil for an archive that ended.

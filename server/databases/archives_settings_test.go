@@ -103,3 +103,28 @@ func TestRetentionFollowsTheSettingAndKeepsTheVerifiedBackup(t *testing.T) {
 		})
 	}
 }
+
+func TestRestoresAndClockCorrectionsDoNotShortenTheRetention(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newVolumeArchive(t, true)
+		for _, c := range []struct {
+			value  string
+			volume cluster.VolumeName
+			ended  int // days ago
+			gone   bool
+		}{{"30", "data", 29, false}, {"30", "data", 31, true}, {"1", "data", 6, false}, {"", "data", 8, true}, {"30", "destroyed", 8, true}} {
+			a.set(setting.BackupDays, c.value)
+			for _, x := range []cluster.Archive{{Replaced: true}, {Successor: a.id}, {Inherited: &cluster.Inheritance{}}} {
+				x.App, x.Volume, x.EndedAt = "blog", c.volume, time.Now().AddDate(0, 0, -c.ended)
+				a.expiringSince = x.EndedAt
+				gone := a.expired(&x)
+				if x.Inherited != nil {
+					gone = inheritanceOver(a.Store.State(), &x, time.Now())
+				}
+				if gone != c.gone {
+					t.Errorf("%+v: gone is %v for %+v", c, gone, x)
+				}
+			}
+		}
+	})
+}

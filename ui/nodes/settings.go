@@ -39,7 +39,7 @@ func showSettings(ctx context.Context, v *web.Visit) (*web.View, error) {
 		Text: "With an email address, routers order certificates for public domains from Let's Encrypt."}
 	builds := &settingsForm{ID: "builds", Title: "Build limits", Text: "They apply from the next build on."}
 	backups := &settingsForm{ID: "backups", Title: "Backups of databases and volumes",
-		Text: "After you destroy one or restore it in place, its earlier backups remain for 7 days, regardless of backup-days."}
+		Text: "The last backups of a database or volume are deleted 7 days after you destroy it, regardless of backup-days."}
 	for _, s := range all {
 		list := &routing.Fields
 		switch {
