@@ -115,7 +115,8 @@ func ClosedPorts(host string, closed map[string]string, firewall hostfirewall.Fi
 
 // checkSnap refuses a new node on a host with Docker's snap, before a second Docker is installed next to it.
 func (in *installation) checkSnap() error {
-	if in.node != nil || !in.exists("/snap/docker/current") || !in.request.Checks(CheckContainers) {
+	installed := in.exists("/snap/docker/current") || in.exists("/var/snap/docker/current") // not every host has /snap
+	if in.node != nil || !installed || !in.request.Checks(CheckContainers) {
 		return nil
 	}
 	return cluster.Conflict("docker", "Docker is installed as a snap").

@@ -145,6 +145,7 @@ func TestFailuresLeaveANewHostAsItWas(t *testing.T) {
 		prepare func(*machine)
 	}{
 		"does not run systemd": {withDomain, func(m *machine) { m.must(os.RemoveAll(m.path("/run"))) }},
+		"Docker is installed":  {withDomain, func(m *machine) { m.put("/var/snap/docker/current/config/daemon.json", "") }},
 		"installed as a snap":  {withDomain, func(m *machine) { m.put("/snap/docker/current/bin/dockerd", "") }},
 		"TCP port 7443 of":     {filtered, func(*machine) {}},
 		"100 MiB are free":     {withDomain, func(m *machine) { m.FreeBytes = func(string) (int64, error) { return 100 << 20, nil } }},
