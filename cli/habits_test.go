@@ -94,6 +94,15 @@ var habits = []struct{ typed, equivalent string }{
 	{"redeploy", "rebuild"},
 	{"logs --build", "builds log"},
 	{"ssh", "exec -- sh"},
+	// The equivalent must not act on another app, or on more of it.
+	{"apps restart shop", "restart -a shop"},
+	{"ps:kill worker.1 -a shop", "restart worker -a shop"},
+	{"dyno:stop worker.1", "restart worker"},
+	{"machine stop 148ed193b95089", "ps stop TYPE"},
+	{"redeploy --service shop", "rebuild -a shop"},
+	{"redeploy -r my_staging", "rebuild -r NAME"},
+	{"redeploy -c staging --color never", "rebuild -c staging"},
+	{"scale count 0 -a shop", "scale web=0 -a shop"},
 	// Other guesses
 	{"cron", "jobs"},
 	{"db list", "databases"},
@@ -133,7 +142,7 @@ func TestEquivalentsParse(t *testing.T) {
 	root := verbs()
 	for _, e := range command.Equivalents {
 		for line := range strings.SplitSeq(e.Ours, " | ") {
-			if problem := checkSuggestion(root, strings.TrimSuffix(line, "[NAME]")); problem != "" {
+			if problem := checkSuggestion(root, strings.Split(line, "[")[0]); problem != "" {
 				t.Errorf("paas %s: %s", line, problem)
 			}
 		}

@@ -90,6 +90,20 @@ func flyScale(sub, value string) string {
 	return "paas ps resize web --memory SIZE --cpu CORES"
 }
 
+// withSelectors repeats the user's app and cluster after a suggested command, which would otherwise scale the default app.
+func withSelectors(in *command.Invocation, err error) error {
+	e := display.AsError(err)
+	if !strings.HasPrefix(e.Hint, "did you mean: ") || strings.Contains(e.Hint, " -a ") {
+		return err
+	}
+	for _, flag := range []string{"context", "app", "remote"} {
+		if value := in.String(flag); value != "" {
+			e = e.WithHint(e.Hint + " -" + flag[:1] + " " + value)
+		}
+	}
+	return e
+}
+
 func scale(ctx context.Context, in *command.Invocation) error {
 	if len(in.Args) == 0 {
 		list, err := in.Client.Processes(ctx, in.App)
@@ -100,7 +114,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 	}
 	change, err := parseScale(in.Args)
 	if err != nil {
-		return err
+		return withSelectors(in, err)
 	}
 	in.Header()
 	began := time.Now()

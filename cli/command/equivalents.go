@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,7 +11,8 @@ import (
 )
 
 // Equivalents lists commands of Heroku, Fly and Railway, separated by commas, with our command for them. A flag that we
-// lack can be their last word. In Ours, {X} and [X] take the user's next word; without one, [X] is omitted.
+// lack can be their last word. In Ours, {X} and [X] take the user's next word; without one, [X] is omitted. [TYPE]
+// takes the process type of a replica, and [APP] becomes the flag -a.
 // Alternatives are separated by " | ". Like OtherNames, these are only hints.
 var Equivalents = []struct{ Theirs, Ours string }{
 	// Accounts
@@ -24,7 +26,9 @@ var Equivalents = []struct{ Theirs, Ours string }{
 	{"docs", "help topics"},
 	// Apps and releases
 	{"rename", "apps rename {NEW}"},
-	{"apps restart, machine restart, ps kill, dyno kill", "restart"},
+	{"apps restart", "restart [APP]"},
+	{"ps kill, dyno kill", "restart [TYPE]"},
+	{"machine restart", "restart TYPE"},
 	{"apps releases", "releases"},
 	{"apps errors", "logs --level error"},
 	{"redeploy", "rebuild"},
@@ -38,8 +42,9 @@ var Equivalents = []struct{ Theirs, Ours string }{
 	// Processes
 	{"ps type, dyno type, dyno resize", "ps resize web --memory SIZE"},
 	{"machine, machine status, checks", "ps"},
-	{"machine stop, dyno stop", "ps stop"},
-	{"machine start", "ps start"},
+	{"dyno stop", "restart [TYPE] | ps stop TYPE"}, // Heroku replaces a dyno that is stopped
+	{"machine stop", "scale TYPE=N | ps stop TYPE"},
+	{"machine start", "ps start TYPE"},
 	{"ps autoscale", "autoscale"},
 	{"ps autoscale enable", "autoscale set web --min 1 --max N"},
 	{"ps autoscale disable", "autoscale off web"},
@@ -96,6 +101,13 @@ var synonyms = map[string]string{"postgres": "pg", "postgresql": "pg", "valkey":
 // plainWordRE matches the arguments that a hint repeats. Others may hold secrets.
 var plainWordRE = cluster.Pattern(`^[a-z0-9][a-z0-9.-]{0,62}$`)
 
+func plainOr(word, placeholder string) string {
+	if plainWordRE().MatchString(word) {
+		return word
+	}
+	return placeholder
+}
+
 // foreignLine is a command line that did not parse.
 type foreignLine struct {
 	// words are the command and its arguments up to the first unknown flag, without Heroku's colons.
@@ -120,8 +132,8 @@ func readForeign(root *Verb, words []string) foreignLine {
 			l.words = append(l.words, rest[i])
 		case IsFlag(name):
 			f := shared[strings.TrimLeft(name, "-")]
-			if ended = ended || f == nil; f != nil && TakesValue(f) {
-				name = "-" + f.Names()[0][:1]
+			if ended = ended || f == nil; f != nil && TakesValue(f) && len(f.Names()) > 1 {
+				name = "-" + f.Names()[1]
 			}
 			if !joined && i+1 < len(rest) && !IsFlag(rest[i+1]) && (f == nil || TakesValue(f)) {
 				value, i = rest[i+1], i+1
@@ -169,12 +181,20 @@ func (l foreignLine) find() (ours, argument string) {
 	return "", ""
 }
 
-// fill returns our command line with the user's argument, app and context.
+// fill returns our command line with the user's argument, app and context. It replaces a name that it cannot repeat
+// with a placeholder, because the command would otherwise act on the default app or cluster.
 func (l foreignLine) fill(root *Verb, ours, argument string) string {
 	ours, command, passes := strings.Cut(ours, " -- ")
 	words, selectors := []string{"paas"}, []string{"-c", "-a", "-r"}
+	values := maps.Clone(l.values)
+	values["-a"] = cmp.Or(values["-a"], values["--service"], values["-s"]) // Railway's flags for an app
 	for word := range strings.FieldsSeq(ours) {
 		switch optional := word[0] == '['; {
+		case word == "[APP]":
+			values["-a"] = cmp.Or(argument, values["-a"])
+		case word == "[TYPE]" && argument != "":
+			process, _, _ := strings.Cut(argument, ".")
+			words = append(words, plainOr(process, "TYPE"))
 		case optional && plainWordRE().MatchString(argument): // it replaces the app
 			words, selectors = append(words, argument), selectors[:1]
 		case word[0] == '{' && plainWordRE().MatchString(argument):
@@ -185,8 +205,8 @@ func (l foreignLine) fill(root *Verb, ours, argument string) string {
 	}
 	v, _, _, _ := Resolve(root, words[1:])
 	for _, flag := range selectors {
-		if FlagTable(v.AllFlags())[flag[1:]] != nil && plainWordRE().MatchString(l.values[flag]) {
-			words = append(words, flag, l.values[flag])
+		if FlagTable(v.AllFlags())[flag[1:]] != nil && values[flag] != "" {
+			words = append(words, flag, plainOr(values[flag], "NAME"))
 		}
 	}
 	if passes {
