@@ -49,16 +49,16 @@ func TestEveryImageIsInTheTable(t *testing.T) {
 	for _, row := range table.Image {
 		patterns = append(patterns, row.Tags...)
 	}
-	for image := range generatedImages(t) {
+	for image := range generatedImages(t, versionedTrees()) {
 		if !slices.ContainsFunc(patterns, func(pattern string) bool { ok, _ := path.Match(pattern, image); return ok }) {
 			t.Errorf("%s is not in scripts/images.toml", image)
 		}
 	}
 }
 
-func generatedImages(t *testing.T) map[string]bool {
+func generatedImages(t *testing.T, apps []tree) map[string]bool {
 	imageRE, images := regexp.MustCompile(`(?m)^(?:FROM |COPY --from=)(\S+:\S+)`), map[string]bool{}
-	for _, files := range versionedTrees() {
+	for _, files := range apps {
 		r := plan(t, files)
 		for _, base := range r.Bases {
 			for _, m := range imageRE.FindAllStringSubmatch(r.Dockerfile(Options{Base: base}), -1) {
@@ -66,18 +66,18 @@ func generatedImages(t *testing.T) map[string]bool {
 			}
 		}
 	}
-	if len(images) < 100 {
+	if len(images) < min(100, len(apps)) {
 		t.Errorf("found only %d images", len(images))
 	}
 	return images
 }
 
 func TestEveryImageTagHasARecord(t *testing.T) {
-	images := generatedImages(t)
+	images, defaults := generatedImages(t, versionedTrees()), generatedImages(t, slices.Collect(maps.Values(languageTrees())))
 	templates, _ := filepath.Glob("../../project/templates/*.yaml")
 	for _, file := range templates {
 		for _, m := range regexp.MustCompile(`(?m)^ +image: (\S+)`).FindAllStringSubmatch(string(fixture.ReadFile(t, file)), -1) {
-			images[m[1]] = true
+			images[m[1]], defaults[m[1]] = true, true
 		}
 	}
 	databases, _ := filepath.Glob("../../services/*/server.toml")
@@ -89,8 +89,9 @@ func TestEveryImageTagHasARecord(t *testing.T) {
 		if _, err := toml.DecodeFile(file, &database); err != nil {
 			t.Fatal(err)
 		}
-		for _, version := range database.Versions {
-			images[strings.ReplaceAll(database.Image, "{version}", version)] = true
+		for i, version := range database.Versions {
+			image := strings.ReplaceAll(database.Image, "{version}", version)
+			images[image], defaults[image] = true, defaults[image] || i == 0
 		}
 	}
 	var table struct {
@@ -107,6 +108,9 @@ func TestEveryImageTagHasARecord(t *testing.T) {
 			t.Errorf("%s needs either a source or the reason why it has none", row.Tags)
 		}
 		for _, tag := range row.Tags {
+			if row.Unconfirmed != "" && defaults[tag] {
+				t.Errorf("%s is used by default, but has no source", tag)
+			}
 			delete(images, tag)
 		}
 	}
