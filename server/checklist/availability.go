@@ -32,17 +32,21 @@ func webApps(st *cluster.State) iter.Seq2[*cluster.App, cluster.Process] {
 }
 
 func checkHealthChecks(st *cluster.State) *api.ChecklistItem {
-	var unchecked []cluster.AppName
+	var unchecked, byImage []cluster.AppName
 	applies := false
 	for app, web := range webApps(st) {
 		applies = true
 		if web.Check.Kind == cluster.CheckNone || web.Check.Kind == cluster.CheckTCP {
 			unchecked = append(unchecked, app.Name)
+		} else if web.Check.Kind == cluster.CheckImage {
+			byImage = append(byImage, app.Name)
 		}
 	}
 	switch {
 	case !applies:
 		return nil
+	case len(unchecked) == 0 && len(byImage) > 0: // only nodes read the image
+		return done("all web apps have a health check, provided that the image has a HEALTHCHECK for " + list(byImage))
 	case len(unchecked) == 0:
 		return done("all web apps have a health check")
 	}
@@ -63,6 +67,9 @@ func checkReplicas(st *cluster.State) *api.ChecklistItem {
 		least, command := app.Quantity(cluster.ProcessWeb), "paas scale web=2"
 		if policy, found := app.Autoscale[cluster.ProcessWeb]; found {
 			least, command = policy.Min, "paas autoscale set web --min 2"
+			if policy.Max < 2 {
+				command += " --max 2"
+			}
 		}
 		if least < 2 {
 			single, commands = append(single, app.Name), append(commands, command+" -a "+string(app.Name))

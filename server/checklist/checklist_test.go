@@ -131,10 +131,14 @@ func TestOnlyAppsThatCanFollowTheAdviceAreListed(t *testing.T) {
 	s.want("http-checks", "open", "for shop;")
 	s.want("redundant-replicas", "open", "for shop; paas scale web=2 -a shop")
 	s.web(cluster.App{Name: "shop", Autoscale: map[cluster.ProcessType]cluster.Autoscale{"web": {Min: 1, Max: 5}}}, 3, cluster.CheckHTTP)
-	s.want("redundant-replicas", "open", "paas autoscale set")
+	s.want("redundant-replicas", "open", "paas autoscale set web --min 2 -a shop")
+	s.web(cluster.App{Name: "shop", Autoscale: map[cluster.ProcessType]cluster.Autoscale{"web": {Min: 1, Max: 1}}}, 1, cluster.CheckHTTP)
+	s.want("redundant-replicas", "open", "--min 2 --max 2")
 	s.web(cluster.App{Name: "shop"}, 2, cluster.CheckHTTP)
 	s.want("http-checks", "done", "")
 	s.want("redundant-replicas", "done", "")
+	s.web(cluster.App{Name: "shop"}, 2, cluster.CheckImage)
+	s.want("http-checks", "done", "HEALTHCHECK for shop")
 }
 
 func TestServersMustKeepAQuorum(t *testing.T) {

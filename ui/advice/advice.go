@@ -48,6 +48,9 @@ func Hint(hint string) []Part {
 				p.Text = exampleRE().ReplaceAllString(p.Text, ": $1")
 			}
 			if parts[i].Text = Fields(p.Text); flagRE().MatchString(parts[i].Text) {
+				if first, _, found := strings.Cut(clause, ", then "); found { // a precaution applies without the flag, too
+					return Hint(first)
+				}
 				return nil
 			}
 		}
@@ -159,6 +162,9 @@ func pageOf(words []string) (link Part, ok bool) {
 		address := places[i].address
 		if command == "help" {
 			return Part{places[i].name, address + "?q=" + url.QueryEscape(strings.Join(words[1:], " "))}, true
+		}
+		if slices.Contains(words, "--force") && command == "nodes" { // no page forces a removal
+			return Part{"“Cluster” in the manual", "/manual/cluster"}, true
 		}
 		at := n
 		if strings.Contains(address, "APP") {

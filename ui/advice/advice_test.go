@@ -33,6 +33,8 @@ func TestHintsNamePagesAndFields(t *testing.T) {
 		{"for example: --rate 20/s", "for example: 20/s"},
 		{"for example: --min 0 --idle 10m", "for example: 0 in the minimum field and 10m in the idle time field"},
 		{"to replace its value, add --replace", "to replace its value, select “Replace the variable”"},
+		{"back it up, then remove it with --force; the data stays", "back it up; the data stays"},
+		{"remove it: paas nodes remove n1 --force", "remove it (see [“Cluster” in the manual](/manual/cluster))"},
 		{"omit --connections", "leave the connections field empty"},
 		{"move the data\nor use --force to lose it", "move the data"},
 	} {

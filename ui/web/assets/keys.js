@@ -44,7 +44,9 @@ document.addEventListener('click', async (e) => {
  * @param {string} address
  */
 async function question(address) {
-  if (!await showQuestion(await fetch(address))) location.assign(address)
+  const from = location.pathname, response = await fetch(address)
+  if (location.pathname !== from) return // the question is about a page that the user has left
+  if (!await showQuestion(response)) location.assign(address)
 }
 
 /** Hides the rows that a filter does not match. */

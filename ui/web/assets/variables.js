@@ -30,7 +30,7 @@ onPages((left) => {
   })
   form.addEventListener('submit', (e) => {
     e.preventDefault()
-    report(preview(form))
+    report(preview(form, left))
   })
 })
 
@@ -43,10 +43,13 @@ async function report(request) {
   })
 }
 
-/** @param {HTMLFormElement} form */
-async function preview(form) {
+/**
+ * @param {HTMLFormElement} form
+ * @param {AbortSignal} left keeps a late preview from opening above the page of another app
+ */
+async function preview(form, left) {
   const body = new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]))
-  const response = await fetch(form.action, { method: 'POST', body })
+  const response = await fetch(form.action, { method: 'POST', body, signal: left })
   if (response.redirected) throw new Error('Your session has ended. Copy your changes, and sign in again.')
   if (await showQuestion(response.clone())) return
   const page = parse(await response.text())
