@@ -16,8 +16,8 @@ import (
 )
 
 // The plain form: Heroku's, so that it reads the same in git's "remote:" lines,
-// in CI logs and in a pipe. Lines are at most plainWidth columns, and only ever
-// appended.
+// in CI logs and in a pipe. Lines are only ever appended. They have at most plainWidth
+// columns, except for hints and for warnings with a command.
 const (
 	plainWidth  = 100
 	stepPrefix  = "-----> "
@@ -37,7 +37,11 @@ func RenderPlain(w io.Writer, p Progress) {
 	case ProgressInstance:
 		out.put(linePrefix, instanceText(p))
 	case ProgressWarning:
-		out.put(errorPrefix, p.Text)
+		if strings.Contains(p.Text, ": paas ") {
+			out.putAdvice(p.Text)
+		} else {
+			out.put(errorPrefix, p.Text)
+		}
 	case ProgressDone:
 		out.done(p)
 	case ProgressFailed:
@@ -59,6 +63,13 @@ func (b *plain) put(prefix, text string) {
 		if prefix == stepPrefix {
 			prefix = linePrefix
 		}
+	}
+}
+
+// putAdvice adds text without wrapping it, so that its commands can be copied.
+func (b *plain) putAdvice(text string) {
+	for line := range strings.SplitSeq(format.PlainText(format.Truncate(text, maxPlainText)), "\n") {
+		b.WriteString(strings.TrimRight(errorPrefix+line, " ") + "\n")
 	}
 }
 
@@ -103,7 +114,7 @@ func (b *plain) failed(p Progress) {
 		}
 	}
 	if e.Hint != "" {
-		b.put(errorPrefix, "hint: "+e.Hint)
+		b.putAdvice("hint: " + e.Hint)
 	}
 }
 

@@ -42,14 +42,27 @@ func TestPlainProgress(t *testing.T) {
 	compareGolden(t, "testdata/plain.golden", b.String())
 }
 
+func TestPlainProgressKeepsCommandsOnOneLine(t *testing.T) {
+	const command = "paas rollback v12 --again --env API_KEY=VALUE -a blog"
+	advice := strings.Repeat("word ", 14) + "retry: " + command
+	for _, p := range []api.Progress{{Kind: api.ProgressWarning, Text: advice}, {Kind: api.ProgressFailed, Error: &cluster.Error{Hint: advice}}} {
+		var b bytes.Buffer
+		if api.RenderPlain(&b, p); !strings.Contains(b.String(), command+"\n") {
+			t.Errorf("the command is split:\n%s", &b)
+		}
+	}
+}
+
 // checkPlain fails when out could do more than show lines.
 func checkPlain(t *testing.T, out string) {
 	t.Helper()
 	if !utf8.ValidString(out) || !strings.HasSuffix(out, "\n") {
 		t.Errorf("not whole lines of UTF-8: %q", out)
 	}
+	inHint := false
 	for line := range strings.SplitSeq(strings.TrimSuffix(out, "\n"), "\n") {
-		if n := utf8.RuneCountInString(line); n > 100 {
+		inHint = inHint || strings.HasPrefix(line, " !     hint:")
+		if n := utf8.RuneCountInString(line); n > 100 && !inHint {
 			t.Errorf("%d columns: %q", n, line)
 		}
 		for _, r := range line {
