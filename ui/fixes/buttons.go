@@ -17,6 +17,8 @@ type Offer struct {
 	// Log has the last lines of the replica that failed. The leader has them before the log store does.
 	Log     []string
 	Buttons []Button
+	// Problem is the reason why the diagnosis failed. The rest of the page works without it.
+	Problem string
 }
 
 // Button posts Fields to Address, or links to it if there are none.
@@ -32,7 +34,10 @@ func For(ctx context.Context, v *web.Visit, app cluster.AppName, id string) (o O
 		return o
 	}
 	d, err := v.API.Diagnose(ctx, app)
-	if err != nil || id != cmp.Or(string(d.Deployment), string(d.Build)) { // the page works without them
+	if web.IgnoreNotFound(err) != nil { // a task can outlive its app
+		return Offer{Problem: humanize.Sentence(err)}
+	}
+	if err != nil || id != cmp.Or(string(d.Deployment), string(d.Build)) {
 		return o
 	}
 	o.Log = d.Log
