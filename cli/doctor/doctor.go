@@ -155,9 +155,10 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 		out = append(out, display.Warning("nodes", "list nodes: paas nodes", "%s %s down",
 			format.Count(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
 	}
-	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
-		out = append(out, apps.CheckVolumes(all)...)
-		out = append(out, checkCopies(all)...)
+	volumes, err := c.Volumes(ctx, "")
+	if err == nil { // else the token may see none
+		out = append(out, apps.CheckVolumes(volumes)...)
+		out = append(out, checkCopies(volumes)...)
 	}
 	for _, low := range s.LowSpace {
 		out = append(out, checkLowSpace(low))
@@ -178,7 +179,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	if s.Domain == "localhost" {
 		out = append(out, checkNames(ctx, s.HTTPSPort))
 	}
-	return append(out, checkProduction(ctx, c, s.Domain)...), true
+	return append(out, checkProduction(ctx, c, s.Domain, volumes)...), true
 }
 
 // checkCopies lists the data that only one node has.
