@@ -463,6 +463,9 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 		source = string(data)
 	}
 	_, _ = fmt.Fprintf(r.Log, "compiling %s\n\x1b[31mred\x1b[0m\n", r.App)
+	if command := r.Settings.BuildCommand; command != "" {
+		_, _ = fmt.Fprintln(r.Log, "build command:", command)
+	}
 	mode, _ := os.ReadFile(filepath.Join(r.Dir, "build"))
 	switch strings.TrimSpace(string(mode)) {
 	case "fail":

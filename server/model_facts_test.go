@@ -123,7 +123,7 @@ func (m *model) check() error {
 	}
 	before := m.facts
 	m.facts = map[string]string{}
-	errs := []error{m.observeApps(), m.observeVolumes(), m.observeSettings(), m.checkReach()}
+	errs := []error{m.observeApps(), m.observeVolumes(), m.observeBackups(), m.observeSettings(), m.checkReach()}
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		asked := slices.ContainsFunc(m.asked, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 		if before[key] != m.facts[key] && !asked {
@@ -131,7 +131,7 @@ func (m *model) check() error {
 		}
 	}
 	for key, value := range m.facts {
-		if _, known := before[key]; !known && m.frozen {
+		if _, known := before[key]; !known && m.frozen && value != keptBackup {
 			errs = append(errs, fmt.Errorf("%s appeared with %q", key, value))
 		}
 	}
@@ -167,6 +167,8 @@ func (m *model) observeApps() error {
 		}
 		if app.Child == nil {
 			m.facts[label+" URL"], m.facts[label+" jobs"] = app.URL, app.Jobs["report"].Schedule
+			m.facts[label+" build settings"] = fmt.Sprintf("%+v", app.OwnBuildSettings())
+			m.facts[label+" visitors"] = fmt.Sprint("closed: ", m.closed(app.Name))
 		}
 	}
 	return errors.Join(errs...)

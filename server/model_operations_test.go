@@ -45,6 +45,12 @@ func modelOperations() map[string]modelOperation {
 		"apply and confirm":     {2, (*model).applyAndConfirm},
 		"prune":                 {1, (*model).prune},
 
+		"apply with a setup job":      {2, (*model).applyWithSetup},
+		"set build settings":          {1, onApp((*model).setBuildSettings)},
+		"deploy with a build command": {1, onApp((*model).deployWithBuildCommand)},
+		"set the backup days":         {1, (*model).setBackupDays},
+		"set the backup time":         {1, (*model).setBackupTime},
+
 		"restore a database and link it": {2, onApp((*model).restoreAndLink)},
 		"restore a volume and attach it": {1, onApp((*model).restoreAndAttach)},
 		"restore a volume in place":      {2, onApp((*model).restoreInPlace)},
@@ -144,14 +150,18 @@ func (m *model) recreate(a, _ int) error {
 }
 
 func (m *model) deploy(app cluster.AppName, _ int) error {
+	return m.deployWith(app, api.DeploySettings{})
+}
+
+func (m *model) deployWith(app cluster.AppName, s api.DeploySettings) error {
 	files := map[string]string{"Procfile": fmt.Sprintln("web: ok", m.next())}
 	before := m.leader().server.Store.State()
-	dry, refusal := m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files), DryRun: true}, nil)
+	dry, refusal := m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files), Settings: s, DryRun: true}, nil)
 	if m.leader().server.Store.State() != before {
 		return errors.New("the dry run has changed the state")
 	}
 	return m.compareWith(app, cmp.Or(dry, &api.DeployResult{}).Preview, refusal, func() error {
-		return errorOf(m.client().DeploySource(m.ctx(), app, api.DeploySource{Archive: sourceArchive(m.t, files)}, nil))
+		return m.build(app, api.DeploySource{Archive: sourceArchive(m.t, files), Settings: s})
 	})
 }
 
@@ -251,9 +261,13 @@ func (m *model) rotate(db cluster.AppName, _ int) error {
 	return errorOf(m.client().RotatePassword(m.ctx(), db, nil))
 }
 
-// rollbackTo chooses among the releases that the app still has, the oldest first.
+// rollbackTo chooses among the releases that the app still has, the oldest first. It omits those of
+// retryWithAVariable, whose code crashes wherever its variable is missing.
 func (m *model) rollbackTo(app cluster.AppName, n int) api.Rollback {
-	r := cmp.Or(pick(slices.Collect(m.leader().server.Store.State().Releases(app)), n), &cluster.Release{})
+	releases := slices.DeleteFunc(slices.Collect(m.leader().server.Store.State().Releases(app)), func(r *cluster.Release) bool {
+		return pick(r.Processes[cluster.ProcessWeb].Command, 0) == "needs"
+	})
+	r := cmp.Or(pick(releases, n), &cluster.Release{})
 	m.title += " to " + r.Version.String()
 	if r.State == cluster.ReleaseFailed && m.facts[m.label(app)+" database"] == "" {
 		m.ask(app, "database") // its first link is tried again
@@ -323,6 +337,11 @@ func (m *model) applyServices(services []string, confirm func([]api.DataMove) bo
 		return fmt.Errorf("the file can no longer be applied: %v", err)
 	}
 	for _, s := range plan.Services {
+		for _, c := range s.Changes {
+			if c.Subject == "visitors" {
+				m.ask(s.App, "visitors")
+			}
+		}
 		if s.Action == api.ActionDestroy {
 			m.ask(s.App, "")
 		} else if m.facts[m.label(s.App)+" database"] == "" {
@@ -481,8 +500,10 @@ func (m *model) review(_, b int) error {
 		passTime(time.Second)
 		list, err := c.Reviews(m.ctx(), app)
 		switch {
-		case err != nil || list.Reviews[0].State == api.ReviewLive:
+		case err != nil:
 			return err
+		case list.Reviews[0].State == api.ReviewLive:
+			return m.wantBuildSettings(list.Reviews[0].App, m.buildSettings(app))
 		case list.Reviews[0].State == api.ReviewFailed:
 			return cluster.Conflict("reviews", "%s", list.Reviews[0].Reason)
 		}
@@ -494,6 +515,10 @@ func (m *model) endReviews(int, int) error { return m.client().RemoveReviews(m.c
 
 func (m *model) changeSetting(a, b int) error {
 	name, value, _ := strings.Cut(fmt.Sprintf(pick([]string{"acme-email=ops%d@example.com", "trust-proxy=192.0.2.%d", "build-time=1%dm"}, a), b), "=")
+	return m.setSetting(name, value)
+}
+
+func (m *model) setSetting(name, value string) error {
 	m.asked = append(m.asked, "setting "+name)
 	return errorOf(m.client().ChangeSettings(m.ctx(), api.ChangeSettings{Set: map[string]cluster.Redacted{name: cluster.Redacted(value)}}))
 }
