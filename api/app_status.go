@@ -46,6 +46,7 @@ const (
 	AppLacksReplicas     AppStatus = "replicas-missing"
 	AppIsAsleep          AppStatus = "asleep"
 	AppIsStopped         AppStatus = "stopped"
+	AppHasCompleted      AppStatus = "completed"
 	AppHasOnlyJobs       AppStatus = "job"
 	AppIsScaledToZero    AppStatus = "scaled-to-zero"
 	AppIsHealthy         AppStatus = "healthy"
@@ -93,6 +94,8 @@ func (a *AppInfo) Status() AppStatus {
 		return AppIsAsleep
 	case a.Wanted == 0 && len(a.Stopped) > 0:
 		return AppIsStopped
+	case a.Wanted == 0 && a.Completed > 0:
+		return AppHasCompleted
 	case a.Wanted == 0 && a.OnlyJobs():
 		return AppHasOnlyJobs
 	case a.Wanted == 0:

@@ -46,8 +46,9 @@ type AppInfo struct {
 	URL        string              `json:"url"`     // https, with the port if it is not 443
 	GitURL     string              `json:"git_url"` // of the smart HTTP remote
 	Domains    []cluster.Hostname  `json:"domains"`
-	Healthy    int                 `json:"healthy"`            // replicas that pass their check
-	Starting   int                 `json:"starting,omitempty"` // replicas that start and have not crashed
+	Healthy    int                 `json:"healthy"`             // replicas that pass their check
+	Starting   int                 `json:"starting,omitempty"`  // replicas that start and have not crashed
+	Completed  int                 `json:"completed,omitempty"` // replicas that have exited with 0 for good; Wanted omits them
 	Wanted     int                 `json:"wanted"`
 	Deployment *cluster.Deployment `json:"deployment,omitempty"` // the active one
 	Release    *cluster.Release    `json:"release,omitempty"`    // the current one

@@ -105,12 +105,16 @@ type InstanceNews struct {
 	Desired  cluster.DesiredState    `json:"desired"`
 	Reason   string                  `json:"reason,omitempty"`
 	ExitCode int                     `json:"exit_code,omitempty"`
+	// Completed is set if the replica has exited with 0, and does not start again.
+	Completed bool `json:"completed,omitempty"`
 }
 
 // Word is the replica's state as people read it: what it was told to do counts
 // before what it still does.
 func (n InstanceNews) Word() string {
 	switch {
+	case n.Completed:
+		return "completed"
 	case n.Desired == cluster.DesiredStop && !n.State.Terminal():
 		return "stopping"
 	case n.Desired == cluster.DesiredDrain && n.State == cluster.AllocationHealthy:

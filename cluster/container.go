@@ -41,6 +41,9 @@ type Container struct {
 	PortVariable uint16 `json:"port_variable,omitempty"`
 	// FirstRestarts is the number of crashes that a replica may have in an app's first deployment.
 	FirstRestarts int `json:"first_restarts,omitempty"`
+	// Restart applies to replicas that have never passed a health check with a port. Those that have are servers, and
+	// always start again.
+	Restart RestartPolicy `json:"restart,omitempty"`
 	// AdaptCommand keeps the adjustments of a process without options: a shell forwards the stop signal, and Apache's
 	// stop signal is replaced for other programs. Without it, the command runs exactly as Docker would run it.
 	AdaptCommand bool `json:"adapt_command,omitempty"`
@@ -114,6 +117,8 @@ func (c *Container) Validate() error {
 		return bad.Because("a limit of %d processes is not between 0 and %d", c.Pids, MaxPids)
 	case c.FirstRestarts < 0 || c.FirstRestarts > MaxFirstRestarts:
 		return bad.Because("%d restarts in the first deployment is not between 0 and %d", c.FirstRestarts, MaxFirstRestarts)
+	case !slices.Contains([]RestartPolicy{"", RestartAlways, RestartOnFailure, RestartNever}, c.Restart):
+		return bad.Because("restart policy %s must be always, on-failure or no", Quote(string(c.Restart)))
 	case c.StopSignal != "" && !stopSignalRE().MatchString(c.StopSignal):
 		return bad.Because("stop signal %s must be a name such as SIGTERM, SIGINT or SIGQUIT", Quote(c.StopSignal))
 	case c.Hostname != "" && (len(c.Hostname) > 64 || !containerHostRE().MatchString(c.Hostname)):
@@ -190,6 +195,9 @@ func ValidateExtraHost(entry string) error {
 func (p Process) NodeLevel() int {
 	if c := p.Container; c != nil && len(c.ReadOnlyMounts)+len(c.SeededMounts) > 0 {
 		return LevelMountOptions
+	}
+	if p.Container.RestartPolicy() != "" {
+		return LevelRestartPolicy
 	}
 	refers := slices.ContainsFunc(p.Command, func(word string) bool { return len(References(word)) > 0 })
 	if p.Container != nil || p.Check.Kind >= CheckCommand || refers {

@@ -24,7 +24,7 @@ func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced, lost func(N
 		names[reason] = append(names[reason], instance)
 	}
 	for _, a := range all {
-		wanted := a.Run == nil && a.Release == v && a.Desired == DesiredRun
+		wanted := a.Run == nil && a.Release == v && a.Desired == DesiredRun && !a.Completed()
 		holdsVolume := a.Desired != DesiredRun && a.Live() && len(a.Mounts) > 0
 		switch {
 		case wanted && lost(a.Node):

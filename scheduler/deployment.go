@@ -81,13 +81,15 @@ func rolloutPatience(r *cluster.Release) time.Duration {
 func evidence(o *cluster.Observation) string {
 	gone := o.State.Terminal()
 	switch {
+	case o.Result == cluster.RunSucceeded:
+		return ""
 	case o.OOM:
 		return codeOOM
 	case o.State == cluster.AllocationUnhealthy:
 		return codeUnhealthy
 	case gone && o.ContainerID == "" && o.StartedAt.IsZero():
 		return codeImage
-	case o.State == cluster.AllocationBackoff, o.Restarts > 0:
+	case o.State == cluster.AllocationBackoff, o.Restarts > 0, o.Result != "":
 		return codeCrashed
 	case gone:
 		return codeUnhealthy
@@ -174,7 +176,7 @@ func (p *pass) lastProgress(v *appView) time.Time {
 // replacedAll reports whether nothing of another release is left running.
 func (v *appView) replacedAll() bool {
 	for i := range v.replicas {
-		if r := &v.replicas[i]; r.running() && r.a.Release != v.target.Version {
+		if r := &v.replicas[i]; r.running() && r.a.Release != v.target.Version && !r.a.Finished() {
 			return false
 		}
 	}

@@ -60,7 +60,7 @@ func (p *pass) freeExcess(v *appView) {
 // fill asks for every slot that nothing holds.
 func (p *pass) fill(v *appView, g *group) {
 	for i := range g.slots {
-		if s := &g.slots[i]; s.keeper == nil && s.cover == nil {
+		if s := &g.slots[i]; s.keeper == nil && s.cover == nil && s.finished == nil {
 			p.needs = append(p.needs, need{app: v.app.Name, release: v.target.Version, group: g, slot: i + 1})
 		}
 	}

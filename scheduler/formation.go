@@ -49,6 +49,8 @@ type slot struct {
 	cover   *replica // another live replica that serves in the meantime
 	last    *replica // the highest attempt
 	attempt int      // of last
+	// finished is an up-to-date replica that has exited for good, so the slot needs no other.
+	finished *replica
 }
 
 // replica is an allocation with the facts that this pass has derived for it.
@@ -166,6 +168,9 @@ func (g *group) fillSlots() {
 		if r.a.Attempt > s.attempt {
 			s.last, s.attempt = r, r.a.Attempt
 		}
+		if r.fresh && r.running() && r.a.Finished() {
+			s.finished = r
+		}
 		if r.sound() && (s.keeper == nil || r.betterThan(s.keeper)) {
 			s.keeper = r
 		}
@@ -197,8 +202,8 @@ func (g *group) slot(r *replica) *slot {
 	return &g.slots[r.a.Slot-1]
 }
 
-// satisfied reports whether every desired slot has a ready, up-to-date replica. That includes one that a node drain
-// will move later.
+// satisfied reports whether every desired slot has an up-to-date replica that is ready or has completed. That includes one
+// that a node drain will move later.
 func (g *group) satisfied() bool {
 	missing := len(g.slots)
 	if missing == 0 {
@@ -206,7 +211,7 @@ func (g *group) satisfied() bool {
 	}
 	done := make([]bool, len(g.slots))
 	for _, r := range g.replicas {
-		if g.slot(r) != nil && r.fresh && r.ready && !done[r.a.Slot-1] {
+		if g.slot(r) != nil && r.fresh && (r.ready || r.running() && r.a.Completed()) && !done[r.a.Slot-1] {
 			done[r.a.Slot-1] = true
 			missing--
 		}

@@ -18,6 +18,7 @@ const (
 
 // retire stops replicas that are no longer desired, as far as availability allows.
 func (p *pass) retire(v *appView, g *group) {
+	p.retireFinished(v, g)
 	p.retireLost(g)
 	p.retireFailed(g)
 	if !p.waitsForStandby(v, g) {
@@ -39,7 +40,7 @@ func (p *pass) retire(v *appView, g *group) {
 func (p *pass) retireLost(g *group) {
 	serving := slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.ready })
 	for _, r := range g.replicas {
-		if !r.running() || !r.lost() {
+		if !r.running() || !r.lost() || r.a.Finished() {
 			continue
 		}
 		s := g.slot(r)
@@ -54,7 +55,7 @@ func (p *pass) retireLost(g *group) {
 // on.
 func (p *pass) retireFailed(g *group) {
 	for _, r := range g.replicas {
-		if !r.running() || r.lost() {
+		if !r.running() || r.lost() || r.a.Finished() {
 			continue
 		}
 		s := g.slot(r)
@@ -72,7 +73,8 @@ func (p *pass) retireFailed(g *group) {
 // remain. Any other stops only if a ready, up-to-date one replaces it and, if it is running, enough others are running
 // too.
 func (p *pass) retireSurplus(g *group) {
-	ready, fresh := 0, 0
+	ready := g.completedSlots()
+	fresh := ready
 	var old []*replica
 	for _, r := range g.replicas {
 		if !r.present() {
@@ -209,7 +211,7 @@ func (p *pass) want(v *appView, g *group) {
 	var covered []need
 	for i := range g.slots {
 		s := &g.slots[i]
-		if s.keeper != nil {
+		if s.keeper != nil || s.finished != nil {
 			continue
 		}
 		if g.held || g.stopFirst && g.occupied(i+1) {

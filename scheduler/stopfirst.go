@@ -22,6 +22,7 @@ func (p *pass) stopFirst(g *group) {
 	var due []*replica
 	for _, s := range g.slots {
 		switch r := s.cover; {
+		case s.finished != nil:
 		case s.keeper != nil:
 			busy = busy || !s.keeper.ready
 		case r == nil || !r.running():

@@ -36,7 +36,7 @@ func (v *appView) unstableReplica() *replica {
 		serves := slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.running() && r.healthy() && !r.lost() })
 		for _, r := range g.replicas {
 			o := &r.a.Observed
-			if !r.fresh || !r.running() || r.lost() || g.slot(r) == nil || o.StartedAt.IsZero() {
+			if !r.fresh || !r.running() || r.lost() || g.slot(r) == nil || o.StartedAt.IsZero() || r.a.Completed() {
 				continue
 			}
 			if o.Restarts > 1 || o.Restarts > 0 && !serves {

@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"runtime/pprof"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -676,6 +677,9 @@ func (a *stubAgent) play(r *stubReplica) {
 	if slices.Contains(a.crashing, fmt.Sprintf("%s %s", r.a.App, r.a.Release)) {
 		verb, arg = "crash", "1"
 	}
+	if r.obs.Result != "" {
+		return
+	}
 	if r.a.Desired == cluster.DesiredStop && (verb != "linger" || a.open[arg]) {
 		r.obs = cluster.Observation{State: cluster.AllocationStopped, ContainerID: r.obs.ContainerID}
 		return
@@ -683,12 +687,16 @@ func (a *stubAgent) play(r *stubReplica) {
 	if r.obs.ContainerID == "" {
 		r.obs = cluster.Observation{State: cluster.AllocationStarting, ContainerID: "c-" + string(r.a.ID), StartedAt: time.Now().UTC()}
 	}
+	code, _ := strconv.Atoi(arg)
 	switch {
 	case verb == "fetch" && !a.open[arg]:
 		r.obs = cluster.Observation{State: cluster.AllocationFailed, Reason: "its image is not in the registry"}
+	case verb == "crash" && !r.a.Process.Container.RestartPolicy().Restarts(code):
+		r.obs.State, r.obs.Result, r.obs.ExitCode = cluster.AllocationFailed, cluster.RunFailed, code
+		if code == 0 {
+			r.obs.State, r.obs.Result = cluster.AllocationStopped, cluster.RunSucceeded
+		}
 	case verb == "crash":
-		var code int
-		_, _ = fmt.Sscan(arg, &code)
 		r.obs.State, r.obs.Restarts, r.obs.ExitCode = cluster.AllocationBackoff, 1, code
 		r.obs.Reason = fmt.Sprintf("exited with code %d after 0.1s", code)
 		r.log = []string{"starting up", "\x1b[31mcannot find module ./config/prod\x1b[0m"}

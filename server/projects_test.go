@@ -198,7 +198,7 @@ func TestAnInterruptedOrFailedApplyFinishesTheNextTime(t *testing.T) {
 		h := newHost(t)
 		wantKind(t, h.applySteps(h.translate(strings.Replace(plainShop, "exit 0", "exit 3", 1)), 1000), cluster.KindRolloutFailed, "job_failed")
 		secret := h.configOf("shop-cache")["SERVICE_PASSWORD_APP"]
-		if err := h.applySteps(h.translate(strings.Replace(plainShop, "serve", "crash", 1)), 1000); cluster.KindOf(err) != cluster.KindRolloutFailed {
+		if err := h.applySteps(h.translate(strings.Replace(plainShop, "serve", "crash 1", 1)), 1000); cluster.KindOf(err) != cluster.KindRolloutFailed {
 			t.Errorf("a crash: %v", err)
 		}
 		if h.apply(plainShop); h.configOf("shop-web")["SECRET"] != secret {

@@ -83,7 +83,11 @@ func (c *commandCheck) exec(ctx context.Context, container string) error {
 	case err == nil && code == 0:
 		return nil
 	case err == nil:
-		return fmt.Errorf("its health check exited with code %d%s", code, c.excerpt(string(output)))
+		err = fmt.Errorf("its health check exited with code %d%s", code, c.excerpt(string(output)))
+		if lacksProgram(string(output), c.command, c.r.assignment().Process.Command) {
+			return missingProgramError{err}
+		}
+		return err
 	}
 	timedOut := ctx.Err() != nil
 	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTime)

@@ -328,7 +328,22 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	if !r.outside {
 		r.crash = crash{why: r.obs.Reason, at: c.FinishedAt}
 	}
-	return r.ended(), r.tail(ctx, c.ID)
+	if r.outside || r.served || r.phase == phasePending || r.assignment().Process.Container.RestartPolicy().Restarts(c.ExitCode) {
+		return r.ended(), r.tail(ctx, c.ID)
+	}
+	return r.finishAs(ctx, c)
+}
+
+// finishAs removes the container of a replica that does not start again. Its logs remain readable.
+func (r *replica) finishAs(ctx context.Context, c engine.Container) (happening, []string) {
+	log := r.tail(ctx, c.ID)
+	if err := r.discard(ctx, c.ID, 0); err != nil {
+		r.log.Warn("container not removed", "container", c.ID, "err", err) // the reconciler sweeps it
+	}
+	if c.ExitCode == 0 {
+		return completed, nil
+	}
+	return exitedForGood, log
 }
 
 // exitKilled is the exit code after SIGKILL, also of a shell whose program it ended.

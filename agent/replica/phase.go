@@ -60,13 +60,16 @@ const (
 	bootLimit      // no check passed in time
 	exited         // the container ended, or could not be started
 	endedOutside   // the container ended or is gone, and not by the replica's doing
+	completed      // it exited with 0, and its policy does not restart it
+	exitedForGood  // the same with another exit code
 	stopWanted     // desired is stop
 	endedAsWanted  // nothing of it is left
 	happeningsEnds // keep last
 )
 
 var happeningNames = [happeningsEnds]string{"nothing", "image missing", "image impossible", "container started", "found healthy",
-	"found unhealthy", "found waiting", "check passed", "check failing", "check hopeless", "boot limit", "exited", "ended outside", "stop wanted", "ended as wanted"}
+	"found unhealthy", "found waiting", "check passed", "check failing", "check hopeless", "boot limit", "exited", "ended outside",
+	"completed", "exited for good", "stop wanted", "ended as wanted"}
 
 func (h happening) String() string { return happeningNames[h] }
 
@@ -81,13 +84,15 @@ var transitions = map[phase]map[happening]phase{
 	},
 	phaseStarting: {
 		checkPassed: phaseHealthy, bootLimit: phaseDoomed, exited: phaseBackoff, endedOutside: phaseReturning, stopWanted: phaseStopping,
+		completed: phaseStopped, exitedForGood: phaseFailed,
 	},
 	phaseHealthy: {
 		checkFailing: phaseUnhealthy, exited: phaseBackoff, endedOutside: phaseReturning, stopWanted: phaseStopping,
+		completed: phaseStopped, exitedForGood: phaseFailed,
 	},
 	phaseUnhealthy: {
 		checkPassed: phaseHealthy, checkHopeless: phaseUnhealthy, exited: phaseBackoff, endedOutside: phaseReturning,
-		stopWanted: phaseStopping,
+		stopWanted: phaseStopping, completed: phaseStopped, exitedForGood: phaseFailed,
 	},
 	phaseDoomed: {exited: phaseFailed, stopWanted: phaseStopping},
 	phaseBackoff: {

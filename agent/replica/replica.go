@@ -84,6 +84,7 @@ type replica struct {
 	healthyFor  time.Duration
 	pid         int
 
+	served    bool      // it has been healthy with a port, so no restart policy ends it
 	outside   bool      // its last end was not its own doing
 	returned  time.Time // when such an end last led to a start at once
 	crash     crash     // the last that was
@@ -221,6 +222,10 @@ func (r *replica) account(h happening, to phase) {
 		r.obs.Address = "" // nobody may ask it for anything
 	case endedOutside:
 		r.anew()
+	case completed:
+		r.obs.Result = cluster.RunSucceeded
+	case exitedForGood:
+		r.obs.Result = cluster.RunFailed
 	case stopWanted:
 		r.obs.Reason = ""
 	}
@@ -230,6 +235,7 @@ func (r *replica) account(h happening, to phase) {
 	case h == exited && to == phaseBackoff:
 		r.obs.Restarts++
 	}
+	r.served = r.served || (to == phaseHealthy || to == phaseUnhealthy) && r.obs.Address != ""
 	if to != phaseHealthy && !r.healthyFrom.IsZero() {
 		r.healthyFor = time.Since(r.healthyFrom)
 		r.obs.HealthySince, r.healthyFrom = time.Time{}, time.Time{}

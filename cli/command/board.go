@@ -178,7 +178,7 @@ func (b *board) instances() []string {
 	}
 	var lines []string
 	for _, n := range shown {
-		g, word := newsState(n)
+		g, word := display.ReplicaState(n)
 		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, format.OneLine(n.Node),
 			b.style.Tint(string(g)+" "+word))
 		if n.Reason != "" {
@@ -192,7 +192,7 @@ func (b *board) instances() []string {
 func (b *board) zones(shown []api.InstanceNews) []string {
 	counts := map[string]map[string]int{}
 	for _, n := range shown {
-		_, word := newsState(n)
+		_, word := display.ReplicaState(n)
 		if counts[n.Zone] == nil {
 			counts[n.Zone] = map[string]int{}
 		}
@@ -207,11 +207,6 @@ func (b *board) zones(shown []api.InstanceNews) []string {
 		lines = append(lines, fmt.Sprintf("      zone %-10s %s", format.OneLine(zone), strings.Join(parts, " · ")))
 	}
 	return lines
-}
-
-// newsState is a replica's state in one word.
-func newsState(n api.InstanceNews) (display.Glyph, string) {
-	return display.ReplicaState(n.Desired, n.State)
 }
 
 // cut shortens a painted line to width columns; escape sequences take none.

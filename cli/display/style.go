@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"paas/api"
-	"paas/cluster"
 )
 
 // Glyph is a symbol before a word, so that colour is never the only signal.
@@ -85,22 +84,18 @@ func AllocationState(a *api.AllocationInfo) (Glyph, string) {
 	if a.StateUnknown() {
 		return Bad, "unknown"
 	}
-	return ReplicaState(a.Desired, a.Observed.State)
+	return ReplicaState(api.InstanceNews{State: a.Observed.State, Desired: a.Desired, Completed: a.Completed()})
 }
 
 // ReplicaState is a replica's state in one word.
-func ReplicaState(desired cluster.DesiredState, state cluster.AllocationState) (Glyph, string) {
-	switch {
-	case desired == cluster.DesiredStop && !state.Terminal():
-		return Busy, "stopping"
-	case state == cluster.AllocationHealthy && desired == cluster.DesiredDrain:
-		return Busy, "draining"
-	case state == cluster.AllocationHealthy:
-		return Good, state.String()
-	case state == cluster.AllocationUnhealthy, state == cluster.AllocationBackoff, state == cluster.AllocationFailed:
-		return Bad, state.String()
-	case state == cluster.AllocationStopped:
-		return Idle, state.String()
+func ReplicaState(n api.InstanceNews) (Glyph, string) {
+	switch word := n.Word(); word {
+	case "healthy", "completed":
+		return Good, word
+	case "unhealthy", "backoff", "failed":
+		return Bad, word
+	case "stopped":
+		return Idle, word
 	}
-	return Busy, state.String()
+	return Busy, n.Word()
 }

@@ -18,7 +18,7 @@ const (
 		triggers tty ulimits user volumes working_dir security_opt
 		deploy.replicas deploy.resources deploy.resources.limits deploy.resources.reservations deploy.resources.limits.memory
 		deploy.resources.limits.pids deploy.resources.reservations.memory deploy.resources.reservations.cpus deploy.mode
-		deploy.update_config deploy.update_config.order
+		deploy.update_config deploy.update_config.order restart deploy.restart_policy
 		build.context build.dockerfile build.dockerfile_inline build.target build.args`
 	// nestedKeys have keys that are reviewed one by one.
 	nestedKeys = "build deploy deploy.resources deploy.resources.limits deploy.resources.reservations deploy.update_config"
@@ -53,8 +53,6 @@ var unsupportedKeys = map[string]string{
 
 // ignoredKeys explain why a key has no effect.
 var ignoredKeys = map[string]string{
-	"restart":                      "paas always restarts a replica that exits",
-	"deploy.restart_policy":        "paas always restarts a replica that exits",
 	"logging":                      "paas collects the logs",
 	"labels":                       "paas routes by ports and x-paas.domains",
 	"pull_policy":                  "an image is pulled when its name changes, or with --pull",
@@ -101,7 +99,7 @@ func (s *service) reviewKey(key string, value any) {
 		for _, sub := range slices.Sorted(maps.Keys(nested)) {
 			s.reviewKey(key+"."+sub, nested[sub])
 		}
-	case among(placeholderKeys, key), key == "restart" && text == "no":
+	case among(placeholderKeys, key):
 	case key == "container_name", key == "hostname":
 		s.refuseCredentials(key, text)
 	case among(translatedKeys, key):

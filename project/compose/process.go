@@ -17,6 +17,8 @@ import (
 const (
 	// manualSchedule is the value of x-paas.schedule for a job that only runs on request.
 	manualSchedule = "manual"
+	// onceSchedule is the value for a job that paas apply runs for each release, and waits for.
+	onceSchedule = "once"
 	// checkTimeout is Docker's default for a health check.
 	checkTimeout = 30 * time.Second
 )
@@ -29,13 +31,6 @@ func (s *service) processType() cluster.ProcessType {
 		return cluster.ProcessWeb
 	}
 	return cluster.ProcessMain
-}
-
-// runsOnce reports whether the service is a job that each apply of a new release runs.
-func (s *service) runsOnce() bool {
-	_, scheduled := s.ext.settings["schedule"]
-	return !scheduled && (s.awaited(types.ServiceConditionCompletedSuccessfully) || s.Restart == types.RestartPolicyNo &&
-		s.public == nil && len(s.Ports)+len(s.Expose)+len(s.out.Ports) == 0 && !s.awaited(types.ServiceConditionHealthy))
 }
 
 // readProcess declares the service's process, and its release command.
@@ -72,6 +67,7 @@ func (s *service) readProcess() {
 		}
 		s.process.Check = s.check(set.Check)
 		s.readReplicas()
+		s.readRestart()
 	} else if s.process.StopFirst = false; manual {
 		s.process.Job.Cron = ""
 	}
@@ -96,8 +92,10 @@ func (s *service) readRelease(m *detect.Manifest, words []any) {
 		s.accept("x-paas.release", decode(words, &command))
 	}
 	if p := s.process; len(command) > 0 {
+		container := *p.Container
+		container.Restart = ""
 		s.out.Declaration.Processes[cluster.ProcessRelease] = cluster.Process{Command: s.hide(command), KeepEntrypoint: true,
-			Container: p.Container, MemoryBytes: p.MemoryBytes, ReservedBytes: p.ReservedBytes, Constraints: p.Constraints}
+			Container: &container, MemoryBytes: p.MemoryBytes, ReservedBytes: p.ReservedBytes, Constraints: p.Constraints}
 	}
 }
 
@@ -122,9 +120,6 @@ func (s *service) jobSettings(once bool) (settings map[string]any, manual bool) 
 		if set && settings["schedule"] != nil {
 			s.note(key, "", "ignored, because the service is a job")
 		}
-	}
-	if s.Restart == types.RestartPolicyNo && settings["schedule"] == nil {
-		s.note("restart", "", "ignored: %s", ignoredKeys["restart"])
 	}
 	return settings, manual
 }

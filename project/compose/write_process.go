@@ -38,6 +38,9 @@ func (x *writer) process(s api.ProjectService, m, ext *mapping) {
 		writeJob(d.Once, p.Job, m, ext)
 	} else {
 		writeCheck(p.Check, m, ext)
+		if t != cluster.ProcessWeb {
+			m.put("restart", string(cmp.Or(p.Container.RestartPolicy(), cluster.RestartAlways)))
+		}
 	}
 	ext.set("protocol", schema.Find(schema.Process(), "protocol").Export(p)) // first, as in earlier exports
 	ext.export(schema.Process(), p, composeKeys+" protocol").set("autoscale", autoscale(s, t)).
@@ -110,6 +113,7 @@ func writeJob(once bool, j *cluster.Job, m, ext *mapping) {
 	switch {
 	case once:
 		m.put("restart", "no")
+		ext.put("schedule", onceSchedule)
 	case j.Cron == "":
 		ext.put("schedule", manualSchedule)
 	default:

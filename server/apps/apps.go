@@ -167,7 +167,9 @@ func statusOf(st *cluster.State, app *cluster.App) *api.AppInfo {
 		in.Release = rel
 		for t := range rel.Processes {
 			if t != cluster.ProcessRelease {
-				in.Wanted += app.Quantity(t)
+				completed := st.CompletedReplicas(app, t)
+				in.Wanted += app.Quantity(t) - completed
+				in.Completed += completed
 			}
 		}
 	}

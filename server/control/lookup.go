@@ -77,7 +77,7 @@ func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType
 
 // ReplicaStatus returns the status of an allocation for progress reports.
 func ReplicaStatus(st *cluster.State, a *cluster.Allocation) api.InstanceNews {
-	n := api.InstanceNews{Name: a.Instance(), Node: NodeName(st, a.Node), Release: a.Release,
+	n := api.InstanceNews{Name: a.Instance(), Node: NodeName(st, a.Node), Release: a.Release, Completed: a.Completed(),
 		State: a.Observed.State, Desired: a.Desired, Reason: PlainLine(a.Observed.Reason), ExitCode: a.Observed.ExitCode}
 	if node, err := st.Node(a.Node); err == nil {
 		n.Zone = node.Zone

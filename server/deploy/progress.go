@@ -359,6 +359,9 @@ func hint(app cluster.AppName, f *cluster.Failure) string {
 	case "release.interrupted":
 		return "check what the release command already did, then deploy again: paas deploy -a " + string(app)
 	}
+	if strings.Contains(f.Message, cluster.LacksCheckProgram) {
+		return "use a program that the image has, add it to the image, or check the port instead with healthcheck: {disable: true}"
+	}
 	if advice := cluster.ListeningAdvice(f.Message); advice != "" {
 		return advice + ", and deploy again: paas deploy -a " + string(app)
 	}

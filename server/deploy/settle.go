@@ -108,7 +108,7 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 		if a.Desired == cluster.DesiredStop && (!a.Live() || a.Observed.StartedAt.IsZero()) {
 			continue // it has ended, or never started
 		}
-		if a.Desired != cluster.DesiredRun || a.Observed.State != cluster.AllocationHealthy ||
+		if a.Desired != cluster.DesiredRun || a.Observed.State != cluster.AllocationHealthy && !a.Completed() ||
 			a.Release != app.Current || a.Generation < app.Generation[a.Type] {
 			return false, again
 		}

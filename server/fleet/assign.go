@@ -163,6 +163,9 @@ func (a *Assigner) buildSet(node cluster.NodeID) (*mesh.AssignmentSet, error) {
 			return nil, err
 		}
 		one.ID, one.Desired, one.Mounts = x.ID, x.Desired, a.mounts(x)
+		if x.Finished() {
+			one.Desired = cluster.DesiredStop // an agent that has lost its records must not run it again
+		}
 		if host != nil {
 			one.Image, _ = rel.ImageFor(host.Arch)
 		}

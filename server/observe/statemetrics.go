@@ -113,7 +113,7 @@ func appSamples(st *cluster.State, app *cluster.App) ([]metric.SampleSet, bool) 
 			continue
 		}
 		r := metric.SampleSet{Labels: []string{"app", string(app.Name), "process", string(t)}}
-		r.Add(metric.AppInstancesWanted, float64(app.Quantity(t)))
+		r.Add(metric.AppInstancesWanted, float64(app.Quantity(t)-st.CompletedReplicas(app, t)))
 		for state := cluster.AllocationPending; state <= cluster.AllocationBackoff; state++ {
 			r.Add(metric.AppInstances+`{state="`+state.String()+`"}`, float64(counts[t][state]))
 		}

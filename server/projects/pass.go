@@ -72,6 +72,7 @@ func (m *Manager) begin(ctx context.Context, in api.Project, r *control.Report) 
 		if app := p.app(s); app != nil {
 			s.plan.Action, s.plan.Latest = api.ActionKeep, app.Latest
 		}
+		p.adaptRestart(s)
 		p.services = append(p.services, s)
 	}
 	return p, p.authorize()

@@ -128,6 +128,9 @@ func (p *pass) compare(s *service) (*update, error) {
 	maps.Copy(next.Config, u.SetConfig)
 	maps.DeleteFunc(next.Config, func(key string, _ cluster.Secret) bool { return slices.Contains(u.UnsetConfig, key) })
 	changes := releaseplan.Compare(&was, next, mounts)
+	if p.defersRestartPolicy(s, changes) && (!u.newImage || u.IfNewer) {
+		changes = nil
+	}
 	s.recordAll(changes)
 	for _, w := range warnings {
 		p.note(s, "", "", "%s", strings.Replace(w, "paas.toml or app.json", "the file", 1))

@@ -43,7 +43,7 @@ func (p *pass) checkSetup(s *service) error {
 	case slices.Contains(p.project.Skipped, s.Setup):
 	case job == nil || job.Declaration == nil || !job.Declaration.Once:
 		return refused.Because("the file has no service of that name that runs once").
-			WithHint(`name a service with restart: "no", or remove x-paas.setup`)
+			WithHint("name another service without a schedule, or remove x-paas.setup")
 	}
 	return nil
 }

@@ -96,6 +96,7 @@ func settingsOf(p cluster.Process) []setting {
 		check = cluster.Check{}
 	}
 	container.FirstRestarts = 0 // it only concerns the first release
+	container.Restart = ""
 	cpu := "none"
 	if p.CPUReserved {
 		cpu = fmt.Sprint(float64(p.CPUMilli) / 1000)
@@ -108,6 +109,7 @@ func settingsOf(p cluster.Process) []setting {
 		{"cpu", cpu, false},
 		{"health check", text(check), true},
 		{"stop grace", cmp.Or(p.StopGrace, cluster.DefaultStopGrace).String(), false},
+		{"restart", string(cmp.Or(p.Container.RestartPolicy(), cluster.RestartAlways)), false},
 		{"stop first", fmt.Sprint(p.StopFirst), false},
 		{"protocol", p.Protocol.String(), false},
 		{"metrics", cmp.Or(p.Metrics, "none"), false},

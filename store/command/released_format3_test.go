@@ -33,6 +33,7 @@ var addedSinceFormat3 = map[string]string{
 	"cluster.Archive.successor":          "only a KeepArchive with Succeeds sets it",
 	"cluster.Archive.undecided":          "only a KeepArchive with Default sets it",
 	"cluster.Container.read_only_mounts": "CheckLevel refuses a release with it below level 5",
+	"cluster.Container.restart":          "CheckLevel refuses a release with it below level 5",
 	"cluster.Container.seeded_mounts":    "CheckLevel refuses a release with it below level 5",
 	"cluster.ReviewHead.unverified":      "CheckLevel refuses a RecordReviews with it below level 5",
 	"cluster.Declaration.copied_dirs":    "CheckLevel refuses a release with it below level 5",

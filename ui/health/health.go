@@ -103,6 +103,8 @@ func Of(a *api.AppInfo) Summary {
 		s.Sentence = fmt.Sprintf("%d of its %s are healthy; the others are starting.", a.Healthy, replicas)
 	case api.AppLacksReplicas:
 		s.Sentence = fmt.Sprintf("%d of its %s are healthy.", a.Healthy, replicas)
+	case api.AppHasCompleted:
+		s.Sentence = "It has exited with code 0, and runs again with its next release or restart."
 	case api.AppIsStopped:
 		s.Sentence = "It has no replicas until it is started."
 	}
@@ -173,13 +175,13 @@ func ReplicaState(a *api.AllocationInfo) string {
 	if a.StateUnknown() {
 		return "unknown"
 	}
-	return api.InstanceNews{State: a.Observed.State, Desired: a.Desired}.Word()
+	return api.InstanceNews{State: a.Observed.State, Desired: a.Desired, Completed: a.Completed()}.Word()
 }
 
 // OfReplica returns the condition of a replica.
 func OfReplica(a *api.AllocationInfo) Condition {
 	switch {
-	case a.Desired != cluster.DesiredRun:
+	case a.Desired != cluster.DesiredRun, a.Completed():
 		return Off
 	case a.NodeDown:
 		return Broken

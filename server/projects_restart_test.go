@@ -1,0 +1,80 @@
+package server
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+const seedFile = `
+services:
+  seed: {image: "web:1", command: crash 0, scale: 2}
+  cache: {image: "web:1", restart: "no"}
+  web: {image: "web:1", ports: ["3000"], depends_on: [cache, seed]}
+`
+
+// completedOf lets an app settle, checks that all of its replicas have completed, and returns them.
+func (h *host) completedOf(app cluster.AppName) (ids []cluster.AllocationID) {
+	h.t.Helper()
+	time.Sleep(2 * time.Minute)
+	for a := range h.server.Store.State().ReplicasOf(app) {
+		if ids = append(ids, a.ID); !a.Completed() {
+			h.t.Errorf("%s has not completed: %+v", a.Instance(), a)
+		}
+	}
+	return ids
+}
+
+func TestAServiceThatExitsRunsOncePerRelease(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.wantPlan(seedFile, "!restart")
+		h.apply(seedFile)
+		first := h.completedOf("shop-seed")
+		for name, want := range map[cluster.AppName]api.AppStatus{"shop-seed": api.AppHasCompleted, "shop-cache": api.AppIsHealthy} {
+			if app, err := h.client.App(t.Context(), name); err != nil || app.Status() != want {
+				t.Errorf("%s is not %s: %+v, %v", name, want, app, err)
+			}
+		}
+		h.wantExportMatches()
+		if h.applySteps(h.translate(strings.Replace(seedFile, "crash 0", `crash 1, restart: "no"`, 1)), 9) == nil {
+			t.Error("a failing service was deployed")
+		}
+		h.apply(seedFile)
+		if now := h.completedOf("shop-seed"); len(first) != 2 || !slices.Equal(now, first) {
+			t.Errorf("replicas %v became %v without a new release", first, now)
+		}
+		if err := h.client.Restart(t.Context(), "shop-seed", api.Restart{}); err != nil {
+			t.Fatal(err)
+		}
+		if now := h.completedOf("shop-seed"); len(now) != 2 || slices.Equal(now, first) {
+			t.Errorf("after a restart, replicas %v became %v", first, now)
+		}
+		h.apply(strings.Replace(seedFile, `restart: "no"`, "command: crash 0", 1))
+		if now := h.completedOf("shop-cache"); len(now) != 1 {
+			t.Errorf("a completed replica has not replaced the running one: %v", now)
+		}
+	})
+}
+
+func TestServicesWithoutARestartPolicyAreNotRunAgainForIt(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const file = `
+services:
+  migrate: {image: "web:1", command: exit 0, restart: "no"}
+  worker: {image: "web:1"}
+`
+		h := newHost(t)
+		old := h.translate(strings.Replace(file, `"no"`, `"no", x-paas: {schedule: once}`, 1))
+		old.Services[1].Declaration.Container().Restart = ""
+		if err := h.applySteps(old, 9); err != nil {
+			t.Fatal(err)
+		}
+		h.wantNoChanges(file)
+		h.wantPlan(strings.ReplaceAll(file, "web:1", "web:2"), "always → on-failure", "once, until it exits")
+	})
+}
