@@ -43,6 +43,9 @@ func New(c Config) *Checker { return &Checker{config: c} }
 
 const (
 	cleanupTime = 20 * time.Second
+	// infoTime is how long Docker has to show that it is only slow, after the test has used up testTime.
+	infoTime = 10 * time.Second
+	testTime = mesh.HostCheckTime - infoTime - cleanupTime
 	// exitDelay is how long Docker may take to notice that a container has exited.
 	exitDelay = time.Second
 	// fewOpenFiles is the kernel's default hard limit, which a busy web server exceeds.
@@ -63,7 +66,7 @@ func (c *Checker) CheckHost(ctx context.Context) []mesh.HostCheck {
 }
 
 func (c *Checker) check(detached context.Context) []mesh.HostCheck {
-	ctx, cancel := context.WithTimeout(detached, mesh.HostCheckTime-cleanupTime)
+	ctx, cancel := context.WithTimeout(detached, testTime)
 	defer cancel()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,8 +91,13 @@ func (c *Checker) check(detached context.Context) []mesh.HostCheck {
 
 func (c *Checker) explainStart(ctx context.Context, cause error) []mesh.HostCheck {
 	reason, hint := format.Excerpt(cause.Error(), 400), "read Docker's log on the host: sudo journalctl -u docker"
-	info, _ := c.config.Engine.Info(ctx) // without it the general hint applies
+	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), infoTime)
+	defer cancel()
+	info, err := c.config.Engine.Info(late) // without it the general hint applies
 	switch {
+	case ctx.Err() != nil && err == nil:
+		return []mesh.HostCheck{warning("containers", "repeat it when the host is less busy: paas doctor",
+			"the host is slow: Docker responds, but the test did not finish in %s", format.Duration(testTime))}
 	case ctx.Err() != nil:
 		reason, hint = "Docker does not respond", "restart it on the host: sudo systemctl restart docker"
 	case strings.HasPrefix(info.Root, "/var/snap/"):

@@ -73,6 +73,23 @@ func TestMTUAboveTheUplinksIsReported(t *testing.T) {
 
 type hungEngine struct{ fakeEngine }
 
+func (e *hungEngine) Info(ctx context.Context) (engine.Info, error) {
+	<-ctx.Done()
+	return engine.Info{}, ctx.Err()
+}
+
+type slowEngine struct{ hungEngine }
+
+func (e *slowEngine) Info(context.Context) (engine.Info, error) { return engine.Info{}, nil }
+
+func TestASlowHostIsOnlyAWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if got := New(Config{Engine: &slowEngine{}}).CheckHost(t.Context()); got[0].State != mesh.CheckWarning {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
 func (*hungEngine) StartProbe(ctx context.Context) (engine.Probe, error) {
 	<-ctx.Done()
 	return engine.Probe{}, ctx.Err()
