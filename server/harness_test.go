@@ -17,7 +17,6 @@ import (
 	"path/filepath"
 	"runtime/pprof"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -687,7 +686,8 @@ func (a *stubAgent) play(r *stubReplica) {
 	if r.obs.ContainerID == "" {
 		r.obs = cluster.Observation{State: cluster.AllocationStarting, ContainerID: "c-" + string(r.a.ID), StartedAt: time.Now().UTC()}
 	}
-	code, _ := strconv.Atoi(arg)
+	var code int
+	_, _ = fmt.Sscan(arg, &code)
 	switch {
 	case verb == "fetch" && !a.open[arg]:
 		r.obs = cluster.Observation{State: cluster.AllocationFailed, Reason: "its image is not in the registry"}

@@ -108,7 +108,8 @@ func (m *model) busy() error {
 		replicas := slices.Collect(st.ReplicasOf(app.Name))
 		if app.Destroying || st.ActiveDeployment(app.Name) != nil || len(replicas) != wanted ||
 			slices.ContainsFunc(replicas, func(a *cluster.Allocation) bool {
-				return a.Desired != cluster.DesiredRun || a.Observed.State != cluster.AllocationHealthy || st.Outdated(app, a)
+				return a.Desired != cluster.DesiredRun || a.Observed.State != cluster.AllocationHealthy && !a.Completed() ||
+					st.Outdated(app, a)
 			}) {
 			return fmt.Errorf("%s does not settle; it has %d of %d replicas", app.Name, len(replicas), wanted)
 		}

@@ -46,6 +46,7 @@ func modelOperations() map[string]modelOperation {
 		"prune":                 {1, (*model).prune},
 
 		"apply with a setup job":      {2, (*model).applyWithSetup},
+		"apply with a seed":           {1, (*model).applyWithSeed},
 		"set build settings":          {1, onApp((*model).setBuildSettings)},
 		"deploy with a build command": {1, onApp((*model).deployWithBuildCommand)},
 		"set the backup days":         {1, (*model).setBackupDays},

@@ -94,6 +94,7 @@ func TestModelScenarios(t *testing.T) {
 		"only its setup job or its file opens a service": {steps: []modelStep{{"apply with a setup job", 0, 1}, {"set a variable", 2, 0},
 			{"roll back", 2, 0}, {"rename", 2, 0}, {"change the leader", 0, 0}, {"apply with a setup job", 1, 0},
 			{"apply with a setup job", 1, 1}, {"apply with a setup job", 0, 1}, {"apply", 0, 0}}},
+		"a seed runs once": {steps: []modelStep{{"apply with a seed", 0, 0}, {"restart the leader", 0, 0}, {"apply with a seed", 0, 0}}},
 		"build and backup settings survive": {refused: []int{0, 1, 2}, steps: []modelStep{{"set build settings", 2, 1},
 			{"viewer: set build settings", 0, 1}, {"developer: set the backup days", 0, 0}, {"set build settings", 0, 1}, {"deploy", 0, 0},
 			{"deploy with a build command", 0, 2}, {"roll back", 0, 0}, {"promote", 1, 1}, {"review", 0, 0}, {"set the backup time", 0, 0},
