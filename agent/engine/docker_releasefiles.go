@@ -21,6 +21,7 @@ import (
 // The files of a release are copied into a container after it is created and before it starts. A file below a volume is
 // written into that volume. Docker cannot copy into a tmpfs or a read-only root file system, so there the file's
 // directory becomes an anonymous volume, which starts with the image's content and is removed with the container.
+// A directory that was mounted as a whole gets an empty one, which hides the image's files as a bind mount does.
 
 // fileTarget returns the mount that receives a file, or "/". anonymous is set if it has to be added for the file.
 func (s Spec) fileTarget(file string) (dir string, anonymous bool) {
@@ -30,9 +31,14 @@ func (s Spec) fileTarget(file string) (dir string, anonymous bool) {
 			dir = m.Path
 		}
 	}
+	for _, copied := range s.Assignment.CopiedDirs {
+		if cluster.WithinPath(file, copied) && len(copied) > len(dir) {
+			dir, anonymous = copied, true
+		}
+	}
 	o := s.Assignment.Process.Container
 	if o == nil {
-		return dir, false
+		return dir, anonymous
 	}
 	inTmpfs := slices.ContainsFunc(o.Tmpfs, func(t cluster.Tmpfs) bool {
 		return cluster.WithinPath(viaRun(file), viaRun(t.Path)) && len(t.Path) > len(dir)
@@ -40,7 +46,7 @@ func (s Spec) fileTarget(file string) (dir string, anonymous bool) {
 	if inTmpfs || o.ReadOnly && dir == "/" {
 		return path.Dir(file), true
 	}
-	return dir, false
+	return dir, anonymous
 }
 
 // viaRun resolves /var/run, which is a link to /run in nearly all images.
@@ -56,7 +62,11 @@ func mountFileDirs(h *dockercontainer.HostConfig, s Spec) {
 	for _, f := range s.Assignment.Files {
 		dir, anonymous := s.fileTarget(f.Path)
 		if anonymous && !slices.ContainsFunc(h.Mounts, func(m mount.Mount) bool { return m.Target == dir }) {
-			h.Mounts = append(h.Mounts, mount.Mount{Type: mount.TypeVolume, Target: dir})
+			m := mount.Mount{Type: mount.TypeVolume, Target: dir}
+			if slices.Contains(s.Assignment.CopiedDirs, dir) {
+				m.VolumeOptions = &mount.VolumeOptions{NoCopy: true}
+			}
+			h.Mounts = append(h.Mounts, m)
 			maps.DeleteFunc(h.Tmpfs, func(at, _ string) bool { return viaRun(at) == viaRun(dir) })
 		}
 	}

@@ -164,6 +164,8 @@ type Assignment struct {
 	Files []File `cbor:",omitempty"`
 	// SameFiles replaces Files in a set in which an earlier assignment has the same release; see AssignmentSet.Add.
 	SameFiles bool `cbor:",omitempty"`
+	// CopiedDirs contain only Files, and none of the image's. Agents below cluster.LevelMountOptions ignore them.
+	CopiedDirs []string `cbor:",omitempty"`
 }
 
 // File is a decrypted cluster.ReleaseFile.

@@ -265,6 +265,9 @@ func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 
 // addFiles gives an assignment the decrypted files of its release.
 func (a *Assigner) addFiles(one *mesh.Assignment, rel *cluster.Release) error {
+	if rel.Declaration != nil {
+		one.CopiedDirs = rel.Declaration.CopiedDirs
+	}
 	if one.Files = a.files[rel]; one.Files != nil || len(rel.Files) == 0 {
 		return nil
 	}
