@@ -10,6 +10,8 @@ import (
 type Project struct {
 	Name     cluster.ProjectName `json:"name"`
 	Services []ProjectService    `json:"services"`
+	// Revision is stored as cluster.ProjectMember.Revision, which never decreases.
+	Revision int `json:"revision,omitempty"`
 	// Skipped names services of the file that are left as they are.
 	Skipped []string `json:"skipped,omitempty"`
 	// Prune plans to destroy the services that are not in the file, and Pull to look for newer images.
@@ -142,7 +144,12 @@ type ServiceVariable struct {
 	Host    cluster.Hostname `json:"host,omitempty"`
 	Port    int              `json:"port,omitempty"`
 	Part    string           `json:"part,omitempty" enum:"url,host,port,user,password,name"`
+	// Optional makes an unset variable empty where there is no current value to keep.
+	Optional bool `json:"optional,omitempty"`
 }
+
+// UnsetVariable returns the text of the refusal of an unset variable, by which clients recognize it.
+func UnsetVariable(name string) string { return "variable " + name + " is not set" }
 
 // ApplyService releases one service of a prepared project.
 type ApplyService struct {

@@ -14,6 +14,8 @@ const (
 	ProcessMain ProcessType = "main"
 	// MaxServices limits the services of a project, each of which may be linked to all others.
 	MaxServices = MaxLinks
+	// LevelProjectRevisions is the feature level of ProjectMember.Revision.
+	LevelProjectRevisions = 5
 	// maxAliases limits ProjectMember.Aliases.
 	maxAliases = 20
 )
@@ -99,6 +101,9 @@ type ProjectMember struct {
 	Aliases []string `json:"aliases,omitempty"`
 	// DependsOn lists the services that paas apply releases first, sorted.
 	DependsOn []string `json:"depends_on,omitempty"`
+	// Revision is the revision of the rules by which clients translate the project's files. A project keeps the one that it
+	// was created with, so that an upgrade of paas does not change what its files mean.
+	Revision int `json:"revision,omitempty"`
 	// Owned is what the file has set.
 	Owned Owned `json:"-" cbor:"owned"`
 	// Secrets names the secrets of the Project that the service uses, sorted.

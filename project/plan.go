@@ -11,6 +11,21 @@ import (
 	"paas/project/compose"
 )
 
+// Deployed reads what the translation of a file needs to know about the cluster.
+func Deployed(ctx context.Context, c *api.Client) (d compose.Deployed, err error) {
+	if d.Apps, err = c.Apps(ctx); err != nil {
+		return d, err
+	}
+	nodes, err := c.Nodes(ctx)
+	if cluster.KindOf(err) == cluster.KindForbidden { // this user cannot create a project either
+		return d, nil
+	}
+	for _, n := range nodes {
+		d.NoRevisions = d.NoRevisions || n.Server && n.FeatureLevel > 0 && n.FeatureLevel < cluster.LevelProjectRevisions
+	}
+	return d, err
+}
+
 // Plan returns the plan of a file, with the notes of its translation. A file with refusals is not sent to the server.
 func Plan(ctx context.Context, c *api.Client, file *compose.Result) (plan *api.ProjectPlan, err error) {
 	plan = &api.ProjectPlan{Project: file.Project.Name, Services: []api.ServicePlan{}}

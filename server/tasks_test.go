@@ -52,7 +52,7 @@ func TestANewLeaderFinishesOrCancelsAProject(t *testing.T) {
 		runInBubble(t, string(state), func(t *testing.T) {
 			g := newGroup(t, 3)
 			first, _ := g.leader()
-			file, err := compose.LoadText(t.Context(), "shop", []byte(text), nil)
+			file, err := compose.LoadText(t.Context(), compose.Options{Name: "shop"}, []byte(text), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -165,7 +165,7 @@ func TestBadTasksAreRefused(t *testing.T) {
 func TestATaskWithACycleOfServicesEnds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		file, err := compose.LoadText(t.Context(), "shop", []byte("services: {a: {image: x}, b: {image: x}}"), nil)
+		file, err := compose.LoadText(t.Context(), compose.Options{Name: "shop"}, []byte("services: {a: {image: x}, b: {image: x}}"), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 
 	"paas/api"
 	"paas/cli/command"
@@ -20,15 +21,16 @@ type localPlan struct {
 	LocalFiles []compose.LocalFile `json:"local_files,omitempty"`
 }
 
-// load translates the files that the command line selects.
-func load(ctx context.Context, in *command.Invocation) (*compose.Result, error) {
+// options reads the command line.
+func options(in *command.Invocation) (*compose.Options, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, fmt.Errorf("get the current directory: %w", err)
 	}
 	home, _ := os.UserHomeDir() // "" if there is none
-	o := compose.Options{Dir: dir, Files: in.StringSlice("file"), EnvFiles: in.StringSlice("env-file"), Name: in.String("project"),
+	o := &compose.Options{Dir: dir, Files: in.StringSlice("file"), EnvFiles: in.StringSlice("env-file"), Name: in.String("project"),
 		Profiles: in.StringSlice("profile"), Skip: in.StringSlice("skip"),
+		AllowUnset: in.Bool("allow-unset"), PathsAsVolumes: in.Bool("paths-as-volumes"),
 		AllowRead: in.StringSlice("allow-read"), Home: home, CommandLine: in.RetryLine(),
 		Lookup: func(name string) (string, bool) {
 			inherited, set := os.LookupEnv(name) // in.Env cannot tell an empty variable from an unset one
@@ -53,18 +55,36 @@ func load(ctx context.Context, in *command.Invocation) (*compose.Result, error) 
 		}
 		o.WebDomains = append(o.WebDomains, host)
 	}
-	file, err := compose.Load(ctx, o)
-	if err == nil {
-		file.Project.Prune, file.Project.Pull = in.Bool("prune"), in.Bool("pull")
-	}
-	return file, err
+	return o, nil
 }
 
+// makePlan plans the files that the command line selects. In a terminal, it offers to accept unset variables.
 func makePlan(ctx context.Context, in *command.Invocation) (*compose.Result, *api.ProjectPlan, error) {
-	file, err := load(ctx, in)
+	o, err := options(in)
+	if err == nil {
+		o.Deployed, err = project.Deployed(ctx, in.Client)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
+	file, plan, err := planWith(ctx, in, *o)
+	if err != nil || !in.MayAsk() || in.Bool("yes") || in.Out.JSON {
+		return file, plan, err
+	}
+	names := file.Optional(plan.Refusals)
+	if names == nil || in.Confirm(ctx, "These variables are not set: "+strings.Join(names, ", ")+". Accept them as empty?") != nil {
+		return file, plan, ctx.Err()
+	}
+	o.AllowUnset = true
+	return planWith(ctx, in, *o)
+}
+
+func planWith(ctx context.Context, in *command.Invocation, o compose.Options) (*compose.Result, *api.ProjectPlan, error) {
+	file, err := compose.Load(ctx, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	file.Project.Prune, file.Project.Pull = in.Bool("prune"), in.Bool("pull")
 	plan, err := project.Plan(ctx, in.Client, file)
 	return file, plan, err
 }

@@ -8,12 +8,14 @@ import (
 
 func fileFlags(own ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringSliceFlag{Name: "file", Aliases: []string{"f"}, Usage: "`FILE`: a Compose file; repeat it to merge several (default: compose.yaml)"},
+		&cli.StringSliceFlag{Name: "file", Aliases: []string{"f"}, Usage: "`FILE`: a Compose file; repeat it to merge several (default: COMPOSE_FILE, or compose.yaml and its override)"},
 		&cli.StringFlag{Name: "project", Aliases: []string{"p"}, Usage: "`NAME`: the project's name; by default name in the file, or its directory"},
 		&cli.StringFlag{Name: "template", Usage: "`NAME`: start from one of paas templates; --file is merged over it"},
 		&cli.StringSliceFlag{Name: "domain", Usage: "`HOST`: serve the template at this domain, and make it the software's own URL"},
 		&cli.StringSliceFlag{Name: "env-file", Usage: "`FILE`: read variables from this file instead of .env"},
 		&cli.StringSliceFlag{Name: "allow-read", Usage: "`PATH`: let the project read this file or directory outside its own; repeatable"},
+		&cli.BoolFlag{Name: "allow-unset", Usage: "accept unset variables as empty; values that an app already has are kept"},
+		&cli.BoolFlag{Name: "paths-as-volumes", Usage: "replace data directories of the host, such as /srv/data, with volumes that start empty"},
 		&cli.StringSliceFlag{Name: "profile", Usage: "`NAME`: include the services of this profile"},
 		&cli.StringSliceFlag{Name: "skip", Usage: "`SERVICE`: leave this service as it is, such as a proxy or an updater"},
 		&cli.BoolFlag{Name: "prune", Usage: "destroy the project's services that are not in the file; their volumes are kept"},

@@ -33,7 +33,7 @@ func splitLikeCompose(line string) ([]string, error) {
 func (l *loader) deferCommand(split splitter) interpolation.Cast {
 	handles := map[string]string{} // a file that is included twice must give equal results
 	return func(text string) (any, error) {
-		marked := l.substituted
+		marked := l.emptied(l.substituted)
 		if marked == text {
 			return text, nil
 		}

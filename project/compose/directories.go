@@ -37,8 +37,8 @@ func hasContent(f api.ServiceFile) bool { return !among(placeholderNames, path.B
 func (l *loader) writablePaths() (paths []string) {
 	for _, s := range l.services {
 		for _, v := range s.Volumes {
-			if v.Type == types.VolumeTypeBind && !v.ReadOnly && s.out.Database == nil && s.inProject(v.Source) &&
-				(s.Build == nil || !contains(resolve(l.root, v.Source), resolve(l.root, s.Build.Context))) {
+			if v.Type == types.VolumeTypeBind && !v.ReadOnly && s.out.Database == nil && (s.inProject(v.Source) || !isSystemPath(path.Clean(v.Source))) &&
+				(s.Build == nil || !s.inProject(v.Source) || !contains(resolve(l.root, v.Source), resolve(l.root, s.Build.Context))) {
 				paths = append(paths, resolve(l.root, v.Source))
 			}
 		}
@@ -60,15 +60,15 @@ func (s *service) sharesDirectory(source string) bool {
 	return slices.ContainsFunc(s.services, func(o *service) bool { return o != s && o.mountsPath(resolve(s.root, source)) })
 }
 
-// noteOverlap reports a path inside or around one that another service writes to. Docker would share those files.
-func (s *service) noteOverlap(key, source string) {
+// reviewOverlap reports a path inside or around one that another service writes to. Docker would share those files.
+func (s *service) reviewOverlap(key, source string) {
 	local := resolve(s.root, source)
 	within := func(name, dir string) bool {
 		return len(name) > len(dir) && strings.HasPrefix(name, dir) && contains(dir, name)
 	}
 	for _, written := range s.writable {
 		if (within(local, written) || within(written, local)) && !s.mountsPath(written) {
-			s.note(key, "to share files, mount the same directory in both services",
+			s.differs(key, "to share files, mount the same directory in both services",
 				"%s is a separate copy, and does not show what another service writes to %s", source, s.shown(written))
 			return
 		}
@@ -115,9 +115,7 @@ func (s *service) mountDirectory(key string, v types.ServiceVolumeConfig, files 
 	case m == nil:
 	case reason != "":
 		m.Undelivered = fmt.Sprintf("%s cannot be delivered, because %s", v.Source, reason)
-	case !seeded:
-		s.note(key, "to fill it: paas cp --help", "%s becomes a volume, which starts empty", v.Source)
-	case !v.ReadOnly:
+	case seeded && !v.ReadOnly:
 		for _, f := range files {
 			f.Path, f.Seed = path.Join(v.Target, f.Path), true
 			if !slices.ContainsFunc(s.Volumes, func(o types.ServiceVolumeConfig) bool { return hides(o, v, f.Path) }) {

@@ -61,8 +61,8 @@ func TestDirectoriesOfTwoServices(t *testing.T) {
 	for mounts, wants := range map[[2]string][]string{
 		{"./dir:/d, ./key:/d/key:ro", "./dir:/d:ro"}: {"refused", "other services could read it"},
 		{"./dir:/d, ./key:/d/key:ro", ""}:            {"/d/key is written into volume dir"},
-		{"./dir:/d", "./dir/sub:/d:ro"}:              {"b volumes: ./dir/sub is a separate copy"},
-		{"./dir/sub:/d", "./dir:/d:ro"}:              {"b volumes: ./dir is a separate copy"},
+		{"./dir:/d", "./dir/sub:/d:ro"}:              {"refused", "b volumes: ./dir/sub is a separate copy"},
+		{"./dir/sub:/d", "./dir:/d:ro"}:              {"refused", "b volumes: ./dir is a separate copy"},
 		{"./dir:/d", "./dir:/d:ro"}:                  {"!separate copy"},
 	} {
 		check(t, files{"compose.yaml": withKeys("volumes: ["+mounts[0]+"]") + "  b: {image: x, volumes: [" + mounts[1] + "]}",

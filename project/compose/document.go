@@ -93,6 +93,7 @@ func (l *loader) parse(path string) (*document, error) {
 	}
 	d := &document{path: path, text: text}
 	l.documents = append(l.documents, d)
+	l.findRequired(d)
 	sizes := map[*yaml.Node]size{}
 	var total size
 	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
@@ -100,7 +101,7 @@ func (l *loader) parse(path string) (*document, error) {
 		if err := decoder.Decode(&n); err == io.EOF {
 			break
 		} else if err != nil {
-			return nil, invalid("%s is not valid YAML", l.shown(path)).Because("%s", strings.TrimPrefix(err.Error(), "yaml: "))
+			return nil, l.syntaxError(d, err)
 		}
 		if total = total.add(expandedSize(&n, sizes)); total.excess() != "" {
 			return nil, invalid("%s is too complex", l.shown(path)).Because("%s", total.excess()).

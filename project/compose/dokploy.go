@@ -69,10 +69,10 @@ func (l *loader) readDokploy() error {
 	for i, d := range t.Config.Domains {
 		host := l.tracer.reveal(x.expand(fmt.Sprint("domain_", i), d.Host, 0))
 		port, _ := strconv.Atoi(l.tracer.reveal(x.expand("port", fmt.Sprint(d.Port), 0))) // 0 is the service's main port
-		r := route{service: d.ServiceName, port: port, id: cmp.Or(cluster.References(host)...)}
-		if host != cluster.Reference(r.id) || len(d.Path) > 1 {
+		r := route{service: d.ServiceName, port: port, id: cmp.Or(cluster.References(host)...), host: host, path: d.Path}
+		if host != cluster.Reference(r.id) {
 			l.Notes = append(l.Notes, api.PlanNote{Service: d.ServiceName, File: l.shown(path), Hint: "add your own with x-paas.domains",
-				Text: fmt.Sprintf("it gets its default host name instead of %s%s", d.Host, d.Path)})
+				Text: fmt.Sprintf("it gets its default host name instead of %s", d.Host)})
 		}
 		l.routes = append(l.routes, r)
 	}

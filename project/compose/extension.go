@@ -192,9 +192,6 @@ var versionRE = cluster.Pattern(`[0-9]+(\.[0-9]+)?`)
 
 func (s *service) readManaged() {
 	db, m := databaseOf(s.Image), s.ext.Managed
-	if m == nil && db.Kind != "" && s.Build == nil && s.Entrypoint == nil {
-		s.note("image", "add x-paas: {managed: true}; see: paas help x-paas", "a managed %s would have backups and failover", db.Kind)
-	}
 	if m == nil || m.off {
 		return
 	}

@@ -3,23 +3,21 @@ package compose
 import (
 	"context"
 	"path/filepath"
-
-	"paas/cluster"
 )
 
 // The sizes that LoadText accepts.
 const maxTextBytes, maxTextEnvBytes = 256 << 10, 32 << 10
 
 // LoadText translates a project that consists of one Compose file and the text of a .env file. It reads neither the
-// disk nor the environment and bounds its memory, so a server can call it with the input of a user. name may be "" if the
-// file has one. domains are Options.WebDomains.
-func LoadText(ctx context.Context, name string, content, dotenv []byte, domains ...cluster.Hostname) (*Result, error) {
+// disk nor the environment and bounds its memory, so a server can call it with the input of a user. Of o, it uses Name,
+// WebDomains, AllowUnset, PathsAsVolumes and Deployed.
+func LoadText(ctx context.Context, o Options, content, dotenv []byte) (*Result, error) {
 	if len(content) > maxTextBytes || len(dotenv) > maxTextEnvBytes {
 		return nil, textBudget().refusal("the limit is %d KiB for the file, and %d KiB for its variables", maxTextBytes>>10, maxTextEnvBytes>>10)
 	}
-	return Load(ctx, Options{Dir: string(filepath.Separator) + "project", Content: append([]byte{}, content...), Name: name,
+	return Load(ctx, Options{Dir: string(filepath.Separator) + "project", Content: append([]byte{}, content...), Name: o.Name,
 		DefaultName: "compose", Lookup: func(string) (string, bool) { return "", false }, isolated: true, dotenv: dotenv,
-		WebDomains: domains})
+		WebDomains: o.WebDomains, AllowUnset: o.AllowUnset, PathsAsVolumes: o.PathsAsVolumes, Deployed: o.Deployed})
 }
 
 // noFiles keeps compose-go from reading the files that a project extends.

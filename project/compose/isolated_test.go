@@ -34,7 +34,7 @@ func TestTextReadsNeitherFilesNorTheEnvironment(t *testing.T) {
 		"variable":     "services: {web: {image: '${HOST_SECRET}'}}",
 	} {
 		for _, path := range []string{dir, ".." + dir} {
-			r, err := LoadText(t.Context(), "p", []byte(strings.ReplaceAll(file, "DIR", path)), nil)
+			r, err := LoadText(t.Context(), Options{Name: "p"}, []byte(strings.ReplaceAll(file, "DIR", path)), nil)
 			if err == nil && len(r.Refusals) == 0 {
 				t.Errorf("%s of %s is accepted: %+v", name, path, r.Project)
 			}
@@ -56,7 +56,7 @@ func TestTextReadsNeitherFilesNorTheEnvironment(t *testing.T) {
 }
 
 func TestTextHasItsOwnEnvFile(t *testing.T) {
-	r, err := LoadText(t.Context(), "", []byte("name: shop\nservices: {web: {image: 'nginx:${TAG}', env_file: .env}}"), []byte("TAG=1.27\r\n"))
+	r, err := LoadText(t.Context(), Options{Name: ""}, []byte("name: shop\nservices: {web: {image: 'nginx:${TAG}', env_file: .env}}"), []byte("TAG=1.27\r\n"))
 	if err != nil || len(r.Refusals) > 0 {
 		t.Fatal(err, r)
 	}
@@ -86,7 +86,7 @@ func TestTextNeedsBoundedMemory(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		r, err := LoadText(t.Context(), "p", []byte(c.file), []byte(c.env))
+		r, err := LoadText(t.Context(), Options{Name: "p"}, []byte(c.file), []byte(c.env))
 		runtime.ReadMemStats(&after)
 		if used := (after.TotalAlloc - before.TotalAlloc) >> 20; (err == nil) != c.accepted || used > 100 {
 			t.Errorf("%s: allocated %d MiB, and got %v", name, used, err)

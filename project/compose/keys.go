@@ -54,13 +54,11 @@ var unsupportedKeys = map[string]string{
 // ignoredKeys explain why a key has no effect.
 var ignoredKeys = map[string]string{
 	"logging":                      "paas collects the logs",
-	"labels":                       "paas routes by ports and x-paas.domains",
 	"pull_policy":                  "an image is pulled when its name changes, or with --pull",
 	"platform":                     "each node runs the image for its own architecture",
 	"cpus":                         "paas has no CPU limits; x-paas.cpu reserves CPU",
 	"deploy.resources.limits.cpus": "paas has no CPU limits; x-paas.cpu reserves CPU",
 	"deploy.placement":             "use x-paas.constraints",
-	"develop":                      "it is for development",
 }
 
 // reviewKeys notes or refuses each key that is not translated.
@@ -89,7 +87,7 @@ func (s *service) reviewKey(key string, value any) {
 	case key == "x-paas":
 		s.checkPlaceholders(key, text)
 	case among("x-pass x-pas x-passs x-paaas x-PaaS x-Paas", key):
-		s.note(key, "did you mean x-paas?", "ignored")
+		s.differs(key, "did you mean x-paas?", "unknown key")
 	case strings.HasPrefix(key, "x-") || strings.Contains(key, ".x-"), value == nil, value == false, text == "[]":
 	case among(hostKeys, key), among(namespaceKeys, key) && !among("private shareable none", text):
 		s.refuse(key, "remove it, or leave the service out: paas plan --skip "+s.name, "it needs access to the host")
@@ -99,13 +97,13 @@ func (s *service) reviewKey(key string, value any) {
 		for _, sub := range slices.Sorted(maps.Keys(nested)) {
 			s.reviewKey(key+"."+sub, nested[sub])
 		}
-	case among(placeholderKeys, key):
+	case among(placeholderKeys, key), among("labels label_file deploy.labels", key): // their readers check the variables
 	case key == "container_name", key == "hostname":
 		s.refuseCredentials(key, text)
 	case among(translatedKeys, key):
 		s.checkPlaceholders(key, text)
 	default:
-		s.note(key, "", "%s", strings.TrimSuffix("ignored: "+ignoredKeys[key], ": "))
+		s.reviewIgnored(key)
 	}
 }
 
@@ -114,7 +112,7 @@ func (s *service) checkPlaceholders(key, text string) {
 	s.refuseCredentials(key, text)
 	for _, name := range slices.Compact(cluster.References(text)) {
 		v, known := s.variables[name]
-		switch n := unsetNote(name); {
+		switch n := s.unsetNote(name); {
 		case v.Kind == api.VariableUnset:
 			s.refuse(key+":"+name, n.Hint, "%s", n.Text)
 		case known:

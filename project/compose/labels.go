@@ -13,6 +13,9 @@ import (
 // label is a label of a service. key is the key of the file that has it.
 type label struct{ key, name, value string }
 
+// place returns the key for a note about l.
+func (l label) place() string { return l.key + ":" + l.name }
+
 // restriction is a kind of access rule that a label asks a reverse proxy to enforce.
 type restriction string
 
@@ -127,7 +130,7 @@ func (s *service) reviewLabels() {
 		l := s.labels[name]
 		for _, r := range s.restrictions(name, l.value) {
 			if !done[r] {
-				report(l.key+":"+l.name, s.replacement(r), "%.120s %s, and paas does not enforce labels", l.name, r)
+				report(l.place(), s.replacement(r), "%.120s %s, and paas does not enforce labels", l.name, r)
 			}
 			done[r] = true
 		}

@@ -49,7 +49,9 @@ func TestInputBeyondALimitIsRefusedQuickly(t *testing.T) {
 	} {
 		for how, load := range map[string]func() (*Result, error){
 			"file": func() (*Result, error) { return loadFiles(t, files{"compose.yaml": c.file, ".env": c.env}, Options{}) },
-			"text": func() (*Result, error) { return LoadText(t.Context(), "p", []byte(c.file), []byte(c.env)) },
+			"text": func() (*Result, error) {
+				return LoadText(t.Context(), Options{Name: "p"}, []byte(c.file), []byte(c.env))
+			},
 			"include": func() (*Result, error) {
 				return loadFiles(t, files{"compose.yaml": "include: ['${D:-sub}/c.yaml']", "sub/c.yaml": c.file, "sub/.env": c.env}, Options{})
 			},

@@ -17,7 +17,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"paas/api"
-	"paas/builder/detect"
 	"paas/cluster"
 )
 
@@ -35,6 +34,9 @@ type Options struct {
 	Profiles, Skip    []string
 	// WebDomains are added to x-paas.domains of the service web, which every template has.
 	WebDomains []cluster.Hostname
+	// AllowUnset accepts unset variables as empty. PathsAsVolumes replaces the host's data directories with volumes.
+	AllowUnset, PathsAsVolumes bool
+	Deployed                   Deployed
 	// Lookup reads the environment.
 	Lookup func(name string) (string, bool)
 	// AllowRead names the files and directories outside the project's directory that it may read.
@@ -63,8 +65,12 @@ type Result struct {
 	loader *loader
 }
 
-// Locate adds the file and line to a note from the server.
+// Locate adds the file and line to a note from the server, and what the file says about an unset variable.
 func (r *Result) Locate(n api.PlanNote) api.PlanNote {
+	if name := r.loader.refusedVariable(n); name != "" {
+		unset := r.loader.unsetNote(name)
+		n.Text, n.Hint = unset.Text, unset.Hint
+	}
 	if n.File == "" && n.Service != "" {
 		n.File, n.Line = r.loader.locate(n.Service, n.Key)
 	}
@@ -78,6 +84,8 @@ type loader struct {
 	// root is the project's directory, and documents are its files.
 	root      string
 	documents []*document
+	// listed has the files that COMPOSE_FILE has selected.
+	listed []string
 	// readable has the paths at and below which files may be read, and outside those that were refused.
 	readable, outside []string
 	// visited identifies the includes that have been read.
@@ -89,6 +97,10 @@ type loader struct {
 	// variables describes the placeholders. secrets has the values of the variables in use that look secret.
 	variables map[string]api.ServiceVariable
 	secrets   map[string]string
+	// unset has the variables that are used without a value or a default, and required the message of each ${NAME:?message}.
+	// inCommands is the result of findCommandVariables.
+	unset, inCommands map[string]bool
+	required          map[string]string
 	// routes are the public ports that a template declares.
 	routes []route
 	// templateEnv is the .env of a Dokploy template; nil without one.
@@ -117,17 +129,23 @@ type loader struct {
 	middlewares map[string]restriction
 }
 
-// Load reads and translates a project. It returns an error if the files cannot be read as a Compose project.
-func Load(ctx context.Context, o Options) (r *Result, err error) {
-	logrus.SetOutput(io.Discard) // compose-go warns of what the notes cover
+func newLoader(o Options) *loader {
 	l := &loader{Options: o, virtual: map[string][]byte{}, env: map[string]string{}, defaults: map[string]string{},
 		variables: map[string]api.ServiceVariable{}, secrets: map[string]string{}, volumes: map[cluster.VolumeName]string{},
 		digests: map[string][]byte{}, budget: fileBudget(), includedEnv: map[string]string{}, visited: map[[sha256.Size]byte]bool{},
-		tracer: newTracer(), includedMarks: map[[2]string]string{}, secretSources: map[string]bool{}, commands: map[string][]word{}}
+		tracer: newTracer(), includedMarks: map[[2]string]string{}, secretSources: map[string]bool{}, commands: map[string][]word{},
+		unset: map[string]bool{}, inCommands: map[string]bool{}, required: map[string]string{}}
 	if o.isolated {
 		l.virtual[filepath.Join(o.Dir, ".env")], l.budget = o.dotenv, textBudget()
 	}
 	l.Contexts, l.Result.loader = map[string]string{}, l
+	return l
+}
+
+// Load reads and translates a project. It returns an error if the files cannot be read as a Compose project.
+func Load(ctx context.Context, o Options) (r *Result, err error) {
+	logrus.SetOutput(io.Discard) // compose-go warns of what the notes cover
+	l := newLoader(o)
 	defer func() {
 		if l.budget.err != nil {
 			r, err = nil, l.budget.err
@@ -139,6 +157,8 @@ func Load(ctx context.Context, o Options) (r *Result, err error) {
 		err = l.findName()
 	}
 	if err == nil {
+		l.Project.Revision = l.Deployed.revision(l.Project.Name)
+		l.findCommandVariables()
 		err = l.readIncludes()
 	}
 	if err == nil {
@@ -156,6 +176,8 @@ func Load(ctx context.Context, o Options) (r *Result, err error) {
 	}
 	l.translate(ctx)
 	l.reviewTopLevel()
+	l.reviewSettings()
+	l.noteEmptied()
 	return &l.Result, ctx.Err()
 }
 
@@ -184,50 +206,15 @@ func (l *loader) read() (details types.ConfigDetails, err error) {
 	if err := l.readDokploy(); err != nil {
 		return details, err
 	}
-	files := l.EnvFiles
-	if path := filepath.Join(l.root, ".env"); len(files) == 0 && (l.isolated || isFile(path)) {
-		files = []string{path}
+	for _, path := range l.listed {
+		l.listFile("", path, "COMPOSE_FILE")
 	}
-	for _, path := range files {
-		env, err := l.readEnv(resolve(l.Dir, path), nil)
-		if err != nil {
-			return details, err
-		}
-		maps.Copy(l.env, env)
-		l.listFile("", resolve(l.Dir, path), "variables")
-	}
-	return details, nil
+	return details, l.readVariables()
 }
 
 func isFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && !info.IsDir()
-}
-
-func (l *loader) findFiles() (paths []string, err error) {
-	if l.Content != nil {
-		path := filepath.Join(l.Dir, l.DefaultName+".yaml")
-		l.virtual[path], paths = l.Content, []string{path}
-	}
-	for _, name := range l.Files {
-		paths = append(paths, resolve(l.Dir, name))
-	}
-	if len(paths) > 0 {
-		return paths, nil
-	}
-	names := detect.ComposeFiles()
-	i := slices.IndexFunc(names, func(name string) bool { return isFile(filepath.Join(l.Dir, name)) })
-	if i < 0 {
-		return nil, cluster.NotFound("compose", "no Compose file found").Because("%s has no compose.yaml or docker-compose.yml", l.Dir).
-			WithHint("name one: paas plan -f FILE\nor start from a template: paas templates")
-	}
-	for _, name := range names {
-		if override := strings.Replace(name, ".", ".override.", 1); isFile(filepath.Join(l.Dir, override)) {
-			l.Notes = append(l.Notes, api.PlanNote{File: override, Text: "ignored, because it is usually for development",
-				Hint: fmt.Sprintf("to merge it: paas plan -f %s -f %s", names[i], override)})
-		}
-	}
-	return []string{filepath.Join(l.Dir, names[i])}, nil
 }
 
 // findName sets the project's name. The paths of includes can use it, so it is needed before compose-go runs.
@@ -256,6 +243,7 @@ func (l *loader) load(ctx context.Context, details types.ConfigDetails) (keys ma
 		}
 	}()
 	var used *composeloader.Options
+	profiles := l.activeProfiles()
 	configure := func(o *composeloader.Options) {
 		o.SetProjectName(string(l.Project.Name), true)
 		o.SkipConsistencyCheck, o.SkipNormalization, o.SkipResolveEnvironment, o.SkipResolveLabels = true, true, true, true
@@ -264,7 +252,7 @@ func (l *loader) load(ctx context.Context, details types.ConfigDetails) (keys ma
 		}
 		o.SkipInclude = l.isolated
 		o.ResolvePaths = false // an absolute path is a host path, a relative one is not
-		o.Profiles, used = l.Profiles, o
+		o.Profiles, used = profiles, o
 		l.routeSecrets(o.Interpolate)
 	}
 	dict, err := composeloader.LoadModelWithContext(ctx, details, configure)
@@ -291,12 +279,17 @@ func (l *loader) explain(err error) (*Result, error) {
 	if e, ours := cmp.Or(l.budget.err, err).(*cluster.Error); ours {
 		return nil, e
 	}
+	for _, d := range l.documents {
+		if e, _ := l.strayCharacter(d); e != nil {
+			return nil, e
+		}
+	}
 	text := strings.ReplaceAll(l.tracer.conceal(err.Error()), l.Dir+string(filepath.Separator), "")
 	for _, name := range slices.Sorted(maps.Keys(l.variables)) {
 		if l.variables[name].Kind != api.VariableUnset || len(l.Refusals) == maxExplained {
 			continue
 		}
-		n := unsetNote(name)
+		n := l.unsetNote(name)
 		n.Service, n.Key, n.File, n.Line = l.search(name)
 		if n.Key != "environment" || strings.Contains(text, name) {
 			l.Refusals = append(l.Refusals, n)
@@ -321,11 +314,6 @@ func (l *loader) explain(err error) (*Result, error) {
 }
 
 var keyInErrorRE = cluster.Pattern(`services[.\[]([\w-]+)\]?\.?([\w.]*)(?: additional properties '([\w-]+)')?`)
-
-func unsetNote(name string) api.PlanNote {
-	return api.PlanNote{Text: "variable " + name + " is not set",
-		Hint: fmt.Sprintf("set it in .env or the environment, or give it a default: ${%s:-VALUE}", name)}
-}
 
 // selectServices lists the services and jobs to translate.
 func (l *loader) selectServices(keys map[string]map[string]any) error {

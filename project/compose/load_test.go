@@ -46,7 +46,7 @@ func render(r *Result) string {
 	}
 	for kind, notes := range map[string][]api.PlanNote{"note": r.Notes, "refused": r.Refusals} {
 		for _, n := range notes {
-			text += fmt.Sprintf("\n%s %s:%d %s %s: %s", kind, n.File, n.Line, n.Service, n.Key, n.Text)
+			text += fmt.Sprintf("\n%s %s:%d %s %s: %s; %s", kind, n.File, n.Line, n.Service, n.Key, n.Text, n.Hint)
 		}
 	}
 	return text
@@ -59,7 +59,12 @@ func withKeys(keys string) string {
 
 func check(t *testing.T, all files, wants ...string) {
 	t.Helper()
-	r, err := loadFiles(t, all, Options{})
+	checkWith(t, all, Options{}, wants...)
+}
+
+func checkWith(t *testing.T, all files, o Options, wants ...string) {
+	t.Helper()
+	r, err := loadFiles(t, all, o)
 	var got string
 	if e, ok := err.(*cluster.Error); ok {
 		got = "refused " + e.Message + ": " + e.Reason
@@ -90,7 +95,7 @@ func TestKeysAreTranslatedNotedOrRefused(t *testing.T) {
 		"ports: ['22']\nx-paas: {tcp: [{port: '2222:22', allow: [10.0.0.0/8]}]}":        {"{public:2222,target:22,allow:[10.0.0.0/8]}", "!note"},
 		"ports: ['80']\nenvironment: {PORT: 3000, a.b: c}":                              {"port:80,", "env:{a.b:c}", "port_variable:3000", "!domains"},
 		"environment: {PORT: http}":                                                     {"refused compose.yaml:4 a environment.PORT"},
-		"environment: [A, 'B=$$1']":                                                     {"env:{B:$1}", "note compose.yaml:4 a environment.A: not set"},
+		"environment: [A, 'B=$$1']":                                                     {"env:{B:$1}", "!note"},
 		"environment: {A: '${B:-x}${C-}'}":                                              {"env:{A:x}"},
 		"environment: {A: '${B}', C: '${D:?needed}'}":                                   {"A:${paas.B}", "B:{kind:unset}", "D:{kind:unset}"},
 		"user: ${UID_X}":                                                                {"refused compose.yaml:4 a user: variable UID_X is not set"},
@@ -110,10 +115,10 @@ func TestKeysAreTranslatedNotedOrRefused(t *testing.T) {
 		"x-paas: {schedule: '@daily'}":                                                  {"job:{cron:@daily", "!once"},
 		"restart: 'no'":                                                                 {"restart:no"},
 		"x-paas: {schedule: once}":                                                      {"job:{cron:,", "once:true"},
-		"restart: always\nlabels: [a]":                                                  {"restart:always", "note compose.yaml:5 a labels"},
+		"restart: always\nlabels: [a]":                                                  {"restart:always", "!note"},
 		"user: '1:1'\nshm_size: 64m\ntmpfs: /tmp\ninit: true":                           {"user:1:1", "shm_bytes:67108864", "tmpfs:[{path:/tmp}]", "!no_init"},
 		"container_name: Shop_A\nhostname: h":                                           {"aliases:[a,h,shop_a]"},
-		"volumes: [data:/a, ./files:/b, /c]":                                            {"{volume:data,path:/a},{volume:files,path:/b},{volume:a-c,path:/c,anonymous:true}", "starts empty"},
+		"volumes: [data:/a, ./files:/b, /c]":                                            {"{volume:data,path:/a},{volume:files,path:/b},{volume:a-c,path:/c,anonymous:true}", "!note"},
 		"volumes: [data:/a, ./data:/b]":                                                 {"refused", "would both be volume data"},
 		"volumes: [./app.conf:/app.conf]":                                               {"refused compose.yaml:4 a volumes: file ./app.conf not found"},
 		"volumes:\n- x:/x\n- /var/run/docker.sock:/var/run/docker.sock":                 {"refused compose.yaml:6 a volumes: the socket"},
@@ -130,8 +135,9 @@ func TestKeysAreTranslatedNotedOrRefused(t *testing.T) {
 		"depends_on: [b]":                                                               {"refused compose.yaml:4 a depends_on: there is no service"},
 		"depends_on: [a]":                                                               {"refused", "wait for each other: a → a"},
 		"environment: {PORT: 3000}":                                                     {"port_variable:3000", "!port:3000"},
-		"x-pass: {public: false}":                                                       {"note compose.yaml:4 a x-pass: ignored"},
+		"x-pass: {public: false}":                                                       {"refused compose.yaml:4 a x-pass: unknown key"},
 		"imgae: x":                                                                      {"refused compose.yaml line 4 is not valid Compose", "imgae is an unknown key"},
+		"x-paas: {domains: ['https://a.test/', bücher.test]}":                           {"{host:a.test},{host:xn--bcher-kva.test}"},
 		"image: twice":                                                                  {"refused", "already defined"},
 	} {
 		t.Run(keys, func(t *testing.T) { check(t, files{"compose.yaml": withKeys(keys)}, wants...) })
@@ -151,7 +157,7 @@ func TestProjectsOfSeveralFiles(t *testing.T) {
 		files
 		wants []string
 	}{
-		"CRLF and BOM": {files{"compose.yaml": windows(withKeys("env_file: a.env\nuser: $U\nlabels: [x]")), ".env": windows("U=me\n"), "a.env": windows("K=v\n")},
+		"CRLF and BOM": {files{"compose.yaml": windows(withKeys("env_file: a.env\nuser: $U\ncpus: 1")), ".env": windows("U=me\n"), "a.env": windows("K=v\n")},
 			[]string{"user:me", "env:{K:v}", "compose.yaml:6"}},
 		"UTF-16":             {files{"docker-compose.yml": wide(withKeys("user: $U")), ".env": wide("U=me")}, []string{"user:me"}},
 		"environment first":  {files{"compose.yaml": withKeys("user: $U"), ".env": "U=file", "environment": "U=shell"}, []string{"user:shell"}},
@@ -166,8 +172,9 @@ func TestProjectsOfSeveralFiles(t *testing.T) {
 			[]string{"refused compose.yaml:3 a privileged"}},
 		"extends": {files{"compose.yaml": withKeys("extends: {file: base/b.yaml, service: b}"), "base/conf": "text",
 			"base/b.yaml": "services:\n  b:\n    volumes: [./conf:/conf:ro]\n    pid: host\n"}, []string{"file /conf 644 text", "refused base/b.yaml:4 a pid"}},
-		"include":  {files{"compose.yaml": "include: [sub/c.yaml]\n", "sub/c.yaml": withKeys("env_file: e"), "sub/e": "K=v"}, []string{"env:{K:v}"}},
-		"override": {files{"compose.yaml": withKeys(""), "compose.override.yaml": withKeys("user: dev")}, []string{"!user:dev", "note compose.override.yaml"}},
+		"include":       {files{"compose.yaml": "include: [sub/c.yaml]\n", "sub/c.yaml": withKeys("env_file: e"), "sub/e": "K=v"}, []string{"env:{K:v}"}},
+		"name":          {files{"compose.yaml": "name: file\n" + withKeys("user: $COMPOSE_PROJECT_NAME"), ".env": "COMPOSE_PROJECT_NAME=env"}, []string{"app:env-a", "user:env"}},
+		"proxy network": {files{"compose.yaml": withKeys("ports: [80]\nnetworks: [proxy]") + "networks: {proxy: {external: true}}"}, []string{"!note"}},
 		"configs": {files{"compose.yaml": withKeys("configs: [{source: c, target: /etc/c}]\nsecrets: [s]") +
 			"configs: {c: {content: 'x=${X:-1}'}}\nsecrets: {s: {file: s.txt}}", "s.txt": "secret"}, []string{"file /etc/c 444 x=1", "file /run/secrets/s 444 secret"}},
 		"local database": {files{"compose.yaml": withKeys("volumes: [./data:/data]"), "data/app.sqlite": "x"}, []string{"volume:data", "!file /data"}},

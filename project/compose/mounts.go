@@ -44,7 +44,7 @@ func (s *service) readMounts() {
 		case v.Volume != nil && v.Volume.Subpath != "":
 			s.refuse(key, "mount the whole volume", "subpath is not supported")
 		case v.Source == "" && slices.ContainsFunc(development, func(dir string) bool { return cluster.WithinPath(v.Target, dir) }):
-			s.note(key, "", "%s is ignored, like the mount around it", v.Target)
+			// It only shields a directory of the image from the ignored mount around it.
 		default:
 			if m := s.mountWithOptions(key, cmp.Or(v.Source, s.name+v.Target), v); m != nil {
 				m.Anonymous = v.Source == ""
@@ -161,14 +161,18 @@ func (s *service) mountVolume(key, source, target string, t cluster.ProcessType)
 	source = cmp.Or(config.Name, source)
 	name := cmp.Or(pinned.Name, cluster.VolumeName(slug(source)))
 	switch other, taken := s.volumes[name]; {
-	case len(config.DriverOpts) > 0 || config.Driver != "" && config.Driver != "local":
+	case bindsDataDirectory(config) && !s.PathsAsVolumes:
+		s.refuse(key, "remove driver_opts from the volume, or "+s.pathsAsVolumesHint(), "volume %s needs access to the host", source)
+		return
+	case len(config.DriverOpts) > 0 && !bindsDataDirectory(config) || config.Driver != "" && config.Driver != "local":
 		s.refuse(key, "remove driver and driver_opts from the volume", "volume %s needs access to the host", source)
 		return
 	case pinned.Service != "":
 	case taken && other != source:
 		s.refuse(key, "rename one of the two", "%s and %s would both be volume %s", other, source, name)
-	case !taken && bool(config.External):
-		s.note(key, "copy its data into the volume; see: paas help cp", "volume %s is external, but paas creates its own", source)
+	case !taken && bool(config.External) && !s.PathsAsVolumes:
+		s.differs(key, "remove external and copy the data with paas cp, or "+s.pathsAsVolumesHint(),
+			"volume %s is external, but paas creates its own", source)
 	}
 	if pinned.Service == "" {
 		s.volumes[name] = source
@@ -187,18 +191,20 @@ func (s *service) mountPath(key string, v types.ServiceVolumeConfig) {
 	}
 	switch {
 	case among(clockFiles, path.Clean(v.Source)):
-		s.note(key, "set the variable TZ", "the host's time zone is ignored")
+		if s.out.Env["TZ"] == "" {
+			s.note(key, "set the variable TZ", "the host's time zone is ignored")
+		}
 		return
 	case strings.HasSuffix(v.Source, ".sock"):
 		s.refuse(key, "leave the service out: paas plan --skip "+s.name, "the socket %s needs access to the host", v.Source)
 		return
 	case !s.inProject(v.Source):
-		s.refuse(key, "use a named volume for data, or a path in the project for config files", "the path %s needs access to the host", v.Source)
+		s.mountHostPath(key, v)
 		return
 	}
 	files, err := s.localFiles(local)
 	reason, undelivered := errors.AsType[undeliverable](err)
-	if s.noteOverlap(key, v.Source); err == nil && len(files) > 0 {
+	if s.reviewOverlap(key, v.Source); err == nil && len(files) > 0 {
 		s.listFile(s.name, local, v.Target)
 	}
 	single := len(files) == 1 && files[0].Path == "."

@@ -15,18 +15,8 @@ import (
 	"paas/cluster"
 )
 
-const (
-	// otherProtocols are well-known ports that do not speak plain HTTP: mail, DNS, SSH, LDAP, databases, queues and
-	// games. Files publish them for development, so they stay private.
-	otherProtocols = `21 22 23 25 53 110 111 139 143 389 445 465 514 587 636 853 993 995 1025 1433 1521 1883 1935 2049 2181
-		2222 2525 3306 3389 3478 4190 4222 4317 5222 5269 5349 5432 5433 5671 5672 5900 6379 6432 6667 6881 7687 8883 9042
-		9092 9093 9300 10022 11211 22000 25565 26257 27017 50000 50051 51413`
-	// dataPorts speak HTTP, but belong to databases that often have no password.
-	dataPorts = "2379 5984 6333 8123 8529 9200 11434"
-	tlsPorts  = "443 8443 9443"
-	// maxHTTPPorts limits the public HTTP ports of a service, each of which needs a certificate.
-	maxHTTPPorts = 10
-)
+// maxHTTPPorts limits the public HTTP ports of a service, each of which needs a certificate.
+const maxHTTPPorts = 10
 
 // route is a public port that a template declares. A port of 0 is the service's main one.
 type route struct {
@@ -34,6 +24,8 @@ type route struct {
 	port    int
 	// id is the NAME of SERVICE_URL_NAME, or the variable with a Dokploy template's domain.
 	id string
+	// host is equal for routes that share a host name. path is the prefix that the route is limited to, if any.
+	host, path string
 }
 
 var headerPortRE = cluster.Pattern(`(?m)^# port: *([0-9]{1,5})$`)
@@ -52,10 +44,11 @@ func (l *loader) findRoutes() {
 				continue
 			}
 			port, _ := strconv.Atoi(m[3]) // 0 if there is none
-			l.routes = append(l.routes, route{s.name, port, m[2]})
-			if path := s.Environment[key]; path != nil && len(*path) > 1 && (*path)[0] == '/' {
-				s.note("environment."+key, "", "paas does not route by path, so the service gets a host name of its own")
+			r := route{service: s.name, port: port, id: m[2], host: m[2]}
+			if path := s.Environment[key]; path != nil && strings.HasPrefix(*path, "/") {
+				r.path = *path
 			}
+			l.routes = append(l.routes, r)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.variables)) {
@@ -65,8 +58,25 @@ func (l *loader) findRoutes() {
 		}
 		if s := l.named(m[2]); s != nil {
 			port, _ := strconv.Atoi(m[3])
-			l.routes = append(l.routes, route{s.name, port, m[2]})
+			l.routes = append(l.routes, route{service: s.name, port: port, id: m[2], host: m[2]})
 		}
+	}
+}
+
+// reviewTemplatePaths reports the routes of a template that cover only a path.
+func (l *loader) reviewTemplatePaths() {
+	for _, r := range l.routes {
+		s := l.find(r.service)
+		if s == nil || len(r.path) < 2 || s.ext.Public != nil || len(s.ext.Domains) > 0 {
+			continue
+		}
+		report := s.note
+		if slices.ContainsFunc(l.routes, func(o route) bool {
+			return o.host == r.host && (o.service != r.service || o.port != r.port && o.port != 0)
+		}) {
+			report = s.differs
+		}
+		report("", "to accept a host name of its own, add x-paas: {public: true}", "paas does not route by path, and the template serves it at %.80s", r.path)
 	}
 }
 
@@ -126,6 +136,7 @@ func (s *service) readPortVariable() {
 		return
 	}
 	delete(s.out.Env, "PORT")
+	value = cluster.Redacted(s.emptied(value.Reveal()))
 	port, err := strconv.ParseUint(value.Reveal(), 10, 16)
 	switch s.envPort = int(port); {
 	case cluster.References(value.Reveal()) != nil:
@@ -144,11 +155,12 @@ func (s *service) readPorts() {
 		}
 	}
 	routed := slices.ContainsFunc(s.routes, func(r route) bool { return r.service == s.name })
-	for _, p := range s.Ports {
+	routed = s.readLabelRoutes() || routed
+	declared := len(s.public) > 0 && !s.legacy()
+	for _, p := range s.rankedPorts() {
 		switch {
-		case !s.publishes(p) || slices.Contains(s.public, int(p.Target)):
-		case p.Published == "" && (routed && len(s.public) > 0 || !routed && s.templateEnv != nil):
-			s.note(fmt.Sprint("ports:", p.Target), "", "port %d stays private, because the template has no route to it", p.Target)
+		case p.Protocol != "udp" && slices.Contains(s.public, int(p.Target)), !s.publishes(p):
+		case p.Published == "" && (routed && len(s.public) > 0 || !routed && s.templateEnv != nil): // no route leads there
 		default:
 			s.public = append(s.public, int(p.Target))
 		}
@@ -164,7 +176,7 @@ func (s *service) readPorts() {
 		s.public = nil
 		return
 	}
-	if slices.Contains(s.public, s.envPort) {
+	if slices.Contains(s.public, s.envPort) && !declared {
 		stated = cmp.Or(stated, s.envPort)
 	}
 	first := cmp.Or(stated, cmp.Or(s.public...), s.envPort, s.privatePort())
@@ -181,20 +193,27 @@ func (s *service) publishes(p types.ServicePortConfig) bool {
 	key := "ports:" + port
 	address, _ := netip.ParseAddr(p.HostIP) // the zero value if there is none
 	isHTTP := strings.HasPrefix(p.AppProtocol, "http")
+	chosen := isHTTP || s.ext.settings["port"] == int(p.Target)
+	const webHint = "if it serves a website, write the port in the long syntax, with app_protocol: http"
 	switch {
 	case s.ext.Public != nil && !*s.ext.Public && p.Protocol != "udp":
 	case slices.ContainsFunc(s.out.Ports, func(o cluster.PublicPort) bool { return o.Target == int(p.Target) }) && p.Protocol != "udp":
 	case address.IsValid() && !address.IsUnspecified():
-		s.note(key, "to serve it over HTTPS, add x-paas: {public: true}", "port %s stays private, because it is bound to %s", port, address)
-	case p.Protocol == "udp" && among(tlsPorts, port):
-		s.note(key, "", "port %s/udp is ignored: the router serves HTTP/3", port)
+		if isWebPort(port) && s.ext.Public == nil && len(s.ext.Domains) == 0 || !address.IsLoopback() {
+			s.note(key, "to serve it over HTTPS, add x-paas: {public: true}", "port %s stays private, because it is bound to %s", port, address)
+		}
+	case p.Protocol == "udp" && among(tlsPorts, port): // HTTP/3 is the router's job
 	case p.Protocol != "tcp" && p.Protocol != "":
 		if !slices.ContainsFunc(s.Refusals, func(n api.PlanNote) bool { return n.Service == s.name && n.Key == "ports" }) {
 			s.refuse(key, "remove it", "port %s/%s cannot be public: paas routes only HTTP and TCP", port, p.Protocol)
 		}
 	case among(tlsPorts, port) && !isHTTP:
 		s.note(key, "publish the service's plain HTTP port", "port %s stays private: the router terminates TLS", port)
-	case s.out.Database != nil, !isHTTP && (p.AppProtocol != "" || among(otherProtocols, port) || among(dataPorts, port)):
+	case !chosen && among(debuggerPorts, port):
+		s.note(key, webHint, "port %s is not public, because a debugger there would let anyone run code", port)
+	case !chosen && s.isSidePort(p) && int(p.Target) != s.envPort:
+		s.note(key, webHint, "port %s stays private, because it usually serves metrics, a debugger or an admin API", port)
+	case s.out.Database != nil, !isHTTP && (!chosen || s.legacy()) && s.speaksOtherProtocol(p):
 		s.note(key, fmt.Sprintf(`to open it, add x-paas: {tcp: [{port: "%s:%s", allow: [CIDR]}]}`, cmp.Or(p.Published, port), port),
 			"port %s stays private, because it is not a web port", port)
 	default:
@@ -211,7 +230,7 @@ func (s *service) privatePort() int {
 		all = append(all, port)
 	}
 	for _, p := range s.Ports {
-		if p.Protocol != "udp" {
+		if p.Protocol != "udp" && (s.legacy() && len(s.Ports) > 1 || !among(debuggerPorts, fmt.Sprint(p.Target))) {
 			all = append(all, int(p.Target))
 		}
 	}
@@ -223,13 +242,14 @@ func (s *service) privatePort() int {
 
 // readDomains lists the stated domains, and a default one for each further port that has none.
 func (s *service) readDomains() {
-	lower := func(h cluster.Hostname) cluster.Hostname { return cluster.Hostname(strings.ToLower(string(h))) }
 	for _, d := range s.ext.Domains {
 		if d.Port == s.public[0] {
 			d.Port = 0
 		}
-		if s.accept("x-paas.domains:"+string(d.Host), lower(d.Host).ValidateRoute()) {
-			s.out.Domains = append(s.out.Domains, api.AddDomain{Host: lower(d.Host), Port: d.Port, Redirect: lower(d.Redirect)})
+		host, errHost := api.ParseHost(string(d.Host))
+		redirect, errRedirect := api.ParseHost(string(d.Redirect))
+		if s.accept("x-paas.domains:"+string(d.Host), cmp.Or(errHost, errRedirect, host.ValidateRoute())) {
+			s.out.Domains = append(s.out.Domains, api.AddDomain{Host: host, Port: d.Port, Redirect: redirect})
 		}
 	}
 	if len(s.public) > maxHTTPPorts {

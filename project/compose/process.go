@@ -221,7 +221,9 @@ func (s *service) container() *cluster.Container {
 		}
 	}
 	for _, entry := range slices.Sorted(slices.Values(s.ExtraHosts.AsList("="))) {
-		if strings.HasSuffix(entry, "=host-gateway") {
+		if name, gateway := strings.CutSuffix(entry, "=host-gateway"); gateway && s.uses(name) {
+			s.differs("extra_hosts:host-gateway", "run the program on the host as a service, and use its name", "%s needs access to the host", name)
+		} else if gateway {
 			s.note("extra_hosts:host-gateway", "", "%s is ignored, because containers cannot reach the host", entry)
 		} else if s.accept("extra_hosts", cluster.ValidateExtraHost(entry)) {
 			c.ExtraHosts = append(c.ExtraHosts, entry)

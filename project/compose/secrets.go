@@ -107,7 +107,8 @@ func (l *loader) trace(name, marked string) string {
 	}
 	parts := l.tracer.spans(marked, origin{})
 	o := origin{name: nonWordRE().ReplaceAllString(name, "_"), value: joinSpans(parts)}
-	if o.credential = l.isCredential(name, o.value); !o.credential && !mayBeSecret(name, o.value) {
+	value := l.emptied(o.value)
+	if o.credential = l.isCredential(name, value); !o.credential && !mayBeSecret(name, value) {
 		return l.expand(marked)
 	}
 	o.credential = o.credential || slices.ContainsFunc(parts, func(s span) bool { return s.credential })
@@ -149,7 +150,8 @@ func (l *loader) routeSecrets(o *interpolation.Options) {
 	}
 	const service = "*.*." // or a job
 	reveal := func(string) (any, error) { return l.tracer.reveal(l.substituted), nil }
-	route(service, "environment.* build.args.* labels.* deploy.labels.*", reveal)
+	route(service, "environment.*", reveal)
+	route(service, "build.args.*", func(string) (any, error) { return l.emptied(l.tracer.reveal(l.substituted)), nil })
 	route("configs.*.", "content", reveal)
 	route(service, "command entrypoint", l.deferCommand(splitLikeCompose))
 	route(service, "x-paas.release x-paas.check.command", l.deferCommand(func(line string) ([]string, error) { return detect.Argv(line), nil }))
@@ -183,12 +185,4 @@ func (s *service) refuseCredentials(key, text string) {
 		s.refuse(key+":"+name, "use it in environment, a command, a config or build.args; if it is not secret, rename the variable",
 			"%s", exposure(name))
 	}
-}
-
-// shownName returns the name of an environment variable for a note. The list item "- ${PASSWORD}" makes a secret a name.
-func (l *loader) shownName(name string) string {
-	if i := slices.IndexFunc(l.tracer.origins, func(o origin) bool { return o.credential && o.value == name }); i >= 0 {
-		return "${" + l.tracer.origins[i].name + "}"
-	}
-	return name
 }

@@ -67,7 +67,7 @@ func TestSecretsReachOnlyEncryptedKeys(t *testing.T) {
 		"environment: [A=$ARGS, MORE, $DB_PASS]":        {"env:{A:--pass MARK1,MORE:-v --pass MARK1}"},
 		"env_file: .env":                                {"MORE:-v --pass MARK1,"},
 		"build: {args: {A: $ARGS}}":                     {"args:{A:--pass MARK1}"},
-		"logging: {options: {token: $DB_PASS}}":         {"ignored"},
+		"logging: {options: {token: $DB_PASS}}":         {"!note"},
 		"build: {dockerfile_inline: RUN x $ARGS}":       {"refused", refused},
 		"x-paas: {check: {path: /up/$DB_PASS}}":         {"refused", refused},
 		"hostname: $DB_PASS":                            {"refused compose.yaml:4 a hostname: variable DB_PASS " + refused},

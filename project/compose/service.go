@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,6 +64,7 @@ func (l *loader) translate(ctx context.Context) {
 			s.readProcess()
 			s.readMounts()
 			s.reviewLabels()
+			s.reviewExternalNetworks()
 		}
 	}
 	l.resolveAddresses()
@@ -75,6 +75,7 @@ func (l *loader) translate(ctx context.Context) {
 			l.Project.Services = append(l.Project.Services, s.out)
 		}
 	}
+	l.reviewTemplatePaths()
 	l.checkCycles()
 }
 
@@ -129,8 +130,10 @@ func (s *service) readEnvironment() {
 			f.Required = false
 		}
 		more, err := s.readEnvFile(path, f.Format, env)
-		if cluster.KindOf(err) == cluster.KindNotFound && !f.Required {
+		if missing := cluster.KindOf(err) == cluster.KindNotFound; missing && !bool(f.Required) {
 			continue
+		} else if missing {
+			err = s.missingEnvFile(path)
 		}
 		s.accept("env_file:"+filepath.Base(f.Path), err)
 		s.listFile(s.name, path, "variables")
@@ -145,8 +148,6 @@ func (s *service) readEnvironment() {
 			env[key] = *value
 		} else if passed, ok := s.lookup(key); ok {
 			env[key] = passed
-		} else {
-			s.note("environment."+s.shownName(key), "", "not set, because it has no value in the environment or in .env")
 		}
 	}
 	for key, value := range env {
@@ -167,52 +168,6 @@ func (s *service) readEnvFile(path, format string, earlier map[string]string) (m
 		}
 	}
 	return env, err
-}
-
-// readNetworks decides which services reach this one, and at which names.
-func (s *service) readNetworks() {
-	switch mode := cmp.Or(s.NetworkMode, s.Net); mode {
-	case "bridge", "none":
-		if mode == "none" {
-			s.note("network_mode", "", "the service is not linked to the others, but can still reach the internet")
-		}
-		return
-	case "", "default":
-	default:
-		s.refuse("network_mode", "remove it; services reach each other by name, and publish ports with ports",
-			"%s is not supported, because each replica has its own network", mode)
-	}
-	names := []string{s.name, s.ContainerName, s.Hostname}
-	if s.out.Networks = slices.Sorted(maps.Keys(s.Networks)); len(s.Networks) == 0 {
-		s.out.Networks = []string{"default"}
-	}
-	for _, network := range s.out.Networks {
-		if s.model.Networks[network].Internal {
-			s.note("networks:"+network, "", "network %s is internal, but its services can still reach the internet", network)
-		}
-		if c := s.Networks[network]; c != nil {
-			if names = append(names, c.Aliases...); c.Ipv4Address != "" || c.Ipv6Address != "" || c.MacAddress != "" {
-				s.note("networks."+network, "connect by service name", "its fixed address is ignored")
-			}
-		}
-	}
-	for _, other := range s.services {
-		for _, link := range other.Links {
-			if alias, ok := strings.CutPrefix(link, s.name+":"); ok {
-				names = append(names, alias)
-			}
-		}
-	}
-	for _, name := range names {
-		switch name = strings.ToLower(name); {
-		case cluster.ValidAlias(name) && (name == strings.ToLower(s.name) || s.find(name) == nil):
-			s.out.Aliases = append(s.out.Aliases, name)
-		case name != "" && cluster.References(name) == nil:
-			s.note("", "", "other services cannot reach it by the name %.60q", name)
-		}
-	}
-	slices.Sort(s.out.Aliases)
-	s.out.Aliases = slices.Compact(s.out.Aliases)
 }
 
 func (s *service) readDependencies() {

@@ -47,8 +47,11 @@ func (l *loader) lookup(name string) (string, bool) {
 // or a placeholder.
 func (l *loader) lookupMarked(name string) (string, bool) {
 	if name, unset := strings.CutPrefix(name, unsetPrefix); unset {
-		l.variables[name] = api.ServiceVariable{Kind: api.VariableUnset}
+		l.variables[name], l.unset[name] = api.ServiceVariable{Kind: api.VariableUnset}, true
 		return cluster.Reference(name), true
+	}
+	if name == "COMPOSE_PROJECT_NAME" && !l.legacy() { // the revision is set once the name is known
+		return string(l.Project.Name), true
 	}
 	value, ok := l.Lookup(name)
 	if !ok {
@@ -128,7 +131,7 @@ func (l *loader) substitute(text string, inner template.Mapping) (string, error)
 	})
 	var err error
 	l.substituted, err = template.SubstituteWithOptions(text, lookup, template.WithoutLogging)
-	return l.tracer.conceal(l.substituted), err
+	return l.tracer.conceal(l.emptied(l.substituted)), err
 }
 
 // shareDefaults makes a variable's default apply to all of its uses, if the file is one of Coolify's templates.
@@ -171,30 +174,27 @@ func (l *loader) readEnv(path string, earlier map[string]string) (map[string]str
 		return nil, err
 	}
 	env, unset := map[string]string{}, map[string]bool{}
-	err = l.parseEnv(path, text, env, func(name string) (string, bool) {
+	lookup := func(name string) (string, bool) {
 		if value, ok := l.lookupMarked(name); ok {
 			return value, true
 		}
 		value, ok := earlier[name]
 		unset[name] = !ok
 		return l.trace(name, value), ok
-	})
-	for name, value := range env {
-		env[name] = l.expand(value)
+	}
+	if err := l.parseEnv(path, text, env, lookup); err != nil {
+		return nil, err
+	}
+	marked, err := l.markUnset(path, text, func(name string) bool { _, own := env[name]; return unset[name] && !own })
+	if err == nil && marked != text {
+		clear(env)
+		err = l.parseEnv(path, marked, env, lookup)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for i, line := range strings.Split(text, "\n") {
-		_, value, _ := strings.Cut(line, "=")
-		if strings.HasPrefix(strings.TrimSpace(line), "#") || strings.HasPrefix(strings.TrimSpace(value), "'") {
-			continue
-		}
-		if slices.ContainsFunc(plainVariables(value), func(name string) bool { _, own := env[name]; return unset[name] && !own }) {
-			// The name is not shown, because it may be a part of a password.
-			return nil, invalid("%s line %d uses a variable that is not set", l.shown(path), i+1).
-				WithHint("set the variable, or put the value in single quotes to keep its $")
-		}
+	for name, value := range env {
+		env[name] = l.expand(value)
 	}
 	return env, nil
 }
@@ -222,6 +222,7 @@ func (s *service) collectVariables() {
 	}
 	for _, name := range names {
 		if v, known := s.variables[name]; known {
+			v.Optional = s.AllowUnset && s.optional(name)
 			s.out.Variables[name] = v
 		}
 	}

@@ -22,7 +22,7 @@ func (x *writer) process(s api.ProjectService, m, ext *mapping) {
 		m.set("entrypoint", p.Command)
 	}
 	if t == cluster.ProcessWeb {
-		if m.put("ports", []string{fmt.Sprint(p.Port)}); among(otherProtocols+" "+dataPorts+" "+tlsPorts, fmt.Sprint(p.Port)) ||
+		if m.put("ports", []string{fmt.Sprint(p.Port)}); !isWebPort(fmt.Sprint(p.Port)) ||
 			slices.ContainsFunc(s.Ports, func(o cluster.PublicPort) bool { return o.Target == p.Port }) {
 			ext.put("public", true).put("port", p.Port)
 		}

@@ -100,7 +100,7 @@ func (p *pass) mountImageVolumes(s *service, u *update) error {
 	unknown := api.PlanNote{Key: "image", Text: "each VOLUME that a new image declares becomes a volume, unless the file mounts its path"}
 	if u.newImage { // it probably declares the same paths, and replacing a volume there needs a confirmation
 		declared = slices.DeleteFunc(slices.Clone(declared), func(at string) bool { return !releaseplan.Replaces(p.st, app.Name, at) })
-		if !slices.Contains(p.notes, unknown) {
+		if max(s.Replicas[t], s.Autoscale[t].Max) > 1 && !slices.Contains(p.notes, unknown) { // a volume allows one replica
 			p.notes = append(p.notes, unknown)
 		}
 	}

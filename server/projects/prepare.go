@@ -76,6 +76,9 @@ func (p *pass) member(s *service) cluster.ProjectMember {
 		m = *app.Project
 	}
 	m.Name, m.Service, m.Aliases, m.DependsOn = p.project.Name, s.Name, sorted(s.Aliases), sorted(s.DependsOn)
+	if p.st.Settings().FeatureLevel >= cluster.LevelProjectRevisions {
+		m.Revision = max(m.Revision, p.project.Revision)
+	}
 	return m
 }
 

@@ -241,8 +241,9 @@ func (p *pass) wantedConfig(s *service, values, have map[string]cluster.Redacted
 	for _, key := range slices.Sorted(maps.Keys(s.Env)) {
 		old, had := have[key]
 		value, err := s.expand(s.Env[key].Reveal(), values, old, had)
-		if refs := cluster.References(s.Env[key].Reveal()); had && s.usesUnset(refs) && s.Env[key].Reveal() != cluster.Reference(refs[0]) {
-			p.note(s, "environment."+key, "", "keeps its whole current value, because a variable in it is not set")
+		if refs := cluster.References(s.Env[key].Reveal()); had && s.usesUnset(refs) && s.Env[key].Reveal() != cluster.Reference(refs[0]) &&
+			old.Reveal() != cluster.ExpandReferences(s.Env[key].Reveal(), values) {
+			p.note(s, "environment."+key, "to update it, set its variables in .env, even to an empty value", "keeps its whole current value, because a variable in it is not set")
 		}
 		if err == nil {
 			err = releaseplan.CheckConfig(api.ChangeConfig{Set: map[string]cluster.Redacted{key: value}})

@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// values returns the values of a service's variables, except those that are unset.
+// values returns the values of a service's variables. Those that are unset are empty.
 func (p *pass) values(s *service) (map[string]cluster.Redacted, error) {
 	all, err := p.secretsOf(p.app(s))
 	if err != nil {
@@ -21,7 +21,7 @@ func (p *pass) values(s *service) (map[string]cluster.Redacted, error) {
 	for _, name := range slices.Sorted(maps.Keys(s.Variables)) {
 		switch v := s.Variables[name]; v.Kind {
 		case api.VariableUnset:
-			delete(all, name)
+			all[name] = ""
 		case api.VariableURL, api.VariableHost, api.VariableDatabase:
 			if all[name], err = p.address(s, v); err != nil {
 				return nil, err
@@ -69,7 +69,8 @@ func (p *pass) address(s *service, v api.ServiceVariable) (cluster.Redacted, err
 		"user": u.User.Username(), "password": password, "name": strings.TrimPrefix(u.Path, "/")}[v.Part]), nil
 }
 
-// expand fills in the variables of a value. If one is unset, it returns the current value, which must exist.
+// expand fills in the variables of a value. If one is unset, it returns the current value, which must exist
+// unless the variable is optional.
 func (s *service) expand(text string, values map[string]cluster.Redacted, current cluster.Redacted, exists bool) (cluster.Redacted, error) {
 	for _, name := range cluster.References(text) {
 		if s.Variables[name].Kind != api.VariableUnset {
@@ -78,7 +79,10 @@ func (s *service) expand(text string, values map[string]cluster.Redacted, curren
 		if exists {
 			return current, nil
 		}
-		return "", cluster.Invalid("variable_unset", "variable %s is not set", name).
+		if s.Variables[name].Optional {
+			continue
+		}
+		return "", cluster.Invalid("variable_unset", "%s", api.UnsetVariable(name)).
 			WithHint(fmt.Sprintf("set it in .env or the environment, or give it a default: ${%s:-VALUE}", name))
 	}
 	return cluster.Redacted(cluster.ExpandReferences(text, values)), nil

@@ -6,6 +6,9 @@ func (c JoinProject) fieldLevel() int {
 	if len(c.Secrets)+len(c.Member.Secrets) > 0 {
 		return cluster.LevelDataOwners
 	}
+	if c.Member.Revision != 0 {
+		return cluster.LevelProjectRevisions
+	}
 	return 0
 }
 

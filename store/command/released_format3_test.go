@@ -40,6 +40,7 @@ var addedSinceFormat3 = map[string]string{
 	"cluster.Deployment.moves_data":      "only a command with MovesData sets it",
 	"cluster.Deployment.relink":          "LinkApp sets it from level 5 on",
 	"cluster.Fire.rewinds":               "CheckLevel refuses a plan with it below level 5",
+	"cluster.ProjectMember.revision":     "CheckLevel refuses a JoinProject with it below level 5",
 	"cluster.ProjectMember.secrets":      "CheckLevel refuses a JoinProject with it below level 5",
 	"cluster.Settings.old_domains":       "only ChangeSettings sets it, which has level 5",
 	"cluster.Settings.public_url":        "only ChangeSettings sets it, which has level 5",

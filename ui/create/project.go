@@ -19,15 +19,20 @@ func showTemplates(_ context.Context, v *web.Visit) (*web.View, error) {
 }
 
 // projectForm is a Compose project as a form describes it: a template or a pasted file.
-type projectForm struct{ Template, Compose, Name, Env, Domain string }
+type projectForm struct {
+	Template, Compose, Name, Env, Domain string
+	// AllowUnset and PathsAsVolumes are checkboxes, which are "" unless they are checked.
+	AllowUnset, PathsAsVolumes string
+}
 
 func readProject(f *web.Form) projectForm {
 	return projectForm{Template: f.Text("template"), Compose: f.Verbatim("compose"), Name: f.Text("name"), Env: f.Text("env"),
-		Domain: f.Text("domain")}
+		Domain: f.Text("domain"), AllowUnset: f.Text("allow_unset"), PathsAsVolumes: f.Text("paths_as_volumes")}
 }
 
 func (p projectForm) fields() map[string]string {
-	return map[string]string{"template": p.Template, "compose": p.Compose, "name": p.Name, "env": p.Env, "domain": p.Domain}
+	return map[string]string{"template": p.Template, "compose": p.Compose, "name": p.Name, "env": p.Env, "domain": p.Domain,
+		"allow_unset": p.AllowUnset, "paths_as_volumes": p.PathsAsVolumes}
 }
 
 // showProject shows the form for a template or a Compose file. It also takes the form back from the plan.
@@ -67,20 +72,21 @@ func (l *projectLoader) enter(ctx context.Context, user string) (leave func(), e
 	}
 }
 
-func (l *projectLoader) load(ctx context.Context, user string, p projectForm, content []byte) (*compose.Result, error) {
+func (l *projectLoader) load(ctx context.Context, user string, p projectForm, content []byte, deployed compose.Deployed) (*compose.Result, error) {
 	leave, err := l.enter(ctx, user)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	if p.Domain == "" {
-		return compose.LoadText(ctx, p.Name, content, []byte(p.Env))
+	o := compose.Options{Name: p.Name, AllowUnset: p.AllowUnset != "", PathsAsVolumes: p.PathsAsVolumes != "", Deployed: deployed}
+	if p.Domain != "" {
+		host, err := api.ParseHost(p.Domain)
+		if err != nil {
+			return nil, err
+		}
+		o.WebDomains = append(o.WebDomains, host)
 	}
-	host, err := api.ParseHost(p.Domain)
-	if err != nil {
-		return nil, err
-	}
-	return compose.LoadText(ctx, p.Name, content, []byte(p.Env), host)
+	return compose.LoadText(ctx, o, content, []byte(p.Env))
 }
 
 // plan translates a project, and asks the server for its plan.
@@ -96,7 +102,11 @@ func (l *projectLoader) plan(ctx context.Context, v *web.Visit, p projectForm) (
 		}
 		content, p.Name = t.Compose, cmp.Or(p.Name, t.Name)
 	}
-	file, err := l.load(ctx, v.Actor.Name, p, content)
+	deployed, err := project.Deployed(ctx, v.API)
+	if err != nil {
+		return nil, nil, err
+	}
+	file, err := l.load(ctx, v.Actor.Name, p, content, deployed)
 	if err != nil {
 		return nil, nil, err
 	}

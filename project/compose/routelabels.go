@@ -1,0 +1,262 @@
+package compose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+// labelRoute is a route that labels ask Traefik or caddy-docker-proxy for.
+type labelRoute struct {
+	from label
+	// host is "" for any host, and port 0 for the service's main one.
+	host string
+	port int
+	// prefixes is empty if the route covers all paths.
+	prefixes []string
+	// unsupported names a part of the route that paas has no counterpart for.
+	unsupported string
+}
+
+var (
+	ruleRE        = cluster.Pattern(`^traefik\.(http|tcp|udp)\.routers\.([^.]+)\.(rule|entrypoints)$`)
+	ruleMatcherRE = cluster.Pattern("(\\w+)\\(((?:\\s*(?:`[^`]*`|\"[^\"]*\")\\s*,?)*)\\)")
+	backendRE     = cluster.Pattern(`^traefik\.http\.services\.([^.]+)\.loadbalancer\.server\.`)
+	caddyRE       = cluster.Pattern(`^(caddy(?:_\d+)?)((?:\..+)?)\.(?:\d+_)?reverse_proxy(?:_\d+)?$`)
+	upstreamRE    = cluster.Pattern(`\{\{\s*upstreams\s*"?([a-z][a-z2]*)?"?\s*(\d*)\s*\}\}`)
+	// privateEntryRE matches the names of Traefik's entry points that are probably not on the internet.
+	privateEntryRE = cluster.Pattern(`(?i)intern|privat|local|vpn|tailscale|admin|\blan\b`)
+)
+
+func splitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(", \n`\"", r) })
+}
+
+// labelRoutes returns the HTTP routes of the service's labels.
+func (s *service) labelRoutes() (all []labelRoute) {
+	traefik := !strings.EqualFold(s.labels["traefik.enable"].value, "false")
+	for _, name := range slices.Sorted(maps.Keys(s.labels)) {
+		l := s.labels[name]
+		if m := caddyRE().FindStringSubmatch(name); m != nil {
+			all = append(all, s.caddyRoutes(l, m[1], m[2])...)
+		}
+		switch m := ruleRE().FindStringSubmatch(name); {
+		case !traefik:
+		case name == "traefik.frontend.rule":
+			all = append(all, s.frontendRoutes(l)...)
+		case m == nil:
+		case m[1] == "http" && m[3] == "rule":
+			all = append(all, s.routerRoutes(l, "traefik.http.routers."+m[2])...)
+		case m[1] == "udp":
+			s.differs(l.place(), "remove it", "%.120s cannot be public: paas routes only HTTP and TCP", l.name)
+		case m[1] == "tcp" && m[3] == "rule" && len(s.ext.TCP) == 0:
+			s.differs(l.place(), "open the port with x-paas.tcp, or remove the label", "%.120s is a TCP route, and paas reads only HTTP routes", l.name)
+		}
+	}
+	return all
+}
+
+// routerRoutes reads a router of Traefik 2 or 3.
+func (s *service) routerRoutes(rule label, router string) (all []labelRoute) {
+	backend, provider, _ := strings.Cut(strings.ToLower(s.labels[router+".service"].value), "@")
+	if provider == "internal" { // Traefik's own dashboard
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.labels)) {
+		if m := backendRE().FindStringSubmatch(name); m != nil {
+			backend = cmp.Or(backend, m[1])
+		}
+	}
+	server := "traefik.http.services." + backend + ".loadbalancer.server."
+	base := labelRoute{from: rule, port: s.labelPort(server + "port"),
+		unsupported: cmp.Or(s.unsupportedScheme(s.labels[server+"scheme"].value), s.unsupportedOption(router))}
+	alternatives := strings.Split(rule.value, "||")
+	if strings.Contains(ruleMatcherRE().ReplaceAllString(rule.value, ""), "(") { // with groups, each path may limit each host
+		alternatives = []string{rule.value}
+	}
+	for _, alternative := range alternatives {
+		matchers := map[string][]string{}
+		for _, m := range ruleMatcherRE().FindAllStringSubmatch(alternative, -1) {
+			matchers[m[1]] = append(matchers[m[1]], splitList(m[2])...)
+		}
+		all = append(all, base.matching(matchers)...)
+	}
+	return all
+}
+
+// unsupportedOption names an option of a router without which the service would get other requests, or returns "".
+func (s *service) unsupportedOption(router string) string {
+	if privateEntryRE().MatchString(s.labels[router+".entrypoints"].value) {
+		return "a private entry point"
+	}
+	for _, used := range splitList(strings.ToLower(s.labels[router+".middlewares"].value)) {
+		used, _, _ = strings.Cut(used, "@")
+		for option := range strings.FieldsSeq("addprefix.prefix replacepath.path replacepathregex.regex stripprefix.prefixes stripprefixregex.regex") {
+			if slices.ContainsFunc(s.services, func(o *service) bool { return o.labels["traefik.http.middlewares."+used+"."+option].value != "" }) {
+				return "a middleware that rewrites paths"
+			}
+		}
+	}
+	return ""
+}
+
+func (s *service) unsupportedScheme(scheme string) string {
+	if scheme == "" || scheme == "http" || scheme == "h2c" && s.ext.settings["protocol"] != nil {
+		return ""
+	}
+	return fmt.Sprintf("%.10s to the container", scheme)
+}
+
+// labelPort returns the port in a label, or 0 without that label.
+func (s *service) labelPort(name string) int {
+	l := s.labels[name]
+	port, err := strconv.ParseUint(l.value, 10, 16)
+	if cluster.References(l.value) != nil && !s.legacy() {
+		s.checkPlaceholders(l.key, l.value)
+	} else if err != nil && l.value != "" {
+		s.differs(l.place(), "", "%.120s must be a port number", l.name)
+	}
+	return int(port)
+}
+
+// frontendRoutes reads a rule of Traefik 1, such as "Host:a.example.com;PathPrefix:/api".
+func (s *service) frontendRoutes(rule label) []labelRoute {
+	matchers := map[string][]string{}
+	for part := range strings.SplitSeq(rule.value, ";") {
+		name, values, _ := strings.Cut(strings.TrimSpace(part), ":")
+		matchers[name] = splitList(values)
+	}
+	return labelRoute{from: rule, port: s.labelPort("traefik.port"), unsupported: s.unsupportedScheme(s.labels["traefik.protocol"].value)}.matching(matchers)
+}
+
+// matching returns a copy of r for each host of a rule. matchers has their arguments by Traefik's names.
+func (r labelRoute) matching(matchers map[string][]string) (all []labelRoute) {
+	if len(matchers) == 0 {
+		r.unsupported = "an unknown syntax"
+	}
+	for _, name := range slices.Sorted(maps.Keys(matchers)) {
+		if !among("Host PathPrefix ClientIP", name) { // reviewLabels covers the last
+			r.unsupported = fmt.Sprintf("the matcher %.30s", name)
+		}
+	}
+	if !slices.Contains(matchers["PathPrefix"], "/") {
+		r.prefixes = matchers["PathPrefix"]
+	}
+	for _, r.host = range matchers["Host"] {
+		all = append(all, r)
+	}
+	if all == nil {
+		return []labelRoute{r}
+	}
+	return all
+}
+
+// caddyRoutes reads a reverse_proxy directive of a site. block is the directive around it, such as ".handle_path", or "".
+func (s *service) caddyRoutes(proxy label, site, block string) []labelRoute {
+	r := labelRoute{from: cmp.Or(s.labels[site], proxy), unsupported: "an upstream other than {{upstreams}}"}
+	if m := upstreamRE().FindStringSubmatch(proxy.value); m != nil {
+		r.port, _ = strconv.Atoi(cmp.Or(m[2], "80"))
+		r.unsupported = s.unsupportedScheme(m[1])
+	}
+	matchers := map[string][]string{"Host": nil}
+	for _, word := range strings.Fields(proxy.value + " " + s.labels[site+block].value) {
+		if word[0] == '/' {
+			matchers["PathPrefix"] = append(matchers["PathPrefix"], strings.TrimSuffix(word, "*"))
+		} else if word[0] == '@' {
+			r.unsupported = "a named matcher"
+		}
+	}
+	for _, address := range splitList(s.labels[site].value) {
+		address, prefix, limited := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://"), "/")
+		host, _, _ := strings.Cut(address, ":")
+		if matchers["Host"] = append(matchers["Host"], host); limited {
+			matchers["PathPrefix"] = append(matchers["PathPrefix"], "/"+strings.TrimSuffix(prefix, "*"))
+		}
+	}
+	return r.matching(matchers)
+}
+
+// readLabelRoutes adds the ports and domains of labels, and reports whether they make the service public. With
+// x-paas.domains or x-paas.public, labels only provide the port.
+func (s *service) readLabelRoutes() bool {
+	if s.out.Database != nil || s.ext.Public != nil && !*s.ext.Public {
+		return false
+	}
+	routes, stated := s.labelRoutes(), len(s.ext.Domains) > 0 || s.ext.Public != nil
+	switch {
+	case len(routes) == 0 || s.legacy() && stated:
+		return false
+	case s.legacy():
+		s.note(routes[0].from.place(), "to use it, add "+routes[0].replacement(), "the route is ignored, because %s", legacyReason)
+		return false
+	case stated:
+		if port := routes[0].port; port != 0 && len(s.public) == 0 && s.ext.settings["port"] == nil {
+			s.public = []int{port}
+		}
+		return true
+	}
+	for _, r := range routes {
+		whole := func(o labelRoute) bool { return o.host == r.host && o.port == r.port && o.prefixes == nil }
+		if !slices.ContainsFunc(routes, whole) {
+			s.refuse(r.from.place(), "give the service a domain of its own: x-paas: {domains: [HOST]}",
+				"paas does not route by path, and %.120s covers only %.120s", r.from.name, strings.Join(r.prefixes, ", "))
+		} else if r.unsupported != "" {
+			s.refuse(r.from.place(), "to publish the service without that, add "+r.replacement(),
+				"%.120s uses %s, which paas does not support", r.from.name, r.unsupported)
+		} else {
+			s.addLabelRoute(r)
+		}
+	}
+	s.noteMiddlewares()
+	return true
+}
+
+func (r labelRoute) replacement() string {
+	host, _ := r.domain()
+	return strings.Replace(fmt.Sprintf("x-paas: {domains: [%q], port: %d}", cmp.Or(host, "HOST"), r.port), ", port: 0", "", 1)
+}
+
+// domain returns the host of r, unless it is not a name that visitors can use.
+func (r labelRoute) domain() (cluster.Hostname, bool) {
+	host, err := api.ParseHost(r.host)
+	if err != nil || host.ValidateRoute() != nil || !strings.Contains(string(host), ".") || strings.HasSuffix(string(host), ".localhost") {
+		return "", false
+	}
+	return host, true
+}
+
+func (s *service) addLabelRoute(r labelRoute) {
+	if r.port != 0 && !slices.Contains(s.public, r.port) {
+		s.public = append(s.public, r.port)
+	}
+	generated := func(name string) bool {
+		return addressRE().MatchString(name) || s.variables[name].Kind == api.VariableHost
+	}
+	switch host, valid := r.domain(); {
+	case r.host == "" || slices.ContainsFunc(cluster.References(r.host), generated):
+	case cluster.References(r.host) != nil:
+		s.checkPlaceholders(r.from.key, r.host)
+	case !valid:
+		s.note(r.from.place(), "add your own with x-paas.domains", "it gets its default host name instead of %.80s", r.host)
+	case !slices.ContainsFunc(s.ext.Domains, func(d domain) bool { return d.Host == host }):
+		s.ext.Domains = append(s.ext.Domains, domain{Host: host, Port: r.port})
+	}
+}
+
+var responseLabelRE = cluster.Pattern(`^traefik\.http\.middlewares\.[^.]+\.(headers|redirectregex|errors)|^caddy(_\d+)?\.(\d+_)?(header|redir|rewrite|respond)`)
+
+// noteMiddlewares names the first label that would change requests or responses.
+func (s *service) noteMiddlewares() {
+	for _, name := range slices.Sorted(maps.Keys(s.labels)) {
+		if responseLabelRE().MatchString(name) {
+			s.note(s.labels[name].place(), "set them in the app", "the headers, redirects and rewrites of labels are not applied")
+			return
+		}
+	}
+}
