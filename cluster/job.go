@@ -98,6 +98,17 @@ func (j *Job) Validate() error {
 	return nil
 }
 
+// levelExtendedCron is the feature level of the schedules that cron.Extended describes.
+const levelExtendedCron = 5
+
+// ScheduleLevel returns the feature level that j's schedule needs, or 0 if any job may have it. j may be nil.
+func (j *Job) ScheduleLevel() int {
+	if j != nil && cron.Extended(j.Cron) {
+		return levelExtendedCron
+	}
+	return 0
+}
+
 func (j *Job) unknownZone() error {
 	return Invalid("schedule", "unknown time zone %s", Quote(j.Timezone)).Because("it is not in the IANA time zone database").
 		WithHint(`write it like "Europe/Berlin" or "UTC"`)

@@ -44,7 +44,7 @@ func TestWrongScheduleFailsTheBuild(t *testing.T) {
 		`report.schedule = "61 * * * *"`:                                  `"61" is not a valid minute`,
 		`report.schedule = "0 0 31 2 *"`:                                  "does not occur",
 		`report.schedule = "0 0 0 * * *"`:                                 "expected 5 fields",
-		`report.schedule = "@reboot"`:                                     "is not one of @hourly",
+		`report.schedule = "@reboot"`:                                     "use a release command",
 		`report.schedule = 5`:                                             "must be a string or a table",
 		`report.schedule = { timezone = "UTC" }`:                          "has no cron expression",
 		`report.schedule = { cron = "@daily", timezone = "Europe/Bern" }`: `unknown time zone "Europe/Bern"`,
@@ -66,9 +66,9 @@ func TestCronEntriesOfAppJSONBecomeJobs(t *testing.T) {
 	all, warnings, err := jobProcesses("[process.cron-cleanup]\nmemory = \"1G\"", `{"cron": [
 		{"command": "npm run send-email", "schedule": "@daily"},
 		{"command": "npm run send-email --all", "schedule": "@weekly", "concurrency_policy": "replace"},
-		{"command": "node tasks/cleanup.js", "schedule": "0 1 * * *"},
-		{"command": "report --short", "schedule": "@hourly"},
-		{"command": "a", "schedule": "@every 5m"}, {"command": "b", "schedule": "@daily", "maintenance": true},
+		{"command": "node tasks/cleanup.js", "schedule": "*/60 1 * * *"},
+		{"command": "report --short", "schedule": "@every 10m"},
+		{"command": "a", "schedule": "@every 5s"}, {"command": "b", "schedule": "@daily", "maintenance": true},
 		{"command": ["c"]}, {"schedule": "@daily"}, null]}`)
 	if err != nil || len(warnings) != 5 || len(all) != 6 {
 		t.Fatalf("got %v, %q, %v", all, warnings, err)

@@ -34,7 +34,10 @@ var fieldSpecs = [5]struct {
 
 // Parse parses the five fields of an expression. It accepts numbers, names of months and days, "*", ranges, lists,
 // and steps such as "*/15". The text of an error is fit to be shown to users.
-func Parse(text string) (Schedule, error) {
+func Parse(text string) (Schedule, error) { return parse(text, parseRange) }
+
+// parse parses an expression with a parser for the elements of its lists.
+func parse(text string, element func(part string, field int) (uint64, bool)) (Schedule, error) {
 	fields := strings.Fields(text)
 	if len(fields) != len(fieldSpecs) {
 		return Schedule{}, fmt.Errorf("expected 5 fields (minute, hour, day of the month, month, day of the week), got %d",
@@ -43,7 +46,7 @@ func Parse(text string) (Schedule, error) {
 	var sets [len(fieldSpecs)]uint64
 	for i, field := range fields {
 		for part := range strings.SplitSeq(strings.ToLower(field), ",") {
-			set, ok := parseRange(part, i)
+			set, ok := element(part, i)
 			if !ok {
 				if len(part) > 60 {
 					part = part[:57] + "…"

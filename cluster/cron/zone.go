@@ -1,6 +1,7 @@
 package cron
 
 import (
+	"errors"
 	"fmt"
 	"math/bits"
 	"strings"
@@ -21,22 +22,35 @@ var macros = map[string]string{
 type Zoned struct {
 	wall Schedule
 	zone *time.Location
+	// every replaces both if it is set. Its multiples count from the zero time, so every leader finds the same ones.
+	every time.Duration
 }
 
-// ParseIn is like Parse for a time zone, and also accepts abbreviations such as "@daily".
+// ParseIn is like Parse for a time zone, and also accepts abbreviations such as "@daily", intervals such as
+// "@every 10m", and the other forms that Extended describes.
 func ParseIn(text string, zone *time.Location) (Zoned, error) {
 	if name := strings.ToLower(strings.TrimSpace(text)); strings.HasPrefix(name, "@") {
+		if interval, ok := strings.CutPrefix(name, "@every"); ok {
+			every, err := parseInterval(interval)
+			return Zoned{zone: zone, every: every}, err
+		}
+		if name == "@reboot" {
+			return Zoned{}, errors.New("a cluster has no boot time; use a release command, or the command of a process")
+		}
 		var ok bool
 		if text, ok = macros[name]; !ok {
-			return Zoned{}, fmt.Errorf("%.60q is not one of @hourly, @daily, @weekly, @monthly and @yearly", name)
+			return Zoned{}, fmt.Errorf("%.60q is not one of @hourly, @daily, @weekly, @monthly, @yearly and @every", name)
 		}
 	}
-	wall, err := Parse(text)
-	return Zoned{wall, zone}, err
+	wall, err := parse(text, parseExtendedRange)
+	return Zoned{wall: wall, zone: zone}, err
 }
 
 // Last returns the latest due time at or before t, in UTC.
 func (z Zoned) Last(t time.Time) time.Time {
+	if z.every > 0 {
+		return t.UTC().Truncate(z.every)
+	}
 	if !z.everyHour() {
 		return z.firstReached(z.wall.Last(z.latestWall(t)))
 	}
@@ -51,6 +65,9 @@ func (z Zoned) Last(t time.Time) time.Time {
 
 // Next returns the first due time after t, in UTC.
 func (z Zoned) Next(t time.Time) time.Time {
+	if z.every > 0 {
+		return z.Last(t).Add(z.every)
+	}
 	if !z.everyHour() {
 		return z.firstReached(z.wall.next(z.latestWall(t)))
 	}

@@ -75,7 +75,7 @@ func checkNeighbors(t *testing.T, z Zoned, at time.Time) {
 }
 
 func FuzzParseIn(f *testing.F) {
-	for i, text := range []string{"@daily", "@reboot", "@", "* * * * *", "30 2 * * *", "0 * 31 12 *", "*/7 1-3 * * sun"} {
+	for i, text := range []string{"@daily", "@reboot", "@", "@every 7m", "*/60 22-2 * * *", "* * * * *", "30 2 * * *", "0 * 31 12 *", "*/7 1-3 * * sun"} {
 		f.Add(text, uint32(1824944400+i*900)) // Berlin's clocks go back
 	}
 	zones := []*time.Location{mustParseIn(f, "@daily", "Europe/Berlin").zone, mustParseIn(f, "@daily", "Australia/Lord_Howe").zone}

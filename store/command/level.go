@@ -22,7 +22,7 @@ func levelNeeded(c Command) int {
 	if g, ok := c.(gated); ok {
 		level = max(level, g.fieldLevel())
 	}
-	level = max(level, projectLevel(c))
+	level = max(level, projectLevel(c), scheduleLevel(c))
 	if r, ok := c.(CreateRelease); ok {
 		for _, p := range r.Processes { // any of them: order does not matter
 			if p.Protocol != cluster.ProtocolHTTP1 {
@@ -74,6 +74,21 @@ func levelNeeded(c Command) int {
 	}
 	if l, ok := c.(LinkApp); ok && len(l.Databases) > 0 {
 		level = max(level, cluster.LevelDatabaseOptions)
+	}
+	return level
+}
+
+// scheduleLevel returns the feature level that the schedules of c's jobs need.
+func scheduleLevel(c Command) (level int) {
+	switch c := c.(type) {
+	case CreateRelease:
+		for _, p := range c.Processes { // any of them: order does not matter
+			level = max(level, p.Job.ScheduleLevel())
+		}
+	case SetJob:
+		if c.Job != nil {
+			level = c.Job.Job.ScheduleLevel()
+		}
 	}
 	return level
 }

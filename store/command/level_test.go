@@ -110,3 +110,15 @@ func TestNoFieldIsProposedThatAServerMayNotKnow(t *testing.T) {
 		}
 	}
 }
+
+func TestSchedulesThatOlderServersRejectNeedTheirLevel(t *testing.T) {
+	for text, want := range map[string]int{"": 4, "@daily": 4, "*/59 * * * *": 4, "*/60 * * * *": 5, "@every 10m": 5} {
+		job := cluster.Job{Cron: text}
+		for _, c := range []Command{SetJob{Job: &cluster.ManualJob{Job: job}},
+			CreateRelease{Processes: map[cluster.ProcessType]cluster.Process{"report": {Job: &job}}}} {
+			if got := levelNeeded(c); got != want {
+				t.Errorf("%T with %q needs level %d, want %d", c, text, got, want)
+			}
+		}
+	}
+}
