@@ -60,7 +60,11 @@ func TestAReviewAppIsAsPrivateAsItsParent(t *testing.T) {
 			t.Errorf("the review app runs %+v", r.Processes)
 		}
 		h.apply(public)
-		h.reviewTopic("shop-admin")
+		url := h.reviewTopic("shop-admin").URL
+		app := h.server.Store.State().LookupApp(child)
+		if env, err := h.server.Unseal(app.Key(), app.Config); env["REVIEW_APP_URL"].Reveal() != url || env["REVIEW_APP_BRANCH"] != "topic" {
+			t.Errorf("the app at %s has %q and %q, %v", url, env["REVIEW_APP_URL"].Reveal(), env["REVIEW_APP_BRANCH"].Reveal(), err)
+		}
 		wantPrivate(false)
 		h.apply(private)
 		wantPrivate(true)

@@ -102,19 +102,20 @@ func TestTestAppsGetOnlyTheirOwnDatabases(t *testing.T) {
 }
 
 func TestReviewAppsGetWhatTheirTrustAllows(t *testing.T) {
+	const own = "REVIEW_APP_BRANCH=prices REVIEW_APP_PULL_REQUEST=1 REVIEW_APP_URL=https://shop-pr-1.apps.example.com"
 	everything := cluster.ReviewSettings{Inherit: []string{"KEY", "BACKEND"}, CopyData: true}
 	for _, c := range []struct {
 		settings cluster.ReviewSettings
 		trusted  bool
 		want     string
 	}{
-		{cluster.ReviewSettings{}, true, "DB=shop-pr-1-db:17< db.internal->shop-pr-1-db"},
-		{everything, false, "DB=shop-pr-1-db:17< db.internal->shop-pr-1-db"},
-		{everything, true, "BACKEND=live DB=shop-pr-1-db:17<db KEY=test backend.internal->backend db.internal->shop-pr-1-db"},
+		{cluster.ReviewSettings{}, true, "DB=shop-pr-1-db:17< " + own + " db.internal->shop-pr-1-db"},
+		{everything, false, "DB=shop-pr-1-db:17< " + own + " db.internal->shop-pr-1-db"},
+		{everything, true, "BACKEND=live DB=shop-pr-1-db:17<db KEY=test " + own + " backend.internal->backend db.internal->shop-pr-1-db"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m, by := newShop(t), control.Platform()
-			review := cluster.Review{ID: "1", Head: cluster.ReviewHead{Commit: "abcdef1", Trusted: c.trusted}}
+			review := cluster.Review{ID: "1", Head: cluster.ReviewHead{Commit: "abcdef1", Branch: "prices", Trusted: c.trusted}}
 			controltest.Propose(t, m.Plane, command.SetReviews{By: by, App: "shop", Settings: &c.settings},
 				command.RecordReviews{By: by, App: "shop", Heads: map[cluster.ReviewID]cluster.ReviewHead{"1": review.Head}})
 			for range 2 { // the next commit keeps the database

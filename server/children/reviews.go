@@ -27,7 +27,7 @@ func (m *Manager) ReviewApp(ctx context.Context, parent cluster.AppName, review 
 	if err != nil {
 		return nil, err
 	}
-	s, wanted := setup{config: map[string]cluster.Redacted{}}, linkedDatabases(st, from)
+	s, wanted := setup{config: m.reviewVariables(st, app, review)}, linkedDatabases(st, from)
 	if app.Child.Trusted && from.Reviews != nil {
 		s.copyData = from.Reviews.CopyData
 		if err := m.inherit(ctx, &s, from, review.ID); err != nil {
@@ -41,6 +41,21 @@ func (m *Manager) ReviewApp(ctx context.Context, parent cluster.AppName, review 
 		return nil, err
 	}
 	return app, m.destroyUnlinked(ctx, app)
+}
+
+// reviewVariables returns the variables that describe a review app. They are part of its config, so builds get them too.
+func (m *Manager) reviewVariables(st *cluster.State, app *cluster.App, review cluster.Review) map[string]cluster.Redacted {
+	url := m.WebPorts().URL(st.Settings().Host(app.Name))
+	if st.PrivateChild(app) {
+		url = "http://" + string(app.Name.PrivateHost())
+	}
+	all := map[string]cluster.Redacted{"REVIEW_APP_URL": cluster.Redacted(url)}
+	branch, ok := review.ID.Branch()
+	if !ok {
+		branch, all["REVIEW_APP_PULL_REQUEST"] = review.Head.Branch, cluster.Redacted(review.ID)
+	}
+	all["REVIEW_APP_BRANCH"] = cluster.Redacted(branch)
+	return all
 }
 
 // ensureReviewApp returns the review's app. It replaces an app of another trust, so that untrusted code never meets
