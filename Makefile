@@ -159,7 +159,7 @@ delivery: build ## Git sources, review apps, tests and promotion against real Gi
 	@scripts/images busybox node postgres
 	gitea=$$(scripts/host gitea) && PAAS_GITEA=$$gitea PAAS_BINARY=$(CURDIR)/bin/paas \
 	  go test -tags e2e,delivery -count=1 -parallel 1 -timeout 40m -run "$(DELIVERY)" -v ./scripts/e2e
-	go test -tags delivery -count=1 -run Delivery ./server
+	PAAS_GITEA=$$(scripts/host gitea) go test -tags delivery -count=1 -run Delivery ./server ./server/sources
 
 IAC_TEST = PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,iac -count=1 -timeout 60m -v ./scripts/e2e -run
 PROVIDER ?= $(CURDIR)/bin/terraform-provider-paas

@@ -185,6 +185,9 @@ func (j *job) run(ctx context.Context) (*Result, error) {
 	if j.settings.Manifest.Build.Command != "" && j.found.Method.Language() == "" {
 		j.warn(fmt.Sprintf("the build command has no effect with method %q, only in a generated Dockerfile", j.found.Method))
 	}
+	for _, w := range source.CheckWatch(root.FS(), j.settings.Manifest.Build.Watch) {
+		j.warn(w)
+	}
 	if j.settings.AppJSON != nil {
 		for _, w := range j.settings.AppJSON.Warnings {
 			j.warn(w)

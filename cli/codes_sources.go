@@ -6,6 +6,8 @@ var sourceCodes = []codeHelp{
 		"See the settings: `paas help source set`"},
 	{"source_url", "The repository's URL is invalid, or contains credentials.",
 		"Use the https:// or ssh:// clone URL, and pipe the token to `paas source set URL --token -`"},
+	{"source.lfs", "A Git LFS file of a source is missing, damaged or over the limits.",
+		"Upload it with git lfs push --all, or add it to lfs.fetchexclude in .lfsconfig. See which file: `paas source -a APP`"},
 	{"source_token source_access", "The repository does not exist, or its token, deploy key or host key was not accepted.",
 		"Check the URL, and set a token that can read the repository: `paas source set URL --token -`"},
 	{"source_unreachable", "The Git server or its API did not respond, refused the request, or is not an allowed destination.",

@@ -14,7 +14,8 @@ const AlertNoMetrics AlertName = "not-measured"
 
 const (
 	alertInternalCertificate AlertName = "certificate-internal"
-	// levelInternalCertificate is the feature level that added that rule.
+	alertSourceFailing       AlertName = "source-failing"
+	// levelInternalCertificate is the feature level that added these rules.
 	levelInternalCertificate = 5
 )
 
@@ -44,6 +45,8 @@ var defaultAlertRules = []AlertRule{
 		Summary: "the latest release of {{app}} failed as a canary: the previous release is still live"},
 	{Name: "deploy-failed", Severity: SeverityWarning, Query: `paas_app_deploy_failed == 1`,
 		Summary: "the latest deploy of {{app}} failed; see: paas events -a {{app}}"},
+	{Name: alertSourceFailing, Severity: SeverityWarning, For: 10 * time.Minute, Query: `paas_source_failing == 1`,
+		Summary: "the Git source of {{app}} rejects its credentials or cannot be read; see: paas source -a {{app}}"},
 	{Name: "job-failed", Severity: SeverityWarning, Query: `paas_job_failed == 1`,
 		Summary: "the latest run of {{app}}'s job {{process}} failed; see: paas jobs history {{process}} -a {{app}}"},
 	{Name: "job-late", Severity: SeverityWarning, Query: `paas_job_late_seconds / 60 > 10`,
@@ -149,7 +152,7 @@ func (s *State) AlertRules() []AlertRule {
 		all = slices.DeleteFunc(all, func(r AlertRule) bool { return slices.Contains(recoveryAlertRules, r.Name) })
 	}
 	if s.Settings().FeatureLevel < levelInternalCertificate {
-		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertInternalCertificate })
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return r.Name == alertInternalCertificate || r.Name == alertSourceFailing })
 	}
 	for own := range radix.Values(s.alertRules) {
 		i := slices.IndexFunc(all, func(r AlertRule) bool { return r.Name == own.Name })

@@ -188,3 +188,27 @@ func TestSourceReportsARevokedToken(t *testing.T) {
 	}
 	f.awaitCommit(commit, cluster.CommitDeployed)
 }
+
+func TestSourceSkipsAMarkedCommitButNotTheOneBeforeIt(t *testing.T) {
+	t.Parallel()
+	f := followSource(newHost(t))
+	f.set(api.SourceSettings{After: &[]string{"test"}})
+	merge := f.repo.Commit("main", forgetest.Files{"www/a": "1", "paas.toml": "[build]\nwatch = ['/www/**', 'scr']\n"})
+	bump := f.repo.CommitMessage("main", "Release 1.2\n\n[Skip CI]", forgetest.Files{"www/a": "2"})
+	f.notify()
+	f.awaitCommit(merge, cluster.CommitWaiting)
+	f.repo.AddStatus(merge, "test", "success")
+	f.notify()
+	f.awaitCommit(bump, cluster.CommitSkipped)
+	draft := f.repo.CommitMessage("main", "Draft [skip deploy]", forgetest.Files{"www/a": "3"})
+	f.notify()
+	f.awaitCommit(draft, cluster.CommitSkipped)
+	f.wantStatus(draft, forge.Success)
+	f.wantBuilds(merge, 1)
+	f.wantBuilds(bump, 0)
+
+	f.awaitCommit(f.push(forgetest.Files{"src/a": "1"}), cluster.CommitSkipped)
+	if reason := f.app().Source.Last.Reason; !strings.Contains(reason, `"scr" matches no file`) || strings.Contains(reason, "www") {
+		t.Errorf("the reason is %q", reason)
+	}
+}

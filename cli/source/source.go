@@ -22,7 +22,7 @@ const aboutSet = "Deploys the branch now, and then each new commit. paas first c
 	"statuses and webhooks on GitHub. There, --after needs read access to Actions, and review apps to pull\n" +
 	"requests. Review apps also need more on Gitea: see paas help review-apps.md.\n" +
 	"Submodules on the same server get the token, and others do not. A token of the GitHub App reads only\n" +
-	"the repository itself. Git LFS files stay pointers. Only owners can use a Git server on a paas server.\n\n" +
+	"the repository itself. Git LFS files are fetched. Only owners can use a Git server on a paas server.\n\n" +
 	"For an ssh:// URL, the first attempt fails and prints a deploy key: add it to the repository and run the\n" +
 	"command again. paas then pins the server's host key. A token adds the API at https://HOST.\n\n" +
 	"--after names commit statuses, GitHub check runs or GitLab jobs, as the forge shows them. A commit whose\n" +

@@ -72,6 +72,7 @@ const (
 	AppRelapse          = "paas_app_relapse_timestamp_seconds"
 	AppWorse            = "paas_app_canary_failure_timestamp_seconds"
 	AppDeployFailed     = "paas_app_deploy_failed"
+	SourceFailing       = "paas_source_failing"
 	JobFailed           = "paas_job_failed"
 	JobLate             = "paas_job_late_seconds"
 	JobDuration         = "paas_job_duration_seconds"
@@ -167,6 +168,7 @@ var metrics = []Metric{
 	{AppRelapse, "gauge", "Unix time at which the latest release crashed after going live and was rolled back"},
 	{AppWorse, "gauge", "Unix time at which the latest release failed as a canary"},
 	{AppDeployFailed, "gauge", "1 if a build or deployment has failed since the last successful deployment, else 0"},
+	{SourceFailing, "gauge", "1 if the latest check of an app's Git source failed or its token is rejected, else 0"},
 	{JobFailed, "gauge", "1 if the latest run of a job failed, timed out or was lost, else 0"},
 	{JobLate, "gauge", "Time since a job was due without a run starting, in seconds"},
 	{JobDuration, "gauge", "Duration of the latest run of a job, in seconds"},

@@ -3,6 +3,8 @@ package gitea
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"paas/scripts/await"
@@ -81,6 +83,18 @@ func (r *Repo) Push(branch string, files Files) string {
 	commit := r.commit(branch, files)
 	r.local.Git("push", "--quiet", r.remote(), commit+":refs/heads/"+branch)
 	return commit
+}
+
+// UploadLFS uploads an LFS object with git-lfs, and returns the text of its pointer.
+func (r *Repo) UploadLFS(content string) string {
+	r.user.server.t.Helper()
+	id, pointer := forgetest.LFSPointer(content)
+	dir := filepath.Join(r.local.Dir, "lfs", "objects", id[:2], id[2:4])
+	check(r.user.server.t, os.MkdirAll(dir, 0o700))
+	check(r.user.server.t, os.WriteFile(filepath.Join(dir, id), []byte(content), 0o600))
+	r.local.Git("config", "remote.origin.url", r.remote())
+	r.local.Git("lfs", "push", "--object-id", "origin", id)
+	return pointer
 }
 
 // Head returns the commit of a branch, or "".

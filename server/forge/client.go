@@ -167,6 +167,9 @@ func (c *Client) send(req *http.Request) (response, error) {
 	if exhausted(resp.Header) {
 		c.quota.pause(credential, resp.Header)
 	}
+	if resp.StatusCode < http.StatusBadRequest {
+		c.quota.succeeded(credential)
+	}
 	if resp.StatusCode == http.StatusNotModified && cached.etag != "" {
 		return cached, nil
 	}

@@ -108,3 +108,22 @@ func TestRepeatedRequestsOfATokenAreConditional(t *testing.T) {
 		t.Errorf("If-None-Match was %q", conditions)
 	}
 }
+
+func TestALimitWithoutATimeBacksOffUntilASuccess(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var minutes []int
+		began := time.Now()
+		client := clientOf(t, "one", func(w http.ResponseWriter, _ *http.Request) {
+			if minutes = append(minutes, int(time.Since(began).Minutes())); len(minutes) != 4 {
+				http.Error(w, `{"message": "secondary rate limit"}`, http.StatusForbidden)
+			}
+		})
+		for range 11 {
+			_ = client.Probe(t.Context())
+			time.Sleep(time.Minute)
+		}
+		if !slices.Equal(minutes, []int{0, 1, 3, 7, 8, 9}) {
+			t.Errorf("requests were sent at the minutes %v", minutes)
+		}
+	})
+}

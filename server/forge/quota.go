@@ -7,10 +7,13 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"paas/wait"
 )
 
 const (
-	// defaultPause is GitHub's advice for a limit that names no time. Its longest window is maxPause.
+	// defaultPause is GitHub's advice for a limit that names no time, and doubles while the limit lasts.
+	// The longest window is maxPause.
 	defaultPause   = time.Minute
 	maxPause       = time.Hour
 	maxCachedBytes = 16 << 20
@@ -20,8 +23,10 @@ const (
 // responses for conditional requests, which GitHub does not count if they have a token. The zero value is ready, and
 // it is safe for concurrent use.
 type Quota struct {
-	mu        sync.Mutex
-	paused    map[quotaKey]time.Time
+	mu     sync.Mutex
+	paused map[quotaKey]time.Time
+	// repeats counts the limits that a credential has reached since its last successful request.
+	repeats   map[quotaKey]int
 	responses map[quotaKey]response
 	bytes     int
 }
@@ -52,7 +57,14 @@ func (q *Quota) pause(credential quotaKey, h http.Header) time.Time {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	now := time.Now()
-	paused := map[quotaKey]time.Time{credential: now.Add(min(max(pauseOf(h, now), time.Second), maxPause))}
+	if q.repeats == nil {
+		q.repeats = map[quotaKey]int{}
+	}
+	if !q.paused[credential].After(now) { // concurrent requests reach the same limit
+		q.repeats[credential]++
+	}
+	fallback := wait.Delay(defaultPause, maxPause, max(1, q.repeats[credential]))
+	paused := map[quotaKey]time.Time{credential: now.Add(min(max(pauseOf(h, now, fallback), time.Second), maxPause))}
 	for key, until := range q.paused {
 		if until.After(now) && until.After(paused[key]) {
 			paused[key] = until
@@ -62,7 +74,14 @@ func (q *Quota) pause(credential quotaKey, h http.Header) time.Time {
 	return paused[credential]
 }
 
-func pauseOf(h http.Header, now time.Time) time.Duration {
+// succeeded resets the backoff of a credential.
+func (q *Quota) succeeded(credential quotaKey) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	delete(q.repeats, credential)
+}
+
+func pauseOf(h http.Header, now time.Time, fallback time.Duration) time.Duration {
 	if date, err := http.ParseTime(h.Get("Date")); err == nil {
 		now = date // the clocks may differ
 	}
@@ -75,7 +94,7 @@ func pauseOf(h http.Header, now time.Time) time.Duration {
 	if reset, err := strconv.ParseInt(limitHeader(h, "Reset"), 10, 64); err == nil && exhausted(h) {
 		return time.Unix(reset, 0).Sub(now)
 	}
-	return defaultPause
+	return fallback
 }
 
 // limitHeader returns a field of the rate limit, under GitHub's or GitLab's name.

@@ -76,6 +76,9 @@ func HasLFS(repo, id string) bool {
 	return err == nil
 }
 
+// RemoveLFS deletes an LFS object. id must be valid.
+func RemoveLFS(repo, id string) error { return os.Remove(lfsPath(repo, id)) }
+
 // ExpectLFS marks a repository as using LFS before its first object arrives.
 func ExpectLFS(repo string) error {
 	if err := os.MkdirAll(filepath.Join(repo, lfsDir), 0o700); err != nil {

@@ -113,6 +113,18 @@ func (c *clone) output(ctx context.Context, args ...string) (string, error) {
 	return c.repos.Output(ctx, c.path, nil, args...)
 }
 
+// maxObjectBytes limits the settings files and commits that are read into memory.
+const maxObjectBytes = 1 << 20
+
+// smallObject returns the content of a file or commit, or "" if it exceeds maxObjectBytes.
+func (c *clone) smallObject(ctx context.Context, name string) (string, error) {
+	out, err := c.output(ctx, "cat-file", "-s", name)
+	if size, _ := strconv.Atoi(strings.TrimSpace(out)); err != nil || size > maxObjectBytes {
+		return "", err
+	}
+	return c.output(ctx, "cat-file", "-p", name)
+}
+
 // fetch gets a commit by its hash. Servers without protocol version 2 refuse that, so it then tries ref.
 func (c *clone) fetch(ctx context.Context, ref, commit string) error {
 	const incoming = "refs/incoming"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/api"
 	"paas/cluster"
 	"paas/cluster/format"
 	"paas/server/control"
@@ -57,7 +58,10 @@ func (f *follower) handle(ctx context.Context, remote *Remote, ref, commit strin
 		return f.fail(ctx, attempted(c, app), err)
 	}
 	if !changed {
-		return f.record(ctx, c, cluster.CommitSkipped, fmt.Sprintf("no watched file differs from commit %.7s", base))
+		return f.record(ctx, c, cluster.CommitSkipped, remote.unchangedReason(ctx, base, commit))
+	}
+	if marked, err := f.skipMarked(ctx, app, remote, c); marked || err != nil {
+		return err
 	}
 	state, reason, err := remote.awaited(ctx, commit, app.Source.After)
 	if err != nil {
@@ -112,6 +116,7 @@ func (f *follower) deploy(ctx context.Context, app *cluster.App, remote *Remote,
 	if err := remote.fetchAll(ctx, "", c.Commit); err != nil {
 		return f.fail(ctx, c, err)
 	}
+	f.tracker.update(func(a *api.SourceActivity) { a.Error = nil }) // it would raise an alert during a long build
 	ctx = control.AsDeveloperOf(ctx, app)
 	res, err := f.config.Deployer.Deploy(ctx, control.NewReport(nil), pipeline.Request{App: app.Name, Source: pipeline.Source{
 		Commit: c.Commit, CommitInfo: remote.Describe(ctx, c.Commit), Stored: true,

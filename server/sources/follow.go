@@ -3,6 +3,7 @@ package sources
 import (
 	"context"
 	"errors"
+	"net/http"
 	"sync"
 	"time"
 
@@ -29,6 +30,8 @@ type follower struct {
 	id      string
 	tracker *tracker
 	posts   *statusQueue
+	// updatedAt is the time of the settings that the last pass used.
+	updatedAt time.Time
 }
 
 // follow runs until ctx is done. The timer has its own goroutine, because a pass lasts as long as its deploy.
@@ -112,6 +115,10 @@ func (f *follower) advance(ctx context.Context) error {
 	if app == nil {
 		return nil
 	}
+	if !f.updatedAt.Equal(app.Source.UpdatedAt) { // a status may be waiting for a new token
+		f.updatedAt = app.Source.UpdatedAt
+		wait.Notify(f.posts.added)
+	}
 	remote, err := f.Open(ctx, app)
 	if err != nil {
 		return err
@@ -171,6 +178,10 @@ func apiError(err error) error {
 		return cluster.Conflict(codeUnreachable, "the forge's rate limit was reached").
 			Because("it accepts no requests until %s", e.RetryAt.UTC().Format("15:04:05 MST")).
 			WithHint("wait until then; a source with a token of its own has a higher limit").Wrap(err)
+	}
+	if forge.HasStatus(err, http.StatusUnauthorized) {
+		return cluster.Conflict(codeAccess, "the forge rejected the token").Because("it has expired or was revoked").
+			WithHint("create a new token, and pipe it to: paas source set URL --token -").Wrap(err)
 	}
 	if errors.Is(err, forge.ErrChecksDenied) {
 		return cluster.Conflict(codeUnreachable, "the results of the CI checks are not readable").Because("%s", outgoing.Excerpt(err.Error())).

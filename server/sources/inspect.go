@@ -48,7 +48,7 @@ func (m *Manager) InspectRepository(ctx context.Context, in api.InspectRepositor
 		err = remote.Fetch(ctx, ref, commit)
 	}
 	if err == nil {
-		err = remote.Unpack(ctx, commit, dir)
+		err = unpack(ctx, &treeWalk{Remote: remote, trusted: true, keepPointers: true}, commit, dir)
 	}
 	if err != nil {
 		return nil, err

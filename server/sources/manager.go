@@ -65,10 +65,11 @@ func New(p *control.Plane, c Config) *Manager {
 		trackers: map[string]*tracker{}, offered: map[cluster.AppName]offeredKey{}}
 }
 
-// Part returns the leader's loop and the API service.
+// Part returns the leader's loop, the metrics and the API service.
 func (m *Manager) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "sources", Run: m.run}},
+		Metrics: m.samples,
 		API:     func(s *api.Services) { s.Sources, s.Inspections = m, m },
 	}
 }

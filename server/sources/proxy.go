@@ -25,6 +25,8 @@ const (
 	refsQuery    = "service=git-upload-pack"
 	packPath     = "/git-upload-pack"
 	maxRedirects = 5
+	// tokenUser is sent with the token of a source that has no user name.
+	tokenUser = "x-access-token"
 	// maxRequestBytes limits git's list of wanted and known commits.
 	maxRequestBytes = 8 << 20
 )
@@ -50,15 +52,18 @@ func (r *relay) serveHTTP(ctx context.Context, listener net.Listener) {
 
 // sameHost allows the redirects of a renamed repository and from HTTP to HTTPS, but none that takes the token elsewhere.
 func sameHost(r *http.Request, via []*http.Request) error {
-	from := via[len(via)-1].URL
-	upgrade := from.Scheme == "http" && r.URL.Scheme == "https" && from.Port() == "" && r.URL.Host == from.Host
 	switch {
-	case !sameOrigin(from, r.URL) && !upgrade:
+	case !sameServer(via[len(via)-1].URL, r.URL):
 		return fmt.Errorf("it redirects to another server, %s://%s", r.URL.Scheme, r.URL.Host)
 	case len(via) > maxRedirects:
 		return errors.New("it redirects too often")
 	}
 	return nil
+}
+
+// sameServer reports whether to has the origin of from, or is its upgrade to HTTPS.
+func sameServer(from, to *url.URL) bool {
+	return sameOrigin(from, to) || from.Scheme == "http" && to.Scheme == "https" && from.Port() == "" && to.Host == from.Host
 }
 
 func sameOrigin(a, b *url.URL) bool { return a.Scheme == b.Scheme && a.Host == b.Host }
@@ -129,7 +134,7 @@ func (p *httpProxy) forward(r *http.Request) (*http.Response, error) {
 		}
 	}
 	if token != "" {
-		out.SetBasicAuth(cmp.Or(p.username, "x-access-token"), token.Reveal())
+		out.SetBasicAuth(cmp.Or(p.username, tokenUser), token.Reveal())
 	}
 	resp, err := p.client.Do(out)
 	if err != nil {

@@ -188,6 +188,7 @@ func TestWatchListMatches(t *testing.T) {
 		{watchList{folder: "site", indirect: true}, "paas.toml site/a", "a"},
 		{watchList{folder: "site", patterns: []string{"src"}}, "site/src/a site/paas.toml", "src/a site/a"},
 		{watchList{patterns: []string{"!docs"}}, "a b/c", "docs/a"},
+		{watchList{patterns: []string{"/www/**", "./lib/", "! /www/tmp"}}, "www/a lib/a", "a/www/b www/tmp/a"},
 		{workspace, "apps/api/a paas.toml vendor/lib", "apps/api/README.md apps/web/a a"},
 	} {
 		for want, names := range map[bool]string{true: c.yes, false: c.no} {

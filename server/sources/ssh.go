@@ -7,7 +7,6 @@ import (
 	"crypto/ed25519"
 	"crypto/subtle"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"strconv"
@@ -146,6 +145,14 @@ func (r *relay) admit(conn io.Reader) bool {
 	return subtle.ConstantTimeCompare(request, []byte("git-upload-pack /"+r.secret)) == 1
 }
 
+// quotedPath returns the repository's path as an argument of an SSH command. cluster.ParseSourceURL allows no quotes.
+func (e *endpoint) quotedPath() string {
+	if strings.HasPrefix(e.url.Path, "/~") {
+		return "'" + e.url.Path[1:] + "'"
+	}
+	return "'" + e.url.Path + "'"
+}
+
 func (r *relay) uploadPack(ctx context.Context, conn net.Conn) error {
 	client, err := r.dialSSH(ctx)
 	if err != nil {
@@ -162,11 +169,7 @@ func (r *relay) uploadPack(ctx context.Context, conn net.Conn) error {
 	session.Stdin, session.Stderr = conn, stderr
 	stdout, err := session.StdoutPipe()
 	if err == nil {
-		path := r.url.Path // cluster.ParseSourceURL allows no quotes
-		if strings.HasPrefix(path, "/~") {
-			path = path[1:]
-		}
-		err = session.Start(fmt.Sprintf("git-upload-pack '%s'", path))
+		err = session.Start("git-upload-pack " + r.quotedPath())
 	}
 	if err != nil {
 		return r.unreachable(err)

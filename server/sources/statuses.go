@@ -48,7 +48,8 @@ func (q *statusQueue) remove(c cluster.SourceCommit) {
 	q.commits = slices.DeleteFunc(q.commits, func(old cluster.SourceCommit) bool { return old == c })
 }
 
-// postStatuses posts the queued statuses until ctx is done. It retries, unless the forge has refused one.
+// postStatuses posts the queued statuses until ctx is done. It retries, unless the forge has refused one
+// for another reason than its token.
 func (f *follower) postStatuses(ctx context.Context) {
 	var retry <-chan time.Time
 	backoff := wait.Backoff{First: 2 * time.Second, Limit: hookedInterval}
@@ -62,7 +63,7 @@ func (f *follower) postStatuses(ctx context.Context) {
 		for _, c := range f.posts.all() {
 			err := f.post(ctx, c)
 			f.tracker.update(func(a *api.SourceActivity) { a.StatusError = userError(err) })
-			if retry = backoff.After(err != nil && !forge.Refused(err)); retry != nil {
+			if retry = backoff.After(err != nil && (!forge.Refused(err) || hasCode(err, codeAccess))); retry != nil {
 				break
 			}
 			f.posts.remove(c)

@@ -21,8 +21,8 @@ const (
 	codeSubmodule  = "source.submodule"
 )
 
-// Unpack fills dir with a commit and its submodules, and fetches what the cache lacks. Submodules on the source's own
-// server get its credentials.
+// Unpack fills dir with a commit, its submodules and its LFS files, and fetches what the cache lacks. Submodules on
+// the source's own server get its credentials.
 func (r *Remote) Unpack(ctx context.Context, commit, dir string) error {
 	return unpack(ctx, &treeWalk{Remote: r, trusted: true}, commit, dir)
 }
@@ -82,17 +82,25 @@ type treeWalk struct {
 	*Remote
 	trusted bool
 	out     *tar.Writer // nil only fetches
-	modules int
+	// keepPointers leaves LFS files as they are in Git.
+	keepPointers bool
+
+	modules, lfsFiles int
+	lfsBytes          int64
 }
 
 // visit handles the tree at prefix, which is "" or ends in a slash.
 func (w *treeWalk) visit(ctx context.Context, e *endpoint, commit, prefix string, depth int) error {
 	var modules []git.Module
 	err := w.cache.with(ctx, e, "", commit, func(c *clone) (err error) {
-		if modules, err = c.repos.Modules(ctx, c.path, commit, nil); err != nil || w.out == nil {
+		if modules, err = c.repos.Modules(ctx, c.path, commit, nil); err != nil {
 			return err
 		}
-		return c.archive(ctx, commit, prefix, w.out)
+		pointers, err := w.fetchLFS(ctx, c, commit, prefix)
+		if err != nil || w.out == nil {
+			return err
+		}
+		return c.archive(ctx, commit, prefix, pointers, w.out)
 	})
 	if cause, ok := errors.AsType[*cluster.Error](err); ok && depth > 0 && (cause.Code == codeAccess || cause.Code == codeRef) {
 		return moduleError(prefix).Because("%s", cause)
@@ -171,8 +179,8 @@ func moduleURL(parent *url.URL, text string) (*url.URL, error) {
 	return cluster.ParseSourceURL(text)
 }
 
-// archive copies the tree of a commit to out, below prefix.
-func (c *clone) archive(ctx context.Context, commit, prefix string, out *tar.Writer) error {
+// archive copies the tree of a commit to out, below prefix. It replaces pointers by their fetched objects.
+func (c *clone) archive(ctx context.Context, commit, prefix string, pointers map[string]git.Pointer, out *tar.Writer) error {
 	reader, writer := io.Pipe()
 	done := make(chan struct{})
 	go func() {
@@ -196,11 +204,14 @@ func (c *clone) archive(ctx context.Context, commit, prefix string, out *tar.Wri
 		case h.Typeflag == tar.TypeXGlobalHeader:
 			continue
 		}
+		pointer, isLFS := pointers[h.Name]
 		h.Name, h.Format, h.PAXRecords = prefix+h.Name, tar.FormatUnknown, nil
-		if err := out.WriteHeader(h); err != nil {
-			return err
+		if isLFS {
+			err = c.archiveLFS(out, h, pointer)
+		} else if err = out.WriteHeader(h); err == nil {
+			_, err = io.Copy(out, in)
 		}
-		if _, err := io.Copy(out, in); err != nil {
+		if err != nil {
 			return err
 		}
 	}

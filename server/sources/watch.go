@@ -2,18 +2,17 @@ package sources
 
 import (
 	"context"
+	"fmt"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/moby/patternmatcher"
 
 	"paas/builder/detect"
+	"paas/builder/source"
 	"paas/server/forge"
 )
-
-const maxManifestBytes = 1 << 20
 
 // watchList selects the files whose changes deploy an app.
 type watchList struct {
@@ -27,7 +26,7 @@ func (w watchList) all() bool { return w.folder == "" && len(w.patterns) == 0 }
 
 // matches reports whether a change of a file or submodule concerns the app. The app's paas.toml always does.
 func (w watchList) matches(changed []string) bool {
-	patterns := w.patterns
+	patterns := source.WatchPatterns(w.patterns)
 	if len(patterns) == 0 || strings.HasPrefix(patterns[0], "!") {
 		patterns = append([]string{"**"}, patterns...)
 	}
@@ -63,12 +62,7 @@ func (c *clone) watchList(ctx context.Context, commit, folder string) watchList 
 }
 
 func (c *clone) buildSettings(ctx context.Context, commit, folder string) detect.BuildSettings {
-	object := commit + ":" + path.Join(folder, detect.ManifestFile)
-	out, _ := c.output(ctx, "cat-file", "-s", object) // no output if the file does not exist
-	if size, err := strconv.Atoi(strings.TrimSpace(out)); err != nil || size > maxManifestBytes {
-		return detect.BuildSettings{}
-	}
-	text, _ := c.output(ctx, "cat-file", "blob", object)
+	text, _ := c.smallObject(ctx, commit+":"+path.Join(folder, detect.ManifestFile)) // the file may not exist
 	m, err := detect.ParseManifest([]byte(text))
 	if err != nil {
 		return detect.BuildSettings{}
@@ -94,6 +88,23 @@ func (r *Remote) changes(ctx context.Context, serving, ref, commit string) (chan
 		return nil
 	})
 	return changed, err
+}
+
+// unchangedReason explains why commit is skipped. It names the patterns that match no file, which may be the cause.
+func (r *Remote) unchangedReason(ctx context.Context, base, commit string) string {
+	reasons := []string{fmt.Sprintf("no watched file differs from commit %.7s", base)}
+	_ = r.cache.with(ctx, r.endpoint, "", commit, func(c *clone) error { // the first reason suffices
+		w := c.watchList(ctx, commit, r.folder)
+		if len(w.patterns) == 0 {
+			return nil
+		}
+		out, err := c.output(ctx, "ls-tree", "-r", "-z", "--name-only", commit+":"+w.folder)
+		if err == nil {
+			reasons = append(reasons, source.UnmatchedPatterns(w.patterns, strings.Split(out, "\x00"))...)
+		}
+		return err
+	})
+	return strings.Join(reasons, "; ")
 }
 
 // Touches reports whether a pull request changes watched files of the app, compared with its merge base. It returns

@@ -2,6 +2,7 @@ package forgetest
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"net/http"
@@ -64,11 +65,22 @@ const submoduleMark = "\x00submodule "
 // Submodule returns the entry of Files for a submodule at a commit.
 func Submodule(commit string) string { return submoduleMark + commit }
 
+// LFSPointer returns the ID of an LFS object, and the text of its pointer.
+func LFSPointer(content string) (id, text string) {
+	id = fmt.Sprintf("%x", sha256.Sum256([]byte(content)))
+	return id, fmt.Sprintf("version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize %d\n", id, len(content))
+}
+
 // Commit adds a commit to a branch, and returns its hash. A new branch starts from main, if that exists.
 func (r *Repo) Commit(branch string, files Files) string {
 	r.t.Helper()
+	return r.CommitMessage(branch, fmt.Sprint("Change ", time.Now().UnixNano()), files)
+}
+
+// CommitMessage is Commit with a given message.
+func (r *Repo) CommitMessage(branch, message string, files Files) string {
+	r.t.Helper()
 	var script strings.Builder
-	message := fmt.Sprint("Change ", time.Now().UnixNano())
 	fmt.Fprintf(&script, "commit refs/heads/%s\nmark :1\ncommitter Test <test@example.com> %d +0000\ndata %d\n%s\n",
 		branch, time.Now().Unix(), len(message), message)
 	for _, parent := range []string{branch, "main"} {
