@@ -34,6 +34,12 @@ type SetJob struct {
 	Timeout     time.Duration       `json:"timeout_ns,omitempty" doc:"By default 1 hour"`
 }
 
+// JobChange is a call of SetJob or RemoveJob, for a preview.
+type JobChange struct {
+	Name cluster.ProcessType `json:"name"`
+	Set  *SetJob             `json:"set,omitempty" doc:"Omitted to remove the job"`
+}
+
 // JobInfo is a job with its progress.
 type JobInfo struct {
 	Name cluster.ProcessType `json:"name"`
@@ -46,8 +52,10 @@ type JobInfo struct {
 	// Stopped is set by paas ps stop.
 	Stopped bool `json:"stopped,omitempty"`
 	// Problem explains why the job is not scheduled, or why a due run has not started.
-	Problem string   `json:"problem,omitempty"`
-	Active  []JobRun `json:"active"`
+	Problem string `json:"problem,omitempty"`
+	// Warnings name the volumes of the app that the job does not see.
+	Warnings []string `json:"warnings,omitempty"`
+	Active   []JobRun `json:"active"`
 	// Last is the latest entry of the history; nil if it is empty.
 	Last *JobRun `json:"last,omitempty"`
 }

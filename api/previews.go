@@ -22,6 +22,7 @@ type PreviewRequest struct {
 	Config   *ChangeConfig `json:"config,omitempty"`
 	Restart  *Restart      `json:"restart,omitempty"`
 	Link     *CreateLink   `json:"link,omitempty"`
+	Job      *JobChange    `json:"job,omitempty"`
 }
 
 // Preview is what a change does to an app.

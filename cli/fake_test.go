@@ -65,8 +65,12 @@ func serveFake(t *testing.T) *httptest.Server {
 func fakeHandler() (http.Handler, error) { return handlerWith(fakeData()) }
 
 func handlerWith(data *apitest.Data) (http.Handler, error) {
+	return handlerOf(apitest.Services(&fake{Fake: apitest.Fake{Data: data}}))
+}
+
+func handlerOf(services api.Services) (http.Handler, error) {
 	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: version,
-		Services: apitest.Services(&fake{Fake: apitest.Fake{Data: data}}),
+		Services: services,
 		Authenticate: func(_ context.Context, bearer string) (rest.Actor, error) {
 			if bearer == onceToken {
 				return rest.Actor{Name: "console", Scope: cluster.ScopeAdmin, Once: true}, nil

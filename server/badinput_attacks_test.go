@@ -106,6 +106,7 @@ var bodies = map[string]string{
 	"deploy":            `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]},` + sampleSettings + `}`,
 	"preview-deploy":    `{"image":"busybox:latest","canary":"10%","fresh":false,"config":{"set":{"A":"b"},"unset":["NONE"]},` + sampleSettings + `}`,
 	"preview": `{"rollback":` + sampleRetry + `,"restart":{"types":["web"]},` +
+		`"job":{"name":"report","set":{"command":"ok","cron":"@daily","timezone":"UTC","concurrency":"forbid","timeout_ns":60000000000}},` +
 		`"promote":{"from":"shop","release":1,"canary":"10%","anyway":false},"config":{"set":{"A":"b"},"unset":["B"]},` +
 		`"link":{"to":"shop","variable":"URL","replace":false,"databases":["queue"]}}`,
 	"rebuild":               `{"since":"2026-01-02T15:04:05Z"}`,

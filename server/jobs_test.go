@@ -110,3 +110,33 @@ func TestDetachedCommandSurvivesARestartOfTheLeader(t *testing.T) {
 		}
 	})
 }
+
+func TestAJobNamesTheVolumeThatItDoesNotSee(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		must := func(_ any, err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+			passTime(time.Minute)
+		}
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		must(h.client.CreateVolume(ctx, "blog", api.CreateVolume{Name: "data"}))
+		must(h.client.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/data"}))
+		job := api.SetJob{Command: "hang", Cron: "@every 90s"}
+		p, err := h.client.Preview(ctx, "blog", api.PreviewRequest{Job: &api.JobChange{Name: "archive", Set: &job}})
+		if err != nil || p.Downtime == "" || len(p.Warnings) != 1 || !strings.Contains(p.Warnings[0], "attach data '/data' --process archive") {
+			t.Fatalf("got %+v, %v", p, err)
+		}
+		must(h.client.SetJob(ctx, "blog", "archive", job))
+		if jobs, err := h.client.Jobs(ctx, "blog"); err != nil || !slices.Equal(jobs[0].Warnings, p.Warnings) {
+			t.Errorf("got %+v, %v", jobs, err)
+		}
+		must(h.client.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/data", Process: "archive", Share: true}))
+		if jobs, err := h.client.Jobs(ctx, "blog"); err != nil || len(jobs[0].Warnings) > 0 || len(jobs[0].Active) != 1 {
+			t.Errorf("with the volume, and after its interval: got %+v, %v", jobs, err)
+		}
+	})
+}

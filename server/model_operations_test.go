@@ -201,7 +201,8 @@ func (m *model) setCheck(app cluster.AppName, n int) error {
 
 func (m *model) setJob(app cluster.AppName, n int) error {
 	m.ask(app, "jobs")
-	return errorOf(m.client().SetJob(m.ctx(), app, "report", api.SetJob{Command: "ok", Cron: fmt.Sprintf("%d 0 1 6 *", n)}))
+	in := api.JobChange{Name: "report", Set: &api.SetJob{Command: "ok", Cron: fmt.Sprintf("%d 0 1 6 *", n)}}
+	return m.previewed(app, api.PreviewRequest{Job: &in}, func() error { return errorOf(m.client().SetJob(m.ctx(), app, in.Name, *in.Set)) })
 }
 
 func (m *model) removeJob(app cluster.AppName, _ int) error {

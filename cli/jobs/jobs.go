@@ -63,6 +63,9 @@ func listJobs(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"JOB", "SCHEDULE", "ZONE", "STATUS", "LAST", "NEXT"}, rows)
 		for _, j := range list {
+			for _, text := range j.Warnings {
+				o.Notef("Note: %s\n", format.OneLine(text))
+			}
 			if j.Problem != "" {
 				o.Warnf("%s: %s", j.Name, format.OneLine(j.Problem))
 			}

@@ -29,6 +29,7 @@ func runJob(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
+	warnOfVolumes(ctx, in, job)
 	logs := fmt.Sprintf("paas logs %s -a %s", run.Instance, in.App)
 	if in.Bool("detach") {
 		return in.Print(run, func(o *display.Output) {
@@ -52,6 +53,16 @@ func runJob(ctx context.Context, in *command.Invocation) error {
 	return in.Print(result, func(o *display.Output) {
 		o.Done("%s succeeded in %s", result.Instance, format.Elapsed(result.Duration))
 	})
+}
+
+// warnOfVolumes names the app's volumes that a job does not see.
+func warnOfVolumes(ctx context.Context, in *command.Invocation, job cluster.ProcessType) {
+	list, _ := in.Client.Jobs(ctx, in.App) // the run has started either way
+	if i := slices.IndexFunc(list, func(j api.JobInfo) bool { return j.Name == job }); i >= 0 {
+		for _, text := range list[i].Warnings {
+			in.Out.Warnf("%s", format.OneLine(text))
+		}
+	}
 }
 
 // awaitResult polls the history until the named run has ended.

@@ -51,23 +51,16 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 	lines := 0
 	show := func(l mesh.LogLine) error {
 		lines++
-		if in.Out.JSON && l.At.IsZero() {
-			return in.Out.Line(l.Fields) // a row that a query computed
-		}
-		if in.Out.JSON {
-			return in.Out.Line(l)
-		}
-		if len(in.Others) > 0 {
-			l.Instance = strings.TrimSuffix(string(l.App)+" "+l.Instance, " ")
-		}
-		return printLogLine(in.Out, l)
+		return showLogLine(in, l)
 	}
 	if isSearch(in) || hasNoReplicas(ctx, in, process, instance) {
 		q, err := parseSearch(in, process, instance)
 		if err != nil {
 			return err
 		}
-		err = searchLogs(ctx, in, q, show)
+		if err = searchLogs(ctx, in, q, show); err == nil && lines == 0 {
+			err = awaitRunLogs(ctx, in, q, show)
+		}
 		if err == nil && lines == 0 {
 			hintUnknownType(ctx, in, process, instance)
 		}
@@ -89,12 +82,28 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 			Process: process, Instance: instance, Last: req.Lines}
 		if in.Client.SearchOutput(ctx, q, show) != nil {
 			lines = 0 // nothing is kept, or an older server does not know how to search
+		} else if lines == 0 {
+			err = awaitRunLogs(ctx, in, q, show)
 		}
 	}
 	if err == nil && lines == 0 {
 		hintUnknownType(ctx, in, process, instance)
 	}
 	return endOfLogs(ctx, in, err, lines)
+}
+
+// showLogLine prints a line as JSON or as text.
+func showLogLine(in *command.Invocation, l mesh.LogLine) error {
+	if in.Out.JSON && l.At.IsZero() {
+		return in.Out.Line(l.Fields) // a row that a query computed
+	}
+	if in.Out.JSON {
+		return in.Out.Line(l)
+	}
+	if len(in.Others) > 0 {
+		l.Instance = strings.TrimSuffix(string(l.App)+" "+l.Instance, " ")
+	}
+	return printLogLine(in.Out, l)
 }
 
 // hasNoReplicas reports whether the subject is a one-off command, the release command or a job. Their containers are

@@ -60,11 +60,17 @@ func runCommand(ctx context.Context, in *command.Invocation) error {
 
 // noteVolumes tells the user that the command will not see the app's volumes.
 func noteVolumes(ctx context.Context, in *command.Invocation, newline string) {
-	all, _ := in.Client.Volumes(ctx, in.App) // the command itself reports a failure
+	all, err := in.Client.Volumes(ctx, "") // a Compose service can mount those of other apps
+	if err != nil {
+		all, _ = in.Client.Volumes(ctx, in.App) // the command itself reports a failure
+	}
 	for _, v := range all {
-		if v.Process != "" && !v.Service {
-			in.Out.Notef("Volume %s is not mounted at %s in one-off containers. To use it: paas exec %s -a %s -- COMMAND%s",
-				v.Name, v.Path, v.Process, in.App, newline)
+		for _, a := range v.Attachments() {
+			if cmp.Or(a.Guest, v.App) == in.App && !v.Service {
+				in.Out.Notef("Volume %s is not mounted at %s in one-off containers. To use it: paas exec %s -a %s -- COMMAND%s",
+					v.Name, a.Path, a.Process, in.App, newline)
+				break
+			}
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"paas/cluster/metric"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/releaseplan"
 	"paas/store/command"
 )
 
@@ -45,7 +46,9 @@ func (s *Service) Jobs(ctx context.Context, name cluster.AppName) ([]api.JobInfo
 	var all []api.JobInfo
 	for _, t := range slices.Sorted(maps.Keys(rel.Processes)) {
 		if p := rel.Processes[t]; p.Job != nil {
-			all = append(all, describe(st, app, t, p, time.Now()))
+			info := describe(st, app, t, p, time.Now())
+			info.Warnings = releaseplan.JobWarnings(st, rel, t)
+			all = append(all, info)
 		}
 	}
 	return all, nil

@@ -13,10 +13,10 @@ import (
 )
 
 func (s *service) Preview(ctx context.Context, name cluster.AppName, in api.PreviewRequest) (*api.Preview, error) {
-	asked := []bool{in.Rollback != nil, in.Promote != nil, in.Config != nil, in.Restart != nil, in.Link != nil}
+	asked := []bool{in.Rollback != nil, in.Promote != nil, in.Config != nil, in.Restart != nil, in.Link != nil, in.Job != nil}
 	if len(slices.DeleteFunc(asked, func(set bool) bool { return !set })) != 1 {
 		return nil, cluster.Invalid("request", "a preview needs exactly one change").
-			WithHint("set one of rollback, promote, config, restart and link")
+			WithHint("set one of rollback, promote, config, restart, link and job")
 	}
 	now, _, err := s.FindApp(ctx, name)
 	if err != nil {
@@ -41,6 +41,13 @@ func (s *service) preview(ctx context.Context, st *cluster.State, app *cluster.A
 		return p, err
 	case in.Promote != nil:
 		return s.previewPromotion(ctx, st, app, *in.Promote)
+	case in.Job != nil:
+		c, err := releaseplan.JobCommand(app.Name, *in.Job)
+		if err != nil {
+			return nil, err
+		}
+		c.By = s.By(ctx)
+		return releaseplan.Preview(st, app.Name, c)
 	case in.Config != nil:
 		decide = s.config.Apps.DecideConfig(ctx, *in.Config)
 	case in.Restart != nil:

@@ -64,7 +64,7 @@ func Describe(before, after *cluster.State, name cluster.AppName) *api.Preview {
 			all.record(api.OpAdd, "run", "the release command")
 		}
 	}
-	p.Changes, p.Warnings = all, SeedWarnings(was.release, now.mounts, all)
+	p.Changes, p.Warnings = all, append(SeedWarnings(was.release, now.mounts, all), changedJobWarnings(was, now)...)
 	for _, t := range slices.Sorted(maps.Keys(was.release.Processes)) {
 		if n := was.app.Quantity(t); n > 0 && (p.Release != 0 || now.app.Generation[t] != was.app.Generation[t]) {
 			p.Replaced += n

@@ -22,6 +22,8 @@ type cronPage struct {
 	// Job is the values of the form. On the page of one job, Runs is its history, the newest first.
 	Job  api.JobInfo
 	Runs []api.JobRun
+	// Downtime is the reason why the release that the form makes interrupts the app, or "".
+	Downtime string
 }
 
 // Condition returns the condition of a run.
@@ -49,6 +51,12 @@ func loadJobs(ctx context.Context, v *web.Visit) (p *cronPage, err error) {
 	p = &cronPage{Job: api.JobInfo{Job: cluster.Job{Timezone: v.Zone().String()}}}
 	if p.App, err = v.App(ctx); err != nil {
 		return nil, err
+	}
+	if p.App.Current != 0 && v.May("set-job", p.App.Name) {
+		// Any release replaces the same replicas as a restart. The page is useful without the preview.
+		if preview, err := v.API.Preview(ctx, p.App.Name, api.PreviewRequest{Restart: &api.Restart{}}); err == nil {
+			p.Downtime = preview.Downtime
+		}
 	}
 	p.Jobs, err = v.API.Jobs(ctx, p.App.Name)
 	return p, err
@@ -110,9 +118,14 @@ func askRemoveJob(ctx context.Context, v *web.Visit) (*web.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	return web.Confirm(v.AppView(a, "", "Cron jobs", "/jobs"), &web.Confirmation{Question: fmt.Sprintf("Remove job %s?", jobInPath(v)),
-		Text: []string{"This makes a release without it."}, Action: v.Request.URL.EscapedPath(), Button: "Remove", Keep: "Cancel",
-		Back: v.AppPath("/jobs"), Risky: true}, fmt.Sprintf("paas jobs remove %s -a %s", jobInPath(v), a.Name)), nil
+	preview, err := v.API.Preview(ctx, a.Name, api.PreviewRequest{Job: &api.JobChange{Name: jobInPath(v)}})
+	if err != nil {
+		return nil, err
+	}
+	c := &web.Confirmation{Question: fmt.Sprintf("Remove job %s?", jobInPath(v)), Action: v.Request.URL.EscapedPath(),
+		Button: "Remove", Keep: "Cancel", Back: v.AppPath("/jobs"), Risky: true}
+	c.ShowPreview(preview)
+	return web.Confirm(v.AppView(a, "", "Cron jobs", "/jobs"), c, fmt.Sprintf("paas jobs remove %s -a %s", jobInPath(v), a.Name)), nil
 }
 
 func removeJob(ctx context.Context, v *web.Visit) (string, error) {
