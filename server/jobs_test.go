@@ -134,7 +134,13 @@ func TestAJobNamesTheVolumeThatItDoesNotSee(t *testing.T) {
 		if jobs, err := h.client.Jobs(ctx, "blog"); err != nil || !slices.Equal(jobs[0].Warnings, p.Warnings) {
 			t.Errorf("got %+v, %v", jobs, err)
 		}
-		must(h.client.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/data", Process: "archive", Share: true}))
+		u := signInToDashboard(h)
+		defer u.web.CloseIdleConnections()
+		if page := u.submit("/apps/blog/jobs/archive", "does not see volume data", "action", "resume"); !strings.Contains(page, p.Downtime) {
+			t.Error("the job's form does not name the downtime")
+		}
+		u.submit("/apps/blog/volumes/attach", "Volumes of blog", "name", "data", "path", "/data", "process", "archive", "share", "yes")
+		passTime(time.Minute)
 		if jobs, err := h.client.Jobs(ctx, "blog"); err != nil || len(jobs[0].Warnings) > 0 || len(jobs[0].Active) != 1 {
 			t.Errorf("with the volume, and after its interval: got %+v, %v", jobs, err)
 		}

@@ -13,8 +13,8 @@ import (
 type volumesPage struct {
 	App     *api.AppInfo
 	Volumes []api.VolumeInfo
-	// Detached are the volumes that can be attached.
-	Detached []cluster.VolumeName
+	// Attachable are the volumes that are detached, or can be shared with another process type.
+	Attachable []cluster.VolumeName
 }
 
 func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
@@ -28,8 +28,9 @@ func showVolumes(ctx context.Context, v *web.Visit) (*web.View, error) {
 	}
 	p := &volumesPage{App: a, Volumes: all}
 	for _, volume := range all {
-		if !volume.Attached() && a.Service == nil {
-			p.Detached = append(p.Detached, volume.Name)
+		shareable := a.Release != nil && len(a.Release.Processes) > len(volume.Attachments())
+		if (!volume.Attached() || shareable) && a.Service == nil {
+			p.Attachable = append(p.Attachable, volume.Name)
 		}
 	}
 	page := v.AppView(a, "volumes", "Volumes", "/volumes")
@@ -53,8 +54,12 @@ func addVolume(ctx context.Context, v *web.Visit) (string, error) {
 
 func attachVolume(ctx context.Context, v *web.Visit) (string, error) {
 	app, name := v.AppName(), cluster.VolumeName(v.Request.PostFormValue("name"))
-	_, err := v.API.AttachVolume(ctx, app, name,
-		api.AttachVolume{Process: cluster.ProcessType(v.Form().Text("process")), Path: v.Form().Text("path")})
+	in := api.AttachVolume{Process: cluster.ProcessType(v.Form().Text("process")), Path: v.Form().Text("path")}
+	if v.Form().Checked("share") {
+		before, err := v.API.Volume(ctx, app, name) // the attach reports an error
+		in.Share = err == nil && before.Attached() && before.PathFor(cmp.Or(in.Process, cluster.ProcessWeb)) == ""
+	}
+	_, err := v.API.AttachVolume(ctx, app, name, in)
 	return fmt.Sprintf("/apps/%s/volumes", app), err
 }
 
