@@ -22,7 +22,7 @@ services:
 // completedOf lets an app settle, checks that all of its replicas have completed, and returns them.
 func (h *host) completedOf(app cluster.AppName) (ids []cluster.AllocationID) {
 	h.t.Helper()
-	time.Sleep(2 * time.Minute)
+	passTime(2 * time.Minute)
 	for a := range h.server.Store.State().ReplicasOf(app) {
 		if ids = append(ids, a.ID); !a.Completed() {
 			h.t.Errorf("%s has not completed: %+v", a.Instance(), a)

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paas/agent/engine/enginetest"
@@ -38,6 +39,7 @@ func TestTheRestartPolicyDecidesWhetherAnExitIsFinal(t *testing.T) {
 			n.stop()
 			n.begin(enginetest.SetOf(a))
 			time.Sleep(time.Minute)
+			synctest.Wait()
 			o, finished := n.last().Observation, c.want != ""
 			if o.Result != c.want || o.State.Terminal() != finished || (len(n.fake.All()) == 0) != finished {
 				t.Errorf("%s: %+v with containers %v", name, o, n.fake.All())
