@@ -26,6 +26,9 @@ const (
 // dataFileRE matches the files of databases, whose copy may be inconsistent.
 var dataFileRE = cluster.Pattern(`\.(db|sqlite3?|rdb|aof|wt|mdb)$|^(PG_VERSION|ibdata1)$`)
 
+// stateFileRE matches the names of files in which programs usually keep data.
+var stateFileRE = cluster.Pattern(`^(acme|data|db|database|state|storage|uploads)(\.json)?$|_(database|state)\.\w+$`)
+
 // undeliverable is the reason why local files cannot be part of a release.
 type undeliverable string
 
@@ -91,8 +94,12 @@ func (s *service) copyFiles(key string, v types.ServiceVolumeConfig, files []api
 	if d := s.out.Declaration; d != nil && files[0].Path != "." {
 		d.CopiedDirs = append(d.CopiedDirs, v.Target)
 	}
-	if !v.ReadOnly {
-		s.note(key, "for data, mount its directory; for a config file, add :ro", "%s is copied into each container, and changes there are lost", v.Source)
+	report := s.note
+	if stateFileRE().MatchString(path.Base(v.Target)) {
+		report = s.differs
+	}
+	if !v.ReadOnly && !among(".sh .sql", path.Ext(v.Target)) {
+		report(key, "for data, mount its directory; for a config file, add :ro", "%s is copied into each container, and changes there are lost", v.Source)
 	}
 }
 

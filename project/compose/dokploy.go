@@ -51,7 +51,7 @@ func (l *loader) readDokploy() error {
 	}
 	l.listFile("", path, "template")
 	var t dokployTemplate
-	if _, err := toml.Decode(text, &t); err != nil {
+	if _, err := toml.Decode(withoutEmptyMounts(text), &t); err != nil {
 		return invalid("%s is not a valid Dokploy template", l.shown(path)).Because("%v", err)
 	}
 	env := t.env()
@@ -77,6 +77,14 @@ func (l *loader) readDokploy() error {
 		l.routes = append(l.routes, r)
 	}
 	return nil
+}
+
+// withoutEmptyMounts removes an empty list that later tables extend. Some templates have one, though TOML forbids it.
+func withoutEmptyMounts(text string) string {
+	if before, after, found := strings.Cut(text, "[[config.mounts]]"); found {
+		return strings.Replace(before, "\nmounts = []\n", "\n\n", 1) + "[[config.mounts]]" + after
+	}
+	return text
 }
 
 func (t *dokployTemplate) env() map[string]any {

@@ -207,7 +207,7 @@ func (s *service) publishes(p types.ServicePortConfig) bool {
 		if !slices.ContainsFunc(s.Refusals, func(n api.PlanNote) bool { return n.Service == s.name && n.Key == "ports" }) {
 			s.refuse(key, "remove it", "port %s/%s cannot be public: paas routes only HTTP and TCP", port, p.Protocol)
 		}
-	case among(tlsPorts, port) && !isHTTP:
+	case among(tlsPorts, port) && !isHTTP, among(moreTLSPorts, port) && !chosen && !s.legacy():
 		s.note(key, "publish the service's plain HTTP port", "port %s stays private: the router terminates TLS", port)
 	case !chosen && among(debuggerPorts, port):
 		s.note(key, webHint, "port %s is not public, because a debugger there would let anyone run code", port)

@@ -36,8 +36,10 @@ func TestAProjectKeepsTheRulesThatItWasCreatedWith(t *testing.T) {
 		"debugger": {files{"compose.yaml": withKeys("ports: [9229, 3000]")}, []string{"!port:9229"}, []string{"!port:9229", "a debugger"}},
 		"peer": {files{"compose.yaml": withKeys("networks: [n]\nenvironment: {DB_HOST: store}") + external},
 			[]string{"refused", "DB_HOST", "x-paas.links"}, []string{"x-paas.links"}},
-		"internal": {files{"compose.yaml": withKeys("networks: [n]") + "networks: {n: {internal: true}}"}, []string{"refused"}, []string{"note"}},
-		"resolver": {files{"compose.yaml": withKeys("dns: 10.0.0.2")}, []string{"refused"}, []string{"note"}},
+		"internal":  {files{"compose.yaml": withKeys("networks: [n]") + "networks: {n: {internal: true}}"}, []string{"refused"}, []string{"note"}},
+		"TLS port":  {files{"compose.yaml": withKeys("ports: [8834]")}, []string{"{main:", "terminates TLS"}, []string{"{web:"}},
+		"data file": {files{"compose.yaml": withKeys("volumes: [./f:/db.json]"), "f": "{}"}, []string{"refused", "are lost"}, []string{"are lost"}},
+		"resolver":  {files{"compose.yaml": withKeys("dns: 10.0.0.2")}, []string{"refused"}, []string{"note"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			check(t, c.files, c.current...)

@@ -41,6 +41,9 @@ type service struct {
 
 // translate translates the services. Each stage needs the one before it for all of them.
 func (l *loader) translate(ctx context.Context) {
+	for _, v := range l.model.Volumes { // empty options leave an ordinary volume
+		maps.DeleteFunc(v.DriverOpts, func(_, value string) bool { return value == "" })
+	}
 	for _, s := range l.services {
 		s.out = api.ProjectService{Name: s.name, App: cluster.AppName(slug(l.model.Name + "-" + s.name)),
 			Env: map[string]cluster.Redacted{}, Variables: map[string]api.ServiceVariable{}}

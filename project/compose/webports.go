@@ -21,6 +21,8 @@ const (
 	// dataPorts speak HTTP, but belong to databases that often have no password.
 	dataPorts = "2379 5984 6333 8123 8529 9200 11434"
 	tlsPorts  = "443 8443 9443"
+	// moreTLSPorts are published by projects of revision 0.
+	moreTLSPorts = "3443 4443 5443 6443 7443 8834 8843 8920 10443"
 	// debuggerPorts let anyone run code in Node.js or Chrome.
 	debuggerPorts = "5858 9222 9229 9230"
 	// sidePorts usually serve a debugger, metrics or an admin API. Some programs have their only web port there.
@@ -31,7 +33,7 @@ const (
 
 // isWebPort reports whether a service that publishes only this port is public.
 func isWebPort(port string) bool {
-	return !among(strings.Join([]string{otherProtocols, moreProtocols, dataPorts, tlsPorts, debuggerPorts}, " "), port)
+	return !among(strings.Join([]string{otherProtocols, moreProtocols, dataPorts, tlsPorts, moreTLSPorts, debuggerPorts}, " "), port)
 }
 
 // speaksOtherProtocol reports whether a published port is known not to serve a website.
