@@ -164,7 +164,7 @@ func TestProjectsOfSeveralFiles(t *testing.T) {
 		"secret in commands": {files{"compose.yaml": withKeys("command: run -p$DB_PASS"), ".env": "DB_PASS=hunter2"}, []string{"[run,-p${paas.DB_PASS}]", "env:{DB_PASS:hunter2}"}},
 		"secret of another service": {files{"compose.yaml": withKeys("command: postgres") + "  b: {image: x, environment: {P: $DB_PASS}}", ".env": "DB_PASS=postgres"},
 			[]string{"command:[postgres]"}},
-		"empty volume options": {files{"compose.yaml": withKeys("volumes: [v:/d]") + "volumes: {v: {driver_opts: {type: ''}}}"}, []string{"volume:v"}},
+		"empty volume options": {files{"compose.yaml": withKeys("volumes: [vol:/d]") + "volumes: {vol: {driver_opts: {type: ''}}}"}, []string{"volume:vol"}},
 		"Dokploy's empty mounts": {files{"compose.yaml": withKeys("volumes: [../files/c:/c]"),
 			"template.toml": "[config]\nmounts = []\n[[config.mounts]]\nfilePath = 'c'\ncontent = 'x'"}, []string{"file /c 644 x"}},
 		"volume name": {files{"compose.yaml": withKeys("volumes: [key:/d]") + "volumes: {key: {name: real}}"}, []string{"volume:real"}},
