@@ -1,0 +1,113 @@
+// Package urlpath matches the paths of HTTP requests against prefixes.
+//
+// A path is always in the form that the client sent: percent-encoded, and
+// without the query. Before a prefix decides anything, check the path with
+// [Ambiguous], because an app may resolve it to one outside the prefix.
+package urlpath
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// MaxPrefixLength is the maximum length of a prefix in bytes.
+const MaxPrefixLength = 255
+
+// HasPrefix reports whether path is prefix or lies below it: "/api" is a prefix
+// of "/api" and "/api/users", but not of "/apix", "/API" or "/api%2Fusers".
+// The prefix must have passed [ValidatePrefix].
+func HasPrefix(path, prefix string) bool {
+	return strings.HasPrefix(path, prefix) && (len(path) == len(prefix) || path[len(prefix)] == '/')
+}
+
+// Ambiguous reports whether a server could find a "." or ".." segment in path.
+// Servers differ, so this covers those that decode the path once or repeatedly
+// before they split it, that treat a backslash as a slash, and that ignore what
+// follows a semicolon, a space or a control character in a segment.
+func Ambiguous(path string) bool {
+	dots := 0 // in the segment so far, or -1 after any other character
+	for path != "" {
+		var c byte
+		c, path = decodeFirst(path)
+		separator := c == '/' || c == '\\'
+		endsName := separator || c == ';' || c == '?' || c == '#' || c <= ' '
+		switch {
+		case endsName && (dots == 1 || dots == 2):
+			return true
+		case separator:
+			dots = 0
+		case c == '.' && dots >= 0:
+			dots++
+		default:
+			dots = -1
+		}
+	}
+	return dots == 1 || dots == 2
+}
+
+// decodeFirst returns the first decoded byte of s, and the rest of s. Both
+// "%2E" and "%252E" are a dot.
+func decodeFirst(s string) (c byte, rest string) {
+	c, rest = s[0], s[1:]
+	for c == '%' && len(rest) >= 2 {
+		high, low := hexValue(rest[0]), hexValue(rest[1])
+		if high < 0 || low < 0 {
+			break
+		}
+		c, rest = byte(high<<4|low), rest[2:]
+	}
+	return c, rest
+}
+
+// hexValue returns the value of a hexadecimal digit, or -1.
+func hexValue(c byte) int {
+	if 'A' <= c && c <= 'F' {
+		c += 'a' - 'A'
+	}
+	return strings.IndexByte("0123456789abcdef", c)
+}
+
+// ValidatePrefix checks that prefix has a form such as "/api/v1". The error
+// states the value and the rule.
+func ValidatePrefix(prefix string) error {
+	if len(prefix) > MaxPrefixLength {
+		return fmt.Errorf("the path that starts with %.30q has %d bytes, but the maximum is %d", prefix, len(prefix), MaxPrefixLength)
+	}
+	if err := checkSegments(prefix); err != nil {
+		return fmt.Errorf("invalid path %q: %w", prefix, err)
+	}
+	return nil
+}
+
+func checkSegments(prefix string) error {
+	switch {
+	case !strings.HasPrefix(prefix, "/"):
+		return errors.New("it must start with a slash, as in /api")
+	case prefix == "/":
+		return errors.New("it must have at least one segment, as in /api")
+	case strings.ContainsAny(prefix, "?#"):
+		return errors.New("it must not have a query or a fragment")
+	case strings.Contains(prefix, "*"):
+		return errors.New("remove the wildcard, because a path already includes everything below it")
+	case strings.HasSuffix(prefix, "/"):
+		return errors.New("it must not end with a slash")
+	}
+	for segment := range strings.SplitSeq(prefix[1:], "/") {
+		if segment == "" || segment == "." || segment == ".." {
+			return errors.New(`a segment must not be empty, "." or ".."`)
+		}
+		for _, c := range segment {
+			if !allowed(c) {
+				return fmt.Errorf("it contains %q, but only ASCII letters, digits and - . _ ~ @ are allowed", c)
+			}
+		}
+	}
+	return nil
+}
+
+// allowed reports whether c may appear in a segment of a prefix. Browsers send
+// these characters without encoding them.
+func allowed(c rune) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.ContainsRune("-._~@", c)
+}
